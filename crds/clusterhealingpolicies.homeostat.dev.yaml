@@ -369,12 +369,15 @@ spec:
                     x-kubernetes-validations:
                       - rule: "[has(self.restart)].filter(isSet, isSet).size() == 1"
                         message: "must have exactly one action: `restart`; without settings write `restart: {}`"
-                  maxItems: 1
+                  maxItems: 4
                   minItems: 1
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys:
                     - name
-                  description: What to do about it.
+                  x-kubernetes-validations:
+                    - rule: self.filter(step, has(step.restart)).size() <= 1
+                      message: "must not name the same action in two steps: remove one of them"
+                  description: What to do about it; each action at most once.
                 approval:
                   type: object
                   properties:
@@ -932,7 +935,7 @@ spec:
                     required:
                       - action
                       - state
-                  maxItems: 1
+                  maxItems: 4
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys:
                     - action

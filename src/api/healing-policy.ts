@@ -132,6 +132,21 @@ const actionStepSchema = (actions: readonly Choosable[]): z.ZodType<PolicyAction
   return exactlyOne(schema, 'action', Object.keys(fields)) as z.ZodType<PolicyActionStep>;
 };
 
+const MAX_STEPS = 4;
+
+const stepList = (step: z.ZodType<PolicyActionStep>) =>
+  listBy('name', step, { min: 1, max: MAX_STEPS });
+
+const stepsSchema = (actions: readonly Choosable[]) => {
+  const fields = actions.map(({ id }) => fieldOf(id));
+  return ruled(stepList(actionStepSchema(actions)), {
+    cel: fields.map((field) => `self.filter(step, has(step.${field})).size() <= 1`).join(' && '),
+    holds: (steps) =>
+      fields.every((field) => steps.filter((step) => step[field] !== undefined).length <= 1),
+    message: 'must not name the same action in two steps: remove one of them',
+  });
+};
+
 /** The action that a step names: only the action reads its parameters. */
 export const actionOf = ({
   name: _,
@@ -192,7 +207,7 @@ const historySchema = z.object({
   ttl: durationFrom('1s').default('168h').describe('Finished records older than this are deleted.'),
 });
 
-const specSchema = (trigger: z.ZodType<PolicyTrigger>, step: z.ZodType<PolicyActionStep>) =>
+const specSchema = (trigger: z.ZodType<PolicyTrigger>, steps: z.ZodType<PolicyActionStep[]>) =>
   ruled(
     z.object({
       mode: z
@@ -217,7 +232,7 @@ const specSchema = (trigger: z.ZodType<PolicyTrigger>, step: z.ZodType<PolicyAct
       triggers: listBy('name', trigger, { min: 1, max: 32 }).describe(
         'What to watch for; any of them suffices.',
       ),
-      actions: listBy('name', step, { min: 1, max: 1 }).describe('What to do about it.'),
+      actions: steps.describe('What to do about it; each action at most once.'),
       approval: approvalSchema.optional().describe('How a person is asked, in mode Approve.'),
       windows: listBy('name', maintenanceWindowSchema, { min: 1, max: 16 })
         .optional()
@@ -258,14 +273,14 @@ const specSchema = (trigger: z.ZodType<PolicyTrigger>, step: z.ZodType<PolicyAct
  * `api` must not import `analyze` and `execute`.
  */
 export const policySpecSchema = ({ detectors, actions }: PolicyChoices) =>
-  specSchema(triggerSchema(detectors), actionStepSchema(actions));
+  specSchema(triggerSchema(detectors), stepsSchema(actions));
 
 /**
  * Schema of a `HealingPolicy.spec` that the API server has taken. It has judged the detectors and
  * actions; one that this process does not have, as during an upgrade or a rollback, is reported and
  * never acted on. The policy is read all the same, since its records need its limits.
  */
-export const storedPolicySpecSchema = specSchema(storedTriggerSchema, storedStepSchema);
+export const storedPolicySpecSchema = specSchema(storedTriggerSchema, stepList(storedStepSchema));
 
 /** `HealingPolicy.spec` with every default filled in. */
 export type HealingPolicySpec = z.output<typeof storedPolicySpecSchema>;
@@ -350,7 +365,7 @@ export const healingPolicyStatusSchema = z.object({
         .optional()
         .describe('When it is permitted again; missing while Closed: no such moment is in sight.'),
     }),
-    { max: 1 },
+    { max: MAX_STEPS },
   )
     .optional()
     .describe('What the maintenance windows say of each action now.'),

@@ -10,6 +10,9 @@ import type { Evidence } from '../../domain/evidence.ts';
 import type { Diagnosis, Plan } from '../../domain/healing.ts';
 import type { Strategy } from '../strategy.ts';
 
+/** Actions that end no leak. */
+const NO_CURE: ReadonlySet<string> = new Set(['autoscale']);
+
 interface Candidate {
   readonly diagnosis: Diagnosis;
   readonly target: Plan['target'];
@@ -50,13 +53,14 @@ export const healLeaking: Strategy<'healLeaking'> = {
   title:
     'The action of the policy on the worst leaking pod of a workload whose time to OOM lies within the horizon',
   plan: ({ policy, mode, diagnoses }) => {
-    const step = policy.spec.actions[0];
+    const index = policy.spec.actions.findIndex((each) => !NO_CURE.has(actionOf(each).type));
+    const step = policy.spec.actions[index];
     if (mode === 'Observe' || step === undefined) return [];
     const sorted = diagnoses.flatMap((each) => candidates(policy, each)).toSorted(byUrgency);
     return sorted.map(({ diagnosis, target }) => ({
       policyUid: policy.metadata.uid,
       incident: diagnosis.incident,
-      step: { index: 0, name: step.name, action: actionOf(step).type },
+      step: { index, name: step.name, action: actionOf(step).type },
       target,
       diagnosis,
       live: isActingMode(mode),

@@ -67,6 +67,24 @@ describe('healLeaking', () => {
     expect(proposed?.step.action).toBe('rollback');
   });
 
+  it('passes over a step that ends no leak', () => {
+    const before = policy();
+    const scaling = { name: 'scale', autoscale: {}, timeout: '10m', settle: '2m' };
+    const stepsFor = (actions: typeof before.spec.actions) =>
+      healLeaking
+        .plan({
+          nowMs: NOW,
+          policy: { ...before, spec: { ...before.spec, actions } },
+          mode: 'Auto',
+          diagnoses: [leak(10)],
+        })
+        .map(({ step }) => step);
+    expect(stepsFor([scaling, ...before.spec.actions])).toEqual([
+      { index: 1, name: 'restart', action: 'restart' },
+    ]);
+    expect(stepsFor([scaling])).toEqual([]);
+  });
+
   it('simulates in mode DryRun and proposes nothing in mode Observe', () => {
     expect(propose([leak(10)], { mode: 'DryRun' })[0]?.live).toBe(false);
     expect(propose([leak(10)], { mode: 'Observe' })).toEqual([]);
