@@ -164,6 +164,8 @@ export const REVISION_LABEL = 'controller-revision-hash';
 export interface WorkloadFacts {
   readonly ref: WorkloadRef;
   readonly resourceVersion: string;
+  /** Missing: the object does not say. */
+  readonly createdAtMs?: UnixMs | undefined;
   readonly desiredReplicas: number;
   /** Pods that there are, of any template. */
   readonly presentReplicas: number;

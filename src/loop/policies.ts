@@ -12,6 +12,7 @@ import { at, listAt, textAt } from '../objects/raw-json.ts';
 import { effectiveMode } from '../plan/effective-mode.ts';
 import { clusterPolicyStatus, type Share } from './cluster-policy-status.ts';
 import type { Decisions } from './decisions.ts';
+import { startingReplicas } from './first-start.ts';
 import { modeOf } from './healing.ts';
 import { timeText } from './incident-status.ts';
 import { policyStatus } from './policy-status.ts';
@@ -238,6 +239,7 @@ export class PolicyStatuses {
         healthy,
         protected: targets.workloads.filter((each) => protectingMark(each) !== null).length,
       },
+      starting: startingReplicas(targets, clock.wallMs()),
       decisions: this.#decisions.query({ namespace, policyUid }),
       failures: this.#failures(policy),
       records: records.map(summarise),

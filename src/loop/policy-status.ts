@@ -37,6 +37,8 @@ export interface PolicyStatusInput {
     readonly healthy: number;
     readonly protected: number;
   };
+  /** Those of the unhealthy pods that are in the first start of their workload. */
+  readonly starting: number;
   /** What was seen and decided; all containers and triggers. */
   readonly decisions: readonly ContainerDecision[];
   /** Why a trigger's detector fails, by trigger name. */
@@ -86,6 +88,12 @@ const stormNow = (input: PolicyStatusInput): boolean =>
     { total: input.targets.pods, healthy: input.targets.healthy },
     input.policy.spec.safety.storm.unhealthyAbove,
   );
+
+/** A first start is waited for like a storm, but nothing has to calm down after it: it is not remembered. */
+const isOnlyStart = (input: PolicyStatusInput): boolean => {
+  const started = { ...input.targets, pods: input.targets.pods - input.starting };
+  return stormNow(input) && !stormNow({ ...input, targets: started });
+};
 
 /** From what lets everything through to what lets nothing through. */
 const BREAKER_STATES = ['Closed', 'HalfOpen', 'Open'] as const;
@@ -191,6 +199,10 @@ const findings = (input: PolicyStatusInput): readonly Finding[] => {
       holds: storm,
       reason: storm ? 'ManyUnhealthy' : 'Calm',
       message: unhealthy,
+      ...(isOnlyStart(input) && {
+        reason: 'Starting',
+        message: `${input.starting} of ${targets.pods} pods start for the first time`,
+      }),
     },
     {
       type: 'BreakerOpen',
@@ -282,7 +294,7 @@ const windowsStatus = ({ policy: { spec }, nowMs }: PolicyStatusInput) => {
 export const policyStatus = (input: PolicyStatusInput): HealingPolicyStatus => {
   const { policy, effectiveMode, nowMs } = input;
   const breaker = breakerNow(input);
-  const storm = nextStorm(storedStorm(input), stormNow(input), nowMs);
+  const storm = nextStorm(storedStorm(input), isOnlyStart(input) ? null : stormNow(input), nowMs);
   // What disrupts is what a budget is for unless the policy says otherwise.
   const { budgets } = limitsFor(policy.spec.safety, true);
   const live = input.records.filter((each) => each.live === isActingMode(effectiveMode));

@@ -16,6 +16,8 @@ import { at, countAt, listAt, textAt, textsAt, timeAt } from './raw-json.ts';
 export interface ObservedPod {
   readonly facts: PodFacts;
   readonly readySinceMs: UnixMs | null;
+  /** It is on its way to being Ready for the first time, and nothing in it has crashed. */
+  readonly isStarting?: true;
   /** What it gets to end by itself; missing: the object does not say. */
   readonly graceMs?: number;
   /** Its own addresses; empty with host network, where an address names no pod. */
@@ -174,6 +176,17 @@ const ownAddresses = (raw: unknown): readonly string[] => {
   return [...new Set(all.filter((ip) => ip !== ''))];
 };
 
+const isStarting = (raw: unknown, pod: PodFacts): boolean => {
+  const hasCrashed = pod.containers.some(({ restartCount }) => restartCount > 0);
+  if (pod.ready || pod.deleting || hasCrashed) return false;
+  // One that was Ready has lost that after all of its containers began.
+  const sinceMs = timeAt(condition(raw, 'Ready'), 'lastTransitionTime') ?? Infinity;
+  return (
+    pod.phase === 'Pending' ||
+    pod.containers.some(({ startedAtMs }) => startedAtMs !== null && startedAtMs >= sinceMs)
+  );
+};
+
 /** Reads a raw Pod with its owner and the beginning of its readiness; `null` as {@link podFacts}. */
 export const observedPod = (raw: unknown): ObservedPod | null => {
   const facts = podFacts(raw);
@@ -184,6 +197,7 @@ export const observedPod = (raw: unknown): ObservedPod | null => {
     readySinceMs: facts.ready
       ? (timeAt(condition(raw, 'Ready'), 'lastTransitionTime') ?? facts.createdAtMs)
       : null,
+    ...(isStarting(raw, facts) && { isStarting: true }),
     ...graceOf(raw),
     ips: ownAddresses(raw),
   };
@@ -224,6 +238,7 @@ export const workloadFacts = (
   return {
     ref: { ...type, namespace: id.namespace, name: id.name, uid: id.uid },
     resourceVersion: id.resourceVersion,
+    createdAtMs: timeAt(raw, 'metadata', 'creationTimestamp') ?? undefined,
     desiredReplicas: countAt(raw, 1, 'spec', 'replicas'),
     presentReplicas: countAt(raw, 0, 'status', 'replicas'),
     readyReplicas: countAt(raw, 0, 'status', 'readyReplicas'),

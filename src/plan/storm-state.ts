@@ -22,7 +22,7 @@ export const isStorm = (population: Population, unhealthyAbove: CountOrPercent):
 /**
  * Carries the memory of storms one observation further: what the policy's status remembers, and the
  * guard's cooldown is counted from.
- * @param active `null`: the population could not be read, which neither begins nor ends a storm
+ * @param active `null`: the population tells nothing, which neither begins nor ends a storm
  */
 export const nextStorm = (
   previous: Storm | null,

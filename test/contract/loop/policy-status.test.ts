@@ -36,6 +36,32 @@ describe('the status of a policy', () => {
     expect(condition('Ready')).toMatchObject({ status: 'False', reason: 'Paused' });
   });
 
+  describe('when most pods are not Ready', () => {
+    const isStorm = (status: string) => (): boolean =>
+      JSON.stringify(condition('StormActive') ?? {}).includes(`"status":"${status}"`);
+
+    it.each([
+      ['keeps no cooldown after the first start of a workload', 0, 'Starting', false],
+      ['keeps one where an old workload waited for its pods', 660_000, 'ManyUnhealthy', true],
+    ])('%s', async (_, ageMs, reason, isRemembered) => {
+      world = new LoopWorld({ replicas: 0, readyDelayMs: 40_000 });
+      await world.clock.advance(ageMs);
+      world.web.scale(3);
+      expect(await world.clock.until(isStorm('True'), 35_000)).toBe(true);
+      expect(condition('StormActive')).toMatchObject({ reason });
+      expect(await world.clock.until(isStorm('False'), 90_000)).toBe(true);
+      expect(policy().status?.storm !== undefined).toBe(isRemembered);
+    });
+
+    it('remembers a storm of pods that were Ready before, however new they are', async () => {
+      world = new LoopWorld();
+      await world.clock.advance(5_000);
+      for (const { metadata } of world.web.pods()) world.web.setReady(metadata.name, false);
+      expect(await world.clock.until(isStorm('True'), 35_000)).toBe(true);
+      expect(policy().status?.storm).toEqual({ since: expect.any(String) });
+    });
+  });
+
   it('tells of a detector and an action of another version, and never acts on them', async () => {
     world = new LoopWorld();
     const { triggers, actions } = policy().spec;
