@@ -17,6 +17,20 @@ const exact = (outcome: Outcome): string | null => {
   return typeof text === 'string' ? text : null;
 };
 
+const isLiteral = ({ exprKind }: Expr): boolean => exprKind.case === 'constExpr';
+
+const functionOf = ({ exprKind }: Expr): string | undefined =>
+  exprKind.case === 'callExpr' ? exprKind.value.function : undefined;
+
+/** The parts whose values say how far a test is from right: not the field or the written list in which it looks. */
+const sidesOf = (expr: Expr): readonly Expr[] => {
+  const parts = partsOf(expr);
+  const [, range] = parts;
+  if (functionOf(expr) !== '@in' || range === undefined) return parts;
+  const isWritten = range.exprKind.case === 'listExpr' && partsOf(range).every(isLiteral);
+  return isWritten || dottedName(range) !== undefined ? parts.slice(0, 1) : parts;
+};
+
 class BrokenParts {
   readonly found: string[] = [];
   /** False: something is broken that could get worse without a trace in {@link found}. */
@@ -42,23 +56,46 @@ class BrokenParts {
 
   /** Looks at a part whose result is what breaks the whole. */
   look(expr: Expr, locals?: Local): void {
-    const { exprKind } = expr;
     const loop = loopOf(expr);
-    const name = exprKind.case === 'callExpr' ? exprKind.value.function : undefined;
     const whole = this.of(expr, locals);
     if (typeof whole !== 'boolean' || this.found.length >= MOST) this.isComplete = false;
     else if (loop?.kind === 'all' || loop?.kind === 'exists') this.#loop(expr, loop, whole, locals);
-    else if (name === '!_') for (const part of partsOf(expr)) this.look(part, locals);
-    else if (name === '_&&_' || name === '_||_') {
-      const telling = partsOf(expr).filter((part) => this.of(part, locals) === whole);
+    else {
+      const telling = this.#telling(expr, whole, locals);
+      if (telling.length === 0) this.#note(expr, whole, locals);
       for (const part of telling) this.look(part, locals);
-    } else this.#note(expr, whole, locals);
+    }
+  }
+
+  /** Of a logical operator, the parts that decide it; of anything else none. */
+  #telling(expr: Expr, whole: boolean, locals?: Local): readonly Expr[] {
+    const parts = partsOf(expr);
+    const isTruth = (part: Expr): boolean =>
+      isLiteral(part) && typeof this.of(part, locals) === 'boolean';
+    switch (functionOf(expr)) {
+      case '!_':
+        return parts;
+      case '_&&_':
+      case '_||_':
+        return parts.filter((part) => this.of(part, locals) === whole);
+      case '_?_:_': {
+        const [test, yes, no] = parts as readonly [Expr, Expr, Expr];
+        return [test, this.of(test, locals) === true ? yes : no];
+      }
+      case '_==_':
+      case '_!=_':
+        return parts.some(isTruth) ? parts.filter((part) => !isTruth(part)) : [];
+      default:
+        return [];
+    }
   }
 
   /** Of a comparison both sides count. What else is true or false may hide how far it is from right. */
   #note(expr: Expr, whole: boolean, locals?: Local): void {
-    const isField = dottedName(expr) !== undefined;
-    const sides = isField ? [] : partsOf(expr).map((part) => this.of(part, locals));
+    // `has(a.b)` has no name of its own.
+    const named = expr.exprKind.case === 'selectExpr' ? expr.exprKind.value.operand : expr;
+    const isField = dottedName(named) !== undefined;
+    const sides = isField ? [] : sidesOf(expr).map((part) => this.of(part, locals));
     const values = [...(isField ? [whole] : []), ...sides].map(exact);
     const isTold = isField || !sides.some((side) => typeof side === 'boolean');
     if (!isTold || values.includes(null)) this.isComplete = false;

@@ -39,6 +39,9 @@ describe('brokenParts', () => {
     ['!pods.exists(p, p.restarts > 5)', ['p.restarts > 5: 7, 5', 'p.restarts > 5: 9, 5']],
     // Nobody is further from ready than all.
     ['pods.exists(p, p.restarts > 10)', ['pods.exists(p, p.restarts > 10)']],
+    ['pods.all(p, p.ready) == true', ['p.ready: false', 'p.ready: false']],
+    ['load < 0.1 ? true : pods.size() > 3', ['load < 0.1: 0.5, 0.1', 'pods.size() > 3: 3, 3']],
+    ['pods.size() in [4, 5]', ['pods.size() in [4, 5]: 3']],
     ['lost < 0.1', null],
     ['lost < 0.1 && load < 0.1', ['load < 0.1: 0.5, 0.1']],
   ])('of %s are %j', (text, parts) => {
@@ -55,10 +58,10 @@ describe('brokenParts', () => {
   });
 
   it.each([
-    'pods.all(p, p.ready) == true',
+    'pods.all(p, p.ready) == (load < 0.9)',
     'pods.exists_one(p, p.restarts > 5)',
     'pods.filter(p, p.ready) == pods',
-    'load < 0.1 ? true : pods.all(p, p.ready)',
+    '!(7 in pods.map(p, p.restarts))',
   ])('are not told of %s, which may get worse unseen', (text) => {
     expect(partsOf(text)).toBe(null);
   });

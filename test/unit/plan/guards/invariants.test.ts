@@ -256,6 +256,20 @@ describe('invariants', () => {
     });
 
     it.each([
+      "'team' in workload.metadata.labels",
+      'has(workload.metadata.labels.team)',
+      "pods.all(p, 'team' in p.metadata.labels)",
+      'pods.all(p, has(p.metadata.annotations.owner) == true)',
+      "pods.all(p, p.metadata.namespace in ['a', 'b'])",
+      `replicas > 1 ? ${isUp} : true`,
+    ])('lets a ready pod go that has no part in %s', (expression) => {
+      const pods = [pod, { ...pod, uid: 'other' }];
+      expect(invariants.check(evicting(expression, pods)).kind).toBe('Pass');
+      const both = `(${expression}) && pods.filter(p, p.ready).size() >= 2`;
+      expect(invariants.check(evicting(both, pods)).kind).toBe('Refuse');
+    });
+
+    it.each([
       ['requests fail', 'requests.errorRate < 0.01'],
       ['another object counts its pods', 'budget.status.currentHealthy > 1'],
     ])('holds back what may add to them: %s', (_, expression) => {
