@@ -75,6 +75,8 @@ export type PostReply =
 export interface Format {
   /** @param thread what {@link Format.threadOf} said of the first message of the problem; empty: nothing */
   post(notice: Notice, address: Address, thread: string, nowMs: UnixMs): Post;
+  /** Says what an address must have and has not, without any of its values; `null`: nothing. */
+  faultOf?(address: Address): string | null;
   /** Reads the answer to a message that was taken, as far as the format has one; throws in words that it was not. */
   threadOf?(body: string): string;
   /** A message counts for a time only, and is sent again this often until the answer. */

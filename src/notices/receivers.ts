@@ -3,9 +3,10 @@
  * Who is told: a mounted YAML or JSON file, since addresses are secrets. What is wrong with it is said by its place,
  * never with a value.
  */
-import { parseDocument } from 'yaml';
+import { LineCounter, parseDocument } from 'yaml';
 import { z } from 'zod';
 import { durationFrom, nameSchema } from '../api/scalars.ts';
+import { firstYamlFault } from '../api/yaml-document.ts';
 import { durationMs } from '../domain/duration.ts';
 import { yamlFaultText } from '../domain/yaml-fault.ts';
 import { type FormatName, formats } from './formats/index.ts';
@@ -95,8 +96,9 @@ export const NOBODY: Receivers = { cluster: '', quietMs: 0, receivers: [] };
  * @throws what is wrong, by its place
  */
 export const parseReceivers = (text: string): Receivers => {
-  const document = parseDocument(text);
-  const [fault] = document.errors;
+  const lineCounter = new LineCounter();
+  const document = parseDocument(text, { lineCounter });
+  const fault = firstYamlFault(document, lineCounter);
   if (fault !== undefined) throw new Error(yamlFaultText(fault));
   const parsed = fileSchema.safeParse(document.toJS({ maxAliasCount: 16 }));
   if (!parsed.success) {
@@ -106,10 +108,13 @@ export const parseReceivers = (text: string): Receivers => {
   const { cluster, quiet, receivers } = parsed.data;
   return {
     ...{ cluster, quietMs: durationMs(quiet) },
-    receivers: receivers.map((receiver) => {
+    receivers: receivers.map((receiver, index) => {
       const format = names.find((name) => receiver[name]) as FormatName;
       const { name, namespaces } = receiver;
-      return { name, format, namespaces, address: receiver[format] as Address };
+      const address = receiver[format] as Address;
+      const lack = formats[format].faultOf?.(address) ?? null;
+      if (lack !== null) throw new Error(`receivers.${index}.${format} ${lack}`);
+      return { name, format, namespaces, address };
     }),
   };
 };

@@ -53,6 +53,10 @@ export const slack: Format = {
       unfurl_media: false,
     },
   }),
+  faultOf: ({ url, authorization, channel }) =>
+    new URL(url).pathname.endsWith('/chat.postMessage') && !(channel && authorization)
+      ? 'must have `channel` and `authorization` for chat.postMessage, or the URL of an incoming webhook'
+      : null,
   threadOf: (body) => {
     const { ok, error, ts } = answerOf(body);
     if (ok === false) {

@@ -29,6 +29,18 @@ describe('parseReceivers', () => {
       having({ slack: { url: SECRET, chanel: 'secret' } }),
       /^receivers\.0\.slack has a field that is none of url, authorization, channel$/,
     ],
+    [
+      'the web API of Slack without a channel',
+      having({
+        slack: { url: 'https://slack.test/api/chat.postMessage', authorization: 'secret' },
+      }),
+      /^receivers\.0\.slack must have `channel` and `authorization`/,
+    ],
+    [
+      'the web API of Slack without a token',
+      having({ slack: { url: 'https://slack.test/api/chat.postMessage', channel: 'secret' } }),
+      /^receivers\.0\.slack must have `channel` and `authorization`/,
+    ],
     ['days', having({}, { quiet: '1d' }), /^quiet must be a duration from 0s to 24h/],
     ['one namespace', having({ namespaces: 'secret' }), /namespaces must be given, .* array$/],
     [
@@ -53,6 +65,7 @@ describe('parseReceivers', () => {
       /authorization is wrong$/,
     ],
     ['no YAML', `receivers: [${SECRET}`, /is not YAML at line 1/],
+    ['a star without quotes', 'cluster: *secret', /must stand in quotes$/],
     ['nothing', '', /^the file must be given/],
   ])('says what is wrong with %s, and repeats no secret', (_, text, message) => {
     expect(() => parseReceivers(text)).toThrow(message);
