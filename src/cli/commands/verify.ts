@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import { EXIT, Failure } from '../exit.ts';
+import { EXIT } from '../exit.ts';
 import type { Subcommand } from '../subcommand.ts';
 
 /** Judges manifests without a cluster. */
@@ -20,7 +20,6 @@ rules that can never have an effect. Objects of other kinds are passed over; Dep
       import('../verify/verify.ts'),
     ]);
     const { files, objects, faults: unreadable } = await readManifests(args);
-    if (files === 0) throw new Failure(EXIT.usage, `there are no manifests in ${args.join(', ')}`);
     const faults = [...unreadable, ...verifyObjects(objects)].toSorted(
       (a, b) => (a.file < b.file ? -1 : a.file > b.file ? 1 : 0) || a.line - b.line,
     );

@@ -2,7 +2,9 @@
 /** Reads files of manifests, and remembers where everything stands in them. */
 import { readdir, readFile, stat } from 'node:fs/promises';
 import { join } from 'node:path';
-import { type Document, LineCounter, parseAllDocuments } from 'yaml';
+import { buffer } from 'node:stream/consumers';
+import { type Document, LineCounter, parseAllDocuments, type Tags } from 'yaml';
+import { firstYamlFault } from '../../api/yaml-document.ts';
 import { decodeText } from '../../domain/decode-text.ts';
 import { yamlFaultText } from '../../domain/yaml-fault.ts';
 import { listAt, textAt } from '../../objects/raw-json.ts';
@@ -32,7 +34,7 @@ const MANIFEST = /\.(ya?ml|json)$/;
 
 /** Lists the manifests below a folder, or the one file. @throws Failure when there is nothing of that name */
 const filesOf = async (path: string): Promise<readonly string[]> => {
-  if (path === '-') return ['/dev/stdin'];
+  if (path === '-') return [path];
   const found = await stat(path).catch(() => null);
   if (found === null) throw new Failure(EXIT.usage, `there is no file or folder ${path}`);
   if (!found.isDirectory()) return [path];
@@ -65,32 +67,62 @@ const itemsOf = (whole: Written): readonly Written[] =>
         placeOf: (path) => whole.placeOf(`items[${i}].${path}`),
       }));
 
+/** kubectl reads YAML 1.1, with `yes`, `no` and `<<`, but leaves dates and times of day as texts. */
+const AS_KUBECTL = {
+  version: '1.1',
+  customTags: (tags: Tags): Tags =>
+    tags.filter(
+      (each) =>
+        typeof each === 'string' || !(each.tag.endsWith(':timestamp') || each.format === 'TIME'),
+    ),
+} as const;
+
 const readManifest = async (file: string) => {
   const lines = new LineCounter();
-  const bytes = await readFile(file).catch((error: NodeJS.ErrnoException) => {
+  const reading = file === '-' ? buffer(process.stdin) : readFile(file);
+  const bytes = await reading.catch((error: NodeJS.ErrnoException) => {
     throw new Failure(EXIT.usage, `${file} cannot be read: ${error.code}`);
   });
-  const documents = parseAllDocuments(decodeText(bytes), { lineCounter: lines });
-  const all = 'empty' in documents ? [] : documents;
-  const faults = all.flatMap(({ errors }) =>
-    errors.slice(0, 1).map((error): Fault => {
-      const line = error.linePos?.[0].line ?? 1;
-      return { file, line, object: '', message: yamlFaultText(error) };
-    }),
-  );
-  const objects = all
-    .filter(({ errors, contents }) => errors.length === 0 && contents !== null)
-    .flatMap((document) => itemsOf(written(document, lines, file)));
-  return { objects, faults };
+  const objects: Written[] = [];
+  const faults: Fault[] = [];
+  for (const document of parseAllDocuments(decodeText(bytes), {
+    ...AS_KUBECTL,
+    lineCounter: lines,
+  })) {
+    const fault = firstYamlFault(document, lines);
+    const { line } = fault?.linePos?.[0] ?? lines.linePos(document.range[0]);
+    try {
+      if (fault === undefined) objects.push(...itemsOf(written(document, lines, file)));
+      else faults.push({ file, line, object: '', message: yamlFaultText(fault) });
+    } catch (error) {
+      // Such as a merge of what is no map.
+      faults.push({ file, line, object: '', message: `is not YAML: ${(error as Error).message}` });
+    }
+  }
+  const isObject = ({ raw }: Written): boolean =>
+    textAt(raw, 'kind') !== '' || textAt(raw, 'apiVersion') !== '';
+  return { objects: objects.filter(isObject), faults };
 };
 
-/** Reads everything that these files and folders hold. */
+/**
+ * Reads everything that these files and folders hold.
+ * @throws Failure when one of them holds nothing, as the output of a command that failed does
+ */
 export const readManifests = async (paths: readonly string[]) => {
-  const files = (await Promise.all(paths.map(filesOf))).flat();
-  const read = await Promise.all([...new Set(files)].map(readManifest));
+  const read = new Map<string, Awaited<ReturnType<typeof readManifest>>>();
+  for (const path of paths) {
+    let found = 0;
+    for (const file of await filesOf(path)) {
+      const manifest = read.get(file) ?? (await readManifest(file));
+      read.set(file, manifest);
+      found += manifest.objects.length + manifest.faults.length;
+    }
+    const where = path === '-' ? 'the standard input' : path;
+    if (found === 0) throw new Failure(EXIT.usage, `there is no object of Kubernetes in ${where}`);
+  }
   return {
-    files: read.length,
-    objects: read.flatMap(({ objects }) => objects),
-    faults: read.flatMap(({ faults }) => faults),
+    files: read.size,
+    objects: [...read.values()].flatMap(({ objects }) => objects),
+    faults: [...read.values()].flatMap(({ faults }) => faults),
   };
 };

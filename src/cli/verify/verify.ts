@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Judges manifests without a cluster, by the same schemas, rules and tests as the API server and the operator. */
+import { isDeepStrictEqual } from 'node:util';
+import type { ClusterHealingPolicy } from '../../api/cluster-healing-policy.ts';
 import type { HealingPolicy } from '../../api/healing-policy.ts';
 import type { InvariantSpec } from '../../api/invariant-spec.ts';
 import { kinds } from '../../api/kinds.ts';
@@ -98,6 +100,22 @@ const judgeRivals = (
   });
 };
 
+const namespacesOf = ({ value }: Sound) => {
+  const { matchLabels = {}, matchExpressions = [] } = (value as ClusterHealingPolicy).spec
+    .namespaceSelector;
+  return [...Object.entries(matchLabels), ...matchExpressions];
+};
+
+/** Files do not tell the labels of namespaces: each meets those that ask nothing more of a namespace than itself. */
+const judgeClusterRivals = (policies: readonly Sound[]): readonly Fault[] =>
+  policies.flatMap((policy) => {
+    const own = namespacesOf(policy);
+    const met = policies.filter((other) =>
+      namespacesOf(other).every((demand) => own.some((each) => isDeepStrictEqual(each, demand))),
+    );
+    return judgeRivals(met, []).filter(({ object }) => object === nameOf(policy.written));
+  });
+
 const workloadOf = ({ raw }: Written): readonly Imagined[] => {
   const kind = textAt(raw, 'kind');
   if (kind !== 'Deployment' && kind !== 'StatefulSet') return [];
@@ -112,12 +130,14 @@ const workloadOf = ({ raw }: Written): readonly Imagined[] => {
   ];
 };
 
+/** Also with a misspelt group, but for an Incident: others have a kind of that name. */
+const isOurs = ({ raw }: Written): boolean =>
+  textAt(raw, 'apiVersion').startsWith(API_VERSION.split('/')[0] as string) ||
+  ownKinds.some(({ kind }) => kind !== 'Incident' && kind === textAt(raw, 'kind'));
+
 /** Finds what is wrong with these objects, each alone and all together. */
 export const verifyObjects = (objects: readonly Written[]): readonly Fault[] => {
-  const own = objects.filter(({ raw }) =>
-    textAt(raw, 'apiVersion').startsWith(API_VERSION.split('/')[0] as string),
-  );
-  const parsed = own.map(parse);
+  const parsed = objects.filter(isOurs).map(parse);
   const sound = parsed.filter((each): each is Sound => 'value' in each);
   const of = (kind: string): readonly Sound[] =>
     sound.filter(({ written }) => textAt(written.raw, 'kind') === kind);
@@ -127,5 +147,6 @@ export const verifyObjects = (objects: readonly Written[]): readonly Fault[] => 
     ...of('InvariantSpec').flatMap(judgeInvariant),
     ...policies.flatMap(judgePolicy),
     ...judgeRivals(policies, objects.flatMap(workloadOf)),
+    ...judgeClusterRivals(of('ClusterHealingPolicy')),
   ];
 };

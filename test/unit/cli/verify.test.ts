@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
+import { mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
 import { join, relative } from 'node:path';
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, onTestFinished } from 'vitest';
 import { CannedTransport, say } from './canned-cluster.ts';
 
 const here = import.meta.dirname;
@@ -8,7 +10,62 @@ const root = join(here, '../../..');
 const faulty = relative(process.cwd(), join(here, 'testdata/faulty'));
 const nobody = new CannedTransport([], [{ path: /./, code: 0, message: 'asked a cluster' }]);
 
+const verifyText = async (text: string, ...others: readonly string[]) => {
+  const folder = await mkdtemp(join(tmpdir(), 'homeostat-verify-'));
+  onTestFinished(() => rm(folder, { recursive: true }));
+  await writeFile(join(folder, 'a.yaml'), text);
+  return say(nobody, ['verify', join(folder, 'a.yaml'), ...others], { columns: null });
+};
+
+const policy = (more = '', kind = 'HealingPolicy', name = 'a'): string => `---
+apiVersion: homeostat.dev/v1alpha1
+kind: ${kind}
+metadata: { name: ${name} }
+spec:
+  mode: Auto
+  targets: [{ name: all, kind: Deployment, selector: {} }]
+  triggers: [{ name: leak, memoryLeak: {} }]
+  actions: [{ name: restart, restart: {} }]
+  ${more}
+`;
+
+const clusterPolicies = (...labels: readonly string[]): string =>
+  labels
+    .map((each, i) =>
+      policy(`namespaceSelector: { matchLabels: { ${each} } }`, 'ClusterHealingPolicy', `p${i}`),
+    )
+    .join('');
+
 describe('verify', () => {
+  it.each(['', '# to come\n---\n', 'Error: no such chart', 'kind: List\nitems: []'])(
+    'does not pass %j, which holds no object, also beside files that do',
+    async (text) => {
+      expect(await verifyText(text, join(root, 'examples'))).toMatchObject({
+        code: 2,
+        complaint: expect.stringMatching(/no object of Kubernetes in \S+a\.yaml/),
+      });
+    },
+  );
+
+  it.each([
+    ['a misspelt group', policy().replace('.dev', '.io'), '`apiVersion`'],
+    ['a star without quotes', policy('priority: *high'), 'line 10, column 13: a text that begins'],
+    ['a name that kubectl takes for false', policy('', 'HealingPolicy', 'no'), '`metadata.name`'],
+    ['cluster policies of the same namespaces', clusterPolicies('a: b', 'a: b'), 'neither acts'],
+    ['a cluster policy beside one of all namespaces', clusterPolicies('', 'a: b'), 'neither acts'],
+  ])('finds %s', async (_, text, words) => {
+    expect(await verifyText(text)).toMatchObject({ code: 1, out: expect.stringContaining(words) });
+  });
+
+  it.each([
+    ['`yes` for true', policy('suspend: yes')],
+    ['a merge key', policy('<<: { priority: 1 }')],
+    ['times as texts', policy('pauseRequests: [2026-01-01, 12:30]')],
+    ['cluster policies of other namespaces', clusterPolicies('a: b', 'a: c') + policy()],
+  ])('takes %s, as kubectl does', async (_, text) => {
+    expect(await verifyText(text)).toMatchObject({ code: 0 });
+  });
+
   it('shows each fault with its file, its line and the remedy, and ends with 1', async () => {
     const { code, out } = await say(nobody, ['verify', faulty]);
     await expect(out).toMatchFileSnapshot(join(here, 'golden/verify.golden'));
