@@ -22,6 +22,7 @@ export const KINDS = {
   clusterPolicies: own('clusterhealingpolicies', 'ClusterHealingPolicy', false),
   invariants: own('invariantspecs', 'InvariantSpec'),
   incidents: own('incidents', 'Incident'),
+  daemonSets: type('apps', 'v1', ['daemonsets', 'DaemonSet']),
   events: type('', 'v1', ['events', 'Event']),
   autoscalers: type('autoscaling', 'v2', ['horizontalpodautoscalers', 'HorizontalPodAutoscaler']),
   verticalAutoscalers: type('autoscaling.k8s.io', 'v1', [

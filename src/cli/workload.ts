@@ -1,35 +1,29 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Finds the workload that a person means. */
 import { BUILT_IN, type KubeObject, type ResourceType } from '../kube/resource.ts';
-import { listAt, textAt, textsAt } from '../objects/raw-json.ts';
-import { type Cluster, expectNamespace } from './cluster.ts';
+import { controllerOf } from '../objects/pod-facts.ts';
+import { Cluster, expectNamespace } from './cluster.ts';
 import { EXIT, Failure } from './exit.ts';
+import { KINDS } from './kinds.ts';
 
-const DAEMON_SETS: ResourceType = {
-  ...BUILT_IN.deployments,
-  resource: 'daemonsets',
-  kind: 'DaemonSet',
-};
-
-const KINDS: readonly { readonly type: ResourceType; readonly names: readonly string[] }[] = [
+const WORKLOADS: readonly { readonly type: ResourceType; readonly names: readonly string[] }[] = [
   { type: BUILT_IN.deployments, names: ['deployment', 'deployments', 'deploy'] },
   { type: BUILT_IN.statefulSets, names: ['statefulset', 'statefulsets', 'sts'] },
-  { type: DAEMON_SETS, names: ['daemonset', 'daemonsets', 'ds'] },
+  { type: KINDS.daemonSets, names: ['daemonset', 'daemonsets', 'ds'] },
 ];
-const PODS = ['pod', 'pods', 'po'];
+const PODS = { type: BUILT_IN.pods, names: ['pod', 'pods', 'po'] };
+
+/** Where no kind is said, any is meant. */
+const isCalled =
+  (kind: string | undefined) =>
+  ({ names }: { readonly names: readonly string[] }): boolean =>
+    kind === undefined || names.includes(kind);
 
 /** A workload with its kind, which objects of a list do not say. */
 export interface FoundWorkload {
   readonly type: ResourceType;
   readonly object: KubeObject;
 }
-
-const controllerOf = (object: KubeObject | null): { kind: string; name: string } | null => {
-  const owner = listAt(object, 'metadata', 'ownerReferences').find(
-    (each) => (each as { readonly controller?: boolean }).controller === true,
-  );
-  return owner === undefined ? null : { kind: textAt(owner, 'kind'), name: textAt(owner, 'name') };
-};
 
 /** Follows a pod to the workload that made it, as written. */
 const ownerOfPod = async (cluster: Cluster, name: string): Promise<string | null> => {
@@ -43,9 +37,7 @@ const ownerOfPod = async (cluster: Cluster, name: string): Promise<string | null
 
 const found = async (cluster: Cluster, said: string): Promise<readonly FoundWorkload[]> => {
   const [name = '', kind] = said.split('/').toReversed();
-  const kinds = KINDS.filter(
-    ({ names }) => kind === undefined || names.includes(kind.toLowerCase()),
-  );
+  const kinds = WORKLOADS.filter(isCalled(kind));
   const { namespace } = cluster;
   const objects = await Promise.all(
     kinds.map(async ({ type }) => ({ type, object: await cluster.get(type, { namespace, name }) })),
@@ -56,7 +48,7 @@ const found = async (cluster: Cluster, said: string): Promise<readonly FoundWork
 /** Names of the workloads of the namespace, for whoever types or has mistyped one. */
 export const workloadNames = async (cluster: Cluster): Promise<readonly string[]> => {
   const lists = await Promise.all(
-    KINDS.map(async ({ type, names }) => {
+    WORKLOADS.map(async ({ type, names }) => {
       const { items } = await cluster.list({ type, namespace: cluster.namespace });
       return items.map(({ metadata }) => `${names[0]}/${metadata.name}`);
     }),
@@ -71,7 +63,7 @@ export const workloadNames = async (cluster: Cluster): Promise<readonly string[]
 export const findWorkload = async (cluster: Cluster, said: string): Promise<FoundWorkload> => {
   const { namespace } = cluster;
   const [name = '', kind] = said.split('/').toReversed();
-  const isPod = PODS.includes(kind?.toLowerCase() ?? '');
+  const isPod = PODS.names.includes(kind ?? '');
   const all = isPod ? [] : await found(cluster, said);
   const [first, second] = all;
   if (first !== undefined && second === undefined) return first;
@@ -92,19 +84,33 @@ export const findWorkload = async (cluster: Cluster, said: string): Promise<Foun
   );
 };
 
-/** Writes the selector of a workload as a list takes it. */
-export const selectorOf = (workload: KubeObject): string => {
-  const labels = Object.entries(textsAt(workload, 'spec', 'selector', 'matchLabels'));
-  const expressions = listAt(workload, 'spec', 'selector', 'matchExpressions').map((each) => {
-    const key = textAt(each, 'key');
-    const values = listAt(each, 'values').join(',');
-    const written: Readonly<Record<string, string>> = {
-      In: `${key} in (${values})`,
-      NotIn: `${key} notin (${values})`,
-      Exists: key,
-      DoesNotExist: `!${key}`,
-    };
-    return written[textAt(each, 'operator')] ?? '';
-  });
-  return [...labels.map(([key, value]) => `${key}=${value}`), ...expressions].join(',');
+/**
+ * Gives the cluster as if `-n` had named the namespace that has what is said.
+ * @throws Failure when none has, or more than one
+ */
+export const inNamespaceOf = async (cluster: Cluster, said: string): Promise<Cluster> => {
+  const [name = '', kind] = said.split('/').toReversed();
+  const fieldSelector = `metadata.name=${name}`;
+  const lists = await Promise.all(
+    [...WORKLOADS, PODS]
+      .filter(isCalled(kind))
+      .map(({ type }) => cluster.list({ type, fieldSelector })),
+  );
+  const places = new Set(
+    lists.flatMap(({ items }) => items.map(({ metadata }) => metadata.namespace)),
+  );
+  if (places.size > 1) {
+    const flags = [...places].toSorted().slice(0, 10).join(' or -n ');
+    throw new Failure(EXIT.usage, `${places.size} namespaces have ${said}: say -n ${flags}`);
+  }
+  const [namespace] = places;
+  if (namespace !== undefined)
+    return new Cluster(cluster.transport, { namespace, server: cluster.server });
+  const refusal = lists.find(({ missing }) => missing !== '')?.missing;
+  throw new Failure(
+    EXIT.finding,
+    refusal === undefined
+      ? `there is no ${said} in any namespace`
+      : `${refusal}. Name one namespace by -n`,
+  );
 };

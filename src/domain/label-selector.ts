@@ -37,3 +37,18 @@ export const selectorMatches = (selector: Selector, labels: Labels): boolean =>
   Object.entries(selector.matchLabels ?? {}).every(
     ([key, value]) => Object.hasOwn(labels, key) && labels[key] === value,
   ) && (selector.matchExpressions ?? []).every((each) => requirementHolds(each, labels));
+
+const requirementText = ({ key, operator, values = [] }: Requirement): string =>
+  ({
+    In: `${key} in (${values.join(',')})`,
+    NotIn: `${key} notin (${values.join(',')})`,
+    Exists: key,
+    DoesNotExist: `!${key}`,
+  })[operator];
+
+/** Writes a selector as a list request takes it. */
+export const selectorText = ({ matchLabels = {}, matchExpressions = [] }: Selector): string =>
+  [
+    ...Object.entries(matchLabels).map(([key, value]) => `${key}=${value}`),
+    ...matchExpressions.map(requirementText),
+  ].join(',');

@@ -7,7 +7,8 @@ import { at, countAt, listAt, textAt, textsAt } from './raw-json.ts';
 type Selecting = Surroundings['selecting'][number];
 type Requirement = NonNullable<Selector['matchExpressions']>[number];
 
-const selectorAt = (raw: unknown, field: string): Selector => ({
+/** Reads the label selector in a field of `spec`. */
+export const selectorAt = (raw: unknown, field: string): Selector => ({
   matchLabels: textsAt(raw, 'spec', field, 'matchLabels'),
   matchExpressions: listAt(raw, 'spec', field, 'matchExpressions') as readonly Requirement[],
 });

@@ -9,7 +9,7 @@ import type { Asked, Subcommand } from '../subcommand.ts';
 import { dayOf, timeOfDay } from '../when.ts';
 import { gatherWhy } from '../why/gather.ts';
 import { type Story, storyOf, type Told } from '../why/story.ts';
-import { findWorkload, workloadNames } from '../workload.ts';
+import { findWorkload, inNamespaceOf, workloadNames } from '../workload.ts';
 
 const DEFAULT_SINCE = '24h';
 /** Columns before who did something. */
@@ -18,9 +18,9 @@ const TIME_WIDTH = '  14:03:09 ! '.length;
 const sinceMs = ({ options, now }: Asked): UnixMs => {
   const said = String(options['since'] ?? DEFAULT_SINCE);
   try {
-    return now - durationMs(said);
+    return now - durationMs(said.replace(/^([0-9.]+)d/, (_, days) => `${24 * Number(days)}h`));
   } catch {
-    throw new Failure(EXIT.usage, `--since must be a duration such as 90m or 48h, not ${said}`);
+    throw new Failure(EXIT.usage, `--since must be a duration such as 90m, 12h or 2d, not ${said}`);
   }
 };
 
@@ -78,7 +78,7 @@ export const why: Subcommand = {
   summary: 'Tell who scaled, restarted or refused, and for what reason',
   examples: [
     ['What happened to web?', 'why web -n shop'],
-    ['Who did it over the weekend?', 'why statefulset/db --since 72h'],
+    ['Who did it over the weekend?', 'why statefulset/db --since 3d'],
     ['What became of the workload of this pod?', 'why pod/web-5d9c7b6f4-x2x1z'],
   ],
   more: `Newest first. It tells of Homeostat, HPA, KEDA, VPA, kubelet and rollouts, from the objects that stand in the cluster and
@@ -92,13 +92,16 @@ from what the operator remembers of Events, which Kubernetes forgets after an ho
   ],
   run: async (asked) => {
     const fromMs = sinceMs(asked);
-    const cluster = await asked.cluster();
-    const workload = await findWorkload(cluster, objectSaid(asked.args));
+    const said = objectSaid(asked.args);
+    const here = await asked.cluster();
+    const cluster = asked.allNamespaces ? await inNamespaceOf(here, said) : here;
+    const workload = await findWorkload(cluster, said);
     const operator = String(asked.options['operator'] ?? DEFAULT_PLACE);
     const { facts, missing } = await gatherWhy(cluster, workload, { operator, nowMs: asked.now });
     const story = storyOf(facts);
     const deeds = story.deeds.filter(({ atMs }) => atMs >= fromMs);
     const older = story.deeds.length - deeds.length;
+    const days = Math.ceil((asked.now - (story.deeds.at(-1)?.atMs ?? fromMs)) / durationMs('24h'));
     const title = `${workload.type.kind} ${workload.object.metadata.name} in ${cluster.namespace}`;
     return {
       data: { workload: title, now: story.now, deeds: deeds.map(inJson), older, missing },
@@ -108,7 +111,7 @@ from what the operator remembers of Events, which Kubernetes forgets after an ho
         if (deeds.length === 0) page.line('  Nobody did anything to it in this time.');
         if (older > 0) {
           page.line();
-          page.line({ faint: `${older} older: --since 168h` });
+          page.line({ faint: `${older} older: --since ${days}d` });
         }
         if (missing.length > 0) page.line();
         for (const each of missing) page.beside(2, [], { warn: `Not read: ${each}` });

@@ -1,14 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Reads everything that may say who did something to a workload, with the rights of whoever asks. */
+import { selectorText } from '../../domain/label-selector.ts';
 import type { ToldEvent } from '../../domain/told-event.ts';
 import { BUILT_IN, type KubeObject, type ResourceType } from '../../kube/resource.ts';
 import { at, listAt, textAt } from '../../objects/raw-json.ts';
+import { selectorAt } from '../../objects/selecting-facts.ts';
 import { TELLING_EVENTS, toldEvent } from '../../objects/told-event.ts';
 import type { Cluster } from '../cluster.ts';
 import { holders } from '../hold.ts';
 import { KINDS } from '../kinds.ts';
 import { askOperator } from '../operator-pages.ts';
-import { type FoundWorkload, selectorOf } from '../workload.ts';
+import type { FoundWorkload } from '../workload.ts';
 import type { WhyFacts } from './deed.ts';
 
 /** The facts, and what could not be read, each as a sentence. */
@@ -78,7 +80,7 @@ export const gatherWhy = async (
     if (reading.missing !== '') missing.push(`${listed.resource}: ${reading.missing}`);
     return reading.items;
   };
-  const labelSelector = selectorOf(workload);
+  const labelSelector = selectorText(selectorAt(workload, 'selector'));
   const [replicaSets, pods, autoscalers, scaled, vertical, actions, incidents, events] =
     await Promise.all([
       type.kind === 'Deployment' ? read(BUILT_IN.replicaSets, { labelSelector }) : [],

@@ -44,6 +44,27 @@ describe('why', () => {
     }
   });
 
+  it('goes back by days as by hours', async () => {
+    expect(await ask(['web', '--since', '30d'])).toEqual(await ask(['web', '--since', '720h']));
+    expect(await ask(['web', '--since', '0d1h'])).toEqual(await ask(['web', '--since', '1h']));
+  });
+
+  it('finds the namespace with -A, and asks which where there are several', async () => {
+    const anywhere = (said: string, objects = ONE_NIGHT) =>
+      say(new CannedTransport(objects), ['why', said, '-A']);
+    expect(await anywhere('web')).toEqual(await ask(['web']));
+    const other = { in: 'statefulsets', object: { metadata: { name: 'web', namespace: 'blog' } } };
+    expect(await anywhere('deploy/web', [...ONE_NIGHT, other])).toMatchObject({ code: 0 });
+    expect(await anywhere('web', [...ONE_NIGHT, other])).toMatchObject({
+      code: 2,
+      complaint: expect.stringContaining('say -n blog or -n shop'),
+    });
+    expect(await anywhere('wbe')).toMatchObject({
+      code: 1,
+      complaint: expect.stringContaining('there is no wbe in any namespace'),
+    });
+  });
+
   it('says what it may not read, and tells the rest', async () => {
     const message = 'events is forbidden: User "eve" cannot list resource "events"';
     const { code, out } = await ask(['web'], [{ path: /\/events$/, code: 403, message }]);
