@@ -118,16 +118,15 @@ spec:
                         description: Name of the target inside the policy.
                       apiVersion:
                         type: string
-                        enum:
-                          - apps/v1
+                        maxLength: 64
+                        pattern: ^([a-z0-9][-a-z0-9.]*\/)?v[0-9][a-z0-9]*$
                         default: apps/v1
                         description: API version of the workloads.
                       kind:
                         type: string
-                        enum:
-                          - Deployment
-                          - StatefulSet
-                        description: Kind of the workloads.
+                        minLength: 1
+                        maxLength: 63
+                        description: Deployment or StatefulSet; in a policy that only scales, any kind with the scale subresource.
                       resourceName:
                         type: string
                         minLength: 1
@@ -219,6 +218,8 @@ spec:
                     x-kubernetes-validations:
                       - rule: has(self.resourceName) != has(self.selector)
                         message: "must have exactly one of `resourceName` and `selector`: name one workload, or select several by labels"
+                      - rule: "self.apiVersion == 'apps/v1' ? self.kind in ['Deployment', 'StatefulSet'] : has(self.resourceName)"
+                        message: '`kind` must be "Deployment" or "StatefulSet"; for `autoscale` name one of another kind by its `apiVersion` and `resourceName`'
                       - rule: "!has(self.resourceName) || !has(self.exclude) || !(self.resourceName in self.exclude.names)"
                         message: "must not exclude the workload that `resourceName` names: remove one of the two"
                   maxItems: 32
@@ -320,11 +321,11 @@ spec:
                       - rule: "[has(self.memoryLeak), has(self.detector)].filter(isSet, isSet).size() == 1"
                         message: "must have exactly one detector: `memoryLeak` or `detector`; without settings write `memoryLeak: {}`"
                   maxItems: 32
-                  minItems: 1
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys:
                     - name
-                  description: What to watch for; any of them suffices.
+                  default: []
+                  description: What to watch for; any of them suffices. `autoscale` needs none.
                 actions:
                   type: array
                   items:
@@ -346,6 +347,174 @@ spec:
                               - EvictFirst
                             description: "ReplacementFirst: the pod is evicted when its replacement is Ready, or not at all. EvictFirst: it is evicted at once. Left out: the replacement first where that can be done, else the eviction, unless the Deployment says `maxUnavailable: 0`."
                         description: Evicts the pod through the API server, once its replacement is Ready if that can be.
+                      autoscale:
+                        type: object
+                        properties:
+                          slo:
+                            type: object
+                            properties:
+                              latency:
+                                type: string
+                                maxLength: 32
+                                pattern: ^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
+                                x-kubernetes-validations:
+                                  - rule: self.matches(r'^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$') && duration(self) >= duration('1ms') && duration(self) <= duration('10m')
+                                    message: must be a duration from 1ms to 10m, such as 90s or 1h30m
+                                description: Time within which requests are answered.
+                              percentile:
+                                type: number
+                                minimum: 50
+                                maximum: 99.99
+                                description: "Per cent of the requests that keep `latency`. Left out: 95."
+                              errorRate:
+                                type: string
+                                maxLength: 8
+                                pattern: ^(100|[0-9]{1,2}(\.[0-9]{1,3})?)%$
+                                x-kubernetes-validations:
+                                  - rule: self.matches(r'^(100|[0-9]{1,2}(\.[0-9]{1,3})?)%$')
+                                    message: must be a percentage with its sign, such as 1% or 0.5%
+                                description: "No replica goes while a larger share of the requests fails. Left out: 5%."
+                              concurrency:
+                                type: number
+                                minimum: 1
+                                maximum: 10000
+                                description: "Requests that one pod works on at once before the next has to wait: its workers, threads or connections."
+                            required:
+                              - latency
+                              - concurrency
+                            description: What users are promised, and what one pod can do.
+                          minReplicas:
+                            type: integer
+                            format: int32
+                            minimum: 1
+                            maximum: 10000
+                            description: "Fewest replicas. Left out: the minimum of the HPA or ScaledObject, which holds in any case; without one, the replicas that the workload had."
+                          maxReplicas:
+                            type: integer
+                            format: int32
+                            minimum: 1
+                            maximum: 10000
+                            description: Most replicas that are asked for. The maximum of the HPA or ScaledObject holds too; without one this must be set.
+                          startup:
+                            type: string
+                            maxLength: 32
+                            pattern: ^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
+                            x-kubernetes-validations:
+                              - rule: self.matches(r'^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$') && duration(self) >= duration('1s') && duration(self) <= duration('15m')
+                                message: must be a duration from 1s to 15m, such as 90s or 1h30m
+                            description: "From the creation of a pod until it is Ready: so far the forecast looks ahead. Left out: as long as its pods took."
+                          expiry:
+                            type: string
+                            maxLength: 32
+                            pattern: ^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
+                            x-kubernetes-validations:
+                              - rule: self.matches(r'^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$') && duration(self) >= duration('30s') && duration(self) <= duration('1h')
+                                message: must be a duration from 30s to 1h, such as 90s or 1h30m
+                            description: "A floor that is not renewed for so long is given back. Left out: 5m."
+                          behavior:
+                            type: object
+                            properties:
+                              scaleUp:
+                                type: object
+                                properties:
+                                  stabilizationWindowSeconds:
+                                    type: integer
+                                    format: int32
+                                    minimum: 0
+                                    maximum: 3600
+                                    description: "How long the need must have lasted. Left out: 0 up, 600 down."
+                                  selectPolicy:
+                                    type: string
+                                    enum:
+                                      - Max
+                                      - Min
+                                      - Disabled
+                                    description: "Takes the policy that allows most, or least, or allows no change. Left out: Max."
+                                  policies:
+                                    type: array
+                                    items:
+                                      type: object
+                                      properties:
+                                        type:
+                                          type: string
+                                          enum:
+                                            - Pods
+                                            - Percent
+                                          description: What `value` counts.
+                                        value:
+                                          type: integer
+                                          format: int32
+                                          minimum: 1
+                                          description: Greatest change within the period.
+                                        periodSeconds:
+                                          type: integer
+                                          format: int32
+                                          minimum: 1
+                                          maximum: 1800
+                                          description: Length of the period.
+                                      required:
+                                        - type
+                                        - value
+                                        - periodSeconds
+                                    maxItems: 8
+                                    minItems: 1
+                                    x-kubernetes-list-type: atomic
+                                    description: "Greatest changes. Left out: 4 pods or 100 % in 15 s."
+                                description: When replicas are added.
+                              scaleDown:
+                                type: object
+                                properties:
+                                  stabilizationWindowSeconds:
+                                    type: integer
+                                    format: int32
+                                    minimum: 0
+                                    maximum: 3600
+                                    description: "How long the need must have lasted. Left out: 0 up, 600 down."
+                                  selectPolicy:
+                                    type: string
+                                    enum:
+                                      - Max
+                                      - Min
+                                      - Disabled
+                                    description: "Takes the policy that allows most, or least, or allows no change. Left out: Max."
+                                  policies:
+                                    type: array
+                                    items:
+                                      type: object
+                                      properties:
+                                        type:
+                                          type: string
+                                          enum:
+                                            - Pods
+                                            - Percent
+                                          description: What `value` counts.
+                                        value:
+                                          type: integer
+                                          format: int32
+                                          minimum: 1
+                                          description: Greatest change within the period.
+                                        periodSeconds:
+                                          type: integer
+                                          format: int32
+                                          minimum: 1
+                                          maximum: 1800
+                                          description: Length of the period.
+                                      required:
+                                        - type
+                                        - value
+                                        - periodSeconds
+                                    maxItems: 8
+                                    minItems: 1
+                                    x-kubernetes-list-type: atomic
+                                    description: "Greatest changes. Left out: 4 pods or 100 % in 15 s."
+                                description: When replicas go.
+                            description: How fast replicas may change, as in a HorizontalPodAutoscaler.
+                        required:
+                          - slo
+                        x-kubernetes-validations:
+                          - rule: "!has(self.minReplicas) || !has(self.maxReplicas) || self.minReplicas <= self.maxReplicas"
+                            message: "`minReplicas` must not be above `maxReplicas`: swap them"
+                        description: Holds as many replicas ready as the requests to come will need, through whoever owns the replicas. Needs no trigger.
                       timeout:
                         type: string
                         maxLength: 32
@@ -367,15 +536,15 @@ spec:
                     required:
                       - name
                     x-kubernetes-validations:
-                      - rule: "[has(self.restart)].filter(isSet, isSet).size() == 1"
-                        message: "must have exactly one action: `restart`; without settings write `restart: {}`"
+                      - rule: "[has(self.restart), has(self.autoscale)].filter(isSet, isSet).size() == 1"
+                        message: "must have exactly one action: `restart` or `autoscale`; without settings write `restart: {}`"
                   maxItems: 4
                   minItems: 1
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys:
                     - name
                   x-kubernetes-validations:
-                    - rule: self.filter(step, has(step.restart)).size() <= 1
+                    - rule: self.filter(step, has(step.restart)).size() <= 1 && self.filter(step, has(step.autoscale)).size() <= 1
                       message: "must not name the same action in two steps: remove one of them"
                   description: What to do about it; each action at most once.
                 approval:
@@ -766,12 +935,15 @@ spec:
                   description: "The namespaces, by their labels; `kubernetes.io/metadata.name` is the name of each. `{}` selects all, so it must be written. Never selected: namespaces of Kubernetes, that of the operator, and protected ones."
               required:
                 - targets
-                - triggers
                 - actions
                 - namespaceSelector
               x-kubernetes-validations:
                 - rule: "!self.verify.initialDelay.matches(r'^([0-9]+(\\.[0-9]+)?(ms|s|m|h))+$') || self.actions.all(step, !step.settle.matches(r'^([0-9]+(\\.[0-9]+)?(ms|s|m|h))+$') || !step.timeout.matches(r'^([0-9]+(\\.[0-9]+)?(ms|s|m|h))+$') || duration(step.settle) + duration(self.verify.initialDelay) < duration(step.timeout))"
                   message: "`settle` + `verify.initialDelay` must be less than `timeout` of every action: lengthen the timeout or shorten the others"
+                - rule: (self.triggers.size() == 0) == self.actions.all(step, has(step.autoscale))
+                  message: must have `triggers` for actions that heal, such as `restart`, and such an action for `triggers`; `autoscale` alone takes none
+                - rule: self.triggers.size() == 0 || self.targets.all(target, target.apiVersion == 'apps/v1')
+                  message: "must have `apiVersion: apps/v1` in all `targets` to heal: other kinds are only scaled, by a policy without `triggers`"
                 - rule: "!has(self.windows) || self.windows.all(w, !has(w.actions) || w.actions.all(name, self.actions.exists(step, step.name == name)))"
                   message: must name in `windows[].actions` only actions of the policy, by their `name`
               description: What is wanted.

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Everything of one process that speaks to the API server, put together once. */
+import { HOLDS } from './api/replica-hold.ts';
 import type { Config } from './config.ts';
 import type { Clock } from './domain/clock.ts';
 import type { ClusterPort, Leadership } from './domain/cluster.ts';
@@ -34,6 +35,7 @@ import { VERSION } from './version.ts';
 const TOLD_ELSEWHERE: ReadonlySet<string> = new Set([
   CLUSTER_POLICIES.resource,
   APPROVALS.resource,
+  HOLDS.resource,
   'validatingadmissionpolicies',
   'validatingadmissionpolicybindings',
 ]);

@@ -2,8 +2,10 @@
 /**
  * The end of an installation (`--finish`): no pod that is out of its ReplicaSet is forgotten. The operator's
  * Deployment goes first, so that nothing new begins. Then each such pod is evicted when its replacement is Ready,
- * else given back. Whatever fails is tried again, and in the end left and told: an uninstall must come to its end.
+ * else given back, and so is every floor on an autoscaler.
+ * Whatever fails is tried again, and in the end left and told: an uninstall must come to its end.
  */
+import { HOLDS } from './api/replica-hold.ts';
 import type { Config } from './config.ts';
 import type { Clock } from './domain/clock.ts';
 import type { ClusterPort } from './domain/cluster.ts';
@@ -11,6 +13,7 @@ import { RELEASED } from './domain/marks.ts';
 import { actions } from './execute/actions/index.ts';
 import { HASH } from './execute/actions/restart/fit.ts';
 import { readList } from './execute/gather/reads.ts';
+import { endHold, releaseFloors } from './execute/holds/release.ts';
 import { recoverPod } from './execute/recover.ts';
 import type { Log } from './instrumentation/log.ts';
 import { systemClock } from './instrumentation/system-clock.ts';
@@ -20,6 +23,8 @@ import { createTransport } from './kube/transport/transport.ts';
 import { withoutTerm } from './kube/write-guard.ts';
 import { scopedLists } from './loop/scoped-lists.ts';
 import { observedPods } from './objects/ownership.ts';
+import { parseReplicaHold } from './objects/parse-kinds.ts';
+import { listAt } from './objects/raw-json.ts';
 import { VERSION } from './version.ts';
 
 /** The chart ends the Job after 100 s. */
@@ -78,7 +83,19 @@ const seeToPods = async ({ cluster, clock, log }: FinishPorts): Promise<readonly
   return left;
 };
 
-/** Removes the operator, then sees to its pods until none is left or the time is over. */
+/** Gives back once what autoscaling holds; returns what is still to do, in words. */
+const seeToHolds = async (ports: FinishPorts): Promise<readonly string[]> => {
+  const left = [...(await releaseFloors(ports, () => true))];
+  const reply = await ports.cluster.send({ verb: 'list', ...HOLDS });
+  if (reply.kind === 'refused' && reply.status === 404) return left;
+  if (reply.kind !== 'ok') return [...left, reply.message];
+  for (const hold of listAt(reply.body, 'items').map(parseReplicaHold)) {
+    if (hold !== null) left.push(...(await endHold(ports, hold)));
+  }
+  return left;
+};
+
+/** Removes the operator, then sees to its pods and floors until none is left or the time is over. */
 export const finish = async (ports: FinishPorts, deployment: Deployment): Promise<void> => {
   const { clock, log } = ports;
   const [over, done] = [new AbortController(), new AbortController()];
@@ -87,7 +104,10 @@ export const finish = async (ports: FinishPorts, deployment: Deployment): Promis
   const cluster: ClusterPort = { send: (request) => ports.cluster.send(request, signal) };
   await removeOperator({ cluster, clock, log }, deployment, signal);
   for (;;) {
-    const left = await seeToPods({ cluster, clock, log });
+    const left = [
+      ...(await seeToPods({ cluster, clock, log })),
+      ...(await seeToHolds({ cluster, clock, log })),
+    ];
     if (left.length === 0) log.info('nothing is left to do');
     else if (signal.aborted) log.error('not all could be done', { detail: left.join('; ') });
     else {

@@ -45,6 +45,10 @@ export const observeLoop = (metrics: Metrics, onFenced: () => void): LoopObserve
       phase: phaseOf(record),
     }),
   noticed: (format, result) => metrics.notices.inc({ format, result }),
+  scaling: (rows) => {
+    metrics.wantedReplicas.reset();
+    for (const { wanted, ...labels } of rows) metrics.wantedReplicas.set(labels, wanted);
+  },
   coverage: (counts) => {
     for (const [signal, states] of Object.entries(counts)) {
       for (const [state, count] of Object.entries(states)) {

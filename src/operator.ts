@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /** One process: telemetry threads, access to the API server, executor, loop, health endpoints. */
+
 import { randomUUID } from 'node:crypto';
 import { hostname } from 'node:os';
+import { chargesOf } from './api/replica-hold.ts';
 import { type ClusterAccess, createClusterAccess } from './cluster-access.ts';
 import type { Config } from './config.ts';
 import { Executor } from './execute/executor.ts';
@@ -91,6 +93,7 @@ const createLoop = (
         watches.changed('healingapprovals', namespace, signal),
       neighbours: (namespace) => watches.neighbours(namespace),
       hasInvariants: () => watches.hasInvariants(),
+      holds: (namespace) => chargesOf(watches.state.holds(namespace)),
     },
     { operatorNamespace: config.namespace, operatorMaxMode: config.maxMode, writeDeadlineMs },
   );

@@ -6,12 +6,15 @@
  * Four scopes: what is granted in each watched namespace (or in all), what is granted cluster-wide in
  * any case, what besides where all namespaces are watched, and what in the operator's own namespace.
  */
+
 import { BOUND_KINDS } from './api/binding.ts';
+import { HOLDS } from './api/replica-hold.ts';
 import type { RbacRule } from './execute/action.ts';
 import { actions } from './execute/actions/index.ts';
 import { admissionPlace } from './execute/approval/admission-policy.ts';
 import { APPROVALS, CLUSTER_POLICIES, INVARIANTS, WATCHED } from './loop/cluster-state.ts';
 import { EVENTS } from './loop/controllers/event-watch.ts';
+import { SCALERS } from './objects/replica-owner.ts';
 
 /** A rule with its reason. */
 export interface Grant extends RbacRule {
@@ -38,9 +41,37 @@ const watches = (isNamespaced: boolean): readonly Grant[] =>
 
 const whileGathering = 'Read live before each decision.';
 
+const scaling: readonly Grant[] = [
+  {
+    apiGroups: OWN,
+    resources: [HOLDS.resource],
+    verbs: ['get', 'list', 'watch', 'create', 'delete'],
+    why: 'One for each workload that is scaled.',
+  },
+  {
+    apiGroups: OWN,
+    resources: [`${HOLDS.resource}/status`],
+    verbs: ['patch'],
+    why: 'Each change of replicas is written before it is sent.',
+  },
+  ...SCALERS.map(({ place: { group, resource } }) => ({
+    apiGroups: [group],
+    resources: [resource],
+    verbs: ['list', 'patch'],
+    why: 'The action autoscale raises their minimum.',
+  })),
+  {
+    apiGroups: ['apps'],
+    resources: ['deployments/scale', 'statefulsets/scale'],
+    verbs: ['patch'],
+    why: 'The action autoscale, where no autoscaler owns the replicas.',
+  },
+];
+
 /** Granted in each watched namespace. */
 const watched: readonly Grant[] = [
   ...watches(true),
+  ...scaling,
   { apiGroups: [''], resources: ['pods'], verbs: ['get', 'list'], why: whileGathering },
   {
     apiGroups: ['apps'],

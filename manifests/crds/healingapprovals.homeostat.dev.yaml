@@ -75,7 +75,7 @@ spec:
                       minLength: 1
                       maxLength: 253
                       pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
-                      description: Name of the HealingAction.
+                      description: Name of the HealingAction or ReplicaHold.
                     uid:
                       type: string
                       minLength: 1

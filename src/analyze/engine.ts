@@ -7,6 +7,7 @@
  * Whoever runs it calls `apply` and `bind` when objects and policies change, `ingest` for each batch, and
  * `analyse` when a round is due.
  */
+
 import type {
   AnalysisAnswer,
   AnalysisQuery,
@@ -27,6 +28,7 @@ import type { ServiceRedRow } from '../domain/service-graph.ts';
 import type { Batch, ResourceReading, Sink, SinkAnswer } from '../domain/telemetry.ts';
 import { countedOnce } from '../knowledge/counted-once.ts';
 import { CoverageBook } from '../knowledge/coverage.ts';
+import { readDemand } from '../knowledge/demand/read-demand.ts';
 import { reportToSender } from '../knowledge/drop-reason.ts';
 import { countLogs, type Metric, measure, type Speaker } from '../knowledge/metrics/measure.ts';
 import type { MetricView, Window } from '../knowledge/metrics/metric-view.ts';
@@ -240,6 +242,7 @@ export class AnalysisEngine {
     },
     served: (query) => ({ kind: query.kind, ...this.#servedBy(query) }),
     measured: (query) => ({ kind: query.kind, ...this.#measured(query) }),
+    demand: (query) => ({ kind: query.kind, figure: readDemand(this.#store, this.#traces, query) }),
     graph: (query) => {
       const { value, omitted } = readGraph(this.#traces, query);
       return { kind: query.kind, graph: value, omitted };

@@ -4,6 +4,7 @@
  * statement that it could not be read. `execute` gathers it, the guards of `plan` judge it; it stands
  * here because neither may import the other.
  */
+
 import type { UnixMs } from '../domain/clock.ts';
 import type { Fact } from '../domain/fact.ts';
 import type {
@@ -17,6 +18,7 @@ import type {
   RivalPolicy,
   WorkloadFacts,
 } from '../domain/healing.ts';
+import type { Charge } from '../domain/scaling.ts';
 import type { BlockReason } from '../domain/verdict.ts';
 import type { BoundObjects, BoundTelemetry } from './binding.ts';
 import type { HealingPolicy, Mode } from './healing-policy.ts';
@@ -80,6 +82,8 @@ export interface GatheredFacts {
   readonly stormEndedAtMs: Fact<UnixMs | null>;
   /** All records of the namespace. */
   readonly records: Fact<readonly ActionSummary[]>;
+  /** When the holds of the namespace began, as the watch has seen it. */
+  readonly holds?: readonly Charge[] | undefined;
   readonly corroboration: Fact<CorroborationSeries>;
   readonly rivals: Fact<readonly RivalPolicy[]>;
   readonly gates: Fact<Gates>;

@@ -7,6 +7,7 @@
 import { z } from 'zod';
 import { COVERAGE_STATES } from '../domain/coverage.ts';
 import { durationMs } from '../domain/duration.ts';
+import { autoscale } from './autoscale.ts';
 import {
   type Choosable,
   type Chosen,
@@ -39,10 +40,27 @@ export type Mode = (typeof MODES)[number];
 /** Tells whether something is changed in the cluster in a mode, be it after a person has said yes. */
 export const isActingMode = (mode: Mode | null): boolean => mode === 'Approve' || mode === 'Auto';
 
+const APPS = 'apps/v1';
+
 const targetSchema = ruled(
   z.object({
     name: nameSchema.describe('Name of the target inside the policy.'),
     ...selectionFields,
+    apiVersion: z
+      .string()
+      .max(64)
+      .regex(/^([a-z0-9][-a-z0-9.]*\/)?v[0-9][a-z0-9]*$/, {
+        error: 'must be an API version such as apps/v1',
+      })
+      .default(APPS)
+      .describe('API version of the workloads.'),
+    kind: z
+      .string()
+      .min(1)
+      .max(63)
+      .describe(
+        'Deployment or StatefulSet; in a policy that only scales, any kind with the scale subresource.',
+      ),
     exclude: z
       .object({
         names: setOf(objectNameSchema, { max: 32 }).describe('Names of workloads.'),
@@ -54,6 +72,15 @@ const targetSchema = ruled(
       .describe('Containers that are watched; all when left out.'),
   }),
   selectionRule,
+  {
+    cel: `self.apiVersion == '${APPS}' ? self.kind in ['Deployment', 'StatefulSet'] : has(self.resourceName)`,
+    holds: ({ apiVersion, kind, resourceName }) =>
+      apiVersion === APPS
+        ? selectionFields.kind.safeParse(kind).success
+        : resourceName !== undefined,
+    message:
+      '`kind` must be "Deployment" or "StatefulSet"; for `autoscale` name one of another kind by its `apiVersion` and `resourceName`',
+  },
   {
     cel: '!has(self.resourceName) || !has(self.exclude) || !(self.resourceName in self.exclude.names)',
     holds: ({ resourceName, exclude }) =>
@@ -229,9 +256,9 @@ const specSchema = (trigger: z.ZodType<PolicyTrigger>, steps: z.ZodType<PolicyAc
       targets: listBy('name', targetSchema, { min: 1, max: 32 }).describe(
         'Workloads of the namespace of the policy.',
       ),
-      triggers: listBy('name', trigger, { min: 1, max: 32 }).describe(
-        'What to watch for; any of them suffices.',
-      ),
+      triggers: listBy('name', trigger, { max: 32 })
+        .default([])
+        .describe('What to watch for; any of them suffices. `autoscale` needs none.'),
       actions: steps.describe('What to do about it; each action at most once.'),
       approval: approvalSchema.optional().describe('How a person is asked, in mode Approve.'),
       windows: listBy('name', maintenanceWindowSchema, { min: 1, max: 16 })
@@ -258,6 +285,19 @@ const specSchema = (trigger: z.ZodType<PolicyTrigger>, steps: z.ZodType<PolicyAc
         '`settle` + `verify.initialDelay` must be less than `timeout` of every action: lengthen the timeout or shorten the others',
     },
     {
+      cel: '(self.triggers.size() == 0) == self.actions.all(step, has(step.autoscale))',
+      holds: ({ triggers, actions }) =>
+        (triggers.length === 0) === actions.every((step) => autoscale.id in step),
+      message:
+        'must have `triggers` for actions that heal, such as `restart`, and such an action for `triggers`; `autoscale` alone takes none',
+    },
+    {
+      cel: `self.triggers.size() == 0 || self.targets.all(target, target.apiVersion == '${APPS}')`,
+      holds: ({ triggers, targets }) =>
+        triggers.length === 0 || targets.every(({ apiVersion }) => apiVersion === APPS),
+      message: `must have \`apiVersion: ${APPS}\` in all \`targets\` to heal: other kinds are only scaled, by a policy without \`triggers\``,
+    },
+    {
       cel: '!has(self.windows) || self.windows.all(w, !has(w.actions) || w.actions.all(name, self.actions.exists(step, step.name == name)))',
       holds: ({ actions, windows = [] }) =>
         windows.every(
@@ -273,7 +313,7 @@ const specSchema = (trigger: z.ZodType<PolicyTrigger>, steps: z.ZodType<PolicyAc
  * `api` must not import `analyze` and `execute`.
  */
 export const policySpecSchema = ({ detectors, actions }: PolicyChoices) =>
-  specSchema(triggerSchema(detectors), stepsSchema(actions));
+  specSchema(triggerSchema(detectors), stepsSchema([...actions, autoscale]));
 
 /**
  * Schema of a `HealingPolicy.spec` that the API server has taken. It has judged the detectors and

@@ -3,6 +3,7 @@
  * The kinds of the API group: what stands in their CustomResourceDefinitions besides the schemas of
  * spec and status. The detectors and actions that a policy can name come in as an argument.
  */
+
 import type { z } from 'zod';
 import type { Choosable } from './choice.ts';
 import { clusterPolicySpecSchema, clusterPolicyStatusSchema } from './cluster-healing-policy.ts';
@@ -15,11 +16,12 @@ import {
 } from './healing-policy.ts';
 import { anyIncidentSpecSchema, incidentStatusSchema } from './incident.ts';
 import { invariantSpecSchema, invariantStatusSchema } from './invariant-spec.ts';
+import { replicaHoldSpecSchema, replicaHoldStatusSchema } from './replica-hold.ts';
 
 /** A column of `kubectl get`. */
 export interface PrinterColumn {
   readonly name: string;
-  readonly type: 'string' | 'integer' | 'date';
+  readonly type: 'string' | 'integer' | 'number' | 'date';
   readonly jsonPath: string;
   readonly description: string;
   /** 1: shown by `-o wide` only. */
@@ -331,6 +333,37 @@ const invariantSpec = ({ invariants }: Choices): Kind => ({
   selectable: ['.spec.enforcement'],
 });
 
+const column = (
+  name: string,
+  type: PrinterColumn['type'],
+  jsonPath: string,
+  description: string,
+): PrinterColumn => ({ name, type, jsonPath, description });
+
+const replicaHold: Kind = {
+  kind: 'ReplicaHold',
+  plural: 'replicaholds',
+  singular: 'replicahold',
+  shortName: 'rhold',
+  scope: 'Namespaced',
+  description:
+    'ReplicaHold records how one policy scales one workload: demand, forecast, what is held, and each change before it is sent. Only the operator writes it.',
+  spec: replicaHoldSpecSchema.describe('What it is about; never changes.'),
+  status: replicaHoldStatusSchema.describe('What is seen, decided and held.'),
+  columns: [
+    column('Owner', 'string', '.status.owner', 'Who owns the replicas.'),
+    column('Demand', 'number', '.status.demand.present', 'Requests a second.'),
+    column('Expected', 'number', '.status.demand.expected', 'Requests a second soon.'),
+    column('Wanted', 'integer', '.status.wanted', 'Replicas held, advised or simulated.'),
+    column('Replicas', 'integer', '.status.replicas', 'Replicas that it has.'),
+    column('Phase', 'string', '.status.phase', 'What is done.'),
+    column('Reason', 'string', '.status.reason', 'What decided.'),
+    { ...column('Message', 'string', '.status.message', 'Why, for people.'), priority: 1 },
+    AGE,
+  ],
+  selectable: ['.spec.policyRef.name', '.spec.workload.name', '.status.phase'],
+};
+
 /** What can be chosen in the objects of this process. */
 export interface Choices extends PolicyChoices {
   /** What an InvariantSpec can name. */
@@ -345,4 +378,5 @@ export const kinds = (choices: Choices): readonly Kind[] => [
   healingPolicy(choices),
   incident,
   invariantSpec(choices),
+  replicaHold,
 ];

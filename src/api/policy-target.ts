@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
+
 import type { WorkloadFacts } from '../domain/healing.ts';
+import { autoscale } from './autoscale.ts';
 import {
   detectorOf,
   type HealingPolicy,
@@ -54,15 +56,24 @@ export const selectingTarget = (
 const isActing = ({ spec }: Pick<HealingPolicy, 'spec'>): boolean =>
   isActingMode(spec.mode) && !spec.suspend && spec.pauseRequests.length === 0;
 
-/** Lists the policies besides one that may act on any of these workloads, whatever their priority. */
+/** What a policy may do; one that heals a workload and one that scales it are no rivals. */
+export const CONCERNS = {
+  heals: ({ spec }: Pick<HealingPolicy, 'spec'>): boolean => spec.triggers.length > 0,
+  scales: ({ spec }: Pick<HealingPolicy, 'spec'>): boolean =>
+    spec.actions.some((step) => autoscale.id in step),
+} as const;
+
+/** Lists the policies besides one that may do the same to any of these workloads, whatever their priority. */
 export const rivalPolicies = (
   policies: readonly HealingPolicy[],
   policyUid: string,
   workloads: readonly Targetable[],
+  doesTheSame = CONCERNS.heals,
 ): readonly HealingPolicy[] =>
   policies.filter(
     (other) =>
       other.metadata.uid !== policyUid &&
       isActing(other) &&
+      doesTheSame(other) &&
       workloads.some((workload) => selectingTarget(other, workload) !== undefined),
   );

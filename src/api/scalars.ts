@@ -59,6 +59,15 @@ export const countOrPercentSchema = ruled(
   },
 );
 
+const PERCENTAGE = /^(100|[0-9]{1,2}(\.[0-9]{1,3})?)%$/;
+const A_PERCENTAGE = 'must be a percentage with its sign, such as 1% or 0.5%';
+
+/** Schema of a percentage that need not be whole. */
+export const percentageSchema = ruled(
+  z.string().max(8, { error: A_PERCENTAGE }).regex(PERCENTAGE, { error: A_PERCENTAGE }),
+  { cel: `self.matches(r'${PERCENTAGE.source}')`, holds: () => true, message: A_PERCENTAGE },
+);
+
 /** A count or a percentage. */
 export type CountOrPercent = z.output<typeof countOrPercentSchema>;
 

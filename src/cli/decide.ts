@@ -17,7 +17,8 @@ const AWAITED = 'status.phase=AwaitingApproval';
 const waiting = async (cluster: Cluster, namespace?: string): Promise<readonly KubeObject[]> => {
   const reading = await cluster.list({ type: KINDS.actions, namespace, fieldSelector: AWAITED });
   if (reading.missing !== '') throw new Failure(EXIT.finding, reading.missing);
-  return reading.items;
+  const holds = await cluster.list({ type: KINDS.holds, namespace, fieldSelector: AWAITED });
+  return [...reading.items, ...holds.items];
 };
 
 /** Names of the actions that can be decided. */
@@ -39,10 +40,21 @@ const tellWhere = async (cluster: Cluster, name: string): Promise<void> => {
   );
 };
 
+/** Reads a HealingAction, else the ReplicaHold of that name. */
+const recordOf = async (
+  cluster: Cluster,
+  { namespace, name }: Readonly<Record<'namespace' | 'name', string>>,
+): Promise<KubeObject | null> => {
+  const action = await cluster.get(KINDS.actions, { namespace, name });
+  if (action !== null) return action;
+  const { items } = await cluster.list({ type: KINDS.holds, namespace });
+  return items.find(({ metadata }) => metadata.name === name) ?? null;
+};
+
 const awaitedAction = async (cluster: Cluster, said: string): Promise<KubeObject> => {
   const { namespace } = cluster;
   const name = said.split('/').at(-1) ?? '';
-  const action = await cluster.get(KINDS.actions, { namespace, name });
+  const action = await recordOf(cluster, { namespace, name });
   const phase = textAt(action, 'status', 'phase');
   if (action !== null && phase === 'AwaitingApproval') return action;
   if (action === null) await tellWhere(cluster, name);
@@ -66,7 +78,7 @@ const heard = async (cluster: Cluster, approval: KubeObject): Promise<KubeObject
 /** What the action itself says it waits for, besides the question how to approve it; empty: nothing. */
 const obstacle = async (cluster: Cluster, action: KubeObject): Promise<string> => {
   const { name, namespace = '' } = action.metadata;
-  const now = await cluster.get(KINDS.actions, { namespace, name });
+  const now = await recordOf(cluster, { namespace, name });
   return textAt(now, 'status', 'message').replace(/(?:^|; )to approve [\s\S]*$/, '');
 };
 

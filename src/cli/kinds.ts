@@ -21,6 +21,7 @@ export const KINDS = {
   policies: own('healingpolicies', 'HealingPolicy'),
   clusterPolicies: own('clusterhealingpolicies', 'ClusterHealingPolicy', false),
   invariants: own('invariantspecs', 'InvariantSpec'),
+  holds: own('replicaholds', 'ReplicaHold'),
   incidents: own('incidents', 'Incident'),
   daemonSets: type('apps', 'v1', ['daemonsets', 'DaemonSet']),
   events: type('', 'v1', ['events', 'Event']),

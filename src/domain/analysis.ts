@@ -3,6 +3,7 @@
  * The messages between the main thread and the analysis worker. Object deltas and bindings go in,
  * evidence and answered queries come out; a view never crosses.
  */
+
 import type { UnixMs } from './clock.ts';
 import type { WorkloadCoverage } from './coverage.ts';
 import type { ObjectDelta, ServiceDelta, WorkloadRef } from './entity.ts';
@@ -10,6 +11,7 @@ import type { Evidence, TriggerRef } from './evidence.ts';
 import type { Fact } from './fact.ts';
 import type { ServedRequests } from './healing.ts';
 import type { Figures } from './measured.ts';
+import type { DemandFigure, DemandQuestion } from './scaling.ts';
 import type { RedRow, ServiceGraph, ServiceRedRow } from './service-graph.ts';
 import type { GaugeQuantity, ResourceReading } from './telemetry.ts';
 
@@ -117,6 +119,11 @@ interface Queries {
       readonly attributes: Readonly<Record<string, string>>;
     };
     readonly answer: { readonly all: Fact<Figures>; readonly others: Fact<Figures> | null };
+  };
+  /** What is demanded of a workload. Its spans are counted from the first such question on. */
+  readonly demand: {
+    readonly asks: DemandQuestion;
+    readonly answer: { readonly figure: Fact<DemandFigure> };
   };
   /** The service graph of a time. */
   readonly graph: {

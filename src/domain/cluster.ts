@@ -11,13 +11,13 @@ export interface ApiRequest {
   /** API group, empty for the core group. */
   readonly group: string;
   readonly version: string;
-  /** Plural resource name, for example `pods`. */
+  /** Plural resource name, for example `pods`; empty: asks which resources the version has. */
   readonly resource: string;
   /** Absent for cluster-scoped resources, and for a list over all namespaces. */
   readonly namespace?: string;
   /** Absent for `list` and for `create` of a main resource. */
   readonly name?: string;
-  readonly subresource?: 'status' | 'eviction';
+  readonly subresource?: 'status' | 'scale' | 'eviction';
   readonly body?: unknown;
   /** For `patch`: merge (RFC 7396) or json (RFC 6902). */
   readonly patchType?: 'merge' | 'json';

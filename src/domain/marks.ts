@@ -25,6 +25,11 @@ export const MAX_MODE = 'homeostat.dev/max-mode';
  */
 export const RELEASED = 'homeostat.dev/released';
 
+/** Annotation that we set on an autoscaler whose minimum we have raised: what was there before, and until when. */
+export const FLOOR = 'homeostat.dev/floor';
+/** Label beside it, by which all such autoscalers are found. */
+export const HELD = 'homeostat.dev/held';
+
 /** Namespaces of Kubernetes itself. */
 const SYSTEM_NAMESPACES: ReadonlySet<string> = new Set([
   'kube-system',

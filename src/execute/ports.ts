@@ -4,6 +4,7 @@
  * a judge, the API server as a port, time as a clock, so that the operator and the tests on a
  * virtual clock run the same code.
  */
+
 import type { Binding } from '../api/binding.ts';
 import type { GatheredFacts, InvariantNeed, RehearsalAnswer } from '../api/gathered-facts.ts';
 import type { HealingAction, RecordedInvariant } from '../api/healing-action.ts';
@@ -14,6 +15,7 @@ import type { Clock, UnixMs } from '../domain/clock.ts';
 import type { ApiReply, ClusterPort, Leadership } from '../domain/cluster.ts';
 import type { Fact } from '../domain/fact.ts';
 import type { PodFacts } from '../domain/healing.ts';
+import type { Charge } from '../domain/scaling.ts';
 import type { Verdict } from '../domain/verdict.ts';
 import type { ResourceMetrics } from '../knowledge/resource-metrics.ts';
 import type { Preconditions } from './action.ts';
@@ -65,6 +67,8 @@ export interface ExecutionPorts {
   readonly neighbours?: (namespace: string) => Promise<Neighbours | null>;
   /** False: the API server does not know the kind InvariantSpec, so there can be none. Asked when they may not be read. */
   readonly hasInvariants?: () => Promise<boolean>;
+  /** When the holds of a namespace began; missing: there are none. */
+  readonly holds?: (namespace: string) => readonly Charge[];
 }
 
 /** Pods as the watches saw them, proven to be a few seconds old at most; `null` instead: not proven. */

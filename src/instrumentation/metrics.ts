@@ -3,7 +3,7 @@ import { Counter, collectDefaultMetrics, Gauge, Histogram, Registry } from 'prom
 
 /**
  * The operator's own metrics. Names are `homeostat_<noun>_<unit>`; every label value comes from a
- * closed list, so cardinality is bounded by construction.
+ * closed list or names an object that a policy selects, so cardinality is bounded by construction.
  */
 export const createMetrics = () => {
   const registers = [new Registry()];
@@ -27,6 +27,11 @@ export const createMetrics = () => {
       'homeostat_workloads_covered',
       'Workloads by kind of telemetry and whether it comes: Present, Stale, Absent, Unknown.',
       ['signal', 'state'],
+    ),
+    wantedReplicas: gauge(
+      'homeostat_wanted_replicas',
+      'Replicas that `autoscale` holds, advises or simulates; told by the leader.',
+      ['namespace', 'kind', 'workload', 'policy', 'mode'],
     ),
     evidence: counter('homeostat_evidence_total', 'Evidence by detector and class.', [
       'detector',

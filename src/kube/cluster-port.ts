@@ -2,7 +2,13 @@
 import type { ApiReply, ClusterPort, ApiRequest as PortRequest } from '../domain/cluster.ts';
 import { refusalCause } from '../domain/refusal-cause.ts';
 import { ApiError, apiErrorFromStatus } from './api-error.ts';
-import { collectionPath, type KubeObject, objectPath, type ResourceType } from './resource.ts';
+import {
+  collectionPath,
+  groupPath,
+  type KubeObject,
+  objectPath,
+  type ResourceType,
+} from './resource.ts';
 import type { ApiRequest, Method, Transport } from './transport/transport.ts';
 import { readPages } from './watch/list.ts';
 import type { Guard } from './write-guard.ts';
@@ -24,6 +30,7 @@ const PATCH_TYPES = {
 const isRead = (request: PortRequest): boolean => request.verb === 'get' || request.verb === 'list';
 
 function pathOf(request: PortRequest): string {
+  if (request.resource === '') return groupPath(request.group, request.version);
   const type: ResourceType = {
     group: request.group,
     version: request.version,

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 import type { HealingAction } from '../api/healing-action.ts';
 import type { HealingApproval, HealingApprovalStatus } from '../api/healing-approval.ts';
+import type { ReplicaHold } from '../api/replica-hold.ts';
 import { durationMs } from '../domain/duration.ts';
 import { deletion } from '../execute/protocol/expire.ts';
-import { phaseOf } from '../execute/protocol/record.ts';
 import type { LoopPorts } from './ports.ts';
 import { writeStatus } from './write-status.ts';
 
@@ -17,13 +17,13 @@ const UNDECIDED: ReadonlySet<string> = new Set(['Planned', 'AwaitingApproval']);
 /** What became of an approval; `null`: that is not known yet. */
 const resultOf = (
   { metadata, spec }: HealingApproval,
-  record: HealingAction | undefined,
+  record: HealingAction | ReplicaHold | undefined,
 ): HealingApprovalStatus | null => {
   const { name, uid } = spec.actionRef;
   if (record === undefined) {
     return { result: 'Ignored', message: `there is no HealingAction ${name} with the uid ${uid}` };
   }
-  const phase = phaseOf(record);
+  const phase = record.status?.phase ?? 'Planned';
   if (UNDECIDED.has(phase)) return null;
   const { approval } = record.status ?? {};
   if (approval?.name === metadata.name) return { result: 'Counted' };
@@ -39,7 +39,7 @@ type Ports = Pick<LoopPorts, 'state' | 'clock' | 'cluster' | 'log'>;
 const tell = async (
   { clock, cluster, log }: Ports,
   approval: HealingApproval,
-  record: HealingAction | undefined,
+  record: HealingAction | ReplicaHold | undefined,
 ): Promise<void> => {
   const { metadata, spec, status } = approval;
   const ageMs = clock.wallMs() - Date.parse(metadata.creationTimestamp);
@@ -66,7 +66,12 @@ const tell = async (
 export const tellApprovers = async (ports: Ports, signal: AbortSignal): Promise<void> => {
   const approvals = ports.state.approvals();
   if (approvals.length === 0) return;
-  const records = new Map(ports.state.actions().map((record) => [record.metadata.uid, record]));
+  const records = new Map(
+    [...ports.state.actions(), ...ports.state.holds()].map((record) => [
+      record.metadata.uid,
+      record,
+    ]),
+  );
   for (const approval of approvals) {
     if (signal.aborted) return;
     await tell(ports, approval, records.get(approval.spec.actionRef.uid));

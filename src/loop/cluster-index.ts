@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
+
 import type { ClusterHealingPolicy, NamespaceFacts } from '../api/cluster-healing-policy.ts';
 import type { HealingAction } from '../api/healing-action.ts';
 import type { HealingApproval } from '../api/healing-approval.ts';
 import type { HealingPolicy } from '../api/healing-policy.ts';
 import type { Incident, Violation } from '../api/incident.ts';
 import type { InvariantSpec } from '../api/invariant-spec.ts';
+import type { ReplicaHold } from '../api/replica-hold.ts';
 import type { ServiceFacts } from '../domain/entity.ts';
 import type { WorkloadFacts } from '../domain/healing.ts';
 import { parseIncident, parseViolation } from '../objects/parse-incident.ts';
@@ -16,6 +18,7 @@ import {
   parseHealingApproval,
   parseHealingPolicy,
   parseInvariantSpec,
+  parseReplicaHold,
 } from '../objects/parse-kinds.ts';
 import {
   controllerOf,
@@ -63,6 +66,7 @@ export class ClusterIndex implements ClusterState {
   readonly #approvals = new Shelf<HealingApproval>();
   readonly #invariants = new Shelf<InvariantSpec>();
   readonly #violations = new Shelf<Violation>();
+  readonly #holds = new Shelf<ReplicaHold>();
   readonly #namespaces = new Shelf<NamespaceFacts>();
   readonly #services = new Shelf<ServiceFacts>();
   readonly #deployments = new Shelf<WorkloadFacts>();
@@ -94,6 +98,9 @@ export class ClusterIndex implements ClusterState {
     },
     invariantspecs: ({ namespace, name }, object) => {
       this.#invariants.set(namespace, name, object && parseInvariantSpec(object));
+    },
+    replicaholds: ({ namespace, name }, object) => {
+      this.#holds.set(namespace, name, object && parseReplicaHold(object));
     },
     healingapprovals: ({ namespace, name }, object) => {
       this.#approvals.set(namespace, name, object && parseHealingApproval(object));
@@ -168,6 +175,14 @@ export class ClusterIndex implements ClusterState {
 
   violations(): readonly Violation[] {
     return this.#violations.list();
+  }
+
+  holds(namespace?: string): readonly ReplicaHold[] {
+    return this.#holds.list(namespace);
+  }
+
+  namespace(name: string): NamespaceFacts | undefined {
+    return this.#namespaces.get('', name);
   }
 
   namespaceAnnotations(name: string): Readonly<Record<string, string>> | null {

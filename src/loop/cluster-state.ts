@@ -4,12 +4,14 @@
  * from it alone, every decision gathers live facts first. Lists are the same array until something in
  * them changes, so whoever computes from one need not do so again.
  */
-import type { ClusterHealingPolicy } from '../api/cluster-healing-policy.ts';
+
+import type { ClusterHealingPolicy, NamespaceFacts } from '../api/cluster-healing-policy.ts';
 import type { HealingAction } from '../api/healing-action.ts';
 import type { HealingApproval } from '../api/healing-approval.ts';
 import type { HealingPolicy } from '../api/healing-policy.ts';
 import type { Incident, Violation } from '../api/incident.ts';
 import type { InvariantSpec } from '../api/invariant-spec.ts';
+import { HOLDS, type ReplicaHold } from '../api/replica-hold.ts';
 import type { ServiceFacts } from '../domain/entity.ts';
 import type { WorkloadFacts } from '../domain/healing.ts';
 import type { FaultyPolicy } from '../objects/parse-kinds.ts';
@@ -43,8 +45,11 @@ export const INVARIANTS = {
   namespaced: true,
 } as const;
 
+/** Only autoscaling needs them. */
+export const REPLICA_HOLDS = { ...HOLDS, kind: 'ReplicaHold', namespaced: true } as const;
+
 /** What healing does without: see `OptionalWatch`. */
-export const OPTIONAL = [CLUSTER_POLICIES, APPROVALS, INVARIANTS] as const;
+export const OPTIONAL = [CLUSTER_POLICIES, APPROVALS, INVARIANTS, REPLICA_HOLDS] as const;
 
 /** The collections that are always watched, by plural resource name. */
 export const WATCHED = [
@@ -108,6 +113,9 @@ export interface ClusterState {
   invariants(): readonly InvariantSpec[];
   /** Incidents about these, of all namespaces. */
   violations(): readonly Violation[];
+  holds(namespace?: string): readonly ReplicaHold[];
+  /** `undefined`: not seen. */
+  namespace(name: string): NamespaceFacts | undefined;
   /** Annotations of a namespace; `null`: not seen. */
   namespaceAnnotations(name: string): Readonly<Record<string, string>> | null;
   workloads(namespace: string): readonly WorkloadFacts[];

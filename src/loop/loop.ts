@@ -8,6 +8,7 @@
  *
  * A round never overlaps another; records are driven beside the rounds, and so is whatever takes long.
  */
+
 import type { ContainerDecision, DecisionFilter } from '../api/container-decision.ts';
 import { tellApprovers } from './approvals.ts';
 import { Bindings } from './bindings.ts';
@@ -24,6 +25,7 @@ import { PolicyStatuses } from './policies.ts';
 import type { LoopOptions, LoopPorts } from './ports.ts';
 import { Refusals } from './refusals.ts';
 import { ResourceMetricsPoll } from './resource-metrics-poll.ts';
+import { Scaling } from './scaling/scaling.ts';
 import type { WatchedPolicy } from './targets.ts';
 import { CoveragePoll } from './telemetry-coverage.ts';
 
@@ -46,6 +48,7 @@ export class Loop {
   readonly #decisions: Decisions;
   readonly #drives: Drives;
   readonly #healing: Healing;
+  readonly #scaling: Scaling;
   readonly #policies: PolicyStatuses;
   readonly #invariants: InvariantStatuses;
   readonly #coverage: CoveragePoll;
@@ -63,10 +66,12 @@ export class Loop {
     const parts = { book: this.#book, refusals: this.#refusals, drives: this.#drives };
     this.#decisions = new Decisions(ports.state, parts);
     this.#healing = new Healing(ports, options, parts);
+    this.#scaling = new Scaling(ports, options);
     this.#coverage = new CoveragePoll(ports);
     this.#policies = new PolicyStatuses(ports, options, {
       decisions: this.#decisions,
       coverage: this.#coverage,
+      scaling: this.#scaling,
     });
     this.#invariants = new InvariantStatuses(ports);
     this.#metricsPoll = new ResourceMetricsPoll(ports, options);
@@ -107,6 +112,7 @@ export class Loop {
   async idle(): Promise<void> {
     await this.#round;
     await this.#healing.idle();
+    await this.#scaling.idle();
     await this.#chores;
     await this.#drives.idle();
     await this.#notices.idle();
@@ -117,7 +123,9 @@ export class Loop {
       const watched = this.#watch();
       // A ClusterHealingPolicy may select a hundred namespaces without a single target.
       const targeting = watched.filter(
-        ({ policy, targets }) => policy.cluster === undefined || targets.workloads.length > 0,
+        ({ policy, targets }) =>
+          policy.spec.triggers.length > 0 &&
+          (policy.cluster === undefined || targets.workloads.length > 0),
       );
       await this.#metricsPoll.round(
         new Set(targeting.map(({ policy }) => policy.metadata.namespace)),
@@ -181,6 +189,7 @@ export class Loop {
     const records = this.#ports.state.actions();
     this.#drives.retain(new Set(records.map(({ metadata }) => metadata.uid)));
     for (const record of records) this.#drives.start(record, signal);
+    this.#scaling.round(watched, signal);
     await this.#healing.round(watched, signal);
     this.#notices.round(signal);
     // Hundreds of statuses and deletions may be due at once: no leak waits until they are written.

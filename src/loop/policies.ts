@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
+
 import type { ClusterHealingPolicy } from '../api/cluster-healing-policy.ts';
 import type { HealingPolicy, HealingPolicyStatus } from '../api/healing-policy.ts';
 import { ownPolicyOf, rivalPolicies } from '../api/policy-target.ts';
+import { chargesOf } from '../api/replica-hold.ts';
 import type { MonoMs } from '../domain/clock.ts';
 import type { WorkloadFacts } from '../domain/healing.ts';
-import { freezeWords, protectingMark } from '../domain/marks.ts';
+import { protectingMark } from '../domain/marks.ts';
 import { population } from '../execute/gather/population.ts';
 import { summarise } from '../execute/protocol/record.ts';
 import type { FaultyPolicy } from '../objects/parse-kinds.ts';
@@ -13,11 +15,14 @@ import { effectiveMode } from '../plan/effective-mode.ts';
 import { clusterPolicyStatus, type Share } from './cluster-policy-status.ts';
 import type { Decisions } from './decisions.ts';
 import { startingReplicas } from './first-start.ts';
+import { freezesIn } from './freezes.ts';
 import { modeOf } from './healing.ts';
 import { timeText } from './incident-status.ts';
 import { policyStatus } from './policy-status.ts';
 import { PolicyStatusWriter, refreshMs } from './policy-status-writer.ts';
 import type { LoopOptions, LoopPorts } from './ports.ts';
+import { scalingFinding } from './scaling/condition.ts';
+import type { Scaling } from './scaling/scaling.ts';
 import type { WatchedPolicy } from './targets.ts';
 import { type CoveragePoll, coverageStatus } from './telemetry-coverage.ts';
 import { policyResource, writeStatus } from './write-status.ts';
@@ -71,6 +76,7 @@ export class PolicyStatuses {
   readonly #options: LoopOptions;
   readonly #decisions: Decisions;
   readonly #coverage: CoveragePoll;
+  readonly #scaling: Scaling;
   readonly #writer: PolicyStatusWriter;
   readonly #looked = new Map<string, Looked>();
   readonly #rivals = new Rivals();
@@ -79,13 +85,18 @@ export class PolicyStatuses {
   constructor(
     ports: LoopPorts,
     options: LoopOptions,
-    parts: { readonly decisions: Decisions; readonly coverage: CoveragePoll },
+    parts: {
+      readonly decisions: Decisions;
+      readonly coverage: CoveragePoll;
+      readonly scaling: Scaling;
+    },
   ) {
     this.#ports = ports;
     this.#writer = new PolicyStatusWriter(ports);
     this.#options = options;
     this.#decisions = parts.decisions;
     this.#coverage = parts.coverage;
+    this.#scaling = parts.scaling;
   }
 
   /** Runs one round over all policies. */
@@ -137,6 +148,7 @@ export class PolicyStatuses {
     return [
       ...[policy, targets, troubles, this.#decisions.versionOf(uid), this.#coverage.version],
       ...[state.actions(namespace), state.incidents(namespace)],
+      scalingFinding(this.#scaling.of(uid)).message,
       state.namespaceAnnotations(namespace),
       state.namespaceAnnotations(this.#options.operatorNamespace),
     ];
@@ -232,7 +244,9 @@ export class PolicyStatuses {
     return policyStatus({
       policy,
       effectiveMode: modeOf(this.#ports, this.#options, policy),
-      freezes: this.#freezes(policy),
+      freezes: freezesIn(state, namespace, this.#options.operatorNamespace),
+      scaled: this.#scaling.of(policyUid),
+      holds: chargesOf(state.holds(namespace)),
       targets: {
         workloads: targets.workloads.length,
         pods: total,
@@ -254,17 +268,6 @@ export class PolicyStatuses {
       ),
       nowMs: clock.wallMs(),
     });
-  }
-
-  #freezes({ metadata }: HealingPolicy): readonly string[] {
-    const says = (what: string, namespace: string): string[] => {
-      const words = freezeWords(this.#ports.state.namespaceAnnotations(namespace) ?? {});
-      return words === null ? [] : [`${what}: ${words}`];
-    };
-    return [
-      ...says('everything is held', this.#options.operatorNamespace),
-      ...says('the namespace is frozen', metadata.namespace),
-    ];
   }
 
   #failures(policy: HealingPolicy): ReadonlyMap<string, string> {

@@ -4,6 +4,7 @@
  * limit is recomputed from the records, never read back from here. The storm's memory is the one
  * exception, because no record tells when a storm ended.
  */
+import { autoscale } from '../api/autoscale.ts';
 import type { ContainerDecision } from '../api/container-decision.ts';
 import {
   actionOf,
@@ -13,16 +14,20 @@ import {
   type Mode,
 } from '../api/healing-policy.ts';
 import { limitsFor } from '../api/limits.ts';
+import { CONCERNS } from '../api/policy-target.ts';
 import type { Condition } from '../api/scalars.ts';
 import type { UnixMs } from '../domain/clock.ts';
 import { durationMs } from '../domain/duration.ts';
 import type { ActionSummary } from '../domain/healing.ts';
+import type { Charge } from '../domain/scaling.ts';
 import { actions } from '../execute/actions/index.ts';
 import { type BreakerState, breakerState } from '../plan/breaker-state.ts';
-import { highestBudgetUsage } from '../plan/budget-usage.ts';
+import { countedHolds, highestBudgetUsage } from '../plan/budget-usage.ts';
 import { isStorm, nextStorm, type Storm } from '../plan/storm-state.ts';
 import { closureOf } from '../plan/window-state.ts';
 import { timeText } from './incident-status.ts';
+import { scalingFinding, scalingTroubles } from './scaling/condition.ts';
+import type { Scaled } from './scaling/scaling.ts';
 import type { coverageStatus } from './telemetry-coverage.ts';
 
 /** Everything that a policy's status is computed from. */
@@ -49,6 +54,9 @@ export interface PolicyStatusInput {
   readonly rivals: readonly string[];
   /** Calls that the API server refused with 403, as sentences. */
   readonly denials: readonly string[];
+  /** How the workloads stand that it scales, and when the holds of the namespace began. */
+  readonly scaled?: readonly Scaled[];
+  readonly holds?: readonly Charge[];
   /** What the selected workloads send. */
   readonly telemetry: ReturnType<typeof coverageStatus>;
   readonly nowMs: UnixMs;
@@ -146,7 +154,7 @@ const dataFinding = ({ decisions, targets, failures }: PolicyStatusInput): Findi
 const readyFinding = (input: PolicyStatusInput, isPaused: boolean): Finding => {
   const { policy, effectiveMode, targets, denials } = input;
   const unknown = policy.spec.actions.find(
-    (step) => !actions.some(({ id }) => id === actionOf(step).type),
+    (step) => ![...actions, autoscale].some(({ id }) => id === actionOf(step).type),
   );
   if (unknown !== undefined) {
     const message = `step ${unknown.name}: there is no action ${JSON.stringify(actionOf(unknown).type)}`;
@@ -178,8 +186,26 @@ const refusalFinding = ({ decisions }: PolicyStatusInput): Finding => {
   };
 };
 
+const conflictFinding = ({ policy, rivals, scaled = [] }: PolicyStatusInput): Finding => {
+  const sentences = [
+    ...(rivals.length > 0 && CONCERNS.heals(policy)
+      ? [`also targeted by ${rivals.join(', ')}`]
+      : []),
+    ...scalingTroubles(scaled).flatMap(({ reason, message }) =>
+      reason === 'Conflict' ? message : [],
+    ),
+  ];
+  const holds = sentences.length > 0;
+  return {
+    type: 'Conflicted',
+    holds,
+    reason: holds ? 'SameWorkload' : 'NoRival',
+    message: sentences.join('; '),
+  };
+};
+
 const findings = (input: PolicyStatusInput): readonly Finding[] => {
-  const { policy, rivals, denials, targets, freezes } = input;
+  const { policy, denials, targets, freezes } = input;
   const { suspend, pauseRequests } = policy.spec;
   const pauses = [...(suspend ? ['`spec.suspend` is true'] : []), ...pauseRequests, ...freezes];
   const isPaused = pauses.length > 0;
@@ -210,20 +236,15 @@ const findings = (input: PolicyStatusInput): readonly Finding[] => {
       reason: breaker.state,
       message: `${breaker.failures} of ${policy.spec.safety.breaker.failures} failures in ${policy.spec.safety.breaker.window}`,
     },
-    {
-      type: 'Conflicted',
-      holds: rivals.length > 0,
-      reason: rivals.length > 0 ? 'SameWorkload' : 'NoRival',
-      message: rivals.length > 0 ? `also targeted by ${rivals.join(', ')}` : '',
-    },
+    conflictFinding(input),
     {
       type: 'RBACSatisfied',
       holds: denials.length === 0,
       reason: denials.length === 0 ? 'NothingDenied' : 'Forbidden',
       message: denials.join('; '),
     },
-    refusalFinding(input),
-    dataFinding(input),
+    ...(CONCERNS.heals(policy) ? [refusalFinding(input), dataFinding(input)] : []),
+    ...(CONCERNS.scales(policy) ? [scalingFinding(input.scaled ?? [])] : []),
     { type: 'TelemetryCovered', ...input.telemetry },
   ];
 };
@@ -297,6 +318,7 @@ export const policyStatus = (input: PolicyStatusInput): HealingPolicyStatus => {
   const storm = nextStorm(storedStorm(input), isOnlyStart(input) ? null : stormNow(input), nowMs);
   // What disrupts is what a budget is for unless the policy says otherwise.
   const { budgets } = limitsFor(policy.spec.safety, true);
+  const holds = countedHolds(policy.spec.safety, isActingMode(effectiveMode), input.holds);
   const live = input.records.filter((each) => each.live === isActingMode(effectiveMode));
   return {
     observedGeneration: policy.metadata.generation,
@@ -308,7 +330,7 @@ export const policyStatus = (input: PolicyStatusInput): HealingPolicyStatus => {
     budgets: budgets.value.map((budget) => {
       const { name, used, max, resetsAtMs } = highestBudgetUsage(
         budget,
-        live.filter(budgets.counts),
+        [...live.filter(budgets.counts), ...holds],
         policy.metadata.uid,
         nowMs,
       );

@@ -45,6 +45,12 @@ export interface LoopObserver {
   ): void;
   /** A message to a receiver of notices has arrived, or has not. */
   noticed?(format: FormatName, result: 'taken' | 'failed' | 'givenUp'): void;
+  /** The replicas that are wanted of all workloads that are scaled. */
+  scaling?(
+    rows: readonly (Readonly<
+      Record<'namespace' | 'kind' | 'workload' | 'policy' | 'mode', string>
+    > & { readonly wanted: number })[],
+  ): void;
   /** A record carries a higher epoch: this process does not lead, whatever the Lease says. */
   fenced?(epoch: number): void;
 }

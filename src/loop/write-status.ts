@@ -8,7 +8,8 @@ type WithStatus =
   | 'healingapprovals'
   | 'healingpolicies'
   | 'incidents'
-  | 'invariantspecs';
+  | 'invariantspecs'
+  | 'replicaholds';
 
 /** Where a policy object lives: only a ClusterHealingPolicy has no namespace. */
 export const policyResource = ({ metadata }: { readonly metadata: ObjectMeta }): WithStatus =>

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Raw objects of our own kinds, checked against the schemas they were admitted by. */
+
 import {
   type ClusterHealingPolicy,
   clusterPolicyStatusSchema,
@@ -25,6 +26,11 @@ import {
   invariantStatusSchema,
   storedInvariantSpecSchema,
 } from '../api/invariant-spec.ts';
+import {
+  type ReplicaHold,
+  replicaHoldSpecSchema,
+  replicaHoldStatusSchema,
+} from '../api/replica-hold.ts';
 import type { ObjectMeta } from '../api/scalars.ts';
 import { at, countAt, textAt, textsAt } from './raw-json.ts';
 
@@ -126,4 +132,13 @@ export const parseInvariantSpec = (raw: unknown): InvariantSpec | null => {
   if (metadata === null || !spec.success) return null;
   const status = invariantStatusSchema.safeParse(at(raw, 'status') ?? {});
   return { metadata, spec: spec.data, ...(status.success ? { status: status.data } : {}) };
+};
+
+/** Reads a ReplicaHold; `null` when it is none, or of a version with phases unknown to us. */
+export const parseReplicaHold = (raw: unknown): ReplicaHold | null => {
+  const metadata = parseMeta(raw);
+  const spec = replicaHoldSpecSchema.safeParse(at(raw, 'spec'));
+  const status = replicaHoldStatusSchema.optional().safeParse(at(raw, 'status'));
+  if (metadata === null || !spec.success || !status.success) return null;
+  return { metadata, spec: spec.data, ...(status.data && { status: status.data }) };
 };

@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-import type { Budget } from '../api/safety.ts';
+
+import type { Budget, Safety } from '../api/safety.ts';
 import type { UnixMs } from '../domain/clock.ts';
 import { durationMs } from '../domain/duration.ts';
 import type { ActionSummary } from '../domain/healing.ts';
+import type { Charge } from '../domain/scaling.ts';
 import { chargedAtMs, isPending } from './judging-records.ts';
 
 /** How far a budget is used. */
@@ -27,7 +29,7 @@ export interface BudgetScope {
  * Tells whether a record is charged to a budget. Scope Namespace counts every policy, so does
  * Workload: what one policy did to a workload another may not do again.
  */
-const isCharged = (budget: Budget, record: ActionSummary, scope: BudgetScope): boolean => {
+const isCharged = (budget: Budget, record: BudgetScope, scope: BudgetScope): boolean => {
   switch (budget.scope) {
     case 'Policy':
       return record.policyUid === scope.policyUid;
@@ -40,19 +42,23 @@ const isCharged = (budget: Budget, record: ActionSummary, scope: BudgetScope): b
 
 /**
  * Counts what is charged to a budget at `nowMs`: records that acted inside the window, and those that
- * may act at any moment.
+ * may act at any moment. A hold counts once, when it begins.
  * @param records those of the namespace that the plan is judged by, without the plan's own
  */
 export const budgetUsage = (
   budget: Budget,
-  records: readonly ActionSummary[],
+  records: readonly (ActionSummary | Charge)[],
   scope: BudgetScope,
   nowMs: UnixMs,
 ): BudgetUsage => {
   const windowMs = durationMs(budget.window);
   const charged = records
     .filter((record) => isCharged(budget, record, scope))
-    .map((record) => ({ pending: isPending(record), atMs: chargedAtMs(record, nowMs) }))
+    .map((record) =>
+      'atMs' in record
+        ? { pending: false, atMs: record.atMs }
+        : { pending: isPending(record), atMs: chargedAtMs(record, nowMs) },
+    )
     .filter((each): each is { pending: boolean; atMs: number } => each.atMs !== null)
     .filter(({ atMs }) => nowMs - atMs < windowMs)
     .toSorted((a, b) => Number(a.pending) - Number(b.pending) || a.atMs - b.atMs);
@@ -69,7 +75,7 @@ export const budgetUsage = (
  */
 export const highestBudgetUsage = (
   budget: Budget,
-  records: readonly ActionSummary[],
+  records: readonly (ActionSummary | Charge)[],
   policyUid: string,
   nowMs: UnixMs,
 ): BudgetUsage => {
@@ -82,3 +88,10 @@ export const highestBudgetUsage = (
       budgetUsage(budget, records, { policyUid, workloadUid: '' }, nowMs),
     );
 };
+
+/** The holds that budgets count: one that nobody has set counts only what takes a ready replica away. */
+export const countedHolds = (
+  { budgets }: Safety,
+  isLive: boolean,
+  holds: readonly Charge[] = [],
+): readonly Charge[] => (isLive && budgets !== undefined ? holds : []);

@@ -3,7 +3,7 @@ import { DETECTORS } from '../../src/analyze/detectors/index.ts';
 import { createEngine } from '../../src/analyze/engine.ts';
 import type { ClusterPort, EventSink } from '../../src/domain/cluster.ts';
 import type { MetricPoint } from '../../src/domain/metrics.ts';
-import type { GaugePoint } from '../../src/domain/telemetry.ts';
+import type { GaugePoint, SpanRows } from '../../src/domain/telemetry.ts';
 import { Executor } from '../../src/execute/executor.ts';
 import type { ExecutionPorts } from '../../src/execute/ports.ts';
 import type { DecisionTracer } from '../../src/instrumentation/trace.ts';
@@ -94,7 +94,11 @@ export class OperatorLife {
   }
 
   /** Receives figures of memory, all of now, and what was served. */
-  hear(gauges: readonly GaugePoint[], metrics: readonly MetricPoint[] = []): void {
+  hear(
+    gauges: readonly GaugePoint[],
+    metrics: readonly MetricPoint[] = [],
+    spans?: SpanRows,
+  ): void {
     const nowMs = this.#clock.wallMs();
     this.#engine.ingest(
       {
@@ -102,6 +106,7 @@ export class OperatorLife {
         receivedAtMs: nowMs,
         gauges,
         requests: [],
+        ...(spans && { spans }),
         metrics,
         presence: gauges.map(({ claim }) => ({ claim, signals: ['resources'] })),
         items: gauges.length,

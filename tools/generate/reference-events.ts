@@ -134,6 +134,11 @@ export const referenceEvents: Generator = {
             code('NoticeFailed'),
             'On an Incident: a receiver of notices did not take a message, and gets it again.',
           ],
+          [
+            code('ScalingDecided'),
+            'On a workload: `autoscale` made, advised or simulated a change.',
+          ],
+          [code('ScalingBlocked'), 'On a workload: something new keeps `autoscale` from its work.'],
           [code('Leading'), 'On the Deployment of the operator: one of its pods begins to lead.'],
           [
             code('NoLeader'),

@@ -27,6 +27,10 @@
 - apiGroups: [apps]
   resources: [deployments]
   verbs: [get, list, watch]
+# The action autoscale, where no autoscaler owns the replicas.
+- apiGroups: [apps]
+  resources: [deployments/scale]
+  verbs: [patch]
 # The loop watches them. Read live before each decision. The action restart.
 - apiGroups: [apps]
   resources: [replicasets]
@@ -35,10 +39,14 @@
 - apiGroups: [apps]
   resources: [statefulsets]
   verbs: [get, list, watch]
-# What InvariantSpecs are bound to; read only for these.
+# The action autoscale, where no autoscaler owns the replicas.
+- apiGroups: [apps]
+  resources: [statefulsets/scale]
+  verbs: [patch]
+# The action autoscale raises their minimum. What InvariantSpecs are bound to; read only for these.
 - apiGroups: [autoscaling]
   resources: [horizontalpodautoscalers]
-  verbs: [get, list]
+  verbs: [get, list, patch]
 # Told on the target and the Incident; repeats become a series.
 - apiGroups: [events.k8s.io]
   resources: [events]
@@ -83,6 +91,18 @@
 - apiGroups: [homeostat.dev]
   resources: [invariantspecs/status]
   verbs: [patch]
+# One for each workload that is scaled.
+- apiGroups: [homeostat.dev]
+  resources: [replicaholds]
+  verbs: [get, list, watch, create, delete]
+# Each change of replicas is written before it is sent.
+- apiGroups: [homeostat.dev]
+  resources: [replicaholds/status]
+  verbs: [patch]
+# The action autoscale raises their minimum.
+- apiGroups: [keda.sh]
+  resources: [scaledobjects]
+  verbs: [list, patch]
 # The independent witness of memory figures.
 - apiGroups: [metrics.k8s.io]
   resources: [pods]

@@ -1,6 +1,7 @@
 {{- /*
   Before anything is removed: a pod that the operator has taken out of its ReplicaSet is evicted when its
-  replacement is Ready, else given back. The Job has the operator's own rights, and one more for as long as it
+  replacement is Ready, else given back; so is every floor on an autoscaler.
+  The Job has the operator's own rights, and one more for as long as it
   runs: to remove the Deployment, so that nothing new begins. It succeeds whatever it finds.
 */ -}}
 {{- if and .Values.finishOnUninstall (gt (int .Values.replicas) 0) }}

@@ -21,6 +21,7 @@ rules:
       - healingpolicies
       - incidents
       - invariantspecs
+      - replicaholds
     verbs: [get, list, watch]
 ---
 apiVersion: rbac.authorization.k8s.io/v1

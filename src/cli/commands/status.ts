@@ -21,6 +21,7 @@ const TROUBLES = [
   ['BreakerOpen', 'True', 'stopped after too many failures: '],
   ['StormActive', 'True', 'stopped, too much is unhealthy at once: '],
   ['Conflicted', 'True', ''],
+  ['Scaling', 'False', 'not scaling '],
 ] as const;
 
 /** What of a policy is not as it should be, in a sentence; empty: it is at work. */
@@ -116,6 +117,7 @@ export const status: Subcommand = {
     const missing = [policies, actions, incidents].map((each) => each.missing).filter(Boolean);
     const needsPerson =
       actions.items.length > 0 ||
+      all.some((each) => textAt(conditionOf(each, 'Scaling'), 'reason') === 'NotApproved') ||
       operator.leader === '' ||
       open.some((each) => textAt(each, 'status', 'state') === 'Escalated');
     return {

@@ -10,6 +10,7 @@ const OWN = [
   KINDS.approvals,
   KINDS.incidents,
   KINDS.invariants,
+  KINDS.holds,
 ];
 
 /** Looks whether the cluster knows the kinds of this version. Helm does not add any when it upgrades. */

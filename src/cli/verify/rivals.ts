@@ -4,7 +4,12 @@
  * never acts at all. Workloads are known from the files, and one is imagined for each target.
  */
 import type { HealingPolicy, PolicyTarget } from '../../api/healing-policy.ts';
-import { rivalPolicies, selectingTarget, type Targetable } from '../../api/policy-target.ts';
+import {
+  CONCERNS,
+  rivalPolicies,
+  selectingTarget,
+  type Targetable,
+} from '../../api/policy-target.ts';
 import type { Selector } from '../../domain/label-selector.ts';
 
 /** A workload, and how it is called for people. */
@@ -58,10 +63,13 @@ export const findRivalries = (
     const { priority } = policy.spec;
     const meant = policy.spec.targets.map((target) => meantBy(target, namespace));
     const known = workloads.filter((each) => selectingTarget(policy, each));
-    const claims = [...meant, ...known].map((workload) => ({
-      workload: workload.text,
-      rival: strongest(rivalPolicies(policies, policy.metadata.uid, [workload])),
-    }));
+    const concerns = Object.values(CONCERNS).filter((does) => does(policy));
+    const claims = [...meant, ...known].flatMap((workload) =>
+      concerns.map((concern) => ({
+        workload: workload.text,
+        rival: strongest(rivalPolicies(policies, policy.metadata.uid, [workload], concern)),
+      })),
+    );
     const isAlwaysOutranked = claims.every(
       ({ rival }) => (rival?.spec.priority ?? -Infinity) > priority,
     );

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+import type { ReplicaHold } from '../../api/replica-hold.ts';
 import type { UnixMs } from '../../domain/clock.ts';
 import type { ToldEvent } from '../../domain/told-event.ts';
 import type { KubeObject } from '../../kube/resource.ts';
@@ -35,6 +36,7 @@ export interface WhyFacts {
   readonly scaledObjects: readonly KubeObject[];
   readonly verticalAutoscalers: readonly KubeObject[];
   readonly actions: readonly KubeObject[];
+  readonly holds: readonly ReplicaHold[];
   readonly incidents: readonly KubeObject[];
   readonly events: readonly ToldEvent[];
   /** Who holds Homeostat back, as they wrote it. */

@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Reads everything that may say who did something to a workload, with the rights of whoever asks. */
 import { selectorText } from '../../domain/label-selector.ts';
+
 import type { ToldEvent } from '../../domain/told-event.ts';
 import { BUILT_IN, type KubeObject, type ResourceType } from '../../kube/resource.ts';
+import { parseReplicaHold } from '../../objects/parse-kinds.ts';
 import { at, listAt, textAt } from '../../objects/raw-json.ts';
 import { selectorAt } from '../../objects/selecting-facts.ts';
 import { TELLING_EVENTS, toldEvent } from '../../objects/told-event.ts';
@@ -124,6 +126,9 @@ export const gatherWhy = async (
   const ownSets = replicaSets.filter(isOwn);
   const owners = new Set([uid, ...ownSets.map(({ metadata }) => metadata.uid)]);
   const facts: WhyFacts = {
+    holds: (await read(KINDS.holds, { fieldSelector: `spec.workload.name=${name}` }))
+      .flatMap((raw) => parseReplicaHold(raw) ?? [])
+      .filter(({ spec }) => spec.workload.uid === uid),
     pauses: await pausesOf(cluster, operator),
     ...{ nowMs, workload, kind: type.kind, replicaSets: ownSets, ...ownScalers, incidents },
     pods: pods.filter(({ metadata }) => metadata.ownerReferences?.some((o) => owners.has(o.uid))),

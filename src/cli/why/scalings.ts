@@ -102,8 +102,15 @@ export const scalings = (facts: WhyFacts): readonly Deed[] => {
   const autoscaled = events.filter(({ reason }) =>
     /^(SuccessfulRescale|FailedRescale|KEDA|ScaledObject)/.test(reason),
   );
+  const ours = facts.holds
+    .flatMap(({ status }) => status?.changes ?? [])
+    .filter(({ how }) => how === 'Replicas');
   const byHand = steps.filter(
     (step) =>
+      !ours.some(
+        ({ time, to }) =>
+          to === step.to && Math.abs(Date.parse(time) - step.event.lastMs) <= SAME_MS,
+      ) &&
       !isRollout(step, steps, facts) &&
       !autoscaled.some(
         (event) => isNear(event, step.event) && new RegExp(`\\b${step.to}\\b`).test(event.message),

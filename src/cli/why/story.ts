@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Puts together what everybody did to a workload. Pure: the same facts give the same story. */
+
 import type { UnixMs } from '../../domain/clock.ts';
 import type { KubeObject } from '../../kube/resource.ts';
 import { countAt, listAt, textAt } from '../../objects/raw-json.ts';
 import type { Deed, WhyFacts } from './deed.ts';
 import { endings } from './endings.ts';
+import { holdDeeds, holdsNow } from './holds.ts';
 import { ourDeeds } from './our-deeds.ts';
 import { rollouts } from './rollouts.ts';
 import { scalings } from './scalings.ts';
@@ -71,11 +73,18 @@ const replicasNow = ({ workload, kind }: WhyFacts): string => {
 /** Tells the story of a workload. */
 export const storyOf = (facts: WhyFacts): Story => {
   const { autoscalers, verticalAutoscalers } = facts;
-  const deeds = [...ourDeeds(facts), ...scalings(facts), ...endings(facts), ...rollouts(facts)];
+  const deeds = [
+    ...ourDeeds(facts),
+    ...holdDeeds(facts),
+    ...scalings(facts),
+    ...endings(facts),
+    ...rollouts(facts),
+  ];
   return {
     now: [
       replicasNow(facts),
       ...facts.pauses.map((by) => `Homeostat begins nothing new here: paused by ${by}`),
+      ...holdsNow(facts),
       ...autoscalers.map(autoscalerNow),
       ...verticalAutoscalers
         .filter((vpa) => textAt(vpa, 'spec', 'updatePolicy', 'updateMode') !== 'Off')

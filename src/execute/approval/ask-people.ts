@@ -1,9 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-import type { HealingAction } from '../../api/healing-action.ts';
 import { parseHealingApproval } from '../../objects/parse-kinds.ts';
 import { bothFacts, mapFact, type ReadPorts, readList, readObject } from '../gather/reads.ts';
 import { type AdmissionPlace, judgeAdmission } from './admission-policy.ts';
-import { type Said, verdictOfPerson } from './verdict-of-person.ts';
+import { type Asking, type Said, verdictOfPerson } from './verdict-of-person.ts';
 
 const ADMISSION = { group: 'admissionregistration.k8s.io', version: 'v1' } as const;
 const APPROVALS = {
@@ -15,7 +14,7 @@ const APPROVALS = {
 /** Reads, live, what people have said to a record, and whether that is proven. What cannot be read does not count. */
 export const askPeople = async (
   ports: ReadPorts,
-  record: HealingAction,
+  record: Asking,
   place: AdmissionPlace,
 ): Promise<Said> => {
   const { name } = place;

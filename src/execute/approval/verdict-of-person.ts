@@ -1,7 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
-import type { HealingAction } from '../../api/healing-action.ts';
+
 import type { HealingApproval } from '../../api/healing-approval.ts';
+import type { ObjectMeta } from '../../api/scalars.ts';
 import type { Admission } from './admission-policy.ts';
+
+/** A record that waits for a person. `since`: it has asked something else before. */
+export interface Asking {
+  readonly metadata: ObjectMeta;
+  readonly status?: {
+    readonly approval?: { readonly deadline: string; readonly since?: string } | undefined;
+  };
+}
 
 interface Answer {
   /** Name of the HealingApproval. */
@@ -25,7 +34,7 @@ const INSTALL = 'install it with the chart or the manifests of this version';
  * @param approvals those of the namespace
  */
 export const verdictOfPerson = (
-  record: HealingAction,
+  record: Asking,
   approvals: readonly HealingApproval[],
   admission: Admission,
 ): Said => {
@@ -35,7 +44,11 @@ export const verdictOfPerson = (
   }
   const own = approvals.filter(({ spec }) => spec.actionRef.uid === record.metadata.uid);
   const deadlineMs = Date.parse(record.status?.approval?.deadline ?? '');
-  const timely = own.filter(({ metadata }) => Date.parse(metadata.creationTimestamp) <= deadlineMs);
+  const askedMs = Date.parse(record.status?.approval?.since ?? '');
+  const timely = own.filter(({ metadata }) => {
+    const madeMs = Date.parse(metadata.creationTimestamp);
+    return madeMs <= deadlineMs && !(madeMs < askedMs);
+  });
   const proven = timely.filter(
     ({ metadata }) => Date.parse(metadata.creationTimestamp) >= admission.sinceMs,
   );

@@ -17,6 +17,8 @@ import { mapFact, type ReadPorts, readList } from './reads.ts';
 
 const { group, version } = RECORDS;
 
+type GatePorts = Pick<ExecutionPorts, 'cluster' | 'clock' | 'analysis' | 'judge' | 'hasInvariants'>;
+
 /** A fact that no invariant wants. */
 export const NOT_ASKED = unknown('it was not asked for');
 
@@ -26,7 +28,7 @@ export const NOT_ASKED = unknown('it was not asked for');
  * as to list the few that there are, and longer.
  */
 const readInvariants = async (
-  ports: ExecutionPorts,
+  ports: GatePorts,
   namespace: string,
 ): Promise<Fact<readonly InvariantSpec[]>> => {
   const place = { group, version, resource: 'invariantspecs', namespace };
@@ -72,14 +74,15 @@ export const readRequests = async (
 
 /** What an action is about, as it is being read. */
 interface Target {
-  readonly podUid: string;
+  /** `null`: the whole workload. */
+  readonly podUid: string | null;
   readonly workload: Promise<Fact<WorkloadFacts | null>>;
   readonly owned: Promise<Fact<readonly OwnedFacts[]>>;
 }
 
 /** Reads the invariants that stand before a workload. Without any, nothing more is read. */
 export const gatherGates = async (
-  ports: ExecutionPorts,
+  ports: GatePorts,
   namespace: string,
   target: Target,
 ): Promise<Fact<Gates>> => {

@@ -267,6 +267,7 @@ export const gather = async (
     population: counted,
     stormEndedAtMs: mapFact(policy, (value) => stormEnd(value, nowMs)),
     records: mapFact(records, (all) => all.map(summarise)),
+    holds: ports.holds?.(namespace),
     corroboration,
     rivals,
     gates,

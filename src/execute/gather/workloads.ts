@@ -23,7 +23,7 @@ const RESOURCES: Readonly<Record<string, string>> = {
 type Labels = Readonly<Record<string, string>>;
 
 /** Lets the API server leave out what lacks these labels: of ten thousand pods a workload has a few. */
-const labelled = (labels: Labels): Pick<Place, 'labelSelector'> => {
+export const labelled = (labels: Labels): Pick<Place, 'labelSelector'> => {
   const labelSelector = Object.entries(labels)
     .map(([name, value]) => `${name}=${value}`)
     .join(',');

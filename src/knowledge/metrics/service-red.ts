@@ -16,7 +16,8 @@ import {
 } from './entity.ts';
 import type { MetricView, Reading, Selector, UnknownReason, Window } from './metric-view.ts';
 
-const SERVED = ['http.server.request.duration', 'rpc.server.call.duration'] as const;
+/** The metrics that count the requests of a server. */
+export const SERVED = ['http.server.request.duration', 'rpc.server.call.duration'] as const;
 /** The attribute that says which of its routes a request took. */
 const ROUTE = {
   'http.server.request.duration': 'http.route',

@@ -8,11 +8,13 @@
  * {@link PAIRING_MS} after it came, when its self time is computed and what found no counterpart is
  * decided; forgotten last.
  */
+
 import type { UnixMs } from '../../domain/clock.ts';
 import type { ObjectDelta, ServiceDelta } from '../../domain/entity.ts';
 import type { IdentityClaim } from '../../domain/identity-claim.ts';
 import type { ServiceId } from '../../domain/service-graph.ts';
 import { PEER_KIND, SPAN_KIND, SPAN_STATUS, type SpanRows } from '../../domain/telemetry.ts';
+import { SpanTallies } from '../demand/span-tally.ts';
 import { Calls, type PairingCounters } from './calls.ts';
 import { ClusterAddresses } from './cluster-addresses.ts';
 import { EdgeStore } from './edge-store.ts';
@@ -131,6 +133,9 @@ export class TraceKnowledge {
   readonly red: RedStore;
   readonly edges: EdgeStore;
   readonly pool: HistogramPool;
+  readonly tallies = new SpanTallies();
+  /** What counts the server spans of each sender of a batch as demand. */
+  readonly #counterOfSender: ReturnType<SpanTallies['counterOf']>[] = [];
   readonly #options: TraceOptions;
   readonly #ring: SpanRing;
   readonly #maxSpans: number;
@@ -237,6 +242,7 @@ export class TraceKnowledge {
     this.#settle();
     if (this.#nowMs - this.#sweptMs < SWEEP_MS) return;
     this.#sweptMs = this.#nowMs;
+    this.tallies.expire(this.#nowMs);
     this.red.expire(this.#nowMs - SERIES_IDLE_MS);
     this.edges.expire(this.#nowMs - EDGE_IDLE_MS);
     this.#peers.expire(this.#nowMs - SERIES_IDLE_MS);
@@ -306,6 +312,8 @@ export class TraceKnowledge {
       const speaker = named === null ? sender : { ...sender, service: named };
       const service = this.services.id(speaker, this.#nowMs);
       this.#serviceOfSender[index] = service;
+      this.#counterOfSender[index] =
+        podUid === null ? null : this.tallies.counterOf(podUid, this.#nowMs);
       this.#homeOfSender[index] = this.#peers.namespaceId(this.#addresses.namespaceOf(podUid));
       if (podUid !== null && service !== 0) {
         this.#addresses.speaks(podUid, this.services.nodeOf(service));
@@ -331,6 +339,15 @@ export class TraceKnowledge {
     facts.series = this.red.seriesOf(row, facts.service);
     const bucket = endBucket(endMs(spans, row), this.#nowMs);
     this.red.record(row, facts.series, bucket);
+    // One inside another of the same process, as a framework below its HTTP server, is the same request.
+    if (kind === SPAN_KIND.server && !hasLocalParent(spans, row)) {
+      this.#counterOfSender[sender]?.({
+        endMs: endMs(spans, row),
+        seconds: Math.max(0, spans.durationNs[row]!) / 1e9,
+        weight: spans.weight[row]!,
+        isError: spans.status[row] === SPAN_STATUS.error,
+      });
+    }
     facts.bucket = bucket + 1;
     facts.peer = this.#peers.peerOf(spans, row, this.#homeOfSender[sender]!, this.#nowMs);
     facts.arrival = (this.#nowMs - this.#startMs) >>> 0;
@@ -446,3 +463,7 @@ class LinkCursor {
     return end - this.first;
   }
 }
+
+/** Bits 8 and 9 of the flags: it is known whether the parent is remote, and it is not. */
+const hasLocalParent = ({ flags, parentId }: SpanRows, row: number): boolean =>
+  (flags[row]! & 0x300) === 0x100 && (parentId[2 * row]! | parentId[2 * row + 1]!) !== 0;

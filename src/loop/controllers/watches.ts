@@ -17,6 +17,7 @@ import {
   INVARIANTS,
   isNeededToHeal,
   type OPTIONAL,
+  REPLICA_HOLDS,
   WATCHED,
   type WatchedResource,
 } from '../cluster-state.ts';
@@ -52,6 +53,7 @@ export class Watches {
   /** Of each kind one for each watched namespace. Healing does not wait for them: what decides is read live. */
   readonly #approvals: readonly OptionalWatch[];
   readonly #invariants: readonly OptionalWatch[];
+  readonly #holds: readonly OptionalWatch[];
 
   constructor(options: WatchesOptions) {
     this.#options = options;
@@ -66,6 +68,7 @@ export class Watches {
     }
     this.#clusterPolicies = options.namespaces.length > 0 ? null : this.#optional(CLUSTER_POLICIES);
     this.#approvals = places.map((namespace) => this.#optional(APPROVALS, namespace));
+    this.#holds = places.map((namespace) => this.#optional(REPLICA_HOLDS, namespace));
     this.#invariants = places.map((namespace) => this.#optional(INVARIANTS, namespace));
   }
 
@@ -126,7 +129,7 @@ export class Watches {
         reason: 'this operator watches only the namespaces that it was given (watchNamespaces)',
       });
     }
-    for (const each of [...this.#approvals, ...this.#invariants]) void each.start();
+    for (const each of [...this.#approvals, ...this.#invariants, ...this.#holds]) void each.start();
     await Promise.all([...started, this.#clusterPolicies?.start()]);
   }
 
@@ -197,7 +200,12 @@ export class Watches {
   /** Stops everything. */
   async stop(): Promise<void> {
     const all = [...this.#reflectors.values()].flat();
-    const optional = [this.#clusterPolicies, ...this.#approvals, ...this.#invariants];
+    const optional = [
+      this.#clusterPolicies,
+      ...this.#approvals,
+      ...this.#invariants,
+      ...this.#holds,
+    ];
     await Promise.all([...all, ...optional].map((each) => each?.stop()));
   }
 }

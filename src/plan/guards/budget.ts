@@ -3,7 +3,7 @@ import { limitsFor } from '../../api/limits.ts';
 import { humanDuration } from '../../domain/duration.ts';
 import { isDisruptive } from '../../domain/healing.ts';
 import { PASS, type Verdict } from '../../domain/verdict.ts';
-import { budgetUsage } from '../budget-usage.ts';
+import { budgetUsage, countedHolds } from '../budget-usage.ts';
 import type { Guard, GuardInput } from '../guard.ts';
 import { isDisturbing, judgingRecords } from '../judging-records.ts';
 import { policyText } from '../object-names.ts';
@@ -36,7 +36,8 @@ export const budget: Guard<'budget'> = {
           `${underWay.length} actions of ${policyText(policy)} are under way, \`spec.safety.maxConcurrent\` is ${maxConcurrent.value}`,
         );
       }
-      const charged = judging.filter(budgets.counts);
+      const holds = countedHolds(policy.spec.safety, input.plan.live, input.holds);
+      const charged = [...judging.filter(budgets.counts), ...holds];
       const scope = { policyUid, workloadUid: input.plan.target.workload.uid };
       for (const limit of budgets.value) {
         const { used, max, resetsAtMs } = budgetUsage(limit, charged, scope, input.nowMs);

@@ -28,7 +28,8 @@ const worse = (
   return later.margin >= present.margin ? null : 'InvariantViolated';
 };
 
-const objectionOf = ({ spec, states }: JudgedInvariant, workload: string): Verdict => {
+/** Says what one invariant has against the states that it was judged on. */
+export const objectionOf = ({ spec, states }: JudgedInvariant, workload: string): Verdict => {
   const { name } = spec.metadata;
   const [present, ...later] = states;
   if (present === undefined || later.length === 0) {

@@ -1,19 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 import { z } from 'zod';
-import { ruled } from '../../api/rule.ts';
+import { percentageSchema } from '../../api/scalars.ts';
 import type { Invariant } from '../invariant.ts';
 import { judgeRequests } from '../requests.ts';
 
-const PERCENTAGE = /^(100|[0-9]{1,2}(\.[0-9]{1,3})?)%$/;
-const message = 'must be a percentage with its sign, such as 1% or 0.5%';
-
 const params = z
   .object({
-    rate: ruled(z.string().max(8, { error: message }).regex(PERCENTAGE, { error: message }), {
-      cel: `self.matches(r'${PERCENTAGE.source}')`,
-      holds: () => true,
-      message,
-    }).describe('The highest share of failed requests that is right, such as 1%.'),
+    rate: percentageSchema.describe(
+      'The highest share of failed requests that is right, such as 1%.',
+    ),
   })
   .describe('Of the requests that it served in the last five minutes, no more than this failed.');
 

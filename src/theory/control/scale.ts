@@ -55,12 +55,14 @@ export interface ScaleState {
   readonly changes: readonly Change[];
   /** Since when the need is known without a break; `null`: it is not known now. */
   readonly since: number | null;
+  /** Since when the expected demand has not fitted; `null`: it fits. */
+  readonly shortSince: number | null;
   /** Needs within the window, each higher than all that came after it; the highest first. */
   readonly needs: readonly { readonly at: number; readonly pods: number }[];
 }
 
 /** Before any decision. */
-export const NEW_SCALE: ScaleState = { changes: [], since: null, needs: [] };
+export const NEW_SCALE: ScaleState = { changes: [], since: null, shortSince: null, needs: [] };
 
 /** Pods that each step asked for. */
 export interface Asked {
@@ -103,11 +105,14 @@ const withNeed = (
 
 const wanted = (
   { current, holds, now }: ScaleFacts,
-  { expected, upper, recent }: Asked,
-  { tolerance, scaleDown }: ScaleRules,
-  since: number,
+  { upper, recent }: Asked,
+  { tolerance, scaleUp, scaleDown }: ScaleRules,
+  { since, shortSince }: { readonly since: number; readonly shortSince: number | null },
 ): readonly [replicas: number, by: Decider] => {
-  if (expected > current) return [upper, 'expected demand'];
+  if (shortSince !== null) {
+    const hasLasted = now - shortSince >= scaleUp.stabilizationWindowSeconds;
+    return hasLasted ? [upper, 'expected demand'] : [current, 'window not over'];
+  }
   const lowered = Math.round(recent * (1 + tolerance));
   if (lowered > current * (1 - tolerance)) return [current, 'nothing to change'];
   // What was needed before the first figure is not known.
@@ -142,7 +147,7 @@ export const decideScale = (
   const decide = (
     [wish, by]: readonly [number, Decider],
     asked: Asked | null,
-    kept: Pick<ScaleState, 'since' | 'needs'>,
+    kept: Omit<ScaleState, 'changes'>,
   ): ScaleDecision => {
     const [replicas, limit] = allowed(wish, facts, rules, state.changes);
     const changes =
@@ -152,7 +157,7 @@ export const decideScale = (
     return { state: { ...kept, changes }, replicas, by: limit ?? by, asked };
   };
   if (demand === null || capacity === null) {
-    return decide([current, 'figures missing'], null, { since: null, needs: [] });
+    return decide([current, 'figures missing'], null, NEW_SCALE);
   }
   // One more than there may be tells that the bound decided.
   const podsOf = (rate: number): number => podsFor(rate, capacity, rules.goal, rules.max + 1);
@@ -165,5 +170,7 @@ export const decideScale = (
     upper,
     recent: needs[0]?.pods ?? upper,
   };
-  return decide(wanted(facts, asked, rules, since), asked, { since, needs });
+  const shortSince = asked.expected > current ? Math.min(state.shortSince ?? now, now) : null;
+  const kept = { since, shortSince, needs };
+  return decide(wanted(facts, asked, rules, kept), asked, kept);
 };

@@ -324,7 +324,10 @@ describe('every field of a HealingPolicy changes what happens', () => {
     );
     expect(leaves.length).toBeGreaterThan(35);
     const told = ROWS.map(({ field }) => field);
-    expect(leaves.filter((path) => !told.includes(path))).toEqual([]);
+    // Those of `autoscale` have theirs in ../scaling/fields.test.ts.
+    expect(leaves.filter((path) => !told.includes(path) && !path.includes('.autoscale.'))).toEqual(
+      [],
+    );
     expect(told.filter((field) => !leaves.includes(field))).toEqual([]);
   });
 

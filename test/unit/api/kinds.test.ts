@@ -39,6 +39,7 @@ describe('kinds', () => {
       ['HealingPolicy', 'hpol'],
       ['Incident', 'inc'],
       ['InvariantSpec', 'inv'],
+      ['ReplicaHold', 'rhold'],
     ]);
   });
 
@@ -63,9 +64,9 @@ describe('kinds', () => {
       ],
       [
         {
-          rule: '[has(self.moveLeader), has(self.restart)].filter(isSet, isSet).size() == 1',
+          rule: '[has(self.moveLeader), has(self.restart), has(self.autoscale)].filter(isSet, isSet).size() == 1',
           message:
-            'must have exactly one action: `moveLeader` or `restart`; without settings write `moveLeader: {}`',
+            'must have exactly one action: `moveLeader`, `restart` or `autoscale`; without settings write `moveLeader: {}`',
         },
       ],
     ]);

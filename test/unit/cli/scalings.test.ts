@@ -20,7 +20,13 @@ const bornAt = (name: string, second: number) => ({
 
 const told = (events: readonly ToldEvent[], more: Partial<WhyFacts> = {}): readonly string[] =>
   scalings({
-    ...{ nowMs: 0, workload: { metadata: { name: 'web' } }, kind: 'Deployment', pauses: [] },
+    ...{
+      nowMs: 0,
+      workload: { metadata: { name: 'web' } },
+      kind: 'Deployment',
+      pauses: [],
+      holds: [],
+    },
     replicaSets: [bornAt('old', 0), bornAt('new', 100)],
     ...{ pods: [], autoscalers: [], scaledObjects: [], verticalAutoscalers: [] },
     ...{ actions: [], incidents: [], events, ...more },

@@ -1,0 +1,40 @@
+// SPDX-License-Identifier: Apache-2.0
+/** What our own autoscaling did, and how it stands. */
+import { changeText } from '../../api/replica-hold.ts';
+import type { Deed, WhyFacts } from './deed.ts';
+
+/** Tells each change that was made, advised or simulated. */
+export const holdDeeds = ({ holds }: Pick<WhyFacts, 'holds'>): readonly Deed[] =>
+  holds.flatMap(({ metadata, status }) =>
+    (status?.changes ?? []).map(
+      (change): Deed => ({
+        atMs: Date.parse(change.time),
+        who: 'homeostat',
+        did: changeText(change, status?.owner ?? ''),
+        because: change.because,
+        mark: 'plain',
+        see: `replicahold/${metadata.name}`,
+      }),
+    ),
+  );
+
+/** Tells what decides now, and what each step asks for. */
+export const holdsNow = ({ holds }: Pick<WhyFacts, 'holds'>): readonly string[] =>
+  holds.flatMap(({ spec, status }) => {
+    if (status === undefined) return [];
+    const { phase, wanted, message, demand, asked } = status;
+    const does = {
+      Watching: 'holds nothing',
+      Holding: `holds ${wanted} replicas`,
+      Advising: `advises ${wanted} replicas`,
+      Simulating: `would hold ${wanted} replicas`,
+      AwaitingApproval: 'waits for a person',
+      Blocked: 'does not scale',
+    }[phase];
+    const decided = `Policy ${spec.policyRef.name} ${does}: ${message}`;
+    if (demand === undefined || asked === undefined) return [decided];
+    return [
+      decided,
+      `Requests a second by ${demand.source}: ${demand.present} now (${asked.present} replicas), ${demand.expected} expected within ${demand.horizonSeconds}s (${asked.expected}), hardly above ${demand.upper} (${asked.upper})`,
+    ];
+  });

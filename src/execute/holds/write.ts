@@ -1,0 +1,54 @@
+// SPDX-License-Identifier: Apache-2.0
+/**
+ * The writes of scaling. Each names the resourceVersion that it was decided on, so none passes over the edit of a
+ * person. A floor and the note of how to give it back are one write.
+ */
+import type { ApiRequest } from '../../domain/cluster.ts';
+import { FLOOR, HELD } from '../../domain/marks.ts';
+import type { Floor, ReplicaOwner } from '../../domain/scaling.ts';
+
+/** Builds the request that turns an owner into what it is to be. */
+export const ownerPatch = ({
+  place,
+  resourceVersion,
+  field,
+  value,
+  isSet,
+  bounds,
+  floor,
+}: ReplicaOwner): ApiRequest => {
+  const marks = {
+    labels: { [HELD]: floor && 'true' },
+    annotations: { [FLOOR]: floor && JSON.stringify(floor) },
+  };
+  return {
+    verb: 'patch',
+    patchType: 'merge',
+    ...place,
+    body: {
+      metadata: { resourceVersion, ...(bounds && marks) },
+      spec: { [field]: isSet ? value : null },
+    },
+  };
+};
+
+/** The owner without our floor; a value that somebody else has set meanwhile stays. */
+export const withoutFloor = (owner: ReplicaOwner): ReplicaOwner => {
+  const { floor, bounds, value } = owner;
+  return bounds !== null && floor?.value === value
+    ? { ...owner, floor: null, value: bounds.min, isSet: floor.before !== null }
+    : { ...owner, floor: null };
+};
+
+/** The owner with a value of ours; an autoscaler's own minimum needs no floor. */
+export const withValue = (
+  owner: ReplicaOwner,
+  value: number,
+  lease: Pick<Floor, 'hold' | 'until'>,
+): ReplicaOwner => {
+  if (owner.bounds === null) return { ...owner, value, isSet: true };
+  const plain = withoutFloor(owner);
+  if (value <= plain.value) return plain;
+  const floor = { ...lease, before: plain.isSet ? plain.value : null, value };
+  return { ...owner, value, isSet: true, floor };
+};

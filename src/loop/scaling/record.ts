@@ -1,0 +1,95 @@
+// SPDX-License-Identifier: Apache-2.0
+import { policyRefOf } from '../../api/policy-ref.ts';
+import { HOLDS, type ReplicaHold, type ReplicaHoldStatus } from '../../api/replica-hold.ts';
+import { API_VERSION } from '../../api/scalars.ts';
+import type { MonoMs } from '../../domain/clock.ts';
+import type { WorkloadRef } from '../../domain/entity.ts';
+import { type Fact, known, unknown } from '../../domain/fact.ts';
+import { endHold } from '../../execute/holds/release.ts';
+import { parseReplicaHold } from '../../objects/parse-kinds.ts';
+import type { LoopPorts } from '../ports.ts';
+import { isSameStatus, writeStatus } from '../write-status.ts';
+import type { Claim } from './claims.ts';
+
+/** A status in which only figures and words have changed is written at most this often, for the sake of etcd. */
+const FIGURES_MS = 60_000;
+
+/** What must be remembered, or a person waits for. */
+const substanceOf = ({
+  message,
+  reason,
+  demand,
+  asked,
+  replicas,
+  learned,
+  ...rest
+}: ReplicaHoldStatus) => ({
+  ...rest,
+  reason: rest.phase === 'Blocked' ? reason : '',
+  isBlind: demand === undefined,
+});
+
+/** One ReplicaHold as this leader last wrote it: the watch may be behind. After any failure it is read anew. */
+export class HoldRecord {
+  readonly #ports: LoopPorts;
+  #hold: ReplicaHold | null = null;
+  #writtenMs: MonoMs = Number.NEGATIVE_INFINITY;
+
+  constructor(ports: LoopPorts) {
+    this.#ports = ports;
+  }
+
+  /** Reads the record, or creates it. */
+  async open(
+    { hold: name, policy }: Claim,
+    { namespace, ...workload }: WorkloadRef,
+  ): Promise<Fact<ReplicaHold>> {
+    const { cluster, clock, state } = this.#ports;
+    const isThere = state
+      .holds(namespace)
+      .some(({ metadata }) => metadata.uid === this.#hold?.metadata.uid);
+    if (!isThere) {
+      const spec = { policyRef: policyRefOf(policy), workload };
+      const body = {
+        apiVersion: API_VERSION,
+        kind: 'ReplicaHold',
+        metadata: { name, namespace },
+        spec,
+      };
+      const read = await cluster.send({ verb: 'get', ...HOLDS, namespace, name });
+      const isNew = read.kind === 'refused' && read.status === 404;
+      const reply = isNew
+        ? await cluster.send({ verb: 'create', ...HOLDS, namespace, body })
+        : read;
+      if (reply.kind !== 'ok') {
+        const isOld = reply.kind === 'refused' && [403, 404].includes(reply.status);
+        const remedy = isOld ? '; install the definitions and roles of this version' : '';
+        return unknown(`its ReplicaHold cannot be made: ${reply.message}${remedy}`);
+      }
+      this.#hold = parseReplicaHold(reply.body);
+    }
+    const hold = this.#hold;
+    if (hold === null)
+      return unknown(`ReplicaHold ${name} cannot be read by this version: delete it`);
+    if (hold.spec.workload.uid === workload.uid) return known(hold, clock.wallMs(), name);
+    this.#hold = null;
+    await endHold(this.#ports, hold);
+    return unknown('it was made anew');
+  }
+
+  /** Writes a status if that is due. @returns why it does not stand there; `null`: it does, or may wait */
+  async write(said: ReplicaHoldStatus, learned: () => string): Promise<string | null> {
+    const { cluster, clock } = this.#ports;
+    const hold = this.#hold;
+    if (hold === null) return 'its ReplicaHold was changed meanwhile';
+    const mayWait =
+      hold.status !== undefined && isSameStatus(substanceOf(hold.status), substanceOf(said));
+    if (mayWait && clock.monoMs() - this.#writtenMs < FIGURES_MS) return null;
+    const status = { ...said, message: said.message.slice(0, 1024), learned: learned() };
+    if (isSameStatus(hold.status, status)) return null;
+    const reply = await writeStatus(cluster, HOLDS.resource, hold, status);
+    this.#hold = reply.kind === 'ok' ? parseReplicaHold(reply.body) : null;
+    this.#writtenMs = clock.monoMs();
+    return reply.kind === 'ok' ? null : `its ReplicaHold cannot be written: ${reply.message}`;
+  }
+}

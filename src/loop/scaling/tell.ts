@@ -1,0 +1,30 @@
+// SPDX-License-Identifier: Apache-2.0
+import { changeText, type ReplicaHoldStatus } from '../../api/replica-hold.ts';
+import type { WorkloadRef } from '../../domain/entity.ts';
+import type { LoopPorts } from '../ports.ts';
+import { isSameStatus } from '../write-status.ts';
+
+/** Tells a new change, and a new obstacle, in the log and as an Event on the workload. */
+export const tellNews = (
+  { events, log }: Pick<LoopPorts, 'events' | 'log'>,
+  regarding: WorkloadRef,
+  before: ReplicaHoldStatus,
+  { changes, owner = '', phase, reason, message }: ReplicaHoldStatus,
+): void => {
+  const tell = (type: 'Normal' | 'Warning', word: string, note: string): void => {
+    log.info('scaling', {
+      entity: `${regarding.namespace}/${regarding.name}`,
+      reason: word,
+      detail: note,
+    });
+    events.emit({ type, reason: word, action: 'autoscale', note: note.slice(0, 1024), regarding });
+  };
+  const change = changes?.at(-1);
+  if (change !== undefined && !isSameStatus(change, before.changes?.at(-1))) {
+    tell('Normal', 'ScalingDecided', `${changeText(change, owner)}: ${change.because}`);
+  }
+  const isStopped = phase === 'Blocked' || phase === 'AwaitingApproval';
+  if (isStopped && (phase !== before.phase || reason !== before.reason)) {
+    tell('Warning', 'ScalingBlocked', `${reason}: ${message}`);
+  }
+};

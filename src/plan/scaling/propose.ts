@@ -1,0 +1,181 @@
+// SPDX-License-Identifier: Apache-2.0
+/** How many replicas a workload should have, and why: the theory, fed with the facts of a cluster. */
+import { isActingMode } from '../../api/healing-policy.ts';
+import type { ReplicaChange, ReplicaHoldStatus } from '../../api/replica-hold.ts';
+import type { UnixMs } from '../../domain/clock.ts';
+import { type DemandForecast, forecastDemand } from '../../theory/control/demand.ts';
+import {
+  type Asked,
+  type Decider,
+  decideScale,
+  NEW_SCALE,
+  type ScaleRules,
+  type ScaleState,
+} from '../../theory/control/scale.ts';
+import type { ScalingFacts, Why } from './facts.ts';
+import { type Learned, settingsOf } from './learned.ts';
+import { restraintOn } from './restraints.ts';
+import { rulesOf } from './rules.ts';
+
+/** Least time between a change and the next one down. */
+const REST_MS = 15_000;
+
+/** What one leader remembers between two decisions. The next begins without: then nothing goes for a window. */
+export interface Recollection {
+  readonly scale: ScaleState;
+  /** Since when the workload has fewer pods than it asks for; `null`: it has not. */
+  readonly shortSinceMs: UnixMs | null;
+}
+
+/** Before the first decision. */
+export const NO_RECOLLECTION: Recollection = { scale: NEW_SCALE, shortSinceMs: null };
+
+/** What is proposed; the same `from` and `to`: nothing. */
+export interface Proposal extends Why, Pick<ReplicaChange, 'how' | 'from' | 'to'> {
+  readonly figures: Pick<ReplicaHoldStatus, 'demand' | 'asked'>;
+  readonly recollection: Recollection;
+}
+
+const howOf = ({ mode, owner }: ScalingFacts): ReplicaChange['how'] => {
+  if (!isActingMode(mode)) return 'Simulated';
+  if (owner.git !== null) return 'Advised';
+  return owner.bounds === null ? 'Replicas' : 'Floor';
+};
+
+/** Tells whether a change of this kind is written to the cluster. */
+export const isWritten = (how: ReplicaChange['how']): boolean =>
+  how === 'Floor' || how === 'Replicas';
+
+const boundsOf = ({ owner, step: { params } }: ScalingFacts, { held }: ReplicaHoldStatus) => {
+  const { minReplicas, maxReplicas } = params;
+  if (owner.bounds === null) {
+    const min = Math.max(1, minReplicas ?? held?.before ?? owner.value);
+    return { min, max: Math.max(min, maxReplicas ?? owner.value) };
+  }
+  const { min, max } = owner.bounds;
+  const most = Math.max(min, Math.min(max, maxReplicas ?? max));
+  return { min: Math.min(most, Math.max(1, min, minReplicas ?? 1)), max: most };
+};
+
+const rounded = (value: number): number => Number(value.toPrecision(3));
+
+const explain = (
+  by: Decider,
+  forecast: DemandForecast,
+  asked: Asked,
+  { min, max }: ScaleRules,
+): Why => {
+  const [present, expected] = [rounded(forecast.present), rounded(forecast.expected)];
+  const voice = forecast.voice === 'trend' ? 'by the trend' : 'as yesterday';
+  const rise =
+    expected > 1.05 * present && present > 0 ? `, and ${expected} expected ${voice},` : '';
+  const need = `${present} requests a second${rise} need ${asked.expected > max ? `more than ${max}` : asked.expected} replicas`;
+  switch (by) {
+    case 'expected demand':
+      return { reason: 'DemandExpected', message: `${need}, ${asked.upper} with the margin` };
+    case 'fallen demand':
+      return { reason: 'DemandFallen', message: `${need}, and at most ${asked.recent} of late` };
+    case 'window not over':
+      return { reason: 'Stabilizing', message: `${need}; the stabilization window is not over` };
+    case 'pace':
+      return { reason: 'Paced', message: `${need}; \`behavior\` allows no greater change` };
+    case 'bounds':
+      return { reason: 'Bounded', message: `${need}; the bounds are ${min} to ${max}` };
+    default:
+      return { reason: 'Steady', message: need };
+  }
+};
+
+const blind = ({ demand }: ScalingFacts, by: Decider, { min, max }: ScaleRules): Why => {
+  if (by === 'bounds') return { reason: 'Bounded', message: `the bounds are ${min} to ${max}` };
+  const missing =
+    demand.kind === 'unknown' ? demand.missing : 'no request has told yet how long one takes';
+  return { reason: 'StaleData', message: `the demand is not known: ${missing}` };
+};
+
+const currentOf = (facts: ScalingFacts, { changes }: ReplicaHoldStatus): number => {
+  const { value, bounds } = facts.owner;
+  const [how, last] = [howOf(facts), changes?.at(-1)];
+  if (isWritten(how)) return value;
+  return last?.how === how ? last.to : (bounds?.min ?? value);
+};
+
+/** Leaves everything as it is where the state of the workload speaks against the change. */
+const restrained = (
+  proposal: Proposal,
+  facts: ScalingFacts,
+  { changes }: ReplicaHoldStatus,
+): Proposal => {
+  const { from, to, recollection } = proposal;
+  if (to === from) return proposal;
+  const { nowMs } = facts;
+  const why = restraintOn(
+    to > from ? 'up' : 'down',
+    facts,
+    nowMs - (recollection.shortSinceMs ?? nowMs),
+  );
+  if (why !== null) {
+    return {
+      ...proposal,
+      to: from,
+      reason: why.reason,
+      message: `not going from ${from} to ${to}: ${why.message}`,
+    };
+  }
+  const isResting = to < from && nowMs - Date.parse(changes?.at(-1)?.time ?? '') < REST_MS;
+  return isResting ? { ...proposal, to: from } : proposal;
+};
+
+/** Decides once. */
+export const propose = (
+  facts: ScalingFacts,
+  status: ReplicaHoldStatus,
+  learned: Learned,
+  before: Recollection,
+): Proposal => {
+  const {
+    nowMs,
+    owner,
+    pods,
+    workload,
+    demand: told,
+    step: { params },
+  } = facts;
+  const [how, from, settings] = [howOf(facts), currentOf(facts, status), settingsOf(facts)];
+  const rules = rulesOf(params, boundsOf(facts, status));
+  const demand = told.kind === 'known' ? forecastDemand(learned.demand, settings) : null;
+  const { seconds: serviceSeconds, weight } = learned.service;
+  const capacity = weight > 0 ? { serviceSeconds, concurrency: params.slo.concurrency } : null;
+  const changes = (status.changes ?? [])
+    .filter((each) => each.how === how)
+    .map((each) => ({ at: Date.parse(each.time) / 1_000, by: each.to - each.from }));
+  // What somebody else has set stands for a whole window.
+  const state = { ...(status.wanted === from ? before.scale : NEW_SCALE), changes };
+  const known = { now: nowMs / 1_000, current: Math.max(1, from), demand, capacity, holds: [] };
+  const { state: scale, replicas, by, asked } = decideScale(state, known, rules);
+  // Whether there is one pod or none is for an autoscaler to say that may go to zero.
+  const isOwnersChoice =
+    replicas === 1 && owner.bounds?.min === 0 && params.minReplicas === undefined;
+  const shortSinceMs =
+    pods.length < workload.desiredReplicas ? (before.shortSinceMs ?? nowMs) : null;
+  const change = {
+    how,
+    from,
+    to: isOwnersChoice ? 0 : replicas,
+    recollection: { scale, shortSinceMs },
+  };
+  if (told.kind === 'unknown' || demand === null || asked === null) {
+    const figures = { demand: undefined, asked: undefined };
+    return restrained({ ...change, ...blind(facts, by, rules), figures }, facts, status);
+  }
+  const shown = {
+    source: told.value.source,
+    present: rounded(demand.present),
+    expected: rounded(demand.expected),
+    upper: rounded(demand.upper),
+    serviceSeconds: rounded(serviceSeconds),
+    horizonSeconds: Math.round(settings.horizonSeconds),
+  };
+  const why = explain(by, demand, asked, rules);
+  return restrained({ ...change, ...why, figures: { demand: shown, asked } }, facts, status);
+};

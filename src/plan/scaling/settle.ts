@@ -1,0 +1,79 @@
+// SPDX-License-Identifier: Apache-2.0
+/** Makes a record agree with the owner as it is: after a write, a crash, or somebody else's edit. */
+import { MAX_CHANGES, type ReplicaChange, type ReplicaHoldStatus } from '../../api/replica-hold.ts';
+import { durationMs } from '../../domain/duration.ts';
+import type { ScalingFacts } from './facts.ts';
+
+const KEPT_MS = durationMs('72h');
+/** A second revert counts with the first when it comes so soon after we went on. */
+const REVERT_MEMORY_MS = durationMs('1h');
+
+type Held = NonNullable<ReplicaHoldStatus['held']>;
+
+/** How long nothing is written after somebody else has. */
+export const yieldMsOf = ({ policy }: ScalingFacts): number =>
+  durationMs(policy.spec.safety.cooldown.perTarget ?? '10m');
+
+/** Adds a change, and forgets the oldest. */
+export const withChange = (status: ReplicaHoldStatus, change: ReplicaChange): ReplicaHoldStatus => {
+  const sinceMs = Date.parse(change.time) - KEPT_MS;
+  const kept = (status.changes ?? []).filter(({ time }) => Date.parse(time) > sinceMs);
+  return { ...status, wanted: change.to, changes: [...kept, change].slice(-MAX_CHANGES) };
+};
+
+const overruled = (
+  status: ReplicaHoldStatus,
+  { before, value }: Held,
+  facts: ScalingFacts,
+): ReplicaHoldStatus => {
+  const { owner, nowMs, policy } = facts;
+  const { generation } = policy.metadata;
+  const last = status.overruled;
+  const isSoon =
+    last?.generation === generation &&
+    nowMs - Date.parse(last.time) < yieldMsOf(facts) + REVERT_MEMORY_MS;
+  const earlier = isSoon ? last.reverts : 0;
+  const message = `${owner.manager || 'somebody'} set \`spec.${owner.field}\` of ${owner.text} from our ${value} to ${owner.value}`;
+  const reverts = owner.value === before ? earlier + 1 : 0;
+  return {
+    ...status,
+    overruled: { time: new Date(nowMs).toISOString(), message, reverts, generation },
+  };
+};
+
+/** The probe of a change that may have been sent. */
+const withIntentDecided = (
+  { intent, ...status }: ReplicaHoldStatus,
+  { owner }: ScalingFacts,
+): ReplicaHoldStatus => {
+  if (intent?.to !== owner.value) return status;
+  const held = { uid: owner.uid, before: status.held?.before ?? intent.from, value: intent.to };
+  return {
+    ...withChange(status, intent),
+    held: intent.how === 'Replicas' ? held : undefined,
+    chargedAt: status.chargedAt ?? intent.time,
+  };
+};
+
+/** See the top of this file. Of a floor the autoscaler itself tells; of plain replicas only the record does. */
+export const settle = (recorded: ReplicaHoldStatus, facts: ScalingFacts): ReplicaHoldStatus => {
+  const { owner, hold, nowMs, workload } = facts;
+  const { uid, floor, bounds, value } = owner;
+  const { held, ...status } = withIntentDecided(recorded, facts);
+  if (bounds !== null && floor?.hold === hold && floor.value === value) {
+    return { ...status, held: { uid, before: bounds.min, value, until: floor.until } };
+  }
+  if (held?.uid !== uid) return status;
+  // Who removes our note from an autoscaler makes the floor their own.
+  if (held.value === value) return bounds === null ? { ...status, held } : status;
+  const isExpired = floor === null && Date.parse(held.until ?? '') <= nowMs;
+  if (!isExpired) return overruled(status, held, facts);
+  return withChange(status, {
+    time: new Date(nowMs).toISOString(),
+    how: 'Floor',
+    from: held.value,
+    to: value,
+    replicas: workload.desiredReplicas,
+    because: `the floor expired at ${held.until}`,
+  });
+};
