@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Everything of one process that speaks to the API server, put together once. */
+
 import { HOLDS } from './api/replica-hold.ts';
 import type { Config } from './config.ts';
 import type { Clock } from './domain/clock.ts';
@@ -26,6 +27,7 @@ import { Denials } from './loop/denials.ts';
 import { scopedLists } from './loop/scoped-lists.ts';
 import { trimmed } from './objects/trimmed.ts';
 import { observeRequest } from './observers.ts';
+import { rbac } from './rbac.ts';
 import { VERSION } from './version.ts';
 
 /**
@@ -39,6 +41,13 @@ const TOLD_ELSEWHERE: ReadonlySet<string> = new Set([
   'validatingadmissionpolicies',
   'validatingadmissionpolicybindings',
 ]);
+
+/** Any other is that of a kind which one policy wants scaled, and that policy tells what it lacks. */
+const GRANTED_GROUPS: ReadonlySet<string> = new Set(
+  Object.values(rbac)
+    .flat()
+    .flatMap(({ apiGroups }) => apiGroups),
+);
 
 /** What the access is made of. */
 export interface ClusterAccessOptions {
@@ -124,6 +133,7 @@ export const createClusterAccess = (options: ClusterAccessOptions): ClusterAcces
       // Who may not read what healing does without hears of it from its watch: it is no trouble to anybody else.
       const isOptional =
         TOLD_ELSEWHERE.has(target?.resource ?? '') ||
+        !GRANTED_GROUPS.has(target?.group ?? '') ||
         watches.isAbsent(target?.resource ?? '') ||
         (target?.resource === EVENTS.resource && target.group === EVENTS.group);
       if (target !== null && !isOptional) denials.answered(target, entry.status, entry.message);

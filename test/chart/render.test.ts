@@ -161,6 +161,7 @@ describe('the chart', () => {
       'healingpolicies.homeostat.dev',
       'incidents.homeostat.dev',
       'invariantspecs.homeostat.dev',
+      'replicaholds.homeostat.dev',
     ]);
     for (const { metadata } of definitions) {
       expect(metadata.annotations).toEqual({ 'helm.sh/resource-policy': 'keep' });
