@@ -25,7 +25,7 @@ import { LeaderNews } from './loop/controllers/leader-news.ts';
 import { Watches } from './loop/controllers/watches.ts';
 import { Denials } from './loop/denials.ts';
 import { scopedLists } from './loop/scoped-lists.ts';
-import { trimmed } from './objects/trimmed.ts';
+import { bulkOf, trimmed } from './objects/trimmed.ts';
 import { observeRequest } from './observers.ts';
 import { rbac } from './rbac.ts';
 import { VERSION } from './version.ts';
@@ -145,7 +145,7 @@ export const createClusterAccess = (options: ClusterAccessOptions): ClusterAcces
     signal: new AbortController().signal,
     check: () => election.fence().check(),
   };
-  const port = createClusterPort(transport, guard, trimmed);
+  const port = createClusterPort(transport, guard, trimmed, bulkOf);
   const cluster = scopedLists(tracedPort(port, tracer), config.watchNamespaces);
   const { namespace, leaseName, podName } = config;
   const runsInPod = podName !== '';

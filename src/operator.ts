@@ -88,9 +88,8 @@ const createLoop = (
         ...{ metrics, log, events, traces: tracePhases(tracer) },
         onFenced: () => fenced.abort(),
       }),
-      podsChanged: (namespace, signal) => watches.changed('pods', namespace, signal),
-      approvalsChanged: (namespace, signal) =>
-        watches.changed('healingapprovals', namespace, signal),
+      podsChanged: (workloadUid, signal) => watches.podsChanged(workloadUid, signal),
+      approvalsChanged: (namespace, signal) => watches.approvalsChanged(namespace, signal),
       neighbours: (namespace) => watches.neighbours(namespace),
       hasInvariants: () => watches.hasInvariants(),
       holds: (namespace) => chargesOf(watches.state.holds(namespace)),

@@ -95,8 +95,13 @@ export class BoundTrigger {
 
   /** Takes other containers over and keeps the state of those that stay. */
   reselect(binding: Binding): void {
+    const { containers } = binding;
+    const before = this.#binding.containers;
+    if (before.length === containers.length && before.every((key, at) => key === containers[at])) {
+      return;
+    }
     this.#binding = binding;
-    this.#keys = new Set(binding.containers);
+    this.#keys = new Set(containers);
     this.#assignedAt = null;
     for (const key of this.#newest.keys()) if (!this.#keys.has(key)) this.#newest.delete(key);
   }
@@ -127,6 +132,12 @@ export class BoundTrigger {
     if (this.windows === null) return Number.POSITIVE_INFINITY;
     if (this.#lastRunMs === null || nowMs < this.#lastRunMs) return 0;
     return Math.max(0, this.#lastRunMs + this.#intervalMs - nowMs);
+  }
+
+  /** When the round that is due should have ended: before the next one is. */
+  deadlineMs(nowMs: UnixMs): UnixMs {
+    const dueMs = Math.min(nowMs, (this.#lastRunMs ?? nowMs) + this.#intervalMs);
+    return dueMs + this.#intervalMs;
   }
 
   /**

@@ -5,7 +5,7 @@
  * clock: it reads no clock, does no I/O, and every call carries the time.
  *
  * Whoever runs it calls `apply` and `bind` when objects and policies change, `ingest` for each batch, and
- * `analyse` when a round is due.
+ * `step` while a round is due.
  */
 
 import type {
@@ -86,6 +86,13 @@ interface Asked {
   readonly rest: readonly Speaker[] | null;
 }
 
+/** The round of one trigger, from when it is due to its end. */
+interface Round {
+  readonly deadlineMs: UnixMs;
+  /** `null`: not begun. */
+  steps: Generator<void, readonly Evidence[]> | null;
+}
+
 const triggerKey = (trigger: TriggerRef): string =>
   JSON.stringify([trigger.policyUid, trigger.trigger]);
 
@@ -96,6 +103,7 @@ export class AnalysisEngine {
   readonly #coverage = new CoverageBook();
   readonly #traces: TraceKnowledge;
   #triggers = new Map<string, BoundTrigger>();
+  readonly #due = new Map<BoundTrigger, Round>();
   #rounds = 0;
   #evidence = 0;
 
@@ -164,6 +172,9 @@ export class AnalysisEngine {
         triggers.set(key, new BoundTrigger(binding, this.#detectors.get(binding.detector)));
       }
     }
+    for (const [key, trigger] of this.#triggers) {
+      if (triggers.get(key) !== trigger) this.#due.delete(trigger);
+    }
     this.#triggers = triggers;
     this.#store.select(selectWindows(triggers.values()));
   }
@@ -178,29 +189,58 @@ export class AnalysisEngine {
     return this.#store.isContainer(claim);
   }
 
-  /** Time in ms until {@link analyse} will run a detector; 0: it would now. */
+  /** Time in ms until {@link step} will run a detector; 0: it would now. */
   dueInMs(nowMs: UnixMs): number {
+    if (this.#due.size > 0) return 0;
     let least = Number.POSITIVE_INFINITY;
     for (const trigger of this.#triggers.values()) least = Math.min(least, trigger.dueInMs(nowMs));
     return least;
   }
 
   /**
-   * Runs the detectors whose interval has passed. The generator pauses after each workload: batches,
-   * deltas and bindings may be handed in before it goes on.
-   * @returns the evidence of the round; that of a trigger unbound meanwhile is left out
+   * Looks at one workload, for the trigger whose round should end first: one that looks every two seconds does
+   * not wait for hundreds that have ten, and none waits for ever.
+   * @returns the evidence of that trigger, when this ends its round
+   */
+  step(nowMs: UnixMs): readonly Evidence[] {
+    const first = this.#mostUrgent(nowMs);
+    if (first === undefined) return [];
+    const [trigger, round] = first;
+    round.steps ??= trigger.round(this.#store, nowMs);
+    const step = round.steps.next();
+    if (!step.done) return [];
+    this.#due.delete(trigger);
+    this.#evidence += step.value.length;
+    return step.value;
+  }
+
+  #mostUrgent(nowMs: UnixMs): readonly [BoundTrigger, Round] | undefined {
+    const before = this.#due.size;
+    let first: readonly [BoundTrigger, Round] | undefined;
+    for (const trigger of this.#triggers.values()) {
+      let round = this.#due.get(trigger);
+      if (round === undefined) {
+        if (trigger.dueInMs(nowMs) > 0) continue;
+        round = { deadlineMs: trigger.deadlineMs(nowMs), steps: null };
+        this.#due.set(trigger, round);
+      }
+      if (first === undefined || round.deadlineMs < first[1].deadlineMs) first = [trigger, round];
+    }
+    if (this.#due.size > before) this.#rounds += 1;
+    return first;
+  }
+
+  /**
+   * Runs every {@link step} that is due at one time. The generator pauses after each: batches, deltas and
+   * bindings may be handed in before it goes on.
+   * @returns the evidence; that of a trigger unbound during its round is left out
    */
   *analyse(nowMs: UnixMs): Generator<void, readonly Evidence[]> {
     const found: Evidence[] = [];
-    let hasRun = false;
-    for (const [key, trigger] of [...this.#triggers]) {
-      if (this.#triggers.get(key) !== trigger || trigger.dueInMs(nowMs) > 0) continue;
-      hasRun = true;
-      const evidence = yield* trigger.round(this.#store, nowMs);
-      if (this.#triggers.get(key) === trigger) found.push(...evidence);
+    while (this.dueInMs(nowMs) === 0) {
+      found.push(...this.step(nowMs));
+      yield;
     }
-    if (hasRun) this.#rounds += 1;
-    this.#evidence += found.length;
     return found;
   }
 

@@ -13,15 +13,15 @@ const NOTHING = Symbol('nothing');
  * is changed.
  */
 export const sharingParts = <T>(before: unknown, now: T): T => {
+  // Equal texts too are two in memory.
+  if (before === now) return before as T;
   if (!isParts(before) || !isParts(now) || Array.isArray(before) !== Array.isArray(now)) return now;
   const names = Object.keys(now);
   let isSame = names.length === Object.keys(before).length;
   for (const name of names) {
     const known = Object.hasOwn(before, name) ? before[name] : NOTHING;
-    const part = now[name];
-    const shared = sharingParts(known, part);
-    if (shared !== known) isSame = false;
-    if (shared !== part) (now as Parts)[name] = shared;
+    if (sharingParts(known, now[name]) === known) (now as Parts)[name] = known;
+    else isSame = false;
   }
   return isSame ? (before as T) : now;
 };

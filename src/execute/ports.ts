@@ -59,9 +59,9 @@ export interface ExecutionPorts {
   readonly metrics: ResourceMetrics;
   readonly judge: Judge;
   readonly observer?: ExecutionObserver;
-  /** Resolves at the next change of a pod of the namespace, or when the signal aborts; never rejects. */
-  readonly podsChanged?: (namespace: string, signal: AbortSignal) => Promise<void>;
-  /** Likewise at the next change of an approval. */
+  /** Resolves at the next change of a pod of the workload, or when the signal aborts; never rejects. */
+  readonly podsChanged?: (workloadUid: string, signal: AbortSignal) => Promise<void>;
+  /** Likewise at the next change of an approval of the namespace. */
   readonly approvalsChanged?: (namespace: string, signal: AbortSignal) => Promise<void>;
   /** Pods of the workloads around a target as the watches saw them; without it everything is read anew. */
   readonly neighbours?: (namespace: string) => Promise<Neighbours | null>;

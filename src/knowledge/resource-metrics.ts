@@ -6,6 +6,7 @@
 import type { UnixMs } from '../domain/clock.ts';
 import { containerKey } from '../domain/entity.ts';
 import type { ResourceReading } from '../domain/telemetry.ts';
+import { SampleColumn } from './windows/sample-column.ts';
 
 /** One reading of one container's memory. */
 export type ResourceSample = Pick<ResourceReading, 'timeMs' | 'bytes'>;
@@ -20,62 +21,40 @@ export interface ResourceMetrics {
   ): readonly ResourceSample[];
 }
 
-/** Samples kept per container. At 10 s a sample this is two hours; beyond it old ones are thinned. */
-const CAPACITY = 720;
-const FIRST_CAPACITY = 16;
+/** Samples kept per container. */
+const CAPACITY = 96;
+/** The newest are all kept. They are more than half, so the median distance stays that of the source. */
+const UNTHINNED = 50;
 
-/** Samples of one container, oldest first: times and bytes by turns, as ten thousand containers have many. */
-class Series {
-  #values = new Float64Array(2 * FIRST_CAPACITY);
-  #length = 0;
-
-  /** Takes a sample, unless it is not newer than the last: then it is a repetition. */
-  add(timeMs: UnixMs, bytes: number): void {
-    if (this.#length > 0 && timeMs <= (this.#values[2 * this.#length - 2] ?? 0)) return;
-    if (this.#length === CAPACITY) this.#thin();
-    if (2 * this.#length === this.#values.length) {
-      const grown = new Float64Array(2 * Math.min(CAPACITY, 2 * this.#length));
-      grown.set(this.#values);
-      this.#values = grown;
-    }
-    this.#values.set([timeMs, bytes], 2 * this.#length);
-    this.#length += 1;
+/** Finds the older sample that leaves the smallest hole for its age; never the first. */
+const leastMissed = (series: SampleColumn, nowMs: UnixMs): number => {
+  let found = 1;
+  let least = Number.POSITIVE_INFINITY;
+  for (let index = 1; index < CAPACITY - UNTHINNED; index += 1) {
+    const hole = (nowMs - series.time(index - 1)) / (nowMs - series.time(index + 1));
+    if (hole >= least) continue;
+    least = hole;
+    found = index;
   }
-
-  between(fromMs: UnixMs, toMs: UnixMs): readonly ResourceSample[] {
-    const found: ResourceSample[] = [];
-    for (let index = 0; index < this.#length; index += 1) {
-      const [timeMs = 0, bytes = 0] = this.#values.subarray(2 * index, 2 * index + 2);
-      if (timeMs >= fromMs && timeMs <= toMs) found.push({ timeMs, bytes });
-    }
-    return found;
-  }
-
-  /** Every second sample of the older half goes. */
-  #thin(): void {
-    const half = Math.floor(this.#length / 2);
-    const kept = Math.ceil(half / 2);
-    for (let index = 0; index < kept; index += 1) {
-      this.#values.copyWithin(2 * index, 4 * index, 4 * index + 2);
-    }
-    this.#values.copyWithin(2 * kept, 2 * half, 2 * this.#length);
-    this.#length -= half - kept;
-  }
-}
+  return found;
+};
 
 /**
- * Keeps the readings of every known container. When a series is full every second sample of its
- * older half goes, so it keeps reaching back to the container's start in bounded memory.
+ * Keeps the readings of every known container. The older they are, the further apart: a window of minutes and
+ * one of weeks both find samples over most of their length, in bounded memory.
  */
 export class ResourceMetricsStore implements ResourceMetrics {
-  readonly #series = new Map<string, Series>();
+  readonly #series = new Map<string, SampleColumn>();
 
   /** Takes one poll in. */
   add(readings: readonly ResourceReading[]): void {
     for (const { podUid, container, timeMs, bytes } of readings) {
       const key = containerKey(podUid, container);
-      const series = this.#series.get(key) ?? new Series();
-      series.add(timeMs, bytes);
+      const series = this.#series.get(key) ?? new SampleColumn(CAPACITY, false);
+      // What is not newer than the last is a repetition.
+      if (series.length > 0 && timeMs <= series.time(series.length - 1)) continue;
+      if (series.isFull) series.drop(leastMissed(series, timeMs));
+      series.insert(series.length, timeMs, bytes);
       this.#series.set(key, series);
     }
   }
@@ -93,6 +72,10 @@ export class ResourceMetricsStore implements ResourceMetrics {
     range: { fromMs: UnixMs; toMs: UnixMs },
   ): readonly ResourceSample[] {
     const series = this.#series.get(containerKey(podUid, container));
-    return series?.between(range.fromMs, range.toMs) ?? [];
+    if (series === undefined) return [];
+    return Array.from({ length: series.length }, (_, index) => ({
+      timeMs: series.time(index),
+      bytes: series.value(index),
+    })).filter(({ timeMs }) => timeMs >= range.fromMs && timeMs <= range.toMs);
   }
 }

@@ -52,7 +52,8 @@ export interface StoreLimits {
 
 /** Limits that hold unless the configuration says otherwise. */
 export const DEFAULT_STORE_LIMITS: StoreLimits = {
-  maxContainers: 10_000,
+  // Ten thousand, and those that replace some of them.
+  maxContainers: 11_000,
   // One gauge of each of so many containers, at the resolutions that a policy without times asks for.
   maxWindowBytes: 264 * 1024 * 1024,
   rate: { samplesPerSecond: 50, burst: 8_192 },
@@ -295,6 +296,11 @@ export class KnowledgeStore {
     const { window } = admission;
     if (!window.takeToken(this.#limits.rate, nowMs)) return 'rate';
     let series = window.gauge(point.quantity);
+    const isNews = series === undefined || nowMs - point.timeMs <= SILENCE_MS;
+    if (isNews && point.quantity !== RESOURCE_METRICS) {
+      // What stood in for telemetry gives its room back: it came first, and may have taken all there is.
+      this.#reservedBytes -= window.dropGauge(RESOURCE_METRICS);
+    }
     if (series === undefined) {
       if (!this.#reserve(GaugeSeries.maxBytes(window.specs))) return 'memory';
       series = window.addGauge(point.quantity);

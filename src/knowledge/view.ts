@@ -24,7 +24,7 @@ export interface BucketSeries {
   /** Start of bucket 0; bucket `i` covers [startMs + i*stepMs, startMs + (i+1)*stepMs). */
   readonly startMs: UnixMs;
   /** Number of samples in each bucket; 0 is a gap, and then the other arrays hold NaN. */
-  readonly count: Uint32Array;
+  readonly count: Figures | Uint32Array;
   readonly min: Figures;
   readonly p30: Figures;
   readonly median: Figures;

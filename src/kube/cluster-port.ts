@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 import type { ApiReply, ClusterPort, ApiRequest as PortRequest } from '../domain/cluster.ts';
 import { refusalCause } from '../domain/refusal-cause.ts';
+import type { Unread } from '../domain/unread.ts';
 import { ApiError, apiErrorFromStatus } from './api-error.ts';
 import {
   collectionPath,
@@ -100,9 +101,9 @@ async function sendList(
   call: ApiRequest,
   keep: (object: KubeObject) => KubeObject,
 ): Promise<ApiReply> {
-  const { path, query, priority, signal } = call;
+  const { path, query, unread, priority, signal } = call;
   const items: KubeObject[] = [];
-  const place = { path, query };
+  const place = { path, query, unread };
   const { answer, version } = await readPages(transport, place, {
     ...{ priority, signal },
     onPage: (page) => {
@@ -119,11 +120,13 @@ async function sendList(
 /**
  * Sends the requests of decisions and effects over a transport. Every write is fenced by `guard` right
  * before its bytes leave, has the guard's deadline, and is sent once.
+ * @param bulkOf names what need not be parsed of the objects of a list
  */
 export function createClusterPort(
   transport: Transport,
   guard: Guard,
   trim: Trim = (_, object) => object,
+  bulkOf: (collection: Parameters<Trim>[0]) => Unread = () => ({}),
 ): ClusterPort {
   return {
     send: async (request, signal) => {
@@ -134,7 +137,8 @@ export function createClusterPort(
       try {
         const call = { ...callOf(request, guard), signal: AbortSignal.any(signals) };
         if (request.verb === 'list') {
-          return await sendList(transport, call, (object) => trim(request, object));
+          const lean = { ...call, unread: { items: bulkOf(request) } };
+          return await sendList(transport, lean, (object) => trim(request, object));
         }
         const answer = await transport.request(call);
         // Without a code in it the outcome is unknown, as after a 500.

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 import type { ContainerFacts, ObjectDelta } from '../domain/entity.ts';
+import { sharingParts } from '../domain/shared-parts.ts';
 import type { KnownPod, PodChanges } from './pod-index.ts';
 
 /** Phases of a pod whose containers will not run again: others have its addresses now. */
@@ -50,8 +51,8 @@ export class ObjectDeltas {
         if (this.#sent.delete(podUid)) deltas.push({ kind: 'delete', podUid });
         continue;
       }
-      const delta = upsertOf(known);
-      if (before !== undefined && JSON.stringify(before) === JSON.stringify(delta)) continue;
+      const delta = sharingParts(before ?? deltas.at(-1), upsertOf(known));
+      if (delta === before) continue;
       this.#sent.set(podUid, delta);
       deltas.push(delta);
     }

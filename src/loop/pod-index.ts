@@ -94,7 +94,8 @@ export class PodIndex {
   put(pod: ObservedPod): boolean {
     const { uid, controller, annotations } = pod.facts;
     const known = this.#pods.get(uid);
-    const now = sharingParts(known, pod);
+    const [sibling = ''] = this.#controlled.of(controller?.uid ?? '');
+    const now = sharingParts(known ?? this.#pods.get(sibling), pod);
     this.#pods.set(uid, now);
     if (known !== undefined && !hasNews(known, now)) return false;
     const before = known?.facts.controller;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
  * The work of the analysis worker. One loop takes turns: a slice of waiting OTLP requests, then one
- * step (one workload) of the running round of detectors. So detectors never starve ingestion, and
+ * of the detectors that are due, workload by workload. So detectors never starve ingestion, and
  * ingestion never starves detectors. A request is answered only after its rows are in the windows;
  * what finds no room in the queue is told when to come back.
  *
@@ -27,8 +27,10 @@ import type {
   AnalysisWorkerData,
 } from './analysis-messages.ts';
 
-/** Time that waiting requests get before a step of the round has its turn. */
+/** Time that waiting requests get before the detectors have their turn. */
 const DRAIN_SLICE_MS = 20;
+/** Time after which the detectors begin no further workload in one turn. */
+const DETECT_SLICE_MS = 10;
 /** Longest nap when nothing waits: the wall clock, by which rounds are due, may be set meanwhile. */
 const MAX_NAP_MS = 1_000;
 const BEAT_MS = 1_000;
@@ -59,7 +61,6 @@ export class AnalysisLoop {
   readonly #queue: IngestQueue<QueuedExport>;
   readonly #acknowledged: BigUint64Array;
   readonly #answers: Record<string, number> = {};
-  #round: Generator<void, readonly Evidence[]> | null = null;
   #receiver: MessagePort | null = null;
   #isStopping: boolean = false;
   #wake = new AbortController();
@@ -172,23 +173,22 @@ export class AnalysisLoop {
     }
   }
 
-  /** Runs the detectors of one workload, if a round is due or under way. */
+  /** Runs detectors that are due for one slice of time, and tells at once what they found. */
   #step(): void {
+    if (this.#isStopping) return;
     const nowMs = this.#clock.wallMs();
-    if (this.#round === null) {
-      if (this.#isStopping || this.#engine.dueInMs(nowMs) > 0) return;
-      this.#round = this.#engine.analyse(nowMs);
+    const endMs = this.#clock.monoMs() + DETECT_SLICE_MS;
+    const evidence: Evidence[] = [];
+    while (this.#engine.dueInMs(nowMs) === 0 && this.#clock.monoMs() < endMs) {
+      evidence.push(...this.#engine.step(nowMs));
     }
-    const step = this.#round.next();
-    if (!step.done) return;
-    this.#round = null;
-    if (step.value.length > 0) this.#report({ kind: 'evidence', evidence: step.value });
+    if (evidence.length > 0) this.#report({ kind: 'evidence', evidence });
   }
 
   /** Lets messages and timers in; sleeps when nothing waits. */
   async #pause(): Promise<void> {
-    if (this.#queue.length === 0 && this.#round === null && !this.#wake.signal.aborted) {
-      const dueInMs = this.#engine.dueInMs(this.#clock.wallMs());
+    const dueInMs = this.#engine.dueInMs(this.#clock.wallMs());
+    if (this.#queue.length === 0 && dueInMs > 0 && !this.#wake.signal.aborted) {
       await this.#clock.sleep(Math.min(dueInMs, MAX_NAP_MS), this.#wake.signal);
     } else {
       await new Promise((resolve) => setImmediate(resolve));

@@ -63,7 +63,7 @@ export type AnalysisReport =
   | { readonly kind: 'ready' }
   | { readonly kind: 'answer'; readonly id: number; readonly answer: AnalysisAnswer }
   | { readonly kind: 'unanswered'; readonly id: number; readonly message: string }
-  /** The evidence of one round, once. */
+  /** The evidence of the rounds that have just ended, once. */
   | { readonly kind: 'evidence'; readonly evidence: readonly Evidence[] }
   /** About once a second: a sign of life with the counters. */
   | {

@@ -50,13 +50,14 @@ class Ear {
   }
 
   /** Listens anew, before something is looked at. */
-  listen({ metadata }: HealingAction, looksAt: 'pods' | 'approvals'): void {
+  listen({ metadata, spec }: HealingAction, looksAt: 'pods' | 'approvals'): void {
     this.close();
     this.#over = new AbortController();
     const { podsChanged, approvalsChanged } = this.#ports;
     const changed = looksAt === 'pods' ? podsChanged : approvalsChanged;
     const signal = AbortSignal.any([this.#signal, this.#over.signal]);
-    this.#changed = changed?.(metadata.namespace, signal) ?? null;
+    const scope = looksAt === 'pods' ? spec.workload.uid : metadata.namespace;
+    this.#changed = changed?.(scope, signal) ?? null;
   }
 
   /** Sleeps for a time, or until what was last looked at has changed. */

@@ -14,7 +14,7 @@ const SILENT_INTERVALS = 3;
  * are no interval. So the interval is that of one sender, and of another one once that is silent.
  */
 export class Freshness {
-  readonly #gaps: number[] = [];
+  readonly #gaps = new Array<number>(GAPS);
   #count = 0;
   #newestMs = Number.NEGATIVE_INFINITY;
   #closedMs: UnixMs | null = null;

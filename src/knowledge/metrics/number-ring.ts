@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 import type { UnixMs } from '../../domain/clock.ts';
-import { BucketFrame, type WindowSpec } from '../windows/bucket-frame.ts';
+import { BucketFrame, OPEN_BUCKETS, type WindowSpec } from '../windows/bucket-frame.ts';
+import { SampleColumn } from '../windows/sample-column.ts';
 
-/** Two columns: of a level its newest value and the time of that, of a counter growth and covered time. */
-const COLUMNS = 2;
+const GROWTH = 0;
+const COVERED = 1;
+const COUNTER = { fills: [0, 0], Column: Float64Array };
 
 /** One number with its time. */
 export interface TimedValue {
@@ -13,67 +15,68 @@ export interface TimedValue {
 
 /** The levels of one series: of each bucket of time the newest value. */
 export class LevelRing {
-  readonly #frame: BucketFrame;
+  readonly #spec: WindowSpec;
+  /** Only buckets that have a value: most senders leave every second one empty, or three of four. */
+  readonly #levels: SampleColumn;
 
   constructor(spec: WindowSpec) {
-    this.#frame = new BucketFrame(spec, {
-      columns: COLUMNS,
-      fill: Number.NaN,
-      Column: Float64Array,
-    });
+    this.#spec = spec;
+    this.#levels = new SampleColumn(spec.windowBuckets, false);
   }
 
   /** Returns the most bytes that a ring may hold. */
   static maxBytes(windowBuckets: number): number {
-    return BucketFrame.maxBytes(windowBuckets, COLUMNS);
+    return SampleColumn.maxBytes(windowBuckets, false);
   }
 
   /** True when a value still finds its place. */
   admits(timeMs: UnixMs): boolean {
-    return this.#frame.isOpen(this.#frame.bucketOf(timeMs));
+    const { length } = this.#levels;
+    const open = Math.min(OPEN_BUCKETS, this.#spec.windowBuckets);
+    return length === 0 || timeMs >= this.#startOf(this.#levels.time(length - 1), 1 - open);
   }
 
-  /** Adds a value. */
+  /** Adds a value that {@link admits} has let pass. */
   add(timeMs: UnixMs, value: number): void {
-    const slot = this.#frame.open(this.#frame.bucketOf(timeMs));
-    const times = this.#frame.column(1);
-    this.#frame.counts[slot] = this.#frame.counts[slot]! + 1;
-    if (times[slot]! > timeMs) return;
-    times[slot] = timeMs;
-    this.#frame.column(0)[slot] = value;
+    const levels = this.#levels;
+    levels.dropOldest(levels.lowerBound(this.#startOf(timeMs, 1 - this.#spec.windowBuckets)));
+    const index = levels.lowerBound(this.#startOf(timeMs, 0));
+    if (index < levels.length && levels.time(index) < this.#startOf(timeMs, 1)) {
+      if (levels.time(index) > timeMs) return;
+      levels.drop(index);
+    }
+    levels.insert(index, timeMs, value);
   }
 
   /** The newest value at or before a time that is kept, however old. */
   before(timeMs: UnixMs): TimedValue | null {
-    const range = this.#frame.range(this.#frame.windowBuckets);
-    if (range === null) return null;
-    const values = this.#frame.column(0);
-    const times = this.#frame.column(1);
-    for (let slot = range.to - 1; slot >= range.from; slot -= 1) {
-      const at = times[slot]!;
-      if (at <= timeMs) return { timeMs: at, value: values[slot]! };
+    for (let index = this.#levels.length - 1; index >= 0; index -= 1) {
+      const at = this.#levels.time(index);
+      if (at <= timeMs) return { timeMs: at, value: this.#levels.value(index) };
     }
     return null;
   }
 
   /** The values of (fromMs, toMs], oldest first, the newest of each bucket. */
   between(fromMs: UnixMs, toMs: UnixMs): readonly TimedValue[] {
-    const range = this.#frame.range(this.#frame.windowBuckets);
-    if (range === null) return [];
     const found: TimedValue[] = [];
-    const times = this.#frame.column(1);
-    for (let slot = range.from; slot < range.to; slot += 1) {
-      const timeMs = times[slot]!;
-      if (timeMs > fromMs && timeMs <= toMs) {
-        found.push({ timeMs, value: this.#frame.column(0)[slot]! });
-      }
+    for (let index = 0; index < this.#levels.length; index += 1) {
+      const timeMs = this.#levels.time(index);
+      if (timeMs > fromMs && timeMs <= toMs)
+        found.push({ timeMs, value: this.#levels.value(index) });
     }
     return found;
   }
 
   /** Forgets what came before a time, by whole buckets. */
   beginLife(startMs: UnixMs): void {
-    this.#frame.dropBefore(this.#frame.bucketOf(startMs) + 1);
+    this.#levels.dropOldest(this.#levels.lowerBound(this.#startOf(startMs, 1)));
+  }
+
+  /** When the bucket begins that lies so many after that of a time. */
+  #startOf(timeMs: UnixMs, later: number): UnixMs {
+    const { resolutionMs } = this.#spec;
+    return (Math.floor(timeMs / resolutionMs) + later) * resolutionMs;
   }
 }
 
@@ -83,11 +86,11 @@ export class CounterRing {
 
   /** Returns the most bytes that a ring may hold. */
   static maxBytes(windowBuckets: number): number {
-    return BucketFrame.maxBytes(windowBuckets, COLUMNS);
+    return BucketFrame.maxBytes(windowBuckets, COUNTER.fills.length);
   }
 
   constructor(spec: WindowSpec) {
-    this.#frame = new BucketFrame(spec, { columns: COLUMNS, fill: 0, Column: Float64Array });
+    this.#frame = new BucketFrame(spec, COUNTER);
   }
 
   /** True when an increment still finds its place. */
@@ -98,11 +101,8 @@ export class CounterRing {
   /** Adds what came in the time up to `timeMs`. */
   add(timeMs: UnixMs, value: number, coveredMs: number): void {
     const slot = this.#frame.open(this.#frame.bucketOf(timeMs));
-    const growth = this.#frame.column(0);
-    const covered = this.#frame.column(1);
-    this.#frame.counts[slot] = this.#frame.counts[slot]! + 1;
-    growth[slot] = growth[slot]! + value;
-    covered[slot] = covered[slot]! + coveredMs;
+    this.#frame.set(GROWTH, slot, this.#frame.get(GROWTH, slot) + value);
+    this.#frame.set(COVERED, slot, this.#frame.get(COVERED, slot) + coveredMs);
   }
 
   /** What came in times that end in the buckets of a window, and how much time they cover. */
@@ -115,9 +115,8 @@ export class CounterRing {
     let value = 0;
     let coveredMs = 0;
     for (let slot = from; slot < to; slot += 1) {
-      if (this.#frame.counts[slot] === 0) continue;
-      value += this.#frame.column(0)[slot]!;
-      coveredMs += this.#frame.column(1)[slot]!;
+      value += this.#frame.get(GROWTH, slot);
+      coveredMs += this.#frame.get(COVERED, slot);
     }
     return { value, coveredMs };
   }

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 import type { UnixMs } from '../../domain/clock.ts';
 import type { Exemplar, MetricPoint } from '../../domain/metrics.ts';
-import { BucketFrame, type WindowSpec } from '../windows/bucket-frame.ts';
+import type { WindowSpec } from '../windows/bucket-frame.ts';
 import { Speaker } from '../windows/speaker.ts';
 import { CoveredTime } from './covered-time.ts';
 import { DistributionRing } from './distribution-ring.ts';
@@ -54,13 +54,15 @@ export class StoredSeries {
 
   /** Returns the bytes that a series takes at most before its first distribution. */
   static maxBytes(windowBuckets: number): number {
-    return BASE_BYTES + BucketFrame.maxBytes(windowBuckets, 2);
+    return BASE_BYTES + CounterRing.maxBytes(windowBuckets);
   }
 
   /** Bytes held, about: rings of numbers at their largest, distributions as they are. */
   get bytes(): number {
-    const ring = LevelRing.maxBytes(this.#spec.windowBuckets);
-    const rings = (this.#levels ? ring : 0) + (this.#counts ? ring : 0);
+    const { windowBuckets } = this.#spec;
+    const rings =
+      (this.#levels ? LevelRing.maxBytes(windowBuckets) : 0) +
+      (this.#counts ? CounterRing.maxBytes(windowBuckets) : 0);
     return BASE_BYTES + rings + (this.#distributions?.bytes ?? 0);
   }
 

@@ -7,7 +7,8 @@ import type { UnixMs } from '../../domain/clock.ts';
  */
 export const OPEN_BUCKETS = 16;
 
-const FIRST_CAPACITY = 32;
+/** Slots that are added at a time, and that a full frame has beyond its window. */
+const SPARE = 8;
 
 /** A window over time: buckets of `resolutionMs`, of which the newest `windowBuckets` are kept. */
 export interface WindowSpec {
@@ -18,17 +19,11 @@ export interface WindowSpec {
 /** Numbers of one kind, a bucket each: 24 bits tell bytes well enough, and take half the memory. */
 export type Column = Float32Array<ArrayBuffer> | Float64Array<ArrayBuffer>;
 
-/** What a frame keeps of each bucket besides the number of samples. */
+/** What a frame keeps of each bucket. */
 export interface FrameShape<C extends Column> {
-  readonly columns: number;
-  /** What a bucket holds that nobody wrote. */
-  readonly fill: number;
-  readonly Column: {
-    readonly BYTES_PER_ELEMENT: number;
-    new (buffer: ArrayBuffer, offset: number, length: number): C;
-  };
-  /** How many of the newest buckets take samples; {@link OPEN_BUCKETS} when missing. */
-  readonly openBuckets?: number;
+  /** For each column, what a bucket holds that nobody wrote. */
+  readonly fills: readonly number[];
+  readonly Column: new (length: number) => C;
 }
 
 /** The contiguous part of a frame that is inside a window. */
@@ -40,9 +35,6 @@ export interface BucketRange {
   readonly startMs: UnixMs;
 }
 
-const slackOf = (windowBuckets: number, openBuckets: number): number =>
-  Math.max(openBuckets, windowBuckets >> 3);
-
 /**
  * Keeps columns of a bucketed series as contiguous arrays that slide along time, so that a window is
  * a `subarray` and never a copy.
@@ -52,35 +44,33 @@ const slackOf = (windowBuckets: number, openBuckets: number): number =>
  *    | headroom   | the window             | free      |
  * ```
  * The arrays are somewhat longer than the window; when `newest` reaches their end the window moves
- * to the front, which costs O(1) amortised. Buckets are aligned to multiples of the step since the
- * epoch. A bucket that nobody wrote holds `count` 0 and the fill value in every column.
+ * to the front. Buckets are aligned to multiples of the step since the
+ * epoch. The columns lie one behind the other in one array: each array takes as much memory as fifty figures.
  */
 export class BucketFrame<C extends Column = Float64Array<ArrayBuffer>> {
   readonly stepMs: number;
   readonly windowBuckets: number;
   readonly #open: number;
   readonly #shape: FrameShape<C>;
-  #counts = new Uint32Array(0);
-  #columns: C[] = [];
+  #cells: C;
+  #capacity = 0;
   #base = 0;
   #first = 0;
   #newest = 0;
   #empty: boolean = true;
 
-  constructor(spec: WindowSpec, shape: FrameShape<C>) {
+  /** `openBuckets`: how many of the newest buckets take samples. */
+  constructor(spec: WindowSpec, shape: FrameShape<C>, openBuckets: number = OPEN_BUCKETS) {
     this.stepMs = spec.resolutionMs;
     this.windowBuckets = spec.windowBuckets;
-    this.#open = Math.min(shape.openBuckets ?? OPEN_BUCKETS, spec.windowBuckets);
+    this.#open = Math.min(openBuckets, spec.windowBuckets);
     this.#shape = shape;
+    this.#cells = new shape.Column(0);
   }
 
   /** Returns the most bytes that a frame of this shape may ever hold. */
-  static maxBytes(
-    windowBuckets: number,
-    columns: number,
-    { figureBytes = 8, openBuckets = OPEN_BUCKETS } = {},
-  ): number {
-    return (windowBuckets + slackOf(windowBuckets, openBuckets)) * (4 + figureBytes * columns);
+  static maxBytes(windowBuckets: number, columns: number, figureBytes = 8): number {
+    return (windowBuckets + SPARE) * figureBytes * columns;
   }
 
   get isEmpty(): boolean {
@@ -92,14 +82,25 @@ export class BucketFrame<C extends Column = Float64Array<ArrayBuffer>> {
     return this.#newest;
   }
 
-  /** Samples per bucket; replaced when the frame grows, so never to be kept. */
-  get counts(): Uint32Array<ArrayBuffer> {
-    return this.#counts;
+  /** Reads the figure of a column in a slot. */
+  get(column: number, slot: number): number {
+    return this.#cells[column * this.#capacity + slot] as number;
   }
 
-  /** Returns a column; replaced when the frame grows, so never to be kept. */
-  column(index: number): C {
-    return this.#columns[index] as C;
+  /** Writes the figure of a column in a slot. */
+  set(column: number, slot: number, value: number): void {
+    this.#cells[column * this.#capacity + slot] = value;
+  }
+
+  /** Returns a part of a column; valid until the next bucket is opened. */
+  column(column: number, { from, to }: BucketRange): C {
+    const start = column * this.#capacity;
+    return this.#cells.subarray(start + from, start + to) as C;
+  }
+
+  /** Makes room at once for a span of buckets that is about to come, while the frame is empty. */
+  reserve(buckets: number): void {
+    this.#move(this.#open + buckets, this.#capacity);
   }
 
   /** Returns the number of the bucket that covers a time. */
@@ -149,21 +150,8 @@ export class BucketFrame<C extends Column = Float64Array<ArrayBuffer>> {
       return;
     }
     // Emptied, not only hidden: an open bucket may come to life again.
-    const from = this.#first - this.#base;
-    const to = bucket - this.#base;
-    this.#counts.fill(0, from, to);
-    for (const column of this.#columns) column.fill(this.#shape.fill, from, to);
+    this.#wipe(this.#first - this.#base, bucket - this.#base);
     this.#first = bucket;
-  }
-
-  /** Slots that the arrays have at most. */
-  get #most(): number {
-    return this.windowBuckets + slackOf(this.windowBuckets, this.#open);
-  }
-
-  /** Forgets everything but the memory. */
-  clear(): void {
-    this.#empty = true;
   }
 
   #restart(bucket: number): void {
@@ -172,9 +160,7 @@ export class BucketFrame<C extends Column = Float64Array<ArrayBuffer>> {
     this.#base = bucket - this.#open + 1;
     this.#first = bucket;
     this.#newest = bucket;
-    if (this.#counts.length < this.#open) this.#grow(this.#open, 0);
-    this.#counts.fill(0);
-    for (const column of this.#columns) column.fill(this.#shape.fill);
+    this.#move(this.#open, this.#capacity);
   }
 
   #advance(bucket: number): void {
@@ -184,43 +170,33 @@ export class BucketFrame<C extends Column = Float64Array<ArrayBuffer>> {
     }
     this.#newest = bucket;
     this.#first = Math.max(this.#first, bucket - this.windowBuckets + 1);
-    if (bucket - this.#base < this.#counts.length) return;
+    if (bucket - this.#base < this.#capacity) return;
     const base = Math.max(this.#base, Math.min(this.#first, bucket - this.#open + 1));
     const shift = base - this.#base;
     this.#base = base;
-    const needed = bucket - base + 1;
-    if (this.#counts.length < this.#most) {
-      this.#grow(needed, shift);
-    } else {
-      this.#slide(shift);
+    this.#move(bucket - base + 1, shift);
+  }
+
+  /** Drops the first `shift` slots, and sees to it that there are `needed` ones and some to spare. */
+  #move(needed: number, shift: number): void {
+    const cells = this.#cells;
+    const before = this.#capacity;
+    const { fills, Column } = this.#shape;
+    this.#capacity = Math.max(before, Math.min(this.windowBuckets, needed) + SPARE);
+    if (this.#capacity > before) this.#cells = new Column(fills.length * this.#capacity);
+    const kept = Math.max(0, before - shift);
+    for (let part = 0; kept > 0 && part < fills.length; part += 1) {
+      const start = part * before + shift;
+      this.#cells.set(cells.subarray(start, start + kept), part * this.#capacity);
     }
+    this.#wipe(kept, this.#capacity);
   }
 
-  #grow(needed: number, shift: number): void {
-    const size = Math.min(this.#most, Math.max(FIRST_CAPACITY, needed, 2 * this.#counts.length));
-    const { columns, fill, Column } = this.#shape;
-    const columnBytes = size * Column.BYTES_PER_ELEMENT;
-    // One for all: ten thousand containers have many columns, and each buffer takes as much as twenty figures.
-    const buffer = new ArrayBuffer(columns * columnBytes + size * Uint32Array.BYTES_PER_ELEMENT);
-    const counts = new Uint32Array(buffer, columns * columnBytes, size);
-    counts.set(this.#counts.subarray(shift));
-    this.#counts = counts;
-    this.#columns = Array.from({ length: columns }, (_, index) => {
-      const column = new Column(buffer, index * columnBytes, size);
-      column.fill(fill);
-      const before = this.#columns[index];
-      if (before !== undefined) column.set(before.subarray(shift));
-      return column;
-    });
-  }
-
-  #slide(shift: number): void {
-    const kept = this.#counts.length - shift;
-    this.#counts.copyWithin(0, shift);
-    this.#counts.fill(0, kept);
-    for (const column of this.#columns) {
-      column.copyWithin(0, shift);
-      column.fill(this.#shape.fill, kept);
+  #wipe(from: number, to: number): void {
+    const { fills } = this.#shape;
+    for (let part = 0; part < fills.length; part += 1) {
+      const start = part * this.#capacity;
+      this.#cells.fill(fills[part] as number, start + from, start + to);
     }
   }
 }

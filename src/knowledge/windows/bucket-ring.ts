@@ -8,7 +8,9 @@ const MIN = 0;
 const P30 = 1;
 const MEDIAN = 2;
 const MAX = 3;
-const GAUGE_COLUMNS = 4;
+const COUNT = 4;
+const GAUGE = { fills: [Number.NaN, Number.NaN, Number.NaN, Number.NaN, 0], Column: Float32Array };
+const REQUESTS = { fills: [0], Column: Float64Array };
 
 /** Buckets of one gauge at one resolution: exact count, min and max; percentiles as `BucketSample` says. */
 export class GaugeRing {
@@ -18,15 +20,14 @@ export class GaugeRing {
   readonly #openBuckets: number;
 
   constructor(spec: WindowSpec, openBuckets: number = OPEN_BUCKETS) {
-    const shape = { columns: GAUGE_COLUMNS, fill: Number.NaN, Column: Float32Array, openBuckets };
-    this.#frame = new BucketFrame(spec, shape);
+    this.#frame = new BucketFrame(spec, GAUGE, openBuckets);
     this.#openBuckets = openBuckets;
   }
 
   /** Returns the most bytes that a ring of this window may hold. */
   static maxBytes(windowBuckets: number, openBuckets: number = OPEN_BUCKETS): number {
     return (
-      BucketFrame.maxBytes(windowBuckets, GAUGE_COLUMNS, { figureBytes: 4, openBuckets }) +
+      BucketFrame.maxBytes(windowBuckets, GAUGE.fills.length, Float32Array.BYTES_PER_ELEMENT) +
       Math.min(openBuckets, windowBuckets) * sampleCap(openBuckets) * 8
     );
   }
@@ -45,24 +46,21 @@ export class GaugeRing {
     const frame = this.#frame;
     const bucket = frame.bucketOf(timeMs);
     const slot = frame.open(bucket);
-    const isFirst = frame.counts[slot] === 0;
-    frame.counts[slot] = (frame.counts[slot] as number) + 1;
-    const min = frame.column(MIN);
-    const max = frame.column(MAX);
-    if (isFirst) {
+    const count = frame.get(COUNT, slot);
+    frame.set(COUNT, slot, count + 1);
+    if (count === 0) {
       // Most buckets of the finest window hold one sample: it needs nothing beside the frame.
-      for (let index = 0; index < GAUGE_COLUMNS; index += 1) frame.column(index)[slot] = value;
+      for (let index = MIN; index <= MAX; index += 1) frame.set(index, slot, value);
       return;
     }
-    this.#sampleOf(bucket, min[slot] as number).add(value);
-    min[slot] = Math.min(min[slot] as number, value);
-    max[slot] = Math.max(max[slot] as number, value);
+    this.#sampleOf(bucket, frame.get(MIN, slot)).add(value);
+    frame.set(MIN, slot, Math.min(frame.get(MIN, slot), value));
+    frame.set(MAX, slot, Math.max(frame.get(MAX, slot), value));
   }
 
-  /** Forgets every bucket. */
-  clear(): void {
-    this.#frame.clear();
-    this.#samples = [];
+  /** Makes room in an empty ring for samples that span a time. */
+  reserve(spanMs: number): void {
+    this.#frame.reserve(Math.ceil(spanMs / this.#frame.stepMs));
   }
 
   /**
@@ -74,12 +72,12 @@ export class GaugeRing {
     const range = this.#frame.range(windowBuckets);
     if (range === null) return null;
     const { from, to, startMs } = range;
-    const column = (index: number): Float32Array => this.#frame.column(index).subarray(from, to);
+    const column = (index: number): Float32Array => this.#frame.column(index, range);
     return {
       length: to - from,
       stepMs: this.#frame.stepMs,
       startMs,
-      count: this.#frame.counts.subarray(from, to),
+      count: column(COUNT),
       min: column(MIN),
       p30: column(P30),
       median: column(MEDIAN),
@@ -95,7 +93,7 @@ export class GaugeRing {
     sample.add(first);
     const isClosed = (each: BucketSample): boolean => !this.#frame.isOpen(each.bucket);
     for (const each of this.#samples) if (isClosed(each) && each.isDirty) this.#settle(each);
-    this.#samples = [...this.#samples.filter((each) => !isClosed(each)), sample];
+    this.#samples = this.#samples.filter((each) => !isClosed(each)).concat(sample);
     return sample;
   }
 
@@ -103,8 +101,8 @@ export class GaugeRing {
     const { p30, median } = sample.percentiles();
     if (!this.#frame.holds(sample.bucket)) return;
     const slot = this.#frame.slotOf(sample.bucket);
-    this.#frame.column(P30)[slot] = p30;
-    this.#frame.column(MEDIAN)[slot] = median;
+    this.#frame.set(P30, slot, p30);
+    this.#frame.set(MEDIAN, slot, median);
   }
 }
 
@@ -116,7 +114,7 @@ export class RequestRing {
   readonly #frame: BucketFrame;
 
   constructor(spec: WindowSpec) {
-    this.#frame = new BucketFrame(spec, { columns: 1, fill: 0, Column: Float64Array });
+    this.#frame = new BucketFrame(spec, REQUESTS);
   }
 
   /** Returns the most bytes that a ring of this window may hold. */
@@ -161,9 +159,7 @@ export class RequestRing {
 
   #put(bucket: number, requests: number): void {
     const slot = this.#frame.open(bucket);
-    const column = this.#frame.column(0);
-    this.#frame.counts[slot] = (this.#frame.counts[slot] as number) + 1;
-    column[slot] = (column[slot] as number) + requests;
+    this.#frame.set(0, slot, this.#frame.get(0, slot) + requests);
   }
 
   /** Forgets the buckets that end at or before a time. */
@@ -180,7 +176,7 @@ export class RequestRing {
     return {
       startMs: range.startMs,
       stepMs: this.#frame.stepMs,
-      count: this.#frame.column(0).subarray(range.from, range.to),
+      count: this.#frame.column(0, range),
     };
   }
 }

@@ -28,7 +28,7 @@ const fraction = (a: number, b: number): number => {
 export class BucketSample {
   readonly bucket: number;
   readonly #cap: number;
-  readonly #values: number[] = [];
+  #values: number[] = [];
   #seen = 0;
   /** True when a value came in since the last {@link percentiles}. */
   isDirty = false;
@@ -43,7 +43,8 @@ export class BucketSample {
     this.isDirty = true;
     this.#seen += 1;
     if (this.#values.length < this.#cap) {
-      this.#values.push(value);
+      // `push` would set half as much again aside.
+      this.#values = this.#values.concat(value);
       return;
     }
     const place = Math.floor(fraction(this.bucket, this.#seen) * this.#seen);

@@ -23,12 +23,14 @@ export const lifeStartMs = (facts: ContainerFacts): UnixMs =>
     facts.startedAtMs ?? facts.lastTermination?.finishedAtMs ?? facts.podCreatedAtMs,
   );
 
+const NO_REQUESTS: ReadonlyMap<number, RequestRing> = new Map();
+
 /** Everything kept of one container's life. */
 export class ContainerWindow {
   #specs: WindowSpecs;
   readonly #gauges = new Map<GaugeQuantity, GaugeSeries>();
-  readonly #requests = new Map<number, RequestRing>();
-  readonly #teller = new RequestTeller();
+  #requests = NO_REQUESTS;
+  #teller: RequestTeller | undefined;
   /** Time of the newest increment; `null`: none yet. */
   #countedUntilMs: UnixMs | null = null;
   #tokens: number;
@@ -79,6 +81,11 @@ export class ContainerWindow {
     return series;
   }
 
+  /** Forgets a gauge. @returns the bytes that were reserved for it */
+  dropGauge(quantity: GaugeQuantity): number {
+    return this.#gauges.delete(quantity) ? GaugeSeries.maxBytes(this.#specs) : 0;
+  }
+
   /** All gauges with at least one sample. */
   gauges(): ReadonlyMap<GaugeQuantity, GaugeSeries> {
     return this.#gauges;
@@ -88,22 +95,27 @@ export class ContainerWindow {
     return this.#requests.size > 0;
   }
 
-  /** Adds the rings for requests; the caller has reserved {@link requestBytes}. */
+  /** Adds the rings for requests that are missing; the caller has reserved {@link requestBytes}. */
   addRequests(): void {
-    for (const [resolutionMs, windowBuckets] of this.#specs) {
-      this.#requests.set(resolutionMs, new RequestRing({ resolutionMs, windowBuckets }));
-    }
+    this.#requests = new Map(
+      [...this.#specs].map(([resolutionMs, windowBuckets]) => {
+        const ring = this.#requests.get(resolutionMs);
+        const isKept = ring?.windowBuckets === windowBuckets;
+        return [resolutionMs, isKept ? ring : new RequestRing({ resolutionMs, windowBuckets })];
+      }),
+    );
   }
 
   /** True when spans tell of requests that a metric of the container counts. */
   isRival({ isOfSpans, timeMs }: RequestIncrement): boolean {
-    return isOfSpans === true && this.#teller.isCounted(timeMs);
+    return isOfSpans === true && this.#teller?.isCounted(timeMs) === true;
   }
 
   /** Adds requests to every resolution, or to none: they come too late. */
   addIncrement(increment: RequestIncrement): 'accepted' | 'late' {
     const { timeMs } = increment;
     for (const ring of this.#requests.values()) if (!ring.admits(timeMs)) return 'late';
+    this.#teller ??= new RequestTeller();
     const count = this.#teller.untold(increment);
     for (const ring of this.#requests.values()) ring.add(timeMs, count, this.#countedUntilMs);
     this.#countedUntilMs = Math.max(this.#countedUntilMs ?? timeMs, timeMs);
@@ -126,7 +138,7 @@ export class ContainerWindow {
   beginLife(startMs: UnixMs): void {
     for (const series of this.#gauges.values()) series.beginLife(startMs);
     for (const ring of this.#requests.values()) ring.dropBefore(startMs);
-    this.#teller.forget();
+    this.#teller?.forget();
     this.#countedUntilMs = null;
   }
 
@@ -134,14 +146,7 @@ export class ContainerWindow {
   adopt(specs: WindowSpecs): void {
     this.#specs = specs;
     for (const series of this.#gauges.values()) series.adopt(specs);
-    if (!this.countsRequests) return;
-    for (const [resolutionMs, ring] of this.#requests) {
-      if (specs.get(resolutionMs) !== ring.windowBuckets) this.#requests.delete(resolutionMs);
-    }
-    for (const [resolutionMs, windowBuckets] of specs) {
-      if (this.#requests.has(resolutionMs)) continue;
-      this.#requests.set(resolutionMs, new RequestRing({ resolutionMs, windowBuckets }));
-    }
+    if (this.countsRequests) this.addRequests();
   }
 
   /** Returns the bytes reserved for this container. */

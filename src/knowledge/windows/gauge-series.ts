@@ -32,11 +32,39 @@ const openBuckets = (specs: WindowSpecs, resolutionMs: number): number => {
   return Math.min(2 * OPEN_BUCKETS, Math.ceil(openMs / resolutionMs) + 1);
 };
 
-/** One gauge of one container: raw samples, and a ring of buckets for each resolution. */
+/** A window with how many of its buckets take samples. */
+interface Layout extends WindowSpec {
+  readonly open: number;
+}
+
+const layouts = new WeakMap<WindowSpecs, readonly Layout[]>();
+
+/** The windows as a list, which all containers with these share. */
+const layoutOf = (specs: WindowSpecs): readonly Layout[] => {
+  const layout =
+    layouts.get(specs) ??
+    [...specs].map(([resolutionMs, windowBuckets]) => {
+      return { resolutionMs, windowBuckets, open: openBuckets(specs, resolutionMs) };
+    });
+  layouts.set(specs, layout);
+  return layout;
+};
+
+/** When the oldest of so many buckets begins, of which the newest covers a time. */
+const startOf = (buckets: number, resolutionMs: number, timeMs: UnixMs): UnixMs =>
+  (Math.floor(timeMs / resolutionMs) - buckets + 1) * resolutionMs;
+
+/**
+ * One gauge of one container: raw samples, and buckets for each resolution. A ring of buckets is kept only once the
+ * recent raw samples no longer cover its window; until then it is made when it is looked at. At the usual
+ * intervals that spares the finest ring for good.
+ */
 export class GaugeSeries {
   readonly #raw: RawSamples;
   readonly #speaker = new Speaker();
-  readonly #rings = new Map<number, GaugeRing>();
+  #windows: readonly Layout[] = [];
+  /** As the windows; `null`: not kept. */
+  #rings: (GaugeRing | null)[] = [];
 
   constructor(specs: WindowSpecs) {
     this.#raw = new RawSamples(retentionMs(specs));
@@ -46,8 +74,8 @@ export class GaugeSeries {
   /** Returns the most bytes that a series with these windows may hold. */
   static maxBytes(specs: WindowSpecs): number {
     let bytes = RawSamples.maxBytes;
-    for (const [resolutionMs, windowBuckets] of specs) {
-      bytes += GaugeRing.maxBytes(windowBuckets, openBuckets(specs, resolutionMs));
+    for (const { windowBuckets, open } of layoutOf(specs)) {
+      bytes += GaugeRing.maxBytes(windowBuckets, open);
     }
     return bytes;
   }
@@ -55,16 +83,12 @@ export class GaugeSeries {
   /** Keeps the windows that stay the same, drops the others, and fills new ones from raw samples. */
   adopt(specs: WindowSpecs): void {
     this.#raw.retain(retentionMs(specs));
-    for (const [resolutionMs, ring] of this.#rings) {
-      if (specs.get(resolutionMs) !== ring.windowBuckets) this.#rings.delete(resolutionMs);
-    }
-    for (const [resolutionMs, windowBuckets] of specs) {
-      if (this.#rings.has(resolutionMs)) continue;
-      const spec: WindowSpec = { resolutionMs, windowBuckets };
-      const ring = new GaugeRing(spec, openBuckets(specs, resolutionMs));
-      this.#rings.set(resolutionMs, ring);
-      this.#refill(ring, resolutionMs);
-    }
+    const windows = layoutOf(specs);
+    this.#rings = windows.map(({ resolutionMs, windowBuckets }) => {
+      const ring = this.#rings[this.#indexOf(resolutionMs)];
+      return ring?.windowBuckets === windowBuckets ? ring : null;
+    });
+    this.#windows = windows;
   }
 
   /**
@@ -81,12 +105,13 @@ export class GaugeSeries {
     if (!this.#speaker.admits({ timeMs, value, sender }, last)) return 'rival';
     const fate = this.#raw.fateOf(timeMs, value);
     if (fate !== 'accepted') return fate;
-    for (const ring of this.#rings.values()) if (!ring.admits(timeMs)) return 'late';
+    if (this.#isLate(timeMs)) return 'late';
     if (this.#raw.isRepeat(timeMs, value)) {
       this.#raw.hold(timeMs);
     } else {
+      if (this.#raw.isFull) this.#keepRings(timeMs);
       this.#raw.add(timeMs, value);
-      for (const ring of this.#rings.values()) ring.add(timeMs, value);
+      for (const ring of this.#rings) ring?.add(timeMs, value);
     }
     this.#speaker.spoke(timeMs, sender);
     return 'accepted';
@@ -96,18 +121,18 @@ export class GaugeSeries {
   beginLife(startMs: UnixMs): void {
     this.#speaker.forget();
     this.#raw.dropBefore(startMs);
-    for (const [resolutionMs, ring] of this.#rings) {
-      ring.clear();
-      this.#refill(ring, resolutionMs);
-    }
+    this.#rings.fill(null);
   }
 
   /** Returns what a detector may see, or `null` when there is no sample. */
   view(spec: WindowSpec): GaugeView | null {
-    const buckets = this.#rings.get(spec.resolutionMs)?.series(spec.windowBuckets) ?? null;
+    const index = this.#indexOf(spec.resolutionMs);
+    const window = this.#windows[index];
+    if (window === undefined || this.#raw.isEmpty) return null;
+    const buckets = (this.#rings[index] ?? this.#ringOf(window)).series(spec.windowBuckets);
     if (buckets === null) return null;
     let samples = 0;
-    for (const count of buckets.count) samples += count;
+    for (let at = 0; at < buckets.length; at += 1) samples += buckets.count[at] as number;
     return {
       buckets,
       newestSampleMs: this.#raw.lastHeardMs,
@@ -146,11 +171,43 @@ export class GaugeSeries {
     };
   }
 
-  /** Fills an empty ring from the raw samples, but never a bucket of which only a part is left. */
-  #refill(ring: GaugeRing, resolutionMs: number): void {
-    const from = (Math.floor(this.#raw.completeAfterMs / resolutionMs) + 1) * resolutionMs;
+  #indexOf(resolutionMs: number): number {
+    return this.#windows.findIndex((each) => each.resolutionMs === resolutionMs);
+  }
+
+  #isLate(timeMs: UnixMs): boolean {
+    const { newestMs } = this.#raw;
+    return (
+      timeMs < newestMs &&
+      this.#windows.some(
+        ({ open, windowBuckets, resolutionMs }, index) =>
+          this.#rings[index]?.admits(timeMs) === false ||
+          timeMs < startOf(Math.min(open, windowBuckets), resolutionMs, newestMs),
+      )
+    );
+  }
+
+  /** Keeps from now on each ring whose window has the raw sample that one of this time will push out. */
+  #keepRings(timeMs: UnixMs): void {
+    for (const [index, window] of this.#windows.entries()) {
+      const startMs = startOf(window.windowBuckets, window.resolutionMs, timeMs);
+      if (this.#raw.recentSinceMs >= startMs) this.#rings[index] ??= this.#ringOf(window);
+    }
+  }
+
+  /** Makes a ring of the raw samples, but never a bucket of which only a part is left. */
+  #ringOf(window: Layout): GaugeRing {
+    const { resolutionMs, windowBuckets, open } = window;
+    const { completeAfterMs, recentSinceMs, newestMs } = this.#raw;
+    const from = Math.max(
+      startOf(0, resolutionMs, completeAfterMs),
+      startOf(windowBuckets, resolutionMs, newestMs),
+    );
+    const ring = new GaugeRing(window, open);
+    ring.reserve(newestMs - recentSinceMs);
     this.#raw.forEachRecent((timeMs, value) => {
       if (timeMs >= from) ring.add(timeMs, value);
     });
+    return ring;
   }
 }

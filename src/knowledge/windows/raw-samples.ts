@@ -12,6 +12,9 @@ export const THINNED_SAMPLES = 128;
 /** A gap longer than this many median intervals is not bridged: the guard `fresh` calls it stale too. */
 const GAP_INTERVALS = 3;
 
+/** Where any series works out its interval. */
+const DISTANCES = new Float64Array(RECENT_SAMPLES);
+
 /** What became, or would become, of a sample. */
 export type SampleFate = 'accepted' | 'duplicate' | 'contradiction' | 'late';
 
@@ -57,6 +60,16 @@ export class RawSamples {
   /** Time of the newest sample; NaN when there is none. */
   get newestMs(): UnixMs {
     return this.isEmpty ? Number.NaN : this.#recent.time(this.#recent.length - 1);
+  }
+
+  /** Time of the oldest sample of the recent part; NaN when there is none. */
+  get recentSinceMs(): UnixMs {
+    return this.isEmpty ? Number.NaN : this.#recent.time(0);
+  }
+
+  /** True when the next sample makes the oldest leave the recent part. */
+  get isFull(): boolean {
+    return this.#recent.isFull;
   }
 
   /** Time when the series was last heard of, a repeat included; NaN when there is no sample. */
@@ -203,7 +216,7 @@ export class RawSamples {
   #medianInterval(): number {
     const { length } = this.#recent;
     if (length < 3) return Number.NaN;
-    const distances = new Float64Array(length - 1);
+    const distances = DISTANCES.subarray(0, length - 1);
     for (let index = 1; index < length; index++) {
       distances[index - 1] = this.#recent.time(index) - this.#recent.time(index - 1);
     }

@@ -1,28 +1,27 @@
 // SPDX-License-Identifier: Apache-2.0
 
-const FIRST_CAPACITY = 32;
+/** Room for so many samples is added at a time: ten thousand series cannot afford to double. */
+const SPARE = 8;
+const NO_ROWS = new Float64Array(0);
 
-/**
- * Samples in time order as parallel arrays, at most `limit` of them; dropping the oldest and
- * appending cost O(1) amortised.
- */
+const widthOf = (withGaps: boolean): number => (withGaps ? 3 : 2);
+
+/** Samples in time order, row after row in one array, at most `limit` of them. */
 export class SampleColumn {
   readonly #limit: number;
-  #times = new Float64Array(0);
-  #values = new Float64Array(0);
-  #gaps: Float64Array<ArrayBuffer> | null;
-  #start = 0;
+  readonly #width: number;
+  #rows = NO_ROWS;
   #length = 0;
 
   /** `withGaps`: each sample also carries a distance, see {@link gap}. */
   constructor(limit: number, withGaps: boolean) {
     this.#limit = limit;
-    this.#gaps = withGaps ? new Float64Array(0) : null;
+    this.#width = widthOf(withGaps);
   }
 
   /** Returns the most bytes that a column of this limit may hold. */
   static maxBytes(limit: number, withGaps: boolean): number {
-    return (limit + (limit >> 3) + FIRST_CAPACITY) * (withGaps ? 24 : 16);
+    return limit * widthOf(withGaps) * Float64Array.BYTES_PER_ELEMENT;
   }
 
   get length(): number {
@@ -35,17 +34,17 @@ export class SampleColumn {
 
   /** Time of a sample, 0 being the oldest. */
   time(index: number): number {
-    return this.#times[this.#start + index] as number;
+    return this.#rows[index * this.#width] as number;
   }
 
   /** Value of a sample, 0 being the oldest. */
   value(index: number): number {
-    return this.#values[this.#start + index] as number;
+    return this.#rows[index * this.#width + 1] as number;
   }
 
   /** The distance given with the sample; 0 without gaps. */
   gap(index: number): number {
-    return this.#gaps === null ? 0 : (this.#gaps[this.#start + index] as number);
+    return this.#width > 2 ? (this.#rows[index * this.#width + 2] as number) : 0;
   }
 
   /** Index of the first sample not before a time; `length` when there is none. */
@@ -62,45 +61,30 @@ export class SampleColumn {
 
   /** Puts a sample at an index, which keeps the order; the caller has made sure that it is not full. */
   insert(index: number, timeMs: number, value: number, gapMs = 0): void {
-    this.#makeRoom();
-    const at = this.#start + index;
-    const end = this.#start + this.#length;
-    if (at < end) {
-      this.#times.copyWithin(at + 1, at, end);
-      this.#values.copyWithin(at + 1, at, end);
-      this.#gaps?.copyWithin(at + 1, at, end);
+    const width = this.#width;
+    const at = index * width;
+    const end = this.#length * width;
+    if (end === this.#rows.length) {
+      const longer = new Float64Array(Math.min(this.#limit, this.#length + SPARE) * width);
+      longer.set(this.#rows);
+      this.#rows = longer;
     }
-    this.#times[at] = timeMs;
-    this.#values[at] = value;
-    if (this.#gaps !== null) this.#gaps[at] = gapMs;
+    if (at < end) this.#rows.copyWithin(at + width, at, end);
+    this.#rows[at] = timeMs;
+    this.#rows[at + 1] = value;
+    if (width > 2) this.#rows[at + 2] = gapMs;
     this.#length += 1;
+  }
+
+  /** Drops samples from an index on. */
+  drop(index: number, count = 1): void {
+    const width = this.#width;
+    this.#rows.copyWithin(index * width, (index + count) * width, this.#length * width);
+    this.#length -= count;
   }
 
   /** Drops the oldest samples. */
   dropOldest(count: number): void {
-    this.#start += count;
-    this.#length -= count;
-  }
-
-  #makeRoom(): void {
-    const end = this.#start + this.#length;
-    if (end < this.#times.length) return;
-    const most = this.#limit + (this.#limit >> 3) + FIRST_CAPACITY;
-    const size = Math.min(most, Math.max(FIRST_CAPACITY, 2 * this.#length));
-    if (size > this.#times.length) {
-      const moved = (column: Float64Array): Float64Array<ArrayBuffer> => {
-        const wider = new Float64Array(size);
-        wider.set(column.subarray(this.#start, end));
-        return wider;
-      };
-      this.#times = moved(this.#times);
-      this.#values = moved(this.#values);
-      if (this.#gaps !== null) this.#gaps = moved(this.#gaps);
-    } else {
-      this.#times.copyWithin(0, this.#start, end);
-      this.#values.copyWithin(0, this.#start, end);
-      this.#gaps?.copyWithin(0, this.#start, end);
-    }
-    this.#start = 0;
+    if (count > 0) this.drop(0, count);
   }
 }

@@ -14,8 +14,11 @@ export interface RateLimits {
   readonly reservedQps: number;
 }
 
-/** 20 a second in bursts of 40, of which 5 a second are kept for lease and action records. */
-export const DEFAULT_RATE_LIMITS: RateLimits = { qps: 20, burst: 40, reservedQps: 5 };
+/**
+ * A bound on a loop that runs wild; the API server shares out its time by itself (priority and fairness). One action
+ * takes about forty requests until it acts, and three for each look at its pods after that.
+ */
+export const DEFAULT_RATE_LIMITS: RateLimits = { qps: 200, burst: 400, reservedQps: 20 };
 
 /** A token bucket that may go into debt: who takes a token in debt waits until it is paid back. */
 class Bucket {

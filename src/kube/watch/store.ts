@@ -50,6 +50,8 @@ export class ObjectStore<T extends KubeObject = KubeObject> implements ObjectCac
   readonly #unordered = new Set<string>();
   readonly #keysByNamespace = new Map<string, Set<string>>();
   readonly #trim: (object: T) => T;
+  /** Replicas come one after the other, and have most in common. */
+  #lastAdded: T | undefined;
 
   constructor(options: StoreOptions<T> = {}) {
     const { trim } = options;
@@ -100,8 +102,9 @@ export class ObjectStore<T extends KubeObject = KubeObject> implements ObjectCac
       this.#replaceAt(key, current, shared);
       return [{ type: 'updated', key, object: shared, old: current }];
     }
-    this.#replaceAt(key, current, next);
-    const added: StoreChange<T> = { type: 'added', key, object: next, initial };
+    this.#lastAdded = sharingParts(this.#lastAdded, next);
+    this.#replaceAt(key, current, this.#lastAdded);
+    const added: StoreChange<T> = { type: 'added', key, object: this.#lastAdded, initial };
     return current === undefined ? [added] : [{ type: 'deleted', key, object: current }, added];
   }
 

@@ -164,12 +164,25 @@ export class Watches {
     return () => this.#listeners.delete(tell);
   }
 
-  /** Resolves at the next change of such an object of the namespace, or when the signal aborts. */
-  changed(
-    watched: 'pods' | 'healingapprovals',
-    namespace: string,
-    signal: AbortSignal,
-  ): Promise<void> {
+  /** Resolves when there is news of the pods of a workload, or when the signal aborts. */
+  podsChanged(workloadUid: string, signal: AbortSignal): Promise<void> {
+    const before = this.#index.podsOf(workloadUid);
+    return this.#next(signal, (resource, { isNews }) => {
+      if (resource !== 'pods' || !isNews) return false;
+      const now = this.#index.podsOf(workloadUid);
+      return now.length !== before.length || now.some((pod, index) => pod !== before[index]);
+    });
+  }
+
+  /** Resolves at the next change of an approval of the namespace, or when the signal aborts. */
+  approvalsChanged(namespace: string, signal: AbortSignal): Promise<void> {
+    return this.#next(
+      signal,
+      (resource, change) => resource === APPROVALS.resource && change.namespace === namespace,
+    );
+  }
+
+  #next(signal: AbortSignal, isAwaited: (...told: Parameters<Listener>) => boolean): Promise<void> {
     return new Promise((resolve) => {
       const finish = (): void => {
         remove();
@@ -177,7 +190,7 @@ export class Watches {
         resolve();
       };
       const remove = this.onChange((resource, change) => {
-        if (resource === watched && change.namespace === namespace) finish();
+        if (isAwaited(resource, change)) finish();
       });
       signal.addEventListener('abort', finish);
       if (signal.aborted) finish();

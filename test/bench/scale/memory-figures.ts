@@ -83,7 +83,7 @@ export class MemoryFigures {
       const due = Math.floor((Date.now() - startedAtMs) / SLOT_MS);
       for (; this.#slot < due; this.#slot += 1) {
         const pods = new Set([...this.#due(this.#slot % SLOTS), ...this.#leaksSince.keys()]);
-        const timeMs = startedAtMs + this.#slot * SLOT_MS;
+        const timeMs = startedAtMs + (this.#slot + 1) * SLOT_MS;
         this.#sending = this.#sending.then(() => this.#tell([...pods], [timeMs]));
       }
     }, SLOT_MS);

@@ -24,6 +24,7 @@ const echo = defineDetector({
   params: z.object({
     throwFor: z.string().default(''),
     throwOnCall: z.number().default(0),
+    intervalMs: z.number().default(2 * STEP),
     stray: z.boolean().default(false),
   }),
   reference: 'none',
@@ -32,7 +33,7 @@ const echo = defineDetector({
     return {
       resolutionMs: STEP,
       windowBuckets: 60,
-      analysisIntervalMs: 2 * STEP,
+      analysisIntervalMs: params.intervalMs,
       detect: (view, nowMs) => {
         calls += 1;
         if (calls === params.throwOnCall) throw new Error('out of order');
@@ -236,6 +237,21 @@ describe('AnalysisEngine', () => {
     let last = cut.next();
     while (!last.done) last = cut.next();
     expect(last.value).toEqual([]);
+  });
+
+  it('lets no trigger wait for the rounds of many slower ones, and starves none of those', () => {
+    const one = engine();
+    const { trigger } = binding([]);
+    const named = (name: string, intervalMs: number): Binding =>
+      binding(['c'], { params: { intervalMs }, trigger: { ...trigger, trigger: name } });
+    const slow = Array.from({ length: 20 }, (_, index) => named(`slow-${index}`, 60_000));
+    one.bind([...slow, named('quick', 2_000)]);
+    one.ingest(batch('c', [[NOW, 3]]), NOW);
+    const told = Array.from({ length: 100 }, (_, index) => one.step(NOW + index * 500))
+      .flat()
+      .map((each) => each.trigger.trigger);
+    expect(told.slice(0, 4)).toEqual(['quick', 'slow-0', 'quick', 'slow-1']);
+    expect(new Set(told).size).toBe(21);
   });
 
   it('gives the same evidence for the same history of calls', () => {

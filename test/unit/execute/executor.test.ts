@@ -288,11 +288,11 @@ describe('drive', () => {
 
   it('looks for the replacement as soon as a pod has changed', async () => {
     const shop = await Shop.open();
-    const podsChanged = (_namespace: string, signal: AbortSignal): Promise<void> =>
+    const podsChanged = (workloadUid: string, signal: AbortSignal): Promise<void> =>
       new Promise((resolve) => {
         signal.addEventListener('abort', () => resolve());
         shop.server.onChange(({ resource }) => {
-          if (resource === 'pods') resolve();
+          if (resource === 'pods' && workloadUid === record.spec.workload.uid) resolve();
         });
       });
     const execution = executor(shop, undefined, { podsChanged });

@@ -22,7 +22,7 @@ describe('ResourceMetricsStore', () => {
           store.add([{ podUid: 'a', container: 'c', timeMs: i, bytes: i }]);
         }
         const times = store.series('a', 'c', everything).map(({ timeMs }) => timeMs);
-        expect(times.length).toBeLessThanOrEqual(720);
+        expect(times.length).toBeLessThanOrEqual(96);
         expect(times[0]).toBe(1);
         expect(times.at(-1)).toBe(count);
         expect(times.toSorted((a, b) => a - b)).toEqual(times);
@@ -40,5 +40,21 @@ describe('ResourceMetricsStore', () => {
     store.retain((uid) => uid === 'b');
     expect(store.series('a', 'c', everything)).toEqual([]);
     expect(store.series('b', 'c', everything)).toHaveLength(1);
+  });
+
+  it('has samples over more than half of any window, most of them at the pace of the source', () => {
+    const store = new ResourceMetricsStore();
+    const toMs = 30 * 86_400_000;
+    for (let timeMs = 0; timeMs <= toMs; timeMs += 15_000) {
+      store.add([{ podUid: 'a', container: 'c', timeMs, bytes: 1 }]);
+    }
+    for (let windowMs = 60_000; windowMs < toMs; windowMs *= 1.1) {
+      const times = store
+        .series('a', 'c', { fromMs: toMs - windowMs, toMs })
+        .map(({ timeMs }) => timeMs);
+      expect(toMs - times[0]!).toBeGreaterThan(0.6 * windowMs);
+      const near = times.slice(1).filter((timeMs, index) => timeMs - times[index]! === 15_000);
+      expect(2 * near.length).toBeGreaterThan(times.length - 1);
+    }
   });
 });

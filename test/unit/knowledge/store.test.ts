@@ -14,6 +14,7 @@ import {
   KnowledgeStore,
   type StoreLimits,
 } from '../../../src/knowledge/store.ts';
+import { GaugeSeries } from '../../../src/knowledge/windows/gauge-series.ts';
 
 const NOW = 1_700_000_000_000;
 const STEP = 1_000;
@@ -410,5 +411,12 @@ describe('reportToSender', () => {
       message: '2 ahead of the clock, 1 above the rate of one container',
     });
     expect(reportToSender({ duplicate: 4 })).toEqual({ rejected: 0, message: '' });
+  });
+
+  it('gives the room of what metrics.k8s.io said to telemetry that comes later', () => {
+    const made = store({ maxWindowBytes: GaugeSeries.maxBytes(WINDOWS) });
+    made.observe({ podUid: 'a', container: 'app', timeMs: NOW, bytes: 1 }, NOW);
+    expect(made.ingest(batch([point('a', NOW)]), NOW)).toEqual({ accepted: 1, dropped: {} });
+    expect([...made.gauges('a', 'app').keys()]).toEqual(['container.memory.working_set']);
   });
 });

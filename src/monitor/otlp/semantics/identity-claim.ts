@@ -156,6 +156,8 @@ const readAttributes = (columns: Columns, first: number, count: number): ReadAtt
   return found;
 };
 
+const NO_NAMES: Source['names'] = new Map();
+
 let lastId = 0;
 
 /**
@@ -194,10 +196,11 @@ export const readSource = (
     key: compactKey(JSON.stringify([process, instance])),
     // Made at once: the source outlives the columns' content.
     digest: attributesDigest(columns, table, { first, count, prefix: owner }),
-    podKeys,
+    // A copy has no room to spare.
+    podKeys: podKeys.slice(),
     isCutOff,
     instance,
-    names,
+    names: names.size === 0 ? NO_NAMES : names,
     reported: new Map(),
     logSeries: new Map(),
   };

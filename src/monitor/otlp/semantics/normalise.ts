@@ -18,9 +18,9 @@ export interface NormaliserOptions {
   readonly maxFutureMs?: number;
   /** A timestamp older than this at the receive time is rejected; default 24 h. */
   readonly maxAgeMs?: number;
-  /** Series remembered; default 20,000, of about a kilobyte each. */
+  /** Series remembered; default 22,000, of about a kilobyte each. */
   readonly maxSeries?: number;
-  /** Resources (processes) remembered; default 10,000. */
+  /** Resources (processes) remembered; default 22,000. Half as many can report by turns without any being forgotten. */
   readonly maxResources?: number;
   /** A sender is told of an old metric name at most this often; default 1 h. */
   readonly oldNameWarningMs?: number;
@@ -34,8 +34,8 @@ export interface NormaliserOptions {
 const DEFAULTS: Required<Omit<NormaliserOptions, 'isContainer'>> = {
   maxFutureMs: 300_000,
   maxAgeMs: 86_400_000,
-  maxSeries: 20_000,
-  maxResources: 10_000,
+  maxSeries: 22_000,
+  maxResources: 22_000,
   oldNameWarningMs: 3_600_000,
 };
 /** Old names remembered as told; the names come from a closed table but for one pattern. */

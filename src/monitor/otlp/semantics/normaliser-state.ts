@@ -67,7 +67,8 @@ export class NormaliserState {
     this.reporters = new JournaledLru(bounds.maxResources);
     this.gaugeOwners = new JournaledLru(bounds.maxSeries);
     this.lives = new JournaledLru(bounds.maxSeries);
-    this.containerScope = new JournaledLru(bounds.maxResources);
+    // A pod is there by its uid and by its name.
+    this.containerScope = new JournaledLru(2 * bounds.maxResources);
     this.spanIds = new SpanIdSet(MAX_SPAN_IDS);
   }
 
