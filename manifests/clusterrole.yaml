@@ -38,6 +38,10 @@ rules:
   - apiGroups: [apps]
     resources: [deployments]
     verbs: [get, list, watch]
+  # The action autoscale, where no autoscaler owns the replicas.
+  - apiGroups: [apps]
+    resources: [deployments/scale]
+    verbs: [patch]
   # The loop watches them. Read live before each decision. The action restart.
   - apiGroups: [apps]
     resources: [replicasets]
@@ -46,10 +50,14 @@ rules:
   - apiGroups: [apps]
     resources: [statefulsets]
     verbs: [get, list, watch]
-  # What InvariantSpecs are bound to; read only for these.
+  # The action autoscale, where no autoscaler owns the replicas.
+  - apiGroups: [apps]
+    resources: [statefulsets/scale]
+    verbs: [patch]
+  # The action autoscale raises their minimum. What InvariantSpecs are bound to; read only for these.
   - apiGroups: [autoscaling]
     resources: [horizontalpodautoscalers]
-    verbs: [get, list]
+    verbs: [get, list, patch]
   # Told on the target and the Incident; repeats become a series.
   - apiGroups: [events.k8s.io]
     resources: [events]
@@ -94,6 +102,18 @@ rules:
   - apiGroups: [homeostat.dev]
     resources: [invariantspecs/status]
     verbs: [patch]
+  # One for each workload that is scaled.
+  - apiGroups: [homeostat.dev]
+    resources: [replicaholds]
+    verbs: [get, list, watch, create, delete]
+  # Each change of replicas is written before it is sent.
+  - apiGroups: [homeostat.dev]
+    resources: [replicaholds/status]
+    verbs: [patch]
+  # The action autoscale raises their minimum.
+  - apiGroups: [keda.sh]
+    resources: [scaledobjects]
+    verbs: [list, patch]
   # The independent witness of memory figures.
   - apiGroups: [metrics.k8s.io]
     resources: [pods]
@@ -167,6 +187,7 @@ rules:
       - healingpolicies
       - incidents
       - invariantspecs
+      - replicaholds
     verbs: [get, list, watch]
 ---
 apiVersion: rbac.authorization.k8s.io/v1
