@@ -12,6 +12,8 @@ const MAX_DELAY_MS = 120_000;
 const DELAY_MEMORY_MS = 60_000;
 /** SDKs export every five seconds. */
 const LEAST_DELAY_MS = 6_000;
+/** What lasts a minute, and twenty times what is promised, is a stream: one of them would outweigh all requests. */
+const STREAM = { seconds: 60, goals: 20 } as const;
 /** A tally that nobody reads for so long is dropped. */
 const UNREAD_MS = 300_000;
 
@@ -77,6 +79,7 @@ export class SpanTally {
   /** Counts a span; one from a clock that is ahead counts as of now. */
   add(podUid: string, span: ServedSpan, nowMs: UnixMs): void {
     const { seconds, weight, isError } = span;
+    if (seconds > Math.max(STREAM.seconds, STREAM.goals * this.#slowSeconds)) return;
     const endMs = Math.min(span.endMs, nowMs);
     if (nowMs - endMs > MAX_DELAY_MS) {
       this.lateMs = nowMs;

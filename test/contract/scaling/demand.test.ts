@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 // What the replicas follow, and when they stay as they are.
+
 import { describe, expect, it } from 'vitest';
 import { HOLDS } from '../../../src/api/replica-hold.ts';
 import { holdDeeds, holdsNow } from '../../../src/cli/why/holds.ts';
 import { parseReplicaHold } from '../../../src/objects/parse-kinds.ts';
 import { PODS } from '../../../src/simulate/api-server.ts';
+import { healingAction } from '../../fixtures/api/records.ts';
 import type { TestSpan } from '../../fixtures/traces/span-rows.ts';
 import { afterSurge, ScalingWorld, WEB } from '../../model/scaling-world.ts';
 
@@ -59,6 +61,16 @@ describe('the demand', () => {
     [
       'server spans inside server spans',
       (spans) => [...spans, ...each(() => ({ id: 2, parent: 1, flags: 0x100 }))(spans)],
+      false,
+    ],
+    [
+      'spans beside those of streams',
+      (spans) => [
+        ...spans,
+        ...each(({ startMs = 0 }) => ({ id: 2, startMs: startMs - 600_000, durationMs: 600_000 }))(
+          spans,
+        ),
+      ],
       false,
     ],
     ['spans that come 40 s late', delayed(8), false],
@@ -123,6 +135,23 @@ describe('no replica goes', () => {
     await world.run(400);
     expect(world.replicas).toBeGreaterThanOrEqual(6);
     expect(world.status.reason).toBe('NotCorroborated');
+  });
+
+  it('while one of its pods is healed', async () => {
+    const world = await afterSurge();
+    const { replicas } = world;
+    const workload = { ...healingAction.spec.workload, uid: world.web.uid };
+    // Of an action that this version does not have, so that it stays open.
+    const spec = { ...healingAction.spec, workload, mode: 'Auto', action: { other: {} } };
+    world.server.put(
+      { group: 'homeostat.dev', resource: 'healingactions' },
+      { metadata: WEB, spec, status: { phase: 'Executing' } },
+    );
+    await world.run(200, 10);
+    expect([world.replicas, world.status.message]).toEqual([
+      replicas,
+      expect.stringContaining('HealingAction web is under way'),
+    ]);
   });
 
   it('during a rollout', async () => {

@@ -2,7 +2,7 @@
 import { describe } from 'vitest';
 import type { ActionSummary } from '../../../../src/domain/healing.ts';
 import { budget } from '../../../../src/plan/guards/budget.ts';
-import { HOUR, having, MINUTE, policy, recordAged, simulated } from '../valid-input.ts';
+import { HOUR, having, MINUTE, NOW, policy, recordAged, simulated } from '../valid-input.ts';
 import { itJudges } from './expect-verdict.ts';
 
 const many = (count: number, patch: Partial<ActionSummary> = {}) =>
@@ -13,11 +13,23 @@ const budgets = (...rows: readonly object[]) => ({ budgets: rows });
 const open = { phase: 'Executing', open: true, actedAtMs: null, finishedAtMs: null } as const;
 const foreign = { policyUid: 'policy-2', workloadUid: 'workload-2' };
 
+const holds = [{ ...foreign, atMs: NOW - MINUTE }];
+
 describe('budget', () => {
   itJudges(
     budget,
     ['policy', 'records', 'predicted'],
     [
+      {
+        when: 'a hold began, and nobody has set a budget',
+        input: { ...following(many(4)), holds },
+        says: 'Pass',
+      },
+      {
+        when: 'a hold began on the last unit of a budget',
+        input: { ...following([], budgets({ name: 'x', max: 1, scope: 'Namespace' })), holds },
+        says: ['BudgetExhausted', '1 of 1'],
+      },
       { when: 'four of five are used', input: following(many(4)), says: 'Pass' },
       {
         when: 'five of five are used',
