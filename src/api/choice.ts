@@ -42,17 +42,19 @@ const listed = (names: readonly string[]): string => {
 /**
  * Adds the rule that exactly one of some optional fields is set.
  * @param what what each of them is, for the sentence: `detector`
+ * @param usual the one that most people mean
  */
 export const exactlyOne = <S extends z.ZodType<Readonly<Record<string, unknown>>>>(
   schema: S,
   what: string,
   fields: readonly string[],
+  usual = fields[0],
 ): S =>
   ruled(schema, {
     cel: `[${fields.map((name) => `has(self.${name})`).join(', ')}].filter(isSet, isSet).size() == 1`,
     holds: (value) => fields.filter((name) => value[name] !== undefined).length === 1,
     // The API server drops a field with nothing behind its colon before it looks.
-    message: `must have exactly one ${what}: ${listed(fields)}; without settings write \`${fields[0]}: {}\``,
+    message: `must have exactly one ${what}: ${listed(fields)}; without settings write \`${usual}: {}\``,
   });
 
 /**

@@ -143,7 +143,7 @@ const stepSettings = {
     .describe('How long an eviction is tried again and its replacement waited for.'),
   settle: durationFrom('1s')
     .default('2m')
-    .describe('How long the replacement may take to become Ready.'),
+    .describe('How long the replacement may take to become Ready, or the kubelet to resize.'),
 };
 
 /** A step that the API server has taken: whatever action it names, it can be read. */
@@ -156,7 +156,12 @@ const actionStepSchema = (actions: readonly Choosable[]): z.ZodType<PolicyAction
   const fields = choiceFields(actions);
   const { name, ...settings } = stepSettings;
   const schema = z.object({ name, ...fields, ...settings });
-  return exactlyOne(schema, 'action', Object.keys(fields)) as z.ZodType<PolicyActionStep>;
+  return exactlyOne(
+    schema,
+    'action',
+    Object.keys(fields),
+    'restart',
+  ) as z.ZodType<PolicyActionStep>;
 };
 
 const MAX_STEPS = 4;

@@ -17,7 +17,7 @@ export interface ApiRequest {
   readonly namespace?: string;
   /** Absent for `list` and for `create` of a main resource. */
   readonly name?: string;
-  readonly subresource?: 'status' | 'scale' | 'eviction';
+  readonly subresource?: 'status' | 'scale' | 'resize' | 'eviction';
   readonly body?: unknown;
   /** For `patch`: merge (RFC 7396) or json (RFC 6902). */
   readonly patchType?: 'merge' | 'json';

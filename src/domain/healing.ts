@@ -24,6 +24,12 @@ export interface PlanStep {
   readonly action: string;
 }
 
+/**
+ * Tells whether an action only gains time for the one that cures. It runs beside that one, is counted apart from
+ * it, and ends no incident.
+ */
+export const isStopgap = (action: string): boolean => action === 'resize';
+
 /** What is proposed for one target: judged by the guards, rehearsed, then recorded. */
 export interface Plan {
   readonly policyUid: string;

@@ -21,6 +21,7 @@ export const BLOCK_REASONS = [
   'Cooldown',
   'BudgetExhausted',
   'UnsupportedOwner',
+  'NotResizable',
   'TargetBusy',
   'Conflict',
   'InvariantViolated',

@@ -44,6 +44,10 @@ export type Intent = z.output<typeof intentSchema>;
 export interface ActFacts<Params = unknown> {
   readonly nowMs: UnixMs;
   readonly target: PodFacts;
+  /** The same pod as the API server gave it, for what only one action reads. */
+  readonly rawTarget: unknown;
+  /** Name of its container that is in trouble. */
+  readonly container: string;
   readonly workload: WorkloadFacts;
   /** All pods of the workload, the target among them. */
   readonly peers: readonly PodFacts[];
@@ -117,8 +121,8 @@ export type Settled =
    * done would do harm now, so it is waited for whatever the time.
    */
   | { readonly kind: 'waiting'; readonly what: string; readonly isStuck?: boolean }
-  /** What is done is no longer wanted: it is taken back at once. */
-  | { readonly kind: 'moot'; readonly what: string };
+  /** What is done is no longer wanted, or in vain: it is taken back at once. `reason`: TargetChanged when missing. */
+  | { readonly kind: 'moot'; readonly what: string; readonly reason?: 'Refused' | 'OOMKilled' };
 
 /** What a check of the verification may ask: a live read, or the analysis side. */
 export type Question =

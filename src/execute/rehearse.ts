@@ -16,14 +16,21 @@ const BUSY =
 
 const ACCEPTED: RehearsalAnswer = { kind: 'accepted' };
 
-/** The API server answers a failed `test` of a JSON patch as it answers a body that is not valid. */
-export const isFailedTest = ({ status }: Refused, { patchType }: ApiRequest): boolean =>
-  status === 422 && patchType === 'json';
+/** The API server answers a failed `test` of a JSON patch as it answers a pod that is not valid, but for the text. */
+export const isFailedTest = ({ status, message }: Refused, { patchType }: ApiRequest): boolean =>
+  status === 422 && patchType === 'json' && !/^Pod ".*" is invalid: /.test(message);
+
+/** Of an object that is not there the API server says the name; this it says of a path that it does not serve. */
+const NO_SUCH_PATH = 'the server could not find the requested resource';
 
 const refused = (reply: Refused, request: ApiRequest): RehearsalAnswer => {
   const { status } = reply;
   const message = refusalText(status, reply.message);
   if (isFailedTest(reply, request)) return { kind: 'targetChanged', message };
+  const { resource, subresource } = request;
+  if (status === 404 && subresource !== undefined && message.includes(NO_SUCH_PATH)) {
+    return { kind: 'refused', status, message: `this cluster has no ${resource}/${subresource}` };
+  }
   switch (refusalCause(status, message)) {
     case 'twoBudgets':
     case 'budget': {

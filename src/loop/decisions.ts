@@ -4,7 +4,7 @@ import type { Incident } from '../api/incident.ts';
 import { policyUidOf } from '../api/policy-ref.ts';
 import { containerKey } from '../domain/entity.ts';
 import type { Evidence } from '../domain/evidence.ts';
-import { isOpen } from '../execute/protocol/record.ts';
+import { isOpen, isStopgapRecord } from '../execute/protocol/record.ts';
 import type { ClusterState } from './cluster-state.ts';
 import type { EvidenceBook } from './evidence-book.ts';
 import type { Refusals } from './refusals.ts';
@@ -50,7 +50,7 @@ export class Decisions {
     const key = containerKey(spec.subject.pod.uid, spec.subject.container);
     return {
       evidence: this.#book.about(policyUidOf(incident), spec.trigger, key),
-      refusal: this.#refusals.of(metadata.name),
+      refusal: this.#refusals.told(metadata.name),
     };
   }
 
@@ -75,7 +75,9 @@ export class Decisions {
       );
     if (found.length === 0) return [];
     const incidents = Map.groupBy(this.#state.incidents(namespace), keyOfIncident);
-    const open = this.#state.actions(namespace).filter(isOpen);
+    const open = this.#state
+      .actions(namespace)
+      .filter((record) => isOpen(record) && !isStopgapRecord(record));
     const underWay = new Map(open.map((record) => [record.spec.incidentRef.name, record]));
     return found.map((evidence) => {
       const lives = incidents.size === 0 ? [] : (incidents.get(keyOfEvidence(evidence)) ?? []);
@@ -90,7 +92,7 @@ export class Decisions {
       return {
         evidence,
         incident,
-        refusal: evidence.firing ? this.#refusals.of(name) : null,
+        refusal: evidence.firing ? this.#refusals.told(name) : null,
         action: underWay.get(name) ?? null,
       };
     });

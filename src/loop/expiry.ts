@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
+import type { HealingAction } from '../api/healing-action.ts';
 import { CLUSTER_POLICY, type PolicyRef } from '../api/policy-ref.ts';
 import type { ObjectMeta } from '../api/scalars.ts';
 import type { MonoMs } from '../domain/clock.ts';
 import { deletion, expire, expiredViolations } from '../execute/protocol/expire.ts';
+import { isStopgapRecord } from '../execute/protocol/record.ts';
 import type { LoopPorts } from './ports.ts';
 
 interface Counted {
@@ -37,10 +39,15 @@ export class Expiry {
         unclear.has(metadata.namespace) ||
         (spec.policyRef.kind === CLUSTER_POLICY && unclear.has(''))
       );
+    // Only its record says that a pod has had its one stopgap.
+    const isInForce = (record: HealingAction): boolean =>
+      isStopgapRecord(record) &&
+      record.status?.actedAt !== undefined &&
+      state.pod(record.spec.target.uid) !== undefined;
     const expired = expire({
       nowMs: clock.wallMs(),
       policies: state.policies(),
-      records: state.actions().filter(isClear),
+      records: state.actions().filter((record) => isClear(record) && !isInForce(record)),
       incidents: state.incidents().filter(isClear),
     });
     const deletions = [

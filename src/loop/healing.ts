@@ -5,20 +5,26 @@
  */
 import { diagnose } from '../analyze/diagnose.ts';
 import type { HealingAction } from '../api/healing-action.ts';
-import { detectorOf, type HealingPolicy, type Mode } from '../api/healing-policy.ts';
-import { policyRefOf, policyUidOf } from '../api/policy-ref.ts';
-import { API_VERSION } from '../api/scalars.ts';
+import { actionOf, detectorOf, type HealingPolicy, type Mode } from '../api/healing-policy.ts';
+import { policyUidOf } from '../api/policy-ref.ts';
 import type { Evidence } from '../domain/evidence.ts';
-import type { Diagnosis, Plan } from '../domain/healing.ts';
+import { type Diagnosis, isStopgap, type Plan } from '../domain/healing.ts';
 import type { Submission } from '../execute/ports.ts';
-import { isAwaitingApproval, isOpen, phaseOf } from '../execute/protocol/record.ts';
+import {
+  isAwaitingApproval,
+  isOpen,
+  isStopgapRecord,
+  phaseOf,
+  summarise,
+} from '../execute/protocol/record.ts';
 import { Controller } from '../kube/queue/controller.ts';
 import { effectiveMode } from '../plan/effective-mode.ts';
 import type { Drives } from './drives.ts';
 import type { EvidenceBook } from './evidence-book.ts';
+import { incidentObject } from './incident-object.ts';
 import { isFinal } from './incident-status.ts';
 import type { LoopOptions, LoopPorts } from './ports.ts';
-import type { Refusals } from './refusals.ts';
+import { type Refusals, refusalKey, stopgapKey } from './refusals.ts';
 import type { WatchedPolicy } from './targets.ts';
 
 /** Reasons that a person should see even when nothing else is wrong. */
@@ -29,6 +35,7 @@ const WARNINGS: ReadonlySet<string> = new Set([
   'BudgetExhausted',
   'RBACDenied',
   'DryRunRefused',
+  'NotResizable',
   'NotCorroborated',
   'InvariantViolated',
   'InvariantUnknown',
@@ -85,11 +92,16 @@ export const modeOf = (ports: LoopPorts, options: LoopOptions, policy: HealingPo
 interface Life {
   readonly diagnosis: Diagnosis;
   readonly restartCount: number;
+  /** Its pod is being deleted. */
+  readonly isEnding: boolean;
 }
 
 /** The policy may have been edited since: only what it asks for now counts. */
 const isAsked = ({ spec }: HealingPolicy, { trigger, detector }: Evidence): boolean =>
   spec.triggers.some((each) => each.name === trigger.trigger && detectorOf(each).type === detector);
+
+const hasStopgap = ({ spec }: HealingPolicy): boolean =>
+  spec.actions.some((step) => isStopgap(actionOf(step).type));
 
 /** A policy that is to be healed, and who waits for that. */
 interface Due {
@@ -100,8 +112,8 @@ interface Due {
 }
 
 /** Uids of the workloads about which people are asked often enough for now. */
-const askedOften = (underWay: ReadonlyMap<string, HealingAction>): readonly string[] => {
-  const asked = [...underWay.values()].filter(isAwaitingApproval);
+const askedOften = (records: Iterable<HealingAction>): readonly string[] => {
+  const asked = [...records].filter(isAwaitingApproval);
   const byWorkload = Map.groupBy(asked, ({ spec }) => spec.workload.uid);
   return [...byWorkload].filter(([, all]) => all.length >= MAX_ASKED).map(([uid]) => uid);
 };
@@ -201,13 +213,13 @@ export class Healing {
             {
               diagnosis: diagnose(evidence, facts.restartCount),
               restartCount: facts.restartCount,
+              isEnding: pods.get(pod.uid)?.deleting === true,
             },
           ];
     });
   }
 
   async #healPolicy(watched: WatchedPolicy, signal: AbortSignal): Promise<void> {
-    const { clock, strategies } = this.#ports;
     const { policy } = watched;
     const lives = this.#lives(watched);
     if (lives.length === 0) return;
@@ -215,13 +227,57 @@ export class Healing {
     for (const life of lives) {
       if (await this.#ensureIncident(policy, life)) standing.push(life.diagnosis);
     }
-    const mode = modeOf(this.#ports, this.#options, policy);
-    const input = { nowMs: clock.wallMs(), policy, mode, diagnoses: standing };
-    const plans = strategies.flatMap((strategy) => strategy.plan(input));
-    await this.#submitDue(policy, plans, signal);
+    const cures = this.#propose(policy, standing).filter(({ step }) => !isStopgap(step.action));
+    const begun = await this.#submitDue(policy, cures, signal);
+    if (!hasStopgap(policy)) return;
+    // The watch has not shown yet what has just begun.
+    const left = lives.filter(({ diagnosis }) => !begun.has(diagnosis.subject.workload?.uid ?? ''));
+    await this.#gainTime(policy, left, signal);
   }
 
-  /** Submits plans, the most urgent first, up to the last that may be asked about again. */
+  #propose(policy: HealingPolicy, diagnoses: readonly Diagnosis[]): readonly Plan[] {
+    const { clock, state, strategies } = this.#ports;
+    const ill = new Set(diagnoses.map(({ subject }) => subject.workload?.uid));
+    const records = state
+      .actions(policy.metadata.namespace)
+      .filter(({ spec }) => ill.has(spec.workload.uid))
+      .map(summarise);
+    const { refusals } = this.#parts;
+    const hindrances = new Map(
+      diagnoses.map(({ incident }) => [incident, refusals.hindrance(incident, clock.monoMs())]),
+    );
+    const mode = modeOf(this.#ports, this.#options, policy);
+    const input = { nowMs: clock.wallMs(), policy, mode, diagnoses, records, hindrances };
+    return strategies.flatMap((strategy) => strategy.plan(input));
+  }
+
+  /** Submits stopgaps, once the cures have been answered. Also for what is escalated: a person needs time too. */
+  async #gainTime(policy: HealingPolicy, lives: readonly Life[], signal: AbortSignal) {
+    const { clock, state } = this.#ports;
+    const { refusals } = this.#parts;
+    const { namespace, generation } = policy.metadata;
+    const known = new Set(state.incidents(namespace).map(({ metadata }) => metadata.name));
+    const diagnoses = lives
+      .filter(({ diagnosis, isEnding }) => !isEnding && known.has(diagnosis.incident))
+      .map(({ diagnosis }) => diagnosis);
+    const plans = this.#propose(policy, diagnoses).filter(({ step }) => isStopgap(step.action));
+    const due = new Set(plans.map(({ incident }) => incident));
+    for (const { incident } of diagnoses)
+      if (!due.has(incident)) refusals.clear(stopgapKey(incident));
+    const takenUp = new Set(askedOften(state.actions(namespace).filter(isStopgapRecord)));
+    for (const plan of plans) {
+      if (signal.aborted) return;
+      const { uid } = plan.target.workload;
+      if (takenUp.has(uid) || refusals.holdsBack(refusalKey(plan), generation, clock.monoMs()))
+        continue;
+      if (await this.#submit(policy, plan, signal)) takenUp.add(uid);
+    }
+  }
+
+  /**
+   * Submits plans, the most urgent first, up to the last that may be asked about again.
+   * @returns uids of the workloads for which one was recorded
+   */
   async #submitDue(policy: HealingPolicy, plans: readonly Plan[], signal: AbortSignal) {
     const { refusals } = this.#parts;
     const underWay = this.#underWay(policy.metadata.namespace);
@@ -231,19 +287,24 @@ export class Healing {
     // Nobody takes the room that a more urgent one waits for: that one is asked about first.
     const isWaiting = ({ incident }: Plan): boolean =>
       !underWay.has(incident) && WAITS_FOR_ROOM.has(refusals.of(incident)?.reason ?? '');
-    const takenUp = new Set(askedOften(underWay));
+    const takenUp = new Set(askedOften(underWay.values()));
+    const begun = new Set<string>();
     for (const plan of plans.slice(0, plans.findLastIndex(isDue) + 1)) {
-      if (signal.aborted) return;
+      if (signal.aborted) break;
       const { uid } = plan.target.workload;
       if (takenUp.has(uid)) continue;
-      if (isDue(plan) || isWaiting(plan)) await this.#submit(policy, plan, signal);
+      const isItsTurn = isDue(plan) || isWaiting(plan);
+      if (isItsTurn && (await this.#submit(policy, plan, signal))) begun.add(uid);
       if (this.#takesUp(plan, underWay.get(plan.incident))) takenUp.add(uid);
     }
+    return begun;
   }
 
-  /** Records that have not ended, by incident. */
+  /** Records of cures that have not ended, by incident. */
   #underWay(namespace: string): ReadonlyMap<string, HealingAction> {
-    const open = this.#ports.state.actions(namespace).filter(isOpen);
+    const open = this.#ports.state
+      .actions(namespace)
+      .filter((record) => isOpen(record) && !isStopgapRecord(record));
     return new Map(open.map((record) => [record.spec.incidentRef.name, record]));
   }
 
@@ -273,7 +334,7 @@ export class Healing {
       version: 'v1alpha1',
       resource: 'incidents',
       namespace,
-      body: incidentObject(policy, life),
+      body: incidentObject(policy, diagnosis, life.restartCount),
     });
     if (reply.kind === 'ok') return true;
     if (reply.kind !== 'refused' || reply.status !== 409) {
@@ -286,7 +347,8 @@ export class Healing {
     return false;
   }
 
-  async #submit(policy: HealingPolicy, plan: Plan, signal: AbortSignal): Promise<void> {
+  /** Returns true when the plan has a record now. */
+  async #submit(policy: HealingPolicy, plan: Plan, signal: AbortSignal): Promise<boolean> {
     const { execution, tracer, clock, log } = this.#ports;
     const { namespace, name } = plan.target.pod;
     const { evidence } = plan.diagnosis;
@@ -316,13 +378,14 @@ export class Healing {
     });
     if (submission.kind === 'recorded') {
       this.#ports.observer?.decided?.('recorded', '');
-      this.#parts.refusals.clear(plan.incident);
+      this.#parts.refusals.clear(refusalKey(plan));
       this.#parts.drives.start(submission.record, signal, span);
       this.#tellRecurrence(plan, submission.record);
-      return;
+      return true;
     }
     const reason = this.#notActed(policy, plan, submission);
     span.end({ ok: submission.kind === 'observed', message: `${submission.kind} ${reason}` });
+    return false;
   }
 
   /** Tells a person early, and once for each line of replacements: restarts gain time and cure nothing. */
@@ -348,7 +411,7 @@ export class Healing {
     const { wait, ...refusal } = refusalOf(submission);
     observer?.decided?.(submission.kind, refusal.reason);
     const isNew = this.#parts.refusals.note(
-      plan.incident,
+      refusalKey(plan),
       { ...refusal, policyGeneration: policy.metadata.generation },
       wait,
       clock.monoMs(),
@@ -388,33 +451,4 @@ const refusalOf = (submission: Exclude<Submission, { kind: 'recorded' }>) => {
       return { reason, message, wait: { retryAfterMs, againInMs } };
     }
   }
-};
-
-const incidentObject = (policy: HealingPolicy, { diagnosis, restartCount }: Life) => {
-  const { subject, evidence, incident } = diagnosis;
-  const { apiVersion = '', kind = '', name = '', uid = '' } = subject.workload ?? {};
-  const policyRef = policyRefOf(policy);
-  return {
-    apiVersion: API_VERSION,
-    kind: 'Incident',
-    metadata: {
-      name: incident,
-      namespace: policy.metadata.namespace,
-      labels: {
-        'homeostat.dev/policy-uid': policyRef.uid,
-        'homeostat.dev/detector': evidence.detector,
-      },
-    },
-    spec: {
-      policyRef,
-      detector: evidence.detector,
-      trigger: evidence.trigger.trigger,
-      subject: {
-        workload: { apiVersion, kind, name, uid },
-        pod: { name: subject.pod.name, uid: subject.pod.uid },
-        container: subject.container,
-        restartCount,
-      },
-    },
-  };
 };

@@ -15,11 +15,12 @@
  * The name of an incident follows from one life of one container, so a signal that comes back cannot
  * make a second incident: it opens the same one again.
  */
+import { LEAK_CLASSES } from '../analyze/detectors/memory-leak/assess.ts';
 import type { HealingAction } from '../api/healing-action.ts';
 import type { Incident, IncidentState, IncidentStatus } from '../api/incident.ts';
 import type { UnixMs } from '../domain/clock.ts';
 import { type Evidence, hasCleared } from '../domain/evidence.ts';
-import { actionIdOf, isOpen } from '../execute/protocol/record.ts';
+import { actionIdOf, isOpen, isStopgapRecord, phaseOf } from '../execute/protocol/record.ts';
 import { withoutNumbers } from './write-status.ts';
 
 /** Reason of an incident whose evidence is known and says that there is nothing any more. */
@@ -90,7 +91,7 @@ const summaryOf = (evidence: Evidence | null, otherwise: string): string =>
   evidence?.summary || otherwise;
 
 const findingOf = (input: IncidentInput): Finding => {
-  const last = input.actions.at(-1);
+  const last = input.actions.findLast((action) => !isStopgapRecord(action));
   const acted = last === undefined ? null : fromAction(last, input.subjectGone);
   if (acted !== null && acted.state !== 'Open') return acted;
   if (input.refusal?.reason === 'Recurrence') return { state: 'Escalated', ...input.refusal };
@@ -116,6 +117,27 @@ const findingOf = (input: IncidentInput): Finding => {
       message: summaryOf(evidence, 'nothing was decided yet'),
     }
   );
+};
+
+/** Under a higher limit the evidence may stop firing, while the same life of the container leaks as before. */
+const leaksOn = ({ evidence, incident }: IncidentInput): boolean =>
+  evidence !== null &&
+  evidence.measures['restartCount'] === incident.spec.subject.restartCount &&
+  (LEAK_CLASSES as ReadonlySet<string>).has(evidence.classification);
+
+/** Adds what became of the stopgap, which by itself neither mitigates nor resolves. */
+const withStopgap = (finding: Finding, input: IncidentInput): Finding => {
+  const stopgap = input.actions.findLast(isStopgapRecord);
+  // The message of a question ends with a command that is to be copied.
+  if (stopgap === undefined || finding.reason === 'AwaitingApproval') return finding;
+  const phase = phaseOf(stopgap);
+  const said = [`${actionIdOf(stopgap)} ${phase}`, stopgap.status?.message]
+    .filter(Boolean)
+    .join(': ');
+  if (phase === 'Succeeded' && finding.reason === SIGNAL_CLEARED && leaksOn(input)) {
+    return { state: 'Open', reason: 'TimeGained', message: `it still leaks; ${said}` };
+  }
+  return { ...finding, message: `${finding.message}; ${said}` };
 };
 
 /** Writes figures as decimal text: a CRD has no floats. */
@@ -176,7 +198,7 @@ export const incidentStatus = (input: IncidentInput): IncidentStatus => {
   const { incident, evidence, actions, nowMs } = input;
   const before = incident.status;
   if (before !== undefined && isFinal(before)) return before;
-  const finding = findingOf(input);
+  const finding = withStopgap(findingOf(input), input);
   const { reason, message } = finding;
   const state = openState(before, finding);
   const isSame = before?.state === state && before.reason === reason;

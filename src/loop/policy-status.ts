@@ -18,7 +18,7 @@ import { CONCERNS } from '../api/policy-target.ts';
 import type { Condition } from '../api/scalars.ts';
 import type { UnixMs } from '../domain/clock.ts';
 import { durationMs } from '../domain/duration.ts';
-import type { ActionSummary } from '../domain/healing.ts';
+import { type ActionSummary, isStopgap } from '../domain/healing.ts';
 import type { Charge } from '../domain/scaling.ts';
 import { actions } from '../execute/actions/index.ts';
 import { type BreakerState, breakerState } from '../plan/breaker-state.ts';
@@ -106,13 +106,16 @@ const isOnlyStart = (input: PolicyStatusInput): boolean => {
 /** From what lets everything through to what lets nothing through. */
 const BREAKER_STATES = ['Closed', 'HalfOpen', 'Open'] as const;
 
+/** The records that limits are shown for: stopgaps are counted apart. */
+const counted = ({ records, effectiveMode }: PolicyStatusInput): readonly ActionSummary[] =>
+  records.filter(({ live, action }) => live === isActingMode(effectiveMode) && !isStopgap(action));
+
 /** The breaker that is furthest open: there is one for what disrupts, and one in each other workload. */
-const breakerNow = ({ policy, records, effectiveMode, nowMs }: PolicyStatusInput): BreakerState => {
+const breakerNow = (input: PolicyStatusInput): BreakerState => {
+  const { policy, nowMs } = input;
   const { failures, window, openFor } = policy.spec.safety.breaker;
   const limits = { failures, windowMs: durationMs(window), openForMs: durationMs(openFor) };
-  const own = records.filter(
-    (each) => each.policyUid === policy.metadata.uid && each.live === isActingMode(effectiveMode),
-  );
+  const own = counted(input).filter((each) => each.policyUid === policy.metadata.uid);
   const groups = Map.groupBy(own, ({ disrupts, workloadUid }) => (disrupts ? '' : workloadUid));
   const rank = ({ state, failures: count }: BreakerState): number =>
     BREAKER_STATES.indexOf(state) * 1_000 + count;
@@ -319,7 +322,7 @@ export const policyStatus = (input: PolicyStatusInput): HealingPolicyStatus => {
   // What disrupts is what a budget is for unless the policy says otherwise.
   const { budgets } = limitsFor(policy.spec.safety, true);
   const holds = countedHolds(policy.spec.safety, isActingMode(effectiveMode), input.holds);
-  const live = input.records.filter((each) => each.live === isActingMode(effectiveMode));
+  const live = counted(input);
   return {
     observedGeneration: policy.metadata.generation,
     effectiveMode,

@@ -20,6 +20,8 @@ export interface ObservedPod {
   readonly isStarting?: true;
   /** What it gets to end by itself; missing: the object does not say. */
   readonly graceMs?: number;
+  /** Why the kubelet has not carried out a resize: `Deferred`, `Infeasible` or `Error`; missing: it says nothing. */
+  readonly resizeObstacle?: { readonly reason: string; readonly message: string };
   /** Its own addresses; empty with host network, where an address names no pod. */
   readonly ips: readonly string[];
 }
@@ -167,6 +169,16 @@ const graceOf = (raw: unknown): Pick<ObservedPod, 'graceMs'> => {
   return typeof seconds === 'number' && seconds >= 0 ? { graceMs: 1_000 * seconds } : {};
 };
 
+/** Tells whether a condition of a pod says what keeps the kubelet from resizing it. */
+export const isResizeObstacle = (each: unknown): boolean =>
+  textAt(each, 'type').startsWith('PodResize') && textAt(each, 'reason') !== '';
+
+const resizeObstacleOf = (raw: unknown): Pick<ObservedPod, 'resizeObstacle'> => {
+  const found = listAt(raw, 'status', 'conditions').find(isResizeObstacle);
+  if (found === undefined) return {};
+  return { resizeObstacle: { reason: textAt(found, 'reason'), message: textAt(found, 'message') } };
+};
+
 const ownAddresses = (raw: unknown): readonly string[] => {
   if (at(raw, 'spec', 'hostNetwork') === true) return [];
   const all = [
@@ -199,6 +211,7 @@ export const observedPod = (raw: unknown): ObservedPod | null => {
       : null,
     ...(isStarting(raw, facts) && { isStarting: true }),
     ...graceOf(raw),
+    ...resizeObstacleOf(raw),
     ips: ownAddresses(raw),
   };
 };

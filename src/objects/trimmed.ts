@@ -6,7 +6,7 @@
  */
 import type { Unread } from '../domain/unread.ts';
 import { nodeTermsOf, ownTolerations } from './placement.ts';
-import { isSharedVolume, isSidecar } from './pod-facts.ts';
+import { isResizeObstacle, isSharedVolume, isSidecar } from './pod-facts.ts';
 import { at, listAt, textAt } from './raw-json.ts';
 
 /** Marks of ours are short; what is longer is somebody's data, such as the last applied configuration. */
@@ -95,7 +95,8 @@ const trimmedStatus = (status: unknown, sidecars: ReadonlySet<string>): Fields =
     ...memoryOf(status),
     conditions: listAt(status, 'conditions')
       .filter(isReady)
-      .map((each) => pick(each, 'type', 'status', 'lastTransitionTime')),
+      .map((each) => pick(each, 'type', 'status', 'lastTransitionTime'))
+      .concat(listAt(status, 'conditions').filter(isFields).filter(isResizeObstacle)),
     containerStatuses: listAt(status, 'containerStatuses').map(trimmedContainerStatus),
     ...(ofSidecars.length > 0 && { initContainerStatuses: ofSidecars.map(trimmedContainerStatus) }),
   };

@@ -1,18 +1,40 @@
 // SPDX-License-Identifier: Apache-2.0
 import type { GatheredFacts } from '../api/gathered-facts.ts';
 import type { UnixMs } from '../domain/clock.ts';
-import type { ActionSummary } from '../domain/healing.ts';
+import { type ActionSummary, isStopgap, type Plan } from '../domain/healing.ts';
 
 /**
  * Selects the records that a plan is judged by: live plans by live records, simulated plans by
  * simulated ones, so that a rehearsal shows what the real thing would have done and costs it nothing.
+ * Stopgaps are counted apart in the same way: they must not take the room that the cure waits for.
  * A record that is judged again does not count against itself.
  */
 export const judgingRecords = (
   input: Pick<GatheredFacts, 'plan' | 'recordName'>,
   records: readonly ActionSummary[],
 ): readonly ActionSummary[] =>
-  records.filter((record) => record.live === input.plan.live && record.name !== input.recordName);
+  records.filter(
+    (record) =>
+      record.live === input.plan.live &&
+      record.name !== input.recordName &&
+      isStopgap(record.action) === isStopgap(input.plan.step.action),
+  );
+
+/** Phases in which a record ends without an effect. */
+const UNTRIED: ReadonlySet<string> = new Set(['Blocked', 'Rejected', 'Expired']);
+
+/** Finds the one stopgap that a container gets in the life of its pod, be it only planned so far. */
+export const stopgapOn = (
+  { pod, container }: Plan['target'],
+  records: readonly ActionSummary[],
+): ActionSummary | undefined =>
+  records.find(
+    (record) =>
+      isStopgap(record.action) &&
+      record.targetUid === pod.uid &&
+      record.container === container &&
+      !UNTRIED.has(record.phase),
+  );
 
 /** Phases of an open record whose effect is known to be done. */
 const ACTED: ReadonlySet<string> = new Set(['Settling', 'Verifying']);

@@ -9,11 +9,12 @@
  *   b (1) --restart gen 1--> b' (2)
  * ```
  */
+
 import type { GatheredFacts } from '../api/gathered-facts.ts';
 import type { HealingPolicy } from '../api/healing-policy.ts';
 import type { UnixMs } from '../domain/clock.ts';
 import { durationMs } from '../domain/duration.ts';
-import type { ActionSummary, PodFacts } from '../domain/healing.ts';
+import { type ActionSummary, isStopgap, type PodFacts } from '../domain/healing.ts';
 import { judgingRecords } from './judging-records.ts';
 
 /** Whose lineage is asked for, and when. */
@@ -35,6 +36,7 @@ export interface LineageQuestion {
 const MAX_CLOCK_SKEW_MS = 15_000;
 
 const isAncestor = (record: ActionSummary, question: LineageQuestion): boolean =>
+  !isStopgap(record.action) &&
   record.workloadUid === question.workloadUid &&
   record.container === question.container &&
   record.cause === question.cause &&

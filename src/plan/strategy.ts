@@ -7,7 +7,14 @@
  */
 import type { HealingPolicy, Mode } from '../api/healing-policy.ts';
 import type { UnixMs } from '../domain/clock.ts';
-import type { Diagnosis, Plan } from '../domain/healing.ts';
+import type { ActionSummary, Diagnosis, Plan } from '../domain/healing.ts';
+
+/** What the guards last had against the cure of an incident. */
+export interface Hindrance {
+  readonly reason: string;
+  /** How long it will last, in ms; Infinity: nobody can tell. */
+  readonly leftMs: number;
+}
 
 /** Everything a strategy may look at. */
 export interface StrategyInput {
@@ -17,6 +24,10 @@ export interface StrategyInput {
   readonly mode: Mode;
   /** Open diagnoses of the policy. */
   readonly diagnoses: readonly Diagnosis[];
+  /** Records about their workloads; missing: none. */
+  readonly records?: readonly ActionSummary[];
+  /** By incident; missing: none. */
+  readonly hindrances?: ReadonlyMap<string, Hindrance | null>;
 }
 
 /** One strategy, as registered. */

@@ -6,6 +6,7 @@
  * a pod without its label, adopts one that has it, and deletes what is too much, past any PodDisruptionBudget.
  */
 
+import { parseQuantity } from '../../src/domain/quantity-text.ts';
 import type { ModelApiServer, ModelObject } from '../../src/simulate/api-server.ts';
 import { PODS } from '../../src/simulate/api-server.ts';
 import type { VirtualClock } from '../../src/simulate/virtual-clock.ts';
@@ -135,7 +136,8 @@ export class ModelWorkload {
     const { memoryLimitBytes } = this.#options;
     if (memoryLimitBytes === undefined) return;
     for (const pod of this.pods()) {
-      if (this.memoryBytes(pod) > memoryLimitBytes) this.oomKill(pod);
+      const inForce = pod.status.containerStatuses[0]?.resources?.limits.memory ?? '';
+      if (this.memoryBytes(pod) > (parseQuantity(inForce) ?? memoryLimitBytes)) this.oomKill(pod);
     }
   }
 

@@ -51,7 +51,7 @@ describe('rbac', () => {
     expect(words.filter((word) => never.includes(word))).toEqual([]);
   });
 
-  it('writes on pods of others what a restart needs', () => {
+  it('writes on pods of others what a resize and a restart need', () => {
     const onPods = everywhere.filter(({ resources }) =>
       resources.some((each) => /^pods/.test(each)),
     );
@@ -60,7 +60,7 @@ describe('rbac', () => {
         .filter((verb) => !['get', 'list', 'watch'].includes(verb))
         .map((verb) => `${verb} ${resources[0]}`),
     );
-    expect(writes).toEqual(['patch pods', 'create pods/eviction']);
+    expect(writes).toEqual(['patch pods', 'create pods/eviction', 'patch pods/resize']);
   });
 
   it('limits the Lease and the own Deployment by name', () => {

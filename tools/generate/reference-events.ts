@@ -65,6 +65,7 @@ const BLOCK_MEANING: Readonly<Record<BlockReason, string>> = {
   Recurrence: 'the trouble came back through too many replacements; the Incident is Escalated',
   Cooldown: 'the last action is not long enough ago',
   BudgetExhausted: 'a budget is used up, or enough actions are under way',
+  NotResizable: 'the memory limit of this container cannot be raised in place, or not again',
   UnsupportedOwner: 'no Deployment or StatefulSet would replace the pod',
   TargetBusy:
     'a rollout of the workload is under way, or `OnDelete` would give the new pod a newer template',
@@ -114,7 +115,7 @@ export const referenceEvents: Generator = {
       table(['Reason', 'Meaning'], rowsOf(BLOCK_REASONS, BLOCK_MEANING)),
       '## States of an Incident',
       table(['State', 'Meaning'], rowsOf(INCIDENT_STATES, STATE_MEANING)),
-      'Reasons beside those above: `Detected` (nothing was decided yet), `Observed` (mode Observe), `SignalCleared`, `SubjectGone` (the pod was replaced without us).',
+      'Reasons beside those above: `Detected` (nothing was decided yet), `Observed` (mode Observe), `SignalCleared`, `SubjectGone` (the pod was replaced without us), `TimeGained` (it was resized, and still leaks).',
       '## Events',
       EVENTS,
       table(

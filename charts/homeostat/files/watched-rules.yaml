@@ -15,6 +15,10 @@
 - apiGroups: [""]
   resources: [pods/eviction]
   verbs: [create]
+# The action resize.
+- apiGroups: [""]
+  resources: [pods/resize]
+  verbs: [patch]
 # The loop watches them. Read live before each decision. What InvariantSpecs are bound to; read only for these.
 - apiGroups: [""]
   resources: [services]

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** What Homeostat did, asks or refuses, from the records that stand in the cluster for a week. */
+import { isStopgap } from '../../domain/healing.ts';
 import type { KubeObject } from '../../kube/resource.ts';
 import { at, listAt, textAt, timeAt } from '../../objects/raw-json.ts';
 import type { Deed, WhyFacts } from './deed.ts';
@@ -73,20 +74,22 @@ const deedOf = (record: KubeObject): Deed => {
 };
 
 /** An Incident tells what its actions do not: that nothing is done, or that a person is needed. */
-const fromIncident = (incident: KubeObject): readonly Deed[] => {
+const fromIncident = (incident: KubeObject, stopgaps: ReadonlySet<unknown>): readonly Deed[] => {
   const state = textAt(incident, 'status', 'state');
-  const isAnswered = listAt(incident, 'status', 'actions').length > 0;
+  const answers = listAt(incident, 'status', 'actions');
+  const isAnswered = answers.some((name) => !stopgaps.has(name));
   if (state === 'Resolved' || (isAnswered && state !== 'Escalated')) return [];
   const message = textAt(incident, 'status', 'message');
   const invariant = textAt(incident, 'spec', 'invariantRef', 'name');
   const pod = textAt(incident, 'spec', 'subject', 'pod', 'name');
   const cause = textAt(incident, 'status', 'cause', 'summary').replace(/^\S+: /, '');
+  const omits = answers.length === 0 ? 'does nothing about' : 'does not replace';
   const did =
     invariant !== ''
       ? `sees the invariant ${invariant} broken`
       : state === 'Escalated'
         ? `needs a person for ${pod}`
-        : `does nothing about ${pod}${message === '' ? '' : `: ${message}`}`;
+        : `${omits} ${pod}${message === '' ? '' : `: ${message}`}`;
   return [
     {
       atMs: timeAt(incident, 'status', 'closedAt') ?? timeAt(incident, 'status', 'openedAt') ?? 0,
@@ -100,7 +103,9 @@ const fromIncident = (incident: KubeObject): readonly Deed[] => {
 };
 
 /** Tells what Homeostat did and would not do. */
-export const ourDeeds = ({ actions, incidents }: WhyFacts): readonly Deed[] => [
-  ...actions.map(deedOf),
-  ...incidents.flatMap(fromIncident),
-];
+export const ourDeeds = ({ actions, incidents }: WhyFacts): readonly Deed[] => {
+  const stopgaps = new Set(
+    actions.filter((each) => isStopgap(actionOf(each))).map(({ metadata }) => metadata.name),
+  );
+  return [...actions.map(deedOf), ...incidents.flatMap((each) => fromIncident(each, stopgaps))];
+};

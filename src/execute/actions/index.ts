@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 import type { Action } from '../action.ts';
+import { resize } from './resize/action.ts';
 import { restart } from './restart/action.ts';
 
 /** Every action, sorted by id. */
-export const actions = [restart] as const satisfies readonly Action[];
+export const actions = [resize, restart] as const satisfies readonly Action[];

@@ -32,6 +32,7 @@ const paramsOf = ({ plan, action, params }: Question, policy: HealingPolicy): Fa
 interface Read extends Pick<GatheredFacts, 'policy' | 'target' | 'workload' | 'peers'> {
   readonly records: Fact<readonly HealingAction[]>;
   readonly surroundings: Fact<Surroundings>;
+  readonly rawTarget: unknown;
   readonly nowMs: number;
 }
 
@@ -71,6 +72,7 @@ export const gatherActFacts = (question: Question, read: Read): Fact<ActFacts> =
     value: {
       ...{ nowMs, surroundings, params: params.value },
       ...{ target: target.value, workload: workload.value, peers: peers.value },
+      ...{ rawTarget: read.rawTarget, container: question.plan.target.container },
       history: records.value.filter(({ spec }) => spec.workload.uid === ref.uid).map(summarise),
       record: recordOf(question, policy.value, { records: records.value, nowMs }),
     },

@@ -77,7 +77,7 @@ const gatherNamespace = async (
 const gatherTarget = async (
   ports: ExecutionPorts,
   plan: Plan,
-): Promise<Pick<GatheredFacts, 'target' | 'workload'>> => {
+): Promise<Pick<GatheredFacts, 'target' | 'workload'> & { readonly rawTarget?: unknown }> => {
   const { namespace, name } = plan.target.pod;
   const place = { group: '', version: 'v1', resource: 'pods', namespace, name };
   const raw = await readObject(ports, place);
@@ -93,7 +93,8 @@ const gatherTarget = async (
     const target = unknown(`${raw.source}: the object has no identity`);
     return { target, workload: target };
   }
-  return { target: { ...raw, value: pod.facts }, workload: await walkOwners(ports, pod) };
+  const workload = await walkOwners(ports, pod);
+  return { target: { ...raw, value: pod.facts }, workload, rawTarget: raw.value };
 };
 
 /** Reads the pods of the target's workload, the target's owner among them. */
@@ -211,7 +212,7 @@ export const gather = async (
   const [
     policy,
     namespaceFacts,
-    { target, workload },
+    { target, workload, rawTarget },
     owned,
     counted,
     records,
@@ -246,7 +247,7 @@ export const gather = async (
   const peers = mapFact(owned, (all) => all.map(({ facts }) => facts));
   const corroboration = await gatherCorroboration(plan, peers, ports);
   const nowMs = ports.clock.wallMs();
-  const read = { policy, target, workload, peers, records, surroundings, nowMs };
+  const read = { policy, target, rawTarget, workload, peers, records, surroundings, nowMs };
   const asked = gatherActFacts(question, read);
   // A record says in which way it is done; nobody chooses again.
   const choose = question.params === undefined ? intend : intendAs;

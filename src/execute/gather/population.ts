@@ -2,7 +2,7 @@
 import type { HealingAction } from '../../api/healing-action.ts';
 import type { PodFacts, WorkloadFacts } from '../../domain/healing.ts';
 import { RELEASED } from '../../domain/marks.ts';
-import { phaseOf } from '../protocol/record.ts';
+import { isStopgapRecord, phaseOf } from '../protocol/record.ts';
 
 /** How many replicas a policy's targets should have, and how many serve. */
 export interface Population {
@@ -21,6 +21,7 @@ const DISRUPTING: ReadonlySet<string> = new Set(['Admitted', 'Executing', 'Settl
 
 /** Tells whether one replica is missing now because we took it. */
 const isDisrupting = (record: HealingAction): boolean => {
+  if (isStopgapRecord(record)) return false;
   const { mode, predicted } = record.spec;
   const takesOne = predicted.readyReplicas.some((ready) => ready < predicted.desiredReplicas);
   return mode !== 'DryRun' && takesOne && DISRUPTING.has(phaseOf(record));

@@ -102,8 +102,8 @@ export const onObservation = (
   if (phaseOf(record) === 'Undoing') return goBack(calm, settled, now);
   if (settled.kind === 'waiting') return notSettled(calm, settled, now);
   if (settled.kind === 'moot') {
-    const ending = { phase: 'Failed', reason: 'TargetChanged', message: settled.what } as const;
-    return endOrGoBack(calm, ending, now);
+    const { reason = 'TargetChanged', what: message } = settled;
+    return endOrGoBack(calm, { phase: 'Failed', reason, message }, now);
   }
   if (done < record.spec.intents.length) return sendNext(calm, now);
   const { replacement } = settled;

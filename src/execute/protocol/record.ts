@@ -22,6 +22,7 @@ import { hashName } from '../../domain/hash-name.ts';
 import {
   type ActionSummary,
   isDisruptive,
+  isStopgap,
   modeOfPlan,
   type Plan,
   type PredictedState,
@@ -89,6 +90,9 @@ export const fenceEpochOf = (record: HealingAction): number =>
 
 /** API name of a record's action, which this version may not have. */
 export const actionIdOf = ({ spec }: HealingAction): string => Object.keys(spec.action)[0] ?? '';
+
+/** Tells whether a record only gains time for another; see {@link isStopgap}. */
+export const isStopgapRecord = (record: HealingAction): boolean => isStopgap(actionIdOf(record));
 
 /**
  * When each write that is in force was known to be done, in their order. A record of the first release

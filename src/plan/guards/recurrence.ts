@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
+
 import { limitsFor } from '../../api/limits.ts';
 import { humanDuration } from '../../domain/duration.ts';
 import { type ActionSummary, isDisruptive } from '../../domain/healing.ts';
 import { PASS } from '../../domain/verdict.ts';
 import type { Guard } from '../guard.ts';
+import { judgingRecords, stopgapOn } from '../judging-records.ts';
 import { planAncestor } from '../lineage.ts';
 import { podText, workloadText } from '../object-names.ts';
 import { withFacts } from '../required-facts.ts';
@@ -45,6 +47,11 @@ export const recurrence: Guard<'recurrence'> = {
     return withFacts({ policy, target, records, predicted }, (known) => {
       const { plan, nowMs } = input;
       if (known.target === null) return { kind: 'Unknown', missing: podText(plan.target.pod) };
+      const before = stopgapOn(plan.target, judgingRecords(input, known.records));
+      if (before !== undefined) {
+        const message = `container ${plan.target.container} of ${podText(plan.target.pod)} has had its one ${before.action}, see HealingAction ${before.name}`;
+        return { kind: 'Refuse', reason: 'NotResizable', message };
+      }
       const read = { policy: known.policy, target: known.target, records: known.records };
       const ancestor = planAncestor(input, read);
       if (ancestor === null) return PASS;

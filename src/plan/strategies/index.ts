@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
+
 import type { Strategy } from '../strategy.ts';
+import { gainTime } from './gain-time.ts';
 import { healLeaking } from './heal-leaking.ts';
 
 /** Every strategy, sorted by id. */
-export const strategies = [healLeaking] as const satisfies readonly Strategy[];
+export const strategies = [gainTime, healLeaking] as const satisfies readonly Strategy[];

@@ -8,6 +8,7 @@ import { fieldOf } from '../../../src/api/choice.ts';
 import { structuralSchema } from '../../../src/api/crd-schema.ts';
 import { actionOf, type HealingPolicy } from '../../../src/api/healing-policy.ts';
 import type { ActionSummary } from '../../../src/domain/healing.ts';
+import { resize } from '../../../src/execute/actions/resize/action.ts';
 import { restart } from '../../../src/execute/actions/restart/action.ts';
 import { highestBudgetUsage } from '../../../src/plan/budget-usage.ts';
 import { maintenanceWindow } from '../../../src/plan/guards/maintenance-window.ts';
@@ -223,6 +224,15 @@ const ROWS: readonly Row[] = [
   ),
   action('restart.order', {}, { restart: { order: 'EvictFirst' } }, (each) =>
     restart.resolve?.({ ...actFacts, params: actionOf(each.spec.actions[0]!).params ?? {} }, null),
+  ),
+  ...Object.entries({ byPercent: 10, maxMemory: '300Mi' }).map(
+    ([name, value]): Row => ({
+      field: `actions[].resize.${name}`,
+      one: { actions: [{ name: 'resize', resize: {} }] },
+      other: { actions: [{ name: 'resize', resize: { [name]: value } }] },
+      ends: (each) =>
+        resize.intents({ ...actFacts, params: actionOf(each.spec.actions[0]!).params ?? {} }),
+    }),
   ),
   action('settle', { settle: '2m' }, { settle: '5m' }, (each) => settlingFor(each, 3 * MINUTE)),
   {

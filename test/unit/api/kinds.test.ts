@@ -66,7 +66,7 @@ describe('kinds', () => {
         {
           rule: '[has(self.moveLeader), has(self.restart), has(self.autoscale)].filter(isSet, isSet).size() == 1',
           message:
-            'must have exactly one action: `moveLeader`, `restart` or `autoscale`; without settings write `moveLeader: {}`',
+            'must have exactly one action: `moveLeader`, `restart` or `autoscale`; without settings write `restart: {}`',
         },
       ],
     ]);

@@ -90,7 +90,8 @@ const pod = fc.record({
         ...{ phase: name, podIP: name, podIPs: fc.array(fc.record({ ip: name })) },
         conditions: fc.array(
           fc.record({
-            type: fc.constantFrom('Ready', 'Initialized'),
+            type: fc.constantFrom('Ready', 'Initialized', 'PodResizePending'),
+            reason: fc.constantFrom('', 'Deferred'),
             status: fc.constantFrom('True', 'False'),
             lastTransitionTime: time,
           }),

@@ -105,6 +105,12 @@ export const workload: WorkloadFacts = {
 /** What an action is computed from, where nothing is special. */
 export const actFacts: ActFacts<object> = {
   ...{ nowMs: NOW, target: pod, workload, peers: [pod], params: {}, history: [] },
+  ...{
+    container: 'app',
+    rawTarget: {
+      spec: { containers: [{ name: 'app', resources: { limits: { memory: '256Mi' } } }] },
+    },
+  },
   surroundings: known({ selecting: [], claims: {} }, NOW, 'test'),
   record: { name: 'web-leaks-1', untilMs: NOW + 10 * MINUTE },
 };

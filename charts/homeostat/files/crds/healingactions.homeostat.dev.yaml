@@ -580,6 +580,21 @@ spec:
                 action:
                   type: object
                   properties:
+                    resize:
+                      type: object
+                      properties:
+                        byPercent:
+                          type: integer
+                          format: int32
+                          minimum: 1
+                          maximum: 400
+                          description: By how much the limit is raised; 50 when left out.
+                        maxMemory:
+                          type: string
+                          maxLength: 16
+                          pattern: ^[0-9]+(\.[0-9]+)?[MG]i?$
+                          description: "No limit is raised above this, such as 2Gi. Left out: `byPercent` is the only ceiling."
+                      description: Raises the memory limit of the container in place, once, when it would run out of memory before it is replaced.
                     restart:
                       type: object
                       properties:
@@ -591,8 +606,8 @@ spec:
                           description: "ReplacementFirst: the pod is evicted when its replacement is Ready, or not at all. EvictFirst: it is evicted at once. Left out: the replacement first where that can be done, else the eviction, unless the Deployment says `maxUnavailable: 0`."
                       description: Evicts the pod through the API server, once its replacement is Ready if that can be.
                   x-kubernetes-validations:
-                    - rule: "[has(self.restart)].filter(isSet, isSet).size() == 1"
-                      message: "must have exactly one action: `restart`; without settings write `restart: {}`"
+                    - rule: "[has(self.resize), has(self.restart)].filter(isSet, isSet).size() == 1"
+                      message: "must have exactly one action: `resize` or `restart`; without settings write `resize: {}`"
                   description: The action with its parameters resolved.
               required:
                 - policyRef
@@ -668,6 +683,7 @@ spec:
                     - Cooldown
                     - BudgetExhausted
                     - UnsupportedOwner
+                    - NotResizable
                     - TargetBusy
                     - Conflict
                     - InvariantViolated

@@ -331,6 +331,21 @@ spec:
                         maxLength: 63
                         pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
                         description: Name of the step inside the policy.
+                      resize:
+                        type: object
+                        properties:
+                          byPercent:
+                            type: integer
+                            format: int32
+                            minimum: 1
+                            maximum: 400
+                            description: By how much the limit is raised; 50 when left out.
+                          maxMemory:
+                            type: string
+                            maxLength: 16
+                            pattern: ^[0-9]+(\.[0-9]+)?[MG]i?$
+                            description: "No limit is raised above this, such as 2Gi. Left out: `byPercent` is the only ceiling."
+                        description: Raises the memory limit of the container in place, once, when it would run out of memory before it is replaced.
                       restart:
                         type: object
                         properties:
@@ -526,19 +541,19 @@ spec:
                           - rule: self.matches(r'^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$') && duration(self) >= duration('1s') && duration(self) <= duration('8760h')
                             message: must be a duration from 1s to 8760h, such as 90s or 1h30m
                         default: 2m
-                        description: How long the replacement may take to become Ready.
+                        description: How long the replacement may take to become Ready, or the kubelet to resize.
                     required:
                       - name
                     x-kubernetes-validations:
-                      - rule: "[has(self.restart), has(self.autoscale)].filter(isSet, isSet).size() == 1"
-                        message: "must have exactly one action: `restart` or `autoscale`; without settings write `restart: {}`"
+                      - rule: "[has(self.resize), has(self.restart), has(self.autoscale)].filter(isSet, isSet).size() == 1"
+                        message: "must have exactly one action: `resize`, `restart` or `autoscale`; without settings write `restart: {}`"
                   maxItems: 4
                   minItems: 1
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys:
                     - name
                   x-kubernetes-validations:
-                    - rule: self.filter(step, has(step.restart)).size() <= 1 && self.filter(step, has(step.autoscale)).size() <= 1
+                    - rule: self.filter(step, has(step.resize)).size() <= 1 && self.filter(step, has(step.restart)).size() <= 1 && self.filter(step, has(step.autoscale)).size() <= 1
                       message: "must not name the same action in two steps: remove one of them"
                   description: What to do about it; each action at most once.
                 approval:

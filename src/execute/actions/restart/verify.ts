@@ -94,7 +94,8 @@ const headroom = (facts: VerificationFacts): Headroom | null => {
   const sinceMs = Math.max(facts.actedAtMs, container(facts)?.startedAtMs ?? 0);
   const sampledMs = Math.max(0, (samples?.newestMs ?? Number.NaN) - sinceMs);
   const found = {
-    before: limit - began - peak,
+    // What a resize has added to the limit of the predecessor ends with it.
+    before: Math.min(limit, limitNow) - began - peak,
     now: limitNow - (samples?.floorBytes ?? Number.NaN) - peak,
     leakedAgain: Math.max(0, bytesPerMs) * FLOOR_REACHED * sampledMs,
     bytesPerMs,

@@ -14,7 +14,13 @@ const pod = (change: Partial<PodFacts> = {}, workloadUid: string | null = 'w') =
 
 const record = (phase: string, mode = 'Auto', uid = 'w', readyReplicas = [1, 2]) => {
   const predicted = { readyReplicas, desiredReplicas: 2 };
-  const spec = { mode, target: { uid: 'target' }, workload: { uid }, predicted };
+  const spec = {
+    mode,
+    action: { restart: {} },
+    target: { uid: 'target' },
+    workload: { uid },
+    predicted,
+  };
   return { spec, status: { phase } } as unknown as HealingAction;
 };
 
@@ -42,6 +48,10 @@ describe('population', () => {
   it.each([
     ['a record that has ended', record('Failed')],
     ['a record that has not begun', record('Admitted')],
+    [
+      'a resize',
+      { ...record('Settling'), spec: { ...record('Settling').spec, action: { resize: {} } } },
+    ],
     ['a rehearsed record', record('Executing', 'DryRun')],
     ['an action that takes no replica', record('Executing', 'Auto', 'w', [2, 2])],
     ['a record of another workload', record('Executing', 'Auto', 'other')],

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import { describe } from 'vitest';
+import { describe, expect, it } from 'vitest';
 import type { ActionSummary } from '../../../../src/domain/healing.ts';
 import { recurrence } from '../../../../src/plan/guards/recurrence.ts';
 import {
@@ -7,6 +7,7 @@ import {
   having,
   MINUTE,
   NOW,
+  plan,
   pod,
   policy,
   recordAged,
@@ -31,6 +32,13 @@ const harmless = (tookMs: number | null) => {
 };
 
 describe('recurrence', () => {
+  it('refuses a second resize of a container, however long ago the first was, and not its restart', () => {
+    const input = following(recordAged(99 * HOUR, { action: 'resize', targetUid: pod.uid }));
+    const again = { ...input, plan: { ...plan, step: { ...plan.step, action: 'resize' } } };
+    expect(recurrence.check(again)).toMatchObject({ reason: 'NotResizable' });
+    expect(recurrence.check(input)).toEqual({ kind: 'Pass' });
+  });
+
   itJudges(
     recurrence,
     ['policy', 'target', 'records', 'predicted'],

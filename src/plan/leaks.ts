@@ -1,0 +1,57 @@
+// SPDX-License-Identifier: Apache-2.0
+/** The leaks that a policy has to do something about, for the strategies that do. */
+import { actionOf, detectorOf, type HealingPolicy, isActingMode } from '../api/healing-policy.ts';
+import type { ContainerRef, WorkloadRef } from '../domain/entity.ts';
+import type { Evidence } from '../domain/evidence.ts';
+import type { Diagnosis, Plan } from '../domain/healing.ts';
+import type { StrategyInput } from './strategy.ts';
+
+/** A leak that fires, with the plan that one step of the policy would have for it. */
+export interface Leak {
+  readonly plan: Plan;
+  /** The lower end of the 80 % interval; finite. */
+  readonly timeToOomMs: number;
+  /** NaN: the evidence has none, and no time is within it. */
+  readonly horizonMs: number;
+}
+
+const ownedBy = (subject: ContainerRef, workload: WorkloadRef): Plan['target'] => ({
+  ...subject,
+  workload,
+});
+
+/** The policy may have been edited since the evidence was found. */
+const isStillAsked = ({ spec }: HealingPolicy, { trigger, detector }: Evidence): boolean =>
+  spec.triggers.some((each) => each.name === trigger.trigger && detectorOf(each).type === detector);
+
+const isLeakOf = (policy: HealingPolicy, { cause, evidence }: Diagnosis): boolean =>
+  cause === 'MemoryLeak' &&
+  evidence.firing &&
+  evidence.trigger.policyUid === policy.metadata.uid &&
+  isStillAsked(policy, evidence);
+
+const byUrgency = (a: Leak, b: Leak): number =>
+  a.timeToOomMs - b.timeToOomMs || (a.plan.incident < b.plan.incident ? -1 : 1);
+
+/** Lists the leaks, the worst first, for the first step whose action fits; none without one, or in mode Observe. */
+export const leaksFor = (
+  { policy, mode, diagnoses }: StrategyInput,
+  fits: (action: string) => boolean,
+): readonly Leak[] => {
+  const step = policy.spec.actions
+    .map((each, index) => ({ index, name: each.name, action: actionOf(each).type }))
+    .find(({ action }) => fits(action));
+  if (mode === 'Observe' || step === undefined) return [];
+  const common = { policyUid: policy.metadata.uid, step, live: isActingMode(mode) };
+  return diagnoses
+    .filter((each) => isLeakOf(policy, each))
+    .flatMap((diagnosis) => {
+      const { incident, subject, evidence } = diagnosis;
+      const { lower80TimeToOomMs: timeToOomMs = Number.NaN, horizonMs = Number.NaN } =
+        evidence.measures;
+      if (subject.workload === null || !Number.isFinite(timeToOomMs)) return [];
+      const plan = { ...common, incident, diagnosis, target: ownedBy(subject, subject.workload) };
+      return [{ plan, timeToOomMs, horizonMs }];
+    })
+    .toSorted(byUrgency);
+};

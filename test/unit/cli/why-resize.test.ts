@@ -1,0 +1,23 @@
+// SPDX-License-Identifier: Apache-2.0
+import { expect, it } from 'vitest';
+import { ourDeeds } from '../../../src/cli/why/our-deeds.ts';
+
+it('tells a resize, and still why the pod is not replaced', () => {
+  const action = {
+    metadata: { name: 'leaks-1' },
+    spec: { action: { resize: {} }, target: { name: 'web-1' } },
+    status: { phase: 'Succeeded', message: 'from 256Mi to 384Mi' },
+  };
+  const incident = {
+    metadata: { name: 'leak' },
+    spec: { subject: { pod: { name: 'web-1' } } },
+    status: { state: 'Open', message: 'window sale denies it', actions: ['leaks-1'] },
+  };
+  const facts = { actions: [action], incidents: [incident] };
+  expect(
+    ourDeeds(facts as unknown as Parameters<typeof ourDeeds>[0]).map(({ did }) => did),
+  ).toEqual([
+    'resize of web-1. It helped: from 256Mi to 384Mi',
+    'does not replace web-1: window sale denies it',
+  ]);
+});
