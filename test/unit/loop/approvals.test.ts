@@ -33,7 +33,7 @@ const sent = async (
   };
   const ports = {
     ...{ clock, log: silentLog },
-    state: { approvals: () => [approval], actions: () => records },
+    state: { holds: () => [], approvals: () => [approval], actions: () => records },
     cluster: {
       send: async (request: ApiRequest) => {
         requests.push(request);
