@@ -88,24 +88,72 @@ export const holders = ({ type, object }: Pick<Held, 'type' | 'object'>): readon
   return said === undefined || said === 'false' ? [] : [said];
 };
 
-/** Writes who holds it back from now on. @throws ApiError when somebody else has changed the object meanwhile */
-export const setHolders = async (
-  cluster: Cluster,
-  { type, object }: Held,
-  entries: readonly string[],
-): Promise<void> => {
-  const { name, namespace, resourceVersion } = object.metadata;
-  const isPolicy = type !== BUILT_IN.namespaces;
-  // What another manager wrote is left to it: no tool that applies files from git takes this away.
+const patch = async (cluster: Cluster, { type, object }: Held, body: object): Promise<void> => {
+  const { name, namespace } = object.metadata;
   await cluster.request({
     method: 'PATCH',
     path: objectPath(type, { namespace, name }),
+    // A server-side apply leaves what another manager wrote, and Flux takes over only what kubectl did.
     query: { fieldManager: 'homeostat-cli' },
-    contentType: 'application/merge-patch+json',
-    body: isPolicy
-      ? { metadata: { resourceVersion }, spec: { pauseRequests: entries } }
-      : { metadata: { resourceVersion, annotations: { [FREEZE]: entries.join('; ') || null } } },
+    contentType: Array.isArray(body)
+      ? 'application/json-patch+json'
+      : 'application/merge-patch+json',
+    body,
   });
+};
+
+const freeze = (cluster: Cluster, held: Held, entries: readonly string[]): Promise<void> => {
+  const { resourceVersion } = held.object.metadata;
+  const annotations = { [FREEZE]: entries.join('; ') || null };
+  return patch(cluster, held, { metadata: { resourceVersion, annotations } });
+};
+
+/** Adds one pause. Of a policy it demands no version: the operator writes its status at any time. @throws ApiError */
+export const addHolder = async (cluster: Cluster, held: Held, entry: string): Promise<void> => {
+  if (holders(held).includes(entry)) return;
+  if (held.type === BUILT_IN.namespaces) return freeze(cluster, held, [...holders(held), entry]);
+  return patch(cluster, held, [{ op: 'add', path: '/spec/pauseRequests/-', value: entry }]);
+};
+
+/** Ends these pauses and no others. @throws ApiError when somebody else has changed them meanwhile */
+export const removeHolders = (
+  cluster: Cluster,
+  held: Held,
+  entries: readonly string[],
+): Promise<void> => {
+  const all = holders(held);
+  if (held.type === BUILT_IN.namespaces) {
+    return freeze(
+      cluster,
+      held,
+      all.filter((each) => !entries.includes(each)),
+    );
+  }
+  const steps = [...all.entries()].toReversed().flatMap(([index, value]) => {
+    const path = `/spec/pauseRequests/${index}`;
+    return entries.includes(value)
+      ? [
+          { op: 'test', path, value },
+          { op: 'remove', path },
+        ]
+      : [];
+  });
+  return patch(cluster, held, steps);
+};
+
+/** Entries of a policy that are not as {@link entryOf} writes them: those of a file, or of another tool. */
+export const foreignHolders = (held: Held): readonly string[] =>
+  held.type === BUILT_IN.namespaces
+    ? []
+    : holders(held).filter((entry) => !/, \d{4}-\d\d-\d\dT\d\d:\d\dZ(: |$)/.test(entry));
+
+/** Warns where the file of a client-side apply sets the field, and so replaces all of it; empty: it does not. */
+export const applyWarning = ({ type, object }: Held): string => {
+  const field = type === BUILT_IN.namespaces ? FREEZE : 'pauseRequests';
+  const applied = object.metadata.annotations?.['kubectl.kubernetes.io/last-applied-configuration'];
+  return applied?.includes(`"${field}":`) === true
+    ? `Its file sets \`${field}\`, so the next apply may end this pause: write it into the file too`
+    : '';
 };
 
 /** Writes who asks for a pause, since when and why, as others will read it. */

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import { entryOf, findHeld, holders, setHolders } from '../hold.ts';
+import { addHolder, applyWarning, entryOf, findHeld, holders } from '../hold.ts';
 import { DEFAULT_PLACE } from '../operator-pages.ts';
 import { objectSaid } from '../said.ts';
 import type { Subcommand } from '../subcommand.ts';
@@ -22,14 +22,17 @@ export const pause: Subcommand = {
   run: async (asked) => {
     const cluster = await asked.cluster();
     const held = await findHeld(cluster, asked);
-    const entries = [...holders(held), await entryOf(cluster, asked)];
-    await setHolders(cluster, held, entries);
+    const entry = await entryOf(cluster, asked);
+    await addHolder(cluster, held, entry);
+    const warning = applyWarning(held);
     const what = asked.allNamespaces ? '-A' : objectSaid(asked.args);
     const where = held.type.namespaced ? ` -n ${cluster.namespace}` : '';
     return {
-      data: { paused: held.text, by: entries },
-      print: (page) =>
-        page.line(`Paused: ${held.text}. To go on: ${asked.program} resume ${what}${where}`),
+      data: { paused: held.text, by: [...new Set([...holders(held), entry])], warning },
+      print: (page) => {
+        page.line(`Paused: ${held.text}. To go on: ${asked.program} resume ${what}${where}`);
+        if (warning !== '') page.line('  ', { warn: warning });
+      },
     };
   },
 };

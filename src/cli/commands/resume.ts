@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 import { EXIT } from '../exit.ts';
-import { findHeld, holders, otherHolds, setHolders } from '../hold.ts';
+import { findHeld, foreignHolders, holders, otherHolds, removeHolders } from '../hold.ts';
 import { DEFAULT_PLACE } from '../operator-pages.ts';
 import type { Subcommand } from '../subcommand.ts';
 
@@ -15,22 +15,29 @@ export const resume: Subcommand = {
     ['Go on with one policy', 'resume policy/web-leak -n shop'],
   ],
   options: [
+    ['--force', 'also end entries of a policy that a file or another tool wrote'],
     ['--operator <namespace>', `namespace of the operator, for -A (default: ${DEFAULT_PLACE})`],
   ],
   run: async (asked) => {
     const cluster = await asked.cluster();
     const held = await findHeld(cluster, asked);
-    const entries = holders(held);
-    if (entries.length > 0) await setHolders(cluster, held, []);
-    const others = await otherHolds(cluster, held, asked);
+    const kept = asked.options['force'] === true ? [] : foreignHolders(held);
+    const entries = holders(held).filter((each) => !kept.includes(each));
+    if (entries.length > 0) await removeHolders(cluster, held, entries);
+    const others = [
+      ...kept.map(
+        (each) =>
+          `\`spec.pauseRequests\` holds ${each}: take it out where it was written, or add --force`,
+      ),
+      ...(await otherHolds(cluster, held, asked)),
+    ];
+    const nothing = kept.length === 0 ? 'Nobody had paused it' : 'No pause was ended';
     return {
       data: { resumed: held.text, ended: entries, stillHeld: others },
       code: others.length > 0 ? EXIT.finding : EXIT.fine,
       print: (page) => {
         const ended =
-          entries.length === 0
-            ? 'Nobody had paused it'
-            : `Ended was the pause of ${entries.join('; ')}`;
+          entries.length === 0 ? nothing : `Ended was the pause of ${entries.join('; ')}`;
         page.line(`${others.length === 0 ? 'Goes on' : 'Still held'}: ${held.text}. ${ended}`);
         for (const each of others) page.line('  ', { warn: each });
       },

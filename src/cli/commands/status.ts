@@ -19,7 +19,7 @@ const TROUBLES = [
   ['Paused', 'True', 'paused: '],
   ['RBACSatisfied', 'False', 'the operator lacks rights: '],
   ['BreakerOpen', 'True', 'stopped after too many failures: '],
-  ['StormActive', 'True', 'stopped, too much is unhealthy at once: '],
+  ['StormActive', 'True', 'waits, too few pods are Ready: '],
   ['Conflicted', 'True', ''],
   ['Scaling', 'False', 'not scaling '],
 ] as const;

@@ -7,6 +7,7 @@ import { networkInterfaces } from 'node:os';
 import { dirname, join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { EventMemory } from '../../../src/knowledge/event-memory.ts';
+import { listAt } from '../../../src/objects/raw-json.ts';
 import { serveHistory } from '../../../src/serve/history.ts';
 import { bundlePlugin } from '../../../tools/package/plugin.ts';
 import { codeBlocks, ROOT, textOf } from '../../docs/markdown.ts';
@@ -139,6 +140,52 @@ describe('kubectl homeostat', () => {
       });
       expect(stdout).not.toBe('');
     }
+  });
+
+  describe('beside a tool that applies the policy from git', () => {
+    const SERVER_SIDE = '--server-side --force-conflicts --field-manager=kustomize-controller';
+    const fromGit = (name: string, flags: string, pauseRequests?: readonly string[]) => {
+      const policy = fastPolicy(SHOP, { pauseRequests });
+      const file = JSON.stringify({ ...policy, metadata: { name, namespace: SHOP } });
+      return {
+        sync: async () =>
+          expect(await type(`kubectl apply ${flags} -f - <<< '${file}'`)).toMatchObject({
+            code: 0,
+          }),
+        run: (words: string) => type(`kubectl homeostat ${words} policy/${name} -n ${SHOP}`),
+        entries: async () => {
+          const { body } = await cluster.request('GET', `${OURS}/healingpolicies/${name}`);
+          return listAt(body, 'spec', 'pauseRequests');
+        },
+      };
+    };
+    const ours = expect.stringMatching(/Z: night$/);
+
+    it.each([
+      ['client-side', '', undefined],
+      ['server-side', SERVER_SIDE, undefined],
+      ['server-side-empty', SERVER_SIDE, []],
+      ['server-side-held', SERVER_SIDE, ['release']],
+    ])('keeps its pause, and leaves those of the file: %s', async (name, flags, written) => {
+      const { sync, run, entries } = fromGit(name, flags, written);
+      const theirs = written ?? [];
+      await sync();
+      expect((await run('pause --reason night')).stdout).not.toContain('next apply');
+      await sync();
+      expect(await entries()).toEqual([...theirs, ours]);
+      expect(await run('resume')).toMatchObject({ code: theirs.length === 0 ? 0 : 1 });
+      expect(await entries()).toEqual(theirs);
+    });
+
+    it('says where the next apply ends its pause, and ends those of others when told to', async () => {
+      const { sync, run, entries } = fromGit('client-side-held', '', ['release', 'ops']);
+      await sync();
+      expect((await run('pause')).stdout).toContain('next apply');
+      await sync();
+      expect(await entries()).toEqual(['release', 'ops']);
+      expect(await run('resume --force')).toMatchObject({ code: 0 });
+      expect(await entries()).toEqual([]);
+    });
   });
 
   it('asks every replica of the operator for what the cluster has forgotten', async () => {

@@ -67,7 +67,7 @@ describe('status of policies', () => {
     [condition('Paused', 'True', '`spec.suspend` is true'), 'paused: `spec.suspend` is true'],
     [condition('RBACSatisfied', 'False', 'get pods'), 'the operator lacks rights: get pods'],
     [condition('BreakerOpen', 'True', '3 of 3 failures in 4h'), 'stopped after too many failures'],
-    [condition('StormActive', 'True', '9 of 9 pods'), 'stopped, too much is unhealthy at once'],
+    [condition('StormActive', 'True', '9 of 9 pods'), 'waits, too few pods are Ready'],
     [condition('Conflicted', 'True', 'also targeted by b'), 'also targeted by b'],
   ])('says what keeps one from its work: $type', async (trouble, said) => {
     const status = { conditions: [watching, trouble] };
@@ -181,7 +181,7 @@ describe('pause and resume', () => {
   const entry = 'alice, 2026-03-02T03:10Z: maintenance';
   const frozen = { metadata: { annotations: { 'homeostat.dev/freeze': entry } } };
   const cases = [
-    ['a policy', ['policy/leaks', '-n', 'shop'], { spec: { pauseRequests: [entry] } }],
+    ['a policy', ['policy/leaks', '-n', 'shop'], [{ op: 'add', value: entry }]],
     ['a namespace', ['namespace/shop'], frozen],
     ['everything', ['-A'], frozen],
   ] as const;
@@ -203,6 +203,14 @@ describe('pause and resume', () => {
     expect(transport.written.map(({ body }) => body)).toMatchObject([
       { metadata: { annotations: { 'homeostat.dev/freeze': null } } },
     ]);
+  });
+
+  it('does not write the same pause twice, which the API server would refuse', async () => {
+    const paused = { ...policy, object: { ...policy.object, spec: { pauseRequests: [entry] } } };
+    const transport = new CannedTransport([paused], [], pages);
+    const argv = ['pause', 'policy/leaks', '-n', 'shop', '--reason', 'maintenance'];
+    expect(await say(transport, argv)).toMatchObject({ code: 0 });
+    expect(transport.written).toEqual([]);
   });
 
   it('says what else holds back a policy that nobody has paused', async () => {
