@@ -180,6 +180,9 @@ const BULK: Readonly<Record<string, Unread>> = {
   'apps/deployments': OWNER,
   'apps/replicasets': OWNER,
   'apps/statefulsets': OWNER,
+  // Their managed fields tell whether Git owns the minimum.
+  'autoscaling/horizontalpodautoscalers': {},
+  'keda.sh/scaledobjects': {},
 };
 
 /** Names the members of an object of this collection that need not be parsed. */
