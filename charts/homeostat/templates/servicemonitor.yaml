@@ -15,5 +15,7 @@ spec:
   endpoints:
     - port: metrics
       interval: {{ .interval }}
+      {{- /* Else Prometheus puts the operator's namespace in place of that of a scaled workload. */}}
+      honorLabels: true
 {{- end }}
 {{- end }}
