@@ -32,6 +32,7 @@ describe('YAML in examples/ and in the pages', () => {
     '%s is a policy without a problem',
     (_, text) => {
       for (const document of parseAllDocuments(text)) {
+        if (document.get('kind') !== 'HealingPolicy') continue;
         const parsed = parseHealingPolicy(document.toJSON(), healingPolicySpecSchema);
         expect(parsed).toMatchObject({ kind: 'ok' });
       }

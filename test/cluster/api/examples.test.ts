@@ -24,7 +24,7 @@ const objectsOf = (text: string): readonly Applied[] =>
     .filter((each): each is Applied => each !== null && 'apiVersion' in each && 'kind' in each);
 
 /** Kinds of other projects, whose definitions are not installed here, and what only kubectl reads. */
-const FOREIGN = /^(cert-manager|kustomize\.config\.k8s)\.io\//;
+const FOREIGN = /^(cert-manager\.io|keda\.sh|kustomize\.config\.k8s\.io)\//;
 
 const complete = examples().filter(({ text }) => {
   const objects = objectsOf(text);
