@@ -3,8 +3,10 @@
  * What would the autoscalers have made of this demand? Reads a recorded demand and plays it against Homeostat,
  * a plain HorizontalPodAutoscaler and Knative's autoscaler, on the same simulated pods.
  */
+import { DEMAND_STEP_MS } from '../domain/scaling.ts';
+import { settingsForStart } from '../theory/control/demand.ts';
 import type { LatencyGoal } from '../theory/control/queue.ts';
-import { USUAL_RULES } from '../theory/control/scale.ts';
+import { type ScaleRules, USUAL_RULES } from '../theory/control/scale.ts';
 import { drawChart, type Panel } from './scaling/chart.ts';
 import { play, type Score } from './scaling/run.ts';
 import {
@@ -29,6 +31,8 @@ export interface SimulateOptions extends TraceOptions {
   readonly startSeconds: number;
   readonly goal: LatencyGoal;
   readonly replicas: ReplicaBounds;
+  /** Ours, where a policy has others than the usual ones within `replicas`. */
+  readonly rules?: Omit<ScaleRules, 'goal'>;
   /** Target of the HPA in per cent of the CPU request. */
   readonly utilization: number;
   /** True: the HPA stays, and Homeostat only raises its minimum. */
@@ -51,10 +55,6 @@ export interface Simulation {
 
 /** Deviation of the logarithm of a start: three quarters of the pods are there after 1.2 times the median. */
 const START_SPREAD = 0.25;
-/** Nine in ten pods have started after 1.4 times the median, and figures are up to 15 s old. */
-const LATE_START = 1.4;
-const REPORT_SECONDS = 15;
-const COVERAGE = 0.9;
 /** The first replicas are a guess: the time until they are right does not count. */
 const WARM_UP_SECONDS = 600;
 const POINTS = 700;
@@ -98,10 +98,9 @@ const contestantsOf = (
   options: SimulateOptions,
 ): readonly { name: string; colour: string; scaler: Scaler }[] => {
   const { replicas, utilization, goal, onHpa } = options;
-  const horizonSeconds = LATE_START * pod.startSeconds + REPORT_SECONDS;
   const settings = {
-    rules: { ...USUAL_RULES, ...replicas, goal },
-    demand: { stepSeconds: 10, horizonSeconds, coverage: COVERAGE },
+    rules: { ...USUAL_RULES, ...replicas, ...options.rules, goal },
+    demand: settingsForStart(pod.startSeconds, DEMAND_STEP_MS / 1_000),
   };
   const own = ownScaler(pod, settings);
   return [
@@ -160,7 +159,7 @@ const draw = (
   const percentile = `p${Number((100 * goal.percentile).toFixed(1))}`;
   return drawChart({
     title: 'Three autoscalers, the same demand',
-    subtitle: `${name}: ${timeOf(demand.length)}, played against pods that serve ${podRate} requests a second`,
+    subtitle: `${name}: ${timeOf(demand.length)}, played against pods that serve ${Number(podRate.toPrecision(4))} requests a second`,
     columns: [
       `${percentile} above ${goal.seconds} s`,
       'pod-hours',

@@ -1,36 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 import { readFile, writeFile } from 'node:fs/promises';
-import { durationMs } from '../../domain/duration.ts';
 import { EXIT, Failure } from '../exit.ts';
-import type { Asked, Subcommand } from '../subcommand.ts';
-
-const MS_PER_SECOND = 1_000;
-
-const secondsOf = ({ options }: Asked, name: string, usual: string): number => {
-  const said = String(options[name] ?? usual);
-  try {
-    const seconds = durationMs(said) / MS_PER_SECOND;
-    if (seconds > 0) return seconds;
-  } catch {
-    // Told below, as for zero.
-  }
-  throw new Failure(EXIT.usage, `--${name} must be a duration such as 80ms or 1m, not ${said}`);
-};
-
-const numberOf = ({ options }: Asked, name: string, usual?: number): number => {
-  const said = options[name.replace(/-(.)/g, (_, letter: string) => letter.toUpperCase())] ?? usual;
-  if (said === undefined) throw new Failure(EXIT.usage, `--${name} is needed`);
-  const value = Number(said);
-  if (value > 0 && Number.isFinite(value)) return value;
-  throw new Failure(EXIT.usage, `--${name} must be a number above 0, not ${said}`);
-};
-
-const boundsOf = ({ options }: Asked): { readonly min: number; readonly max: number } => {
-  const said = String(options['replicas'] ?? '1-100');
-  const [, min, max] = /^(\d{1,5})-(\d{1,5})$/.exec(said)?.map(Number) ?? [];
-  if (min !== undefined && max !== undefined && min > 0 && min <= max) return { min, max };
-  throw new Failure(EXIT.usage, `--replicas must be two numbers such as 2-40, not ${said}`);
-};
+import type { Subcommand } from '../subcommand.ts';
 
 /** Plays a recorded demand against Homeostat and the autoscalers that people have. */
 export const simulate: Subcommand = {
@@ -42,15 +13,21 @@ export const simulate: Subcommand = {
       'simulate --trace demand.csv --pod-rate 50',
     ],
     [
+      'What would this policy have done?',
+      'simulate --trace demand.csv --policy policy.yaml --duration 80ms',
+    ],
+    [
       'With slow pods, and an SLO of one second',
       'simulate --trace demand.csv --pod-rate 8 --duration 300ms --start 3m --goal 1s',
     ],
   ],
   more: `No cluster is asked. The picture shows demand, replicas and latency. The file needs a column of times and one of requests
-a second; the pod rate is what one pod serves at most, as a load test tells it.`,
+a second; the pod rate is what one pod serves at most, as a load test tells it. A policy gives the SLO, the bounds, the
+start and the behavior; an HPA or ScaledObject in its file, its bounds and its CPU target. Flags override both.`,
   options: [
     ['--trace <file>', 'CSV file with the demand'],
-    ['--pod-rate <number>', 'requests a second that one pod can serve'],
+    ['--policy <file>', 'manifest of a policy with the action autoscale'],
+    ['--pod-rate <number>', 'requests a second that one pod can serve; needed without a policy'],
     ['--column <name>', 'column with the requests, where there are several'],
     ['--duration <time>', 'what a request takes in an idle pod; 100ms by default'],
     ['--start <time>', 'from the creation of a pod until it is Ready; 1m by default'],
@@ -64,21 +41,12 @@ a second; the pod rate is what one pod serves at most, as a load test tells it.`
     const { options } = asked;
     const file = options['trace'];
     if (typeof file !== 'string') throw new Failure(EXIT.usage, '--trace is needed');
-    const column = options['column'];
-    const settings = {
-      ...(typeof column === 'string' ? { column } : {}),
-      podRate: numberOf(asked, 'pod-rate'),
-      serviceSeconds: secondsOf(asked, 'duration', '100ms'),
-      startSeconds: secondsOf(asked, 'start', '1m'),
-      goal: { seconds: secondsOf(asked, 'goal', '500ms'), percentile: 0.95 },
-      replicas: boundsOf(asked),
-      utilization: numberOf(asked, 'hpa', 70),
-      onHpa: options['alone'] !== true,
-    };
+    // Loaded only here: no other subcommand needs them.
+    const { settingsOf, settingsText } = await import('../simulate/settings.ts');
+    const settings = await settingsOf(asked);
     const bytes = await readFile(file).catch((error: Error) => {
       throw new Failure(EXIT.usage, `${file} cannot be read: ${error.message}`);
     });
-    // Loaded only here: no other subcommand needs it.
     const [{ simulate: played }, { TraceError }] = await Promise.all([
       import('../../simulate/autoscale.ts'),
       import('../../simulate/scaling/trace/figures.ts'),
@@ -91,9 +59,10 @@ a second; the pod rate is what one pod serves at most, as a load test tells it.`
         throw new Failure(EXIT.usage, `${why}; --svg names another file`);
       });
       return {
-        data: { column: trace.name, notes: trace.notes, contestants, picture },
+        data: { column: trace.name, notes: trace.notes, settings, contestants, picture },
         print: (page) => {
           for (const note of trace.notes) page.beside(2, [{ warn: '! ' }], note);
+          for (const line of settingsText(settings)) page.line(line);
           page.table(
             ['', 'TOO SLOW', 'POD-HOURS', 'CHANGES', 'REVERSALS IN 10 MIN'],
             contestants.map(({ name, score }) => [

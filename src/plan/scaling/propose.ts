@@ -15,7 +15,7 @@ import {
 import type { ScalingFacts, Why } from './facts.ts';
 import { type Learned, settingsOf } from './learned.ts';
 import { restraintOn } from './restraints.ts';
-import { rulesOf } from './rules.ts';
+import { boundsWithin, rulesOf } from './rules.ts';
 
 /** Least time between a change and the next one down. */
 const REST_MS = 15_000;
@@ -52,9 +52,7 @@ const boundsOf = ({ owner, step: { params } }: ScalingFacts, { held }: ReplicaHo
     const min = Math.max(1, minReplicas ?? held?.before ?? owner.value);
     return { min, max: Math.max(min, maxReplicas ?? owner.value) };
   }
-  const { min, max } = owner.bounds;
-  const most = Math.max(min, Math.min(max, maxReplicas ?? max));
-  return { min: Math.min(most, Math.max(1, min, minReplicas ?? 1)), max: most };
+  return boundsWithin(params, owner.bounds);
 };
 
 const rounded = (value: number): number => Number(value.toPrecision(3));

@@ -3,15 +3,10 @@
 import type { Autoscale } from '../../api/autoscale.ts';
 import { durationMs } from '../../domain/duration.ts';
 import { DEMAND_STEP_MS } from '../../domain/scaling.ts';
-import type { DemandSettings } from '../../theory/control/demand.ts';
+import { type DemandSettings, settingsForStart } from '../../theory/control/demand.ts';
 import type { Pace } from '../../theory/control/pace.ts';
 import type { LatencyGoal } from '../../theory/control/queue.ts';
 import { type ScaleRules, USUAL_RULES } from '../../theory/control/scale.ts';
-
-/** Nine in ten pods have started after 1.4 times the median, and figures are up to 15 s old. */
-const LATE_START = 1.4;
-const REPORT_SECONDS = 15;
-const COVERAGE = 0.9;
 
 /** The latency that is promised. */
 export const goalOf = ({ slo: { latency, percentile = 95 } }: Autoscale): LatencyGoal => ({
@@ -32,11 +27,19 @@ const paceOf = (said: NonNullable<Autoscale['behavior']>['scaleUp'], usual: Pace
   policies: said?.policies ?? usual.policies,
 });
 
+type Bounds = Pick<ScaleRules, 'min' | 'max'>;
+
+/** Our bounds, within those of an autoscaler. */
+export const boundsWithin = (
+  { minReplicas, maxReplicas }: Autoscale,
+  { min, max }: Bounds,
+): Bounds => {
+  const most = Math.max(min, Math.min(max, maxReplicas ?? max));
+  return { min: Math.min(most, Math.max(1, min, minReplicas ?? 1)), max: most };
+};
+
 /** The rules within some bounds. */
-export const rulesOf = (
-  params: Autoscale,
-  bounds: Pick<ScaleRules, 'min' | 'max'>,
-): ScaleRules => ({
+export const rulesOf = (params: Autoscale, bounds: Bounds): ScaleRules => ({
   ...USUAL_RULES,
   ...bounds,
   goal: goalOf(params),
@@ -45,8 +48,5 @@ export const rulesOf = (
 });
 
 /** What is forecast for pods that usually take so long to become Ready. */
-export const demandSettingsFor = (startSeconds: number): DemandSettings => ({
-  stepSeconds: DEMAND_STEP_MS / 1_000,
-  horizonSeconds: LATE_START * startSeconds + REPORT_SECONDS,
-  coverage: COVERAGE,
-});
+export const demandSettingsFor = (startSeconds: number): DemandSettings =>
+  settingsForStart(startSeconds, DEMAND_STEP_MS / 1_000);

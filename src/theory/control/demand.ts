@@ -23,6 +23,18 @@ export interface DemandSettings {
   readonly coverage: number;
 }
 
+/** Nine in ten pods have started after 1.4 times the median, and figures are up to 15 s old. */
+const LATE_START = 1.4;
+const REPORT_SECONDS = 15;
+const COVERAGE = 0.9;
+
+/** Looks far enough ahead for pods whose median start takes so long. */
+export const settingsForStart = (startSeconds: number, stepSeconds: number): DemandSettings => ({
+  stepSeconds,
+  horizonSeconds: LATE_START * startSeconds + REPORT_SECONDS,
+  coverage: COVERAGE,
+});
+
 /** The logarithm of a rise that is announced, by voice. */
 interface Announced {
   readonly trend: number;
