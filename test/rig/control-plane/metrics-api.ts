@@ -27,6 +27,9 @@ export interface PodMetrics {
   }[];
 }
 
+/** Is given the path and query that are asked for; who asks waits for its answer. */
+type Source = (target: string) => readonly PodMetrics[] | Promise<readonly PodMetrics[]>;
+
 /** Controls a registered metrics API. */
 export interface MetricsApi {
   readonly port: number;
@@ -105,7 +108,7 @@ const status = (code: number, reason: string, message: string): unknown => ({
 
 const serve = async (
   controlPlane: ControlPlane,
-  source: () => readonly PodMetrics[],
+  source: Source,
 ): Promise<{ server: Server; port: number }> => {
   const { certFile, keyFile } = await controlPlane.pki.issue({
     name: 'metrics-api',
@@ -113,8 +116,8 @@ const serve = async (
     addresses: ['localhost', '127.0.0.1'],
   });
   const tls = { cert: readFileSync(certFile), key: readFileSync(keyFile) };
-  const server = createServer(tls, (request, response) => {
-    const [code, body] = answerMetrics(request.url ?? '/', source());
+  const server = createServer(tls, async ({ url = '/' }, response) => {
+    const [code, body] = answerMetrics(url, await source(url));
     response.writeHead(code, { 'content-type': 'application/json' });
     response.end(JSON.stringify(body));
   });
@@ -152,7 +155,7 @@ const objects = (port: number) => ({
  */
 export const registerMetricsApi = async (
   controlPlane: ControlPlane,
-  source: () => readonly PodMetrics[],
+  source: Source,
 ): Promise<MetricsApi> => {
   const { server, port } = await serve(controlPlane, source);
   const { service, apiService } = objects(port);
