@@ -6,7 +6,7 @@
  *
  * Played are leaks that can be found: 12 figures, and three times what a replacement needs, lie between visible growth
  * and the end. It is the growth of the leak that counts, not that of a start-up or of the load beside it. It is visible
- * when memory has risen twice, since a single jump is no leak: a staircase whose second step is the end is left out.
+ * from 5 % of the limit on, but a single jump is no growth: a staircase whose second step is the end is left out.
  */
 import { writeFileSync } from 'node:fs';
 import { availableParallelism } from 'node:os';

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import { quantile } from './quantile.ts';
+import { quantileInPlace } from './quantile.ts';
 import type { Random } from './random.ts';
 
 /** A straight trend with uncertain slope under AR(1) noise, on its way to a level. */
@@ -65,7 +65,7 @@ export const firstPassageQuantiles = (
   const never = 1e300;
   for (let i = 0; i < paths; i += 1) times[i] = Math.min(never, onePath(model, random));
   return levels.map((level) => {
-    const steps = quantile(times, level);
+    const steps = quantileInPlace(times, level);
     return steps > model.maxSteps ? Number.POSITIVE_INFINITY : steps;
   });
 };

@@ -74,7 +74,8 @@ export const fitLeastSquares = (
   const scale = new Float64Array(p);
   for (let j = 0; j < p; j += 1) {
     let sum = 0;
-    for (const value of columns[j]!) sum += value * value;
+    const column = columns[j]!;
+    for (let i = 0; i < n; i += 1) sum += column[i]! * column[i]!;
     if (!(sum > 0)) return null;
     scale[j] = Math.sqrt(sum);
   }
@@ -132,10 +133,11 @@ export const fitRobust = (
   iterations = 6,
 ): LinearFit | null => {
   let fit = fitLeastSquares(columns, y);
+  const exact = 1e-12 * Math.abs(median(y));
   for (let round = 0; fit !== null && round < iterations; round += 1) {
     const sigma = robustDeviation(fit.residuals);
     // At least half of the rows lie on the model exactly: there is nothing to weigh.
-    if (!(sigma > 1e-12 * Math.abs(median(y)))) break;
+    if (!(sigma > exact)) break;
     const weights = fit.residuals.map((residual) =>
       Math.min(1, (HUBER * sigma) / Math.abs(residual || 1e-300)),
     );

@@ -40,22 +40,25 @@ export const selectInPlace = (
 
 /**
  * Returns the `p`-quantile of finite values by linear interpolation between order statistics; NaN
- * for an empty array. The input stays as it is.
+ * for an empty array. The array is reordered.
  *
  * Source: Hyndman and Fan, "Sample quantiles in statistical packages" (1996), type 7.
  */
-export const quantile = (values: Float64Array, p: number): number => {
+export const quantileInPlace = (values: Float64Array, p: number): number => {
   const n = values.length;
   if (n === 0) return Number.NaN;
-  const copy = values.slice();
   const place = (n - 1) * Math.min(1, Math.max(0, p));
   const low = Math.floor(place);
-  const atLow = selectInPlace(copy, low);
+  const atLow = selectInPlace(values, low);
   if (low === place) return atLow;
   let next = Number.POSITIVE_INFINITY;
-  for (let i = low + 1; i < n; i += 1) next = Math.min(next, copy[i]!);
+  for (let i = low + 1; i < n; i += 1) next = Math.min(next, values[i]!);
   return atLow + (place - low) * (next - atLow);
 };
+
+/** As {@link quantileInPlace}, but the input stays as it is. */
+export const quantile = (values: Float64Array, p: number): number =>
+  quantileInPlace(values.slice(), p);
 
 /** Returns the median of finite values; NaN for an empty array. */
 export const median = (values: Float64Array): number => quantile(values, 0.5);

@@ -135,8 +135,41 @@ const basisOf = (columns: readonly Float64Array[]): Float64Array[] => {
 };
 
 /**
+ * The element from which a ramp explains most of `rest`, beside the basis; -1: none. A ramp that begins one element
+ * earlier is the same plus a constant, so its products with all columns are running sums.
+ */
+const bestKnot = (
+  x: Float64Array,
+  rest: Float64Array,
+  basis: readonly Float64Array[],
+  least: number,
+): number => {
+  const n = x.length;
+  const columns = [rest, ...basis];
+  const tails = new Float64Array(columns.length);
+  const products = new Float64Array(columns.length);
+  let [sum, squares, best, gain] = [0, 0, -1, -1];
+  for (let at = n - 2; at >= least; at -= 1) {
+    const step = x[at + 1]! - x[at]!;
+    const added = (n - 1 - at) * step;
+    squares += step * (2 * sum + added);
+    sum += added;
+    let size = squares;
+    for (let k = 0; k < columns.length; k += 1) {
+      tails[k] = tails[k]! + columns[k]![at + 1]!;
+      products[k] = products[k]! + step * tails[k]!;
+      if (k > 0) size -= products[k]! ** 2;
+    }
+    if (at >= n - least || size <= 1e-12 * squares || products[0]! ** 2 / size < gain) continue;
+    gain = products[0]! ** 2 / size;
+    best = at;
+  }
+  return best;
+};
+
+/**
  * Fits a continuous line with one bend beside the extra columns, at least `least` elements on each
- * side of the bend; `null` when the series is shorter than that. O(n^2) time, O(n) memory.
+ * side of the bend; `null` when the series is shorter than that. x rises. O(n) time and memory.
  *
  * Source: Hudson, "Fitting segmented curves whose join points have to be estimated" (1966), with the
  * join restricted to the elements; each candidate costs one projection (Frisch, Waugh and Lovell).
@@ -150,21 +183,7 @@ export const fitBentLine = (
   const columns = [new Float64Array(y.length).fill(1), x, ...extra];
   const basis = basisOf(columns);
   const rest = project(y.slice(), basis);
-  const bend = new Float64Array(y.length);
-  let best = -1;
-  let gain = -1;
-  for (let at = least; at < y.length - least; at += 1) {
-    for (let i = 0; i < bend.length; i += 1) bend[i] = Math.max(0, x[i]! - x[at]!);
-    const before = squareSum(bend);
-    project(bend, basis);
-    const size = squareSum(bend);
-    if (size <= 1e-18 * before) continue;
-    let moment = 0;
-    for (let i = 0; i < bend.length; i += 1) moment += bend[i]! * rest[i]!;
-    if (moment ** 2 / size <= gain) continue;
-    gain = moment ** 2 / size;
-    best = at;
-  }
+  const best = bestKnot(x, rest, basis, least);
   if (best < 0) return null;
   const knot = x[best]!;
   const fit = fitLeastSquares([...columns, x.map((value) => Math.max(0, value - knot))], y);

@@ -27,7 +27,7 @@ export interface Course {
   readonly sampleMs: number;
   /** Until the container is out of memory; of one that does not leak, until nobody looks any more. */
   readonly lengthMs: number;
-  /** When it had visibly grown twice; Infinity: never. */
+  /** When it had visibly grown; Infinity: never. */
   readonly visibleMs: number;
   readonly readyAfterMs: number;
   /** Memory as a share of the limit. */
@@ -40,16 +40,14 @@ const logBetween = (random: Random, low: number, high: number): number =>
   Math.exp(random.between(Math.log(low), Math.log(high)));
 
 /**
- * The point from which the leak of a life has visibly grown twice: of one rise nobody can tell whether another will
- * follow. What a start-up or the load adds is no growth of the leak.
+ * The point from which the leak of a life has visibly grown, and more than once: of a single jump nobody can tell whether
+ * another will follow. What a start-up or the load adds is no growth of the leak.
  */
-const grownTwice = ({ leaked }: Trace, { from, to }: Life): number => {
-  const nextRise = (start: number): number => {
-    let i = start;
-    while (i < to - 1 && leaked[i]! < leaked[start]! + VISIBLE) i += 1;
-    return i;
-  };
-  return nextRise(nextRise(from));
+const visiblyGrown = ({ leaked }: Trace, { from, to }: Life): number => {
+  for (let i = from + 1; i < to; i += 1) {
+    if (leaked[i]! >= VISIBLE && leaked[i]! > leaked[i - 1]! && leaked[i - 1]! > 0) return i;
+  }
+  return to - 1;
 };
 
 /** Draws the curve of a family again until it has a life to show: a leak must run out of memory. */
@@ -79,7 +77,7 @@ export const drawCourse = (family: Family, seed: number): Course => {
     sampleMs: SAMPLE_INTERVALS_MS[Math.floor(random.uniform() * SAMPLE_INTERVALS_MS.length)]!,
     lengthMs,
     visibleMs: trace.positive
-      ? (grownTwice(trace, life) - life.from) * unitMs
+      ? (visiblyGrown(trace, life) - life.from) * unitMs
       : Number.POSITIVE_INFINITY,
     readyAfterMs: logBetween(random, 1_000, 60_000),
     memory: (ageMs) => {

@@ -3,7 +3,7 @@
  * From buckets of samples to the memory floor. A leak is a rising floor, never a rising peak.
  */
 import type { BucketSeries, Figures } from '../../../knowledge/view.ts';
-import { at, mean } from '../../../theory/series/element.ts';
+import { at, mean, tabulate } from '../../../theory/series/element.ts';
 import { findFalls, removeSaw } from '../../../theory/series/sawtooth.ts';
 import type { Segment } from './segment.ts';
 
@@ -53,10 +53,10 @@ const filledRows = (buckets: BucketSeries, segment: Segment): Rows => {
     if (at(buckets.count, i) > 0 && at(buckets.max, i) < MOST_BYTES) kept.push(i);
   }
   const index = Int32Array.from(kept);
-  const pick = (values: Figures): Float64Array => Float64Array.from(index, (i) => at(values, i));
+  const pick = (values: Figures): Float64Array => tabulate(index.length, (k) => at(values, at(index, k)));
   const offset = (buckets.startMs - segment.startMs) / buckets.stepMs + 0.5;
   return {
-    x: Float64Array.from(index, (i) => i + offset),
+    x: tabulate(index.length, (k) => at(index, k) + offset),
     low: pick(buckets.min),
     p30: pick(buckets.p30),
     median: pick(buckets.median),
@@ -88,7 +88,8 @@ const requestsAt = (
   index: Int32Array,
   span: number,
 ): Float64Array =>
-  Float64Array.from(index, (i) => {
+  tabulate(index.length, (k) => {
+ const i = at(index, k);
     let sum = 0;
     let known = 0;
     for (let j = i + requests.shift - span + 1; j <= i + requests.shift; j += 1) {
@@ -106,7 +107,7 @@ const group = (
   width: number,
   reduce: (run: Float64Array) => number,
 ): Float64Array =>
-  Float64Array.from({ length: Math.floor(values.length / width) }, (_, k) => {
+  tabulate(Math.floor(values.length / width), (k) => {
     // The oldest rows that fill no run are left out, not the newest.
     const from = (values.length % width) + k * width;
     return reduce(values.subarray(from, from + width));

@@ -15,7 +15,7 @@ import { usualHigh } from './earlier-highs.ts';
 import { evidenceOf, FormerLives, Growth, likeness } from './former-lives.ts';
 import { lastChance } from './last-chance.ts';
 import { type Case, Level, MINIMUM_AGE_BUCKETS, type Setting } from './level.ts';
-import { asOfNow, choose, figure, isUnknown, type Look, unlessFallen, untilActMs } from './look.ts';
+import { asOfNow, choose, figure, isUnknown, type Look, pauseBuckets, unlessFallen, untilActMs } from './look.ts';
 import { evidenceOfPace } from './pace.ts';
 import { soonestEndMs } from './soonest-end.ts';
 import { asLateAsSafe, neededMs, usualReplacementMs, within } from './urgency.ts';
@@ -73,8 +73,8 @@ const ageOf = ({ fine: { facts }, nowMs }: Subject): number => nowMs - (facts.st
 const isDue = ({ resolutionMs }: Rung, last: Look | null, subject: Subject): boolean => {
   if (ageOf(subject) < MINIMUM_AGE_BUCKETS * resolutionMs) return false;
   if (last === null) return true;
-  const isSoon = figure(last.evidence, 'lower80TimeToOomMs') < 12 * resolutionMs;
-  return subject.nowMs - last.atMs >= (isSoon ? 1 : 2) * resolutionMs;
+  const bytes = subject.source?.gauge.newestValue ?? Number.NaN;
+  return subject.nowMs - last.atMs >= pauseBuckets(last, resolutionMs, bytes) * resolutionMs;
 };
 
 /** True when a coarse view has a verdict. */

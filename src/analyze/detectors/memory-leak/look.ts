@@ -25,6 +25,22 @@ export const isUnknown = (look: Look | null): boolean =>
 export const untilActMs = ({ evidence, atMs }: Look, nowMs: UnixMs): number =>
   figure(evidence, 'lower80TimeToOomMs') - (nowMs - atMs) - figure(evidence, 'horizonMs');
 
+/** Longest pause between two looks, in buckets. */
+const LONG_PAUSE = 8;
+/** A long pause may use up this share of the time, and of the memory, that was left. */
+const PAUSE_SHARE = 0.25;
+
+/** Returns after how many buckets a look is to be repeated, when memory is at `bytes` by now. */
+export const pauseBuckets = (look: Look, resolutionMs: number, bytes: number): number => {
+  const { evidence, atMs } = look;
+  if (figure(evidence, 'lower80TimeToOomMs') < 12 * resolutionMs) return 1;
+  const isSettled = evidence.firing || figure(evidence, 'confirmations') === 0;
+  const hasTime = PAUSE_SHARE * untilActMs(look, atMs) > LONG_PAUSE * resolutionMs;
+  const hasRoom =
+    figure(evidence, 'limitBytes') - bytes > (1 - PAUSE_SHARE) * figure(evidence, 'headroomBytes');
+  return isSettled && hasTime && hasRoom ? LONG_PAUSE : 2;
+};
+
 /** Chooses what to say of a container: what must be acted on first, else what the longest view says. */
 export const choose = (looks: readonly Look[], nowMs: UnixMs): Look | undefined => {
   let soonest: Look | undefined;

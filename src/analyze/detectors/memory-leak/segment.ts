@@ -5,7 +5,7 @@
  */
 import type { UnixMs } from '../../../domain/clock.ts';
 import type { BucketSeries } from '../../../knowledge/view.ts';
-import { at } from '../../../theory/series/element.ts';
+import { at, tabulate } from '../../../theory/series/element.ts';
 import { quantile } from '../../../theory/series/quantile.ts';
 
 /** The buckets of one life that lie in the window. */
@@ -47,14 +47,14 @@ const highest = (buckets: BucketSeries, from: number, to: number): number => {
  * {@link AFTER} buckets. The lowest value before counts, so the fall of a garbage collector is none.
  */
 const lastCollapse = (buckets: BucketSeries, from: number, to: number): number | null => {
-  const filled = Float64Array.from({ length: to - from }, (_, i) =>
+  const filled = tabulate(to - from, (i) =>
     at(buckets.count, from + i) > 0 ? at(buckets.p30, from + i) : Number.NaN,
   ).filter((value) => !Number.isNaN(value));
   if (filled.length < BEFORE) return null;
   const range = quantile(filled, 0.95) - quantile(filled, 0.05);
   const first = lowest(buckets, from, from + 2);
   for (let i = to - 3; i > from + 2; i -= 1) {
-    if (!(at(buckets.count, i) > 0)) continue;
+    if (!(at(buckets.count, i) > 0 && at(buckets.p30, i) < first)) continue;
     const before = lowest(buckets, Math.max(from, i - BEFORE), i);
     const after = highest(buckets, i, Math.min(to, i + AFTER));
     if (Number.isFinite(before) && before - after > 0.6 * range && after < first) return i;
