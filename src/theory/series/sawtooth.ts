@@ -5,12 +5,13 @@
  * value a tooth.
  */
 import { fitRobust } from './least-squares.ts';
-import { median, quantile } from './quantile.ts';
+import { median, quantile, robustDeviation } from './quantile.ts';
 
 /**
  * Finds sudden falls: element `i` is listed when the value falls by more than `least` from `i` to
  * `i + 1`, the next step does not fall on by a third of that (that would be a decay, not a fall), and
- * the fall is more than 15 % of the 5..95 % range of the values about their line.
+ * the fall is more than 15 % of the 5..95 % range of the values about their line and four deviations from
+ * the usual change: noise falls too.
  */
 export const findFalls = (x: Float64Array, y: Float64Array, least: number): number[] => {
   const n = y.length;
@@ -18,7 +19,8 @@ export const findFalls = (x: Float64Array, y: Float64Array, least: number): numb
   const line = fitRobust([new Float64Array(n).fill(1), x], y);
   if (line === null) return [];
   const range = quantile(line.residuals, 0.95) - quantile(line.residuals, 0.05);
-  const threshold = Math.max(least, 0.15 * range);
+  const changes = y.subarray(1).map((value, i) => value - y[i]!);
+  const threshold = Math.max(least, 0.15 * range, 4 * robustDeviation(changes) - median(changes));
   const falls: number[] = [];
   for (let i = 0; i + 1 < n; i += 1) {
     const fall = y[i]! - y[i + 1]!;
@@ -69,5 +71,8 @@ export const removeSaw = (
   const fit = fitRobust([new Float64Array(n).fill(1), x, x.map((t) => t * t), since], y);
   const rise = fit?.coefficients[3] ?? 0;
   if (!(rise > 0)) return null;
+  // What has risen far beyond all that a fall has ever given back is no tooth.
+  const tooth = 2 * Math.max(...falls.map((i) => y[i]! - y[i + 1]!));
+  if (rise * since[n - 1]! > tooth + rise * (x[n - 1]! - x[n - 2]!)) return null;
   return { period, rise, floor: y.map((value, i) => value - rise * since[i]!) };
 };

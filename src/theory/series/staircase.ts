@@ -43,7 +43,7 @@ const findJumps = (y: Float64Array, lag: number, threshold: number): number[] =>
 /**
  * Recognises a staircase: at least two jumps up beyond `least` and five times the scatter, none
  * down, distances that vary by less than 45 %, heights by less than 60 %, and jumps that account for
- * more than 70 % of the growth, with level ground between. `null` for anything else.
+ * more than 70 % of the growth since the first, with level ground between. `null` for anything else.
  */
 export const findStaircase = (
   x: Float64Array,
@@ -56,7 +56,8 @@ export const findStaircase = (
   const steps = Float64Array.from({ length: n - lag }, (_, i) => y[i + lag]! - y[i]!);
   // From one element to the next: over more of them, half of the differences may hold a jump.
   const scatter = robustDeviation(y.subarray(1).map((value, i) => value - y[i]!));
-  const jumps = findJumps(y, lag, Math.max(least, 5 * scatter));
+  // What is small beside the highest step is unrest, or the rest of a start-up.
+  const jumps = findJumps(y, lag, Math.max(least, 5 * scatter, 0.3 * Math.max(...steps)));
   if (jumps.length < 2) return null;
   const heights = jumps.map((i) => y[i + lag]! - y[i]!);
   if (heights.some((height) => height < 0)) return null;
@@ -65,9 +66,11 @@ export const findStaircase = (
   const gaps = jumps.slice(1).map((i, k) => x[i]! - x[jumps[k]!]!);
   const spreadOfGaps = coefficientOfVariation(gaps);
   const spreadOfHeights = coefficientOfVariation(heights);
-  const total = median(y.slice(n - 3)) - median(y.slice(0, 3));
+  const total = median(y.slice(n - 3)) - y[jumps[0]!]!;
   const climbed = heights.reduce((sum, height) => sum + height, 0);
   if (spreadOfGaps > 0.45 || spreadOfHeights > 0.6 || !(climbed > 0.7 * total)) return null;
+  // What is given back between the jumps is not climbed.
+  if (total < 0.7 * climbed) return null;
   const period = median(Float64Array.from(gaps));
   const meanGap = gaps.reduce((sum, gap) => sum + gap, 0) / gaps.length;
   const slope = climbed / heights.length / meanGap;

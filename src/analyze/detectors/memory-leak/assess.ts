@@ -20,7 +20,7 @@ import { isSignificant, judgePersistence, type Persistence } from './persistence
 import { judgeRisk } from './risk.ts';
 import { judgeSaturation, judgeShape, type Regime, type Saturation } from './shape.ts';
 import { predictTimeToOom, type TimeToOom, timeOnStairs, type Widening } from './time-to-oom.ts';
-import { estimateTrend, type Trend } from './trend.ts';
+import { atItsEnd, estimateTrend, type Trend } from './trend.ts';
 
 /** What a container's memory does. */
 export type LeakClass =
@@ -49,8 +49,12 @@ export interface Assessment {
   readonly trend: Trend;
   /** First x of the trend, in buckets since the segment's start. */
   readonly trendStart: number;
+  /** Buckets of this life that were seen. */
+  readonly age: number;
   /** Age of the trend in buckets. */
   readonly trendAge: number;
+  /** Requests have a part in this account of the floor. */
+  readonly byLoad: boolean;
   /** The floor now by the trend, at mean load, bytes. */
   readonly floorBytes: number;
   /** Limit minus floor minus usual peak, bytes; negative when already above. */
@@ -131,13 +135,13 @@ const NEXT_SHARE = 0.95;
 const liveStaircase = (floor: Floor, whole: Trend, limitBytes: number): Staircase | null => {
   const least = 0.01 * limitBytes;
   // Steps that can be seen without any account of the load are no matter of the load.
-  const stairs =
-    findStaircase(floor.x, floor.y, least) ?? findStaircase(floor.x, whole.adjusted, least);
+  const plain = findStaircase(floor.x, floor.y, least);
+  const stairs = plain ?? findStaircase(floor.x, whole.adjusted, least);
   if (stairs === null) return null;
   const last = floor.x.length - 1;
   if (at(floor.y, last) < Math.max(...floor.y) - stairs.height / 2) return null;
   const isLast = at(floor.y, last) + stairs.height >= NEXT_SHARE * limitBytes;
-  if (stairs.jumps < PROVEN_JUMPS && !isLast) return null;
+  if (stairs.jumps < PROVEN_JUMPS && !(isLast && plain !== null)) return null;
   return at(floor.x, last) - stairs.lastJump < 1.6 * stairs.period ? stairs : null;
 };
 
@@ -188,19 +192,21 @@ export const assess = (floor: Floor, options: AssessOptions): Assessment | null 
           trend: withStairs(whole, stairs),
         };
   const { trend, regime } = present;
-  const saturation = judgeSaturation(present.x, present.y, limitBytes);
+  const peak = usualPeak(floor, stairs === null ? whole.adjusted : floor.y, regime.from);
+  // A floor that levels off is safe only where the peaks fit above it.
+  const saturation = judgeSaturation(present.x, present.y, limitBytes - peak);
   const persistence = judgePersistence(present.x, present.y);
   const classOfTrend = (): LeakClass =>
     isSignificant(trend, limitBytes)
       ? classOfGrowth(axis, shape.jumped, { saturation, persistence })
       : classOfNoGrowth(floor, axis, { whole, jumped: shape.jumped }, limitBytes);
   const classification = stairs === null ? classOfTrend() : 'staircase';
+  const late = LEAK_CLASSES.has(classification) ? atItsEnd(present.x, trend) : trend;
   // Who stands on a stair is as high as it is, wherever the line through all stairs may be.
   const floorBytes =
     stairs === null
-      ? trend.level + trend.slope * Math.max(0, age - at(floor.x, n - 1))
+      ? late.level + late.slope * Math.max(0, age - at(floor.x, n - 1))
       : at(floor.y, n - 1);
-  const peak = usualPeak(floor, stairs === null ? whole.adjusted : floor.y, regime.from);
   const headroomBytes = limitBytes - floorBytes - peak;
   const highBytes = lateHigh(floor, regime.from);
   const reserveBytes = Math.max(0, highBytes - floorBytes - peak);
@@ -210,7 +216,7 @@ export const assess = (floor: Floor, options: AssessOptions): Assessment | null 
   };
   const time =
     stairs === null
-      ? predictTimeToOom(trend, start, options)
+      ? predictTimeToOom(late, start, options)
       : timeOnStairs(stairs, headroomBytes - (1 - NEXT_SHARE) * limitBytes, age - stairs.lastJump);
   const trendStart = at(floor.x, regime.from);
   const trendAge = regime.kind === 'onset' ? age - trendStart : age;
@@ -227,7 +233,8 @@ export const assess = (floor: Floor, options: AssessOptions): Assessment | null 
         })
       : 'none';
   return {
-    ...{ classification, risk, trend, trendStart, trendAge },
+    ...{ classification, risk, trend, trendStart, trendAge, age },
     ...{ floorBytes, headroomBytes, highBytes, reserveBytes, time },
+    byLoad: axis.load !== null || axis.perRequest,
   };
 };

@@ -53,7 +53,8 @@ const filledRows = (buckets: BucketSeries, segment: Segment): Rows => {
     if (at(buckets.count, i) > 0 && at(buckets.max, i) < MOST_BYTES) kept.push(i);
   }
   const index = Int32Array.from(kept);
-  const pick = (values: Figures): Float64Array => tabulate(index.length, (k) => at(values, at(index, k)));
+  const pick = (values: Figures): Float64Array =>
+    tabulate(index.length, (k) => at(values, at(index, k)));
   const offset = (buckets.startMs - segment.startMs) / buckets.stepMs + 0.5;
   return {
     x: tabulate(index.length, (k) => at(index, k) + offset),
@@ -89,7 +90,7 @@ const requestsAt = (
   span: number,
 ): Float64Array =>
   tabulate(index.length, (k) => {
- const i = at(index, k);
+    const i = at(index, k);
     let sum = 0;
     let known = 0;
     for (let j = i + requests.shift - span + 1; j <= i + requests.shift; j += 1) {

@@ -10,7 +10,7 @@ import type { Evidence } from '../../../domain/evidence.ts';
 import type { GaugeView } from '../../../knowledge/view.ts';
 import { at } from '../../../theory/series/element.ts';
 import { fitLine } from '../../../theory/series/least-squares.ts';
-import { evidenceOfPace, type Pace } from './pace.ts';
+import { evidenceOfPace, figuresSince, type Pace } from './pace.ts';
 
 /** Fewest figures that show that a life goes like a former one. */
 const LEAST_POINTS = 4;
@@ -73,21 +73,14 @@ export const likeness = (
   lesson: Lesson,
 ): Pace | null => {
   if (startedAtMs === null || memoryLimitBytes === null) return null;
-  const { startMs, stepMs, count, p30, length } = buckets;
-  const x: number[] = [];
-  const y: number[] = [];
-  for (let i = Math.max(0, Math.ceil((startedAtMs - startMs) / stepMs)); i < length; i += 1) {
-    if (!(at(count, i) > 0)) continue;
-    x.push(startMs + i * stepMs - startedAtMs);
-    y.push(at(p30, i));
-  }
+  const { x, y } = figuresSince(buckets, startedAtMs);
   if (x.length < LEAST_POINTS) return null;
-  const { slope, r2 } = fitLine(Float64Array.from(x), Float64Array.from(y));
+  const { slope, r2 } = fitLine(x, y);
   const ratio = slope / lesson.bytesPerMs;
   if (!(ratio >= SLOWEST && ratio <= FASTEST && r2 >= STRAIGHT)) return null;
   return {
     bytesPerMs: slope,
-    fromMs: startedAtMs + (x[0] as number),
+    fromMs: at(x, 0),
     floorBytes: newestValue,
     points: x.length,
     leftMs: Math.max(0, memoryLimitBytes - newestValue) / slope,

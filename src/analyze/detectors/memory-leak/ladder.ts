@@ -13,25 +13,49 @@ import type { BoundDetector } from '../../detector.ts';
 import { chooseMemorySource, isFresh, type MemorySource } from '../../memory-source.ts';
 import { usualHigh } from './earlier-highs.ts';
 import { evidenceOf, FormerLives, Growth, likeness } from './former-lives.ts';
-import { lastChance } from './last-chance.ts';
-import { type Case, Level, MINIMUM_AGE_BUCKETS, type Setting } from './level.ts';
-import { asOfNow, choose, figure, isUnknown, type Look, pauseBuckets, unlessFallen, untilActMs } from './look.ts';
+import { lastChance, straightRun } from './last-chance.ts';
+import { type Case, isContested, Level, MINIMUM_AGE_BUCKETS, type Setting } from './level.ts';
+import {
+  asOfNow,
+  choose,
+  figure,
+  isUnknown,
+  keptInStep,
+  type Look,
+  pauseBuckets,
+  unlessFallen,
+  untilActMs,
+} from './look.ts';
 import { evidenceOfPace } from './pace.ts';
+import { growsOnlyAsPageCache } from './page-cache.ts';
 import { soonestEndMs } from './soonest-end.ts';
-import { asLateAsSafe, neededMs, usualReplacementMs, within } from './urgency.ts';
+import {
+  asLateAsSafe,
+  GLANCE_MS,
+  leadMs,
+  neededMs,
+  usualReplacementMs,
+  within,
+} from './urgency.ts';
 
 /** A window, and the fewest points of it that tell anything. */
 interface Rung extends WindowSpec {
   readonly leastPoints: number;
 }
 
-/** Half an hour by the interval at which most senders send; one figure a minute makes eight points in eight. */
-const FINE: Rung = { resolutionMs: 10_000, windowBuckets: 180, leastPoints: 8 };
-/** A day, and a week: who has a daily wave shows a slow leak only over several days. */
+/** Twenty minutes by the interval at which most senders send; one figure a minute makes eight points in eight. */
+const FINE: Rung = { resolutionMs: 10_000, windowBuckets: 120, leastPoints: 8 };
+/**
+ * Two hours, a day, and a week: who has a daily wave shows a slow leak only over several days. Each has its first
+ * verdict before the finer one is full, so that no life is too long for the one and too short for the other.
+ */
 const COARSE: readonly Rung[] = [
+  { resolutionMs: 60_000, windowBuckets: 120, leastPoints: 12 },
   { resolutionMs: 300_000, windowBuckets: 288, leastPoints: 12 },
   { resolutionMs: 3_600_000, windowBuckets: 168, leastPoints: 12 },
 ];
+/** Which of them tells how high memory usually is. */
+const DAY = 1;
 
 /** The end is near when the fastest growth of late reaches the limit within this many needed times. */
 const NEAR = 3;
@@ -44,6 +68,9 @@ const LEAST_PAUSE_MS = 60_000;
 const TELL_MS = 60_000;
 /** What memory did in this time is its present rise, not an earlier high. */
 const PRESENT_MS = 600_000;
+
+/** A pace rests on few figures, so as few of the resident set may contradict it. */
+const PACE_POINTS = 4;
 
 /** What is remembered of one life of a container. */
 interface Watched {
@@ -68,6 +95,12 @@ interface Subject {
 }
 
 const ageOf = ({ fine: { facts }, nowMs }: Subject): number => nowMs - (facts.startedAtMs ?? nowMs);
+
+/** True when figures arrive, and nobody contradicts them. */
+const isHeard = ({ source, nowMs }: Subject): boolean =>
+  source !== null &&
+  isFresh(source.gauge, nowMs) &&
+  !isContested(source.gauge, nowMs, FINE.resolutionMs);
 
 /** True when a coarse view of a life is to be looked at: seldom, and more often towards its end. */
 const isDue = ({ resolutionMs }: Rung, last: Look | null, subject: Subject): boolean => {
@@ -99,10 +132,11 @@ export class Ladder implements BoundDetector {
   readonly resolutionMs = FINE.resolutionMs;
   readonly windowBuckets = FINE.windowBuckets;
   readonly furtherWindows = COARSE;
-  readonly analysisIntervalMs = FINE.resolutionMs;
+  readonly analysisIntervalMs = GLANCE_MS;
   readonly #fine: Level;
   readonly #coarse: readonly Level[];
   readonly #horizonMs: number | null;
+  readonly #leastBytesPerMs: number;
   readonly #watched = new Map<string, Watched>();
   readonly #former = new FormerLives();
 
@@ -111,6 +145,7 @@ export class Ladder implements BoundDetector {
     this.#fine = new Level({ ...setting, ...FINE });
     this.#coarse = COARSE.map((rung) => new Level({ ...setting, ...rung }));
     this.#horizonMs = horizonMs;
+    this.#leastBytesPerMs = setting.minSlopeBytesPerHour / 3_600_000;
   }
 
   detect(view: KnowledgeView, nowMs: UnixMs): readonly Evidence[] {
@@ -140,14 +175,16 @@ export class Ladder implements BoundDetector {
 
   #watchedOf(key: string, facts: ContainerFacts): Watched {
     const present = this.#watched.get(key);
-    if (present?.facts.restartCount === facts.restartCount) return present;
+    const isSameLife = present?.facts.restartCount === facts.restartCount;
+    // What was found under another limit does not hold.
+    if (isSameLife && present.facts.memoryLimitBytes === facts.memoryLimitBytes) return present;
     const killed = facts.lastTermination?.reason === 'OOMKilled' ? facts.lastTermination : null;
-    if (present !== undefined && killed !== null) {
+    if (present !== undefined && !isSameLife && killed !== null) {
       this.#former.learn(facts, present.growth.bytesPerMs, killed.finishedAtMs);
     }
     const watched = {
       ...{ facts, fine: null, coarse: COARSE.map(() => null), pace: null, told: null },
-      growth: new Growth(),
+      growth: isSameLife ? present.growth : new Growth(),
     };
     this.#watched.set(key, watched);
     return watched;
@@ -160,6 +197,12 @@ export class Ladder implements BoundDetector {
       this.#horizonMs === null
         ? asLateAsSafe(needed, fine.facts.memoryLimitBytes ?? 0)
         : within(this.#horizonMs, needed);
+    if (!isHeard(subject)) {
+      // What was found earlier says nothing of now. It is kept for when the figures are back.
+      const evidence = this.#fine.judge({ container: fine, source, nowMs, urgency });
+      watched.fine = { atMs: nowMs, evidence };
+      return;
+    }
     for (const [index, container] of coarse.entries()) {
       if (!isDue(COARSE[index] as Rung, watched.coarse[index] ?? null, subject)) continue;
       const evidence = (this.#coarse[index] as Level).judge({
@@ -169,7 +212,7 @@ export class Ladder implements BoundDetector {
       watched.coarse[index] = { atMs: nowMs, evidence };
     }
     if (this.#isFineDue(watched, subject)) {
-      const excuse = excuseBy(coarse[0], source);
+      const excuse = excuseBy(coarse[DAY], source);
       const evidence = this.#fine.judge({ container: fine, source, nowMs, urgency, excuse });
       watched.fine = { atMs: nowMs, evidence };
     } else if (hasLongView(watched) && !this.#isNear(watched, subject)) {
@@ -183,11 +226,11 @@ export class Ladder implements BoundDetector {
   #lookAtPace(watched: Watched, subject: Subject, horizonMs: number): void {
     watched.pace = null;
     const { source, fine, nowMs } = subject;
-    if (source === null || !isFresh(source.gauge, nowMs)) return;
+    if (source === null) return;
     watched.growth.add(source.gauge);
     const known = watched.fine?.evidence;
     if (watched.fine === null || known === undefined) return;
-    if (known.firing && untilActMs(watched.fine, nowMs) < 0) return;
+    if (known.firing && untilActMs(keptInStep(watched.fine, source.gauge), nowMs) < 0) return;
     const lesson = this.#former.of(fine.facts);
     const alike = lesson === null ? null : likeness(source.gauge, fine.facts, lesson);
     if (lesson !== null && alike !== null && alike.leftMs <= horizonMs) {
@@ -205,11 +248,21 @@ export class Ladder implements BoundDetector {
     { source, fine, coarse, nowMs, neededMs: needed }: Subject,
   ): Evidence | null {
     if (source === null) return null;
-    const found = lastChance(source.gauge, fine.facts, {
+    const occasion = {
       ...{ nowMs, neededMs: needed, isProven: known.firing },
-      highBytes: () => usualHigh(coarse[0], source.quantity, nowMs - PRESENT_MS),
-    });
-    if (found === null) return null;
+      // A proven leak has a prediction of its own, which the newest figures overrule only at the last moment.
+      withinMs: known.firing ? leadMs(needed, 0) : needed,
+      highBytes: () => usualHigh(coarse[DAY], source.quantity, nowMs - PRESENT_MS),
+    };
+    const found =
+      lastChance(source.gauge, fine.facts, occasion) ??
+      straightRun(source.gauge, fine.facts, occasion);
+    if (found === null || found.bytesPerMs < this.#leastBytesPerMs) return null;
+    if (
+      source.resident !== null &&
+      growsOnlyAsPageCache(source.resident.buckets, found, PACE_POINTS)
+    )
+      return null;
     const summary = `memory is higher than ever and rises fast; out of memory in about ${humanDuration(found.leftMs)}`;
     return evidenceOfPace(known, found, { summary, horizonMs: needed, nowMs });
   }
@@ -237,11 +290,14 @@ export class Ladder implements BoundDetector {
   }
 
   /** What is to be told now: nothing when it was told a moment ago and can wait. */
-  #tell(watched: Watched, { nowMs, source }: Subject): readonly Evidence[] {
+  #tell(watched: Watched, subject: Subject): readonly Evidence[] {
+    const { nowMs, source } = subject;
     const { told, fine, coarse, pace } = watched;
-    const looks = [pace, fine, ...coarse]
+    const looks = (isHeard(subject) ? [pace, fine, ...coarse] : [fine])
       .filter((look) => look !== null)
-      .map((look) => (source === null ? look : unlessFallen(look, source.gauge)));
+      .map((look) =>
+        source === null ? look : keptInStep(unlessFallen(look, source.gauge), source.gauge),
+      );
     const look = choose(looks, nowMs);
     if (look === undefined) return [];
     const { firing, classification } = look.evidence;

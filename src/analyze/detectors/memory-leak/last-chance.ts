@@ -8,7 +8,8 @@ import type { ContainerFacts } from '../../../domain/entity.ts';
 import type { GaugeView } from '../../../knowledge/view.ts';
 import { at } from '../../../theory/series/element.ts';
 import { fitLine } from '../../../theory/series/least-squares.ts';
-import type { Pace } from './pace.ts';
+import { figuresSince, type Pace } from './pace.ts';
+import { leadMs } from './urgency.ts';
 
 /** What has risen for so many times what a replacement needs goes on while it is made. */
 const STRETCH = 1.5;
@@ -25,6 +26,8 @@ export interface Occasion {
   readonly nowMs: UnixMs;
   /** What a replacement needs, with some to spare. */
   readonly neededMs: number;
+  /** How near the end must be, see `leadMs`. */
+  readonly withinMs: number;
   /** The growth is known to be a leak. */
   readonly isProven: boolean;
   /** Tells how high memory has been several times before, see `usualHigh`; asked last. */
@@ -33,28 +36,24 @@ export interface Occasion {
 
 /** The newest figures, so many that they cover a time; `null`: this life has not told as many. */
 const newestStretch = (
-  { startMs, stepMs, count, p30, length }: GaugeView['buckets'],
+  buckets: GaugeView['buckets'],
   bornMs: UnixMs,
   coveredMs: number,
 ): { readonly x: Float64Array; readonly y: Float64Array } | null => {
-  const x: number[] = [];
-  const y: number[] = [];
-  for (let i = length - 1; i >= 0 && startMs + i * stepMs >= bornMs; i -= 1) {
-    if (!(at(count, i) > 0)) continue;
-    x.push(startMs + i * stepMs);
-    y.push(at(p30, i));
-    if (x.length >= LEAST_POINTS && (x[0] as number) - (x.at(-1) as number) >= coveredMs) {
-      return { x: Float64Array.from(x).reverse(), y: Float64Array.from(y).reverse() };
-    }
-  }
-  return null;
+  const { x, y } = figuresSince(buckets, bornMs);
+  const latestMs = at(x, x.length - 1) - coveredMs;
+  const from = Math.min(
+    x.length - LEAST_POINTS,
+    x.findLastIndex((timeMs) => timeMs <= latestMs),
+  );
+  return from < 0 ? null : { x: x.subarray(from), y: y.subarray(from) };
 };
 
 /** Finds the pace at which a container reaches its limit before long; `null`: it does not, or that is not sure. */
 export const lastChance = (
   { buckets, newestValue }: GaugeView,
   { startedAtMs, memoryLimitBytes }: Pick<ContainerFacts, 'startedAtMs' | 'memoryLimitBytes'>,
-  { nowMs, neededMs, isProven, highBytes }: Occasion,
+  { nowMs, neededMs, withinMs, isProven, highBytes }: Occasion,
 ): Pace | null => {
   if (startedAtMs === null || memoryLimitBytes === null) return null;
   if (!(isProven || newestValue > JUST_BELOW * memoryLimitBytes)) return null;
@@ -67,9 +66,41 @@ export const lastChance = (
   // It is a peak that ends it.
   const peakBytes = Math.max(...y.map((bytes, i) => bytes - intercept - slope * at(x, i)));
   const leftMs = Math.max(0, memoryLimitBytes - floorBytes - peakBytes) / slope;
-  if (!(leftMs < neededMs)) return null;
+  if (!(leftMs < withinMs)) return null;
   const half = x.length >> 1;
   const slower = Math.min(fitLine(x, y, 0, half).slope, fitLine(x, y, half).slope);
   if (!(slower > EVEN * slope) || floorBytes < highBytes()) return null;
   return { bytesPerMs: slope, fromMs: at(x, 0), floorBytes, points: x.length, leftMs };
+};
+
+/** A run: from the fewest figures that show a line to as many as a confirmed verdict takes, over minutes. */
+const RUN = { leastPoints: 5, mostPoints: 11, leastMs: 230_000 } as const;
+/** A program is still being loaded for so long. */
+const LOADING_MS = 20_000;
+/** The slope of a run is so many times its error, and its newest figures keep this share of it. */
+const STRAIGHT = 15;
+const KEPT = 0.9;
+
+/**
+ * Finds the pace of a life that ends before it has told enough for a verdict, as one of eight minutes does with a
+ * figure a minute. All of it must be one straight line, with no sign of slowing; `null`: it is not, or there is time.
+ */
+export const straightRun = (
+  { buckets, samples }: GaugeView,
+  { startedAtMs, memoryLimitBytes }: Pick<ContainerFacts, 'startedAtMs' | 'memoryLimitBytes'>,
+  { nowMs, neededMs }: Pick<Occasion, 'nowMs' | 'neededMs'>,
+): Pace | null => {
+  if (startedAtMs === null || memoryLimitBytes === null || samples > RUN.mostPoints) return null;
+  const { x, y } = figuresSince(buckets, startedAtMs + LOADING_MS);
+  const [points, fromMs] = [x.length, at(x, 0)];
+  const seenMs = at(x, points - 1) - fromMs;
+  // The first figures of an old life may be one tooth of a saw.
+  if (points < RUN.leastPoints || seenMs < Math.max(RUN.leastMs, fromMs - startedAtMs)) return null;
+  const { slope, slopeError, intercept } = fitLine(x, y);
+  if (!(slope > STRAIGHT * slopeError && fitLine(x, y, points - 3).slope > KEPT * slope))
+    return null;
+  const floorBytes = intercept + slope * nowMs;
+  const leftMs = Math.max(0, memoryLimitBytes - floorBytes) / slope;
+  if (!(leftMs < leadMs(neededMs, nowMs - startedAtMs))) return null;
+  return { bytesPerMs: slope, fromMs, floorBytes, points, leftMs };
 };

@@ -6,7 +6,7 @@
 import type { UnixMs } from '../../../domain/clock.ts';
 import { type ContainerFacts, containerKey } from '../../../domain/entity.ts';
 import type { Evidence, TriggerRef } from '../../../domain/evidence.ts';
-import type { BucketSeries, ContainerView } from '../../../knowledge/view.ts';
+import type { BucketSeries, ContainerView, GaugeView } from '../../../knowledge/view.ts';
 import { at } from '../../../theory/series/element.ts';
 import { Random, seedOf } from '../../../theory/series/random.ts';
 import { Confirmations } from '../../confirmations.ts';
@@ -67,6 +67,14 @@ const intervalOf = (source: MemorySource | null): number =>
     ? source.gauge.sampleIntervalMs
     : 0;
 
+/** True when senders have contradicted each other within the time that a verdict needs. */
+export const isContested = (
+  { contestedMs }: GaugeView,
+  nowMs: UnixMs,
+  resolutionMs: number,
+): boolean =>
+  nowMs - (contestedMs ?? Number.NEGATIVE_INFINITY) < MINIMUM_AGE_BUCKETS * resolutionMs;
+
 /** Names one life of a container; a restart begins another, also one that only the floor shows. */
 const lifeOf = ({ ref, restartCount }: ContainerFacts, segment: Segment): string =>
   `${containerKey(ref.pod.uid, ref.container)}/${restartCount}/${segment.bornMs}`;
@@ -74,13 +82,27 @@ const lifeOf = ({ ref, restartCount }: ContainerFacts, segment: Segment): string
 /** Share of the limit by which a floor may be above all that was seen. */
 const ABOVE_SHARE = 0.03;
 
+/** Below this share of the limit, no account of the load hides an end that is near. */
+const HIGH_SHARE = 0.5;
+
 /**
- * True when memory is to be judged without regard to requests: just before the end it does not matter what it
- * grows with, and a floor above all that was ever seen comes from a wrong account of them.
+ * Judges memory again without regard to requests where their account may mislead: just before the end it does not
+ * matter what memory grows with, and a floor above all that was ever seen is no true one.
  */
-const mayMisjudgeLoad = (found: Assessment, limitBytes: number): boolean =>
-  found.classification === 'load-growth' ||
-  found.floorBytes > found.highBytes + ABOVE_SHARE * limitBytes;
+const unlessMisledByLoad = (
+  found: Assessment,
+  assessBlind: () => Assessment | null,
+  { limitBytes, nearBuckets }: { readonly limitBytes: number; readonly nearBuckets: number },
+): Assessment | null => {
+  if (!found.byLoad) return found;
+  const follows = found.classification === 'load-growth';
+  if (!follows && found.floorBytes > found.highBytes + ABOVE_SHARE * limitBytes)
+    return assessBlind();
+  if (!follows && found.highBytes < HIGH_SHARE * limitBytes) return found;
+  const blind = assessBlind();
+  if (blind === null || blind.risk === 'none' || !(blind.time.median < nearBuckets)) return found;
+  return found.risk === 'none' || blind.time.median < found.time.median ? blind : found;
+};
 
 /** Judges containers at one resolution, and remembers of each life how its predictions came true. */
 export class Level {
@@ -134,8 +156,7 @@ export class Level {
       return { missing: 'the newest memory figure is not fresh', segment };
     }
     if (segment === null) return { missing: 'no memory figure of this life yet', segment };
-    const contestedMs = source.gauge.contestedMs ?? Number.NEGATIVE_INFINITY;
-    if (nowMs - contestedMs < MINIMUM_AGE_BUCKETS * resolutionMs) {
+    if (isContested(source.gauge, nowMs, resolutionMs)) {
       return { missing: 'senders contradict each other or send too much', segment };
     }
     if (memoryLimitBytes === null || !(memoryLimitBytes > 0)) {
@@ -167,23 +188,23 @@ export class Level {
       widening: this.#calibration.wideningAt(windowEnd),
       random: new Random(seedOf(`${containerKey(pod.uid, name)}/${windowEnd}`)),
     };
-    let found = assess(floor, options);
-    if (found !== null && mayMisjudgeLoad(found, limitBytes)) {
-      const blind = assess({ ...floor, requests: null }, options);
-      const isNear = blind !== null && blind.time.median * resolutionMs < urgency.anyGrowthMs;
-      if (isNear || found.classification !== 'load-growth') found = blind;
-    }
+    const first = assess(floor, options);
+    if (first === null) return null;
+    const found = unlessMisledByLoad(first, () => assess({ ...floor, requests: null }, options), {
+      limitBytes,
+      nearBuckets: urgency.anyGrowthMs / resolutionMs,
+    });
     if (found === null || !LEAK_CLASSES.has(found.classification)) return found;
     const none = { ...found, risk: 'none' } as const;
     if ((found.trend.slope * HOUR_MS) / resolutionMs < minSlopeBytesPerHour) {
       return { ...none, classification: 'noise' };
     }
-    const { trendStart, trend } = found;
-    const growth = { segment, trendStart, slope: trend.slope };
+    const fromMs = segment.startMs + found.trendStart * resolutionMs;
+    const growth = { fromMs, bytesPerMs: found.trend.slope / resolutionMs };
     if (source.resident !== null && growsOnlyAsPageCache(source.resident.buckets, growth)) {
       return { ...none, classification: 'cache-bounded' };
     }
-    const other = excuse?.(found, segment.startMs + trendStart * resolutionMs) ?? null;
+    const other = excuse?.(found, fromMs) ?? null;
     return other === null ? found : { ...none, classification: other };
   }
 

@@ -25,9 +25,10 @@ export const isUnknown = (look: Look | null): boolean =>
 export const untilActMs = ({ evidence, atMs }: Look, nowMs: UnixMs): number =>
   figure(evidence, 'lower80TimeToOomMs') - (nowMs - atMs) - figure(evidence, 'horizonMs');
 
-/** Longest pause between two looks, in buckets. */
+/** Longest pause between two looks: so many buckets, or this long where nothing fires. */
 const LONG_PAUSE = 8;
-/** A long pause may use up this share of the time, and of the memory, that was left. */
+const QUIET_PAUSE_MS = 1_800_000;
+/** A pause may be this share of the time seen and of the time left, and use up as much of the memory left. */
 const PAUSE_SHARE = 0.25;
 
 /** Returns after how many buckets a look is to be repeated, when memory is at `bytes` by now. */
@@ -35,10 +36,12 @@ export const pauseBuckets = (look: Look, resolutionMs: number, bytes: number): n
   const { evidence, atMs } = look;
   if (figure(evidence, 'lower80TimeToOomMs') < 12 * resolutionMs) return 1;
   const isSettled = evidence.firing || figure(evidence, 'confirmations') === 0;
-  const hasTime = PAUSE_SHARE * untilActMs(look, atMs) > LONG_PAUSE * resolutionMs;
   const hasRoom =
     figure(evidence, 'limitBytes') - bytes > (1 - PAUSE_SHARE) * figure(evidence, 'headroomBytes');
-  return isSettled && hasTime && hasRoom ? LONG_PAUSE : 2;
+  if (isUnknown(look) || !isSettled || !hasRoom) return 2;
+  const safeMs = PAUSE_SHARE * Math.min(untilActMs(look, atMs), figure(evidence, 'ageMs'));
+  const longest = Math.max(LONG_PAUSE, evidence.firing ? 0 : QUIET_PAUSE_MS / resolutionMs);
+  return safeMs > 2 * resolutionMs ? Math.min(longest, safeMs / resolutionMs) : 2;
 };
 
 /** Chooses what to say of a container: what must be acted on first, else what the longest view says. */
@@ -64,6 +67,18 @@ export const unlessFallen = (look: Look, { newestValue }: GaugeView): Look => {
   const least = figure(evidence, 'floorBytes') - FALLEN_SHARE * figure(evidence, 'limitBytes');
   if (!evidence.firing || newestValue >= least) return look;
   return { ...look, evidence: { ...evidence, firing: false } };
+};
+
+/**
+ * Lets the time of a look that fires run only as far as memory has gone along: a cache that is full comes no nearer to
+ * the limit, whatever the line through its past says. Stairs stand still between their steps.
+ */
+export const keptInStep = (look: Look, { newestValue, newestSampleMs }: GaugeView): Look => {
+  const { evidence, atMs } = look;
+  if (!evidence.firing || evidence.classification === 'staircase') return look;
+  const risenBytes = newestValue - figure(evidence, 'floorBytes');
+  const atFloorMs = newestSampleMs - (1_000 * risenBytes) / figure(evidence, 'slopeBytesPerSecond');
+  return atFloorMs > atMs ? { evidence, atMs: atFloorMs } : look;
 };
 
 /** Says what a look says by now: time has passed. */

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 import type { UnixMs } from '../../../domain/clock.ts';
 import type { Evidence } from '../../../domain/evidence.ts';
+import type { BucketSeries } from '../../../knowledge/view.ts';
+import { at } from '../../../theory/series/element.ts';
 
 /** How a life goes towards its limit, by a straight line through its newest figures. */
 export interface Pace {
@@ -11,6 +13,21 @@ export interface Pace {
   /** Until the limit at this pace. */
   readonly leftMs: number;
 }
+
+/** Returns the figures from a moment on: times and bytes. */
+export const figuresSince = (
+  { startMs, stepMs, count, p30, length }: BucketSeries,
+  sinceMs: UnixMs,
+): { readonly x: Float64Array; readonly y: Float64Array } => {
+  const x: number[] = [];
+  const y: number[] = [];
+  for (let i = Math.max(0, Math.ceil((sinceMs - startMs) / stepMs)); i < length; i += 1) {
+    if (!(at(count, i) > 0)) continue;
+    x.push(startMs + i * stepMs);
+    y.push(at(p30, i));
+  }
+  return { x: Float64Array.from(x), y: Float64Array.from(y) };
+};
 
 /** The pace of the next minutes is known no better than this. */
 const SPREAD = 1.25;

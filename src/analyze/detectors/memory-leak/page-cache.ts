@@ -2,7 +2,7 @@
 import type { BucketSeries } from '../../../knowledge/view.ts';
 import { at } from '../../../theory/series/element.ts';
 import { theilSenSlope } from '../../../theory/series/theil-sen.ts';
-import type { Segment } from './segment.ts';
+import type { Pace } from './pace.ts';
 
 /** Resident growth below this share of the working set's means that the rest is page cache. */
 const RESIDENT_SHARE = 0.3;
@@ -15,18 +15,18 @@ const LEAST_BUCKETS = 10;
  */
 export const growsOnlyAsPageCache = (
   resident: BucketSeries,
-  growth: { readonly segment: Segment; readonly trendStart: number; readonly slope: number },
+  { fromMs, bytesPerMs }: Pick<Pace, 'fromMs' | 'bytesPerMs'>,
+  leastBuckets = LEAST_BUCKETS,
 ): boolean => {
-  const fromMs = growth.segment.startMs + growth.trendStart * resident.stepMs;
   const first = Math.max(0, Math.floor((fromMs - resident.startMs) / resident.stepMs));
   const kept: number[] = [];
   for (let i = first; i < resident.length; i += 1) {
     if (at(resident.count, i) > 0 && Number.isFinite(at(resident.p30, i))) kept.push(i);
   }
-  if (kept.length < LEAST_BUCKETS) return false;
+  if (kept.length < leastBuckets) return false;
   const slope = theilSenSlope(
     Float64Array.from(kept),
     Float64Array.from(kept, (i) => at(resident.p30, i)),
   );
-  return slope < RESIDENT_SHARE * growth.slope;
+  return slope < RESIDENT_SHARE * bytesPerMs * resident.stepMs;
 };

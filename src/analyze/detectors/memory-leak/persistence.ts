@@ -28,11 +28,17 @@ export interface Persistence {
   readonly levelledOff: boolean;
 }
 
+/** Few points on a smooth line look fully correlated. That widens the error already, and must not count twice. */
+const LEAST_FREEDOM = 3;
+
 /** Lower 95 % bound of a slope with the noise's autocorrelation. */
 const slopeBound = (line: Line, n: number, rho: number): number => {
   const neff = (n * (1 - rho)) / (1 + rho);
   const inflation = Math.sqrt((1 + rho) / (1 - rho));
-  return line.slope - studentTQuantile(0.95, Math.max(1, neff - 2)) * line.slopeError * inflation;
+  return (
+    line.slope -
+    studentTQuantile(0.95, Math.max(LEAST_FREEDOM, neff - 2)) * line.slopeError * inflation
+  );
 };
 
 /** Judges how a growth over points (x, y) goes on. */

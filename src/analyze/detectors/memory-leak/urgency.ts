@@ -29,6 +29,23 @@ export const within = (horizonMs: number, lastMs: number): Urgency => ({
 /** Part of the limit that is left to peaks that were never seen: a slow leak has time for many before its end. */
 const SPARE_SHARE = 0.03;
 
+/** What a look has found is counted down this often, whatever its resolution. */
+export const GLANCE_MS = 10_000;
+
+/** A life of so many needed times has started up. */
+const SETTLED = 4;
+/** Part of the time for surprises that the youngest life gets. */
+const LEAST_SPARE = 0.25;
+
+/**
+ * Returns how long before its end a life of an age is acted on. Growth of a young one mostly ends by itself, as warm-ups and
+ * caches do: it is given part of the time that is there for surprises, and never any that the replacement takes.
+ */
+export const leadMs = (neededMs: number, ageMs: number): number => {
+  const spare = (ageMs / neededMs - 1) / (SETTLED - 1);
+  return (neededMs / 2) * (1 + Math.min(1, Math.max(LEAST_SPARE, spare)));
+};
+
 /**
  * Acts when the time that is probably left is what a replacement needs, twice, and at the latest when one time in ten
  * it would come too late. The second half of the needed time is there for surprises, so that only slow leaks want more
@@ -37,12 +54,15 @@ const SPARE_SHARE = 0.03;
 export const asLateAsSafe = (neededMs: number, limitBytes: number): Urgency => ({
   leastMs: neededMs,
   anyGrowthMs: 2 * neededMs,
-  horizonMs: ({ reserveBytes, trend: { slope }, time: { median, lower80 } }, resolutionMs) => {
+  horizonMs: ({ reserveBytes, age, trend: { slope }, time: { median, lower80 } }, resolutionMs) => {
     const replacementMs = neededMs / 2;
     if (!Number.isFinite(median)) return replacementMs;
     const timeOf = (bytes: number): number => (slope > 0 ? (resolutionMs * bytes) / slope : 0);
-    const surpriseMs = Math.max(replacementMs, timeOf(SPARE_SHARE * limitBytes));
-    const wantedMs = replacementMs + surpriseMs + timeOf(reserveBytes) + resolutionMs;
+    const spareMs = Math.max(
+      leadMs(neededMs, age * resolutionMs),
+      replacementMs + timeOf(SPARE_SHARE * limitBytes),
+    );
+    const wantedMs = spareMs + timeOf(reserveBytes) + GLANCE_MS;
     // It is compared with the lower end of the interval.
     return Math.max(replacementMs, median > 0 ? wantedMs * (lower80 / median) : wantedMs);
   },

@@ -14,7 +14,14 @@ const RESOLUTION_MS = 10_000;
 
 /** A leak with so many buckets left, give or take a third. */
 const found = (bucketsLeft: number, slope = 1e6, reserveBytes = 0): Assessment => ({
-  ...{ classification: 'leak', risk: 'soon', trendStart: 0, trendAge: 100 },
+  ...{
+    classification: 'leak',
+    risk: 'soon',
+    trendStart: 0,
+    trendAge: 100,
+    age: 1_000,
+    byLoad: false,
+  },
   ...{ floorBytes: 0, headroomBytes: LIMIT, highBytes: 0, reserveBytes },
   trend: { slope } as Assessment['trend'],
   time: {
