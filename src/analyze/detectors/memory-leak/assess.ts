@@ -20,7 +20,7 @@ import { isSignificant, judgePersistence, type Persistence } from './persistence
 import { judgeRisk } from './risk.ts';
 import { judgeSaturation, judgeShape, type Regime, type Saturation } from './shape.ts';
 import { predictTimeToOom, type TimeToOom, timeOnStairs, type Widening } from './time-to-oom.ts';
-import { atItsEnd, estimateTrend, type Trend } from './trend.ts';
+import { atItsEnd, estimateTrend, type Load, type Trend } from './trend.ts';
 
 /** What a container's memory does. */
 export type LeakClass =
@@ -86,12 +86,15 @@ interface Present {
   readonly trend: Trend;
 }
 
+const loadFrom = ({ load, loadEffect }: Axis, from: number): Load | null =>
+  load === null ? null : { values: load.subarray(from), effect: loadEffect };
+
+const isByLoad = ({ load, perRequest }: Axis): boolean => load !== null || perRequest;
+
 const presentTrend = (floor: Floor, axis: Axis, whole: Trend, regime: Regime): Present => {
   const { from } = regime;
   const x = axis.x.subarray(from);
-  const load =
-    axis.load === null ? null : { values: axis.load.subarray(from), effect: axis.loadEffect };
-  const trend = from === 0 ? whole : estimateTrend(x, floor.y.subarray(from), load);
+  const trend = from === 0 ? whole : estimateTrend(x, floor.y.subarray(from), loadFrom(axis, from));
   if (trend === null) {
     return { regime: { from: 0, kind: 'whole' }, x: axis.x, y: whole.adjusted, trend: whole };
   }
@@ -146,12 +149,17 @@ const liveStaircase = (floor: Floor, whole: Trend, limitBytes: number): Staircas
 };
 
 /** The trend of a staircase is the mean climb over whole stairs. */
-const withStairs = (trend: Trend, stairs: Staircase): Trend => ({
-  ...trend,
-  slope: stairs.slope,
-  slopeError: stairs.slopeError,
-  z: stairs.slope / Math.max(stairs.slopeError, 1e-300),
-  freedom: Math.max(1, stairs.jumps - 1),
+const presentStairs = ({ x }: Axis, whole: Trend, stairs: Staircase): Present => ({
+  regime: { from: 0, kind: 'whole' },
+  x,
+  y: whole.adjusted,
+  trend: {
+    ...whole,
+    slope: stairs.slope,
+    slopeError: stairs.slopeError,
+    z: stairs.slope / Math.max(stairs.slopeError, 1e-300),
+    freedom: Math.max(1, stairs.jumps - 1),
+  },
 });
 
 /** How far memory usually peaks above the floor lately: the load's swing and collections. */
@@ -177,20 +185,14 @@ export const assess = (floor: Floor, options: AssessOptions): Assessment | null 
   const n = floor.x.length;
   if (n < leastPoints) return null;
   const axis = chooseAxis(floor);
-  const load = axis.load === null ? null : { values: axis.load, effect: axis.loadEffect };
-  const whole = estimateTrend(axis.x, floor.y, load);
+  const whole = estimateTrend(axis.x, floor.y, loadFrom(axis, 0));
   if (whole === null) return null;
   const shape = judgeShape(axis.x, whole.adjusted);
   const stairs = liveStaircase(floor, whole, limitBytes);
-  const present: Present =
+  const present =
     stairs === null
       ? presentTrend(floor, axis, whole, shape.regime)
-      : {
-          regime: { from: 0, kind: 'whole' },
-          x: axis.x,
-          y: whole.adjusted,
-          trend: withStairs(whole, stairs),
-        };
+      : presentStairs(axis, whole, stairs);
   const { trend, regime } = present;
   const peak = usualPeak(floor, stairs === null ? whole.adjusted : floor.y, regime.from);
   // A floor that levels off is safe only where the peaks fit above it.
@@ -235,6 +237,6 @@ export const assess = (floor: Floor, options: AssessOptions): Assessment | null 
   return {
     ...{ classification, risk, trend, trendStart, trendAge, age },
     ...{ floorBytes, headroomBytes, highBytes, reserveBytes, time },
-    byLoad: axis.load !== null || axis.perRequest,
+    byLoad: isByLoad(axis),
   };
 };

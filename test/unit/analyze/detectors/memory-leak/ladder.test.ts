@@ -4,7 +4,7 @@ import { DETECTORS } from '../../../../../src/analyze/detectors/index.ts';
 import { neededMs } from '../../../../../src/analyze/detectors/memory-leak/urgency.ts';
 import { createEngine } from '../../../../../src/analyze/engine.ts';
 import type { Evidence } from '../../../../../src/domain/evidence.ts';
-import type { Batch } from '../../../../../src/domain/telemetry.ts';
+import type { Batch, GaugeQuantity } from '../../../../../src/domain/telemetry.ts';
 import { Random } from '../../../../../src/theory/series/random.ts';
 import { factsOf } from '../../../knowledge/view-of.ts';
 
@@ -20,17 +20,23 @@ interface Life {
   readonly lengthMs: number;
   /** Memory as a share of the limit, by the share of the life that has passed. */
   readonly memory: (share: number) => number;
+  /** The resident set, where it is told beside the working set. */
+  readonly resident?: Life['memory'];
   /** Why it ended. */
   readonly reason?: string;
 }
 
 const leak = (lengthMs: number): Life => ({ lengthMs, memory: (share) => 0.2 + 0.8 * share });
 
-const batchOf = (timeMs: number, value: number): Batch => ({
+const batchOf = (
+  timeMs: number,
+  value: number,
+  quantity: GaugeQuantity = 'container.memory.working_set',
+): Batch => ({
   ...{ signal: 'metrics', receivedAtMs: timeMs, items: 1, rejected: 0, rejectionMessage: '' },
   gauges: [
     {
-      ...{ claim: { podUid: POD, container: 'web' }, quantity: 'container.memory.working_set' },
+      ...{ claim: { podUid: POD, container: 'web' }, quantity },
       ...{ timeMs, value },
     },
   ],
@@ -49,7 +55,7 @@ const timesLeft = (lives: readonly Life[], params = {}, sampleMs = 30_000): (num
   engine.bind([{ trigger: TRIGGER, detector: 'MemoryLeak', params, containers: [`${POD}/web`] }]);
   const random = new Random(1);
   let startedAtMs = 1_000 * HOUR_MS;
-  return lives.map(({ lengthMs, memory }, restartCount) => {
+  return lives.map(({ lengthMs, memory, resident }, restartCount) => {
     const reason = lives[restartCount - 1]?.reason;
     const lastTermination =
       reason === undefined ? null : { reason, finishedAtMs: startedAtMs - 1_000 };
@@ -61,6 +67,10 @@ const timesLeft = (lives: readonly Life[], params = {}, sampleMs = 30_000): (num
       if (ageMs % sampleMs === 0) {
         const value = LIMIT * (memory(ageMs / lengthMs) + 0.001 * random.normal());
         engine.ingest(batchOf(timeMs, value), timeMs);
+      }
+      if (ageMs % sampleMs === 0 && resident !== undefined) {
+        const value = LIMIT * (resident(ageMs / lengthMs) + 0.001 * random.normal());
+        engine.ingest(batchOf(timeMs, value, 'container.memory.rss'), timeMs);
       }
       if (engine.tick(timeMs).some(isToBeActedOn)) left ??= lengthMs - ageMs;
     }
@@ -90,6 +100,7 @@ describe('MemoryLeak without any parameter', () => {
       (share) => 0.4 + 0.35 * ((80 * share) % 1) + 0.25 * Math.max(0, 2 * share - 1),
     ],
     ['climbs in few large steps', 36, (share) => 0.28 + 0.24 * Math.floor(3 * share)],
+    ['climbs a step every 25 minutes', 75, (share) => 0.28 + 0.24 * Math.floor(3 * share)],
   ])('acts in time on a leak that %s', (_, minutes, memory) => {
     const [left] = timesLeft([{ lengthMs: minutes * MINUTE_MS, memory }], {}, 10_000);
     expect(left).toBeGreaterThanOrEqual(REPLACEMENT_MS);
@@ -106,12 +117,69 @@ describe('MemoryLeak without any parameter', () => {
     expect(timesLeft([{ lengthMs: 2 * HOUR_MS, memory }])).toEqual([null]);
   });
 
+  it.each([8, 9, 10, 11, 12, 14])(
+    'acts in time on a leak of %i minutes with a figure a minute',
+    (minutes) => {
+      const [left] = timesLeft([leak(minutes * MINUTE_MS)], {}, MINUTE_MS);
+      expect(left).toBeGreaterThanOrEqual(neededMs(MINUTE_MS, MINUTE_MS) / 2);
+    },
+  );
+
+  it('takes no steep warm-up for a leak with a figure a minute', () => {
+    const memory = (share: number): number => 0.95 - 0.9 * 0.01 ** share;
+    expect(timesLeft([{ lengthMs: 15 * MINUTE_MS, memory }], {}, MINUTE_MS)).toEqual([null]);
+  });
+
+  it('leaves page cache alone, and growth that the policy calls slow, up to the very limit', () => {
+    const life = leak(30 * MINUTE_MS);
+    expect(timesLeft([{ ...life, resident: life.memory }])).not.toEqual([null]);
+    expect(timesLeft([{ ...life, resident: () => 0.2 }])).toEqual([null]);
+    expect(timesLeft([life], { minSlopeBytesPerHour: 2 * LIMIT })).toEqual([null]);
+  });
+
   it('learns from a life that was killed for memory, and from no other', () => {
     const brief = leak(4 * MINUTE_MS);
     const [first, second] = timesLeft([{ ...brief, reason: 'OOMKilled' }, brief]);
     expect(first).toBeNull();
     expect(second).toBeGreaterThanOrEqual(MINUTE_MS);
     expect(timesLeft([{ ...brief, reason: 'Error' }, brief])).toEqual([null, null]);
+  });
+});
+
+describe('MemoryLeak after an hour of level memory', () => {
+  const facts = factsOf({ startedAtMs: 1_000 * HOUR_MS, memoryLimitBytes: LIMIT });
+  const watched = () => {
+    const engine = createEngine({ detectors: DETECTORS });
+    engine.bind([
+      { trigger: TRIGGER, detector: 'MemoryLeak', params: {}, containers: [`${POD}/web`] },
+    ]);
+    engine.apply([{ kind: 'upsert', podUid: POD, containers: [facts] }]);
+    const random = new Random(1);
+    let nowMs = 1_000 * HOUR_MS;
+    /** Lets time pass, and returns the last that is told in it. */
+    const pass = (ms: number, isSent = true): Evidence | undefined =>
+      Array.from({ length: ms / TICK_MS }, () => {
+        nowMs += TICK_MS;
+        if (isSent) engine.ingest(batchOf(nowMs, LIMIT * (0.5 + 0.001 * random.normal())), nowMs);
+        return engine.tick(nowMs);
+      })
+        .flat()
+        .at(-1);
+    pass(HOUR_MS);
+    return { engine, pass };
+  };
+
+  it('is unknown while no figures come, and no longer', () => {
+    const { pass } = watched();
+    expect(pass(80_000, false)?.classification).toBe('unknown');
+    expect(pass(TICK_MS)?.classification).toBe('noise');
+  });
+
+  it('judges by a new limit at once', () => {
+    const { engine, pass } = watched();
+    const containers = [{ ...facts, memoryLimitBytes: 2 * LIMIT }];
+    engine.apply([{ kind: 'upsert', podUid: POD, containers }]);
+    expect(pass(TICK_MS)?.measures['limitBytes']).toBe(2 * LIMIT);
   });
 });
 

@@ -4,7 +4,9 @@ import { describe, expect, it } from 'vitest';
 import {
   asOfNow,
   choose,
+  keptInStep,
   type Look,
+  pauseBuckets,
   unlessFallen,
   untilActMs,
 } from '../../../../../src/analyze/detectors/memory-leak/look.ts';
@@ -26,6 +28,7 @@ const lookOf = (
     measures: {
       ...{ lower80TimeToOomMs: times.leftMs, horizonMs: times.horizonMs },
       ...{ floorBytes: 500, limitBytes: LIMIT },
+      ...{ headroomBytes: 500, slopeBytesPerSecond: 1, ageMs: 1e8, confirmations: 0 },
     },
   },
 });
@@ -95,5 +98,30 @@ describe('unlessFallen', () => {
     expect([520, 480, 460].map(isFiring)).toEqual([true, true, false]);
     const calm = lookOf('noise', false, { atMs: NOW_MS, leftMs: 2_000, horizonMs: 100_000 });
     expect(unlessFallen(calm, gaugeAt(460))).toBe(calm);
+  });
+});
+
+describe('keptInStep', () => {
+  it('counts down as far as memory has risen, never faster than the clock, and stairs by the clock', () => {
+    const times = { atMs: NOW_MS - 60_000, leftMs: 100_000, horizonMs: 0 };
+    const left = (classification: string) => (bytes: number) =>
+      untilActMs(keptInStep(lookOf(classification, true, times), gaugeAt(bytes)), NOW_MS);
+    expect([500, 530, 590].map(left('leak'))).toEqual([100_000, 70_000, 40_000]);
+    expect(left('staircase')(500)).toBe(40_000);
+  });
+});
+
+describe('pauseBuckets', () => {
+  it.each([
+    ['far from the limit', 'noise', 1_000, 500, 30],
+    ['while it fires', 'leak', 1_000, 500, 8],
+    ['with little time left', 'leak', 16, 500, 4],
+    ['near the end', 'leak', 10, 500, 1],
+    ['when memory has jumped', 'noise', 1_000, 700, 2],
+    ['without a verdict', 'unknown', 1_000, 500, 2],
+  ])('%s', (_, classification, bucketsLeft, bytes, pause) => {
+    const times = { atMs: 0, leftMs: bucketsLeft * 60_000, horizonMs: 0 };
+    const look = lookOf(classification, classification === 'leak', times);
+    expect(pauseBuckets(look, 60_000, bytes)).toBe(pause);
   });
 });

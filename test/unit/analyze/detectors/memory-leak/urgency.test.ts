@@ -67,6 +67,13 @@ describe('asLateAsSafe', () => {
     );
   });
 
+  it('waits longer for a young life, but never into the time of the replacement', () => {
+    const { horizonMs } = asLateAsSafe(300_000, LIMIT);
+    const sure = { ...found(20, 1e8), time: { ...found(20).time, lower80: 20 } };
+    const horizons = [0, 75, 120, 999].map((age) => horizonMs({ ...sure, age }, RESOLUTION_MS));
+    expect(horizons).toEqual([197_500, 235_000, 310_000, 310_000]);
+  });
+
   it('acts earlier where peaks were seen, and where growth is slow', () => {
     expect(acts(300_000, 400_000)).toBe(false);
     expect(acts(300_000, 400_000, 1e7, 0.15 * LIMIT)).toBe(true);
