@@ -203,7 +203,8 @@ export const assess = (floor: Floor, options: AssessOptions): Assessment | null 
       ? classOfGrowth(axis, shape.jumped, { saturation, persistence })
       : classOfNoGrowth(floor, axis, { whole, jumped: shape.jumped }, limitBytes);
   const classification = stairs === null ? classOfTrend() : 'staircase';
-  const late = LEAK_CLASSES.has(classification) ? atItsEnd(present.x, trend) : trend;
+  const isLeak = LEAK_CLASSES.has(classification);
+  const late = isLeak ? atItsEnd(present.x, trend) : trend;
   // Who stands on a stair is as high as it is, wherever the line through all stairs may be.
   const floorBytes =
     stairs === null
@@ -213,7 +214,7 @@ export const assess = (floor: Floor, options: AssessOptions): Assessment | null 
   const highBytes = lateHigh(floor, regime.from);
   const reserveBytes = Math.max(0, highBytes - floorBytes - peak);
   const start = {
-    ...{ headroomBytes, width: floor.width },
+    ...{ headroomBytes, isLeak, width: floor.width },
     ...{ perRequest: axis.perRequest, swingBytes: swing(axis) },
   };
   const time =
@@ -225,7 +226,7 @@ export const assess = (floor: Floor, options: AssessOptions): Assessment | null 
   // A bend too young to be judged alone is a reason to wait, not a class.
   const waits = stairs === null && shape.flattens;
   const risk =
-    LEAK_CLASSES.has(classification) && !waits
+    isLeak && !waits
       ? judgeRisk({
           time,
           trendAge,

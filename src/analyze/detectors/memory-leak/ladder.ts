@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
  * Looks at several resolutions at once, so that nobody has to know how fast a leak is: the coarse ones tell of hours
- * and days, the fine one of minutes. Most containers are far from their limit, and cost one cheap glance.
+ * and days, the fine one of minutes. Most containers are far from their limit, and cost one glance a minute.
  */
 import type { UnixMs } from '../../../domain/clock.ts';
 import { humanDuration } from '../../../domain/duration.ts';
@@ -46,13 +46,13 @@ interface Rung extends WindowSpec {
 /** Twenty minutes by the interval at which most senders send; one figure a minute makes eight points in eight. */
 const FINE: Rung = { resolutionMs: 10_000, windowBuckets: 120, leastPoints: 8 };
 /**
- * Two hours, a day, and a week: who has a daily wave shows a slow leak only over several days. Each has its first
+ * Two hours, a day, and five days: who has a daily wave shows a slow leak only over several days. Each has its first
  * verdict before the finer one is full, so that no life is too long for the one and too short for the other.
  */
 const COARSE: readonly Rung[] = [
   { resolutionMs: 60_000, windowBuckets: 120, leastPoints: 12 },
   { resolutionMs: 300_000, windowBuckets: 288, leastPoints: 12 },
-  { resolutionMs: 3_600_000, windowBuckets: 168, leastPoints: 12 },
+  { resolutionMs: 3_600_000, windowBuckets: 120, leastPoints: 12 },
 ];
 /** Which of them tells how high memory usually is. */
 const DAY = 1;
@@ -66,6 +66,10 @@ const AGE_SHARE = 0.06;
 const LEAST_PAUSE_MS = 60_000;
 /** What need not be acted on yet is told this often. */
 const TELL_MS = 60_000;
+/** What is to be acted on no sooner than this is far away. */
+const FAR_MS = 600_000;
+/** Lives that have ended are forgotten this often; containers that are gone at once. */
+const SWEEP_MS = 600_000;
 /** What memory did in this time is its present rise, not an earlier high. */
 const PRESENT_MS = 600_000;
 
@@ -113,6 +117,13 @@ const isDue = ({ resolutionMs }: Rung, last: Look | null, subject: Subject): boo
 /** True when a coarse view has a verdict. */
 const hasLongView = ({ coarse }: Watched): boolean => coarse.some((look) => !isUnknown(look));
 
+/** True when not even a glance is needed before the next telling: the last one found the end far away. */
+const mayRest = ({ fine, told }: Watched, nowMs: UnixMs): boolean => {
+  if (fine !== null || told === null) return false;
+  const sinceMs = nowMs - told.atMs;
+  return sinceMs > 0 && sinceMs < TELL_MS && untilActMs(told, nowMs) > FAR_MS;
+};
+
 /**
  * What the longest view that there is has seen before in this life is no growth. Highs are compared with highs, by
  * memory as it is: the floor at mean load may be above all that there ever was.
@@ -139,6 +150,7 @@ export class Ladder implements BoundDetector {
   readonly #leastBytesPerMs: number;
   readonly #watched = new Map<string, Watched>();
   readonly #former = new FormerLives();
+  #sweptMs = 0;
 
   /** `horizonMs`: the time to act within that a person has set; `null`: as late as is safe. */
   constructor(setting: Omit<Setting, 'resolutionMs' | 'leastPoints'>, horizonMs: number | null) {
@@ -157,19 +169,22 @@ export class Ladder implements BoundDetector {
       const { pod, container } = fine.facts.ref;
       const key = containerKey(pod.uid, container);
       keys.add(key);
+      const watched = this.#watchedOf(key, fine.facts);
+      if (mayRest(watched, nowMs)) return [];
       const source = chooseMemorySource(fine, nowMs);
       const subject = {
         ...{ fine, coarse: coarse.map((each) => each[index] as ContainerView) },
         ...{ source, nowMs },
         neededMs: neededMs(replacementMs, source?.gauge.sampleIntervalMs ?? Number.NaN),
       };
-      const watched = this.#watchedOf(key, fine.facts);
       this.#look(watched, subject);
       return this.#tell(watched, subject);
     });
-    for (const key of this.#watched.keys()) if (!keys.has(key)) this.#watched.delete(key);
-    this.#fine.keepOnly(keys);
-    for (const level of this.#coarse) level.keepOnly(keys);
+    if (this.#watched.size > keys.size || Math.abs(nowMs - this.#sweptMs) >= SWEEP_MS) {
+      this.#sweptMs = nowMs;
+      for (const key of this.#watched.keys()) if (!keys.has(key)) this.#watched.delete(key);
+      for (const level of [this.#fine, ...this.#coarse]) level.keepOnly(keys);
+    }
     return evidence;
   }
 

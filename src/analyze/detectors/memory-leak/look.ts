@@ -88,11 +88,10 @@ export const asOfNow = (
   nowMs: UnixMs,
 ): Evidence => {
   if (nowMs === atMs || evidence.classification === 'unknown') return evidence;
-  const measures = Object.fromEntries(
-    Object.entries(evidence.measures).map(([name, value]) => [
-      name,
-      name.endsWith('TimeToOomMs') ? Math.max(0, value - (nowMs - atMs)) : value,
-    ]),
-  );
+  const measures = { ...evidence.measures };
+  for (const name of Object.keys(measures)) {
+    if (!name.endsWith('TimeToOomMs')) continue;
+    measures[name] = Math.max(0, figure(evidence, name) - (nowMs - atMs));
+  }
   return { ...evidence, newestSampleMs, measures };
 };

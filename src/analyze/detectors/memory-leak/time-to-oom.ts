@@ -20,6 +20,8 @@ export interface TimeToOom {
 /** 30 days of five-minute buckets: what lies beyond is never. */
 export const NEVER_BUCKETS = 8_640;
 
+const PATHS = 400;
+const ROUGH_PATHS = 60;
 const LEVELS = [0.5, 0.1, 0.9, 0.025, 0.975] as const;
 
 /** Factors on the half-widths in ln(time) of the 80 % and the 95 % interval. */
@@ -44,6 +46,8 @@ const LOAD_SLACK = 0.25;
 export interface PassageStart {
   /** Limit minus floor minus the usual peak above the floor. */
   readonly headroomBytes: number;
+  /** Only the time of a leak is acted on; any other may be rough. */
+  readonly isLeak: boolean;
   /** Buckets between two points of the trend. */
   readonly width: number;
   /** Growth is per request, so the time to come depends on the rate to come. */
@@ -77,6 +81,7 @@ export const predictTimeToOom = (
     },
     LEVELS,
     options.random,
+    start.isLeak ? PATHS : ROUGH_PATHS,
   );
   const [median = 0, low80 = 0, high80 = 0, low95 = 0, high95 = 0] = steps.map(
     (step) => step * width,

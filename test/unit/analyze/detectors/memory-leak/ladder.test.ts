@@ -171,7 +171,7 @@ describe('MemoryLeak after an hour of level memory', () => {
 
   it('is unknown while no figures come, and no longer', () => {
     const { pass } = watched();
-    expect(pass(80_000, false)?.classification).toBe('unknown');
+    expect(pass(130_000, false)?.classification).toBe('unknown');
     expect(pass(TICK_MS)?.classification).toBe('noise');
   });
 
