@@ -55,7 +55,7 @@ export const DEFAULT_STORE_LIMITS: StoreLimits = {
   // Ten thousand, and those that replace some of them.
   maxContainers: 11_000,
   // One gauge of each of so many containers, at the resolutions that a policy without times asks for.
-  maxWindowBytes: 264 * 1024 * 1024,
+  maxWindowBytes: 266 * 1024 * 1024,
   rate: { samplesPerSecond: 50, burst: 8_192 },
   futureToleranceMs: 5_000,
 };
