@@ -1,0 +1,79 @@
+// SPDX-License-Identifier: Apache-2.0
+// What is asked of etcd. Its gateway writes 64-bit numbers as decimal strings and leaves out what is zero, false or
+// empty; its metrics write the same identities in hexadecimal.
+import { z } from 'zod';
+import type { CommitProof, MemberId, Membership, MemberView } from '../../../domain/quorum.ts';
+import type { Call } from './gateway.ts';
+
+const uint64 = z
+  .string()
+  .regex(/^\d{1,20}$/)
+  .transform(BigInt);
+const count = uint64.default(0n);
+const identity = uint64.transform((id) => id.toString(16));
+const header = z.object({ cluster_id: identity, member_id: identity, raft_term: count });
+
+/** Is answered from the member's own state. */
+export const STATUS: Call<MemberView> = {
+  path: '/v3/maintenance/status',
+  body: {},
+  answer: z
+    .object({
+      header,
+      leader: identity.default('0'),
+      raftTerm: count,
+      raftIndex: count,
+      raftAppliedIndex: count,
+    })
+    .transform((status) => ({
+      clusterId: status.header.cluster_id,
+      id: status.header.member_id,
+      ...(status.leader === '0' ? {} : { leader: status.leader }),
+      term: status.raftTerm,
+      commitIndex: status.raftIndex,
+      appliedIndex: status.raftAppliedIndex,
+    })),
+};
+
+const member = z
+  .object({
+    ID: identity,
+    name: z.string().max(253).default(''),
+    isLearner: z.boolean().default(false),
+  })
+  .transform(({ ID, ...rest }) => ({ id: ID, ...rest }));
+
+/** Is answered from the member's own state. A member that has never started has no name. */
+export const MEMBERS: Call<Membership> = {
+  path: '/v3/cluster/member/list',
+  body: {},
+  answer: z
+    .object({ header, members: z.array(member).min(1) })
+    .refine(({ members }) => new Set(members.map(({ id }) => id)).size === members.length)
+    .transform((list) => ({ clusterId: list.header.cluster_id, members: list.members })),
+};
+
+/** Counts one key, which need not exist: no value leaves the database. */
+export const LINEARIZABLE_READ: Call<CommitProof> = {
+  path: '/v3/kv/range',
+  body: { key: btoa('health'), count_only: true },
+  answer: z.object({ header }).transform((read) => ({
+    clusterId: read.header.cluster_id,
+    by: read.header.member_id,
+    term: read.header.raft_term,
+  })),
+};
+
+/** Is answered with a token, and only with a majority. */
+export const authenticate = (name: string, password: string): Call<string> => ({
+  path: '/v3/auth/authenticate',
+  body: { name, password },
+  answer: z.object({ token: z.string().regex(/^[!-~]{1,8192}$/) }).transform(({ token }) => token),
+});
+
+/** Is answered by the leader, once it follows `to`. */
+export const transferLeadership = (to: MemberId): Call<unknown> => ({
+  path: '/v3/maintenance/transfer-leadership',
+  body: { targetID: BigInt(`0x${to}`).toString() },
+  answer: z.strictObject({ header: z.unknown().optional() }),
+});

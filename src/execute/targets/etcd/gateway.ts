@@ -1,0 +1,107 @@
+// SPDX-License-Identifier: Apache-2.0
+// Requests to etcd's JSON gateway. Each has a connection of its own: on one that was kept, a member that has died and
+// a request that was lost look alike, and only a refused connection proves that nothing was sent.
+import { Agent, type IncomingMessage, request } from 'node:http';
+import { Agent as TlsAgent } from 'node:https';
+import { z } from 'zod';
+import type { Answer, GroupAccess, MemberAddress } from '../../../domain/quorum.ts';
+
+const MAX_ANSWER_BYTES = 256 * 1024;
+const MAX_REASON_LENGTH = 200;
+
+/** One request, and the shape of its answer. */
+export interface Call<T> {
+  readonly path: string;
+  readonly body: object;
+  readonly answer: z.ZodType<T>;
+  readonly token?: string;
+}
+
+const complaint = z.object({ message: z.string() });
+
+const failed = (reason: string): Answer<never> => ({
+  kind: 'failed',
+  reason: reason
+    .replaceAll(/[^ -~]+/g, ' ')
+    .trim()
+    .slice(0, MAX_REASON_LENGTH),
+});
+
+const jsonOf = (text: string): unknown => {
+  try {
+    return JSON.parse(text);
+  } catch {
+    return undefined;
+  }
+};
+
+const answerOf = async <T>(response: IncomingMessage, call: Call<T>): Promise<Answer<T>> => {
+  const chunks: Buffer[] = [];
+  let bytes = 0;
+  for await (const chunk of response as AsyncIterable<Buffer>) {
+    bytes += chunk.length;
+    if (bytes > MAX_ANSWER_BYTES) return failed(`the answer has over ${MAX_ANSWER_BYTES} bytes`);
+    chunks.push(chunk);
+  }
+  const text = Buffer.concat(chunks).toString();
+  if (response.statusCode !== 200) {
+    // Reasons are shown to people, so the words of a server that is no etcd are not repeated.
+    const words = complaint.safeParse(jsonOf(text)).data?.message ?? text;
+    const isEtcd = /^(etcdserver: |auth: |CommonName of client )/.test(words);
+    return failed(isEtcd ? words : `${call.path} answers with status ${response.statusCode}`);
+  }
+  const parsed = call.answer.safeParse(jsonOf(text));
+  return parsed.success
+    ? { kind: 'ok', value: parsed.data }
+    : failed(`${call.path} does not answer as etcd does`);
+};
+
+const failureOf = ({ code, message }: NodeJS.ErrnoException): Answer<never> => {
+  if (code === 'ECONNREFUSED') return { kind: 'closed', reason: 'the connection was refused' };
+  const isUnreached = code === 'EHOSTUNREACH' || code === 'ENETUNREACH' || code === 'ETIMEDOUT';
+  return isUnreached ? { kind: 'silent', reason: message } : failed(message);
+};
+
+/** The gateways of one group's members. */
+export class Gateway {
+  readonly #agent: Agent;
+
+  constructor(tls: GroupAccess['tls']) {
+    this.#agent =
+      tls === undefined ? new Agent() : new TlsAgent({ ...tls, rejectUnauthorized: true });
+  }
+
+  /** Sends once and never rejects. Where etcd complains, the reason is its message. */
+  async post<T>(at: MemberAddress, call: Call<T>, signal: AbortSignal): Promise<Answer<T>> {
+    const options = {
+      agent: this.#agent,
+      protocol: this.#agent instanceof TlsAgent ? 'https:' : 'http:',
+      host: at.host,
+      port: at.port,
+      servername: at.serverName,
+      method: 'POST',
+      path: call.path,
+      headers: {
+        'content-type': 'application/json',
+        ...(call.token ? { authorization: call.token } : {}),
+      },
+      signal,
+    };
+    try {
+      signal.throwIfAborted();
+      const response = await new Promise<IncomingMessage>((resolve, reject) => {
+        request(options, resolve).on('error', reject).end(JSON.stringify(call.body));
+      });
+      return await answerOf(response, call);
+    } catch (error) {
+      return signal.aborted
+        ? { kind: 'silent', reason: 'no answer in time' }
+        : failureOf(error as Error);
+    }
+  }
+
+  /** Ends the requests that are under way. */
+  close(): void {
+    this.#agent.destroy();
+  }
+}

@@ -1,0 +1,124 @@
+// SPDX-License-Identifier: Apache-2.0
+// What every adapter must hold against three real members of its database. The truth comes from the stage, never
+// from the adapter.
+import { expect } from 'vitest';
+import type {
+  Expected,
+  MemberAddress,
+  MemberId,
+  QuorumAdapter,
+} from '../../../src/domain/quorum.ts';
+import { PATIENCE_MS } from '../../patience.ts';
+
+/** A member, reached through something that sees the requests. */
+export interface Player {
+  readonly id: MemberId;
+  readonly name: string;
+  readonly at: MemberAddress;
+  /** Stops its process until the clause ends. */
+  freeze(): Promise<void>;
+}
+
+/** A healthy group, as it is when a clause begins. */
+export interface Stage {
+  readonly leader: Player;
+  readonly followers: readonly [Player, Player];
+  readonly expected: Expected;
+  /** How many requests for a change have reached a member since. */
+  changes(): number;
+  /** From now on changes take effect, and the connection breaks in place of their answer. */
+  loseAnswers(): void;
+  /** Resolves when all members follow this one. */
+  ledBy(id: MemberId): Promise<unknown>;
+}
+
+/** For a call that will be answered. */
+export const patiently = (): AbortSignal => AbortSignal.timeout(PATIENCE_MS);
+
+/** For a call that cannot be answered. */
+const briefly = (): AbortSignal => AbortSignal.timeout(200);
+
+/** The clauses by name; each throws when the adapter breaks it. */
+export const CONTRACT = {
+  'tells who a member is, who leads and who votes': async (adapter, stage) => {
+    const { clusterId, leader, term } = stage.expected;
+    const all = [stage.leader, ...stage.followers];
+    const members = expect.arrayContaining(
+      all.map(({ id, name }) => ({ id, name, isLearner: false })),
+    );
+    for (const { id, at } of all) {
+      expect(await adapter.view(at, patiently())).toMatchObject({
+        value: { clusterId, id, leader, term },
+      });
+      expect(await adapter.membership(at, 'agreed', patiently())).toMatchObject({
+        value: { clusterId, members },
+      });
+      expect(await adapter.proveCommit(at, patiently())).toMatchObject({
+        value: { clusterId, by: id, term },
+      });
+    }
+    expect(stage.changes()).toBe(0);
+  },
+
+  'moves the leader with one request': async (adapter, stage) => {
+    const { leader, followers, expected } = stage;
+    expect(await adapter.moveLeader(leader.at, followers[0].id, expected, patiently())).toEqual({
+      kind: 'ok',
+    });
+    expect(stage.changes()).toBe(1);
+    await stage.ledBy(followers[0].id);
+  },
+
+  'sends no change to a group that is not as expected': async (adapter, stage) => {
+    const {
+      leader,
+      followers: [one, other],
+      expected,
+    } = stage;
+    const cases: readonly (readonly [Player, MemberId, Partial<Expected>])[] = [
+      [leader, one.id, { clusterId: 'abc' }],
+      [leader, one.id, { term: expected.term - 1n }],
+      [leader, one.id, { voters: [leader.id, one.id] }],
+      [leader, one.id, { voters: [leader.id, one.id, 'abc'] }],
+      [leader, one.id, { leader: other.id }],
+      [other, one.id, { leader: other.id }],
+      [leader, leader.id, {}],
+      [leader, 'nobody', {}],
+    ];
+    for (const [{ at }, to, belief] of cases) {
+      const { kind } = await adapter.moveLeader(at, to, { ...expected, ...belief }, patiently());
+      expect({ belief, kind, changes: stage.changes() }).toEqual({
+        belief,
+        kind: 'refused',
+        changes: 0,
+      });
+    }
+  },
+
+  'calls a lost answer unknown, and does not send again': async (adapter, stage) => {
+    const { leader, followers, expected } = stage;
+    stage.loseAnswers();
+    const { kind } = await adapter.moveLeader(leader.at, followers[0].id, expected, patiently());
+    expect({ kind, changes: stage.changes() }).toEqual({ kind: 'unknown', changes: 1 });
+    await stage.ledBy(followers[0].id);
+  },
+
+  'calls a member that does not answer silent, not dead': async (adapter, { followers }) => {
+    await followers[0].freeze();
+    expect((await adapter.view(followers[0].at, briefly())).kind).toBe('silent');
+  },
+
+  'proves nothing and changes nothing without a majority': async (adapter, stage) => {
+    const { leader, followers, expected } = stage;
+    for (const follower of followers) await follower.freeze();
+    expect((await adapter.view(leader.at, patiently())).kind).toBe('ok');
+    expect((await adapter.membership(leader.at, 'local', patiently())).kind).toBe('ok');
+    const [proof, agreed, move] = await Promise.all([
+      adapter.proveCommit(leader.at, briefly()),
+      adapter.membership(leader.at, 'agreed', briefly()),
+      adapter.moveLeader(leader.at, followers[0].id, expected, briefly()),
+    ]);
+    expect([proof.kind, agreed.kind]).not.toContain('ok');
+    expect({ kind: move.kind, changes: stage.changes() }).toEqual({ kind: 'refused', changes: 0 });
+  },
+} satisfies Record<string, (adapter: QuorumAdapter, stage: Stage) => Promise<void>>;
