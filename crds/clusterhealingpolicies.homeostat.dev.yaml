@@ -212,12 +212,36 @@ spec:
                         minItems: 1
                         x-kubernetes-list-type: set
                         description: Containers that are watched; all when left out.
+                      quorum:
+                        type: object
+                        properties:
+                          system:
+                            type: string
+                            enum:
+                              - etcd
+                            description: The database. Each member must have the name of its pod.
+                          port:
+                            type: integer
+                            format: int32
+                            minimum: 1
+                            maximum: 65535
+                            description: Where each pod serves clients; 2379 when left out.
+                          serverName:
+                            type: string
+                            maxLength: 253
+                            pattern: ^(\{pod\}|[a-z0-9])[-a-z0-9.]*$
+                            description: "Turns TLS on: the name in the certificate of each member, such as `{pod}.etcd.db.svc`. It is never looked up."
+                        required:
+                          - system
+                        description: Its pods are the members of a database that votes. No policy restarts or scales it unless it is Healthy and keeps its majority.
                     required:
                       - name
                       - kind
                     x-kubernetes-validations:
                       - rule: has(self.resourceName) != has(self.selector)
                         message: "must have exactly one of `resourceName` and `selector`: name one workload, or select several by labels"
+                      - rule: "!has(self.quorum) || self.kind == 'StatefulSet' && self.apiVersion == 'apps/v1'"
+                        message: "must have `kind: StatefulSet` for `quorum`"
                       - rule: "self.apiVersion == 'apps/v1' ? self.kind in ['Deployment', 'StatefulSet'] : has(self.resourceName)"
                         message: '`kind` must be "Deployment" or "StatefulSet"; for `autoscale` name one of another kind by its `apiVersion` and `resourceName`'
                       - rule: "!has(self.resourceName) || !has(self.exclude) || !(self.resourceName in self.exclude.names)"
@@ -325,7 +349,7 @@ spec:
                   x-kubernetes-list-map-keys:
                     - name
                   default: []
-                  description: What to watch for; any of them suffices. `autoscale` needs none.
+                  description: What to watch for; any of them suffices. `autoscale` and `moveLeader` need none.
                 actions:
                   type: array
                   items:
@@ -530,6 +554,18 @@ spec:
                           - rule: "!has(self.minReplicas) || !has(self.maxReplicas) || self.minReplicas <= self.maxReplicas"
                             message: "`minReplicas` must not be above `maxReplicas`: swap them"
                         description: Holds as many replicas ready as the requests to come will need, through whoever owns the replicas. Needs no trigger.
+                      moveLeader:
+                        type: object
+                        properties:
+                          cooldown:
+                            type: string
+                            maxLength: 32
+                            pattern: ^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
+                            x-kubernetes-validations:
+                              - rule: self.matches(r'^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$') && duration(self) >= duration('10s') && duration(self) <= duration('8760h')
+                                message: must be a duration from 10s to 8760h, such as 90s or 1h30m
+                            description: Least time between two moves in one group; 15m when left out.
+                        description: Moves the leader of a `quorum` target to a voter that reaches all, when a follower is cut off from the leader alone. Needs no trigger.
                       timeout:
                         type: string
                         maxLength: 32
@@ -551,15 +587,15 @@ spec:
                     required:
                       - name
                     x-kubernetes-validations:
-                      - rule: "[has(self.resize), has(self.restart), has(self.autoscale)].filter(isSet, isSet).size() == 1"
-                        message: "must have exactly one action: `resize`, `restart` or `autoscale`; without settings write `restart: {}`"
+                      - rule: "[has(self.resize), has(self.restart), has(self.autoscale), has(self.moveLeader)].filter(isSet, isSet).size() == 1"
+                        message: "must have exactly one action: `resize`, `restart`, `autoscale` or `moveLeader`; without settings write `restart: {}`"
                   maxItems: 4
                   minItems: 1
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys:
                     - name
                   x-kubernetes-validations:
-                    - rule: self.filter(step, has(step.resize)).size() <= 1 && self.filter(step, has(step.restart)).size() <= 1 && self.filter(step, has(step.autoscale)).size() <= 1
+                    - rule: self.filter(step, has(step.resize)).size() <= 1 && self.filter(step, has(step.restart)).size() <= 1 && self.filter(step, has(step.autoscale)).size() <= 1 && self.filter(step, has(step.moveLeader)).size() <= 1
                       message: "must not name the same action in two steps: remove one of them"
                   description: What to do about it; each action at most once.
                 approval:
@@ -955,8 +991,10 @@ spec:
               x-kubernetes-validations:
                 - rule: "!self.verify.initialDelay.matches(r'^([0-9]+(\\.[0-9]+)?(ms|s|m|h))+$') || self.actions.all(step, !step.settle.matches(r'^([0-9]+(\\.[0-9]+)?(ms|s|m|h))+$') || !step.timeout.matches(r'^([0-9]+(\\.[0-9]+)?(ms|s|m|h))+$') || duration(step.settle) + duration(self.verify.initialDelay) < duration(step.timeout))"
                   message: "`settle` + `verify.initialDelay` must be less than `timeout` of every action: lengthen the timeout or shorten the others"
-                - rule: (self.triggers.size() == 0) == self.actions.all(step, has(step.autoscale))
-                  message: must have `triggers` for actions that heal, such as `restart`, and such an action for `triggers`; `autoscale` alone takes none
+                - rule: (self.triggers.size() == 0) == self.actions.all(step, has(step.autoscale) || has(step.moveLeader))
+                  message: must have `triggers` for actions that heal, such as `restart`, and such an action for `triggers`; `autoscale` and `moveLeader` take none
+                - rule: self.actions.all(step, !has(step.moveLeader)) || self.targets.exists(target, has(target.quorum))
+                  message: "must have a target with `quorum` for `moveLeader`: add `quorum: { system: etcd }`"
                 - rule: self.triggers.size() == 0 || self.targets.all(target, target.apiVersion == 'apps/v1')
                   message: "must have `apiVersion: apps/v1` in all `targets` to heal: other kinds are only scaled, by a policy without `triggers`"
                 - rule: "!has(self.windows) || self.windows.all(w, !has(w.actions) || w.actions.all(name, self.actions.exists(step, step.name == name)))"

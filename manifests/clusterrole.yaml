@@ -106,6 +106,14 @@ rules:
   - apiGroups: [homeostat.dev]
     resources: [invariantspecs/status]
     verbs: [patch]
+  # One for each quorum target.
+  - apiGroups: [homeostat.dev]
+    resources: [quorumgroups]
+    verbs: [get, list, watch, create, delete]
+  # What is seen; each move of a leader is written before it is sent.
+  - apiGroups: [homeostat.dev]
+    resources: [quorumgroups/status]
+    verbs: [patch]
   # One for each workload that is scaled.
   - apiGroups: [homeostat.dev]
     resources: [replicaholds]
@@ -191,6 +199,7 @@ rules:
       - healingpolicies
       - incidents
       - invariantspecs
+      - quorumgroups
       - replicaholds
     verbs: [get, list, watch]
 ---

@@ -9,6 +9,7 @@ resources:
   - crds/healingpolicies.homeostat.dev.yaml
   - crds/incidents.homeostat.dev.yaml
   - crds/invariantspecs.homeostat.dev.yaml
+  - crds/quorumgroups.homeostat.dev.yaml
   - crds/replicaholds.homeostat.dev.yaml
   - clusterrole.yaml
   - clusterrolebinding.yaml

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Everything of one process that speaks to the API server, put together once. */
 
+import { GROUPS } from './api/quorum-group.ts';
 import { HOLDS } from './api/replica-hold.ts';
 import type { Config } from './config.ts';
 import type { Clock } from './domain/clock.ts';
@@ -38,6 +39,7 @@ const TOLD_ELSEWHERE: ReadonlySet<string> = new Set([
   CLUSTER_POLICIES.resource,
   APPROVALS.resource,
   HOLDS.resource,
+  GROUPS.resource,
   'validatingadmissionpolicies',
   'validatingadmissionpolicybindings',
 ]);

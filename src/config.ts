@@ -183,6 +183,11 @@ export const SETTINGS = {
     default: '',
     help: 'YAML file that says who is told outside the cluster, read again when it changes; empty: nobody',
   },
+  quorumAccess: {
+    schema: file,
+    default: '',
+    help: 'directory with certificates and passwords for the databases of quorum targets; empty: there are none',
+  },
   httpAddress: {
     schema: address,
     default: '0.0.0.0:8080',

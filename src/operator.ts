@@ -3,10 +3,10 @@
 
 import { randomUUID } from 'node:crypto';
 import { hostname } from 'node:os';
-import { chargesOf } from './api/replica-hold.ts';
 import { type ClusterAccess, createClusterAccess } from './cluster-access.ts';
 import type { Config } from './config.ts';
 import { Executor } from './execute/executor.ts';
+import { createDatabases } from './execute/targets/databases.ts';
 import type { Log } from './instrumentation/log.ts';
 import { createMetrics, type Metrics } from './instrumentation/metrics.ts';
 import { systemClock } from './instrumentation/system-clock.ts';
@@ -15,6 +15,7 @@ import { EventMemory } from './knowledge/event-memory.ts';
 import { ResourceMetricsStore } from './knowledge/resource-metrics.ts';
 import type { StopReason } from './kube/lease/lease-options.ts';
 import type { Endpoint } from './kube/transport/credentials.ts';
+import { chargesIn } from './loop/charges.ts';
 import { Alarm } from './loop/controllers/alarm.ts';
 import { watchEvents } from './loop/controllers/event-watch.ts';
 import { IssuerKeyFeed } from './loop/controllers/issuer-key-feed.ts';
@@ -92,11 +93,12 @@ const createLoop = (
       approvalsChanged: (namespace, signal) => watches.approvalsChanged(namespace, signal),
       neighbours: (namespace) => watches.neighbours(namespace),
       hasInvariants: () => watches.hasInvariants(),
-      holds: (namespace) => chargesOf(watches.state.holds(namespace)),
+      holds: (namespace) => chargesIn(watches.state, namespace),
+      group: (uid) => loop.group(uid),
     },
     { operatorNamespace: config.namespace, operatorMaxMode: config.maxMode, writeDeadlineMs },
   );
-  return new Loop(
+  const loop: Loop = new Loop(
     {
       clock,
       state: watches.state,
@@ -104,6 +106,7 @@ const createLoop = (
       analysis,
       leadership,
       execution,
+      databases: createDatabases(config.quorumAccess),
       events,
       metrics: resourceMetrics,
       strategies,
@@ -120,6 +123,7 @@ const createLoop = (
       resourceMetricsIntervalMs: config.resourceMetricsInterval,
     },
   );
+  return loop;
 };
 
 const probes = (

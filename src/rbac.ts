@@ -8,6 +8,7 @@
  */
 
 import { BOUND_KINDS } from './api/binding.ts';
+import { GROUPS } from './api/quorum-group.ts';
 import { HOLDS } from './api/replica-hold.ts';
 import type { RbacRule } from './execute/action.ts';
 import { actions } from './execute/actions/index.ts';
@@ -72,6 +73,18 @@ const scaling: readonly Grant[] = [
 const watched: readonly Grant[] = [
   ...watches(true),
   ...scaling,
+  {
+    apiGroups: OWN,
+    resources: [GROUPS.resource],
+    verbs: ['get', 'list', 'watch', 'create', 'delete'],
+    why: 'One for each quorum target.',
+  },
+  {
+    apiGroups: OWN,
+    resources: [`${GROUPS.resource}/status`],
+    verbs: ['patch'],
+    why: 'What is seen; each move of a leader is written before it is sent.',
+  },
   { apiGroups: [''], resources: ['pods'], verbs: ['get', 'list'], why: whileGathering },
   {
     apiGroups: ['apps'],

@@ -32,6 +32,7 @@ import { readDemand } from '../knowledge/demand/read-demand.ts';
 import { reportToSender } from '../knowledge/drop-reason.ts';
 import { countLogs, type Metric, measure, type Speaker } from '../knowledge/metrics/measure.ts';
 import type { MetricView, Window } from '../knowledge/metrics/metric-view.ts';
+import { peerSamples } from '../knowledge/metrics/peer-samples.ts';
 import { redByMetrics } from '../knowledge/metrics/service-red.ts';
 import { sentBySpans, servedByMetrics, servedBySpans } from '../knowledge/served-by-pods.ts';
 import {
@@ -283,6 +284,10 @@ export class AnalysisEngine {
     served: (query) => ({ kind: query.kind, ...this.#servedBy(query) }),
     measured: (query) => ({ kind: query.kind, ...this.#measured(query) }),
     demand: (query) => ({ kind: query.kind, figure: readDemand(this.#store, this.#traces, query) }),
+    peers: ({ kind, podUids, nowMs }) => ({
+      kind,
+      samples: peerSamples(this.#store.metrics, this.#store.speakers(podUids, nowMs), nowMs),
+    }),
     graph: (query) => {
       const { value, omitted } = readGraph(this.#traces, query);
       return { kind: query.kind, graph: value, omitted };

@@ -7,6 +7,7 @@
 
 import type { UnixMs } from '../domain/clock.ts';
 import type { Fact } from '../domain/fact.ts';
+import type { GroupStanding } from '../domain/group-standing.ts';
 import type {
   ActionSummary,
   CorroborationSeries,
@@ -42,6 +43,8 @@ export interface InvariantFacts {
   readonly objects: BoundObjects;
   /** What telemetry says of late, as rules are bound to it. */
   readonly telemetry: BoundTelemetry;
+  /** How its quorum stands; missing: its pods do not vote. */
+  readonly group?: GroupStanding | undefined;
 }
 
 /** Those of {@link InvariantFacts} that are read only where an invariant wants them. */

@@ -12,7 +12,7 @@ export const healingApprovalSpecSchema = immutable(
   z.object({
     actionRef: z
       .object({
-        name: objectNameSchema.describe('Name of the HealingAction or ReplicaHold.'),
+        name: objectNameSchema.describe('Name of the HealingAction, ReplicaHold or QuorumGroup.'),
         uid: uidSchema.describe('Its uid: what is approved is this one record and no later one.'),
       })
       .describe('The action that this is about, in the same namespace.'),

@@ -17,6 +17,7 @@ import {
   fieldOf,
 } from './choice.ts';
 import { maintenanceWindowSchema } from './maintenance-window.ts';
+import { moveLeader, quorumTargetSchema } from './quorum.ts';
 import { listBy, ruled, setOf } from './rule.ts';
 import { safetySchema } from './safety.ts';
 import {
@@ -70,8 +71,19 @@ const targetSchema = ruled(
     containers: setOf(nameSchema, { min: 1, max: 16 })
       .optional()
       .describe('Containers that are watched; all when left out.'),
+    quorum: quorumTargetSchema
+      .optional()
+      .describe(
+        'Its pods are the members of a database that votes. No policy restarts or scales it unless it is Healthy and keeps its majority.',
+      ),
   }),
   selectionRule,
+  {
+    cel: `!has(self.quorum) || self.kind == 'StatefulSet' && self.apiVersion == '${APPS}'`,
+    holds: ({ quorum, kind, apiVersion }) =>
+      quorum === undefined || (kind === 'StatefulSet' && apiVersion === APPS),
+    message: 'must have `kind: StatefulSet` for `quorum`',
+  },
   {
     cel: `self.apiVersion == '${APPS}' ? self.kind in ['Deployment', 'StatefulSet'] : has(self.resourceName)`,
     holds: ({ apiVersion, kind, resourceName }) =>
@@ -263,7 +275,9 @@ const specSchema = (trigger: z.ZodType<PolicyTrigger>, steps: z.ZodType<PolicyAc
       ),
       triggers: listBy('name', trigger, { max: 32 })
         .default([])
-        .describe('What to watch for; any of them suffices. `autoscale` needs none.'),
+        .describe(
+          'What to watch for; any of them suffices. `autoscale` and `moveLeader` need none.',
+        ),
       actions: steps.describe('What to do about it; each action at most once.'),
       approval: approvalSchema.optional().describe('How a person is asked, in mode Approve.'),
       windows: listBy('name', maintenanceWindowSchema, { min: 1, max: 16 })
@@ -290,11 +304,19 @@ const specSchema = (trigger: z.ZodType<PolicyTrigger>, steps: z.ZodType<PolicyAc
         '`settle` + `verify.initialDelay` must be less than `timeout` of every action: lengthen the timeout or shorten the others',
     },
     {
-      cel: '(self.triggers.size() == 0) == self.actions.all(step, has(step.autoscale))',
+      cel: '(self.triggers.size() == 0) == self.actions.all(step, has(step.autoscale) || has(step.moveLeader))',
       holds: ({ triggers, actions }) =>
-        (triggers.length === 0) === actions.every((step) => autoscale.id in step),
+        (triggers.length === 0) ===
+        actions.every((step) => autoscale.id in step || moveLeader.id in step),
       message:
-        'must have `triggers` for actions that heal, such as `restart`, and such an action for `triggers`; `autoscale` alone takes none',
+        'must have `triggers` for actions that heal, such as `restart`, and such an action for `triggers`; `autoscale` and `moveLeader` take none',
+    },
+    {
+      cel: 'self.actions.all(step, !has(step.moveLeader)) || self.targets.exists(target, has(target.quorum))',
+      holds: ({ actions, targets }) =>
+        actions.every((step) => !(moveLeader.id in step)) ||
+        targets.some(({ quorum }) => quorum !== undefined),
+      message: 'must have a target with `quorum` for `moveLeader`: add `quorum: { system: etcd }`',
     },
     {
       cel: `self.triggers.size() == 0 || self.targets.all(target, target.apiVersion == '${APPS}')`,
@@ -318,7 +340,7 @@ const specSchema = (trigger: z.ZodType<PolicyTrigger>, steps: z.ZodType<PolicyAc
  * `api` must not import `analyze` and `execute`.
  */
 export const policySpecSchema = ({ detectors, actions }: PolicyChoices) =>
-  specSchema(triggerSchema(detectors), stepsSchema([...actions, autoscale]));
+  specSchema(triggerSchema(detectors), stepsSchema([...actions, autoscale, moveLeader]));
 
 /**
  * Schema of a `HealingPolicy.spec` that the API server has taken. It has judged the detectors and

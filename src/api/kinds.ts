@@ -16,6 +16,7 @@ import {
 } from './healing-policy.ts';
 import { anyIncidentSpecSchema, incidentStatusSchema } from './incident.ts';
 import { invariantSpecSchema, invariantStatusSchema } from './invariant-spec.ts';
+import { quorumGroupSpecSchema, quorumGroupStatusSchema } from './quorum-group.ts';
 import { replicaHoldSpecSchema, replicaHoldStatusSchema } from './replica-hold.ts';
 
 /** A column of `kubectl get`. */
@@ -340,6 +341,27 @@ const column = (
   description: string,
 ): PrinterColumn => ({ name, type, jsonPath, description });
 
+const quorumGroup: Kind = {
+  kind: 'QuorumGroup',
+  plural: 'quorumgroups',
+  singular: 'quorumgroup',
+  shortName: 'qgroup',
+  scope: 'Namespaced',
+  description:
+    'QuorumGroup shows which members of a database reach each other, and records each move of its leader before it is sent. Only the operator writes it.',
+  spec: quorumGroupSpecSchema.describe('What it is about; never changes.'),
+  status: quorumGroupStatusSchema.describe('What is seen and done.'),
+  columns: [
+    column('Verdict', 'string', '.status.verdict', 'What is seen.'),
+    column('Leader', 'string', '.status.leader', 'Who leads.'),
+    column('Phase', 'string', '.status.phase', 'What is done.'),
+    column('Reason', 'string', '.status.reason', 'What stands in the way.'),
+    { ...column('Summary', 'string', '.status.summary', 'The verdict for people.'), priority: 1 },
+    AGE,
+  ],
+  selectable: ['.status.verdict', '.status.phase'],
+};
+
 const replicaHold: Kind = {
   kind: 'ReplicaHold',
   plural: 'replicaholds',
@@ -378,5 +400,6 @@ export const kinds = (choices: Choices): readonly Kind[] => [
   healingPolicy(choices),
   incident,
   invariantSpec(choices),
+  quorumGroup,
   replicaHold,
 ];

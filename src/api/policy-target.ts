@@ -24,6 +24,11 @@ const targetIn = ({ metadata, spec }: Targeting, workload: Targetable) =>
     ? spec.targets.find((target) => targetSelects(target, workload))
     : undefined;
 
+/** Tells what a policy says of the quorum of a workload of its namespace, in whichever target. */
+export const quorumTargetOf = ({ spec }: Targeting, workload: Targetable): PolicyTarget['quorum'] =>
+  spec.targets.find((target) => target.quorum !== undefined && targetSelects(target, workload))
+    ?.quorum;
+
 const detectorsOf = ({ spec }: Targeting): readonly string[] =>
   spec.triggers.map((trigger) => detectorOf(trigger).type);
 

@@ -14,11 +14,21 @@ const LOOK_MS = 500;
 
 const AWAITED = 'status.phase=AwaitingApproval';
 
+/** Lists the records that last as long as their workload; an older installation has none. */
+const lasting = async (
+  cluster: Cluster,
+  where: Omit<Parameters<Cluster['list']>[0], 'type'>,
+): Promise<readonly KubeObject[]> => {
+  const lists = await Promise.all(
+    [KINDS.holds, KINDS.groups].map((type) => cluster.list({ type, ...where })),
+  );
+  return lists.flatMap(({ items }) => items);
+};
+
 const waiting = async (cluster: Cluster, namespace?: string): Promise<readonly KubeObject[]> => {
   const reading = await cluster.list({ type: KINDS.actions, namespace, fieldSelector: AWAITED });
   if (reading.missing !== '') throw new Failure(EXIT.finding, reading.missing);
-  const holds = await cluster.list({ type: KINDS.holds, namespace, fieldSelector: AWAITED });
-  return [...reading.items, ...holds.items];
+  return [...reading.items, ...(await lasting(cluster, { namespace, fieldSelector: AWAITED }))];
 };
 
 /** Names of the actions that can be decided. */
@@ -40,14 +50,14 @@ const tellWhere = async (cluster: Cluster, name: string): Promise<void> => {
   );
 };
 
-/** Reads a HealingAction, else the ReplicaHold of that name. */
+/** Reads a HealingAction, else the ReplicaHold or QuorumGroup of that name. */
 const recordOf = async (
   cluster: Cluster,
   { namespace, name }: Readonly<Record<'namespace' | 'name', string>>,
 ): Promise<KubeObject | null> => {
   const action = await cluster.get(KINDS.actions, { namespace, name });
   if (action !== null) return action;
-  const { items } = await cluster.list({ type: KINDS.holds, namespace });
+  const items = await lasting(cluster, { namespace });
   return items.find(({ metadata }) => metadata.name === name) ?? null;
 };
 
@@ -109,8 +119,9 @@ export const decide = async (asked: Asked, decision: 'Approve' | 'Reject'): Prom
   const said = `${approver} ${decision === 'Approve' ? 'approved' : 'rejected'} ${name}`;
   const waitsFor = result === '' ? await obstacle(cluster, action) : '';
   const why = waitsFor === '' ? `${asked.program} doctor says why` : waitsFor;
+  const shows = textAt(action, 'status', 'verdict') === '' ? 'why' : 'quorum';
   const told: Readonly<Record<string, string>> = {
-    Counted: `${said}. To see what becomes of it: ${asked.program} why ${textAt(action, 'spec', 'workload', 'name')} -n ${namespace}`,
+    Counted: `${said}. To see what becomes of it: ${asked.program} ${shows} ${textAt(action, 'spec', 'workload', 'name')} -n ${namespace}`,
     Ignored: `${said}, and it does not count: ${textAt(answer, 'status', 'message')}`,
     '': `${said}. The operator has not taken it yet: ${why}`,
   };

@@ -22,6 +22,7 @@ export const KINDS = {
   clusterPolicies: own('clusterhealingpolicies', 'ClusterHealingPolicy', false),
   invariants: own('invariantspecs', 'InvariantSpec'),
   holds: own('replicaholds', 'ReplicaHold'),
+  groups: own('quorumgroups', 'QuorumGroup'),
   incidents: own('incidents', 'Incident'),
   daemonSets: type('apps', 'v1', ['daemonsets', 'DaemonSet']),
   events: type('', 'v1', ['events', 'Event']),

@@ -9,6 +9,7 @@ import type { WorkloadCoverage } from './coverage.ts';
 import type { ObjectDelta, ServiceDelta, WorkloadRef } from './entity.ts';
 import type { Evidence, TriggerRef } from './evidence.ts';
 import type { Fact } from './fact.ts';
+import type { PeerSample } from './group-standing.ts';
 import type { ServedRequests } from './healing.ts';
 import type { Figures } from './measured.ts';
 import type { DemandFigure, DemandQuestion } from './scaling.ts';
@@ -124,6 +125,11 @@ interface Queries {
   readonly demand: {
     readonly asks: DemandQuestion;
     readonly answer: { readonly figure: Fact<DemandFigure> };
+  };
+  /** What the members of a group say of their connections to each other. */
+  readonly peers: {
+    readonly asks: { readonly podUids: readonly string[]; readonly nowMs: UnixMs };
+    readonly answer: { readonly samples: readonly PeerSample[] };
   };
   /** The service graph of a time. */
   readonly graph: {

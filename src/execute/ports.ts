@@ -14,6 +14,7 @@ import type { Analysis } from '../domain/analysis.ts';
 import type { Clock, UnixMs } from '../domain/clock.ts';
 import type { ApiReply, ClusterPort, Leadership } from '../domain/cluster.ts';
 import type { Fact } from '../domain/fact.ts';
+import type { GroupLookup } from '../domain/group-standing.ts';
 import type { PodFacts } from '../domain/healing.ts';
 import type { Charge } from '../domain/scaling.ts';
 import type { Verdict } from '../domain/verdict.ts';
@@ -69,6 +70,8 @@ export interface ExecutionPorts {
   readonly hasInvariants?: () => Promise<boolean>;
   /** When the holds of a namespace began; missing: there are none. */
   readonly holds?: (namespace: string) => readonly Charge[];
+  /** Missing: no workload is a group. */
+  readonly group?: GroupLookup;
 }
 
 /** Pods as the watches saw them, proven to be a few seconds old at most; `null` instead: not proven. */

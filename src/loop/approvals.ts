@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
+
 import type { HealingAction } from '../api/healing-action.ts';
 import type { HealingApproval, HealingApprovalStatus } from '../api/healing-approval.ts';
+import type { QuorumGroup } from '../api/quorum-group.ts';
 import type { ReplicaHold } from '../api/replica-hold.ts';
 import { durationMs } from '../domain/duration.ts';
 import { deletion } from '../execute/protocol/expire.ts';
@@ -17,7 +19,7 @@ const UNDECIDED: ReadonlySet<string> = new Set(['Planned', 'AwaitingApproval']);
 /** What became of an approval; `null`: that is not known yet. */
 const resultOf = (
   { metadata, spec }: HealingApproval,
-  record: HealingAction | ReplicaHold | undefined,
+  record: HealingAction | ReplicaHold | QuorumGroup | undefined,
 ): HealingApprovalStatus | null => {
   const { name, uid } = spec.actionRef;
   if (record === undefined) {
@@ -39,7 +41,7 @@ type Ports = Pick<LoopPorts, 'state' | 'clock' | 'cluster' | 'log'>;
 const tell = async (
   { clock, cluster, log }: Ports,
   approval: HealingApproval,
-  record: HealingAction | ReplicaHold | undefined,
+  record: HealingAction | ReplicaHold | QuorumGroup | undefined,
 ): Promise<void> => {
   const { metadata, spec, status } = approval;
   const ageMs = clock.wallMs() - Date.parse(metadata.creationTimestamp);
@@ -67,7 +69,7 @@ export const tellApprovers = async (ports: Ports, signal: AbortSignal): Promise<
   const approvals = ports.state.approvals();
   if (approvals.length === 0) return;
   const records = new Map(
-    [...ports.state.actions(), ...ports.state.holds()].map((record) => [
+    [...ports.state.actions(), ...ports.state.holds(), ...ports.state.groups()].map((record) => [
       record.metadata.uid,
       record,
     ]),

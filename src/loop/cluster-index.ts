@@ -6,6 +6,7 @@ import type { HealingApproval } from '../api/healing-approval.ts';
 import type { HealingPolicy } from '../api/healing-policy.ts';
 import type { Incident, Violation } from '../api/incident.ts';
 import type { InvariantSpec } from '../api/invariant-spec.ts';
+import type { QuorumGroup } from '../api/quorum-group.ts';
 import type { ReplicaHold } from '../api/replica-hold.ts';
 import type { ServiceFacts } from '../domain/entity.ts';
 import type { WorkloadFacts } from '../domain/healing.ts';
@@ -18,6 +19,7 @@ import {
   parseHealingApproval,
   parseHealingPolicy,
   parseInvariantSpec,
+  parseQuorumGroup,
   parseReplicaHold,
 } from '../objects/parse-kinds.ts';
 import {
@@ -66,6 +68,7 @@ export class ClusterIndex implements ClusterState {
   readonly #approvals = new Shelf<HealingApproval>();
   readonly #invariants = new Shelf<InvariantSpec>();
   readonly #violations = new Shelf<Violation>();
+  readonly #groups = new Shelf<QuorumGroup>();
   readonly #holds = new Shelf<ReplicaHold>();
   readonly #namespaces = new Shelf<NamespaceFacts>();
   readonly #services = new Shelf<ServiceFacts>();
@@ -98,6 +101,9 @@ export class ClusterIndex implements ClusterState {
     },
     invariantspecs: ({ namespace, name }, object) => {
       this.#invariants.set(namespace, name, object && parseInvariantSpec(object));
+    },
+    quorumgroups: ({ namespace, name }, object) => {
+      this.#groups.set(namespace, name, object && parseQuorumGroup(object));
     },
     replicaholds: ({ namespace, name }, object) => {
       this.#holds.set(namespace, name, object && parseReplicaHold(object));
@@ -179,6 +185,10 @@ export class ClusterIndex implements ClusterState {
 
   holds(namespace?: string): readonly ReplicaHold[] {
     return this.#holds.list(namespace);
+  }
+
+  groups(namespace?: string): readonly QuorumGroup[] {
+    return this.#groups.list(namespace);
   }
 
   namespace(name: string): NamespaceFacts | undefined {

@@ -11,6 +11,7 @@ import type { HealingApproval } from '../api/healing-approval.ts';
 import type { HealingPolicy } from '../api/healing-policy.ts';
 import type { Incident, Violation } from '../api/incident.ts';
 import type { InvariantSpec } from '../api/invariant-spec.ts';
+import { GROUPS, type QuorumGroup } from '../api/quorum-group.ts';
 import { HOLDS, type ReplicaHold } from '../api/replica-hold.ts';
 import type { ServiceFacts } from '../domain/entity.ts';
 import type { WorkloadFacts } from '../domain/healing.ts';
@@ -48,8 +49,17 @@ export const INVARIANTS = {
 /** Only autoscaling needs them. */
 export const REPLICA_HOLDS = { ...HOLDS, kind: 'ReplicaHold', namespaced: true } as const;
 
+/** Only `quorum` targets need them. */
+export const QUORUM_GROUPS = { ...GROUPS, kind: 'QuorumGroup', namespaced: true } as const;
+
 /** What healing does without: see `OptionalWatch`. */
-export const OPTIONAL = [CLUSTER_POLICIES, APPROVALS, INVARIANTS, REPLICA_HOLDS] as const;
+export const OPTIONAL = [
+  CLUSTER_POLICIES,
+  APPROVALS,
+  INVARIANTS,
+  REPLICA_HOLDS,
+  QUORUM_GROUPS,
+] as const;
 
 /** The collections that are always watched, by plural resource name. */
 export const WATCHED = [
@@ -114,6 +124,7 @@ export interface ClusterState {
   /** Incidents about these, of all namespaces. */
   violations(): readonly Violation[];
   holds(namespace?: string): readonly ReplicaHold[];
+  groups(namespace?: string): readonly QuorumGroup[];
   /** `undefined`: not seen. */
   namespace(name: string): NamespaceFacts | undefined;
   /** Annotations of a namespace; `null`: not seen. */

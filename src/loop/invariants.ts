@@ -121,7 +121,14 @@ export class InvariantStatuses {
       );
       const now = { pods, desiredReplicas: workload.desiredReplicas, isPresent: true };
       const seen = known(workload, nowMs, 'watch');
-      const facts = { nodes, requests, workload: seen, objects, telemetry };
+      const facts = {
+        nodes,
+        requests,
+        workload: seen,
+        objects,
+        telemetry,
+        group: this.#ports.group(uid),
+      };
       const said = judgeInvariant(invariant, now, facts);
       judged.push({ workload, said });
     }

@@ -10,6 +10,7 @@
  */
 
 import type { ContainerDecision, DecisionFilter } from '../api/container-decision.ts';
+import type { GroupLookup } from '../domain/group-standing.ts';
 import { tellApprovers } from './approvals.ts';
 import { Bindings } from './bindings.ts';
 import { Decisions } from './decisions.ts';
@@ -23,6 +24,7 @@ import { LeftBehind } from './left-behind.ts';
 import { Notices } from './notices.ts';
 import { PolicyStatuses } from './policies.ts';
 import type { LoopOptions, LoopPorts } from './ports.ts';
+import { Groups } from './quorum/groups.ts';
 import { Refusals } from './refusals.ts';
 import { ResourceMetricsPoll } from './resource-metrics-poll.ts';
 import { Scaling } from './scaling/scaling.ts';
@@ -49,6 +51,7 @@ export class Loop {
   readonly #drives: Drives;
   readonly #healing: Healing;
   readonly #scaling: Scaling;
+  readonly #groups: Groups;
   readonly #policies: PolicyStatuses;
   readonly #invariants: InvariantStatuses;
   readonly #coverage: CoveragePoll;
@@ -60,7 +63,12 @@ export class Loop {
   #round: Promise<void> | null = null;
   #chores: Promise<void> | null = null;
 
-  constructor(ports: LoopPorts, options: LoopOptions) {
+  /** Tells how the quorum of a workload stands. */
+  readonly group: GroupLookup = (uid) => this.#groups.standing(uid);
+
+  constructor(world: Omit<LoopPorts, 'group'>, options: LoopOptions) {
+    const ports = { ...world, group: this.group };
+    this.#groups = new Groups(ports, options);
     this.#ports = ports;
     this.#drives = new Drives(ports);
     const parts = { book: this.#book, refusals: this.#refusals, drives: this.#drives };
@@ -72,6 +80,7 @@ export class Loop {
       decisions: this.#decisions,
       coverage: this.#coverage,
       scaling: this.#scaling,
+      groups: this.#groups,
     });
     this.#invariants = new InvariantStatuses(ports);
     this.#metricsPoll = new ResourceMetricsPoll(ports, options);
@@ -113,6 +122,7 @@ export class Loop {
     await this.#round;
     await this.#healing.idle();
     await this.#scaling.idle();
+    await this.#groups.idle();
     await this.#chores;
     await this.#drives.idle();
     await this.#notices.idle();
@@ -133,6 +143,8 @@ export class Loop {
       this.#coverage.round();
       const term = this.#term;
       if (term === null || term.signal.aborted) return;
+      // Before any record is driven: its guards must know what is a group.
+      this.#groups.round(watched, term.signal);
       if (!term.isAdopted && !(await this.#adopt(term))) return;
       await this.#leadRound(watched, term.signal);
     } catch (error) {
@@ -218,5 +230,6 @@ export class Loop {
     await this.#invariants.round(signal);
     await this.#leftBehind.round(signal);
     await this.#expiry.round(signal);
+    await this.#groups.sweep(signal);
   }
 }

@@ -3,7 +3,6 @@
 import type { ClusterHealingPolicy } from '../api/cluster-healing-policy.ts';
 import type { HealingPolicy, HealingPolicyStatus } from '../api/healing-policy.ts';
 import { ownPolicyOf, rivalPolicies } from '../api/policy-target.ts';
-import { chargesOf } from '../api/replica-hold.ts';
 import type { MonoMs } from '../domain/clock.ts';
 import type { WorkloadFacts } from '../domain/healing.ts';
 import { protectingMark } from '../domain/marks.ts';
@@ -12,6 +11,7 @@ import { summarise } from '../execute/protocol/record.ts';
 import type { FaultyPolicy } from '../objects/parse-kinds.ts';
 import { at, listAt, textAt } from '../objects/raw-json.ts';
 import { effectiveMode } from '../plan/effective-mode.ts';
+import { chargesIn } from './charges.ts';
 import { clusterPolicyStatus, type Share } from './cluster-policy-status.ts';
 import type { Decisions } from './decisions.ts';
 import { startingReplicas } from './first-start.ts';
@@ -21,6 +21,7 @@ import { timeText } from './incident-status.ts';
 import { policyStatus } from './policy-status.ts';
 import { PolicyStatusWriter, refreshMs } from './policy-status-writer.ts';
 import type { LoopOptions, LoopPorts } from './ports.ts';
+import type { Groups } from './quorum/groups.ts';
 import { scalingFinding } from './scaling/condition.ts';
 import type { Scaling } from './scaling/scaling.ts';
 import type { WatchedPolicy } from './targets.ts';
@@ -77,6 +78,7 @@ export class PolicyStatuses {
   readonly #decisions: Decisions;
   readonly #coverage: CoveragePoll;
   readonly #scaling: Scaling;
+  readonly #groups: Groups;
   readonly #writer: PolicyStatusWriter;
   readonly #looked = new Map<string, Looked>();
   readonly #rivals = new Rivals();
@@ -89,6 +91,7 @@ export class PolicyStatuses {
       readonly decisions: Decisions;
       readonly coverage: CoveragePoll;
       readonly scaling: Scaling;
+      readonly groups: Groups;
     },
   ) {
     this.#ports = ports;
@@ -97,6 +100,7 @@ export class PolicyStatuses {
     this.#decisions = parts.decisions;
     this.#coverage = parts.coverage;
     this.#scaling = parts.scaling;
+    this.#groups = parts.groups;
   }
 
   /** Runs one round over all policies. */
@@ -149,6 +153,7 @@ export class PolicyStatuses {
       ...[policy, targets, troubles, this.#decisions.versionOf(uid), this.#coverage.version],
       ...[state.actions(namespace), state.incidents(namespace)],
       scalingFinding(this.#scaling.of(uid)).message,
+      this.#groups.findingOf({ policy, targets })?.message,
       state.namespaceAnnotations(namespace),
       state.namespaceAnnotations(this.#options.operatorNamespace),
     ];
@@ -246,7 +251,8 @@ export class PolicyStatuses {
       effectiveMode: modeOf(this.#ports, this.#options, policy),
       freezes: freezesIn(state, namespace, this.#options.operatorNamespace),
       scaled: this.#scaling.of(policyUid),
-      holds: chargesOf(state.holds(namespace)),
+      groups: this.#groups.findingOf({ policy, targets }),
+      holds: chargesIn(state, namespace),
       targets: {
         workloads: targets.workloads.length,
         pods: total,

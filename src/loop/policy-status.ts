@@ -4,6 +4,7 @@
  * limit is recomputed from the records, never read back from here. The storm's memory is the one
  * exception, because no record tells when a storm ended.
  */
+
 import { autoscale } from '../api/autoscale.ts';
 import type { ContainerDecision } from '../api/container-decision.ts';
 import {
@@ -15,6 +16,7 @@ import {
 } from '../api/healing-policy.ts';
 import { limitsFor } from '../api/limits.ts';
 import { CONCERNS } from '../api/policy-target.ts';
+import { moveLeader } from '../api/quorum.ts';
 import type { Condition } from '../api/scalars.ts';
 import type { UnixMs } from '../domain/clock.ts';
 import { durationMs } from '../domain/duration.ts';
@@ -56,6 +58,8 @@ export interface PolicyStatusInput {
   readonly denials: readonly string[];
   /** How the workloads stand that it scales, and when the holds of the namespace began. */
   readonly scaled?: readonly Scaled[];
+  /** What is to be said of its `quorum` targets; missing: it has none. */
+  readonly groups?: Finding | undefined;
   readonly holds?: readonly Charge[];
   /** What the selected workloads send. */
   readonly telemetry: ReturnType<typeof coverageStatus>;
@@ -157,7 +161,7 @@ const dataFinding = ({ decisions, targets, failures }: PolicyStatusInput): Findi
 const readyFinding = (input: PolicyStatusInput, isPaused: boolean): Finding => {
   const { policy, effectiveMode, targets, denials } = input;
   const unknown = policy.spec.actions.find(
-    (step) => ![...actions, autoscale].some(({ id }) => id === actionOf(step).type),
+    (step) => ![...actions, autoscale, moveLeader].some(({ id }) => id === actionOf(step).type),
   );
   if (unknown !== undefined) {
     const message = `step ${unknown.name}: there is no action ${JSON.stringify(actionOf(unknown).type)}`;
@@ -248,6 +252,7 @@ const findings = (input: PolicyStatusInput): readonly Finding[] => {
     },
     ...(CONCERNS.heals(policy) ? [refusalFinding(input), dataFinding(input)] : []),
     ...(CONCERNS.scales(policy) ? [scalingFinding(input.scaled ?? [])] : []),
+    ...(input.groups === undefined ? [] : [input.groups]),
     { type: 'TelemetryCovered', ...input.telemetry },
   ];
 };

@@ -3,6 +3,7 @@
  * What the loop is given from outside. The operator and the tests on a virtual clock differ in these and
  * in nothing else.
  */
+
 import type { HealingAction } from '../api/healing-action.ts';
 import type { Mode } from '../api/healing-policy.ts';
 import type { Analysis } from '../domain/analysis.ts';
@@ -10,9 +11,11 @@ import type { Clock } from '../domain/clock.ts';
 import type { ClusterPort, EventSink, Leadership } from '../domain/cluster.ts';
 import type { CoverageSignal, CoverageState } from '../domain/coverage.ts';
 import type { TriggerRef } from '../domain/evidence.ts';
+import type { GroupLookup } from '../domain/group-standing.ts';
 import type { Plan } from '../domain/healing.ts';
 import type { DriveEnd, Submission } from '../execute/ports.ts';
 import type { Adoption } from '../execute/protocol/adopt.ts';
+import type { Databases } from '../execute/targets/databases.ts';
 import type { Log } from '../instrumentation/log.ts';
 import type { DecisionTracer } from '../instrumentation/trace.ts';
 import type { ResourceMetricsStore } from '../knowledge/resource-metrics.ts';
@@ -64,6 +67,9 @@ export interface LoopPorts {
   readonly analysis: Analysis;
   readonly leadership: Leadership;
   readonly execution: Execution;
+  readonly databases: Databases;
+  /** The loop's own view of groups, which it hands to its parts. */
+  readonly group: GroupLookup;
   readonly events: EventSink;
   readonly metrics: ResourceMetricsStore;
   readonly strategies: readonly Strategy[];

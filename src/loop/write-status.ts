@@ -9,6 +9,7 @@ type WithStatus =
   | 'healingpolicies'
   | 'incidents'
   | 'invariantspecs'
+  | 'quorumgroups'
   | 'replicaholds';
 
 /** Where a policy object lives: only a ClusterHealingPolicy has no namespace. */

@@ -27,6 +27,11 @@ import {
   storedInvariantSpecSchema,
 } from '../api/invariant-spec.ts';
 import {
+  type QuorumGroup,
+  quorumGroupSpecSchema,
+  quorumGroupStatusSchema,
+} from '../api/quorum-group.ts';
+import {
   type ReplicaHold,
   replicaHoldSpecSchema,
   replicaHoldStatusSchema,
@@ -139,6 +144,15 @@ export const parseReplicaHold = (raw: unknown): ReplicaHold | null => {
   const metadata = parseMeta(raw);
   const spec = replicaHoldSpecSchema.safeParse(at(raw, 'spec'));
   const status = replicaHoldStatusSchema.optional().safeParse(at(raw, 'status'));
+  if (metadata === null || !spec.success || !status.success) return null;
+  return { metadata, spec: spec.data, ...(status.data && { status: status.data }) };
+};
+
+/** Reads a QuorumGroup; `null` when it is none, or of a version with words unknown to us. */
+export const parseQuorumGroup = (raw: unknown): QuorumGroup | null => {
+  const metadata = parseMeta(raw);
+  const spec = quorumGroupSpecSchema.safeParse(at(raw, 'spec'));
+  const status = quorumGroupStatusSchema.optional().safeParse(at(raw, 'status'));
   if (metadata === null || !spec.success || !status.success) return null;
   return { metadata, spec: spec.data, ...(status.data && { status: status.data }) };
 };

@@ -161,6 +161,7 @@ describe('the chart', () => {
       'healingpolicies.homeostat.dev',
       'incidents.homeostat.dev',
       'invariantspecs.homeostat.dev',
+      'quorumgroups.homeostat.dev',
       'replicaholds.homeostat.dev',
     ]);
     for (const { metadata } of definitions) {

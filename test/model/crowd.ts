@@ -4,10 +4,12 @@
  * expiry against the model of the API server. What the analysis side finds is scripted, because days
  * of raw telemetry of hundreds of containers would cost hours; everything behind it is real.
  */
+
 import type { Analysis, Binding } from '../../src/domain/analysis.ts';
 import { containerKey } from '../../src/domain/entity.ts';
 import type { Evidence } from '../../src/domain/evidence.ts';
 import { Executor } from '../../src/execute/executor.ts';
+import { createDatabases } from '../../src/execute/targets/databases.ts';
 import { noTracer } from '../../src/instrumentation/trace.ts';
 import { ResourceMetricsStore } from '../../src/knowledge/resource-metrics.ts';
 import { Loop } from '../../src/loop/loop.ts';
@@ -111,6 +113,7 @@ export class Crowd {
         metrics: new ResourceMetricsStore(),
         log: silentLog,
         tracer: noTracer,
+        databases: createDatabases(''),
         denials: () => [],
       },
       {

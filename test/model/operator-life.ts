@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+
 import { DETECTORS } from '../../src/analyze/detectors/index.ts';
 import { createEngine } from '../../src/analyze/engine.ts';
 import type { ClusterPort, EventSink } from '../../src/domain/cluster.ts';
@@ -6,6 +7,7 @@ import type { MetricPoint } from '../../src/domain/metrics.ts';
 import type { GaugePoint, SpanRows } from '../../src/domain/telemetry.ts';
 import { Executor } from '../../src/execute/executor.ts';
 import type { ExecutionPorts } from '../../src/execute/ports.ts';
+import { createDatabases, type Databases } from '../../src/execute/targets/databases.ts';
 import type { DecisionTracer } from '../../src/instrumentation/trace.ts';
 import { tracedPort } from '../../src/instrumentation/traced-port.ts';
 import { ResourceMetricsStore } from '../../src/knowledge/resource-metrics.ts';
@@ -36,6 +38,7 @@ export interface LifeOptions {
   readonly approvalsChanged: NonNullable<ExecutionPorts['approvalsChanged']>;
   /** Distance between two rounds of the loop in ms. */
   readonly roundMs: number;
+  readonly databases?: Databases | undefined;
   readonly mailRoom?: MailRoom | undefined;
   readonly resourceMetricsIntervalMs: number;
 }
@@ -75,6 +78,7 @@ export class OperatorLife {
       {
         ...{ ...parts, judge, observer: tracePhases(tracer) },
         approvalsChanged: options.approvalsChanged,
+        group: (uid) => this.loop.group(uid),
       },
       { operatorNamespace: 'homeostat-system', operatorMaxMode: 'Auto', writeDeadlineMs: 3_000 },
     );
@@ -83,6 +87,7 @@ export class OperatorLife {
         ...parts,
         ...{ execution, strategies, tracer, events: options.events, log: silentLog },
         state: options.state,
+        databases: options.databases ?? createDatabases(''),
         denials: () => [],
         detectorFailures: () => this.#engine.failures(),
         ...(options.mailRoom && { mailRoom: options.mailRoom }),

@@ -140,6 +140,12 @@ export const referenceEvents: Generator = {
             'On a workload: `autoscale` made, advised or simulated a change.',
           ],
           [code('ScalingBlocked'), 'On a workload: something new keeps `autoscale` from its work.'],
+          [code('QuorumChanged'), 'On a `quorum` target: it has another verdict.'],
+          [code('LeaderMoveEnded'), 'On a `quorum` target: what came of a move of its leader.'],
+          [
+            code('LeaderMoveBlocked'),
+            'On a `quorum` target: a follower starves, and the leader is not moved.',
+          ],
           [code('Leading'), 'On the Deployment of the operator: one of its pods begins to lead.'],
           [
             code('NoLeader'),

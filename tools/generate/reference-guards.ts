@@ -37,6 +37,7 @@ const FIELDS: Readonly<Record<GuardId, readonly string[]>> = {
   ownership: [],
   conflict: ['spec.priority'],
   invariants: [],
+  quorum: [],
   rehearsalAccepted: [],
 };
 

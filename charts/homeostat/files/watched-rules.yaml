@@ -95,6 +95,14 @@
 - apiGroups: [homeostat.dev]
   resources: [invariantspecs/status]
   verbs: [patch]
+# One for each quorum target.
+- apiGroups: [homeostat.dev]
+  resources: [quorumgroups]
+  verbs: [get, list, watch, create, delete]
+# What is seen; each move of a leader is written before it is sent.
+- apiGroups: [homeostat.dev]
+  resources: [quorumgroups/status]
+  verbs: [patch]
 # One for each workload that is scaled.
 - apiGroups: [homeostat.dev]
   resources: [replicaholds]

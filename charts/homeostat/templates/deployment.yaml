@@ -52,6 +52,9 @@ spec:
             {{- if .Values.notices.existingSecret }}
             - --notices=/etc/homeostat/notices/receivers.yaml
             {{- end }}
+            {{- if (.Values.quorum).existingSecret }}
+            - --quorum-access=/etc/homeostat/quorum
+            {{- end }}
             {{- with .Values.otlp.cors }}
             {{- if .origins }}
             - {{ printf "--otlp-cors-origins=%s" (join "," .origins) | quote }}

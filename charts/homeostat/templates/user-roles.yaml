@@ -21,6 +21,7 @@ rules:
       - healingpolicies
       - incidents
       - invariantspecs
+      - quorumgroups
       - replicaholds
     verbs: [get, list, watch]
 ---

@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
+
 import type { Subcommand } from '../subcommand.ts';
 import { approve } from './approve.ts';
 import { completion } from './completion.ts';
 import { doctor } from './doctor.ts';
 import { manifests } from './manifests.ts';
 import { pause } from './pause.ts';
+import { quorum } from './quorum.ts';
 import { reject } from './reject.ts';
 import { resume } from './resume.ts';
 import { simulate } from './simulate.ts';
@@ -17,6 +19,7 @@ import { why } from './why.ts';
 export const commands: readonly Subcommand[] = [
   why,
   status,
+  quorum,
   approve,
   reject,
   pause,

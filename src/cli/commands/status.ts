@@ -22,6 +22,7 @@ const TROUBLES = [
   ['StormActive', 'True', 'waits, too few pods are Ready: '],
   ['Conflicted', 'True', ''],
   ['Scaling', 'False', 'not scaling '],
+  ['QuorumHealthy', 'False', ''],
 ] as const;
 
 /** What of a policy is not as it should be, in a sentence; empty: it is at work. */
@@ -118,6 +119,11 @@ export const status: Subcommand = {
     const needsPerson =
       actions.items.length > 0 ||
       all.some((each) => textAt(conditionOf(each, 'Scaling'), 'reason') === 'NotApproved') ||
+      all.some((each) =>
+        ['NotApproved', 'NoMajority'].includes(
+          textAt(conditionOf(each, 'QuorumHealthy'), 'reason'),
+        ),
+      ) ||
       operator.leader === '' ||
       open.some((each) => textAt(each, 'status', 'state') === 'Escalated');
     return {

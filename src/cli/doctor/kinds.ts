@@ -11,6 +11,7 @@ const OWN = [
   KINDS.incidents,
   KINDS.invariants,
   KINDS.holds,
+  KINDS.groups,
 ];
 
 /** Looks whether the cluster knows the kinds of this version. Helm does not add any when it upgrades. */

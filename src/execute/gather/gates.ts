@@ -17,7 +17,10 @@ import { mapFact, type ReadPorts, readList } from './reads.ts';
 
 const { group, version } = RECORDS;
 
-type GatePorts = Pick<ExecutionPorts, 'cluster' | 'clock' | 'analysis' | 'judge' | 'hasInvariants'>;
+type GatePorts = Pick<
+  ExecutionPorts,
+  'cluster' | 'clock' | 'analysis' | 'judge' | 'hasInvariants' | 'group'
+>;
 
 /** A fact that no invariant wants. */
 export const NOT_ASKED = unknown('it was not asked for');
@@ -109,5 +112,17 @@ export const gatherGates = async (
   const asked = { namespace, podUids: uids, besides: target.podUid };
   const telemetry = await readTelemetry(ports, bindings, asked);
   const about = workload === null ? NOT_ASKED : known(workload, nowMs, all.source);
-  return { ...all, value: { specs, nodes, requests, workload: about, objects, telemetry } };
+  const standing = workload && ports.group?.(workload.ref.uid);
+  return {
+    ...all,
+    value: {
+      specs,
+      nodes,
+      requests,
+      workload: about,
+      objects,
+      telemetry,
+      ...(standing && { group: standing }),
+    },
+  };
 };

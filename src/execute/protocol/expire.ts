@@ -152,7 +152,7 @@ export const expiredViolations = (
 
 /** Builds the deletion of an expired object, guarded by the version that was judged. */
 export const deletion = (
-  resource: 'healingactions' | 'healingapprovals' | 'incidents',
+  resource: 'healingactions' | 'healingapprovals' | 'incidents' | 'quorumgroups',
   { namespace, name, uid, resourceVersion }: Expired,
 ): ApiRequest => ({
   verb: 'delete',

@@ -17,6 +17,7 @@ import {
   INVARIANTS,
   isNeededToHeal,
   type OPTIONAL,
+  QUORUM_GROUPS,
   REPLICA_HOLDS,
   WATCHED,
   type WatchedResource,
@@ -53,7 +54,7 @@ export class Watches {
   /** Of each kind one for each watched namespace. Healing does not wait for them: what decides is read live. */
   readonly #approvals: readonly OptionalWatch[];
   readonly #invariants: readonly OptionalWatch[];
-  readonly #holds: readonly OptionalWatch[];
+  readonly #records: readonly OptionalWatch[];
 
   constructor(options: WatchesOptions) {
     this.#options = options;
@@ -68,7 +69,9 @@ export class Watches {
     }
     this.#clusterPolicies = options.namespaces.length > 0 ? null : this.#optional(CLUSTER_POLICIES);
     this.#approvals = places.map((namespace) => this.#optional(APPROVALS, namespace));
-    this.#holds = places.map((namespace) => this.#optional(REPLICA_HOLDS, namespace));
+    this.#records = places.flatMap((namespace) =>
+      [REPLICA_HOLDS, QUORUM_GROUPS].map((type) => this.#optional(type, namespace)),
+    );
     this.#invariants = places.map((namespace) => this.#optional(INVARIANTS, namespace));
   }
 
@@ -129,7 +132,8 @@ export class Watches {
         reason: 'this operator watches only the namespaces that it was given (watchNamespaces)',
       });
     }
-    for (const each of [...this.#approvals, ...this.#invariants, ...this.#holds]) void each.start();
+    for (const each of [...this.#approvals, ...this.#invariants, ...this.#records])
+      void each.start();
     await Promise.all([...started, this.#clusterPolicies?.start()]);
   }
 
@@ -217,7 +221,7 @@ export class Watches {
       this.#clusterPolicies,
       ...this.#approvals,
       ...this.#invariants,
-      ...this.#holds,
+      ...this.#records,
     ];
     await Promise.all([...all, ...optional].map((each) => each?.stop()));
   }

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+import { moveChargesOf } from '../../api/quorum-group.ts';
 import { chargesOf } from '../../api/replica-hold.ts';
 import type { Charge } from '../../domain/scaling.ts';
 import { summarise } from '../../execute/protocol/record.ts';
@@ -33,7 +34,11 @@ export class Budgets {
       .actions(namespace)
       .map(summarise)
       .filter(({ live }) => live);
-    const why = exhaustedBudget(facts, records, [...chargesOf(seen), ...recent]);
+    const why = exhaustedBudget(facts, records, [
+      ...chargesOf(seen),
+      ...recent,
+      ...moveChargesOf(this.#state.groups(namespace)),
+    ]);
     const own = { hold, namespace, workloadUid, policyUid: policy.metadata.uid, atMs: nowMs };
     this.#recent = why === null ? [...others, own] : others;
     return why;

@@ -145,6 +145,7 @@ export class Look {
       rivals: others.filter(({ spec }) => isActingMode(spec.mode)).map(policyText),
       freezes: freezesIn(state, ref.namespace, operatorNamespace),
       healing: healing?.name ?? null,
+      group: this.#ports.group(ref.uid),
     }));
   }
 

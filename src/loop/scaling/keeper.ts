@@ -18,8 +18,8 @@ import { learn, learnedFrom, learnedText, NOTHING_LEARNED } from '../../plan/sca
 import { isWritten, NO_RECOLLECTION, type Proposal, propose } from '../../plan/scaling/propose.ts';
 import { expiryMsOf } from '../../plan/scaling/rules.ts';
 import { settle, withChange } from '../../plan/scaling/settle.ts';
+import { hearPeople } from '../hear-people.ts';
 import type { LoopPorts } from '../ports.ts';
-import { hearPeople } from './approval.ts';
 import type { Budgets } from './budgets.ts';
 import type { Claim } from './claims.ts';
 import type { Look } from './gather.ts';
@@ -135,7 +135,12 @@ export class Keeper {
 
   async #decide(hold: ReplicaHold, facts: ScalingFacts, look: Look): Promise<ReplicaHoldStatus> {
     const { owner, mode, workload } = facts;
-    const { approval, question } = await hearPeople(this.#ports, hold, facts);
+    // A person approves the settings once, since no surge waits for an answer to each change.
+    const { approval, question } = await hearPeople(this.#ports, hold, facts, {
+      kind: 'replicahold',
+      what: 'these settings',
+      terms: JSON.stringify(facts.step.params),
+    });
     const settled = { ...settle(hold.status ?? NEW, facts), approval };
     this.#learned = learn(this.#learned, facts);
     const wish = propose(facts, settled, this.#learned, this.#recollection);

@@ -1,12 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 import { policyRefOf } from '../../api/policy-ref.ts';
 import { HOLDS, type ReplicaHold, type ReplicaHoldStatus } from '../../api/replica-hold.ts';
-import { API_VERSION } from '../../api/scalars.ts';
 import type { MonoMs } from '../../domain/clock.ts';
 import type { WorkloadRef } from '../../domain/entity.ts';
 import { type Fact, known, unknown } from '../../domain/fact.ts';
 import { endHold } from '../../execute/holds/release.ts';
 import { parseReplicaHold } from '../../objects/parse-kinds.ts';
+import { REPLICA_HOLDS } from '../cluster-state.ts';
+import { openRecord } from '../open-record.ts';
 import type { LoopPorts } from '../ports.ts';
 import { isSameStatus, writeStatus } from '../write-status.ts';
 import type { Claim } from './claims.ts';
@@ -44,29 +45,15 @@ export class HoldRecord {
     { hold: name, policy }: Claim,
     { namespace, ...workload }: WorkloadRef,
   ): Promise<Fact<ReplicaHold>> {
-    const { cluster, clock, state } = this.#ports;
+    const { clock, state } = this.#ports;
     const isThere = state
       .holds(namespace)
       .some(({ metadata }) => metadata.uid === this.#hold?.metadata.uid);
     if (!isThere) {
       const spec = { policyRef: policyRefOf(policy), workload };
-      const body = {
-        apiVersion: API_VERSION,
-        kind: 'ReplicaHold',
-        metadata: { name, namespace },
-        spec,
-      };
-      const read = await cluster.send({ verb: 'get', ...HOLDS, namespace, name });
-      const isNew = read.kind === 'refused' && read.status === 404;
-      const reply = isNew
-        ? await cluster.send({ verb: 'create', ...HOLDS, namespace, body })
-        : read;
-      if (reply.kind !== 'ok') {
-        const isOld = reply.kind === 'refused' && [403, 404].includes(reply.status);
-        const remedy = isOld ? '; install the definitions and roles of this version' : '';
-        return unknown(`its ReplicaHold cannot be made: ${reply.message}${remedy}`);
-      }
-      this.#hold = parseReplicaHold(reply.body);
+      const read = await openRecord(this.#ports, REPLICA_HOLDS, { name, namespace }, spec);
+      if (read.kind === 'unknown') return read;
+      this.#hold = parseReplicaHold(read.value);
     }
     const hold = this.#hold;
     if (hold === null)

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+
 import type { Guard } from '../guard.ts';
 import { breaker } from './breaker.ts';
 import { budget } from './budget.ts';
@@ -16,6 +17,7 @@ import { notRejected } from './not-rejected.ts';
 import { othersWishes } from './others-wishes.ts';
 import { ownership } from './ownership.ts';
 import { protectedTarget } from './protected.ts';
+import { quorum } from './quorum.ts';
 import { recurrence } from './recurrence.ts';
 import { rehearsalAccepted } from './rehearsal-accepted.ts';
 import { sameTarget } from './same-target.ts';
@@ -47,6 +49,7 @@ export const guardsBeforeRehearsal = [
   conflict,
   // Does it keep what people have said must hold?
   invariants,
+  quorum,
 ] as const satisfies readonly Guard[];
 
 /** Every guard in the order in which it is asked. */

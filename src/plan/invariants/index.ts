@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+
 import type { Invariant } from '../invariant.ts';
 import { cel } from './cel.ts';
 import { latencySlo } from './latency-slo.ts';
@@ -6,7 +7,9 @@ import { maxErrorRate } from './max-error-rate.ts';
 import { minReady } from './min-ready.ts';
 import { noSingleNode } from './no-single-node.ts';
 import { noSingleZone } from './no-single-zone.ts';
+import { quorumMaintained } from './quorum-maintained.ts';
 import { replicasWithin } from './replicas-within.ts';
+import { votersSpread } from './voters-spread.ts';
 
 /** Every invariant that an InvariantSpec can name. The first takes no settings: a message shows it as an example. */
 export const invariants: readonly Invariant[] = [
@@ -17,4 +20,6 @@ export const invariants: readonly Invariant[] = [
   maxErrorRate,
   latencySlo,
   cel,
+  quorumMaintained,
+  votersSpread,
 ];

@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 /** What keeps a policy from scaling a workload at all. The first that has something to say wins. */
+
 import { isActingMode } from '../../api/healing-policy.ts';
 import type { ReplicaHoldStatus } from '../../api/replica-hold.ts';
 import { isNeverHealed, protectingMark } from '../../domain/marks.ts';
 import { policyText, workloadText } from '../object-names.ts';
+import { holdOn } from '../quorum/hold.ts';
 import { closureOf } from '../window-state.ts';
 import type { ScalingFacts, Why } from './facts.ts';
 import { yieldMsOf } from './settle.ts';
@@ -19,17 +21,28 @@ type Check = (facts: ScalingFacts, status: ReplicaHoldStatus) => Brake | null;
 const leave = (reason: string, message: string): Brake => ({ reason, message, releases: true });
 const stay = (reason: string, message: string): Brake => ({ reason, message, releases: false });
 
-const isProtected: Check = ({ workload, owner, namespace, operatorNamespace }) => {
+/** Finds the mark that keeps us off a workload. @param parts what else would be touched, each with its mark */
+export const protection = (
+  {
+    workload,
+    namespace,
+    operatorNamespace,
+  }: Pick<ScalingFacts, 'workload' | 'namespace' | 'operatorNamespace'>,
+  parts: readonly (readonly [string, string | null])[],
+): Brake | null => {
   const home = `namespace ${workload.ref.namespace}`;
   if (isNeverHealed(workload.ref.namespace, operatorNamespace))
     return leave('Protected', `${home} is left alone`);
   const marked = [
     [workloadText(workload.ref), protectingMark(workload)],
-    [owner.text, owner.protectedBy],
+    ...parts,
     [home, protectingMark(namespace)],
   ].find(([, mark]) => mark !== null);
   return marked === undefined ? null : leave('Protected', marked.join(' carries '));
 };
+
+const isProtected: Check = (facts) =>
+  protection(facts, [[facts.owner.text, facts.owner.protectedBy]]);
 
 const conflict: Check = ({ policy, workload, owner, otherOwners, rivals, mode, hold }) => {
   const both = (names: readonly string[], remedy: string): Brake =>
@@ -69,7 +82,11 @@ const rejected: Check = (_, { approval }) =>
     ? leave('Rejected', `${approval.approver} rejected it; other settings are asked about anew`)
     : null;
 
-const paused: Check = ({ policy: { spec }, freezes }) => {
+/** Says who wants a pause. */
+export const paused = ({
+  policy: { spec },
+  freezes,
+}: Pick<ScalingFacts, 'policy' | 'freezes'>): Brake | null => {
   const pauses = [
     ...(spec.suspend ? ['`spec.suspend` is true'] : []),
     ...spec.pauseRequests,
@@ -78,10 +95,22 @@ const paused: Check = ({ policy: { spec }, freezes }) => {
   return pauses.length === 0 ? null : stay('Paused', `paused: ${pauses.join(', ')}`);
 };
 
-const outsideWindow: Check = ({ policy, step, nowMs }) =>
+/** Says that the maintenance windows are closed for a step. */
+export const outsideWindow = ({
+  policy,
+  step,
+  nowMs,
+}: Pick<ScalingFacts, 'policy' | 'nowMs'> & {
+  readonly step: { readonly name: string };
+}): Brake | null =>
   closureOf(policy.spec.windows ?? [], step.name, nowMs) === null
     ? null
     : stay('OutsideWindow', `the windows of ${policyText(policy)} are closed for ${step.name}`);
+
+const degraded: Check = ({ group }) => {
+  const why = holdOn(group, []);
+  return why === null ? null : stay('MinHealthy', why);
+};
 
 const switchedOff: Check = ({ workload, owner }) =>
   workload.desiredReplicas === 0 && owner.bounds?.min !== 0
@@ -107,6 +136,7 @@ const CHECKS = [
   paused,
   outsideWindow,
   switchedOff,
+  degraded,
   unbounded,
 ];
 

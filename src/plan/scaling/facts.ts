@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
+
 import type { ScalingStep } from '../../api/autoscale.ts';
 import type { HealingPolicy, Mode } from '../../api/healing-policy.ts';
 import type { UnixMs } from '../../domain/clock.ts';
 import type { Fact } from '../../domain/fact.ts';
+import type { GroupStanding } from '../../domain/group-standing.ts';
 import type { PodFacts, WorkloadFacts } from '../../domain/healing.ts';
 import type { Marks } from '../../domain/marks.ts';
 import type { DemandFigure, ReplicaOwner } from '../../domain/scaling.ts';
@@ -28,6 +30,8 @@ export interface ScalingFacts {
   readonly freezes: readonly string[];
   /** The HealingAction that is under way on it; `null`: none. */
   readonly healing: string | null;
+  /** Missing: its pods do not vote. */
+  readonly group?: GroupStanding | undefined;
   readonly demand: Fact<DemandFigure>;
 }
 

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** The last word on a change, over facts that are read for it: it goes as far as nothing objects. */
+
 import type { Gates } from '../../api/gathered-facts.ts';
 import type { Fact } from '../../domain/fact.ts';
 import type { ActionSummary, PodFacts, PredictedState } from '../../domain/healing.ts';
@@ -8,6 +9,7 @@ import { budgetUsage } from '../budget-usage.ts';
 import { objectionOf } from '../guards/invariants.ts';
 import { judgeGates } from '../judge-invariants.ts';
 import { workloadText } from '../object-names.ts';
+import { holdOn } from '../quorum/hold.ts';
 import type { ScalingFacts, Why } from './facts.ts';
 import type { Proposal } from './propose.ts';
 
@@ -81,6 +83,8 @@ const ofEnding = (
 
 const objection = (facts: ScalingFacts, { gates, ending }: GateFacts, to: number): Why | null => {
   if (gates.kind === 'unknown') return { reason: 'FactMissing', message: gates.missing };
+  const held = holdOn(gates.value.group, predicted(facts, to));
+  if (held !== null) return { reason: 'MinHealthy', message: held };
   const refusal = judgeGates(gates.value, predicted(facts, to))
     .map((each) => objectionOf(each, workloadText(facts.workload.ref)))
     .filter((verdict) => verdict.kind === 'Refuse')
@@ -113,7 +117,7 @@ export const gated = (proposal: Proposal, facts: ScalingFacts, read: GateFacts):
 
 /** Says which budget of the policy has no room for a hold to begin; `null`: all have. */
 export const exhaustedBudget = (
-  { policy, workload, nowMs }: ScalingFacts,
+  { policy, workload, nowMs }: Pick<ScalingFacts, 'policy' | 'workload' | 'nowMs'>,
   records: readonly ActionSummary[],
   holds: readonly Charge[],
 ): Why | null => {

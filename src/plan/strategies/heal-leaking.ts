@@ -4,7 +4,8 @@ import { stopgapOn } from '../judging-records.ts';
 import { leaksFor } from '../leaks.ts';
 import type { Strategy } from '../strategy.ts';
 
-const endsLeak = (action: string): boolean => action !== 'autoscale' && !isStopgap(action);
+const endsLeak = (action: string): boolean =>
+  !['autoscale', 'moveLeader'].includes(action) && !isStopgap(action);
 
 /**
  * Proposes what the policy's step says for leaking pods before they are OOMKilled, the worst first.

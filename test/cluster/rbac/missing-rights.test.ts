@@ -66,8 +66,9 @@ const TELLING: ReadonlySet<string> = new Set([
 ]);
 /** Used only while an action waits for a person, whom its message tells what is missing, or to answer a person. */
 const ONLY_TO_ASK = /healingapprovals|validatingadmission|watched events$/;
-/** No restart needs these: the policy that scales or resizes tells what it lacks. */
-const ONLY_TO_SCALE = /replicaholds|horizontalpodautoscalers|scaledobjects|resize|\/scale\./;
+/** No restart needs these: the policy that does tells what it lacks. */
+const ONLY_TO_SCALE =
+  /quorumgroups|replicaholds|horizontalpodautoscalers|scaledobjects|resize|\/scale\./;
 const removed = ofLength(
   allGrants.filter((each) => TELLING.has(titleOf(each))),
   allGrants.filter(

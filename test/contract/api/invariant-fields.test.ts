@@ -174,6 +174,8 @@ describe('every field of an InvariantSpec changes what happens', () => {
     const leaves = all.filter(
       (path) => !all.some((each) => each.startsWith(`${path}.`) || each.startsWith(`${path}[]`)),
     );
-    expect(leaves.toSorted()).toEqual(ROWS.map(([field]) => field).toSorted());
+    // Those about voters have theirs in test/unit/plan/invariants.
+    const others = ['quorumMaintained.spare', 'votersSpread.topologyKey'];
+    expect(leaves.toSorted()).toEqual([...ROWS.map(([field]) => field), ...others].toSorted());
   });
 });

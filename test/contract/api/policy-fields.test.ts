@@ -334,10 +334,12 @@ describe('every field of a HealingPolicy changes what happens', () => {
     );
     expect(leaves.length).toBeGreaterThan(35);
     const told = ROWS.map(({ field }) => field);
-    // Those of `autoscale` have theirs in ../scaling/fields.test.ts.
-    expect(leaves.filter((path) => !told.includes(path) && !path.includes('.autoscale.'))).toEqual(
-      [],
-    );
+    // Those of `autoscale` have theirs in ../scaling/fields.test.ts, those of a quorum in ../quorum.
+    expect(
+      leaves.filter(
+        (path) => !told.includes(path) && !/\.(autoscale|quorum|moveLeader)\./.test(path),
+      ),
+    ).toEqual([]);
     expect(told.filter((field) => !leaves.includes(field))).toEqual([]);
   });
 

@@ -9,7 +9,7 @@ const named = (id: string, params: z.ZodObject) => ({ id, params: params.describ
 const share = z.int().min(1).max(100).optional().describe('Share of the limit.');
 const all = kinds({
   detectors: [named('MemoryNearLimit', z.object({ share })), named('SlowQuery', z.object({}))],
-  actions: [named('moveLeader', z.object({})), named('restart', z.object({}))],
+  actions: [named('drainNode', z.object({})), named('restart', z.object({}))],
   invariants: [named('NoSplit', z.object({})), named('MinReady', z.object({ share }))],
 });
 
@@ -39,6 +39,7 @@ describe('kinds', () => {
       ['HealingPolicy', 'hpol'],
       ['Incident', 'inc'],
       ['InvariantSpec', 'inv'],
+      ['QuorumGroup', 'qgroup'],
       ['ReplicaHold', 'rhold'],
     ]);
   });
@@ -48,7 +49,7 @@ describe('kinds', () => {
     const { memoryNearLimit, slowQuery } = triggers?.items?.properties ?? {};
     expect(memoryNearLimit?.properties?.['share']?.maximum).toBe(100);
     expect(slowQuery).toEqual({ type: 'object', description: 'SlowQuery.' });
-    expect(actions?.items?.properties).toMatchObject({ moveLeader: {}, restart: {} });
+    expect(actions?.items?.properties).toMatchObject({ drainNode: {}, restart: {} });
   });
 
   it.each(policies)('want exactly one of them: $kind', (kind) => {
@@ -64,9 +65,9 @@ describe('kinds', () => {
       ],
       [
         {
-          rule: '[has(self.moveLeader), has(self.restart), has(self.autoscale)].filter(isSet, isSet).size() == 1',
+          rule: '[has(self.drainNode), has(self.restart), has(self.autoscale), has(self.moveLeader)].filter(isSet, isSet).size() == 1',
           message:
-            'must have exactly one action: `moveLeader`, `restart` or `autoscale`; without settings write `restart: {}`',
+            'must have exactly one action: `drainNode`, `restart`, `autoscale` or `moveLeader`; without settings write `restart: {}`',
         },
       ],
     ]);

@@ -98,6 +98,15 @@ const REFUSED: readonly (readonly [string, GuardInput])[] = [
     'invariants',
     having({ gates: { specs: [invariantOf({ minReady: { replicas: 3 } })], ...factsOf() } }),
   ],
+  [
+    'quorum',
+    having({
+      gates: {
+        specs: [],
+        ...factsOf({ group: { text: '', isCalm: false, voters: [], serving: null } }),
+      },
+    }),
+  ],
   ['rehearsalAccepted', having({ rehearsal: { kind: 'denied', message: 'no' } })],
 ];
 

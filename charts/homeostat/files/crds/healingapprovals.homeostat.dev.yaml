@@ -77,7 +77,7 @@ spec:
                       minLength: 1
                       maxLength: 253
                       pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
-                      description: Name of the HealingAction or ReplicaHold.
+                      description: Name of the HealingAction, ReplicaHold or QuorumGroup.
                     uid:
                       type: string
                       minLength: 1

@@ -479,11 +479,30 @@ spec:
                   required:
                     - expression
                   description: A rule in your own words holds.
+                quorumMaintained:
+                  type: object
+                  properties:
+                    spare:
+                      type: integer
+                      format: int32
+                      minimum: 0
+                      maximum: 4
+                      description: Voters that must serve beyond the majority; none when left out.
+                  description: A majority of the voters serves. A policy must name the StatefulSet as a `quorum` target.
+                votersSpread:
+                  type: object
+                  properties:
+                    topologyKey:
+                      type: string
+                      minLength: 1
+                      maxLength: 317
+                      description: Label of nodes that fail together, such as topology.kubernetes.io/zone; each node by itself when left out.
+                  description: A majority of the voters is left when any one node, or zone, is lost. Without a `quorum` target every replica counts as a voter.
               required:
                 - target
               x-kubernetes-validations:
-                - rule: "[has(self.noSingleNode), has(self.noSingleZone), has(self.minReady), has(self.replicasWithin), has(self.maxErrorRate), has(self.latencySLO), has(self.cel)].filter(isSet, isSet).size() == 1"
-                  message: "must have exactly one invariant: `noSingleNode`, `noSingleZone`, `minReady`, `replicasWithin`, `maxErrorRate`, `latencySLO` or `cel`; without settings write `noSingleNode: {}`"
+                - rule: "[has(self.noSingleNode), has(self.noSingleZone), has(self.minReady), has(self.replicasWithin), has(self.maxErrorRate), has(self.latencySLO), has(self.cel), has(self.quorumMaintained), has(self.votersSpread)].filter(isSet, isSet).size() == 1"
+                  message: "must have exactly one invariant: `noSingleNode`, `noSingleZone`, `minReady`, `replicasWithin`, `maxErrorRate`, `latencySLO`, `cel`, `quorumMaintained` or `votersSpread`; without settings write `noSingleNode: {}`"
               description: What must hold.
             status:
               type: object

@@ -1,13 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Mode Approve: a person approves the settings once, since no surge waits for an answer to each change. */
-import { APPROVAL_TIMEOUT } from '../../api/healing-policy.ts';
-import type { ReplicaHold, ReplicaHoldStatus } from '../../api/replica-hold.ts';
-import { durationMs } from '../../domain/duration.ts';
-import { hashName } from '../../domain/hash-name.ts';
-import { admissionPlace } from '../../execute/approval/admission-policy.ts';
-import { askPeople } from '../../execute/approval/ask-people.ts';
-import type { ScalingFacts } from '../../plan/scaling/facts.ts';
-import type { LoopPorts } from '../ports.ts';
+/** Mode Approve for records that last: an answer counts for the terms that were asked about, and for no others. */
+
+import { APPROVAL_TIMEOUT } from '../api/healing-policy.ts';
+import type { ReplicaHoldStatus } from '../api/replica-hold.ts';
+import type { ObjectMeta } from '../api/scalars.ts';
+import { durationMs } from '../domain/duration.ts';
+import { hashName } from '../domain/hash-name.ts';
+import { admissionPlace } from '../execute/approval/admission-policy.ts';
+import { askPeople } from '../execute/approval/ask-people.ts';
+import type { ScalingFacts } from '../plan/scaling/facts.ts';
+import type { LoopPorts } from './ports.ts';
 
 /** How the approval stands. */
 interface Heard {
@@ -16,17 +18,26 @@ interface Heard {
   readonly question: string | null;
 }
 
-/** Asks about settings that nobody has answered yet, and reads the answer. */
+/** Asks about terms that nobody has answered yet, and reads the answer. */
 export const hearPeople = async (
   ports: LoopPorts,
-  { metadata, status }: ReplicaHold,
-  { mode, step, policy, nowMs, operatorNamespace }: ScalingFacts,
+  {
+    metadata,
+    status,
+  }: { readonly metadata: ObjectMeta; readonly status?: Pick<ReplicaHoldStatus, 'approval'> },
+  {
+    mode,
+    policy,
+    nowMs,
+    operatorNamespace,
+  }: Pick<ScalingFacts, 'mode' | 'policy' | 'nowMs' | 'operatorNamespace'>,
+  subject: Readonly<Record<'kind' | 'what' | 'terms', string>>,
 ): Promise<Heard> => {
   if (mode !== 'Approve') return { approval: undefined, question: null };
-  const terms = hashName('terms', [JSON.stringify(step.params)]);
+  const terms = hashName('terms', [subject.terms]);
   const asked = status?.approval?.terms === terms ? status.approval : undefined;
   if (asked?.decision !== undefined) return { approval: asked, question: null };
-  const how = `to approve these settings: kubectl homeostat approve replicahold/${metadata.name} -n ${metadata.namespace}`;
+  const how = `to approve ${subject.what}: kubectl homeostat approve ${subject.kind}/${metadata.name} -n ${metadata.namespace}`;
   const anew = {
     terms,
     // The API server tells the time of an approval in whole seconds.

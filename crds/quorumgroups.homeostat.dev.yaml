@@ -1,0 +1,319 @@
+# Generated from src/api by `npm run gen`; do not edit.
+apiVersion: apiextensions.k8s.io/v1
+kind: CustomResourceDefinition
+metadata:
+  name: quorumgroups.homeostat.dev
+spec:
+  group: homeostat.dev
+  scope: Namespaced
+  names:
+    kind: QuorumGroup
+    listKind: QuorumGroupList
+    plural: quorumgroups
+    singular: quorumgroup
+    shortNames:
+      - qgroup
+    categories:
+      - homeostat
+  versions:
+    - name: v1alpha1
+      served: true
+      storage: true
+      subresources:
+        status: {}
+      additionalPrinterColumns:
+        - name: Verdict
+          type: string
+          jsonPath: .status.verdict
+          description: What is seen.
+        - name: Leader
+          type: string
+          jsonPath: .status.leader
+          description: Who leads.
+        - name: Phase
+          type: string
+          jsonPath: .status.phase
+          description: What is done.
+        - name: Reason
+          type: string
+          jsonPath: .status.reason
+          description: What stands in the way.
+        - name: Summary
+          type: string
+          jsonPath: .status.summary
+          description: The verdict for people.
+          priority: 1
+        - name: Age
+          type: date
+          jsonPath: .metadata.creationTimestamp
+          description: Time since creation.
+      selectableFields:
+        - jsonPath: .status.verdict
+        - jsonPath: .status.phase
+      schema:
+        openAPIV3Schema:
+          type: object
+          description: QuorumGroup shows which members of a database reach each other, and records each move of its leader before it is sent. Only the operator writes it.
+          required:
+            - spec
+          properties:
+            apiVersion:
+              type: string
+              description: homeostat.dev/v1alpha1
+            kind:
+              type: string
+              description: Kind of the object.
+            metadata:
+              type: object
+            spec:
+              type: object
+              properties:
+                workload:
+                  type: object
+                  properties:
+                    apiVersion:
+                      type: string
+                      maxLength: 64
+                      description: API version of the workload.
+                    kind:
+                      type: string
+                      maxLength: 63
+                      description: Kind of the workload.
+                    name:
+                      type: string
+                      minLength: 1
+                      maxLength: 253
+                      pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
+                      description: Name of the workload.
+                    uid:
+                      type: string
+                      minLength: 1
+                      maxLength: 128
+                      description: Uid of the workload.
+                  required:
+                    - apiVersion
+                    - kind
+                    - name
+                    - uid
+                  description: The StatefulSet.
+              required:
+                - workload
+              x-kubernetes-validations:
+                - rule: self == oldSelf
+                  message: "must not change once written: delete the object and create another one"
+              description: What it is about; never changes.
+            status:
+              type: object
+              properties:
+                verdict:
+                  type: string
+                  enum:
+                    - Healthy
+                    - Crashed
+                    - Isolated
+                    - Partial
+                    - NoMajority
+                    - Stalled
+                    - ObserverPartition
+                    - ObserverSuspect
+                    - MinorityView
+                    - Unknown
+                  description: What several looks in a row have shown.
+                about:
+                  type: array
+                  items:
+                    type: string
+                    maxLength: 253
+                  maxItems: 9
+                  x-kubernetes-list-type: atomic
+                  description: The voters that it is about.
+                summary:
+                  type: string
+                  maxLength: 1024
+                  description: The same for people.
+                observedAt:
+                  type: string
+                  maxLength: 40
+                  pattern: ^[0-9]{4}-(0[1-9]|1[0-2])-(0[1-9]|[12][0-9]|3[01])T([01][0-9]|2[0-3]):[0-5][0-9]:[0-5][0-9](\.[0-9]{1,9})?Z$
+                  format: date-time
+                  description: "When this was written: at each change, and once a minute."
+                confidence:
+                  type: integer
+                  format: int32
+                  minimum: 0
+                  maximum: 100
+                  description: How well the least reported link is attested; a move needs 95.
+                leader:
+                  type: string
+                  maxLength: 253
+                  description: Whom all follow that serve.
+                members:
+                  type: array
+                  items:
+                    type: object
+                    properties:
+                      name:
+                        type: string
+                        maxLength: 253
+                        description: Name of its pod.
+                      state:
+                        type: string
+                        enum:
+                          - Serving
+                          - Waiting
+                          - Leaderless
+                          - Dead
+                          - Silent
+                        description: "By the probe of the operator. Serving: a majority confirmed its read. Waiting: it names a leader, and none did."
+                      reaches:
+                        type: array
+                        items:
+                          type: string
+                          maxLength: 253
+                        maxItems: 9
+                        x-kubernetes-list-type: atomic
+                        description: Peers that it reports as connected.
+                      misses:
+                        type: array
+                        items:
+                          type: string
+                          maxLength: 253
+                        maxItems: 9
+                        x-kubernetes-list-type: atomic
+                        description: Peers that it reports as lost.
+                    required:
+                      - name
+                      - state
+                      - reaches
+                      - misses
+                  maxItems: 9
+                  x-kubernetes-list-type: atomic
+                  description: The voters at the newest look.
+                mode:
+                  type: string
+                  enum:
+                    - Observe
+                    - DryRun
+                    - Approve
+                    - Auto
+                  description: The mode in force.
+                phase:
+                  type: string
+                  enum:
+                    - Watching
+                    - Moving
+                    - AwaitingApproval
+                    - Blocked
+                  description: "Blocked: a follower starves, and the leader is not moved."
+                reason:
+                  type: string
+                  maxLength: 63
+                  description: What stands in the way; one word.
+                message:
+                  type: string
+                  maxLength: 1024
+                  description: The same for people.
+                moves:
+                  type: array
+                  items:
+                    type: object
+                    properties:
+                      time:
+                        type: string
+                        maxLength: 40
+                        pattern: ^[0-9]{4}-(0[1-9]|1[0-2])-(0[1-9]|[12][0-9]|3[01])T([01][0-9]|2[0-3]):[0-5][0-9]:[0-5][0-9](\.[0-9]{1,9})?Z$
+                        format: date-time
+                        description: When it was decided.
+                      policyUid:
+                        type: string
+                        maxLength: 253
+                        description: Whose budgets count it.
+                      from:
+                        type: string
+                        maxLength: 253
+                        description: The leader.
+                      to:
+                        type: string
+                        maxLength: 253
+                        description: Its successor.
+                      term:
+                        type: string
+                        maxLength: 20
+                        description: The term of the leader; in no other is it sent.
+                      outcome:
+                        type: string
+                        enum:
+                          - Pending
+                          - Done
+                          - NotDone
+                          - Overtaken
+                          - Cancelled
+                          - Simulated
+                        description: "Pending: it may have been sent. Done: the successor was seen to lead. NotDone: the leader stayed. Overtaken: an election ended otherwise. Cancelled, Simulated: it was not sent."
+                      message:
+                        type: string
+                        maxLength: 1024
+                        description: Why it was wanted, or what came in its way.
+                    required:
+                      - time
+                      - policyUid
+                      - from
+                      - to
+                      - term
+                      - outcome
+                      - message
+                  maxItems: 100
+                  x-kubernetes-list-type: atomic
+                  description: The last moves, oldest first.
+                approval:
+                  type: object
+                  properties:
+                    terms:
+                      type: string
+                      minLength: 1
+                      maxLength: 253
+                      pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
+                      description: Hash of the settings that are asked about.
+                    since:
+                      type: string
+                      maxLength: 40
+                      pattern: ^[0-9]{4}-(0[1-9]|1[0-2])-(0[1-9]|[12][0-9]|3[01])T([01][0-9]|2[0-3]):[0-5][0-9]:[0-5][0-9](\.[0-9]{1,9})?Z$
+                      format: date-time
+                      description: An approval made earlier does not count.
+                    deadline:
+                      type: string
+                      maxLength: 40
+                      pattern: ^[0-9]{4}-(0[1-9]|1[0-2])-(0[1-9]|[12][0-9]|3[01])T([01][0-9]|2[0-3]):[0-5][0-9]:[0-5][0-9](\.[0-9]{1,9})?Z$
+                      format: date-time
+                      description: Nor one made later; then it is asked anew.
+                    decision:
+                      type: string
+                      enum:
+                        - Approve
+                        - Reject
+                      description: What was said.
+                    name:
+                      type: string
+                      minLength: 1
+                      maxLength: 253
+                      pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
+                      description: The HealingApproval that decided.
+                    approver:
+                      type: string
+                      maxLength: 253
+                      description: Who made it.
+                  required:
+                    - terms
+                    - since
+                    - deadline
+                  description: What a person was asked and has said, in mode Approve.
+              required:
+                - verdict
+                - about
+                - summary
+                - confidence
+                - members
+                - mode
+                - phase
+                - moves
+              description: What is seen and done.

@@ -1,0 +1,138 @@
+// SPDX-License-Identifier: Apache-2.0
+/** Puts the answers of the members and their metrics together. Where identities do not fit, nothing is believed. */
+import { MAX_MEMBERS } from '../api/quorum-group.ts';
+import type { UnixMs } from '../domain/clock.ts';
+import type { PeerSample } from '../domain/group-standing.ts';
+import type { Answer, CommitProof, Membership, MemberView } from '../domain/quorum.ts';
+import type { Sight, Voter } from '../theory/quorum/classify.ts';
+import { Matrix, type Report } from '../theory/quorum/matrix.ts';
+
+/** One member's metrics are not enough to act on; those of both ends are, or a confirmed read. */
+const METRIC_WEIGHT = 2;
+const PROOF_WEIGHT = 4;
+/** However seldom metrics come, older ones say nothing. */
+const EXPIRY_MS = 45_000;
+
+/** What one pod answered. */
+export interface Probe {
+  readonly name: string;
+  readonly podUid: string;
+  readonly view: Answer<MemberView>;
+  readonly membership: Answer<Membership>;
+  readonly proof: Answer<CommitProof>;
+}
+
+/** A look at a group, with the ids that the database knows its members by. */
+export interface GroupSight extends Sight {
+  /** `null`: nobody has told yet. */
+  readonly membership: Membership | null;
+}
+
+/** A look that showed nothing, and why. */
+export const blindSight = (doubt: string): GroupSight => ({
+  voters: [],
+  leader: null,
+  matrix: new Matrix([], 0),
+  membership: null,
+  doubt,
+});
+
+const answered = <T>(answer: Answer<T>): readonly T[] =>
+  answer.kind === 'ok' ? [answer.value] : [];
+
+const stateOf = (probe: Probe | undefined): Voter['state'] => {
+  // Without its pod a voter may still run: on a node that is cut off, or outside the cluster.
+  if (probe === undefined) return 'Silent';
+  const { view, proof } = probe;
+  if (view.kind !== 'ok') return view.kind === 'closed' ? 'Dead' : 'Silent';
+  if (proof.kind === 'ok') return 'Serving';
+  return view.value.leader === undefined ? 'Leaderless' : 'Waiting';
+};
+
+const doubtOf = (probes: readonly Probe[], { clusterId, members }: Membership): string | null => {
+  const voters = members.filter(({ isLearner }) => !isLearner);
+  if (voters.length > MAX_MEMBERS) return `it has more than ${MAX_MEMBERS} voters`;
+  const names = new Set(
+    voters.map(({ name }) => name).filter((name) => /^[-a-z0-9.]{1,63}$/.test(name)),
+  );
+  if (names.size < voters.length) return 'not every voter has the name of a pod to itself';
+  for (const { name, view, membership, proof } of probes) {
+    const said = [...answered(view), ...answered(membership), ...answered(proof)];
+    if (said.some((each) => each.clusterId !== clusterId))
+      return 'its pods answer for different clusters';
+    const ids = [...answered(view).map(({ id }) => id), ...answered(proof).map(({ by }) => by)];
+    if (ids.some((id) => members.find((each) => each.id === id)?.name !== name))
+      return `pod ${name} does not answer as the member of that name`;
+  }
+  return null;
+};
+
+const leaderOf = (
+  serving: readonly Probe[],
+  names: ReadonlyMap<string, string>,
+): Sight['leader'] => {
+  const views = serving.flatMap(({ view }) => answered(view));
+  const [first] = views;
+  const name = names.get(first?.leader ?? '');
+  if (first === undefined || name === undefined) return null;
+  return views.every(({ leader, term }) => leader === first.leader && term === first.term)
+    ? { name, term: first.term }
+    : null;
+};
+
+/** Why the operator is not let in, where every member that answers at all answers with an error. */
+const refusalOf = (probes: readonly Probe[]): string | null => {
+  const heard = probes.filter(({ view }) => view.kind === 'ok' || view.kind === 'failed');
+  const errors = heard.flatMap(({ name, view, proof }) => {
+    const answer = view.kind === 'ok' && view.value.leader !== undefined ? proof : view;
+    return answer.kind === 'failed' ? `${name} cannot be asked: ${answer.reason}` : [];
+  });
+  return errors.length === heard.length ? (errors[0] ?? null) : null;
+};
+
+/** @param last the membership of the look before, for when nobody tells it */
+export const sightOf = (
+  probes: readonly Probe[],
+  samples: readonly PeerSample[],
+  last: Membership | null,
+  nowMs: UnixMs,
+): GroupSight => {
+  const serving = probes.filter((each) => stateOf(each) === 'Serving');
+  const [membership = last] = [...serving, ...probes].flatMap((each) => answered(each.membership));
+  const doubt = refusalOf(probes) ?? (membership && doubtOf(probes, membership));
+  if (doubt !== null || membership === null)
+    return blindSight(
+      doubt ??
+        'no pod has told who the members are: see that they run, `quorum.port`, and NetworkPolicies',
+    );
+  const names = new Map(
+    membership.members.filter(({ isLearner }) => !isLearner).map(({ id, name }) => [id, name]),
+  );
+  const leader = leaderOf(serving, names);
+  const at = (atMs: UnixMs) => ({ atMs, untilMs: atMs + EXPIRY_MS });
+  const told = samples.flatMap(({ podUid, local, remote, isUp, timeMs }): Report[] => {
+    const [from, to] = [names.get(local), names.get(remote)];
+    const isOwn = probes.some((each) => each.podUid === podUid && each.name === from);
+    if (!isOwn || from === undefined || to === undefined || from === to) return [];
+    return [{ reporter: from, from, to, isUp, weight: METRIC_WEIGHT, ...at(timeMs) }];
+  });
+  // A follower has a read confirmed by asking the leader.
+  const proven = serving.flatMap(({ name: from }): Report[] =>
+    leader === null || leader.name === from
+      ? []
+      : [
+          {
+            reporter: 'Operator',
+            from,
+            to: leader.name,
+            isUp: true,
+            weight: PROOF_WEIGHT,
+            ...at(nowMs),
+          },
+        ],
+  );
+  const voters = [...names.values()]
+    .toSorted()
+    .map((name) => ({ name, state: stateOf(probes.find((each) => each.name === name)) }));
+  return { voters, leader, membership, doubt, matrix: new Matrix([...told, ...proven], nowMs) };
+};

@@ -1,0 +1,90 @@
+// SPDX-License-Identifier: Apache-2.0
+import type { QuorumGroupStatus } from '../../api/quorum-group.ts';
+import { expectNamespace } from '../cluster.ts';
+import { EXIT, Failure } from '../exit.ts';
+import { KINDS } from '../kinds.ts';
+import type { Page } from '../page.ts';
+import type { Subcommand } from '../subcommand.ts';
+
+const SHOWN_MOVES = 5;
+
+const cell = (
+  { name, reaches, misses }: QuorumGroupStatus['members'][number],
+  peer: string,
+): string => {
+  if (peer === name) return '-';
+  if (misses.includes(peer)) return 'CUT';
+  return reaches.includes(peer) ? 'up' : '?';
+};
+
+const print = (
+  page: Page,
+  { verdict, summary, members, leader, moves, reason, message }: QuorumGroupStatus,
+): void => {
+  page.beside(0, [], `${verdict}: ${summary}`);
+  if (reason !== undefined) page.beside(0, [], `${reason}: ${message}`);
+  const names = members.map(({ name }) => name);
+  if (members.length > 0) {
+    page.line();
+    page.table(
+      ['MEMBER', 'PROBE', ...names],
+      members.map((each) => [
+        each.name === leader ? `${leader} (leader)` : each.name,
+        each.state,
+        ...names.map((peer) => cell(each, peer)),
+      ]),
+    );
+  }
+  if (moves.length === 0) return;
+  page.line();
+  page.table(
+    ['TIME', 'FROM', 'TO', 'OUTCOME', 'WHY'],
+    moves
+      .slice(-SHOWN_MOVES)
+      .map((each) => [each.time, each.from, each.to, each.outcome, each.message]),
+  );
+};
+
+/** Shows a QuorumGroup. */
+export const quorum: Subcommand = {
+  name: 'quorum',
+  args: '<statefulset>',
+  summary: 'Show which members of a database reach each other',
+  examples: [['Is it a partition, and where?', 'quorum etcd -n db']],
+  more: 'Each row is what one member reports of its peers; ? means no current report. The exit code is 0 only for Healthy.',
+  run: async (asked) => {
+    const { parseQuorumGroup } = await import('../../objects/parse-kinds.ts');
+    const { HEARTBEAT_MS } = await import('../../api/quorum-group.ts');
+    const cluster = await asked.cluster();
+    const { namespace } = cluster;
+    const name = asked.args[0]?.split('/').at(-1) ?? '';
+    const data = await cluster.get(KINDS.groups, { namespace, name });
+    const status = parseQuorumGroup(data)?.status;
+    if (status === undefined) {
+      await expectNamespace(cluster);
+      throw new Failure(
+        EXIT.finding,
+        `no group ${name} is watched in ${namespace}: a policy must target the StatefulSet with \`quorum: { system: etcd }\``,
+      );
+    }
+    const isCurrent = asked.now - Date.parse(status.observedAt ?? '') < 2 * HEARTBEAT_MS;
+    return {
+      data,
+      code: isCurrent && status.verdict === 'Healthy' ? EXIT.fine : EXIT.finding,
+      print: (page) => {
+        if (!isCurrent)
+          page.beside(
+            0,
+            [],
+            `Out of date: last written ${status.observedAt}. ${asked.program} doctor says why.`,
+          );
+        print(page, status);
+      },
+    };
+  },
+  complete: async (asked) => {
+    const cluster = await asked.cluster();
+    const { items } = await cluster.list({ type: KINDS.groups, namespace: cluster.namespace });
+    return items.map(({ metadata }) => metadata.name);
+  },
+};

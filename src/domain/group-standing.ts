@@ -1,0 +1,27 @@
+// SPDX-License-Identifier: Apache-2.0
+/** What the rest of the operator knows of a StatefulSet whose pods vote. */
+import type { UnixMs } from './clock.ts';
+
+/** What one pod's metrics say of its connection to one peer, by the ids of both. */
+export interface PeerSample {
+  readonly podUid: string;
+  readonly local: string;
+  readonly remote: string;
+  readonly isUp: boolean;
+  readonly timeMs: UnixMs;
+}
+
+/** How a group stands. Members go by the names of their pods. */
+export interface GroupStanding {
+  /** Verdict and what it means, for people. */
+  readonly text: string;
+  /** Healthy, steadily and at the newest look. */
+  readonly isCalm: boolean;
+  /** Empty: not known. */
+  readonly voters: readonly string[];
+  /** `null`: the operator cannot tell. */
+  readonly serving: readonly string[] | null;
+}
+
+/** Finds a group by the uid of its workload; `undefined`: no policy calls it one. */
+export type GroupLookup = (workloadUid: string) => GroupStanding | undefined;

@@ -1,0 +1,223 @@
+// SPDX-License-Identifier: Apache-2.0
+/**
+ * Keeps one group:
+ *
+ *     look ─► settle the record ─► decide ─► ask a person ─► record ─► look and decide again ─► send
+ *
+ * A move is sent only in the step that recorded it. Whoever finds one pending waits for what the group shows.
+ */
+
+import {
+  type LeaderMove,
+  MAX_MOVES,
+  maybeSent,
+  moveChargesOf,
+  type QuorumGroup,
+  type QuorumGroupStatus,
+} from '../../api/quorum-group.ts';
+import { chargesOf } from '../../api/replica-hold.ts';
+import { summarise } from '../../execute/protocol/record.ts';
+import { policyText } from '../../plan/object-names.ts';
+import { type MoveFacts, settled, type Wish, wishOf } from '../../plan/quorum/moves.ts';
+import { NO_VIEW, seenOf, withLook } from '../../plan/quorum/view.ts';
+import type { Why } from '../../plan/scaling/facts.ts';
+import { freezesIn } from '../freezes.ts';
+import { modeOf } from '../healing.ts';
+import { hearPeople } from '../hear-people.ts';
+import type { LoopOptions, LoopPorts } from '../ports.ts';
+import { isSameStatus } from '../write-status.ts';
+import type { Claim } from './claims.ts';
+import { isStillWanted } from './consent.ts';
+import { Members } from './members.ts';
+import { GroupRecord } from './record.ts';
+
+/** From the beginning of one look to that of the next, at least. */
+const LOOK_MS = 1_000;
+/** While it cannot be looked at: each wrong password costs a member much CPU. */
+const BLIND_MS = 5_000;
+/** No move is sent on an older look. */
+const SEND_MS = 2_000;
+
+type Move = NonNullable<Wish['move']>;
+
+const blocked = (status: QuorumGroupStatus, { reason, message }: Why): QuorumGroupStatus => ({
+  ...status,
+  phase: reason === 'NotApproved' ? 'AwaitingApproval' : 'Blocked',
+  reason,
+  message: message.slice(0, 1024),
+});
+
+/** Makes room by a move that no limit counts, if there is one. */
+const withMove = (status: QuorumGroupStatus, move: LeaderMove): QuorumGroupStatus => {
+  const { moves } = status;
+  const spare = Math.max(
+    0,
+    moves.findIndex((each) => !maybeSent(each)),
+  );
+  const kept = moves.length < MAX_MOVES ? moves : moves.toSpliced(spare, 1);
+  return {
+    ...status,
+    phase: move.outcome === 'Pending' ? 'Moving' : 'Watching',
+    moves: [...kept, { ...move, message: move.message.slice(0, 1024) }],
+  };
+};
+
+/** See the top of this file. */
+export class Keeper {
+  /** Kept up to date by whoever made the keeper. */
+  claim: Claim;
+  view = NO_VIEW;
+  readonly record: GroupRecord;
+  readonly #ports: LoopPorts;
+  readonly #options: LoopOptions;
+  readonly #members: Members;
+  readonly #alsoCut: () => readonly string[];
+
+  constructor(
+    ports: LoopPorts,
+    options: LoopOptions,
+    claim: Claim,
+    alsoCut: () => readonly string[],
+  ) {
+    this.claim = claim;
+    this.record = new GroupRecord(ports);
+    this.#ports = ports;
+    this.#options = options;
+    this.#members = new Members(ports);
+    this.#alsoCut = alsoCut;
+  }
+
+  /** Goes on until the signal aborts. Never rejects. */
+  async run(signal: AbortSignal): Promise<void> {
+    const { clock, log } = this.#ports;
+    while (!signal.aborted) {
+      const { course, sight } = this.view;
+      const pause = clock.sleep(
+        course.isSteady && sight.doubt !== null ? BLIND_MS : LOOK_MS,
+        signal,
+      );
+      await this.#step(signal).catch((error: unknown) => {
+        log.error('a group could not be looked at', {
+          entity: this.claim.workload.ref.name,
+          error: String(error),
+        });
+      });
+      await pause;
+    }
+    this.#members.close();
+  }
+
+  async #look(signal: AbortSignal): Promise<void> {
+    const { clock } = this.#ports;
+    const sight = await this.#members.look(this.claim, signal);
+    this.view = withLook(this.view, sight, clock.wallMs(), clock.monoMs());
+  }
+
+  #facts(group: QuorumGroup): MoveFacts {
+    const { state, clock } = this.#ports;
+    const { operatorNamespace } = this.#options;
+    const { policy, workload, step, rivals } = this.claim;
+    const { namespace, uid } = workload.ref;
+    const others = state.groups(namespace).filter(({ spec }) => spec.workload.uid !== uid);
+    return {
+      ...{ policy, workload, step, operatorNamespace },
+      nowMs: clock.wallMs(),
+      mode: modeOf(this.#ports, this.#options, policy),
+      // While the namespace is not seen the mode is Observe.
+      namespace: state.namespace(namespace) ?? { labels: {}, annotations: {} },
+      rivals: rivals.map(policyText),
+      freezes: freezesIn(state, namespace, operatorNamespace),
+      pods: state.podsOf(uid).map(({ facts }) => facts),
+      records: state
+        .actions(namespace)
+        .map(summarise)
+        .filter(({ live }) => live),
+      charges: [...chargesOf(state.holds(namespace)), ...moveChargesOf([group, ...others])],
+      alsoCut: this.#alsoCut(),
+    };
+  }
+
+  async #step(signal: AbortSignal): Promise<void> {
+    await this.#look(signal);
+    const group = signal.aborted ? null : await this.record.open(this.claim.workload.ref);
+    if (group === null) return;
+    const facts = this.#facts(group);
+    const { status, move } = await this.#decide(group, facts);
+    if (move === undefined) await this.record.write(status);
+    else await this.#move(group, status, move, signal);
+  }
+
+  async #decide(
+    group: QuorumGroup,
+    facts: MoveFacts,
+  ): Promise<{ status: QuorumGroupStatus; move?: Move }> {
+    const { view } = this;
+    const { mode, nowMs } = facts;
+    const { status: before } = group;
+    const moves = (before?.moves ?? []).map((each) => settled(each, view, nowMs));
+    const seen = { ...seenOf(view), mode, moves };
+    // A question outlasts a flicker of the evidence, and its answer lasts until the cut heals.
+    if (before?.phase === 'AwaitingApproval' && !view.course.isSteady)
+      return { status: { ...before, ...seen } };
+    const isAnswered = before?.approval?.decision !== undefined && seen.verdict !== 'Healthy';
+    const status: QuorumGroupStatus = {
+      ...seen,
+      phase: 'Watching',
+      ...(isAnswered && { approval: before.approval }),
+    };
+    if (moves.some(({ outcome }) => outcome === 'Pending'))
+      return { status: { ...status, phase: 'Moving' } };
+    const { move, obstacle } = wishOf(view, facts, moves);
+    if (move === undefined)
+      return { status: obstacle === undefined ? status : blocked(status, obstacle) };
+    const { approval, question } = await hearPeople(this.#ports, group, facts, {
+      kind: 'quorumgroup',
+      what: `moving the leader from ${move.from} to ${move.to}`,
+      terms: [move.from, move.to, move.term].join(),
+    });
+    const heard = { ...status, approval };
+    if (question !== null)
+      return { status: blocked(heard, { reason: 'NotApproved', message: question }) };
+    return approval?.decision === 'Reject'
+      ? {
+          status: blocked(heard, {
+            reason: 'Rejected',
+            message: `${approval.approver} rejected this move`,
+          }),
+        }
+      : { status: heard, move };
+  }
+
+  async #move(
+    group: QuorumGroup,
+    status: QuorumGroupStatus,
+    move: Move,
+    signal: AbortSignal,
+  ): Promise<void> {
+    const { from, to, term, starved } = move;
+    const intent: LeaderMove = {
+      time: new Date(this.#ports.clock.wallMs()).toISOString(),
+      policyUid: this.claim.policy.metadata.uid,
+      ...{ from, to, term: String(term) },
+      outcome: status.mode === 'DryRun' ? 'Simulated' : 'Pending',
+      message: `${starved.join(', ')} cannot reach ${from}, and ${to} reaches all`,
+    };
+    const write = (change: Partial<LeaderMove> = {}) =>
+      this.record.write(withMove(status, { ...intent, ...change }));
+    if (!(await write()) || intent.outcome === 'Simulated') return;
+    await this.#look(signal);
+    const facts = this.#facts(group);
+    const again = wishOf(this.view, facts, status.moves);
+    const isWanted = await isStillWanted(this.#ports, facts.policy, facts.operatorNamespace);
+    const isLate = signal.aborted || this.#ports.clock.monoMs() - this.view.lookedMs > SEND_MS;
+    if (isLate || !isWanted || facts.mode !== status.mode || !isSameStatus(again.move, move)) {
+      await write({
+        outcome: 'Cancelled',
+        message: again.obstacle?.message ?? 'a last look at group and policy did not confirm it',
+      });
+      return;
+    }
+    const answer = await this.#members.move(this.claim, intent, signal);
+    if (answer.kind === 'refused') await write({ outcome: 'NotDone', message: answer.reason });
+  }
+}

@@ -1,0 +1,141 @@
+// SPDX-License-Identifier: Apache-2.0
+/** All talk with the members of one group. The only addresses are those that the API server has for its running pods. */
+import { blindSight, type GroupSight, type Probe, sightOf } from '../../analyze/quorum-sight.ts';
+import { CLIENT_PORT } from '../../api/quorum.ts';
+import { type LeaderMove, MAX_MEMBERS } from '../../api/quorum-group.ts';
+import type {
+  ChangeOutcome,
+  MemberAddress,
+  Membership,
+  QuorumAdapter,
+} from '../../domain/quorum.ts';
+import type { ObservedPod } from '../../objects/pod-facts.ts';
+import type { LoopPorts } from '../ports.ts';
+import type { Claim } from './claims.ts';
+
+const PROBE_MS = 1_500;
+const MOVE_MS = 3_000;
+
+/** The address of a pod that has ended may be another's by now. */
+const addressOf = ({ facts, ips: [host] }: ObservedPod, { target }: Claim): MemberAddress | null =>
+  host === undefined || facts.phase !== 'Running'
+    ? null
+    : {
+        host,
+        port: target.port ?? CLIENT_PORT,
+        serverName: target.serverName?.replace('{pod}', facts.name) ?? '',
+      };
+
+const probe = async (
+  adapter: QuorumAdapter,
+  pod: ObservedPod,
+  claim: Claim,
+  signal: AbortSignal,
+): Promise<Probe> => {
+  const { name, uid: podUid, phase } = pod.facts;
+  const at = addressOf(pod, claim);
+  if (at === null) {
+    const none =
+      phase === 'Running'
+        ? ({
+            kind: 'failed',
+            reason: 'it has no address of its own, as with `hostNetwork`',
+          } as const)
+        : ({ kind: 'closed', reason: `its pod is ${phase}` } as const);
+    return { name, podUid, view: none, membership: none, proof: none };
+  }
+  const [view, membership, proof] = await Promise.all([
+    adapter.view(at, signal),
+    adapter.membership(at, 'local', signal),
+    adapter.proveCommit(at, signal),
+  ]);
+  return { name, podUid, view, membership, proof };
+};
+
+/** See the top of this file. */
+export class Members {
+  readonly #ports: LoopPorts;
+  #line: { readonly access: string; readonly adapter: QuorumAdapter } | null = null;
+  #membership: Membership | null = null;
+
+  constructor(ports: LoopPorts) {
+    this.#ports = ports;
+  }
+
+  /** Asks every member, then what their metrics say. */
+  async look(claim: Claim, signal: AbortSignal): Promise<GroupSight> {
+    const { state, analysis, clock } = this.#ports;
+    const pods = state.podsOf(claim.workload.ref.uid);
+    if (pods.length > MAX_MEMBERS) return blindSight(`it has more than ${MAX_MEMBERS} pods`);
+    const adapter = await this.#connect(claim);
+    if (typeof adapter === 'string') return blindSight(adapter);
+    const probes = await this.#within(PROBE_MS, signal, (due) =>
+      Promise.all(pods.map((pod) => probe(adapter, pod, claim, due))),
+    );
+    const { samples } = await analysis
+      .query({ kind: 'peers', podUids: probes.map(({ podUid }) => podUid), nowMs: clock.wallMs() })
+      .catch(() => ({ samples: [] }));
+    const sight = sightOf(probes, samples, this.#membership, clock.wallMs());
+    this.#membership = sight.membership;
+    return sight;
+  }
+
+  /** Tells the leader to hand over, if the group is still that of the last look. */
+  async move(
+    claim: Claim,
+    { from, to, term }: LeaderMove,
+    signal: AbortSignal,
+  ): Promise<ChangeOutcome> {
+    const { state, leadership } = this.#ports;
+    const { clusterId = '', members = [] } = this.#membership ?? {};
+    const [leader, successor] = [from, to].map(
+      (name) => members.find((each) => each.name === name)?.id,
+    );
+    const pod = state.podsOf(claim.workload.ref.uid).find(({ facts }) => facts.name === from);
+    const [at, adapter] = [pod && addressOf(pod, claim), this.#line?.adapter];
+    if (!(at && adapter && leader && successor))
+      return { kind: 'refused', reason: `${from} is gone` };
+    if (!leadership.mayWrite())
+      return { kind: 'refused', reason: 'the operator could not renew its Lease' };
+    const voters = members.filter(({ isLearner }) => !isLearner).map(({ id }) => id);
+    const expected = { clusterId, leader, term: BigInt(term), voters };
+    return await this.#within(MOVE_MS, signal, (due) =>
+      adapter.moveLeader(at, successor, expected, due),
+    );
+  }
+
+  /** Ends the connections. */
+  close(): void {
+    this.#line?.adapter.close();
+    this.#line = null;
+  }
+
+  /** Gives the adapter, a new one when the credentials have changed; or why there is none. */
+  async #connect({ workload, target }: Claim): Promise<QuorumAdapter | string> {
+    const { databases } = this.#ports;
+    const read = await databases.access(workload.ref, target);
+    if (typeof read === 'string') return read;
+    const access = JSON.stringify(read);
+    if (this.#line?.access !== access) this.close();
+    this.#line ??= { access, adapter: databases.adapters[target.system](read) };
+    return this.#line.adapter;
+  }
+
+  async #within<T>(
+    ms: number,
+    signal: AbortSignal,
+    call: (due: AbortSignal) => Promise<T>,
+  ): Promise<T> {
+    const due = new AbortController();
+    const end = (): void => due.abort('due');
+    signal.addEventListener('abort', end);
+    if (signal.aborted) end();
+    void this.#ports.clock.sleep(ms, due.signal).then(end);
+    try {
+      return await call(due.signal);
+    } finally {
+      signal.removeEventListener('abort', end);
+      end();
+    }
+  }
+}

@@ -1,0 +1,104 @@
+// SPDX-License-Identifier: Apache-2.0
+import {
+  GROUPS,
+  HEARTBEAT_MS,
+  type QuorumGroup,
+  type QuorumGroupStatus,
+} from '../../api/quorum-group.ts';
+import type { WorkloadRef } from '../../domain/entity.ts';
+import { parseQuorumGroup } from '../../objects/parse-kinds.ts';
+import { QUORUM_GROUPS } from '../cluster-state.ts';
+import { openRecord } from '../open-record.ts';
+import type { LoopPorts } from '../ports.ts';
+import { isSameStatus, writeStatus } from '../write-status.ts';
+
+/** One QuorumGroup as this leader last wrote it: the watch may be behind. After any failure it is read anew. */
+export class GroupRecord {
+  /** Why nothing can be recorded; `null`: it can. */
+  failure: string | null = null;
+  readonly #ports: LoopPorts;
+  #group: QuorumGroup | null = null;
+
+  constructor(ports: LoopPorts) {
+    this.#ports = ports;
+  }
+
+  /** What stands in it. */
+  get status(): QuorumGroupStatus | undefined {
+    return this.#group?.status;
+  }
+
+  /** Reads the record, or creates it; `null`: see `failure`. */
+  async open({ namespace, ...workload }: WorkloadRef): Promise<QuorumGroup | null> {
+    const seen = this.#ports.state.groups(namespace);
+    if (seen.some(({ metadata }) => metadata.uid === this.#group?.metadata.uid)) return this.#group;
+    const read = await openRecord(
+      this.#ports,
+      QUORUM_GROUPS,
+      { namespace, name: workload.name },
+      { workload },
+    );
+    const group = read.kind === 'known' ? parseQuorumGroup(read.value) : null;
+    this.#group = group?.spec.workload.uid === workload.uid ? group : null;
+    if (read.kind === 'unknown') this.failure = read.missing;
+    else if (this.#group === null)
+      this.failure = 'its QuorumGroup is that of another StatefulSet or version: delete it';
+    return this.#group;
+  }
+
+  /** Writes a status if it is news, and tells people. @returns whether it stands there */
+  async write(said: QuorumGroupStatus): Promise<boolean> {
+    const { cluster, clock } = this.#ports;
+    const group = this.#group;
+    if (group === null) return false;
+    const observedAt = group.status?.observedAt ?? '';
+    const isRecent = Math.abs(clock.wallMs() - Date.parse(observedAt)) < HEARTBEAT_MS;
+    if (!isRecent || !isSameStatus(group.status, { ...said, observedAt })) {
+      const status = { ...said, observedAt: new Date(clock.wallMs()).toISOString() };
+      const reply = await writeStatus(cluster, GROUPS.resource, group, status);
+      this.#group = reply.kind === 'ok' ? parseQuorumGroup(reply.body) : null;
+      if (reply.kind !== 'ok') {
+        this.failure = `its QuorumGroup cannot be written: ${reply.message}`;
+        return false;
+      }
+      this.#tell(group, status);
+    }
+    this.failure = null;
+    return true;
+  }
+
+  #tell(
+    { metadata: { namespace, name }, spec, status: before }: QuorumGroup,
+    now: QuorumGroupStatus,
+  ): void {
+    const { events, log } = this.#ports;
+    const tell = (isFine: boolean, reason: string, note: string): void => {
+      log.info('quorum', { entity: `${namespace}/${name}`, reason, detail: note });
+      const regarding = { ...spec.workload, namespace };
+      events.emit({
+        type: isFine ? 'Normal' : 'Warning',
+        reason,
+        action: 'Watch',
+        note: note.slice(0, 1024),
+        regarding,
+      });
+    };
+    if (before === undefined) return;
+    if (before.summary !== now.summary)
+      tell(now.verdict === 'Healthy', 'QuorumChanged', `${now.verdict}: ${now.summary}`);
+    const move = now.moves.at(-1);
+    if (
+      move !== undefined &&
+      move.outcome !== 'Pending' &&
+      !isSameStatus(move, before.moves.at(-1))
+    ) {
+      tell(
+        move.outcome !== 'NotDone',
+        'LeaderMoveEnded',
+        `${move.outcome}: from ${move.from} to ${move.to}: ${move.message}`,
+      );
+    }
+    if (now.reason !== undefined && now.reason !== before.reason)
+      tell(false, 'LeaderMoveBlocked', `${now.reason}: ${now.message}`);
+  }
+}

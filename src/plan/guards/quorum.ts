@@ -1,0 +1,27 @@
+// SPDX-License-Identifier: Apache-2.0
+import { isStopgap } from '../../domain/healing.ts';
+import { PASS } from '../../domain/verdict.ts';
+import type { Guard } from '../guard.ts';
+import { workloadText } from '../object-names.ts';
+import { holdOn } from '../quorum/hold.ts';
+import { withFacts } from '../required-facts.ts';
+
+/** A member that is cut off may well be Ready, so neither `minHealthy` nor a PodDisruptionBudget protects a quorum. */
+export const quorum: Guard<'quorum'> = {
+  id: 'quorum',
+  title: 'If its pods vote, is the group Healthy, and does a majority stay in every state?',
+  check: ({ plan, gates, predicted }) =>
+    withFacts({ gates, predicted }, (known) => {
+      // It ends no process, and may keep the next voter from being killed.
+      if (isStopgap(plan.step.action)) return PASS;
+      const why = holdOn(known.gates.group, known.predicted);
+      // Records hold the reason, and an earlier release cannot read one with a new word.
+      return why === null
+        ? PASS
+        : {
+            kind: 'Refuse',
+            reason: 'MinHealthy',
+            message: `${workloadText(plan.target.workload)}: ${why}`,
+          };
+    }),
+};

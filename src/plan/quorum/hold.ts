@@ -1,0 +1,25 @@
+// SPDX-License-Identifier: Apache-2.0
+import type { GroupStanding } from '../../domain/group-standing.ts';
+import type { PredictedState } from '../../domain/healing.ts';
+import { quorumOf } from '../../theory/quorum/classify.ts';
+
+/** Counts those of some members whose pods are Ready in a state. */
+export const readyAmong = (members: readonly string[], { pods }: PredictedState): number =>
+  members.filter((member) =>
+    pods.some(({ name, ready, deleting }) => name === member && ready && !deleting),
+  ).length;
+
+/** Says why the pods of a group must not pass through these states; `null`: they may, or it is no group. */
+export const holdOn = (
+  group: GroupStanding | undefined,
+  states: readonly PredictedState[],
+): string | null => {
+  if (group === undefined) return null;
+  const { isCalm, text, voters } = group;
+  if (!isCalm) return `its pods are left alone until its quorum is Healthy; it is ${text}`;
+  const quorum = quorumOf(voters.length);
+  const fewest = Math.min(...states.map((state) => readyAmong(voters, state)));
+  return fewest < quorum
+    ? `${fewest} of its ${voters.length} voters would be left, and its quorum is ${quorum}`
+    : null;
+};

@@ -1,0 +1,86 @@
+// SPDX-License-Identifier: Apache-2.0
+/** What the looks at a group have shown so far, and how that is told to people and to the guards. */
+import { blindSight, type GroupSight } from '../../analyze/quorum-sight.ts';
+import type { MonoMs, UnixMs } from '../../domain/clock.ts';
+import type { GroupStanding } from '../../domain/group-standing.ts';
+import { confidenceOf, type Verdict, votersIn } from '../../theory/quorum/classify.ts';
+import { type Course, follow, NO_COURSE, UNSETTLED } from '../../theory/quorum/course.ts';
+
+/** An older look says nothing of now. */
+const FRESH_MS = 10_000;
+const BLIND: readonly Verdict[] = [
+  'ObserverPartition',
+  'ObserverSuspect',
+  'MinorityView',
+  'Unknown',
+];
+const CUT: readonly Verdict[] = ['Partial', 'Isolated', 'NoMajority'];
+
+/** The newest look, and the course up to it. */
+export interface GroupView {
+  readonly sight: GroupSight;
+  readonly course: Course;
+  /** Who served at the last steady look. */
+  readonly serving: readonly string[];
+  readonly lookedMs: MonoMs;
+}
+
+/** Before the first look. */
+export const NO_VIEW: GroupView = {
+  sight: blindSight(UNSETTLED.summary),
+  course: NO_COURSE,
+  serving: [],
+  lookedMs: Number.NEGATIVE_INFINITY,
+};
+
+const currentOf = (view: GroupView, nowMs: MonoMs): GroupView =>
+  nowMs - view.lookedMs < FRESH_MS ? view : NO_VIEW;
+
+/** Takes a look in; after a gap the course begins anew. */
+export const withLook = (
+  view: GroupView,
+  sight: GroupSight,
+  nowMs: UnixMs,
+  lookedMs: MonoMs,
+): GroupView => {
+  const course = follow(currentOf(view, lookedMs).course, sight, nowMs);
+  return {
+    sight,
+    course,
+    lookedMs,
+    serving: course.isSteady ? votersIn(sight, 'Serving') : view.serving,
+  };
+};
+
+/** Tells whether the network between its members is in trouble. */
+export const isCut = ({ course }: GroupView): boolean => CUT.includes(course.finding.verdict);
+
+/** What guards and invariants go by. */
+export const standingOf = (view: GroupView, nowMs: MonoMs): GroupStanding => {
+  const { sight, course, serving } = currentOf(view, nowMs);
+  const isHealthy = course.finding.verdict === 'Healthy';
+  const { verdict, summary } = isHealthy && !course.isSteady ? UNSETTLED : course.finding;
+  return {
+    text: `${verdict} (${summary})`,
+    isCalm: verdict === 'Healthy',
+    voters: sight.voters.map(({ name }) => name),
+    serving: BLIND.includes(verdict) || sight.doubt !== null ? null : serving,
+  };
+};
+
+/** The part of a status that says what is seen. */
+export const seenOf = ({ sight, course: { finding } }: GroupView) => ({
+  verdict: finding.verdict,
+  about: [...finding.about],
+  summary: finding.summary.slice(0, 1024),
+  confidence: Math.floor(100 * confidenceOf(sight)),
+  leader: sight.leader?.name,
+  members: sight.voters.map((voter) => {
+    const peers = (isUp: boolean) =>
+      sight.matrix
+        .saidBy(voter.name)
+        .flatMap((each) => (each.isUp === isUp ? each.to : []))
+        .toSorted();
+    return { ...voter, reaches: peers(true), misses: peers(false) };
+  }),
+});

@@ -1,0 +1,166 @@
+// SPDX-License-Identifier: Apache-2.0
+/**
+ * Tells a partition from a death, and both from an observer that is cut off itself. One read that a majority
+ * confirmed proves that the group works, however many members are silent; silence alone accuses nobody.
+ */
+import type { Link, Matrix } from './matrix.ts';
+
+/** What can be the matter with a group. */
+export type Verdict =
+  | 'Healthy'
+  | 'Crashed'
+  | 'Isolated'
+  | 'Partial'
+  | 'NoMajority'
+  | 'Stalled'
+  | 'ObserverPartition'
+  | 'ObserverSuspect'
+  | 'MinorityView'
+  | 'Unknown';
+
+/** A voter as the observer's own probe found it. */
+export interface Voter {
+  readonly name: string;
+  /** Serving: a majority confirmed its read. Waiting: it names a leader, and none did. Dead: it has no process. */
+  readonly state: 'Serving' | 'Waiting' | 'Leaderless' | 'Dead' | 'Silent';
+}
+
+/** One look at a group. */
+export interface Sight {
+  readonly voters: readonly Voter[];
+  /** Whom all that serve follow; `null`: none serves, or they differ. */
+  readonly leader: { readonly name: string; readonly term: bigint } | null;
+  readonly matrix: Matrix;
+  /** Why none of this can be believed; `null`: it holds together. */
+  readonly doubt: string | null;
+}
+
+/** What one look says. */
+export interface Finding {
+  readonly verdict: Verdict;
+  /** The voters that it is about. */
+  readonly about: readonly string[];
+  readonly summary: string;
+}
+
+/** The smallest majority of so many voters. */
+export const quorumOf = (voters: number): number => Math.floor(voters / 2) + 1;
+
+/** Names the voters that are in one of these states. */
+export const votersIn = (
+  { voters }: Sight,
+  ...states: readonly Voter['state'][]
+): readonly string[] =>
+  voters.filter(({ state }) => states.includes(state)).map(({ name }) => name);
+
+/** Names the other voters whose link to one is in this state. */
+export const peersOf = (
+  { voters, matrix }: Sight,
+  member: string,
+  state: Link['state'],
+): readonly string[] =>
+  voters
+    .map(({ name }) => name)
+    .filter((name) => name !== member && matrix.link(member, name).state === state);
+
+/** Lists the link of each pair of voters. */
+export const linksOf = ({ voters, matrix }: Sight) =>
+  voters.flatMap(({ name: a }, index) =>
+    voters.slice(index + 1).map(({ name: b }) => ({ ends: [a, b], ...matrix.link(a, b) })),
+  );
+
+/** From 0 to 1, by the weight of the known link that has the least. A score, not a measured frequency. */
+export const confidenceOf = (sight: Sight): number => {
+  const weights = linksOf(sight).flatMap(({ weight }) => (weight > 0 ? weight : []));
+  return weights.length === 0 ? 0 : 1 / (1 + Math.exp(-Math.min(...weights)));
+};
+
+const finding = (verdict: Verdict, about: readonly string[], says: string): Finding => ({
+  verdict,
+  about,
+  summary: about.length === 0 ? says : `${says}: ${about.join(', ')}`,
+});
+
+/** Two peers miss it, and none has it. */
+const isLost = (sight: Sight, member: string): boolean =>
+  peersOf(sight, member, 'up').length === 0 && peersOf(sight, member, 'down').length >= 2;
+
+const withoutCuts = (sight: Sight): Finding => {
+  const isVouchedFor = (name: string): boolean => peersOf(sight, name, 'up').length > 0;
+  const silent = votersIn(sight, 'Silent');
+  const odd = [
+    ...votersIn(sight, 'Waiting', 'Leaderless', 'Dead'),
+    ...silent.filter((name) => !isVouchedFor(name)),
+  ];
+  if (odd.length > 0) return finding('Unknown', odd, 'not serving, and no metrics explain it');
+  if (silent.length > 0)
+    return finding('ObserverPartition', silent, 'reached by their peers, but not by the operator');
+  const mute = votersIn(sight, 'Serving').filter(
+    (name) => sight.matrix.saidBy(name).length < sight.voters.length - 1,
+  );
+  if (mute.length > 0)
+    return finding('Unknown', mute, 'serving, but without current metrics of their peers');
+  return linksOf(sight).every(({ state }) => state === 'up')
+    ? finding('Healthy', [], 'every voter serves and reaches every other')
+    : finding('Unknown', [], 'the reports on a link contradict each other');
+};
+
+const withProof = (sight: Sight): Finding => {
+  if (sight.leader === null) return finding('Unknown', [], 'the leader is changing');
+  const crashed = votersIn(sight, 'Dead').filter((name) => isLost(sight, name));
+  if (crashed.length > 0) return finding('Crashed', crashed, 'not running');
+  const cuts = linksOf(sight).filter(({ state }) => state === 'down');
+  if (cuts.length === 0) return withoutCuts(sight);
+  const serving = votersIn(sight, 'Serving');
+  // Also two that have only each other are cut off from the majority.
+  const isolated = votersIn(sight, 'Silent', 'Leaderless', 'Waiting').filter((name) => {
+    const missed = peersOf(sight, name, 'down');
+    return (
+      missed.length >= quorumOf(sight.voters.length) &&
+      serving.every((each) => missed.includes(each))
+    );
+  });
+  if (isolated.length > 0)
+    return finding('Isolated', isolated, 'cut off from the majority, frozen or gone');
+  const about = [...new Set(cuts.flatMap(({ ends }) => ends))];
+  if (about.some((name) => peersOf(sight, name, 'up').length === 0))
+    return finding('Unknown', about, 'too few reports on the links of');
+  return {
+    verdict: 'Partial',
+    about,
+    summary: `cut between ${cuts.map(({ ends }) => ends.join(' and ')).join(', ')}`,
+  };
+};
+
+const withoutProof = (sight: Sight): Finding => {
+  const quorum = quorumOf(sight.voters.length);
+  const [dead, silent, waiting] = [
+    votersIn(sight, 'Dead'),
+    votersIn(sight, 'Silent'),
+    votersIn(sight, 'Waiting'),
+  ];
+  if (silent.length === sight.voters.length)
+    return finding('ObserverSuspect', [], 'no member answers the operator');
+  const alive = votersIn(sight, 'Waiting', 'Leaderless', 'Silent');
+  // A refused connection may be a firewall or a wrong port: who is still reached by a peer may vote.
+  const mayVote = [...alive, ...dead.filter((name) => peersOf(sight, name, 'up').length > 0)];
+  const mayLead = (name: string): boolean =>
+    mayVote.filter((each) => sight.matrix.link(name, each).state !== 'down').length >= quorum;
+  if (waiting.length === 0 && !mayVote.some(mayLead))
+    return finding(
+      'NoMajority',
+      [],
+      `no voter can gather ${quorum} of ${sight.voters.length} votes`,
+    );
+  if (silent.length > 0 && alive.length - silent.length < quorum)
+    return finding('MinorityView', silent, 'only a minority answers; a majority may work with');
+  return waiting.length >= quorum && linksOf(sight).every(({ state }) => state === 'up')
+    ? finding('Stalled', [], 'all links are up and no read is confirmed: look at disks and CPU')
+    : finding('Unknown', [], 'no read is confirmed, and no metrics explain it');
+};
+
+/** Says what one look shows. A single look is not to be acted on: see `follow`. */
+export const classify = (sight: Sight): Finding => {
+  if (sight.doubt !== null) return finding('Unknown', [], sight.doubt);
+  return votersIn(sight, 'Serving').length > 0 ? withProof(sight) : withoutProof(sight);
+};

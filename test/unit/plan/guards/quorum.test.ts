@@ -1,0 +1,30 @@
+// SPDX-License-Identifier: Apache-2.0
+import { expect, it } from 'vitest';
+import { known } from '../../../../src/domain/fact.ts';
+import { quorum } from '../../../../src/plan/guards/quorum.ts';
+import { factsOf, podsOn } from '../invariant-of.ts';
+import { NOW, valid } from '../valid-input.ts';
+
+it('passes what is no group', () => {
+  expect(quorum.check(valid).kind).toBe('Pass');
+});
+
+it.each([
+  [3, true, 'Pass'],
+  [3, false, 'Refuse'],
+  [2, true, 'Refuse'],
+])('one of three pods goes, %i of them vote, calm is %s: %s', (size, isCalm, kind) => {
+  const pods = podsOn('a', 'b', 'c');
+  const voters = pods.slice(0, size).map(({ name }) => name);
+  const group = { text: '', isCalm, voters, serving: voters };
+  const gates = known({ specs: [], ...factsOf({ group }) }, NOW, 'test');
+  const states = [pods, pods.slice(1), pods].map((each) => ({ pods: each, desiredReplicas: 3 }));
+  expect(quorum.check({ ...valid, gates, predicted: known(states, NOW, 'test') }).kind).toBe(kind);
+});
+
+it('lets a member of a degraded group have more memory', () => {
+  const group = { text: '', isCalm: false, voters: [], serving: null };
+  const gates = known({ specs: [], ...factsOf({ group }) }, NOW, 'test');
+  const plan = { ...valid.plan, step: { ...valid.plan.step, action: 'resize' } };
+  expect(quorum.check({ ...valid, gates, plan }).kind).toBe('Pass');
+});
