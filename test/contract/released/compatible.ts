@@ -24,10 +24,29 @@ const SAME = [
 ] as const;
 
 /** A list of words is a limit of their length. */
-const limitsOf = (schema: StructuralSchema): StructuralSchema =>
-  schema.enum === undefined
+const limitsOf = (schema: StructuralSchema): StructuralSchema => {
+  const lengths = schema.enum?.map((word) => String(word).length);
+  return lengths === undefined
     ? schema
-    : { ...schema, maxLength: Math.max(...schema.enum.map((word) => String(word).length)) };
+    : { ...schema, minLength: Math.min(...lengths), maxLength: Math.max(...lengths) };
+};
+
+const fitsPattern = (before: StructuralSchema, { pattern }: StructuralSchema): boolean =>
+  pattern === undefined ||
+  pattern === before.pattern ||
+  before.enum?.every((word) => new RegExp(pattern).test(String(word))) === true;
+
+/** A field that had to be written never takes a default that it has since. */
+const fieldNow = (
+  before: StructuralSchema,
+  now: StructuralSchema,
+  name: string,
+): StructuralSchema | undefined => {
+  const field = now.properties?.[name];
+  const wasWritten =
+    before.required?.includes(name) === true && before.properties?.[name]?.default === undefined;
+  return field !== undefined && wasWritten ? { ...field, default: undefined } : field;
+};
 
 const narrowed = (before: StructuralSchema, now: StructuralSchema): readonly string[] =>
   Object.entries(LIMITS).flatMap(([name, direction]) => {
@@ -40,7 +59,7 @@ const narrowed = (before: StructuralSchema, now: StructuralSchema): readonly str
 const changed = (before: StructuralSchema, now: StructuralSchema): readonly string[] => [
   ...SAME.filter((key) => !isDeepStrictEqual(before[key], now[key])).map((key) => `another ${key}`),
   ...narrowed(before, now),
-  ...(now.pattern !== undefined && now.pattern !== before.pattern ? ['another pattern'] : []),
+  ...(fitsPattern(before, now) ? [] : ['another pattern']),
   ...(now.enum === undefined ? [] : (before.enum ?? [])).flatMap((value) =>
     now.enum?.includes(value) ? [] : [`no value ${value}`],
   ),
@@ -64,7 +83,7 @@ export const incompatibilities = (
   if (now === undefined) return [`${path}: gone`];
   const below: (readonly [string, StructuralSchema | undefined, StructuralSchema | undefined])[] = [
     ...Object.entries(before.properties ?? {}).map(
-      ([name, field]) => [`.${name}`, field, now.properties?.[name]] as const,
+      ([name, field]) => [`.${name}`, field, fieldNow(before, now, name)] as const,
     ),
     ['[]', before.items, now.items],
     ['.*', before.additionalProperties, now.additionalProperties],
