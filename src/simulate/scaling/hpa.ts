@@ -6,7 +6,7 @@
  * calls to normalise), replica_calculator.go (`GetResourceReplicas`, `groupPods`), metrics/utilization.go.
  * Times are seconds.
  */
-import { type Change, type Pace, paceLimit, withChange } from '../../theory/control/pace.ts';
+import { type Change, type Pace, paceLimit } from '../../theory/control/pace.ts';
 
 /** What an HPA is told. */
 export interface HpaSpec {
@@ -165,6 +165,20 @@ export const normalise = (
   return Math.max(stable, spec.minReplicas, paceLimit(scaleDown, -1, past));
 };
 
+/**
+ * A change takes the place of one that its own direction no longer asks for, although the other direction, with
+ * a longer period, would still count it: `storeScaleEvent`.
+ */
+const stored = (
+  changes: readonly Change[],
+  change: Change,
+  { policies }: Pace,
+): readonly Change[] => {
+  const since = change.at - Math.max(...policies.map(({ periodSeconds }) => periodSeconds));
+  const place = changes.findLastIndex(({ at, by }) => by * change.by > 0 && at < since);
+  return place === -1 ? [...changes, change] : changes.with(place, change);
+};
+
 /** The longest window that `behavior` may name, in seconds. */
 const LONGEST_WINDOW = 3_600;
 
@@ -176,8 +190,9 @@ export class Hpa {
   sync(spec: HpaSpec, current: number, pods: readonly HpaPod[], now: number): number {
     if (this.#memory.recommendations.length === 0) this.#recommend(current, now);
     const wanted = this.#wanted(spec, current, pods, now);
-    if (wanted !== current) {
-      const changes = withChange(this.#memory.changes, { at: now, by: wanted - current });
+    const pace = spec.behavior?.[wanted > current ? 'scaleUp' : 'scaleDown'];
+    if (wanted !== current && pace !== undefined) {
+      const changes = stored(this.#memory.changes, { at: now, by: wanted - current }, pace);
       this.#memory = { ...this.#memory, changes };
     }
     return wanted;

@@ -112,4 +112,16 @@ describe('Hpa', () => {
     const silent = podsAt(9, 3, 10).map((pod) => ({ ...pod, sample: null }));
     expect(new Hpa().sync(spec, 3, silent, 9)).toBe(3);
   });
+
+  it('forgets a rise when the next comes after its period, also for the way down', () => {
+    const pace = (value: number, periodSeconds: number): Pace => ({
+      ...{ stabilizationWindowSeconds: 0, selectPolicy: 'Max' },
+      policies: [{ type: 'Pods', value, periodSeconds }],
+    });
+    const paced = { ...spec, behavior: { scaleUp: pace(2, 15), scaleDown: pace(1, 100) } };
+    const hpa = new Hpa();
+    expect(hpa.sync(paced, 2, podsAt(1_000, 2, 200), 1_000)).toBe(4);
+    expect(hpa.sync(paced, 4, podsAt(1_020, 4, 200), 1_020)).toBe(6);
+    expect(hpa.sync(paced, 6, podsAt(1_040, 6, 1), 1_040)).toBe(3);
+  });
 });
