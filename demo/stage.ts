@@ -4,10 +4,10 @@
  * node and the operator beside it. Both get the chart; both run the same program.
  */
 import { join } from 'node:path';
-import { build } from 'esbuild';
 import { runCommandLine } from '../src/cli/program.ts';
 import type { ControlPlane } from '../test/rig/control-plane/control-plane.ts';
 import { startControlPlane } from '../test/rig/control-plane/start-control-plane.ts';
+import { bundledProgram } from '../test/rig/images/bundled-program.ts';
 import { nodeAppImage } from '../test/rig/images/node-app-image.ts';
 import {
   type OperatorProcess,
@@ -56,29 +56,13 @@ export interface StageOptions {
 
 const PROGRAM_PATH = '/app/program.mjs';
 
-const bundledProgram = async (): Promise<Uint8Array> => {
-  const { outputFiles } = await build({
-    entryPoints: [join(ROOT, 'demo/program/main.ts')],
-    bundle: true,
-    platform: 'node',
-    format: 'esm',
-    target: 'node24',
-    banner: {
-      js: "import { createRequire as __createRequire } from 'node:module'; const require = __createRequire(import.meta.url);",
-    },
-    logLevel: 'error',
-    write: false,
-  });
-  const [program] = outputFiles;
-  if (program === undefined) throw new Error('esbuild made no file of the demo program');
-  return program.contents;
-};
-
 /** Image of the demo's program for a real node. */
 export const demoImage = async (): Promise<string> =>
   nodeAppImage({
     name: DEMO_IMAGE,
-    files: [{ path: PROGRAM_PATH, content: await bundledProgram() }],
+    files: [
+      { path: PROGRAM_PATH, content: await bundledProgram(join(ROOT, 'demo/program/main.ts')) },
+    ],
     entrypoint: [PROGRAM_PATH],
   });
 

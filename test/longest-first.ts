@@ -4,6 +4,7 @@ import { BaseSequencer, type TestSpecification } from 'vitest/node';
 /** Files that take more than a minute, in the order in which they begin. One that begins last keeps a core idle. */
 const LONGEST: readonly string[] = [
   'scenario/replacement',
+  'scenario/surge',
   'rig/real-node/life-cycle',
   'chart/real-node',
   'scenario/left-alone',

@@ -189,3 +189,14 @@ export const settleNodeGroup = async (
   for (const pid of pids) await writeFile(join(programs[0] ?? '', 'cgroup.procs'), String(pid));
   await handOn(roots[0] ?? '');
 };
+
+/** Gives a node the share of a busy machine that so many programs get; else all its pods share that of one. */
+export const weighNodeGroup = async (name: string, programs: number): Promise<void> => {
+  const layout = await thisCgroupLayout();
+  if (layout?.version === 2) {
+    return writeFile(join(layout.mountPoint, name, 'cpu.weight'), String(100 * programs));
+  }
+  const cpu = layout?.hierarchies.find(({ controllers }) => controllers.includes('cpu'));
+  if (cpu === undefined) throw new Error('the control group controller cpu is not mounted');
+  return writeFile(join(cpu.mountPoint, name, 'cpu.shares'), String(1_024 * programs));
+};
