@@ -145,6 +145,15 @@ export class Healing {
    * hang is left out until they end, and holds up nobody else.
    */
   async round(watched: readonly WatchedPolicy[], signal: AbortSignal): Promise<void> {
+    this.begin(watched, signal);
+    if (this.#due.size === 0) return;
+    const over = new AbortController();
+    await Promise.race([this.idle(), this.#ports.clock.sleep(PATIENCE_MS, over.signal)]);
+    over.abort('over');
+  }
+
+  /** Begins what a round does, and waits for nothing. */
+  begin(watched: readonly WatchedPolicy[], signal: AbortSignal): void {
     const ill = watched.filter(({ policy }) => this.#parts.book.isFiring(policy.metadata.uid));
     for (const each of this.#inTurn(ill)) {
       const { uid } = each.policy.metadata;
@@ -152,10 +161,6 @@ export class Healing {
       if (!this.#due.has(uid)) this.#controller.queue.add(uid);
       this.#due.set(uid, { watched: each, signal, promise: healed, resolve: end });
     }
-    if (this.#due.size === 0) return;
-    const over = new AbortController();
-    await Promise.race([this.idle(), this.#ports.clock.sleep(PATIENCE_MS, over.signal)]);
-    over.abort('over');
   }
 
   /** Resolves when no submission is under way. */

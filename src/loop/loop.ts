@@ -87,7 +87,21 @@ export class Loop {
     this.#expiry = new Expiry(ports);
     this.#leftBehind = new LeftBehind(ports);
     this.#notices = new Notices(ports);
-    ports.analysis.onEvidence((evidence) => this.#book.add(evidence));
+    ports.analysis.onEvidence((evidence) => {
+      this.#book.add(evidence);
+      if (evidence.some(({ firing }) => firing)) this.#healMeanwhile();
+    });
+  }
+
+  /** A round may be waiting for other policies, or for metrics.k8s.io: what fires does not wait for its end. */
+  #healMeanwhile(): void {
+    const term = this.#term;
+    if (this.#round === null || term?.isAdopted !== true || term.signal.aborted) return;
+    try {
+      this.#healing.begin(this.#watch(), term.signal);
+    } catch (error) {
+      this.#tellFailure(error);
+    }
   }
 
   /** Begins a term; `signal` aborts when it ends. Nothing is done before the next round. */

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Several leaks at a time: what is being verified keeps nobody waiting.
 import { afterEach, describe, expect, it } from 'vitest';
+import { parseHealingAction } from '../../../src/objects/parse-kinds.ts';
 import type { ModelObject } from '../../../src/simulate/api-server.ts';
 import { LoopWorld, type LoopWorldOptions } from '../../model/loop-world.ts';
 
@@ -86,6 +87,25 @@ describe('several leaks at a time', () => {
     for (const workload of world.workloads) world.leak(workload.pods()[0] as ModelObject);
     expect(await world.clock.until(() => actedAt().length === 2, 5 * MINUTE)).toBe(true);
     expect(killed()).toEqual([]);
+  });
+
+  it('are acted on at once, also while a round waits for something else', async () => {
+    await open({
+      ...{ workloads: SEVEN.slice(0, 3), replicas: 1, roundMs: 30 },
+      policy: { targets: EVERYTHING, safety: {}, verify: LONG_VERIFICATION },
+      faults: ({ request: { resource, subresource } }) =>
+        resource === 'healingpolicies' && subresource === 'status' ? { kind: 'hang' } : null,
+    });
+    for (const workload of world.workloads) {
+      world.leak(workload.pods()[0] as ModelObject);
+      await world.clock.advance(4_000);
+    }
+    expect(await world.clock.until(() => actedAt().length === 3, 5 * MINUTE)).toBe(true);
+    for (const record of world.all('healingactions').map(parseHealingAction)) {
+      const tookMs =
+        Date.parse(record!.status!.actedAt!) - Date.parse(record!.spec.cause.observedAt);
+      expect(tookMs).toBeLessThan(100);
+    }
   });
 
   it('are healed one after the other by default where one is missed, as soon as the cooldown allows it', async () => {
