@@ -42,7 +42,7 @@ spec:
             capabilities: { drop: [ALL] }
           resources:
             limits:
-              memory: 1472Mi
+              memory: 1536Mi
             requests:
               cpu: 100m
               memory: 256Mi

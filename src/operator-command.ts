@@ -20,7 +20,7 @@ const run = async (argv: readonly string[]): Promise<number> => {
   // The flag of the command line is for this thread: those of telemetry have limits of their own.
   setFlagsFromString('--max-semi-space-size=0');
   // V8 lets a heap grow to four times what lives in it before it collects, and nearly all here lives long.
-  setFlagsFromString('--heap-growing-percent=25');
+  setFlagsFromString('--heap-growing-percent=15');
   const config = readProcessConfig(argv);
   const log = createLog(config.logLevel);
   const operator = await startOperator(config, await readProcessEndpoint(config), log);

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 import { containerKey } from '../domain/entity.ts';
 import type { Evidence } from '../domain/evidence.ts';
+import { sharingParts } from '../domain/shared-parts.ts';
 
 /** What a policy watches: anything else that is said under its name is late. */
 export interface WatchedSubjects {
@@ -28,11 +29,14 @@ export class EvidenceBook {
 
   /** Takes a round in. */
   add(evidence: readonly Evidence[]): void {
-    for (const each of evidence) {
-      if (!this.#isWatched(each)) continue;
-      const { policyUid, trigger } = each.trigger;
+    let last: Evidence | undefined;
+    for (const told of evidence) {
+      if (!this.#isWatched(told)) continue;
+      const { policyUid, trigger } = told.trigger;
       const page = this.#pages.get(policyUid) ?? { rows: new Map(), firing: new Map(), version: 0 };
-      const row = `${trigger}/${keyOf(each)}`;
+      const row = `${trigger}/${keyOf(told)}`;
+      const each = sharingParts(page.rows.get(row) ?? last, told);
+      last = each;
       page.rows.set(row, each);
       if (each.firing) page.firing.set(row, each);
       else page.firing.delete(row);

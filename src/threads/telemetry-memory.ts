@@ -13,10 +13,10 @@ import { receiverHeapMib } from '../monitor/otlp/server/receiver-handle.ts';
 const MIB = 2 ** 20;
 
 /** Largest heap of the analysis worker in MiB; one that needs more dies alone and is started again. */
-export const ANALYSIS_HEAP_MIB = 224;
+export const ANALYSIS_HEAP_MIB = 288;
 
 /** Where its new objects begin, in MiB; without a limit V8 lets that grow with the machine, to 128 and more. */
-export const ANALYSIS_YOUNG_MIB = 48;
+export const ANALYSIS_YOUNG_MIB = 24;
 
 /** Node itself, the code, and the main thread with the objects it watches. */
 const PROCESS_BYTES = 176 * MIB;

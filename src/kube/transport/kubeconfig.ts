@@ -171,7 +171,7 @@ const contextOf = (contexts: readonly Fields[], name: string): Fields => {
  */
 export async function kubeconfigEndpoint(settings: KubeconfigSettings = {}): Promise<Endpoint> {
   const files = await readFiles(settings);
-  const { KubeConfig } = await import('@kubernetes/client-node');
+  const { KubeConfig } = await import('./client-node.ts');
   const merged = mergeKubeconfigs(files);
   const name = settings.context ?? merged.currentContext;
   const context = contextOf(merged.contexts, name);

@@ -30,11 +30,11 @@ export interface World {
 
 const ownNamespace = ({ namespace }: Pick<Crowd, 'namespace'>): string => `${namespace}-operator`;
 
+const informer = async (): Promise<string> =>
+  (await ensureBinaries(['informer'], { onProgress: printProgress(process.stderr) })).informer;
+
 /** Starts the API server. The program is the folder of the bundled operator. */
 export const startWorld = async (program: string): Promise<World> => {
-  const { informer } = await ensureBinaries(['informer'], {
-    onProgress: printProgress(process.stderr),
-  });
   const cluster = await startControlPlane({
     name: 'scale',
     // Nobody else may use the processors: the objects are there, and nothing has to become of them.
@@ -73,7 +73,7 @@ export const startWorld = async (program: string): Promise<World> => {
     },
     startRival: async (crowd, contentType) =>
       startRival({
-        ...{ binary: informer, kubeconfig: await kubeconfigOf(crowd), contentType },
+        ...{ binary: await informer(), kubeconfig: await kubeconfigOf(crowd), contentType },
         ...{ namespace: crowd.namespace, watchdog: cluster.watchdog },
       }),
   };

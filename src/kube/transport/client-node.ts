@@ -1,0 +1,3 @@
+// SPDX-License-Identifier: Apache-2.0
+/** All that is used of client-node. Who loads the package itself on demand gets every generated API into the bundle. */
+export { KubeConfig } from '@kubernetes/client-node';
