@@ -6,6 +6,7 @@ import { hostname } from 'node:os';
 import { type ClusterAccess, createClusterAccess } from './cluster-access.ts';
 import type { Config } from './config.ts';
 import { Executor } from './execute/executor.ts';
+import { LongLists } from './execute/gather/long-lists.ts';
 import { createDatabases } from './execute/targets/databases.ts';
 import type { Log } from './instrumentation/log.ts';
 import { createMetrics, type Metrics } from './instrumentation/metrics.ts';
@@ -92,6 +93,7 @@ const createLoop = (
       podsChanged: (workloadUid, signal) => watches.podsChanged(workloadUid, signal),
       approvalsChanged: (namespace, signal) => watches.approvalsChanged(namespace, signal),
       neighbours: (namespace) => watches.neighbours(namespace),
+      longLists: new LongLists({ cluster, clock }),
       hasInvariants: () => watches.hasInvariants(),
       holds: (namespace) => chargesIn(watches.state, namespace),
       group: (uid) => loop.group(uid),

@@ -19,6 +19,7 @@ import type { PodFacts } from '../domain/healing.ts';
 import type { Charge } from '../domain/scaling.ts';
 import type { Verdict } from '../domain/verdict.ts';
 import type { ResourceMetrics } from '../knowledge/resource-metrics.ts';
+import type { LongLists } from './gather/long-lists.ts';
 import type { Preconditions } from './action.ts';
 
 /** The pure decisions of `plan`, handed in because `execute` must not import it. */
@@ -66,6 +67,8 @@ export interface ExecutionPorts {
   readonly approvalsChanged?: (namespace: string, signal: AbortSignal) => Promise<void>;
   /** Pods of the workloads around a target as the watches saw them; without it everything is read anew. */
   readonly neighbours?: (namespace: string) => Promise<Neighbours | null>;
+  /** Shares long lists of what is around a target; without it every list is read anew. */
+  readonly longLists?: LongLists;
   /** False: the API server does not know the kind InvariantSpec, so there can be none. Asked when they may not be read. */
   readonly hasInvariants?: () => Promise<boolean>;
   /** When the holds of a namespace began; missing: there are none. */

@@ -22,7 +22,7 @@ import { gatherCorroboration } from './corroboration.ts';
 import { gatherGates } from './gates.ts';
 import { type Intention, intend, intendAs } from './intention.ts';
 import { type OwnedFacts, population } from './population.ts';
-import { bothFacts, mapFact, readList, readObject } from './reads.ts';
+import { bothFacts, mapFact, readAround, readObject } from './reads.ts';
 import { gatherRecords } from './records.ts';
 import { gatherSurroundings } from './surroundings.ts';
 import { readPods, readSelected, readWorkload, walkOwners } from './workloads.ts';
@@ -155,14 +155,20 @@ const gatherPopulation = async (
   );
 };
 
+/** A list that decisions share is parsed once. */
+const parsedLists = new WeakMap<readonly unknown[], readonly HealingPolicy[]>();
+
 /** Lists the policies of the namespace. One that does not hold together never acts. */
 const gatherPolicies = async (
   ports: ExecutionPorts,
   namespace: string,
 ): Promise<Fact<readonly HealingPolicy[]>> =>
-  mapFact(await readList(ports, { ...POLICIES, namespace }), (items) =>
-    items.map(parseHealingPolicy).filter((policy) => policy !== null),
-  );
+  mapFact(await readAround(ports, { ...POLICIES, namespace }), (items) => {
+    const policies =
+      parsedLists.get(items) ?? items.map(parseHealingPolicy).filter((policy) => policy !== null);
+    parsedLists.set(items, policies);
+    return policies;
+  });
 
 /** Lists other policies that target the workload and may act on it. */
 const gatherRivals = async (

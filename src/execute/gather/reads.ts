@@ -9,6 +9,8 @@ import { listAt } from '../../objects/raw-json.ts';
 export interface ReadPorts {
   readonly cluster: ClusterPort;
   readonly clock: Pick<Clock, 'wallMs'>;
+  /** Without it every list is read anew. */
+  readonly longLists?: { read(place: Place): Promise<Fact<readonly unknown[]>> };
 }
 
 /** Where something is read, without the verb. */
@@ -41,6 +43,10 @@ export const readList = async (
   if (reply.kind !== 'ok') return unknown(`${source}: ${failure(reply)}`);
   return known(listAt(reply.body, 'items'), ports.clock.wallMs(), source);
 };
+
+/** Reads a list of what is around a target: a long one may be a few seconds old. */
+export const readAround: typeof readList = (ports, place) =>
+  ports.longLists?.read(place) ?? readList(ports, place);
 
 /** Computes one fact from another; an unknown one stays what it is. */
 export const mapFact = <T, U>(fact: Fact<T>, compute: (value: T) => U): Fact<U> =>

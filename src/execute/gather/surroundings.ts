@@ -7,7 +7,7 @@ import {
   selectingNetworkPolicy,
   selectingService,
 } from '../../objects/selecting-facts.ts';
-import { type Place, type ReadPorts, readList, readObject } from './reads.ts';
+import { type Place, type ReadPorts, readAround, readObject } from './reads.ts';
 
 const COLLECTIONS = [
   { place: { group: '', version: 'v1', resource: 'services' }, read: selectingService },
@@ -30,7 +30,7 @@ export const gatherSurroundings = async (
     ...{ group: '', version: 'v1', resource: 'persistentvolumeclaims', namespace, name },
   });
   const [lists, volumes] = await Promise.all([
-    Promise.all(COLLECTIONS.map(({ place }) => readList(ports, { ...place, namespace }))),
+    Promise.all(COLLECTIONS.map(({ place }) => readAround(ports, { ...place, namespace }))),
     Promise.all(claims.map((name) => readObject(ports, claimPlace(name)))),
   ]);
   for (const fact of [...lists, ...volumes]) if (fact.kind === 'unknown') return fact;

@@ -85,7 +85,8 @@ export const decisionTimes = async (
       const why = await reasons(cluster, crowd.namespace);
       progress(`only ${times.length} of ${leaks} were acted on in time:\n${why}`);
     });
-  if (times.length === 0) return;
+  // One that was never acted on counts as the longest wait.
+  times = Array.from({ length: leaks }, (_, index) => times[index] ?? PATIENCE_MS / 1_000);
   const row = { unit: 's', better: 'lower' } as const;
   add({ ...row, id: 'scale.evidence-to-call-p50', value: quantileOf(times, 0.5), goal: 1 });
   add({ ...row, id: 'scale.evidence-to-call-p99', value: quantileOf(times, 0.99), goal: 3 });
