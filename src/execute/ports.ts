@@ -19,8 +19,8 @@ import type { PodFacts } from '../domain/healing.ts';
 import type { Charge } from '../domain/scaling.ts';
 import type { Verdict } from '../domain/verdict.ts';
 import type { ResourceMetrics } from '../knowledge/resource-metrics.ts';
-import type { LongLists } from './gather/long-lists.ts';
 import type { Preconditions } from './action.ts';
+import type { LongLists } from './gather/long-lists.ts';
 
 /** The pure decisions of `plan`, handed in because `execute` must not import it. */
 interface Judge {

@@ -171,7 +171,7 @@ const contextOf = (contexts: readonly Fields[], name: string): Fields => {
  */
 export async function kubeconfigEndpoint(settings: KubeconfigSettings = {}): Promise<Endpoint> {
   const files = await readFiles(settings);
-  const { KubeConfig } = await import('./client-node.ts');
+  const { emptyKubeConfig } = await import('./client-node.ts');
   const merged = mergeKubeconfigs(files);
   const name = settings.context ?? merged.currentContext;
   const context = contextOf(merged.contexts, name);
@@ -185,7 +185,7 @@ export async function kubeconfigEndpoint(settings: KubeconfigSettings = {}): Pro
     users: [{ name: context['user'], user: await withExecInfo(user, place) }],
   });
   const load = (): InstanceType<typeof KubeConfig> => {
-    const config = new KubeConfig();
+    const config = emptyKubeConfig();
     config.loadFromString(text);
     return config;
   };
