@@ -184,12 +184,12 @@ export async function kubeconfigEndpoint(settings: KubeconfigSettings = {}): Pro
     clusters: [{ name: context['cluster'], cluster: place }],
     users: [{ name: context['user'], user: await withExecInfo(user, place) }],
   });
-  const load = (): InstanceType<typeof KubeConfig> => {
+  const load = (): ReturnType<typeof emptyKubeConfig> => {
     const config = emptyKubeConfig();
     config.loadFromString(text);
     return config;
   };
-  const cluster = ((): ReturnType<InstanceType<typeof KubeConfig>['getCurrentCluster']> => {
+  const cluster = ((): ReturnType<ReturnType<typeof emptyKubeConfig>['getCurrentCluster']> => {
     try {
       return load().getCurrentCluster();
     } catch (cause) {

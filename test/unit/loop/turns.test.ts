@@ -122,6 +122,8 @@ const healing = (leaks: readonly string[]) => {
       metadata: { creationTimestamp: createdAt },
       spec: {
         incidentRef: { name: incidentOf(pod) },
+        workload: { uid: 'another' },
+        action: { restart: {} },
         policyRef: { uid: partsOf(leaks.find((each) => each.endsWith(pod)) ?? '').policy },
       },
       status: { phase },
