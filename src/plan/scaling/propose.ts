@@ -70,7 +70,10 @@ const explain = (
   const need = `${present} requests a second${rise} need ${asked.expected > max ? `more than ${max}` : asked.expected} replicas`;
   switch (by) {
     case 'expected demand':
-      return { reason: 'DemandExpected', message: `${need}, ${asked.upper} with the margin` };
+      return {
+        reason: 'DemandExpected',
+        message: asked.upper > asked.expected ? `${need}, ${asked.upper} with the margin` : need,
+      };
     case 'fallen demand':
       return { reason: 'DemandFallen', message: `${need}, and at most ${asked.recent} of late` };
     case 'window not over':
