@@ -33,9 +33,10 @@ export const doctor: Subcommand = {
     const { checks } = await import('../doctor/index.ts');
     const patient = { cluster, operator, program: asked.program };
     const found = (await Promise.all(checks.map((check) => look(check, patient)))).flat();
+    const states = new Set(found.map(({ state }) => state));
     return {
       data: found,
-      code: found.some(({ state }) => state === 'problem') ? EXIT.finding : EXIT.fine,
+      code: states.has('problem') || !states.has('fine') ? EXIT.finding : EXIT.fine,
       print: (page) => {
         for (const { state, says, mend = [] } of found) {
           page.beside(2, [SIGNS[state]], says);

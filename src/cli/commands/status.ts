@@ -118,6 +118,7 @@ export const status: Subcommand = {
     const missing = [policies, actions, incidents].map((each) => each.missing).filter(Boolean);
     const needsPerson =
       actions.items.length > 0 ||
+      missing.length > 0 ||
       all.some((each) => textAt(conditionOf(each, 'Scaling'), 'reason') === 'NotApproved') ||
       all.some((each) =>
         ['NotApproved', 'NoMajority'].includes(
@@ -132,6 +133,9 @@ export const status: Subcommand = {
       print: (page) => {
         const sentence = operatorSentence(operator, place);
         page.line(operator.leader === '' ? { bad: sentence } : sentence);
+        if (operator.leader === '' && operator.missing === '') {
+          page.line(`To see what is missing: ${asked.program} doctor`);
+        }
         for (const { name, by } of frozen) {
           page.line({
             warn: `${name === place ? 'everything is' : `namespace ${name} is`} paused by ${by}`,
@@ -158,7 +162,7 @@ export const status: Subcommand = {
           ['NAMESPACE', 'NAME', 'MODE', 'LAST ACTION', 'STATE'],
           all.map(policyRow),
         );
-        if (all.length === 0) {
+        if (all.length === 0 && policies.missing === '') {
           const { program, allNamespaces } = asked;
           page.line(
             allNamespaces

@@ -89,6 +89,13 @@ describe('status of policies', () => {
     expect(await told(closed, { action: 'scale', state: 'Open' })).toContain('at work');
   });
 
+  it('does not take policies that it may not read for none', async () => {
+    const refusal = { path: /\/healingpolicies$/, code: 403, message: 'they are forbidden' };
+    const { out } = await say(new CannedTransport([policy], [refusal]), ['status', '-A']);
+    expect(out).toContain('Not read: ');
+    expect(out).not.toContain('no policies');
+  });
+
   it('tells an empty namespace from one that is not there', async () => {
     const transport = new CannedTransport([named('namespaces', 'default')]);
     const { out } = await say(transport, ['status']);

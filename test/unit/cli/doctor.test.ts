@@ -82,12 +82,12 @@ describe('doctor', () => {
     expect(out).not.toContain('the clock of node');
   });
 
-  it('calls unknown what it may not look at, and ends with 0 when that is all', async () => {
+  it('calls unknown what it may not look at, and ends with 1 when that is everything', async () => {
     const message = 'User "eve" cannot do that';
     const transport = new CannedTransport([], [{ path: /./, code: 403, message }]);
     const { code, out } = await say(transport, ['doctor', '-o', 'json']);
     const found = JSON.parse(out) as readonly { readonly state: string }[];
     expect(new Set(found.map(({ state }) => state))).toEqual(new Set(['unknown']));
-    expect(code).toBe(0);
+    expect(code).toBe(1);
   });
 });
