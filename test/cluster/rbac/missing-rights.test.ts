@@ -38,7 +38,9 @@ import {
 const MIB = 2 ** 20;
 const LEAK_BYTES_PER_MS = (2.5 * MIB) / 1000;
 /** How long the requests of an operator that reported are counted, in ms. */
-const WATCHED_MS = ofLength(10_000, 60_000);
+const WATCHED_MS = ofLength(10_000, 30_000);
+/** Operators that lack something and run at a time: other tests share the machine. */
+const AT_A_TIME = 8;
 /** Most refused requests per second that are no spin. */
 const MAX_DENIED_PER_SECOND = 2;
 /** Most requests per second of any kind. */
@@ -118,6 +120,23 @@ const spreadInvariant = (namespace: string) => ({
   spec: { target: { kind: 'Deployment', selector: {} }, noSingleNode: {}, onUnknown: 'Allow' },
 });
 
+/** Only for a rule that is bound to them are these kinds read. */
+const boundInvariant = (namespace: string) => ({
+  ...spreadInvariant(namespace),
+  metadata: { name: 'bound', namespace },
+  spec: {
+    target: { kind: 'Deployment', selector: {} },
+    onUnknown: 'Allow',
+    cel: {
+      expression: 'agents.size() + scalers.size() > 0',
+      bindings: [
+        { name: 'agents', kind: 'DaemonSet', selector: {} },
+        { name: 'scalers', kind: 'HorizontalPodAutoscaler', selector: {} },
+      ],
+    },
+  },
+});
+
 /** Logs every answered request of the operators, reads included, and the evictions of all. */
 const AUDIT_POLICY = {
   apiVersion: 'audit.k8s.io/v1',
@@ -178,6 +197,7 @@ beforeAll(async () => {
       webWithVolume(shop(index)),
       fastPolicy(shop(index)),
       spreadInvariant(shop(index)),
+      boundInvariant(shop(index)),
     ]),
   );
   await podsReady(
@@ -185,10 +205,6 @@ beforeAll(async () => {
     cases.map(({ index }) => shop(index)),
     3,
   );
-  for (const { index } of cases) {
-    const [first] = await podsOf(cluster, shop(index));
-    leakSince.set(first?.metadata.uid ?? '', Date.now());
-  }
   memory = modelMemory(
     cluster,
     cases.map(({ index }) => ({
@@ -200,15 +216,18 @@ beforeAll(async () => {
   );
   await registerMetricsApi(cluster, memory.metrics);
   const main = await bundleOperator(cluster);
-  // Two at a time: other tests share the machine, and all at once would leave them nothing.
-  const waiting = cases.values();
-  const startAll = async (): Promise<void> => {
-    for (const { index } of waiting) operators.set(index, await startOperator(main, index));
+  const begin = async (index: number): Promise<void> => {
+    operators.set(index, await startOperator(main, index));
+    // Not sooner: no leak is found in a pod that is above its limit already.
+    const [first] = await podsOf(cluster, shop(index));
+    leakSince.set(first?.metadata.uid ?? '', Date.now());
   };
-  await Promise.all([startAll(), startAll()]);
-  // All at once: the tests below only look at what was seen.
+  await begin(0);
+  // The tests below only look at what was seen.
   for (const { each, without } of lacking) {
-    const observation = observe(each, without);
+    const observation = Promise.allSettled([observations.get(each.index - AT_A_TIME)])
+      .then(() => begin(each.index))
+      .then(() => observe(each, without));
     observation.catch(() => undefined);
     observations.set(each.index, observation);
   }
