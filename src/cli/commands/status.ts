@@ -6,8 +6,8 @@ import { EXIT } from '../exit.ts';
 import { holders } from '../hold.ts';
 import { KINDS } from '../kinds.ts';
 import { DEFAULT_PLACE } from '../operator-pages.ts';
-import { operatorSentence, operatorState } from '../operator-state.ts';
-import type { Span } from '../page.ts';
+import { type OperatorState, operatorSentence, operatorState } from '../operator-state.ts';
+import type { Page, Span } from '../page.ts';
 import type { Subcommand } from '../subcommand.ts';
 import { actionOf } from '../why/our-deeds.ts';
 
@@ -78,6 +78,14 @@ const incidentRow = (incident: KubeObject): readonly Span[] => [
   textAt(incident, 'status', 'message') || textAt(incident, 'status', 'cause', 'summary'),
 ];
 
+const printOperator = (page: Page, state: OperatorState, place: string, program: string): void => {
+  const sentence = operatorSentence(state, place);
+  page.line(state.leader === '' ? { bad: sentence } : sentence);
+  if (state.leader === '' && state.missing === '') {
+    page.line(`To see what is missing: ${program} doctor`);
+  }
+};
+
 /** Tells how things stand. */
 export const status: Subcommand = {
   name: 'status',
@@ -131,11 +139,7 @@ export const status: Subcommand = {
       data: { operator, frozen, waiting: actions.items, incidents: open, policies: all, missing },
       code: needsPerson ? EXIT.finding : EXIT.fine,
       print: (page) => {
-        const sentence = operatorSentence(operator, place);
-        page.line(operator.leader === '' ? { bad: sentence } : sentence);
-        if (operator.leader === '' && operator.missing === '') {
-          page.line(`To see what is missing: ${asked.program} doctor`);
-        }
+        printOperator(page, operator, place, asked.program);
         for (const { name, by } of frozen) {
           page.line({
             warn: `${name === place ? 'everything is' : `namespace ${name} is`} paused by ${by}`,
