@@ -43,6 +43,7 @@ import {
 } from '../rig/leaking-programs/witness.ts';
 import { apply, namespaceObject, podsReady } from '../rig/operator/objects.ts';
 import { reasonToSkipRealNode } from '../rig/real-node/requirements.ts';
+import { playResize, type Resized } from './resized.ts';
 
 const skip = await reasonToSkipRealNode();
 if (skip !== undefined) console.warn(skip);
@@ -136,6 +137,7 @@ describe.skipIf(skip !== undefined)('ten lines for a namespace full of leaks', (
   let podsBefore: readonly SeenPod[] = [];
   let pods: readonly SeenPod[] = [];
   let records: readonly SeenAction[] = [];
+  let resized: Resized;
   let audit: readonly AuditEvent[] = [];
 
   const list = async <T>(path: string): Promise<readonly T[]> => {
@@ -266,8 +268,7 @@ describe.skipIf(skip !== undefined)('ten lines for a namespace full of leaks', (
     podsBefore = await readPods();
     try {
       await drive();
-      await goLive();
-      await live();
+      [resized] = await Promise.all([playResize(stage, PACE), goLive().then(live)]);
       covered = (await readPolicy()).status?.telemetry ?? [];
     } catch (error) {
       await tellWhy();
@@ -331,6 +332,14 @@ describe.skipIf(skip !== undefined)('ten lines for a namespace full of leaks', (
       ).toHaveLength(LIVES);
     }
     expect(deletedPods(audit, SHOP)).toEqual([]);
+  });
+
+  it('lets a pod whose restart has to wait outgrow its limit, by a resize in place', () => {
+    expect(resized).toMatchObject({
+      container: { restartCount: 0, resources: { limits: { memory: '192Mi' } } },
+      message: expect.stringContaining('from 128Mi to 192Mi without a restart'),
+      lostRequests: [],
+    });
   });
 
   it('touches no healthy neighbour', () => {
