@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
+
 import { BaseSequencer, type TestSpecification } from 'vitest/node';
+import { IS_LONG } from './length.ts';
 
 /** Files that take more than a minute, in the order in which they begin. One that begins last keeps a core idle. */
 const LONGEST: readonly string[] = [
@@ -25,6 +27,8 @@ const LONGEST: readonly string[] = [
 /** The place of a file in its group: a small number comes early. */
 const placeOf = ({ moduleId, project }: TestSpecification): number => {
   const found = LONGEST.findIndex((name) => moduleId.endsWith(name));
+  // At full length the first takes as long as all that share a worker.
+  if (IS_LONG && found === 0) return -1;
   const place = found === -1 ? LONGEST.length : found;
   // Files that share a worker follow each other, or the worker is started anew. They are the longer ones.
   return project.config.isolate ? LONGEST.length + 1 + place : place;

@@ -50,7 +50,9 @@ const reconcile = async (
     incident,
     ...parts.decisions.about(incident),
     actions: (parts.actions.get(name) ?? []).toSorted(
-      (a, b) => a.spec.step.attempt - b.spec.step.attempt,
+      (a, b) =>
+        Date.parse(a.metadata.creationTimestamp) - Date.parse(b.metadata.creationTimestamp) ||
+        a.spec.step.attempt - b.spec.step.attempt,
     ),
     subjectGone: state.pod(subject.pod.uid) === undefined,
     nowMs: clock.wallMs(),

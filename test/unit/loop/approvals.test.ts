@@ -33,7 +33,12 @@ const sent = async (
   };
   const ports = {
     ...{ clock, log: silentLog },
-    state: { holds: () => [], approvals: () => [approval], actions: () => records },
+    state: {
+      holds: () => [],
+      groups: () => [],
+      approvals: () => [approval],
+      actions: () => records,
+    },
     cluster: {
       send: async (request: ApiRequest) => {
         requests.push(request);

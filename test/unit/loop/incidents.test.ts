@@ -16,8 +16,21 @@ const incident = (index: number) => ({
   },
 });
 
+/** Attempts of rehearsals and of deeds are counted apart. */
+const record = (mode: string, attempt: number, minute: number, phase: string) => ({
+  metadata: { name: `r${minute}`, creationTimestamp: `2026-03-01T11:0${minute}:00Z` },
+  spec: {
+    mode,
+    step: { attempt },
+    incidentRef: { name: 'i9' },
+    action: { restart: {} },
+    target: {},
+  },
+  status: { phase },
+});
+
 describe('reconcileIncidents', () => {
-  it('reads the records of a namespace once a round, however many incidents are open', async () => {
+  it('reads the records of a namespace once a round, however many incidents are open, and goes by the newest', async () => {
     const reads = { actions: 0 };
     const written: unknown[] = [];
     const ports = {
@@ -27,7 +40,7 @@ describe('reconcileIncidents', () => {
         pod: (uid: string) => (uid === 'pod-7' ? {} : undefined),
         actions: () => {
           reads.actions += 1;
-          return [];
+          return [record('DryRun', 2, 1, 'Simulated'), record('Auto', 1, 2, 'Succeeded')];
         },
       },
       cluster: {
@@ -47,5 +60,6 @@ describe('reconcileIncidents', () => {
     expect(written).toHaveLength(100);
     expect(written).toContainEqual(['i7', 'Detected']);
     expect(written).toContainEqual(['i8', 'SubjectGone']);
+    expect(written).toContainEqual(['i9', 'Effective']);
   });
 });

@@ -121,7 +121,12 @@ export const startReceiverThread = async (
   });
   const send = (command: ReceiverCommand, transfer: MessagePort[] = []) =>
     worker.postMessage(command, transfer);
-  const overdue = setTimeout(() => void worker.terminate(), START_TIMEOUT_MS);
+  const overdue = setTimeout(() => {
+    death = new Error(
+      `the receiver thread did not start within ${START_TIMEOUT_MS / 1_000}s: does the process get any CPU?`,
+    );
+    void worker.terminate();
+  }, START_TIMEOUT_MS);
   const ports = await started.promise.finally(() => clearTimeout(overdue));
   return {
     ...ports,
