@@ -114,8 +114,9 @@ describe('examples/collector', () => {
   });
   afterAll(() => cluster?.stop());
 
-  it('holds what is tested here, and what the scenario with a kubelet tests', () => {
+  it('holds what is tested here, and what needs a kubelet', () => {
     expect(readdirSync(EXAMPLES).toSorted()).toEqual([
+      'etcd-pods.yaml',
       'etcd.yaml',
       'gateway.yaml',
       'kubeletstats-daemonset.yaml',

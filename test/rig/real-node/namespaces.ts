@@ -37,7 +37,8 @@ const kubeletSysctls = {
   'kernel.keys.root_maxbytes': '25000000',
 } as const;
 
-const ip = async (...args: readonly string[]): Promise<void> => {
+/** Runs `ip`; throws with its words when it fails. */
+export const ip = async (...args: readonly string[]): Promise<void> => {
   const { code, stderr } = await runCommand('ip', args);
   if (code !== 0) throw new Error(`\`ip ${args.join(' ')}\` failed: ${stderr.trim()}`);
 };
@@ -47,7 +48,6 @@ const ip = async (...args: readonly string[]): Promise<void> => {
  * in it can leave through the machine's own interfaces.
  */
 const createNetwork = async ({ netns, plan }: ClaimedRun): Promise<void> => {
-  await ip('netns', 'add', netns);
   await ip('link', 'add', plan.hostLink, 'type', 'veth', 'peer', 'name', 'eth0', 'netns', netns);
   await ip('address', 'add', `${plan.hostIp}/30`, 'dev', plan.hostLink);
   await ip('link', 'set', plan.hostLink, 'up');
@@ -80,6 +80,8 @@ export interface NamespaceOptions {
   readonly run: ClaimedRun;
   readonly layout: CgroupLayout;
   readonly nodeName: string;
+  /** Gives the new network namespace its link; by default one to the machine. */
+  readonly connect?: (run: ClaimedRun) => Promise<void>;
 }
 
 /** Configures a program that runs inside a node. */
@@ -107,11 +109,12 @@ export class NodeNamespaces {
 
   /** Makes the namespaces and waits until they can be entered. On failure all is removed again. */
   static async create(options: NamespaceOptions): Promise<NodeNamespaces> {
-    const { run, layout } = options;
+    const { run, layout, connect = createNetwork } = options;
     try {
       await createScratch(run.scratch);
       await createNodeGroup(layout, run.netns);
-      await createNetwork(run);
+      await ip('netns', 'add', run.netns);
+      await connect(run);
       const namespaces = new NodeNamespaces(run, startKeeper(options));
       await settleNodeGroup(layout, run.netns, await namespaces.#waitUntilReady());
       return namespaces;

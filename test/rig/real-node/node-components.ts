@@ -159,7 +159,7 @@ export const startContainerd = async (site: NodeSite): Promise<Component> => {
 
 /**
  * Writes a kubeconfig for a program on the node: a user with groups, by certificate. Files of the
- * node are called `node-...`, since the control plane keeps its own in the same folder.
+ * node bear its name, since the control plane and other nodes keep theirs in the same folder.
  */
 const kubeconfigInside = async (
   site: JoinedSite,
@@ -168,8 +168,12 @@ const kubeconfigInside = async (
   organizations: readonly string[] = [],
 ): Promise<string> => {
   const { pki, dir, caFile, serverInside } = site.controlPlane;
-  const credentials = await pki.issue({ name: `node-${name}`, commonName, organizations });
-  const path = join(dir, `node-${name}.kubeconfig`);
+  const credentials = await pki.issue({
+    name: `${site.nodeName}-${name}`,
+    commonName,
+    organizations,
+  });
+  const path = join(dir, `${site.nodeName}-${name}.kubeconfig`);
   return writeKubeconfig(path, { server: serverInside, caFile, credentials });
 };
 
@@ -190,7 +194,7 @@ export const startKubelet = async (
     ]),
     configFile: join(scratch, 'kubelet.json'),
     serving: await pki.issue({
-      name: 'node-kubelet-serving',
+      name: `${nodeName}-kubelet-serving`,
       commonName: `system:node:${nodeName}`,
       addresses: [nodeName, plan.nodeIp],
     }),

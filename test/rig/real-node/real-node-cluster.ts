@@ -61,6 +61,8 @@ export interface ExecOptions {
 /** Controls a running cluster with a real node. */
 export interface RealNodeCluster extends Omit<ControlPlane, 'component' | 'timings'> {
   readonly nodeName: string;
+  /** Decides all its addresses: see `planOf`. */
+  readonly slot: number;
   /** Address of the node, where the API server listens too. */
   readonly nodeIp: string;
   /** This machine's address on the link to the node: pods reach a server of the test there. */

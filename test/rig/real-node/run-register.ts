@@ -57,7 +57,7 @@ export interface FoundRun {
 /** Lists the runs in the register. */
 export const listRuns = async (): Promise<readonly FoundRun[]> => {
   const slots = (await readdir(registerFolder).catch(() => [])).filter((file) =>
-    /^\d+$/.test(file),
+    /^(\d+$|worker-)/.test(file),
   );
   const runs = await Promise.all(
     slots.map(async (slot) => {
@@ -108,6 +108,31 @@ const yieldToNamesake = async (register: string, name: string, slot: number): Pr
   throw new Error(`node ${name} is already run by process ${rival.ownerPid}`);
 };
 
+const writeDraft = async (entry: RunEntry, link: string): Promise<string> => {
+  const draft = join(registerFolder, `.draft-${process.pid}-${entry.name}`);
+  await mkdir(draft, { recursive: true });
+  const files = {
+    name: entry.name,
+    owner: (await identityOf(process.pid)) ?? '',
+    netns: entry.netns,
+    link,
+    cgroups: entry.group.roots.join('\n'),
+    programs: entry.group.programs.join('\n'),
+    scratch: entry.scratch,
+  };
+  for (const [file, text] of Object.entries(files)) {
+    await writeFile(join(draft, file), `${text}\n`);
+  }
+  return draft;
+};
+
+/** Registers a further node of a cluster. It takes no slot, and has no link on the machine. */
+export const claimWorker = async (entry: RunEntry, plan: AddressPlan): Promise<ClaimedRun> => {
+  const register = join(registerFolder, `worker-${entry.name}`);
+  await rename(await writeDraft(entry, ''), register);
+  return { ...entry, plan, register };
+};
+
 /**
  * Takes the first free slot for a run. Throws when a living process has a run of this name, when
  * all slots are taken, or when the machine's own routes leave none; the message says which.
@@ -119,7 +144,6 @@ export const claimRun = async (entry: RunEntry): Promise<ClaimedRun> => {
   }
   const routes = await routesOfMachine();
   const reasons: string[] = [];
-  const draft = join(registerFolder, `.draft-${process.pid}-${entry.name}`);
   for (let slot = 0; slot < SLOTS; slot += 1) {
     const plan = planOf(slot);
     const collision = collidingRoute(plan, routes);
@@ -127,19 +151,7 @@ export const claimRun = async (entry: RunEntry): Promise<ClaimedRun> => {
       reasons.push(`slot ${slot}: the machine has a route to ${collision}`);
       continue;
     }
-    await mkdir(draft, { recursive: true });
-    const files = {
-      name: entry.name,
-      owner: (await identityOf(process.pid)) ?? '',
-      netns: entry.netns,
-      link: plan.hostLink,
-      cgroups: entry.group.roots.join('\n'),
-      programs: entry.group.programs.join('\n'),
-      scratch: entry.scratch,
-    };
-    for (const [file, text] of Object.entries(files)) {
-      await writeFile(join(draft, file), `${text}\n`);
-    }
+    const draft = await writeDraft(entry, plan.hostLink);
     const register = join(registerFolder, String(slot));
     try {
       await rename(draft, register);

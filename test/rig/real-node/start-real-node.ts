@@ -56,18 +56,20 @@ const newName = (): string => {
   return `${process.pid}-${runs}`;
 };
 
-const prepareNamespaces = async (name: string, nodeName: string, onProgress: Progress) => {
-  for (const dead of await removeDeadRuns()) onProgress(`removed what node ${dead} left behind`);
+/** Names what a node with this name makes on the machine. */
+export const placesOf = async (name: string) => {
   const layout = await thisCgroupLayout();
   if (layout === undefined) throw new ToolchainError('no control groups are mounted');
   // The network namespace and the control group bear the same name.
   const netns = `homeostat-${name}`;
-  const run = await claimRun({
-    name,
-    netns,
-    group: nodeGroup(layout, netns),
-    scratch: join(tmpdir(), 'homeostat-real-node', name),
-  });
+  const scratch = join(tmpdir(), 'homeostat-real-node', name);
+  return { layout, entry: { name, netns, group: nodeGroup(layout, netns), scratch } };
+};
+
+const prepareNamespaces = async (name: string, nodeName: string, onProgress: Progress) => {
+  for (const dead of await removeDeadRuns()) onProgress(`removed what node ${dead} left behind`);
+  const { layout, entry } = await placesOf(name);
+  const run = await claimRun(entry);
   return { run, namespaces: await NodeNamespaces.create({ run, layout, nodeName }) };
 };
 
@@ -109,7 +111,7 @@ interface NodeCondition {
 }
 
 /** Throws with the node's own reason and the end of the kubelet's log, which is gone after that. */
-const waitUntilReady = async (
+export const waitUntilReady = async (
   controlPlane: ControlPlane,
   nodeName: string,
   kubelet: Component,
@@ -301,7 +303,8 @@ const dnsAddress = (
   return kubeProxy ? plan.dnsServiceIp : plan.nodeIp;
 };
 
-const runInside = (
+/** Runs a program in all namespaces of a node to its end. */
+export const runInside = (
   namespaces: NodeNamespaces,
   argv: readonly string[],
   options: ExecOptions,
@@ -329,7 +332,7 @@ const clusterOf = (
   return {
     ...controlPlane,
     ...{ nodeName, nodeIp: plan.nodeIp, hostIp: plan.hostIp, dnsIp: site.dnsIp },
-    ...{ serviceCidr: plan.serviceCidr, podCidr: plan.podCidr },
+    ...{ slot: plan.slot, serviceCidr: plan.serviceCidr, podCidr: plan.podCidr },
     ...{ namespacePid: namespaces.pid, netnsName: namespaces.netns },
     timings: { ...controlPlane.timings, ...times },
     component: (name) =>
