@@ -6,6 +6,7 @@ import type { PeerSample } from '../domain/group-standing.ts';
 import type { Answer, CommitProof, Membership, MemberView } from '../domain/quorum.ts';
 import type { Sight, Voter } from '../theory/quorum/classify.ts';
 import { Matrix, type Report } from '../theory/quorum/matrix.ts';
+import { checkedByTraffic } from './quorum-traffic.ts';
 
 /** One member's metrics are not enough to act on; those of both ends are, or a confirmed read. */
 const METRIC_WEIGHT = 2;
@@ -110,12 +111,25 @@ export const sightOf = (
   );
   const leader = leaderOf(serving, names);
   const at = (atMs: UnixMs) => ({ atMs, untilMs: atMs + EXPIRY_MS });
-  const told = samples.flatMap(({ podUid, local, remote, isUp, timeMs }): Report[] => {
+  const voters = [...names.values()]
+    .toSorted()
+    .map((name) => ({ name, state: stateOf(probes.find((each) => each.name === name)) }));
+  const words = samples.flatMap(({ podUid, local, remote, ...said }) => {
     const [from, to] = [names.get(local), names.get(remote)];
     const isOwn = probes.some((each) => each.podUid === podUid && each.name === from);
     if (!isOwn || from === undefined || to === undefined || from === to) return [];
-    return [{ reporter: from, from, to, isUp, weight: METRIC_WEIGHT, ...at(timeMs) }];
+    return [{ from, to, ...said }];
   });
+  const told = checkedByTraffic(words, { voters, leader }).map(
+    ({ from, to, isUp, timeMs }): Report => ({
+      reporter: from,
+      from,
+      to,
+      isUp,
+      weight: METRIC_WEIGHT,
+      ...at(timeMs),
+    }),
+  );
   // A follower has a read confirmed by asking the leader.
   const proven = serving.flatMap(({ name: from }): Report[] =>
     leader === null || leader.name === from
@@ -131,8 +145,5 @@ export const sightOf = (
           },
         ],
   );
-  const voters = [...names.values()]
-    .toSorted()
-    .map((name) => ({ name, state: stateOf(probes.find((each) => each.name === name)) }));
   return { voters, leader, membership, doubt, matrix: new Matrix([...told, ...proven], nowMs) };
 };

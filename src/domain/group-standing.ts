@@ -9,6 +9,8 @@ export interface PeerSample {
   readonly remote: string;
   readonly isUp: boolean;
   readonly timeMs: UnixMs;
+  /** Between which two scrapes the peer's last message came; `null`: none has. Absent: messages are not counted. */
+  readonly heard?: { readonly fromMs: UnixMs; readonly toMs: UnixMs } | null;
 }
 
 /** How a group stands. Members go by the names of their pods. */

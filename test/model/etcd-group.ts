@@ -54,6 +54,11 @@ export class EtcdGroup {
     return this.#reaches(a, b, a * b === 0 ? 4_000 : 6_000);
   }
 
+  /** Whether messages of `b` arrive at `a`. Two followers have nothing to say to each other. */
+  hears(a: number, b: number): boolean {
+    return this.#reaches(a, b) && (a === this.leader || b === this.leader || !this.#follows(b));
+  }
+
   elect(): void {
     const next = this.members.find((each) => this.#hasMajority(each));
     if (!this.#hasMajority(this.leader) && next !== undefined) this.#handTo(next);

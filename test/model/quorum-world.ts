@@ -34,6 +34,8 @@ export class QuorumWorld {
   faults: FaultPlan = () => null;
   /** What the metrics of a member say of a peer; `null`: nothing. */
   tell = (a: number, b: number): boolean | null => this.etcd.believes(a, b);
+  /** Whether the metrics also count what arrives from each peer. */
+  countsBytes = false;
   skewMs = 0;
   scrapeSeconds = 1;
   /** Memory of the first member, by the seconds that have passed; `null`: nobody tells. */
@@ -169,7 +171,20 @@ export class QuorumWorld {
         sender: '',
         instance: '',
       } as const;
-      return isUp === null ? [] : [{ kind: 'level', series, timeMs, value: Number(isUp) }];
+      if (isUp === null) return [];
+      const gauge: MetricPoint = { kind: 'level', series, timeMs, value: Number(isUp) };
+      const bytes: MetricPoint = {
+        kind: 'increment',
+        series: {
+          ...series,
+          quantity: 'etcd_network_peer_received_bytes_total',
+          attributes: [['From', idOf(peer)]],
+        },
+        fromMs: null,
+        timeMs,
+        value: Number(this.etcd.hears(member, peer)),
+      };
+      return this.countsBytes ? [gauge, bytes] : [gauge];
     });
   }
 

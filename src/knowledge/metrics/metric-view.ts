@@ -204,6 +204,12 @@ export class MetricView {
     }));
   }
 
+  /** Returns the newest time in which a counter that fits grew; `null`: none was seen to. */
+  lastGrowth(selector: Selector): Window | null {
+    const times = this.#matching(selector).flatMap(({ grew }) => grew ?? []);
+    return times.sort((left, right) => right.toMs - left.toMs)[0] ?? null;
+  }
+
   /** Returns the distributions of a window, as they are kept. */
   distributions(selector: Selector, window: Window): readonly Distribution[] {
     return this.#matching(selector).flatMap((series) => partsIn(series, window));

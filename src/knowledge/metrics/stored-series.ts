@@ -38,6 +38,8 @@ export class StoredSeries {
   readonly freshness = new Freshness();
   /** Of a counter whose sender leaves out what did not change: when that sender exported. */
   exports: SenderExports | undefined;
+  /** Of a counter: the newest time in which it grew, more exact than its buckets. */
+  grew: { readonly fromMs: UnixMs; readonly toMs: UnixMs } | undefined;
   readonly #spec: WindowSpec;
   readonly #speaker = new Speaker();
   readonly #covered = new CoveredTime();
@@ -161,7 +163,11 @@ export class StoredSeries {
     this.#counts ??= new CounterRing(this.#spec);
     if (!this.#counts.admits(point.timeMs)) return 'late';
     const spanMs = this.#span(point);
-    if (spanMs !== null) this.#counts.add(point.timeMs, point.value, spanMs);
+    if (spanMs === null) return 'accepted';
+    const { timeMs, value } = point;
+    this.#counts.add(timeMs, value, spanMs);
+    if (value > 0 && timeMs > (this.grew?.toMs ?? 0))
+      this.grew = { fromMs: timeMs - spanMs, toMs: timeMs };
     return 'accepted';
   }
 

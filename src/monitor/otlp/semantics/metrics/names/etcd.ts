@@ -21,6 +21,7 @@ export const ETCD: readonly Quantity[] = [
   level('etcd_network_active_peers', 'count'),
   increment('etcd_network_disconnected_peers_total', 'count', { attributes: PEERS }),
   increment('etcd_network_peer_sent_failures_total', 'count', { attributes: ['To'] }),
+  increment('etcd_network_peer_received_bytes_total', 'memory', { attributes: ['From'] }),
   increment('etcd_network_peer_received_failures_total', 'count', { attributes: ['From'] }),
   distribution('etcd_network_peer_round_trip_time_seconds', 'time', { attributes: ['To'] }),
   distribution('etcd_disk_wal_fsync_duration_seconds', 'time'),

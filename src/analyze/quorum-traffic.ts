@@ -1,0 +1,53 @@
+// SPDX-License-Identifier: Apache-2.0
+/**
+ * Where packets are dropped, etcd 3.7 goes on calling a peer active until a write to it fails, which takes a full
+ * buffer. So a link on which messages are due is up only while they arrive. They are due between the leader and every
+ * member, and from a member without a leader, which asks all others for their votes again and again.
+ */
+import type { PeerSample } from '../domain/group-standing.ts';
+import type { Sight } from '../theory/quorum/classify.ts';
+
+/** Five of etcd's usual heartbeats. */
+const HEARTBEAT_DUE_MS = 500;
+/** Votes are asked for within two election timeouts; this allows for timeouts up to 5 s. */
+const VOTE_DUE_MS = 12_000;
+
+/** What the member `from` says of its peer `to`. */
+export interface Word extends Pick<PeerSample, 'isUp' | 'timeMs' | 'heard'> {
+  readonly from: string;
+  readonly to: string;
+}
+
+const isQuiet = ({ heard, timeMs }: Word, dueMs: number): boolean =>
+  heard !== undefined && (heard === null || timeMs - heard.toMs > dueMs);
+
+/** Corrects the words by what has arrived. It never turns down into up. */
+export const checkedByTraffic = (
+  words: readonly Word[],
+  { voters, leader }: Pick<Sight, 'voters' | 'leader'>,
+): readonly Word[] => {
+  const states = new Map(voters.map(({ name, state }) => [name, state]));
+  const wordOf = (from: string | undefined, to: string) =>
+    words.find((each) => each.from === from && each.to === to);
+  const hasNoLeader = (name: string): boolean => {
+    if (states.get(name) !== 'Silent') return states.get(name) === 'Leaderless';
+    const ofLeader = wordOf(leader?.name, name);
+    return ofLeader !== undefined && isQuiet(ofLeader, HEARTBEAT_DUE_MS);
+  };
+  const dueMsOf = ({ from, to }: Word): number | null => {
+    if (from !== leader?.name && to !== leader?.name) return hasNoLeader(to) ? VOTE_DUE_MS : null;
+    // A confirmed read is newer than any scrape, which may be of the time before this leader.
+    return states.get(from === leader.name ? to : from) === 'Serving' ? null : HEARTBEAT_DUE_MS;
+  };
+  const isOverdue = (word: Word | undefined): boolean => {
+    const dueMs = word === undefined ? null : dueMsOf(word);
+    return word !== undefined && dueMs !== null && isQuiet(word, dueMs);
+  };
+  return words.flatMap((word) => {
+    if (!word.isUp || isOverdue(word)) return { ...word, isUp: false };
+    // This end expects nothing, so it cannot contradict the one that waits in vain.
+    if (dueMsOf(word) === null) return isOverdue(wordOf(word.to, word.from)) ? [] : word;
+    // The word is as old as the message: one from before a cut must not settle a verdict.
+    return { ...word, timeMs: word.heard?.fromMs ?? word.timeMs };
+  });
+};
