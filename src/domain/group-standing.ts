@@ -19,6 +19,8 @@ export interface GroupStanding {
   readonly text: string;
   /** Healthy, steadily and at the newest look. */
   readonly isCalm: boolean;
+  /** Missing: nobody is known to lead. */
+  readonly leader?: string | undefined;
   /** Empty: not known. */
   readonly voters: readonly string[];
   /** `null`: the operator cannot tell. */

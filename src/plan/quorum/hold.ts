@@ -15,8 +15,12 @@ export const holdOn = (
   states: readonly PredictedState[],
 ): string | null => {
   if (group === undefined) return null;
-  const { isCalm, text, voters } = group;
+  const { isCalm, text, voters, leader } = group;
   if (!isCalm) return `its pods are left alone until its quorum is Healthy; it is ${text}`;
+  // Followers say nothing to each other, so a cut between them shows only once they have to vote.
+  if (leader !== undefined && states.some((state) => readyAmong([leader], state) === 0)) {
+    return `${leader} leads, and nothing proves that the others could elect another: move the leader first (\`etcdctl move-leader\`)`;
+  }
   const quorum = quorumOf(voters.length);
   const fewest = Math.min(...states.map((state) => readyAmong(voters, state)));
   return fewest < quorum

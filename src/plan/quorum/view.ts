@@ -63,6 +63,7 @@ export const standingOf = (view: GroupView, nowMs: MonoMs): GroupStanding => {
   return {
     text: `${verdict} (${summary})`,
     isCalm: verdict === 'Healthy',
+    leader: sight.leader?.name,
     voters: sight.voters.map(({ name }) => name),
     serving: BLIND.includes(verdict) || sight.doubt !== null ? null : serving,
   };

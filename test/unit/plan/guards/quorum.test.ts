@@ -10,13 +10,14 @@ it('passes what is no group', () => {
 });
 
 it.each([
-  [3, true, 'Pass'],
-  [3, false, 'Refuse'],
-  [2, true, 'Refuse'],
-])('one of three pods goes, %i of them vote, calm is %s: %s', (size, isCalm, kind) => {
+  [3, true, 1, 'Pass'],
+  [3, true, 0, 'Refuse'],
+  [3, false, 1, 'Refuse'],
+  [2, true, 1, 'Refuse'],
+])('pod 0 of three goes, %i vote, calm is %s, pod %i leads: %s', (size, isCalm, leads, kind) => {
   const pods = podsOn('a', 'b', 'c');
   const voters = pods.slice(0, size).map(({ name }) => name);
-  const group = { text: '', isCalm, voters, serving: voters };
+  const group = { text: '', isCalm, voters, serving: voters, leader: voters[leads] };
   const gates = known({ specs: [], ...factsOf({ group }) }, NOW, 'test');
   const states = [pods, pods.slice(1), pods].map((each) => ({ pods: each, desiredReplicas: 3 }));
   expect(quorum.check({ ...valid, gates, predicted: known(states, NOW, 'test') }).kind).toBe(kind);
