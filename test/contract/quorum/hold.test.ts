@@ -4,7 +4,7 @@ import { HOLDS } from '../../../src/api/replica-hold.ts';
 import { calmWorld, ETCD, TARGET } from '../../model/quorum-world.ts';
 import { SLO } from '../../model/scaling-world.ts';
 
-it('holds the restart of another policy while a member is cut off, though all are Ready', async () => {
+it('holds the restart of another policy while a member is cut off, though all are Ready, and while its pod leads', async () => {
   const world = await calmWorld();
   world.addPolicy('leaks', {
     targets: [TARGET],
@@ -20,7 +20,12 @@ it('holds the restart of another policy while a member is cut off, though all ar
   });
   expect(world.foreignWrites).toEqual([]);
   world.etcd.heal();
-  await world.run(45);
+  await world.run(25);
+  expect(world.condition('HealingRefused', 'leaks')?.message).toContain('etcd-0 leads');
+  expect(world.foreignWrites).toEqual([]);
+  world.etcd.leader = 1;
+  world.etcd.term += 1n;
+  await world.run(35);
   expect(world.foreignWrites).toEqual(['etcd-0 eviction']);
 });
 
