@@ -27,6 +27,12 @@ export const askPeople = async (
   const admission = bothFacts(policy, binding, (policyRead, bindingRead) =>
     judgeAdmission(place, { policy: policyRead, binding: bindingRead }),
   );
+  const proven = admission.kind === 'known' ? admission.value : null;
+  if (proven?.kind === 'inForce' && ports.clock.wallMs() < proven.sinceMs) {
+    // Nobody is asked for an approval that would not count.
+    const problem = `no approval counts before ${new Date(proven.sinceMs).toISOString()}: the admission policy has just changed`;
+    return { kind: 'nothing', problem, isAskable: false };
+  }
   const readable = mapFact(approvals, (all) =>
     all.map(parseHealingApproval).filter((each) => each !== null),
   );

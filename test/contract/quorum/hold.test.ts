@@ -21,7 +21,9 @@ it('holds the restart of another policy while a member is cut off, though all ar
   expect(world.foreignWrites).toEqual([]);
   world.etcd.heal();
   await world.run(25);
-  expect(world.condition('HealingRefused', 'leaks')?.message).toContain('etcd-0 leads');
+  expect(world.condition('HealingRefused', 'leaks')).toMatchObject({
+    message: expect.stringContaining('etcd-0 leads'),
+  });
   expect(world.foreignWrites).toEqual([]);
   world.etcd.leader = 1;
   world.etcd.term += 1n;
