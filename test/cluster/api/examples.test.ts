@@ -42,6 +42,8 @@ beforeAll(async () => {
   await apply(cluster, [...names].map(namespaceObject));
 }, 20 * 60_000);
 afterAll(async () => {
+  // They belong to no namespace, and other files share the cluster.
+  await cluster?.kubectl(['delete', 'clusterhealingpolicies', '--all']);
   await rm(folder, { recursive: true, force: true });
 });
 
