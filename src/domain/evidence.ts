@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 import type { UnixMs } from './clock.ts';
-import type { ContainerRef } from './entity.ts';
-import type { GaugeQuantity } from './telemetry.ts';
+import { type ContainerRef, containerKey } from './entity.ts';
 
 /** One trigger of one policy, as bound in the analysis worker. */
 export interface TriggerRef {
@@ -13,8 +12,16 @@ export interface TriggerRef {
   readonly trigger: string;
 }
 
+/** What only evidence about a whole workload has. */
+export interface Symptom {
+  /** When it began; `null`: nothing has. */
+  readonly sinceMs: UnixMs | null;
+  /** A few traces that show it, in hex. */
+  readonly traceIds: readonly string[];
+}
+
 /**
- * A detector's finding about one container. Plain data: it crosses threads. Evidence says what was
+ * A detector's finding about a container or a workload. Plain data: it crosses threads. Evidence says what was
  * seen and how sure; whether to act is decided later, on other facts too.
  */
 export interface Evidence {
@@ -22,11 +29,14 @@ export interface Evidence {
   readonly detector: string;
   readonly trigger: TriggerRef;
   readonly subject: ContainerRef;
+  /** Present: it is about the subject's whole workload, and the subject is where it shows most. */
+  readonly symptom?: Symptom;
   /** The detector's class, for example `leak`, `warming`, `load-growth`. */
   readonly classification: string;
   /** True when the detector's own risk gate and confirmations are passed: the only kind that may lead to a plan. */
   readonly firing: boolean;
-  readonly quantity: GaugeQuantity;
+  /** Canonical name of what it was seen in. */
+  readonly quantity: string;
   /** The fitted window. */
   readonly window: { readonly fromMs: UnixMs; readonly toMs: UnixMs };
   /** Time of the newest sample used. */
@@ -43,3 +53,9 @@ export interface Evidence {
 /** Tells that there is nothing any more. No confirmation is left: one round without a finding is no all-clear. */
 export const hasCleared = ({ firing, classification, measures }: Evidence): boolean =>
   !firing && classification !== 'unknown' && (measures['confirmations'] ?? 0) === 0;
+
+/** Names what evidence is about in maps: newer evidence of a trigger replaces the older with the same key. */
+export const subjectKey = ({ subject, symptom }: Evidence): string =>
+  symptom === undefined || subject.workload === null
+    ? containerKey(subject.pod.uid, subject.container)
+    : subject.workload.uid;

@@ -2,6 +2,7 @@
 import type { UnixMs } from '../../domain/clock.ts';
 import { type Fact, known, unknown } from '../../domain/fact.ts';
 import type { CorroborationSeries, Plan, PodFacts } from '../../domain/healing.ts';
+import type { GaugeQuantity } from '../../domain/telemetry.ts';
 import type { ExecutionPorts } from '../ports.ts';
 
 /** How many distinct moments are the least that say anything about a growth. */
@@ -60,7 +61,7 @@ export const gatherCorroboration = async (
   }
   const timesMs = samples.map(({ timeMs }) => timeMs);
   try {
-    const { quantity } = evidence;
+    const quantity = evidence.quantity as GaugeQuantity;
     const query = { kind: 'interpolate', podUid: uid, container, quantity, timesMs } as const;
     const { values } = await ports.analysis.query(query);
     const points = samples.map(({ timeMs, bytes }, index) => ({

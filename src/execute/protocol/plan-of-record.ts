@@ -3,7 +3,6 @@ import type { HealingAction } from '../../api/healing-action.ts';
 import { CLUSTER_POLICY, policyUidOf } from '../../api/policy-ref.ts';
 import type { Evidence, TriggerRef } from '../../domain/evidence.ts';
 import type { Plan } from '../../domain/healing.ts';
-import type { GaugeQuantity } from '../../domain/telemetry.ts';
 import { actionIdOf } from './record.ts';
 
 /** The trigger that a record came from. */
@@ -31,7 +30,7 @@ const rememberedEvidence = (record: HealingAction): Evidence => {
     subject: subjectOf(record),
     classification: 'remembered',
     firing: false,
-    quantity: cause.quantity as GaugeQuantity,
+    quantity: cause.quantity,
     window: { fromMs: observedAtMs, toMs: observedAtMs },
     newestSampleMs: observedAtMs,
     sampleIntervalMs: 0,
