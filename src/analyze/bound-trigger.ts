@@ -2,10 +2,13 @@
 import type { Binding } from '../domain/analysis.ts';
 import type { UnixMs } from '../domain/clock.ts';
 import { containerKey } from '../domain/entity.ts';
-import type { Evidence, TriggerRef } from '../domain/evidence.ts';
+import { type Evidence, subjectKey, type TriggerRef } from '../domain/evidence.ts';
 import type { KnowledgeStore } from '../knowledge/store.ts';
+import type { KnowledgeView } from '../knowledge/view.ts';
 import type { WindowSpec } from '../knowledge/windows/bucket-frame.ts';
+import { ABSENCE_MS } from '../knowledge/workloads/workload-book.ts';
 import type { BoundDetector, Detector } from './detector.ts';
+import { type Shard, Shards } from './shards.ts';
 
 const MESSAGE_CHARS = 256;
 /** A workload of which nothing is heard is looked at again after this time: there is nothing new to say. */
@@ -27,11 +30,7 @@ interface Target {
   readonly container: string;
 }
 
-interface Shard {
-  readonly detector: BoundDetector;
-  targets: readonly Target[];
-  lookedAtMs: UnixMs;
-}
+type Targets = ReadonlyMap<string, readonly Target[]>;
 
 const messageOf = (error: unknown): string =>
   (error instanceof Error ? error.message : String(error)).slice(0, MESSAGE_CHARS);
@@ -49,11 +48,13 @@ const targetOf = (key: string): Target => {
 /**
  * One trigger of a policy at work: its detector, one instance for each workload. So replicas of one
  * workload are seen together, a round can pause between workloads to let requests in, and a detector
- * that throws loses the state of one workload only.
+ * that throws loses the state of one workload only. Triggers with the same question share those instances.
  */
 export class BoundTrigger {
   readonly #detector: Detector | undefined;
-  readonly #shards = new Map<string, Shard>();
+  readonly #shards = new Map<string, Shard<BoundTrigger>>();
+  readonly #shared: Shards<BoundTrigger>;
+  /** By `subjectKey`. */
   readonly #newest = new Map<string, Evidence>();
   /** What the detector asks for, the finest first; `null`: it could not be bound and never runs. */
   readonly windows: readonly [WindowSpec, ...WindowSpec[]] | null;
@@ -62,11 +63,18 @@ export class BoundTrigger {
   #keys: ReadonlySet<string>;
   /** State of the store's objects by which the workloads were told apart; `null`: other keys since. */
   #assignedAt: number | null = null;
+  /** The selected containers by workload, as of its last round. */
+  #targets: Targets = new Map();
   #lastRunMs: UnixMs | null = null;
   #failures = 0;
   #lastFailure = '';
 
-  constructor(binding: Binding, detector: Detector | undefined) {
+  constructor(
+    binding: Binding,
+    detector: Detector | undefined,
+    shared = new Shards<BoundTrigger>(),
+  ) {
+    this.#shared = shared;
     this.#binding = binding;
     this.#keys = new Set(binding.containers);
     this.#detector = detector;
@@ -103,7 +111,19 @@ export class BoundTrigger {
     this.#binding = binding;
     this.#keys = new Set(containers);
     this.#assignedAt = null;
-    for (const key of this.#newest.keys()) if (!this.#keys.has(key)) this.#newest.delete(key);
+    for (const [key, { symptom }] of this.#newest) {
+      if (symptom === undefined && !this.#keys.has(key)) this.#newest.delete(key);
+    }
+  }
+
+  /** Ends it; those who ask the same keep its detectors. */
+  unbind(): void {
+    for (const workload of this.#shards.keys()) this.#leave(workload);
+  }
+
+  /** Returns its newest evidence that fires. */
+  firing(): readonly Evidence[] {
+    return [...this.#newest.values()].filter(({ firing }) => firing);
   }
 
   /** Forgets the evidence about a container whose life ended. */
@@ -111,7 +131,7 @@ export class BoundTrigger {
     this.#newest.delete(key);
   }
 
-  /** Returns the newest evidence about a container, or `null`. */
+  /** Returns the newest evidence by its `subjectKey`, or `null`. */
   newest(key: string): Evidence | null {
     return this.#newest.get(key) ?? null;
   }
@@ -149,25 +169,52 @@ export class BoundTrigger {
     if (windows === null) return [];
     this.#lastRunMs = nowMs;
     this.#assign(store);
-    const found: Evidence[] = [];
-    for (const [workload, shard] of this.#shards) {
-      if (this.#isSilent(shard, store, nowMs)) continue;
+    this.#release(nowMs);
+    const found: (readonly [BoundTrigger, Evidence])[] = [];
+    for (const [workload, targets] of this.#targets) {
+      found.push(...this.#join(workload, targets).map((each) => [this, each] as const));
+      const shard = this.#shards.get(workload);
+      if (shard === undefined || this.#runnerOf(shard, workload) !== this) continue;
+      if (this.#isSilent(shard, targets, store, nowMs)) continue;
       shard.lookedAtMs = nowMs;
-      try {
-        const evidence = shard.detector.detect(store.view(shard.targets, ...windows), nowMs);
-        for (const each of evidence) if (this.#keep(each)) found.push(each);
-      } catch (error) {
-        this.#fail(error);
-        this.#shards.delete(workload);
-        this.#assignedAt = null;
-      }
+      found.push(...this.#detect(shard, workload, store.view(targets, ...windows)));
       yield;
     }
-    return found;
+    // One that has no shard was unbound during the round.
+    return found.filter(([asker]) => asker.#shards.size > 0).map(([, evidence]) => evidence);
+  }
+
+  /** Runs a detector, and gives what it found once for each who asks. */
+  #detect(
+    { detector, askers, lookedAtMs }: Shard<BoundTrigger>,
+    workload: string,
+    view: KnowledgeView,
+  ): readonly (readonly [BoundTrigger, Evidence])[] {
+    try {
+      return detector.detect(view, lookedAtMs).flatMap((evidence) => {
+        const key = containerKey(evidence.subject.pod.uid, evidence.subject.container);
+        if (!this.#keys.has(key)) {
+          this.#fail('evidence about a container that the policy does not select');
+        }
+        const selecting = [...askers].filter((asker) => asker.#keys.has(key));
+        return selecting.map((asker) => [asker, asker.#keep(evidence)] as const);
+      });
+    } catch (error) {
+      for (const asker of askers) {
+        asker.#fail(error);
+        asker.#leave(workload);
+      }
+      return [];
+    }
   }
 
   /** True when no telemetry of a workload has come, and that was said of each of its containers a while ago. */
-  #isSilent({ targets, lookedAtMs }: Shard, store: KnowledgeStore, nowMs: UnixMs): boolean {
+  #isSilent(
+    { lookedAtMs }: Shard<BoundTrigger>,
+    targets: readonly Target[],
+    store: KnowledgeStore,
+    nowMs: UnixMs,
+  ): boolean {
     return (
       nowMs >= lookedAtMs &&
       nowMs - lookedAtMs < SILENT_PAUSE_MS &&
@@ -175,36 +222,69 @@ export class BoundTrigger {
     );
   }
 
-  #keep(evidence: Evidence): boolean {
-    const { subject } = evidence;
-    const key = containerKey(subject.pod.uid, subject.container);
-    if (!this.#keys.has(key)) {
-      this.#fail('evidence about a container that the policy does not select');
-      return false;
-    }
-    this.#newest.set(key, evidence);
-    return true;
+  #keep(evidence: Evidence): Evidence {
+    const { trigger } = this.#binding;
+    const own = evidence.trigger === trigger ? evidence : { ...evidence, trigger };
+    this.#newest.set(subjectKey(own), own);
+    return own;
   }
 
-  /** Gives every workload that is there a detector of its own, and lets those of the others go. */
+  #runnerOf({ askers }: Shard<BoundTrigger>, workload: string): BoundTrigger | undefined {
+    return [...askers].find((asker) => asker.#targets.has(workload));
+  }
+
+  /** Finds a workload its shard, another's if that sees the same containers. @returns what that had found */
+  #join(workload: string, targets: readonly Target[]): readonly Evidence[] {
+    const fits = (shard: Shard<BoundTrigger>): boolean => {
+      const runner = this.#runnerOf(shard, workload) ?? this;
+      // By the keys of now: pods may have changed since the round began.
+      if (runner === this) return true;
+      const keys = [...targets, ...(runner.#targets.get(workload) ?? [])].map(({ key }) => key);
+      const hasLetGo = !keys.some((key) => runner.#keys.has(key));
+      return hasLetGo || keys.every((key) => runner.#keys.has(key) === this.#keys.has(key));
+    };
+    const own = this.#shards.get(workload);
+    if (own !== undefined && fits(own)) return [];
+    this.#leave(workload);
+    const question = JSON.stringify([this.#binding.detector, this.#binding.params, workload]);
+    const shard = this.#shared.of(question).find(fits) ?? this.#open(question);
+    if (shard === null) return [];
+    const runner = this.#runnerOf(shard, workload);
+    shard.askers.add(this);
+    this.#shards.set(workload, shard);
+    return [workload, ...targets.map(({ key }) => key)]
+      .flatMap((key) => runner?.newest(key) ?? [])
+      .map((evidence) => this.#keep(evidence));
+  }
+
+  #open(question: string): Shard<BoundTrigger> | null {
+    const detector = this.#bindDetector();
+    return detector === null ? null : this.#shared.open(question, detector);
+  }
+
+  #leave(workload: string): void {
+    const shard = this.#shards.get(workload);
+    if (shard !== undefined) this.#shared.leave(shard, this);
+    this.#shards.delete(workload);
+    this.#newest.delete(workload);
+  }
+
+  /** Lets the detectors of absent workloads go; those of whole workloads wait a while for new pods. */
+  #release(nowMs: UnixMs): void {
+    for (const [workload, { lookedAtMs }] of this.#shards) {
+      if (this.#targets.has(workload)) continue;
+      this.#newest.delete(workload);
+      const waits = this.#detector?.isOfWorkloads === true && nowMs - lookedAtMs < ABSENCE_MS;
+      if (!waits) this.#leave(workload);
+    }
+  }
+
   #assign(store: KnowledgeStore): void {
-    if (this.#assignedAt === store.objectChanges) return;
+    if (this.#assignedAt !== store.objectChanges) this.#targets = this.#byWorkload(store);
     this.#assignedAt = store.objectChanges;
-    const groups = this.#byWorkload(store);
-    for (const workload of this.#shards.keys()) {
-      if (!groups.has(workload)) this.#shards.delete(workload);
-    }
-    for (const [workload, targets] of groups) {
-      const shard = this.#shards.get(workload);
-      const detector = shard === undefined ? this.#bindDetector() : null;
-      if (shard !== undefined) shard.targets = targets;
-      else if (detector !== null) {
-        this.#shards.set(workload, { detector, targets, lookedAtMs: Number.NEGATIVE_INFINITY });
-      }
-    }
   }
 
-  #byWorkload(store: KnowledgeStore): ReadonlyMap<string, readonly Target[]> {
+  #byWorkload(store: KnowledgeStore): Targets {
     const groups = new Map<string, Target[]>();
     for (const key of this.#keys) {
       const target = targetOf(key);

@@ -27,7 +27,7 @@ import type { WindowSpec } from '../knowledge/windows/bucket-frame.ts';
 export interface BoundDetector {
   /** Bucket length in ms that the view must have. */
   readonly resolutionMs: number;
-  /** Window length in buckets that the view should keep. */
+  /** Window length in buckets that the view should keep; 0: it reads no memory. */
   readonly windowBuckets: number;
   /** Further windows of the same containers, for {@link KnowledgeView.at}; missing: none. */
   readonly furtherWindows?: readonly WindowSpec[];
@@ -41,7 +41,10 @@ export interface Detector<Id extends string = string> {
   /** API name, for example `MemoryLeak`; the file carries the kebab form. */
   readonly id: Id;
   readonly title: string;
+  /** Empty: the facts of the API server are enough. */
   readonly needs: readonly SignalKind[];
+  /** True: it judges whole workloads (`symptom.ts`), and its state outlives their pods. */
+  readonly isOfWorkloads?: boolean;
   /** Attributes of spans and log records that it reads; others may not be decoded. */
   readonly wantedAttributes?: readonly string[];
   /**

@@ -53,6 +53,7 @@ import {
 import { BoundTrigger, type DetectorFailure } from './bound-trigger.ts';
 import type { Detector } from './detector.ts';
 import { selectWindows } from './selection.ts';
+import { Shards } from './shards.ts';
 
 /** What an engine is built from. */
 export interface EngineOptions {
@@ -104,6 +105,7 @@ export class AnalysisEngine {
   readonly #coverage = new CoverageBook();
   readonly #traces: TraceKnowledge;
   #triggers = new Map<string, BoundTrigger>();
+  readonly #shards = new Shards<BoundTrigger>();
   readonly #due = new Map<BoundTrigger, Round>();
   #rounds = 0;
   #evidence = 0;
@@ -115,6 +117,7 @@ export class AnalysisEngine {
       limits: options.traceLimits ?? DEFAULT_TRACE_LIMITS,
       seed: options.seed ?? 0,
       podUid: (claim) => this.#store.podUid(claim),
+      readerOf: (podUid, nowMs) => this.#store.workloads.readerOf(podUid, nowMs),
     });
   }
 
@@ -140,6 +143,7 @@ export class AnalysisEngine {
   /** Decides what has waited long enough; to be called about once a second, also when nothing comes. */
   expire(nowMs: UnixMs): void {
     this.#traces.expire(nowMs);
+    this.#store.workloads.expire(nowMs);
   }
 
   /** Attributes of spans that the bound detectors read besides those that everybody gets. */
@@ -170,11 +174,16 @@ export class AnalysisEngine {
         present.reselect(binding);
         triggers.set(key, present);
       } else {
-        triggers.set(key, new BoundTrigger(binding, this.#detectors.get(binding.detector)));
+        triggers.set(
+          key,
+          new BoundTrigger(binding, this.#detectors.get(binding.detector), this.#shards),
+        );
       }
     }
     for (const [key, trigger] of this.#triggers) {
-      if (triggers.get(key) !== trigger) this.#due.delete(trigger);
+      if (triggers.get(key) === trigger) continue;
+      this.#due.delete(trigger);
+      trigger.unbind();
     }
     this.#triggers = triggers;
     this.#store.select(selectWindows(triggers.values()));
@@ -268,6 +277,10 @@ export class AnalysisEngine {
       const bound = this.#triggers.get(triggerKey(trigger));
       return { kind, evidence: bound?.newest(containerKey(podUid, container)) ?? null };
     },
+    symptom: ({ kind, trigger, workloadUid }) => ({
+      kind,
+      evidence: this.#triggers.get(triggerKey(trigger))?.newest(workloadUid) ?? null,
+    }),
     samples: ({ kind, podUid, container, sinceMs }) => {
       const quantities = [];
       for (const [quantity, series] of this.#store.gauges(podUid, container)) {

@@ -26,7 +26,7 @@ const unite = (specs: WindowSpecs, windows: readonly WindowSpec[]): WindowSpecs 
 export const selectWindows = (triggers: Iterable<Asked>): ReadonlyMap<string, WindowSpecs> => {
   const selection = new Map<string, WindowSpecs>();
   for (const { windows, containers } of triggers) {
-    if (windows === null) continue;
+    if (windows === null || windows.every(({ windowBuckets }) => windowBuckets === 0)) continue;
     const united = new Map<WindowSpecs, WindowSpecs>();
     for (const key of containers) {
       const before = selection.get(key) ?? NONE;

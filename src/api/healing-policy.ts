@@ -138,7 +138,9 @@ const triggerSchema = (detectors: readonly ChoosableDetector[]): z.ZodType<Polic
       .describe(`The older form of \`${fieldOf(id)}\`, for this one detector; it stays.`);
   }
   const schema = z.object({ name: triggerName, ...fields });
-  return exactlyOne(schema, 'detector', Object.keys(fields)) as z.ZodType<PolicyTrigger>;
+  const names = Object.keys(fields);
+  const usual = names.find((name) => name === 'memoryLeak');
+  return exactlyOne(schema, 'detector', names, usual) as z.ZodType<PolicyTrigger>;
 };
 
 /** The detector that a trigger names, in whichever form: only the detector reads its parameters. */

@@ -65,6 +65,11 @@ interface Queries {
     readonly asks: ContainerId & { readonly trigger: TriggerRef };
     readonly answer: { readonly evidence: Evidence | null };
   };
+  /** The same about a whole workload; `null` also while that has no pod. */
+  readonly symptom: {
+    readonly asks: { readonly trigger: TriggerRef; readonly workloadUid: string };
+    readonly answer: { readonly evidence: Evidence | null };
+  };
   /** Samples of a container newer than a time. */
   readonly samples: {
     readonly asks: ContainerId & { readonly sinceMs: UnixMs };

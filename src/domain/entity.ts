@@ -40,6 +40,8 @@ export interface ContainerFacts {
   readonly startedAtMs: UnixMs | null;
   readonly podCreatedAtMs: UnixMs;
   readonly podReady: boolean;
+  /** The pod is being deleted, or has ended for good. */
+  readonly podLeaving?: true;
   /** From the pod's creation to its being Ready; missing: it is not, or nobody knows. */
   readonly readyAfterMs?: number;
   /** What the pod gets to end by itself; missing: not known. */

@@ -154,7 +154,12 @@ export interface SpanRows {
   name(symbol: number): string;
   /** Text of a row's operation, also when its symbol is 0. */
   operationText(row: number): string;
+  /** The statement that a row sends to a database, values and all; empty: not said, or no detector wants it. */
+  statementText?(row: number): string;
 }
+
+/** Attributes of spans that hold a statement, the new name first. */
+export const STATEMENT_ATTRIBUTES: readonly string[] = ['db.query.text', 'db.statement'];
 
 /**
  * What one OTLP request says, in canonical form. `Batch` is the value on the arrow from monitor to

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 import type { ContainerFacts } from '../domain/entity.ts';
 import type { GaugeQuantity } from '../domain/telemetry.ts';
-import type { ContainerView, GaugeView, KnowledgeView } from './view.ts';
+import type { ContainerView, GaugeView, KnowledgeView, WorkloadTelemetry } from './view.ts';
 import type { WindowSpec } from './windows/bucket-frame.ts';
 import type { ContainerWindow } from './windows/container-window.ts';
 
@@ -46,12 +46,18 @@ class LiveContainer implements ContainerView {
  */
 export class LiveView implements KnowledgeView {
   readonly resolutionMs: number;
+  readonly workload: WorkloadTelemetry | undefined;
   readonly #specs: readonly WindowSpec[];
   readonly #sources: readonly ViewSource[];
   readonly #containers: readonly ContainerView[];
 
   /** `specs`: all windows that may be asked for, the one that is shown first. */
-  constructor(specs: readonly [WindowSpec, ...WindowSpec[]], sources: readonly ViewSource[]) {
+  constructor(
+    specs: readonly [WindowSpec, ...WindowSpec[]],
+    sources: readonly ViewSource[],
+    workload?: WorkloadTelemetry,
+  ) {
+    this.workload = workload;
     const [spec] = specs;
     this.resolutionMs = spec.resolutionMs;
     this.#specs = specs;
@@ -62,7 +68,11 @@ export class LiveView implements KnowledgeView {
   at(resolutionMs: number): KnowledgeView {
     const spec = this.#specs.find((each) => each.resolutionMs === resolutionMs);
     if (spec === undefined) throw new Error(`no window of ${resolutionMs} ms was asked for`);
-    return new LiveView([spec, ...this.#specs.filter((each) => each !== spec)], this.#sources);
+    return new LiveView(
+      [spec, ...this.#specs.filter((each) => each !== spec)],
+      this.#sources,
+      this.workload,
+    );
   }
 
   containers(): readonly ContainerView[] {

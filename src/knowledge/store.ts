@@ -18,7 +18,7 @@ import {
   type ResourceReading,
 } from '../domain/telemetry.ts';
 import { addDrops, type DropCounts, type DropReason } from './drop-reason.ts';
-import { LiveView } from './live-view.ts';
+import { LiveView, type ViewSource } from './live-view.ts';
 import { containerEntity, podEntity } from './metrics/entity.ts';
 import type { Speaker } from './metrics/measure.ts';
 import type { MetricDrops } from './metrics/metric-drops.ts';
@@ -31,10 +31,11 @@ import {
 import { MetricView } from './metrics/metric-view.ts';
 import { type Identity, PodDirectory } from './pod-directory.ts';
 import { UnusedFigures } from './unused-figures.ts';
-import type { KnowledgeView } from './view.ts';
+import type { KnowledgeView, PodLevel, WorkloadTelemetry } from './view.ts';
 import type { WindowSpec } from './windows/bucket-frame.ts';
 import { ContainerWindow, lifeStartMs, type RateLimit } from './windows/container-window.ts';
 import { GaugeSeries, retentionMs, type WindowSpecs } from './windows/gauge-series.ts';
+import { WorkloadBook } from './workloads/workload-book.ts';
 
 /** What the store may hold and take. */
 export interface StoreLimits {
@@ -102,6 +103,7 @@ export class KnowledgeStore {
   readonly #metrics: MetricStore;
   /** What metrics and counts of logs say of all entities. */
   readonly metrics: MetricView;
+  readonly workloads = new WorkloadBook();
   #selection: Selection = new Map();
   #objectChanges = 0;
   #accepted = 0;
@@ -123,6 +125,7 @@ export class KnowledgeStore {
     const ended: string[] = [];
     if (deltas.length > 0) {
       this.#metrics.objectsChanged();
+      this.workloads.apply(deltas);
       this.#objectChanges += 1;
     }
     for (const delta of deltas) {
@@ -179,6 +182,7 @@ export class KnowledgeStore {
     if (batch.metrics !== undefined) {
       const arrival = { nowMs, areMetrics: batch.signal === 'metrics' };
       addDrops(dropped, reported(this.#metrics.take(batch.metrics, this.#pods, arrival)));
+      this.workloads.take(batch.metrics, this.#pods, nowMs);
     }
     // A point may be kept as a sample of a window and as a point of a series: it is one item.
     const kept = Math.max(accepted, this.#metrics.accepted - before);
@@ -259,7 +263,38 @@ export class KnowledgeStore {
       const window = this.#windows.get(containerKey(podUid, container));
       return [{ facts, window, unused: this.#unused.of(podUid) }];
     });
-    return new LiveView(specs, sources);
+    return new LiveView(specs, sources, this.#workloadOf(sources));
+  }
+
+  #workloadOf(sources: readonly ViewSource[]): WorkloadTelemetry | undefined {
+    const uid = sources[0]?.facts.ref.workload?.uid;
+    if (uid === undefined) return undefined;
+    const { workloads } = this;
+    return {
+      rollout: workloads.rolloutOf(uid),
+      served: (nowMs) => workloads.read(uid, 'served', nowMs).served(nowMs),
+      counts: (nowMs) => workloads.read(uid, 'served', nowMs).counts(nowMs),
+      statements: (nowMs) => workloads.read(uid, 'statements', nowMs).statements(nowMs),
+      levels: (quantity, nowMs) => this.#levels(sources, quantity, nowMs),
+    };
+  }
+
+  #levels(sources: readonly ViewSource[], quantity: string, nowMs: UnixMs): readonly PodLevel[] {
+    const pods = new Map<string, string>();
+    for (const { facts } of sources) {
+      if (facts.podLeaving === true) continue;
+      const { pod, container } = facts.ref;
+      for (const entity of [podEntity(pod.uid), containerEntity(pod.uid, container)]) {
+        if (this.#metrics.record(entity)?.quantities.has(quantity)) pods.set(entity, pod.uid);
+      }
+    }
+    return [...pods].flatMap(([entity, podUid]) =>
+      this.metrics
+        .levels({ entity, quantity }, nowMs)
+        .flatMap((level) =>
+          level.known ? [{ ...level, podUid, attributes: new Map(level.attributes) }] : [],
+        ),
+    );
   }
 
   /** Returns a gauge with at least one sample, or `undefined`. */

@@ -12,6 +12,9 @@
 import type { UnixMs } from '../domain/clock.ts';
 import type { ContainerFacts } from '../domain/entity.ts';
 import type { GaugeQuantity } from '../domain/telemetry.ts';
+import type { CountedStep } from './workloads/request-counts.ts';
+import type { Slice } from './workloads/slices.ts';
+import type { Rollout } from './workloads/templates.ts';
 
 /** Bytes, one figure for each bucket. */
 export type Figures = Float32Array | Float64Array;
@@ -66,9 +69,33 @@ export interface GaugeView {
   readonly contestedMs?: UnixMs;
 }
 
+/** The newest value of one series of a pod. */
+export interface PodLevel {
+  readonly podUid: string;
+  readonly attributes: ReadonlyMap<string, string>;
+  readonly timeMs: UnixMs;
+  readonly value: number;
+}
+
+/** What is known of a whole workload. Its calls are counted from the first question about them on. */
+export interface WorkloadTelemetry {
+  /** The same object until the next one; `null`: none was seen. */
+  readonly rollout: Rollout | null;
+  /** The requests that it served in the last slices, by spans or by metrics, never by both. */
+  served(nowMs: UnixMs): readonly Slice[];
+  /** How many they were, in the last minutes. */
+  counts(nowMs: UnixMs): readonly CountedStep[];
+  /** The statements that it sent to databases in the last slices. */
+  statements(nowMs: UnixMs): readonly Slice[];
+  /** The fresh series of a canonical gauge, of the selected containers and their pods. */
+  levels(quantity: string, nowMs: UnixMs): readonly PodLevel[];
+}
+
 /** Everything a detector may see, at one resolution. */
 export interface KnowledgeView {
   readonly resolutionMs: number;
+  /** Missing: the containers belong to none. */
+  readonly workload?: WorkloadTelemetry | undefined;
   /** The containers of one workload that the trigger's policy selects: all its replicas together. */
   containers(): readonly ContainerView[];
   /** The same containers in the same order, at another resolution that the detector has asked for. */

@@ -20,6 +20,7 @@ const containerFacts = ({ pod, owner }: KnownPod): readonly ContainerFacts[] =>
     startedAtMs: container.startedAtMs,
     podCreatedAtMs: pod.facts.createdAtMs,
     podReady: pod.facts.ready,
+    ...((pod.facts.deleting || ENDED.includes(pod.facts.phase)) && { podLeaving: true }),
     ...(pod.readySinceMs !== null && { readyAfterMs: pod.readySinceMs - pod.facts.createdAtMs }),
     ...(pod.graceMs !== undefined && { graceMs: pod.graceMs }),
     lastTermination: container.lastTermination,

@@ -104,87 +104,89 @@ describe('the registry of detectors', () => {
   );
 });
 
-describe.each(DETECTORS.map((detector) => [detector.id, detector] as const))(
-  '%s',
-  (_, detector) => {
-    it('names its source, title and needs', () => {
-      expect(detector.reference.length).toBeGreaterThan(10);
-      expect(detector.title.length).toBeGreaterThan(3);
-      expect(detector.needs.length).toBeGreaterThan(0);
-    });
+// Those of workloads: symptoms.test.ts.
+describe.each(
+  DETECTORS.filter((each) => !each.isOfWorkloads).map(
+    (detector) => [detector.id, detector] as const,
+  ),
+)('%s', (_, detector) => {
+  it('names its source, title and needs', () => {
+    expect(detector.reference.length).toBeGreaterThan(10);
+    expect(detector.title.length).toBeGreaterThan(3);
+    expect(detector.needs.length).toBeGreaterThan(0);
+  });
 
-    it('has defaults for every parameter and refuses unknown ones', () => {
-      expect(detector.params.safeParse({}).success).toBe(true);
-      expect(() => detector.bind({ noSuchParameter: 1 }, TRIGGER)).toThrow();
-    });
+  it('has defaults for every parameter and refuses unknown ones', () => {
+    expect(detector.params.safeParse({}).success).toBe(true);
+    expect(() => detector.bind({ noSuchParameter: 1 }, TRIGGER)).toThrow();
+  });
 
-    it('gives no evidence for an empty view', () => {
-      const { bound, resolutionMs, nowMs } = sceneFor(detector);
-      expect(bound.detect(viewOf(resolutionMs, []), nowMs)).toEqual([]);
-    });
+  it('gives no evidence for an empty view', () => {
+    const { bound, resolutionMs, nowMs } = sceneFor(detector);
+    expect(bound.detect(viewOf(resolutionMs, []), nowMs)).toEqual([]);
+  });
 
-    it('gives equal evidence for the same view twice, and from a fresh instance', () => {
-      const { bound, nowMs, view } = sceneFor(detector);
-      const first = bound.detect(view, nowMs);
-      expect(first.length).toBeGreaterThan(0);
-      expect(bound.detect(view, nowMs)).toEqual(first);
-      expect(detector.bind({}, TRIGGER).detect(view, nowMs)).toEqual(first);
-    });
+  it('gives equal evidence for the same view twice, and from a fresh instance', () => {
+    const { bound, nowMs, view } = sceneFor(detector);
+    const first = bound.detect(view, nowMs);
+    expect(first.length).toBeGreaterThan(0);
+    expect(bound.detect(view, nowMs)).toEqual(first);
+    expect(detector.bind({}, TRIGGER).detect(view, nowMs)).toEqual(first);
+  });
 
-    it('says the same about each container in any order of containers', () => {
-      const { resolutionMs, nowMs, all } = sceneFor(detector);
-      const tell = (specsInOrder: ContainerSpec[]) =>
-        detector
-          .bind({}, TRIGGER)
-          .detect(viewOf(resolutionMs, specsInOrder), nowMs)
-          .toSorted((a, b) => a.subject.pod.uid.localeCompare(b.subject.pod.uid));
-      expect(tell(all.toReversed())).toEqual(tell(all));
-    });
+  it('says the same about each container in any order of containers', () => {
+    const { resolutionMs, nowMs, all } = sceneFor(detector);
+    const tell = (specsInOrder: ContainerSpec[]) =>
+      detector
+        .bind({}, TRIGGER)
+        .detect(viewOf(resolutionMs, specsInOrder), nowMs)
+        .toSorted((a, b) => a.subject.pod.uid.localeCompare(b.subject.pod.uid));
+    expect(tell(all.toReversed())).toEqual(tell(all));
+  });
 
-    it('works on frozen input and changes none of it', () => {
-      const { bound, nowMs, all, resolutionMs } = sceneFor(detector);
-      const before = structuredClone(all);
-      const view: KnowledgeView = deepFreeze(viewOf(resolutionMs, deepFreeze(all)));
-      expect(() => bound.detect(view, nowMs)).not.toThrow();
-      expect(all).toEqual(before);
-    });
+  it('works on frozen input and changes none of it', () => {
+    const { bound, nowMs, all, resolutionMs } = sceneFor(detector);
+    const before = structuredClone(all);
+    const view: KnowledgeView = deepFreeze(viewOf(resolutionMs, deepFreeze(all)));
+    expect(() => bound.detect(view, nowMs)).not.toThrow();
+    expect(all).toEqual(before);
+  });
 
-    it('gives finite numbers only, but for a time to OOM, and evidence that crosses threads', () => {
-      const { bound, nowMs, view, all } = sceneFor(detector);
-      const found = bound.detect(view, nowMs);
-      const subjects = new Set(all.map(({ facts }) => facts.ref.pod.uid));
-      for (const evidence of found) {
-        for (const [name, value] of numbersOf(evidence)) {
-          if (name.endsWith('TimeToOomMs')) expect(value, name).not.toBeNaN();
-          else expect(Number.isFinite(value), `${name} = ${value}`).toBe(true);
-        }
-        expect(structuredClone(evidence)).toEqual(evidence);
-        expect(evidence.detector).toBe(detector.id);
-        expect(evidence.trigger).toEqual(TRIGGER);
-        expect(subjects.has(evidence.subject.pod.uid)).toBe(true);
-        expect(evidence.summary).toMatch(/\S/);
+  it('gives finite numbers only, but for a time to OOM, and evidence that crosses threads', () => {
+    const { bound, nowMs, view, all } = sceneFor(detector);
+    const found = bound.detect(view, nowMs);
+    const subjects = new Set(all.map(({ facts }) => facts.ref.pod.uid));
+    for (const evidence of found) {
+      for (const [name, value] of numbersOf(evidence)) {
+        if (name.endsWith('TimeToOomMs')) expect(value, name).not.toBeNaN();
+        else expect(Number.isFinite(value), `${name} = ${value}`).toBe(true);
       }
-    });
+      expect(structuredClone(evidence)).toEqual(evidence);
+      expect(evidence.detector).toBe(detector.id);
+      expect(evidence.trigger).toEqual(TRIGGER);
+      expect(subjects.has(evidence.subject.pod.uid)).toBe(true);
+      expect(evidence.summary).toMatch(/\S/);
+    }
+  });
 
-    it('is unknown and silent where data or facts are missing, and never fires at first sight', () => {
-      const { bound, nowMs, view } = sceneFor(detector);
-      for (const evidence of bound.detect(view, nowMs)) {
-        expect(evidence.firing).toBe(false);
-        if (['no-data', 'not-running', 'no-limit'].includes(evidence.subject.pod.name)) {
-          expect(evidence.classification).toBe('unknown');
-        }
+  it('is unknown and silent where data or facts are missing, and never fires at first sight', () => {
+    const { bound, nowMs, view } = sceneFor(detector);
+    for (const evidence of bound.detect(view, nowMs)) {
+      expect(evidence.firing).toBe(false);
+      if (['no-data', 'not-running', 'no-limit'].includes(evidence.subject.pod.name)) {
+        expect(evidence.classification).toBe('unknown');
       }
-    });
+    }
+  });
 
-    it('holds state for the containers of the view only', () => {
-      const { bound, nowMs, resolutionMs, all } = sceneFor(detector);
-      const step = bound.analysisIntervalMs;
-      // Confirmations gathered before a container left the view must not count when it returns.
-      bound.detect(viewOf(resolutionMs, all), nowMs - 2 * step);
-      bound.detect(viewOf(resolutionMs, all), nowMs - step);
-      bound.detect(viewOf(resolutionMs, []), nowMs - step);
-      const back = bound.detect(viewOf(resolutionMs, all), nowMs);
-      expect(back).toEqual(detector.bind({}, TRIGGER).detect(viewOf(resolutionMs, all), nowMs));
-    });
-  },
-);
+  it('holds state for the containers of the view only', () => {
+    const { bound, nowMs, resolutionMs, all } = sceneFor(detector);
+    const step = bound.analysisIntervalMs;
+    // Confirmations gathered before a container left the view must not count when it returns.
+    bound.detect(viewOf(resolutionMs, all), nowMs - 2 * step);
+    bound.detect(viewOf(resolutionMs, all), nowMs - step);
+    bound.detect(viewOf(resolutionMs, []), nowMs - step);
+    const back = bound.detect(viewOf(resolutionMs, all), nowMs);
+    expect(back).toEqual(detector.bind({}, TRIGGER).detect(viewOf(resolutionMs, all), nowMs));
+  });
+});

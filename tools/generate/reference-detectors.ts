@@ -35,15 +35,17 @@ const section = (detector: Detector): string => {
   );
   return [
     `## ${detector.id}`,
-    `${detector.title}. Reads ${detector.needs.join(', ')}.`,
+    `${detector.title}. Reads ${detector.needs.join(' or ') || 'what the API server says'}.`,
     params(detector),
-    table(
-      ['Without any parameter', ''],
-      [
-        ['Windows that are kept', windows.join(', ')],
-        ['Least time between two analyses', humanDuration(bound.analysisIntervalMs)],
-      ],
-    ),
+    detector.isOfWorkloads
+      ? 'It judges whole workloads: [how](../howto/detect-symptoms.md).'
+      : table(
+          ['Without any parameter', ''],
+          [
+            ['Windows that are kept', windows.join(', ')],
+            ['Least time between two analyses', humanDuration(bound.analysisIntervalMs)],
+          ],
+        ),
     `Source of the algorithm: ${detector.reference}.`,
     `File: [src/analyze/detectors/${kebab(detector.id)}/detector.ts](../../src/analyze/detectors/${kebab(detector.id)}/detector.ts).`,
   ].join('\n\n');

@@ -1,7 +1,23 @@
 // SPDX-License-Identifier: Apache-2.0
 /** The registry of detectors, sorted by id. */
 import type { Detector } from '../detector.ts';
+import { crashLoop } from './crash-loop/detector.ts';
+import { errorRate } from './error-rate/detector.ts';
+import { latency } from './latency/detector.ts';
 import { memoryLeak } from './memory-leak/detector.ts';
+import { requestRate } from './request-rate/detector.ts';
+import { rolloutRegression } from './rollout-regression/detector.ts';
+import { slowQuery } from './slow-query/detector.ts';
+import { volumeFilling } from './volume-filling/detector.ts';
 
 /** Every detector that a policy can name in a trigger. */
-export const DETECTORS: readonly Detector[] = [memoryLeak];
+export const DETECTORS: readonly Detector[] = [
+  crashLoop,
+  errorRate,
+  latency,
+  memoryLeak,
+  requestRate,
+  rolloutRegression,
+  slowQuery,
+  volumeFilling,
+];

@@ -111,7 +111,8 @@ const exponentialMasses = (buckets: ExponentialBuckets): Mass[] => {
   ];
 };
 
-const masses = ({ buckets, min, max }: Distribution): Mass[] => {
+/** The buckets that hold anything, of whichever kind. */
+export const masses = ({ buckets, min, max }: Distribution): Mass[] => {
   if (buckets === null) return [];
   const all = buckets.kind === 'explicit' ? explicitMasses(buckets) : exponentialMasses(buckets);
   return all

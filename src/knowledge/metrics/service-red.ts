@@ -199,12 +199,14 @@ const addEntity = (
   return null;
 };
 
-const tellsErrors = (attributes: ReadonlyMap<string, string>): boolean =>
+/** True when the attributes of a series say whether its requests failed. */
+export const tellsErrors = (attributes: ReadonlyMap<string, string>): boolean =>
   attributes.has('http.response.status_code') ||
   attributes.has('rpc.status_code') ||
   attributes.has('error.type');
 
-const isError = (attributes: ReadonlyMap<string, string>): boolean => {
+/** True when they say that the server failed. */
+export const isError = (attributes: ReadonlyMap<string, string>): boolean => {
   if (attributes.has('error.type')) return true;
   if (Number(attributes.get('http.response.status_code') ?? 0) >= 500) return true;
   return SERVER_FAULTS.has(attributes.get('rpc.status_code') ?? '');

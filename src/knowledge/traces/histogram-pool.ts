@@ -15,7 +15,8 @@ export interface PageExemplars {
   readonly error: readonly [traceId: string, spanId: string] | null;
 }
 
-const hex = (words: Uint32Array, first: number, count: number): string => {
+/** Writes the words of an id. */
+export const hex = (words: Uint32Array, first: number, count: number): string => {
   let text = '';
   for (let word = first; word < first + count; word += 1) {
     text += words[word]!.toString(16).padStart(8, '0');

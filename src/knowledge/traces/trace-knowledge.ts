@@ -117,6 +117,9 @@ export interface TraceCounters {
   };
 }
 
+/** Is shown each span once, however often that is sent. */
+export type SpanReader = (spans: SpanRows, row: number) => void;
+
 /** What a {@link TraceKnowledge} is made with. */
 export interface TraceOptions {
   readonly limits?: TraceLimits;
@@ -124,6 +127,8 @@ export interface TraceOptions {
   readonly seed?: number;
   /** Finds the pod that a claim speaks for, as the API server knows it; `null`: the claim does not stand. */
   readonly podUid: (claim: IdentityClaim) => string | null;
+  /** Finds who else reads the spans of a pod; `null`: nobody. */
+  readonly readerOf?: (podUid: string, nowMs: UnixMs) => SpanReader | null;
 }
 
 /** Holds RED and the service graph. */
@@ -136,6 +141,7 @@ export class TraceKnowledge {
   readonly tallies = new SpanTallies();
   /** What counts the server spans of each sender of a batch as demand. */
   readonly #counterOfSender: ReturnType<SpanTallies['counterOf']>[] = [];
+  readonly #readerOfSender: (SpanReader | null | undefined)[] = [];
   readonly #options: TraceOptions;
   readonly #ring: SpanRing;
   readonly #maxSpans: number;
@@ -219,7 +225,7 @@ export class TraceKnowledge {
     this.#ring.load(spans);
     this.red.begin(spans, this.#nowMs);
     this.#peers.begin(spans);
-    this.#readSenders(spans);
+    this.#readSenders(spans, nowMs);
     const links = new LinkCursor(spans);
     for (let row = 0; row < spans.rows; row += 1) {
       if (row % BLOCK === 0) this.#ring.prepare(row, Math.min(BLOCK, spans.rows - row));
@@ -298,7 +304,7 @@ export class TraceKnowledge {
     this.nodes.age(this.#nowMs);
   }
 
-  #readSenders(spans: SpanRows): void {
+  #readSenders(spans: SpanRows, nowMs: UnixMs): void {
     const { senders } = spans;
     if (senders.length > this.#serviceOfSender.length) {
       this.#serviceOfSender = new Uint32Array(2 * senders.length);
@@ -314,6 +320,8 @@ export class TraceKnowledge {
       this.#serviceOfSender[index] = service;
       this.#counterOfSender[index] =
         podUid === null ? null : this.tallies.counterOf(podUid, this.#nowMs);
+      this.#readerOfSender[index] =
+        podUid === null ? null : this.#options.readerOf?.(podUid, nowMs);
       this.#homeOfSender[index] = this.#peers.namespaceId(this.#addresses.namespaceOf(podUid));
       if (podUid !== null && service !== 0) {
         this.#addresses.speaks(podUid, this.services.nodeOf(service));
@@ -339,6 +347,7 @@ export class TraceKnowledge {
     facts.series = this.red.seriesOf(row, facts.service);
     const bucket = endBucket(endMs(spans, row), this.#nowMs);
     this.red.record(row, facts.series, bucket);
+    this.#readerOfSender[sender]?.(spans, row);
     // One inside another of the same process, as a framework below its HTTP server, is the same request.
     if (kind === SPAN_KIND.server && !hasLocalParent(spans, row)) {
       this.#counterOfSender[sender]?.({
@@ -423,7 +432,8 @@ export class TraceKnowledge {
   }
 }
 
-const endMs = (spans: SpanRows, row: number): UnixMs => {
+/** When a span ended. */
+export const endMs = (spans: SpanRows, row: number): UnixMs => {
   const startNs = spans.startHi[row]! * 2 ** 32 + spans.startLo[row]!;
   return (startNs + Math.max(0, spans.durationNs[row]!)) / 1e6;
 };
@@ -465,5 +475,5 @@ class LinkCursor {
 }
 
 /** Bits 8 and 9 of the flags: it is known whether the parent is remote, and it is not. */
-const hasLocalParent = ({ flags, parentId }: SpanRows, row: number): boolean =>
+export const hasLocalParent = ({ flags, parentId }: SpanRows, row: number): boolean =>
   (flags[row]! & 0x300) === 0x100 && (parentId[2 * row]! | parentId[2 * row + 1]!) !== 0;

@@ -333,12 +333,14 @@ describe('every field of a HealingPolicy changes what happens', () => {
       (path) => !all.some((each) => each.startsWith(`${path}.`) || each.startsWith(`${path}[]`)),
     );
     expect(leaves.length).toBeGreaterThan(35);
+    // Those of detectors of workloads have theirs in ../symptoms.test.ts.
+    const symptoms = DETECTORS.filter((each) => each.isOfWorkloads).map(({ id }) => fieldOf(id));
     const told = ROWS.map(({ field }) => field);
     // Those of `autoscale` have theirs in ../scaling/fields.test.ts, those of a quorum in ../quorum.
     expect(
-      leaves.filter(
-        (path) => !told.includes(path) && !/\.(autoscale|quorum|moveLeader)\./.test(path),
-      ),
+      leaves
+        .filter((path) => !symptoms.includes(path.split('.')[1] ?? ''))
+        .filter((path) => !told.includes(path) && !/\.(autoscale|quorum|moveLeader)\./.test(path)),
     ).toEqual([]);
     expect(told.filter((field) => !leaves.includes(field))).toEqual([]);
   });

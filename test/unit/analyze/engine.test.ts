@@ -180,6 +180,47 @@ describe('AnalysisEngine', () => {
     ]);
   });
 
+  describe('with two policies', () => {
+    const other = { trigger: { ...binding([]).trigger, policyUid: 'q' } };
+    const told = (one: AnalysisEngine, afterMs: number) => {
+      one.ingest(batch('a', [[NOW + afterMs, 1]]), NOW + afterMs);
+      return one
+        .tick(NOW + afterMs)
+        .filter(({ subject }) => subject.pod.uid === 'a')
+        .map(({ trigger, measures }) => `${trigger.policyUid}: call ${measures['calls']}`);
+    };
+
+    it('runs one detector for the same question, which outlives the first who asked', () => {
+      const one = engine();
+      told(one, 0);
+      told(one, 2_000);
+      one.bind([binding(['a', 'b', 'c']), binding(['a', 'b'], other)]);
+      expect(told(one, 3_000)).toEqual(['q: call 2']);
+      expect(told(one, 4_000)).toEqual(['p: call 3', 'q: call 3']);
+      expect(told(one, 5_000)).toEqual([]);
+      one.bind([binding(['a', 'b'], other)]);
+      expect(told(one, 7_000)).toEqual(['q: call 4']);
+    });
+
+    it.each([
+      ['parameters', binding(['a', 'b'], { ...other, params: { throwFor: 'nobody' } })],
+      ['containers', binding(['a'], other)],
+    ])('runs two once their %s differ', (_, changed) => {
+      const one = engine();
+      one.bind([binding(['a', 'b']), binding(['a', 'b'], other)]);
+      told(one, 0);
+      one.bind([binding(['a', 'b']), changed]);
+      told(one, 2_000);
+      expect(told(one, 4_000)).toEqual(['p: call 3', 'q: call 2']);
+    });
+
+    it('runs two for containers of which each selects none of the other', () => {
+      const one = engine();
+      one.bind([binding(['b']), binding(['a'], other)]);
+      expect(told(one, 0)).toEqual(['q: call 1']);
+    });
+  });
+
   it('reports a detector that throws, and lets the other workloads have their round', () => {
     const one = engine();
     one.bind([binding(['a', 'b', 'c'], { params: { throwFor: 'a' } })]);
@@ -244,7 +285,7 @@ describe('AnalysisEngine', () => {
     const { trigger } = binding([]);
     const named = (name: string, intervalMs: number): Binding =>
       binding(['c'], { params: { intervalMs }, trigger: { ...trigger, trigger: name } });
-    const slow = Array.from({ length: 20 }, (_, index) => named(`slow-${index}`, 60_000));
+    const slow = Array.from({ length: 20 }, (_, index) => named(`slow-${index}`, 60_000 + index));
     one.bind([...slow, named('quick', 2_000)]);
     one.ingest(batch('c', [[NOW, 3]]), NOW);
     const told = Array.from({ length: 100 }, (_, index) => one.step(NOW + index * 500))

@@ -257,6 +257,42 @@ spec:
                         maxLength: 63
                         pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
                         description: Name of the trigger inside the policy.
+                      crashLoop:
+                        type: object
+                        properties:
+                          crashes:
+                            type: integer
+                            format: int64
+                            minimum: 2
+                            maximum: 10
+                            description: So many ends of one container, each within 15 minutes of the last, are a loop; 3 when left out.
+                        description: Watches for containers that end again and again.
+                      errorRate:
+                        type: object
+                        properties:
+                          minIncreasePercent:
+                            type: integer
+                            format: int64
+                            minimum: 1
+                            maximum: 80
+                            description: Percent of requests that may fail beyond twice the usual share; 2 when left out.
+                        description: Watches for workloads of whose requests more fail than usual.
+                      latency:
+                        type: object
+                        properties:
+                          factor:
+                            type: integer
+                            format: int64
+                            minimum: 2
+                            maximum: 100
+                            description: So many times the usual duration is slow; 2 when left out.
+                          minIncreaseMilliseconds:
+                            type: integer
+                            format: int64
+                            minimum: 1
+                            maximum: 600000
+                            description: A smaller increase is never slow; 50 when left out.
+                        description: Watches for workloads that answer more slowly than usual.
                       memoryLeak:
                         type: object
                         properties:
@@ -286,6 +322,70 @@ spec:
                         x-kubernetes-validations:
                           - rule: "!has(self.resolution) || !(has(self.horizon) ? self.horizon : '30m').matches(r'^([0-9]+(\\.[0-9]+)?(ms|s|m|h))+$') || !self.resolution.matches(r'^([0-9]+(\\.[0-9]+)?(ms|s|m|h))+$') || duration((has(self.horizon) ? self.horizon : '30m')) >= duration(self.resolution)"
                             message: "`horizon` must be at least `resolution`, or the leak is found too late: lengthen the one or shorten the other"
+                      requestRate:
+                        type: object
+                        properties:
+                          factor:
+                            type: integer
+                            format: int64
+                            minimum: 2
+                            maximum: 100
+                            description: So many times more requests than usual are a surge, so many times fewer a drop; 3 when left out.
+                        description: Watches for workloads that get far more or far fewer requests than usual.
+                      rolloutRegression:
+                        type: object
+                        properties:
+                          within:
+                            type: string
+                            maxLength: 32
+                            pattern: ^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
+                            x-kubernetes-validations:
+                              - rule: self.matches(r'^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$') && duration(self) >= duration('30s') && duration(self) <= duration('24h')
+                                message: must be a duration from 30s to 24h, such as 90s or 1h30m
+                            description: A fault that begins later than this after the rollout has ended is not blamed on it; 5m when left out.
+                          readyWithin:
+                            type: string
+                            maxLength: 32
+                            pattern: ^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
+                            x-kubernetes-validations:
+                              - rule: self.matches(r'^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$') && duration(self) >= duration('5s') && duration(self) <= duration('24h')
+                                message: must be a duration from 5s to 24h, such as 90s or 1h30m
+                            description: "Time from its creation in which a first new pod must be Ready. Left out: three times what former pods took, from 1m to 10m, counted from its start; 2m more if it does not start."
+                        description: Watches for rollouts whose pods do worse than those of the former template.
+                      slowQuery:
+                        type: object
+                        properties:
+                          slowMilliseconds:
+                            type: integer
+                            format: int64
+                            minimum: 1
+                            maximum: 3600000
+                            description: A statement that takes so long is slow even if it always did; 1000 when left out.
+                          repeats:
+                            type: integer
+                            format: int64
+                            minimum: 2
+                            maximum: 100000
+                            description: So many runs of one statement in one trace are an N+1; 10 when left out.
+                        description: Watches for slow and repeated database statements, and for exhausted pools.
+                      volumeFilling:
+                        type: object
+                        properties:
+                          horizon:
+                            type: string
+                            maxLength: 32
+                            pattern: ^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
+                            x-kubernetes-validations:
+                              - rule: self.matches(r'^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$') && duration(self) >= duration('1m') && duration(self) <= duration('720h')
+                                message: must be a duration from 1m to 720h, such as 90s or 1h30m
+                            description: Fire when a volume would be full within this time; 24h when left out.
+                          fullPercent:
+                            type: integer
+                            format: int64
+                            minimum: 1
+                            maximum: 100
+                            description: Fire when so much is used, growing or not; 95 when left out.
+                        description: Watches for volumes that run out of space or inodes.
                       detector:
                         type: object
                         properties:
@@ -336,8 +436,8 @@ spec:
                     required:
                       - name
                     x-kubernetes-validations:
-                      - rule: "[has(self.memoryLeak), has(self.detector)].filter(isSet, isSet).size() == 1"
-                        message: "must have exactly one detector: `memoryLeak` or `detector`; without settings write `memoryLeak: {}`"
+                      - rule: "[has(self.crashLoop), has(self.errorRate), has(self.latency), has(self.memoryLeak), has(self.requestRate), has(self.rolloutRegression), has(self.slowQuery), has(self.volumeFilling), has(self.detector)].filter(isSet, isSet).size() == 1"
+                        message: "must have exactly one detector: `crashLoop`, `errorRate`, `latency`, `memoryLeak`, `requestRate`, `rolloutRegression`, `slowQuery`, `volumeFilling` or `detector`; without settings write `memoryLeak: {}`"
                   maxItems: 32
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys:

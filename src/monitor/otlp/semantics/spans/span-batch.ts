@@ -4,6 +4,7 @@ import {
   SPAN_STATUS,
   type SpanRows,
   type SpanSender,
+  STATEMENT_ATTRIBUTES,
 } from '../../../../domain/telemetry.ts';
 import { type Columns, VALUE } from '../../decode/columns.ts';
 import type { BatchDraft } from '../batch-draft.ts';
@@ -16,6 +17,7 @@ const FIRST_ROWS = 1_024;
 const KEPT_ROWS = 65_536;
 /** A longer name of a span is cut before it becomes a text. */
 const MAX_NAME_BYTES = 1_024;
+const MAX_STATEMENT_BYTES = 4_096;
 const MAX_VERSION_BYTES = 253;
 const NO_WORDS = new Uint32Array(0);
 const VERSION_KEY = 'service.version';
@@ -119,6 +121,21 @@ export class SpanBatch implements SpanRows {
     if (columns === null) return '';
     const { nameOffset, nameLength } = columns.spans;
     return columns.text(nameOffset[row]!, Math.min(MAX_NAME_BYTES, nameLength[row]!));
+  }
+
+  statementText(row: number): string {
+    const columns = this.#columns;
+    if (columns === null) return '';
+    const { key, kind, offset, length } = columns.attributes;
+    const first = columns.spans.firstAttribute[row]!;
+    for (const name of STATEMENT_ATTRIBUTES) {
+      const id = columns.wanted?.id(name) || -1;
+      for (let at = first; at < first + columns.spans.attributeCount[row]!; at += 1) {
+        if (key[at] !== id || kind[at] !== VALUE.string) continue;
+        return columns.text(offset[at]!, Math.min(MAX_STATEMENT_BYTES, length[at]!));
+      }
+    }
+    return '';
   }
 
   #senderOf(draft: BatchDraft, scope: number): number {

@@ -3,6 +3,7 @@
  * The attributes of spans that are read, in old and new names of the semantic conventions. All others
  * are passed over by the decoder.
  */
+import { STATEMENT_ATTRIBUTES } from '../../../../domain/telemetry.ts';
 import { type WantedKeys, wantedKeys } from '../../decode/wanted-keys.ts';
 
 /** What an attribute of a span tells. Where two names mean the same, the new one wins. */
@@ -62,9 +63,14 @@ const ALL_ROLES = { ...ROLES, ...TEXT_ROLES };
 /** What is read of log records and of events of spans. */
 const LOG_ATTRIBUTES = ['exception.type', 'event.name'] as const;
 
+const isText = (name: string): boolean => STATEMENT_ATTRIBUTES.includes(name);
+
 /** Compiles what RED, the service graph and logs read, with what detectors want besides. */
 export const wantedSpanAttributes = (more: readonly string[] = []): WantedKeys =>
-  wantedKeys([...Object.keys(ROLES), ...LOG_ATTRIBUTES, ...more], Object.keys(TEXT_ROLES));
+  wantedKeys(
+    [...Object.keys(ROLES), ...LOG_ATTRIBUTES, ...more.filter((name) => !isText(name))],
+    [...Object.keys(TEXT_ROLES), ...more.filter(isText)],
+  );
 
 /** Gives the role of each key id of a set; other keys have {@link SPAN_ROLE.none}. */
 export const rolesOf = (wanted: WantedKeys | null): Uint8Array => {

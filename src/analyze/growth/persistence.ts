@@ -2,10 +2,10 @@
 /**
  * Growth must be sure, large, and still going on.
  */
-import { noiseAutocorrelation } from '../../../theory/series/autocorrelation.ts';
-import { studentTQuantile } from '../../../theory/series/distributions.ts';
-import { at } from '../../../theory/series/element.ts';
-import { fitLine, type Line } from '../../../theory/series/least-squares.ts';
+import { noiseAutocorrelation } from '../../theory/series/autocorrelation.ts';
+import { studentTQuantile } from '../../theory/series/distributions.ts';
+import { at } from '../../theory/series/element.ts';
+import { fitLine, type Line } from '../../theory/series/least-squares.ts';
 import type { Trend } from './trend.ts';
 
 const SURE_Z = 4.5;

@@ -1,0 +1,105 @@
+// SPDX-License-Identifier: Apache-2.0
+import { z } from 'zod';
+import type { UnixMs } from '../../../domain/clock.ts';
+import type { Slice } from '../../../knowledge/workloads/slices.ts';
+import { SeasonalBaseline } from '../../../theory/series/seasonal-baseline.ts';
+import { defineSymptom, type Finding, type Watch, type WorkloadView } from '../../symptom.ts';
+import { Blocks } from '../../symptoms/blocks.ts';
+import { Excess, gravest, percent, QUANTILES, took, WORSE } from '../../symptoms/excess.ts';
+import { NO_REQUESTS, SliceReader } from '../../symptoms/slice-reader.ts';
+
+class LatencyWatch implements Watch {
+  readonly #reader = new SliceReader();
+  readonly #blocks = new Blocks();
+  readonly #tests = QUANTILES.map((each) => ({
+    ...each,
+    baseline: new SeasonalBaseline(),
+    excess: new Excess(),
+    /** The quantile in the newest slice that was too slow. */
+    slowMs: 0,
+  }));
+  readonly #boundMs: (usualMs: number) => number;
+
+  constructor(factor: number, increaseMs: number) {
+    this.#boundMs = (usualMs) => Math.max(factor * usualMs, usualMs + increaseMs);
+  }
+
+  look(view: WorkloadView, nowMs: UnixMs): Finding {
+    const slices = view.served(nowMs);
+    const timed = slices.filter(({ whole }) => whole.isTimed);
+    for (const slice of this.#reader.next(timed, nowMs)) this.#take(slice);
+    const seen = this.#reader.seen(nowMs);
+    if (seen === null) {
+      const isMute = timed.length === 0 && slices.some(({ parts }) => parts.size > 0);
+      return isMute ? { state: 'unknown', summary: 'its histograms have no buckets' } : NO_REQUESTS;
+    }
+    const worst = gravest(this.#tests.map(({ excess }) => excess));
+    const test = this.#tests.find(({ excess }) => worst === undefined || excess === worst);
+    const usualMs = test?.baseline.usual?.high;
+    if (test === undefined || usualMs === undefined) {
+      return { state: 'unknown', summary: 'its usual latency is being learned', seen };
+    }
+    const measures = { usualMs, boundMs: this.#boundMs(usualMs) };
+    const name = `p${100 * test.quantile}`;
+    if (worst === undefined) {
+      return {
+        state: 'fine',
+        summary: `${name} is near its usual ${took(usualMs)}`,
+        seen,
+        measures,
+      };
+    }
+    return {
+      ...worst.found,
+      classification: 'slow',
+      summary: `${name} is ${took(test.slowMs)}, usually ${took(usualMs)}; ${percent(worst.share)} of requests take over ${took(measures.boundMs)}`,
+      seen,
+      measures: { ...measures, latencyMs: test.slowMs, slowShare: worst.share },
+    };
+  }
+
+  #take(slice: Slice): void {
+    const { whole } = slice;
+    for (const test of this.#tests) {
+      const { baseline, excess, limit, quantile } = test;
+      if (baseline.usual === null) continue;
+      const boundMs = this.#boundMs(baseline.usual.high);
+      excess.ofDurations(slice, whole, boundMs, limit);
+      if (whole.shareAbove(boundMs) > limit) test.slowMs = whole.quantileMs(quantile);
+    }
+    const isOrdinary = this.#tests.every(({ excess }) => excess.state === 'fine');
+    const block = this.#blocks.add(whole, slice, isOrdinary);
+    // Failing is quick: after an outage, real work must not look slow.
+    if (block === null || block.tally.errorShare > 0.5) return;
+    for (const { baseline, quantile } of this.#tests) {
+      baseline.add(slice.toMs, block.tally.quantileMs(quantile), block.isOrdinary);
+    }
+  }
+}
+
+/** Finds workloads that answer more slowly than usual. */
+export const latency = defineSymptom({
+  id: 'Latency',
+  title: 'Requests take longer than usual',
+  needs: ['traces', 'metrics'],
+  quantity: 'request.duration',
+  params: z
+    .object({
+      factor: z
+        .int()
+        .min(2)
+        .max(100)
+        .optional()
+        .describe(`So many times the usual duration is slow; ${WORSE.timesSlower} when left out.`),
+      minIncreaseMilliseconds: z
+        .int()
+        .min(1)
+        .max(600_000)
+        .optional()
+        .describe(`A smaller increase is never slow; ${WORSE.slowerMs} when left out.`),
+    })
+    .describe('Watches for workloads that answer more slowly than usual.'),
+  reference: 'Page 1954 (cumulative sums), on the share of requests far above a usual quantile',
+  watch: ({ factor = WORSE.timesSlower, minIncreaseMilliseconds = WORSE.slowerMs }) =>
+    new LatencyWatch(factor, minIncreaseMilliseconds),
+});

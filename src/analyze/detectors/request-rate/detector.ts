@@ -1,0 +1,113 @@
+// SPDX-License-Identifier: Apache-2.0
+import { z } from 'zod';
+import type { UnixMs } from '../../../domain/clock.ts';
+import type { CountedStep } from '../../../knowledge/workloads/request-counts.ts';
+import { SLICE_MS } from '../../../knowledge/workloads/slices.ts';
+import { Alarm, countRatio } from '../../../theory/series/alarm.ts';
+import { SeasonalBaseline, type UsualRange } from '../../../theory/series/seasonal-baseline.ts';
+import { defineSymptom, type Finding, type Watch, type WorkloadView } from '../../symptom.ts';
+import { BLOCK } from '../../symptoms/blocks.ts';
+import { gravest } from '../../symptoms/excess.ts';
+import { NO_REQUESTS } from '../../symptoms/slice-reader.ts';
+
+const FACTOR = 3;
+/** The test tells a rate so many times beyond its limit from one as far within. */
+const MARGIN = 1.5;
+/** Fewer requests a second are no surge, and their end is no drop. */
+const LEAST_PER_SECOND = 1;
+/** Demand that stays for so long begins to count as usual. */
+const NEW_LEVEL_MS = 3_600_000;
+const SILENCE_MS = 30_000;
+
+const rate = (perSecond: number): number => Number(perSecond.toPrecision(2));
+
+class RateWatch implements Watch {
+  readonly #baseline = new SeasonalBaseline();
+  readonly #surge = new Alarm();
+  readonly #drop = new Alarm();
+  readonly #factor: number;
+  #block = { requests: 0, lengthMs: 0 };
+  /** Start of the newest step that was read, and when that was. */
+  #read = { stepMs: 0, atMs: 0 };
+  #perSecond = 0;
+
+  constructor(factor: number) {
+    this.#factor = factor;
+  }
+
+  look(view: WorkloadView, nowMs: UnixMs): Finding {
+    const steps = view.counts(nowMs);
+    for (const step of steps) {
+      if (step.fromMs <= this.#read.stepMs && this.#read.stepMs <= nowMs) continue;
+      this.#take(step);
+      this.#read = { stepMs: step.fromMs, atMs: nowMs };
+    }
+    const [first] = steps;
+    if (first === undefined || nowMs - this.#read.atMs > SILENCE_MS) return NO_REQUESTS;
+    const toMs = this.#read.stepMs + SLICE_MS;
+    const intervalMs = Math.max(SLICE_MS, this.#read.atMs - toMs);
+    const seen = { fromMs: first.fromMs, toMs, samples: steps.length, intervalMs };
+    const { usual } = this.#baseline;
+    if (usual === null)
+      return { state: 'unknown', summary: 'its usual rate is being learned', seen };
+    const perSecond = this.#perSecond;
+    const told = {
+      summary: `${rate(perSecond)} requests a second, usually ${rate(usual.low)} to ${rate(usual.high)}`,
+      seen,
+      measures: { perSecond, usualLowPerSecond: usual.low, usualHighPerSecond: usual.high },
+    };
+    const alarm = gravest([this.#drop, this.#surge]);
+    if (alarm === undefined) return { state: 'fine', ...told };
+    const classification = alarm === this.#drop ? 'drop' : 'surge';
+    return { state: alarm.state, classification, sinceMs: alarm.sinceMs, ...told };
+  }
+
+  /** A step that nobody told of is left out, since it may have been lost; so a rate is that of the others. */
+  #take(step: CountedStep): void {
+    const { fromMs, requests } = step;
+    this.#perSecond = (1_000 * requests) / SLICE_MS;
+    if (this.#baseline.usual !== null) this.#test(step, this.#baseline.usual);
+    const block = this.#block;
+    block.requests += requests;
+    block.lengthMs += SLICE_MS;
+    if (block.lengthMs < BLOCK.lengthMs) return;
+    const alarm = gravest([this.#drop, this.#surge]);
+    const isOrdinary =
+      alarm === undefined || (block.requests > 0 && fromMs - alarm.sinceMs > NEW_LEVEL_MS);
+    this.#baseline.add(fromMs, (1_000 * block.requests) / block.lengthMs, isOrdinary);
+    this.#block = { requests: 0, lengthMs: 0 };
+  }
+
+  #test({ fromMs, requests, samples }: CountedStep, { low, high }: UsualRange): void {
+    const time = { fromMs, lengthMs: SLICE_MS };
+    const samplesAtOnePerSecond = (SLICE_MS / 1_000) * (requests > 0 ? samples / requests : 1);
+    const above = (perSecond: number): number => {
+      const limit = perSecond * samplesAtOnePerSecond;
+      return countRatio(samples, limit / MARGIN, limit * MARGIN);
+    };
+    this.#surge.add(above(Math.max(LEAST_PER_SECOND, high * this.#factor)), time);
+    this.#drop.add(low < LEAST_PER_SECOND ? -Infinity : -above(low / this.#factor), time);
+  }
+}
+
+/** Finds workloads that get far more or far fewer requests than usual. */
+export const requestRate = defineSymptom({
+  id: 'RequestRate',
+  title: 'Far more or far fewer requests than usual',
+  needs: ['traces', 'metrics'],
+  quantity: 'request.rate',
+  params: z
+    .object({
+      factor: z
+        .int()
+        .min(2)
+        .max(100)
+        .optional()
+        .describe(
+          `So many times more requests than usual are a surge, so many times fewer a drop; ${FACTOR} when left out.`,
+        ),
+    })
+    .describe('Watches for workloads that get far more or far fewer requests than usual.'),
+  reference: 'Page 1954 (cumulative sums), Lucas 1985 (of counts)',
+  watch: ({ factor = FACTOR }) => new RateWatch(factor),
+});

@@ -1,0 +1,59 @@
+// SPDX-License-Identifier: Apache-2.0
+import type { UnixMs } from '../../../domain/clock.ts';
+import type { ContainerFacts } from '../../../domain/entity.ts';
+import { Tally } from '../../../knowledge/workloads/tally.ts';
+import type { Crashed } from '../../symptoms/crashes.ts';
+
+/** What is remembered of requests: between one and two times this. */
+const MEMORY = { samples: 200, slices: 6 } as const;
+/** One crash may be an accident. */
+const CRASHES = 2;
+
+/** How the pods of one template do, or did when it last had any. */
+export class Conduct {
+  containers: readonly ContainerFacts[] = [];
+  /** Those that have crashed and not recovered. */
+  crashed: readonly Crashed[] = [];
+  isReady = false;
+  /** The quickest that one of its pods became Ready; `null`: not known. */
+  readyAfterMs: number | null = null;
+  /** When it last had a pod. */
+  presentMs: UnixMs = 0;
+  /** It was found worse than its predecessor, and is no yardstick. */
+  hasRegressed = false;
+  /** The requests of its newest slice. */
+  newest = new Tally();
+  #older = new Tally();
+  #newer = new Tally();
+  #slices = 0;
+
+  /** Its last requests. */
+  get served(): Tally {
+    return Tally.of([this.#older, this.#newer]);
+  }
+
+  get keepsCrashing(): boolean {
+    return this.crashed.some(({ timesMs }) => timesMs.length >= CRASHES);
+  }
+
+  follow(containers: readonly ContainerFacts[], crashed: readonly Crashed[], nowMs: UnixMs): void {
+    this.containers = containers;
+    if (containers.length === 0) return;
+    this.presentMs = nowMs;
+    this.crashed = crashed;
+    this.isReady = containers.some(({ podReady }) => podReady);
+    for (const { readyAfterMs: ms } of containers) {
+      if (ms !== undefined) this.readyAfterMs = Math.min(ms, this.readyAfterMs ?? ms);
+    }
+  }
+
+  serve(requests: Tally): void {
+    this.newest = requests;
+    this.#newer.merge(requests);
+    this.#slices += 1;
+    if (this.#newer.samples < MEMORY.samples || this.#slices < MEMORY.slices) return;
+    this.#older = this.#newer;
+    this.#newer = new Tally();
+    this.#slices = 0;
+  }
+}

@@ -1,0 +1,139 @@
+// SPDX-License-Identifier: Apache-2.0
+import type { UnixMs } from '../../../domain/clock.ts';
+import { humanDuration } from '../../../domain/duration.ts';
+import type { ContainerFacts } from '../../../domain/entity.ts';
+import type { Slice } from '../../../knowledge/workloads/slices.ts';
+import type { Tally } from '../../../knowledge/workloads/tally.ts';
+import type { Finding } from '../../symptom.ts';
+import { BLOCK } from '../../symptoms/blocks.ts';
+import { crashText, hasRun } from '../../symptoms/crashes.ts';
+import { Excess, gravest, percent, QUANTILES, took, WORSE } from '../../symptoms/excess.ts';
+import type { Conduct } from './conduct.ts';
+
+/** New pods have cold caches and compilers: for so long they may be so many times slower. */
+const WARM_UP = { ms: 120_000, timesSlower: 5 } as const;
+/** A pod gets three times what the former ones took to be Ready, within these bounds. */
+const READY_MS = { least: 60_000, most: 600_000 } as const;
+/** And so much more while it does not run: a node may have to come, and an image. */
+const PULL_MS = 120_000;
+/** A template has shown that it works when it has run so long. */
+const PROOF_MS = 15_000;
+
+/** One template against the one that is its yardstick. */
+export class Trial {
+  readonly #own: Conduct;
+  readonly #former: Conduct;
+  readonly #readyWithinMs: number | null;
+  readonly #errors = new Excess();
+  readonly #durations = QUANTILES.map((each) => ({ ...each, excess: new Excess(), boundMs: 0 }));
+  /** What the former template served before the two met. */
+  #before: Tally;
+  #firstServedMs: UnixMs | undefined;
+  #samples = 0;
+  #wasReady = false;
+
+  constructor(own: Conduct, former: Conduct, readyWithinMs: number | null) {
+    this.#own = own;
+    this.#former = former;
+    this.#readyWithinMs = readyWithinMs;
+    this.#before = former.served;
+  }
+
+  /** False: nobody told enough of the former template's requests to compare them. */
+  get comparesRequests(): boolean {
+    return this.#before.samples >= BLOCK.samples;
+  }
+
+  /** Tests the requests that the template has in a slice. */
+  take(slice: Slice, requests: Tally): void {
+    if (!this.comparesRequests) this.#before = this.#former.served;
+    if (!this.comparesRequests) return;
+    this.#firstServedMs ??= slice.toMs;
+    this.#samples += requests.samples;
+    const before = this.#before;
+    // What the former template suffers too, or did at its end, is not the fault of the new one.
+    const yardsticks = (excess: Excess): readonly Tally[] =>
+      this.#own === this.#former || excess.state === 'firing'
+        ? [before]
+        : [before, this.#former.served, this.#former.newest];
+    const failed = Math.max(...yardsticks(this.#errors).map(({ errorShare }) => errorShare));
+    // A few requests without an error do not show that there are none.
+    const chance = 1 / before.samples;
+    this.#errors.ofErrors(slice, requests, 2 * (failed + chance) + WORSE.errorPercent / 100);
+    // Failing is quick: the template that mends it is not slow.
+    if (!before.isTimed || before.errorShare > 0.25) return;
+    const { timesSlower } = slice.toMs - this.#firstServedMs < WARM_UP.ms ? WARM_UP : WORSE;
+    for (const test of this.#durations) {
+      const usualMs = Math.max(
+        ...yardsticks(test.excess).map((each) => each.quantileMs(test.quantile)),
+      );
+      test.boundMs = Math.max(timesSlower * usualMs, usualMs + WORSE.slowerMs);
+      test.excess.ofDurations(slice, requests, test.boundMs, test.limit);
+    }
+  }
+
+  /** What the API server has against the template. */
+  faultOfPods(nowMs: UnixMs): Finding | undefined {
+    const { containers, crashed, keepsCrashing, isReady } = this.#own;
+    this.#wasReady ||= isReady;
+    const [worst] = crashed;
+    if (worst !== undefined) {
+      return {
+        state: keepsCrashing && !this.#former.keepsCrashing ? 'firing' : 'suspect',
+        classification: 'crashes',
+        summary: crashText(worst),
+        sinceMs: worst.timesMs[0] ?? nowMs,
+        measures: { crashes: worst.timesMs.length },
+        blame: (facts) => Number(crashed.some((each) => each.facts === facts)),
+      };
+    }
+    if (this.#wasReady || !this.#former.isReady) return undefined;
+    const pods = Map.groupBy(containers, ({ ref }) => ref.pod.uid).values();
+    const [late] =
+      [...pods].find((pod) => pod.every((each) => nowMs > this.#readyByMs(each))) ?? [];
+    if (late === undefined) return undefined;
+    const waitedMs = 1_000 * Math.round((nowMs - late.podCreatedAtMs) / 1_000);
+    return {
+      state: 'firing',
+      classification: 'never-ready',
+      summary: `none of its pods is Ready after ${humanDuration(waitedMs)}`,
+      sinceMs: late.podCreatedAtMs,
+      measures: { waitedMs },
+    };
+  }
+
+  /** What its requests have against it. */
+  faultOfRequests(): Finding | undefined {
+    const [errors, before] = [this.#errors, this.#before];
+    return gravest<Finding>([
+      {
+        ...errors.found,
+        classification: 'errors',
+        summary: `${percent(errors.share)} of its requests fail, against ${percent(before.errorShare)}`,
+        measures: { errorShare: errors.share, formerErrorShare: before.errorShare },
+      },
+      ...this.#durations.map(({ excess, boundMs }) => ({
+        ...excess.found,
+        classification: 'slow',
+        summary: `${percent(excess.share)} of its requests take over ${took(boundMs)}, against ${percent(before.shareAbove(boundMs))}`,
+        measures: { slowShare: excess.share, boundMs },
+      })),
+    ]);
+  }
+
+  /** True when one of its pods has been seen to run and be Ready. */
+  hasRun(nowMs: UnixMs): boolean {
+    return this.#own.containers.some((facts) => facts.podReady && hasRun(facts, PROOF_MS, nowMs));
+  }
+
+  /** True when it has served enough to be compared, or there is nothing to compare with. */
+  get hasServed(): boolean {
+    return !this.comparesRequests || this.#samples >= BLOCK.samples;
+  }
+
+  #readyByMs({ podCreatedAtMs, startedAtMs }: ContainerFacts): UnixMs {
+    if (this.#readyWithinMs !== null) return podCreatedAtMs + this.#readyWithinMs;
+    const wantedMs = Math.max(READY_MS.least, 3 * (this.#former.readyAfterMs ?? 0));
+    return (startedAtMs ?? podCreatedAtMs + PULL_MS) + Math.min(READY_MS.most, wantedMs);
+  }
+}

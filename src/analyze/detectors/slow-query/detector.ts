@@ -1,0 +1,113 @@
+// SPDX-License-Identifier: Apache-2.0
+import { z } from 'zod';
+import type { UnixMs } from '../../../domain/clock.ts';
+import { STATEMENT_ATTRIBUTES } from '../../../domain/telemetry.ts';
+import { defineSymptom, type Finding, type Watch, type WorkloadView } from '../../symptom.ts';
+import { gravest } from '../../symptoms/excess.ts';
+import { SliceReader } from '../../symptoms/slice-reader.ts';
+import { Pools } from './pools.ts';
+import { type Bounds, Statement } from './statement.ts';
+
+const LEFT_OUT: Bounds = { slowMs: 1_000, repeats: 10 };
+const MAX_STATEMENTS = 64;
+/** A statement that is new among known ones is slow from this on, and from twice the slowest of those. */
+const NEWCOMER_MS = 250;
+/** Causes before what follows from them: slow or many statements exhaust a pool. */
+const CLASSES = ['slow-query', 'n-plus-one', 'pool-exhausted'];
+
+const NOTHING_TOLD: Finding = {
+  state: 'unknown',
+  summary:
+    'no statements are told: its pods must send database client spans or `db.client.operation.duration`, with `k8s.pod.uid`',
+};
+
+const byGravity = (a: Finding, b: Finding): number =>
+  CLASSES.indexOf(a.classification ?? '') - CLASSES.indexOf(b.classification ?? '') ||
+  (b.measures?.['durationMs'] ?? 0) - (a.measures?.['durationMs'] ?? 0);
+
+class QueryWatch implements Watch {
+  readonly #reader = new SliceReader();
+  /** The one that was sent longest ago first. */
+  readonly #statements = new Map<string, Statement>();
+  readonly #pools = new Pools();
+  readonly #bounds: Bounds;
+
+  constructor(bounds: Bounds) {
+    this.#bounds = bounds;
+  }
+
+  look(view: WorkloadView, nowMs: UnixMs): Finding {
+    for (const slice of this.#reader.next(view.statements(nowMs), nowMs)) {
+      for (const [text, calls] of slice.parts) this.#statement(text)?.take(slice, calls);
+      for (const each of this.#statements.values()) each.retire(slice.openedMs);
+    }
+    const seen = this.#reader.seen(nowMs);
+    const pool = this.#pools.look(view, nowMs);
+    const found = [...this.#statements.values()].flatMap((each) => each.findings());
+    if (seen === null) {
+      return pool === null || (pool.state === 'fine' && found.length > 0) ? NOTHING_TOLD : pool;
+    }
+    const all = [...(pool === null ? [] : [pool]), ...found].sort(byGravity);
+    const worst = gravest(all);
+    if (worst === undefined) {
+      if (pool?.state === 'unknown') return pool;
+      return { state: 'fine', summary: 'no statement is slow or repeated', seen };
+    }
+    const also = all.find(
+      ({ state, classification }) => state === 'firing' && classification !== worst.classification,
+    );
+    return { seen, ...worst, summary: also ? `${worst.summary}; ${also.summary}` : worst.summary };
+  }
+
+  /** `undefined`: all room is taken by statements with a finding. */
+  #statement(text: string): Statement | undefined {
+    const statements = this.#statements;
+    const statement = statements.get(text) ?? new Statement(text, this.#bounds, this.#newcomerMs());
+    statements.delete(text);
+    if (statements.size >= MAX_STATEMENTS) {
+      const idle = [...statements].find(([, { isFine }]) => isFine);
+      if (idle === undefined) return undefined;
+      statements.delete(idle[0]);
+    }
+    statements.set(text, statement);
+    return statement;
+  }
+
+  #newcomerMs(): number {
+    const usual = [...this.#statements.values()].flatMap(({ usualMs }) => usualMs ?? []);
+    return usual.length === 0 ? Infinity : Math.max(NEWCOMER_MS, 2 * Math.max(...usual));
+  }
+}
+
+/** Finds the statement by which a workload waits for its database. */
+export const slowQuery = defineSymptom({
+  id: 'SlowQuery',
+  title: 'A database statement is slow or repeated (N+1), or the connection pool is exhausted',
+  needs: ['traces', 'metrics'],
+  wantedAttributes: STATEMENT_ATTRIBUTES,
+  quantity: 'db.client.operation.duration',
+  params: z
+    .object({
+      slowMilliseconds: z
+        .int()
+        .min(1)
+        .max(3_600_000)
+        .optional()
+        .describe(
+          `A statement that takes so long is slow even if it always did; ${LEFT_OUT.slowMs} when left out.`,
+        ),
+      repeats: z
+        .int()
+        .min(2)
+        .max(100_000)
+        .optional()
+        .describe(
+          `So many runs of one statement in one trace are an N+1; ${LEFT_OUT.repeats} when left out.`,
+        ),
+    })
+    .describe('Watches for slow and repeated database statements, and for exhausted pools.'),
+  reference:
+    'statements without their values, as in pg_stat_statements; Page 1954 (cumulative sums)',
+  watch: ({ slowMilliseconds: slowMs = LEFT_OUT.slowMs, repeats = LEFT_OUT.repeats }) =>
+    new QueryWatch({ slowMs, repeats }),
+});

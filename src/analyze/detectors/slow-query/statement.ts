@@ -1,0 +1,121 @@
+// SPDX-License-Identifier: Apache-2.0
+import type { UnixMs } from '../../../domain/clock.ts';
+import type { Slice } from '../../../knowledge/workloads/slices.ts';
+import type { Tally } from '../../../knowledge/workloads/tally.ts';
+import { ShareAlarm } from '../../../theory/series/alarm.ts';
+import type { Finding } from '../../symptom.ts';
+import { BLOCK } from '../../symptoms/blocks.ts';
+import { Excess, percent, took, WORSE } from '../../symptoms/excess.ts';
+
+const TIMES_SLOWER = 5;
+/** Share of its runs that may be slow, and of its traces in which it may be repeated. */
+const LIMIT = 0.2;
+/** Slices over which its usual duration is averaged: an hour. */
+const MEMORY = 720;
+/** It is no longer sent when it has missed so many of its turns, and for so long. */
+const GONE = { turns: 4, ms: 20_000 } as const;
+/** Names of spans in which a client waits for a connection. */
+const CONNECTS = /^\S*(?:connect|connection|acquire)$/i;
+
+/** What is too much for any statement. */
+export interface Bounds {
+  readonly slowMs: number;
+  readonly repeats: number;
+}
+
+/** One statement of one workload, against its own past. */
+export class Statement {
+  readonly #text: string;
+  readonly #bounds: Bounds;
+  readonly #firstBoundMs: number;
+  #slow = new Excess();
+  #repeated = new ShareAlarm();
+  /** Mean logarithm of its 90th percentile in ms, over ordinary slices. */
+  readonly #usual = { log: 0, slices: 0, samples: 0 };
+  #slowMs = 0;
+  #repeats = { most: 0, traceIds: [] as readonly string[] };
+  #pauseMs = 0;
+  /** When it was last told of. */
+  #toldMs: UnixMs | undefined;
+
+  /** @param firstBoundMs what is slow until its usual duration is known */
+  constructor(text: string, bounds: Bounds, firstBoundMs: number) {
+    this.#text = text;
+    this.#bounds = bounds;
+    this.#firstBoundMs = firstBoundMs;
+  }
+
+  /** `null`: not known yet. */
+  get usualMs(): number | null {
+    const { log, slices, samples } = this.#usual;
+    return samples >= BLOCK.samples && slices >= 3 ? Math.exp(log) : null;
+  }
+
+  get isFine(): boolean {
+    return this.#slow.state === 'fine' && this.#repeated.state === 'fine';
+  }
+
+  take(slice: Slice, calls: Tally): void {
+    const pauseMs = slice.openedMs - (this.#toldMs ?? slice.openedMs);
+    this.#pauseMs = Math.max(slice.lengthMs, (this.#pauseMs + pauseMs) / 2);
+    this.#toldMs = slice.openedMs;
+    if (calls.isTimed) this.#time(slice, calls);
+    const runs = [...(slice.runs.get(this.#text)?.values() ?? [])];
+    if (runs.length === 0 || CONNECTS.test(this.#text)) return;
+    const many = runs.filter((count) => count >= this.#bounds.repeats);
+    this.#repeated.observe(many.length / runs.length, runs.length, LIMIT, slice);
+    if (many.length === 0) return;
+    const isExample = many.length === runs.length && calls.slowestTrace !== null;
+    const traceIds = isExample ? [calls.slowestTrace ?? ''] : this.#repeats.traceIds;
+    this.#repeats = { most: Math.max(...many), traceIds };
+  }
+
+  /** Ends its alarms if it is no longer sent. @param othersMs when other statements were last told of */
+  retire(othersMs: UnixMs): void {
+    const absentMs = othersMs - (this.#toldMs ?? othersMs);
+    if (this.isFine || absentMs < Math.max(GONE.ms, GONE.turns * this.#pauseMs)) return;
+    this.#slow = new Excess();
+    this.#repeated = new ShareAlarm();
+  }
+
+  findings(): readonly Finding[] {
+    if (this.isFine) return [];
+    const { usualMs } = this;
+    const { state, sinceMs, share } = this.#repeated;
+    const { most, traceIds } = this.#repeats;
+    const usually = usualMs === null ? '' : `, usually ${took(usualMs)}`;
+    const waits = CONNECTS.test(this.#text);
+    return [
+      {
+        ...this.#slow.found,
+        classification: waits ? 'pool-exhausted' : 'slow-query',
+        summary: `${waits ? 'getting a connection' : `\`${this.#text}\``} takes ${took(this.#slowMs)}${usually}`,
+        measures: { durationMs: this.#slowMs, ...(usualMs !== null && { usualMs }) },
+      },
+      {
+        ...{ state, sinceMs, traceIds },
+        classification: 'n-plus-one',
+        summary: `\`${this.#text}\` is repeated in ${percent(share)} of its traces, up to ${most} times`,
+        measures: { repeats: most },
+      },
+    ];
+  }
+
+  #time(slice: Slice, calls: Tally): void {
+    const { usualMs } = this;
+    const ownMs =
+      usualMs === null
+        ? this.#firstBoundMs
+        : Math.max(TIMES_SLOWER * usualMs, usualMs + WORSE.slowerMs);
+    const boundMs = Math.min(this.#bounds.slowMs, ownMs);
+    this.#slow.ofDurations(slice, calls, boundMs, LIMIT);
+    const highMs = calls.quantileMs(0.9);
+    if (calls.shareAbove(boundMs) > LIMIT) this.#slowMs = highMs;
+    else if (this.#slow.state === 'fine') {
+      const usual = this.#usual;
+      usual.slices += 1;
+      usual.samples += calls.samples;
+      usual.log += (Math.log(highMs) - usual.log) / Math.min(MEMORY, usual.slices);
+    }
+  }
+}

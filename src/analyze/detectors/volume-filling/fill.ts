@@ -1,0 +1,119 @@
+// SPDX-License-Identifier: Apache-2.0
+import type { UnixMs } from '../../../domain/clock.ts';
+import { Alarm } from '../../../theory/series/alarm.ts';
+import { isSignificant, judgePersistence } from '../../growth/persistence.ts';
+import { estimateTrend } from '../../growth/trend.ts';
+import type { Seen } from '../../symptom.ts';
+
+/** Floors are kept at each of these resolutions: for minutes, hours and days. */
+const STEPS_MS = [5_000, 120_000, 3_600_000];
+const POINTS = { least: 12, most: 48 } as const;
+/** No growth is trusted to go on for more than so many times as long as it was seen. */
+const REACH = 20;
+/** A fall by this share of the capacity is a clean-up. */
+const FREED = 0.05;
+/** So long a clean-up is expected to come again at the same height. */
+const CLEAN_UP_MS = 8 * 86_400_000;
+
+/** When a volume is a finding. */
+export interface Limits {
+  readonly horizonMs: number;
+  readonly fullShare: number;
+}
+
+/** Share of the capacity that is added in a ms, and for how long that was seen. */
+interface Growth {
+  readonly perMs: number;
+  readonly forMs: number;
+}
+
+/** The lowest value of each step. */
+class Floor {
+  readonly #stepMs: number;
+  #steps: number[] = [];
+  #shares: number[] = [];
+  /** `null`: none that is sure, large and still going on. */
+  growth: Growth | null = null;
+
+  constructor(stepMs: number) {
+    this.#stepMs = stepMs;
+  }
+
+  add(timeMs: UnixMs, share: number): void {
+    const step = Math.floor(timeMs / this.#stepMs);
+    if (step === this.#steps.at(-1)) {
+      this.#shares.push(Math.min(share, this.#shares.pop() ?? share));
+      return;
+    }
+    this.#steps = [...this.#steps.slice(1 - POINTS.most), step];
+    this.#shares = [...this.#shares.slice(1 - POINTS.most), share];
+    this.growth = this.#fit(POINTS.most) ?? this.#fit(POINTS.least);
+  }
+
+  #fit(points: number): Growth | null {
+    const shares = this.#shares.slice(-points);
+    // Most volumes rest, and cost no fit.
+    if (shares.length < POINTS.least || Math.max(...shares) - Math.min(...shares) < 0.01)
+      return null;
+    const steps = this.#steps.slice(-points);
+    const x = Float64Array.from(steps, (step) => step - (steps[0] ?? 0));
+    const y = Float64Array.from(shares);
+    const trend = estimateTrend(x, y, null);
+    if (trend === null || !isSignificant(trend, 1) || !judgePersistence(x, y).goesOn) return null;
+    return { perMs: trend.slope / this.#stepMs, forMs: (x.at(-1) ?? 0) * this.#stepMs };
+  }
+}
+
+const noFloors = (): readonly Floor[] => STEPS_MS.map((stepMs) => new Floor(stepMs));
+
+/** How the bytes, or the inodes, of one volume are used up. */
+export class Fill {
+  readonly alarm = new Alarm();
+  readonly #limits: Limits;
+  #floors = noFloors();
+  /** From where it was last cleaned up. */
+  #cleaned = { share: 0, atMs: 0 };
+  share = 0;
+  /** `Infinity`: it is not seen to fill. */
+  fullInMs = Infinity;
+  seen: Seen = { fromMs: 0, toMs: 0, samples: 0, intervalMs: 0 };
+
+  constructor(limits: Limits) {
+    this.#limits = limits;
+  }
+
+  get isFull(): boolean {
+    return this.share >= this.#limits.fullShare;
+  }
+
+  /** False: too few figures to see growth. */
+  get isKnown(): boolean {
+    return this.seen.samples >= POINTS.least;
+  }
+
+  /** Takes the share that is used; the same time again counts nothing. */
+  add(timeMs: UnixMs, share: number): void {
+    const { fromMs, toMs, samples } = this.seen;
+    if (timeMs === toMs) return;
+    const intervalMs = samples === 0 ? 0 : Math.abs(timeMs - toMs);
+    this.seen = { fromMs: fromMs || timeMs, toMs: timeMs, samples: samples + 1, intervalMs };
+    if (share < this.share - FREED) this.#cleaned = { share: this.share, atMs: timeMs };
+    if (timeMs < toMs) this.#floors = noFloors();
+    this.share = share;
+    for (const floor of this.#floors) floor.add(timeMs, share);
+    // Logs that are rotated and tables that are compacted grow all the time, and never fill anything.
+    const isRoutine =
+      timeMs - this.#cleaned.atMs < CLEAN_UP_MS && share < this.#cleaned.share + FREED;
+    this.fullInMs = isRoutine ? Infinity : this.#predict();
+    const isBad = this.isFull || this.fullInMs <= this.#limits.horizonMs;
+    this.alarm.add(isBad ? Infinity : -Infinity, { fromMs: timeMs, lengthMs: intervalMs });
+  }
+
+  #predict(): number {
+    const times = this.#floors.map(({ growth }) => {
+      const inMs = growth === null ? Infinity : (1 - this.share) / growth.perMs;
+      return inMs <= REACH * (growth?.forMs ?? 0) ? inMs : Infinity;
+    });
+    return Math.min(...times);
+  }
+}

@@ -1,0 +1,46 @@
+// SPDX-License-Identifier: Apache-2.0
+import type { UnixMs } from '../../domain/clock.ts';
+import type { ContainerFacts } from '../../domain/entity.ts';
+
+/** As many as a Deployment keeps revisions. */
+const KEPT = 10;
+
+/** The newest change of a workload's pod template. */
+export interface Rollout {
+  /** Hashes of the templates. */
+  readonly template: string;
+  readonly former: string;
+  /** Creation of the oldest pod that the template had then. */
+  readonly sinceMs: UnixMs;
+  /** It went back to a template that it had before the former one. */
+  readonly isReturn: boolean;
+}
+
+/**
+ * Tells rollouts from pods alone, so for every kind of workload. The present template is the one that appeared
+ * last of those with pods: a pod that the old ReplicaSet replaces in the middle of a rollout changes nothing.
+ */
+export class Templates {
+  rollout: Rollout | null = null;
+  /** In the order of their appearance. */
+  #known: readonly string[] = [];
+  #present: string | undefined;
+
+  /** Takes one container of each pod that the workload has now. */
+  follow(pods: Iterable<ContainerFacts>): void {
+    const living = [...pods]
+      .filter(({ templateHash, podLeaving }) => templateHash !== '' && podLeaving !== true)
+      .sort((a, b) => a.podCreatedAtMs - b.podCreatedAtMs);
+    const hashes = new Set(living.map(({ templateHash }) => templateHash));
+    const known = [...new Set([...this.#known, ...hashes])];
+    this.#known = known.filter((hash, at) => hashes.has(hash) || at >= known.length - KEPT);
+    const template = known.findLast((hash) => hashes.has(hash));
+    const first = living.find(({ templateHash }) => templateHash === template);
+    if (template === undefined || first === undefined || template === this.#present) return;
+    const former = this.#present ?? known.at(-2);
+    this.#present = template;
+    if (former === undefined) return;
+    const isReturn = known.indexOf(template) < known.indexOf(former);
+    this.rollout = { template, former, sinceMs: first.podCreatedAtMs, isReturn };
+  }
+}

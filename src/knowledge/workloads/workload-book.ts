@@ -1,0 +1,158 @@
+// SPDX-License-Identifier: Apache-2.0
+/**
+ * What is known of workloads, beyond the lives of their pods. Telemetry counts by the pod that sent it, never by
+ * `service.name`, which staging and production share. Only the API server and policies make it grow.
+ */
+import type { UnixMs } from '../../domain/clock.ts';
+import type { ContainerFacts, ObjectDelta } from '../../domain/entity.ts';
+import type { IdentityClaim } from '../../domain/identity-claim.ts';
+import type { MetricPoint } from '../../domain/metrics.ts';
+import { PEER_KIND, SPAN_KIND, SPAN_STATUS, type SpanRows } from '../../domain/telemetry.ts';
+import { SERVED } from '../metrics/service-red.ts';
+import { hex } from '../traces/histogram-pool.ts';
+import { endMs, hasLocalParent, type SpanReader } from '../traces/trace-knowledge.ts';
+import { fingerprint } from './fingerprint.ts';
+import { type Rollout, Templates } from './templates.ts';
+import { type PodCall, Traffic } from './traffic.ts';
+
+/** So long a workload without pods is remembered. */
+export const ABSENCE_MS = 3_600_000;
+/** What no detector has read for so long is no longer counted. */
+const UNREAD_MS = 600_000;
+const SWEEP_MS = 60_000;
+const FINGERPRINTS = 512;
+
+type Calls = 'served' | 'statements';
+
+const MEASURES: ReadonlyMap<string, Calls> = new Map([
+  ...SERVED.map((quantity): [string, Calls] => [quantity, 'served']),
+  ['db.client.operation.duration', 'statements'],
+]);
+
+interface Workload {
+  /** One container of each pod, by the pod's uid. */
+  readonly pods: Map<string, ContainerFacts>;
+  readonly templates: Templates;
+  readonly readMs: Map<Calls, UnixMs>;
+  traffic: Traffic | null;
+  emptyMs: UnixMs | null;
+}
+
+const callOf = (spans: SpanRows, row: number, nowMs: UnixMs): PodCall => ({
+  endMs: Math.min(nowMs, Math.round(endMs(spans, row))),
+  durationNs: Math.max(0, spans.durationNs[row]!),
+  weight: spans.weight[row]!,
+  isError: spans.status[row] === SPAN_STATUS.error,
+  traceHash: spans.traceId[4 * row]! ^ Math.imul(31, spans.traceId[4 * row + 3]!),
+  traceId: () => hex(spans.traceId, 4 * row, 4),
+});
+
+/** Holds the rollouts of all workloads, and the traffic of those that a detector reads. */
+export class WorkloadBook {
+  readonly #workloads = new Map<string, Workload>();
+  readonly #byPod = new Map<string, Workload>();
+  readonly #fingerprints = new Map<string, string>();
+  #sweptMs: UnixMs = 0;
+
+  /** Applies changes of pods. */
+  apply(deltas: readonly ObjectDelta[]): void {
+    const touched = new Set<Workload | undefined>();
+    for (const delta of deltas) {
+      const before = this.#byPod.get(delta.podUid);
+      before?.pods.delete(delta.podUid);
+      this.#byPod.delete(delta.podUid);
+      touched.add(before);
+      const [first] = delta.kind === 'upsert' ? delta.containers : [];
+      if (first === undefined || first.ref.workload === null) continue;
+      const workload = this.#workload(first.ref.workload.uid);
+      workload.pods.set(delta.podUid, first);
+      this.#byPod.set(delta.podUid, workload);
+      touched.add(workload);
+    }
+    for (const each of touched) each?.templates.follow(each.pods.values());
+  }
+
+  /** `null`: none was seen. */
+  rolloutOf(workloadUid: string): Rollout | null {
+    return this.#workloads.get(workloadUid)?.templates.rollout ?? null;
+  }
+
+  /** Gives the traffic of a workload; these calls of it are counted from the first such question on. */
+  read(workloadUid: string, calls: Calls, nowMs: UnixMs): Traffic {
+    const workload = this.#workload(workloadUid);
+    workload.readMs.set(calls, nowMs);
+    workload.traffic ??= new Traffic(workload.pods);
+    return workload.traffic;
+  }
+
+  /** Gives what counts the spans of a pod; `null`: nobody reads them. */
+  readerOf(podUid: string, nowMs: UnixMs): SpanReader | null {
+    const workload = this.#byPod.get(podUid);
+    const pod = workload?.pods.get(podUid);
+    if (workload === undefined || workload.traffic === null || pod === undefined) return null;
+    const { traffic, readMs } = workload;
+    return (spans, row) => {
+      const kind = spans.kind[row];
+      if (kind === SPAN_KIND.server || kind === SPAN_KIND.consumer) {
+        if (!hasLocalParent(spans, row)) traffic.addRequest(pod, callOf(spans, row, nowMs), nowMs);
+      } else if (spans.peerKind[row] === PEER_KIND.database && readMs.has('statements')) {
+        traffic.addStatement(pod, this.#statementOf(spans, row), callOf(spans, row, nowMs), nowMs);
+      }
+    };
+  }
+
+  /** Counts the points that tell of requests or statements. */
+  take(
+    points: readonly MetricPoint[],
+    pods: { podUid(claim: IdentityClaim): string | null },
+    nowMs: UnixMs,
+  ): void {
+    for (const point of points) {
+      if (point.kind !== 'distribution') continue;
+      const calls = MEASURES.get(point.series.quantity);
+      if (calls === undefined) continue;
+      const podUid = pods.podUid(point.series.claim) ?? '';
+      const workload = this.#byPod.get(podUid);
+      const pod = workload?.pods.get(podUid);
+      if (pod === undefined || !workload?.readMs.has(calls)) continue;
+      workload.traffic?.addMeasured(pod, calls, point, nowMs);
+    }
+  }
+
+  /** Forgets what nobody reads, and workloads that are gone. */
+  expire(nowMs: UnixMs): void {
+    if (Math.abs(nowMs - this.#sweptMs) < SWEEP_MS) return;
+    this.#sweptMs = nowMs;
+    for (const [uid, workload] of this.#workloads) {
+      const { readMs, pods } = workload;
+      for (const [calls, atMs] of readMs) if (nowMs - atMs > UNREAD_MS) readMs.delete(calls);
+      if (readMs.size === 0) workload.traffic = null;
+      workload.emptyMs = pods.size > 0 ? null : (workload.emptyMs ?? nowMs);
+      if (nowMs - (workload.emptyMs ?? nowMs) > ABSENCE_MS) this.#workloads.delete(uid);
+    }
+  }
+
+  #workload(uid: string): Workload {
+    const workload = this.#workloads.get(uid) ?? {
+      pods: new Map(),
+      templates: new Templates(),
+      readMs: new Map(),
+      traffic: null,
+      emptyMs: null,
+    };
+    this.#workloads.set(uid, workload);
+    return workload;
+  }
+
+  #statementOf(spans: SpanRows, row: number): string {
+    const text = spans.statementText?.(row) ?? '';
+    const name = spans.operationText(row);
+    const key = `${name}\0${text}`;
+    const known = this.#fingerprints.get(key);
+    if (known !== undefined) return known;
+    if (this.#fingerprints.size >= FINGERPRINTS) this.#fingerprints.clear();
+    const made = fingerprint(text, name);
+    this.#fingerprints.set(key, made);
+    return made;
+  }
+}

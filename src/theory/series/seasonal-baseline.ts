@@ -1,0 +1,74 @@
+// SPDX-License-Identifier: Apache-2.0
+/**
+ * The range in which a figure usually lies: the middle half of its last values, widened by what comes back at
+ * this time of the day or week. One bad night teaches nothing; a nightly job does.
+ */
+
+const RECENT = 240;
+const LEAST = 3;
+const SLOT_MS = 1_800_000;
+const DAY_MS = 86_400_000;
+const SLOTS = DAY_MS / SLOT_MS;
+/** What recurs may come so much sooner or later. */
+const SLACK_MS = 600_000;
+const LAST_WEEK = [1, 2, 3, 4, 5, 6, 7];
+/** On so many of them a value must have been reached; or both one and two weeks ago. */
+const RECURRENCES = 3;
+const KEPT_DAYS = 15;
+
+/** Both ends belong to it. */
+export interface UsualRange {
+  readonly low: number;
+  readonly high: number;
+}
+
+/** Learns one figure, in about 8 kB. */
+export class SeasonalBaseline {
+  readonly #recent: number[] = [];
+  #last: readonly number[] = [];
+  /** For each slot of a day the highest value, and the highest negated one. */
+  readonly #days = new Map<number, Float32Array>();
+  #usual: UsualRange | null = null;
+
+  /** As of the newest value; `null`: too few are known. */
+  get usual(): UsualRange | null {
+    return this.#usual;
+  }
+
+  /** @param isOrdinary false: it counts only if it recurs */
+  add(timeMs: number, value: number, isOrdinary: boolean): void {
+    if (isOrdinary && this.#recent.push(value) > RECENT) this.#recent.shift();
+    this.#last = [...this.#last.slice(-2), value];
+    // The median of three: some stray value is in every half hour.
+    if (this.#last.length === 3) this.#remember(timeMs, this.#last.toSorted((a, b) => a - b)[1]!);
+    if (this.#recent.length < LEAST) return;
+    const sorted = Float64Array.from(this.#recent).sort();
+    const quarter = Math.ceil(sorted.length / 4);
+    this.#usual = {
+      low: Math.min(sorted[quarter]!, -this.#recurring(timeMs, 1)),
+      high: Math.max(sorted[sorted.length - 1 - quarter]!, this.#recurring(timeMs, 0)),
+    };
+  }
+
+  #remember(timeMs: number, value: number): void {
+    const number = Math.floor(timeMs / DAY_MS);
+    const day = this.#days.get(number) ?? new Float32Array(2 * SLOTS).fill(-Infinity);
+    this.#days.set(number, day);
+    for (const each of this.#days.keys()) {
+      if (Math.abs(number - each) > KEPT_DAYS) this.#days.delete(each);
+    }
+    const at = 2 * (Math.floor(timeMs / SLOT_MS) % SLOTS);
+    day[at] = Math.max(day[at]!, value);
+    day[at + 1] = Math.max(day[at + 1]!, -value);
+  }
+
+  #recurring(timeMs: number, side: 0 | 1): number {
+    const at = (ms: number): number =>
+      this.#days.get(Math.floor(ms / DAY_MS))?.[2 * (Math.floor(ms / SLOT_MS) % SLOTS) + side] ??
+      -Infinity;
+    const ago = (days: number): number =>
+      Math.max(at(timeMs - days * DAY_MS - SLACK_MS), at(timeMs - days * DAY_MS + SLACK_MS));
+    const daily = Float64Array.from(LAST_WEEK.map(ago)).sort().at(-RECURRENCES)!;
+    return Math.max(daily, Math.min(ago(7), ago(14)));
+  }
+}

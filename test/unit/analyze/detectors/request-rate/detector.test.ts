@@ -1,0 +1,36 @@
+// SPDX-License-Identifier: Apache-2.0
+import { describe, expect, it } from 'vitest';
+import { BY_METRICS, Watched } from '../../watched.ts';
+
+describe('RequestRate', () => {
+  it.each([
+    ['surge', 40],
+    ['drop', 0.3],
+  ])('finds a %s', (classification, perSecond) => {
+    const { evidence } = new Watched('RequestRate').run(90).run(35, { perSecond });
+    expect(evidence).toMatchObject({ firing: true, classification });
+  });
+
+  it('takes lost spans for no drop, then or afterwards', () => {
+    const web = new Watched('RequestRate').run(90).run(240, (_, s) => ({ isLost: s < 120 }));
+    expect([web.hasFired, web.state]).toEqual([false, 'fine']);
+  });
+
+  it.each([BY_METRICS, { metricsEveryMs: 60_000 }])(
+    'hears from a metric that no request comes',
+    (setting) => {
+      const web = new Watched('RequestRate', setting).run(300);
+      expect([web.hasFired, web.state]).toEqual([false, 'fine']);
+      expect(web.run(150, { perSecond: 0 }).evidence).toMatchObject({
+        firing: true,
+        classification: 'drop',
+      });
+    },
+  );
+
+  it('accepts a level that stays for more than an hour', () => {
+    const web = new Watched('RequestRate').run(90);
+    expect(web.run(3_500, { perSecond: 0.5 }).state).toBe('firing');
+    expect(web.run(300, { perSecond: 0.5 }).state).toBe('fine');
+  });
+});

@@ -1,0 +1,85 @@
+// SPDX-License-Identifier: Apache-2.0
+import { describe, expect, it } from 'vitest';
+import { type Behaviour, Watched } from '../../watched.ts';
+
+const V2 = { templateHash: 'v2' };
+const settled = () => new Watched('RolloutRegression').run(90);
+const whenNew = (does: Behaviour) => (pod: { templateHash: string }) =>
+  pod.templateHash === 'v1' ? {} : does;
+const FAILS = whenNew({ errorShare: 0.5 });
+const blamed = (classification: string, uid = 'c') => ({
+  firing: true,
+  classification,
+  subject: { pod: { uid } },
+});
+
+describe('RolloutRegression', () => {
+  it.each([
+    ['errors', FAILS],
+    ['slow', whenNew({ ms: 600 })],
+  ])('finds %s, beside the former pods and after them', (kind, script) => {
+    expect(settled().put('c', V2).run(30, script).evidence).toMatchObject(blamed(kind));
+    const recreated = settled().remove('a', 'b').run(30).put('c', V2);
+    expect(recreated.run(30, script).evidence).toMatchObject(blamed(kind));
+    expect(recreated.run(600, script).state).toBe('firing');
+  });
+
+  it('finds crashes, unless the former template had them too', () => {
+    expect(settled().put('c', V2).crash('c', 2).evidence).toMatchObject(blamed('crashes'));
+    expect(settled().crash('a', 3).remove('a', 'b').put('c', V2).crash('c', 2).state).toBe(
+      'suspect',
+    );
+  });
+
+  it.each([
+    ['runs', {}, 0, 60],
+    ['does not start', { startedAtMs: null }, 0, 180],
+    ['always took long', {}, 50_000, 150],
+  ])('waits for a pod that %s to be Ready', (_, facts, readyAfterMs, seconds) => {
+    const web = settled()
+      .put('a', { readyAfterMs })
+      .put('c', { ...V2, ...facts, podReady: false });
+    expect(web.run(seconds).state).toBe('unknown');
+    expect(web.run(5).evidence).toMatchObject(blamed('never-ready'));
+  });
+
+  it.each([{ errorShare: 0.6 }, { ms: 900 }])(
+    'does not blame it for %o of both templates, or from before',
+    (fault) => {
+      expect(settled().put('c', V2).run(20).run(120, fault).hasFired).toBe(false);
+      expect(settled().run(10, fault).remove('a', 'b').put('c', V2).run(120, fault).hasFired).toBe(
+        false,
+      );
+    },
+  );
+
+  it('lets new pods warm up, but not stay slow', () => {
+    const web = new Watched('RolloutRegression')
+      .run(90, { ms: 100, sigma: 0.1 })
+      .remove('a', 'b')
+      .put('c', V2);
+    expect(web.run(100, { ms: 350, sigma: 0.1 }).hasFired).toBe(false);
+    expect(web.run(60, { ms: 350, sigma: 0.1 }).state).toBe('firing');
+  });
+
+  it('never fires for a return, which is fine only when it has helped', () => {
+    const web = settled().remove('a', 'b').put('c', V2).run(30, FAILS);
+    web.put('d').put('c', { podLeaving: true, podReady: false }).run(60, { errorShare: 0.5 });
+    expect(new Set(web.sent.map(({ classification }) => classification))).toEqual(
+      new Set(['unknown']),
+    );
+    expect(web.run(40).state).toBe('fine');
+  });
+
+  it('takes a replaced pod of the former template for no return', () => {
+    const web = settled().put('c', V2).run(30, FAILS).remove('a').put('d');
+    expect(web.run(10, FAILS).evidence).toMatchObject(blamed('errors'));
+  });
+
+  it('judges a second try anew, and an attempt to mend it against the last good template', () => {
+    const web = settled().put('c', V2).run(30, FAILS).remove('c').run(30).put('d', V2);
+    expect(web.run(30, FAILS).evidence).toMatchObject(blamed('errors', 'd'));
+    web.put('e', { templateHash: 'v3' }).remove('a', 'b', 'd').run(30, FAILS);
+    expect(web.evidence?.summary).toMatch(/^web: template v3 is worse than v1/);
+  });
+});

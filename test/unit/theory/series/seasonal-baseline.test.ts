@@ -1,0 +1,27 @@
+// SPDX-License-Identifier: Apache-2.0
+import { describe, expect, it } from 'vitest';
+import { SeasonalBaseline } from '../../../../src/theory/series/seasonal-baseline.ts';
+
+const HOUR = 3_600_000;
+
+/** What is usual at an hour of day 15, after a value at 3 o'clock of some days and 10 at all other times. */
+const usualAfter = (days: readonly number[], value: number, hour: number) => {
+  const baseline = new SeasonalBaseline();
+  for (let ms = 0; ms < (15 * 24 + hour) * HOUR; ms += HOUR / 6) {
+    const isOdd = days.some((day) => Math.floor(ms / HOUR) === 24 * day + 3);
+    baseline.add(ms, isOdd ? value : 10, !isOdd);
+  }
+  return baseline.usual;
+};
+
+describe('SeasonalBaseline', () => {
+  it.each([
+    ['a nightly peak', [12, 13, 14], 90, 3, { low: 10, high: 90 }],
+    ['a nightly lull', [10, 12, 14], 1, 3, { low: 1, high: 10 }],
+    ['a weekly peak', [1, 8], 90, 3, { low: 10, high: 90 }],
+    ['no peak at another hour', [12, 13, 14], 90, 9, { low: 10, high: 10 }],
+    ['no repetition of two bad nights', [8, 14], 90, 3, { low: 10, high: 10 }],
+  ])('expects %s', (_, days, value, hour, usual) => {
+    expect(usualAfter(days, value, hour)).toEqual(usual);
+  });
+});
