@@ -18,7 +18,7 @@ rules:
   - apiGroups: [""]
     resources: [persistentvolumeclaims]
     verbs: [get]
-  # The loop watches them. Read live before each decision. The action restart.
+  # The loop watches them. The action steer. Read live before each decision. The action restart.
   - apiGroups: [""]
     resources: [pods]
     verbs: [get, list, watch, patch]
@@ -154,10 +154,10 @@ rules:
   - apiGroups: [""]
     resources: [namespaces]
     verbs: [get, list, watch]
-  # Where replicas are and could be; read only for InvariantSpecs that ask for spread.
+  # Where replicas are and could be; read only for InvariantSpecs that ask for spread. Those of the members of a quorum target.
   - apiGroups: [""]
     resources: [nodes]
-    verbs: [list]
+    verbs: [get, list]
   # No approval counts unless it is proven who makes it.
   - apiGroups: [admissionregistration.k8s.io]
     resources: [validatingadmissionpolicies]

@@ -2,9 +2,10 @@
 /**
  * The end of an installation (`--finish`): no pod that is out of its ReplicaSet is forgotten. The operator's
  * Deployment goes first, so that nothing new begins. Then each such pod is evicted when its replacement is Ready,
- * else given back, and so is every floor on an autoscaler.
+ * else given back, and so is every floor on an autoscaler and every member that clients are kept off.
  * Whatever fails is tried again, and in the end left and told: an uninstall must come to its end.
  */
+
 import { HOLDS } from './api/replica-hold.ts';
 import type { Config } from './config.ts';
 import type { Clock } from './domain/clock.ts';
@@ -14,6 +15,7 @@ import { actions } from './execute/actions/index.ts';
 import { HASH } from './execute/actions/restart/fit.ts';
 import { readList } from './execute/gather/reads.ts';
 import { endHold, releaseFloors } from './execute/holds/release.ts';
+import { returnAll } from './execute/holds/serving-label.ts';
 import { recoverPod } from './execute/recover.ts';
 import type { Log } from './instrumentation/log.ts';
 import { systemClock } from './instrumentation/system-clock.ts';
@@ -106,6 +108,7 @@ export const finish = async (ports: FinishPorts, deployment: Deployment): Promis
   for (;;) {
     const left = [
       ...(await seeToPods({ cluster, clock, log })),
+      ...(await returnAll({ cluster, clock })),
       ...(await seeToHolds({ cluster, clock, log })),
     ];
     if (left.length === 0) log.info('nothing is left to do');

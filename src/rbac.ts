@@ -85,6 +85,7 @@ const watched: readonly Grant[] = [
     verbs: ['patch'],
     why: 'What is seen; each move of a leader is written before it is sent.',
   },
+  { apiGroups: [''], resources: ['pods'], verbs: ['patch'], why: 'The action steer.' },
   { apiGroups: [''], resources: ['pods'], verbs: ['get', 'list'], why: whileGathering },
   {
     apiGroups: ['apps'],
@@ -225,6 +226,12 @@ const cluster: readonly Grant[] = [
     resources: ['nodes'],
     verbs: ['list'],
     why: 'Where replicas are and could be; read only for InvariantSpecs that ask for spread.',
+  },
+  {
+    apiGroups: [''],
+    resources: ['nodes'],
+    verbs: ['get'],
+    why: 'Those of the members of a quorum target.',
   },
 ];
 

@@ -1,5 +1,5 @@
-# Watches the StatefulSet etcd for partitions, and records when it would move the leader.
-# `mode: Auto` moves it. See docs/howto/watch-a-quorum.md.
+# Watches the StatefulSet etcd for partitions, and records when it would move the leader or keep clients
+# off a member. `mode: Auto` does it. See docs/howto/watch-a-quorum.md.
 apiVersion: homeostat.dev/v1alpha1
 kind: HealingPolicy
 metadata:
@@ -12,6 +12,14 @@ spec:
       kind: StatefulSet
       resourceName: etcd
       quorum: { system: etcd }
+  triggers:
+    - name: cut
+      networkPartition: {}
+    - name: loss
+      quorumLoss: {}
   actions:
     - name: move
       moveLeader: {}
+    # Needs the label homeostat.dev/serving: "true" in the pod template and in the selector of the Service for clients.
+    - name: steer
+      steer: {}

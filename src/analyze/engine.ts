@@ -301,6 +301,10 @@ export class AnalysisEngine {
       kind,
       samples: peerSamples(this.#store.metrics, this.#store.speakers(podUids, nowMs), nowMs),
     }),
+    'peer-calls': ({ kind, members, nowMs }) => ({
+      kind,
+      calls: this.#traces.peerCalls.among(members, nowMs),
+    }),
     graph: (query) => {
       const { value, omitted } = readGraph(this.#traces, query);
       return { kind: query.kind, graph: value, omitted };

@@ -2,15 +2,17 @@
 /** Puts the answers of the members and their metrics together. Where identities do not fit, nothing is believed. */
 import { MAX_MEMBERS } from '../api/quorum-group.ts';
 import type { UnixMs } from '../domain/clock.ts';
-import type { PeerSample } from '../domain/group-standing.ts';
+import type { PeerCall, PeerSample } from '../domain/group-standing.ts';
 import type { Answer, CommitProof, Membership, MemberView } from '../domain/quorum.ts';
 import type { Sight, Voter } from '../theory/quorum/classify.ts';
 import { Matrix, type Report } from '../theory/quorum/matrix.ts';
+import { beatOf, checkedByPulse } from './quorum-pulse.ts';
 import { checkedByTraffic } from './quorum-traffic.ts';
 
 /** One member's metrics are not enough to act on; those of both ends are, or a confirmed read. */
 const METRIC_WEIGHT = 2;
 const PROOF_WEIGHT = 4;
+const SPAN_WEIGHT = 1;
 /** However seldom metrics come, older ones say nothing. */
 const EXPIRY_MS = 45_000;
 
@@ -21,12 +23,18 @@ export interface Probe {
   readonly view: Answer<MemberView>;
   readonly membership: Answer<Membership>;
   readonly proof: Answer<CommitProof>;
+  /** What Kubernetes has against it. `isEnded`: it vouches that no process is left. */
+  readonly host?: { readonly says: string; readonly isEnded: boolean } | undefined;
 }
 
 /** A look at a group, with the ids that the database knows its members by. */
 export interface GroupSight extends Sight {
   /** `null`: nobody has told yet. */
   readonly membership: Membership | null;
+  /** See `beatOf`. */
+  readonly beat?: number | undefined;
+  /** What probe and Kubernetes say of the voters that do not answer, by name. */
+  readonly notes?: ReadonlyMap<string, string>;
 }
 
 /** A look that showed nothing, and why. */
@@ -44,8 +52,8 @@ const answered = <T>(answer: Answer<T>): readonly T[] =>
 const stateOf = (probe: Probe | undefined): Voter['state'] => {
   // Without its pod a voter may still run: on a node that is cut off, or outside the cluster.
   if (probe === undefined) return 'Silent';
-  const { view, proof } = probe;
-  if (view.kind !== 'ok') return view.kind === 'closed' ? 'Dead' : 'Silent';
+  const { view, proof, host } = probe;
+  if (view.kind !== 'ok') return view.kind === 'closed' || host?.isEnded ? 'Dead' : 'Silent';
   if (proof.kind === 'ok') return 'Serving';
   return view.value.leader === undefined ? 'Leaderless' : 'Waiting';
 };
@@ -91,15 +99,49 @@ const refusalOf = (probes: readonly Probe[]): string | null => {
   return errors.length === heard.length ? (errors[0] ?? null) : null;
 };
 
-/** @param last the membership of the look before, for when nobody tells it */
+const at = (atMs: UnixMs) => ({ atMs, untilMs: atMs + EXPIRY_MS });
+
+/** Spans come late and may be of another port, so they never overrule: they fill gaps, add weight and give direction. */
+const withSpans = (known: Matrix, calls: readonly PeerCall[], nowMs: UnixMs): Matrix => {
+  const reports = calls.flatMap(({ from, to, fate, timeMs }): Report[] => {
+    const [{ state }, isUp] = [known.link(from, to), fate === 'answered'];
+    if (state === (isUp ? 'down' : 'up')) return [];
+    const said = {
+      reporter: `Spans of ${from}`,
+      isUp,
+      weight: SPAN_WEIGHT,
+      ...at(state === 'unknown' ? timeMs : nowMs),
+    };
+    return [
+      fate === 'unanswered'
+        ? { ...said, from: to, to: from, isOneWay: true }
+        : { ...said, from, to },
+    ];
+  });
+  return new Matrix([...known.reports, ...reports], nowMs);
+};
+
+const notesOf = (probes: readonly Probe[]): ReadonlyMap<string, string> =>
+  new Map(
+    probes.flatMap(({ name, view, host }) =>
+      view.kind === 'ok' ? [] : [[name, [view.reason, host?.says ?? []].flat().join('; ')]],
+    ),
+  );
+
+/** @param last of the look before, for when this one does not tell */
 export const sightOf = (
   probes: readonly Probe[],
-  samples: readonly PeerSample[],
-  last: Membership | null,
+  {
+    samples,
+    calls,
+  }: { readonly samples: readonly PeerSample[]; readonly calls: readonly PeerCall[] },
+  last: Pick<GroupSight, 'membership' | 'beat'>,
   nowMs: UnixMs,
 ): GroupSight => {
   const serving = probes.filter((each) => stateOf(each) === 'Serving');
-  const [membership = last] = [...serving, ...probes].flatMap((each) => answered(each.membership));
+  const [membership = last.membership] = [...serving, ...probes].flatMap((each) =>
+    answered(each.membership),
+  );
   const doubt = refusalOf(probes) ?? (membership && doubtOf(probes, membership));
   if (doubt !== null || membership === null)
     return blindSight(
@@ -110,7 +152,6 @@ export const sightOf = (
     membership.members.filter(({ isLearner }) => !isLearner).map(({ id, name }) => [id, name]),
   );
   const leader = leaderOf(serving, names);
-  const at = (atMs: UnixMs) => ({ atMs, untilMs: atMs + EXPIRY_MS });
   const voters = [...names.values()]
     .toSorted()
     .map((name) => ({ name, state: stateOf(probes.find((each) => each.name === name)) }));
@@ -120,14 +161,18 @@ export const sightOf = (
     if (!isOwn || from === undefined || to === undefined || from === to) return [];
     return [{ from, to, ...said }];
   });
-  const told = checkedByTraffic(words, { voters, leader }).map(
-    ({ from, to, isUp, timeMs }): Report => ({
+  const group = { voters, leader };
+  // A learner adds to every pulse, and may be heard or not.
+  const beat =
+    voters.length < membership.members.length ? undefined : beatOf(words, group, last.beat);
+  const told = checkedByPulse(checkedByTraffic(words, group), group, beat).map(
+    ({ from, to, isUp, timeMs, asOfMs = timeMs }): Report => ({
       reporter: from,
       from,
       to,
       isUp,
       weight: METRIC_WEIGHT,
-      ...at(timeMs),
+      ...at(asOfMs),
     }),
   );
   // A follower has a read confirmed by asking the leader.
@@ -145,5 +190,6 @@ export const sightOf = (
           },
         ],
   );
-  return { voters, leader, membership, doubt, matrix: new Matrix([...told, ...proven], nowMs) };
+  const matrix = withSpans(new Matrix([...told, ...proven], nowMs), calls, nowMs);
+  return { ...group, membership, doubt, matrix, beat, notes: notesOf(probes) };
 };

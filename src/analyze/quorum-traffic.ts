@@ -13,9 +13,11 @@ const HEARTBEAT_DUE_MS = 500;
 const VOTE_DUE_MS = 12_000;
 
 /** What the member `from` says of its peer `to`. */
-export interface Word extends Pick<PeerSample, 'isUp' | 'timeMs' | 'heard'> {
+export interface Word extends Pick<PeerSample, 'isUp' | 'timeMs' | 'heard' | 'pulse'> {
   readonly from: string;
   readonly to: string;
+  /** When it was so, if that is before the scrape. */
+  readonly asOfMs?: number;
 }
 
 const isQuiet = ({ heard, timeMs }: Word, dueMs: number): boolean =>
@@ -48,6 +50,6 @@ export const checkedByTraffic = (
     // This end expects nothing, so it cannot contradict the one that waits in vain.
     if (dueMsOf(word) === null) return isOverdue(wordOf(word.to, word.from)) ? [] : word;
     // The word is as old as the message: one from before a cut must not settle a verdict.
-    return { ...word, timeMs: word.heard?.fromMs ?? word.timeMs };
+    return { ...word, asOfMs: word.heard?.fromMs ?? word.timeMs };
   });
 };

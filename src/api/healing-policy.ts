@@ -17,7 +17,7 @@ import {
   fieldOf,
 } from './choice.ts';
 import { maintenanceWindowSchema } from './maintenance-window.ts';
-import { moveLeader, quorumTargetSchema } from './quorum.ts';
+import { GROUP_ACTIONS, GROUP_TRIGGERS, quorumTargetSchema } from './quorum.ts';
 import { listBy, ruled, setOf } from './rule.ts';
 import { safetySchema } from './safety.ts';
 import {
@@ -178,7 +178,7 @@ const actionStepSchema = (actions: readonly Choosable[]): z.ZodType<PolicyAction
   ) as z.ZodType<PolicyActionStep>;
 };
 
-const MAX_STEPS = 4;
+const MAX_STEPS = 8;
 
 const stepList = (step: z.ZodType<PolicyActionStep>) =>
   listBy('name', step, { min: 1, max: MAX_STEPS });
@@ -253,6 +253,18 @@ const historySchema = z.object({
   ttl: durationFrom('1s').default('168h').describe('Finished records older than this are deleted.'),
 });
 
+const OF_GROUP = GROUP_TRIGGERS.map(({ id }) => `has(t.${fieldOf(id)})`).join(' || ');
+
+/** Tells whether a trigger is about a quorum: its keeper judges it, and no healing follows. */
+export const isGroupTrigger = (trigger: PolicyTrigger): boolean =>
+  GROUP_TRIGGERS.some(({ id }) => fieldOf(id) in trigger);
+
+const ON_GROUP = GROUP_ACTIONS.map(({ id }) => `has(step.${id})`).join(' || ');
+
+/** Tells whether a step acts on a quorum. */
+export const isGroupStep = (step: PolicyActionStep): boolean =>
+  GROUP_ACTIONS.some(({ id }) => id in step);
+
 const specSchema = (trigger: z.ZodType<PolicyTrigger>, steps: z.ZodType<PolicyActionStep[]>) =>
   ruled(
     z.object({
@@ -278,7 +290,7 @@ const specSchema = (trigger: z.ZodType<PolicyTrigger>, steps: z.ZodType<PolicyAc
       triggers: listBy('name', trigger, { max: 32 })
         .default([])
         .describe(
-          'What to watch for; any of them suffices. `autoscale` and `moveLeader` need none.',
+          'What to watch for; any of them suffices. `autoscale` and the actions on a quorum need none.',
         ),
       actions: steps.describe('What to do about it; each action at most once.'),
       approval: approvalSchema.optional().describe('How a person is asked, in mode Approve.'),
@@ -306,19 +318,26 @@ const specSchema = (trigger: z.ZodType<PolicyTrigger>, steps: z.ZodType<PolicyAc
         '`settle` + `verify.initialDelay` must be less than `timeout` of every action: lengthen the timeout or shorten the others',
     },
     {
-      cel: '(self.triggers.size() == 0) == self.actions.all(step, has(step.autoscale) || has(step.moveLeader))',
+      cel: `self.triggers.all(t, ${OF_GROUP}) == self.actions.all(step, has(step.autoscale) || ${ON_GROUP})`,
       holds: ({ triggers, actions }) =>
-        (triggers.length === 0) ===
-        actions.every((step) => autoscale.id in step || moveLeader.id in step),
+        triggers.every(isGroupTrigger) ===
+        actions.every((step) => autoscale.id in step || isGroupStep(step)),
       message:
         'must have `triggers` for actions that heal, such as `restart`, and such an action for `triggers`; `autoscale` and `moveLeader` take none',
     },
     {
-      cel: 'self.actions.all(step, !has(step.moveLeader)) || self.targets.exists(target, has(target.quorum))',
+      cel: `!self.actions.exists(step, ${ON_GROUP}) || self.targets.exists(target, has(target.quorum))`,
       holds: ({ actions, targets }) =>
-        actions.every((step) => !(moveLeader.id in step)) ||
-        targets.some(({ quorum }) => quorum !== undefined),
-      message: 'must have a target with `quorum` for `moveLeader`: add `quorum: { system: etcd }`',
+        !actions.some(isGroupStep) || targets.some(({ quorum }) => quorum !== undefined),
+      message:
+        'must have a target with `quorum` for `moveLeader` and its like: add `quorum: { system: etcd }`',
+    },
+    {
+      cel: `!self.triggers.exists(t, ${OF_GROUP}) || self.targets.exists(target, has(target.quorum))`,
+      holds: ({ triggers, targets }) =>
+        !triggers.some(isGroupTrigger) || targets.some(({ quorum }) => quorum !== undefined),
+      message:
+        'must have a target with `quorum` for `networkPartition` and `quorumLoss`: add `quorum: { system: etcd }`',
     },
     {
       cel: `self.triggers.size() == 0 || self.targets.all(target, target.apiVersion == '${APPS}')`,
@@ -342,7 +361,10 @@ const specSchema = (trigger: z.ZodType<PolicyTrigger>, steps: z.ZodType<PolicyAc
  * `api` must not import `analyze` and `execute`.
  */
 export const policySpecSchema = ({ detectors, actions }: PolicyChoices) =>
-  specSchema(triggerSchema(detectors), stepsSchema([...actions, autoscale, moveLeader]));
+  specSchema(
+    triggerSchema([...detectors, ...GROUP_TRIGGERS]),
+    stepsSchema([...actions, autoscale, ...GROUP_ACTIONS]),
+  );
 
 /**
  * Schema of a `HealingPolicy.spec` that the API server has taken. It has judged the detectors and

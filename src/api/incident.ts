@@ -4,9 +4,11 @@
  * is a hash of (policy uid, detector, workload uid, container, pod uid, restart count), so a crash
  * never makes two. Or a violation: a workload for which an InvariantSpec does not hold.
  */
+
 import { z } from 'zod';
 import { workloadRefSchema } from './healing-action.ts';
 import { policyRefSchema } from './policy-ref.ts';
+import { groupIncidentSpecSchema, incidentQuorumSchema } from './quorum-incident.ts';
 import { atomicList, immutable, mapOf, ruled } from './rule.ts';
 import {
   conditionsSchema,
@@ -72,15 +74,16 @@ export const anyIncidentSpecSchema = immutable(
     z.object({
       ...z.object(finding).partial().shape,
       invariantRef: invariantRef.optional(),
+      groupRef: groupIncidentSpecSchema.shape.groupRef.optional(),
       subject: subject.describe(
         'What the incident is about: one life of one container, or a workload.',
       ),
     }),
     {
-      cel: 'has(self.invariantRef) ? !has(self.policyRef) : has(self.policyRef) && has(self.detector) && has(self.trigger) && has(self.subject.pod) && has(self.subject.container) && has(self.subject.restartCount)',
+      cel: 'has(self.invariantRef) ? !has(self.policyRef) : has(self.groupRef) ? has(self.policyRef) && has(self.detector) : has(self.policyRef) && has(self.detector) && has(self.trigger) && has(self.subject.pod) && has(self.subject.container) && has(self.subject.restartCount)',
       holds: (spec) =>
         spec.invariantRef === undefined
-          ? incidentSpecSchema.safeParse(spec).success
+          ? (spec.groupRef ? groupIncidentSpecSchema : incidentSpecSchema).safeParse(spec).success
           : spec.policyRef === undefined,
       message:
         'must be about a container that a policy watches, or about a workload for which an InvariantSpec does not hold',
@@ -171,6 +174,7 @@ export const incidentStatusSchema = z.object({
   actions: atomicList(objectNameSchema, { max: 16 })
     .optional()
     .describe('HealingActions that answered it.'),
+  quorum: incidentQuorumSchema.optional(),
   notices: mapOf(z.string().max(63), toldSchema, 16)
     .optional()
     .describe(
@@ -190,9 +194,9 @@ export interface Incident {
   readonly status?: IncidentStatus;
 }
 
-/** An Incident about an InvariantSpec that does not hold for a workload. */
+/** An Incident about an InvariantSpec that does not hold for a workload, or about a quorum: no healing answers it. */
 export interface Violation {
   readonly metadata: ObjectMeta;
-  readonly spec: z.output<typeof violationSpecSchema>;
+  readonly spec: z.output<typeof violationSpecSchema | typeof groupIncidentSpecSchema>;
   readonly status?: IncidentStatus;
 }

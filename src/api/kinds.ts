@@ -255,7 +255,7 @@ const incident: Kind = {
   shortName: 'inc',
   scope: 'Namespaced',
   description:
-    'Incident tells of one finding about one life of one container: the evidence, and what was decided about it. Or of a workload for which an InvariantSpec does not hold.',
+    'Incident tells of one finding about one life of one container: the evidence, and what was decided about it. Or of a workload for which an InvariantSpec does not hold, or whose quorum is in trouble.',
   spec: anyIncidentSpecSchema.describe('What it is about; never changes.'),
   status: incidentStatusSchema.describe('What is known and what became of it.'),
   columns: [

@@ -6,6 +6,7 @@ import {
   detectorOf,
   type HealingPolicy,
   isActingMode,
+  isGroupTrigger,
   type PolicyTarget,
 } from './healing-policy.ts';
 import { isSelected } from './workload-selection.ts';
@@ -30,7 +31,9 @@ export const quorumTargetOf = ({ spec }: Targeting, workload: Targetable): Polic
     ?.quorum;
 
 const detectorsOf = ({ spec }: Targeting): readonly string[] =>
-  spec.triggers.map((trigger) => detectorOf(trigger).type);
+  spec.triggers
+    .filter((trigger) => !isGroupTrigger(trigger))
+    .map((trigger) => detectorOf(trigger).type);
 
 /**
  * Finds the policy of the namespace that a ClusterHealingPolicy leaves a workload to: one that targets it for
@@ -63,7 +66,7 @@ const isActing = ({ spec }: Pick<HealingPolicy, 'spec'>): boolean =>
 
 /** What a policy may do; one that heals a workload and one that scales it are no rivals. */
 export const CONCERNS = {
-  heals: ({ spec }: Pick<HealingPolicy, 'spec'>): boolean => spec.triggers.length > 0,
+  heals: ({ spec }: Pick<HealingPolicy, 'spec'>): boolean => !spec.triggers.every(isGroupTrigger),
   scales: ({ spec }: Pick<HealingPolicy, 'spec'>): boolean =>
     spec.actions.some((step) => autoscale.id in step),
 } as const;

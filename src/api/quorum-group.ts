@@ -48,6 +48,22 @@ const moveSchema = z.object({
 /** One move of the leader. */
 export type LeaderMove = z.output<typeof moveSchema>;
 
+const withdrawalSchema = z.object({
+  ...moveSchema.pick({ time: true, policyUid: true }).shape,
+  member: member.describe('Name of the pod.'),
+  podUid: z.string().max(253).describe('Its uid.'),
+  outcome: z
+    .enum(['Pending', 'Withdrawn', 'Returned', 'Overruled', 'NotDone', 'Simulated'])
+    .describe(
+      'Pending: its label may have been changed. Withdrawn: it gets no new clients. Returned: it does again. Overruled: somebody else has set the label.',
+    ),
+  endedAt: timeSchema.optional().describe('Missing while it lasts.'),
+  message: sentence('Why it began, or why it ended.'),
+});
+
+/** One time that `steer` kept clients off a member. */
+export type Withdrawal = z.output<typeof withdrawalSchema>;
+
 /** Schema of `QuorumGroup.status`; every write tests metadata.resourceVersion. */
 export const quorumGroupStatusSchema = z.object({
   verdict: z
@@ -56,6 +72,7 @@ export const quorumGroupStatusSchema = z.object({
       'Crashed',
       'Isolated',
       'Partial',
+      'Asymmetric',
       'NoMajority',
       'Stalled',
       'ObserverPartition',
@@ -73,7 +90,7 @@ export const quorumGroupStatusSchema = z.object({
     .int32()
     .min(0)
     .max(100)
-    .describe('How well the least reported link is attested; a move needs 95.'),
+    .describe('How well the verdict is attested; an action needs 95.'),
   leader: member.optional().describe('Whom all follow that serve.'),
   members: atomicList(
     z.object({
@@ -85,16 +102,22 @@ export const quorumGroupStatusSchema = z.object({
         ),
       reaches: members('Peers that it reports as connected.'),
       misses: members('Peers that it reports as lost.'),
+      note: sentence(
+        'Why it does not answer, and what Kubernetes says of its pod and node.',
+      ).optional(),
     }),
     { max: MAX_MEMBERS },
   ).describe('The voters at the newest look.'),
   mode: z.enum(MODES).describe('The mode in force.'),
   phase: z
     .enum(['Watching', 'Moving', 'AwaitingApproval', 'Blocked'])
-    .describe('Blocked: a follower starves, and the leader is not moved.'),
+    .describe('Blocked: an action is called for, and not taken.'),
   reason: z.string().max(63).optional().describe('What stands in the way; one word.'),
   message: sentence('The same for people.').optional(),
   moves: atomicList(moveSchema, { max: MAX_MOVES }).describe('The last moves, oldest first.'),
+  steered: atomicList(withdrawalSchema, { max: MAX_MOVES })
+    .optional()
+    .describe('The last members that clients were kept off, oldest first.'),
   approval: replicaHoldStatusSchema.shape.approval,
 });
 
@@ -108,16 +131,18 @@ export interface QuorumGroup {
   readonly status?: QuorumGroupStatus;
 }
 
-/** Tells whether a move may have reached the database. */
-export const maybeSent = ({ outcome }: LeaderMove): boolean =>
+/** Tells whether a change may have been sent. */
+export const maybeSent = ({ outcome }: LeaderMove | Withdrawal): boolean =>
   outcome !== 'Simulated' && outcome !== 'Cancelled';
 
 /** Lists what budgets count of groups. */
 export const moveChargesOf = (groups: readonly QuorumGroup[]): readonly Charge[] =>
   groups.flatMap(({ spec, status }) =>
-    (status?.moves ?? []).filter(maybeSent).map(({ policyUid, time }) => ({
-      policyUid,
-      workloadUid: spec.workload.uid,
-      atMs: Date.parse(time),
-    })),
+    [...(status?.moves ?? []), ...(status?.steered ?? [])]
+      .filter(maybeSent)
+      .map(({ policyUid, time }) => ({
+        policyUid,
+        workloadUid: spec.workload.uid,
+        atMs: Date.parse(time),
+      })),
   );

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/** What a policy says of a database whose members vote: `quorum` of a target, and the action `moveLeader`. */
+/** What a policy says of a database whose members vote: `quorum` of a target, its triggers and its actions. */
 import { z } from 'zod';
 import { durationFrom } from './scalars.ts';
 
@@ -7,6 +7,8 @@ import { durationFrom } from './scalars.ts';
 export const CLIENT_PORT = 2379;
 /** Where `moveLeader` names no cooldown. */
 export const MOVE_COOLDOWN = '15m';
+/** Where `steer` names no delay. */
+export const HEALTHY_DELAY = '10s';
 
 /** Schema of `targets[].quorum`. */
 export const quorumTargetSchema = z.object({
@@ -39,11 +41,58 @@ const params = z
       .describe(`Least time between two moves in one group; ${MOVE_COOLDOWN} when left out.`),
   })
   .describe(
-    'Moves the leader of a `quorum` target to a voter that reaches all, when a follower is cut off from the leader alone. Needs no trigger.',
+    'Moves the leader of a `quorum` target to a voter that reaches all, when a follower is cut off from the leader alone, and before the leader’s pod is restarted. Needs no trigger.',
   );
 
 /** The action as policies can name it. */
 export const moveLeader = { id: 'moveLeader', params } as const;
+
+/** The action that keeps clients off a member, likewise. */
+export const steer = {
+  id: 'steer',
+  params: z
+    .object({
+      healthyDelay: durationFrom('1s')
+        .optional()
+        .describe(
+          `How long it must serve again before it gets clients; ${HEALTHY_DELAY} when left out.`,
+        ),
+    })
+    .describe(
+      'Takes a member of a `quorum` target that cannot serve out of the Services that select `homeostat.dev/serving: "true"`. Needs no trigger.',
+    ),
+} as const;
+
+/** The actions that need a `quorum` target, and no trigger. */
+export const GROUP_ACTIONS = [moveLeader, steer] as const;
+
+/** The triggers that open an Incident on the verdict of a group, the graver first. No action waits for them. */
+export const GROUP_TRIGGERS = [
+  {
+    id: 'QuorumLoss',
+    params: z.object({}).describe('A `quorum` target confirms nothing: NoMajority or Stalled.'),
+  },
+  {
+    id: 'NetworkPartition',
+    params: z
+      .object({})
+      .describe(
+        'Members of a `quorum` target are cut from each other: Isolated, Partial, Asymmetric, MinorityView, or NoMajority among members that run.',
+      ),
+  },
+] as const;
+
+type Steps = readonly { readonly name: string; readonly [field: string]: unknown }[];
+
+/** Finds the step of a policy that has an action; `null`: there is none that this version can read. */
+export const stepOf = <Params>(
+  action: { readonly id: string; readonly params: z.ZodType<Params> },
+  steps: Steps,
+) => {
+  const step = steps.find((each) => action.id in each);
+  const { data } = action.params.safeParse(step?.[action.id]);
+  return step === undefined || data === undefined ? null : { name: step.name, params: data };
+};
 
 /** The step of a policy that moves leaders. */
 export interface MovingStep {
@@ -51,11 +100,5 @@ export interface MovingStep {
   readonly params: z.output<typeof params>;
 }
 
-/** Finds that step among those of a policy; `null`: there is none that this version can read. */
-export const movingStepOf = (
-  steps: readonly { readonly name: string; readonly [field: string]: unknown }[],
-): MovingStep | null => {
-  const step = steps.find((each) => moveLeader.id in each);
-  const { data } = params.safeParse(step?.[moveLeader.id]);
-  return step === undefined || data === undefined ? null : { name: step.name, params: data };
-};
+/** Finds that step. */
+export const movingStepOf = (steps: Steps): MovingStep | null => stepOf(moveLeader, steps);

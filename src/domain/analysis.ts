@@ -9,7 +9,7 @@ import type { WorkloadCoverage } from './coverage.ts';
 import type { ObjectDelta, ServiceDelta, WorkloadRef } from './entity.ts';
 import type { Evidence, TriggerRef } from './evidence.ts';
 import type { Fact } from './fact.ts';
-import type { PeerSample } from './group-standing.ts';
+import type { CalledPod, PeerCall, PeerSample } from './group-standing.ts';
 import type { ServedRequests } from './healing.ts';
 import type { Figures } from './measured.ts';
 import type { DemandFigure, DemandQuestion } from './scaling.ts';
@@ -135,6 +135,11 @@ interface Queries {
   readonly peers: {
     readonly asks: { readonly podUids: readonly string[]; readonly nowMs: UnixMs };
     readonly answer: { readonly samples: readonly PeerSample[] };
+  };
+  /** What their spans say of calls to each other. These are followed from the first such question on. */
+  readonly 'peer-calls': {
+    readonly asks: { readonly members: readonly CalledPod[]; readonly nowMs: UnixMs };
+    readonly answer: { readonly calls: readonly PeerCall[] };
   };
   /** The service graph of a time. */
   readonly graph: {

@@ -11,6 +11,24 @@ export interface PeerSample {
   readonly timeMs: UnixMs;
   /** Between which two scrapes the peer's last message came; `null`: none has. Absent: messages are not counted. */
   readonly heard?: { readonly fromMs: UnixMs; readonly toMs: UnixMs } | null;
+  /** Bytes a second of keep-alives from all its peers together. Absent: not known. */
+  readonly pulse?: number;
+}
+
+/** A member, with all that a span may call it by. */
+export interface CalledPod {
+  readonly podUid: string;
+  readonly name: string;
+  readonly ips: readonly string[];
+}
+
+/** What became of the last calls from one member to another, where all ended alike. */
+export interface PeerCall {
+  readonly from: string;
+  readonly to: string;
+  /** `unanswered`: the callee served them, and the caller failed. `lost`: the callee tells nothing of them. */
+  readonly fate: 'answered' | 'unanswered' | 'lost';
+  readonly timeMs: UnixMs;
 }
 
 /** How a group stands. Members go by the names of their pods. */

@@ -30,6 +30,11 @@ export const FLOOR = 'homeostat.dev/floor';
 /** Label beside it, by which all such autoscalers are found. */
 export const HELD = 'homeostat.dev/held';
 
+/** Label that people put into the pod template of a group as `"true"`, and that its Service for clients selects by. */
+export const SERVING = 'homeostat.dev/serving';
+/** Its value while we keep clients off the pod. Any other value is somebody else's, and stays. */
+export const WITHDRAWN = 'withdrawn';
+
 /** Namespaces of Kubernetes itself. */
 const SYSTEM_NAMESPACES: ReadonlySet<string> = new Set([
   'kube-system',

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import { detectorOf } from '../api/healing-policy.ts';
+import { detectorOf, isGroupTrigger } from '../api/healing-policy.ts';
 import type { Analysis, Binding } from '../domain/analysis.ts';
 import type { ServiceFacts } from '../domain/entity.ts';
 import type { ClusterState } from './cluster-state.ts';
@@ -17,7 +17,8 @@ interface Bound {
 }
 
 const bindingsOf = ({ policy, targets }: WatchedPolicy): readonly Binding[] =>
-  policy.spec.triggers.map((trigger) => {
+  policy.spec.triggers.flatMap((trigger) => {
+    if (isGroupTrigger(trigger)) return [];
     const { type, params } = detectorOf(trigger);
     return {
       trigger: {

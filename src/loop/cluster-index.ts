@@ -215,6 +215,10 @@ export class ClusterIndex implements ClusterState {
     return this.#owned.released();
   }
 
+  withdrawnPods(): readonly ObservedPod[] {
+    return this.#owned.withdrawn();
+  }
+
   podsOf(workloadUid: string): readonly ObservedPod[] {
     return this.#owned.of(workloadUid);
   }

@@ -135,6 +135,8 @@ export interface ClusterState {
   pod(uid: string): ObservedPod | undefined;
   /** Pods that carry the mark of having been taken out of their ReplicaSet. */
   releasedPods(): readonly ObservedPod[];
+  /** Pods that `steer` keeps clients off. */
+  withdrawnPods(): readonly ObservedPod[];
   /** The pods that a workload owns, directly or through its ReplicaSets. */
   podsOf(workloadUid: string): readonly ObservedPod[];
   /** The Services of all namespaces that select pods; each the same object until it changes. */

@@ -10,6 +10,7 @@
  */
 
 import type { ContainerDecision, DecisionFilter } from '../api/container-decision.ts';
+import { CONCERNS } from '../api/policy-target.ts';
 import type { GroupLookup } from '../domain/group-standing.ts';
 import { tellApprovers } from './approvals.ts';
 import { Bindings } from './bindings.ts';
@@ -148,8 +149,7 @@ export class Loop {
       // A ClusterHealingPolicy may select a hundred namespaces without a single target.
       const targeting = watched.filter(
         ({ policy, targets }) =>
-          policy.spec.triggers.length > 0 &&
-          (policy.cluster === undefined || targets.workloads.length > 0),
+          CONCERNS.heals(policy) && (policy.cluster === undefined || targets.workloads.length > 0),
       );
       await this.#metricsPoll.round(
         new Set(targeting.map(({ policy }) => policy.metadata.namespace)),
@@ -239,6 +239,7 @@ export class Loop {
   async #tellAndClear(watched: readonly WatchedPolicy[], signal: AbortSignal): Promise<void> {
     const parts = { decisions: this.#decisions, refusals: this.#refusals };
     await reconcileIncidents(this.#ports, parts, signal);
+    await this.#groups.tell(watched, signal);
     await tellApprovers(this.#ports, signal);
     await this.#policies.round(watched, signal);
     await this.#invariants.round(signal);

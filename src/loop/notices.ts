@@ -5,7 +5,6 @@
  * repeats nor forgets a message. It stands there only after the receiver has taken it: whoever is killed between the two
  * has the next leader send it again, with the same id.
  */
-import type { HealingAction } from '../api/healing-action.ts';
 import type { News, Told } from '../api/incident.ts';
 import { API_VERSION, GROUP, VERSION } from '../api/scalars.ts';
 import type { MonoMs, UnixMs } from '../domain/clock.ts';
@@ -115,7 +114,8 @@ const toldAfter = ({ problem, course, news }: Task, outcome: Outcome, nowMs: Uni
 const carrierOf = ({ course, entry }: Task): Finding =>
   (course.told !== null ? entry?.carrier : undefined) ?? (course.findings.at(-1) as Finding);
 
-const questionOf = (record: HealingAction): Question => {
+const questionOf = (record: Problem['waiting'][number]): Question => {
+  if ('question' in record) return record.question;
   const { name, namespace } = record.metadata;
   const commandsFor = (decision: 'Approve' | 'Reject') => [
     `kubectl homeostat ${decision.toLowerCase()} healingaction/${name} -n ${namespace}`,
@@ -138,7 +138,7 @@ const noticeOf = ({ problem, course, news }: Task, cluster: string): Notice => {
   const { kind, name } = spec.subject.workload;
   const { reason = '', message = '', cause } = status;
   const pods = findings.flatMap((each) =>
-    'policyRef' in each.spec ? [each.spec.subject.pod.name] : [],
+    'pod' in each.spec.subject ? [each.spec.subject.pod.name] : (each.status.quorum?.about ?? []),
   );
   return {
     ...{ id: problem.id, news, cluster, isBack, namespace: metadata.namespace },

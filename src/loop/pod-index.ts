@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 import type { WorkloadRef } from '../domain/entity.ts';
 import type { Controller } from '../domain/healing.ts';
-import { RELEASED } from '../domain/marks.ts';
+import { RELEASED, SERVING, WITHDRAWN } from '../domain/marks.ts';
 import { sharingParts } from '../domain/shared-parts.ts';
 import type { ObservedPod } from '../objects/pod-facts.ts';
 
@@ -68,6 +68,7 @@ export class PodIndex {
   /** Uids of ReplicaSets by that of their owner. */
   readonly #replicaSetsOf = new Groups();
   readonly #released = new Set<string>();
+  readonly #withdrawn = new Set<string>();
   #changed = new Set<string>();
   #owners = new Set<string>();
 
@@ -81,6 +82,11 @@ export class PodIndex {
     return this.#read(this.#released);
   }
 
+  /** Pods that clients are kept off. */
+  withdrawn(): readonly ObservedPod[] {
+    return this.#read(this.#withdrawn);
+  }
+
   /** The pods that a workload owns. */
   of(workloadUid: string): readonly ObservedPod[] {
     const direct = this.#read(this.#controlled.of(workloadUid)).filter(
@@ -92,7 +98,7 @@ export class PodIndex {
 
   /** Takes a pod in as it is now. @returns false when nobody reads what is new of it */
   put(pod: ObservedPod): boolean {
-    const { uid, controller, annotations } = pod.facts;
+    const { uid, controller, annotations, labels } = pod.facts;
     const known = this.#pods.get(uid);
     const [sibling = ''] = this.#controlled.of(controller?.uid ?? '');
     const now = sharingParts(known ?? this.#pods.get(sibling), pod);
@@ -103,6 +109,8 @@ export class PodIndex {
     if (controller !== null) this.#controlled.add(controller.uid, uid);
     if (Object.hasOwn(annotations, RELEASED)) this.#released.add(uid);
     else this.#released.delete(uid);
+    if (labels[SERVING] === WITHDRAWN) this.#withdrawn.add(uid);
+    else this.#withdrawn.delete(uid);
     this.#changed.add(uid);
     this.#touch(controller);
     return true;
@@ -115,6 +123,7 @@ export class PodIndex {
     if (controller != null) this.#part(uid, controller);
     this.#pods.delete(uid);
     this.#released.delete(uid);
+    this.#withdrawn.delete(uid);
     this.#changed.add(uid);
   }
 

@@ -153,7 +153,7 @@ export class PolicyStatuses {
       ...[policy, targets, troubles, this.#decisions.versionOf(uid), this.#coverage.version],
       ...[state.actions(namespace), state.incidents(namespace)],
       scalingFinding(this.#scaling.of(uid)).message,
-      this.#groups.findingOf({ policy, targets })?.message,
+      JSON.stringify(this.#groups.findingOf({ policy, targets })),
       state.namespaceAnnotations(namespace),
       state.namespaceAnnotations(this.#options.operatorNamespace),
     ];

@@ -16,7 +16,7 @@ import {
 } from '../api/healing-policy.ts';
 import { limitsFor } from '../api/limits.ts';
 import { CONCERNS } from '../api/policy-target.ts';
-import { moveLeader } from '../api/quorum.ts';
+import { GROUP_ACTIONS } from '../api/quorum.ts';
 import type { Condition } from '../api/scalars.ts';
 import type { UnixMs } from '../domain/clock.ts';
 import { durationMs } from '../domain/duration.ts';
@@ -28,6 +28,7 @@ import { countedHolds, highestBudgetUsage } from '../plan/budget-usage.ts';
 import { isStorm, nextStorm, type Storm } from '../plan/storm-state.ts';
 import { closureOf } from '../plan/window-state.ts';
 import { timeText } from './incident-status.ts';
+import type { triggerRows } from './quorum/triggers.ts';
 import { scalingFinding, scalingTroubles } from './scaling/condition.ts';
 import type { Scaled } from './scaling/scaling.ts';
 import type { coverageStatus } from './telemetry-coverage.ts';
@@ -59,7 +60,7 @@ export interface PolicyStatusInput {
   /** How the workloads stand that it scales, and when the holds of the namespace began. */
   readonly scaled?: readonly Scaled[];
   /** What is to be said of its `quorum` targets; missing: it has none. */
-  readonly groups?: Finding | undefined;
+  readonly groups?: (Finding & { readonly triggers?: ReturnType<typeof triggerRows> }) | undefined;
   readonly holds?: readonly Charge[];
   /** What the selected workloads send. */
   readonly telemetry: ReturnType<typeof coverageStatus>;
@@ -161,7 +162,8 @@ const dataFinding = ({ decisions, targets, failures }: PolicyStatusInput): Findi
 const readyFinding = (input: PolicyStatusInput, isPaused: boolean): Finding => {
   const { policy, effectiveMode, targets, denials } = input;
   const unknown = policy.spec.actions.find(
-    (step) => ![...actions, autoscale, moveLeader].some(({ id }) => id === actionOf(step).type),
+    (step) =>
+      ![...actions, autoscale, ...GROUP_ACTIONS].some(({ id }) => id === actionOf(step).type),
   );
   if (unknown !== undefined) {
     const message = `step ${unknown.name}: there is no action ${JSON.stringify(actionOf(unknown).type)}`;
@@ -270,13 +272,18 @@ const triggerStatus = (input: PolicyStatusInput, name: string) => {
   const rows = input.decisions.filter(({ evidence }) => evidence.trigger.trigger === name);
   const firing = rows.find(({ evidence }) => evidence.firing);
   const judged = rows.filter(({ evidence }) => evidence.classification !== 'unknown');
-  const state = firing !== undefined ? 'Firing' : judged.length > 0 ? 'Inactive' : 'Unknown';
+  const ofGroup = input.groups?.triggers?.find((each) => each.name === name);
+  const state =
+    ofGroup?.state ??
+    (firing !== undefined ? 'Firing' : judged.length > 0 ? 'Inactive' : 'Unknown');
   const before = input.policy.status?.triggers?.find((each) => each.name === name);
   const since =
     before?.state === state && before.since !== undefined ? before.since : timeText(input.nowMs);
   const row = firing ?? judged[0] ?? rows[0];
   const message =
-    input.failures.get(name) ?? (row === undefined ? 'no telemetry yet' : sentenceOf(row));
+    ofGroup?.message ??
+    input.failures.get(name) ??
+    (row === undefined ? 'no telemetry yet' : sentenceOf(row));
   return { name, state, since, message: message.slice(0, 1024) } as const;
 };
 

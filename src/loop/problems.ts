@@ -13,11 +13,13 @@
  * A leak comes back for as long as its cause is in the program. It is told a second time, and then not again before it
  * has stayed away for {@link MEMORY_MS}: nobody wants ten messages in a night.
  */
+
 import type { HealingAction } from '../api/healing-action.ts';
 import type { Incident, News, Told, Violation } from '../api/incident.ts';
 import type { UnixMs } from '../domain/clock.ts';
 import { hashName } from '../domain/hash-name.ts';
 import { isAwaitingApproval } from '../execute/protocol/record.ts';
+import { type GroupQuestion, groupQuestionsOf } from './quorum/question.ts';
 
 /** What is found together is told together; often it is known by then whether a person is asked. */
 const GATHER_MS = 30_000;
@@ -37,7 +39,7 @@ export type Finding = (Incident | Violation) & {
 export interface Problem {
   readonly id: string;
   readonly findings: readonly [Finding, ...Finding[]];
-  readonly waiting: readonly HealingAction[];
+  readonly waiting: readonly (HealingAction | GroupQuestion)[];
 }
 
 /** Now, and how long nothing must be open before a problem counts as resolved. */
@@ -64,7 +66,7 @@ const closedMs = ({ status }: Finding): UnixMs =>
 /** What incidents of one problem have in common. */
 const problemOf = ({ metadata, spec }: Incident | Violation): readonly string[] => {
   const foundBy =
-    'invariantRef' in spec ? [spec.invariantRef.uid] : [spec.policyRef.uid, spec.trigger];
+    'invariantRef' in spec ? [spec.invariantRef.uid] : [spec.policyRef.uid, spec.trigger ?? ''];
   return [metadata.namespace, ...foundBy, spec.subject.workload.uid];
 };
 
@@ -83,7 +85,13 @@ export const problemsOf = (
     if (first === undefined) return [];
     const asking = found.flatMap(({ metadata }) => waiting.get(metadata.name) ?? []);
     const id = hashName('problem', problemOf(first));
-    return [{ id, findings: [first, ...rest] as const, waiting: asking }];
+    return [
+      {
+        id,
+        findings: [first, ...rest] as const,
+        waiting: [...asking, ...found.flatMap(groupQuestionsOf)],
+      },
+    ];
   });
 };
 
@@ -118,7 +126,7 @@ export const courseOf = (
   return { sinceMs, endMs, isBack, findings: present, told: isGoingOn ? before : null };
 };
 
-const newQuestions = ({ waiting }: Problem, told: Told | null): readonly HealingAction[] =>
+const newQuestions = ({ waiting }: Problem, told: Told | null): Problem['waiting'] =>
   waiting.filter(({ metadata }) => told?.asked?.includes(metadata.name) !== true);
 
 /** Says what there is to tell now; `null`: nothing new. */

@@ -79,7 +79,8 @@ const resolvedStatus = (
   observedGeneration: metadata.generation,
 });
 
-const write = async (
+/** Writes a status if it is news, and tells of a new state. */
+export const writeViolation = async (
   ports: LoopPorts,
   violation: Violation,
   status: IncidentStatus,
@@ -91,7 +92,7 @@ const write = async (
   const { uid: _, ...workload } = violation.spec.subject.workload;
   ports.events.emit({
     type: status.state === 'Open' ? 'Warning' : 'Normal',
-    reason: status.state === 'Open' ? VIOLATED : `Incident${status.state}`,
+    reason: status.state === 'Open' ? (status.cause?.type ?? VIOLATED) : `Incident${status.state}`,
     action: 'Watch',
     note: (status.message ?? '').slice(0, 1024),
     regarding: { ...workload, namespace, uid: violation.spec.subject.workload.uid },
@@ -119,7 +120,9 @@ export class Violations {
       .violations()
       .filter(
         ({ spec, status }) =>
-          spec.invariantRef.uid === invariant.metadata.uid && status?.state !== 'Resolved',
+          'invariantRef' in spec &&
+          spec.invariantRef.uid === invariant.metadata.uid &&
+          status?.state !== 'Resolved',
       );
     const rows = new Map(invariant.status?.workloads?.map((row) => [row.workload, row]));
     const nowMs = this.#ports.clock.wallMs();
@@ -128,20 +131,23 @@ export class Violations {
       const now = judged.find(({ workload }) => workload.ref.uid === uid);
       const row = now && rows.get(nameOf(now.workload));
       if (now === undefined || now.said.verdict === 'True') {
-        await write(this.#ports, violation, resolvedStatus(violation, now, nowMs));
+        await writeViolation(this.#ports, violation, resolvedStatus(violation, now, nowMs));
       } else if (row !== undefined) {
-        await write(this.#ports, violation, openStatus(invariant, violation, row));
+        await writeViolation(this.#ports, violation, openStatus(invariant, violation, row));
       }
     }
     const told = new Set(open.map(({ spec }) => spec.subject.workload.uid));
     for (const { workload, said } of judged) {
       const row = rows.get(nameOf(workload));
       if (said.verdict !== 'False' || row === undefined || told.has(workload.ref.uid)) continue;
-      if (isDue(invariant, row, nowMs)) await this.#open(incidentObject(invariant, workload, row));
+      if (isDue(invariant, row, nowMs)) await this.open(incidentObject(invariant, workload, row));
     }
   }
 
-  async #open(body: ReturnType<typeof incidentObject>): Promise<void> {
+  /** Creates an Incident; its status follows when the watch has seen it. */
+  async open(body: {
+    readonly metadata: Readonly<Record<'namespace' | 'name', string>>;
+  }): Promise<void> {
     const { clock, cluster, log } = this.#ports;
     if (clock.monoMs() < this.#againAtMs) return;
     const { namespace, name } = body.metadata;

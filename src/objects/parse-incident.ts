@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+
 import type { z } from 'zod';
 import {
   type Incident,
@@ -7,6 +8,7 @@ import {
   type Violation,
   violationSpecSchema,
 } from '../api/incident.ts';
+import { groupIncidentSpecSchema } from '../api/quorum-incident.ts';
 import { parseMeta } from './parse-kinds.ts';
 import { at } from './raw-json.ts';
 
@@ -23,5 +25,6 @@ const parseAs = <S extends z.ZodType>(raw: unknown, specSchema: S) => {
 /** Reads an Incident about a container; `null` when it is none, or of a version with states unknown to us. */
 export const parseIncident = (raw: unknown): Incident | null => parseAs(raw, incidentSpecSchema);
 
-/** Reads an Incident about an InvariantSpec; `null` when it is none. */
-export const parseViolation = (raw: unknown): Violation | null => parseAs(raw, violationSpecSchema);
+/** Reads an Incident about an InvariantSpec or a quorum; `null` when it is none. */
+export const parseViolation = (raw: unknown): Violation | null =>
+  parseAs(raw, violationSpecSchema) ?? parseAs(raw, groupIncidentSpecSchema);

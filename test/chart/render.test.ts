@@ -43,6 +43,20 @@ const objects = async (args: readonly string[]): Promise<readonly Rendered[]> =>
 };
 
 describe('the chart', () => {
+  it('mounts the Secret of `quorum.existingSecret` where the operator is told to read it', async () => {
+    const all = await objects(['--set', 'quorum.existingSecret=etcd-access']);
+    const pod = all.find(({ kind }) => kind === 'Deployment')?.spec.template.spec;
+    const mountPath = pod?.containers[0]?.args
+      .find((each) => each.startsWith(`${flagOf('quorumAccess')}=`))
+      ?.split('=')[1];
+    const having = (fields: object) =>
+      expect.arrayContaining([expect.objectContaining({ name: 'quorum', ...fields })]);
+    expect(pod).toMatchObject({
+      containers: [{ volumeMounts: having({ mountPath, readOnly: true }) }],
+      volumes: having({ secret: expect.objectContaining({ secretName: 'etcd-access' }) }),
+    });
+  });
+
   it('has nothing that helm lint complains of', async () => {
     const { code, stdout, stderr } = await helm(['lint', CHART, '--strict']);
     expect(code, stdout + stderr).toBe(0);

@@ -59,6 +59,14 @@ export class EtcdGroup {
     return this.#reaches(a, b) && (a === this.leader || b === this.leader || !this.#follows(b));
   }
 
+  /** Keep-alives that arrive at a member in this second: three in five seconds from each peer that reaches it. */
+  beats(member: number): number {
+    const second = Math.floor(this.#clock.monoMs() / 1_000);
+    return this.members.filter(
+      (peer) => peer !== member && this.#reaches(member, peer) && ((second + peer) % 5) % 2 === 0,
+    ).length;
+  }
+
   elect(): void {
     const next = this.members.find((each) => this.#hasMajority(each));
     if (!this.#hasMajority(this.leader) && next !== undefined) this.#handTo(next);

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** The whole loop on a virtual clock before a StatefulSet of modelled etcd members, whose pods are Ready throughout. */
+
 import {
   GROUPS,
   type QuorumGroupStatus,
@@ -8,6 +9,7 @@ import {
 import type { EventSink } from '../../src/domain/cluster.ts';
 import type { MetricPoint } from '../../src/domain/metrics.ts';
 import { noTracer } from '../../src/instrumentation/trace.ts';
+import type { MailRoom } from '../../src/notices/mail-room.ts';
 import { healingPolicySpecSchema } from '../../src/registered.ts';
 import { ModelApiServer, type ModelObject, PODS } from '../../src/simulate/api-server.ts';
 import { VirtualClock } from '../../src/simulate/virtual-clock.ts';
@@ -36,6 +38,10 @@ export class QuorumWorld {
   tell = (a: number, b: number): boolean | null => this.etcd.believes(a, b);
   /** Whether the metrics also count what arrives from each peer. */
   countsBytes = false;
+  /** Size of the keep-alives that a member counts; `null`: it counts none. */
+  beatBytes: (member: number) => number | null = () => null;
+  /** Where the next operator sends its notices. */
+  mailRoom: MailRoom | undefined;
   skewMs = 0;
   scrapeSeconds = 1;
   /** Memory of the first member, by the seconds that have passed; `null`: nobody tells. */
@@ -171,7 +177,6 @@ export class QuorumWorld {
         sender: '',
         instance: '',
       } as const;
-      if (isUp === null) return [];
       const gauge: MetricPoint = { kind: 'level', series, timeMs, value: Number(isUp) };
       const bytes: MetricPoint = {
         kind: 'increment',
@@ -184,6 +189,16 @@ export class QuorumWorld {
         timeMs,
         value: Number(this.etcd.hears(member, peer)),
       };
+      const size = peer === member ? this.beatBytes(member) : null;
+      if (size !== null)
+        return [
+          {
+            ...bytes,
+            series: { ...bytes.series, attributes: [['From', '0']] },
+            value: size * this.etcd.beats(member),
+          },
+        ];
+      if (isUp === null) return [];
       return this.countsBytes ? [gauge, bytes] : [gauge];
     });
   }
@@ -199,6 +214,7 @@ export class QuorumWorld {
       cluster: this.server.portFor(identity),
       events: { emit: (event) => this.events.push(event) },
       databases: { adapters: { etcd: () => this.etcd.adapter }, access: () => Promise.resolve({}) },
+      mailRoom: this.mailRoom,
       roundMs: 2_000,
       resourceMetricsIntervalMs: 10_000,
     });

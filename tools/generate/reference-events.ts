@@ -141,10 +141,18 @@ export const referenceEvents: Generator = {
           ],
           [code('ScalingBlocked'), 'On a workload: something new keeps `autoscale` from its work.'],
           [code('QuorumChanged'), 'On a `quorum` target: it has another verdict.'],
+          [
+            ['NetworkPartition', 'QuorumLoss', 'QuorumAction'].map(code).join(', '),
+            'On a `quorum` target: an Incident of that cause is open.',
+          ],
+          [
+            code('ClientsSteered'),
+            'On a `quorum` target: a member was withdrawn from its clients, or returned.',
+          ],
           [code('LeaderMoveEnded'), 'On a `quorum` target: what came of a move of its leader.'],
           [
             code('LeaderMoveBlocked'),
-            'On a `quorum` target: a follower starves, and the leader is not moved.',
+            'On a `quorum` target: a move of its leader, or another action on it, is called for and not taken.',
           ],
           [code('Leading'), 'On the Deployment of the operator: one of its pods begins to lead.'],
           [

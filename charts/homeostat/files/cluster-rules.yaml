@@ -3,10 +3,10 @@
 - apiGroups: [""]
   resources: [namespaces]
   verbs: [get, list, watch]
-# Where replicas are and could be; read only for InvariantSpecs that ask for spread.
+# Where replicas are and could be; read only for InvariantSpecs that ask for spread. Those of the members of a quorum target.
 - apiGroups: [""]
   resources: [nodes]
-  verbs: [list]
+  verbs: [get, list]
 # No approval counts unless it is proven who makes it.
 - apiGroups: [admissionregistration.k8s.io]
   resources: [validatingadmissionpolicies]

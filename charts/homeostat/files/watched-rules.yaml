@@ -7,7 +7,7 @@
 - apiGroups: [""]
   resources: [persistentvolumeclaims]
   verbs: [get]
-# The loop watches them. Read live before each decision. The action restart.
+# The loop watches them. The action steer. Read live before each decision. The action restart.
 - apiGroups: [""]
   resources: [pods]
   verbs: [get, list, watch, patch]

@@ -19,7 +19,7 @@ const cell = (
 
 const print = (
   page: Page,
-  { verdict, summary, members, leader, moves, reason, message }: QuorumGroupStatus,
+  { verdict, summary, members, leader, moves, steered = [], reason, message }: QuorumGroupStatus,
 ): void => {
   page.beside(0, [], `${verdict}: ${summary}`);
   if (reason !== undefined) page.beside(0, [], `${reason}: ${message}`);
@@ -33,6 +33,17 @@ const print = (
         each.state,
         ...names.map((peer) => cell(each, peer)),
       ]),
+    );
+  }
+  for (const { name, note } of members)
+    if (note !== undefined) page.beside(0, [], `${name}: ${note}`);
+  if (steered.length > 0) {
+    page.line();
+    page.table(
+      ['TIME', 'STEERED', 'OUTCOME', 'WHY'],
+      steered
+        .slice(-SHOWN_MOVES)
+        .map((each) => [each.time, each.member, each.outcome, each.message]),
     );
   }
   if (moves.length === 0) return;
@@ -68,9 +79,13 @@ export const quorum: Subcommand = {
       );
     }
     const isCurrent = asked.now - Date.parse(status.observedAt ?? '') < 2 * HEARTBEAT_MS;
+    const isHealthy = status.verdict === 'Healthy';
+    const isTurning =
+      isHealthy &&
+      status.members.some(({ state, misses }) => state !== 'Serving' || misses.length > 0);
     return {
       data,
-      code: isCurrent && status.verdict === 'Healthy' ? EXIT.fine : EXIT.finding,
+      code: isCurrent && isHealthy && !isTurning ? EXIT.fine : EXIT.finding,
       print: (page) => {
         if (!isCurrent)
           page.beside(
@@ -78,7 +93,12 @@ export const quorum: Subcommand = {
             [],
             `Out of date: last written ${status.observedAt}. ${asked.program} doctor says why.`,
           );
-        print(page, status);
+        print(
+          page,
+          isTurning
+            ? { ...status, summary: 'until a moment ago; the next verdict has not settled' }
+            : status,
+        );
       },
     };
   },

@@ -73,6 +73,14 @@ const deedOf = (record: KubeObject): Deed => {
   };
 };
 
+/** What an Incident says that no healing answers; empty: it is another. */
+const seenIn = (incident: KubeObject): string => {
+  const invariant = textAt(incident, 'spec', 'invariantRef', 'name');
+  const verdict = textAt(incident, 'status', 'quorum', 'verdict');
+  if (invariant !== '') return `the invariant ${invariant} broken`;
+  return verdict === '' ? '' : `the quorum as ${verdict}`;
+};
+
 /** An Incident tells what its actions do not: that nothing is done, or that a person is needed. */
 const fromIncident = (incident: KubeObject, stopgaps: ReadonlySet<unknown>): readonly Deed[] => {
   const state = textAt(incident, 'status', 'state');
@@ -80,13 +88,13 @@ const fromIncident = (incident: KubeObject, stopgaps: ReadonlySet<unknown>): rea
   const isAnswered = answers.some((name) => !stopgaps.has(name));
   if (state === 'Resolved' || (isAnswered && state !== 'Escalated')) return [];
   const message = textAt(incident, 'status', 'message');
-  const invariant = textAt(incident, 'spec', 'invariantRef', 'name');
   const pod = textAt(incident, 'spec', 'subject', 'pod', 'name');
   const cause = textAt(incident, 'status', 'cause', 'summary').replace(/^\S+: /, '');
   const omits = answers.length === 0 ? 'does nothing about' : 'does not replace';
+  const sees = seenIn(incident);
   const did =
-    invariant !== ''
-      ? `sees the invariant ${invariant} broken`
+    sees !== ''
+      ? `sees ${sees}`
       : state === 'Escalated'
         ? `needs a person for ${pod}`
         : `${omits} ${pod}${message === '' ? '' : `: ${message}`}`;
@@ -95,7 +103,7 @@ const fromIncident = (incident: KubeObject, stopgaps: ReadonlySet<unknown>): rea
       atMs: timeAt(incident, 'status', 'closedAt') ?? timeAt(incident, 'status', 'openedAt') ?? 0,
       who: WHO,
       did,
-      because: invariant === '' && state !== 'Escalated' ? cause : message,
+      because: sees === '' && state !== 'Escalated' ? cause : message,
       mark: 'bad',
       see: `incident/${incident.metadata.name}`,
     },

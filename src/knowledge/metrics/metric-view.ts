@@ -9,7 +9,7 @@ import { type QuantileEstimate, quantileOf } from './distribution.ts';
 import type { EntityKey } from './entity.ts';
 import { allSeries, type MetricStore } from './metric-store.ts';
 import type { TimedValue } from './number-ring.ts';
-import type { StoredSeries } from './stored-series.ts';
+import type { Increment, StoredSeries } from './stored-series.ts';
 
 /**
  * - `absent`: never reported by this entity, or long ago.
@@ -208,6 +208,11 @@ export class MetricView {
   lastGrowth(selector: Selector): Window | null {
     const times = this.#matching(selector).flatMap(({ grew }) => grew ?? []);
     return times.sort((left, right) => right.toMs - left.toMs)[0] ?? null;
+  }
+
+  /** Returns the last increments of one counter since it was first asked for, newest first. */
+  trail(selector: Selector): readonly Increment[] {
+    return this.#matching(selector)[0]?.trail() ?? [];
   }
 
   /** Returns the distributions of a window, as they are kept. */

@@ -11,6 +11,8 @@ import type { SenderExports } from './sender-exports.ts';
 
 /** Exemplars kept of a series, the newest. */
 const MAX_EXEMPLARS = 16;
+/** Increments kept one by one, where somebody asks for them. */
+const MAX_TRAIL = 16;
 /** Bytes of a series without its rings, about. */
 const BASE_BYTES = 1_024;
 /** An increment of which nobody says since when it grew: it came at once. */
@@ -32,6 +34,13 @@ interface Grown {
   readonly isDelta?: boolean;
 }
 
+/** What a counter grew by between two reports. */
+export interface Increment {
+  readonly fromMs: UnixMs;
+  readonly toMs: UnixMs;
+  readonly value: number;
+}
+
 /** One canonical series of one entity: its points by time, and how fresh it is. */
 export class StoredSeries {
   readonly attributes: readonly (readonly [key: string, value: string])[];
@@ -48,6 +57,7 @@ export class StoredSeries {
   #distributions: DistributionRing | undefined;
   #quantiles: SentQuantiles | undefined;
   #exemplars: Exemplar[] = [];
+  #trail: readonly Increment[] | undefined;
 
   constructor(attributes: StoredSeries['attributes'], spec: WindowSpec) {
     this.attributes = attributes;
@@ -97,6 +107,12 @@ export class StoredSeries {
   missing(atMs: UnixMs): ReturnType<Freshness['missing']> {
     const missing = this.freshness.missing(atMs);
     return missing === 'stale' && this.exports?.isKnown(atMs) === true ? null : missing;
+  }
+
+  /** The last increments, newest first. They are kept from the first call on: other series pay nothing. */
+  trail(): readonly Increment[] {
+    this.#trail ??= [];
+    return this.#trail;
   }
 
   /** Takes a point in. */
@@ -166,6 +182,10 @@ export class StoredSeries {
     if (spanMs === null) return 'accepted';
     const { timeMs, value } = point;
     this.#counts.add(timeMs, value, spanMs);
+    this.#trail &&= [{ fromMs: timeMs - spanMs, toMs: timeMs, value }, ...this.#trail].slice(
+      0,
+      MAX_TRAIL,
+    );
     if (value > 0 && timeMs > (this.grew?.toMs ?? 0))
       this.grew = { fromMs: timeMs - spanMs, toMs: timeMs };
     return 'accepted';

@@ -21,6 +21,7 @@ import { EdgeStore } from './edge-store.ts';
 import { HistogramPool } from './histogram-pool.ts';
 import { NodeTable, OVERFLOW_NODE } from './node-table.ts';
 import { MAX_LINKS, Pairing } from './pairing.ts';
+import { PeerCalls } from './peer-calls.ts';
 import { PeerTable } from './peer-table.ts';
 import { PodAddresses } from './pod-addresses.ts';
 import { endBucket, RedStore } from './red-store.ts';
@@ -142,6 +143,8 @@ export class TraceKnowledge {
   /** What counts the server spans of each sender of a batch as demand. */
   readonly #counterOfSender: ReturnType<SpanTallies['counterOf']>[] = [];
   readonly #readerOfSender: (SpanReader | null | undefined)[] = [];
+  readonly peerCalls = new PeerCalls();
+  readonly #takerOfSender: ReturnType<PeerCalls['takerOf']>[] = [];
   readonly #options: TraceOptions;
   readonly #ring: SpanRing;
   readonly #maxSpans: number;
@@ -249,6 +252,7 @@ export class TraceKnowledge {
     if (this.#nowMs - this.#sweptMs < SWEEP_MS) return;
     this.#sweptMs = this.#nowMs;
     this.tallies.expire(this.#nowMs);
+    this.peerCalls.expire(this.#nowMs);
     this.red.expire(this.#nowMs - SERIES_IDLE_MS);
     this.edges.expire(this.#nowMs - EDGE_IDLE_MS);
     this.#peers.expire(this.#nowMs - SERIES_IDLE_MS);
@@ -322,6 +326,7 @@ export class TraceKnowledge {
         podUid === null ? null : this.tallies.counterOf(podUid, this.#nowMs);
       this.#readerOfSender[index] =
         podUid === null ? null : this.#options.readerOf?.(podUid, nowMs);
+      this.#takerOfSender[index] = this.peerCalls.takerOf(podUid);
       this.#homeOfSender[index] = this.#peers.namespaceId(this.#addresses.namespaceOf(podUid));
       if (podUid !== null && service !== 0) {
         this.#addresses.speaks(podUid, this.services.nodeOf(service));
@@ -357,6 +362,7 @@ export class TraceKnowledge {
         isError: spans.status[row] === SPAN_STATUS.error,
       });
     }
+    this.#takerOfSender[sender]?.(spans, row);
     facts.bucket = bucket + 1;
     facts.peer = this.#peers.peerOf(spans, row, this.#homeOfSender[sender]!, this.#nowMs);
     facts.arrival = (this.#nowMs - this.#startMs) >>> 0;

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Which StatefulSets are groups, and whose word counts for each. */
-import { type HealingPolicy, isActingMode } from '../../api/healing-policy.ts';
+import { type HealingPolicy, isActingMode, isGroupStep } from '../../api/healing-policy.ts';
 import { quorumTargetOf } from '../../api/policy-target.ts';
 import { type MovingStep, movingStepOf, type QuorumTarget } from '../../api/quorum.ts';
 import type { WorkloadFacts } from '../../domain/healing.ts';
@@ -13,12 +13,12 @@ export interface Claim {
   readonly workload: WorkloadFacts;
   readonly target: QuorumTarget;
   readonly step: MovingStep | null;
-  /** Policies of the same rank that would move its leader too. */
+  /** Policies of the same rank that would act on it too. */
   readonly rivals: readonly HealingPolicy[];
 }
 
 const RANKS: readonly ((claim: Claim) => number | boolean)[] = [
-  ({ step }) => step !== null,
+  ({ policy }) => policy.spec.actions.some(isGroupStep),
   ({ policy }) => policy.cluster === undefined,
   ({ policy }) => isActingMode(policy.spec.mode),
   ({ policy }) => policy.spec.priority,

@@ -1,19 +1,24 @@
 // SPDX-License-Identifier: Apache-2.0
 /** The groups of one term of leadership. Each has its own pace, so one whose members are silent delays no other. */
+
 import { GROUPS } from '../../api/quorum-group.ts';
 import type { GroupLookup } from '../../domain/group-standing.ts';
+import { returning } from '../../execute/holds/serving-label.ts';
 import { deletion } from '../../execute/protocol/expire.ts';
 import { isCut, standingOf } from '../../plan/quorum/view.ts';
 import type { LoopOptions, LoopPorts } from '../ports.ts';
 import type { WatchedPolicy } from '../targets.ts';
 import { type Claim, claimsOf } from './claims.ts';
 import { groupsFinding } from './condition.ts';
+import { GroupIncidents } from './incidents.ts';
 import { Keeper } from './keeper.ts';
+import { triggerRows } from './triggers.ts';
 
 /** See the top of this file. */
 export class Groups {
   readonly #ports: LoopPorts;
   readonly #options: LoopOptions;
+  readonly #incidents: GroupIncidents;
   /** By uid of the workload. */
   readonly #kept = new Map<string, { readonly keeper: Keeper; readonly end: AbortController }>();
   readonly #running = new Set<Promise<void>>();
@@ -21,6 +26,7 @@ export class Groups {
   constructor(ports: LoopPorts, options: LoopOptions) {
     this.#ports = ports;
     this.#options = options;
+    this.#incidents = new GroupIncidents(ports);
   }
 
   /** Begins and ends keepers; returns at once. From then on `standing` knows every group. */
@@ -44,17 +50,35 @@ export class Groups {
     return kept && standingOf(kept.keeper.view, this.#ports.clock.monoMs());
   };
 
-  /** The condition `QuorumHealthy` of a policy; `undefined`: it names no group. */
-  findingOf({ policy, targets }: WatchedPolicy): ReturnType<typeof groupsFinding> | undefined {
+  /** The condition `QuorumHealthy` of a policy, with its triggers on groups; `undefined`: it names no group. */
+  findingOf({ policy, targets }: WatchedPolicy) {
     if (policy.spec.targets.every(({ quorum }) => quorum === undefined)) return undefined;
-    return groupsFinding(
-      targets.workloads.flatMap(({ ref }) => this.#kept.get(ref.uid)?.keeper ?? []),
+    const keepers = targets.workloads.flatMap(({ ref }) => this.#kept.get(ref.uid)?.keeper ?? []);
+    return {
+      ...groupsFinding(keepers),
+      triggers: triggerRows(
+        policy,
+        keepers.map(({ record }) => record.status),
+      ),
+    };
+  }
+
+  /** Sees to the Incidents about groups. */
+  tell(watched: readonly WatchedPolicy[], signal: AbortSignal): Promise<void> {
+    return this.#incidents.round(
+      [...this.#kept.values()].map(({ keeper }) => keeper),
+      watched.map(({ policy }) => policy),
+      signal,
     );
   }
 
-  /** Deletes the records of what is no group any more. */
+  /** Returns the members, and deletes the records, of what is no group any more. */
   async sweep(signal: AbortSignal): Promise<void> {
     const { state, cluster } = this.#ports;
+    for (const { facts } of state.withdrawnPods()) {
+      if (!signal.aborted && !this.#kept.has(facts.controller?.uid ?? ''))
+        await cluster.send(returning(facts));
+    }
     for (const { metadata, spec } of state.groups()) {
       if (!signal.aborted && !this.#kept.has(spec.workload.uid))
         await cluster.send(deletion(GROUPS.resource, metadata));

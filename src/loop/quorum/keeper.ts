@@ -7,6 +7,9 @@
  * A move is sent only in the step that recorded it. Whoever finds one pending waits for what the group shows.
  */
 
+import { isActingMode } from '../../api/healing-policy.ts';
+import type { Incident } from '../../api/incident.ts';
+import { policyUidOf } from '../../api/policy-ref.ts';
 import {
   type LeaderMove,
   MAX_MOVES,
@@ -20,7 +23,6 @@ import { summarise } from '../../execute/protocol/record.ts';
 import { policyText } from '../../plan/object-names.ts';
 import { type MoveFacts, settled, type Wish, wishOf } from '../../plan/quorum/moves.ts';
 import { NO_VIEW, seenOf, withLook } from '../../plan/quorum/view.ts';
-import type { Why } from '../../plan/scaling/facts.ts';
 import { freezesIn } from '../freezes.ts';
 import { modeOf } from '../healing.ts';
 import { hearPeople } from '../hear-people.ts';
@@ -29,7 +31,8 @@ import { isSameStatus } from '../write-status.ts';
 import type { Claim } from './claims.ts';
 import { isStillWanted } from './consent.ts';
 import { Members } from './members.ts';
-import { GroupRecord } from './record.ts';
+import { blocked, GroupRecord } from './record.ts';
+import { Steering } from './steering.ts';
 
 /** From the beginning of one look to that of the next, at least. */
 const LOOK_MS = 1_000;
@@ -39,13 +42,6 @@ const BLIND_MS = 5_000;
 const SEND_MS = 2_000;
 
 type Move = NonNullable<Wish['move']>;
-
-const blocked = (status: QuorumGroupStatus, { reason, message }: Why): QuorumGroupStatus => ({
-  ...status,
-  phase: reason === 'NotApproved' ? 'AwaitingApproval' : 'Blocked',
-  reason,
-  message: message.slice(0, 1024),
-});
 
 /** Makes room by a move that no limit counts, if there is one. */
 const withMove = (status: QuorumGroupStatus, move: LeaderMove): QuorumGroupStatus => {
@@ -71,6 +67,7 @@ export class Keeper {
   readonly #ports: LoopPorts;
   readonly #options: LoopOptions;
   readonly #members: Members;
+  readonly #steering: Steering;
   readonly #alsoCut: () => readonly string[];
 
   constructor(
@@ -84,6 +81,7 @@ export class Keeper {
     this.#ports = ports;
     this.#options = options;
     this.#members = new Members(ports);
+    this.#steering = new Steering(ports, this.record);
     this.#alsoCut = alsoCut;
   }
 
@@ -134,7 +132,24 @@ export class Keeper {
         .filter(({ live }) => live),
       charges: [...chargesOf(state.holds(namespace)), ...moveChargesOf([group, ...others])],
       alsoCut: this.#alsoCut(),
+      incidents: state.incidents(namespace).filter((each) => this.#mayRestart(each)),
     };
+  }
+
+  /** A restart that is only rehearsed moves no real leader. */
+  #mayRestart(incident: Incident): boolean {
+    const { policy, workload } = this.claim;
+    if (
+      incident.spec.subject.workload.uid !== workload.ref.uid ||
+      incident.status?.closedAt !== undefined
+    )
+      return false;
+    const acts = (each: typeof policy): boolean =>
+      isActingMode(modeOf(this.#ports, this.#options, each));
+    const owner = this.#ports.state
+      .policies()
+      .find(({ metadata }) => metadata.uid === policyUidOf(incident));
+    return owner !== undefined && (acts(owner) || !acts(policy));
   }
 
   async #step(signal: AbortSignal): Promise<void> {
@@ -143,7 +158,7 @@ export class Keeper {
     if (group === null) return;
     const facts = this.#facts(group);
     const { status, move } = await this.#decide(group, facts);
-    if (move === undefined) await this.record.write(status);
+    if (move === undefined) await this.#steering.step(group, status, this.view, facts);
     else await this.#move(group, status, move, signal);
   }
 
@@ -155,11 +170,12 @@ export class Keeper {
     const { mode, nowMs } = facts;
     const { status: before } = group;
     const moves = (before?.moves ?? []).map((each) => settled(each, view, nowMs));
-    const seen = { ...seenOf(view), mode, moves };
+    const seen = { ...seenOf(view), mode, moves, steered: before?.steered };
     // A question outlasts a flicker of the evidence, and its answer lasts until the cut heals.
     if (before?.phase === 'AwaitingApproval' && !view.course.isSteady)
       return { status: { ...before, ...seen } };
-    const isAnswered = before?.approval?.decision !== undefined && seen.verdict !== 'Healthy';
+    const isCalm = seen.verdict === 'Healthy' && view.course.isSteady;
+    const isAnswered = before?.approval?.decision !== undefined && !isCalm;
     const status: QuorumGroupStatus = {
       ...seen,
       phase: 'Watching',
@@ -200,7 +216,7 @@ export class Keeper {
       policyUid: this.claim.policy.metadata.uid,
       ...{ from, to, term: String(term) },
       outcome: status.mode === 'DryRun' ? 'Simulated' : 'Pending',
-      message: `${starved.join(', ')} cannot reach ${from}, and ${to} reaches all`,
+      message: move.why ?? `${starved.join(', ')} cannot reach ${from}, and ${to} reaches all`,
     };
     const write = (change: Partial<LeaderMove> = {}) =>
       this.record.write(withMove(status, { ...intent, ...change }));

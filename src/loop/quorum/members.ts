@@ -12,6 +12,7 @@ import type {
 import type { ObservedPod } from '../../objects/pod-facts.ts';
 import type { LoopPorts } from '../ports.ts';
 import type { Claim } from './claims.ts';
+import { Hosts } from './hosts.ts';
 
 const PROBE_MS = 1_500;
 const MOVE_MS = 3_000;
@@ -55,14 +56,17 @@ const probe = async (
 /** See the top of this file. */
 export class Members {
   readonly #ports: LoopPorts;
+  readonly #hosts: Hosts;
+  #beat: number | undefined;
   #line: { readonly access: string; readonly adapter: QuorumAdapter } | null = null;
   #membership: Membership | null = null;
 
   constructor(ports: LoopPorts) {
     this.#ports = ports;
+    this.#hosts = new Hosts(ports);
   }
 
-  /** Asks every member, then what their metrics say. */
+  /** Asks every member, then what their metrics and spans say. */
   async look(claim: Claim, signal: AbortSignal): Promise<GroupSight> {
     const { state, analysis, clock } = this.#ports;
     const pods = state.podsOf(claim.workload.ref.uid);
@@ -70,12 +74,23 @@ export class Members {
     const adapter = await this.#connect(claim);
     if (typeof adapter === 'string') return blindSight(adapter);
     const probes = await this.#within(PROBE_MS, signal, (due) =>
-      Promise.all(pods.map((pod) => probe(adapter, pod, claim, due))),
+      Promise.all(
+        pods.map(async (pod) => {
+          const found = await probe(adapter, pod, claim, due);
+          return found.view.kind === 'ok' ? found : { ...found, host: this.#hosts.of(pod.facts) };
+        }),
+      ),
     );
     const { samples } = await analysis
       .query({ kind: 'peers', podUids: probes.map(({ podUid }) => podUid), nowMs: clock.wallMs() })
       .catch(() => ({ samples: [] }));
-    const sight = sightOf(probes, samples, this.#membership, clock.wallMs());
+    const members = pods.map(({ facts: { uid, name }, ips }) => ({ podUid: uid, name, ips }));
+    const { calls } = await analysis
+      .query({ kind: 'peer-calls', members, nowMs: clock.wallMs() })
+      .catch(() => ({ calls: [] }));
+    const last = { membership: this.#membership, beat: this.#beat };
+    const sight = sightOf(probes, { samples, calls }, last, clock.wallMs());
+    this.#beat = sight.beat;
     this.#membership = sight.membership;
     return sight;
   }

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+
 import {
   GROUPS,
   HEARTBEAT_MS,
@@ -7,10 +8,22 @@ import {
 } from '../../api/quorum-group.ts';
 import type { WorkloadRef } from '../../domain/entity.ts';
 import { parseQuorumGroup } from '../../objects/parse-kinds.ts';
+import type { Why } from '../../plan/scaling/facts.ts';
 import { QUORUM_GROUPS } from '../cluster-state.ts';
 import { openRecord } from '../open-record.ts';
 import type { LoopPorts } from '../ports.ts';
 import { isSameStatus, writeStatus } from '../write-status.ts';
+
+/** Says in a status what stands in the way. */
+export const blocked = (
+  status: QuorumGroupStatus,
+  { reason, message }: Why,
+): QuorumGroupStatus => ({
+  ...status,
+  phase: reason === 'NotApproved' ? 'AwaitingApproval' : 'Blocked',
+  reason,
+  message: message.slice(0, 1024),
+});
 
 /** One QuorumGroup as this leader last wrote it: the watch may be behind. After any failure it is read anew. */
 export class GroupRecord {
@@ -97,6 +110,11 @@ export class GroupRecord {
         'LeaderMoveEnded',
         `${move.outcome}: from ${move.from} to ${move.to}: ${move.message}`,
       );
+    }
+    for (const { member, time, outcome, message } of now.steered ?? []) {
+      const was = before.steered?.findLast((each) => each.member === member && each.time === time);
+      if (outcome !== 'Pending' && outcome !== was?.outcome)
+        tell(outcome !== 'NotDone', 'ClientsSteered', `${outcome}: ${member}: ${message}`);
     }
     if (now.reason !== undefined && now.reason !== before.reason)
       tell(false, 'LeaderMoveBlocked', `${now.reason}: ${now.message}`);

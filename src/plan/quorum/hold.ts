@@ -9,6 +9,10 @@ export const readyAmong = (members: readonly string[], { pods }: PredictedState)
     pods.some(({ name, ready, deleting }) => name === member && ready && !deleting),
   ).length;
 
+/** The refusal to end the pod of a leader. Where it stands in an Incident, the keeper of the group moves the leader. */
+export const mustHandOver = (leader: string): string =>
+  `${leader} leads, and must hand over first: by the action \`moveLeader\`, or \`etcdctl move-leader\``;
+
 /** Says why the pods of a group must not pass through these states; `null`: they may, or it is no group. */
 export const holdOn = (
   group: GroupStanding | undefined,
@@ -17,13 +21,12 @@ export const holdOn = (
   if (group === undefined) return null;
   const { isCalm, text, voters, leader } = group;
   if (!isCalm) return `its pods are left alone until its quorum is Healthy; it is ${text}`;
-  // Followers say nothing to each other, so a cut between them shows only once they have to vote.
-  if (leader !== undefined && states.some((state) => readyAmong([leader], state) === 0)) {
-    return `${leader} leads, and nothing proves that the others could elect another: move the leader first (\`etcdctl move-leader\`)`;
-  }
   const quorum = quorumOf(voters.length);
   const fewest = Math.min(...states.map((state) => readyAmong(voters, state)));
-  return fewest < quorum
-    ? `${fewest} of its ${voters.length} voters would be left, and its quorum is ${quorum}`
+  if (fewest < quorum)
+    return `${fewest} of its ${voters.length} voters would be left, and its quorum is ${quorum}`;
+  // Last, so that the leader is moved only for what nothing else stands against.
+  return leader !== undefined && states.some((state) => readyAmong([leader], state) === 0)
+    ? mustHandOver(leader)
     : null;
 };

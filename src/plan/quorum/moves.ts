@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 /** What came of earlier moves of a leader, and whether the next one may be made. */
+
 import { isActingMode } from '../../api/healing-policy.ts';
 import { MOVE_COOLDOWN, type MovingStep } from '../../api/quorum.ts';
 import { type LeaderMove, maybeSent } from '../../api/quorum-group.ts';
 import type { UnixMs } from '../../domain/clock.ts';
 import { durationMs } from '../../domain/duration.ts';
-import type { ActionSummary, PodFacts } from '../../domain/healing.ts';
+import type { ActionSummary } from '../../domain/healing.ts';
 import { protectingMark } from '../../domain/marks.ts';
 import type { Charge } from '../../domain/scaling.ts';
 import { type Move, nextStep } from '../../theory/quorum/planner.ts';
@@ -13,6 +14,7 @@ import { isDisturbing } from '../judging-records.ts';
 import { outsideWindow, paused, protection } from '../scaling/brakes.ts';
 import type { ScalingFacts, Why } from '../scaling/facts.ts';
 import { exhaustedBudget } from '../scaling/gate.ts';
+import { type HandoverFacts, handoverOf } from './handover.ts';
 import type { GroupView } from './view.ts';
 
 /** A move that has not shown after this time never will; none is tried again sooner. */
@@ -22,19 +24,19 @@ const ATTEMPTS = 3;
 
 /** Everything besides the group itself that a move is decided on. */
 export interface MoveFacts
-  extends Pick<
-    ScalingFacts,
-    | 'nowMs'
-    | 'policy'
-    | 'mode'
-    | 'workload'
-    | 'rivals'
-    | 'namespace'
-    | 'operatorNamespace'
-    | 'freezes'
-  > {
+  extends HandoverFacts,
+    Pick<
+      ScalingFacts,
+      | 'nowMs'
+      | 'policy'
+      | 'mode'
+      | 'workload'
+      | 'rivals'
+      | 'namespace'
+      | 'operatorNamespace'
+      | 'freezes'
+    > {
   readonly step: MovingStep | null;
-  readonly pods: readonly PodFacts[];
   /** Live records of the namespace, and what else its budgets count. */
   readonly records: readonly ActionSummary[];
   readonly charges: readonly Charge[];
@@ -76,22 +78,28 @@ const tooSoon = (
       };
 };
 
+/** Says which other policies have an equal say. */
+export const contested = ({ rivals }: MoveFacts): Why | null =>
+  rivals.length === 0
+    ? null
+    : {
+        reason: 'Conflict',
+        message: `${rivals.join(', ')} would act on it too: give one a higher \`spec.priority\``,
+      };
+
 const othersAtWork = (
-  { rivals, records, workload, alsoCut, pods }: MoveFacts,
+  { records, workload, alsoCut, pods }: MoveFacts,
   { sight }: GroupView,
 ): Why | null => {
-  if (rivals.length > 0)
-    return {
-      reason: 'Conflict',
-      message: `${rivals.join(', ')} would move it too: give one a higher \`spec.priority\``,
-    };
   if (alsoCut.length > 0)
     return { reason: 'StormActive', message: `the network also cuts ${alsoCut.join(', ')}` };
   const [busy] = [
     ...records
       .filter((each) => each.workloadUid === workload.ref.uid && isDisturbing(each))
       .map(({ name }) => `HealingAction ${name} is under way`),
-    ...pods.filter(({ deleting }) => deleting).map(({ name }) => `pod ${name} is being deleted`),
+    ...pods
+      .filter(({ name, deleting }) => deleting && name !== sight.leader?.name)
+      .map(({ name }) => `pod ${name} is being deleted`),
     ...(sight.membership?.members.some(({ isLearner }) => isLearner)
       ? ['it has a learner: somebody is changing its members']
       : []),
@@ -99,16 +107,18 @@ const othersAtWork = (
   return busy === undefined ? null : { reason: 'TargetBusy', message: busy };
 };
 
-/** A move that nothing stands against, or what does; neither: no follower starves. */
+/** A move that nothing stands against, or what does; neither: none is called for. */
 export interface Wish {
-  readonly move?: Move;
+  readonly move?: Move & { readonly why?: string };
   readonly obstacle?: Why;
 }
 
 /** Decides. @param moves the earlier ones, all settled */
 export const wishOf = (view: GroupView, facts: MoveFacts, moves: readonly LeaderMove[]): Wish => {
   const { step, mode, pods } = facts;
-  const next = nextStep(view.sight, view.course);
+  const handover = handoverOf(view, facts);
+  const next =
+    handover === null ? nextStep(view.sight, view.course) : { kind: 'move' as const, ...handover };
   if (step === null || mode === 'Observe' || next.kind === 'wait') return {};
   if (next.kind === 'stuck') return { obstacle: next };
   const touched = pods.filter(({ name }) => name === next.from || name === next.to);
@@ -119,6 +129,7 @@ export const wishOf = (view: GroupView, facts: MoveFacts, moves: readonly Leader
     ) ??
     paused(facts) ??
     outsideWindow({ ...facts, step }) ??
+    contested(facts) ??
     othersAtWork(facts, view) ??
     tooSoon(facts, step, moves) ??
     exhaustedBudget(facts, facts.records, facts.charges);

@@ -3,7 +3,7 @@
 import { blindSight, type GroupSight } from '../../analyze/quorum-sight.ts';
 import type { MonoMs, UnixMs } from '../../domain/clock.ts';
 import type { GroupStanding } from '../../domain/group-standing.ts';
-import { confidenceOf, type Verdict, votersIn } from '../../theory/quorum/classify.ts';
+import { confidenceIn, type Verdict, votersIn } from '../../theory/quorum/classify.ts';
 import { type Course, follow, NO_COURSE, UNSETTLED } from '../../theory/quorum/course.ts';
 
 /** An older look says nothing of now. */
@@ -14,7 +14,7 @@ const BLIND: readonly Verdict[] = [
   'MinorityView',
   'Unknown',
 ];
-const CUT: readonly Verdict[] = ['Partial', 'Isolated', 'NoMajority'];
+const CUT: readonly Verdict[] = ['Partial', 'Asymmetric', 'Isolated', 'NoMajority'];
 
 /** The newest look, and the course up to it. */
 export interface GroupView {
@@ -22,6 +22,8 @@ export interface GroupView {
   readonly course: Course;
   /** Who served at the last steady look. */
   readonly serving: readonly string[];
+  /** Since when each that serves at the newest look has done so at every look. */
+  readonly servesSinceMs: ReadonlyMap<string, MonoMs>;
   readonly lookedMs: MonoMs;
 }
 
@@ -30,6 +32,7 @@ export const NO_VIEW: GroupView = {
   sight: blindSight(UNSETTLED.summary),
   course: NO_COURSE,
   serving: [],
+  servesSinceMs: new Map(),
   lookedMs: Number.NEGATIVE_INFINITY,
 };
 
@@ -43,11 +46,15 @@ export const withLook = (
   nowMs: UnixMs,
   lookedMs: MonoMs,
 ): GroupView => {
-  const course = follow(currentOf(view, lookedMs).course, sight, nowMs);
+  const before = currentOf(view, lookedMs);
+  const course = follow(before.course, sight, nowMs);
   return {
     sight,
     course,
     lookedMs,
+    servesSinceMs: new Map(
+      votersIn(sight, 'Serving').map((name) => [name, before.servesSinceMs.get(name) ?? lookedMs]),
+    ),
     serving: course.isSteady ? votersIn(sight, 'Serving') : view.serving,
   };
 };
@@ -74,7 +81,7 @@ export const seenOf = ({ sight, course: { finding } }: GroupView) => ({
   verdict: finding.verdict,
   about: [...finding.about],
   summary: finding.summary.slice(0, 1024),
-  confidence: Math.floor(100 * confidenceOf(sight)),
+  confidence: Math.floor(100 * confidenceIn(sight, finding)),
   leader: sight.leader?.name,
   members: sight.voters.map((voter) => {
     const peers = (isUp: boolean) =>
@@ -82,6 +89,11 @@ export const seenOf = ({ sight, course: { finding } }: GroupView) => ({
         .saidBy(voter.name)
         .flatMap((each) => (each.isUp === isUp ? each.to : []))
         .toSorted();
-    return { ...voter, reaches: peers(true), misses: peers(false) };
+    return {
+      ...voter,
+      reaches: peers(true),
+      misses: peers(false),
+      note: sight.notes?.get(voter.name)?.slice(0, 1024),
+    };
   }),
 });

@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
+import { GROUP_ACTIONS } from '../../api/quorum.ts';
 import { isStopgap } from '../../domain/healing.ts';
 import { stopgapOn } from '../judging-records.ts';
 import { leaksFor } from '../leaks.ts';
 import type { Strategy } from '../strategy.ts';
 
 const endsLeak = (action: string): boolean =>
-  !['autoscale', 'moveLeader'].includes(action) && !isStopgap(action);
+  !['autoscale', ...GROUP_ACTIONS.map(({ id }) => id)].includes(action) && !isStopgap(action);
 
 /**
  * Proposes what the policy's step says for leaking pods before they are OOMKilled, the worst first.

@@ -11,6 +11,7 @@ export type Verdict =
   | 'Crashed'
   | 'Isolated'
   | 'Partial'
+  | 'Asymmetric'
   | 'NoMajority'
   | 'Stalled'
   | 'ObserverPartition'
@@ -48,7 +49,7 @@ export const quorumOf = (voters: number): number => Math.floor(voters / 2) + 1;
 
 /** Names the voters that are in one of these states. */
 export const votersIn = (
-  { voters }: Sight,
+  { voters }: Pick<Sight, 'voters'>,
   ...states: readonly Voter['state'][]
 ): readonly string[] =>
   voters.filter(({ state }) => states.includes(state)).map(({ name }) => name);
@@ -69,10 +70,27 @@ export const linksOf = ({ voters, matrix }: Sight) =>
     voters.slice(index + 1).map(({ name: b }) => ({ ends: [a, b], ...matrix.link(a, b) })),
   );
 
+const scoreOf = (weights: readonly number[]): number =>
+  weights.length === 0 ? 0 : 1 / (1 + Math.exp(-Math.min(...weights)));
+
 /** From 0 to 1, by the weight of the known link that has the least. A score, not a measured frequency. */
-export const confidenceOf = (sight: Sight): number => {
-  const weights = linksOf(sight).flatMap(({ weight }) => (weight > 0 ? weight : []));
-  return weights.length === 0 ? 0 : 1 / (1 + Math.exp(-Math.min(...weights)));
+export const confidenceOf = (sight: Sight): number =>
+  scoreOf(linksOf(sight).flatMap(({ weight }) => (weight > 0 ? weight : [])));
+
+/** The same for a finding. Where it is about single members, the words of all their peers add up. */
+export const confidenceIn = (sight: Sight, { verdict, about }: Finding): number => {
+  const byPeers = (state: Link['state']): number =>
+    scoreOf(
+      about.map((name) =>
+        peersOf(sight, name, state).reduce(
+          (sum, peer) => sum + sight.matrix.link(name, peer).weight,
+          0,
+        ),
+      ),
+    );
+  if (verdict === 'Isolated' || verdict === 'Crashed') return byPeers('down');
+  if (verdict === 'ObserverPartition') return byPeers('up');
+  return verdict === 'Unknown' ? 0 : confidenceOf(sight);
 };
 
 const finding = (verdict: Verdict, about: readonly string[], says: string): Finding => ({
@@ -87,9 +105,10 @@ const isLost = (sight: Sight, member: string): boolean =>
 
 const withoutCuts = (sight: Sight): Finding => {
   const isVouchedFor = (name: string): boolean => peersOf(sight, name, 'up').length > 0;
-  const silent = votersIn(sight, 'Silent');
+  // A firewall may refuse the operator as well as drop it.
+  const silent = votersIn(sight, 'Silent', 'Dead');
   const odd = [
-    ...votersIn(sight, 'Waiting', 'Leaderless', 'Dead'),
+    ...votersIn(sight, 'Waiting', 'Leaderless'),
     ...silent.filter((name) => !isVouchedFor(name)),
   ];
   if (odd.length > 0) return finding('Unknown', odd, 'not serving, and no metrics explain it');
@@ -99,7 +118,7 @@ const withoutCuts = (sight: Sight): Finding => {
     (name) => sight.matrix.saidBy(name).length < sight.voters.length - 1,
   );
   if (mute.length > 0)
-    return finding('Unknown', mute, 'serving, but without current metrics of their peers');
+    return finding('Unknown', mute, 'serving, but no current metrics tell of each link of');
   return linksOf(sight).every(({ state }) => state === 'up')
     ? finding('Healthy', [], 'every voter serves and reaches every other')
     : finding('Unknown', [], 'the reports on a link contradict each other');
@@ -125,6 +144,13 @@ const withProof = (sight: Sight): Finding => {
   const about = [...new Set(cuts.flatMap(({ ends }) => ends))];
   if (about.some((name) => peersOf(sight, name, 'up').length === 0))
     return finding('Unknown', about, 'too few reports on the links of');
+  const ways = about.flatMap((from) =>
+    peersOf(sight, from, 'down')
+      .filter((to) => sight.matrix.losesAlone(from, to))
+      .map((to) => `from ${from} to ${to}`),
+  );
+  if (ways.length === cuts.length)
+    return { verdict: 'Asymmetric', about, summary: `cut one way, ${ways.join(', ')}` };
   return {
     verdict: 'Partial',
     about,

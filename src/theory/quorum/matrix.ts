@@ -7,6 +7,8 @@ export interface Report {
   readonly from: string;
   readonly to: string;
   readonly isUp: boolean;
+  /** Of a direction that is down: the opposite one was seen to deliver. */
+  readonly isOneWay?: true;
   /** In log-odds. */
   readonly weight: number;
   /** When it was so, and when it stops counting. */
@@ -50,6 +52,13 @@ export class Matrix {
       state: first.isUp ? 'up' : 'down',
       weight: said.reduce((sum, { weight }) => sum + weight, 0),
     };
+  }
+
+  /** Tells whether this direction is known to be the only one of its link that loses. */
+  losesAlone(from: string, to: string): boolean {
+    const isSaid = (a: string, b: string): boolean =>
+      this.#edge(a, b).some(({ isOneWay }) => isOneWay);
+    return isSaid(from, to) && !isSaid(to, from);
   }
 
   #edge(from: string, to: string): readonly Report[] {

@@ -26,7 +26,8 @@ export type Step =
 /** Decides on the newest look. It is asked again just before a move is sent, so a heal cancels it. */
 export const nextStep = (sight: Sight, { isSteady, finding }: Course): Step => {
   const { leader, matrix, voters } = sight;
-  if (!isSteady || finding.verdict !== 'Partial' || leader === null) return { kind: 'wait' };
+  if (!isSteady || !['Partial', 'Asymmetric'].includes(finding.verdict) || leader === null)
+    return { kind: 'wait' };
   // Metrics name the cut, and the observer's own probe finds the harm: neither is enough.
   const starved = votersIn(sight, 'Leaderless').filter(
     (name) => matrix.link(name, leader.name).state === 'down',

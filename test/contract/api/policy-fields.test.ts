@@ -340,7 +340,9 @@ describe('every field of a HealingPolicy changes what happens', () => {
     expect(
       leaves
         .filter((path) => !symptoms.includes(path.split('.')[1] ?? ''))
-        .filter((path) => !told.includes(path) && !/\.(autoscale|quorum|moveLeader)\./.test(path)),
+        .filter(
+          (path) => !told.includes(path) && !/\.(autoscale|quorum|moveLeader|steer)\./.test(path),
+        ),
     ).toEqual([]);
     expect(told.filter((field) => !leaves.includes(field))).toEqual([]);
   });

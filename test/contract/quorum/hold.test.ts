@@ -5,7 +5,7 @@ import { calmWorld, ETCD, TARGET } from '../../model/quorum-world.ts';
 import { SLO } from '../../model/scaling-world.ts';
 
 it('holds the restart of another policy while a member is cut off, though all are Ready, and while its pod leads', async () => {
-  const world = await calmWorld();
+  const world = await calmWorld(3, { mode: 'Observe' });
   world.addPolicy('leaks', {
     targets: [TARGET],
     triggers: [{ name: 'leak', memoryLeak: { horizon: '120s', resolution: '2s' } }],

@@ -58,16 +58,16 @@ describe('kinds', () => {
     expect(rules).toEqual([
       [
         {
-          rule: '[has(self.memoryNearLimit), has(self.slowQuery)].filter(isSet, isSet).size() == 1',
+          rule: '[has(self.memoryNearLimit), has(self.slowQuery), has(self.quorumLoss), has(self.networkPartition)].filter(isSet, isSet).size() == 1',
           message:
-            'must have exactly one detector: `memoryNearLimit` or `slowQuery`; without settings write `memoryNearLimit: {}`',
+            'must have exactly one detector: `memoryNearLimit`, `slowQuery`, `quorumLoss` or `networkPartition`; without settings write `memoryNearLimit: {}`',
         },
       ],
       [
         {
-          rule: '[has(self.drainNode), has(self.restart), has(self.autoscale), has(self.moveLeader)].filter(isSet, isSet).size() == 1',
+          rule: '[has(self.drainNode), has(self.restart), has(self.autoscale), has(self.moveLeader), has(self.steer)].filter(isSet, isSet).size() == 1',
           message:
-            'must have exactly one action: `drainNode`, `restart`, `autoscale` or `moveLeader`; without settings write `restart: {}`',
+            'must have exactly one action: `drainNode`, `restart`, `autoscale`, `moveLeader` or `steer`; without settings write `restart: {}`',
         },
       ],
     ]);

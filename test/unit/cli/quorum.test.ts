@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
+
 import { expect, it } from 'vitest';
+import { APPROVALS, installAdmission } from '../../model/people.ts';
 import { afterCut, calmWorld, type QuorumWorld } from '../../model/quorum-world.ts';
 import { CannedTransport, say } from './canned-cluster.ts';
 
@@ -40,5 +42,45 @@ it('calls a group fine only while somebody looks at it', async () => {
   expect(await ask(world, 0, 'other')).toMatchObject({
     code: 1,
     complaint: expect.stringContaining('no group other'),
+  });
+});
+
+it('says why a member does not answer', async () => {
+  const { out } = await ask(await afterCut({}, ({ etcd }) => Object.assign(etcd, { dead: [1] })));
+  expect(out).toContain('etcd-1: refused');
+});
+
+it.each([
+  ['approve', [2]],
+  ['reject', []],
+])('`%s quorumgroup/etcd` writes an answer that the operator obeys', async (verb, moves) => {
+  const world = await afterCut({ mode: 'Approve' }, ({ server }) => installAdmission(server));
+  const metadata = { namespace: 'db', name: 'made' };
+  const cluster = new CannedTransport(
+    [
+      { in: 'quorumgroups', object: { ...world.record } },
+      { in: 'healingapprovals', object: { metadata, status: { result: 'Counted' } } },
+    ],
+    [],
+    {
+      '/apis/authentication.k8s.io/v1/selfsubjectreviews': {
+        status: { userInfo: { username: 'alice' } },
+      },
+    },
+  );
+  const { code, out } = await say(cluster, [verb, 'quorumgroup/etcd', '-n', 'db']);
+  expect([code, out]).toEqual([0, expect.stringContaining('kubectl homeostat quorum etcd -n db')]);
+  world.server.put(APPROVALS, { ...(cluster.written[0]?.body as object), metadata });
+  await world.run(10);
+  expect([world.status.approval?.approver, world.etcd.moves]).toEqual(['alice', moves]);
+});
+
+it('does not call a group fine in the seconds before the verdict on a cut', async () => {
+  const world = await calmWorld();
+  world.etcd.cut([1]);
+  await world.run(4);
+  expect(await ask(world)).toMatchObject({
+    code: 1,
+    out: expect.stringContaining('until a moment ago'),
   });
 });

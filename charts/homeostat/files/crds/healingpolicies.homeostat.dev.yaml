@@ -386,6 +386,12 @@ spec:
                             maximum: 100
                             description: Fire when so much is used, growing or not; 95 when left out.
                         description: Watches for volumes that run out of space or inodes.
+                      quorumLoss:
+                        type: object
+                        description: "A `quorum` target confirms nothing: NoMajority or Stalled."
+                      networkPartition:
+                        type: object
+                        description: "Members of a `quorum` target are cut from each other: Isolated, Partial, Asymmetric, MinorityView, or NoMajority among members that run."
                       detector:
                         type: object
                         properties:
@@ -436,14 +442,14 @@ spec:
                     required:
                       - name
                     x-kubernetes-validations:
-                      - rule: "[has(self.crashLoop), has(self.errorRate), has(self.latency), has(self.memoryLeak), has(self.requestRate), has(self.rolloutRegression), has(self.slowQuery), has(self.volumeFilling), has(self.detector)].filter(isSet, isSet).size() == 1"
-                        message: "must have exactly one detector: `crashLoop`, `errorRate`, `latency`, `memoryLeak`, `requestRate`, `rolloutRegression`, `slowQuery`, `volumeFilling` or `detector`; without settings write `memoryLeak: {}`"
+                      - rule: "[has(self.crashLoop), has(self.errorRate), has(self.latency), has(self.memoryLeak), has(self.requestRate), has(self.rolloutRegression), has(self.slowQuery), has(self.volumeFilling), has(self.quorumLoss), has(self.networkPartition), has(self.detector)].filter(isSet, isSet).size() == 1"
+                        message: "must have exactly one detector: `crashLoop`, `errorRate`, `latency`, `memoryLeak`, `requestRate`, `rolloutRegression`, `slowQuery`, `volumeFilling`, `quorumLoss`, `networkPartition` or `detector`; without settings write `memoryLeak: {}`"
                   maxItems: 32
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys:
                     - name
                   default: []
-                  description: What to watch for; any of them suffices. `autoscale` and `moveLeader` need none.
+                  description: What to watch for; any of them suffices. `autoscale` and the actions on a quorum need none.
                 actions:
                   type: array
                   items:
@@ -659,7 +665,19 @@ spec:
                               - rule: self.matches(r'^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$') && duration(self) >= duration('10s') && duration(self) <= duration('8760h')
                                 message: must be a duration from 10s to 8760h, such as 90s or 1h30m
                             description: Least time between two moves in one group; 15m when left out.
-                        description: Moves the leader of a `quorum` target to a voter that reaches all, when a follower is cut off from the leader alone. Needs no trigger.
+                        description: Moves the leader of a `quorum` target to a voter that reaches all, when a follower is cut off from the leader alone, and before the leader’s pod is restarted. Needs no trigger.
+                      steer:
+                        type: object
+                        properties:
+                          healthyDelay:
+                            type: string
+                            maxLength: 32
+                            pattern: ^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
+                            x-kubernetes-validations:
+                              - rule: self.matches(r'^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$') && duration(self) >= duration('1s') && duration(self) <= duration('8760h')
+                                message: must be a duration from 1s to 8760h, such as 90s or 1h30m
+                            description: How long it must serve again before it gets clients; 10s when left out.
+                        description: 'Takes a member of a `quorum` target that cannot serve out of the Services that select `homeostat.dev/serving: "true"`. Needs no trigger.'
                       timeout:
                         type: string
                         maxLength: 32
@@ -681,15 +699,15 @@ spec:
                     required:
                       - name
                     x-kubernetes-validations:
-                      - rule: "[has(self.resize), has(self.restart), has(self.autoscale), has(self.moveLeader)].filter(isSet, isSet).size() == 1"
-                        message: "must have exactly one action: `resize`, `restart`, `autoscale` or `moveLeader`; without settings write `restart: {}`"
-                  maxItems: 4
+                      - rule: "[has(self.resize), has(self.restart), has(self.autoscale), has(self.moveLeader), has(self.steer)].filter(isSet, isSet).size() == 1"
+                        message: "must have exactly one action: `resize`, `restart`, `autoscale`, `moveLeader` or `steer`; without settings write `restart: {}`"
+                  maxItems: 8
                   minItems: 1
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys:
                     - name
                   x-kubernetes-validations:
-                    - rule: self.filter(step, has(step.resize)).size() <= 1 && self.filter(step, has(step.restart)).size() <= 1 && self.filter(step, has(step.autoscale)).size() <= 1 && self.filter(step, has(step.moveLeader)).size() <= 1
+                    - rule: self.filter(step, has(step.resize)).size() <= 1 && self.filter(step, has(step.restart)).size() <= 1 && self.filter(step, has(step.autoscale)).size() <= 1 && self.filter(step, has(step.moveLeader)).size() <= 1 && self.filter(step, has(step.steer)).size() <= 1
                       message: "must not name the same action in two steps: remove one of them"
                   description: What to do about it; each action at most once.
                 approval:
@@ -1032,10 +1050,12 @@ spec:
               x-kubernetes-validations:
                 - rule: "!self.verify.initialDelay.matches(r'^([0-9]+(\\.[0-9]+)?(ms|s|m|h))+$') || self.actions.all(step, !step.settle.matches(r'^([0-9]+(\\.[0-9]+)?(ms|s|m|h))+$') || !step.timeout.matches(r'^([0-9]+(\\.[0-9]+)?(ms|s|m|h))+$') || duration(step.settle) + duration(self.verify.initialDelay) < duration(step.timeout))"
                   message: "`settle` + `verify.initialDelay` must be less than `timeout` of every action: lengthen the timeout or shorten the others"
-                - rule: (self.triggers.size() == 0) == self.actions.all(step, has(step.autoscale) || has(step.moveLeader))
+                - rule: self.triggers.all(t, has(t.quorumLoss) || has(t.networkPartition)) == self.actions.all(step, has(step.autoscale) || has(step.moveLeader) || has(step.steer))
                   message: must have `triggers` for actions that heal, such as `restart`, and such an action for `triggers`; `autoscale` and `moveLeader` take none
-                - rule: self.actions.all(step, !has(step.moveLeader)) || self.targets.exists(target, has(target.quorum))
-                  message: "must have a target with `quorum` for `moveLeader`: add `quorum: { system: etcd }`"
+                - rule: "!self.actions.exists(step, has(step.moveLeader) || has(step.steer)) || self.targets.exists(target, has(target.quorum))"
+                  message: "must have a target with `quorum` for `moveLeader` and its like: add `quorum: { system: etcd }`"
+                - rule: "!self.triggers.exists(t, has(t.quorumLoss) || has(t.networkPartition)) || self.targets.exists(target, has(target.quorum))"
+                  message: "must have a target with `quorum` for `networkPartition` and `quorumLoss`: add `quorum: { system: etcd }`"
                 - rule: self.triggers.size() == 0 || self.targets.all(target, target.apiVersion == 'apps/v1')
                   message: "must have `apiVersion: apps/v1` in all `targets` to heal: other kinds are only scaled, by a policy without `triggers`"
                 - rule: "!has(self.windows) || self.windows.all(w, !has(w.actions) || w.actions.all(name, self.actions.exists(step, step.name == name)))"
@@ -1309,7 +1329,7 @@ spec:
                     required:
                       - action
                       - state
-                  maxItems: 4
+                  maxItems: 8
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys:
                     - action

@@ -60,7 +60,7 @@ spec:
       schema:
         openAPIV3Schema:
           type: object
-          description: "Incident tells of one finding about one life of one container: the evidence, and what was decided about it. Or of a workload for which an InvariantSpec does not hold."
+          description: "Incident tells of one finding about one life of one container: the evidence, and what was decided about it. Or of a workload for which an InvariantSpec does not hold, or whose quorum is in trouble."
           required:
             - spec
           properties:
@@ -133,6 +133,18 @@ spec:
                     - name
                     - uid
                   description: The InvariantSpec that does not hold; then there is no policy.
+                groupRef:
+                  type: object
+                  properties:
+                    name:
+                      type: string
+                      minLength: 1
+                      maxLength: 253
+                      pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
+                      description: Its name.
+                  required:
+                    - name
+                  description: The QuorumGroup that it is about; then there is no pod.
                 subject:
                   type: object
                   properties:
@@ -199,7 +211,7 @@ spec:
               required:
                 - subject
               x-kubernetes-validations:
-                - rule: "has(self.invariantRef) ? !has(self.policyRef) : has(self.policyRef) && has(self.detector) && has(self.trigger) && has(self.subject.pod) && has(self.subject.container) && has(self.subject.restartCount)"
+                - rule: "has(self.invariantRef) ? !has(self.policyRef) : has(self.groupRef) ? has(self.policyRef) && has(self.detector) : has(self.policyRef) && has(self.detector) && has(self.trigger) && has(self.subject.pod) && has(self.subject.container) && has(self.subject.restartCount)"
                   message: must be about a container that a policy watches, or about a workload for which an InvariantSpec does not hold
                 - rule: self == oldSelf
                   message: "must not change once written: delete the object and create another one"
@@ -303,6 +315,118 @@ spec:
                   maxItems: 16
                   x-kubernetes-list-type: atomic
                   description: HealingActions that answered it.
+                quorum:
+                  type: object
+                  properties:
+                    verdict:
+                      type: string
+                      enum:
+                        - Healthy
+                        - Crashed
+                        - Isolated
+                        - Partial
+                        - Asymmetric
+                        - NoMajority
+                        - Stalled
+                        - ObserverPartition
+                        - ObserverSuspect
+                        - MinorityView
+                        - Unknown
+                      description: What several looks in a row have shown.
+                    about:
+                      type: array
+                      items:
+                        type: string
+                        maxLength: 253
+                      maxItems: 9
+                      x-kubernetes-list-type: atomic
+                      description: The voters that it is about.
+                    confidence:
+                      type: integer
+                      format: int32
+                      minimum: 0
+                      maximum: 100
+                      description: How well the verdict is attested; an action needs 95.
+                    leader:
+                      type: string
+                      maxLength: 253
+                      description: Whom all follow that serve.
+                    members:
+                      type: array
+                      items:
+                        type: object
+                        properties:
+                          name:
+                            type: string
+                            maxLength: 253
+                            description: Name of its pod.
+                          state:
+                            type: string
+                            enum:
+                              - Serving
+                              - Waiting
+                              - Leaderless
+                              - Dead
+                              - Silent
+                            description: "By the probe of the operator. Serving: a majority confirmed its read. Waiting: it names a leader, and none did."
+                          reaches:
+                            type: array
+                            items:
+                              type: string
+                              maxLength: 253
+                            maxItems: 9
+                            x-kubernetes-list-type: atomic
+                            description: Peers that it reports as connected.
+                          misses:
+                            type: array
+                            items:
+                              type: string
+                              maxLength: 253
+                            maxItems: 9
+                            x-kubernetes-list-type: atomic
+                            description: Peers that it reports as lost.
+                          note:
+                            type: string
+                            maxLength: 1024
+                            description: Why it does not answer, and what Kubernetes says of its pod and node.
+                        required:
+                          - name
+                          - state
+                          - reaches
+                          - misses
+                      maxItems: 9
+                      x-kubernetes-list-type: atomic
+                      description: The voters at the newest look.
+                    question:
+                      type: object
+                      properties:
+                        what:
+                          type: string
+                          maxLength: 1024
+                          description: What would be done.
+                        since:
+                          type: string
+                          maxLength: 40
+                          pattern: ^[0-9]{4}-(0[1-9]|1[0-2])-(0[1-9]|[12][0-9]|3[01])T([01][0-9]|2[0-3]):[0-5][0-9]:[0-5][0-9](\.[0-9]{1,9})?Z$
+                          format: date-time
+                          description: When it was asked.
+                        deadline:
+                          type: string
+                          maxLength: 40
+                          pattern: ^[0-9]{4}-(0[1-9]|1[0-2])-(0[1-9]|[12][0-9]|3[01])T([01][0-9]|2[0-3]):[0-5][0-9]:[0-5][0-9](\.[0-9]{1,9})?Z$
+                          format: date-time
+                          description: When it is asked anew.
+                      required:
+                        - what
+                        - since
+                        - deadline
+                      description: What waits for an approval.
+                  required:
+                    - verdict
+                    - about
+                    - confidence
+                    - members
+                  description: "Of a group: the verdict, and who reached whom, when the trouble was last seen."
                 notices:
                   type: object
                   additionalProperties:

@@ -114,6 +114,7 @@ spec:
                     - Crashed
                     - Isolated
                     - Partial
+                    - Asymmetric
                     - NoMajority
                     - Stalled
                     - ObserverPartition
@@ -144,7 +145,7 @@ spec:
                   format: int32
                   minimum: 0
                   maximum: 100
-                  description: How well the least reported link is attested; a move needs 95.
+                  description: How well the verdict is attested; an action needs 95.
                 leader:
                   type: string
                   maxLength: 253
@@ -183,6 +184,10 @@ spec:
                         maxItems: 9
                         x-kubernetes-list-type: atomic
                         description: Peers that it reports as lost.
+                      note:
+                        type: string
+                        maxLength: 1024
+                        description: Why it does not answer, and what Kubernetes says of its pod and node.
                     required:
                       - name
                       - state
@@ -206,7 +211,7 @@ spec:
                     - Moving
                     - AwaitingApproval
                     - Blocked
-                  description: "Blocked: a follower starves, and the leader is not moved."
+                  description: "Blocked: an action is called for, and not taken."
                 reason:
                   type: string
                   maxLength: 63
@@ -267,6 +272,59 @@ spec:
                   maxItems: 100
                   x-kubernetes-list-type: atomic
                   description: The last moves, oldest first.
+                steered:
+                  type: array
+                  items:
+                    type: object
+                    properties:
+                      time:
+                        type: string
+                        maxLength: 40
+                        pattern: ^[0-9]{4}-(0[1-9]|1[0-2])-(0[1-9]|[12][0-9]|3[01])T([01][0-9]|2[0-3]):[0-5][0-9]:[0-5][0-9](\.[0-9]{1,9})?Z$
+                        format: date-time
+                        description: When it was decided.
+                      policyUid:
+                        type: string
+                        maxLength: 253
+                        description: Whose budgets count it.
+                      member:
+                        type: string
+                        maxLength: 253
+                        description: Name of the pod.
+                      podUid:
+                        type: string
+                        maxLength: 253
+                        description: Its uid.
+                      outcome:
+                        type: string
+                        enum:
+                          - Pending
+                          - Withdrawn
+                          - Returned
+                          - Overruled
+                          - NotDone
+                          - Simulated
+                        description: "Pending: its label may have been changed. Withdrawn: it gets no new clients. Returned: it does again. Overruled: somebody else has set the label."
+                      endedAt:
+                        type: string
+                        maxLength: 40
+                        pattern: ^[0-9]{4}-(0[1-9]|1[0-2])-(0[1-9]|[12][0-9]|3[01])T([01][0-9]|2[0-3]):[0-5][0-9]:[0-5][0-9](\.[0-9]{1,9})?Z$
+                        format: date-time
+                        description: Missing while it lasts.
+                      message:
+                        type: string
+                        maxLength: 1024
+                        description: Why it began, or why it ended.
+                    required:
+                      - time
+                      - policyUid
+                      - member
+                      - podUid
+                      - outcome
+                      - message
+                  maxItems: 100
+                  x-kubernetes-list-type: atomic
+                  description: The last members that clients were kept off, oldest first.
                 approval:
                   type: object
                   properties:

@@ -1,0 +1,33 @@
+// SPDX-License-Identifier: Apache-2.0
+/** What an Incident has that is about a group of voters. */
+import { z } from 'zod';
+import { workloadRefSchema } from './healing-action.ts';
+import { policyRefSchema } from './policy-ref.ts';
+import { quorumGroupStatusSchema } from './quorum-group.ts';
+import { nameSchema, objectNameSchema, timeSchema } from './scalars.ts';
+
+/** Schema of its spec. It has no trigger where it was opened to ask a person. */
+export const groupIncidentSpecSchema = z.object({
+  groupRef: z
+    .object({ name: objectNameSchema.describe('Its name.') })
+    .describe('The QuorumGroup that it is about; then there is no pod.'),
+  policyRef: policyRefSchema,
+  detector: z.string(),
+  trigger: nameSchema.optional(),
+  subject: z.object({ workload: workloadRefSchema }),
+});
+
+/** Schema of `Incident.status.quorum`. */
+export const incidentQuorumSchema = quorumGroupStatusSchema
+  .pick({ verdict: true, about: true, confidence: true, leader: true, members: true })
+  .extend({
+    question: z
+      .object({
+        what: z.string().max(1024).describe('What would be done.'),
+        since: timeSchema.describe('When it was asked.'),
+        deadline: timeSchema.describe('When it is asked anew.'),
+      })
+      .optional()
+      .describe('What waits for an approval.'),
+  })
+  .describe('Of a group: the verdict, and who reached whom, when the trouble was last seen.');

@@ -1,0 +1,182 @@
+// SPDX-License-Identifier: Apache-2.0
+/**
+ * Incidents about groups: one for each group and cause, however many policies watch. Only a verdict that rules the
+ * cause out resolves it, never blindness. Each is named after the one before it, so a crash makes no second.
+ */
+import type { HealingPolicy } from '../../api/healing-policy.ts';
+import type { IncidentStatus, Violation } from '../../api/incident.ts';
+import { policyRefOf } from '../../api/policy-ref.ts';
+import { quorumTargetOf } from '../../api/policy-target.ts';
+import type { QuorumGroupStatus } from '../../api/quorum-group.ts';
+import { API_VERSION } from '../../api/scalars.ts';
+import { hashName } from '../../domain/hash-name.ts';
+import { timeText } from '../incident-status.ts';
+import type { LoopPorts } from '../ports.ts';
+import { Violations, writeViolation } from '../violations.ts';
+import type { Keeper } from './keeper.ts';
+import { stateOf, triggersOf } from './triggers.ts';
+
+/** The cause of an Incident that is there only to carry a question to people. */
+const ASKING = 'QuorumAction';
+
+const causeOf = ({ spec }: Violation): string | null => ('groupRef' in spec ? spec.detector : null);
+const isOpen = ({ status }: Violation): boolean => status?.state !== 'Resolved';
+
+const questionOf = ({ phase, approval, message = '' }: QuorumGroupStatus) =>
+  phase === 'AwaitingApproval' && approval !== undefined
+    ? {
+        what: /to approve (.*): kubectl /.exec(message)?.[1] ?? message,
+        since: approval.since,
+        deadline: approval.deadline,
+      }
+    : undefined;
+
+const deedsOf = (
+  { moves, steered = [] }: QuorumGroupStatus,
+  openedAt: string,
+): readonly string[] => [
+  // A move may be made a few seconds before the Incident is.
+  ...moves
+    .slice(-1)
+    .filter(({ time }) => Date.parse(time) > Date.parse(openedAt) - 10_000)
+    .map(({ from, to, outcome }) => `move of the leader from ${from} to ${to}: ${outcome}`),
+  ...steered
+    .filter(({ endedAt }) => endedAt === undefined)
+    .map(({ member, outcome }) => `steering clients off ${member}: ${outcome}`),
+];
+
+/** Keeps the last matrix that bore the cause out, unless it `isSeen` now. Of several Incidents only one `asks`. */
+const openStatus = (
+  incident: Violation,
+  group: QuorumGroupStatus,
+  { isSeen, asks }: Readonly<Record<'isSeen' | 'asks', boolean>>,
+): IncidentStatus => {
+  const { status: before, metadata } = incident;
+  const { verdict, about, confidence, leader, members, summary } = group;
+  const openedAt = before?.openedAt ?? metadata.creationTimestamp;
+  const kept = isSeen ? undefined : before;
+  const said = `${verdict}: ${summary}`.slice(0, 1024);
+  return {
+    ...before,
+    state: 'Open',
+    reason: group.reason ?? verdict,
+    message: [summary, deedsOf(group, openedAt), group.message ?? []]
+      .flat()
+      .join('; ')
+      .slice(0, 2048),
+    openedAt,
+    cause: kept?.cause ?? { type: causeOf(incident) ?? '', summary: said },
+    quorum: {
+      ...(kept?.quorum ?? { verdict, about, confidence, leader, members }),
+      question: asks ? questionOf(group) : undefined,
+    },
+    observedGeneration: metadata.generation,
+  };
+};
+
+/** See the top of this file. */
+export class GroupIncidents {
+  readonly #ports: LoopPorts;
+  readonly #violations: Violations;
+
+  constructor(ports: LoopPorts) {
+    this.#ports = ports;
+    this.#violations = new Violations(ports);
+  }
+
+  /** Opens, renews and resolves them. */
+  async round(
+    keepers: readonly Keeper[],
+    policies: readonly HealingPolicy[],
+    signal: AbortSignal,
+  ): Promise<void> {
+    const all = this.#ports.state
+      .violations()
+      .filter((each) => causeOf(each) !== null)
+      .toSorted((a, b) => a.metadata.creationTimestamp.localeCompare(b.metadata.creationTimestamp));
+    const byGroup = Map.groupBy(all, ({ spec }) => spec.subject.workload.uid);
+    for (const keeper of keepers) {
+      const { workload } = keeper.claim;
+      const watching = policies.filter(
+        (each) =>
+          each.metadata.namespace === workload.ref.namespace &&
+          quorumTargetOf(each, workload) !== undefined,
+      );
+      if (signal.aborted) return;
+      await this.#seeTo(keeper, triggersOf(watching), byGroup.get(workload.ref.uid) ?? []);
+      byGroup.delete(workload.ref.uid);
+    }
+    for (const incident of [...byGroup.values()].flat().filter(isOpen))
+      await this.#resolve(incident, null);
+  }
+
+  async #seeTo(
+    { claim, view, record: { status } }: Keeper,
+    triggers: ReturnType<typeof triggersOf>,
+    incidents: readonly Violation[],
+  ): Promise<void> {
+    if (status === undefined) return;
+    const asking = status.phase === 'AwaitingApproval' ? 'Firing' : 'Inactive';
+    const causes = [
+      ...triggers.map((each) => ({ ...each, state: stateOf(each.cause, status) })),
+      { policy: claim.policy, name: undefined, cause: ASKING, state: asking },
+    ];
+    const open = incidents.filter(isOpen);
+    const isTold = (cause: string): boolean => open.some((each) => causeOf(each) === cause);
+    const due = causes.find(
+      ({ state, cause }) => state === 'Firing' || (state === 'Unknown' && isTold(cause)),
+    );
+    for (const incident of open) {
+      const { state, cause } = causes.find((each) => each.cause === causeOf(incident)) ?? {};
+      if (state === undefined) await this.#resolve(incident, null);
+      else if (state === 'Inactive') await this.#resolve(incident, status);
+      else
+        await writeViolation(
+          this.#ports,
+          incident,
+          openStatus(incident, status, {
+            isSeen: state === 'Firing' && view.course.isSteady,
+            asks: cause === due?.cause,
+          }),
+        );
+    }
+    if (due === undefined || isTold(due.cause)) return;
+    const { namespace, ...workload } = claim.workload.ref;
+    const last = incidents.findLast((each) => causeOf(each) === due.cause);
+    const policyRef = policyRefOf(due.policy);
+    const body = {
+      apiVersion: API_VERSION,
+      kind: 'Incident',
+      metadata: {
+        name: hashName(due.cause, [workload.uid, last?.metadata.uid ?? '']),
+        namespace,
+        labels: { 'homeostat.dev/policy-uid': policyRef.uid, 'homeostat.dev/detector': due.cause },
+      },
+      spec: {
+        groupRef: { name: workload.name },
+        policyRef,
+        detector: due.cause,
+        trigger: due.name,
+        subject: { workload },
+      },
+    };
+    await this.#violations.open(body);
+  }
+
+  /** @param group `null`: nobody watches for its cause any more */
+  #resolve(incident: Violation, group: QuorumGroupStatus | null): Promise<void> {
+    const { status, metadata } = incident;
+    return writeViolation(this.#ports, incident, {
+      openedAt: metadata.creationTimestamp,
+      ...status,
+      quorum: status?.quorum && { ...status.quorum, question: undefined },
+      state: 'Resolved',
+      reason: group === null ? 'SubjectGone' : 'SignalCleared',
+      message:
+        group === null
+          ? 'the group is gone, or no trigger watches it for this'
+          : `it is ${group.verdict}: ${group.summary}`,
+      closedAt: timeText(this.#ports.clock.wallMs()),
+    });
+  }
+}

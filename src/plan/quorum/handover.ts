@@ -1,0 +1,70 @@
+// SPDX-License-Identifier: Apache-2.0
+/** A leader whose pod is about to end hands over while the group is Healthy, so that no election is needed. */
+import type { Incident } from '../../api/incident.ts';
+import { type PodFacts, REVISION_LABEL, type WorkloadFacts } from '../../domain/healing.ts';
+import type { Move } from '../../theory/quorum/planner.ts';
+import { mustHandOver } from './hold.ts';
+import type { GroupView } from './view.ts';
+
+/** What tells that a pod will end. */
+export interface HandoverFacts {
+  readonly workload: WorkloadFacts;
+  readonly pods: readonly PodFacts[];
+  /** The open ones about the group's pods; where moves are real, only of policies that act. */
+  readonly incidents: readonly Incident[];
+}
+
+const isOutdated = ({ name, labels }: PodFacts, { update }: WorkloadFacts): boolean =>
+  update.mode === 'Rolling' &&
+  ![labels[REVISION_LABEL], ''].includes(update.revision) &&
+  Number(name.split('-').at(-1)) >= update.partition;
+
+/** The move that a coming restart calls for, and why; `null`: none. */
+export const handoverOf = (
+  { sight: { leader, voters }, course }: GroupView,
+  { workload, pods, incidents }: HandoverFacts,
+): (Move & { readonly why: string }) | null => {
+  const pod = pods.find(({ name }) => name === leader?.name);
+  // Healthy: every voter has caught up and reaches every other.
+  if (
+    !course.isSteady ||
+    course.finding.verdict !== 'Healthy' ||
+    leader === null ||
+    pod === undefined
+  )
+    return null;
+  const about = ({ uid }: PodFacts) => incidents.filter(({ spec }) => spec.subject.pod.uid === uid);
+  const troubleOf = (each: PodFacts): number =>
+    about(each).length + Number(isOutdated(each, workload));
+  const heirs = pods
+    .filter(
+      (each) =>
+        each !== pod &&
+        each.ready &&
+        !each.deleting &&
+        voters.some(({ name }) => name === each.name),
+    )
+    .toSorted((a, b) => troubleOf(a) - troubleOf(b) || a.name.localeCompare(b.name));
+  const to = (heir: PodFacts | undefined, why: string) =>
+    heir === undefined
+      ? null
+      : {
+          from: pod.name,
+          to: heir.name,
+          term: leader.term,
+          starved: [],
+          why: `${pod.name} ${why}`,
+        };
+  if (pod.deleting) return to(heirs[0], 'is being deleted');
+  const waiting = about(pod).find(({ status }) =>
+    status?.message?.includes(mustHandOver(pod.name)),
+  );
+  if (waiting !== undefined)
+    return to(heirs[0], `is to be restarted for Incident ${waiting.metadata.name}`);
+  return isOutdated(pod, workload)
+    ? to(
+        heirs.find((each) => !isOutdated(each, workload)),
+        'will be restarted by the rollout',
+      )
+    : null;
+};
