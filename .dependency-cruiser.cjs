@@ -44,8 +44,12 @@ const MAY_IMPORT = {
   threads: ['domain', 'monitor', 'analyze', 'knowledge', 'instrumentation', 'config.ts'],
   serve: ['domain', 'knowledge', 'instrumentation', 'plan', 'api', 'errors.ts'],
   simulate: ['domain', 'theory', 'api', 'analyze'],
+  backtest: [
+    ...['domain', 'api', 'objects', 'knowledge', 'monitor', 'analyze', 'plan', 'execute', 'loop'],
+    ...['instrumentation', 'simulate'],
+  ],
   cli: [
-    ...['domain', 'api', 'objects', 'kube', 'plan', 'instrumentation', 'simulate'],
+    ...['domain', 'api', 'objects', 'kube', 'plan', 'instrumentation', 'simulate', 'backtest'],
     'execute/approval/admission-policy.ts',
     ...['errors.ts', 'registered.ts', 'rbac.ts', 'version.ts', 'operator-command.ts'],
   ],

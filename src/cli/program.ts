@@ -85,6 +85,18 @@ const failureOf = (error: unknown, server: string): Failure => {
     : new Failure(EXIT.finding, `the API server says no: ${error.message}`);
 };
 
+const PROGRESS_MS = 5_000;
+
+/** A line now and then, beside the answer: that also suits the log of a pipeline. */
+const progressOn = ({ now, complain }: Surroundings): Asked['progress'] => {
+  let saidMs = now();
+  return (text) => {
+    if (now() - saidMs < PROGRESS_MS) return;
+    saidMs = now();
+    complain(`${visible(text)}\n`);
+  };
+};
+
 /** The program as commander knows it, and what was asked of it. */
 interface Prepared {
   readonly program: Command;
@@ -113,9 +125,11 @@ const prepare = (surroundings: Surroundings): Prepared => {
       return {
         args,
         options: command.opts(),
+        namespace: flags.namespace,
         allNamespaces: flags.allNamespaces === true,
         program: called,
         now: surroundings.now(),
+        progress: progressOn(surroundings),
         cluster: () => {
           connected.cluster ??= (surroundings.connect ?? connect)(flags, environment);
           return connected.cluster;

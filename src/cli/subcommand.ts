@@ -33,11 +33,15 @@ export interface Asked {
   readonly args: readonly string[];
   /** Options of the subcommand by their long names in camel case. */
   readonly options: Readonly<Record<string, unknown>>;
+  /** What `-n` says. */
+  readonly namespace: string | undefined;
   /** True with `-A`. */
   readonly allNamespaces: boolean;
   /** How this program is called: `homeostat`, or `kubectl homeostat`. */
   readonly program: string;
   readonly now: UnixMs;
+  /** Says how far a long piece of work is; may be called for every step. */
+  readonly progress: (text: string) => void;
   /** Connects at the first call. @throws Failure when there is no cluster to be found */
   cluster(): Promise<Cluster>;
 }

@@ -440,7 +440,8 @@ export class Healing {
   }
 }
 
-const refusalOf = (submission: Exclude<Submission, { kind: 'recorded' }>) => {
+/** Says why a submission led to no record, and how long to wait. */
+export const refusalOf = (submission: Exclude<Submission, { kind: 'recorded' }>) => {
   const wait = { retryAfterMs: null, againInMs: null };
   switch (submission.kind) {
     case 'observed':

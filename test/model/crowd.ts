@@ -5,6 +5,7 @@
  * of raw telemetry of hundreds of containers would cost hours; everything behind it is real.
  */
 
+import { watchedState } from '../../src/backtest/watched-state.ts';
 import type { Analysis, Binding } from '../../src/domain/analysis.ts';
 import { containerKey } from '../../src/domain/entity.ts';
 import type { Evidence } from '../../src/domain/evidence.ts';
@@ -27,7 +28,6 @@ import { seededRandom } from '../rig/seeded-random.ts';
 import { silentLog } from '../rig/silent-log.ts';
 import { answerBy } from './answer-by.ts';
 import { ModelLeadership } from './lease.ts';
-import { watchedState } from './watched-state.ts';
 
 const MIB = 2 ** 20;
 const CONTAINER = 'app';

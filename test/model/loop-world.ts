@@ -4,6 +4,8 @@
  * executor and protocol, against the model of the API server. Telemetry is what the modelled
  * containers really hold, sampled as an SDK would.
  */
+
+import { watchedState } from '../../src/backtest/watched-state.ts';
 import type { ApiReply, ClusterPort, EventSink } from '../../src/domain/cluster.ts';
 import type { MetricPoint } from '../../src/domain/metrics.ts';
 import type { GaugePoint } from '../../src/domain/telemetry.ts';
@@ -17,7 +19,6 @@ import { VirtualClock } from '../../src/simulate/virtual-clock.ts';
 import type { FaultPlan } from './fault-port.ts';
 import { OperatorLife } from './operator-life.ts';
 import { approvalsChangedOn } from './people.ts';
-import { watchedState } from './watched-state.ts';
 import { CONTAINER, ModelWorkload } from './workload.ts';
 
 const MIB = 2 ** 20;

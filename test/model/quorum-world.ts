@@ -6,6 +6,7 @@ import {
   type QuorumGroupStatus,
   quorumGroupStatusSchema,
 } from '../../src/api/quorum-group.ts';
+import { watchedState } from '../../src/backtest/watched-state.ts';
 import type { EventSink } from '../../src/domain/cluster.ts';
 import type { MetricPoint } from '../../src/domain/metrics.ts';
 import { noTracer } from '../../src/instrumentation/trace.ts';
@@ -18,7 +19,6 @@ import type { FaultPlan } from './fault-port.ts';
 import { OperatorLife } from './operator-life.ts';
 import { approvalsChangedOn } from './people.ts';
 import { POLICIES } from './scaling-world.ts';
-import { watchedState } from './watched-state.ts';
 import { CONTAINER, ModelWorkload } from './workload.ts';
 
 export const ETCD = { namespace: 'db', name: 'etcd' } as const;

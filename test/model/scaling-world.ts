@@ -8,6 +8,7 @@ import {
   type ReplicaHoldStatus,
   replicaHoldStatusSchema,
 } from '../../src/api/replica-hold.ts';
+import { watchedState } from '../../src/backtest/watched-state.ts';
 import type { EventSink } from '../../src/domain/cluster.ts';
 import type { MetricPoint } from '../../src/domain/metrics.ts';
 import { noTracer } from '../../src/instrumentation/trace.ts';
@@ -20,7 +21,6 @@ import { spanRows, type TestSpan, TestSymbols } from '../fixtures/traces/span-ro
 import type { FaultPlan } from './fault-port.ts';
 import { OperatorLife } from './operator-life.ts';
 import { approvalsChangedOn } from './people.ts';
-import { watchedState } from './watched-state.ts';
 import { ModelWorkload } from './workload.ts';
 
 export const [{ place: HPAS }, { place: SCALED_OBJECTS }] = SCALERS;

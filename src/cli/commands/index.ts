@@ -2,6 +2,7 @@
 
 import type { Subcommand } from '../subcommand.ts';
 import { approve } from './approve.ts';
+import { backtest } from './backtest.ts';
 import { completion } from './completion.ts';
 import { doctor } from './doctor.ts';
 import { manifests } from './manifests.ts';
@@ -28,6 +29,7 @@ export const commands: readonly Subcommand[] = [
   verify,
   manifests,
   simulate,
+  backtest,
   completion,
   version,
 ];

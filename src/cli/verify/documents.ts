@@ -68,7 +68,7 @@ const itemsOf = (whole: Written): readonly Written[] =>
       }));
 
 /** kubectl reads YAML 1.1, with `yes`, `no` and `<<`, but leaves dates and times of day as texts. */
-const AS_KUBECTL = {
+export const AS_KUBECTL = {
   version: '1.1',
   customTags: (tags: Tags): Tags =>
     tags.filter(

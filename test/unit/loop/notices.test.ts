@@ -2,6 +2,7 @@
 // What there is to tell follows from incidents alone: here people, receivers and whole nights are made up.
 import fc from 'fast-check';
 import { afterEach, describe, expect, it } from 'vitest';
+import { watchedState } from '../../../src/backtest/watched-state.ts';
 import type { ApiRequest } from '../../../src/domain/cluster.ts';
 import { noTracer } from '../../../src/instrumentation/trace.ts';
 import { Notices } from '../../../src/loop/notices.ts';
@@ -11,7 +12,6 @@ import { parseReceivers } from '../../../src/notices/receivers.ts';
 import { ModelApiServer } from '../../../src/simulate/api-server.ts';
 import { VirtualClock } from '../../../src/simulate/virtual-clock.ts';
 import { ofLength } from '../../length.ts';
-import { watchedState } from '../../model/watched-state.ts';
 import { silentLog } from '../../rig/silent-log.ts';
 
 const SECOND = 1_000;

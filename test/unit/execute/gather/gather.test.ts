@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 import { describe, expect, it } from 'vitest';
 import type { GatheredFacts } from '../../../../src/api/gathered-facts.ts';
+import { watchedState } from '../../../../src/backtest/watched-state.ts';
 import type { ApiRequest } from '../../../../src/domain/cluster.ts';
 import { type PredictedState, readyReplicasIn } from '../../../../src/domain/healing.ts';
 import { restart } from '../../../../src/execute/actions/restart/action.ts';
@@ -10,7 +11,6 @@ import { judge } from '../../../../src/plan/judge.ts';
 import { type FaultPlan, FaultPort } from '../../../model/fault-port.ts';
 import { ModelLeadership } from '../../../model/lease.ts';
 import { Shop, type ShopOptions } from '../../../model/shop.ts';
-import { watchedState } from '../../../model/watched-state.ts';
 import { ModelWorkload } from '../../../model/workload.ts';
 
 const POLICIES = { group: 'homeostat.dev', resource: 'healingpolicies' } as const;

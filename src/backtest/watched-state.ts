@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-import { ClusterIndex } from '../../src/loop/cluster-index.ts';
-import { type ClusterState, OPTIONAL, WATCHED } from '../../src/loop/cluster-state.ts';
-import type { ModelApiServer, ModelObject } from '../../src/simulate/api-server.ts';
+import { ClusterIndex } from '../loop/cluster-index.ts';
+import { type ClusterState, OPTIONAL, WATCHED } from '../loop/cluster-state.ts';
+import type { ModelApiServer, ModelObject } from '../simulate/api-server.ts';
 
 const ALL = [...WATCHED, ...OPTIONAL];
 

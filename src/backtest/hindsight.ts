@@ -1,0 +1,53 @@
+// SPDX-License-Identifier: Apache-2.0
+/**
+ * The guards over a recording. In a cluster a guard without its facts stops the plan. Here it would stop every plan,
+ * and hide what the guards after it say: so it is named as not judged, and the next one is asked.
+ */
+import { PASS, type Verdict } from '../domain/verdict.ts';
+import type { GuardInput } from '../plan/guard.ts';
+import { type GuardId, guards, guardsBeforeRehearsal } from '../plan/guards/index.ts';
+import { NOT_RECORDED } from './past-cluster.ts';
+
+/** What the guards said of one plan. */
+export interface Hindsight {
+  readonly verdict: Verdict;
+  /** The one that refused; `null`: none did. */
+  readonly guard: GuardId | null;
+  /** What each missed. */
+  readonly notJudged: Partial<Record<GuardId, string>>;
+}
+
+/** Says what a guard that did not pass misses; `null`: nothing, it refuses. */
+const missedBy = (id: GuardId, verdict: Exclude<Verdict, { kind: 'Pass' }>): string | null => {
+  if (id === 'quorum') return 'the members of a group cannot be asked about the past';
+  if (verdict.kind === 'Refuse')
+    return verdict.message.includes(NOT_RECORDED) ? verdict.message : null;
+  return verdict.missing.startsWith('metrics.k8s.io')
+    ? 'metrics.k8s.io keeps no past'
+    : verdict.missing;
+};
+
+/** Guards that pass where they have not seen everything. */
+const blindSpots = (recorded: ReadonlySet<string>): Hindsight['notJudged'] => {
+  const budgets = recorded.has('poddisruptionbudgets')
+    ? ''
+    : `, and PodDisruptionBudgets ${NOT_RECORDED}`;
+  const marks = `Namespaces, which may carry a mark, ${NOT_RECORDED}`;
+  return {
+    ...(!recorded.has('namespaces') && { notPaused: marks, protected: marks }),
+    rehearsalAccepted: `rights and admission need an API server${budgets}`,
+  };
+};
+
+/** Asks the guards in their order. @param recorded plural names of the kinds of which there are objects */
+export const judgeInHindsight = (input: GuardInput, recorded: ReadonlySet<string>): Hindsight => {
+  const notJudged: Hindsight['notJudged'] = {};
+  const unseen = blindSpots(recorded);
+  for (const { id, check } of input.rehearsal === null ? guardsBeforeRehearsal : guards) {
+    const verdict = check(input);
+    const missed = verdict.kind === 'Pass' ? unseen[id] : missedBy(id, verdict);
+    if (missed === null) return { verdict, guard: id, notJudged };
+    if (missed !== undefined) notJudged[id] = missed;
+  }
+  return { verdict: PASS, guard: null, notJudged };
+};

@@ -1,0 +1,106 @@
+// SPDX-License-Identifier: Apache-2.0
+/** What a policy would have done, written down as it happens: incidents and records expire within a long recording. */
+import type { Incident } from '../api/incident.ts';
+import type { Clock } from '../domain/clock.ts';
+import type { Plan } from '../domain/healing.ts';
+import type { Submission } from '../execute/ports.ts';
+import { refusalOf } from '../loop/healing.ts';
+import { timeText } from '../loop/incident-status.ts';
+import { refusalKey } from '../loop/refusals.ts';
+import type { Hindsight } from './hindsight.ts';
+
+/** An action that was planned. */
+export interface Planned {
+  readonly time: string;
+  readonly incident: string;
+  readonly action: string;
+  /** As `shop/deployment/web` or `shop/pod/web-1`. */
+  readonly target: string;
+  readonly message: string;
+  readonly notJudged: Hindsight['notJudged'];
+}
+
+/** One that was refused, from `time` until `lastTime`, for one reason. */
+export interface Blocked extends Planned {
+  readonly lastTime: string;
+  /** `null`: it was refused before any guard could. */
+  readonly guard: Hindsight['guard'];
+  readonly reason: string;
+}
+
+/** An incident from when it opened, with the last that it said before it was resolved. */
+export interface Episode extends Pick<Incident, 'spec' | 'status'> {
+  readonly time: string;
+  readonly name: string;
+  readonly target: string;
+  resolvedTime?: string;
+}
+
+const named = (
+  namespace: string,
+  { kind = 'Pod', name }: { kind?: string; name: string },
+): string => `${namespace}/${kind.toLowerCase()}/${name}`;
+
+/** See the top of this file. */
+export class Journal {
+  readonly incidents: Episode[] = [];
+  readonly actions: Planned[] = [];
+  readonly blocked: Blocked[] = [];
+  readonly #clock: Clock;
+  readonly #open = new Map<string, Episode>();
+  /** By incident, until it is resolved. */
+  readonly #refusals = new Map<string, Map<string, Blocked>>();
+  readonly #answered = new Set<string>();
+
+  constructor(clock: Clock) {
+    this.#clock = clock;
+  }
+
+  /** True when the incident has had its cure, or its stopgap if that is what is planned. */
+  isAnswered(plan: Plan): boolean {
+    return this.#answered.has(refusalKey(plan));
+  }
+
+  /** Takes note of an incident that was written. */
+  see({ metadata: { namespace, name }, spec, status }: Incident): void {
+    const [open, time] = [this.#open.get(name), timeText(this.#clock.wallMs())];
+    if (status?.state === 'Resolved') {
+      if (open !== undefined) open.resolvedTime = time;
+      for (const known of [this.#open, this.#refusals, this.#answered]) known.delete(name);
+      return;
+    }
+    const episode = open ?? { time, name, target: named(namespace, spec.subject.workload), spec };
+    if (open === undefined) this.incidents.push(episode);
+    this.#open.set(name, Object.assign(episode, { status }));
+  }
+
+  /** Takes note of what became of a plan. */
+  judged(plan: Plan, submission: Submission, said: Hindsight | undefined): void {
+    const { incident, step, target, diagnosis } = plan;
+    const planned = {
+      ...{ time: timeText(this.#clock.wallMs()), incident, action: step.action },
+      target: named(
+        target.pod.namespace,
+        step.action === 'rollback' ? target.workload : target.pod,
+      ),
+      notJudged: said?.notJudged ?? {},
+    };
+    if (submission.kind === 'recorded') {
+      this.#answered.add(refusalKey(plan));
+      this.actions.push({ ...planned, message: diagnosis.evidence.summary });
+      return;
+    }
+    const { reason, message } = refusalOf(submission);
+    const known = this.#refusals.get(incident) ?? new Map<string, Blocked>();
+    const [key, lastTime] = [`${step.action} ${reason}`, planned.time];
+    const row = known.get(key) ?? {
+      ...planned,
+      guard: said?.guard ?? null,
+      reason,
+      message,
+      lastTime,
+    };
+    if (!known.has(key)) this.blocked.push(row);
+    this.#refusals.set(incident, known.set(key, Object.assign(row, { lastTime })));
+  }
+}

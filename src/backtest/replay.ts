@@ -1,0 +1,182 @@
+// SPDX-License-Identifier: Apache-2.0
+/**
+ * An operator in the past: the decoder, engine, loop and executor of the real one, in mode DryRun, on a virtual clock.
+ * Nothing leaves the process.
+ */
+import { DETECTORS } from '../analyze/detectors/index.ts';
+import { createEngine, engineSink } from '../analyze/engine.ts';
+import type { Incident } from '../api/incident.ts';
+import type { UnixMs } from '../domain/clock.ts';
+import type { Plan } from '../domain/healing.ts';
+import { Executor } from '../execute/executor.ts';
+import type { Submission } from '../execute/ports.ts';
+import { createDatabases } from '../execute/targets/databases.ts';
+import type { Log } from '../instrumentation/log.ts';
+import { noTracer } from '../instrumentation/trace.ts';
+import { ResourceMetricsStore } from '../knowledge/resource-metrics.ts';
+import { Loop } from '../loop/loop.ts';
+import type { Execution } from '../loop/ports.ts';
+import { refusalKey } from '../loop/refusals.ts';
+import { Ingest } from '../monitor/otlp/ingest.ts';
+import { Normaliser } from '../monitor/otlp/semantics/normalise.ts';
+import type { ExportJob } from '../monitor/otlp/server/port-messages.ts';
+import type { GuardInput } from '../plan/guard.ts';
+import { judge } from '../plan/judge.ts';
+import { strategies } from '../plan/strategies/index.ts';
+import type { ModelApiServer } from '../simulate/api-server.ts';
+import { type InProcessAnalysis, inProcessAnalysis } from '../simulate/in-process-analysis.ts';
+import { VirtualClock } from '../simulate/virtual-clock.ts';
+import { MAX_REQUEST_BYTES } from './exporter-file.ts';
+import { type Hindsight, judgeInHindsight } from './hindsight.ts';
+import type { Change } from './history.ts';
+import { Journal } from './journal.ts';
+import { PastCluster, placeOf } from './past-cluster.ts';
+import { Sight } from './sight.ts';
+import { watchedState } from './watched-state.ts';
+
+/** A policy or an InvariantSpec, with its defaults filled in. */
+export type Manifest = Parameters<ModelApiServer['put']>[1];
+
+/** What one version of the policies would have done. */
+export interface Outcome extends Pick<Journal, 'incidents' | 'actions' | 'blocked'> {
+  /** What was not seen or not played. */
+  readonly notes: readonly string[];
+}
+
+const ROUND_MS = 1_000;
+/** Of a longer gap in the recording only so much is played. */
+const GAP_MS = 600_000;
+const OPTIONS = {
+  operatorNamespace: 'homeostat-system',
+  operatorMaxMode: 'DryRun',
+  ...{ writeDeadlineMs: 3_000, resourceMetricsIntervalMs: GAP_MS },
+} as const;
+const LEADERSHIP = {
+  identity: 'backtest',
+  leaseName: 'backtest',
+  epoch: () => 1,
+  mayWrite: () => true,
+};
+
+/** The recording goes on as if nothing had been done. That must neither count again, nor hold up the next pod. */
+const ANSWERED = {
+  kind: 'Refuse',
+  reason: 'TargetChanged',
+  message: 'it would have been acted on; the recording goes on without that',
+} as const;
+
+const ignore = (): void => undefined;
+
+/** See the top of this file. */
+export class Replay {
+  readonly engine = createEngine({ detectors: DETECTORS });
+  readonly #over = new AbortController();
+  readonly #said = new Map<string, Hindsight>();
+  readonly #sight: Sight;
+  readonly #clock: VirtualClock;
+  readonly #cluster: PastCluster;
+  readonly #journal: Journal;
+  readonly #analysis: InProcessAnalysis;
+  readonly #ingest: Ingest;
+  readonly #loop: Loop;
+
+  constructor(manifests: readonly Manifest[], changes: readonly Change[], fromMs: UnixMs) {
+    const clock = new VirtualClock(fromMs - ROUND_MS);
+    const cluster = new PastCluster(clock, changes);
+    const analysis = inProcessAnalysis(this.engine, clock);
+    [this.#clock, this.#cluster, this.#analysis] = [clock, cluster, analysis];
+    this.#journal = new Journal(clock);
+    this.#ingest = new Ingest({
+      normaliser: new Normaliser({ isContainer: (claim) => this.engine.isContainer(claim) }),
+      sink: engineSink(this.engine, clock),
+      limitBytes: MAX_REQUEST_BYTES,
+    });
+    for (const manifest of manifests) cluster.server.put(placeOf(manifest), manifest);
+    cluster.server.onChange(({ resource, object }) => {
+      if (resource === 'incidents') this.#journal.see(object as Incident);
+    });
+    const state = watchedState(cluster.server);
+    this.#sight = new Sight(state);
+    const complain: Log['warn'] = (message, keys) => this.#sight.fault(message, keys?.error ?? '');
+    const metrics = new ResourceMetricsStore();
+    const parts = { clock, cluster, analysis, metrics, leadership: LEADERSHIP };
+    const executor = new Executor(
+      {
+        ...parts,
+        judge: { ...judge, decide: (input) => this.#decide(input) },
+        group: (uid) => this.#loop.group(uid),
+      },
+      OPTIONS,
+    );
+    this.#loop = new Loop(
+      {
+        ...{ ...parts, state, strategies, tracer: noTracer, events: { emit: ignore } },
+        execution: this.#witnessed(executor),
+        log: { debug: ignore, info: ignore, warn: ignore, error: complain },
+        databases: { ...createDatabases(''), access: async () => 'the past cannot be probed' },
+        denials: () => [],
+      },
+      OPTIONS,
+    );
+    this.#loop.lead(this.#over.signal);
+  }
+
+  /** Lets the time pass until a request came, and takes it in. */
+  async hear(job: ExportJob): Promise<void> {
+    const gapFromMs = this.#clock.wallMs() + GAP_MS;
+    while (this.#clock.wallMs() < job.receivedAtMs) {
+      const nowMs = this.#clock.wallMs();
+      if (nowMs >= gapFromMs)
+        await this.#clock.advance(Math.max(0, job.receivedAtMs - nowMs - ROUND_MS));
+      await this.#round();
+    }
+    const answer = await this.#ingest.accept({ ...job, receivedAtMs: this.#clock.wallMs() });
+    if ('message' in answer && (answer.kind !== 'partial' || answer.rejected > 0)) {
+      this.#sight.fault('Telemetry was refused', answer.message);
+    }
+  }
+
+  /** Decides on the last requests, and ends. */
+  async finish(): Promise<Outcome> {
+    await this.#round();
+    this.#over.abort();
+    for (const { trigger, message } of this.engine.failures()) {
+      this.#sight.fault(`The trigger ${trigger.trigger} failed`, message);
+    }
+    const { incidents, actions, blocked } = this.#journal;
+    return { incidents, actions, blocked, notes: this.#sight.notes() };
+  }
+
+  async #round(): Promise<void> {
+    this.#cluster.catchUp();
+    this.#sight.see(this.#analysis.tick());
+    // It may sleep on this clock.
+    void this.#loop.round();
+    await this.#clock.advance(ROUND_MS);
+    this.#ingest.want(this.engine.wantedAttributes());
+  }
+
+  #decide(input: GuardInput): Hindsight['verdict'] {
+    if (input.recordName === null && this.#journal.isAnswered(input.plan)) return ANSWERED;
+    const said = judgeInHindsight(input, this.#cluster.recorded);
+    this.#said.set(refusalKey(input.plan), said);
+    return said.verdict;
+  }
+
+  #witnessed(executor: Executor): Execution {
+    const submit = async (plan: Plan): Promise<Submission> => {
+      const submission = await executor.submit(plan);
+      const said = this.#said.get(refusalKey(plan));
+      this.#said.delete(refusalKey(plan));
+      if (!this.#journal.isAnswered(plan)) this.#journal.judged(plan, submission, said);
+      return submission;
+    };
+    return {
+      submit,
+      drive: (record, signal) => executor.drive(record, signal),
+      adopt: () => executor.adopt(),
+      // A pod that an operator took out of its ReplicaSet at the time goes its recorded way.
+      recover: async () => null,
+    };
+  }
+}

@@ -1,0 +1,65 @@
+// SPDX-License-Identifier: Apache-2.0
+/** "It would not have acted" is good news only of a policy that could see. This tells where it could not. */
+import { scalingStepOf } from '../api/autoscale.ts';
+import type { HealingPolicy } from '../api/healing-policy.ts';
+import type { Evidence } from '../domain/evidence.ts';
+import type { ClusterState } from '../loop/cluster-state.ts';
+
+/** So many workloads are named in a note. */
+const MAX_NAMED = 5;
+
+/** See the top of this file. */
+export class Sight {
+  readonly #state: ClusterState;
+  /** By trigger and workload: why nothing is known; `null`: something was, at some time. */
+  readonly #blind = new Map<string, Map<string, string | null>>();
+  readonly #faults = new Map<string, { readonly first: string; readonly times: number }>();
+
+  constructor(state: ClusterState) {
+    this.#state = state;
+  }
+
+  see(evidence: readonly Evidence[]): void {
+    for (const { trigger, subject, classification, summary } of evidence) {
+      const [key, name] = [`${trigger.policyUid}/${trigger.trigger}`, subject.workload?.name ?? ''];
+      const workloads = this.#blind.get(key) ?? new Map<string, string | null>();
+      if (workloads.get(name) === null) continue;
+      this.#blind.set(key, workloads.set(name, classification === 'unknown' ? summary : null));
+    }
+  }
+
+  /** Counts something that went wrong. */
+  fault(what: string, detail: string): void {
+    const { first = detail, times = 0 } = this.#faults.get(what) ?? {};
+    this.#faults.set(what, { first, times: times + 1 });
+  }
+
+  notes(): readonly string[] {
+    const policies = this.#state.policies();
+    return [
+      ...(policies.length === 0 ? ['No namespace among the objects is selected'] : []),
+      ...policies.flatMap((policy) => this.#notesOn(policy)),
+      ...[...this.#faults].map(([what, { first, times }]) => `${what} (${times} x): ${first}`),
+    ];
+  }
+
+  #notesOn({ metadata, spec, cluster }: HealingPolicy): readonly string[] {
+    const notes = spec.triggers.flatMap(({ name }) => {
+      const workloads = this.#blind.get(`${metadata.uid}/${name}`);
+      if (workloads === undefined) {
+        return cluster === undefined ? `trigger ${name} had nothing to judge` : [];
+      }
+      const blind = [...workloads].filter(([, why]) => why !== null);
+      const named = blind.slice(0, MAX_NAMED).map(([workload]) => workload);
+      const more = blind.length > MAX_NAMED ? ` and ${blind.length - MAX_NAMED} more` : '';
+      const why = blind[0]?.[1];
+      return why ? `trigger ${name} could never judge ${named.join(', ')}${more}: ${why}` : [];
+    });
+    if (scalingStepOf(spec.actions))
+      notes.push('autoscale is not judged here: `simulate` plays it');
+    if (spec.targets.some(({ quorum }) => quorum !== undefined)) {
+      notes.push('quorum is not judged: its members cannot be asked about the past');
+    }
+    return notes.map((note) => `Policy ${metadata.namespace}/${metadata.name}: ${note}`);
+  }
+}

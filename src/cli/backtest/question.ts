@@ -1,0 +1,133 @@
+// SPDX-License-Identifier: Apache-2.0
+/** Reads the files of a backtest: first those in which a mistake is found at once. */
+import { readdir, stat } from 'node:fs/promises';
+import { join } from 'node:path';
+import { text } from 'node:stream/consumers';
+import { parse } from 'yaml';
+import { kinds } from '../../api/kinds.ts';
+import { parseObject } from '../../api/parse.ts';
+import { API_VERSION } from '../../api/scalars.ts';
+import type { Question } from '../../backtest/backtest.ts';
+import { historyOf, isWorkload } from '../../backtest/history.ts';
+import { type Life, livesOf } from '../../backtest/lives.ts';
+import { surveyRecording } from '../../backtest/recording.ts';
+import type { Manifest } from '../../backtest/replay.ts';
+import { unpack } from '../../backtest/unpack.ts';
+import { textAt } from '../../objects/raw-json.ts';
+import { registered } from '../../registered.ts';
+import { EXIT, Failure } from '../exit.ts';
+import type { Asked } from '../subcommand.ts';
+import { AS_KUBECTL, readManifests } from '../verify/documents.ts';
+import { verifyObjects } from '../verify/verify.ts';
+
+const GET = '`kubectl get ns,deploy,rs,sts,controllerrevisions,pods,svc,pdb -o yaml`';
+const PLAYED = kinds(registered).filter(({ kind }) => /Policy$|^InvariantSpec$/.test(kind));
+
+/** Before a marker, and where `>>` or `--watch -o json` have put one output behind the other. */
+const NEXT_DOCUMENT = /^(?=---(?:\s|$)|\{|apiVersion: v1\r?\nitems:)/m;
+
+const wrong = (message: string): Failure => new Failure(EXIT.usage, message);
+
+/** @param names which files of a folder are meant */
+const filesBelow = async (paths: unknown, names: RegExp): Promise<readonly string[]> => {
+  const below = async (path: string): Promise<readonly string[]> => {
+    const found = await stat(path).catch(() => null);
+    if (found === null) throw wrong(`there is no file or folder ${path}`);
+    if (found.isFile()) return [path];
+    if (!found.isDirectory())
+      throw wrong(`${path} is a pipe or a device: write it to a file first`);
+    return (await readdir(path, { recursive: true, withFileTypes: true }))
+      .filter((each) => !each.isDirectory() && !each.name.startsWith('.') && names.test(each.name))
+      .map(({ parentPath, name }) => join(parentPath, name))
+      .sort();
+  };
+  return [...new Set((await Promise.all((paths as string[]).map(below))).flat())];
+};
+
+/** Reads the output of `kubectl get`. @throws Failure when it is no YAML or JSON */
+export const documentsOf = async (file: string): Promise<readonly unknown[]> => {
+  let line = 1;
+  try {
+    return (await text(unpack(file))).split(NEXT_DOCUMENT).map((part) => {
+      const document = /^\{\s*"/.test(part) ? JSON.parse(part) : parse(part, AS_KUBECTL);
+      line += part.split('\n').length - 1;
+      return document;
+    });
+  } catch (error) {
+    const [why] = (error as Error).message.split(/:?\n/);
+    throw wrong(`${file}: the document that begins in line ${line} cannot be read: ${why}`);
+  }
+};
+
+/** Files for kustomize or `kubectl -n` name no namespace: then it is the one that there is. */
+const namespaceOf = (raw: unknown, namespaces: readonly string[], asked: Asked): string => {
+  const only = namespaces.length === 1 ? namespaces[0] : undefined;
+  const namespace =
+    asked.namespace ?? (textAt(raw, 'metadata', 'namespace') || (only ?? 'default'));
+  if (namespaces.includes(namespace)) return namespace;
+  throw wrong(
+    `${textAt(raw, 'kind')} ${textAt(raw, 'metadata', 'name')} is for the namespace ${namespace}, but the objects have workloads in ${namespaces.join(', ')}: -n tries it in one of these`,
+  );
+};
+
+/** Each policy is played as a rehearsal, whatever its mode. */
+const manifestsOf = async (path: string, namespaces: readonly string[], asked: Asked) => {
+  const { objects, faults } = await readManifests([path]);
+  const [fault] = [...faults, ...verifyObjects(objects)];
+  if (fault !== undefined) throw wrong(`${fault.file}:${fault.line}: ${fault.message}`);
+  const manifests = objects.flatMap(({ raw }) =>
+    PLAYED.flatMap(({ kind, spec: schema }): readonly Manifest[] => {
+      const parsed = parseObject(raw, kind, schema);
+      if (parsed.kind !== 'ok') return [];
+      const { name, labels = {}, annotations = {} } = parsed.value.metadata;
+      const place = kind !== 'ClusterHealingPolicy' && {
+        namespace: namespaceOf(raw, namespaces, asked),
+      };
+      const spec = {
+        ...Object(parsed.value.spec),
+        ...(kind !== 'InvariantSpec' && { mode: 'DryRun' }),
+      };
+      return [
+        { apiVersion: API_VERSION, kind, metadata: { name, labels, annotations, ...place }, spec },
+      ];
+    }),
+  );
+  if (manifests.some(({ kind }) => kind !== 'InvariantSpec')) return manifests;
+  throw wrong(`${path} has no HealingPolicy or ClusterHealingPolicy`);
+};
+
+/** The namespaces that have workloads. @throws Failure when no pod could be told to belong to one */
+const namespacesOf = (lives: readonly Life[]): readonly string[] => {
+  const objects = lives.map(({ first }) => first.object);
+  const has = (kind: string): boolean => objects.some((each) => each.kind === kind);
+  if (!objects.some(isWorkload)) {
+    throw wrong(`--objects has no Deployment or StatefulSet as a cluster gives it: ${GET} does`);
+  }
+  if (has('Deployment') && !has('ReplicaSet')) {
+    throw wrong(`--objects has no ReplicaSets, which tie pods to Deployments: ${GET} has them`);
+  }
+  return [...new Set(objects.filter(isWorkload).map(({ metadata }) => metadata.namespace ?? ''))];
+};
+
+/** See the top of this file. @throws Failure that says which is wrong, and how */
+export const questionOf = async (asked: Asked): Promise<Question> => {
+  const { options, progress } = asked;
+  const missing = ['policy', 'otlp', 'objects'].find((name) => options[name] === undefined);
+  if (missing !== undefined) throw wrong(`--${missing} is needed`);
+  const files = await filesBelow(options['otlp'], /(?<!\.(ya?ml|md)(\.\w+)?)$/i);
+  const documents: (readonly unknown[])[] = [];
+  for (const file of await filesBelow(options['objects'], /\.(ya?ml|json)(\.gz|\.zst)?$/i)) {
+    progress(`reading ${file}`);
+    documents.push(await documentsOf(file));
+  }
+  const lives = livesOf(documents.flat());
+  const read = (path: unknown) => manifestsOf(String(path), namespacesOf(lives), asked);
+  const policy = await read(options['policy']);
+  const against = options['against'] === undefined ? null : await read(options['against']);
+  const recording = await surveyRecording(files, progress);
+  if (recording.files.length === 0) {
+    const why = recording.notes[0] ?? 'it is empty';
+    throw wrong(`--otlp has nothing that the Collector's file exporter writes: ${why}`);
+  }
+  return { recording, history: historyOf(lives, recording), policy, against, progress };
+};

@@ -1,0 +1,81 @@
+// SPDX-License-Identifier: Apache-2.0
+/** The answer of a backtest for people. Times are UTC: it is read in pull requests, by people elsewhere. */
+import type { Difference, Report } from '../../backtest/backtest.ts';
+import type { Blocked, Episode } from '../../backtest/journal.ts';
+import { humanDuration } from '../../domain/duration.ts';
+import type { Page, Span } from '../page.ts';
+
+const MARGIN = 22;
+
+type Row = readonly [time: string, head: Span, text: string];
+
+const moment = (time: string): string => time.slice(0, 19).replace('T', ' ');
+const between = (from: string, to: string): string =>
+  humanDuration(Math.abs(Date.parse(to) - Date.parse(from)));
+const counted = (count: number, noun: string): string =>
+  `${count.toLocaleString('en')} ${noun}${count === 1 ? '' : 's'}`;
+const acted = ({ length }: readonly unknown[]): string =>
+  ['would not have acted', 'would have acted once'][length] ?? `would have acted ${length} times`;
+
+const episodeRows = ({ time, target, status, resolvedTime }: Episode): readonly Row[] => [
+  [time, { strong: 'incident' }, `${target}: ${status?.cause?.summary ?? status?.message ?? ''}`],
+  ...(resolvedTime === undefined ? [] : [[resolvedTime, { faint: 'over' }, target] as const]),
+];
+
+const blockedRow = ({ time, lastTime, action, target, guard, reason, message }: Blocked): Row => {
+  const by = guard === null ? '' : ` by the guard ${guard}`;
+  const lasting = lastTime === time ? '' : ` for ${between(time, lastTime)}`;
+  return [
+    time,
+    { warn: 'blocked' },
+    `${action} of ${target}${by}${lasting} (${reason}): ${message}`,
+  ];
+};
+
+const differenceRow = ({ action, target, time, timeBefore }: Difference): Row => {
+  const what = `${action} of ${target}`;
+  if (time === null) return [timeBefore ?? '', { bad: 'no longer' }, what];
+  if (timeBefore === null) return [time, { good: 'new' }, what];
+  const head = time < timeBefore ? 'sooner' : 'later';
+  return [time, { warn: head }, `${what}, by ${between(time, timeBefore)}`];
+};
+
+const printRows = (page: Page, rows: readonly Row[]): void => {
+  const inOrder = rows.toSorted(([a], [b]) => Date.parse(a) - Date.parse(b));
+  for (const [day, own] of Map.groupBy(inOrder, ([time]) => time.slice(0, 10))) {
+    page.line();
+    page.line({ faint: day });
+    for (const [time, head, text] of own)
+      page.beside(MARGIN, [`  ${time.slice(11, 19)}  `, head], text);
+  }
+};
+
+/** Writes it. */
+export const printReport = (page: Page, report: Report): void => {
+  const { recording, incidents, actions, blocked, against, notes } = report;
+  const { from, to, traces, metrics, logs } = recording;
+  page.line(
+    { strong: `In ${between(from, to)} this policy ${acted(actions)}` },
+    `: ${counted(incidents.length, 'incident')}, ${counted(blocked.length, 'refusal')}.`,
+  );
+  page.beside(0, [], {
+    faint: `From ${moment(from)} UTC: ${counted(traces, 'span')}, ${counted(metrics, 'data point')}, ${counted(logs, 'log record')}.`,
+  });
+  printRows(page, [
+    ...incidents.flatMap(episodeRows),
+    ...blocked.map(blockedRow),
+    ...actions.map(({ time, action, target }): Row => [time, { good: action }, target]),
+  ]);
+  if (against !== undefined) {
+    const same = against.differences.length === 0 ? ': no action differs.' : '. With this one:';
+    page.line();
+    page.line({ strong: `The other version ${acted(against.actions)}` }, same);
+    printRows(page, against.differences.map(differenceRow));
+  }
+  const guards = new Map(
+    [...blocked, ...actions].flatMap(({ notJudged }) => Object.entries(notJudged)),
+  );
+  const caveats = [...[...guards].map(([id, why]) => `Guard ${id}: not judged: ${why}`), ...notes];
+  if (caveats.length > 0) page.line();
+  for (const caveat of caveats) page.beside(2, [{ warn: '! ' }], caveat);
+};

@@ -1,0 +1,159 @@
+// SPDX-License-Identifier: Apache-2.0
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterAll, describe, expect, it } from 'vitest';
+import { stringify } from 'yaml';
+import type { Report } from '../../../src/backtest/backtest.ts';
+import { list, memoryLine, object, pod, replicaSet, workload } from '../backtest/past.ts';
+import { CannedTransport, say } from './canned-cluster.ts';
+
+const nobody = new CannedTransport([], [{ path: /./, code: 0, message: 'asked a cluster' }]);
+const folder = mkdtempSync(join(tmpdir(), 'backtest-'));
+afterAll(() => rmSync(folder, { recursive: true }));
+
+let files = 0;
+const file = (...documents: readonly (string | object)[]): string => {
+  const path = join(folder, `${files++}.yaml`);
+  const texts = documents.map((each) => (typeof each === 'string' ? each : stringify(each)));
+  writeFileSync(path, texts.join('---\n'));
+  return path;
+};
+
+const ours = (kind: string, spec: object) => ({
+  ...{ apiVersion: 'homeostat.dev/v1alpha1', kind, metadata: { name: 'web' }, spec },
+});
+const policy = (more: object = {}, kind = 'HealingPolicy') =>
+  ours(kind, {
+    mode: 'Auto',
+    targets: [{ name: 'web', kind: 'Deployment', resourceName: 'web' }],
+    triggers: [{ name: 'leak', memoryLeak: { horizon: '5m', resolution: '2s' } }],
+    actions: [{ name: 'restart', restart: {} }],
+    safety: { cooldown: { perTarget: '25s', perAction: '10s' } },
+    ...more,
+  });
+
+/** Two of three pods leak. The first was gone when the objects were listed. */
+const [FIRST, SECOND, SOUND] = ['web-a-11111', 'web-a-22222', 'web-a-33333'];
+const OBJECTS = [workload(3), replicaSet('a', -9_000), pod(SECOND, -900), pod(SOUND, -900)];
+const LINES = Array.from({ length: 150 }, (_, second) => {
+  const base = 60 + (second % 5) / 5;
+  return memoryLine(second, {
+    [FIRST]: base + 1.2 * second,
+    [SECOND]: base + second,
+    [SOUND]: base,
+  });
+});
+const USUAL = {
+  policy: file(policy()),
+  otlp: file(LINES.join('')),
+  objects: file(list(...OBJECTS)),
+};
+
+const ask = (flags: object = {}, surroundings = {}) => {
+  const given = Object.entries({ ...USUAL, ...flags }).filter(([, value]) => value !== undefined);
+  const argv = ['backtest', ...given.map(([name, value]) => `--${name}=${value}`)];
+  return say(nobody, argv, { columns: null, ...surroundings });
+};
+const report = async (flags: object = {}): Promise<Report> => {
+  const { out, complaint } = await ask({ ...flags, output: 'json' });
+  expect(complaint).toBe('');
+  return JSON.parse(out);
+};
+
+describe('backtest', () => {
+  it('counts each action once, and names the guard that blocked and those that could not judge', async () => {
+    const { code, out } = await ask();
+    expect(out).toContain('this policy would have acted 2 times: 2 incidents');
+    expect(out.match(/(?<=restart +shop\/pod\/)\S+/g)).toEqual([FIRST, SECOND]);
+    expect(out).toMatch(
+      /blocked +restart of shop\/pod\/web-a-22222 by the guard cooldown for \d+s/,
+    );
+    expect(out).toContain('Guard corroborated: not judged: metrics.k8s.io keeps no past');
+    expect(out).toMatch(/Guard rehearsalAccepted: not judged: .*PodDisruptionBudgets/);
+    expect(code).toBe(0);
+  });
+
+  it('tells how two versions differ', async () => {
+    const [once, slow] = ['1h', '35s'].map((perTarget) =>
+      file(policy({ safety: { cooldown: { perTarget, perAction: '10s' } } })),
+    );
+    const differences = async (flags: object) =>
+      (await ask(flags)).out.match(/(new|no longer|sooner|later) +restart.*|no action differs/g);
+    const what = `restart of shop/pod/${SECOND}`;
+    expect(await differences({ against: once })).toEqual([`new       ${what}`]);
+    expect(await differences({ policy: once, against: slow })).toEqual([`no longer ${what}`]);
+    expect(await differences({ against: slow })).toEqual([`sooner    ${what}, by 10s`]);
+    expect(await differences({ against: USUAL.policy })).toEqual(['no action differs']);
+  });
+
+  it('obeys a PodDisruptionBudget among the objects', async () => {
+    const budget = {
+      ...{ ...object('PodDisruptionBudget', 'all', -900), apiVersion: 'policy/v1' },
+      ...{ spec: { selector: {}, maxUnavailable: 0 }, status: { disruptionsAllowed: 0 } },
+    };
+    const { actions, blocked } = await report({ objects: file(list(...OBJECTS, budget)) });
+    expect(actions).toEqual([]);
+    expect(blocked[0]?.reason).toBe('PDBBlocked');
+  });
+
+  it('does not judge an invariant whose objects were not recorded', async () => {
+    const spread = ours('InvariantSpec', {
+      target: { kind: 'Deployment', resourceName: 'web' },
+      noSingleZone: {},
+    });
+    const { actions } = await report({ policy: file(policy(), spread) });
+    expect(actions[0]?.notJudged.invariants).toContain('nodes are not among the objects');
+  });
+
+  it.each([
+    ['a policy that only observes', { policy: file(policy({ mode: 'Observe' })) }],
+    [
+      'a policy of the cluster',
+      { policy: file(policy({ namespaceSelector: {} }, 'ClusterHealingPolicy')) },
+    ],
+    [
+      'lists that were appended',
+      { objects: file(OBJECTS.map((each) => stringify(list(each))).join('')) },
+    ],
+    [
+      'objects as JSON',
+      { objects: file(OBJECTS.map((each) => JSON.stringify(each, null, 4)).join('\n')) },
+    ],
+    ['a gap of a year', { otlp: file(memoryLine(-3e7, { other: 1 }) + LINES.join('')) }],
+  ])('takes %s', async (_, flags) => {
+    expect((await report(flags)).actions).toHaveLength(2);
+  });
+
+  it('does not pass blindness off as calm', async () => {
+    const short = await report({ otlp: file(LINES.slice(0, 3).join('')) });
+    expect(short.notes.join()).toContain('trigger leak could never judge web');
+    const targets = [{ name: 'web', kind: 'Deployment', resourceName: 'other' }];
+    const vain = await report({ policy: file(policy({ targets })) });
+    expect(vain.notes.join()).toContain('trigger leak had nothing to judge');
+  });
+
+  it('says how far it is, beside the answer', async () => {
+    let calls = 0;
+    const { complaint } = await ask({}, { now: () => 50 * calls++ });
+    expect(complaint).toMatch(/^reading .*: \d+ requests\n(playing: \d+ % of 150 requests\n){2}$/);
+  });
+
+  it.each([
+    ['--otlp is needed', { otlp: undefined }],
+    ['there is no file or folder nowhere', { otlp: 'nowhere' }],
+    ['it has no resourceSpans', { otlp: USUAL.objects }],
+    ['it is empty', { otlp: file('') }],
+    ['no Deployment or StatefulSet', { objects: USUAL.policy }],
+    ['no ReplicaSets', { objects: file(workload(1)) }],
+    ['begins in line 2 cannot be read', { objects: file('a: 1\n', 'b: [') }],
+    ['has no HealingPolicy', { policy: USUAL.objects }],
+    ['spec.mode', { policy: file(policy({ mode: 'Yes' })) }],
+    ['the objects have workloads in shop', { namespace: 'prod' }],
+  ])('refuses: %s', async (message, flags) => {
+    expect(await ask(flags)).toMatchObject({
+      code: 2,
+      complaint: expect.stringContaining(message),
+    });
+  });
+});
