@@ -30,6 +30,7 @@ import { countedOnce } from '../knowledge/counted-once.ts';
 import { CoverageBook } from '../knowledge/coverage.ts';
 import { readDemand } from '../knowledge/demand/read-demand.ts';
 import { reportToSender } from '../knowledge/drop-reason.ts';
+import { FlowKnowledge } from '../knowledge/flows/flow-knowledge.ts';
 import { countLogs, type Metric, measure, type Speaker } from '../knowledge/metrics/measure.ts';
 import type { MetricView, Window } from '../knowledge/metrics/metric-view.ts';
 import { peerSamples } from '../knowledge/metrics/peer-samples.ts';
@@ -52,6 +53,8 @@ import {
 } from '../knowledge/traces/trace-knowledge.ts';
 import { BoundTrigger, type DetectorFailure } from './bound-trigger.ts';
 import type { Detector } from './detector.ts';
+import { NewestDiagnosis } from './diagnosis/diagnosis.ts';
+import { type Situation, situationOf } from './diagnosis/situation.ts';
 import { selectWindows } from './selection.ts';
 import { Shards } from './shards.ts';
 
@@ -104,6 +107,8 @@ export class AnalysisEngine {
   readonly #store: KnowledgeStore;
   readonly #coverage = new CoverageBook();
   readonly #traces: TraceKnowledge;
+  readonly #flows: FlowKnowledge;
+  readonly #diagnosis = new NewestDiagnosis();
   #triggers = new Map<string, BoundTrigger>();
   readonly #shards = new Shards<BoundTrigger>();
   readonly #due = new Map<BoundTrigger, Round>();
@@ -113,7 +118,13 @@ export class AnalysisEngine {
   constructor(options: EngineOptions) {
     this.#detectors = new Map(options.detectors.map((detector) => [detector.id, detector]));
     this.#store = new KnowledgeStore(options.limits ?? DEFAULT_STORE_LIMITS);
+    this.#flows = new FlowKnowledge({
+      pods: this.#store,
+      seed: options.seed ?? 0,
+      nodeOfPeer: (peer) => this.#traces.nodeOfPeer(peer),
+    });
     this.#traces = new TraceKnowledge({
+      onSpan: (spans, row, peer) => this.#flows.takeSpan(spans, row, peer),
       limits: options.traceLimits ?? DEFAULT_TRACE_LIMITS,
       seed: options.seed ?? 0,
       podUid: (claim) => this.#store.podUid(claim),
@@ -130,6 +141,7 @@ export class AnalysisEngine {
       for (const signal of signals) this.#coverage.note(podUid, signal, nowMs);
     }
     const result = this.#store.ingest(batch, nowMs);
+    this.#flows.ingest(batch, nowMs);
     // Last, and unable to fail: nothing may refuse a batch whose spans were counted.
     if (batch.spans !== undefined) this.#traces.apply(batch.spans, nowMs);
     return result;
@@ -144,6 +156,7 @@ export class AnalysisEngine {
   expire(nowMs: UnixMs): void {
     this.#traces.expire(nowMs);
     this.#store.workloads.expire(nowMs);
+    this.#flows.expire(nowMs);
   }
 
   /** Attributes of spans that the bound detectors read besides those that everybody gets. */
@@ -268,7 +281,20 @@ export class AnalysisEngine {
     return this.#answers[query.kind](query);
   }
 
+  /** All that a diagnosis is made of. */
+  situation(nowMs: UnixMs): Situation {
+    return situationOf({ flows: this.#flows, store: this.#store }, this.#firing(), nowMs);
+  }
+
+  #firing(): readonly Evidence[] {
+    return [...this.#triggers.values()].flatMap((trigger) => trigger.firing());
+  }
+
   readonly #answers: Answers = {
+    disturbances: ({ kind, nowMs }) => ({
+      kind,
+      disturbances: this.#diagnosis.at(nowMs, this.#firing(), () => this.situation(nowMs)),
+    }),
     interpolate: ({ kind, podUid, container, quantity, timesMs }) => {
       const series = this.#store.gauge(podUid, container, quantity);
       return { kind, values: timesMs.map((timeMs) => series?.at(timeMs) ?? null) };

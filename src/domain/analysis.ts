@@ -6,6 +6,7 @@
 
 import type { UnixMs } from './clock.ts';
 import type { WorkloadCoverage } from './coverage.ts';
+import type { Disturbance } from './disturbance.ts';
 import type { ObjectDelta, ServiceDelta, WorkloadRef } from './entity.ts';
 import type { Evidence, TriggerRef } from './evidence.ts';
 import type { Fact } from './fact.ts';
@@ -140,6 +141,11 @@ interface Queries {
   readonly 'peer-calls': {
     readonly asks: { readonly members: readonly CalledPod[]; readonly nowMs: UnixMs };
     readonly answer: { readonly calls: readonly PeerCall[] };
+  };
+  /** What all evidence and all signals say together; the gravest comes first. */
+  readonly disturbances: {
+    readonly asks: { readonly nowMs: UnixMs };
+    readonly answer: { readonly disturbances: readonly Disturbance[] };
   };
   /** The service graph of a time. */
   readonly graph: {

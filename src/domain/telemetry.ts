@@ -161,6 +161,29 @@ export interface SpanRows {
 /** Attributes of spans that hold a statement, the new name first. */
 export const STATEMENT_ATTRIBUTES: readonly string[] = ['db.query.text', 'db.statement'];
 
+/** How grave a log record is; `info` is all below a warning. */
+export type LogLevel = 'info' | 'warning' | 'error';
+
+/** What an event says of the configuration. */
+export interface ToldChange {
+  readonly flag?: string | undefined;
+  /** What the flag was evaluated to; missing: the event tells of a change itself. */
+  readonly variant?: string;
+}
+
+/** One log record. Valid only inside the call that got it. */
+export interface LogLine {
+  readonly claim: IdentityClaim;
+  readonly timeMs: UnixMs;
+  readonly level: LogLevel;
+  /** Columns with its trace and span at `row`; `null`: it names none. */
+  readonly ids: Pick<SpanRows, 'traceId' | 'spanId'> | null;
+  readonly row: number;
+  readonly change: ToldChange | undefined;
+  /** The beginning of its body, decoded when it is asked for; empty: that is no text. */
+  text(): string;
+}
+
 /**
  * What one OTLP request says, in canonical form. `Batch` is the value on the arrow from monitor to
  * knowledge. Rows that mean nothing to any detector are counted, not kept.
@@ -176,6 +199,8 @@ export interface Batch {
   readonly metrics?: readonly MetricPoint[];
   /** The spans of a traces request. */
   readonly spans?: SpanRows;
+  /** The records of a logs request that have not come before. */
+  readonly lines?: readonly LogLine[];
   /** Which senders sent what, one row for each resource that sent anything usable. */
   readonly presence?: readonly Presence[];
   /** Data points, spans or log records in the request. */

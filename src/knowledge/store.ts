@@ -219,6 +219,11 @@ export class KnowledgeStore {
     return this.#pods.facts(podUid, container);
   }
 
+  /** The containers of a pod; none: the API server does not have it. */
+  containersOf(podUid: string): readonly ContainerFacts[] {
+    return this.#pods.containersOf(podUid);
+  }
+
   /** Finds the pods of a workload. */
   podsOf(workload: Parameters<PodDirectory['podsOf']>[0]): readonly string[] {
     return this.#pods.podsOf(workload);

@@ -12,7 +12,7 @@
 import type { UnixMs } from '../../domain/clock.ts';
 import type { ObjectDelta, ServiceDelta } from '../../domain/entity.ts';
 import type { IdentityClaim } from '../../domain/identity-claim.ts';
-import type { ServiceId } from '../../domain/service-graph.ts';
+import type { GraphNode, ServiceId } from '../../domain/service-graph.ts';
 import { PEER_KIND, SPAN_KIND, SPAN_STATUS, type SpanRows } from '../../domain/telemetry.ts';
 import { SpanTallies } from '../demand/span-tally.ts';
 import { Calls, type PairingCounters } from './calls.ts';
@@ -130,6 +130,8 @@ export interface TraceOptions {
   readonly podUid: (claim: IdentityClaim) => string | null;
   /** Finds who else reads the spans of a pod; `null`: nobody. */
   readonly readerOf?: (podUid: string, nowMs: UnixMs) => SpanReader | null;
+  /** Is told of each span that has not come before, with the number of its peer. */
+  readonly onSpan?: (spans: SpanRows, row: number, peer: number) => void;
 }
 
 /** Holds RED and the service graph. */
@@ -235,6 +237,7 @@ export class TraceKnowledge {
       if (spans.isUsable[row] === 0) continue;
       const sequence = this.#take(spans, row);
       if (sequence < 0) continue;
+      this.#options.onSpan?.(spans, row, this.#facts.peer);
       if (spans.links > 0 && takesMessages(spans, row)) {
         const count = links.seek(row);
         if (count > 0) this.#pairing.arriveLinks(spans, links.first, count, sequence);
@@ -270,6 +273,12 @@ export class TraceKnowledge {
     if (node < 0 || node === OVERFLOW_NODE) return null;
     const { namespace, name, saidBy } = this.nodes.get(node);
     return { namespace, name, ...(saidBy !== undefined && { saidBy }) };
+  }
+
+  /** Gives the node that a caller means by a peer; `null`: it does not say. */
+  nodeOfPeer(peer: number): GraphNode | null {
+    const node = this.#peers.calleeNode(peer);
+    return node < 0 ? null : this.nodes.get(node);
   }
 
   /** Returns the running totals. */

@@ -11,6 +11,7 @@ import {
   type MetricSeries,
   SEVERITIES,
 } from '../../../domain/metrics.ts';
+import type { LogLevel, ToldChange } from '../../../domain/telemetry.ts';
 import { type AttributeTable, type Columns, VALUE } from '../decode/columns.ts';
 import { type BatchDraft, nanoToMs } from './batch-draft.ts';
 import { compactKey, isNameless, type Source } from './identity-claim.ts';
@@ -52,6 +53,16 @@ const SEVERITY_TEXTS: Readonly<Record<string, (typeof SEVERITIES)[number]>> = {
 /** The conventions number the levels between two names: `ERROR2`. */
 const NUMBERED = /[2-4]$/;
 const LONGEST_SEVERITY = 16;
+
+const LEVELS: Readonly<Record<string, LogLevel>> = {
+  WARN: 'warning',
+  ERROR: 'error',
+  FATAL: 'error',
+};
+
+/** The conventions have no event for a change of configuration: these are the names that people give it. */
+const CHANGE_EVENT =
+  /(?:^|\.)(?:config|configuration|feature_flag)\.(?:changed?|updated?|reload(?:ed)?)$/;
 
 interface Context {
   readonly draft: BatchDraft;
@@ -153,8 +164,36 @@ const countLog = (
     attributeText(columns, columns.attributes, range, 'event.name');
   if (name !== undefined) bins.add(of('log.events', name), timeMs, undefined);
   const type = attributeText(columns, columns.attributes, range, 'exception.type');
+  context.draft.lines.push({
+    claim: source.claim,
+    timeMs,
+    level: LEVELS[severity] ?? 'info',
+    ids: link === undefined ? null : logs,
+    row,
+    change: name === undefined ? undefined : changeOf(columns, range, name),
+    text: () => bodyOf(columns, row) || (type ?? ''),
+  });
   if (type === undefined || !isFirst(context, link, type)) return;
   bins.add(of('exceptions', type), timeMs, link);
+};
+
+const bodyOf = (columns: Columns, row: number): string => {
+  const { logs, bodies } = columns;
+  const body = logs.body[row]! - 1;
+  if (body < 0 || bodies.kind[body] !== VALUE.string) return '';
+  return columns.text(bodies.offset[body]!, Math.min(MAX_TEXT_BYTES, bodies.length[body]!));
+};
+
+const changeOf = (
+  columns: Columns,
+  range: { readonly first: number; readonly count: number },
+  event: string,
+): ToldChange | undefined => {
+  const said = (key: string) => attributeText(columns, columns.attributes, range, key);
+  if (CHANGE_EVENT.test(event)) return { flag: said('feature_flag.key') };
+  if (event !== 'feature_flag.evaluation') return undefined;
+  const variant = said('feature_flag.result.variant');
+  return variant === undefined ? undefined : { flag: said('feature_flag.key'), variant };
 };
 
 /** Counts the exceptions that spans tell of in events; the same one in a log record counts once. */

@@ -96,6 +96,7 @@ export class Normaliser {
       requests,
       ...(columns.signal === 'traces' && { spans: this.#spans }),
       ...(draft.metrics.length > 0 && { metrics: draft.metrics }),
+      ...(draft.lines.length > 0 && { lines: draft.lines }),
       ...(presence.length > 0 && { presence }),
       items: columns.items,
       rejected: draft.tally.total,

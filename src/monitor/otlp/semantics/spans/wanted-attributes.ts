@@ -61,7 +61,12 @@ const TEXT_ROLES: Readonly<Record<string, number>> = {
 const ALL_ROLES = { ...ROLES, ...TEXT_ROLES };
 
 /** What is read of log records and of events of spans. */
-const LOG_ATTRIBUTES = ['exception.type', 'event.name'] as const;
+const LOG_ATTRIBUTES = [
+  'exception.type',
+  'event.name',
+  'feature_flag.key',
+  'feature_flag.result.variant',
+] as const;
 
 const isText = (name: string): boolean => STATEMENT_ATTRIBUTES.includes(name);
 

@@ -1,0 +1,26 @@
+// SPDX-License-Identifier: Apache-2.0
+/** Which change may be to blame. A rollback of an innocent release does harm, so nearness in time is not enough. */
+import type { Change } from '../../knowledge/flows/changes.ts';
+import type { Finding } from './finding.ts';
+
+/** How long before its effect a change may be. */
+const BEFORE_MS = 600_000;
+/** And after it: clocks differ, and pods are counted only now and then. */
+const AFTER_MS = { Rollout: 5_000, Configuration: 5_000, Scaling: 15_000 };
+
+/** Gives the changes that came shortly before some findings and reached all their pods, the newest first. */
+export const changesBehind = (
+  findings: readonly Finding[],
+  changes: readonly Change[] = [],
+): readonly Change[] => {
+  const onsetMs = Math.min(...findings.map((each) => each.onsetMs));
+  const pods = findings.flatMap(({ podUids }) => podUids);
+  const near = changes.filter(({ kind, atMs, spared = [] }) => {
+    const isElsewhere = pods.filter((uid) => spared.includes(uid)).length > pods.length / 5;
+    return atMs <= onsetMs + AFTER_MS[kind] && atMs >= onsetMs - BEFORE_MS && !isElsewhere;
+  });
+  const isRolling = near.some(({ kind }) => kind === 'Rollout');
+  return near
+    .filter(({ kind }) => !isRolling || kind !== 'Scaling')
+    .sort((a, b) => b.atMs - a.atMs);
+};

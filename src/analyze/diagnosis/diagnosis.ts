@@ -1,0 +1,29 @@
+// SPDX-License-Identifier: Apache-2.0
+import type { UnixMs } from '../../domain/clock.ts';
+import type { Disturbance } from '../../domain/disturbance.ts';
+import type { Evidence } from '../../domain/evidence.ts';
+import { disturbancesOf } from './disturbances.ts';
+import type { Situation } from './situation.ts';
+
+/** Signals move in slots of 5 s. */
+const KEPT_MS = 2_500;
+
+/** Keeps the newest diagnosis for a moment, as long as the same evidence fires. */
+export class NewestDiagnosis {
+  #madeMs: UnixMs = Number.NEGATIVE_INFINITY;
+  #firing: readonly Evidence[] = [];
+  #disturbances: readonly Disturbance[] = [];
+
+  /** Gives the disturbances; the situation is read only if they are made anew. */
+  at(nowMs: UnixMs, firing: readonly Evidence[], read: () => Situation): readonly Disturbance[] {
+    const isSame =
+      firing.length === this.#firing.length &&
+      firing.every((each, at) => each === this.#firing[at]);
+    if (!isSame || Math.abs(nowMs - this.#madeMs) >= KEPT_MS) {
+      this.#disturbances = disturbancesOf(read());
+      this.#madeMs = nowMs;
+      this.#firing = firing;
+    }
+    return this.#disturbances;
+  }
+}

@@ -1,0 +1,229 @@
+// SPDX-License-Identifier: Apache-2.0
+/**
+ * From a situation to its causes. The root that explains most takes its clues with it; what is left and is no
+ * chance has another root. Each competes with every other party, and with "something that sends no telemetry".
+ */
+import type { Disturbance, FaultKind, Party, Suspect, Victim } from '../../domain/disturbance.ts';
+import { type Account, accountOf, type Links, posterior } from '../../theory/inference/network.ts';
+import { changesBehind } from './blame.ts';
+import { type Vote, votesOf } from './clues.ts';
+import { CHANCE, type Family, isEstablished, isSymptom, weightOf } from './finding.ts';
+import { fitTo } from './fit.ts';
+import { linksOf } from './links.ts';
+import type { Situation } from './situation.ts';
+import { leading, plain, suspectOf } from './suspect.ts';
+
+const MAX_SUSPECTS = 5;
+/** Bounds of the work. Beyond so many faults at once, each party is told of by itself and none is named. */
+const MAX_CANDIDATES = 48;
+const MAX_FAULTS = 16;
+/** A cause is named when it is so much likelier than all else together. */
+const LEAST_ODDS = 3;
+/** The model is not the world: no probability is higher. */
+const TRUST = 0.99;
+/** Until traces are exported, complete and judged, a callee's fault may look like its caller's. */
+const SETTLE_MS = 30_000;
+/** What is no harm by itself. */
+const BENIGN: readonly Family[] = [
+  'form',
+  'logs',
+  'cpu',
+  'memory',
+  'repetition',
+  'selfTime',
+  'network',
+  'query',
+  'pool',
+  'remote',
+];
+
+const MERE_DELAYS: readonly FaultKind[] = ['Slow', 'Network', 'Cpu'];
+
+interface Model {
+  readonly situation: Situation;
+  readonly links: Links<Party>;
+  readonly votes: readonly Vote[];
+}
+
+interface Hypothesis extends Account<Party, Vote> {
+  readonly root: Party;
+  /** What the root would bring about directly. */
+  readonly direct: readonly Vote[];
+}
+
+const weigh = (
+  root: Party,
+  clues: readonly Vote[],
+  { links, votes }: Model,
+): Account<Party, Vote> => {
+  const own = votes.filter(({ at, ofOthers }) => at === root || ofOthers.get(root) === 1);
+  const sure = own.filter(isEstablished);
+  return accountOf(root, clues, links, fitTo(sure.length > 0 ? sure : own));
+};
+
+const hypothesisOf = (root: Party, votes: readonly Vote[], model: Model): Hypothesis => {
+  const account = weigh(root, votes, model);
+  const direct = votes.filter(({ at, ofOthers }) => at === root || ofOthers.has(root));
+  // A root seldom shows nothing but symptoms. A change makes it likelier, and is never enough.
+  const weight = Math.max(...direct.filter((each) => !isSymptom(each)).map((each) => each.weight));
+  const shown = CHANCE.seldom + 1 / (1 + Math.exp(-weight));
+  const isChanged = changesBehind(leading(direct), model.situation.changes.get(root)).length > 0;
+  const prior = Math.log(shown) - (isChanged ? Math.log(CHANCE.often) : 0);
+  return { ...account, root, direct, score: account.score + prior };
+};
+
+const ranked = (votes: readonly Vote[], model: Model): readonly Hypothesis[] => {
+  const rank = (vote: Vote): number => (isEstablished(vote) ? Number(isSymptom(vote)) : 2);
+  const parties = votes
+    .toSorted((a, b) => rank(a) - rank(b) || b.weight - a.weight)
+    .flatMap(({ at, ofOthers }) => [at, ...ofOthers.keys()]);
+  return [...new Set(parties)]
+    .slice(0, MAX_CANDIDATES)
+    .map((root) => hypothesisOf(root, votes, model))
+    .sort((a, b) => b.score - a.score);
+};
+
+/** Also those whose symptoms another fault explains as well. */
+const victimsOf = (root: Party, model: Model, roots: ReadonlySet<Party>): readonly Victim[] => {
+  const { explained, through } = weigh(
+    root,
+    model.votes.filter(({ at }) => !roots.has(at)),
+    model,
+  );
+  const suffered = Map.groupBy(
+    [...explained].filter(({ weight }) => weight > 0),
+    ({ at }) => at,
+  );
+  const aside = [...suffered].filter(([, all]) =>
+    all.some((each) => isSymptom(each) || each.isFiring),
+  );
+  const parties = new Set([...through.keys(), ...aside.map(([party]) => party)]);
+  return [...parties]
+    .filter((party) => party !== root && !roots.has(party))
+    .map((party) => {
+      const all = suffered.get(party) ?? [];
+      const told = all.some(isSymptom) ? all.filter(isSymptom) : all.slice(0, 1);
+      const text = told.map((each) => each.text).join('; ') || 'it passes the trouble on';
+      return { party: plain(party), through: (through.get(party) ?? root).name, text };
+    });
+};
+
+const doubtOf = (
+  best: Hypothesis,
+  [first, second]: readonly Suspect[],
+  model: Model,
+): string | null => {
+  const { situation, votes } = model;
+  const causes = best.direct.filter((each) => !isSymptom(each));
+  if (!causes.some(isEstablished))
+    return 'it suffers, but nothing shows for certain that the fault is its own';
+  if ((first?.probability ?? 0) < LEAST_ODDS / (1 + LEAST_ODDS)) {
+    return `${second?.party.name ?? 'something without telemetry'} may be the cause as well`;
+  }
+  const sure = [...weigh(best.root, votes, model).explained].filter(isEstablished);
+  if (sure.every(({ family, isFiring }) => !isFiring && BENIGN.includes(family)))
+    return 'nobody is seen to suffer from it';
+  const isEarly = sure.every(({ onsetMs }) => situation.nowMs - onsetMs < SETTLE_MS);
+  return isEarly && (situation.calls.get(best.root)?.size ?? 0) > 0
+    ? 'the traces of its callees are still coming in'
+    : null;
+};
+
+const disturbanceOf = (
+  best: Hypothesis,
+  open: readonly Vote[],
+  model: Model,
+): Omit<Disturbance, 'victims'> => {
+  const { root, explained } = best;
+  // What is certain and none of its doing is another fault, and no point for a rival.
+  const votes = open.filter((each) => explained.has(each) || !isEstablished(each));
+  const rivals = ranked(votes, model).filter(
+    (each) => each.root !== root && [...each.explained].some(isEstablished),
+  );
+  const symptoms = weigh(
+    root,
+    votes.filter((each) => isSymptom(each) || !best.direct.includes(each)),
+    model,
+  );
+  const unseen = Math.max(0, symptoms.score + Math.log(CHANCE.seldom));
+  const all = [hypothesisOf(root, votes, model), ...rivals];
+  const chances = posterior([...all.map(({ score }) => score), unseen]);
+  const described = ({ root, direct }: Hypothesis, index: number): Suspect => ({
+    ...suspectOf(root, direct, model.situation),
+    probability: TRUST * Math.min(chances[0] ?? 0, chances[index] ?? 0),
+  });
+  const others = rivals.slice(0, MAX_SUSPECTS - 1).map((each, index) => described(each, index + 1));
+  const suspects = [described(best, 0), ...others] as const;
+  const onsetMs = Math.min(...[...explained].filter(isEstablished).map((each) => each.onsetMs));
+  return { onsetMs: Math.round(onsetMs), suspects, doubt: doubtOf(best, suspects, model) };
+};
+
+/** By its own findings, and by the triggers that it accounts for: a long chain of callers makes no fault graver. */
+const gravityOf = ({ root, direct }: Hypothesis, model: Model): number => {
+  const own = leading(direct.filter(({ at }) => at === root));
+  const fit = fitTo(own);
+  const { explained } = weigh(root, model.votes, model);
+  const fired = [...explained].filter(({ isFiring }) => isFiring);
+  return (
+    own.reduce((all, each) => all + weightOf(each), 0) +
+    Math.log(Math.max(CHANCE.seldom, ...fired.map(fit)))
+  );
+};
+
+/** Services also slow each other down by ways that no trace shows, such as a node that they share. */
+const behindGraver = (
+  found: Disturbance,
+  index: number,
+  all: readonly Disturbance[],
+): Disturbance => {
+  if (found.doubt !== null || !MERE_DELAYS.includes(found.suspects[0].kind)) return found;
+  const hit = ({ suspects, victims }: Disturbance) =>
+    [suspects[0], ...victims].map(({ party }) => party.workload?.uid ?? party.name);
+  const own = new Set(hit(found));
+  const graver = all.slice(0, index).find((each) => hit(each).some((id) => own.has(id)));
+  if (graver === undefined) return found;
+  return {
+    ...found,
+    doubt: `it may be a side effect of the graver fault of ${graver.suspects[0].party.name}`,
+  };
+};
+
+const unexplained = (open: readonly Vote[], situation: Situation): readonly Disturbance[] =>
+  [
+    ...Map.groupBy(
+      open.filter(({ isFiring }) => isFiring),
+      ({ at }) => at,
+    ),
+  ].map(([party, votes]) => ({
+    onsetMs: Math.round(Math.min(...votes.map(({ onsetMs }) => onsetMs))),
+    suspects: [{ ...suspectOf(party, votes, situation), probability: 0.5 }],
+    doubt: `more than ${MAX_FAULTS} faults at once may have a cause in common`,
+    victims: [],
+  }));
+
+/** Diagnoses a situation: the gravest disturbance comes first. Pure. */
+export const disturbancesOf = (situation: Situation): readonly Disturbance[] => {
+  if (!situation.findings.some(isEstablished)) return [];
+  const links = linksOf(situation);
+  const model = { situation, links, votes: votesOf(situation, links) };
+  const found: (readonly [number, Disturbance])[] = [];
+  const roots = new Set<Party>();
+  let open = model.votes;
+  while (found.length < MAX_FAULTS) {
+    const best = ranked(open, model).find(({ explained }) => [...explained].some(isEstablished));
+    if (best === undefined) break;
+    found.push([
+      gravityOf(best, model),
+      { ...disturbanceOf(best, open, model), victims: victimsOf(best.root, model, roots) },
+    ]);
+    roots.add(best.root);
+    open = open.filter((each) => !best.explained.has(each));
+  }
+  return [
+    ...found
+      .sort(([a], [b]) => b - a)
+      .map(([, each]) => each)
+      .map(behindGraver),
+    ...unexplained(open, situation),
+  ];
+};

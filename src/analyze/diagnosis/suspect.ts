@@ -1,0 +1,108 @@
+// SPDX-License-Identifier: Apache-2.0
+/** What is said of a candidate: in which way it has failed, in which pod, and what shows it. */
+import type { FaultKind, Party, Sign, Suspect } from '../../domain/disturbance.ts';
+import type { Change } from '../../knowledge/flows/changes.ts';
+import { changesBehind } from './blame.ts';
+import { FAMILIES, type Finding, isEstablished, isSymptom, weightOf } from './finding.ts';
+import type { Situation } from './situation.ts';
+
+const ORDER = Object.keys(FAMILIES);
+const MAX_SIGNS = 4;
+/** What more load, or fewer pods, bring about. */
+const OF_LOAD: readonly FaultKind[] = [
+  'Slow',
+  'Cpu',
+  'PoolExhausted',
+  'SlowQuery',
+  'Network',
+  'Silent',
+];
+/** What no release is blamed for by its time alone. */
+const FROM_OUTSIDE: readonly FaultKind[] = ['Network', 'Upstream', 'Surge'];
+/** Load is counted when traces are complete, so its onset seems later by this. */
+const LOAD_LAG_MS = 45_000;
+
+/** The findings that say most: the established ones if there are any, and causes before symptoms. */
+export const leading = (findings: readonly Finding[]): readonly Finding[] => {
+  const causes = findings.filter((each) => !isSymptom(each) && weightOf(each) > 0);
+  const choices = [causes.filter(isEstablished), causes, findings.filter(isEstablished)];
+  return (choices.find(({ length }) => length > 0) ?? findings).toSorted(
+    (a, b) => ORDER.indexOf(a.family) - ORDER.indexOf(b.family),
+  );
+};
+
+const ownKind = (
+  party: Party,
+  [first, ...others]: readonly Finding[],
+  { calls }: Situation,
+): FaultKind => {
+  const { kind } = FAMILIES[first?.family ?? 'failing'];
+  if (kind === 'Silent' && party.workload === null && !calls.has(party)) return 'Upstream';
+  const isOnTheWay = others.some(
+    ({ family, excessMs = 0 }) =>
+      family === 'network' && excessMs > 10 * (first?.excessMs ?? excessMs),
+  );
+  return isOnTheWay ? 'Network' : kind;
+};
+
+const mayCause = ({ kind: change }: Change, kind: FaultKind): boolean =>
+  change === 'Scaling' ? OF_LOAD.includes(kind) : !FROM_OUTSIDE.includes(kind);
+
+const onlyPod = (findings: readonly Finding[]): string | null => {
+  const pods = findings.flatMap(({ podUids }) => podUids);
+  const [found] =
+    [...Map.groupBy(pods, (uid) => uid)].find(([, { length }]) => length >= 0.9 * pods.length) ??
+    [];
+  return found ?? null;
+};
+
+const signOf = ({ at, text, traceIds }: Pick<Finding, 'at' | 'text' | 'traceIds'>): Sign => ({
+  text: `${at.name}: ${text}.`,
+  traceIds,
+});
+
+/** Leaves behind all that only the knowledge needs. */
+export const plain = ({ name, workload }: Party): Party => ({ name, workload });
+
+/** Describes a candidate. @param findings those that it would bring about directly */
+export const suspectOf = (
+  party: Party,
+  findings: readonly Finding[],
+  situation: Situation,
+): Omit<Suspect, 'probability'> => {
+  const own = findings.filter(({ at }) => at === party);
+  const first = leading(own.length > 0 ? own : findings);
+  const onsetMs = Math.min(...first.map((each) => each.onsetMs));
+  const shown = ownKind(party, first, situation);
+  const surge = situation.findings.find(
+    (each) =>
+      each.at === party &&
+      each.family === 'surge' &&
+      !each.isFiring &&
+      weightOf(each) > 0 &&
+      each.onsetMs <= onsetMs + LOAD_LAG_MS &&
+      OF_LOAD.includes(shown),
+  );
+  const kind = surge === undefined ? shown : 'Surge';
+  const change = changesBehind(first, situation.changes.get(party)).find((each) =>
+    mayCause(each, kind),
+  );
+  const isRegression =
+    own.some(({ family }) => family === 'regression') && !FROM_OUTSIDE.includes(kind);
+  const rest = findings.filter((each) => !first.includes(each) && weightOf(each) > 0);
+  const signs = [...(surge === undefined ? [] : [surge]), ...first, ...rest].map(signOf);
+  if (change !== undefined) {
+    const seconds = Math.max(0, Math.round((onsetMs - change.atMs) / 1_000));
+    signs.splice(
+      1,
+      0,
+      signOf({ at: party, text: `${change.text} ${seconds} s before`, traceIds: [] }),
+    );
+  }
+  return {
+    party: plain(party),
+    podUid: own.length > 0 ? onlyPod(first) : null,
+    kind: change?.kind ?? (isRegression ? 'Rollout' : kind),
+    signs: signs.slice(0, MAX_SIGNS),
+  };
+};

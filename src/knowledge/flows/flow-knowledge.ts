@@ -1,0 +1,196 @@
+// SPDX-License-Identifier: Apache-2.0
+/**
+ * How requests usually go, and what has changed: whole traces, log lines and a few metrics become observations of
+ * signals. It needs no policy. Until a span or a log line has come it holds nothing and does nothing.
+ */
+import type { UnixMs } from '../../domain/clock.ts';
+import type { IdentityClaim } from '../../domain/identity-claim.ts';
+import type { MetricPoint } from '../../domain/metrics.ts';
+import type { GraphNode } from '../../domain/service-graph.ts';
+import { type Batch, type LogLine, SPAN_STATUS, type SpanRows } from '../../domain/telemetry.ts';
+import { visitsOf } from '../../theory/flow/path.ts';
+import { SLOT_MS } from '../../theory/inference/shift.ts';
+import { LogPatterns } from '../logs/log-patterns.ts';
+import { placeOf } from '../logs/template.ts';
+import { Changes } from './changes.ts';
+import { observeMetric, WATCHED } from './observe-metric.ts';
+import { observeVisit } from './observe-visit.ts';
+import { type FlowSpan, idAt, type OpenTrace, OpenTraces } from './open-traces.ts';
+import { type KnownParty, type Origin, Parties, type Pods } from './parties.ts';
+import { Signals } from './signals.ts';
+
+/** By the numbers of the kinds of spans. */
+const ROLES = ['works', 'works', 'takes', 'calls', 'sends', 'takes'] as const;
+const MAX_NAME = 96;
+/** Ids in the names of spans, which would make every request an operation of its own. */
+const ID = /\b(?:[0-9a-f-]{16,}|\d+)\b/gi;
+/** Warnings and errors of one party whose text is read in one slot; beyond that a part that gets ever smaller. */
+const LINES_OF_SLOT = 100;
+/** Senders export every few seconds: over a shorter time their load would seem to jump. */
+const LOAD_MS = 2 * SLOT_MS;
+
+/** What a {@link FlowKnowledge} is made with. */
+export interface FlowOptions {
+  readonly pods: Pods;
+  readonly seed: number;
+  /** The node that the number of a peer means; `null`: none. */
+  readonly nodeOfPeer: (peer: number) => GraphNode | null;
+}
+
+/** See the top of this file. */
+export class FlowKnowledge {
+  readonly parties: Parties;
+  readonly signals = new Signals();
+  readonly logs = new LogPatterns();
+  readonly changes = new Changes();
+  readonly #options: FlowOptions;
+  readonly #open: OpenTraces;
+  /** Of the present batch. */
+  readonly #origins = new Map<IdentityClaim, Origin | null>();
+  readonly #names = new Map<number, string>();
+  /** Traces through each party, and its warnings and errors, since the last sweep. */
+  readonly #load = new Map<KnownParty, number>();
+  readonly #lines = new Map<KnownParty, number>();
+  #hasSpans = false;
+  #nowMs: UnixMs = 0;
+  #sweptMs: UnixMs = 0;
+
+  constructor(options: FlowOptions) {
+    this.#options = options;
+    this.parties = new Parties(options.pods);
+    this.#open = new OpenTraces(options.seed);
+  }
+
+  /** Times that something found no room. */
+  get overflows(): number {
+    return this.parties.overflows + this.signals.overflows + this.logs.overflows;
+  }
+
+  /** Begins a batch, and takes in all of it but its spans. */
+  ingest(batch: Batch, nowMs: UnixMs): void {
+    this.#nowMs = nowMs;
+    this.#origins.clear();
+    this.#names.clear();
+    for (const line of batch.lines ?? []) this.#takeLine(line);
+    if (this.#hasSpans) for (const point of batch.metrics ?? []) this.#takePoint(point);
+  }
+
+  /** Takes in a span of the present batch that has not come before. */
+  takeSpan(spans: SpanRows, row: number, peer: number): void {
+    const trace = this.#open.admit(spans.traceId, row, this.#nowMs);
+    if (trace === null) return;
+    const origin = this.#originOf(spans.senders[spans.sender[row] ?? 0]?.claim ?? {});
+    if (origin === null) return;
+    this.#hasSpans = true;
+    origin.party.isTraced = true;
+    trace.spans.push({
+      id: idAt(spans.spanId, 2 * row),
+      parentId: idAt(spans.parentId, 2 * row),
+      place: origin.party,
+      podUid: origin.podUid,
+      role: ROLES[spans.kind[row] ?? 0] ?? 'works',
+      name: this.#nameOf(spans, row),
+      startMs: ((spans.startHi[row] ?? 0) * 2 ** 32 + (spans.startLo[row] ?? 0)) / 1e6,
+      durationMs: Math.max(0, spans.durationNs[row] ?? 0) / 1e6,
+      isFailed: spans.status[row] === SPAN_STATUS.error,
+      peer,
+    });
+  }
+
+  /** Observes the traces that are complete, and forgets what is idle; to be called about once a second. */
+  expire(nowMs: UnixMs): void {
+    this.#nowMs = nowMs;
+    for (const trace of this.#open.close(nowMs)) this.#observe(trace);
+    const passedMs = Math.abs(nowMs - this.#sweptMs);
+    if (passedMs < LOAD_MS) return;
+    this.#sweptMs = nowMs;
+    const witness = { timeMs: nowMs, podUid: null, traceId: null };
+    for (const [party, traces] of this.#load) {
+      const operation = this.signals.operation(party, '', nowMs);
+      operation?.observe({ measure: 'load' }, (1_000 * traces) / passedMs, witness);
+    }
+    this.#load.clear();
+    this.#lines.clear();
+    for (const each of [this.parties, this.signals, this.logs]) each.expire(nowMs);
+    for (const party of this.parties.all()) {
+      if (party.workload === null) continue;
+      this.changes.count(party, this.#options.pods.podsOf(party.workload).length, nowMs);
+    }
+  }
+
+  #nameOf(spans: SpanRows, row: number): string {
+    const symbol = spans.operation[row] ?? 0;
+    const name =
+      this.#names.get(symbol) ?? spans.operationText(row).slice(0, MAX_NAME).replace(ID, '*');
+    if (symbol !== 0) this.#names.set(symbol, name);
+    return name;
+  }
+
+  #originOf(claim: IdentityClaim): Origin | null {
+    const known = this.#origins.get(claim);
+    if (known !== undefined) return known;
+    const origin = this.parties.ofClaim(claim, this.#nowMs);
+    this.#origins.set(claim, origin);
+    return origin;
+  }
+
+  #takePoint(point: MetricPoint): void {
+    const { quantity, claim } = point.series;
+    const measure = WATCHED.get(quantity);
+    const origin = measure === undefined ? null : this.#originOf(claim);
+    if (measure === undefined || origin === null) return;
+    const operation = this.signals.operation(origin.party, quantity, this.#nowMs);
+    const timeMs = Math.min(point.timeMs, this.#nowMs);
+    const witness = { timeMs, podUid: origin.podUid, traceId: null };
+    if (operation !== null) observeMetric(point, measure, operation, witness);
+  }
+
+  #takeLine(line: LogLine): void {
+    const origin = this.#originOf(line.claim);
+    if (origin === null) return;
+    const { party, podUid } = origin;
+    const { level, ids, row } = line;
+    const timeMs = Math.min(line.timeMs, this.#nowMs);
+    this.logs.hear(party, timeMs);
+    if (line.change !== undefined) this.changes.tell(party, line.change, timeMs);
+    const trace = ids === null ? null : this.#open.admit(ids.traceId, row, this.#nowMs);
+    if (trace === null && (level === 'info' || !this.#mayRead(party))) return;
+    const text = line.text();
+    if (text === '') return;
+    const traceId = ids === null ? null : Array.from(ids.traceId.subarray(4 * row, 4 * row + 4));
+    const pattern = this.logs.add(party, level, text, { timeMs, podUid, traceId });
+    const name = placeOf(text) ?? pattern?.name;
+    if (ids === null || name === undefined) return;
+    trace?.lines.push({ spanId: idAt(ids.spanId, 2 * row), name: `the log line "${name}"` });
+  }
+
+  #mayRead(party: KnownParty): boolean {
+    const count = (this.#lines.get(party) ?? 0) + 1;
+    this.#lines.set(party, count);
+    return count % Math.ceil(count / LINES_OF_SLOT) === 0;
+  }
+
+  readonly #peerOf = ({ peer, place }: FlowSpan): KnownParty | null => {
+    const node = this.#options.nodeOfPeer(peer);
+    return node === null ? null : this.parties.ofNode(node, place, this.#nowMs);
+  };
+
+  #observe(trace: OpenTrace): void {
+    const lines = Map.groupBy(trace.lines, ({ spanId }) => spanId);
+    const visited = new Set<KnownParty>();
+    for (const visit of visitsOf(trace.spans)) {
+      const { place, name, podUid, startMs, durationMs } = visit.entry;
+      visited.add(place);
+      const operation = this.signals.operation(place, name, this.#nowMs);
+      if (operation === null) continue;
+      // A sender whose clock is ahead would keep a slot open.
+      const timeMs = Math.min(startMs + durationMs, trace.touchedMs);
+      const witness = { timeMs, podUid, traceId: trace.id };
+      this.logs.hear(place, timeMs);
+      observeVisit(visit, { operation, witness, lines, peerOf: this.#peerOf });
+    }
+    for (const party of visited) {
+      this.#load.set(party, (this.#load.get(party) ?? 0) + 1 / this.#open.share);
+    }
+  }
+}

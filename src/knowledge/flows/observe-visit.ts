@@ -1,0 +1,100 @@
+// SPDX-License-Identifier: Apache-2.0
+/** What one visit tells the signals of its operation: where the time went, who failed, which steps were taken. */
+import { criticalPath } from '../../theory/flow/critical-path.ts';
+import type { Taken } from '../../theory/flow/form.ts';
+import type { Call, Visit } from '../../theory/flow/path.ts';
+import type { FlowSpan } from './open-traces.ts';
+import type { KnownParty } from './parties.ts';
+import type { Operation, Witness } from './signals.ts';
+
+/** As if a few had gone well: what fails from its first request on is a fault too. */
+const PRESUMED = { count: 3, odd: 0 };
+/** How instrumentations of pools name the wait for a connection. */
+const CONNECT = /(?:connect|getConnection|acquire)$/i;
+const LOGGED: readonly Taken[] = [{ startMs: 0, durationMs: 0, isFailed: false }];
+
+/** What a visit is observed with. */
+export interface Scene {
+  readonly operation: Operation;
+  readonly witness: Witness;
+  /** The lines that were logged in each span. */
+  readonly lines: ReadonlyMap<number, readonly { readonly name: string }[]>;
+  /** Whom a span says that it calls. */
+  readonly peerOf: (span: FlowSpan) => KnownParty | null;
+}
+
+/** Who does not answer is the one who always did. */
+const calleeOf = ({ step, inner, answer }: Call<FlowSpan>, scene: Scene): KnownParty | null => {
+  const { answerers, takeRoom } = scene.operation;
+  const key = `${inner.peer} ${step.name}`;
+  const usual = answerers.get(key);
+  if (answer === null) return usual ?? scene.peerOf(step) ?? scene.peerOf(inner);
+  if (usual === undefined) {
+    if (takeRoom()) answerers.set(key, answer.place);
+  } else answerers.set(key, usual?.name === answer.place.name ? answer.place : null);
+  return answer.place;
+};
+
+const hasFailed = ({ step, answer }: Call<FlowSpan>): boolean =>
+  step.isFailed || answer?.isFailed === true;
+
+const observeCall = (call: Call<FlowSpan>, callee: KnownParty | null, scene: Scene): void => {
+  const { operation, witness } = scene;
+  const { step, answer } = call;
+  const to = callee === null ? {} : { callee };
+  const isConnect = callee?.isDatabase === true && CONNECT.test(step.name);
+  const isLost = step.isFailed && answer === null;
+  operation.observe({ measure: 'unanswered', ...to, before: PRESUMED }, isLost, witness);
+  operation.observe({ measure: 'failedCalls', ...to, before: PRESUMED }, hasFailed(call), witness);
+  if (answer !== null && answer !== step) {
+    const gapMs = Math.max(0, step.durationMs - answer.durationMs);
+    operation.observe({ measure: 'gap', ...to }, gapMs, { ...witness, podUid: answer.podUid });
+  } else if (callee?.isDatabase) {
+    const measure = isConnect ? 'connect' : 'query';
+    operation.observe({ measure, callee, step: step.name }, step.durationMs, witness);
+    // A new statement has no past but that of the others.
+    if (!isConnect)
+      operation.observe({ measure, callee, step: 'a statement' }, step.durationMs, witness);
+  } else if (!callee?.isTraced) {
+    operation.observe({ measure: 'remote', ...to }, step.durationMs, witness);
+  }
+};
+
+/** Observes one visit. */
+export const observeVisit = ({ entry, work, calls }: Visit<FlowSpan>, scene: Scene): void => {
+  const { operation, witness, lines } = scene;
+  const { selfMs, waitsMs } = criticalPath(
+    entry,
+    calls.map(({ step }) => step),
+  );
+  const isOwnFailure = entry.isFailed && !calls.some(hasFailed);
+  operation.observe({ measure: 'latency' }, entry.durationMs, witness);
+  operation.observe({ measure: 'self' }, selfMs, witness);
+  operation.observe({ measure: 'errors', before: PRESUMED }, entry.isFailed, witness);
+  operation.observe({ measure: 'ownErrors', before: PRESUMED }, isOwnFailure, witness);
+
+  const waits = new Map<KnownParty, number>();
+  const called = calls.map((call, index) => {
+    const callee = calleeOf(call, scene);
+    observeCall(call, callee, scene);
+    if (callee === null) return call.step;
+    waits.set(callee, (waits.get(callee) ?? 0) + (waitsMs[index] ?? 0));
+    return { ...call.step, name: `${call.step.name} to ${callee.name}` };
+  });
+  for (const [callee, waitMs] of waits)
+    operation.observe({ measure: 'wait', callee }, waitMs, witness);
+
+  const steps: Map<string, readonly Taken[]> = Map.groupBy(
+    [...work, ...called],
+    ({ name }) => name,
+  );
+  for (const { id } of [entry, ...work]) {
+    for (const { name } of lines.get(id) ?? []) steps.set(name, LOGGED);
+  }
+  for (const { step, departure, isSo, before } of operation.form.compare(
+    steps,
+    operation.takeRoom,
+  )) {
+    operation.observe({ measure: departure, step, before }, isSo, witness);
+  }
+};

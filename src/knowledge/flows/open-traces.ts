@@ -1,0 +1,121 @@
+// SPDX-License-Identifier: Apache-2.0
+/**
+ * Collects spans and log lines until their trace is complete. Above a budget only a part of the traces is
+ * collected, chosen by their ids, so that each is there whole or not at all.
+ */
+import type { UnixMs } from '../../domain/clock.ts';
+import { isUnderWay, type Step } from '../../theory/flow/path.ts';
+import type { KnownParty } from './parties.ts';
+
+/** A trace is complete when nothing of it has come for two exports of an SDK; or after the longest wait. */
+const QUIET_MS = 10_000;
+const LONGEST_MS = 60_000;
+/** Spans and lines held; with the wait, about 2,000 a second. */
+export const MAX_HELD = 32_768;
+const MAX_OF_TRACE = 2_048;
+
+/** A span of a collected trace. */
+export interface FlowSpan extends Step {
+  readonly place: KnownParty;
+  readonly podUid: string | null;
+  readonly name: string;
+  readonly isFailed: boolean;
+  /** What it says of its other end, as the knowledge of traces numbers it. */
+  readonly peer: number;
+}
+
+/** What has come of one trace. */
+export interface OpenTrace {
+  /** Four words. */
+  readonly id: readonly number[];
+  readonly spans: FlowSpan[];
+  readonly lines: { readonly spanId: number; readonly name: string }[];
+  /** From 0 to 1, by its id. */
+  readonly lot: number;
+  readonly openedMs: UnixMs;
+  touchedMs: UnixMs;
+}
+
+/** Makes one number of an id of two words; 0 only of none. */
+export const idAt = (words: Uint32Array, at: number): number => {
+  const high = words[at] ?? 0;
+  return ((high ^ (high >>> 21)) & 0x1fffff) * 2 ** 32 + (words[at + 1] ?? 0);
+};
+
+const sizeOf = ({ spans, lines }: OpenTrace): number => spans.length + lines.length;
+
+const mix = (hash: number, word = 0): number => {
+  const mixed = Math.imul(hash ^ word, 0x9e3779b1);
+  return mixed ^ (mixed >>> 15);
+};
+
+/** See the top of this file. */
+export class OpenTraces {
+  readonly #seed: number;
+  readonly #open = new Map<number, OpenTrace>();
+  #held = 0;
+  #changedMs: UnixMs = 0;
+  /** The part that is collected. */
+  #collected = 1;
+  /** The part that has been collected long enough to be whole. */
+  share = 1;
+
+  constructor(seed: number) {
+    this.#seed = seed;
+  }
+
+  /** Finds or opens the trace of a row, for one more span or line. @returns `null`: it is not collected */
+  admit(ids: Uint32Array, row: number, nowMs: UnixMs): OpenTrace | null {
+    const at = 4 * row;
+    const hash = mix(mix(mix(mix(this.#seed, ids[at]), ids[at + 1]), ids[at + 2]), ids[at + 3]);
+    const lot = (hash >>> 0) / 2 ** 32;
+    while (this.#held >= MAX_HELD) this.#halve(nowMs);
+    if (lot >= this.#collected) return null;
+    const key = lot + ((ids[at + 3] ?? 0) & 0xfffff);
+    let trace = this.#open.get(key);
+    if (trace === undefined) {
+      const id = Array.from(ids.subarray(at, at + 4));
+      trace = { id, spans: [], lines: [], lot, openedMs: nowMs, touchedMs: nowMs };
+      this.#open.set(key, trace);
+    }
+    trace.touchedMs = nowMs;
+    if (sizeOf(trace) >= MAX_OF_TRACE) return null;
+    this.#held += 1;
+    return trace;
+  }
+
+  /** Takes out the traces that are complete, in the order in which they ran. */
+  close(nowMs: UnixMs): readonly OpenTrace[] {
+    if (nowMs - this.#changedMs >= 2 * QUIET_MS) {
+      this.#changedMs = nowMs;
+      this.share = this.#collected;
+      if (this.#held < MAX_HELD / 4) this.#collected = Math.min(1, 2 * this.#collected);
+    }
+    const complete = this.#takeOut(
+      ({ openedMs, touchedMs, spans }) =>
+        nowMs - openedMs >= LONGEST_MS || (nowMs - touchedMs >= QUIET_MS && !isUnderWay(spans)),
+    );
+    return complete
+      .filter((trace) => trace.lot < this.share && sizeOf(trace) < MAX_OF_TRACE)
+      .sort((a, b) => (a.spans[0]?.startMs ?? 0) - (b.spans[0]?.startMs ?? 0));
+  }
+
+  #halve(nowMs: UnixMs): void {
+    this.#changedMs = nowMs;
+    this.#collected /= 2;
+    this.share = Math.min(this.share, this.#collected);
+    this.#takeOut(({ lot }) => lot >= this.#collected);
+  }
+
+  #takeOut(isDue: (trace: OpenTrace) => boolean): OpenTrace[] {
+    const taken: OpenTrace[] = [];
+    this.#held = 0;
+    for (const [key, trace] of this.#open) {
+      if (isDue(trace)) {
+        this.#open.delete(key);
+        taken.push(trace);
+      } else this.#held += sizeOf(trace);
+    }
+    return taken;
+  }
+}

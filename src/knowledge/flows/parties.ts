@@ -1,0 +1,163 @@
+// SPDX-License-Identifier: Apache-2.0
+/**
+ * Who takes part in requests. Where the API server knows a sender's pod that is its workload, whatever its
+ * services and versions are called: a baseline outlives a rollout, and spans, logs and metrics meet.
+ */
+import type { UnixMs } from '../../domain/clock.ts';
+import type { Party } from '../../domain/disturbance.ts';
+import type { WorkloadRef } from '../../domain/entity.ts';
+import { type IdentityClaim, saidByOf } from '../../domain/identity-claim.ts';
+import type { GraphNode, Said } from '../../domain/service-graph.ts';
+import type { KnowledgeStore } from '../store.ts';
+import { FairRoom } from '../traces/fair-room.ts';
+
+const MAX_PARTIES = 2_048;
+/** Names of services by which one workload is found. */
+const MAX_NAMES = 4;
+const WORKLOAD_KINDS = ['Deployment', 'StatefulSet', 'DaemonSet', 'Rollout'];
+
+/** What nobody has spoken of for so long is forgotten. */
+export const IDLE_MS = 3_600_000;
+
+/** What the API server says of pods. */
+export type Pods = Pick<KnowledgeStore, 'podUid' | 'podsOf' | 'containersOf'>;
+
+/** One object for each party, as long as it is known. */
+export interface KnownParty extends Party, Said {
+  readonly isDatabase: boolean;
+  /** It has sent spans. */
+  isTraced: boolean;
+  seenMs: UnixMs;
+  readonly names: Set<string>;
+}
+
+/** Who sent something. */
+export interface Origin {
+  readonly party: KnownParty;
+  readonly podUid: string | null;
+}
+
+const keyOf = ({ kind, namespace, name, system, saidBy }: GraphNode): string =>
+  [kind, namespace, name, system, saidBy].join('\0');
+
+/** A sender that may speak for some namespaces only casts no suspicion on workloads of others. */
+const mayName = ({ saidBy }: Said, { namespace }: WorkloadRef): boolean =>
+  saidBy === undefined || saidBy.split(',').includes(namespace);
+
+/** Holds the parties; bounded. */
+export class Parties {
+  readonly #pods: Pods;
+  readonly #room = new FairRoom(MAX_PARTIES);
+  readonly #all = new Map<string, KnownParty>();
+  /** Workloads by the services that spoke from their pods. */
+  readonly #named = new Map<string, Set<KnownParty>>();
+  /** Times that one found no room. */
+  overflows = 0;
+
+  constructor(pods: Pods) {
+    this.#pods = pods;
+  }
+
+  /** All that are known. */
+  all(): Iterable<KnownParty> {
+    return this.#all.values();
+  }
+
+  /** Finds a workload that has taken part. */
+  ofWorkload({ uid }: WorkloadRef): KnownParty | undefined {
+    return this.#all.get(uid);
+  }
+
+  /** Finds or makes a sender. @returns `null`: it names nothing, or there is no room */
+  ofClaim(claim: IdentityClaim, nowMs: UnixMs): Origin | null {
+    const podUid = this.#pods.podUid(claim);
+    const workload = this.#workloadOf(podUid);
+    const saidBy = saidByOf(claim);
+    const said = saidBy === undefined ? {} : { saidBy };
+    const { serviceName: name = '', serviceNamespace: namespace = '' } = claim;
+    const node = { kind: 'service', namespace, name, system: '', ...said } as const;
+    if (workload === null && name === '') return null;
+    // The last spans of a pod come when it is gone.
+    const party = this.#find(node, workload ?? this.#speakerOf(node, claim.namespace), nowMs);
+    if (party === null) return null;
+    if (workload !== null && name !== '' && party.names.size < MAX_NAMES) {
+      const key = keyOf(node);
+      party.names.add(key);
+      this.#named.set(key, (this.#named.get(key) ?? new Set()).add(party));
+    }
+    return { party, podUid };
+  }
+
+  /** Finds or makes whom a caller means. @returns `null`: there is no room */
+  ofNode(node: GraphNode, caller: KnownParty, nowMs: UnixMs): KnownParty | null {
+    if (node.kind === 'overflow') return null;
+    const home = caller.workload?.namespace;
+    const found = this.#workloadNamed(node) ?? this.#speakerOf(node, home) ?? this.#speakerOf(node);
+    const workload = found !== null && mayName(caller, found) ? found : null;
+    // Every team has a database that is called `postgres`.
+    const namespace = node.kind === 'database' ? (home ?? '') : node.namespace;
+    const { saidBy } = caller;
+    return this.#find(
+      { ...node, namespace, ...(saidBy !== undefined && { saidBy }) },
+      workload,
+      nowMs,
+    );
+  }
+
+  /** Forgets the idle ones. */
+  expire(nowMs: UnixMs): void {
+    for (const [key, party] of this.#all) {
+      if (nowMs - party.seenMs < IDLE_MS) continue;
+      this.#all.delete(key);
+      this.#room.giveBack(party);
+      for (const name of party.names) {
+        const named = this.#named.get(name);
+        named?.delete(party);
+        if (named?.size === 0) this.#named.delete(name);
+      }
+    }
+  }
+
+  #workloadOf(podUid: string | null): WorkloadRef | null {
+    return podUid === null ? null : (this.#pods.containersOf(podUid)[0]?.ref.workload ?? null);
+  }
+
+  #workloadNamed({ kind, namespace, name }: GraphNode): WorkloadRef | null {
+    if (kind !== 'workload') return null;
+    const pods = WORKLOAD_KINDS.flatMap((kind) => this.#pods.podsOf({ namespace, kind, name }));
+    return this.#workloadOf(pods[0] ?? null);
+  }
+
+  /** The only workload that a service speaks from. */
+  #speakerOf(node: GraphNode, namespace?: string): WorkloadRef | null {
+    const [only, other] = [...(this.#named.get(keyOf(node)) ?? [])].filter(
+      ({ workload }) => namespace === undefined || workload?.namespace === namespace,
+    );
+    return other === undefined ? (only?.workload ?? null) : null;
+  }
+
+  #find(node: GraphNode, workload: WorkloadRef | null, nowMs: UnixMs): KnownParty | null {
+    const key = workload?.uid ?? keyOf(node);
+    const known = this.#all.get(key);
+    if (known !== undefined) {
+      known.seenMs = nowMs;
+      return known;
+    }
+    if (!this.#room.has(node)) {
+      this.overflows += 1;
+      return null;
+    }
+    this.#room.take(node);
+    const party = {
+      name: workload?.name ?? (node.name || 'an address outside'),
+      workload,
+      isDatabase: node.kind === 'database',
+      isTraced: false,
+      seenMs: nowMs,
+      names: new Set<string>(),
+      ...(node.saidBy !== undefined && { saidBy: node.saidBy }),
+    };
+    this.#all.set(key, party);
+    return party;
+  }
+}

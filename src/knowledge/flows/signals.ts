@@ -1,0 +1,241 @@
+// SPDX-License-Identifier: Apache-2.0
+/** What is watched of each party for a change, and whom it calls. Bounded; what finds no room is counted. */
+import type { UnixMs } from '../../domain/clock.ts';
+import { type Departure, Form } from '../../theory/flow/form.ts';
+import {
+  type Nature,
+  type Shift,
+  ShiftWatch,
+  SLOT_EVIDENCE,
+  type Tally,
+} from '../../theory/inference/shift.ts';
+import { FairRoom } from '../traces/fair-room.ts';
+import { IDLE_MS, type KnownParty } from './parties.ts';
+
+/** Operations, their steps and their signals: of all parties, of one, and of one operation. */
+const ROOM = { all: 32_768, ofParty: 2_048, ofOperation: 256 };
+
+const HARM: Nature = { adoptMs: 6 * 3_600_000 };
+/** Releases and customers change some things all the time, and it hurts nobody: they are usual after this time. */
+export const HABIT_MS = 900_000;
+const HABIT: Nature = { adoptMs: HABIT_MS };
+/** In ms. Less than a time slice of the scheduler or two is not a service's doing. */
+const TIME: Nature = { ...HARM, leastRise: 10 };
+const AVERAGED = { slotEvidence: 2 * SLOT_EVIDENCE };
+
+const DEPARTURES: Readonly<Record<Departure, Nature>> = {
+  missing: HABIT,
+  unexpected: HABIT,
+  repeated: HARM,
+  fanned: HARM,
+  retried: HARM,
+};
+
+const NATURES = {
+  ...DEPARTURES,
+  /** Of requests, whoever is to blame. */
+  latency: TIME,
+  errors: HARM,
+  /** The same as metrics tell it. */
+  meanLatency: { ...TIME, ...AVERAGED },
+  countedErrors: { ...HARM, ...AVERAGED },
+  /** Time without a call running; failures without a call that failed. */
+  self: TIME,
+  ownErrors: HARM,
+  /** Time of a callee on the critical path; calls to it that failed. */
+  wait: TIME,
+  failedCalls: HARM,
+  /** The caller's duration less the callee's. */
+  gap: TIME,
+  /** Calls that failed, of which the callee tells nothing. */
+  unanswered: HARM,
+  /** Duration of a call to a database, of the wait for a connection to it, and of a call to anybody else without spans. */
+  query: TIME,
+  connect: TIME,
+  remote: TIME,
+  /** Traces a second. */
+  load: { ...HARM, leastRise: 2 },
+  /** In cores, bytes, and requests that wait for a connection. */
+  cpu: { ...HABIT, ...AVERAGED, leastRise: 0.1 },
+  memory: { ...HABIT, ...AVERAGED, leastRise: 2 ** 26 },
+  pool: { ...HARM, ...AVERAGED, leastRise: 1 },
+} as const;
+
+/** What a signal measures. */
+export type Measure = keyof typeof NATURES;
+
+/** Where an observation was made. */
+export interface Witness {
+  readonly timeMs: UnixMs;
+  readonly podUid: string | null;
+  /** Four words; one array for each trace. */
+  readonly traceId: readonly number[] | null;
+}
+
+/** Tells the signals of one operation apart. */
+export interface Topic {
+  readonly measure: Measure;
+  /** The step or the statement. */
+  readonly step?: string;
+  readonly callee?: KnownParty;
+  /** What was observed before the first time that it is named. */
+  readonly before?: Tally;
+}
+
+/** A signal that has changed. */
+export interface ShiftedSignal extends Topic, Shift<Witness> {
+  readonly party: KnownParty;
+  readonly operation: string;
+  /** Signals of the party with this measure: of so many, one changes by chance so much more often. */
+  readonly among: number;
+}
+
+interface Signal {
+  readonly topic: Topic;
+  readonly watch: ShiftWatch<Witness>;
+  /** While a step is missing its absence must not be learned, or its return would be unexpected. */
+  opposite?: Signal;
+  last: Witness['traceId'];
+  wasOdd: boolean;
+}
+
+const keyOf = ({ measure, step, callee }: Topic): string =>
+  step === undefined && callee === undefined ? measure : `${measure} ${callee?.name} ${step}`;
+
+const oppose = (one: Signal, other: Signal | undefined): void => {
+  if (other === undefined) return;
+  one.opposite = other;
+  other.opposite = one;
+};
+
+/** One kind of request of one party, or one of its metrics. */
+export class Operation {
+  readonly form = new Form();
+  readonly signals = new Map<string, Signal>();
+  /** Who answered each kind of call; `null`: not always the same. */
+  readonly answerers = new Map<string, KnownParty | null>();
+  /** Takes the room of one entry; false: there is none. */
+  readonly takeRoom: () => boolean;
+  seenMs: UnixMs = 0;
+
+  constructor(takeRoom: (operation: Operation) => boolean) {
+    this.takeRoom = () => takeRoom(this);
+  }
+
+  /** Entries that it has taken room for. */
+  get size(): number {
+    return 1 + this.form.size + this.signals.size + this.answerers.size;
+  }
+
+  /** Takes in an observation. What is true or false again and again in one trace counts once. */
+  observe(topic: Topic, value: number | boolean, witness: Witness, times = 1): void {
+    const { measure, callee } = topic;
+    const key = keyOf(topic);
+    let signal = this.signals.get(key);
+    if (signal === undefined && !this.takeRoom()) return;
+    // A callee that was forgotten, or made anew, is another one.
+    if (signal === undefined || signal.topic.callee !== callee) {
+      const watch = signal?.watch ?? new ShiftWatch<Witness>(NATURES[measure], topic.before);
+      signal = { topic, watch, last: null, wasOdd: false };
+      this.signals.set(key, signal);
+      if (measure === 'unexpected')
+        oppose(signal, this.signals.get(keyOf({ ...topic, measure: 'missing' })));
+    }
+    if (signal.opposite?.watch.isShifted && !signal.watch.isShifted) return;
+    const isOdd = value === true;
+    const isSameTrace =
+      typeof value === 'boolean' && witness.traceId !== null && witness.traceId === signal.last;
+    if (isSameTrace && (signal.wasOdd || !isOdd)) return;
+    signal.last = witness.traceId;
+    signal.wasOdd = isOdd;
+    signal.watch.observe(witness.timeMs, Number(value), witness, times);
+  }
+}
+
+interface Book {
+  readonly operations: Map<string, Operation>;
+  size: number;
+}
+
+/** See the top of this file. */
+export class Signals {
+  readonly #books = new Map<KnownParty, Book>();
+  readonly #room = new FairRoom(ROOM.all);
+  /** Times that something found no room. */
+  overflows = 0;
+
+  /** Finds or makes an operation. @returns `null`: there is no room */
+  operation(party: KnownParty, name: string, nowMs: UnixMs): Operation | null {
+    const book = this.#books.get(party) ?? { operations: new Map<string, Operation>(), size: 0 };
+    let operation = book.operations.get(name);
+    if (operation === undefined) {
+      operation = new Operation(({ size }) => this.#take(party, book, size));
+      if (!operation.takeRoom()) return null;
+      book.operations.set(name, operation);
+      this.#books.set(party, book);
+    }
+    operation.seenMs = nowMs;
+    return operation;
+  }
+
+  /** Gives all that have changed, however faintly. */
+  shifted(nowMs: UnixMs): readonly ShiftedSignal[] {
+    return [...this.#books].flatMap(([party, { operations }]) => {
+      const counts = new Map<Measure, number>();
+      const found: Omit<ShiftedSignal, 'among'>[] = [];
+      for (const [operation, { signals }] of operations) {
+        for (const { topic, watch } of signals.values()) {
+          counts.set(topic.measure, (counts.get(topic.measure) ?? 0) + 1);
+          const shift = watch.shift(nowMs);
+          if (shift !== null) found.push({ ...topic, ...shift, party, operation });
+        }
+      }
+      return found.map((each) => ({ ...each, among: counts.get(each.measure) ?? 1 }));
+    });
+  }
+
+  /** Gives the callees of each party. */
+  calls(): ReadonlyMap<KnownParty, ReadonlySet<KnownParty>> {
+    const calls = new Map<KnownParty, Set<KnownParty>>();
+    for (const [party, { operations }] of this.#books) {
+      const callees = new Set<KnownParty>();
+      for (const { signals } of operations.values()) {
+        for (const { topic } of signals.values()) callees.add(topic.callee ?? party);
+      }
+      callees.delete(party);
+      calls.set(party, callees);
+    }
+    return calls;
+  }
+
+  /** Forgets idle operations. */
+  expire(nowMs: UnixMs): void {
+    for (const [party, book] of this.#books) {
+      for (const [name, { seenMs, size }] of book.operations) {
+        if (nowMs - seenMs < IDLE_MS) continue;
+        book.operations.delete(name);
+        book.size -= size;
+        for (let left = size; left > 0; left -= 1) this.#room.giveBack(party);
+      }
+      if (book.size === 0) this.#books.delete(party);
+    }
+  }
+
+  #take(party: KnownParty, book: Book, ofOperation: number): boolean {
+    if (ofOperation >= ROOM.ofOperation || book.size >= ROOM.ofParty || !this.#room.has(party)) {
+      this.overflows += 1;
+      return false;
+    }
+    this.#room.take(party);
+    book.size += 1;
+    return true;
+  }
+}
+
+/** The newest few traces among witnesses, in hex. */
+export const traceIdsOf = (witnesses: readonly Witness[]): readonly string[] => {
+  const ids = witnesses.flatMap(({ traceId }) => (traceId === null ? [] : [traceId])).slice(-3);
+  return [
+    ...new Set(ids.map((id) => id.map((word) => word.toString(16).padStart(8, '0')).join(''))),
+  ];
+};

@@ -1,0 +1,93 @@
+// SPDX-License-Identifier: Apache-2.0
+/** The path of a trace: which places it visits, what it does in each, and whom it calls from there. */
+
+/** A span. Those of one `place` share a clock; others may not. */
+export interface Step {
+  readonly id: number;
+  /** 0: a root. */
+  readonly parentId: number;
+  readonly place: unknown;
+  /** `takes`: a request or a message. `calls`: waits for an answer. `sends`: waits for none. */
+  readonly role: 'takes' | 'calls' | 'sends' | 'works';
+  readonly startMs: number;
+  readonly durationMs: number;
+}
+
+/** One wait for somebody else. */
+export interface Call<S> {
+  /** The outermost span that waits; the answer itself where the caller has none. */
+  readonly step: S;
+  /** The innermost, which knows best who is called. */
+  inner: S;
+  /** Where the callee took it; `null`: no span tells. */
+  answer: S | null;
+}
+
+/** What one place did for one request. */
+export interface Visit<S> {
+  readonly entry: S;
+  /** Spans below the entry that are no part of a call. */
+  readonly work: S[];
+  readonly calls: Call<S>[];
+}
+
+interface Position<S> {
+  readonly step: S;
+  readonly visit: Visit<S>;
+  readonly call: Call<S> | null;
+}
+
+/** Finds each span's parent. A server span may share the id of its client span, as those of Zipkin do. */
+const parentsOf = <S extends Step>(steps: readonly S[]): ((step: S) => S | undefined) => {
+  const takers = new Map<number, S>();
+  const others = new Map<number, S>();
+  for (const step of steps) (step.role === 'takes' ? takers : others).set(step.id, step);
+  return ({ id, parentId, role }) =>
+    (role === 'takes' ? others.get(id) : undefined) ?? takers.get(parentId) ?? others.get(parentId);
+};
+
+const mayBegin = ({ role, parentId }: Step): boolean => role === 'takes' || parentId === 0;
+
+/** True when a span lacks its parent in its own process: that one is still running. */
+export const isUnderWay = (steps: readonly Step[]): boolean => {
+  const ids = new Set(steps.map(({ id }) => id));
+  return steps.some((step) => !mayBegin(step) && !ids.has(step.parentId));
+};
+
+const within = <S extends Step>(step: S, visit: Visit<S>, call: Call<S> | null): Position<S> => {
+  const isCall = step.role === 'calls' || step.role === 'sends';
+  if (call !== null) {
+    if (isCall) call.inner = step;
+    return { step, visit, call };
+  }
+  const made = isCall ? { step, inner: step, answer: null } : null;
+  if (made !== null) visit.calls.push(made);
+  else if (step !== visit.entry) visit.work.push(step);
+  return { step, visit, call: made };
+};
+
+const enter = <S extends Step>(entry: S): Position<S> =>
+  within(entry, { entry, work: [], calls: [] }, null);
+
+const below = <S extends Step>({ visit, call }: Position<S>, step: S): Position<S> => {
+  const isLocal = step.place === visit.entry.place && (call === null || step.role !== 'takes');
+  if (isLocal) return within(step, visit, call);
+  if (call === null) visit.calls.push({ step, inner: step, answer: step });
+  else if (call.step.role === 'calls') call.answer ??= step;
+  return enter(step);
+};
+
+/** Cuts a trace into visits, callers first. One whose entry is missing is left out, and so are circles. O(spans). */
+export const visitsOf = <S extends Step>(steps: readonly S[]): readonly Visit<S>[] => {
+  const children = Map.groupBy(steps, parentsOf(steps));
+  const tops = children.get(undefined) ?? [];
+  const torn = new Set(tops.filter((step) => !mayBegin(step)));
+  const positions = tops.map(enter);
+  const visits: Visit<S>[] = [];
+  for (const position of positions) {
+    const { step, visit } = position;
+    if (step === visit.entry && !torn.has(step)) visits.push(visit);
+    for (const child of children.get(step) ?? []) positions.push(below(position, child));
+  }
+  return visits;
+};

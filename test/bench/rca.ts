@@ -1,0 +1,241 @@
+// SPDX-License-Identifier: Apache-2.0
+// How often the diagnosis names the cause: on simulated shops, and on public incidents if their folder is given.
+// Method and layout of the data: docs/diagnosis.md.
+import { execFileSync } from 'node:child_process';
+import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { basename, join } from 'node:path';
+import { disturbancesOf } from '../../src/analyze/diagnosis/disturbances.ts';
+import { quantile } from '../../src/theory/series/quantile.ts';
+import { benchFlags, COMMON_FLAGS } from './bench-flags.ts';
+import { type Row, tableLines, verdictLines } from './ingest/rows.ts';
+import {
+  alerted,
+  type Case,
+  cpuMs,
+  isActedOn,
+  isHarmful,
+  METHODS,
+  rankingOf,
+  withInterval,
+} from './rca/case.ts';
+import { inFolder } from './rca/files.ts';
+import { nezhaCases } from './rca/nezha.ts';
+import { petshopCases } from './rca/petshop.ts';
+import { rootCauseBenchCases } from './rca/root-cause-bench.ts';
+import { falseAlarms, type Trial, trial } from './rca/trials.ts';
+
+const flags = benchFlags({
+  ...COMMON_FLAGS,
+  data: {
+    type: 'string',
+    about: 'folder with nezha*, petshop*, rootcausebench*, as folders or .tar.xz',
+  },
+  shops: { type: 'string', about: 'simulated shops with a fault (240; quick: 48)' },
+  hours: { type: 'string', about: 'healthy hours, 24 for each shop (96; quick: 6)' },
+  first: { type: 'string', default: '1', about: 'the first seed' },
+  cases: { type: 'boolean', default: false, about: 'prints the answer to each incident' },
+});
+
+const SETS = [
+  {
+    prefix: 'nezha',
+    read: nezhaCases,
+    goals: [22 / 23, 1],
+    credit:
+      'Yu et al., FSE 2023, MIT. Published for all 45 of Train Ticket: 0.87 first, 0.98 within three',
+  },
+  {
+    prefix: 'petshop',
+    read: petshopCases,
+    goals: [],
+    credit:
+      'Hardt et al., CLeaR 2024, Amazon, CC BY 4.0. Published for all 68: 0.71 first, 0.87 within three',
+  },
+  {
+    prefix: 'rootcausebench',
+    read: rootCauseBenchCases,
+    goals: [],
+    credit:
+      'Edge Delta, Apache-2.0. Published for the commit, which we do not name: scripts 7 of 24, language models 23 or 24',
+  },
+];
+
+const refuse = (message: string): never => {
+  console.error(message);
+  process.exit(2);
+};
+
+const countOf = (flag: 'shops' | 'hours' | 'first', usual: number): number =>
+  /^\d+$/.test(flags[flag] ?? '0')
+    ? Number(flags[flag] ?? usual)
+    : refuse(`--${flag} must be a whole number`);
+
+const rows: Row[] = [];
+const sets = new Map<string, readonly Case[]>();
+const say = (what: string, value: string): void => console.log(`  ${what.padEnd(34)} ${value}`);
+const shareOf = <T>(all: readonly T[], isSo: (each: T) => boolean): string =>
+  withInterval(all.filter(isSo).length, all.length);
+
+const report = (name: string, cases: readonly (Case | Trial)[], goals: readonly number[]): void => {
+  sets.set(name, cases);
+  const answers = cases.map((each) => {
+    const beganMs = cpuMs();
+    const found = disturbancesOf(alerted(each));
+    const seconds = (each.cpuMs + cpuMs() - beganMs) / 1_000;
+    const rank = rankingOf(alerted(each)).indexOf(each.root) + 1 || Number.POSITIVE_INFINITY;
+    const isBad =
+      'wasHarmful' in each ? each.wasHarmful : found.some((one) => isHarmful(one, each));
+    return { ...each, found, seconds, rank, isBad, first: found[0]?.suspects[0] };
+  });
+  for (const { id, rank, first, isBad } of flags.cases ? answers : []) {
+    const answer =
+      first === undefined
+        ? 'nothing seen'
+        : `${first.kind} ${first.probability.toFixed(2)} ${first.signs[0]?.text}`;
+    say(id, `rank ${rank}${isBad ? ' HARMFUL' : ''}: ${answer}`);
+  }
+  for (const [index, most] of [1, 3].entries()) {
+    const hits = answers.filter(({ rank }) => rank <= most).length;
+    say(most === 1 ? 'cause first' : 'within three', withInterval(hits, cases.length));
+    rows.push({
+      id: `${name}.top${most}`,
+      value: hits / cases.length,
+      unit: 'share',
+      goal: goals[index] ?? null,
+      better: 'higher',
+    });
+  }
+  const right = answers.filter(({ rank }) => rank === 1);
+  say(
+    'first, onset not given',
+    shareOf(cases, ({ situation, root }) => rankingOf(situation)[0] === root),
+  );
+  say(
+    'nothing seen',
+    shareOf(answers, ({ first }) => first === undefined),
+  );
+  say(
+    'of the first: right kind',
+    shareOf(
+      right.filter(({ kinds }) => kinds),
+      ({ kinds, first }) => kinds!.includes(first!.kind),
+    ),
+  );
+  say(
+    'of the first: sure enough to act',
+    shareOf(right, ({ found }) => isActedOn(found[0]!)),
+  );
+  rows.push(
+    {
+      id: `${name}.harmful`,
+      value: answers.filter(({ isBad }) => isBad).length,
+      unit: 'incidents',
+      goal: 0,
+      better: 'lower',
+    },
+    {
+      id: `${name}.slowest`,
+      value: Math.max(...answers.map(({ seconds }) => seconds)),
+      unit: 'CPU s',
+      goal: 5,
+      better: 'lower',
+    },
+  );
+};
+
+const publicSets = async (data: string): Promise<void> => {
+  const scratch = mkdtempSync(join(tmpdir(), 'homeostat-rca-'));
+  process.on('exit', () => rmSync(scratch, { recursive: true, force: true }));
+  for (const path of inFolder(data)) {
+    const name = basename(path, '.tar.xz');
+    const set = SETS.find(({ prefix }) => name.startsWith(prefix));
+    if (set === undefined || sets.has(name)) continue;
+    const isUnpacked = existsSync(join(data, name));
+    if (!isUnpacked) execFileSync('tar', ['-xJf', path, '-C', scratch]);
+    const cases: Case[] = [];
+    for await (const each of set.read(join(isUnpacked ? data : scratch, name))) cases.push(each);
+    if (cases.length === 0) refuse(`${path} has no incident: docs/diagnosis.md has the layout`);
+    console.log(`\n${name} (${set.credit})`);
+    report(name, cases, set.goals);
+  }
+  if (sets.size === 0) refuse(`${data} has no set of incidents: docs/diagnosis.md has the layout`);
+};
+
+const simulated = async (first: number, count: number): Promise<void> => {
+  console.log(`\nsimulated shops, seeds ${first} to ${first + count - 1}`);
+  const trials: Trial[] = [];
+  for (let seed = first; seed < first + count; seed += 1) trials.push(await trial(seed));
+  report('shops', trials, []);
+  for (const [what, key] of [
+    ['named after', 'namedMs'],
+    ['onset off by', 'onsetErrorMs'],
+  ] as const) {
+    const times = Float64Array.from(trials.flatMap((each) => each[key] ?? []));
+    const [half, most] = [0.5, 0.9].map((part) => (quantile(times, part) / 1_000).toFixed(0));
+    say(what, `${half} s in the median, nine in ten within ${most} s`);
+  }
+  for (const [from, to] of [
+    [0, 0.5],
+    [0.5, 0.75],
+    [0.75, 0.9],
+    [0.9, 1],
+  ] as const) {
+    // Answers of one shop are much alike: its first in each range counts.
+    const claims = trials.flatMap(
+      (each) =>
+        each.claims.find(({ probability }) => probability > from && probability <= to) ?? [],
+    );
+    say(
+      `right when it says ${from} to ${to}`,
+      shareOf(claims, ({ isRight }) => isRight),
+    );
+  }
+};
+
+const healthy = async (first: number, hours: number): Promise<void> => {
+  let alarms = 0;
+  for (let day = 0; 24 * day < hours; day += 1)
+    alarms += await falseAlarms(first + day, Math.min(24, hours - 24 * day));
+  // The upper end of a Poisson count, by Wilson and Hilferty.
+  const most =
+    (alarms + 1) * (1 - 1 / (9 * (alarms + 1)) + 1.645 / (3 * Math.sqrt(alarms + 1))) ** 3;
+  console.log(
+    `\n${alarms} false alarms in ${hours} healthy hours: under ${((24 * most) / hours).toFixed(2)} a day, at 95 %`,
+  );
+  rows.push({
+    id: 'shops.false-alarms',
+    value: (24 * alarms) / hours,
+    unit: 'a day',
+    goal: 1,
+    better: 'lower',
+  });
+};
+
+const ablation = (): string[] => {
+  const all = [...sets.values()];
+  const methods = Object.entries(METHODS).map(([name, rank]) => [
+    name,
+    ...all.map((cases) => `${cases.filter((each) => rank(alerted(each))[0] === each.root).length}`),
+  ]);
+  const constant = all.map(
+    (cases) =>
+      `${Math.max(...[...Map.groupBy(cases, ({ root }) => root).values()].map(({ length }) => length))}`,
+  );
+  return tableLines(
+    ['cause first', ...sets.keys()],
+    [...methods, ['baseline: best constant answer', ...constant]],
+  );
+};
+
+const [first, shops, hours] = [
+  countOf('first', 1),
+  countOf('shops', flags.quick ? 48 : 240),
+  countOf('hours', flags.quick ? 6 : 96),
+];
+if (flags.data === undefined) console.log('No --data: the public incidents are left out.');
+else await publicSets(flags.data);
+if (shops > 0) await simulated(first, shops);
+if (hours > 0) await healthy(first, hours);
+console.log(['', ...(sets.size > 0 ? ablation() : []), '', ...verdictLines(rows)].join('\n'));
+if (flags.json !== undefined) writeFileSync(flags.json, `${JSON.stringify(rows, null, 2)}\n`);

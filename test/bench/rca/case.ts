@@ -1,0 +1,102 @@
+// SPDX-License-Identifier: Apache-2.0
+// An incident that was replayed, and how answers to it are judged. The truth never reaches the engine.
+import { disturbancesOf } from '../../../src/analyze/diagnosis/disturbances.ts';
+import { type Family, isSymptom } from '../../../src/analyze/diagnosis/finding.ts';
+import type { Situation } from '../../../src/analyze/diagnosis/situation.ts';
+import type { Disturbance, FaultKind } from '../../../src/domain/disturbance.ts';
+import { ESTABLISHED } from '../../../src/theory/inference/shift.ts';
+
+/** What the engine knew at the end of an incident, and the truth. */
+export interface Case {
+  readonly id: string;
+  readonly root: string;
+  /** The kinds that are right; missing: the data does not say. */
+  readonly kinds?: readonly FaultKind[];
+  /** A rollback of the root would help. */
+  readonly isOfRollout?: boolean;
+  readonly situation: Situation;
+  /** Where and when somebody noticed it. */
+  readonly alert?: { readonly service: string; readonly atMs: number; readonly family: Family };
+  /** Of decoding and taking in all its telemetry, history included. */
+  readonly cpuMs: number;
+}
+
+/** CPU time of this process. */
+export const cpuMs = (): number => {
+  const { user, system } = process.cpuUsage();
+  return (user + system) / 1_000;
+};
+
+/** The situation with the onset given: the alert is a symptom, like that of a detector. */
+export const alerted = ({ situation, alert }: Case): Situation => {
+  if (alert === undefined) return situation;
+  const parties = [...situation.calls.keys(), ...situation.findings.map(({ at }) => at)];
+  const symptom = {
+    at: parties.find(({ name }) => name === alert.service) ?? {
+      name: alert.service,
+      workload: null,
+    },
+    ...{ family: alert.family, onsetMs: alert.atMs, evidence: ESTABLISHED, among: 1 },
+    ...{ text: 'an alert fires', traceIds: [], podUids: [], isFiring: true },
+  };
+  return { ...situation, findings: [...situation.findings, symptom] };
+};
+
+/** Distinct names: the first suspect of each disturbance, then their rivals. */
+export const rankingOf = (situation: Situation): readonly string[] => {
+  const all = disturbancesOf(situation).map(({ suspects }) => suspects);
+  return [
+    ...new Set([...all.map(([first]) => first), ...all.flat()].map(({ party }) => party.name)),
+  ];
+};
+
+/** True when the loop may act on it. */
+export const isActedOn = ({ doubt, suspects }: Disturbance): boolean =>
+  doubt === null && suspects[0].probability >= 0.9;
+
+/** True when it would let the loop act on an innocent workload, or roll an innocent release back. */
+export const isHarmful = (
+  found: Disturbance,
+  truth: Pick<Case, 'root' | 'isOfRollout'>,
+): boolean => {
+  const [{ party, kind }] = found.suspects;
+  const isWrong = party.name !== truth.root || (kind === 'Rollout' && !truth.isOfRollout);
+  return isActedOn(found) && party.workload !== null && isWrong;
+};
+
+const strongest = (findings: Situation['findings']): readonly string[] =>
+  findings
+    .toSorted((a, b) => b.evidence - a.evidence || (b.excessMs ?? 0) - (a.excessMs ?? 0))
+    .map(({ at }) => at.name);
+
+const without =
+  (...families: readonly Family[]) =>
+  (situation: Situation) =>
+    rankingOf({
+      ...situation,
+      findings: situation.findings.filter(({ family }) => !families.includes(family)),
+    });
+
+/** The whole, the whole without each part, and a baseline. */
+export const METHODS: Readonly<Record<string, (situation: Situation) => readonly string[]>> = {
+  'all parts': rankingOf,
+  'no network: strongest own finding': ({ findings }) =>
+    strongest(findings.filter((each) => !isSymptom(each))),
+  'no critical path on links': (situation) => rankingOf({ ...situation, shifts: [] }),
+  'no self time, own errors': without('selfTime', 'ownErrors'),
+  'no signals of calls': without('network', 'silence', 'remote', 'query', 'pool'),
+  'no form': without('form', 'repetition'),
+  'no new log templates': without('logs'),
+  'no CPU, memory': without('cpu', 'memory'),
+  'no changes': (situation) => rankingOf({ ...situation, changes: new Map() }),
+  'baseline: loudest service': ({ findings }) => strongest(findings.filter(isSymptom)),
+};
+
+/** A count with Wilson's 95 % interval of its share. */
+export const withInterval = (hits: number, all: number): string => {
+  if (all === 0) return '-';
+  const z = 1.96;
+  const centre = (hits + z ** 2 / 2) / (all + z ** 2);
+  const half = (z * Math.sqrt((hits * (all - hits)) / all + z ** 2 / 4)) / (all + z ** 2);
+  return `${hits}/${all} [${Math.abs(centre - half).toFixed(2)}, ${(centre + half).toFixed(2)}]`;
+};

@@ -1,0 +1,184 @@
+// SPDX-License-Identifier: Apache-2.0
+// The product's analysis on a virtual clock: OTLP bodies go through its decoder, normaliser and engine.
+import { DETECTORS } from '../../../src/analyze/detectors/index.ts';
+import { createEngine, engineSink } from '../../../src/analyze/engine.ts';
+import type { Disturbance } from '../../../src/domain/disturbance.ts';
+import type { ContainerFacts } from '../../../src/domain/entity.ts';
+import type { SignalKind } from '../../../src/domain/telemetry.ts';
+import { Ingest } from '../../../src/monitor/otlp/ingest.ts';
+import { Normaliser } from '../../../src/monitor/otlp/semantics/normalise.ts';
+
+/** As an SDK exports. */
+export const EXPORT_MS = 5_000;
+
+/** A pod of a Deployment that has the name of its service. */
+export interface Sender {
+  readonly service: string;
+  readonly pod: string;
+}
+
+/** A span, a log record or a metric in OTLP/JSON, and when it can be sent. */
+export interface Item extends Sender {
+  readonly signal: SignalKind;
+  readonly atMs: number;
+  readonly json: object;
+}
+
+/** A time as OTLP/JSON writes it. */
+export const nano = (ms: number): string => `${Math.round(ms * 1_000)}000`;
+
+/** Attributes as OTLP/JSON writes them. */
+export const attributesOf = (all: Readonly<Record<string, string>>) =>
+  Object.entries(all).map(([key, stringValue]) => ({ key, value: { stringValue } }));
+
+/** What a span is made of. */
+export interface SpanFields {
+  readonly traceId: string;
+  readonly spanId: string;
+  readonly parentSpanId: string;
+  readonly name: string;
+  readonly kind: number;
+  readonly startMs: number;
+  readonly endMs: number;
+  readonly isFailed?: boolean;
+  readonly attributes?: Readonly<Record<string, string>>;
+}
+
+/** Makes a span. */
+export const span = ({ service, pod }: Sender, fields: SpanFields): Item => {
+  const { traceId, spanId, parentSpanId, name, kind, startMs, endMs, isFailed, attributes } =
+    fields;
+  const json = {
+    traceId,
+    spanId,
+    parentSpanId,
+    name,
+    kind,
+    startTimeUnixNano: nano(startMs),
+    endTimeUnixNano: nano(endMs),
+    status: isFailed ? { code: 2 } : undefined,
+    attributes: attributes && attributesOf(attributes),
+  };
+  return { service, pod, signal: 'traces', atMs: endMs, json };
+};
+
+/** Makes a log record. */
+export const line = (
+  sender: Sender,
+  atMs: number,
+  severityText: string,
+  text: string,
+  more: object = {},
+): Item => ({
+  ...sender,
+  signal: 'logs',
+  atMs,
+  json: { timeUnixNano: nano(atMs), severityText, body: { stringValue: text }, ...more },
+});
+
+/** Makes the event of a flag that was switched. */
+export const flagChange = (sender: Sender, atMs: number, flag: string): Item =>
+  line(sender, atMs, 'INFO', '', {
+    eventName: 'feature_flag.changed',
+    attributes: attributesOf({ 'feature_flag.key': flag }),
+  });
+
+/** Makes a point of a gauge. */
+export const gauge = (
+  sender: Sender,
+  atMs: number,
+  name: string,
+  unit: string,
+  asDouble: number,
+): Item => ({
+  ...sender,
+  signal: 'metrics',
+  atMs,
+  json: { name, unit, gauge: { dataPoints: [{ timeUnixNano: nano(atMs), asDouble }] } },
+});
+
+const KEYS = {
+  traces: ['resourceSpans', 'scopeSpans', 'spans'],
+  logs: ['resourceLogs', 'scopeLogs', 'logRecords'],
+  metrics: ['resourceMetrics', 'scopeMetrics', 'metrics'],
+} as const;
+
+const bodyOf = (signal: SignalKind, items: readonly Item[]): ArrayBuffer => {
+  const [resources, scopes, rows] = KEYS[signal];
+  const all = [...Map.groupBy(items, ({ pod }) => pod)].map(([pod, own]) => ({
+    resource: {
+      attributes: attributesOf({
+        'service.name': own[0]!.service,
+        'k8s.namespace.name': 'shop',
+        'k8s.pod.name': pod,
+      }),
+    },
+    [scopes]: [{ [rows]: own.map(({ json }) => json) }],
+  }));
+  return new TextEncoder().encode(JSON.stringify({ [resources]: all })).buffer;
+};
+
+/** One engine and its clock. */
+export class Stage {
+  readonly engine = createEngine({ detectors: DETECTORS });
+  readonly #ingest = new Ingest({
+    normaliser: new Normaliser(),
+    sink: engineSink(this.engine, { wallMs: () => this.nowMs }),
+    limitBytes: 2 ** 26,
+  });
+  /** By the export in which they go. */
+  readonly #waiting = new Map<number, Item[]>();
+  nowMs: number;
+
+  constructor(startMs: number) {
+    this.nowMs = Math.floor(startMs / EXPORT_MS) * EXPORT_MS;
+  }
+
+  /** Tells of a pod, as the API server would. */
+  pod({ service: name, pod }: Sender, facts: Partial<ContainerFacts> = {}): void {
+    const namespace = 'shop';
+    const workload = { apiVersion: 'apps/v1', kind: 'Deployment', namespace, name, uid: name };
+    const container = {
+      ref: { pod: { namespace, name: pod, uid: pod }, workload, container: 'main' },
+      ...{ templateHash: 'first', memoryLimitBytes: null, restartCount: 0, startedAtMs: 1 },
+      ...{ podCreatedAtMs: 1, podReady: true, lastTermination: null, ...facts },
+    };
+    this.engine.apply([{ kind: 'upsert', podUid: pod, containers: [container] }]);
+  }
+
+  /** Replaces a pod by one of another template. */
+  replace(old: Sender, pod: string, templateHash: string, atMs = this.nowMs): void {
+    this.pod({ ...old, pod }, { templateHash, podCreatedAtMs: atMs, startedAtMs: atMs });
+    this.engine.apply([{ kind: 'delete', podUid: old.pod }]);
+  }
+
+  /** Holds an item until its time has come. */
+  add(item: Item): void {
+    const dueMs = Math.max(this.nowMs + EXPORT_MS, Math.ceil(item.atMs / EXPORT_MS) * EXPORT_MS);
+    const items = this.#waiting.get(dueMs) ?? [];
+    items.push(item);
+    this.#waiting.set(dueMs, items);
+  }
+
+  /** Lets time pass, export by export. */
+  async until(endMs: number): Promise<void> {
+    while (this.nowMs < endMs) {
+      this.nowMs += EXPORT_MS;
+      const due = this.#waiting.get(this.nowMs) ?? [];
+      this.#waiting.delete(this.nowMs);
+      for (const [signal, items] of Map.groupBy(due, (item) => item.signal)) {
+        const job = { signal, body: bodyOf(signal, items), receivedAtMs: this.nowMs, encoding: '' };
+        const answer = await this.#ingest.accept({ ...job, contentType: 'json' });
+        if (answer.kind !== 'accepted' && answer.kind !== 'partial')
+          throw new Error(JSON.stringify(answer));
+      }
+      this.engine.expire(this.nowMs);
+      this.engine.tick(this.nowMs);
+    }
+  }
+
+  /** Asks as the loop does. */
+  disturbances(): readonly Disturbance[] {
+    return this.engine.query({ kind: 'disturbances', nowMs: this.nowMs }).disturbances;
+  }
+}

@@ -1,0 +1,76 @@
+// SPDX-License-Identifier: Apache-2.0
+// Simulated shops, asked every five seconds. Nobody tells them of an onset.
+import { type Case, cpuMs, isActedOn, isHarmful } from './case.ts';
+import { FAULTS, type Fault, placesOf, Shop } from './shop.ts';
+import { EXPORT_MS } from './stage.ts';
+
+/** One fault in one shop. */
+export interface Trial extends Case {
+  /** From the fault to the first answer that may be acted on; `null`: none came. */
+  readonly namedMs: number | null;
+  readonly onsetErrorMs: number | null;
+  readonly wasHarmful: boolean;
+  /** Each first suspect of each answer. */
+  readonly claims: readonly { readonly probability: number; readonly isRight: boolean }[];
+}
+
+/** Healthy for 90 s to 5 minutes, an innocent rollout elsewhere, then two minutes of a fault. */
+export const trial = async (seed: number): Promise<Trial> => {
+  const beganMs = cpuMs();
+  const shop = new Shop(seed);
+  const { stage } = shop;
+  const faults = Object.keys(FAULTS) as Fault[];
+  const fault = faults[seed % faults.length]!;
+  const service = shop.pick(placesOf(fault, shop));
+  await shop.run(shop.random.between(70_000, 280_000));
+  shop.rollOut(shop.pick(shop.services.filter((each) => each !== service)));
+  await shop.run(20_000);
+  const onsetMs = stage.nowMs;
+  const truth = { root: shop.inject(fault, service), isOfRollout: fault === 'rollout' };
+  const answers = [];
+  while (stage.nowMs < onsetMs + 120_000) {
+    await shop.run(EXPORT_MS);
+    for (const found of stage.disturbances()) {
+      answers.push({
+        found,
+        afterMs: stage.nowMs - onsetMs,
+        isRight: found.suspects[0].party.name === truth.root,
+      });
+    }
+  }
+  const named = answers.find(({ found, isRight }) => isRight && isActedOn(found));
+  return {
+    ...truth,
+    id: `${seed} ${fault} ${service.fault?.share} ${service.fault?.delayMs.toFixed(0)} ms`,
+    kinds: [FAULTS[fault]],
+    situation: stage.engine.situation(stage.nowMs),
+    cpuMs: cpuMs() - beganMs,
+    namedMs: named?.afterMs ?? null,
+    onsetErrorMs: named === undefined ? null : Math.abs(named.found.onsetMs - onsetMs),
+    wasHarmful: answers.some(({ found }) => isHarmful(found, truth)),
+    claims: answers.map(({ found, isRight }) => ({
+      probability: found.suspects[0].probability,
+      isRight,
+    })),
+  };
+};
+
+/** Counts how often a disturbance begins, doubted or not, in a shop that has recovered from a fault. It rolls out hourly. */
+export const falseAlarms = async (seed: number, hours: number): Promise<number> => {
+  const shop = new Shop(seed, { perSecond: 2 });
+  const service = shop.pick(shop.services);
+  await shop.run(300_000);
+  shop.inject('slow', service);
+  await shop.run(120_000);
+  service.fault = null;
+  await shop.run(180_000);
+  let [alarms, wasQuiet] = [0, true];
+  for (let passedMs = 0; passedMs < hours * 3_600_000; passedMs += EXPORT_MS) {
+    if (passedMs % 3_600_000 === 0) shop.rollOut(shop.pick(shop.services));
+    await shop.run(EXPORT_MS);
+    const isQuiet = shop.stage.disturbances().length === 0;
+    if (wasQuiet && !isQuiet) alarms += 1;
+    wasQuiet = isQuiet;
+  }
+  return alarms;
+};
