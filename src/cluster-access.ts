@@ -40,6 +40,8 @@ const TOLD_ELSEWHERE: ReadonlySet<string> = new Set([
   APPROVALS.resource,
   HOLDS.resource,
   GROUPS.resource,
+  'rollouts',
+  'rollouts/status',
   'validatingadmissionpolicies',
   'validatingadmissionpolicybindings',
 ]);
@@ -136,6 +138,8 @@ export const createClusterAccess = (options: ClusterAccessOptions): ClusterAcces
       const isOptional =
         TOLD_ELSEWHERE.has(target?.resource ?? '') ||
         !GRANTED_GROUPS.has(target?.group ?? '') ||
+        (target?.verb === 'patch' &&
+          rbac.rollback.some(({ resources }) => resources.includes(target.resource))) ||
         watches.isAbsent(target?.resource ?? '') ||
         (target?.resource === EVENTS.resource && target.group === EVENTS.group);
       if (target !== null && !isOptional) denials.answered(target, entry.status, entry.message);

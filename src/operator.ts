@@ -25,6 +25,7 @@ import { PeerDirectory } from './loop/controllers/peer-directory.ts';
 import { runTerm } from './loop/controllers/term.ts';
 import { holdBackForbidden } from './loop/hold-back.ts';
 import { Loop } from './loop/loop.ts';
+import { RequestedRights } from './loop/requested-rights.ts';
 import { createPeerKeys, type PeerKeys } from './monitor/otlp/peers/peer-keys.ts';
 import { createMailRoom, type MailRoom } from './notices/mail-room.ts';
 import { observeEvidence, observeExecution, observeLoop, tracePhases } from './observers.ts';
@@ -115,6 +116,7 @@ const createLoop = (
       log,
       tracer,
       denials: () => denials.list(),
+      rights: new RequestedRights(cluster, clock),
       detectorFailures: () => analysis.status().failures,
       ...(config.notices === '' ? {} : { mailRoom: mailRoomOf(config, log) }),
       observer: observeLoop(metrics, () => fenced.abort()),

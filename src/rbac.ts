@@ -12,6 +12,7 @@ import { GROUPS } from './api/quorum-group.ts';
 import { HOLDS } from './api/replica-hold.ts';
 import type { RbacRule } from './execute/action.ts';
 import { actions } from './execute/actions/index.ts';
+import { rollback } from './execute/actions/rollback/action.ts';
 import { admissionPlace } from './execute/approval/admission-policy.ts';
 import { APPROVALS, CLUSTER_POLICIES, INVARIANTS, WATCHED } from './loop/cluster-state.ts';
 import { EVENTS } from './loop/controllers/event-watch.ts';
@@ -314,4 +315,8 @@ export const rbac = {
   cluster: merged(cluster),
   everywhere: merged(everywhere),
   own: merged(own),
+  /** In each watched namespace, with the chart value `rbac.rollback`. */
+  rollback: merged(
+    (rollback.rbacOnRequest ?? []).map((rule) => ({ ...rule, why: 'The action rollback.' })),
+  ),
 } as const satisfies Record<string, readonly Grant[]>;

@@ -6,6 +6,7 @@
  */
 
 import type { UnixMs } from '../domain/clock.ts';
+import type { Disturbance } from '../domain/disturbance.ts';
 import type { Fact } from '../domain/fact.ts';
 import type { GroupStanding } from '../domain/group-standing.ts';
 import type {
@@ -79,7 +80,7 @@ export interface GatheredFacts {
   readonly workload: Fact<WorkloadFacts | null>;
   /** All pods of the workload, the target among them. */
   readonly peers: Fact<readonly PodFacts[]>;
-  /** All pods of all workloads that the policy targets. */
+  /** All pods of all workloads that the policy targets; for a rollback, without those that it is to cure. */
   readonly population: Fact<{ readonly total: number; readonly healthy: number }>;
   /** End of the last storm of this policy, from its status; `null`: none is remembered. */
   readonly stormEndedAtMs: Fact<UnixMs | null>;
@@ -88,6 +89,8 @@ export interface GatheredFacts {
   /** When the holds of the namespace began, as the watch has seen it. */
   readonly holds?: readonly Charge[] | undefined;
   readonly corroboration: Fact<CorroborationSeries>;
+  /** What the plan's trouble is part of by the newest diagnosis; a known `null`: of nothing. */
+  readonly disturbance: Fact<Disturbance | null>;
   readonly rivals: Fact<readonly RivalPolicy[]>;
   readonly gates: Fact<Gates>;
   /** Every state that the action passes through; the first is the present one. */

@@ -118,7 +118,7 @@ const specFields = {
       container: nameSchema.describe('The container in trouble.'),
       podCreatedAt: timeSchema.describe('When the pod was created.'),
     })
-    .describe('What is acted on.'),
+    .describe('What is acted on; of a rollback, a pod that shows the trouble of the workload.'),
   workload: workloadRefSchema.describe('The controller that owns the target.'),
   peersBefore: atomicList(uidSchema, { max: 256 }).describe(
     'Uids of the pods of the workload before the effect: none of them is the replacement.',
@@ -146,6 +146,7 @@ const specFields = {
         'Figures of the evidence as decimal text; names carry the unit.',
       ),
       observedAt: timeSchema.describe('Time of the newest sample.'),
+      since: timeSchema.optional().describe('Of a symptom of the whole workload: when it began.'),
     })
     .describe('Why.'),
   intents: atomicList(intentSchema, { max: 8 }).describe(

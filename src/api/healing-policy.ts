@@ -42,6 +42,7 @@ export type Mode = (typeof MODES)[number];
 export const isActingMode = (mode: Mode | null): boolean => mode === 'Approve' || mode === 'Auto';
 
 const APPS = 'apps/v1';
+const ARGO = 'argoproj.io/v1alpha1';
 
 const targetSchema = ruled(
   z.object({
@@ -60,7 +61,7 @@ const targetSchema = ruled(
       .min(1)
       .max(63)
       .describe(
-        'Deployment or StatefulSet; in a policy that only scales, any kind with the scale subresource.',
+        'Deployment or StatefulSet; for `rollback` also a Rollout of Argo; in a policy that only scales, any kind with the scale subresource.',
       ),
     exclude: z
       .object({
@@ -91,7 +92,7 @@ const targetSchema = ruled(
         ? selectionFields.kind.safeParse(kind).success
         : resourceName !== undefined,
     message:
-      '`kind` must be "Deployment" or "StatefulSet"; for `autoscale` name one of another kind by its `apiVersion` and `resourceName`',
+      '`kind` must be "Deployment" or "StatefulSet"; name an Argo Rollout, or for `autoscale` one of any kind, by its `apiVersion` and `resourceName`',
   },
   {
     cel: '!has(self.resourceName) || !has(self.exclude) || !(self.resourceName in self.exclude.names)',
@@ -292,7 +293,9 @@ const specSchema = (trigger: z.ZodType<PolicyTrigger>, steps: z.ZodType<PolicyAc
         .describe(
           'What to watch for; any of them suffices. `autoscale` and the actions on a quorum need none.',
         ),
-      actions: steps.describe('What to do about it; each action at most once.'),
+      actions: steps.describe(
+        'What to do about it; each action at most once. Of those that fit the cause the first is taken, and the next when that has not helped.',
+      ),
       approval: approvalSchema.optional().describe('How a person is asked, in mode Approve.'),
       windows: listBy('name', maintenanceWindowSchema, { min: 1, max: 16 })
         .optional()
@@ -340,10 +343,14 @@ const specSchema = (trigger: z.ZodType<PolicyTrigger>, steps: z.ZodType<PolicyAc
         'must have a target with `quorum` for `networkPartition` and `quorumLoss`: add `quorum: { system: etcd }`',
     },
     {
-      cel: `self.triggers.size() == 0 || self.targets.all(target, target.apiVersion == '${APPS}')`,
+      cel: `self.triggers.size() == 0 || self.targets.all(target, target.apiVersion == '${APPS}' || target.apiVersion == '${ARGO}' && target.kind == 'Rollout')`,
       holds: ({ triggers, targets }) =>
-        triggers.length === 0 || targets.every(({ apiVersion }) => apiVersion === APPS),
-      message: `must have \`apiVersion: ${APPS}\` in all \`targets\` to heal: other kinds are only scaled, by a policy without \`triggers\``,
+        triggers.length === 0 ||
+        targets.every(
+          ({ apiVersion, kind }) =>
+            apiVersion === APPS || (apiVersion === ARGO && kind === 'Rollout'),
+        ),
+      message: `must have \`apiVersion: ${APPS}\` in all \`targets\` to heal, or a Rollout of \`${ARGO}\`: other kinds are only scaled, by a policy without \`triggers\``,
     },
     {
       cel: '!has(self.windows) || self.windows.all(w, !has(w.actions) || w.actions.all(name, self.actions.exists(step, step.name == name)))',

@@ -7,6 +7,7 @@
 
 import { z } from 'zod';
 import { workloadRefSchema } from './healing-action.ts';
+import { incidentDiagnosisSchema } from './incident-diagnosis.ts';
 import { policyRefSchema } from './policy-ref.ts';
 import { groupIncidentSpecSchema, incidentQuorumSchema } from './quorum-incident.ts';
 import { atomicList, immutable, mapOf, ruled } from './rule.ts';
@@ -32,6 +33,11 @@ const finding = {
   policyRef: policyRefSchema.describe('The policy that watched.'),
   detector: z.string().max(63).describe('The detector that found it.'),
   trigger: nameSchema.describe('The trigger of the policy.'),
+  since: timeSchema
+    .optional()
+    .describe(
+      'Present: it is about a fault of the whole workload that began then, and the pod is where that showed first.',
+    ),
 };
 
 const workload = workloadRefSchema.describe('The workload in trouble.');
@@ -156,6 +162,14 @@ export const incidentStatusSchema = z.object({
     })
     .optional()
     .describe('The diagnosis.'),
+  diagnosis: incidentDiagnosisSchema
+    .optional()
+    .describe('Where the trouble comes from, and who suffers from it.'),
+  foldedInto: z
+    .string()
+    .max(320)
+    .optional()
+    .describe('Namespace and name of the Incident of which this turned out to be a symptom.'),
   /** Newest evidence: figures as decimal text, names carry the unit. */
   evidence: atomicList(
     z.object({

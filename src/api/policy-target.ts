@@ -77,11 +77,16 @@ export const rivalPolicies = (
   policyUid: string,
   workloads: readonly Targetable[],
   doesTheSame = CONCERNS.heals,
-): readonly HealingPolicy[] =>
-  policies.filter(
+): readonly HealingPolicy[] => {
+  const own = policies.find(({ metadata }) => metadata.uid === policyUid);
+  const asked = own !== undefined && doesTheSame === CONCERNS.heals ? detectorsOf(own) : null;
+  return policies.filter(
     (other) =>
       other.metadata.uid !== policyUid &&
       isActing(other) &&
       doesTheSame(other) &&
+      // One for leaks and one for bad releases work side by side.
+      (asked === null || detectorsOf(other).some((each) => asked.includes(each))) &&
       workloads.some((workload) => selectingTarget(other, workload) !== undefined),
   );
+};

@@ -24,6 +24,8 @@ export interface ApiRequest {
   /** Adds `dryRun=All`: judged and admitted by the server, never persisted. */
   readonly dryRun?: boolean;
   readonly labelSelector?: string;
+  /** For `list`: with what lists are read without otherwise, such as templates. */
+  readonly isWhole?: boolean;
 }
 
 /** What became of a request. */

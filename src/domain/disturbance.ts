@@ -67,3 +67,40 @@ export interface Disturbance {
   /** The nearest to the cause first. */
   readonly victims: readonly Victim[];
 }
+
+/** Nothing is done about a cause that is less likely than this. */
+export const SURE = 0.9;
+
+/** Tells whether its cause is certain enough to act on it, and to hold back what would be done to its victims. */
+export const isSure = ({ doubt, suspects: [first] }: Disturbance): boolean =>
+  doubt === null && first.probability >= SURE;
+
+/** Tells whether a workload is the first suspect. */
+export const isRootOf = ({ suspects: [first] }: Disturbance, workloadUid: string): boolean =>
+  first.party.workload?.uid === workloadUid;
+
+/** Onsets are estimates, each from a signal of its own. */
+const ONSET_SLACK_MS = 300_000;
+
+/**
+ * Finds the disturbance that a trouble of a workload belongs to: its own first, else one that it suffers from.
+ * What began well before a fault is no part of it.
+ */
+export const disturbanceOf = (
+  all: readonly Disturbance[],
+  workloadUid: string,
+  sinceMs: UnixMs,
+): Disturbance | null => {
+  const timely = all.filter(({ onsetMs }) => sinceMs >= onsetMs - ONSET_SLACK_MS);
+  return (
+    timely.find((each) => isRootOf(each, workloadUid)) ??
+    timely.find(({ victims }) =>
+      victims.some(({ party }) => party.workload?.uid === workloadUid),
+    ) ??
+    null
+  );
+};
+
+/** Writes a probability in whole percent; never 100, which no diagnosis is. */
+export const percentOf = ({ probability }: Suspect): number =>
+  Math.min(99, Math.floor(100 * probability));

@@ -59,3 +59,7 @@ export const subjectKey = ({ subject, symptom }: Evidence): string =>
   symptom === undefined || subject.workload === null
     ? containerKey(subject.pod.uid, subject.container)
     : subject.workload.uid;
+
+/** When the trouble began, as far as the evidence tells. */
+export const beganAtMs = ({ symptom, window }: Evidence): UnixMs =>
+  symptom?.sinceMs ?? window.fromMs;

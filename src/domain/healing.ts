@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
+
 import type { UnixMs } from './clock.ts';
+import type { Suspect } from './disturbance.ts';
 import type { ContainerRef, WorkloadRef } from './entity.ts';
 import type { Evidence } from './evidence.ts';
 import type { Selector } from './label-selector.ts';
@@ -14,6 +16,8 @@ export interface Diagnosis {
   readonly cause: string;
   readonly subject: ContainerRef;
   readonly evidence: Evidence;
+  /** Of a symptom whose cause lies in the same workload: how that has failed. */
+  readonly fault?: Pick<Suspect, 'kind' | 'podUid'>;
 }
 
 /** The step of a policy's ladder that a plan stands for. */
@@ -29,6 +33,9 @@ export interface PlanStep {
  * it, and ends no incident.
  */
 export const isStopgap = (action: string): boolean => action === 'resize';
+
+/** Tells whether an action is done to a whole workload; the pod of its plan only shows the trouble. */
+export const changesWorkload = (action: string): boolean => action === 'rollback';
 
 /** What is proposed for one target: judged by the guards, rehearsed, then recorded. */
 export interface Plan {
@@ -159,7 +166,7 @@ export interface UpdateFacts {
   readonly mode: 'Rolling' | 'OnDelete' | 'Paused';
   /** How many pods are to keep the old one: `partition` of a StatefulSet. */
   readonly partition: number;
-  /** Of a StatefulSet: the value of {@link REVISION_LABEL} on pods with the newest template. */
+  /** Hash of a template: of a StatefulSet the newest (see {@link REVISION_LABEL}), of an Argo Rollout the stable one. */
   readonly revision: string;
 }
 

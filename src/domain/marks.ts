@@ -16,6 +16,8 @@ export const FREEZE = 'homeostat.dev/freeze';
 export const PROTECTED = 'homeostat.dev/protected';
 /** Annotation of a pod, workload or namespace: `disabled` keeps us off; only `enabled` means the opposite. */
 export const HEAL = 'homeostat.dev/heal';
+/** Annotation of a workload or its template: this release is never rolled back. Any value but `false` counts. */
+export const NO_ROLLBACK = 'homeostat.dev/no-rollback';
 /** Namespace annotation: the most powerful mode that policies of this namespace may have. */
 export const MAX_MODE = 'homeostat.dev/max-mode';
 

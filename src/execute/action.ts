@@ -13,6 +13,7 @@
  * A new action is one folder below `actions/`, one test, one line in `actions/index.ts`
  * (docs/howto/add-an-action.md).
  */
+
 import type { z } from 'zod';
 import type { Objection } from '../api/gathered-facts.ts';
 import type { HealingAction, HealingActionStatus, intentSchema } from '../api/healing-action.ts';
@@ -29,6 +30,7 @@ import type {
 } from '../domain/healing.ts';
 import type { BlockReason } from '../domain/verdict.ts';
 import type { ObservedPod } from '../objects/pod-facts.ts';
+import type { Place } from './gather/reads.ts';
 
 /** One rule of a (Cluster)Role. */
 export interface RbacRule {
@@ -57,6 +59,12 @@ export interface ActFacts<Params = unknown> {
   readonly history: readonly ActionSummary[];
   /** What the policy says in the field of the action; of a record, what {@link Action.resolve} made of it. */
   readonly params: Params;
+  /** What {@link Action.reads} asked for, by the same names: an object, `null` if it is gone, or the items of a list. */
+  readonly read?: Readonly<Record<string, unknown>>;
+  /** When the trouble began; missing: that is not known. */
+  readonly sinceMs?: UnixMs;
+  /** True: nothing is done before a person has said yes. */
+  readonly needsApproval?: boolean;
   /** The record that carries it out, and by when it should have settled. */
   readonly record: { readonly name: string; readonly untilMs: UnixMs };
 }
@@ -175,6 +183,10 @@ export interface Action<Id extends string = string, Params = unknown> {
   readonly params: z.ZodType<Params>;
   /** A rule for each call that the action makes, no more: the chart's roles follow from it. */
   readonly rbac: readonly RbacRule[];
+  /** Rules that are worth so much that they are granted only to who asks for them, by the chart value `rbac.<id>`. */
+  readonly rbacOnRequest?: readonly RbacRule[];
+  /** What it needs besides the usual facts; a place without a name is listed. */
+  reads?(workload: WorkloadFacts): Readonly<Record<string, Place>>;
   readonly guards: readonly ActionGuard<Params>[];
   /**
    * Chooses among several ways, or objects to all; missing: there is one.

@@ -55,7 +55,8 @@ const unknownVerdict = (missing: string): NotPassed => ({ kind: 'Unknown', missi
 
 /** Verdicts that mean nothing while telemetry has not come back after a restart. */
 const needsTelemetry = (verdict: Verdict): boolean =>
-  verdict.kind === 'Refuse' && ['StaleData', 'NotCorroborated'].includes(verdict.reason);
+  verdict.kind === 'Refuse' &&
+  ['StaleData', 'NotCorroborated', 'NotConfident'].includes(verdict.reason);
 
 /** Says with a refusal why nothing better was tried. */
 const explained = (verdict: NotPassed, because: string | null): NotPassed =>
@@ -309,8 +310,11 @@ export class Executor {
     const { uid, container } = record.spec.target;
     const trigger = triggerOf(record);
     try {
-      const query = { kind: 'evidence', trigger, podUid: uid, container } as const;
-      return (await this.#ports.analysis.query(query)).evidence;
+      const { analysis } = this.#ports;
+      const { evidence } = await (record.spec.cause.since === undefined
+        ? analysis.query({ kind: 'evidence', trigger, podUid: uid, container })
+        : analysis.query({ kind: 'symptom', trigger, workloadUid: record.spec.workload.uid }));
+      return evidence;
     } catch {
       return null;
     }

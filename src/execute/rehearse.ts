@@ -18,7 +18,7 @@ const ACCEPTED: RehearsalAnswer = { kind: 'accepted' };
 
 /** The API server answers a failed `test` of a JSON patch as it answers a pod that is not valid, but for the text. */
 export const isFailedTest = ({ status, message }: Refused, { patchType }: ApiRequest): boolean =>
-  status === 422 && patchType === 'json' && !/^Pod ".*" is invalid: /.test(message);
+  status === 422 && patchType === 'json' && !/^\S+ ".*" is invalid: /.test(message);
 
 /** Of an object that is not there the API server says the name; this it says of a path that it does not serve. */
 const NO_SUCH_PATH = 'the server could not find the requested resource';
@@ -52,6 +52,14 @@ const refused = (reply: Refused, request: ApiRequest): RehearsalAnswer => {
   }
 };
 
+const withRemedy = (answer: RehearsalAnswer, { id, rbacOnRequest }: Action): RehearsalAnswer =>
+  answer.kind === 'denied' && rbacOnRequest !== undefined
+    ? {
+        ...answer,
+        message: `${answer.message}; the chart grants that with \`--set rbac.${id}=true\``,
+      }
+    : answer;
+
 const isBusy = (reply: ApiReply): boolean =>
   reply.kind === 'refused' && refusalCause(reply.status, reply.message) === 'busy';
 
@@ -84,7 +92,7 @@ export const rehearse = async (
     if (intent.seq === 0 && isBusy(reply)) {
       return unknown(`the answer to the dry run: ${BUSY}`);
     }
-    const said = reply.kind === 'ok' ? ACCEPTED : refused(reply, request);
+    const said = reply.kind === 'ok' ? ACCEPTED : withRemedy(refused(reply, request), action);
     if (intent.seq > 0 && !isForbidden(said)) continue;
     answer = known(said, ports.clock.wallMs(), `dryRun ${intent.path}`);
     if (said.kind !== 'accepted') return answer;

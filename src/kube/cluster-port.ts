@@ -128,6 +128,11 @@ export function createClusterPort(
   trim: Trim = (_, object) => object,
   bulkOf: (collection: Parameters<Trim>[0]) => Unread = () => ({}),
 ): ClusterPort {
+  const list = (request: PortRequest, call: ApiRequest): Promise<ApiReply> => {
+    if (request.isWhole === true) return sendList(transport, call, (object) => object);
+    const lean = { ...call, unread: { items: bulkOf(request) } };
+    return sendList(transport, lean, (object) => trim(request, object));
+  };
   return {
     send: async (request, signal) => {
       const read = isRead(request);
@@ -136,10 +141,7 @@ export function createClusterPort(
       );
       try {
         const call = { ...callOf(request, guard), signal: AbortSignal.any(signals) };
-        if (request.verb === 'list') {
-          const lean = { ...call, unread: { items: bulkOf(request) } };
-          return await sendList(transport, lean, (object) => trim(request, object));
-        }
+        if (request.verb === 'list') return await list(request, call);
         const answer = await transport.request(call);
         // Without a code in it the outcome is unknown, as after a 500.
         if (isFailure(answer.body)) return replyOf(apiErrorFromStatus(answer.body, 500), read);

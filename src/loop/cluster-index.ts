@@ -10,6 +10,7 @@ import type { QuorumGroup } from '../api/quorum-group.ts';
 import type { ReplicaHold } from '../api/replica-hold.ts';
 import type { ServiceFacts } from '../domain/entity.ts';
 import type { WorkloadFacts } from '../domain/healing.ts';
+import { typeOf } from '../domain/workload-kinds.ts';
 import { parseIncident, parseViolation } from '../objects/parse-incident.ts';
 import {
   type FaultyPolicy,
@@ -72,8 +73,11 @@ export class ClusterIndex implements ClusterState {
   readonly #holds = new Shelf<ReplicaHold>();
   readonly #namespaces = new Shelf<NamespaceFacts>();
   readonly #services = new Shelf<ServiceFacts>();
-  readonly #deployments = new Shelf<WorkloadFacts>();
-  readonly #statefulSets = new Shelf<WorkloadFacts>();
+  readonly #byKind = {
+    Deployment: new Shelf<WorkloadFacts>(),
+    StatefulSet: new Shelf<WorkloadFacts>(),
+    Rollout: new Shelf<WorkloadFacts>(),
+  };
   readonly #replicaSets = new Shelf<string>();
   readonly #pods = new Shelf<ObservedPod>();
   readonly #owned = new PodIndex();
@@ -123,6 +127,7 @@ export class ClusterIndex implements ClusterState {
     },
     deployments: (place, object) => this.#takeWorkload('Deployment', place, object),
     statefulsets: (place, object) => this.#takeWorkload('StatefulSet', place, object),
+    rollouts: (place, object) => this.#takeWorkload('Rollout', place, object),
     replicasets: ({ namespace, name }, object) => {
       const uid = object && textAt(object, 'metadata', 'uid');
       const before = this.#replicaSets.set(namespace, name, uid);
@@ -200,7 +205,7 @@ export class ClusterIndex implements ClusterState {
   }
 
   workloads(namespace: string): readonly WorkloadFacts[] {
-    return [...this.#deployments.list(namespace), ...this.#statefulSets.list(namespace)];
+    return Object.values(this.#byKind).flatMap((shelf) => shelf.list(namespace));
   }
 
   pods(namespace: string): readonly ObservedPod[] {
@@ -233,9 +238,13 @@ export class ClusterIndex implements ClusterState {
     return changes;
   }
 
-  #takeWorkload(kind: 'Deployment' | 'StatefulSet', place: Place, object: object | null): boolean {
-    const shelf = kind === 'Deployment' ? this.#deployments : this.#statefulSets;
-    const workload = object && workloadFacts(object, { apiVersion: 'apps/v1', kind });
+  #takeWorkload(
+    kind: 'Deployment' | 'StatefulSet' | 'Rollout',
+    place: Place,
+    object: object | null,
+  ): boolean {
+    const shelf = this.#byKind[kind];
+    const workload = object && workloadFacts(object, typeOf(kind));
     const before = shelf.set(place.namespace, place.name, workload);
     if (before !== undefined && before.ref.uid !== workload?.ref.uid) {
       this.#workloads.set(before.ref.uid, null);

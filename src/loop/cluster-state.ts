@@ -15,6 +15,7 @@ import { GROUPS, type QuorumGroup } from '../api/quorum-group.ts';
 import { HOLDS, type ReplicaHold } from '../api/replica-hold.ts';
 import type { ServiceFacts } from '../domain/entity.ts';
 import type { WorkloadFacts } from '../domain/healing.ts';
+import { ROLLOUTS } from '../domain/workload-kinds.ts';
 import type { FaultyPolicy } from '../objects/parse-kinds.ts';
 import type { ObservedPod } from '../objects/pod-facts.ts';
 import type { PodChanges } from './pod-index.ts';
@@ -59,6 +60,7 @@ export const OPTIONAL = [
   INVARIANTS,
   REPLICA_HOLDS,
   QUORUM_GROUPS,
+  ROLLOUTS,
 ] as const;
 
 /** The collections that are always watched, by plural resource name. */

@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
+
 import type { ContainerDecision, DecisionFilter } from '../api/container-decision.ts';
 import type { Incident } from '../api/incident.ts';
 import { policyUidOf } from '../api/policy-ref.ts';
 import { containerKey } from '../domain/entity.ts';
 import type { Evidence } from '../domain/evidence.ts';
 import { isOpen, isStopgapRecord } from '../execute/protocol/record.ts';
+import type { Causes } from './causes/causes.ts';
 import type { ClusterState } from './cluster-state.ts';
 import type { EvidenceBook } from './evidence-book.ts';
 import type { Refusals } from './refusals.ts';
@@ -32,13 +34,15 @@ export class Decisions {
   readonly #state: ClusterState;
   readonly #book: EvidenceBook;
   readonly #refusals: Refusals;
+  readonly #causes: Causes;
 
   constructor(
     state: ClusterState,
-    known: { readonly book: EvidenceBook; readonly refusals: Refusals },
+    known: { readonly book: EvidenceBook; readonly refusals: Refusals; readonly causes: Causes },
   ) {
     this.#state = state;
     this.#book = known.book;
+    this.#causes = known.causes;
     this.#refusals = known.refusals;
   }
 
@@ -80,6 +84,7 @@ export class Decisions {
       .filter((record) => isOpen(record) && !isStopgapRecord(record));
     const underWay = new Map(open.map((record) => [record.spec.incidentRef.name, record]));
     return found.map((evidence) => {
+      if (evidence.symptom !== undefined) return this.#causes.decisionOn(evidence, underWay);
       const lives = incidents.size === 0 ? [] : (incidents.get(keyOfEvidence(evidence)) ?? []);
       const { restartCount } = evidence.measures;
       const isThisLife = ({ spec }: Incident): boolean =>

@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
-import { containerKey } from '../domain/entity.ts';
-import type { Evidence } from '../domain/evidence.ts';
+
+import { type Evidence, subjectKey } from '../domain/evidence.ts';
 import { sharingParts } from '../domain/shared-parts.ts';
 
 /** What a policy watches: anything else that is said under its name is late. */
 export interface WatchedSubjects {
-  /** Keys (see `containerKey`). */
-  readonly containers: ReadonlySet<string>;
+  /** Keys of containers and workloads (see `subjectKey`). */
+  readonly subjects: ReadonlySet<string>;
   readonly triggers: ReadonlySet<string>;
 }
 
@@ -16,8 +16,6 @@ interface Page {
   readonly firing: Map<string, Evidence>;
   version: number;
 }
-
-const keyOf = ({ subject }: Evidence): string => containerKey(subject.pod.uid, subject.container);
 
 /**
  * The newest evidence of each trigger about each container. Kept on every replica, so that a new
@@ -34,7 +32,7 @@ export class EvidenceBook {
       if (!this.#isWatched(told)) continue;
       const { policyUid, trigger } = told.trigger;
       const page = this.#pages.get(policyUid) ?? { rows: new Map(), firing: new Map(), version: 0 };
-      const row = `${trigger}/${keyOf(told)}`;
+      const row = `${trigger}/${subjectKey(told)}`;
       const each = sharingParts(page.rows.get(row) ?? last, told);
       last = each;
       page.rows.set(row, each);
@@ -92,6 +90,6 @@ export class EvidenceBook {
     if (this.#watched === null) return true;
     const { policyUid, trigger } = evidence.trigger;
     const watched = this.#watched.get(policyUid);
-    return watched?.triggers.has(trigger) === true && watched.containers.has(keyOf(evidence));
+    return watched?.triggers.has(trigger) === true && watched.subjects.has(subjectKey(evidence));
   }
 }

@@ -9,7 +9,6 @@ import { actionOf, detectorOf, type HealingPolicy, type Mode } from '../api/heal
 import { policyUidOf } from '../api/policy-ref.ts';
 import type { Evidence } from '../domain/evidence.ts';
 import { type Diagnosis, isStopgap, type Plan } from '../domain/healing.ts';
-import type { Submission } from '../execute/ports.ts';
 import {
   isAwaitingApproval,
   isOpen,
@@ -25,21 +24,8 @@ import { incidentObject } from './incident-object.ts';
 import { isFinal } from './incident-status.ts';
 import type { LoopOptions, LoopPorts } from './ports.ts';
 import { type Refusals, refusalKey, stopgapKey } from './refusals.ts';
+import { Submissions } from './submissions.ts';
 import type { WatchedPolicy } from './targets.ts';
-
-/** Reasons that a person should see even when nothing else is wrong. */
-const WARNINGS: ReadonlySet<string> = new Set([
-  'Recurrence',
-  'StormActive',
-  'BreakerOpen',
-  'BudgetExhausted',
-  'RBACDenied',
-  'DryRunRefused',
-  'NotResizable',
-  'NotCorroborated',
-  'InvariantViolated',
-  'InvariantUnknown',
-]);
 
 /** Refusals that say nothing about the other pods of the workload. */
 const ABOUT_ONE_TARGET: ReadonlySet<string> = new Set([
@@ -97,7 +83,7 @@ interface Life {
 }
 
 /** The policy may have been edited since: only what it asks for now counts. */
-const isAsked = ({ spec }: HealingPolicy, { trigger, detector }: Evidence): boolean =>
+export const isAsked = ({ spec }: HealingPolicy, { trigger, detector }: Evidence): boolean =>
   spec.triggers.some((each) => each.name === trigger.trigger && detectorOf(each).type === detector);
 
 const hasStopgap = ({ spec }: HealingPolicy): boolean =>
@@ -123,6 +109,7 @@ export class Healing {
   readonly #ports: LoopPorts;
   readonly #options: LoopOptions;
   readonly #parts: HealingParts;
+  readonly #submissions: Submissions;
   readonly #controller: Controller;
   /** Policies that wait for their turn or have it, by uid, as the newest round saw them. */
   readonly #due = new Map<string, Due>();
@@ -131,6 +118,7 @@ export class Healing {
     this.#ports = ports;
     this.#options = options;
     this.#parts = parts;
+    this.#submissions = new Submissions(ports, parts);
     this.#controller = new Controller({
       name: 'healing',
       clock: ports.clock,
@@ -202,7 +190,7 @@ export class Healing {
   #lives({ policy, targets }: WatchedPolicy): readonly Life[] {
     const firing = this.#parts.book
       .firing(policy.metadata.uid)
-      .filter((evidence) => isAsked(policy, evidence));
+      .filter((evidence) => evidence.symptom === undefined && isAsked(policy, evidence));
     const uids = new Set(firing.map(({ subject }) => subject.pod.uid));
     const subjects = targets.pods.filter(({ pod }) => uids.has(pod.facts.uid));
     const pods = new Map(subjects.map(({ pod }) => [pod.facts.uid, pod.facts]));
@@ -275,7 +263,7 @@ export class Healing {
       const { uid } = plan.target.workload;
       if (takenUp.has(uid) || refusals.holdsBack(refusalKey(plan), generation, clock.monoMs()))
         continue;
-      if (await this.#submit(policy, plan, signal)) takenUp.add(uid);
+      if (await this.#submissions.submit(policy, plan, signal)) takenUp.add(uid);
     }
   }
 
@@ -299,7 +287,7 @@ export class Healing {
       const { uid } = plan.target.workload;
       if (takenUp.has(uid)) continue;
       const isItsTurn = isDue(plan) || isWaiting(plan);
-      if (isItsTurn && (await this.#submit(policy, plan, signal))) begun.add(uid);
+      if (isItsTurn && (await this.#submissions.submit(policy, plan, signal))) begun.add(uid);
       if (this.#takesUp(plan, underWay.get(plan.incident))) takenUp.add(uid);
     }
     return begun;
@@ -351,110 +339,4 @@ export class Healing {
     // AlreadyExists: it may be closed. The watch will tell before the next round.
     return false;
   }
-
-  /** Returns true when the plan has a record now. */
-  async #submit(policy: HealingPolicy, plan: Plan, signal: AbortSignal): Promise<boolean> {
-    const { execution, tracer, clock, log } = this.#ports;
-    const { namespace, name } = plan.target.pod;
-    const { evidence } = plan.diagnosis;
-    const span = tracer.start(`heal ${plan.diagnosis.cause}`, {
-      'homeostat.incident': plan.incident,
-      'homeostat.policy': `${policy.metadata.namespace}/${policy.metadata.name}`,
-      'homeostat.step': plan.step.name,
-      'k8s.namespace.name': namespace,
-      'k8s.pod.name': name,
-    });
-    span.event('trigger', {
-      'homeostat.detector': evidence.detector,
-      'homeostat.summary': evidence.summary,
-      'homeostat.samples': evidence.samples,
-    });
-    span.event('diagnosis', {
-      'homeostat.cause': plan.diagnosis.cause,
-      'homeostat.container': plan.diagnosis.subject.container,
-    });
-    const startedAtMs = clock.monoMs();
-    const submission = await span.run(() => execution.submit(plan));
-    const keys = { incident: plan.incident, entity: `${namespace}/${name}`, traceId: span.traceId };
-    log.info('plan judged', {
-      ...keys,
-      reason: submission.kind,
-      durationMs: Math.round(clock.monoMs() - startedAtMs),
-    });
-    if (submission.kind === 'recorded') {
-      this.#ports.observer?.decided?.('recorded', '');
-      this.#parts.refusals.clear(refusalKey(plan));
-      this.#parts.drives.start(submission.record, signal, span);
-      this.#tellRecurrence(plan, submission.record);
-      return true;
-    }
-    const reason = this.#notActed(policy, plan, submission);
-    span.end({ ok: submission.kind === 'observed', message: `${submission.kind} ${reason}` });
-    return false;
-  }
-
-  /** Tells a person early, and once for each line of replacements: restarts gain time and cure nothing. */
-  #tellRecurrence({ target, step }: Plan, { spec }: HealingAction): void {
-    if (spec.lineageGeneration !== 2) return;
-    const { namespace, ...workload } = target.workload;
-    this.#ports.events.emit({
-      type: 'Warning',
-      reason: 'Recurring',
-      action: step.action,
-      note: `container ${target.container} came back with ${spec.cause.type} after its ${step.action}: the cause is in the program, and each ${step.action} only gains time`,
-      regarding: { namespace, ...workload },
-    });
-  }
-
-  /** Returns the reason. */
-  #notActed(
-    policy: HealingPolicy,
-    plan: Plan,
-    submission: Exclude<Submission, { kind: 'recorded' }>,
-  ): string {
-    const { clock, observer, log } = this.#ports;
-    const { wait, ...refusal } = refusalOf(submission);
-    observer?.decided?.(submission.kind, refusal.reason);
-    const isNew = this.#parts.refusals.note(
-      refusalKey(plan),
-      { ...refusal, policyGeneration: policy.metadata.generation },
-      wait,
-      clock.monoMs(),
-    );
-    if (!isNew) return refusal.reason;
-    const { pod } = plan.target;
-    log.info('plan not carried out', {
-      incident: plan.incident,
-      entity: `${pod.namespace}/${pod.name}`,
-      reason: refusal.reason,
-      detail: refusal.message,
-    });
-    this.#ports.events.emit({
-      type: WARNINGS.has(refusal.reason) ? 'Warning' : 'Normal',
-      reason: refusal.reason,
-      action: plan.step.action,
-      note: refusal.message.slice(0, 1024),
-      regarding: { apiVersion: 'v1', kind: 'Pod', ...pod },
-    });
-    return refusal.reason;
-  }
 }
-
-/** Says why a submission led to no record, and how long to wait. */
-export const refusalOf = (submission: Exclude<Submission, { kind: 'recorded' }>) => {
-  const wait = { retryAfterMs: null, againInMs: null };
-  switch (submission.kind) {
-    case 'observed':
-      return { reason: 'Observed', message: 'mode Observe: nothing is done', wait };
-    case 'inDoubt':
-      return { reason: 'FactMissing', message: submission.message, wait };
-    case 'refused': {
-      const { verdict, retryAfterMs } = submission;
-      if (verdict.kind === 'Unknown') {
-        return { reason: 'FactMissing', message: verdict.missing, wait: { ...wait, retryAfterMs } };
-      }
-      const { reason, message, againInMs = null } = verdict;
-      return { reason, message, wait: { retryAfterMs, againInMs } };
-    }
-  }
-};

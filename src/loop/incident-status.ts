@@ -148,7 +148,8 @@ export const measuresText = (measures: Readonly<Record<string, number>>): Record
       .map(([name, value]) => [name, String(value)]),
   );
 
-const evidenceRow = (evidence: Evidence) => ({
+/** Evidence as an Incident holds it. */
+export const evidenceRow = (evidence: Evidence) => ({
   quantity: evidence.quantity,
   classification: evidence.classification,
   observedAt: timeText(evidence.newestSampleMs),

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 import type { HealingAction } from '../api/healing-action.ts';
-import type { Incident } from '../api/incident.ts';
+import type { Incident, IncidentStatus } from '../api/incident.ts';
 import type { Decisions } from './decisions.ts';
 import { incidentStatus, isFinal } from './incident-status.ts';
 import type { LoopPorts } from './ports.ts';
@@ -13,7 +13,7 @@ export interface IncidentParts {
   readonly refusals: Refusals;
 }
 
-/** Keeps the status of every open incident true. */
+/** Keeps the status of every open incident of a container true. */
 export const reconcileIncidents = async (
   ports: LoopPorts,
   parts: IncidentParts,
@@ -24,7 +24,7 @@ export const reconcileIncidents = async (
   const records = new Map<string, Records>();
   for (const incident of incidents) {
     if (signal.aborted) return;
-    if (isFinal(incident.status)) continue;
+    if (isFinal(incident.status) || incident.spec.since !== undefined) continue;
     const { namespace } = incident.metadata;
     const actions = records.get(namespace) ?? recordsOf(ports, namespace);
     records.set(namespace, actions);
@@ -43,8 +43,8 @@ const reconcile = async (
   parts: IncidentParts & { readonly actions: Records },
   incident: Incident,
 ): Promise<void> => {
-  const { cluster, clock, events, log, state } = ports;
-  const { name, namespace } = incident.metadata;
+  const { clock, state } = ports;
+  const { name } = incident.metadata;
   const { subject } = incident.spec;
   const status = incidentStatus({
     incident,
@@ -57,6 +57,16 @@ const reconcile = async (
     subjectGone: state.pod(subject.pod.uid) === undefined,
     nowMs: clock.wallMs(),
   });
+  await writeIncident(ports, incident, status);
+};
+
+/** Writes a status if it is another, and tells when state or reason are. */
+export const writeIncident = async (
+  { cluster, events, log }: LoopPorts,
+  incident: Incident,
+  status: IncidentStatus,
+): Promise<void> => {
+  const { name, namespace } = incident.metadata;
   if (incident.status !== undefined && isSameStatus(incident.status, status)) return;
   const reply = await writeStatus(cluster, 'incidents', incident, status);
   if (reply.kind !== 'ok') return;

@@ -14,6 +14,7 @@ import { CONCERNS } from '../api/policy-target.ts';
 import type { GroupLookup } from '../domain/group-standing.ts';
 import { tellApprovers } from './approvals.ts';
 import { Bindings } from './bindings.ts';
+import { Causes } from './causes/causes.ts';
 import { Decisions } from './decisions.ts';
 import { Drives } from './drives.ts';
 import { EvidenceBook } from './evidence-book.ts';
@@ -51,6 +52,7 @@ export class Loop {
   readonly #decisions: Decisions;
   readonly #drives: Drives;
   readonly #healing: Healing;
+  readonly #causes: Causes;
   readonly #scaling: Scaling;
   readonly #groups: Groups;
   readonly #policies: PolicyStatuses;
@@ -73,7 +75,8 @@ export class Loop {
     this.#ports = ports;
     this.#drives = new Drives(ports);
     const parts = { book: this.#book, refusals: this.#refusals, drives: this.#drives };
-    this.#decisions = new Decisions(ports.state, parts);
+    this.#causes = new Causes(ports, options, parts);
+    this.#decisions = new Decisions(ports.state, { ...parts, causes: this.#causes });
     this.#healing = new Healing(ports, options, parts);
     this.#scaling = new Scaling(ports, options);
     this.#coverage = new CoveragePoll(ports);
@@ -136,6 +139,7 @@ export class Loop {
   async idle(): Promise<void> {
     await this.#round;
     await this.#healing.idle();
+    await this.#causes.idle();
     await this.#scaling.idle();
     await this.#groups.idle();
     await this.#chores;
@@ -180,7 +184,10 @@ export class Loop {
         watched.map(({ policy, targets }) => [
           policy.metadata.uid,
           {
-            containers: new Set(targets.containers),
+            subjects: new Set([
+              ...targets.containers,
+              ...targets.workloads.map(({ ref }) => ref.uid),
+            ]),
             triggers: new Set(policy.spec.triggers.map(({ name }) => name)),
           },
         ]),
@@ -215,6 +222,7 @@ export class Loop {
     const records = this.#ports.state.actions();
     this.#drives.retain(new Set(records.map(({ metadata }) => metadata.uid)));
     for (const record of records) this.#drives.start(record, signal);
+    this.#causes.round(watched, signal);
     this.#scaling.round(watched, signal);
     await this.#healing.round(watched, signal);
     this.#notices.round(signal);

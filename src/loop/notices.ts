@@ -9,7 +9,7 @@ import type { News, Told } from '../api/incident.ts';
 import { API_VERSION, GROUP, VERSION } from '../api/scalars.ts';
 import type { MonoMs, UnixMs } from '../domain/clock.ts';
 import { approvalCommand } from '../execute/protocol/approval.ts';
-import { actionIdOf } from '../execute/protocol/record.ts';
+import { actedOn, actionIdOf } from '../execute/protocol/record.ts';
 import { formats } from '../notices/formats/index.ts';
 import type { MailRoom } from '../notices/mail-room.ts';
 import type { Format, Notice, PostReply, Question } from '../notices/notice.ts';
@@ -123,7 +123,7 @@ const questionOf = (record: Problem['waiting'][number]): Question => {
   ];
   return {
     action: name,
-    what: `${actionIdOf(record)} of pod ${record.spec.target.name}`,
+    what: `${actionIdOf(record)} of ${actedOn(record).kind} ${actedOn(record).name}`,
     until: record.status?.approval?.deadline ?? '',
     approve: commandsFor('Approve'),
     reject: commandsFor('Reject'),
@@ -138,7 +138,7 @@ const noticeOf = ({ problem, course, news }: Task, cluster: string): Notice => {
   const { kind, name } = spec.subject.workload;
   const { reason = '', message = '', cause } = status;
   const pods = findings.flatMap((each) =>
-    'pod' in each.spec.subject ? [each.spec.subject.pod.name] : (each.status.quorum?.about ?? []),
+    !('since' in each.spec) && 'pod' in each.spec.subject ? [each.spec.subject.pod.name] : (each.status.quorum?.about ?? []),
   );
   return {
     ...{ id: problem.id, news, cluster, isBack, namespace: metadata.namespace },
@@ -150,6 +150,7 @@ const noticeOf = ({ problem, course, news }: Task, cluster: string): Notice => {
     // The same to the end: receivers know a problem by it.
     cause: 'policyRef' in spec ? spec.detector : 'InvariantViolated',
     summary: cause?.summary ?? '',
+    ...(status.diagnosis && { diagnosis: status.diagnosis }),
     // The message of a question is the command, which stands below.
     doing: news === 'Asked' ? '' : [reason, message].filter((text) => text !== '').join(': '),
     pods: [...new Set(pods)],

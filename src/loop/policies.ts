@@ -173,7 +173,7 @@ export class PolicyStatuses {
   /** Computes the status, and writes it if that is due and the policy is an object of the namespace. */
   async #reconcile(watched: WatchedPolicy): Promise<Omit<Looked, 'from'>> {
     const { policy } = watched;
-    const status = this.#statusOf(watched);
+    const status = this.#statusOf(watched, (await this.#ports.rights?.missingFor(policy)) ?? []);
     if (policy.cluster === undefined) return { untilMs: await this.#writer.write(policy, status) };
     const { namespace } = policy.metadata;
     const overridden = this.#ports.state.workloads(namespace).flatMap((workload) => {
@@ -234,7 +234,7 @@ export class PolicyStatuses {
     await writeStatus(this.#ports.cluster, policyResource({ metadata }), { metadata }, status);
   }
 
-  #statusOf({ policy, targets }: WatchedPolicy): HealingPolicyStatus {
+  #statusOf({ policy, targets }: WatchedPolicy, missing: readonly string[]): HealingPolicyStatus {
     const { state, clock, denials } = this.#ports;
     const records = state.actions(policy.metadata.namespace);
     const { total, healthy } = population(
@@ -267,7 +267,7 @@ export class PolicyStatuses {
         .of(policy, targets.workloads)
         .filter(({ spec }) => spec.priority >= policy.spec.priority)
         .map(({ metadata }) => metadata.name),
-      denials: denials(),
+      denials: [...denials(), ...missing],
       telemetry: coverageStatus(
         targets.workloads.map(({ ref }) => ref),
         this.#coverage.newest,

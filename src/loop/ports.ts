@@ -24,6 +24,7 @@ import type { MailRoom } from '../notices/mail-room.ts';
 import type { ObservedPod } from '../objects/pod-facts.ts';
 import type { Strategy } from '../plan/strategy.ts';
 import type { ClusterState } from './cluster-state.ts';
+import type { RequestedRights } from './requested-rights.ts';
 
 /** The executing side, as the loop uses it. */
 export interface Execution {
@@ -77,6 +78,8 @@ export interface LoopPorts {
   readonly tracer: DecisionTracer;
   /** Calls that the API server refused with 403 of late, as sentences. */
   readonly denials: () => readonly string[];
+  /** Missing: a world without rights. */
+  readonly rights?: RequestedRights;
   /** Triggers whose detector cannot be bound or throws, with the reason. */
   readonly detectorFailures?: () => readonly {
     readonly trigger: TriggerRef;

@@ -75,7 +75,10 @@ export const problemsOf = (
   incidents: readonly (Incident | Violation)[],
   actions: readonly HealingAction[],
 ): readonly Problem[] => {
-  const known = incidents.filter((each): each is Finding => each.status !== undefined);
+  const known = incidents
+    .filter((each): each is Finding => each.status !== undefined)
+    // Its cause is told instead; but who has heard of it hears of its end.
+    .filter(({ status }) => status.foldedInto === undefined || status.notices !== undefined);
   const waiting = Map.groupBy(
     actions.filter(isAwaitingApproval),
     ({ spec }) => spec.incidentRef.name,

@@ -5,7 +5,9 @@
  *
  * A format is pure. Whatever comes from users (names, messages, sentences of detectors) must stay text in it.
  */
+
 import type { News } from '../api/incident.ts';
+import type { IncidentDiagnosis } from '../api/incident-diagnosis.ts';
 import type { UnixMs } from '../domain/clock.ts';
 
 /** An action that waits for a person. */
@@ -33,6 +35,8 @@ export interface Notice {
   readonly cause: string;
   /** What was seen. */
   readonly summary: string;
+  /** Where it comes from, and who suffers. */
+  readonly diagnosis?: IncidentDiagnosis;
   /** What is done about it, or stands against that. */
   readonly doing: string;
   readonly pods: readonly string[];

@@ -13,20 +13,25 @@ const HEADINGS: Readonly<Record<News, string>> = {
 export const titleOf = ({ news, cluster, cause, workload, namespace }: Notice): string =>
   `${cluster === '' ? '' : `[${cluster}] `}${HEADINGS[news]}${cause} in ${workload.kind} ${namespace}/${workload.name}`;
 
+const diagnosisLines = ({ diagnosis, news, incidents, namespace }: Notice): readonly string[] => {
+  if (diagnosis === undefined || news === 'Resolved') return [];
+  const victims = diagnosis.chain.map(({ name }) => name).join(', ');
+  return [
+    victims && `Suffering from it: ${victims}.`,
+    diagnosis.advice,
+    `More: kubectl homeostat explain incident/${incidents.at(-1)} -n ${namespace}`,
+  ];
+};
+
 /** Says what was seen, what is done, and about which pods; the commands are left to the format. */
-export const linesOf = ({
-  news,
-  summary,
-  doing,
-  pods,
-  foundBy,
-  isBack,
-}: Notice): readonly string[] => {
+export const linesOf = (notice: Notice): readonly string[] => {
+  const { news, summary, doing, pods, foundBy, isBack } = notice;
   const named = pods.slice(0, 5).join(', ');
   const more = pods.length > 5 ? ` and ${pods.length - 5} more` : '';
   return [
     summary,
     doing,
+    ...diagnosisLines(notice),
     isBack && news === 'Found'
       ? 'It came back, so its cause is still there. You hear of it again when it has stayed away for 12 hours, or when you are needed.'
       : '',

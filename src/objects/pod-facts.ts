@@ -139,7 +139,10 @@ export const podFacts = (raw: unknown): PodFacts | null => {
     nodeName: nodeName === '' ? null : nodeName,
     isStatic: Object.hasOwn(annotations, MIRROR),
     containers: containers(raw),
-    templateHash: textAt(labels, 'pod-template-hash') || textAt(labels, 'controller-revision-hash'),
+    templateHash:
+      textAt(labels, 'pod-template-hash') ||
+      textAt(labels, 'controller-revision-hash') ||
+      textAt(labels, 'rollouts-pod-template-hash'),
     controller: controllerOf(raw),
     claims: listAt(raw, 'spec', 'volumes')
       .map((volume) => textAt(volume, 'persistentVolumeClaim', 'claimName'))
@@ -234,12 +237,12 @@ const updateFacts = (raw: unknown): UpdateFacts => {
   return {
     mode: isPaused ? 'Paused' : isOnDelete ? 'OnDelete' : 'Rolling',
     partition: countAt(raw, 0, 'spec', 'updateStrategy', 'rollingUpdate', 'partition'),
-    revision: textAt(raw, 'status', 'updateRevision'),
+    revision: textAt(raw, 'status', 'updateRevision') || textAt(raw, 'status', 'stableRS'),
   };
 };
 
 /**
- * Reads a raw Deployment or StatefulSet; `null` when it has no identity.
+ * Reads a raw Deployment, StatefulSet or Argo Rollout; `null` when it has no identity.
  * @param type `apiVersion` and `kind`, which items of a list do not carry
  */
 export const workloadFacts = (
@@ -258,7 +261,13 @@ export const workloadFacts = (
     updatedReplicas: countAt(raw, 0, 'status', 'updatedReplicas'),
     update: updateFacts(raw),
     generation: countAt(raw, 0, 'metadata', 'generation'),
-    observedGeneration: countAt(raw, 0, 'status', 'observedGeneration'),
+    // Argo Rollouts writes it as text.
+    observedGeneration: countAt(
+      raw,
+      Number(textAt(raw, 'status', 'observedGeneration')) || 0,
+      'status',
+      'observedGeneration',
+    ),
     labels: textsAt(raw, 'metadata', 'labels'),
     podLabels: textsAt(raw, 'spec', 'selector', 'matchLabels'),
     annotations: textsAt(raw, 'metadata', 'annotations'),

@@ -48,7 +48,8 @@ const managersOf = (raw: unknown, field: string): readonly unknown[] =>
     (each) => at(each, 'fieldsV1', 'f:spec', `f:${field}`) !== undefined,
   );
 
-const gitToolOf = (raw: unknown, field: string): string | null => {
+/** Names the tool that sets a field of `spec` from Git; `null`: none does. */
+export const gitToolOf = (raw: unknown, field: string): string | null => {
   const applied = noteOf(raw, 'kubectl.kubernetes.io/last-applied-configuration');
   const isApplied = at(applied, 'spec', field) !== undefined;
   const isTracked = textAt(raw, 'metadata', 'annotations', 'argocd.argoproj.io/tracking-id') !== '';

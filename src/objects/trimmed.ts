@@ -180,6 +180,7 @@ const BULK: Readonly<Record<string, Unread>> = {
   'apps/deployments': OWNER,
   'apps/replicasets': OWNER,
   'apps/statefulsets': OWNER,
+  'argoproj.io/rollouts': OWNER,
   // Their managed fields tell whether Git owns the minimum.
   'autoscaling/horizontalpodautoscalers': {},
   'keda.sh/scaledobjects': {},
@@ -196,6 +197,7 @@ const TRIMMERS: Readonly<Record<string, (raw: object) => Fields>> = {
   'apps/deployments': trimmedOwner,
   'apps/replicasets': trimmedOwner,
   'apps/statefulsets': trimmedOwner,
+  'argoproj.io/rollouts': trimmedOwner,
 };
 
 /** Drops what nobody reads of an object of this collection; of others nothing is dropped. */

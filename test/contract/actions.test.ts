@@ -182,11 +182,12 @@ describe.each((actions as readonly Action[]).map((action) => [action.id, action]
       expect(safetyViolations(shop)).toEqual([]);
       expect(livenessViolations(shop)).toEqual([]);
       const calls = shop.server.audit.map(({ request }) => request);
-      const granted = [...rbac.watched, ...rbac.cluster];
+      const granted = [...rbac.watched, ...rbac.cluster, ...rbac.rollback];
+      const named = [...action.rbac, ...(action.rbacOnRequest ?? [])];
       expect(calls.filter((call) => !granted.some((rule) => covers(rule, call)))).toEqual([]);
       const writes = calls.filter((call) => isWrite(call) && call.group !== 'homeostat.dev');
       expect(writes.length).toBeGreaterThan(0);
-      expect(writes.filter((call) => !action.rbac.some((rule) => covers(rule, call)))).toEqual([]);
+      expect(writes.filter((call) => !named.some((rule) => covers(rule, call)))).toEqual([]);
     });
   },
 );

@@ -103,6 +103,8 @@ export class Shop {
       replicas: 3,
       memoryLimitBytes: LIMIT_BYTES,
       memoryBytes: ({ uid, ageMs }) => this.#memory(uid, ageMs),
+      // What is rolled back is a release that never gets Ready.
+      ...(this.action.id === 'rollback' && { readyDelayMs: Number.POSITIVE_INFINITY }),
       ...options.workload,
     });
     this.server.onChange(({ resource, object }) => {
@@ -116,6 +118,7 @@ export class Shop {
       installAdmission(this.server);
       approveAll(this.server, this.clock);
     }
+    if (this.action.id === 'rollback') this.web.rollOut();
     const [target] = this.web.pods();
     if (target === undefined) throw new Error('the workload has no pod');
     this.target = target;
@@ -177,6 +180,7 @@ export class Shop {
   /** The analysis side: knows the memory of every pod, and calls the first one leaking. */
   readonly analysis: Pick<Analysis, 'query'> = {
     query: answerBy({
+      disturbances: ({ kind }) => ({ kind, disturbances: [] }),
       evidence: ({ kind, podUid }) => {
         const isThere = this.#memoryAt(podUid, this.clock.wallMs()) !== null;
         const isTarget = podUid === this.target.metadata.uid;

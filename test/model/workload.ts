@@ -86,6 +86,8 @@ export class ModelWorkload {
       this.#makePod(this.#newest, this.#nextName(ordinal), 0);
     this.#writeStatus();
     server.onChange(({ type, group, resource, object }) => {
+      if (object.metadata.uid === this.uid)
+        this.#follow(object.spec.template?.spec.containers[0].image);
       if (group !== '' || resource !== 'pods' || !this.#belongs(object)) return;
       for (const set of this.#sets) void this.#fill(set, type === 'DELETED' ? object : null);
       this.#writeStatus();
@@ -116,6 +118,18 @@ export class ModelWorkload {
     this.#addSet(hash);
     void this.#fill(this.#newest, null);
     this.#writeStatus();
+  }
+
+  /** Fills the ReplicaSet of a former template again when that is written back. */
+  #follow(image: string | undefined): void {
+    const set = this.#sets.slice(1).find(({ hash }) => image === `shop:${hash}`);
+    if (set === undefined) return;
+    set.replicas = this.#replicas;
+    this.#sets = [set, ...this.#sets.filter((each) => each !== set)];
+    void this.#clock.sleep(100).then(() => {
+      for (const each of this.#sets) void this.#fill(each, null);
+      this.#writeStatus();
+    });
   }
 
   /** Stops or resumes the making of replacements. */
@@ -201,10 +215,15 @@ export class ModelWorkload {
       return;
     }
     const revision = String(this.#sets.length + 1);
+    const template = {
+      metadata: { labels: { app: name } },
+      spec: { containers: [{ name: CONTAINER, image: `shop:${hash}` }] },
+    };
     const replicaSet = this.#server.put(
       { group: 'apps', resource: 'replicasets' },
       {
         apiVersion: 'apps/v1',
+        spec: { template },
         kind: 'ReplicaSet',
         metadata: {
           ...{ name: `${name}-${hash}`, namespace, ownerReferences: [owner] },
@@ -213,7 +232,8 @@ export class ModelWorkload {
         },
       },
     );
-    this.#server.update(this.#kind(), { namespace, name }, ({ metadata }) => {
+    this.#server.update(this.#kind(), { namespace, name }, ({ metadata, spec }) => {
+      spec.template = template;
       metadata.annotations = { ...metadata.annotations, [REVISION]: revision };
       if (revision !== '1') metadata.generation += 1;
     });

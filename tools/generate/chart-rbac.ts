@@ -32,6 +32,7 @@ export const chartRbac: Generator = {
       ['cluster-rules.yaml', rulesYaml(rbac.cluster)],
       ['everywhere-rules.yaml', rulesYaml(rbac.everywhere)],
       ['own-namespace-rules.yaml', rulesYaml(rbac.own)],
+      ['rollback-rules.yaml', rulesYaml(rbac.rollback)],
       ['watched-rules.yaml', rulesYaml(rbac.watched)],
     ]),
 };

@@ -21,7 +21,7 @@ const section = (action: Action): string =>
     'Rights on the target that it needs:',
     table(
       ['API group', 'Resources', 'Verbs'],
-      action.rbac.map((rule) => [
+      [...action.rbac, ...(action.rbacOnRequest ?? [])].map((rule) => [
         rule.apiGroups.map((group) => code(group === '' ? 'core' : group)).join(', '),
         rule.resources.map(code).join(', '),
         rule.verbs.map(code).join(', '),

@@ -33,8 +33,10 @@ const STATE_MEANING: Readonly<Record<IncidentState, string>> = {
 };
 
 const OUTCOME_MEANING: Readonly<Record<(typeof OUTCOME_REASONS)[number], string>> = {
-  Effective: 'the replacement stayed Ready, with the memory left that its predecessor began with',
-  Ineffective: 'the replacement has clearly less memory left than its predecessor began with',
+  Effective:
+    'the replacement stayed Ready, with the memory left that its predecessor began with; of a symptom: it is over',
+  Ineffective:
+    'the replacement has clearly less memory left than its predecessor began with; of a symptom: it goes on',
   OOMKilled: 'the replacement was killed for memory',
   PDBBlocked:
     'a PodDisruptionBudget did not allow the eviction until `timeout`, or two of them select the pod',
@@ -58,7 +60,12 @@ const BLOCK_MEANING: Readonly<Record<BlockReason, string>> = {
   TargetChanged: 'the pod, its container or the policy is no longer what the evidence speaks of',
   SignalCleared: 'what was to be healed went away while a person was asked',
   StaleData: 'the newest sample is too old, or from the future',
-  NotCorroborated: 'metrics.k8s.io does not show the same growth',
+  NotCorroborated:
+    'nothing but telemetry shows it: metrics.k8s.io has not the same growth, or no rollout came before',
+  Inhibited: 'the workload suffers from a fault elsewhere, which the message names',
+  NotConfident: 'the cause is not certain enough, or is not one that this action cures',
+  NoWayBack: 'there is no former template that it is safe to return to',
+  OwnedByGit: 'Argo CD or Flux would put the template back: revert it in Git',
   StormActive: 'many pods of the targets are unhealthy, or were a moment ago',
   MinHealthy: 'too few replicas would stay ready',
   BreakerOpen: 'recent actions of this policy did not help',

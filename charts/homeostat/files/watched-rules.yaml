@@ -11,7 +11,7 @@
 - apiGroups: [""]
   resources: [pods]
   verbs: [get, list, watch, patch]
-# The action restart.
+# The action restart. The action rollback.
 - apiGroups: [""]
   resources: [pods/eviction]
   verbs: [create]
@@ -23,6 +23,10 @@
 - apiGroups: [""]
   resources: [services]
   verbs: [get, list, watch]
+# The action rollback.
+- apiGroups: [apps]
+  resources: [controllerrevisions]
+  verbs: [list]
 # What InvariantSpecs are bound to; read only for these.
 - apiGroups: [apps]
   resources: [daemonsets]
@@ -35,7 +39,7 @@
 - apiGroups: [apps]
   resources: [deployments/scale]
   verbs: [patch]
-# The loop watches them. Read live before each decision. The action restart.
+# The loop watches them. Read live before each decision. The action restart. The action rollback.
 - apiGroups: [apps]
   resources: [replicasets]
   verbs: [get, list, watch]
@@ -47,6 +51,10 @@
 - apiGroups: [apps]
   resources: [statefulsets/scale]
   verbs: [patch]
+# The action rollback.
+- apiGroups: [argoproj.io]
+  resources: [rollouts]
+  verbs: [get, list, watch]
 # The action autoscale raises their minimum. What InvariantSpecs are bound to; read only for these.
 - apiGroups: [autoscaling]
   resources: [horizontalpodautoscalers]

@@ -10,6 +10,9 @@ metadata:
   labels: {{- $labels | nindent 4 }}
 rules:
   {{- .Files.Get "files/watched-rules.yaml" | trim | nindent 2 }}
+  {{- if .Values.rbac.rollback }}
+  {{- .Files.Get "files/rollback-rules.yaml" | trim | nindent 2 }}
+  {{- end }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole

@@ -5,6 +5,7 @@ import { approve } from './approve.ts';
 import { backtest } from './backtest.ts';
 import { completion } from './completion.ts';
 import { doctor } from './doctor.ts';
+import { explain } from './explain.ts';
 import { manifests } from './manifests.ts';
 import { pause } from './pause.ts';
 import { quorum } from './quorum.ts';
@@ -19,6 +20,7 @@ import { why } from './why.ts';
 /** Every subcommand, in the order of the help. */
 export const commands: readonly Subcommand[] = [
   why,
+  explain,
   status,
   quorum,
   approve,

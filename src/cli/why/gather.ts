@@ -56,6 +56,13 @@ const podNames = (type: ResourceType, name: string): RegExp => {
 
 const WORKLOADS: ReadonlySet<string> = new Set(['Deployment', 'StatefulSet', 'DaemonSet']);
 
+/** An Incident is about a workload, or names it as a victim. */
+const concerns = (incident: KubeObject, { metadata }: KubeObject): boolean =>
+  textAt(incident, 'spec', 'subject', 'workload', 'name') === metadata.name ||
+  listAt(incident, 'status', 'diagnosis', 'chain').some(
+    (each) => textAt(each, 'workloadUid') === metadata.uid,
+  );
+
 /** Who holds Homeostat back here, or everywhere. Whoever may not read a namespace reads it in the Incidents. */
 const pausesOf = async (cluster: Cluster, operator: string): Promise<readonly string[]> => {
   const found = await Promise.all(
@@ -91,7 +98,7 @@ export const gatherWhy = async (
       read(KINDS.scaledObjects),
       read(KINDS.verticalAutoscalers),
       read(KINDS.actions),
-      read(KINDS.incidents, { fieldSelector: `spec.subject.workload.name=${name}` }),
+      read(KINDS.incidents).then((all) => all.filter((each) => concerns(each, workload))),
       read(KINDS.events, { fieldSelector: TELLING_EVENTS }),
     ]);
   const aims = (field: string, kindByDefault: string) => (scaler: KubeObject) =>

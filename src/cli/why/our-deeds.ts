@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** What Homeostat did, asks or refuses, from the records that stand in the cluster for a week. */
-import { isStopgap } from '../../domain/healing.ts';
+import { changesWorkload, isStopgap } from '../../domain/healing.ts';
 import type { KubeObject } from '../../kube/resource.ts';
 import { at, listAt, textAt, timeAt } from '../../objects/raw-json.ts';
 import type { Deed, WhyFacts } from './deed.ts';
@@ -57,8 +57,10 @@ const asks = (record: KubeObject, what: string): Told => {
   };
 };
 
-const deedOf = (record: KubeObject): Deed => {
-  const what = `${actionOf(record)} of ${textAt(record, 'spec', 'target', 'name')}`;
+/** Tells what became of one record. */
+export const deedOf = (record: KubeObject): Deed => {
+  const action = actionOf(record);
+  const what = `${action} of ${textAt(record, 'spec', changesWorkload(action) ? 'workload' : 'target', 'name')}`;
   const isWaiting = textAt(record, 'status', 'phase') === 'AwaitingApproval';
   return {
     atMs:
@@ -88,7 +90,13 @@ const fromIncident = (incident: KubeObject, stopgaps: ReadonlySet<unknown>): rea
   const isAnswered = answers.some((name) => !stopgaps.has(name));
   if (state === 'Resolved' || (isAnswered && state !== 'Escalated')) return [];
   const message = textAt(incident, 'status', 'message');
-  const pod = textAt(incident, 'spec', 'subject', 'pod', 'name');
+  const pod = textAt(
+    incident,
+    'spec',
+    'subject',
+    at(incident, 'spec', 'since') === undefined ? 'pod' : 'workload',
+    'name',
+  );
   const cause = textAt(incident, 'status', 'cause', 'summary').replace(/^\S+: /, '');
   const omits = answers.length === 0 ? 'does nothing about' : 'does not replace';
   const sees = seenIn(incident);
@@ -110,10 +118,31 @@ const fromIncident = (incident: KubeObject, stopgaps: ReadonlySet<unknown>): rea
   ];
 };
 
+const asVictim = (incident: KubeObject, { metadata }: KubeObject): readonly Deed[] | null => {
+  const diagnosis = at(incident, 'status', 'diagnosis');
+  const row = listAt(diagnosis, 'chain').find(
+    (each) => textAt(each, 'workloadUid') === metadata.uid,
+  );
+  if (row === undefined) return null;
+  return [
+    {
+      atMs: timeAt(diagnosis, 'since') ?? 0,
+      who: WHO,
+      did: `leaves it alone as a victim: ${textAt(row, 'suffers')}`,
+      because: textAt(incident, 'status', 'cause', 'summary'),
+      mark: 'bad',
+      see: `incident/${incident.metadata.name}`,
+    },
+  ];
+};
+
 /** Tells what Homeostat did and would not do. */
-export const ourDeeds = ({ actions, incidents }: WhyFacts): readonly Deed[] => {
+export const ourDeeds = ({ actions, incidents, workload }: WhyFacts): readonly Deed[] => {
   const stopgaps = new Set(
     actions.filter((each) => isStopgap(actionOf(each))).map(({ metadata }) => metadata.name),
   );
-  return [...actions.map(deedOf), ...incidents.flatMap((each) => fromIncident(each, stopgaps))];
+  return [
+    ...actions.map(deedOf),
+    ...incidents.flatMap((each) => asVictim(each, workload) ?? fromIncident(each, stopgaps)),
+  ];
 };

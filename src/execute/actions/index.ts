@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
+
 import type { Action } from '../action.ts';
 import { resize } from './resize/action.ts';
 import { restart } from './restart/action.ts';
+import { rollback } from './rollback/action.ts';
 
 /** Every action, sorted by id. */
-export const actions = [resize, restart] as const satisfies readonly Action[];
+export const actions = [resize, restart, rollback] as const satisfies readonly Action[];

@@ -1,12 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
+
 import type { GatheredFacts } from '../../api/gathered-facts.ts';
 import type { HealingAction } from '../../api/healing-action.ts';
 import { actionOf, type HealingPolicy } from '../../api/healing-policy.ts';
 import { durationMs } from '../../domain/duration.ts';
+import { beganAtMs } from '../../domain/evidence.ts';
 import { type Fact, known, unknown } from '../../domain/fact.ts';
 import type { Plan, Surroundings } from '../../domain/healing.ts';
 import type { ActFacts, Action } from '../action.ts';
 import { attemptFor, recordKeyOf, recordName, summarise } from '../protocol/record.ts';
+import { bothFacts, type ReadPorts, readList, readObject } from './reads.ts';
 
 /** What is gathered for. */
 export interface Question {
@@ -50,6 +53,27 @@ const recordOf = (
   };
 };
 
+/** Adds what only this action wants read. */
+export const withOwnReads = async (
+  ports: ReadPorts,
+  action: Action | undefined,
+  asked: Fact<ActFacts>,
+): Promise<Fact<ActFacts>> => {
+  if (asked.kind === 'unknown' || action?.reads === undefined) return asked;
+  let all: Fact<ActFacts> = asked;
+  for (const [name, place] of Object.entries(action.reads(asked.value.workload))) {
+    const answer: Fact<unknown> = await (place.name === undefined ? readList : readObject)(
+      ports,
+      place,
+    );
+    all = bothFacts(all, answer, (facts, value) => ({
+      ...facts,
+      read: { ...facts.read, [name]: value },
+    }));
+  }
+  return all;
+};
+
 /** What the action is computed from; unknown as long as anything of it is. */
 export const gatherActFacts = (question: Question, read: Read): Fact<ActFacts> => {
   const { policy, target, workload, peers, records, surroundings, nowMs } = read;
@@ -73,6 +97,8 @@ export const gatherActFacts = (question: Question, read: Read): Fact<ActFacts> =
       ...{ nowMs, surroundings, params: params.value },
       ...{ target: target.value, workload: workload.value, peers: peers.value },
       ...{ rawTarget: read.rawTarget, container: question.plan.target.container },
+      sinceMs: beganAtMs(question.plan.diagnosis.evidence),
+      needsApproval: question.plan.needsApproval === true,
       history: records.value.filter(({ spec }) => spec.workload.uid === ref.uid).map(summarise),
       record: recordOf(question, policy.value, { records: records.value, nowMs }),
     },

@@ -40,6 +40,7 @@ export const gatherCorroboration = async (
 ): Promise<Fact<CorroborationSeries>> => {
   if (peers.kind === 'unknown') return peers;
   const { evidence } = plan.diagnosis;
+  if (evidence.symptom !== undefined) return unknown('metrics.k8s.io tells of memory only');
   const { uid } = plan.target.pod;
   const { container } = plan.target;
   const nowMs = ports.clock.wallMs();

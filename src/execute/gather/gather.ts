@@ -9,16 +9,22 @@ import type { HealingPolicy } from '../../api/healing-policy.ts';
 import { rivalPolicies } from '../../api/policy-target.ts';
 import type { WorkloadRef } from '../../domain/entity.ts';
 import { type Fact, known, unknown } from '../../domain/fact.ts';
-import type { Plan, RivalPolicy, WorkloadFacts } from '../../domain/healing.ts';
+import {
+  changesWorkload,
+  type Plan,
+  type RivalPolicy,
+  type WorkloadFacts,
+} from '../../domain/healing.ts';
 import { parseHealingPolicy } from '../../objects/parse-kinds.ts';
 import { observedPod } from '../../objects/pod-facts.ts';
 import { textsAt } from '../../objects/raw-json.ts';
 import type { ActFacts } from '../action.ts';
 import type { ExecutionOptions, ExecutionPorts } from '../ports.ts';
 import { RECORDS, summarise } from '../protocol/record.ts';
-import { gatherActFacts, type Question } from './act-facts.ts';
+import { gatherActFacts, type Question, withOwnReads } from './act-facts.ts';
 import { gatherClusterPolicies, planPolicyAmong } from './cluster-policies.ts';
 import { gatherCorroboration } from './corroboration.ts';
+import { gatherDisturbance } from './disturbance.ts';
 import { gatherGates } from './gates.ts';
 import { type Intention, intend, intendAs } from './intention.ts';
 import { type OwnedFacts, population } from './population.ts';
@@ -133,12 +139,26 @@ const gatherSelected = async (
   return bothFacts(owned, seen, (own, all) => [...own, ...all]);
 };
 
+/** A bad release takes its own pods down, and those of its callers: that is no storm to wait for the end of. */
+const isToBeCured = (
+  { step, target }: Plan,
+  disturbance: GatheredFacts['disturbance'],
+  { ref }: WorkloadFacts,
+): boolean => {
+  if (!changesWorkload(step.action) || disturbance.kind === 'unknown') return false;
+  const victims = disturbance.value?.victims ?? [];
+  return (
+    ref.uid === target.workload.uid || victims.some(({ party }) => party.workload?.uid === ref.uid)
+  );
+};
+
 /** Counts the replicas of everything that the policy selects, which mostly is one workload. */
 const gatherPopulation = async (
   ports: ExecutionPorts,
   plan: Plan,
   reads: {
     readonly policy: Fact<HealingPolicy>;
+    readonly disturbance: GatheredFacts['disturbance'];
     readonly records: Fact<readonly HealingAction[]>;
     readonly owned: Fact<readonly OwnedFacts[]>;
   },
@@ -151,7 +171,11 @@ const gatherPopulation = async (
   const pods = await gatherSelected(ports, plan.target.workload, reading);
   const disturbed = bothFacts(selected, records, (all, known) => ({ all, known }));
   return bothFacts(pods, disturbed, (each, { all, known: recorded }) =>
-    population(all, each, recorded),
+    population(
+      all.filter((one) => !isToBeCured(plan, reads.disturbance, one)),
+      each,
+      recorded,
+    ),
   );
 };
 
@@ -192,16 +216,9 @@ const stormEnd = (policy: HealingPolicy, nowMs: number): number | null => {
   return storm?.since === undefined ? null : nowMs;
 };
 
-/**
- * Reads everything that the guards may look at. Never rejects; `nowMs` is taken after the last read,
- * so that no fact looks younger than it is.
- */
-export const gather = async (
-  question: Question,
-  ports: ExecutionPorts,
-  options: ExecutionOptions,
-): Promise<Gathered> => {
-  const { plan, recordName, action } = question;
+/** Reads side by side what does not hang on each other. */
+const readAll = async (plan: Plan, ports: ExecutionPorts, options: ExecutionOptions) => {
+  const disturbanceRead = gatherDisturbance(ports, plan);
   const { namespace } = plan.target.pod;
   const namespaceRead = gatherNamespace(ports, namespace);
   // Policies of a namespace and those of the cluster never compete: the former win.
@@ -231,8 +248,14 @@ export const gather = async (
     namespaceRead,
     targetRead,
     ownedRead,
-    Promise.all([policyRead, recordsRead, ownedRead]).then(([policyFact, recordsFact, ownedFact]) =>
-      gatherPopulation(ports, plan, { policy: policyFact, records: recordsFact, owned: ownedFact }),
+    Promise.all([policyRead, recordsRead, ownedRead, disturbanceRead]).then(
+      ([policyFact, recordsFact, ownedFact, disturbance]) =>
+        gatherPopulation(ports, plan, {
+          disturbance,
+          policy: policyFact,
+          records: recordsFact,
+          owned: ownedFact,
+        }),
     ),
     recordsRead,
     targetRead.then((read) => gatherRivals(policiesRead, plan, read.workload)),
@@ -251,10 +274,28 @@ export const gather = async (
     ),
   ]);
   const peers = mapFact(owned, (all) => all.map(({ facts }) => facts));
-  const corroboration = await gatherCorroboration(plan, peers, ports);
+  return {
+    ...{ policy, target, rawTarget, workload, peers, records, surroundings },
+    ...{ namespace: namespaceFacts, population: counted, rivals, gates, operatorMarks },
+    corroboration: await gatherCorroboration(plan, peers, ports),
+    disturbance: await disturbanceRead,
+  };
+};
+
+/**
+ * Reads everything that the guards may look at. Never rejects; `nowMs` is taken after the reads,
+ * so that no fact looks younger than it is.
+ */
+export const gather = async (
+  question: Question,
+  ports: ExecutionPorts,
+  options: ExecutionOptions,
+): Promise<Gathered> => {
+  const { plan, recordName, action } = question;
+  const { rawTarget, surroundings, records, ...read } = await readAll(plan, ports, options);
   const nowMs = ports.clock.wallMs();
-  const read = { policy, target, rawTarget, workload, peers, records, surroundings, nowMs };
-  const asked = gatherActFacts(question, read);
+  const usual = gatherActFacts(question, { ...read, rawTarget, surroundings, records, nowMs });
+  const asked = await withOwnReads(ports, action, usual);
   // A record says in which way it is done; nobody chooses again.
   const choose = question.params === undefined ? intend : intendAs;
   const intention = choose(action, asked);
@@ -262,22 +303,13 @@ export const gather = async (
     nowMs,
     plan,
     recordName,
-    policy,
+    ...read,
     operatorNamespace: options.operatorNamespace,
-    operatorMarks,
     operatorMaxMode: options.operatorMaxMode,
     leadership: known({ mayWrite: ports.leadership.mayWrite() }, nowMs, 'lease'),
-    namespace: namespaceFacts,
-    target,
-    workload,
-    peers,
-    population: counted,
-    stormEndedAtMs: mapFact(policy, (value) => stormEnd(value, nowMs)),
+    stormEndedAtMs: mapFact(read.policy, (value) => stormEnd(value, nowMs)),
     records: mapFact(records, (all) => all.map(summarise)),
-    holds: ports.holds?.(namespace),
-    corroboration,
-    rivals,
-    gates,
+    holds: ports.holds?.(plan.target.pod.namespace),
     predicted: intention.predicted,
     objection: intention.objection,
   };

@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Live reads of pods, their owners and workloads. */
+
 import type { HealingPolicy, PolicyTarget } from '../../api/healing-policy.ts';
 import { selectingTarget } from '../../api/policy-target.ts';
 import type { WorkloadRef } from '../../domain/entity.ts';
-import type { Fact } from '../../domain/fact.ts';
+import { type Fact, known } from '../../domain/fact.ts';
 import type { WorkloadFacts } from '../../domain/healing.ts';
+import { collectionOf, isHealable, typeOf } from '../../domain/workload-kinds.ts';
 import { observedPods, replicaSetOwners, workloadUidOf } from '../../objects/ownership.ts';
 import { controllerOf, type ObservedPod, workloadFacts } from '../../objects/pod-facts.ts';
 import { textAt, textsAt } from '../../objects/raw-json.ts';
@@ -14,11 +16,6 @@ import { bothFacts, mapFact, type Place, type ReadPorts, readList, readObject } 
 
 const APPS = { group: 'apps', version: 'v1' } as const;
 const REPLICA_SET = 'ReplicaSet';
-/** Plural names of the kinds that a policy may target. */
-const RESOURCES: Readonly<Record<string, string>> = {
-  Deployment: 'deployments',
-  StatefulSet: 'statefulsets',
-};
 
 type Labels = Readonly<Record<string, string>>;
 
@@ -60,15 +57,12 @@ export const readWorkload = async (
   ports: ReadPorts,
   ref: Pick<WorkloadRef, 'kind' | 'namespace' | 'name'>,
 ): Promise<Fact<WorkloadFacts | null>> => {
-  const resource = RESOURCES[ref.kind];
-  if (resource === undefined) {
-    return { kind: 'known', value: null, observedAtMs: ports.clock.wallMs(), source: ref.kind };
-  }
-  const place = { ...APPS, resource, namespace: ref.namespace, name: ref.name };
+  if (!isHealable(ref.kind)) return known(null, ports.clock.wallMs(), ref.kind);
+  const place = { ...collectionOf(ref.kind), namespace: ref.namespace, name: ref.name };
   const fact = await readObject(ports, place);
   if (fact.kind === 'unknown') return fact;
   if (fact.value === null) return { ...fact, value: null };
-  const facts = workloadFacts(fact.value, { apiVersion: 'apps/v1', kind: ref.kind });
+  const facts = workloadFacts(fact.value, typeOf(ref.kind));
   return facts === null
     ? { kind: 'unknown', missing: `${fact.source}: the object has no identity` }
     : { ...fact, value: facts };
@@ -84,9 +78,9 @@ const readCandidates = async (
     const fact = await readWorkload(ports, { kind, namespace, name: resourceName });
     return mapFact(fact, (workload) => (workload === null ? [] : [workload]));
   }
-  const place = { ...APPS, resource: RESOURCES[kind] ?? '', namespace };
+  const place = { ...collectionOf(kind), namespace };
   const fact = await readList(ports, { ...place, ...labelled(selector?.matchLabels ?? {}) });
-  const type = { apiVersion: 'apps/v1', kind };
+  const type = typeOf(kind);
   return mapFact(fact, (items) =>
     items.map((item) => workloadFacts(item, type)).filter((each) => each !== null),
   );

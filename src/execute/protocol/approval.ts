@@ -11,7 +11,7 @@ import { durationMs } from '../../domain/duration.ts';
 import type { BlockReason, Verdict } from '../../domain/verdict.ts';
 import type { Said } from '../approval/verdict-of-person.ts';
 import { block } from './effect.ts';
-import { actionIdOf } from './record.ts';
+import { actedOn, actionIdOf } from './record.ts';
 import {
   finish,
   iso,
@@ -68,7 +68,7 @@ export const approvalCommand = (
 };
 
 const question = (record: HealingAction): string =>
-  `to approve ${actionIdOf(record)} of ${record.spec.target.name} until ${deadlineOf(record)}: ${approvalCommand(record)}`;
+  `to approve ${actionIdOf(record)} of ${actedOn(record).name} until ${deadlineOf(record)}: ${approvalCommand(record)}`;
 
 const leftMs = (state: ProtocolState, now: Now): number =>
   timeoutMs(state.record) - since(state, state.record.metadata.creationTimestamp, now);

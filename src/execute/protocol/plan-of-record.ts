@@ -28,6 +28,9 @@ const rememberedEvidence = (record: HealingAction): Evidence => {
     detector: cause.type,
     trigger: triggerOf(record),
     subject: subjectOf(record),
+    ...(cause.since !== undefined && {
+      symptom: { sinceMs: Date.parse(cause.since), traceIds: [] },
+    }),
     classification: 'remembered',
     firing: false,
     quantity: cause.quantity,

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Builds the write-ahead record of an action, and reads records back as the limits see them. */
+
 import type { GatheredFacts } from '../../api/gathered-facts.ts';
 import {
   type HealingAction,
@@ -18,9 +19,11 @@ import { policyRefOf, policyUidOf } from '../../api/policy-ref.ts';
 import { API_VERSION } from '../../api/scalars.ts';
 import type { ApiRequest } from '../../domain/cluster.ts';
 import { durationText } from '../../domain/duration.ts';
+import { beganAtMs } from '../../domain/evidence.ts';
 import { hashName } from '../../domain/hash-name.ts';
 import {
   type ActionSummary,
+  changesWorkload,
   isDisruptive,
   isStopgap,
   modeOfPlan,
@@ -90,6 +93,12 @@ export const fenceEpochOf = (record: HealingAction): number =>
 
 /** API name of a record's action, which this version may not have. */
 export const actionIdOf = ({ spec }: HealingAction): string => Object.keys(spec.action)[0] ?? '';
+
+/** What a record acts on, for people. */
+export const actedOn = (record: HealingAction): { readonly kind: string; readonly name: string } =>
+  changesWorkload(actionIdOf(record))
+    ? record.spec.workload
+    : { kind: 'pod', name: record.spec.target.name };
 
 /** Tells whether a record only gains time for another; see {@link isStopgap}. */
 export const isStopgapRecord = (record: HealingAction): boolean => isStopgap(actionIdOf(record));
@@ -293,6 +302,7 @@ const specOf = (parts: RecordParts): HealingActionSpec | null => {
       quantity: evidence.quantity,
       measures: measureTexts(evidence.measures),
       observedAt: iso(evidence.newestSampleMs),
+      ...(evidence.symptom !== undefined && { since: iso(beganAtMs(evidence)) }),
     },
     intents: [...action.intents(actFacts)],
     ...undoOf(action, actFacts),

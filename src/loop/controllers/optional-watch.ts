@@ -76,7 +76,9 @@ export class OptionalWatch {
       }
       const isMissing = status === 403 || status === 404;
       if (isMissing && !this.#isSettled) {
-        log.warn(`${type.kind} has no effect`, { reason: reasonOf(type, status) });
+        // Most clusters lack the kinds of other projects, and miss nothing.
+        if (status === 403 || type.group === 'homeostat.dev')
+          log.warn(`${type.kind} has no effect`, { reason: reasonOf(type, status) });
         this.#settle();
       }
       await clock.sleep(isMissing ? AGAIN_MS : UNCLEAR_MS, signal);

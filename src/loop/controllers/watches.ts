@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /** The reflectors of everything that the loop watches, and what the loop reads of them. */
+
 import type { Clock } from '../../domain/clock.ts';
+import { ROLLOUTS } from '../../domain/workload-kinds.ts';
 import type { Neighbours } from '../../execute/ports.ts';
 import type { Log } from '../../instrumentation/log.ts';
 import { hasResource } from '../../kube/discovery.ts';
@@ -70,7 +72,7 @@ export class Watches {
     this.#clusterPolicies = options.namespaces.length > 0 ? null : this.#optional(CLUSTER_POLICIES);
     this.#approvals = places.map((namespace) => this.#optional(APPROVALS, namespace));
     this.#records = places.flatMap((namespace) =>
-      [REPLICA_HOLDS, QUORUM_GROUPS].map((type) => this.#optional(type, namespace)),
+      [REPLICA_HOLDS, QUORUM_GROUPS, ROLLOUTS].map((type) => this.#optional(type, namespace)),
     );
     this.#invariants = places.map((namespace) => this.#optional(INVARIANTS, namespace));
   }

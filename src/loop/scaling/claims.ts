@@ -32,7 +32,9 @@ const claimsOfOne = ({ policy, targets }: WatchedPolicy): readonly Lone[] => {
       : [{ target: { apiVersion, kind, namespace, name }, watched: null }],
   );
   return [
-    ...targets.workloads.map((watched) => ({ target: watched.ref, watched })),
+    ...targets.workloads
+      .filter(({ ref }) => ref.apiVersion === 'apps/v1')
+      .map((watched) => ({ target: watched.ref, watched })),
     ...foreign,
   ].map((each) => {
     const { kind, name } = each.target;

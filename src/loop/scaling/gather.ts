@@ -46,21 +46,27 @@ const troubledOf = ({
   new Map(
     [...state.incidents(), ...state.violations()]
       .filter(({ status }) => status !== undefined && status.closedAt === undefined)
-      .map(
-        ({
-          metadata: { namespace, name },
-          spec: {
-            subject: { workload },
+      .flatMap(({ metadata: { namespace, name }, spec, status }) => {
+        const { workload } = spec.subject;
+        const ill = [
+          ...(status?.diagnosis?.chain ?? []).flatMap(({ name: victim, workloadUid: uid }) =>
+            uid === undefined
+              ? []
+              : [{ uid, text: `${victim}, which suffers from the open Incident ${name}` }],
+          ),
+          {
+            uid: workload.uid,
+            text: `${workloadText({ ...workload, namespace })}, which has the open Incident ${name}`,
           },
-        }) => {
-          const text = `${workloadText({ ...workload, namespace })}, which has the open Incident ${name}`;
+        ];
+        return ill.map(({ uid, text }) => {
           const podUids = state
-            .podsOf(workload.uid)
+            .podsOf(uid)
             .slice(0, TELLING_PODS)
             .map(({ facts }) => facts.uid);
-          return [workload.uid, { text, podUids }];
-        },
-      ),
+          return [uid, { text, podUids }] as const;
+        });
+      }),
   );
 
 /** See the top of this file. */

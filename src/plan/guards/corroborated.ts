@@ -7,12 +7,17 @@
 import { SEND_MEMORY } from '../../domain/coverage.ts';
 import { humanDuration } from '../../domain/duration.ts';
 import type { Evidence } from '../../domain/evidence.ts';
-import type { CorroborationSeries, Plan } from '../../domain/healing.ts';
+import {
+  type CorroborationSeries,
+  changesWorkload,
+  isDisruptive,
+  type Plan,
+} from '../../domain/healing.ts';
 import { RESOURCE_METRICS } from '../../domain/telemetry.ts';
 import { PASS, type Verdict } from '../../domain/verdict.ts';
 import { median } from '../../theory/series/quantile.ts';
 import { maxStalenessMs } from '../evidence-age.ts';
-import type { Guard } from '../guard.ts';
+import type { Guard, GuardInput } from '../guard.ts';
 import { podText } from '../object-names.ts';
 import { withFacts } from '../required-facts.ts';
 
@@ -177,12 +182,30 @@ const standingAlone = ({ live, target }: Plan): Verdict =>
       }
     : PASS;
 
+/**
+ * Nobody else counts errors. So on their word no ready replica is taken away, unless a person is the second witness.
+ * A rollback asks the API server by itself whether there was a rollout.
+ */
+const ofSymptom = ({ plan, predicted }: GuardInput): Verdict =>
+  withFacts({ predicted }, (known) => {
+    if (
+      changesWorkload(plan.step.action) ||
+      plan.needsApproval === true ||
+      !isDisruptive(known.predicted)
+    )
+      return PASS;
+    const message = `${podText(plan.target.pod)} is Ready and only telemetry speaks against it: where its replacement cannot come first, it takes \`mode: Approve\``;
+    return { kind: 'Refuse', reason: 'NotCorroborated', message };
+  });
+
 /** Refuses evidence that no independent source bears out. */
 export const corroborated: Guard<'corroborated'> = {
   id: 'corroborated',
   title:
-    'Does metrics.k8s.io show the same growth, or was this very container OOMKilled meanwhile?',
-  check: ({ nowMs, plan, corroboration }) => {
+    'Does metrics.k8s.io show the same growth, or was this very container OOMKilled meanwhile? Of a symptom: is no ready replica taken away on telemetry alone?',
+  check: (input) => {
+    const { nowMs, plan, corroboration } = input;
+    if (plan.diagnosis.evidence.symptom !== undefined) return ofSymptom(input);
     if (plan.diagnosis.evidence.quantity === RESOURCE_METRICS) return standingAlone(plan);
     return withFacts({ corroboration }, ({ corroboration: series }) => {
       const { evidence } = plan.diagnosis;

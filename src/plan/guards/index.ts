@@ -3,6 +3,7 @@
 import type { Guard } from '../guard.ts';
 import { breaker } from './breaker.ts';
 import { budget } from './budget.ts';
+import { confident } from './confident.ts';
 import { conflict } from './conflict.ts';
 import { cooldown } from './cooldown.ts';
 import { corroborated } from './corroborated.ts';
@@ -12,6 +13,7 @@ import { leader } from './leader.ts';
 import { maintenanceWindow } from './maintenance-window.ts';
 import { minHealthy } from './min-healthy.ts';
 import { noStorm } from './no-storm.ts';
+import { notInhibited } from './not-inhibited.ts';
 import { notPaused } from './not-paused.ts';
 import { notRejected } from './not-rejected.ts';
 import { othersWishes } from './others-wishes.ts';
@@ -36,6 +38,9 @@ export const guardsBeforeRehearsal = [
   sameTarget,
   fresh,
   corroborated,
+  // Is this where the cause is?
+  notInhibited,
+  confident,
   // Would acting make it worse?
   noStorm,
   minHealthy,

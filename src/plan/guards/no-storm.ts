@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
+
 import { durationMs, humanDuration } from '../../domain/duration.ts';
+import { changesWorkload } from '../../domain/healing.ts';
 import { PASS, type Verdict } from '../../domain/verdict.ts';
 import type { Guard } from '../guard.ts';
 import { withFacts } from '../required-facts.ts';
@@ -19,9 +21,12 @@ const isPlausible = ({ total, healthy }: Population): boolean =>
 export const noStorm: Guard<'noStorm'> = {
   id: 'noStorm',
   title: 'Are few enough pods unhealthy, and is the last storm long enough over?',
-  check: ({ nowMs, policy, population, stormEndedAtMs }) =>
+  check: ({ nowMs, plan, policy, population, stormEndedAtMs }) =>
     withFacts({ policy, population, stormEndedAtMs }, (known) => {
       const { total, healthy } = known.population;
+      // Its population is without those that it is to cure, and the storm that is remembered may be theirs.
+      const isCure = changesWorkload(plan.step.action);
+      if (isCure && total === 0) return PASS;
       if (!isPlausible(known.population)) {
         return { kind: 'Unknown', missing: `health of the policy's pods (${healthy} of ${total})` };
       }
@@ -31,7 +36,7 @@ export const noStorm: Guard<'noStorm'> = {
           `${total - healthy} of ${total} pods of the policy's targets are unhealthy, \`spec.safety.storm.unhealthyAbove\` is ${unhealthyAbove}`,
         );
       }
-      if (known.stormEndedAtMs === null) return PASS;
+      if (isCure || known.stormEndedAtMs === null) return PASS;
       const calmMs = nowMs - known.stormEndedAtMs;
       if (calmMs >= durationMs(cooldown)) return PASS;
       return refuse(

@@ -2,7 +2,7 @@
 
 import { limitsFor } from '../../api/limits.ts';
 import { humanDuration } from '../../domain/duration.ts';
-import { type ActionSummary, isDisruptive } from '../../domain/healing.ts';
+import { type ActionSummary, changesWorkload, isDisruptive } from '../../domain/healing.ts';
 import { PASS } from '../../domain/verdict.ts';
 import type { Guard } from '../guard.ts';
 import { judgingRecords, stopgapOn } from '../judging-records.ts';
@@ -56,7 +56,11 @@ export const recurrence: Guard<'recurrence'> = {
       const ancestor = planAncestor(input, read);
       if (ancestor === null) return PASS;
       const { safety } = known.policy.spec;
-      const { maxInARow } = limitsFor(safety, isDisruptive(known.predicted));
+      // Pods of a bad release are always young: rollbacks are counted.
+      const { maxInARow } = limitsFor(
+        safety,
+        isDisruptive(known.predicted) || changesWorkload(plan.step.action),
+      );
       const limits = { maxInARow, window: safety.recurrence.window };
       const found = excess(ancestor, nowMs - known.target.createdAtMs, limits);
       if (found === null) return PASS;

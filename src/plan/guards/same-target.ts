@@ -1,7 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 import { actionOf, detectorOf, type HealingPolicy } from '../../api/healing-policy.ts';
 import { ownPolicyOf, selectingTarget } from '../../api/policy-target.ts';
-import type { Plan, PodFacts, WorkloadFacts } from '../../domain/healing.ts';
+import {
+  changesWorkload,
+  type Plan,
+  type PodFacts,
+  type WorkloadFacts,
+} from '../../domain/healing.ts';
 import { PASS } from '../../domain/verdict.ts';
 import type { Guard } from '../guard.ts';
 import { podText, policyText, workloadText } from '../object-names.ts';
@@ -67,19 +72,19 @@ const containerIsNotTheOneSeen = (plan: Plan, live: Live): string | null => {
   if (seen !== undefined && seen !== container.restartCount) {
     return `${name} has restarted since the evidence (${container.restartCount} restarts now, ${seen} then)`;
   }
-  if (container.startedAtMs > evidence.window.fromMs) {
+  if (evidence.symptom === undefined && container.startedAtMs > evidence.window.fromMs) {
     return `${name} started after the window that the evidence was fitted on began`;
   }
   return null;
 };
 
-const CHECKS = [
+const OF_WORKLOAD = [workloadIsAnother, isNoTargetAnyMore, isNotWantedAnyMore] as const;
+
+const OF_POD = [
   podIsAnother,
   podIsDeleting,
   podDoesNotRun,
-  workloadIsAnother,
-  isNoTargetAnyMore,
-  isNotWantedAnyMore,
+  ...OF_WORKLOAD,
   containerIsNotTheOneSeen,
 ] as const;
 
@@ -94,7 +99,7 @@ export const sameTarget: Guard<'sameTarget'> = {
         return { kind: 'Refuse', reason: 'TargetChanged', message };
       }
       const live = { pod: known.target, workload: known.workload, policy: known.policy };
-      for (const check of CHECKS) {
+      for (const check of changesWorkload(plan.step.action) ? OF_WORKLOAD : OF_POD) {
         const message = check(plan, live);
         if (message !== null) return { kind: 'Refuse', reason: 'TargetChanged', message };
       }

@@ -2,6 +2,7 @@
 // No field of a HealingPolicy is declared only: for each there is a story that ends differently when
 // the field has another value. A field that the operator ignores makes its row fail; a field without
 // a row fails the test at the end.
+
 import { describe, expect, it } from 'vitest';
 import { DETECTORS } from '../../../src/analyze/detectors/index.ts';
 import { fieldOf } from '../../../src/api/choice.ts';
@@ -16,6 +17,7 @@ import { sameTarget } from '../../../src/plan/guards/same-target.ts';
 import { healLeaking } from '../../../src/plan/strategies/heal-leaking.ts';
 import { healingPolicySpecSchema, registered } from '../../../src/registered.ts';
 import { fieldRows } from '../../../tools/generate/schema-rows.ts';
+import { objectionTo, released } from '../../unit/execute/actions/rollback/released.ts';
 import {
   actFacts,
   container,
@@ -232,6 +234,18 @@ const ROWS: readonly Row[] = [
       other: { actions: [{ name: 'resize', resize: { [name]: value } }] },
       ends: (each) =>
         resize.intents({ ...actFacts, params: actionOf(each.spec.actions[0]!).params ?? {} }),
+    }),
+  ),
+  ...Object.entries({ within: '1s', git: 'Override' }).map(
+    ([name, value]): Row => ({
+      field: `actions[].rollback.${name}`,
+      one: { actions: [{ name: 'back', rollback: {} }] },
+      other: { actions: [{ name: 'back', rollback: { [name]: value } }] },
+      ends: (each) =>
+        objectionTo({
+          ...released({ manager: 'argocd-controller' }),
+          params: actionOf(each.spec.actions[0]!).params ?? {},
+        }),
     }),
   ),
   action('settle', { settle: '2m' }, { settle: '5m' }, (each) => settlingFor(each, 3 * MINUTE)),

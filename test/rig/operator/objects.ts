@@ -93,12 +93,14 @@ export interface Admission {
   readonly namespace: string;
   /** The one namespace that it watches. */
   readonly watches: string;
+  /** As the chart value `rbac.rollback`. */
+  readonly rollback?: boolean;
   /** A rule that is left out. */
   readonly without?: ScopedGrant | undefined;
 }
 
 /** ServiceAccount, Lease and roles of one operator, as the chart with `watchNamespaces` has them. */
-export const operatorObjects = ({ namespace, watches, without }: Admission) => {
+export const operatorObjects = ({ namespace, watches, without, rollback }: Admission) => {
   const granted = (scope: keyof typeof rbac): readonly Grant[] =>
     rbac[scope].filter((grant) => grant !== without?.grant);
   const account = { namespace };
@@ -111,7 +113,7 @@ export const operatorObjects = ({ namespace, watches, without }: Admission) => {
     },
     ...roleWithBinding({
       ...{ kind: 'Role', name: `${OPERATOR}-watched`, namespace: watches, account },
-      grants: granted('watched'),
+      grants: [...granted('watched'), ...(rollback === true ? rbac.rollback : [])],
     }),
     ...roleWithBinding({
       ...{ kind: 'ClusterRole', name: `${OPERATOR}-${namespace}`, account },

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { known, unknown } from '../../../src/domain/fact.ts';
@@ -6,6 +7,7 @@ import { decide, decideBeforeRehearsal } from '../../../src/plan/decide.ts';
 import type { GuardInput } from '../../../src/plan/guard.ts';
 import { guards, guardsBeforeRehearsal } from '../../../src/plan/guards/index.ts';
 import { judge } from '../../../src/plan/judge.ts';
+import { disturbanceAt } from '../../model/disturbances.ts';
 import { factsOf, invariantOf } from './invariant-of.ts';
 import { deepFreeze, randomInput } from './random-input.ts';
 import {
@@ -68,6 +70,8 @@ const REFUSED: readonly (readonly [string, GuardInput])[] = [
       corroboration: { quantity: 'container.memory.rss', points, oomKilledAtMs: null },
     }),
   ],
+  ['notInhibited', having({ disturbance: disturbanceAt([{ name: 'db', workload: null }]) })],
+  ['confident', { ...valid, plan: { ...valid.plan, needsApproval: true, diagnosis: { ...valid.plan.diagnosis, evidence: { ...valid.plan.diagnosis.evidence, symptom: { sinceMs: NOW, traceIds: [] } } } } }],
   ['noStorm', having({ population: { total: 9, healthy: 3 } })],
   ['minHealthy', having({ predicted: states([3, 1, 3]) })],
   [

@@ -3,10 +3,12 @@
  * Random inputs for the guards: the valid input with any of its parts replaced, from plausible to
  * absurd. Mostly valid, so that a good part of them still goes.
  */
+
 import fc from 'fast-check';
 import { known, unknown } from '../../../src/domain/fact.ts';
 import type { ActionSummary, PodFacts } from '../../../src/domain/healing.ts';
 import type { GuardInput } from '../../../src/plan/guard.ts';
+import { disturbanceAt } from '../../model/disturbances.ts';
 import { invariantOf, node, served } from './invariant-of.ts';
 import {
   container,
@@ -183,6 +185,7 @@ const VALUES: Readonly<Record<(typeof FACTS)[number], fc.Arbitrary<unknown>>> = 
     points: fc.oneof(randomPoints, fc.constant(points)),
     oomKilledAtMs: nullableTime,
   }),
+  disturbance: fc.constantFrom(null, disturbanceAt([{ name: 'db', workload: null }])),
   rivals: fc.array(
     fc.record({ name: text, uid: fc.constantFrom('policy-1', 'policy-2'), priority: number }),
     { maxLength: 2 },

@@ -220,6 +220,7 @@ export const valid: GuardInput = {
   records: fact([record]),
   corroboration: fact({ quantity: 'container.memory.working_set', points, oomKilledAtMs: null }),
   rivals: fact([]),
+  disturbance: fact(null),
   gates: fact({
     specs: [],
     nodes: fact([]),
@@ -247,6 +248,7 @@ export const FACTS = [
   'records',
   'corroboration',
   'rivals',
+  'disturbance',
   'gates',
   'predicted',
   'objection',

@@ -176,7 +176,7 @@ spec:
                     - resourceVersion
                     - container
                     - podCreatedAt
-                  description: What is acted on.
+                  description: What is acted on; of a rollback, a pod that shows the trouble of the workload.
                 workload:
                   type: object
                   properties:
@@ -282,6 +282,12 @@ spec:
                       pattern: ^[0-9]{4}-(0[1-9]|1[0-2])-(0[1-9]|[12][0-9]|3[01])T([01][0-9]|2[0-3]):[0-5][0-9]:[0-5][0-9](\.[0-9]{1,9})?Z$
                       format: date-time
                       description: Time of the newest sample.
+                    since:
+                      type: string
+                      maxLength: 40
+                      pattern: ^[0-9]{4}-(0[1-9]|1[0-2])-(0[1-9]|[12][0-9]|3[01])T([01][0-9]|2[0-3]):[0-5][0-9]:[0-5][0-9](\.[0-9]{1,9})?Z$
+                      format: date-time
+                      description: "Of a symptom of the whole workload: when it began."
                   required:
                     - type
                     - trigger
@@ -605,9 +611,27 @@ spec:
                             - EvictFirst
                           description: "ReplacementFirst: the pod is evicted when its replacement is Ready, or not at all. EvictFirst: it is evicted at once. Left out: the replacement first where that can be done, else the eviction, unless the Deployment says `maxUnavailable: 0`."
                       description: Evicts the pod through the API server, once its replacement is Ready if that can be.
+                    rollback:
+                      type: object
+                      properties:
+                        within:
+                          type: string
+                          maxLength: 32
+                          pattern: ^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
+                          x-kubernetes-validations:
+                            - rule: self.matches(r'^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$') && duration(self) >= duration('1s') && duration(self) <= duration('8760h')
+                              message: must be a duration from 1s to 8760h, such as 90s or 1h30m
+                          description: Trouble that begins later than this after a rollout is not laid to it; 1h when left out.
+                        git:
+                          type: string
+                          enum:
+                            - Advise
+                            - Override
+                          description: "Where Argo CD or Flux owns the template. Advise, also when left out: say what to revert. Override: roll back all the same, which lasts until the next sync."
+                      description: Returns to the template before a rollout that is the cause; aborts the update of an Argo Rollout. Needs the chart value `rbac.rollback`.
                   x-kubernetes-validations:
-                    - rule: "[has(self.resize), has(self.restart)].filter(isSet, isSet).size() == 1"
-                      message: "must have exactly one action: `resize` or `restart`; without settings write `resize: {}`"
+                    - rule: "[has(self.resize), has(self.restart), has(self.rollback)].filter(isSet, isSet).size() == 1"
+                      message: "must have exactly one action: `resize`, `restart` or `rollback`; without settings write `resize: {}`"
                   description: The action with its parameters resolved.
               required:
                 - policyRef
@@ -676,6 +700,8 @@ spec:
                     - SignalCleared
                     - StaleData
                     - NotCorroborated
+                    - Inhibited
+                    - NotConfident
                     - StormActive
                     - MinHealthy
                     - BreakerOpen
@@ -684,6 +710,8 @@ spec:
                     - BudgetExhausted
                     - UnsupportedOwner
                     - NotResizable
+                    - NoWayBack
+                    - OwnedByGit
                     - TargetBusy
                     - Conflict
                     - InvariantViolated

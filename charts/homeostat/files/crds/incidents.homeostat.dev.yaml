@@ -115,6 +115,12 @@ spec:
                   maxLength: 63
                   pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
                   description: The trigger of the policy.
+                since:
+                  type: string
+                  maxLength: 40
+                  pattern: ^[0-9]{4}-(0[1-9]|1[0-2])-(0[1-9]|[12][0-9]|3[01])T([01][0-9]|2[0-3]):[0-5][0-9]:[0-5][0-9](\.[0-9]{1,9})?Z$
+                  format: date-time
+                  description: "Present: it is about a fault of the whole workload that began then, and the pod is where that showed first."
                 invariantRef:
                   type: object
                   properties:
@@ -263,6 +269,154 @@ spec:
                     - type
                     - summary
                   description: The diagnosis.
+                diagnosis:
+                  type: object
+                  properties:
+                    since:
+                      type: string
+                      maxLength: 40
+                      pattern: ^[0-9]{4}-(0[1-9]|1[0-2])-(0[1-9]|[12][0-9]|3[01])T([01][0-9]|2[0-3]):[0-5][0-9]:[0-5][0-9](\.[0-9]{1,9})?Z$
+                      format: date-time
+                      description: When the trouble began.
+                    cause:
+                      type: object
+                      properties:
+                        name:
+                          type: string
+                          maxLength: 253
+                          description: Its name in the service graph.
+                        kind:
+                          type: string
+                          maxLength: 63
+                          description: In which way it has failed, such as Rollout or SlowQuery.
+                        percent:
+                          type: integer
+                          format: int32
+                          minimum: 0
+                          maximum: 100
+                          description: How likely it is the cause.
+                      required:
+                        - name
+                        - kind
+                        - percent
+                      description: "The likeliest cause; missing: nothing points anywhere."
+                    doubt:
+                      type: string
+                      maxLength: 512
+                      description: "Present: the cause is a guess, for this reason."
+                    others:
+                      type: array
+                      items:
+                        type: object
+                        properties:
+                          name:
+                            type: string
+                            maxLength: 253
+                            description: Its name in the service graph.
+                          kind:
+                            type: string
+                            maxLength: 63
+                            description: In which way it has failed, such as Rollout or SlowQuery.
+                          percent:
+                            type: integer
+                            format: int32
+                            minimum: 0
+                            maximum: 100
+                            description: How likely it is the cause.
+                        required:
+                          - name
+                          - kind
+                          - percent
+                      maxItems: 3
+                      x-kubernetes-list-type: atomic
+                      description: The next likeliest.
+                    chain:
+                      type: array
+                      items:
+                        type: object
+                        properties:
+                          name:
+                            type: string
+                            maxLength: 253
+                            description: Who suffers.
+                          workloadUid:
+                            type: string
+                            minLength: 1
+                            maxLength: 128
+                            description: Uid of its workload.
+                          through:
+                            type: string
+                            maxLength: 253
+                            description: The next on its way to the cause.
+                          suffers:
+                            type: string
+                            maxLength: 512
+                            description: What it suffers.
+                        required:
+                          - name
+                          - through
+                          - suffers
+                      maxItems: 32
+                      x-kubernetes-list-type: atomic
+                      description: The victims, the nearest to the cause first.
+                    evidence:
+                      type: array
+                      items:
+                        type: object
+                        properties:
+                          text:
+                            type: string
+                            maxLength: 512
+                            description: What was seen.
+                          traceIds:
+                            type: array
+                            items:
+                              type: string
+                              maxLength: 32
+                            maxItems: 3
+                            x-kubernetes-list-type: atomic
+                            description: Traces that show it.
+                        required:
+                          - text
+                          - traceIds
+                      maxItems: 5
+                      x-kubernetes-list-type: atomic
+                      description: What speaks for the cause, the strongest first.
+                    symptoms:
+                      type: array
+                      items:
+                        type: object
+                        properties:
+                          workload:
+                            type: string
+                            maxLength: 320
+                            description: Namespace and name of the workload.
+                          detector:
+                            type: string
+                            maxLength: 63
+                            description: The detector that fired.
+                        required:
+                          - workload
+                          - detector
+                      maxItems: 32
+                      x-kubernetes-list-type: atomic
+                      description: What is folded into this incident and gets none of its own.
+                    advice:
+                      type: string
+                      maxLength: 512
+                      description: What a person can do.
+                  required:
+                    - since
+                    - others
+                    - chain
+                    - evidence
+                    - symptoms
+                    - advice
+                  description: Where the trouble comes from, and who suffers from it.
+                foldedInto:
+                  type: string
+                  maxLength: 320
+                  description: Namespace and name of the Incident of which this turned out to be a symptom.
                 evidence:
                   type: array
                   items:

@@ -1,44 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 import type { UnixMs } from '../../../domain/clock.ts';
 import type { PodFacts, PredictedState } from '../../../domain/healing.ts';
-import { at, textAt } from '../../../objects/raw-json.ts';
-import type { ActFacts, Action, Intent, ProbeResult, SeenWorkload } from '../../action.ts';
+import type { ActFacts, Action, Intent, SeenWorkload } from '../../action.ts';
+import { checkSymptom } from '../../symptom-check.ts';
+import { evict, eviction, guardedPatch, probeEviction, replacementOf } from '../../writes.ts';
 import { check } from './check.ts';
 import { type RestartParams, resolveOrder, restartParams } from './fit.ts';
 import { guards } from './guards.ts';
 import { giveBack, noteOn, probeRelease, release } from './release.ts';
 import { settleRelease, settleRestart } from './settle.ts';
 
-/**
- * Judges by the target's uid and deletion timestamp. The condition DisruptionTarget proves nothing: the
- * API server writes it before it deletes, and may fail in between.
- */
-const probeEviction = (intent: Intent, pod: unknown): ProbeResult => {
-  if (pod === null) return 'done';
-  const uid = textAt(pod, 'metadata', 'uid');
-  if (uid === '') return 'unknown';
-  if (uid !== intent.preconditions.uid) return 'done';
-  return at(pod, 'metadata', 'deletionTimestamp') === undefined ? 'notDone' : 'done';
-};
-
 /** Pods that have ended or are on their way out are replaced already. */
 const isLiving = ({ phase, deleting }: PodFacts): boolean =>
   !deleting && phase !== 'Succeeded' && phase !== 'Failed';
-
-const replacementOf = (target: PodFacts): PodFacts => ({
-  ...target,
-  name: '',
-  uid: '',
-  resourceVersion: '',
-  nodeName: null,
-  ready: true,
-  containers: target.containers.map((each) => ({
-    ...each,
-    restartCount: 0,
-    startedAtMs: null,
-    lastTermination: null,
-  })),
-});
 
 const isReplacementFirst = ({ params }: ActFacts<RestartParams>): boolean =>
   params.order === 'ReplacementFirst';
@@ -58,13 +32,6 @@ const predict = (facts: ActFacts<RestartParams>): readonly PredictedState[] => {
     : [others];
   return [peers, ...between, after].map((pods) => ({ pods, desiredReplicas }));
 };
-
-const evict = ({ target }: Pick<ActFacts, 'target'>, seq: number): Intent => ({
-  seq,
-  verb: 'evict',
-  path: `/api/v1/namespaces/${target.namespace}/pods/${target.name}/eviction`,
-  preconditions: { uid: target.uid, resourceVersion: target.resourceVersion },
-});
 
 const undo = (facts: ActFacts<RestartParams>): readonly Intent[] => {
   const { target } = facts;
@@ -114,32 +81,19 @@ export const restart: Action<'restart', RestartParams> = {
   predict,
   intents: (facts) =>
     isReplacementFirst(facts) ? [release(facts), evict(facts, 1)] : [evict(facts, 0)],
-  request: (intent, { namespace, name }, { preconditions, dryRun }) => {
-    const pod = { group: '', version: 'v1', resource: 'pods', namespace, name, dryRun } as const;
-    if (intent.verb !== 'evict') {
-      const tests = Object.entries(preconditions).map(([key, value]) => ({
-        ...{ op: 'test', path: `/metadata/${key}`, value },
-      }));
-      const body = [...tests, ...JSON.parse(intent.body ?? '[]')];
-      return { ...pod, verb: 'patch', patchType: 'json', body };
-    }
-    return {
-      ...pod,
-      verb: 'create',
-      subresource: 'eviction',
-      body: {
-        apiVersion: 'policy/v1',
-        kind: 'Eviction',
-        metadata: { name, namespace },
-        deleteOptions: { preconditions },
-      },
-    };
-  },
+  request: (intent, { namespace, name }, sending) =>
+    intent.verb === 'evict'
+      ? eviction({ namespace, name }, sending)
+      : guardedPatch(
+          { group: '', version: 'v1', resource: 'pods', namespace, name },
+          intent,
+          sending,
+        ),
   probe: (intent, pod) =>
     intent.verb === 'evict' ? probeEviction(intent, pod) : probeRelease(intent, pod),
   settle: settleRestart,
   recover,
-  verify: check,
+  verify: (look) => (look.record.spec.cause.since === undefined ? check(look) : checkSymptom(look)),
   undo: {
     reason:
       'An evicted pod cannot be brought back; its workload makes a replacement from the same template.',

@@ -1,0 +1,60 @@
+// SPDX-License-Identifier: Apache-2.0
+import { at, textAt } from '../../objects/raw-json.ts';
+import { expectNamespace } from '../cluster.ts';
+import { EXIT, Failure } from '../exit.ts';
+import { printIncident } from '../explain/page.ts';
+import { KINDS } from '../kinds.ts';
+import type { Subcommand } from '../subcommand.ts';
+import { deedOf } from '../why/our-deeds.ts';
+
+const INCIDENT = /^(?:inc|incidents?)(?:\.homeostat\.dev)?\//i;
+
+/** Shows an Incident with the chain from its cause to its victims. */
+export const explain: Subcommand = {
+  name: 'explain',
+  args: '<incident> [name]',
+  summary: 'Show the cause of an incident, who suffers from it, and what to do',
+  examples: [['What is behind this incident?', 'explain incident/stock-3f9a1c -n shop']],
+  run: async (asked) => {
+    const { program, now } = asked;
+    const name = asked.args.filter(Boolean).join('/').replace(INCIDENT, '');
+    if (name === '' || name.includes('/'))
+      throw new Failure(
+        EXIT.usage,
+        `explain takes incident/NAME; for a workload ask \`${program} why\``,
+      );
+    const { incidentStatusSchema } = await import('../../api/incident.ts');
+    const cluster = await asked.cluster();
+    const { namespace } = cluster;
+    const incident = await cluster.get(KINDS.incidents, { namespace, name });
+    if (incident === null) {
+      await expectNamespace(cluster);
+      throw new Failure(
+        EXIT.finding,
+        `there is no incident ${name} in ${namespace}: \`kubectl get incidents -A\` lists them`,
+      );
+    }
+    const status = incidentStatusSchema.safeParse(at(incident, 'status')).data;
+    if (status === undefined)
+      throw new Failure(
+        EXIT.finding,
+        `incident ${name} has no status yet, or one of a newer version: try again, then \`${program} doctor\``,
+      );
+    const { items, missing } = await cluster.list({ type: KINDS.actions, namespace });
+    const actions = items.filter((each) => textAt(each, 'spec', 'incidentRef', 'name') === name);
+    const deeds = actions.map(deedOf).toSorted((a, b) => a.atMs - b.atMs);
+    return {
+      data: { incident, actions },
+      print: (page) => {
+        printIncident(page, { incident, status, deeds, program, now });
+        if (missing !== '')
+          page.beside(0, [], { warn: `What was done could not be read: ${missing}` });
+      },
+    };
+  },
+  complete: async (asked) => {
+    const cluster = await asked.cluster();
+    const { items } = await cluster.list({ type: KINDS.incidents, namespace: cluster.namespace });
+    return items.map(({ metadata }) => `incident/${metadata.name}`);
+  },
+};

@@ -1,0 +1,130 @@
+// SPDX-License-Identifier: Apache-2.0
+/** An Incident as a person reads it in half a minute: what, since when, why, what was done, what to do. */
+import type { IncidentStatus } from '../../api/incident.ts';
+import type { IncidentDiagnosis } from '../../api/incident-diagnosis.ts';
+import type { UnixMs } from '../../domain/clock.ts';
+import type { KubeObject } from '../../kube/resource.ts';
+import { textAt } from '../../objects/raw-json.ts';
+import type { Page, Span } from '../page.ts';
+import { dayOf, timeOfDay } from '../when.ts';
+import type { Deed } from '../why/deed.ts';
+
+const MARGIN = 10;
+
+/** What the page is made of. */
+export interface Explained {
+  readonly incident: KubeObject;
+  readonly status: IncidentStatus;
+  /** Oldest first. */
+  readonly deeds: readonly Deed[];
+  readonly program: string;
+  readonly now: UnixMs;
+}
+
+type Chain = IncidentDiagnosis['chain'];
+
+/** Draws each victim once, whatever circles there are among them. */
+const branches = (
+  children: Chain,
+  left: Map<string, Chain>,
+  indent: string,
+): (readonly [string, string])[] =>
+  children.flatMap(({ name, suffers }, index) => {
+    const isLast = index === children.length - 1;
+    const own = left.get(name) ?? [];
+    left.delete(name);
+    return [
+      [`${indent}${isLast ? '└' : '├'}─► ${name}`, suffers] as const,
+      ...branches(own, left, `${indent}${isLast ? ' ' : '│'}   `),
+    ];
+  });
+
+const drawChain = (page: Page, root: string, chain: Chain): void => {
+  const names = new Set(chain.map(({ name }) => name));
+  const left = Map.groupBy(chain, ({ through }) => (names.has(through) ? through : root));
+  const rows = branches(left.get(root) ?? [], left, '');
+  const width = Math.max(...rows.map(([branch]) => branch.length));
+  page.line();
+  page.beside(MARGIN, [{ strong: 'Chain' }], { bad: root });
+  for (const [branch, suffers] of rows)
+    page.beside(MARGIN + width + 2, [' '.repeat(MARGIN), branch], suffers);
+};
+
+const section = (page: Page, title: string, texts: readonly Span[]): void => {
+  for (const [index, text] of texts.entries())
+    page.beside(MARGIN, index === 0 ? [{ strong: title }] : [], text);
+};
+
+const suspectText = ({ name, kind, percent }: IncidentDiagnosis['others'][number]): string =>
+  `${name} (${kind}), ${percent} %`;
+
+const printDiagnosis = (
+  page: Page,
+  { cause, doubt, others, chain, evidence, symptoms }: IncidentDiagnosis,
+): void => {
+  const isNamed = cause !== undefined && doubt === undefined;
+  section(page, 'Cause', [
+    isNamed ? { bad: suspectText(cause) } : { warn: `not certain: ${doubt}` },
+  ]);
+  section(
+    page,
+    isNamed ? 'Else' : 'Suspects',
+    [...(isNamed || cause === undefined ? [] : [cause]), ...others].map(suspectText),
+  );
+  if (cause !== undefined && chain.length > 0) drawChain(page, cause.name, chain);
+  page.line();
+  section(
+    page,
+    'Evidence',
+    evidence.flatMap(({ text, traceIds }) => [
+      `- ${text}`,
+      ...traceIds.slice(0, 1).map((id) => ({ faint: `trace ${id}` })),
+    ]),
+  );
+  const byWorkload = Map.groupBy(symptoms, ({ workload }) => workload);
+  section(
+    page,
+    'Symptoms',
+    [...byWorkload].map(
+      ([workload, rows]) => `${workload}: ${rows.map(({ detector }) => detector).join(', ')}`,
+    ),
+  );
+};
+
+/** Writes the page. */
+export const printIncident = (
+  page: Page,
+  { incident, status, deeds, program, now }: Explained,
+): void => {
+  const { state, reason, message = '', diagnosis, cause, openedAt, closedAt } = status;
+  const [kind, name] = ['kind', 'name'].map((field) =>
+    textAt(incident, 'spec', 'subject', 'workload', field),
+  );
+  const when = (time: string): string =>
+    `${dayOf(Date.parse(time), now)} ${timeOfDay(Date.parse(time))}`;
+  const what = textAt(incident, 'spec', 'detector') || (cause?.type ?? 'Trouble');
+  page.line(
+    { strong: `${what} in ${kind} ${incident.metadata.namespace}/${name}: ` },
+    state === 'Resolved' ? { good: state } : { bad: state },
+  );
+  page.line();
+  section(page, 'Since', [
+    `${when(diagnosis?.since ?? openedAt)}${closedAt === undefined ? '' : `; ${state.toLowerCase()}: ${when(closedAt)}`}`,
+  ]);
+  if (diagnosis !== undefined) printDiagnosis(page, diagnosis);
+  else if (cause !== undefined) section(page, 'Cause', [cause.summary]);
+  page.line();
+  section(
+    page,
+    'Done',
+    deeds.map(({ atMs, did }) => `${timeOfDay(atMs)} ${did}`),
+  );
+  const answers = deeds.flatMap(({ answer }) =>
+    answer === undefined ? [] : [`${program} ${answer}`],
+  );
+  if (answers.length === 0) section(page, 'Now', [[reason, message].filter(Boolean).join(': ')]);
+  section(page, 'To do', [
+    ...answers,
+    ...(diagnosis === undefined || reason === 'SignalCleared' ? [] : [diagnosis.advice]),
+  ]);
+};

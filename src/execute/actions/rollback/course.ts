@@ -1,0 +1,105 @@
+// SPDX-License-Identifier: Apache-2.0
+/** What the controller of a workload does after a rollback: as it is expected, and as it is seen. */
+import { durationMs } from '../../../domain/duration.ts';
+import type { PodFacts, PredictedState, WorkloadFacts } from '../../../domain/healing.ts';
+import { at } from '../../../objects/raw-json.ts';
+import type { ActFacts, Observation, Settled } from '../../action.ts';
+import { replacementOf } from '../../writes.ts';
+import { wayBack } from './revisions.ts';
+
+const serves = ({ ready, deleting }: PodFacts): boolean => ready && !deleting;
+
+const shareOf = (text: string, whole: number): number =>
+  text.endsWith('%') ? (whole * Number.parseFloat(text)) / 100 : Number(text);
+
+/** How many replicas its strategy lets be missing. */
+const unavailable = ({ ref, rollout, desiredReplicas }: WorkloadFacts, raw: unknown): number => {
+  if (ref.kind === 'StatefulSet') {
+    return Math.ceil(
+      shareOf(
+        String(at(raw, 'spec', 'updateStrategy', 'rollingUpdate', 'maxUnavailable') ?? 1),
+        desiredReplicas,
+      ),
+    );
+  }
+  if (rollout === null) {
+    const canary = at(raw, 'spec', 'strategy', 'canary');
+    return canary === undefined
+      ? 0
+      : Math.floor(shareOf(String(at(canary, 'maxUnavailable') ?? '25%'), desiredReplicas));
+  }
+  if (rollout.strategy === 'Recreate') return desiredReplicas;
+  const least = shareOf(rollout.maxSurge, desiredReplicas) === 0 ? 1 : 0;
+  return Math.max(least, Math.floor(shareOf(rollout.maxUnavailable, desiredReplicas)));
+};
+
+/** The present state, the worst that the strategy allows, and the last. */
+export const predict = (facts: ActFacts): readonly PredictedState[] => {
+  const { peers, workload, target } = facts;
+  const { desiredReplicas } = workload;
+  const way = wayBack(facts);
+  if (typeof way === 'string') return [peers, peers].map((pods) => ({ pods, desiredReplicas }));
+  const staying = peers.filter(
+    ({ templateHash, deleting }) => templateHash === way.to.hash && !deleting,
+  );
+  const serving = peers.filter(serves);
+  const spare = Math.max(0, serving.length - desiredReplicas + unavailable(workload, way.raw));
+  const first = serving.filter((pod) => !staying.includes(pod)).slice(0, spare);
+  const coming = Array.from({ length: desiredReplicas - staying.length }, () => ({
+    ...replacementOf(target),
+    phase: 'Running',
+    templateHash: way.to.hash,
+  }));
+  return [peers, peers.filter((pod) => !first.includes(pod)), [...staying, ...coming]].map(
+    (pods) => ({ pods, desiredReplicas }),
+  );
+};
+
+const isComplete = (workload: WorkloadFacts, pods: readonly PodFacts[]): boolean => {
+  const { ref, update, desiredReplicas, updatedReplicas, presentReplicas } = workload;
+  const serving = pods.filter(serves);
+  if (ref.kind === 'Rollout')
+    return (
+      serving.filter(({ templateHash }) => templateHash === update.revision).length >=
+      desiredReplicas
+    );
+  return (
+    serving.length >= desiredReplicas &&
+    presentReplicas <= desiredReplicas &&
+    updatedReplicas >= desiredReplicas - update.partition
+  );
+};
+
+/** It has settled when all replicas are back and Ready. `settle` is the time for each pod, not for a hundred. */
+export const settle = ({
+  record: { spec },
+  workload,
+  pods: seen,
+  done,
+  nowMs,
+}: Observation): Settled => {
+  if (workload === null)
+    return { kind: 'moot', what: `${spec.workload.kind} ${spec.workload.name} is gone` };
+  if (workload.observedGeneration < workload.generation)
+    return { kind: 'waiting', what: 'its controller has not seen the change' };
+  const pods = seen.map(({ facts }) => facts);
+  const next = spec.intents[done];
+  // A pod that has become Ready is in nobody's way, and its controller replaces it in its turn.
+  const isDue =
+    next === undefined
+      ? isComplete(workload, pods)
+      : !pods.some((pod) => pod.uid === next.preconditions.uid && serves(pod));
+  if (isDue) return { kind: 'settled' };
+  const { desiredReplicas, readyReplicas, updatedReplicas } = workload;
+  const isMoving = pods.some(
+    (pod) =>
+      serves(pod) &&
+      !spec.peersBefore.includes(pod.uid) &&
+      nowMs - pod.createdAtMs < 2 * durationMs(spec.limits.settle),
+  );
+  return {
+    kind: 'waiting',
+    what: `of ${desiredReplicas} replicas ${updatedReplicas} are up to date and ${readyReplicas} Ready`,
+    isStuck: isMoving,
+  };
+};

@@ -1,0 +1,75 @@
+// SPDX-License-Identifier: Apache-2.0
+/** Whether an action against a symptom has helped: at the end of the window it is over, by figures from after the act. */
+import { type Disturbance, isRootOf } from '../domain/disturbance.ts';
+import { type Evidence, hasCleared } from '../domain/evidence.ts';
+import type { Check, CheckResult } from './action.ts';
+import { triggerOf } from './protocol/plan-of-record.ts';
+
+const unproven = (message: string): CheckResult => ({
+  kind: 'end',
+  phase: 'Inconclusive',
+  reason: 'TooFewSamples',
+  message,
+});
+
+const conclude = (
+  { record: { spec, status } }: Check,
+  evidence: Evidence,
+  disturbances: readonly Disturbance[],
+): CheckResult => {
+  const { summary, newestSampleMs } = evidence;
+  if (evidence.classification === 'unknown') return unproven(summary);
+  if (!(newestSampleMs > Date.parse(status?.verification?.startedAt ?? '')))
+    return unproven(`nothing was heard of ${spec.workload.name} since`);
+  const samples = Math.min(2 ** 31 - 1, Math.round(evidence.samples));
+  const end = {
+    kind: 'end',
+    proof: { samples, newestSampleAt: new Date(newestSampleMs).toISOString() },
+  } as const;
+  // A regression ends with the template that brought it, also where the errors go on.
+  const lasting = disturbances.find(
+    (each) => each.doubt === null && isRootOf(each, spec.workload.uid),
+  );
+  if (evidence.firing || lasting !== undefined) {
+    const what = evidence.firing ? summary : (lasting?.suspects[0].signs[0]?.text ?? summary);
+    return { ...end, phase: 'Failed', reason: 'Ineffective', message: `it goes on: ${what}` };
+  }
+  const { minSamples } = spec.limits.verify;
+  if (samples < minSamples)
+    return unproven(`${samples} samples, \`verify.minSamples\` is ${minSamples}`);
+  return hasCleared(evidence)
+    ? { ...end, phase: 'Succeeded', reason: 'Effective', message: summary }
+    : unproven(`it is not clearly over: ${summary}`);
+};
+
+/** Detectors take their time to call something over, and a window may be shorter than that. */
+const OVERTIME_MS = 60_000;
+
+/** Judges one look, or says what must be asked first. A new leader watches a whole window by itself. */
+export const checkSymptom = (check: Check): CheckResult => {
+  const { record, answers, elapsedMs, watchedMs, windowMs, nowMs } = check;
+  if (Math.min(elapsedMs, watchedMs) < windowMs) return { kind: 'continue' };
+  const { symptom, diagnosis } = answers;
+  if (symptom === undefined) {
+    const query = {
+      kind: 'symptom',
+      trigger: triggerOf(record),
+      workloadUid: record.spec.workload.uid,
+    } as const;
+    return { kind: 'ask', as: 'symptom', question: { kind: 'query', query } };
+  }
+  if (diagnosis === undefined) {
+    return {
+      kind: 'ask',
+      as: 'diagnosis',
+      question: { kind: 'query', query: { kind: 'disturbances', nowMs } },
+    };
+  }
+  const result = symptom.kind === 'symptom' &&
+    symptom.evidence !== null &&
+    diagnosis.kind === 'disturbances'
+    ? conclude(check, symptom.evidence, diagnosis.disturbances)
+    : unproven(`trigger ${record.spec.cause.trigger} says nothing of ${record.spec.workload.name}`);
+  const isProven = result.kind === 'end' && result.phase === 'Succeeded';
+  return isProven || elapsedMs >= windowMs + OVERTIME_MS ? result : { kind: 'continue' };
+};

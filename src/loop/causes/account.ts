@@ -1,0 +1,94 @@
+// SPDX-License-Identifier: Apache-2.0
+/** The diagnosis as an Incident keeps it. Pure. */
+import { type IncidentDiagnosis, DIAGNOSIS_LIMITS as MAX } from '../../api/incident-diagnosis.ts';
+import { percentOf, type Suspect } from '../../domain/disturbance.ts';
+import { beganAtMs } from '../../domain/evidence.ts';
+import { timeText } from '../incident-status.ts';
+import { adviceOn } from './advice.ts';
+import type { Case } from './cases.ts';
+
+const suspectRow = (suspect: Suspect) => ({
+  name: suspect.party.name.slice(0, MAX.name),
+  kind: suspect.kind,
+  percent: percentOf(suspect),
+});
+
+const once = <T>(rows: readonly T[], keyOf: (row: T) => string, max: number): T[] =>
+  [...Map.groupBy(rows, keyOf).values()].flatMap((same) => same.slice(0, 1)).slice(0, max);
+
+const fresh = ({ disturbance, symptoms }: Case): IncidentDiagnosis => {
+  const [cause, ...others] = disturbance?.suspects ?? [];
+  const doubt =
+    disturbance === null ? 'nothing else that is known points to a cause' : disturbance.doubt;
+  const signs = [
+    ...(cause?.signs.slice(0, MAX.signs - 1) ?? []),
+    ...symptoms.map(({ summary, symptom }) => ({
+      text: summary,
+      traceIds: symptom?.traceIds ?? [],
+    })),
+  ];
+  return {
+    since: timeText(disturbance?.onsetMs ?? beganAtMs(symptoms[0])),
+    ...(cause && { cause: suspectRow(cause) }),
+    ...(doubt !== null && { doubt: doubt.slice(0, MAX.text) }),
+    others: others
+      .slice(0, MAX.others)
+      .map(suspectRow)
+      .filter(({ percent }) => percent > 0),
+    chain: (disturbance?.victims ?? []).map(({ party, through, text }) => ({
+      name: party.name.slice(0, MAX.name),
+      ...(party.workload && { workloadUid: party.workload.uid }),
+      through: through.slice(0, MAX.name),
+      suffers: text.slice(0, MAX.text),
+    })),
+    evidence: once(signs, ({ text }) => text, MAX.signs).map(({ text, traceIds }) => ({
+      text: text.slice(0, MAX.text),
+      traceIds: traceIds.slice(0, MAX.traces),
+    })),
+    symptoms: symptoms.map(({ subject, detector }) => ({
+      workload: `${subject.pod.namespace}/${subject.workload?.name}`,
+      detector,
+    })),
+    advice: adviceOn(doubt === null ? cause : undefined).slice(0, MAX.text),
+  };
+};
+
+/** Figures change all the time, and the signs of a fault fade as it ends: only a better answer replaces one. */
+const isBetter = (now: IncidentDiagnosis, before: IncidentDiagnosis): boolean => {
+  if ((now.doubt === undefined) !== (before.doubt === undefined)) return now.doubt === undefined;
+  const gain = (now.cause?.percent ?? 0) - (before.cause?.percent ?? 0);
+  if (now.cause?.name !== before.cause?.name) return now.doubt === undefined || gain > 0;
+  return (
+    gain > 0 ||
+    (gain === 0 &&
+      (now.cause?.kind !== before.cause?.kind || now.symptoms.length > before.symptoms.length))
+  );
+};
+
+/**
+ * Carries the diagnosis of an Incident on. Whoever has suffered from the same cause stays in it.
+ * @param isSettled it was acted on, and the Incident keeps saying why
+ */
+export const accountOf = (
+  found: Case,
+  before: IncidentDiagnosis | undefined,
+  isSettled: boolean,
+): IncidentDiagnosis => {
+  const told = fresh(found);
+  const symptomsOf = (rows: IncidentDiagnosis['symptoms']) =>
+    once(rows, ({ workload, detector }) => `${workload} ${detector}`, MAX.rows);
+  const now = { ...told, symptoms: symptomsOf(told.symptoms) };
+  const [kept, other] =
+    before === undefined || (!isSettled && isBetter(now, before)) ? [now, before] : [before, now];
+  const both =
+    other !== undefined && other.cause?.name === kept.cause?.name ? [kept, other] : [kept];
+  return {
+    ...kept,
+    chain: once(
+      both.flatMap(({ chain }) => chain),
+      ({ name }) => name,
+      MAX.rows,
+    ),
+    symptoms: symptomsOf(both.flatMap(({ symptoms }) => symptoms)),
+  };
+};

@@ -1,0 +1,99 @@
+// SPDX-License-Identifier: Apache-2.0
+/** Which symptoms belong together, and in which Incident. Pure. */
+import type { Incident } from '../../api/incident.ts';
+import type { UnixMs } from '../../domain/clock.ts';
+import { type Disturbance, disturbanceOf, isRootOf } from '../../domain/disturbance.ts';
+import { beganAtMs, type Evidence, subjectKey } from '../../domain/evidence.ts';
+
+/** Victims get well a little later than their cause. */
+const AFTERMATH_MS = 120_000;
+
+/** One fault with the symptoms that fire because of it, under whichever policies. */
+export interface Case {
+  /** `null`: the diagnosis has nothing to say of them. */
+  readonly disturbance: Disturbance | null;
+  /** The nearest to the cause first: the Incident is about the workload of the first. */
+  readonly symptoms: readonly [Evidence, ...Evidence[]];
+  /** `null`: it has none yet. */
+  readonly incident: Incident | null;
+}
+
+/** Uid of the workload that the Incident of a case is about. */
+export const placeOf = ({ symptoms }: Pick<Case, 'symptoms'>): string => subjectKey(symptoms[0]);
+
+/** Tells whether something is still to be said of an incident. */
+export const isUnclosed = ({ status }: Incident): boolean => status?.closedAt === undefined;
+
+/** False where a case only lingers in the Incident of its cause, or has joined that of a leak. */
+export const ownsIncident = (found: Case): boolean =>
+  found.incident?.spec.since !== undefined &&
+  found.incident.spec.subject.workload.uid === placeOf(found);
+
+const closedAtMs = ({ status }: Incident): UnixMs =>
+  status?.closedAt === undefined ? Number.POSITIVE_INFINITY : Date.parse(status.closedAt);
+
+const grouped = (
+  firing: readonly Evidence[],
+  disturbances: readonly Disturbance[],
+): readonly Omit<Case, 'incident'>[] =>
+  [
+    ...Map.groupBy(
+      firing,
+      (each) => disturbanceOf(disturbances, subjectKey(each), beganAtMs(each)) ?? subjectKey(each),
+    ),
+  ].map(([key, symptoms]) => {
+    const disturbance = typeof key === 'string' ? null : key;
+    const distance = (each: Evidence): number =>
+      disturbance === null || isRootOf(disturbance, subjectKey(each))
+        ? -1
+        : disturbance.victims.findIndex(({ party }) => party.workload?.uid === subjectKey(each));
+    symptoms.sort((a, b) => distance(a) - distance(b) || beganAtMs(a) - beganAtMs(b));
+    return { disturbance, symptoms: symptoms as [Evidence, ...Evidence[]] };
+  });
+
+/** Puts symptoms together, and finds the Incident that each case has already. */
+export const casesOf = (
+  firing: readonly Evidence[],
+  disturbances: readonly Disturbance[],
+  incidents: readonly Incident[],
+  nowMs: UnixMs,
+): readonly Case[] => {
+  const byWorkload = Map.groupBy(incidents, ({ spec }) => spec.subject.workload.uid);
+  const ill = Map.groupBy(firing, subjectKey);
+  const healed = incidents.filter(
+    (each) =>
+      nowMs - closedAtMs(each) < AFTERMATH_MS &&
+      each.status?.reason !== 'NoData' &&
+      !ill.has(each.spec.subject.workload.uid),
+  );
+  return grouped(firing, disturbances).map((found) => {
+    const { disturbance, symptoms } = found;
+    const place = placeOf(found);
+    const cause = disturbance?.suspects[0];
+    const leaks = cause?.kind === 'Memory' ? byWorkload.get(cause.party.workload?.uid ?? '') : [];
+    // What was escalated stays with the person for as long as it lasts.
+    const lasting = (byWorkload.get(place) ?? []).filter(
+      (each) =>
+        each.spec.since !== undefined &&
+        (isUnclosed(each) ||
+          (each.status?.state === 'Escalated' && beganAtMs(symptoms[0]) <= closedAtMs(each))),
+    );
+    // An old trouble of the same workload keeps its Incident, and does not hide a new one.
+    const besides = (ill.get(place) ?? []).filter((each) => !symptoms.includes(each));
+    const incident =
+      lasting.find(
+        ({ spec }) =>
+          !besides.some(
+            ({ trigger }) =>
+              trigger.trigger === spec.trigger && trigger.policyName === spec.policyRef.name,
+          ),
+      ) ??
+      leaks?.find((each) => each.spec.since === undefined && isUnclosed(each)) ??
+      healed.find(
+        ({ status }) =>
+          status?.diagnosis?.chain.some(({ workloadUid }) => workloadUid === place) === true &&
+          beganAtMs(symptoms[0]) < Date.parse(status.openedAt) + AFTERMATH_MS,
+      );
+    return { ...found, incident: incident ?? null };
+  });
+};

@@ -1,0 +1,286 @@
+// SPDX-License-Identifier: Apache-2.0
+/**
+ * From symptoms to one Incident at their cause, and to the next step there. It runs beside the rounds, on the leader,
+ * and asks nothing of anybody while no symptom fires.
+ */
+import type { ContainerDecision } from '../../api/container-decision.ts';
+import type { HealingAction } from '../../api/healing-action.ts';
+import { type HealingPolicy, MODES } from '../../api/healing-policy.ts';
+import type { Incident } from '../../api/incident.ts';
+import { policyUidOf } from '../../api/policy-ref.ts';
+import type { MonoMs } from '../../domain/clock.ts';
+import { isRootOf, isSure } from '../../domain/disturbance.ts';
+import { beganAtMs, type Evidence, subjectKey } from '../../domain/evidence.ts';
+import { hashName } from '../../domain/hash-name.ts';
+import type { Diagnosis, Plan } from '../../domain/healing.ts';
+import { isOpen, RECORDS, summarise } from '../../execute/protocol/record.ts';
+import { located } from '../../plan/cures.ts';
+import { type HealingParts, isAsked, modeOf } from '../healing.ts';
+import { incidentObject } from '../incident-object.ts';
+import { writeIncident } from '../incidents.ts';
+import type { LoopOptions, LoopPorts } from '../ports.ts';
+import { Submissions } from '../submissions.ts';
+import type { WatchedPolicy } from '../targets.ts';
+import { accountOf } from './account.ts';
+import { type Case, casesOf, isUnclosed, ownsIncident, placeOf } from './cases.ts';
+import { caseStatus, heldBackFor } from './status.ts';
+
+const LOOK_MS = 1_000;
+/** A victim often cries first. So long its cause has to show itself, before the Incident is opened where it hurts. */
+const GRACE_MS = 20_000;
+
+type Policies = ReadonlyMap<string, WatchedPolicy>;
+
+const isAtCause = (found: Case): boolean =>
+  found.disturbance !== null &&
+  isSure(found.disturbance) &&
+  isRootOf(found.disturbance, placeOf(found));
+
+const diagnosisOf = (incident: string, evidence: Evidence): Diagnosis => ({
+  incident,
+  cause: evidence.detector,
+  subject: evidence.subject,
+  evidence,
+});
+
+const symptomKey = (evidence: Evidence): string =>
+  `${evidence.trigger.policyUid} ${evidence.trigger.trigger} ${subjectKey(evidence)}`;
+
+const isWatched = ({ spec }: Incident, by: WatchedPolicy | undefined): boolean =>
+  by?.policy.spec.triggers.some(({ name }) => name === spec.trigger) === true &&
+  by.targets.workloads.some(
+    ({ ref, desiredReplicas }) => ref.uid === spec.subject.workload.uid && desiredReplicas > 0,
+  );
+
+/** See the top of this file. */
+export class Causes {
+  readonly #ports: LoopPorts;
+  readonly #options: LoopOptions;
+  readonly #parts: HealingParts;
+  readonly #submissions: Submissions;
+  /** The case of each symptom that fires. */
+  #cases = new Map<string, Case>();
+  /** Since when a symptom has no Incident. */
+  #waiting = new Map<string, MonoMs>();
+  #dueAtMs: MonoMs = Number.NEGATIVE_INFINITY;
+  #busy: Promise<void> | null = null;
+
+  constructor(ports: LoopPorts, options: LoopOptions, parts: HealingParts) {
+    this.#ports = ports;
+    this.#options = options;
+    this.#parts = parts;
+    this.#submissions = new Submissions(ports, parts);
+  }
+
+  /** Begins a look if one is due, and waits for nothing. */
+  round(watched: readonly WatchedPolicy[], signal: AbortSignal): void {
+    const { clock, log } = this.#ports;
+    if (this.#busy !== null || clock.monoMs() < this.#dueAtMs) return;
+    this.#busy = this.#look(watched, signal)
+      .catch((error) =>
+        log.error('diagnosis failed', {
+          error: error instanceof Error ? (error.stack ?? '') : String(error),
+        }),
+      )
+      .finally(() => {
+        this.#dueAtMs = clock.monoMs() + LOOK_MS;
+        this.#busy = null;
+      });
+  }
+
+  /** Resolves when no look is under way. */
+  async idle(): Promise<void> {
+    await this.#busy;
+  }
+
+  /** Tells what is done about a symptom, or why nothing. @param underWay open records by incident */
+  decisionOn(evidence: Evidence, underWay: ReadonlyMap<string, HealingAction>): ContainerDecision {
+    const incident = (evidence.firing && this.#cases.get(symptomKey(evidence))?.incident) || null;
+    if (incident?.status === undefined) return { evidence, incident, refusal: null, action: null };
+    if (incident.spec.subject.workload.uid !== subjectKey(evidence))
+      return { evidence, incident, refusal: heldBackFor(incident), action: null };
+    const action = underWay.get(incident.metadata.name) ?? null;
+    const { reason = '', message = '' } = incident.status;
+    return {
+      evidence,
+      incident,
+      action,
+      refusal: action === null && reason !== 'Detected' ? { reason, message } : null,
+    };
+  }
+
+  async #look(watched: readonly WatchedPolicy[], signal: AbortSignal): Promise<void> {
+    const { state, analysis, clock } = this.#ports;
+    const { book } = this.#parts;
+    const firing = watched
+      .filter(({ policy }) => book.isFiring(policy.metadata.uid))
+      .flatMap(({ policy }) =>
+        book
+          .firing(policy.metadata.uid)
+          .filter((each) => each.symptom !== undefined && isAsked(policy, each)),
+      );
+    const nowMs = clock.wallMs();
+    const cases =
+      firing.length === 0
+        ? []
+        : casesOf(
+            firing,
+            (await analysis.query({ kind: 'disturbances', nowMs })).disturbances,
+            state.incidents(),
+            nowMs,
+          );
+    const unclosed = state.incidents().filter(isUnclosed);
+    this.#cases = new Map(
+      cases.flatMap((found) => found.symptoms.map((each) => [symptomKey(each), found] as const)),
+    );
+    const due = this.#dueToOpen(cases);
+    if (due.length + unclosed.length === 0) return;
+    const policies = new Map(watched.map((each) => [each.policy.metadata.uid, each]));
+    for (const found of due) if (!signal.aborted) await this.#open(found, policies);
+    for (const incident of unclosed) {
+      if (signal.aborted) return;
+      await (incident.spec.since === undefined
+        ? this.#addToLeak(incident, cases)
+        : this.#keep(incident, cases, policies, signal));
+    }
+  }
+
+  #dueToOpen(cases: readonly Case[]): readonly Case[] {
+    const nowMs = this.#ports.clock.monoMs();
+    const without = cases.filter(({ incident }) => incident === null);
+    const sinceMs = (each: Evidence): MonoMs => this.#waiting.get(symptomKey(each)) ?? nowMs;
+    this.#waiting = new Map(
+      without.flatMap(({ symptoms }) =>
+        symptoms.map((each) => [symptomKey(each), sinceMs(each)] as const),
+      ),
+    );
+    return without.filter(
+      (found) =>
+        isAtCause(found) || found.symptoms.some((each) => nowMs - sinceMs(each) >= GRACE_MS),
+    );
+  }
+
+  /** Its name follows from the onset, so a second attempt meets the first. */
+  async #open({ symptoms: [first] }: Case, policies: Policies): Promise<void> {
+    const { cluster, state, log } = this.#ports;
+    const policy = policies.get(first.trigger.policyUid)?.policy;
+    if (policy === undefined) return;
+    const { pod, workload, container } = first.subject;
+    const closed = state
+      .incidents(pod.namespace)
+      .filter((each) => each.spec.subject.workload.uid === workload?.uid && !isUnclosed(each));
+    const name = hashName(workload?.name ?? pod.name, [
+      subjectKey(first),
+      beganAtMs(first),
+      closed.length,
+    ]);
+    const restarts =
+      state.pod(pod.uid)?.facts.containers.find((each) => each.name === container)?.restartCount ??
+      0;
+    const body = incidentObject(policy, diagnosisOf(name, first), restarts);
+    const reply = await cluster.send({
+      verb: 'create',
+      ...RECORDS,
+      resource: 'incidents',
+      namespace: pod.namespace,
+      body,
+    });
+    if (reply.kind === 'ok' || (reply.kind === 'refused' && reply.status === 409)) return;
+    log.warn('incident could not be made', { incident: name, error: reply.message });
+  }
+
+  /** A leak is healed as any other; its Incident only learns who suffers from it. */
+  async #addToLeak(incident: Incident, cases: readonly Case[]): Promise<void> {
+    const { status, metadata } = incident;
+    const found = cases.find((each) => each.incident?.metadata.uid === metadata.uid);
+    if (status === undefined || found === undefined) return;
+    await writeIncident(this.#ports, incident, {
+      ...status,
+      diagnosis: accountOf(found, status.diagnosis, true),
+    });
+  }
+
+  async #keep(
+    incident: Incident,
+    cases: readonly Case[],
+    policies: Policies,
+    signal: AbortSignal,
+  ): Promise<void> {
+    const { state, clock } = this.#ports;
+    const { book, refusals } = this.#parts;
+    const {
+      metadata: { name, namespace, uid },
+      spec,
+    } = incident;
+    const own = cases.find((each) => each.incident?.metadata.uid === uid && ownsIncident(each));
+    const evidence = book.about(policyUidOf(incident), spec.trigger, spec.subject.workload.uid);
+    const actions = state
+      .actions(namespace)
+      .filter((each) => each.spec.incidentRef.name === name)
+      .toSorted((a, b) => a.metadata.creationTimestamp.localeCompare(b.metadata.creationTimestamp));
+    const acting = own === undefined ? [] : this.#actingOn(own, policies);
+    const offers =
+      own === undefined || actions.some(isOpen)
+        ? []
+        : acting.map((policy) => ({ policy, plans: this.#propose(own, policy, actions) }));
+    const offer = offers.find(({ plans }) => plans.length > 0);
+    const [plan, ...later] = offer?.plans ?? [];
+    if (
+      offer !== undefined &&
+      plan !== undefined &&
+      !refusals.holdsBack(name, offer.policy.metadata.generation, clock.monoMs())
+    ) {
+      await this.#submissions.submit(offer.policy, plan, signal, later);
+    }
+    const status = caseStatus({
+      ...{ incident, evidence, actions, refusal: refusals.of(name), nowMs: clock.wallMs() },
+      found: own ?? (evidence && this.#cases.get(symptomKey(evidence))) ?? null,
+      isWatched: isWatched(incident, policies.get(policyUidOf(incident))),
+      ladder: acting.length === 0 ? 'observed' : plan === undefined ? 'none' : 'step',
+    });
+    await writeIncident(this.#ports, incident, status);
+  }
+
+  /** The policies that fire where the Incident is and may do something, the one that may do most first. */
+  #actingOn(found: Case, policies: Policies): readonly HealingPolicy[] {
+    const uids = new Set(
+      found.symptoms
+        .filter((each) => subjectKey(each) === placeOf(found))
+        .map(({ trigger }) => trigger.policyUid),
+    );
+    const power = (policy: HealingPolicy): number =>
+      Math.min(MODES.indexOf('Approve'), MODES.indexOf(modeOf(this.#ports, this.#options, policy)));
+    const pauses = ({ spec }: HealingPolicy): number =>
+      Number(spec.suspend || spec.pauseRequests.length > 0);
+    return [...uids]
+      .flatMap((uid) => policies.get(uid)?.policy ?? [])
+      .filter((policy) => power(policy) > 0)
+      .toSorted(
+        (a, b) => pauses(a) - pauses(b) || power(b) - power(a) || b.spec.priority - a.spec.priority,
+      );
+  }
+
+  #propose(found: Case, policy: HealingPolicy, actions: readonly HealingAction[]): readonly Plan[] {
+    const { clock, state, strategies } = this.#ports;
+    const { disturbance, incident, symptoms } = found;
+    if (disturbance === null || incident === null || !isAtCause(found)) return [];
+    const place = placeOf(found);
+    const fault = located(
+      disturbance.suspects[0],
+      state.podsOf(place).map(({ facts }) => facts),
+    );
+    const diagnoses = symptoms
+      .filter(
+        (each) => subjectKey(each) === place && each.trigger.policyUid === policy.metadata.uid,
+      )
+      .map((evidence) => ({ ...diagnosisOf(incident.metadata.name, evidence), fault }));
+    const input = {
+      nowMs: clock.wallMs(),
+      policy,
+      mode: modeOf(this.#ports, this.#options, policy),
+      diagnoses,
+      records: actions.map(summarise),
+    };
+    return strategies.flatMap((strategy) => strategy.plan(input));
+  }
+}

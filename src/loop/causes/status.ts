@@ -1,0 +1,173 @@
+// SPDX-License-Identifier: Apache-2.0
+/**
+ * The status of an Incident about a workload, as one pure function. It is closed once, and what comes after is another.
+ *
+ * ```
+ *   Open --a step is taken--> Mitigating --the symptoms are over--> Resolved
+ *    ^ |                        |   `--they go on, and no step is left--> Escalated
+ *    `-+-----the next step------'
+ *      `--the symptoms are over--> Resolved
+ * ```
+ */
+import type { Refusal } from '../../api/container-decision.ts';
+import type { HealingAction } from '../../api/healing-action.ts';
+import type { Incident, IncidentState, IncidentStatus } from '../../api/incident.ts';
+import type { IncidentDiagnosis } from '../../api/incident-diagnosis.ts';
+import type { UnixMs } from '../../domain/clock.ts';
+import { isRootOf, isSure, SURE } from '../../domain/disturbance.ts';
+import { type Evidence, hasCleared } from '../../domain/evidence.ts';
+import {
+  actedOn,
+  actionIdOf,
+  isAwaitingApproval,
+  isOpen,
+  phaseOf,
+} from '../../execute/protocol/record.ts';
+import { evidenceRow, timeText } from '../incident-status.ts';
+import { withoutNumbers } from '../write-status.ts';
+import { accountOf } from './account.ts';
+import { type Case, placeOf } from './cases.ts';
+
+/** Everything that the status is computed from. */
+export interface CaseInput {
+  readonly incident: Incident;
+  /** The case in which its workload has symptoms, be that another Incident's; `null`: it has none. */
+  readonly found: Case | null;
+  /** The newest word of the trigger that opened it; `null`: none. */
+  readonly evidence: Evidence | null;
+  /** False: workload, policy or trigger is gone. */
+  readonly isWatched: boolean;
+  /** Its records, oldest first. */
+  readonly actions: readonly HealingAction[];
+  /** Whether a step is left to take; `observed`: no policy may take any. */
+  readonly ladder: 'step' | 'none' | 'observed';
+  readonly refusal: Refusal | null;
+  readonly nowMs: UnixMs;
+}
+
+interface Finding extends Refusal {
+  readonly state: IncidentState;
+  readonly foldedInto?: string;
+}
+
+const open = (reason: string, message: string): Finding => ({ state: 'Open', reason, message });
+const deedOf = (record: HealingAction): string =>
+  `${actionIdOf(record)} of ${actedOn(record).kind} ${actedOn(record).name}`;
+
+/** Says of a victim where its cause is told. */
+export const heldBackFor = ({ metadata: { name, namespace }, status }: Incident): Refusal => ({
+  reason: 'Inhibited',
+  message: `it suffers from ${status?.diagnosis?.cause?.name ?? 'a fault elsewhere'}: kubectl homeostat explain incident/${name} -n ${namespace}`,
+});
+
+const withoutSymptom = ({ evidence, isWatched, actions }: CaseInput): Finding => {
+  if (!isWatched)
+    return {
+      state: 'Resolved',
+      reason: 'SubjectGone',
+      message: 'the workload is gone, or no longer watched',
+    };
+  if (evidence === null || evidence.classification === 'unknown')
+    return open(
+      'NoData',
+      `nobody knows whether it is over: ${evidence?.summary ?? 'no telemetry yet'}`,
+    );
+  if (!hasCleared(evidence)) return open('Detected', evidence.summary);
+  const cure = actions.findLast((each) => phaseOf(each) === 'Succeeded');
+  return cure === undefined
+    ? { state: 'Resolved', reason: 'SignalCleared', message: evidence.summary }
+    : {
+        state: 'Resolved',
+        reason: 'Effective',
+        message: `the ${deedOf(cure)} helped: ${evidence.summary}`,
+      };
+};
+
+const whyNoStep = (found: Case): Finding => {
+  const { disturbance } = found;
+  if (disturbance === null || !isSure(disturbance))
+    return open('NotConfident', `nothing is done before a cause is ${100 * SURE} % certain`);
+  const [{ party, kind }] = disturbance.suspects;
+  return isRootOf(disturbance, placeOf(found))
+    ? open('NoRemedy', `no step of the policy cures this fault (${kind})`)
+    : open(
+        'Inhibited',
+        `nothing is done here: the cause is ${party.name}, for which no trigger fires`,
+      );
+};
+
+const IN_VAIN: ReadonlySet<string> = new Set(['Failed', 'Undone', 'Inconclusive']);
+
+const withSymptom = ({ actions, ladder, refusal }: CaseInput, found: Case): Finding => {
+  if (ladder === 'observed') return open('Observed', 'mode Observe: nothing is done');
+  if (ladder === 'step') {
+    if (refusal === null) return open('Detected', 'a step is about to be taken');
+    return { state: refusal.reason === 'Recurrence' ? 'Escalated' : 'Open', ...refusal };
+  }
+  const last = actions.at(-1);
+  if (last?.status === undefined) return whyNoStep(found);
+  const { phase, reason = phase, message = '' } = last.status;
+  if (IN_VAIN.has(phase))
+    return {
+      state: 'Escalated',
+      reason,
+      message: `no step is left after the ${deedOf(last)}: ${message}`,
+    };
+  return phase === 'Simulated' || phase === 'Rejected'
+    ? open(reason, `${deedOf(last)}: ${message}`)
+    : whyNoStep(found);
+};
+
+const findingOf = (input: CaseInput): Finding => {
+  const { incident, found, actions } = input;
+  const record = actions.find(isOpen);
+  if (record !== undefined) {
+    const reason = phaseOf(record);
+    return isAwaitingApproval(record)
+      ? open(reason, record.status?.message ?? '')
+      : { state: 'Mitigating', reason, message: `the ${deedOf(record)} is under way` };
+  }
+  if (found === null) return withoutSymptom(input);
+  if (found.incident === null) return open('Detected', 'its cause seems to lie elsewhere');
+  const { uid, namespace, name } = found.incident.metadata;
+  return uid === incident.metadata.uid
+    ? withSymptom(input, found)
+    : { state: 'Open', ...heldBackFor(found.incident), foldedInto: `${namespace}/${name}` };
+};
+
+const causeOf = ({ cause, doubt, evidence }: IncidentDiagnosis) => {
+  const seen = evidence[0]?.text ?? '';
+  return cause === undefined || doubt !== undefined
+    ? { type: 'Unknown', summary: `The cause is not certain: ${seen}` }
+    : {
+        type: cause.kind,
+        summary: `The cause is ${cause.name} (${cause.kind}, ${cause.percent} %): ${seen}`,
+      };
+};
+
+/** Computes the status of an Incident that is not closed. */
+export const caseStatus = (input: CaseInput): IncidentStatus => {
+  const { incident, found, actions, nowMs } = input;
+  const { foldedInto, ...before }: Partial<IncidentStatus> = incident.status ?? {};
+  const finding = findingOf(input);
+  const message = finding.message.slice(0, 2048);
+  const isSettled =
+    input.ladder !== 'step' && actions.some(({ status }) => status?.actedAt !== undefined);
+  const diagnosis = found && accountOf(found, before.diagnosis, isSettled);
+  const isTold =
+    before.reason === finding.reason &&
+    !actions.some(isOpen) &&
+    withoutNumbers(before.message ?? '') === withoutNumbers(message);
+  return {
+    ...(found && { evidence: found.symptoms.slice(0, 4).map(evidenceRow) }),
+    ...before,
+    ...(found === null && foldedInto !== undefined && { foldedInto }),
+    ...finding,
+    message: isTold ? before.message : message,
+    openedAt: before.openedAt ?? timeText(nowMs),
+    ...(['Resolved', 'Escalated'].includes(finding.state) && { closedAt: timeText(nowMs) }),
+    ...(diagnosis && { diagnosis, cause: causeOf(diagnosis) }),
+    ...(actions.length > 0 && { actions: actions.slice(-16).map(({ metadata }) => metadata.name) }),
+    observedGeneration: incident.metadata.generation,
+  };
+};

@@ -1,0 +1,62 @@
+// SPDX-License-Identifier: Apache-2.0
+import type { HealingPolicy } from '../api/healing-policy.ts';
+import type { Clock, MonoMs } from '../domain/clock.ts';
+import type { ClusterPort } from '../domain/cluster.ts';
+import { collectionOf, isHealable } from '../domain/workload-kinds.ts';
+import { at } from '../objects/raw-json.ts';
+
+const AGAIN_MS = 60_000;
+
+/** The right to roll back is granted only on request. Who has forgotten that hears of it now, not at the bad release. */
+export class RequestedRights {
+  readonly #cluster: ClusterPort;
+  readonly #clock: Clock;
+  readonly #answers = new Map<string, { readonly atMs: MonoMs; readonly isDenied: boolean }>();
+
+  constructor(cluster: ClusterPort, clock: Clock) {
+    this.#cluster = cluster;
+    this.#clock = clock;
+  }
+
+  /** Says which of them a policy needs and the operator has not. */
+  async missingFor({ metadata: { namespace }, spec }: HealingPolicy): Promise<readonly string[]> {
+    if (spec.mode === 'Observe' || !spec.actions.some((step) => 'rollback' in step)) return [];
+    for (const { kind, resourceName } of spec.targets.filter((each) => isHealable(each.kind))) {
+      const { group, resource } = collectionOf(kind);
+      const call = {
+        verb: 'patch',
+        group,
+        resource,
+        namespace,
+        name: resourceName,
+        ...(kind === 'Rollout' && { subresource: 'status' }),
+      };
+      if (await this.#isDenied(call))
+        return [
+          `may not patch ${resource}.${group}, which \`rollback\` needs: upgrade the chart with \`--set rbac.rollback=true\``,
+        ];
+    }
+    return [];
+  }
+
+  async #isDenied(resourceAttributes: object): Promise<boolean> {
+    const nowMs = this.#clock.monoMs();
+    for (const [each, { atMs }] of this.#answers)
+      if (nowMs - atMs > AGAIN_MS) this.#answers.delete(each);
+    const key = JSON.stringify(resourceAttributes);
+    const known = this.#answers.get(key);
+    if (known !== undefined) return known.isDenied;
+    const reply = await this.#cluster.send({
+      ...{
+        verb: 'create',
+        group: 'authorization.k8s.io',
+        version: 'v1',
+        resource: 'selfsubjectaccessreviews',
+      },
+      body: { spec: { resourceAttributes } },
+    });
+    const isDenied = reply.kind === 'ok' && at(reply.body, 'status', 'allowed') === false;
+    this.#answers.set(key, { atMs: nowMs, isDenied });
+    return isDenied;
+  }
+}

@@ -1,0 +1,235 @@
+// SPDX-License-Identifier: Apache-2.0
+// From symptoms to one Incident at their cause, and up the ladder there.
+import { describe, expect, it } from 'vitest';
+import { printIncident } from '../../../src/cli/explain/page.ts';
+import { Page } from '../../../src/cli/page.ts';
+import { deedOf } from '../../../src/cli/why/our-deeds.ts';
+import type { Suspect } from '../../../src/domain/disturbance.ts';
+import type { KubeObject } from '../../../src/kube/resource.ts';
+import { problemsOf } from '../../../src/loop/problems.ts';
+import { CauseWorld, CHAIN } from '../../model/cause-world.ts';
+import { say } from '../../model/people.ts';
+import { ACTIONS } from '../../model/shop.ts';
+import { invariantOf } from '../../unit/plan/invariant-of.ts';
+
+const afterRelease = async (policy: object = {}): Promise<CauseWorld> => {
+  const world = new CauseWorld(policy);
+  await world.clock.advance(120_000);
+  world.workloads.get('stock')!.rollOut();
+  await world.pass(40);
+  return world;
+};
+
+const inCascade = async (
+  policy: object = {},
+  cause: Partial<Suspect> = {},
+): Promise<CauseWorld> => {
+  const world = await afterRelease(policy);
+  world.fail(...CHAIN);
+  world.blame(cause);
+  return world;
+};
+
+const incidents = ({ state }: CauseWorld) =>
+  state
+    .incidents()
+    .map(({ spec, status }) => `${spec.subject.workload.name} ${status?.state} ${status?.reason}`);
+const records = ({ state }: CauseWorld) =>
+  state.actions().map(({ spec, status }) => `${spec.step.name} ${status?.phase}`);
+
+describe('a cascade', () => {
+  it('is one Incident, healed at its cause, though the victims cry first and longest', async () => {
+    const world = await afterRelease();
+    world.fail('web');
+    await world.pass(10);
+    world.fail(...CHAIN);
+    world.blame();
+    await world.pass(10);
+    expect(JSON.stringify(world.state.policies()[0]?.status)).toContain(
+      'Deployment web: Inhibited: it suffers from stock',
+    );
+    world.fail('web');
+    world.blame({ kind: 'Slow', podUid: world.subject('web').pod.uid }, ['web']);
+    await world.pass(60);
+    world.recover();
+    await world.pass(10);
+    expect(incidents(world)).toEqual(['stock Resolved Effective']);
+    expect(world.writes()).toEqual(['deployments stock']);
+
+    const page = new Page({ width: 100, isColoured: false });
+    const incident = world.state.incidents()[0]!;
+    const deeds = world.server.all(ACTIONS).map((each) => deedOf(each as KubeObject));
+    printIncident(page, {
+      incident: incident as unknown as KubeObject,
+      status: incident.status!,
+      deeds,
+      program: 'homeostat',
+      now: world.clock.wallMs(),
+    });
+    expect(page.toString().replaceAll(/\d\d:\d\d:\d\d/g, 'hh:mm:ss')).toMatchInlineSnapshot();
+  });
+
+  it.each([1, 2, 3, 4, 6, 9, 20])(
+    'is healed once when the leader changes after %i s',
+    async (seconds) => {
+      const world = await inCascade();
+      await world.pass(seconds);
+      world.restart();
+      await world.pass(10);
+      world.recover();
+      await world.pass(45);
+      expect(incidents(world)).toEqual(['stock Resolved Effective']);
+      expect(world.writes()).toEqual(['deployments stock']);
+    },
+  );
+
+  it('folds the Incident of a victim in when the cause shows late', async () => {
+    const world = await afterRelease({ mode: 'Observe' });
+    world.fail('web');
+    await world.pass(25);
+    world.fail(...CHAIN);
+    world.blame();
+    await world.pass(6);
+    expect(incidents(world)).toEqual(['web Open Inhibited', 'stock Open Observed']);
+    expect(problemsOf(world.state.incidents(), [])).toHaveLength(1);
+    world.recover();
+    await world.pass(5);
+    expect(problemsOf(world.state.incidents(), [])).toHaveLength(1);
+  });
+
+  it('is one Incident under several policies, and one for leaks is no rival', async () => {
+    const world = await inCascade({ mode: 'DryRun' });
+    world.addPolicy('acts', {});
+    world.addPolicy('leaks', { triggers: [{ name: 'leak', memoryLeak: {} }] });
+    await world.pass(10);
+    expect(incidents(world)).toHaveLength(1);
+    expect(world.writes()).toEqual(['deployments stock']);
+  });
+
+  it('is told where it hurts when its cause is outside', async () => {
+    const world = await inCascade();
+    world.blame({ kind: 'Upstream' }, ['bank', ...CHAIN]);
+    await world.pass(30);
+    expect(incidents(world)).toEqual(['stock Open Inhibited']);
+    expect(world.state.incidents()[0]?.status?.cause?.summary).toContain(
+      'The cause is bank (Upstream, 97 %)',
+    );
+    expect(world.writes()).toEqual([]);
+  });
+
+  it('gives a victim that does not get well an Incident of its own', async () => {
+    const world = await inCascade();
+    await world.pass(10);
+    world.fail('web');
+    world.disturbances = [];
+    await world.pass(200);
+    expect(incidents(world)).toEqual(['stock Resolved Effective', 'web Open NotConfident']);
+  });
+
+  it('is not hidden by an old trouble of the same workload, nor hides one of a victim', async () => {
+    const world = await afterRelease({ mode: 'Observe' });
+    world.fail('web');
+    await world.pass(400);
+    world.fail(...CHAIN);
+    world.blame();
+    await world.pass(6);
+    expect(incidents(world)).toEqual(['web Open Observed', 'stock Open Observed']);
+  });
+});
+
+describe('nothing is changed', () => {
+  it.each<[string, object, Partial<Suspect>]>([
+    ['NotConfident', {}, { probability: 0.89 }],
+    ['NoRemedy', {}, { kind: 'SlowQuery' }],
+    ['NoRemedy', {}, { kind: 'Code' }],
+    ['DryRunPassed', { mode: 'DryRun' }, {}],
+    ['Paused', { suspend: true }, {}],
+    ['AwaitingApproval', { mode: 'Approve' }, {}],
+  ])('for the reason %s', async (reason, policy, cause) => {
+    const world = await inCascade(policy, cause);
+    await world.pass(30);
+    const { resourceVersion } = world.state.incidents()[0]!.metadata;
+    await world.pass(30);
+    expect(incidents(world)).toEqual([`stock Open ${reason}`]);
+    expect(world.state.incidents()[0]?.metadata.resourceVersion).toBe(resourceVersion);
+    expect(world.writes()).toEqual([]);
+  });
+
+  it('for a rollout that only telemetry knows of', async () => {
+    const world = await afterRelease();
+    world.fail('cart');
+    world.blame({}, ['cart']);
+    await world.pass(10);
+    expect(incidents(world)).toEqual(['cart Open NoWayBack']);
+  });
+
+  it('where a ready replica would go on the word of telemetry', async () => {
+    const world = await inCascade({
+      actions: [{ name: 'restart', restart: { order: 'EvictFirst' } }],
+    });
+    world.blame({ kind: 'Code', podUid: world.subject('stock').pod.uid });
+    await world.pass(10);
+    expect(incidents(world)).toEqual(['stock Open NotCorroborated']);
+  });
+
+  it('against an invariant', async () => {
+    const world = await inCascade();
+    world.server.update(
+      { group: 'apps', resource: 'deployments' },
+      { namespace: 'shop', name: 'stock' },
+      ({ spec }) => {
+        spec.strategy = { rollingUpdate: { maxUnavailable: 1 } };
+      },
+    );
+    const { spec } = invariantOf({
+      minReady: { replicas: 2 },
+      target: { kind: 'Deployment', resourceName: 'stock' },
+    });
+    world.server.put(
+      { group: 'homeostat.dev', resource: 'invariantspecs' },
+      { metadata: { name: 'both', namespace: 'shop' }, spec },
+    );
+    await world.pass(10);
+    expect(incidents(world)).toEqual(['stock Open InvariantViolated']);
+  });
+
+  it.each([
+    ['stock', ['deployments stock']],
+    ['bank', []],
+  ])('after a yes, unless the cause is still %s', async (cause, writes) => {
+    const world = await inCascade({ mode: 'Approve' });
+    await world.pass(10);
+    world.blame({}, [...new Set([cause, ...CHAIN])]);
+    say(world.server, world.server.all(ACTIONS)[0]!);
+    await world.pass(10);
+    expect(world.writes()).toEqual(writes);
+  });
+});
+
+describe('the ladder', () => {
+  it('is climbed step by step, and ends with a person', async () => {
+    const world = await inCascade();
+    world.blame({ podUid: world.subject('stock').pod.uid });
+    await world.pass(300);
+    expect(records(world)).toEqual(['restart Failed', 'back Failed']);
+    expect(incidents(world)).toEqual(['stock Escalated Ineffective']);
+  });
+
+  it('leaves out a step that cannot be taken, and a storm of its own making does not stop a rollback', async () => {
+    const world = await inCascade();
+    for (const workload of world.workloads.values())
+      for (const { metadata } of workload.pods()) workload.setReady(metadata.name, false);
+    world.blame({ podUid: world.subject('stock').pod.uid });
+    await world.pass(10);
+    expect(world.writes()).toEqual(['deployments stock']);
+  });
+
+  it('takes silence neither for a cure nor for a failure', async () => {
+    const world = await inCascade();
+    await world.pass(10);
+    world.isBlind = true;
+    await world.pass(120);
+    expect(records(world)).toEqual(['back Inconclusive']);
+    expect(incidents(world)).toEqual(['stock Open NoData']);
+  });
+});

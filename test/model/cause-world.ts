@@ -1,0 +1,221 @@
+// SPDX-License-Identifier: Apache-2.0
+/**
+ * The real loop, guards and protocol over `web`, which calls `cart`, which calls `stock`. The test says what detectors
+ * and diagnosis find, so that they can be late, unsure or wrong.
+ */
+import type { Analysis, Binding } from '../../src/domain/analysis.ts';
+import type { Disturbance, Suspect } from '../../src/domain/disturbance.ts';
+import type { Evidence, TriggerRef } from '../../src/domain/evidence.ts';
+import { Executor } from '../../src/execute/executor.ts';
+import { createDatabases } from '../../src/execute/targets/databases.ts';
+import { noTracer } from '../../src/instrumentation/trace.ts';
+import { ResourceMetricsStore } from '../../src/knowledge/resource-metrics.ts';
+import { Loop } from '../../src/loop/loop.ts';
+import { judge } from '../../src/plan/judge.ts';
+import { strategies } from '../../src/plan/strategies/index.ts';
+import { healingPolicySpecSchema } from '../../src/registered.ts';
+import { ModelApiServer } from '../../src/simulate/api-server.ts';
+import { VirtualClock } from '../../src/simulate/virtual-clock.ts';
+import { silentLog } from '../rig/silent-log.ts';
+import { answerBy } from './answer-by.ts';
+import { disturbanceAt, errorsIn } from './disturbances.ts';
+import { ModelLeadership } from './lease.ts';
+import { approvalsChangedOn, installAdmission } from './people.ts';
+import { watchedState } from '../../src/backtest/watched-state.ts';
+import { CONTAINER, ModelWorkload } from './workload.ts';
+
+/** The deepest first. */
+export const CHAIN = ['stock', 'cart', 'web'] as const;
+const namespace = 'shop';
+
+/** See the top of this file. */
+export class CauseWorld {
+  readonly clock = new VirtualClock();
+  readonly server = new ModelApiServer(this.clock);
+  readonly state = watchedState(this.server);
+  readonly workloads = new Map<string, ModelWorkload>(
+    CHAIN.map((name) => [
+      name,
+      new ModelWorkload(this.server, this.clock, {
+        kind: 'Deployment',
+        namespace,
+        name,
+        replicas: 2,
+      }),
+    ]),
+  );
+  /** Since when each fails. */
+  readonly #failing = new Map<string, number>();
+  disturbances: readonly Disturbance[] = [];
+  isBlind = false;
+  #life = { epoch: 0, over: new AbortController(), round: async (): Promise<void> => undefined };
+
+  constructor(policy: object = {}) {
+    this.server.put({ group: '', resource: 'namespaces' }, { metadata: { name: namespace } });
+    installAdmission(this.server);
+    this.addPolicy('errors', policy);
+    this.restart();
+  }
+
+  addPolicy(name: string, change: object): void {
+    const spec = healingPolicySpecSchema.parse({
+      mode: 'Auto',
+      targets: [{ name: 'all', kind: 'Deployment', selector: {} }],
+      triggers: [{ name: 'errors', errorRate: {} }],
+      actions: [
+        { name: 'restart', restart: {} },
+        { name: 'back', rollback: {} },
+      ],
+      verify: { initialDelay: '5s', window: '20s', interval: '5s' },
+      ...change,
+    });
+    this.server.put(
+      { group: 'homeostat.dev', resource: 'healingpolicies' },
+      {
+        apiVersion: 'homeostat.dev/v1alpha1',
+        kind: 'HealingPolicy',
+        metadata: { name, namespace },
+        spec,
+      },
+    );
+  }
+
+  /** Lets just these fail. */
+  fail(...names: readonly string[]): void {
+    for (const name of CHAIN) {
+      if (names.includes(name))
+        this.#failing.set(name, this.#failing.get(name) ?? this.clock.wallMs());
+      else this.#failing.delete(name);
+    }
+  }
+
+  /** Lets the diagnosis name the first of a chain. */
+  blame(cause: Partial<Suspect> = {}, chain: readonly string[] = CHAIN): void {
+    const parties = chain.map((name) => ({
+      name,
+      workload: this.workloads.has(name) ? this.subject(name).workload : null,
+    }));
+    this.disturbances = [disturbanceAt(parties, cause, this.clock.wallMs())];
+  }
+
+  recover(): void {
+    this.fail();
+    this.disturbances = [];
+  }
+
+  /** Where the errors of a workload show most. */
+  subject(name: string) {
+    const workload = this.workloads.get(name)!;
+    const { metadata } = workload.pods().at(-1)!;
+    return {
+      pod: { namespace, name: metadata.name, uid: metadata.uid },
+      container: CONTAINER,
+      workload: { apiVersion: 'apps/v1', kind: 'Deployment', namespace, name, uid: workload.uid },
+    };
+  }
+
+  /** Lets so many seconds pass. */
+  async pass(seconds: number): Promise<void> {
+    for (let second = 0; second < seconds; second += 1) {
+      void this.#life.round();
+      await this.clock.advance(1_000);
+    }
+  }
+
+  /** What operators have changed besides their own kinds. */
+  writes(): readonly string[] {
+    return this.server.audit
+      .filter(
+        ({ user, request: { verb, group, dryRun } }) =>
+          user === 'operator' &&
+          !['get', 'list'].includes(verb) &&
+          group !== 'homeostat.dev' &&
+          dryRun !== true,
+      )
+      .map(
+        ({ request }) =>
+          `${request.subresource ?? request.resource} ${request.name?.split('-')[0]}`,
+      );
+  }
+
+  #evidence(name: string, trigger: TriggerRef): Evidence {
+    const said = errorsIn(
+      this.subject(name),
+      trigger,
+      this.#failing.get(name) ?? null,
+      this.clock.wallMs(),
+    );
+    return this.isBlind
+      ? { ...said, firing: false, classification: 'unknown', summary: 'no spans' }
+      : said;
+  }
+
+  /** Lets another operator lead, which remembers nothing. */
+  restart(): void {
+    this.#life.over.abort();
+    const [epoch, over] = [this.#life.epoch + 1, new AbortController()];
+    let bound: readonly Binding[] = [];
+    let tell: (evidence: readonly Evidence[]) => void;
+    const analysis: Analysis = {
+      apply: () => undefined,
+      observe: () => undefined,
+      bind: (bindings) => {
+        bound = bindings.filter(({ detector }) => detector === 'ErrorRate');
+      },
+      onEvidence: (listener) => {
+        tell = listener;
+      },
+      query: answerBy({
+        disturbances: ({ kind }) => ({ kind, disturbances: this.disturbances }),
+        symptom: ({ kind, trigger, workloadUid }) => ({
+          kind,
+          evidence: this.#evidence(
+            CHAIN.find((name) => this.workloads.get(name)?.uid === workloadUid)!,
+            trigger,
+          ),
+        }),
+      }),
+    };
+    const { clock, server } = this;
+    const parts = {
+      clock,
+      analysis,
+      leadership: new ModelLeadership(clock, 'operator', epoch),
+      cluster: server.portFor('operator'),
+      metrics: new ResourceMetricsStore(),
+    };
+    const options = {
+      operatorNamespace: 'homeostat-system',
+      operatorMaxMode: 'Auto',
+      writeDeadlineMs: 3_000,
+      resourceMetricsIntervalMs: 60_000,
+    } as const;
+    const execution = new Executor(
+      { ...parts, judge, approvalsChanged: approvalsChangedOn(server) },
+      options,
+    );
+    const quiet = {
+      tracer: noTracer,
+      events: { emit: () => undefined },
+      log: silentLog,
+      denials: () => [],
+    };
+    const loop = new Loop(
+      {
+        ...parts,
+        ...quiet,
+        execution,
+        strategies,
+        state: watchedState(server),
+        databases: createDatabases(''),
+      },
+      options,
+    );
+    loop.lead(over.signal);
+    const round = () => {
+      tell(bound.flatMap(({ trigger }) => CHAIN.map((name) => this.#evidence(name, trigger))));
+      return loop.round();
+    };
+    this.#life = { epoch, over, round };
+  }
+}

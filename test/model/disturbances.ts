@@ -1,0 +1,46 @@
+// SPDX-License-Identifier: Apache-2.0
+import type { Disturbance, Party, Suspect } from '../../src/domain/disturbance.ts';
+import type { ContainerRef } from '../../src/domain/entity.ts';
+import type { Evidence, TriggerRef } from '../../src/domain/evidence.ts';
+
+/** The trace that every made-up sign names. */
+export const TRACE = '4bf92f3577b34da6a3ce929d0e0e4736';
+
+/** A bad rollout of the first party, from which each next one suffers through the one before. */
+export const disturbanceAt = (
+  chain: readonly Party[],
+  cause: Partial<Suspect> = {},
+  onsetMs = 0,
+): Disturbance => ({
+  onsetMs,
+  doubt: null,
+  suspects: [
+    {
+      party: chain[0]!,
+      podUid: null,
+      kind: 'Rollout',
+      probability: 0.97,
+      signs: [{ text: 'its own errors began with a rollout', traceIds: [TRACE] }],
+      ...cause,
+    },
+  ],
+  victims: chain
+    .slice(1)
+    .map((party, index) => ({ party, through: chain[index]!.name, text: '40 % of requests fail' })),
+});
+
+/** What a detector says of the errors of a workload. @param sinceMs `null`: there are none */
+export const errorsIn = (
+  subject: ContainerRef,
+  trigger: TriggerRef,
+  sinceMs: number | null,
+  nowMs: number,
+): Evidence => ({
+  ...{ detector: 'ErrorRate', trigger, subject, quantity: 'errors', measures: {} },
+  symptom: { sinceMs, traceIds: [] },
+  classification: sinceMs === null ? 'usual' : 'raised',
+  firing: sinceMs !== null,
+  window: { fromMs: nowMs - 30_000, toMs: nowMs },
+  ...{ newestSampleMs: nowMs, sampleIntervalMs: 1_000, samples: 300 },
+  summary: `${subject.workload?.name}: ${sinceMs === null ? 'no' : '40 % of'} requests fail`,
+});
