@@ -6,11 +6,13 @@
  * the same last unit of a budget: who finds other records there than it was judged on is judged again before
  * the next one may. No limit reaches further than its namespace.
  */
+
 import type { GatheredFacts, RehearsalAnswer } from '../api/gathered-facts.ts';
 import type { HealingAction } from '../api/healing-action.ts';
 import { isActingMode } from '../api/healing-policy.ts';
 import type { ApiRequest, ClusterPort } from '../domain/cluster.ts';
 import { type Evidence, hasCleared } from '../domain/evidence.ts';
+import type { Known } from '../domain/fact.ts';
 import type { Plan } from '../domain/healing.ts';
 import { refusalCause } from '../domain/refusal-cause.ts';
 import type { Verdict } from '../domain/verdict.ts';
@@ -36,6 +38,7 @@ import {
   RECORDS,
   recordCreation,
   recordKeyOf,
+  summarise,
 } from './protocol/record.ts';
 import { recoverPod } from './recover.ts';
 import { isForbidden, rehearse } from './rehearse.ts';
@@ -190,9 +193,29 @@ export class Executor {
   /** Records a plan that has passed, unless another one was recorded meanwhile: then it must pass again. */
   async #record(plan: Plan, judged: Passed): Promise<Submission> {
     const now = await gatherRecords(this.#ports, plan.target.pod.namespace);
-    const isStill = now.kind === 'known' && countTheSame(judged.records, now.value);
+    const isStill = now.kind === 'known' && this.#stillPasses(judged, now);
     const passed = isStill ? judged : await this.#admit(plan);
     return passed.kind === 'passed' ? this.#create(passed) : passed;
+  }
+
+  /**
+   * What was recorded meanwhile about other workloads changes only what the limits count, so nothing else is read
+   * again: with many healings in a namespace there is always something new, and everybody else waits for this turn.
+   */
+  #stillPasses({ facts, records }: Passed, now: Known<readonly HealingAction[]>): boolean {
+    if (countTheSame(records, now.value)) return true;
+    const isOwn = ({ spec }: HealingAction): boolean =>
+      spec.workload.uid === facts.plan.target.workload.uid;
+    if (!countTheSame(records.filter(isOwn), now.value.filter(isOwn))) return false;
+    const counted = { ...now, value: now.value.map(summarise) };
+    return (
+      this.#ports.judge.decide({
+        ...facts,
+        records: counted,
+        nowMs: now.observedAtMs,
+        rehearsal: null,
+      }).kind === 'Pass'
+    );
   }
 
   async #admit(submitted: Plan): Promise<Submission | Passed> {

@@ -65,11 +65,12 @@ export const checkSymptom = (check: Check): CheckResult => {
       question: { kind: 'query', query: { kind: 'disturbances', nowMs } },
     };
   }
-  const result = symptom.kind === 'symptom' &&
-    symptom.evidence !== null &&
-    diagnosis.kind === 'disturbances'
-    ? conclude(check, symptom.evidence, diagnosis.disturbances)
-    : unproven(`trigger ${record.spec.cause.trigger} says nothing of ${record.spec.workload.name}`);
+  const result =
+    symptom.kind === 'symptom' && symptom.evidence !== null && diagnosis.kind === 'disturbances'
+      ? conclude(check, symptom.evidence, diagnosis.disturbances)
+      : unproven(
+          `trigger ${record.spec.cause.trigger} says nothing of ${record.spec.workload.name}`,
+        );
   const isProven = result.kind === 'end' && result.phase === 'Succeeded';
   return isProven || elapsedMs >= windowMs + OVERTIME_MS ? result : { kind: 'continue' };
 };

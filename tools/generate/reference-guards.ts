@@ -24,6 +24,8 @@ const FIELDS: Readonly<Record<GuardId, readonly string[]>> = {
   sameTarget: ['spec.targets', 'spec.triggers', 'spec.actions'],
   fresh: [],
   corroborated: [],
+  notInhibited: [],
+  confident: [],
   noStorm: ['spec.safety.storm.unhealthyAbove', 'spec.safety.storm.cooldown'],
   minHealthy: ['spec.safety.minHealthy'],
   breaker: [

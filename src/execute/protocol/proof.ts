@@ -78,7 +78,9 @@ const notSettled = (
     const message = `${what} when \`timeout\` (${timeout}) was over`;
     return endOrGoBack(state, { phase: 'Failed', reason: 'Timeout', message }, now);
   }
-  return nap(state, Math.min(OBSERVE_EVERY_MS, durationMs(settle) - settlingMs), 'pods');
+  // Each look lists pods: a hundred slow starts must not keep the API server from the next decision.
+  const everyMs = Math.min(OBSERVE_LATE_MS, Math.max(OBSERVE_EVERY_MS, settlingMs));
+  return nap(state, Math.min(everyMs, durationMs(settle) - settlingMs), 'pods');
 };
 
 /** Goes back only if that is still the way: what it waited for may have come, or harm would be done. */

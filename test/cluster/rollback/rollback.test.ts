@@ -4,7 +4,16 @@
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import type { ControlPlane } from '../../rig/control-plane/control-plane.ts';
-import { apply, fastPolicy, namespaceObject, OPERATOR, operatorObjects, ourObjects, podsReady, webDeployment } from '../../rig/operator/objects.ts';
+import {
+  apply,
+  fastPolicy,
+  namespaceObject,
+  OPERATOR,
+  operatorObjects,
+  ourObjects,
+  podsReady,
+  webDeployment,
+} from '../../rig/operator/objects.ts';
 import { type OperatorProcess, startOperatorProcess } from '../../rig/operator/operator-process.ts';
 import { runCommand } from '../../rig/toolchain/run-command.ts';
 import { sharedControlPlane } from '../shared-control-plane.ts';
@@ -23,30 +32,64 @@ const kubectl = async (...args: readonly string[]): Promise<string> => {
   return stdout;
 };
 const field = (object: string, path: string) => kubectl('get', object, `-o=jsonpath={${path}}`);
-const patch = (object: string, body: object, ...more: readonly string[]) => kubectl('patch', object, '--type=merge', '-p', JSON.stringify(body), ...more);
+const patch = (object: string, body: object, ...more: readonly string[]) =>
+  kubectl('patch', object, '--type=merge', '-p', JSON.stringify(body), ...more);
 
 const rolloutKind = {
   ...{ apiVersion: 'apiextensions.k8s.io/v1', kind: 'CustomResourceDefinition' },
   metadata: { name: 'rollouts.argoproj.io' },
   spec: {
-    ...{ group: 'argoproj.io', scope: 'Namespaced', names: { kind: 'Rollout', plural: 'rollouts' } },
-    versions: [{
-      ...{ name: 'v1alpha1', served: true, storage: true, subresources: { status: {} } },
-      schema: { openAPIV3Schema: { type: 'object', 'x-kubernetes-preserve-unknown-fields': true } },
-    }],
+    ...{
+      group: 'argoproj.io',
+      scope: 'Namespaced',
+      names: { kind: 'Rollout', plural: 'rollouts' },
+    },
+    versions: [
+      {
+        ...{ name: 'v1alpha1', served: true, storage: true, subresources: { status: {} } },
+        schema: {
+          openAPIV3Schema: { type: 'object', 'x-kubernetes-preserve-unknown-fields': true },
+        },
+      },
+    ],
   },
 };
 
-const addRevision = async (revision: string, replicas: number, change: object = {}): Promise<void> => {
+const addRevision = async (
+  revision: string,
+  replicas: number,
+  change: object = {},
+): Promise<void> => {
   const { template } = webDeployment(SHOP, 'canary').spec;
   const labels = { app: 'canary', [HASH]: revision };
-  const owner = { ...ARGO, name: 'canary', controller: true, uid: await field('rollout/canary', '.metadata.uid') };
-  await apply(cluster, [{
-    ...{ apiVersion: 'apps/v1', kind: 'ReplicaSet' },
-    metadata: { name: `canary-${revision}`, namespace: SHOP, labels, ownerReferences: [owner], annotations: { 'rollout.argoproj.io/revision': revision } },
-    spec: { replicas, selector: { matchLabels: labels }, template: { metadata: { labels }, spec: { ...template.spec, ...change } } },
-  }]);
-  await patch('rollout/canary', { status: { observedGeneration: '1', stableRS: '1', currentPodHash: revision } }, '--subresource=status');
+  const owner = {
+    ...ARGO,
+    name: 'canary',
+    controller: true,
+    uid: await field('rollout/canary', '.metadata.uid'),
+  };
+  await apply(cluster, [
+    {
+      ...{ apiVersion: 'apps/v1', kind: 'ReplicaSet' },
+      metadata: {
+        name: `canary-${revision}`,
+        namespace: SHOP,
+        labels,
+        ownerReferences: [owner],
+        annotations: { 'rollout.argoproj.io/revision': revision },
+      },
+      spec: {
+        replicas,
+        selector: { matchLabels: labels },
+        template: { metadata: { labels }, spec: { ...template.spec, ...change } },
+      },
+    },
+  ]);
+  await patch(
+    'rollout/canary',
+    { status: { observedGeneration: '1', stableRS: '1', currentPodHash: revision } },
+    '--subresource=status',
+  );
 };
 
 const policyFor = (name: string, type: object) => ({
@@ -59,17 +102,30 @@ const policyFor = (name: string, type: object) => ({
 });
 
 const incidentOf = (workload: string, reason: string) =>
-  cluster.waitFor(`the Incident of ${workload} is ${reason}`, async () =>
-    (await ourObjects(cluster, 'incidents', SHOP)).find(({ metadata, status }) => metadata.name.startsWith(workload) && status?.reason === reason) ?? false);
+  cluster.waitFor(
+    `the Incident of ${workload} is ${reason}`,
+    async () =>
+      (await ourObjects(cluster, 'incidents', SHOP)).find(
+        ({ metadata, status }) => metadata.name.startsWith(workload) && status?.reason === reason,
+      ) ?? false,
+  );
 
 beforeAll(async () => {
   cluster = await sharedControlPlane();
   await apply(cluster, [namespaceObject(SHOP), namespaceObject(OWN), rolloutKind]);
   await kubectl('wait', '--for=condition=Established', 'crd/rollouts.argoproj.io');
-  const types = { web: { kind: 'Deployment' }, synced: { kind: 'Deployment' }, queue: { kind: 'StatefulSet' }, canary: ARGO };
+  const types = {
+    web: { kind: 'Deployment' },
+    synced: { kind: 'Deployment' },
+    queue: { kind: 'StatefulSet' },
+    canary: ARGO,
+  };
   await apply(cluster, [
     ...operatorObjects({ namespace: OWN, watches: SHOP }),
-    ...Object.entries(types).flatMap(([name, type]) => [{ ...webDeployment(SHOP, name), ...type }, policyFor(name, type)]),
+    ...Object.entries(types).flatMap(([name, type]) => [
+      { ...webDeployment(SHOP, name), ...type },
+      policyFor(name, type),
+    ]),
   ]);
   await addRevision('1', 3);
   await podsReady(cluster, [SHOP], 12);
@@ -89,23 +145,41 @@ afterAll(async () => {
 
 it('says before any release that the right to roll back is missing', async () => {
   await cluster.waitFor('all is watched', async () =>
-    (await ourObjects(cluster, 'healingpolicies', SHOP)).every(({ status }) => status?.triggers?.[0]?.state === 'Inactive'));
+    (await ourObjects(cluster, 'healingpolicies', SHOP)).every(
+      ({ status }) => status?.triggers?.[0]?.state === 'Inactive',
+    ),
+  );
   expect(await kubectl('describe', 'healingpolicy/web')).toContain('--set rbac.rollback=true');
   await apply(cluster, operatorObjects({ namespace: OWN, watches: SHOP, rollback: true }));
 });
 
-it.concurrent.each(['deployment/web', 'statefulset/queue'])('brings %s back to what it was', async (object) => {
-  const before = await field(object, '.spec.template');
-  await patch(object, { spec: { template: { spec: NOWHERE } } });
-  const { metadata } = await incidentOf(object.split('/')[1] ?? '', 'Effective');
-  expect(await field(object, '.spec.template')).toBe(before);
-  expect(await field(object, '.status.readyReplicas')).toBe('3');
-  const { stdout } = await runCommand(process.execPath, [join(import.meta.dirname, '../../../src/cli/main.ts'), 'explain', `incident/${metadata.name}`, '-n', SHOP, '--kubeconfig', cluster.kubeconfigPath]);
-  expect(stdout).toMatch(/Cause .*\(Rollout\)[\s\S]*Done .*rollback of .* It helped/);
-});
+it.concurrent.each(['deployment/web', 'statefulset/queue'])(
+  'brings %s back to what it was',
+  async (object) => {
+    const before = await field(object, '.spec.template');
+    await patch(object, { spec: { template: { spec: NOWHERE } } });
+    const { metadata } = await incidentOf(object.split('/')[1] ?? '', 'Effective');
+    expect(await field(object, '.spec.template')).toBe(before);
+    expect(await field(object, '.status.readyReplicas')).toBe('3');
+    const { stdout } = await runCommand(process.execPath, [
+      join(import.meta.dirname, '../../../src/cli/main.ts'),
+      'explain',
+      `incident/${metadata.name}`,
+      '-n',
+      SHOP,
+      '--kubeconfig',
+      cluster.kubeconfigPath,
+    ]);
+    expect(stdout).toMatch(/Cause .*\(Rollout\)[\s\S]*Done .*rollback of .* It helped/);
+  },
+);
 
 it.concurrent('leaves to Git what comes from Git', async () => {
-  await patch('deployment/synced', { spec: { template: { spec: NOWHERE } } }, '--field-manager=argocd-controller');
+  await patch(
+    'deployment/synced',
+    { spec: { template: { spec: NOWHERE } } },
+    '--field-manager=argocd-controller',
+  );
   await incidentOf('synced', 'OwnedByGit');
   expect(await field('deployment/synced', '.metadata.generation')).toBe('2');
 });

@@ -58,7 +58,7 @@ describe('a cascade', () => {
 
     const page = new Page({ width: 100, isColoured: false });
     const incident = world.state.incidents()[0]!;
-    const deeds = world.server.all(ACTIONS).map((each) => deedOf(each as KubeObject));
+    const deeds = world.server.all(ACTIONS).map((each) => deedOf(each as unknown as KubeObject));
     printIncident(page, {
       incident: incident as unknown as KubeObject,
       status: incident.status!,
@@ -66,7 +66,31 @@ describe('a cascade', () => {
       program: 'homeostat',
       now: world.clock.wallMs(),
     });
-    expect(page.toString().replaceAll(/\d\d:\d\d:\d\d/g, 'hh:mm:ss')).toMatchInlineSnapshot();
+    expect(page.toString().replaceAll(/\d\d:\d\d:\d\d/g, 'hh:mm:ss')).toMatchInlineSnapshot(`
+      "ErrorRate in Deployment shop/stock: Resolved
+
+      Since     Today hh:mm:ss; resolved: Today hh:mm:ss
+      Cause     stock (Rollout), 97 %
+
+      Chain     stock
+                └─► cart     40 % of requests fail
+                    └─► web  40 % of requests fail
+
+      Evidence  - its own errors began with a rollout
+                trace 4bf92f3577b34da6a3ce929d0e0e4736
+                - stock: 40 % of requests fail
+                - cart: 40 % of requests fail
+                - web: 40 % of requests fail
+      Symptoms  shop/stock: ErrorRate
+                shop/cart: ErrorRate
+                shop/web: ErrorRate
+
+      Done      hh:mm:ss rollback of stock. It helped: stock: no requests fail
+      Now       Effective: the rollback of Deployment stock helped: stock: no requests fail
+      To do     Take the last release back where it is kept, or the next deploy brings it again:
+                kubectl rollout history deployment/stock -n shop
+      "
+    `);
   });
 
   it.each([1, 2, 3, 4, 6, 9, 20])(
@@ -126,7 +150,7 @@ describe('a cascade', () => {
     expect(incidents(world)).toEqual(['stock Resolved Effective', 'web Open NotConfident']);
   });
 
-  it('is not hidden by an old trouble of the same workload, nor hides one of a victim', async () => {
+  it('does not hide an older trouble of a victim', async () => {
     const world = await afterRelease({ mode: 'Observe' });
     world.fail('web');
     await world.pass(400);
@@ -173,7 +197,7 @@ describe('nothing is changed', () => {
   });
 
   it('against an invariant', async () => {
-    const world = await inCascade();
+    const world = await inCascade({ safety: { minHealthy: 1 } });
     world.server.update(
       { group: 'apps', resource: 'deployments' },
       { namespace: 'shop', name: 'stock' },

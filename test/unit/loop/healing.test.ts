@@ -89,7 +89,7 @@ describe('EvidenceBook', () => {
     const containers = new Set([key]);
     book.retain(new Map([['p', { containers, triggers: new Set(['leak']) }]]));
     expect(book.of('p').map(({ trigger }) => trigger.trigger)).toEqual(['leak']);
-    book.retain(new Map([['p', { containers: new Set<string>(), triggers: new Set(['leak']) }]]));
+    book.retain(new Map([['p', { subjects: new Set<string>(), triggers: new Set(['leak']) }]]));
     expect(book.of('p')).toEqual([]);
   });
 });

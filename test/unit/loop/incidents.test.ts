@@ -53,7 +53,11 @@ describe('reconcileIncidents', () => {
       log: { info: () => undefined },
     } as unknown as LoopPorts;
     const refusals = new Refusals();
-    const decisions = new Decisions(ports.state, { book: new EvidenceBook(), refusals });
+    const decisions = new Decisions(ports.state, {
+      causes: {} as never,
+      book: new EvidenceBook(),
+      refusals,
+    });
     const parts = { decisions, refusals };
     await reconcileIncidents(ports, parts, new AbortController().signal);
     expect(reads).toEqual({ actions: 2 });

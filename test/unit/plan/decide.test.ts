@@ -71,7 +71,20 @@ const REFUSED: readonly (readonly [string, GuardInput])[] = [
     }),
   ],
   ['notInhibited', having({ disturbance: disturbanceAt([{ name: 'db', workload: null }]) })],
-  ['confident', { ...valid, plan: { ...valid.plan, needsApproval: true, diagnosis: { ...valid.plan.diagnosis, evidence: { ...valid.plan.diagnosis.evidence, symptom: { sinceMs: NOW, traceIds: [] } } } } }],
+  [
+    'confident',
+    {
+      ...having({ policy: policy({ mode: 'Approve' }) }),
+      plan: {
+        ...valid.plan,
+        needsApproval: true,
+        diagnosis: {
+          ...valid.plan.diagnosis,
+          evidence: { ...valid.plan.diagnosis.evidence, symptom: { sinceMs: NOW, traceIds: [] } },
+        },
+      },
+    },
+  ],
   ['noStorm', having({ population: { total: 9, healthy: 3 } })],
   ['minHealthy', having({ predicted: states([3, 1, 3]) })],
   [
