@@ -126,7 +126,7 @@ spec:
                         type: string
                         minLength: 1
                         maxLength: 63
-                        description: Deployment or StatefulSet; in a policy that only scales, any kind with the scale subresource.
+                        description: Deployment or StatefulSet; for `rollback` also a Rollout of Argo; in a policy that only scales, any kind with the scale subresource.
                       resourceName:
                         type: string
                         minLength: 1
@@ -243,7 +243,7 @@ spec:
                       - rule: "!has(self.quorum) || self.kind == 'StatefulSet' && self.apiVersion == 'apps/v1'"
                         message: "must have `kind: StatefulSet` for `quorum`"
                       - rule: "self.apiVersion == 'apps/v1' ? self.kind in ['Deployment', 'StatefulSet'] : has(self.resourceName)"
-                        message: '`kind` must be "Deployment" or "StatefulSet"; for `autoscale` name one of another kind by its `apiVersion` and `resourceName`'
+                        message: '`kind` must be "Deployment" or "StatefulSet"; name an Argo Rollout, or for `autoscale` one of any kind, by its `apiVersion` and `resourceName`'
                       - rule: "!has(self.resourceName) || !has(self.exclude) || !(self.resourceName in self.exclude.names)"
                         message: "must not exclude the workload that `resourceName` names: remove one of the two"
                   maxItems: 32
@@ -492,6 +492,24 @@ spec:
                               - EvictFirst
                             description: "ReplacementFirst: the pod is evicted when its replacement is Ready, or not at all. EvictFirst: it is evicted at once. Left out: the replacement first where that can be done, else the eviction, unless the Deployment says `maxUnavailable: 0`."
                         description: Evicts the pod through the API server, once its replacement is Ready if that can be.
+                      rollback:
+                        type: object
+                        properties:
+                          within:
+                            type: string
+                            maxLength: 32
+                            pattern: ^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
+                            x-kubernetes-validations:
+                              - rule: self.matches(r'^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$') && duration(self) >= duration('1s') && duration(self) <= duration('8760h')
+                                message: must be a duration from 1s to 8760h, such as 90s or 1h30m
+                            description: Trouble that begins later than this after a rollout is not laid to it; 1h when left out.
+                          git:
+                            type: string
+                            enum:
+                              - Advise
+                              - Override
+                            description: "Where Argo CD or Flux owns the template. Advise, also when left out: say what to revert. Override: roll back all the same, which lasts until the next sync."
+                        description: Returns to the template before a rollout that is the cause; aborts the update of an Argo Rollout. Needs the chart value `rbac.rollback`.
                       autoscale:
                         type: object
                         properties:
@@ -705,17 +723,17 @@ spec:
                     required:
                       - name
                     x-kubernetes-validations:
-                      - rule: "[has(self.resize), has(self.restart), has(self.autoscale), has(self.moveLeader), has(self.steer)].filter(isSet, isSet).size() == 1"
-                        message: "must have exactly one action: `resize`, `restart`, `autoscale`, `moveLeader` or `steer`; without settings write `restart: {}`"
+                      - rule: "[has(self.resize), has(self.restart), has(self.rollback), has(self.autoscale), has(self.moveLeader), has(self.steer)].filter(isSet, isSet).size() == 1"
+                        message: "must have exactly one action: `resize`, `restart`, `rollback`, `autoscale`, `moveLeader` or `steer`; without settings write `restart: {}`"
                   maxItems: 8
                   minItems: 1
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys:
                     - name
                   x-kubernetes-validations:
-                    - rule: self.filter(step, has(step.resize)).size() <= 1 && self.filter(step, has(step.restart)).size() <= 1 && self.filter(step, has(step.autoscale)).size() <= 1 && self.filter(step, has(step.moveLeader)).size() <= 1 && self.filter(step, has(step.steer)).size() <= 1
+                    - rule: self.filter(step, has(step.resize)).size() <= 1 && self.filter(step, has(step.restart)).size() <= 1 && self.filter(step, has(step.rollback)).size() <= 1 && self.filter(step, has(step.autoscale)).size() <= 1 && self.filter(step, has(step.moveLeader)).size() <= 1 && self.filter(step, has(step.steer)).size() <= 1
                       message: "must not name the same action in two steps: remove one of them"
-                  description: What to do about it; each action at most once.
+                  description: What to do about it; each action at most once. Of those that fit the cause the first is taken, and the next when that has not helped.
                 approval:
                   type: object
                   properties:
@@ -1115,8 +1133,8 @@ spec:
                   message: "must have a target with `quorum` for `moveLeader` and its like: add `quorum: { system: etcd }`"
                 - rule: "!self.triggers.exists(t, has(t.quorumLoss) || has(t.networkPartition)) || self.targets.exists(target, has(target.quorum))"
                   message: "must have a target with `quorum` for `networkPartition` and `quorumLoss`: add `quorum: { system: etcd }`"
-                - rule: self.triggers.size() == 0 || self.targets.all(target, target.apiVersion == 'apps/v1')
-                  message: "must have `apiVersion: apps/v1` in all `targets` to heal: other kinds are only scaled, by a policy without `triggers`"
+                - rule: self.triggers.size() == 0 || self.targets.all(target, target.apiVersion == 'apps/v1' || target.apiVersion == 'argoproj.io/v1alpha1' && target.kind == 'Rollout')
+                  message: "must have `apiVersion: apps/v1` in all `targets` to heal, or a Rollout of `argoproj.io/v1alpha1`: other kinds are only scaled, by a policy without `triggers`"
                 - rule: "!has(self.windows) || self.windows.all(w, !has(w.actions) || w.actions.all(name, self.actions.exists(step, step.name == name)))"
                   message: must name in `windows[].actions` only actions of the policy, by their `name`
               description: What is wanted.

@@ -22,7 +22,7 @@ rules:
   - apiGroups: [""]
     resources: [pods]
     verbs: [get, list, watch, patch]
-  # The action restart.
+  # The action restart. The action rollback.
   - apiGroups: [""]
     resources: [pods/eviction]
     verbs: [create]
@@ -34,6 +34,10 @@ rules:
   - apiGroups: [""]
     resources: [services]
     verbs: [get, list, watch]
+  # The action rollback.
+  - apiGroups: [apps]
+    resources: [controllerrevisions]
+    verbs: [list]
   # What InvariantSpecs are bound to; read only for these.
   - apiGroups: [apps]
     resources: [daemonsets]
@@ -46,7 +50,7 @@ rules:
   - apiGroups: [apps]
     resources: [deployments/scale]
     verbs: [patch]
-  # The loop watches them. Read live before each decision. The action restart.
+  # The loop watches them. Read live before each decision. The action restart. The action rollback.
   - apiGroups: [apps]
     resources: [replicasets]
     verbs: [get, list, watch]
@@ -58,6 +62,10 @@ rules:
   - apiGroups: [apps]
     resources: [statefulsets/scale]
     verbs: [patch]
+  # The action rollback.
+  - apiGroups: [argoproj.io]
+    resources: [rollouts]
+    verbs: [get, list, watch]
   # The action autoscale raises their minimum. What InvariantSpecs are bound to; read only for these.
   - apiGroups: [autoscaling]
     resources: [horizontalpodautoscalers]

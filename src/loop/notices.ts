@@ -138,7 +138,9 @@ const noticeOf = ({ problem, course, news }: Task, cluster: string): Notice => {
   const { kind, name } = spec.subject.workload;
   const { reason = '', message = '', cause } = status;
   const pods = findings.flatMap((each) =>
-    !('since' in each.spec) && 'pod' in each.spec.subject ? [each.spec.subject.pod.name] : (each.status.quorum?.about ?? []),
+    !('since' in each.spec) && 'pod' in each.spec.subject
+      ? [each.spec.subject.pod.name]
+      : (each.status.quorum?.about ?? []),
   );
   return {
     ...{ id: problem.id, news, cluster, isBack, namespace: metadata.namespace },

@@ -181,7 +181,9 @@ describe.each((actions as readonly Action[]).map((action) => [action.id, action]
       process.kill();
       expect(safetyViolations(shop)).toEqual([]);
       expect(livenessViolations(shop)).toEqual([]);
-      const calls = shop.server.audit.filter(({ user }) => user === 'operator').map(({ request }) => request);
+      const calls = shop.server.audit
+        .filter(({ user }) => user === 'operator')
+        .map(({ request }) => request);
       const granted = [...rbac.watched, ...rbac.cluster, ...rbac.rollback];
       const named = [...action.rbac, ...(action.rbacOnRequest ?? [])];
       expect(calls.filter((call) => !granted.some((rule) => covers(rule, call)))).toEqual([]);

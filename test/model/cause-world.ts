@@ -3,6 +3,8 @@
  * The real loop, guards and protocol over `web`, which calls `cart`, which calls `stock`. The test says what detectors
  * and diagnosis find, so that they can be late, unsure or wrong.
  */
+
+import { watchedState } from '../../src/backtest/watched-state.ts';
 import type { Analysis, Binding } from '../../src/domain/analysis.ts';
 import type { Disturbance, Suspect } from '../../src/domain/disturbance.ts';
 import type { Evidence, TriggerRef } from '../../src/domain/evidence.ts';
@@ -21,7 +23,6 @@ import { answerBy } from './answer-by.ts';
 import { disturbanceAt, errorsIn } from './disturbances.ts';
 import { ModelLeadership } from './lease.ts';
 import { approvalsChangedOn, installAdmission } from './people.ts';
-import { watchedState } from '../../src/backtest/watched-state.ts';
 import { CONTAINER, ModelWorkload } from './workload.ts';
 
 /** The deepest first. */

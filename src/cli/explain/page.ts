@@ -125,6 +125,8 @@ export const printIncident = (
   if (answers.length === 0) section(page, 'Now', [[reason, message].filter(Boolean).join(': ')]);
   section(page, 'To do', [
     ...answers,
-    ...(diagnosis === undefined || reason === 'SignalCleared' ? [] : diagnosis.advice.split(/(?<=:) (?=kubectl )/)),
+    ...(diagnosis === undefined || reason === 'SignalCleared'
+      ? []
+      : diagnosis.advice.split(/(?<=:) (?=kubectl )/)),
   ]);
 };

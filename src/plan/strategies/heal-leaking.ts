@@ -6,7 +6,8 @@ import { leaksFor } from '../leaks.ts';
 import type { Strategy } from '../strategy.ts';
 
 const endsLeak = (action: string): boolean =>
-  !['autoscale', 'rollback', ...GROUP_ACTIONS.map(({ id }) => id)].includes(action) && !isStopgap(action);
+  !['autoscale', 'rollback', ...GROUP_ACTIONS.map(({ id }) => id)].includes(action) &&
+  !isStopgap(action);
 
 /**
  * Proposes what the policy's step says for leaking pods before they are OOMKilled, the worst first.
