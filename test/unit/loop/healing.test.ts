@@ -86,8 +86,8 @@ describe('EvidenceBook', () => {
     const book = new EvidenceBook();
     book.add([evidence('leak', 1), evidence('removed', 1)]);
     const key = 'pod-1/app';
-    const containers = new Set([key]);
-    book.retain(new Map([['p', { containers, triggers: new Set(['leak']) }]]));
+    const subjects = new Set([key]);
+    book.retain(new Map([['p', { subjects, triggers: new Set(['leak']) }]]));
     expect(book.of('p').map(({ trigger }) => trigger.trigger)).toEqual(['leak']);
     book.retain(new Map([['p', { subjects: new Set<string>(), triggers: new Set(['leak']) }]]));
     expect(book.of('p')).toEqual([]);
