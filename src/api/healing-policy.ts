@@ -17,7 +17,7 @@ import {
   fieldOf,
 } from './choice.ts';
 import { maintenanceWindowSchema } from './maintenance-window.ts';
-import { GROUP_ACTIONS, GROUP_TRIGGERS, quorumTargetSchema } from './quorum.ts';
+import { GROUP_ACTIONS, GROUP_TRIGGERS } from './quorum.ts';
 import { listBy, ruled, setOf } from './rule.ts';
 import { safetySchema } from './safety.ts';
 import {
@@ -31,7 +31,7 @@ import {
   observedGenerationSchema,
   timeSchema,
 } from './scalars.ts';
-import { selectionFields, selectionRule } from './workload-selection.ts';
+import { APPS, ARGO, targetSchema } from './target-schema.ts';
 
 /** Modes from the least to the most powerful; a cap takes the lower of two. */
 export const MODES = ['Observe', 'DryRun', 'Approve', 'Auto'] as const;
@@ -40,67 +40,6 @@ export type Mode = (typeof MODES)[number];
 
 /** Tells whether something is changed in the cluster in a mode, be it after a person has said yes. */
 export const isActingMode = (mode: Mode | null): boolean => mode === 'Approve' || mode === 'Auto';
-
-const APPS = 'apps/v1';
-const ARGO = 'argoproj.io/v1alpha1';
-
-const targetSchema = ruled(
-  z.object({
-    name: nameSchema.describe('Name of the target inside the policy.'),
-    ...selectionFields,
-    apiVersion: z
-      .string()
-      .max(64)
-      .regex(/^([a-z0-9][-a-z0-9.]*\/)?v[0-9][a-z0-9]*$/, {
-        error: 'must be an API version such as apps/v1',
-      })
-      .default(APPS)
-      .describe('API version of the workloads.'),
-    kind: z
-      .string()
-      .min(1)
-      .max(63)
-      .describe(
-        'Deployment or StatefulSet; for `rollback` also a Rollout of Argo; in a policy that only scales, any kind with the scale subresource.',
-      ),
-    exclude: z
-      .object({
-        names: setOf(objectNameSchema, { max: 32 }).describe('Names of workloads.'),
-      })
-      .optional()
-      .describe('Workloads that are left alone although they are selected.'),
-    containers: setOf(nameSchema, { min: 1, max: 16 })
-      .optional()
-      .describe('Containers that are watched; all when left out.'),
-    quorum: quorumTargetSchema
-      .optional()
-      .describe(
-        'Its pods are the members of a database that votes. No policy restarts or scales it unless it is Healthy and keeps its majority.',
-      ),
-  }),
-  selectionRule,
-  {
-    cel: `!has(self.quorum) || self.kind == 'StatefulSet' && self.apiVersion == '${APPS}'`,
-    holds: ({ quorum, kind, apiVersion }) =>
-      quorum === undefined || (kind === 'StatefulSet' && apiVersion === APPS),
-    message: 'must have `kind: StatefulSet` for `quorum`',
-  },
-  {
-    cel: `self.apiVersion == '${APPS}' ? self.kind in ['Deployment', 'StatefulSet'] : has(self.resourceName)`,
-    holds: ({ apiVersion, kind, resourceName }) =>
-      apiVersion === APPS
-        ? selectionFields.kind.safeParse(kind).success
-        : resourceName !== undefined,
-    message:
-      '`kind` must be "Deployment" or "StatefulSet"; name an Argo Rollout, or for `autoscale` one of any kind, by its `apiVersion` and `resourceName`',
-  },
-  {
-    cel: '!has(self.resourceName) || !has(self.exclude) || !(self.resourceName in self.exclude.names)',
-    holds: ({ resourceName, exclude }) =>
-      resourceName === undefined || exclude?.names.includes(resourceName) !== true,
-    message: 'must not exclude the workload that `resourceName` names: remove one of the two',
-  },
-);
 
 /** One target of a policy: workloads of the policy's own namespace. */
 export type PolicyTarget = z.output<typeof targetSchema>;
@@ -266,50 +205,53 @@ const ON_GROUP = GROUP_ACTIONS.map(({ id }) => `has(step.${id})`).join(' || ');
 export const isGroupStep = (step: PolicyActionStep): boolean =>
   GROUP_ACTIONS.some(({ id }) => id in step);
 
+const specFields = (trigger: z.ZodType<PolicyTrigger>, steps: z.ZodType<PolicyActionStep[]>) =>
+  z.object({
+    mode: z
+      .enum(MODES)
+      .default('DryRun')
+      .describe(
+        'Observe: detect and report. DryRun: also plan, rehearse on the API server and record. Approve: also act, each time after a person has said yes. Auto: also act by itself. The operator and the namespace annotation `homeostat.dev/max-mode` may lower it.',
+      ),
+    suspend: z.boolean().default(false).describe('Nothing new is done while true.'),
+    pauseRequests: setOf(z.string().min(1).max(253), { max: 16 })
+      .default([])
+      .describe('Who wants a pause; nothing new is done while anybody does.'),
+    priority: z
+      .int32()
+      .min(-1000)
+      .max(1000)
+      .default(0)
+      .describe('Of two policies for one workload the higher acts; of equals neither does.'),
+    targets: listBy('name', targetSchema, { min: 1, max: 32 }).describe(
+      'Workloads of the namespace of the policy.',
+    ),
+    triggers: listBy('name', trigger, { max: 32 })
+      .default([])
+      .describe(
+        'What to watch for; any of them suffices. `autoscale` and the actions on a quorum need none.',
+      ),
+    actions: steps.describe(
+      'What to do about it; each action at most once. Of those that fit the cause the first is taken, and the next when that has not helped.',
+    ),
+    approval: approvalSchema.optional().describe('How a person is asked, in mode Approve.'),
+    windows: listBy('name', maintenanceWindowSchema, { min: 1, max: 16 })
+      .optional()
+      .describe(
+        'Maintenance windows: when nothing new is done, or when alone. Left out: any time will do.',
+      ),
+    safety: safetySchema.prefault({}).describe('How far that may go.'),
+    verify: verifySchema.prefault({}).describe('How it is proven that it helped.'),
+    history: historySchema
+      .prefault({})
+      .describe(
+        'How many records are kept. What lies inside a budget, breaker or recurrence window is always kept.',
+      ),
+  });
+
 const specSchema = (trigger: z.ZodType<PolicyTrigger>, steps: z.ZodType<PolicyActionStep[]>) =>
   ruled(
-    z.object({
-      mode: z
-        .enum(MODES)
-        .default('DryRun')
-        .describe(
-          'Observe: detect and report. DryRun: also plan, rehearse on the API server and record. Approve: also act, each time after a person has said yes. Auto: also act by itself. The operator and the namespace annotation `homeostat.dev/max-mode` may lower it.',
-        ),
-      suspend: z.boolean().default(false).describe('Nothing new is done while true.'),
-      pauseRequests: setOf(z.string().min(1).max(253), { max: 16 })
-        .default([])
-        .describe('Who wants a pause; nothing new is done while anybody does.'),
-      priority: z
-        .int32()
-        .min(-1000)
-        .max(1000)
-        .default(0)
-        .describe('Of two policies for one workload the higher acts; of equals neither does.'),
-      targets: listBy('name', targetSchema, { min: 1, max: 32 }).describe(
-        'Workloads of the namespace of the policy.',
-      ),
-      triggers: listBy('name', trigger, { max: 32 })
-        .default([])
-        .describe(
-          'What to watch for; any of them suffices. `autoscale` and the actions on a quorum need none.',
-        ),
-      actions: steps.describe(
-        'What to do about it; each action at most once. Of those that fit the cause the first is taken, and the next when that has not helped.',
-      ),
-      approval: approvalSchema.optional().describe('How a person is asked, in mode Approve.'),
-      windows: listBy('name', maintenanceWindowSchema, { min: 1, max: 16 })
-        .optional()
-        .describe(
-          'Maintenance windows: when nothing new is done, or when alone. Left out: any time will do.',
-        ),
-      safety: safetySchema.prefault({}).describe('How far that may go.'),
-      verify: verifySchema.prefault({}).describe('How it is proven that it helped.'),
-      history: historySchema
-        .prefault({})
-        .describe(
-          'How many records are kept. What lies inside a budget, breaker or recurrence window is always kept.',
-        ),
-    }),
+    specFields(trigger, steps),
     {
       cel: `!${celIsDuration('self.verify.initialDelay')} || self.actions.all(step, !${celIsDuration('step.settle')} || !${celIsDuration('step.timeout')} || duration(step.settle) + duration(self.verify.initialDelay) < duration(step.timeout))`,
       holds: ({ actions, verify }) =>

@@ -3,19 +3,11 @@ import type { QuorumGroupStatus } from '../../api/quorum-group.ts';
 import { expectNamespace } from '../cluster.ts';
 import { EXIT, Failure } from '../exit.ts';
 import { KINDS } from '../kinds.ts';
+import { printMatrix } from '../matrix.ts';
 import type { Page } from '../page.ts';
 import type { Subcommand } from '../subcommand.ts';
 
 const SHOWN_MOVES = 5;
-
-const cell = (
-  { name, reaches, misses }: QuorumGroupStatus['members'][number],
-  peer: string,
-): string => {
-  if (peer === name) return '-';
-  if (misses.includes(peer)) return 'CUT';
-  return reaches.includes(peer) ? 'up' : '?';
-};
 
 const print = (
   page: Page,
@@ -23,20 +15,7 @@ const print = (
 ): void => {
   page.beside(0, [], `${verdict}: ${summary}`);
   if (reason !== undefined) page.beside(0, [], `${reason}: ${message}`);
-  const names = members.map(({ name }) => name);
-  if (members.length > 0) {
-    page.line();
-    page.table(
-      ['MEMBER', 'PROBE', ...names],
-      members.map((each) => [
-        each.name === leader ? `${leader} (leader)` : each.name,
-        each.state,
-        ...names.map((peer) => cell(each, peer)),
-      ]),
-    );
-  }
-  for (const { name, note } of members)
-    if (note !== undefined) page.beside(0, [], `${name}: ${note}`);
+  printMatrix(page, { members, leader });
   if (steered.length > 0) {
     page.line();
     page.table(

@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 /** An Incident as a person reads it in half a minute: what, since when, why, what was done, what to do. */
+
 import type { IncidentStatus } from '../../api/incident.ts';
 import type { IncidentDiagnosis } from '../../api/incident-diagnosis.ts';
 import type { UnixMs } from '../../domain/clock.ts';
 import type { KubeObject } from '../../kube/resource.ts';
 import { textAt } from '../../objects/raw-json.ts';
+import { printMatrix } from '../matrix.ts';
 import type { Page, Span } from '../page.ts';
 import { dayOf, timeOfDay } from '../when.ts';
 import type { Deed } from '../why/deed.ts';
@@ -113,6 +115,7 @@ export const printIncident = (
   ]);
   if (diagnosis !== undefined) printDiagnosis(page, diagnosis);
   else if (cause !== undefined) section(page, 'Cause', [cause.summary]);
+  if (status.quorum !== undefined) printMatrix(page, status.quorum);
   page.line();
   section(
     page,

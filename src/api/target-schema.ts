@@ -1,0 +1,70 @@
+// SPDX-License-Identifier: Apache-2.0
+import { z } from 'zod';
+import { quorumTargetSchema } from './quorum.ts';
+import { ruled, setOf } from './rule.ts';
+import { nameSchema, objectNameSchema } from './scalars.ts';
+import { selectionFields, selectionRule } from './workload-selection.ts';
+
+/** API version of Deployments and StatefulSets. */
+export const APPS = 'apps/v1';
+/** That of an Argo Rollout. */
+export const ARGO = 'argoproj.io/v1alpha1';
+
+/** Schema of one of `HealingPolicy.spec.targets`. */
+export const targetSchema = ruled(
+  z.object({
+    name: nameSchema.describe('Name of the target inside the policy.'),
+    ...selectionFields,
+    apiVersion: z
+      .string()
+      .max(64)
+      .regex(/^([a-z0-9][-a-z0-9.]*\/)?v[0-9][a-z0-9]*$/, {
+        error: 'must be an API version such as apps/v1',
+      })
+      .default(APPS)
+      .describe('API version of the workloads.'),
+    kind: z
+      .string()
+      .min(1)
+      .max(63)
+      .describe(
+        'Deployment or StatefulSet; for `rollback` also a Rollout of Argo; in a policy that only scales, any kind with the scale subresource.',
+      ),
+    exclude: z
+      .object({
+        names: setOf(objectNameSchema, { max: 32 }).describe('Names of workloads.'),
+      })
+      .optional()
+      .describe('Workloads that are left alone although they are selected.'),
+    containers: setOf(nameSchema, { min: 1, max: 16 })
+      .optional()
+      .describe('Containers that are watched; all when left out.'),
+    quorum: quorumTargetSchema
+      .optional()
+      .describe(
+        'Its pods are the members of a database that votes. No policy restarts or scales it unless it is Healthy and keeps its majority.',
+      ),
+  }),
+  selectionRule,
+  {
+    cel: `!has(self.quorum) || self.kind == 'StatefulSet' && self.apiVersion == '${APPS}'`,
+    holds: ({ quorum, kind, apiVersion }) =>
+      quorum === undefined || (kind === 'StatefulSet' && apiVersion === APPS),
+    message: 'must have `kind: StatefulSet` for `quorum`',
+  },
+  {
+    cel: `self.apiVersion == '${APPS}' ? self.kind in ['Deployment', 'StatefulSet'] : has(self.resourceName)`,
+    holds: ({ apiVersion, kind, resourceName }) =>
+      apiVersion === APPS
+        ? selectionFields.kind.safeParse(kind).success
+        : resourceName !== undefined,
+    message:
+      '`kind` must be "Deployment" or "StatefulSet"; name an Argo Rollout, or for `autoscale` one of any kind, by its `apiVersion` and `resourceName`',
+  },
+  {
+    cel: '!has(self.resourceName) || !has(self.exclude) || !(self.resourceName in self.exclude.names)',
+    holds: ({ resourceName, exclude }) =>
+      resourceName === undefined || exclude?.names.includes(resourceName) !== true,
+    message: 'must not exclude the workload that `resourceName` names: remove one of the two',
+  },
+);
