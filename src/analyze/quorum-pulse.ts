@@ -5,10 +5,8 @@
  * each other.
  */
 import { type Sight, votersIn } from '../theory/quorum/classify.ts';
-import type { Word } from './quorum-traffic.ts';
+import { PULSE_MS, type Word } from './quorum-traffic.ts';
 
-/** A pulse is the mean of this time, so what rests on it alone is that old. */
-const PULSE_MS = 5_000;
 /** Who was heard within this time is none of the missing. */
 const QUIET_MS = 2_500;
 const ALIKE = 0.95;

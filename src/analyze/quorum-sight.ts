@@ -165,7 +165,7 @@ export const sightOf = (
   // A learner adds to every pulse, and may be heard or not.
   const beat =
     voters.length < membership.members.length ? undefined : beatOf(words, group, last.beat);
-  const told = checkedByPulse(checkedByTraffic(words, group), group, beat).map(
+  const told = checkedByPulse(checkedByTraffic(words, group, beat), group, beat).map(
     ({ from, to, isUp, timeMs, asOfMs = timeMs }): Report => ({
       reporter: from,
       from,

@@ -11,6 +11,8 @@ import type { Sight } from '../theory/quorum/classify.ts';
 const HEARTBEAT_DUE_MS = 500;
 /** Votes are asked for within two election timeouts; this allows for timeouts up to 5 s. */
 const VOTE_DUE_MS = 12_000;
+/** A pulse is the mean of this time, so what rests on it alone is that old. */
+export const PULSE_MS = 5_000;
 
 /** What the member `from` says of its peer `to`. */
 export interface Word extends Pick<PeerSample, 'isUp' | 'timeMs' | 'heard' | 'pulse'> {
@@ -23,10 +25,11 @@ export interface Word extends Pick<PeerSample, 'isUp' | 'timeMs' | 'heard' | 'pu
 const isQuiet = ({ heard, timeMs }: Word, dueMs: number): boolean =>
   heard !== undefined && (heard === null || timeMs - heard.toMs > dueMs);
 
-/** Corrects the words by what has arrived. It never turns down into up. */
+/** Corrects the words by what has arrived. It never turns down into up. @param beat see `beatOf` */
 export const checkedByTraffic = (
   words: readonly Word[],
   { voters, leader }: Pick<Sight, 'voters' | 'leader'>,
+  beat: number | undefined,
 ): readonly Word[] => {
   const states = new Map(voters.map(({ name, state }) => [name, state]));
   const wordOf = (from: string | undefined, to: string) =>
@@ -41,12 +44,20 @@ export const checkedByTraffic = (
     // A confirmed read is newer than any scrape, which may be of the time before this leader.
     return states.get(from === leader.name ? to : from) === 'Serving' ? null : HEARTBEAT_DUE_MS;
   };
+  /** Of a follower that hears all by its pulse, on one that does not serve: no vote need be waited for. */
+  const isVouched = ({ from, to, pulse = 0 }: Word): boolean =>
+    beat !== undefined &&
+    Math.round(pulse / beat) === voters.length - 1 &&
+    ![from, to].includes(leader?.name ?? '') &&
+    (states.get(to) === 'Waiting' || hasNoLeader(to));
   const isOverdue = (word: Word | undefined): boolean => {
     const dueMs = word === undefined ? null : dueMsOf(word);
-    return word !== undefined && dueMs !== null && isQuiet(word, dueMs);
+    return word !== undefined && dueMs !== null && isQuiet(word, dueMs) && !isVouched(word);
   };
   return words.flatMap((word) => {
     if (!word.isUp || isOverdue(word)) return { ...word, isUp: false };
+    if (isVouched(word))
+      return { ...word, asOfMs: Math.max(word.heard?.fromMs ?? 0, word.timeMs - PULSE_MS) };
     // This end expects nothing, so it cannot contradict the one that waits in vain.
     if (dueMsOf(word) === null) return isOverdue(wordOf(word.to, word.from)) ? [] : word;
     // The word is as old as the message: one from before a cut must not settle a verdict.

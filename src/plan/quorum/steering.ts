@@ -39,7 +39,7 @@ export const unfitOf = ({ sight, course: { isSteady, finding } }: GroupView): re
   if (!isSteady || !STEERED.includes(finding.verdict) || sight.leader === null) return [];
   if (confidenceIn(sight, finding) < CONFIDENT) return [];
   const failing = [
-    ...votersIn(sight, 'Leaderless', 'Waiting'),
+    ...votersIn(sight, 'Leaderless'),
     ...(finding.verdict === 'Isolated' ? finding.about : []),
   ];
   return peersOf(sight, sight.leader.name, 'down').filter((name) => failing.includes(name));

@@ -37,6 +37,8 @@ describe('members that call every peer active, and count keep-alives', () => {
     [3, [[[0], [1]]], 'Partial', /between etcd-0 and etcd-1$/, [2]],
     [5, [[[0], [1]]], 'Partial', /between etcd-0 and etcd-1$/, [2]],
     [3, [[[0]]], 'Isolated', /: etcd-0$/, []],
+    [3, [[[1]]], 'Isolated', /: etcd-1$/, []],
+    [5, [[[1]]], 'Isolated', /: etcd-1$/, []],
     [5, [[[0]]], 'Isolated', /: etcd-0$/, []],
     [5, [[[3, 4]]], 'Isolated', /: etcd-3, etcd-4$/, []],
     [3, [[[0]], [[1]]], 'NoMajority', /2 of 3/, []],
@@ -56,6 +58,15 @@ describe('members that call every peer active, and count keep-alives', () => {
       ]);
     },
   );
+
+  it('takes a starved follower for reached by the keep-alives, however seldom it asks for votes', async () => {
+    const world = await cutWorld(3, []);
+    const hears = world.etcd.hears.bind(world.etcd);
+    world.etcd.hears = (a, b) => hears(a, b) && [a, b].includes(world.etcd.leader);
+    world.etcd.cut([0], [1]);
+    await world.run(15);
+    expect([world.verdicts, world.etcd.moves]).toEqual([new Set(['Healthy', 'Partial']), [2]]);
+  });
 
   it('takes no successor that misses another follower', async () => {
     const world = await cutWorld(5, [[[2], [3]]]);

@@ -86,6 +86,10 @@ it.each([
 it.each<[string, Change]>([
   ['the operator alone misses a member', ({ etcd }) => Object.assign(etcd, { hidden: [1] })],
   ['it is with the minority', ({ etcd }) => Object.assign(etcd, { hidden: [0, 2] }).cut([1])],
+  [
+    'a follower has yet to miss its leader',
+    ({ etcd }) => Object.assign(etcd, { lie: () => ({ leader: 'a0' }) }).cut([0], [1]),
+  ],
   ['a member has crashed', ({ etcd }) => Object.assign(etcd, { dead: [1] })],
   ['nobody has a majority', ({ etcd }) => Object.assign(etcd, { dead: [0] }).cut([1])],
   [
