@@ -1,15 +1,20 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import type { ContainerDecision, DecisionFilter } from '../api/container-decision.ts';
+import type { HealingAction } from '../api/healing-action.ts';
 import type { Incident } from '../api/incident.ts';
 import { policyUidOf } from '../api/policy-ref.ts';
 import { containerKey } from '../domain/entity.ts';
 import type { Evidence } from '../domain/evidence.ts';
 import { isOpen, isStopgapRecord } from '../execute/protocol/record.ts';
-import type { Causes } from './causes/causes.ts';
 import type { ClusterState } from './cluster-state.ts';
 import type { EvidenceBook } from './evidence-book.ts';
 import type { Refusals } from './refusals.ts';
+
+/** Who knows what is done about symptoms. */
+interface Causes {
+  decisionOn(evidence: Evidence, underWay: ReadonlyMap<string, HealingAction>): ContainerDecision;
+}
 
 const subjectKey = (policyUid: string, trigger: string, container: string): string =>
   JSON.stringify([policyUid, trigger, container]);

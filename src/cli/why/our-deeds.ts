@@ -118,10 +118,10 @@ const fromIncident = (incident: KubeObject, stopgaps: ReadonlySet<unknown>): rea
   ];
 };
 
-const asVictim = (incident: KubeObject, { metadata }: KubeObject): readonly Deed[] | null => {
+const asVictim = (incident: KubeObject, workload: KubeObject): readonly Deed[] | null => {
   const diagnosis = at(incident, 'status', 'diagnosis');
   const row = listAt(diagnosis, 'chain').find(
-    (each) => textAt(each, 'workloadUid') === metadata.uid,
+    (each) => textAt(each, 'workloadUid') === workload.metadata.uid,
   );
   if (row === undefined) return null;
   return [

@@ -355,7 +355,9 @@ describe('every field of a HealingPolicy changes what happens', () => {
       leaves
         .filter((path) => !symptoms.includes(path.split('.')[1] ?? ''))
         .filter(
-          (path) => !told.includes(path) && !/\.(autoscale|quorum|moveLeader|steer)\./.test(path),
+          (path) =>
+            !told.includes(path) &&
+            !/\.(autoscale|quorum|moveLeader|steer)\.|quorumLoss|networkPartition/.test(path),
         ),
     ).toEqual([]);
     expect(told.filter((field) => !leaves.includes(field))).toEqual([]);

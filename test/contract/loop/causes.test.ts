@@ -3,7 +3,8 @@
 import { describe, expect, it } from 'vitest';
 import { printIncident } from '../../../src/cli/explain/page.ts';
 import { Page } from '../../../src/cli/page.ts';
-import { deedOf } from '../../../src/cli/why/our-deeds.ts';
+import type { WhyFacts } from '../../../src/cli/why/deed.ts';
+import { deedOf, ourDeeds } from '../../../src/cli/why/our-deeds.ts';
 import type { Suspect } from '../../../src/domain/disturbance.ts';
 import type { KubeObject } from '../../../src/kube/resource.ts';
 import { problemsOf } from '../../../src/loop/problems.ts';
@@ -106,6 +107,22 @@ describe('a cascade', () => {
       expect(world.writes()).toEqual(['deployments stock']);
     },
   );
+
+  it('answers who asks why about a victim', async () => {
+    const world = await inCascade();
+    await world.pass(6);
+    const facts = {
+      actions: [],
+      incidents: world.state.incidents(),
+      workload: { metadata: world.subject('web').workload },
+    };
+    expect(ourDeeds(facts as unknown as WhyFacts)).toMatchObject([
+      {
+        did: 'leaves it alone as a victim: 40 % of requests fail',
+        because: expect.stringContaining('The cause is stock'),
+      },
+    ]);
+  });
 
   it('folds the Incident of a victim in when the cause shows late', async () => {
     const world = await afterRelease({ mode: 'Observe' });

@@ -67,7 +67,7 @@ describe('the status of a policy', () => {
     const { triggers, actions } = policy().spec;
     const [{ restart: _, ...settings }] = actions;
     addPolicy('newer-action', { actions: [{ ...settings, scaleUp: { by: 1 } }], priority: 1 });
-    addPolicy('newer-detector', { triggers: [...triggers, { name: 'new', slowQuery: {} }] });
+    addPolicy('newer-detector', { triggers: [...triggers, { name: 'new', badLuck: {} }] });
     await world.clock.advance(45_000);
     expect(condition('Ready', 'newer-action')).toMatchObject({
       status: 'False',
@@ -77,7 +77,7 @@ describe('the status of a policy', () => {
     expect(policy('newer-detector').status?.triggers[1]).toMatchObject({
       name: 'new',
       state: 'Unknown',
-      message: 'there is no detector "SlowQuery"',
+      message: 'there is no detector "BadLuck"',
     });
     await world.clock.advance(240_000);
     const wanted = world.all('healingactions').map(({ spec }) => spec.policyRef.name);

@@ -3,7 +3,7 @@ import { expect, it } from 'vitest';
 import { known } from '../../../../src/domain/fact.ts';
 import { confident } from '../../../../src/plan/guards/confident.ts';
 import { disturbanceAt, errorsIn } from '../../../model/disturbances.ts';
-import { valid } from '../valid-input.ts';
+import { pod, valid } from '../valid-input.ts';
 
 const { target, diagnosis } = valid.plan;
 const web = { name: 'web', workload: target.workload };
@@ -24,4 +24,13 @@ it.each([
   ['not known', null, 'Refuse'],
 ])('confident, of a restart when the cause is %s', (_, found, kind) => {
   expect(confident.check({ ...valid, plan, disturbance: known(found, 0, '') }).kind).toBe(kind);
+});
+
+it.each([
+  [1, 'Refuse'],
+  [2, 'Pass'],
+])('confident, of the exhausted pool of one among %i replicas', (count, kind) => {
+  const disturbance = known(disturbanceAt([web], { podUid, kind: 'PoolExhausted' }), 0, '');
+  const peers = known([pod, { ...pod, uid: 'other' }].slice(0, count), 0, '');
+  expect(confident.check({ ...valid, plan, disturbance, peers }).kind).toBe(kind);
 });

@@ -61,10 +61,10 @@ describe('healLeaking', () => {
     const before = policy();
     const [step] = before.spec.actions;
     const { restart: _, ...settings } = step!;
-    const spec = { ...before.spec, actions: [{ ...settings, rollback: {} }] };
+    const spec = { ...before.spec, actions: [{ ...settings, recycle: {} }] };
     const input = { nowMs: NOW, policy: { ...before, spec }, mode: 'Auto', diagnoses: [leak(10)] };
     const [proposed] = healLeaking.plan(input as Parameters<typeof healLeaking.plan>[0]);
-    expect(proposed?.step.action).toBe('rollback');
+    expect(proposed?.step.action).toBe('recycle');
   });
 
   it('passes over a step that ends no leak', () => {
