@@ -2,6 +2,7 @@
 import { join } from 'node:path';
 import { defineConfig } from 'vitest/config';
 import { CountReporter } from './test/count-reporter.ts';
+import { IS_LONG } from './test/length.ts';
 import { LongestFirst } from './test/longest-first.ts';
 
 /** Deadlines are generous: the machines that run this are slow and shared. */
@@ -43,6 +44,7 @@ export default defineConfig({
       test: {
         name,
         include: [`test/${name}/**/*.test.ts`],
+        exclude: IS_LONG ? [] : ['**/*.long.test.ts'],
         globalSetup: ['test/require-node-24.ts'],
         testTimeout: minutes * MINUTE,
         hookTimeout: minutes * MINUTE,

@@ -6,6 +6,8 @@ import { IS_LONG } from './length.ts';
 /** Files that take more than a minute, in the order in which they begin. One that begins last keeps a core idle. */
 const LONGEST: readonly string[] = [
   'scenario/replacement',
+  'scenario/quorum-care.long',
+  'scenario/partition',
   'scenario/surge',
   'rig/real-node/life-cycle',
   'chart/real-node',

@@ -8,6 +8,7 @@ import { z } from 'zod';
 import type { Charge } from '../domain/scaling.ts';
 import { workloadRefSchema } from './healing-action.ts';
 import { MODES } from './healing-policy.ts';
+import { repairSchema } from './repair.ts';
 import { replicaHoldStatusSchema } from './replica-hold.ts';
 import { atomicList, immutable } from './rule.ts';
 import { GROUP, type ObjectMeta, timeSchema, VERSION } from './scalars.ts';
@@ -110,7 +111,7 @@ export const quorumGroupStatusSchema = z.object({
   ).describe('The voters at the newest look.'),
   mode: z.enum(MODES).describe('The mode in force.'),
   phase: z
-    .enum(['Watching', 'Moving', 'AwaitingApproval', 'Blocked'])
+    .enum(['Watching', 'Moving', 'AwaitingApproval', 'Blocked', 'Repairing'])
     .describe('Blocked: an action is called for, and not taken.'),
   reason: z.string().max(63).optional().describe('What stands in the way; one word.'),
   message: sentence('The same for people.').optional(),
@@ -118,6 +119,7 @@ export const quorumGroupStatusSchema = z.object({
   steered: atomicList(withdrawalSchema, { max: MAX_MOVES })
     .optional()
     .describe('The last members that clients were kept off, oldest first.'),
+  repair: repairSchema.optional(),
   approval: replicaHoldStatusSchema.shape.approval,
 });
 

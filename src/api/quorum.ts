@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** What a policy says of a database whose members vote: `quorum` of a target, its triggers and its actions. */
 import { z } from 'zod';
+import { recoverQuorum, replaceMember } from './repair.ts';
 import { durationFrom } from './scalars.ts';
 
 /** Where a target names no port. */
@@ -13,6 +14,14 @@ export const HEALTHY_DELAY = '10s';
 /** Schema of `targets[].quorum`. */
 export const quorumTargetSchema = z.object({
   system: z.enum(['etcd']).describe('The database. Each member must have the name of its pod.'),
+  managedBy: z
+    .string()
+    .min(1)
+    .max(253)
+    .optional()
+    .describe(
+      'Who else manages its members, such as another operator: repairs are then prepared and never run. A controller of the StatefulSet counts without being named.',
+    ),
   port: z
     .int32()
     .min(1)
@@ -64,7 +73,7 @@ export const steer = {
 } as const;
 
 /** The actions that need a `quorum` target, and no trigger. */
-export const GROUP_ACTIONS = [moveLeader, steer] as const;
+export const GROUP_ACTIONS = [moveLeader, steer, replaceMember, recoverQuorum] as const;
 
 /** The triggers that open an Incident on the verdict of a group, the graver first. No action waits for them. */
 export const GROUP_TRIGGERS = [

@@ -51,6 +51,8 @@ export interface Membership {
     readonly id: MemberId;
     readonly name: string;
     readonly isLearner: boolean;
+    /** Where its peers reach it. Only ever handed back to the database. */
+    readonly peerUrls?: readonly string[];
   }[];
 }
 
@@ -70,6 +72,11 @@ export interface Expected {
   readonly voters: readonly MemberId[];
 }
 
+/** One change of who belongs. Nobody is ever added as a voter: an unseen cut would then cost the majority. */
+export type MemberChange =
+  | { readonly kind: 'remove' | 'promote'; readonly id: MemberId }
+  | { readonly kind: 'addLearner'; readonly peerUrls: readonly string[] };
+
 /** One kind of database. Every call ends when its signal aborts. */
 export interface QuorumAdapter {
   view(at: MemberAddress, signal: AbortSignal): Promise<Answer<MemberView>>;
@@ -84,6 +91,13 @@ export interface QuorumAdapter {
   moveLeader(
     at: MemberAddress,
     to: MemberId,
+    expected: Expected,
+    signal: AbortSignal,
+  ): Promise<ChangeOutcome>;
+  /** Refuses beside another learner, and to remove the leader. Absent: only its owner changes the members. */
+  changeMembers?(
+    at: MemberAddress,
+    change: MemberChange,
     expected: Expected,
     signal: AbortSignal,
   ): Promise<ChangeOutcome>;

@@ -1,19 +1,26 @@
 // SPDX-License-Identifier: Apache-2.0
 // Plays the faults of the lab on real etcd, with a policy and without in turn. Ends with status 1 when the operator
 // missed a verdict or a move, changed what it should not have, or a history was not linearizable.
-import { writeFile } from 'node:fs/promises';
+import { existsSync } from 'node:fs';
+import { mkdir, readFile, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
 import { startObservedLab } from '../rig/lab/observer.ts';
-import { type Played, play } from '../rig/lab/play.ts';
-import { SCENARIOS, type Scenario } from '../rig/lab/scenarios.ts';
+import { flawsOf, type Played, play } from '../rig/lab/play.ts';
+import { FAULTS as known } from '../rig/lab/scenarios.ts';
 import { canRunRealNode } from '../rig/real-node/requirements.ts';
 import { benchFlags, COMMON_FLAGS } from './bench-flags.ts';
+import { pictureOf } from './quorum/picture.ts';
 
-const known = new Map<string, Scenario>(Object.entries(SCENARIOS));
 const flags = benchFlags({
   ...COMMON_FLAGS,
   members: { type: 'string', about: 'sizes of the group (3,5; quick: 3)' },
   faults: { type: 'string', about: `some of ${[...known.keys()].join()} (all; quick: S4,S5)` },
   runs: { type: 'string', about: 'of each fault (5; quick: 1)' },
+  resume: {
+    type: 'boolean',
+    about: 'keeps the runs in the file of --json, and plays the missing ones',
+  },
+  svg: { type: 'string', about: 'draws the first run of each fault into this folder' },
 });
 const sizes = (flags.members ?? (flags.quick ? '3' : '3,5')).split(',').map(Number);
 const faults = flags.faults?.split(',') ?? (flags.quick ? ['S4', 'S5'] : [...known.keys()]);
@@ -29,17 +36,6 @@ if (!faults.every((name) => known.has(name)))
 if (!(Number.isInteger(runs) && runs > 0)) refuse('--runs takes a whole number from 1');
 const can = await canRunRealNode();
 if (!can.ok) refuse(`the lab cannot run here: ${can.reason}`);
-
-const flawsOf = ({ verdict, needsMove }: Scenario, seen: Played): readonly string[] =>
-  [
-    // A move leaves the cut between two followers, where etcd 3.7 does not show it.
-    (needsMove ? seen.verdictMs === undefined : seen.said.verdict !== verdict) &&
-      `the verdict is ${seen.said.verdict}`,
-    needsMove && seen.followerWritesMs === undefined && 'the follower starved',
-    seen.databaseChanges !== (needsMove ? 1 : 0) && `${seen.databaseChanges} changes of etcd`,
-    ...seen.clusterWrites,
-    seen.violation,
-  ].filter((flaw) => typeof flaw === 'string');
 
 /** Of an even number, the greater of the two in the middle. */
 const median = (values: readonly (number | undefined)[]): string => {
@@ -62,7 +58,9 @@ const cellsOf = (some: readonly Row[]): readonly string[] => {
   return [
     `${some.filter(({ flaws }) => flaws.length === 0).length} of ${some.length}`,
     median(sides[0].map((seen) => seen.verdictMs)),
-    sides.map((side) => median(side.map((seen) => seen.followerWritesMs))).join(' / '),
+    known.get(some[0]!.fault)?.needsMove
+      ? sides.map((side) => median(side.map((seen) => seen.followerWritesMs))).join(' / ')
+      : '',
     sides.map((side) => median(side.map((seen) => seen.outageMs))).join(' / '),
     sides.map((side) => side.reduce((sum, seen) => sum + seen.elections, 0)).join(' / '),
   ];
@@ -79,41 +77,61 @@ const HEAD = [
   'Outage',
   'Elections',
 ];
-console.log('Times are medians, from the start of the fault. Pairs: with a policy / without.\n');
-print(HEAD);
-print(HEAD.map(() => '---'));
+const rows: Row[] =
+  flags.resume && existsSync(flags.json ?? '')
+    ? JSON.parse(await readFile(flags.json!, 'utf8'))
+    : [];
+const rowsOf = (members: number, fault: string) =>
+  rows.filter((row) => row.members === members && row.fault === fault);
 
-const rows: Row[] = [];
+const HOLD_MS = 4000;
 for (const members of sizes) {
+  // Round by round, so that a run that is broken off has seen every fault.
+  const missing = Array.from({ length: runs }, (_, run) =>
+    faults.filter((fault) => rowsOf(members, fault).length <= run),
+  ).flat();
+  if (missing.length === 0) continue;
   const lab = await startObservedLab({ size: members, electionTimeoutMs: 1000 });
   try {
-    for (const fault of faults) {
+    for (const fault of missing) {
       const scenario = known.get(fault)!;
-      for (let run = 0; run < runs; run += 1) {
-        const withPolicy = await play(lab, scenario, {
-          hasPolicy: true,
-          deadlineMs: 45_000,
-          holdMs: 5000,
-        });
-        const without = await play(lab, scenario, {
-          hasPolicy: false,
-          deadlineMs: 0,
-          holdMs: withPolicy.lastedMs,
-        });
-        rows.push({ members, fault, flaws: flawsOf(scenario, withPolicy), withPolicy, without });
-        if (flags.json !== undefined)
-          await writeFile(flags.json, `${JSON.stringify(rows, null, 2)}\n`);
-      }
-      print([
-        members,
-        `${fault}: ${scenario.what}`,
-        scenario.verdict,
-        ...cellsOf(rows.slice(-runs)),
-      ]);
+      const withPolicy = await play(lab, scenario, {
+        policy: {},
+        deadlineMs: 45_000,
+        holdMs: HOLD_MS,
+      });
+      // Where etcd recovers by itself the run may end then: a shorter one can only look better than ours.
+      const lasts = scenario.needsMove || scenario.verdict === 'NoMajority';
+      const without = await play(lab, scenario, {
+        policy: null,
+        deadlineMs: lasts ? 0 : withPolicy.lastedMs,
+        holdMs: lasts ? withPolicy.lastedMs : 1000,
+      });
+      rows.push({ members, fault, flaws: flawsOf(scenario, withPolicy), withPolicy, without });
+      console.error(
+        [members, fault, ...cellsOf(rows.slice(-1)), ...rows.at(-1)!.flaws].join(' | '),
+      );
+      if (flags.json !== undefined) await writeFile(flags.json, `${JSON.stringify(rows)}\n`);
     }
   } finally {
     await lab.stop();
   }
+}
+
+console.log('Times are medians, from the start of the fault. Pairs: with a policy / without.\n');
+print(HEAD);
+print(HEAD.map(() => '---'));
+for (const [members, fault] of sizes.flatMap((size) =>
+  faults.map((each) => [size, each] as const),
+)) {
+  const [scenario, some] = [known.get(fault)!, rowsOf(members, fault)];
+  print([members, fault, scenario.verdict, ...cellsOf(some)]);
+  if (flags.svg === undefined) continue;
+  await mkdir(flags.svg, { recursive: true });
+  await writeFile(
+    join(flags.svg, `${fault}-of-${members}.svg`),
+    pictureOf(`${fault}: ${scenario.what}`, scenario, some[0]!.withPolicy),
+  );
 }
 for (const { members, fault, flaws } of rows.filter((row) => row.flaws.length > 0)) {
   console.error(`${fault} with ${members} members: ${flaws.join('; ')}`);

@@ -3,7 +3,8 @@
 // with the real controllers: a pod leaves its ReplicaSet and comes back, and nothing else of it can be changed.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { ApiReply, ClusterPort } from '../../src/domain/cluster.ts';
-import { RELEASED } from '../../src/domain/marks.ts';
+import { RELEASED, SERVING, WITHDRAWN } from '../../src/domain/marks.ts';
+import { FORCE } from '../../src/domain/repair-site.ts';
 import { actions } from '../../src/execute/actions/index.ts';
 import { recoverPod } from '../../src/execute/recover.ts';
 import { systemClock } from '../../src/instrumentation/system-clock.ts';
@@ -152,6 +153,70 @@ describe('the account of the chart', () => {
       );
     expect(await annotate(PEER_ANNOTATION)).toMatchObject({ kind: 'ok' });
     expect(await annotate('a')).toMatchObject({ kind: 'refused', status: 403 });
+  });
+
+  it('turns the label of `steer`, and neither adds it nor gives it another value', async () => {
+    const name = await aPod();
+    const set = async (value: string) =>
+      (await patch(name, [{ op: 'add', path: '/metadata/labels/homeostat.dev~1serving', value }]))
+        .kind;
+    expect(await set('true')).toBe('refused');
+    await cluster.kubectl(['label', 'pod', name, '-n', SHOP, `${SERVING}=true`]);
+    expect([await set(WITHDRAWN), await set('true'), await set('other')]).toEqual([
+      'ok',
+      'ok',
+      'refused',
+    ]);
+  });
+
+  it('forces a member only where that is granted, and only with the image that it runs', async () => {
+    const imageID = 'etcd@sha256:1';
+    const container = { name: 'etcd', image: 'etcd' };
+    const metadata = { name: 'etcd-0', namespace: 'db' };
+    await apply(cluster, [
+      namespaceObject('db'),
+      { apiVersion: 'v1', kind: 'Node', metadata: { name: 'mute' } },
+    ]);
+    await cluster.waitFor('the pod is there', () =>
+      apply(cluster, [
+        {
+          apiVersion: 'v1',
+          kind: 'Pod',
+          metadata,
+          spec: { nodeName: 'mute', containers: [container] },
+        },
+      ]).then(() => true),
+    );
+    const force = async (value: string, ...more: readonly object[]) => {
+      await cluster.request('PATCH', '/api/v1/namespaces/db/pods/etcd-0/status', {
+        status: { containerStatuses: [{ ...container, imageID }] },
+      });
+      const { body } = await cluster.request<{ metadata: { annotations?: object } }>(
+        'GET',
+        '/api/v1/namespaces/db/pods/etcd-0',
+      );
+      const mark = {
+        op: 'add',
+        path: '/metadata/annotations',
+        value: { ...body.metadata.annotations, [FORCE]: 'true' },
+      };
+      return patch(
+        'etcd-0',
+        [mark, { op: 'replace', path: '/spec/containers/0/image', value }, ...more],
+        true,
+        'db',
+      );
+    };
+    expect(await force(imageID)).toHaveProperty(
+      'message',
+      expect.stringContaining('the verb recover'),
+    );
+    await cluster.kubectl(['apply', '-f', `${CHART}/../../examples/repair/rights.yaml`]);
+    await cluster.waitFor('it is granted', async () => (await force(imageID)).kind === 'ok');
+    expect((await force('etcd:forced@sha256:1')).kind).toBe('ok');
+    const deadline = { op: 'add', path: '/spec/activeDeadlineSeconds', value: 1 };
+    for (const reply of [await force('other'), await force(imageID, deadline)])
+      expect(reply).toMatchObject({ kind: 'refused', status: 403 });
   });
 
   it('is limited by expressions that the API server finds nothing wrong with', async () => {

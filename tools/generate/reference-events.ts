@@ -156,6 +156,10 @@ export const referenceEvents: Generator = {
             code('ClientsSteered'),
             'On a `quorum` target: a member was withdrawn from its clients, or returned.',
           ],
+          [
+            code('RepairChanged'),
+            'On a `quorum` target: a repair is prepared, or has another state.',
+          ],
           [code('LeaderMoveEnded'), 'On a `quorum` target: what came of a move of its leader.'],
           [
             code('LeaderMoveBlocked'),

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 import type { QuorumGroupStatus } from '../../api/quorum-group.ts';
+import type { Repair } from '../../api/repair.ts';
 import { expectNamespace } from '../cluster.ts';
 import { EXIT, Failure } from '../exit.ts';
 import { KINDS } from '../kinds.ts';
@@ -33,6 +34,22 @@ const print = (
       .slice(-SHOWN_MOVES)
       .map((each) => [each.time, each.from, each.to, each.outcome, each.message]),
   );
+};
+
+const printRepair = (page: Page, repair: Repair): void => {
+  const { action, member, state, reason, message, evidence, snapshot, members, steps, done } =
+    repair;
+  const volumes = members.flatMap((each) => each.volumes);
+  page.line();
+  page.beside(0, [], [`${action} ${member}`, state, reason ?? [], message ?? []].flat().join(': '));
+  page.beside(0, [], `Why: ${evidence}`);
+  if (done === 0) {
+    page.beside(0, [], 'Take a snapshot first:');
+    for (const command of snapshot.split('\n')) page.beside(2, [], command);
+  }
+  if (volumes.length > 0) page.beside(0, [], `Old data stays in: ${volumes.join(', ')}`);
+  for (const [index, { text }] of steps.entries())
+    page.beside(2, [], `[${index < done ? 'x' : ' '}] ${text}`);
 };
 
 /** Shows a QuorumGroup. */
@@ -78,6 +95,7 @@ export const quorum: Subcommand = {
             ? { ...status, summary: 'until a moment ago; the next verdict has not settled' }
             : status,
         );
+        if (status.repair !== undefined) printRepair(page, status.repair);
       },
     };
   },

@@ -47,7 +47,10 @@ export const claimsOf = (
   for (const claim of all.toSorted(byRank)) {
     const { uid } = claim.workload.ref;
     const first = claims.get(uid);
-    if (first === undefined) claims.set(uid, claim);
+    // An owner that any policy names is one for all.
+    const managedBy = all.find((each) => each.workload.ref.uid === uid && each.target.managedBy)
+      ?.target.managedBy;
+    if (first === undefined) claims.set(uid, { ...claim, target: { ...claim.target, managedBy } });
     else if (byRank(first, claim) === 0)
       claims.set(uid, { ...first, rivals: [...first.rivals, claim.policy] });
   }

@@ -47,7 +47,13 @@ export class Groups {
   /** Tells how a group stands. */
   readonly standing: GroupLookup = (workloadUid) => {
     const kept = this.#kept.get(workloadUid);
-    return kept && standingOf(kept.keeper.view, this.#ports.clock.monoMs());
+    if (kept === undefined) return undefined;
+    const { view, record } = kept.keeper;
+    const standing = standingOf(view, this.#ports.clock.monoMs());
+    // Between two steps it can be Healthy with a voter less.
+    return record.status?.repair?.state === 'Running'
+      ? { ...standing, isCalm: false, text: `${standing.text}, and being repaired` }
+      : standing;
   };
 
   /** The condition `QuorumHealthy` of a policy, with its triggers on groups; `undefined`: it names no group. */

@@ -27,6 +27,7 @@ import { freezesIn } from '../freezes.ts';
 import { modeOf } from '../healing.ts';
 import { hearPeople } from '../hear-people.ts';
 import type { LoopOptions, LoopPorts } from '../ports.ts';
+import { Repairs } from '../repair/repairs.ts';
 import { isSameStatus } from '../write-status.ts';
 import type { Claim } from './claims.ts';
 import { isStillWanted } from './consent.ts';
@@ -67,6 +68,7 @@ export class Keeper {
   readonly #ports: LoopPorts;
   readonly #options: LoopOptions;
   readonly #members: Members;
+  readonly #repairs: Repairs;
   readonly #steering: Steering;
   readonly #alsoCut: () => readonly string[];
 
@@ -81,6 +83,7 @@ export class Keeper {
     this.#ports = ports;
     this.#options = options;
     this.#members = new Members(ports);
+    this.#repairs = new Repairs(ports, this.#members);
     this.#steering = new Steering(ports, this.record);
     this.#alsoCut = alsoCut;
   }
@@ -158,8 +161,10 @@ export class Keeper {
     if (group === null) return;
     const facts = this.#facts(group);
     const { status, move } = await this.#decide(group, facts);
-    if (move === undefined) await this.#steering.step(group, status, this.view, facts);
-    else await this.#move(group, status, move, signal);
+    if (move !== undefined) return this.#move(group, status, move, signal);
+    const { claim, view } = this;
+    const tended = await this.#repairs.tend({ group, claim, view, facts, signal }, status);
+    await this.#steering.step(group, tended, view, facts);
   }
 
   async #decide(
@@ -170,7 +175,7 @@ export class Keeper {
     const { mode, nowMs } = facts;
     const { status: before } = group;
     const moves = (before?.moves ?? []).map((each) => settled(each, view, nowMs));
-    const seen = { ...seenOf(view), mode, moves, steered: before?.steered };
+    const seen = { ...seenOf(view), mode, moves, steered: before?.steered, repair: before?.repair };
     // A question outlasts a flicker of the evidence, and its answer lasts until the cut heals.
     if (before?.phase === 'AwaitingApproval' && !view.course.isSteady)
       return { status: { ...before, ...seen } };

@@ -10,6 +10,7 @@ import type {
   QuorumAdapter,
 } from '../../domain/quorum.ts';
 import type { ObservedPod } from '../../objects/pod-facts.ts';
+import type { Order } from '../../plan/repair/scene.ts';
 import type { LoopPorts } from '../ports.ts';
 import type { Claim } from './claims.ts';
 import { Hosts } from './hosts.ts';
@@ -55,6 +56,8 @@ const probe = async (
 
 /** See the top of this file. */
 export class Members {
+  /** What the pods answered at the newest look. */
+  probes: readonly Probe[] = [];
   readonly #ports: LoopPorts;
   readonly #hosts: Hosts;
   #beat: number | undefined;
@@ -70,6 +73,7 @@ export class Members {
   async look(claim: Claim, signal: AbortSignal): Promise<GroupSight> {
     const { state, analysis, clock } = this.#ports;
     const pods = state.podsOf(claim.workload.ref.uid);
+    this.probes = [];
     if (pods.length > MAX_MEMBERS) return blindSight(`it has more than ${MAX_MEMBERS} pods`);
     const adapter = await this.#connect(claim);
     if (typeof adapter === 'string') return blindSight(adapter);
@@ -92,6 +96,7 @@ export class Members {
     const sight = sightOf(probes, { samples, calls }, last, clock.wallMs());
     this.#beat = sight.beat;
     this.#membership = sight.membership;
+    this.probes = probes;
     return sight;
   }
 
@@ -101,22 +106,49 @@ export class Members {
     { from, to, term }: LeaderMove,
     signal: AbortSignal,
   ): Promise<ChangeOutcome> {
-    const { state, leadership } = this.#ports;
     const { clusterId = '', members = [] } = this.#membership ?? {};
     const [leader, successor] = [from, to].map(
       (name) => members.find((each) => each.name === name)?.id,
     );
-    const pod = state.podsOf(claim.workload.ref.uid).find(({ facts }) => facts.name === from);
-    const [at, adapter] = [pod && addressOf(pod, claim), this.#line?.adapter];
-    if (!(at && adapter && leader && successor))
-      return { kind: 'refused', reason: `${from} is gone` };
-    if (!leadership.mayWrite())
-      return { kind: 'refused', reason: 'the operator could not renew its Lease' };
+    if (!(leader && successor)) return { kind: 'refused', reason: `${from} is gone` };
     const voters = members.filter(({ isLearner }) => !isLearner).map(({ id }) => id);
     const expected = { clusterId, leader, term: BigInt(term), voters };
-    return await this.#within(MOVE_MS, signal, (due) =>
+    return await this.#tell(claim, from, signal, (adapter, at, due) =>
       adapter.moveLeader(at, successor, expected, due),
     );
+  }
+
+  /** Tells the leader to change the members, likewise. */
+  change(
+    claim: Claim,
+    { leader, change, expected }: Order,
+    signal: AbortSignal,
+  ): Promise<ChangeOutcome> {
+    return this.#tell(
+      claim,
+      leader,
+      signal,
+      async (adapter, at, due) =>
+        (await adapter.changeMembers?.(at, change, expected, due)) ?? {
+          kind: 'refused',
+          reason: 'only its owner changes its members',
+        },
+    );
+  }
+
+  async #tell(
+    claim: Claim,
+    member: string,
+    signal: AbortSignal,
+    call: (adapter: QuorumAdapter, at: MemberAddress, due: AbortSignal) => Promise<ChangeOutcome>,
+  ): Promise<ChangeOutcome> {
+    const { state, leadership } = this.#ports;
+    const pod = state.podsOf(claim.workload.ref.uid).find(({ facts }) => facts.name === member);
+    const [at, adapter] = [pod && addressOf(pod, claim), this.#line?.adapter];
+    if (!(at && adapter)) return { kind: 'refused', reason: `${member} is gone` };
+    if (!leadership.mayWrite())
+      return { kind: 'refused', reason: 'the operator could not renew its Lease' };
+    return await this.#within(MOVE_MS, signal, (due) => call(adapter, at, due));
   }
 
   /** Ends the connections. */

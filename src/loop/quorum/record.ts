@@ -8,6 +8,7 @@ import {
 } from '../../api/quorum-group.ts';
 import type { WorkloadRef } from '../../domain/entity.ts';
 import { parseQuorumGroup } from '../../objects/parse-kinds.ts';
+import { newsOf } from '../../plan/repair/proposal.ts';
 import type { Why } from '../../plan/scaling/facts.ts';
 import { QUORUM_GROUPS } from '../cluster-state.ts';
 import { openRecord } from '../open-record.ts';
@@ -116,6 +117,8 @@ export class GroupRecord {
       if (outcome !== 'Pending' && outcome !== was?.outcome)
         tell(outcome !== 'NotDone', 'ClientsSteered', `${outcome}: ${member}: ${message}`);
     }
+    for (const note of newsOf(before.repair, now.repair))
+      tell(now.repair?.state === 'Done', 'RepairChanged', note);
     if (now.reason !== undefined && now.reason !== before.reason)
       tell(false, 'LeaderMoveBlocked', `${now.reason}: ${now.message}`);
   }

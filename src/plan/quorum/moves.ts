@@ -21,6 +21,8 @@ import type { GroupView } from './view.ts';
 const IN_FLIGHT_MS = 20_000;
 /** Moves that may fail within a cooldown: each can stop writes for an election timeout. */
 const ATTEMPTS = 3;
+/** The longest that TCP waits before it sends again. */
+const RESUME_MS = 120_000;
 
 /** Everything besides the group itself that a move is decided on. */
 export interface MoveFacts
@@ -55,6 +57,12 @@ export const settled = (
     return { ...move, outcome: leader.name === move.to ? 'Done' : 'Overtaken' };
   return nowMs - Date.parse(move.time) < IN_FLIGHT_MS ? move : { ...move, outcome: 'NotDone' };
 };
+
+/** After a heal each connection resumes in its own time, which looks like a partial cut and ends by itself. */
+const mending = ({ splitMs, lookedMs }: GroupView): Why | null =>
+  splitMs !== undefined && lookedMs - splitMs < RESUME_MS
+    ? { reason: 'Unsettled', message: 'a wider cut has just healed, and this link may follow' }
+    : null;
 
 const tooSoon = (
   { nowMs, mode }: MoveFacts,
@@ -131,6 +139,7 @@ export const wishOf = (view: GroupView, facts: MoveFacts, moves: readonly Leader
     outsideWindow({ ...facts, step }) ??
     contested(facts) ??
     othersAtWork(facts, view) ??
+    mending(view) ??
     tooSoon(facts, step, moves) ??
     exhaustedBudget(facts, facts.records, facts.charges);
   return obstacle === null ? { move: next } : { obstacle };

@@ -7,13 +7,8 @@ import type { Withdrawal } from '../../api/quorum-group.ts';
 import { durationMs } from '../../domain/duration.ts';
 import type { PodFacts } from '../../domain/healing.ts';
 import { protectingMark, SERVING, WITHDRAWN } from '../../domain/marks.ts';
-import {
-  confidenceIn,
-  peersOf,
-  quorumOf,
-  type Verdict,
-  votersIn,
-} from '../../theory/quorum/classify.ts';
+import { confidenceIn, peersOf, quorumOf, votersIn } from '../../theory/quorum/classify.ts';
+import { allows } from '../../theory/quorum/remedies.ts';
 import { objectionOf } from '../guards/invariants.ts';
 import { judgeGates } from '../judge-invariants.ts';
 import { workloadText } from '../object-names.ts';
@@ -24,8 +19,6 @@ import { contested, type MoveFacts } from './moves.ts';
 import type { GroupView } from './view.ts';
 
 const CONFIDENT = 0.95;
-/** Those in which a majority is proven to work without somebody. */
-const STEERED: readonly Verdict[] = ['Isolated', 'Partial', 'Asymmetric', 'Crashed'];
 /** A withdrawal that no look has borne out for so long ends. */
 const LAPSE_MS = 120_000;
 /** How long a pod is left alone after one that ended so. */
@@ -36,7 +29,8 @@ const REST_MS: Partial<Record<Withdrawal['outcome'], number>> = {
 
 /** Names the voters that fail the operator's probe and that the metrics show as cut from the leader: it takes both. */
 export const unfitOf = ({ sight, course: { isSteady, finding } }: GroupView): readonly string[] => {
-  if (!isSteady || !STEERED.includes(finding.verdict) || sight.leader === null) return [];
+  if (!isSteady || !allows('consensus', finding.verdict, 'steer') || sight.leader === null)
+    return [];
   if (confidenceIn(sight, finding) < CONFIDENT) return [];
   const failing = [
     ...votersIn(sight, 'Leaderless'),

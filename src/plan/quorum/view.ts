@@ -15,6 +15,7 @@ const BLIND: readonly Verdict[] = [
   'Unknown',
 ];
 const CUT: readonly Verdict[] = ['Partial', 'Asymmetric', 'Isolated', 'NoMajority'];
+const SPLIT: readonly Verdict[] = ['Isolated', 'NoMajority', 'MinorityView'];
 
 /** The newest look, and the course up to it. */
 export interface GroupView {
@@ -24,6 +25,8 @@ export interface GroupView {
   readonly serving: readonly string[];
   /** Since when each that serves at the newest look has done so at every look. */
   readonly servesSinceMs: ReadonlyMap<string, MonoMs>;
+  /** When it was last seen in separate parts; absent: not since it was Healthy. */
+  readonly splitMs?: MonoMs | undefined;
   readonly lookedMs: MonoMs;
 }
 
@@ -48,7 +51,9 @@ export const withLook = (
 ): GroupView => {
   const before = currentOf(view, lookedMs);
   const course = follow(before.course, sight, nowMs);
+  const { verdict } = course.isSteady ? course.finding : UNSETTLED;
   return {
+    ...(verdict !== 'Healthy' && { splitMs: SPLIT.includes(verdict) ? lookedMs : before.splitMs }),
     sight,
     course,
     lookedMs,

@@ -5,6 +5,7 @@
  */
 import { confidenceOf, peersOf, type Sight, votersIn } from './classify.ts';
 import type { Course } from './course.ts';
+import { allows } from './remedies.ts';
 
 const CONFIDENT = 0.95;
 
@@ -26,7 +27,7 @@ export type Step =
 /** Decides on the newest look. It is asked again just before a move is sent, so a heal cancels it. */
 export const nextStep = (sight: Sight, { isSteady, finding }: Course): Step => {
   const { leader, matrix, voters } = sight;
-  if (!isSteady || !['Partial', 'Asymmetric'].includes(finding.verdict) || leader === null)
+  if (!isSteady || !allows('consensus', finding.verdict, 'moveLeader') || leader === null)
     return { kind: 'wait' };
   // Metrics name the cut, and the observer's own probe finds the harm: neither is enough.
   const starved = votersIn(sight, 'Leaderless').filter(

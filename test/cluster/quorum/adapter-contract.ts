@@ -5,10 +5,12 @@ import { expect } from 'vitest';
 import type {
   Expected,
   MemberAddress,
+  MemberChange,
   MemberId,
   QuorumAdapter,
 } from '../../../src/domain/quorum.ts';
 import { PATIENCE_MS } from '../../patience.ts';
+import { waitFor } from '../../rig/control-plane/wait-for.ts';
 
 /** A member, reached through something that sees the requests. */
 export interface Player {
@@ -28,6 +30,9 @@ export interface Stage {
   changes(): number;
   /** From now on changes take effect, and the connection breaks in place of their answer. */
   loseAnswers(): void;
+  /** An address for a new member, at which none will start. Learners are removed when the clause ends. */
+  readonly vacantUrl: string;
+  learners(): Promise<readonly MemberId[]>;
   /** Resolves when all members follow this one. */
   ledBy(id: MemberId): Promise<unknown>;
 }
@@ -44,7 +49,7 @@ export const CONTRACT = {
     const { clusterId, leader, term } = stage.expected;
     const all = [stage.leader, ...stage.followers];
     const members = expect.arrayContaining(
-      all.map(({ id, name }) => ({ id, name, isLearner: false })),
+      all.map(({ id, name }) => expect.objectContaining({ id, name, isLearner: false })),
     );
     for (const { id, at } of all) {
       expect(await adapter.view(at, patiently())).toMatchObject({
@@ -103,6 +108,45 @@ export const CONTRACT = {
     await stage.ledBy(followers[0].id);
   },
 
+  'sends no change of members to a group that is not as expected': async (adapter, stage) => {
+    const { leader, followers, expected, vacantUrl } = stage;
+    const cases: readonly (readonly [MemberChange, Partial<Expected>])[] = [
+      [{ kind: 'promote', id: followers[0].id }, {}],
+      [{ kind: 'remove', id: 'abc' }, {}],
+      [{ kind: 'remove', id: leader.id }, {}],
+      [{ kind: 'remove', id: followers[0].id }, { clusterId: 'abc' }],
+      [{ kind: 'addLearner', peerUrls: [vacantUrl] }, { voters: [leader.id] }],
+    ];
+    for (const [change, belief] of cases) {
+      const outcome = await adapter.changeMembers?.(
+        leader.at,
+        change,
+        { ...expected, ...belief },
+        patiently(),
+      );
+      expect([change, outcome?.kind, stage.changes()]).toEqual([change, 'refused', 0]);
+    }
+  },
+
+  'adds a learner, changes nothing beside it, and gives it no vote before it has caught up': async (
+    adapter,
+    stage,
+  ) => {
+    const { leader, followers, expected, vacantUrl } = stage;
+    const send = async (change: MemberChange) =>
+      (await adapter.changeMembers?.(leader.at, change, expected, patiently()))?.kind;
+    const add = { kind: 'addLearner', peerUrls: [vacantUrl] } as const;
+    await waitFor('the group is old enough to grow', async () => (await send(add)) === 'ok');
+    const [learners, changes] = [await stage.learners(), stage.changes()];
+    expect(learners).toHaveLength(1);
+    for (const change of [add, { kind: 'remove', id: followers[0].id } as const])
+      expect([await send(change), stage.changes()]).toEqual(['refused', changes]);
+    const promote = { kind: 'promote', id: learners[0]! } as const;
+    expect(await send(promote)).toBe('refused');
+    stage.loseAnswers();
+    expect([await send(promote), stage.changes()]).toEqual(['unknown', changes + 2]);
+  },
+
   'calls a member that does not answer silent, not dead': async (adapter, { followers }) => {
     await followers[0].freeze();
     expect((await adapter.view(followers[0].at, briefly())).kind).toBe('silent');
@@ -117,6 +161,12 @@ export const CONTRACT = {
       adapter.proveCommit(leader.at, briefly()),
       adapter.membership(leader.at, 'agreed', briefly()),
       adapter.moveLeader(leader.at, followers[0].id, expected, briefly()),
+      adapter.changeMembers?.(
+        leader.at,
+        { kind: 'promote', id: followers[0].id },
+        expected,
+        briefly(),
+      ),
     ]);
     expect([proof.kind, agreed.kind]).not.toContain('ok');
     expect({ kind: move.kind, changes: stage.changes() }).toEqual({ kind: 'refused', changes: 0 });

@@ -3,9 +3,11 @@ import { mkdtemp, readFile, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
-import type { GroupAccess, QuorumAdapter } from '../../../src/domain/quorum.ts';
+import type { GroupAccess, MemberChange, QuorumAdapter } from '../../../src/domain/quorum.ts';
 import { createEtcdAdapter } from '../../../src/execute/targets/etcd/adapter.ts';
+import { changeOfMembers } from '../../../src/execute/targets/etcd/calls.ts';
 import { createPki } from '../../rig/control-plane/pki.ts';
+import { waitFor } from '../../rig/control-plane/wait-for.ts';
 import { type LoopbackGroup, startLoopbackGroup } from '../../rig/etcd/loopback-group.ts';
 import { CONTRACT, patiently } from './adapter-contract.ts';
 import { agreementOf, post, serve, stageOf } from './etcd-stage.ts';
@@ -32,6 +34,17 @@ const unsafe: QuorumAdapter = {
       () => ({ kind: 'ok' }),
       () => ({ kind: 'refused', reason: 'it failed' }),
     ),
+  changeMembers: (at, change, _, signal) => {
+    const { path, body } = changeOfMembers(change);
+    return fetch(`http://${at.host}:${at.port}${path}`, {
+      method: 'POST',
+      body: JSON.stringify(body),
+      signal,
+    }).then(
+      ({ ok }) => (ok ? { kind: 'ok' } : { kind: 'refused', reason: 'it failed' }),
+      () => ({ kind: 'refused', reason: 'it failed' }),
+    );
+  },
   close: () => undefined,
 };
 
@@ -58,6 +71,8 @@ describe('three real members', () => {
 
   it.each([
     'sends no change to a group that is not as expected',
+    'sends no change of members to a group that is not as expected',
+    'adds a learner, changes nothing beside it, and gives it no vote before it has caught up',
     'calls a lost answer unknown, and does not send again',
     'calls a member that does not answer silent, not dead',
     'proves nothing and changes nothing without a majority',
@@ -104,6 +119,42 @@ describe('access to real members', () => {
     });
     await post(at, 'auth/user/changepw', { name: 'root', password }, token);
     expect(await root.moveLeader(at, to, expected, patiently())).toEqual({ kind: 'ok' });
+  });
+
+  it('replaces a dead member behind a login: remove, add as learner, hear it, promote', async () => {
+    const group = await startLoopbackGroup(3, [STEADY, '--bcrypt-cost=4']);
+    onTestFinished(group.stop);
+    const expected = await agreementOf(group);
+    const { at } = group.members[expected.voters.indexOf(expected.leader)]!;
+    const id = expected.voters.find((each) => each !== expected.leader)!;
+    const lost = group.members[expected.voters.indexOf(id)]!;
+    await post(at, 'auth/user/add', { name: 'root', password: 'word' });
+    await post(at, 'auth/user/grant', { user: 'root', role: 'root' });
+    await post(at, 'auth/enable');
+    const root = createEtcdAdapter({ login: { user: 'root', password: 'word' } });
+    const make = (change: MemberChange, voters = expected.voters.filter((each) => each !== id)) =>
+      waitFor(change.kind, async () => {
+        expect(
+          await root.changeMembers?.(at, change, { ...expected, voters }, patiently()),
+        ).toEqual({ kind: 'ok' });
+        return true;
+      });
+    await lost.program.stop('SIGKILL');
+    await make({ kind: 'remove', id }, expected.voters);
+    await make({ kind: 'addLearner', peerUrls: [lost.peerUrl] });
+    await lost.rejoin();
+    const learner = await waitFor('the learner answers', async () => {
+      await root.view(at, patiently());
+      const answer = await root.view(lost.at, patiently());
+      if (answer.kind !== 'ok') throw new Error(answer.reason);
+      return answer.value.id;
+    });
+    await make({ kind: 'promote', id: learner });
+    await waitFor(
+      'it serves',
+      async () => (await root.proveCommit(lost.at, patiently())).kind === 'ok',
+    );
+    expect(learner).not.toBe(id);
   });
 
   it('checks the certificate, shows its own, and tells a dead member by its closed port', async () => {

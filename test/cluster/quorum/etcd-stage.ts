@@ -103,7 +103,21 @@ export const stageOf = async (group: LoopbackGroup): Promise<Stage> => {
       freeze: () => freeze(member),
     })),
   );
+  const { at } = group.members[expected.voters.indexOf(expected.leader)]!;
+  const learners = async () => {
+    const { members } = await post<{ members: { ID: string; isLearner?: true }[] }>(
+      at,
+      'cluster/member/list',
+    );
+    return members.flatMap(({ ID, isLearner }) => (isLearner ? ID : []));
+  };
+  onTestFinished(async () => {
+    for (const ID of await learners()) await post(at, 'cluster/member/remove', { ID });
+  });
+  const vacant = await serve((_, response) => response.destroy());
   return {
+    vacantUrl: `http://${vacant.host}:${vacant.port}`,
+    learners: async () => (await learners()).map((id) => BigInt(id).toString(16)),
     expected,
     leader: players.find(({ id }) => id === expected.leader)!,
     followers: players.filter(({ id }) => id !== expected.leader) as [Player, Player],

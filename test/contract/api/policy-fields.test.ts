@@ -357,7 +357,9 @@ describe('every field of a HealingPolicy changes what happens', () => {
         .filter(
           (path) =>
             !told.includes(path) &&
-            !/\.(autoscale|quorum|moveLeader|steer)\.|quorumLoss|networkPartition/.test(path),
+            !/\.(autoscale|quorum|moveLeader|steer|replaceMember|recoverQuorum)\.|quorumLoss|networkPartition/.test(
+              path,
+            ),
         ),
     ).toEqual([]);
     expect(told.filter((field) => !leaves.includes(field))).toEqual([]);

@@ -77,6 +77,16 @@ it('moves for a ClusterHealingPolicy too', async () => {
   expect(world.etcd.moves).toEqual([2]);
 });
 
+it('gives the last link two minutes to follow when an isolation heals', async () => {
+  const world = await afterCut({}, ({ etcd }) => etcd.cut([1]));
+  world.etcd.heal();
+  world.etcd.cut([0], [1]);
+  await world.run(100);
+  expect([world.status.reason, world.etcd.moves]).toEqual(['Unsettled', []]);
+  await world.run(30);
+  expect(world.etcd.moves).toEqual([2]);
+});
+
 it('waits while there is a learner', async () => {
   const world = await calmWorld(4);
   world.etcd.learners = [3];

@@ -20,6 +20,9 @@ export interface LoopbackMember {
   readonly name: string;
   readonly at: MemberAddress;
   readonly program: Component;
+  readonly peerUrl: string;
+  /** Starts its process, which has ended, without data as one that joins. */
+  rejoin(): Promise<void>;
   /** Returns its metrics as text; they need neither TLS nor a login. */
   metrics(): Promise<string>;
 }
@@ -53,6 +56,7 @@ export const startLoopbackGroup = async (
     const logFile = join(watchdog.folder, `${name}.log`);
     const metrics = async () =>
       (await fetch(`${metricsUrl}/metrics`, { headers: { connection: 'close' } })).text();
+    let joining: readonly string[] = [];
     const command = () => [
       etcd,
       `--name=${name}`,
@@ -64,11 +68,26 @@ export const startLoopbackGroup = async (
       `--listen-metrics-urls=${metricsUrl}`,
       '--unsafe-no-fsync',
       ...flags,
+      ...joining,
     ];
     const isReady = async () =>
       (await readFile(logFile, 'utf8')).includes('serving client traffic');
     const program = createComponent({ name, command, logFile, watchdog, isReady });
-    return { name, at: { host: HOST, port, serverName: 'etcd.test' }, program, metrics };
+    const rejoin = async () => {
+      joining = [
+        '--initial-cluster-state=existing',
+        `--data-dir=${join(watchdog.folder, `${name}-anew`)}`,
+      ];
+      await program.start();
+    };
+    return {
+      name,
+      peerUrl,
+      rejoin,
+      at: { host: HOST, port, serverName: 'etcd.test' },
+      program,
+      metrics,
+    };
   });
   try {
     await Promise.all(members.map(({ program }) => program.start()));

@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
-// One client for each member, which asks no other. All write and read one key.
+// One client for each member, which asks no other, and a last one that connects to the Service anew each time. All write and read one key.
 import { randomUUID } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { askMember } from './etcd-pods.ts';
 import type { Operation } from './linearizable.ts';
 
 const DEADLINE_MS = 500;
-const PAUSE_MS = 100;
+const PAUSE_MS = 200;
 const MAX_ROUNDS = 10_000;
 
 /** Clients at work, and what they have seen so far. */
@@ -14,39 +14,40 @@ export interface Clients {
   readonly history: readonly Operation[];
   /** Reads that a member answered without asking the others. Behind a cut they are stale, and a checker must say so. */
   readonly localReads: readonly Operation[];
-  /** For each member, the writes that it has acknowledged. */
-  readonly acknowledged: readonly (readonly Operation[])[];
+  /** Of each client, also those that failed. */
+  readonly writes: readonly (readonly Operation[])[];
   stop(): Promise<void>;
 }
 
 /** Starts the clients on a new key. Times are those of `performance.now()`. */
-export const startClients = (hosts: readonly string[]): Clients => {
+export const startClients = (members: readonly string[], service: string): Clients => {
+  const hosts = [...members, service];
+  const ask = <Body>(host: string, path: string, body: object) =>
+    askMember<Body>(host, path, body, DEADLINE_MS, host === service ? { connection: 'close' } : {});
   const key = btoa(randomUUID());
   const history: Operation[] = [];
   const localReads: Operation[] = [];
-  const acknowledged = hosts.map((): Operation[] => []);
+  const writes = hosts.map((): Operation[] => []);
   let isStopped = false;
 
   const write = async (member: number, value: string): Promise<boolean> => {
     const startMs = performance.now();
     const body = { success: [{ request_put: { key, value: btoa(value) } }] };
-    const endMs = await askMember(hosts[member]!, 'kv/txn', body, DEADLINE_MS).then(
+    const endMs = await ask(hosts[member]!, 'kv/txn', body).then(
       () => performance.now(),
       () => Infinity,
     );
     const operation = { kind: 'write', value, startMs, endMs } as const;
     history.push(operation);
-    if (endMs < Infinity) acknowledged[member]!.push(operation);
+    writes[member]!.push(operation);
     return endMs < Infinity;
   };
   const read = async (host: string, serializable: boolean): Promise<void> => {
     const startMs = performance.now();
-    const answer = await askMember<{ kvs?: { value: string }[] }>(
-      host,
-      'kv/range',
-      { key, serializable },
-      DEADLINE_MS,
-    ).catch(() => undefined);
+    const answer = await ask<{ kvs?: { value: string }[] }>(host, 'kv/range', {
+      key,
+      serializable,
+    }).catch(() => undefined);
     if (answer === undefined) return;
     const value = atob(answer.kvs?.[0]?.value ?? '');
     (serializable ? localReads : history).push({
@@ -70,5 +71,5 @@ export const startClients = (hosts: readonly string[]): Clients => {
     isStopped = true;
     await Promise.all(loops);
   };
-  return { history, localReads, acknowledged, stop };
+  return { history, localReads, writes, stop };
 };

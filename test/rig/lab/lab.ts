@@ -22,6 +22,9 @@ import {
 import { ensureBinaries } from '../toolchain/ensure-binaries.ts';
 import { createBridge, type Direction, plugIn, setMatrix, workerPlan } from './network.ts';
 
+/** Nobody here asks what containers use. */
+const STATS_SECONDS = 60;
+
 /** What one worker needs. */
 export interface WorkerOptions {
   readonly images?: readonly string[];
@@ -59,7 +62,8 @@ const createSite = async (
   return {
     ...{ name, nodeName, plan: run.plan, scratch: run.scratch, namespaces, binaries },
     controlPlane: cluster,
-    dnsIp: cluster.dnsIp,
+    // Not the address of its Service, which takes a kube-proxy.
+    dnsIp: cluster.nodeIp,
     run: (argv, options = {}) => runInside(namespaces, argv, options),
   };
 };
@@ -70,7 +74,7 @@ const startWorker = async (
 ): Promise<Worker> => {
   await startContainerd(site);
   for (const archive of [await pauseImage(), ...images]) await importArchive(site, archive);
-  const kubelet = await startKubelet(site, {});
+  const kubelet = await startKubelet(site, { statsSeconds: STATS_SECONDS });
   await waitUntilReady(site.controlPlane, site.nodeName, kubelet);
   if (kubeProxy) await startKubeProxy(site);
   return { ...site, kubelet };
@@ -78,7 +82,7 @@ const startWorker = async (
 
 /** Starts a cluster with these workers and resolves when all are Ready. It needs what a real node needs. */
 export const startLab = async (wanted: readonly WorkerOptions[]): Promise<Lab> => {
-  const cluster = await startRealNode({ kubeProxy: false, metricsServer: false });
+  const cluster = await startRealNode({ metricsServer: false, statsSeconds: STATS_SECONDS });
   const sites: JoinedSite[] = [];
   const stop = async (): Promise<void> => {
     await Promise.all(sites.splice(0).map(({ namespaces }) => namespaces.remove())).finally(

@@ -4,21 +4,26 @@
 import { mkdtemp, readFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import type { QuorumGroupStatus } from '../../../src/api/quorum-group.ts';
 import { packImageArchive } from '../../../tools/image/build-image.ts';
 import { CHART, mustHelm, NAMESPACE } from '../../chart/helm.ts';
 import { COLLECTOR_IMAGE, collectorImage } from '../collector/collector-image.ts';
 import { waitFor } from '../control-plane/wait-for.ts';
 import { startWatchdog } from '../control-plane/watchdog.ts';
 import { apply, namespaceObject } from '../operator/objects.ts';
-import { createEtcd, DB, etcdImage, type GroupOptions } from './etcd-pods.ts';
+import { runCommand } from '../toolchain/run-command.ts';
+import { createEtcd, DB, etcdImage, type GroupOptions, signallerOf } from './etcd-pods.ts';
 import { type Lab, startLab } from './lab.ts';
 
+const CLI = join(import.meta.dirname, '../../../src/cli/main.ts');
 const EXAMPLE = join(import.meta.dirname, '../../../examples/collector/etcd-pods.yaml');
 
-/** Member N is on worker N; the last worker is the observer's. */
+/** Member N is on worker N; then comes the observer's, and the spare one if there is any. */
 export interface ObservedLab extends Lab {
   /** Addresses of the members. */
   readonly hosts: readonly string[];
+  /** Address of the Service for clients. */
+  readonly service: string;
 }
 
 const collectorObjects = (nodeName: string, config: string) => {
@@ -68,8 +73,8 @@ const collectorObjects = (nodeName: string, config: string) => {
   ];
 };
 
-const installObserver = async ({ cluster, workers }: Lab): Promise<void> => {
-  const { nodeName } = workers.at(-1)!;
+const installObserver = async ({ cluster, workers }: Lab, worker: number): Promise<void> => {
+  const { nodeName } = workers[worker]!;
   await apply(cluster, collectorObjects(nodeName, await readFile(EXAMPLE, 'utf8')));
   const values = `replicas=1,nodeSelector.kubernetes\\.io/hostname=${nodeName}`;
   await mustHelm(
@@ -78,7 +83,9 @@ const installObserver = async ({ cluster, workers }: Lab): Promise<void> => {
   );
 };
 
-const startWorkers = async (size: number): Promise<Lab> => {
+type LabOptions = GroupOptions & { readonly hasSpare?: boolean };
+
+const startWorkers = async ({ size, hasSpare }: LabOptions): Promise<Lab> => {
   const scratch = startWatchdog(await mkdtemp(join(tmpdir(), 'homeostat-lab-image-')));
   try {
     const [etcd, collector, operator] = await Promise.all([
@@ -87,59 +94,79 @@ const startWorkers = async (size: number): Promise<Lab> => {
       packImageArchive(join(scratch.folder, 'image')),
     ]);
     const members = Array.from({ length: size }, () => ({ images: [etcd] }));
-    return await startLab([...members, { images: [collector, operator.path], kubeProxy: true }]);
+    return await startLab([
+      ...members,
+      { images: [collector, operator.path], kubeProxy: true },
+      ...(hasSpare ? [{ images: [etcd] }] : []),
+    ]);
   } finally {
     await scratch.finish();
   }
 };
 
 /** Starts it all, as yet without a policy. */
-export const startObservedLab = async (options: GroupOptions): Promise<ObservedLab> => {
-  const lab = await startWorkers(options.size);
+export const startObservedLab = async (options: LabOptions): Promise<ObservedLab> => {
+  const lab = await startWorkers(options);
   try {
-    const [hosts] = await Promise.all([createEtcd(lab, options), installObserver(lab)]);
-    return { ...lab, hosts };
+    const [addresses] = await Promise.all([
+      createEtcd(lab, options),
+      installObserver(lab, options.size),
+    ]);
+    return { ...lab, ...addresses };
   } catch (error) {
     await lab.stop();
     throw error;
   }
 };
 
-const API = `/apis/homeostat.dev/v1alpha1/namespaces/${DB}`;
+/** Ends the operator's process as a crash does; the kubelet starts the next. */
+export const killOperator = async ({ workers, hosts }: ObservedLab): Promise<void> => {
+  const signal = await signallerOf(workers[hosts.length]!, NAMESPACE);
+  await signal('SIGKILL');
+};
 
-/** Puts the group into the operator's care, or takes it out. */
-export const setPolicy = async ({ cluster }: Lab, isOn: boolean): Promise<void> => {
+/** Where the operator's kinds are, beside the group. */
+export const API = `/apis/homeostat.dev/v1alpha1/namespaces/${DB}`;
+
+/** Steps of a policy, with times as short as one fault after the other needs. */
+export const MOVE = { name: 'move', moveLeader: { cooldown: '10s' } };
+const STEER = { name: 'steer', steer: { healthyDelay: '5s' } };
+
+/** Puts the group into the operator's care, with what differs from the usual policy; `null` takes it out. */
+export const setPolicy = async ({ cluster }: Lab, change: object | null): Promise<void> => {
+  const path = `${API}/healingpolicies/etcd`;
+  const spec = {
+    mode: 'Auto',
+    targets: [
+      { name: 'db', kind: 'StatefulSet', resourceName: 'etcd', quorum: { system: 'etcd' } },
+    ],
+    triggers: [
+      { name: 'cut', networkPartition: {} },
+      { name: 'loss', quorumLoss: {} },
+    ],
+    actions: [MOVE, STEER],
+    ...change,
+  };
   const policy = {
     apiVersion: 'homeostat.dev/v1alpha1',
     kind: 'HealingPolicy',
     metadata: { name: 'etcd' },
-    spec: {
-      mode: 'Auto',
-      targets: [
-        { name: 'db', kind: 'StatefulSet', resourceName: 'etcd', quorum: { system: 'etcd' } },
-      ],
-      actions: [{ name: 'move', moveLeader: { cooldown: '10s' } }],
-    },
+    spec,
   };
   await waitFor('the policy is as wanted', async () => {
-    const { status, body } = isOn
-      ? await cluster.request('POST', `${API}/healingpolicies`, policy)
-      : await cluster.request('DELETE', `${API}/healingpolicies/etcd`);
-    if (status < 300 || status === (isOn ? 409 : 404)) return true;
+    if (change === null) return (await cluster.request('DELETE', path)).status === 404;
+    const found = await cluster.request<object>('GET', path);
+    const { status, body } =
+      found.status === 200
+        ? await cluster.request('PUT', path, { ...found.body, spec })
+        : await cluster.request('POST', `${API}/healingpolicies`, policy);
+    if (status < 300) return true;
     throw new Error(JSON.stringify(body));
   });
 };
 
 /** What the operator says of the group. */
-export interface Said {
-  readonly verdict?: string;
-  readonly about?: readonly string[];
-  readonly moves?: readonly {
-    readonly from: string;
-    readonly to: string;
-    readonly outcome: string;
-  }[];
-}
+export type Said = Partial<QuorumGroupStatus>;
 
 /** Reads the operator's record; empty while there is none. */
 export const saidOf = async ({ cluster }: Lab): Promise<Said> => {
@@ -150,10 +177,45 @@ export const saidOf = async ({ cluster }: Lab): Promise<Said> => {
   return status === 200 ? (body.status ?? {}) : {};
 };
 
-/** What the operator writes to say what it sees, to stay leader, or to ask for its rights. */
-const REPORTS = /^(quorumgroups|incidents|healingpolicies|events|leases|\w+reviews)$/;
+/** Waits until the record is as described. */
+export const untilSaid = (lab: Lab, what: string, holds: (said: Said) => unknown): Promise<Said> =>
+  waitFor(what, async () => {
+    const said = await saidOf(lab);
+    if (holds(said)) return said;
+    throw new Error(JSON.stringify(said));
+  });
 
-/** Lists, from the audit log, all else that the operator has tried to write to the cluster. */
+/** Says yes to the question that the record asks. */
+export const approve = async (lab: Lab): Promise<void> => {
+  await untilSaid(lab, 'a person is asked', ({ phase }) => phase === 'AwaitingApproval');
+  const args = [
+    CLI,
+    'approve',
+    'quorumgroup/etcd',
+    '-n',
+    DB,
+    '--kubeconfig',
+    lab.cluster.kubeconfigPath,
+  ];
+  const { stdout, stderr } = await runCommand(process.execPath, args);
+  if (!stdout.includes('approved')) throw new Error(stderr);
+};
+
+/** Names the pods that the Service for clients does not select. */
+export const withdrawnPods = async ({ cluster }: Lab): Promise<readonly string[]> => {
+  const selector = encodeURIComponent('app=etcd,homeostat.dev/serving!=true');
+  const { body } = await cluster.request<{ items: { metadata: { name: string } }[] }>(
+    'GET',
+    `/api/v1/namespaces/${DB}/pods?labelSelector=${selector}`,
+  );
+  return body.items.map(({ metadata }) => metadata.name);
+};
+
+/** What the operator writes to say what it sees, to stay leader, or to ask for its rights. */
+const REPORTS =
+  /^(quorumgroups|incidents|healingpolicies|healingapprovals|invariantspecs|events|leases|\w+reviews)$/;
+
+/** Lists, from the audit log, all else that the operator has tried to write outside its own namespace, but for rehearsals. */
 export const clusterWrites = async ({ cluster }: Lab): Promise<readonly string[]> => {
   const own = (await cluster.audit.read()).filter(
     ({ user }) => user.username === `system:serviceaccount:${NAMESPACE}:homeostat`,
@@ -161,5 +223,10 @@ export const clusterWrites = async ({ cluster }: Lab): Promise<readonly string[]
   if (own.length === 0) throw new Error('the audit log knows nothing of the operator');
   return own
     .filter(({ objectRef }) => !REPORTS.test(objectRef?.resource ?? ''))
-    .map(({ verb, requestURI }) => `${verb} ${requestURI}`);
+    .filter(
+      ({ objectRef, requestURI, requestObject }) =>
+        objectRef?.namespace !== NAMESPACE &&
+        !JSON.stringify([requestURI, requestObject]).includes('dryRun'),
+    )
+    .map(({ verb, objectRef }) => `${verb} ${objectRef?.resource}/${objectRef?.name}`);
 };

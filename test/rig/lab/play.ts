@@ -3,50 +3,54 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { waitFor } from '../control-plane/wait-for.ts';
 import { type Clients, startClients } from './clients.ts';
-import { signalMember, wholeGroup } from './etcd-pods.ts';
+import { linksResumed, wholeGroup } from './etcd-pods.ts';
 import { violationOf } from './linearizable.ts';
-import { clusterWrites, type ObservedLab, type Said, saidOf, setPolicy } from './observer.ts';
-import type { Cast, Scenario } from './scenarios.ts';
+import {
+  clusterWrites,
+  type ObservedLab,
+  type Said,
+  saidOf,
+  setPolicy,
+  untilSaid,
+  withdrawnPods,
+} from './observer.ts';
+import { type Cast, castOf, inflict, type Scenario } from './scenarios.ts';
 
 /** How a fault is played. */
 export interface PlayOptions {
-  /** False: no policy names the group, so nothing is waited for. */
-  readonly hasPolicy: boolean;
-  /** How long the operator gets for the verdict, and for the move where one is needed. */
+  /** What differs from the usual policy. `null`: none names the group, and only its own recovery is waited for. */
+  readonly policy: object | null;
+  /** How long the operator gets for the verdict and for what it has to do. */
   readonly deadlineMs: number;
   /** How long the fault lasts after that: the time in which a wrong act would show. */
   readonly holdMs: number;
+  /** What a test does while the fault lasts, which it does at least until this is done. */
+  readonly meanwhile?: (cast: Cast) => Promise<unknown>;
 }
 
-const POLL_MS = 200;
+/** A write of a client, timed from the start of the fault; no end: it failed. */
+type Write = readonly [startMs: number, endMs: number | null];
 
-/** Returns what ends the fault. */
-const inflict = async (
-  lab: ObservedLab,
-  { cut, kill, freeze }: Scenario,
-  cast: Cast,
-): Promise<() => Promise<void>> => {
-  if (freeze !== undefined) {
-    await signalMember(lab, cast[freeze], 'SIGSTOP');
-    return () => signalMember(lab, cast[freeze], 'SIGCONT');
-  }
-  if (kill !== undefined) {
-    // Or it would start the member again within a second.
-    const { kubelet } = lab.workers[cast[kill]]!;
-    kubelet.pause();
-    await signalMember(lab, cast[kill], 'SIGKILL');
-    return async () => kubelet.resume();
-  }
-  await lab.cut(cut?.(cast) ?? []);
-  return () => lab.cut([]);
-};
+const POLL_MS = 250;
 
-const allWrite = ({ acknowledged }: Clients): Promise<boolean> => {
+/** Waits until every client has written anew. */
+export const allWrite = ({ writes }: Clients): Promise<boolean> => {
   const nowMs = performance.now();
-  return waitFor('every member acknowledges a write', () =>
-    acknowledged.every((writes) => writes.some(({ startMs }) => startMs > nowMs)),
+  return waitFor('every client has a write acknowledged', () =>
+    writes.every((own) => own.some(({ startMs, endMs }) => startMs > nowMs && endMs < Infinity)),
   );
 };
+
+/** The time in which a client's writes failed: from the start of each that did to the start of the next. */
+const outageOf = (writes: readonly Write[], lastedMs: number): number =>
+  writes.reduce(
+    (sum, [startMs, endMs], index) =>
+      endMs === null ? sum + (writes[index + 1]?.[0] ?? lastedMs) - startMs : sum,
+    0,
+  );
+
+const podsToWithdraw = ({ withdraws }: Scenario, cast: Cast): readonly string[] =>
+  (withdraws?.(cast) ?? []).map((member) => `etcd-${member}`);
 
 /** Follows a fault that has just begun. Times count from now. */
 const watch = async (
@@ -56,55 +60,75 @@ const watch = async (
   options: PlayOptions,
 ) => {
   const beganMs = performance.now();
-  const elapsedMs = () => Math.round(performance.now() - beganMs);
-  const writesOf = (member: number) =>
-    clients.acknowledged[member]!.filter(({ startMs }) => startMs > beganMs).map(({ endMs }) =>
-      Math.round(endMs - beganMs),
+  const elapsedMs = (atMs = performance.now()) => Math.round(atMs - beganMs);
+  const writesOf = (client: number) =>
+    clients.writes[client]!.filter(({ startMs }) => startMs > beganMs).map(
+      ({ startMs, endMs }): Write => [
+        elapsedMs(startMs),
+        endMs < Infinity ? elapsedMs(endMs) : null,
+      ],
     );
+  const firstWriteMs = (client: number) => writesOf(client).flatMap(([, endMs]) => endMs ?? [])[0];
+  // The last of the followers is in the majority wherever there is one.
+  const ofMajority = cast.rest.at(-1)!;
+  const wanted = podsToWithdraw(scenario, cast).join();
   const verdicts: { verdict: string | undefined; atMs: number }[] = [];
   const verdictMs = () => verdicts.find(({ verdict }) => verdict === scenario.verdict)?.atMs;
   let said: Said = {};
-  const follow = async (untilMs: number, isOver = () => false) => {
-    while (elapsedMs() < untilMs && !isOver()) {
-      await sleep(POLL_MS);
-      said = await saidOf(lab);
-      if (said.verdict !== verdicts.at(-1)?.verdict)
-        verdicts.push({ verdict: said.verdict, atMs: elapsedMs() });
-    }
+  let evidenceMs: number | undefined;
+  let withdrawnMs: number | undefined;
+  const look = async () => {
+    said = await saidOf(lab);
+    if (said.verdict !== verdicts.at(-1)?.verdict)
+      verdicts.push({ verdict: said.verdict, atMs: elapsedMs() });
+    if (said.members?.some(({ misses }) => misses.length > 0)) evidenceMs ??= elapsedMs();
+    if (wanted !== '' && (await withdrawnPods(lab)).join() === wanted) withdrawnMs ??= elapsedMs();
   };
-  const isFed = () => !scenario.needsMove || writesOf(cast.follower).length > 0;
-  if (options.hasPolicy)
-    await follow(options.deadlineMs, () => verdictMs() !== undefined && isFed());
+  const follow = async (untilMs: number, isOver = () => false) => {
+    while (elapsedMs() < untilMs && !isOver()) await sleep(POLL_MS).then(look);
+  };
+  const isOver = () =>
+    options.policy === null
+      ? firstWriteMs(ofMajority) !== undefined
+      : said.verdict === scenario.verdict &&
+        (!scenario.needsMove || firstWriteMs(cast.follower) !== undefined) &&
+        (wanted === '' || withdrawnMs !== undefined);
+  await options.meanwhile?.(cast);
+  await follow(elapsedMs() + options.deadlineMs, isOver);
   await follow(elapsedMs() + options.holdMs);
-  // The last of the followers is in the majority wherever there is one.
-  const times = [0, ...writesOf(cast.rest.at(-1)!), elapsedMs()];
   return {
-    said,
-    verdicts,
+    ...{ said, verdicts, withdrawnMs },
+    /** When the record first showed a member that misses another. */
+    evidenceMs,
     verdictMs: verdictMs(),
     lastedMs: elapsedMs(),
-    /** The first write through the follower, while the fault lasted. */
-    followerWritesMs: writesOf(cast.follower)[0],
-    /** The longest time without a write on the majority's side. */
-    outageMs: Math.max(...times.slice(1).map((time, index) => time - times[index]!)),
+    /** Of the client of each member, then of that of the Service. */
+    writes: [...clients.writes.keys()].map(writesOf),
+    followerWritesMs: firstWriteMs(cast.follower),
+    outageMs: outageOf(writesOf(ofMajority), elapsedMs()),
   };
+};
+
+/** Sets the policy, and waits until the group is whole and the operator has noticed both. */
+export const settle = async (lab: ObservedLab, policy: PlayOptions['policy']) => {
+  await setPolicy(lab, policy);
+  await wholeGroup(lab.hosts);
+  await linksResumed(lab, lab.hosts.length);
+  await untilSaid(
+    lab,
+    'the operator finds the group healthy, or has left it',
+    ({ verdict }) => verdict === (policy === null ? undefined : 'Healthy'),
+  );
+  return wholeGroup(lab.hosts);
 };
 
 /** Throws when the group is not whole before or after; what the operator does wrong is told, not thrown. */
 export const play = async (lab: ObservedLab, scenario: Scenario, options: PlayOptions) => {
   const { hosts } = lab;
-  await wholeGroup(hosts);
-  await setPolicy(lab, options.hasPolicy);
-  await waitFor('the operator finds the group healthy, or has left it', async () => {
-    const said = await saidOf(lab);
-    if (said.verdict === (options.hasPolicy ? 'Healthy' : undefined)) return true;
-    throw new Error(JSON.stringify(said));
-  });
+  const before = await settle(lab, options.policy);
   const writesBefore = await waitFor('the operator runs', () => clusterWrites(lab));
-  const before = await wholeGroup(hosts);
-  const [follower, ...rest] = [...hosts.keys()].filter((member) => member !== before.leader);
-  const cast = { leader: before.leader, follower: follower!, rest, observer: hosts.length };
-  const clients = startClients(hosts);
+  const cast = castOf(hosts.length, before.leader);
+  const clients = startClients(hosts, lab.service);
   const underLoad = async () => {
     await allWrite(clients);
     const heal = await inflict(lab, scenario, cast);
@@ -113,6 +137,7 @@ export const play = async (lab: ObservedLab, scenario: Scenario, options: PlayOp
     return seen;
   };
   const seen = await underLoad().finally(clients.stop);
+  await waitFor('all are back in the Service', async () => (await withdrawnPods(lab)).length === 0);
   const after = await wholeGroup(hosts);
   return {
     ...seen,
@@ -133,3 +158,23 @@ export const play = async (lab: ObservedLab, scenario: Scenario, options: PlayOp
 
 /** What was seen of one fault. */
 export type Played = Awaited<ReturnType<typeof play>>;
+
+/** Lists what the operator has said or done wrong, or left undone. */
+export const flawsOf = (scenario: Scenario, seen: Played): readonly string[] => {
+  const { verdict, needsMove } = scenario;
+  const allowed = (
+    needsMove ? [`etcd-${seen.cast.follower}`] : podsToWithdraw(scenario, seen.cast)
+  ).map((pod) => `patch pods/${pod}`);
+  return [
+    seen.said.verdict !== verdict && `the verdict is ${seen.said.verdict}`,
+    ...seen.verdicts.map(
+      (each) =>
+        ![verdict, 'Healthy', 'Unknown'].includes(`${each.verdict}`) && `it said ${each.verdict}`,
+    ),
+    needsMove && seen.followerWritesMs === undefined && 'the follower starved',
+    scenario.withdraws !== undefined && seen.withdrawnMs === undefined && 'nobody left the Service',
+    seen.databaseChanges !== (needsMove ? 1 : 0) && `${seen.databaseChanges} changes of etcd`,
+    ...seen.clusterWrites.filter((write) => !allowed.includes(write)),
+    seen.violation,
+  ].filter((flaw) => typeof flaw === 'string');
+};

@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // The faults that are played, each with what the operator should say and do.
+import { signallerOf } from './etcd-pods.ts';
+import type { Lab } from './lab.ts';
 import { between, type Direction } from './network.ts';
 
 /** Numbers of the workers, by their part when the fault begins. */
@@ -15,8 +17,10 @@ export interface Cast {
 export interface Scenario {
   readonly what: string;
   readonly verdict: string;
-  /** The follower starves until the leader is moved. In all other faults the operator must change nothing. */
+  /** The follower starves until the leader is moved. In all other faults the operator must leave etcd alone. */
   readonly needsMove?: true;
+  /** Who must leave the Service for clients. Besides them only a follower that starves may. */
+  readonly withdraws?: (cast: Cast) => readonly number[];
   readonly cut?: (cast: Cast) => readonly Direction[];
   readonly kill?: 'follower';
   readonly freeze?: 'leader';
@@ -38,11 +42,13 @@ export const SCENARIOS = {
   S1: {
     what: 'a follower is cut from all',
     verdict: 'Isolated',
+    withdraws: ({ follower }) => [follower],
     cut: ({ leader, follower, rest, observer }) => between([follower], [leader, ...rest, observer]),
   },
   S2: {
     what: 'the leader is cut from all',
     verdict: 'Isolated',
+    withdraws: ({ leader }) => [leader],
     cut: ({ leader, follower, rest, observer }) => between([leader], [follower, ...rest, observer]),
   },
   S3: {
@@ -78,7 +84,12 @@ export const SCENARIOS = {
     cut: ({ leader, follower }) => [[follower, leader]],
   },
   S8: { what: 'a follower is killed', verdict: 'Crashed', kill: 'follower' },
-  S9: { what: 'the leader is frozen', verdict: 'Isolated', freeze: 'leader' },
+  S9: {
+    what: 'the leader is frozen',
+    verdict: 'Isolated',
+    freeze: 'leader',
+    withdraws: ({ leader }) => [leader],
+  },
   minority: {
     what: 'the operator is with a minority',
     verdict: 'MinorityView',
@@ -89,4 +100,52 @@ export const SCENARIOS = {
     verdict: 'MinorityView',
     cut: (cast) => withMinority(cast.leader, cast.follower, cast),
   },
+  followers: {
+    what: 'two followers are cut from each other',
+    verdict: 'Partial',
+    cut: ({ follower, rest }) => between([follower], rest.slice(0, 1)),
+  },
+  deaf: {
+    what: 'a follower receives nothing from its peers',
+    verdict: 'Isolated',
+    withdraws: ({ follower }) => [follower],
+    cut: ({ leader, follower, rest }) => [leader, ...rest].map((peer) => [peer, follower]),
+  },
+  blind: {
+    what: 'the operator is cut from all',
+    verdict: 'ObserverSuspect',
+    cut: ({ leader, follower, rest, observer }) => between([observer], [leader, follower, ...rest]),
+  },
 } as const satisfies Record<string, Scenario>;
+
+/** The same, for whoever has a name from outside. */
+export const FAULTS: ReadonlyMap<string, Scenario> = new Map(Object.entries(SCENARIOS));
+
+/** Gives out the parts. */
+export const castOf = (size: number, leader: number): Cast => {
+  const [follower, ...rest] = [...Array(size).keys()].filter((member) => member !== leader);
+  return { leader, follower: follower!, rest, observer: size };
+};
+
+/** Begins a fault, and returns what ends it. */
+export const inflict = async (
+  lab: Lab,
+  { cut, kill, freeze }: Scenario,
+  cast: Cast,
+): Promise<() => Promise<unknown>> => {
+  const victim = kill ?? freeze;
+  if (victim === undefined) {
+    await lab.cut(cut?.(cast) ?? []);
+    return () => lab.cut([]);
+  }
+  const worker = lab.workers[cast[victim]]!;
+  const signal = await signallerOf(worker);
+  if (kill === undefined) {
+    await signal('SIGSTOP');
+    return () => signal('SIGCONT');
+  }
+  // Or it would start the member again within a second.
+  worker.kubelet.pause();
+  await signal('SIGKILL');
+  return async () => worker.kubelet.resume();
+};

@@ -65,9 +65,9 @@ describe('kinds', () => {
       ],
       [
         {
-          rule: '[has(self.drainNode), has(self.restart), has(self.autoscale), has(self.moveLeader), has(self.steer)].filter(isSet, isSet).size() == 1',
+          rule: '[has(self.drainNode), has(self.restart), has(self.autoscale), has(self.moveLeader), has(self.steer), has(self.replaceMember), has(self.recoverQuorum)].filter(isSet, isSet).size() == 1',
           message:
-            'must have exactly one action: `drainNode`, `restart`, `autoscale`, `moveLeader` or `steer`; without settings write `restart: {}`',
+            'must have exactly one action: `drainNode`, `restart`, `autoscale`, `moveLeader`, `steer`, `replaceMember` or `recoverQuorum`; without settings write `restart: {}`',
         },
       ],
     ]);

@@ -3,6 +3,7 @@
 import { expect, it } from 'vitest';
 import { APPROVALS, installAdmission } from '../../model/people.ts';
 import { afterCut, calmWorld, type QuorumWorld } from '../../model/quorum-world.ts';
+import { afterLoss } from '../../model/repair-world.ts';
 import { CannedTransport, say } from './canned-cluster.ts';
 
 const ask = ({ record, clock }: QuorumWorld, laterMs = 0, name = 'etcd') => {
@@ -30,6 +31,25 @@ it('shows verdict, matrix and moves as the operator recorded them', async () => 
     "
   `);
   expect(code).toBe(1);
+});
+
+it('shows all that a repair would do', async () => {
+  const { out } = await ask(await afterLoss([2]));
+  expect(out.slice(out.indexOf('replaceMember'))).toMatchInlineSnapshot(`
+    "replaceMember etcd-2: Asked
+    Why: Crashed (not running: etcd-2); etcd-0, etcd-1 serve
+    Take a snapshot first:
+      kubectl port-forward -n db etcd-0 2379:2379 &
+      etcdctl snapshot save etcd.db
+    Old data stays in: volume-2
+      [ ] remove member a2 (etcd-2) from etcd
+      [ ] add etcd-2 as a learner, with the peer URLs that it had
+      [ ] write etcd-0, etcd-1, etcd-2 as the existing cluster into ConfigMap etcd-join
+      [ ] delete the volume claims of etcd-2; their volumes are retained
+      [ ] delete pod etcd-2, which comes back with new claims
+      [ ] promote etcd-2 once it has caught up
+    "
+  `);
 });
 
 it('calls a group fine only while somebody looks at it', async () => {

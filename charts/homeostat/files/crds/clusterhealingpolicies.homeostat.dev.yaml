@@ -222,6 +222,11 @@ spec:
                             enum:
                               - etcd
                             description: The database. Each member must have the name of its pod.
+                          managedBy:
+                            type: string
+                            minLength: 1
+                            maxLength: 253
+                            description: "Who else manages its members, such as another operator: repairs are then prepared and never run. A controller of the StatefulSet counts without being named."
                           port:
                             type: integer
                             format: int32
@@ -704,6 +709,30 @@ spec:
                                 message: must be a duration from 1s to 8760h, such as 90s or 1h30m
                             description: How long it must serve again before it gets clients; 10s when left out.
                         description: 'Takes a member of a `quorum` target that cannot serve out of the Services that select `homeostat.dev/serving: "true"`. Needs no trigger.'
+                      replaceMember:
+                        type: object
+                        properties:
+                          after:
+                            type: string
+                            maxLength: 32
+                            pattern: ^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
+                            x-kubernetes-validations:
+                              - rule: self.matches(r'^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$') && duration(self) >= duration('10s') && duration(self) <= duration('8760h')
+                                message: must be a duration from 10s to 8760h, such as 90s or 1h30m
+                            description: How long the loss must have lasted; 10m when left out.
+                        description: Prepares a new member, on an empty volume, for one of a `quorum` target that stays crashed or isolated. Runs only after approval, also in mode Auto.
+                      recoverQuorum:
+                        type: object
+                        properties:
+                          after:
+                            type: string
+                            maxLength: 32
+                            pattern: ^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
+                            x-kubernetes-validations:
+                              - rule: self.matches(r'^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$') && duration(self) >= duration('10s') && duration(self) <= duration('8760h')
+                                message: must be a duration from 10s to 8760h, such as 90s or 1h30m
+                            description: How long the loss must have lasted; 10m when left out.
+                        description: Prepares a new start of a `quorum` target whose majority is dead, from the survivor with the newest log. Writes can be lost. Runs only after approval, also in mode Auto.
                       timeout:
                         type: string
                         maxLength: 32
@@ -725,15 +754,15 @@ spec:
                     required:
                       - name
                     x-kubernetes-validations:
-                      - rule: "[has(self.resize), has(self.restart), has(self.rollback), has(self.autoscale), has(self.moveLeader), has(self.steer)].filter(isSet, isSet).size() == 1"
-                        message: "must have exactly one action: `resize`, `restart`, `rollback`, `autoscale`, `moveLeader` or `steer`; without settings write `restart: {}`"
+                      - rule: "[has(self.resize), has(self.restart), has(self.rollback), has(self.autoscale), has(self.moveLeader), has(self.steer), has(self.replaceMember), has(self.recoverQuorum)].filter(isSet, isSet).size() == 1"
+                        message: "must have exactly one action: `resize`, `restart`, `rollback`, `autoscale`, `moveLeader`, `steer`, `replaceMember` or `recoverQuorum`; without settings write `restart: {}`"
                   maxItems: 8
                   minItems: 1
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys:
                     - name
                   x-kubernetes-validations:
-                    - rule: self.filter(step, has(step.resize)).size() <= 1 && self.filter(step, has(step.restart)).size() <= 1 && self.filter(step, has(step.rollback)).size() <= 1 && self.filter(step, has(step.autoscale)).size() <= 1 && self.filter(step, has(step.moveLeader)).size() <= 1 && self.filter(step, has(step.steer)).size() <= 1
+                    - rule: self.filter(step, has(step.resize)).size() <= 1 && self.filter(step, has(step.restart)).size() <= 1 && self.filter(step, has(step.rollback)).size() <= 1 && self.filter(step, has(step.autoscale)).size() <= 1 && self.filter(step, has(step.moveLeader)).size() <= 1 && self.filter(step, has(step.steer)).size() <= 1 && self.filter(step, has(step.replaceMember)).size() <= 1 && self.filter(step, has(step.recoverQuorum)).size() <= 1
                       message: "must not name the same action in two steps: remove one of them"
                   description: What to do about it; each action at most once. Of those that fit the cause the first is taken, and the next when that has not helped.
                 approval:
@@ -1129,9 +1158,9 @@ spec:
               x-kubernetes-validations:
                 - rule: "!self.verify.initialDelay.matches(r'^([0-9]+(\\.[0-9]+)?(ms|s|m|h))+$') || self.actions.all(step, !step.settle.matches(r'^([0-9]+(\\.[0-9]+)?(ms|s|m|h))+$') || !step.timeout.matches(r'^([0-9]+(\\.[0-9]+)?(ms|s|m|h))+$') || duration(step.settle) + duration(self.verify.initialDelay) < duration(step.timeout))"
                   message: "`settle` + `verify.initialDelay` must be less than `timeout` of every action: lengthen the timeout or shorten the others"
-                - rule: self.triggers.all(t, has(t.quorumLoss) || has(t.networkPartition)) == self.actions.all(step, has(step.autoscale) || has(step.moveLeader) || has(step.steer))
+                - rule: self.triggers.all(t, has(t.quorumLoss) || has(t.networkPartition)) == self.actions.all(step, has(step.autoscale) || has(step.moveLeader) || has(step.steer) || has(step.replaceMember) || has(step.recoverQuorum))
                   message: must have `triggers` for actions that heal, such as `restart`, and such an action for `triggers`; `autoscale` and `moveLeader` take none
-                - rule: "!self.actions.exists(step, has(step.moveLeader) || has(step.steer)) || self.targets.exists(target, has(target.quorum))"
+                - rule: "!self.actions.exists(step, has(step.moveLeader) || has(step.steer) || has(step.replaceMember) || has(step.recoverQuorum)) || self.targets.exists(target, has(target.quorum))"
                   message: "must have a target with `quorum` for `moveLeader` and its like: add `quorum: { system: etcd }`"
                 - rule: "!self.triggers.exists(t, has(t.quorumLoss) || has(t.networkPartition)) || self.targets.exists(target, has(target.quorum))"
                   message: "must have a target with `quorum` for `networkPartition` and `quorumLoss`: add `quorum: { system: etcd }`"

@@ -211,6 +211,7 @@ spec:
                     - Moving
                     - AwaitingApproval
                     - Blocked
+                    - Repairing
                   description: "Blocked: an action is called for, and not taken."
                 reason:
                   type: string
@@ -325,6 +326,167 @@ spec:
                   maxItems: 100
                   x-kubernetes-list-type: atomic
                   description: The last members that clients were kept off, oldest first.
+                repair:
+                  type: object
+                  properties:
+                    action:
+                      type: string
+                      enum:
+                        - replaceMember
+                        - recoverQuorum
+                      description: The action of the policy.
+                    member:
+                      type: string
+                      maxLength: 253
+                      description: Who is replaced, or the survivor.
+                    state:
+                      type: string
+                      enum:
+                        - Prepared
+                        - Asked
+                        - Rejected
+                        - Running
+                        - Done
+                        - Cancelled
+                      description: Nothing is changed before Running, which takes an approval.
+                    reason:
+                      type: string
+                      maxLength: 63
+                      description: What it waits for; one word.
+                    message:
+                      type: string
+                      maxLength: 1024
+                      description: The same for people.
+                    evidence:
+                      type: string
+                      maxLength: 1024
+                      description: Why it is proposed.
+                    snapshot:
+                      type: string
+                      maxLength: 1024
+                      description: The command to run before approving; it names the member with the newest log.
+                    clusterId:
+                      type: string
+                      maxLength: 253
+                      description: No other cluster is changed.
+                    members:
+                      type: array
+                      items:
+                        type: object
+                        properties:
+                          name:
+                            type: string
+                            maxLength: 253
+                            description: Name of its pod.
+                          id:
+                            type: string
+                            maxLength: 253
+                            description: Its identity in the database.
+                          peerUrls:
+                            type: array
+                            items:
+                              type: string
+                              maxLength: 512
+                            maxItems: 16
+                            x-kubernetes-list-type: atomic
+                            description: Where its peers reach it.
+                          claimUids:
+                            type: array
+                            items:
+                              type: string
+                              maxLength: 512
+                            maxItems: 16
+                            x-kubernetes-list-type: atomic
+                            description: The volume claims that may be deleted.
+                          volumes:
+                            type: array
+                            items:
+                              type: string
+                              maxLength: 512
+                            maxItems: 16
+                            x-kubernetes-list-type: atomic
+                            description: The PersistentVolumes that keep its old data then.
+                        required:
+                          - name
+                          - id
+                          - peerUrls
+                          - claimUids
+                          - volumes
+                      maxItems: 9
+                      x-kubernetes-list-type: atomic
+                      description: The voters when it was prepared.
+                    steps:
+                      type: array
+                      items:
+                        type: object
+                        properties:
+                          deed:
+                            type: string
+                            enum:
+                              - Remove
+                              - AddLearner
+                              - Announce
+                              - DeleteClaims
+                              - DeletePod
+                              - Promote
+                              - Force
+                              - Unforce
+                            description: What is done.
+                          member:
+                            type: string
+                            maxLength: 253
+                            description: To whom.
+                          peers:
+                            type: array
+                            items:
+                              type: string
+                              maxLength: 512
+                            maxItems: 16
+                            x-kubernetes-list-type: atomic
+                            description: Who is announced.
+                          text:
+                            type: string
+                            maxLength: 1024
+                            description: The same for people.
+                        required:
+                          - deed
+                          - member
+                          - text
+                      maxItems: 64
+                      x-kubernetes-list-type: atomic
+                      description: All that is done, in order.
+                    done:
+                      type: integer
+                      format: int32
+                      minimum: 0
+                      description: How many steps have shown their effect.
+                    sentAt:
+                      type: string
+                      maxLength: 40
+                      pattern: ^[0-9]{4}-(0[1-9]|1[0-2])-(0[1-9]|[12][0-9]|3[01])T([01][0-9]|2[0-3]):[0-5][0-9]:[0-5][0-9](\.[0-9]{1,9})?Z$
+                      format: date-time
+                      description: Written before the next step is sent.
+                    approver:
+                      type: string
+                      maxLength: 253
+                      description: Who approved or rejected it.
+                    endedAt:
+                      type: string
+                      maxLength: 40
+                      pattern: ^[0-9]{4}-(0[1-9]|1[0-2])-(0[1-9]|[12][0-9]|3[01])T([01][0-9]|2[0-3]):[0-5][0-9]:[0-5][0-9](\.[0-9]{1,9})?Z$
+                      format: date-time
+                      description: When it was Done or Cancelled.
+                  required:
+                    - action
+                    - member
+                    - state
+                    - evidence
+                    - snapshot
+                    - clusterId
+                    - members
+                    - steps
+                    - done
+                  description: The newest replacement of a member, or recovery of the quorum.
                 approval:
                   type: object
                   properties:

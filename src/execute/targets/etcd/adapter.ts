@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// etcd takes no condition with a change of leader. So what is expected is read just before; in the moment between,
-// etcd itself refuses when the member has ceased to lead or the other has ceased to vote.
+// etcd takes no condition with a change. So what is expected is read just before; in the moment between,
+// etcd itself refuses a move when the member has ceased to lead or the other has ceased to vote.
 import type {
   Answer,
   ChangeOutcome,
@@ -8,12 +8,20 @@ import type {
   Expected,
   GroupAccess,
   MemberAddress,
+  MemberChange,
   MemberId,
   Membership,
   MemberView,
   QuorumAdapter,
 } from '../../../domain/quorum.ts';
-import { authenticate, LINEARIZABLE_READ, MEMBERS, STATUS, transferLeadership } from './calls.ts';
+import {
+  authenticate,
+  changeOfMembers,
+  LINEARIZABLE_READ,
+  MEMBERS,
+  STATUS,
+  transferLeadership,
+} from './calls.ts';
 import { type Call, Gateway } from './gateway.ts';
 
 /** Addresses change with every pod. Beyond so many, all members are logged in to again. */
@@ -22,8 +30,9 @@ const MAX_TOKENS = 64;
 const STALE_TOKEN =
   /: (invalid auth token|user name is empty|revision (of auth store|in header) is old)$/;
 
-/** What etcd says before it begins a transfer. After any other error it may have begun. */
-const NOT_BEGUN = /: (not leader|bad leader transferee|permission denied)$/;
+/** What etcd says of a change that it does not make. After any other error it may have begun. */
+const NOT_BEGUN =
+  /: (not leader|bad leader transferee|permission denied|unhealthy cluster|member not found|Peer URLs already exists|too many learner members in cluster|can only promote a learner member.*|re-configuration failed due to not enough started members)$/;
 
 const hasStaleToken = (answer: Answer<unknown>): boolean =>
   answer.kind === 'failed' && STALE_TOKEN.test(answer.reason);
@@ -44,6 +53,11 @@ const differenceOf = (
   const areSame = JSON.stringify(voters.toSorted()) === JSON.stringify(expected.voters.toSorted());
   return areSame ? undefined : 'the voters have changed';
 };
+
+const refused = (reason: string): ChangeOutcome => ({ kind: 'refused', reason });
+
+const noOtherVoter = (id: MemberId, { leader, voters }: Expected): string | undefined =>
+  id === leader || !voters.includes(id) ? `${id} is none of the other voters` : undefined;
 
 class EtcdAdapter implements QuorumAdapter {
   readonly #gateway: Gateway;
@@ -83,25 +97,53 @@ class EtcdAdapter implements QuorumAdapter {
     expected: Expected,
     signal: AbortSignal,
   ): Promise<ChangeOutcome> {
-    const refused = (reason: string): ChangeOutcome => ({ kind: 'refused', reason });
-    if (to === expected.leader || !expected.voters.includes(to))
-      return refused(`${to} is none of the other voters`);
-    const group = await this.membership(at, 'agreed', signal);
-    if (group.kind !== 'ok') return refused(`no majority confirms the members: ${group.reason}`);
-    const view = await this.view(at, signal);
-    if (view.kind !== 'ok') return refused(`the leader cannot be read: ${view.reason}`);
-    const difference = differenceOf(expected, view.value, group.value);
-    if (difference !== undefined) return refused(difference);
+    return await this.#change(
+      at,
+      expected,
+      signal,
+      () => noOtherVoter(to, expected) ?? transferLeadership(to),
+    );
+  }
 
-    const answer = await this.#send(at, transferLeadership(to), signal);
-    if (answer.kind === 'ok') return { kind: 'ok' };
-    const isUntouched =
-      answer.kind === 'closed' || hasStaleToken(answer) || NOT_BEGUN.test(answer.reason);
-    return { kind: isUntouched ? 'refused' : 'unknown', reason: answer.reason };
+  changeMembers(
+    at: MemberAddress,
+    change: MemberChange,
+    expected: Expected,
+    signal: AbortSignal,
+  ): Promise<ChangeOutcome> {
+    return this.#change(at, expected, signal, ({ members }) => {
+      const learners = members.flatMap(({ id, isLearner }) => (isLearner ? id : [])).join();
+      if (learners !== (change.kind === 'promote' ? change.id : ''))
+        return 'the learners have changed';
+      return (
+        (change.kind === 'remove' && noOtherVoter(change.id, expected)) || changeOfMembers(change)
+      );
+    });
   }
 
   close(): void {
     this.#gateway.close();
+  }
+
+  /** @param callFor what is sent to a group that is as expected, or why nothing is */
+  async #change(
+    at: MemberAddress,
+    expected: Expected,
+    signal: AbortSignal,
+    callFor: (group: Membership) => Call<unknown> | string,
+  ): Promise<ChangeOutcome> {
+    const group = await this.membership(at, 'agreed', signal);
+    if (group.kind !== 'ok') return refused(`no majority confirms the members: ${group.reason}`);
+    const view = await this.view(at, signal);
+    if (view.kind !== 'ok') return refused(`the leader cannot be read: ${view.reason}`);
+    const call = differenceOf(expected, view.value, group.value) ?? callFor(group.value);
+    if (typeof call === 'string') return refused(call);
+
+    const answer = await this.#send(at, call, signal);
+    if (answer.kind === 'ok') return { kind: 'ok' };
+    const isUntouched =
+      answer.kind === 'closed' || hasStaleToken(answer) || NOT_BEGUN.test(answer.reason);
+    return { kind: isUntouched ? 'refused' : 'unknown', reason: answer.reason };
   }
 
   /** Only for questions: it asks a second time when the token has expired. */
@@ -119,7 +161,14 @@ class EtcdAdapter implements QuorumAdapter {
     if (token === undefined) {
       const { user, password } = this.#login;
       const issued = await this.#gateway.post(at, authenticate(user, password), signal);
-      if (issued.kind !== 'ok') return issued;
+      if (issued.kind !== 'ok') {
+        // A learner logs nobody in. It knows the tokens that the voters have issued since it joined.
+        if (!issued.reason.endsWith('for learner')) return issued;
+        const lent = [...this.#tokens.values()].at(-1) ?? '';
+        const heard = await this.#gateway.post(at, { ...call, token: lent }, signal);
+        if (lent !== '' && hasStaleToken(heard)) this.#tokens.clear();
+        return heard;
+      }
       if (this.#tokens.size >= MAX_TOKENS) this.#tokens.clear();
       token = issued.value;
       this.#tokens.set(key, token);
@@ -132,6 +181,6 @@ class EtcdAdapter implements QuorumAdapter {
 
 /**
  * Speaks to the members of one etcd cluster. Keep it as long as `access` holds: each login costs the member a
- * password hash. Where etcd has users, moving the leader takes the role `root`.
+ * password hash. Where etcd has users, every change takes the role `root`.
  */
 export const createEtcdAdapter = (access: GroupAccess): QuorumAdapter => new EtcdAdapter(access);

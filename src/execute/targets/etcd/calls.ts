@@ -2,7 +2,13 @@
 // What is asked of etcd. Its gateway writes 64-bit numbers as decimal strings and leaves out what is zero, false or
 // empty; its metrics write the same identities in hexadecimal.
 import { z } from 'zod';
-import type { CommitProof, MemberId, Membership, MemberView } from '../../../domain/quorum.ts';
+import type {
+  CommitProof,
+  MemberChange,
+  MemberId,
+  Membership,
+  MemberView,
+} from '../../../domain/quorum.ts';
 import type { Call } from './gateway.ts';
 
 const uint64 = z
@@ -40,8 +46,9 @@ const member = z
     ID: identity,
     name: z.string().max(253).default(''),
     isLearner: z.boolean().default(false),
+    peerURLs: z.array(z.string().max(512)).max(16).default([]),
   })
-  .transform(({ ID, ...rest }) => ({ id: ID, ...rest }));
+  .transform(({ ID, peerURLs, ...rest }) => ({ id: ID, peerUrls: peerURLs, ...rest }));
 
 /** Is answered from the member's own state. A member that has never started has no name. */
 export const MEMBERS: Call<Membership> = {
@@ -71,9 +78,19 @@ export const authenticate = (name: string, password: string): Call<string> => ({
   answer: z.object({ token: z.string().regex(/^[!-~]{1,8192}$/) }).transform(({ token }) => token),
 });
 
+const decimal = (id: MemberId): string => BigInt(`0x${id}`).toString();
+
+/** Is answered once the change is committed; without a majority never. */
+export const changeOfMembers = (change: MemberChange): Call<unknown> => ({
+  ...(change.kind === 'addLearner'
+    ? { path: '/v3/cluster/member/add', body: { peerURLs: change.peerUrls, isLearner: true } }
+    : { path: `/v3/cluster/member/${change.kind}`, body: { ID: decimal(change.id) } }),
+  answer: z.object({ header }),
+});
+
 /** Is answered by the leader, once it follows `to`. */
 export const transferLeadership = (to: MemberId): Call<unknown> => ({
   path: '/v3/maintenance/transfer-leadership',
-  body: { targetID: BigInt(`0x${to}`).toString() },
+  body: { targetID: decimal(to) },
   answer: z.strictObject({ header: z.unknown().optional() }),
 });

@@ -87,16 +87,21 @@ export class Gateway {
       },
       signal,
     };
+    let silence = 'no answer in time';
+    const onConnect = (): void => {
+      silence = 'connected, but no answer in time';
+    };
     try {
       signal.throwIfAborted();
       const response = await new Promise<IncomingMessage>((resolve, reject) => {
-        request(options, resolve).on('error', reject).end(JSON.stringify(call.body));
+        request(options, resolve)
+          .on('socket', (socket) => socket.once('connect', onConnect))
+          .on('error', reject)
+          .end(JSON.stringify(call.body));
       });
       return await answerOf(response, call);
     } catch (error) {
-      return signal.aborted
-        ? { kind: 'silent', reason: 'no answer in time' }
-        : failureOf(error as Error);
+      return signal.aborted ? { kind: 'silent', reason: silence } : failureOf(error as Error);
     }
   }
 

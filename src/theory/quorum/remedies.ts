@@ -1,0 +1,39 @@
+// SPDX-License-Identifier: Apache-2.0
+/** What may be done about a verdict, by the kind of system. What is not listed is never done. */
+import type { Verdict } from './classify.ts';
+
+/**
+ * `consensus`: a majority confirms each write. `lease`: a primary holds a lease elsewhere. `async`: watchers vote on a
+ * primary that does not wait for its replicas. In the last two a new primary during a fault can cost acknowledged writes.
+ */
+export type SystemKind = 'consensus' | 'lease' | 'async';
+
+/** From the most harmless on. */
+export type Remedy = 'steer' | 'moveLeader' | 'replaceMember' | 'recoverQuorum';
+
+type Row = Readonly<Partial<Record<Verdict, readonly Remedy[]>>>;
+
+const WITH_PRIMARY: Row = {
+  Healthy: ['moveLeader'],
+  Crashed: ['steer'],
+  Isolated: ['steer'],
+  Partial: ['steer'],
+  Asymmetric: ['steer'],
+};
+
+const REMEDIES: Readonly<Record<SystemKind, Row>> = {
+  consensus: {
+    Healthy: ['moveLeader'],
+    Crashed: ['steer', 'replaceMember'],
+    Isolated: ['steer', 'replaceMember'],
+    Partial: ['steer', 'moveLeader'],
+    Asymmetric: ['steer', 'moveLeader'],
+    NoMajority: ['recoverQuorum'],
+  },
+  lease: WITH_PRIMARY,
+  async: WITH_PRIMARY,
+};
+
+/** Tells whether a remedy comes into question at all; its gates are still to be passed. */
+export const allows = (kind: SystemKind, verdict: Verdict, remedy: Remedy): boolean =>
+  REMEDIES[kind][verdict]?.includes(remedy) ?? false;

@@ -1,0 +1,34 @@
+// SPDX-License-Identifier: Apache-2.0
+// Three etcd pods on three real nodes, the operator and a Collector on a fourth, and packets dropped between them. The short
+// form plays the fault that needs a move; the others are replayed in test/contract/quorum/recordings.test.ts.
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { IS_LONG } from '../length.ts';
+import { PATIENCE_MS } from '../patience.ts';
+import { type ObservedLab, startObservedLab } from '../rig/lab/observer.ts';
+import { flawsOf, play } from '../rig/lab/play.ts';
+import { FAULTS } from '../rig/lab/scenarios.ts';
+import { reasonToSkipRealNode } from '../rig/real-node/requirements.ts';
+
+const skip = await reasonToSkipRealNode();
+if (skip !== undefined) console.warn(skip);
+
+describe.skipIf(skip !== undefined)('etcd in a network that is cut', () => {
+  let lab: ObservedLab;
+  beforeAll(async () => {
+    // Three times the usual, so that a busy machine causes no election.
+    lab = await startObservedLab({ size: 3, electionTimeoutMs: 3000 });
+  });
+  afterAll(() => lab?.stop());
+
+  it.each([...FAULTS].filter(([fault]) => IS_LONG || fault === 'S5'))(
+    '%s: the verdict is right, and only what is allowed is done',
+    async (_, scenario) => {
+      const seen = await play(lab, scenario, { policy: {}, deadlineMs: PATIENCE_MS, holdMs: 2000 });
+      expect(flawsOf(scenario, seen), JSON.stringify([seen.verdicts, seen.said])).toEqual([]);
+      if (!scenario.needsMove) return;
+      expect(seen.leaderAfter).toBe(seen.cast.rest[0]);
+      // The follower did starve, and the checker does see what is stale.
+      expect(seen.violationWithLocalReads).toBeDefined();
+    },
+  );
+});

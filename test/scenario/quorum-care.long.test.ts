@@ -1,0 +1,208 @@
+// SPDX-License-Identifier: Apache-2.0
+// Modes, invariants, crashes of the operator and both repairs, on real etcd on real nodes. The tests share one group, and
+// the last two change it for good. Their short forms run on the model, in test/contract/quorum.
+import { join } from 'node:path';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { PATIENCE_MS } from '../patience.ts';
+import { waitFor } from '../rig/control-plane/wait-for.ts';
+import { startClients } from '../rig/lab/clients.ts';
+import {
+  addVolume,
+  askMember,
+  DB,
+  hostsOf,
+  signallerOf,
+  wholeGroup,
+} from '../rig/lab/etcd-pods.ts';
+import { violationOf } from '../rig/lab/linearizable.ts';
+import {
+  API,
+  approve,
+  clusterWrites,
+  killOperator,
+  MOVE,
+  type ObservedLab,
+  setPolicy,
+  startObservedLab,
+  untilSaid,
+  withdrawnPods,
+} from '../rig/lab/observer.ts';
+import { flawsOf, play, settle } from '../rig/lab/play.ts';
+import { SCENARIOS } from '../rig/lab/scenarios.ts';
+import { apply } from '../rig/operator/objects.ts';
+import { reasonToSkipRealNode } from '../rig/real-node/requirements.ts';
+
+const skip = await reasonToSkipRealNode();
+if (skip !== undefined) console.warn(skip);
+
+const RIGHTS = join(import.meta.dirname, '../../examples/repair/rights.yaml');
+const SPARE = 4;
+const TIMES = { deadlineMs: PATIENCE_MS, holdMs: 0 };
+const KEPT = { key: btoa('kept'), value: btoa('from before') };
+
+let lab: ObservedLab;
+beforeAll(async () => {
+  if (skip === undefined)
+    lab = await startObservedLab({ size: 3, electionTimeoutMs: 3000, hasSpare: true });
+});
+afterAll(() => lab?.stop());
+
+const kubectl = async (...args: readonly string[]): Promise<string> => {
+  const { code, stdout, stderr } = await lab.cluster.kubectl(['-n', DB, ...args]);
+  expect(code, stderr).toBe(0);
+  return stdout;
+};
+
+const untilIncident = (state: string, words: string) =>
+  waitFor(`the Incident is ${state}`, async () => {
+    const { body } = await lab.cluster.request<{ items: { status?: { state: string } }[] }>(
+      'GET',
+      `${API}/incidents`,
+    );
+    return body.items.find(
+      (each) => each.status?.state === state && JSON.stringify(each).includes(words),
+    );
+  });
+
+describe.skipIf(skip !== undefined)('in a cut', () => {
+  it('DryRun only records, Approve waits, and one move is made however often the operator dies', async () => {
+    const meanwhile = async ({ leader }: { leader: number }) => {
+      await untilSaid(lab, 'it is simulated', ({ moves }) => moves?.[0]?.outcome === 'Simulated');
+      await setPolicy(lab, { mode: 'Approve', actions: [MOVE] });
+      const asked = await untilSaid(lab, 'it asks', ({ phase }) => phase === 'AwaitingApproval');
+      expect(asked).toMatchObject({ leader: `etcd-${leader}`, moves: [{ outcome: 'Simulated' }] });
+      await killOperator(lab);
+      await approve(lab);
+      await untilSaid(lab, 'it is recorded', ({ moves }) => moves?.[1]);
+      await killOperator(lab);
+      await untilSaid(lab, 'it is done', ({ moves }) => moves?.at(-1)?.outcome === 'Done');
+    };
+    const seen = await play(lab, SCENARIOS.S5, { ...TIMES, policy: { mode: 'DryRun' }, meanwhile });
+    expect(flawsOf(SCENARIOS.S5, seen)).toEqual([]);
+  });
+
+  it('an invariant tells of the lost voter, new connections avoid it, and the next operator brings it back', async () => {
+    const spec = {
+      target: { kind: 'StatefulSet', resourceName: 'etcd' },
+      enforcement: 'Monitor',
+      quorumMaintained: { spare: 1 },
+      for: '1s',
+    };
+    await settle(lab, {});
+    await apply(lab.cluster, [
+      {
+        apiVersion: 'homeostat.dev/v1alpha1',
+        kind: 'InvariantSpec',
+        metadata: { name: 'spare', namespace: DB },
+        spec,
+      },
+    ]);
+    const meanwhile = async () => {
+      await untilIncident('Open', '2 of 3 voters');
+      await untilIncident('Open', 'NetworkPartition');
+      await waitFor('it is withdrawn', async () => (await withdrawnPods(lab)).length > 0);
+      await waitFor('forty new connections in a row are served', async () => {
+        for (let count = 0; count < 40; count += 1)
+          await askMember(lab.service, 'kv/range', { key: KEPT.key }, 2000, {
+            connection: 'close',
+          });
+        return true;
+      });
+      await killOperator(lab);
+    };
+    const seen = await play(lab, SCENARIOS.S1, { ...TIMES, policy: {}, meanwhile });
+    expect(flawsOf(SCENARIOS.S1, seen)).toEqual([]);
+    await untilIncident('Resolved', '"spare"');
+  });
+});
+
+const expectWhole = async (): Promise<void> => {
+  await untilSaid(
+    lab,
+    'it is repaired',
+    ({ repair, verdict }) => repair?.state === 'Done' && verdict === 'Healthy',
+  );
+  const hosts = await hostsOf(lab, 3);
+  await wholeGroup(hosts);
+  for (const host of hosts)
+    expect(await askMember(host, 'kv/range', { key: KEPT.key })).toMatchObject({ kvs: [KEPT] });
+};
+
+/** Overwrites the database file, so that the member cannot start again. */
+const ruin = async (index: number): Promise<void> => {
+  const worker = lab.workers[index]!;
+  const script = 'cd /var/lib/volume-*/etcd/member/snap && echo ruined >new && mv new db';
+  expect(await worker.run(['sh', '-c', script])).toMatchObject({ code: 0 });
+  await (await signallerOf(worker))('SIGKILL');
+};
+
+describe.skipIf(skip !== undefined)('after a loss', () => {
+  it('the member of a dead node is replaced on the spare one, with a crash of the operator at every step', async () => {
+    await settle(lab, { actions: [{ name: 'replace', replaceMember: { after: '10s' } }] });
+    await askMember(lab.hosts[0]!, 'kv/put', KEPT);
+    const clients = startClients(lab.hosts.slice(0, 2), lab.service);
+    onTestFinished(clients.stop);
+    const before = await clusterWrites(lab);
+    const dead = lab.workers[2]!;
+    await dead.kubelet.stop('SIGKILL');
+    await (await signallerOf(dead))('SIGKILL');
+    // In place of the node controller, which waits ten minutes in this rig.
+    const status = { conditions: [{ type: 'Ready', status: 'Unknown' }] };
+    await kubectl(
+      'patch',
+      'node',
+      dead.nodeName,
+      '--subresource=status',
+      '-p',
+      JSON.stringify({ status }),
+    );
+    await untilSaid(lab, 'rights are missed', ({ repair }) =>
+      repair?.message?.includes('forbidden'),
+    );
+    await kubectl('apply', '-f', RIGHTS);
+    await untilSaid(lab, 'the node is missed', ({ repair }) => repair?.reason === 'NotFenced');
+    await kubectl('taint', 'node', dead.nodeName, 'node.kubernetes.io/out-of-service:NoExecute');
+    await addVolume(lab, SPARE, 2);
+    const asked = await untilSaid(lab, 'it asks', ({ repair }) => repair?.state === 'Asked');
+    expect(await clusterWrites(lab)).toEqual(before);
+    expect(await kubectl('get', 'pvc', 'data-etcd-2')).toContain('Bound');
+    await approve(lab);
+    for (const step of asked.repair!.steps.keys()) {
+      await untilSaid(lab, `step ${step} is done`, ({ repair }) => repair!.done > step);
+      await killOperator(lab);
+    }
+    await expectWhole();
+    await clients.stop();
+    expect(violationOf(clients.history)).toBeUndefined();
+    expect(await kubectl('get', 'pod', 'etcd-2', '-o', 'wide')).toContain(`worker-${SPARE}`);
+    expect(await kubectl('get', 'pv', ...asked.repair!.members[2]!.volumes)).toContain('Released');
+  });
+
+  it('a group whose majority has lost its data starts anew from the survivor', async () => {
+    await setPolicy(lab, { actions: [{ name: 'recover', recoverQuorum: { after: '10s' } }] });
+    for (const [worker, member] of [
+      [0, 0],
+      [SPARE, 2],
+    ] as const) {
+      await ruin(worker);
+      await addVolume(lab, worker, member);
+    }
+    const { repair } = await untilSaid(lab, 'it asks', (said) => said.repair?.state === 'Asked');
+    expect(repair).toMatchObject({ action: 'recoverQuorum', member: 'etcd-1' });
+    // The snapshot that is advised can be taken without a majority.
+    const snapshot = await fetch(`http://${lab.hosts[1]}:2379/v3/maintenance/snapshot`, {
+      method: 'POST',
+      body: '{}',
+    });
+    expect(await snapshot.text()).toContain('"blob"');
+    await approve(lab);
+    await untilSaid(lab, 'it is forced', (said) =>
+      repair!.steps.slice(0, said.repair?.done).some(({ deed }) => deed === 'Force'),
+    );
+    await killOperator(lab);
+    await expectWhole();
+    expect(await kubectl('get', 'pod', 'etcd-1', '-o', 'jsonpath={.metadata}')).not.toContain(
+      'force-new',
+    );
+  });
+});
