@@ -13,13 +13,16 @@ const ALIKE = 0.95;
 
 type Group = Pick<Sight, 'voters' | 'leader'>;
 
+const areAlike = (pulses: readonly number[]): boolean =>
+  Math.min(...pulses) >= ALIKE * Math.max(...pulses);
+
 const pulseOf = (words: readonly Word[], member: string | undefined): number | undefined =>
   words.find(({ from }) => from === member)?.pulse;
 
 /**
  * What one peer adds to a pulse, which differs between versions of etcd; `undefined`: not known. The leader hears
- * all that serve. After a cut the keep-alives that were held up come at once, so a known figure gives way only to
- * one that all members agree on.
+ * all that serve. After a cut the keep-alives that were held up come at once, so a pulse that has just changed
+ * tells nothing, and a known figure gives way only to one that all members agree on.
  */
 export const beatOf = (
   words: readonly Word[],
@@ -29,9 +32,11 @@ export const beatOf = (
   const { voters, leader } = group;
   const ofLeader = pulseOf(words, leader?.name);
   if (!ofLeader || votersIn(group, 'Serving').length < voters.length) return known;
+  const before = words.find(({ from }) => from === leader?.name)?.pulseBefore ?? ofLeader;
+  if (!areAlike([before, ofLeader])) return known;
   const pulses = voters.map(({ name }) => pulseOf(words, name) ?? 0);
   const beat = ofLeader / (voters.length - 1);
-  return Math.min(...pulses) >= ALIKE * Math.max(...pulses) ? beat : (known ?? beat);
+  return areAlike(pulses) ? beat : (known ?? beat);
 };
 
 const pairOf = ({ from, to }: Word): string => [from, to].sort().join();

@@ -15,7 +15,8 @@ const VOTE_DUE_MS = 12_000;
 export const PULSE_MS = 5_000;
 
 /** What the member `from` says of its peer `to`. */
-export interface Word extends Pick<PeerSample, 'isUp' | 'timeMs' | 'heard' | 'pulse'> {
+export interface Word
+  extends Pick<PeerSample, 'isUp' | 'timeMs' | 'heard' | 'pulse' | 'pulseBefore'> {
   readonly from: string;
   readonly to: string;
   /** When it was so, if that is before the scrape. */

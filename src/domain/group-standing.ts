@@ -13,6 +13,8 @@ export interface PeerSample {
   readonly heard?: { readonly fromMs: UnixMs; readonly toMs: UnixMs } | null;
   /** Bytes a second of keep-alives from all its peers together. Absent: not known. */
   readonly pulse?: number;
+  /** The same a little earlier, over other keep-alives. */
+  readonly pulseBefore?: number | undefined;
 }
 
 /** A member, with all that a span may call it by. */

@@ -48,10 +48,12 @@ export const peerSamples = (
       const isCounted = present.some((each) => each.quantity === RECEIVED && each.isFresh);
       const newestMs = present.find((each) => each.quantity === quantity)?.newestMs;
       if (newestMs === undefined || newestMs > nowMs + AHEAD_MS) return [];
-      const pulse = pulseOf(
-        view.trail({ entity, quantity: RECEIVED, attributes: { From: '0' } }),
-        newestMs,
-      );
+      const trail = view.trail({ entity, quantity: RECEIVED, attributes: { From: '0' } });
+      const earlier = trail.filter(({ toMs }) => newestMs - toMs > BEATS_MS);
+      const [pulse, pulseBefore] = [
+        pulseOf(trail, newestMs),
+        pulseOf(earlier, earlier[0]?.toMs ?? 0),
+      ];
       return view.levels({ entity, quantity }, Math.max(nowMs, newestMs)).flatMap((level) => {
         const { Local: local, Remote: remote } = Object.fromEntries(level.attributes);
         if (!level.known || local === undefined || remote === undefined) return [];
@@ -63,7 +65,7 @@ export const peerSamples = (
           isUp: level.value > 0,
           timeMs: level.timeMs,
           ...(isCounted && { heard }),
-          ...(pulse !== undefined && { pulse }),
+          ...(pulse !== undefined && { pulse, pulseBefore }),
         };
       });
     }),

@@ -68,6 +68,17 @@ describe('members that call every peer active, and count keep-alives', () => {
     expect([world.verdicts, world.etcd.moves]).toEqual([new Set(['Healthy', 'Partial']), [2]]);
   });
 
+  it('does not take the keep-alives that a heal lets through at once for their usual rate', async () => {
+    const world = await cutWorld(5, []);
+    world.beatBytes = () => 12;
+    await world.run(6);
+    world.beatBytes = () => 4;
+    await world.run(1);
+    world.etcd.hidden = [0, 1, 2];
+    await world.run(30);
+    expect(world.verdicts).toEqual(new Set(['Healthy', 'ObserverPartition']));
+  });
+
   it('takes no successor that misses another follower', async () => {
     const world = await cutWorld(5, [[[2], [3]]]);
     world.etcd.cut([0], [1]);
