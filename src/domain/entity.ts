@@ -90,5 +90,6 @@ export type ServiceDelta =
 export const serviceKey = ({ namespace, name }: Pick<ServiceFacts, 'namespace' | 'name'>): string =>
   `${namespace}/${name}`;
 
-/** Names a container's life in maps: pod uid and container name. */
-export const containerKey = (podUid: string, container: string): string => `${podUid}/${container}`;
+/** Names a container's life in maps: pod uid and container name. Joined, it is kept as one text and not as its parts. */
+export const containerKey = (podUid: string, container: string): string =>
+  [podUid, container].join('/');

@@ -40,7 +40,7 @@ class LiveContainer implements ContainerView {
 }
 
 /**
- * The read side over live windows: nothing is copied, series are windows into the rings. A container
+ * The read side over live windows: a series is laid out when it is asked for. A container
  * that the API server does not have (any more) is left out; one without telemetry is there, and its
  * gauges are `null`.
  */

@@ -5,7 +5,7 @@ import { SampleColumn } from '../windows/sample-column.ts';
 
 const GROWTH = 0;
 const COVERED = 1;
-const COUNTER = { fills: [0, 0], Column: Float64Array };
+const COLUMNS = 2;
 
 /** One number with its time. */
 export interface TimedValue {
@@ -86,11 +86,11 @@ export class CounterRing {
 
   /** Returns the most bytes that a ring may hold. */
   static maxBytes(windowBuckets: number): number {
-    return BucketFrame.maxBytes(windowBuckets, COUNTER.fills.length);
+    return BucketFrame.maxBytes(windowBuckets, COLUMNS);
   }
 
   constructor(spec: WindowSpec) {
-    this.#frame = new BucketFrame(spec, COUNTER);
+    this.#frame = new BucketFrame(spec, COLUMNS);
   }
 
   /** True when an increment still finds its place. */

@@ -16,16 +16,6 @@ export interface WindowSpec {
   readonly windowBuckets: number;
 }
 
-/** Numbers of one kind, a bucket each: 24 bits tell bytes well enough, and take half the memory. */
-export type Column = Float32Array<ArrayBuffer> | Float64Array<ArrayBuffer>;
-
-/** What a frame keeps of each bucket. */
-export interface FrameShape<C extends Column> {
-  /** For each column, what a bucket holds that nobody wrote. */
-  readonly fills: readonly number[];
-  readonly Column: new (length: number) => C;
-}
-
 /** The contiguous part of a frame that is inside a window. */
 export interface BucketRange {
   /** Slot of the oldest bucket. */
@@ -47,30 +37,29 @@ export interface BucketRange {
  * to the front. Buckets are aligned to multiples of the step since the
  * epoch. The columns lie one behind the other in one array: each array takes as much memory as fifty figures.
  */
-export class BucketFrame<C extends Column = Float64Array<ArrayBuffer>> {
+export class BucketFrame {
   readonly stepMs: number;
   readonly windowBuckets: number;
   readonly #open: number;
-  readonly #shape: FrameShape<C>;
-  #cells: C;
+  readonly #columns: number;
+  #cells = new Float64Array(0);
   #capacity = 0;
   #base = 0;
   #first = 0;
   #newest = 0;
   #empty: boolean = true;
 
-  /** `openBuckets`: how many of the newest buckets take samples. */
-  constructor(spec: WindowSpec, shape: FrameShape<C>, openBuckets: number = OPEN_BUCKETS) {
+  /** A bucket that nobody wrote holds 0 in each column. */
+  constructor(spec: WindowSpec, columns: number) {
     this.stepMs = spec.resolutionMs;
     this.windowBuckets = spec.windowBuckets;
-    this.#open = Math.min(openBuckets, spec.windowBuckets);
-    this.#shape = shape;
-    this.#cells = new shape.Column(0);
+    this.#open = Math.min(OPEN_BUCKETS, spec.windowBuckets);
+    this.#columns = columns;
   }
 
   /** Returns the most bytes that a frame of this shape may ever hold. */
-  static maxBytes(windowBuckets: number, columns: number, figureBytes = 8): number {
-    return (windowBuckets + SPARE) * figureBytes * columns;
+  static maxBytes(windowBuckets: number, columns: number): number {
+    return (windowBuckets + SPARE) * Float64Array.BYTES_PER_ELEMENT * columns;
   }
 
   get isEmpty(): boolean {
@@ -93,14 +82,9 @@ export class BucketFrame<C extends Column = Float64Array<ArrayBuffer>> {
   }
 
   /** Returns a part of a column; valid until the next bucket is opened. */
-  column(column: number, { from, to }: BucketRange): C {
+  column(column: number, { from, to }: BucketRange): Float64Array {
     const start = column * this.#capacity;
-    return this.#cells.subarray(start + from, start + to) as C;
-  }
-
-  /** Makes room at once for a span of buckets that is about to come, while the frame is empty. */
-  reserve(buckets: number): void {
-    this.#move(this.#open + buckets, this.#capacity);
+    return this.#cells.subarray(start + from, start + to);
   }
 
   /** Returns the number of the bucket that covers a time. */
@@ -111,16 +95,6 @@ export class BucketFrame<C extends Column = Float64Array<ArrayBuffer>> {
   /** True when the bucket still takes samples: it is new, or among the newest that are open. */
   isOpen(bucket: number): boolean {
     return this.#empty || bucket > this.#newest - this.#open;
-  }
-
-  /** True when the bucket has a slot inside the window. */
-  holds(bucket: number): boolean {
-    return !this.#empty && bucket >= this.#first && bucket <= this.#newest;
-  }
-
-  /** Returns the slot of a bucket that {@link holds}. */
-  slotOf(bucket: number): number {
-    return bucket - this.#base;
   }
 
   /** Makes room for an open bucket and returns its slot. */
@@ -181,11 +155,10 @@ export class BucketFrame<C extends Column = Float64Array<ArrayBuffer>> {
   #move(needed: number, shift: number): void {
     const cells = this.#cells;
     const before = this.#capacity;
-    const { fills, Column } = this.#shape;
     this.#capacity = Math.max(before, Math.min(this.windowBuckets, needed) + SPARE);
-    if (this.#capacity > before) this.#cells = new Column(fills.length * this.#capacity);
+    if (this.#capacity > before) this.#cells = new Float64Array(this.#columns * this.#capacity);
     const kept = Math.max(0, before - shift);
-    for (let part = 0; kept > 0 && part < fills.length; part += 1) {
+    for (let part = 0; kept > 0 && part < this.#columns; part += 1) {
       const start = part * before + shift;
       this.#cells.set(cells.subarray(start, start + kept), part * this.#capacity);
     }
@@ -193,10 +166,9 @@ export class BucketFrame<C extends Column = Float64Array<ArrayBuffer>> {
   }
 
   #wipe(from: number, to: number): void {
-    const { fills } = this.#shape;
-    for (let part = 0; part < fills.length; part += 1) {
+    for (let part = 0; part < this.#columns; part += 1) {
       const start = part * this.#capacity;
-      this.#cells.fill(fills[part] as number, start + from, start + to);
+      this.#cells.fill(0, start + from, start + to);
     }
   }
 }

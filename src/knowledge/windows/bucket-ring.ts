@@ -1,110 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 import type { UnixMs } from '../../domain/clock.ts';
-import type { BucketSeries } from '../view.ts';
-import { BucketFrame, OPEN_BUCKETS, type WindowSpec } from './bucket-frame.ts';
-import { BucketSample, sampleCap } from './bucket-sample.ts';
-
-const MIN = 0;
-const P30 = 1;
-const MEDIAN = 2;
-const MAX = 3;
-const COUNT = 4;
-const GAUGE = { fills: [Number.NaN, Number.NaN, Number.NaN, Number.NaN, 0], Column: Float32Array };
-const REQUESTS = { fills: [0], Column: Float64Array };
-
-/** Buckets of one gauge at one resolution: exact count, min and max; percentiles as `BucketSample` says. */
-export class GaugeRing {
-  readonly #frame: BucketFrame<Float32Array<ArrayBuffer>>;
-  /** Those of the open buckets that have more than one sample. */
-  #samples: readonly BucketSample[] = [];
-  readonly #openBuckets: number;
-
-  constructor(spec: WindowSpec, openBuckets: number = OPEN_BUCKETS) {
-    this.#frame = new BucketFrame(spec, GAUGE, openBuckets);
-    this.#openBuckets = openBuckets;
-  }
-
-  /** Returns the most bytes that a ring of this window may hold. */
-  static maxBytes(windowBuckets: number, openBuckets: number = OPEN_BUCKETS): number {
-    return (
-      BucketFrame.maxBytes(windowBuckets, GAUGE.fills.length, Float32Array.BYTES_PER_ELEMENT) +
-      Math.min(openBuckets, windowBuckets) * sampleCap(openBuckets) * 8
-    );
-  }
-
-  get windowBuckets(): number {
-    return this.#frame.windowBuckets;
-  }
-
-  /** True when a sample of that time would be taken. */
-  admits(timeMs: UnixMs): boolean {
-    return this.#frame.isOpen(this.#frame.bucketOf(timeMs));
-  }
-
-  /** Takes a sample that {@link admits} has let pass. */
-  add(timeMs: UnixMs, value: number): void {
-    const frame = this.#frame;
-    const bucket = frame.bucketOf(timeMs);
-    const slot = frame.open(bucket);
-    const count = frame.get(COUNT, slot);
-    frame.set(COUNT, slot, count + 1);
-    if (count === 0) {
-      // Most buckets of the finest window hold one sample: it needs nothing beside the frame.
-      for (let index = MIN; index <= MAX; index += 1) frame.set(index, slot, value);
-      return;
-    }
-    this.#sampleOf(bucket, frame.get(MIN, slot)).add(value);
-    frame.set(MIN, slot, Math.min(frame.get(MIN, slot), value));
-    frame.set(MAX, slot, Math.max(frame.get(MAX, slot), value));
-  }
-
-  /** Makes room in an empty ring for samples that span a time. */
-  reserve(spanMs: number): void {
-    this.#frame.reserve(Math.ceil(spanMs / this.#frame.stepMs));
-  }
-
-  /**
-   * Returns the newest `windowBuckets` buckets, or `null` when there are none. The arrays are windows
-   * into the ring, valid until the next sample.
-   */
-  series(windowBuckets: number): BucketSeries | null {
-    for (const sample of this.#samples) if (sample.isDirty) this.#settle(sample);
-    const range = this.#frame.range(windowBuckets);
-    if (range === null) return null;
-    const { from, to, startMs } = range;
-    const column = (index: number): Float32Array => this.#frame.column(index, range);
-    return {
-      length: to - from,
-      stepMs: this.#frame.stepMs,
-      startMs,
-      count: column(COUNT),
-      min: column(MIN),
-      p30: column(P30),
-      median: column(MEDIAN),
-      max: column(MAX),
-    };
-  }
-
-  /** `first`: the value that the bucket holds already, if it is its only one. */
-  #sampleOf(bucket: number, first: number): BucketSample {
-    const present = this.#samples.find((each) => each.bucket === bucket);
-    if (present !== undefined) return present;
-    const sample = new BucketSample(bucket, sampleCap(this.#openBuckets));
-    sample.add(first);
-    const isClosed = (each: BucketSample): boolean => !this.#frame.isOpen(each.bucket);
-    for (const each of this.#samples) if (isClosed(each) && each.isDirty) this.#settle(each);
-    this.#samples = this.#samples.filter((each) => !isClosed(each)).concat(sample);
-    return sample;
-  }
-
-  #settle(sample: BucketSample): void {
-    const { p30, median } = sample.percentiles();
-    if (!this.#frame.holds(sample.bucket)) return;
-    const slot = this.#frame.slotOf(sample.bucket);
-    this.#frame.set(P30, slot, p30);
-    this.#frame.set(MEDIAN, slot, median);
-  }
-}
+import { BucketFrame, type WindowSpec } from './bucket-frame.ts';
 
 /** Buckets over which one increment is spread at most; the ring takes late samples for longer. */
 const MOST_SPREAD = 8;
@@ -114,7 +10,7 @@ export class RequestRing {
   readonly #frame: BucketFrame;
 
   constructor(spec: WindowSpec) {
-    this.#frame = new BucketFrame(spec, REQUESTS);
+    this.#frame = new BucketFrame(spec, 1);
   }
 
   /** Returns the most bytes that a ring of this window may hold. */

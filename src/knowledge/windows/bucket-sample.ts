@@ -1,12 +1,22 @@
 // SPDX-License-Identifier: Apache-2.0
-import { quantile } from '../../theory/series/quantile.ts';
+import { quantileInPlace } from '../../theory/series/quantile.ts';
 import { OPEN_BUCKETS } from './bucket-frame.ts';
 
+const MOST_VALUES = 64;
+
 /**
- * Values that a bucket keeps, of a ring with so many open ones; up to this many its percentiles are exact. Where many
+ * Values that a bucket keeps, of a window with so many open ones; up to this many its percentiles are exact. Where many
  * are open they are short, and hold few samples.
  */
-export const sampleCap = (openBuckets: number): number => (openBuckets > OPEN_BUCKETS ? 16 : 64);
+export const sampleCap = (openBuckets: number): number =>
+  openBuckets > OPEN_BUCKETS ? 16 : MOST_VALUES;
+
+/** Figures of a bucket: minimum, 30th percentile, median and maximum. 24 bits tell bytes well enough. */
+export const FIGURES = 4;
+
+const SUMMARY = new Float32Array(FIGURES);
+/** Where any bucket orders its values, by their number. */
+const ORDERED = Array.from({ length: MOST_VALUES + 1 }, (_, length) => new Float64Array(length));
 
 /**
  * Mixes two 32-bit numbers into one in [0, 1).
@@ -20,41 +30,67 @@ const fraction = (a: number, b: number): number => {
 };
 
 /**
- * Keeps the values of one open bucket, at most `cap`. Beyond the cap it is a uniform
+ * Keeps the values of one bucket at a time, at most `cap`. Beyond the cap it is a uniform
  * sample, and percentiles are estimates; the draw depends on nothing but the bucket's number and
  * the position of the value, so a replay gives the same figures.
  * Source: Vitter, "Random Sampling with a Reservoir" (1985), algorithm R.
  */
 export class BucketSample {
-  readonly bucket: number;
   readonly #cap: number;
   #values: number[] = [];
-  #seen = 0;
-  /** True when a value came in since the last {@link percentiles}. */
-  isDirty = false;
+  #bucket = 0;
+  #count = 0;
+  #min = 0;
+  #max = 0;
 
-  constructor(bucket: number, cap: number) {
-    this.bucket = bucket;
+  constructor(cap: number) {
     this.#cap = cap;
   }
 
-  /** Takes a value in. */
-  add(value: number): void {
-    this.isDirty = true;
-    this.#seen += 1;
-    if (this.#values.length < this.#cap) {
-      // `push` would set half as much again aside.
-      this.#values = this.#values.concat(value);
-      return;
-    }
-    const place = Math.floor(fraction(this.bucket, this.#seen) * this.#seen);
-    if (place < this.#cap) this.#values[place] = value;
+  get bucket(): number {
+    return this.#bucket;
   }
 
-  /** Returns the 30th percentile and the median of the values seen. */
-  percentiles(): { readonly p30: number; readonly median: number } {
-    this.isDirty = false;
-    const values = Float64Array.from(this.#values);
-    return { p30: quantile(values, 0.3), median: quantile(values, 0.5) };
+  /** Values seen, kept or not. */
+  get count(): number {
+    return this.#count;
+  }
+
+  /** True when it holds values of an earlier bucket. */
+  endsBefore(bucket: number): boolean {
+    return this.#count > 0 && this.#bucket < bucket;
+  }
+
+  /** Takes a value in; one of a later bucket begins anew. */
+  add(bucket: number, value: number): void {
+    const seen = this.endsBefore(bucket) ? 0 : this.#count;
+    this.#bucket = bucket;
+    this.#count = seen + 1;
+    this.#min = seen === 0 ? value : Math.min(this.#min, value);
+    this.#max = seen === 0 ? value : Math.max(this.#max, value);
+    const place = seen < this.#cap ? seen : Math.floor(fraction(bucket, seen + 1) * (seen + 1));
+    if (place < this.#cap) this.#values[place] = seen === 0 ? Math.fround(value) : value;
+  }
+
+  /** Returns one that goes on by itself. */
+  copy(): BucketSample {
+    const copy = new BucketSample(this.#cap);
+    copy.#values = this.#values.slice();
+    copy.#bucket = this.#bucket;
+    copy.#count = this.#count;
+    copy.#min = this.#min;
+    copy.#max = this.#max;
+    return copy;
+  }
+
+  /** Returns the {@link FIGURES}, valid until any bucket is asked again. */
+  figures(): Float32Array {
+    const values = ORDERED[Math.min(this.#count, this.#cap)] as Float64Array;
+    for (let at = 0; at < values.length; at += 1) values[at] = this.#values[at] as number;
+    SUMMARY[0] = this.#min;
+    SUMMARY[1] = quantileInPlace(values, 0.3);
+    SUMMARY[2] = quantileInPlace(values, 0.5);
+    SUMMARY[3] = this.#max;
+    return SUMMARY;
   }
 }

@@ -3,7 +3,7 @@ import type { UnixMs } from '../../domain/clock.ts';
 import { quantile } from '../../theory/series/quantile.ts';
 import type { GaugeView } from '../view.ts';
 import { OPEN_BUCKETS, type WindowSpec } from './bucket-frame.ts';
-import { GaugeRing } from './bucket-ring.ts';
+import { type Layout, newestBuckets, PastBuckets } from './gauge-buckets.ts';
 import { RawSamples, type SampleFate } from './raw-samples.ts';
 import { Speaker } from './speaker.ts';
 
@@ -32,11 +32,6 @@ const openBuckets = (specs: WindowSpecs, resolutionMs: number): number => {
   return Math.min(2 * OPEN_BUCKETS, Math.ceil(openMs / resolutionMs) + 1);
 };
 
-/** A window with how many of its buckets take samples. */
-interface Layout extends WindowSpec {
-  readonly open: number;
-}
-
 const layouts = new WeakMap<WindowSpecs, readonly Layout[]>();
 
 /** The windows as a list, which all containers with these share. */
@@ -55,16 +50,15 @@ const startOf = (buckets: number, resolutionMs: number, timeMs: UnixMs): UnixMs 
   (Math.floor(timeMs / resolutionMs) - buckets + 1) * resolutionMs;
 
 /**
- * One gauge of one container: raw samples, and buckets for each resolution. A ring of buckets is kept only once the
- * recent raw samples no longer cover its window; until then it is made when it is looked at. At the usual
- * intervals that spares the finest ring for good.
+ * One gauge of one container: raw samples, and buckets for each resolution. Buckets are kept only of what the
+ * recent raw samples no longer cover. At the usual intervals that spares the finest window for good.
  */
 export class GaugeSeries {
   readonly #raw: RawSamples;
   readonly #speaker = new Speaker();
   #windows: readonly Layout[] = [];
   /** As the windows; `null`: not kept. */
-  #rings: (GaugeRing | null)[] = [];
+  #past: (PastBuckets | null)[] = [];
 
   constructor(specs: WindowSpecs) {
     this.#raw = new RawSamples(retentionMs(specs));
@@ -74,9 +68,7 @@ export class GaugeSeries {
   /** Returns the most bytes that a series with these windows may hold. */
   static maxBytes(specs: WindowSpecs): number {
     let bytes = RawSamples.maxBytes;
-    for (const { windowBuckets, open } of layoutOf(specs)) {
-      bytes += GaugeRing.maxBytes(windowBuckets, open);
-    }
+    for (const window of layoutOf(specs)) bytes += PastBuckets.maxBytes(window);
     return bytes;
   }
 
@@ -84,9 +76,9 @@ export class GaugeSeries {
   adopt(specs: WindowSpecs): void {
     this.#raw.retain(retentionMs(specs));
     const windows = layoutOf(specs);
-    this.#rings = windows.map(({ resolutionMs, windowBuckets }) => {
-      const ring = this.#rings[this.#indexOf(resolutionMs)];
-      return ring?.windowBuckets === windowBuckets ? ring : null;
+    this.#past = windows.map(({ resolutionMs, windowBuckets }) => {
+      const past = this.#past[this.#indexOf(resolutionMs)];
+      return past?.window.windowBuckets === windowBuckets ? past : null;
     });
     this.#windows = windows;
   }
@@ -109,9 +101,10 @@ export class GaugeSeries {
     if (this.#raw.isRepeat(timeMs, value)) {
       this.#raw.hold(timeMs);
     } else {
-      if (this.#raw.isFull) this.#keepRings(timeMs);
+      const leaving = this.#raw.leavingFor(timeMs, value);
+      if (leaving !== null)
+        this.#keep(leaving[0], leaving[1], Math.max(timeMs, this.#raw.newestMs));
       this.#raw.add(timeMs, value);
-      for (const ring of this.#rings) ring?.add(timeMs, value);
     }
     this.#speaker.spoke(timeMs, sender);
     return 'accepted';
@@ -121,7 +114,7 @@ export class GaugeSeries {
   beginLife(startMs: UnixMs): void {
     this.#speaker.forget();
     this.#raw.dropBefore(startMs);
-    this.#rings.fill(null);
+    this.#past.fill(null);
   }
 
   /** Returns what a detector may see, or `null` when there is no sample. */
@@ -129,7 +122,11 @@ export class GaugeSeries {
     const index = this.#indexOf(spec.resolutionMs);
     const window = this.#windows[index];
     if (window === undefined || this.#raw.isEmpty) return null;
-    const buckets = (this.#rings[index] ?? this.#ringOf(window)).series(spec.windowBuckets);
+    const windowBuckets = Math.min(window.windowBuckets, spec.windowBuckets);
+    const buckets = newestBuckets(this.#raw, this.#past[index] ?? null, {
+      ...window,
+      windowBuckets,
+    });
     if (buckets === null) return null;
     let samples = 0;
     for (let at = 0; at < buckets.length; at += 1) samples += buckets.count[at] as number;
@@ -180,34 +177,21 @@ export class GaugeSeries {
     return (
       timeMs < newestMs &&
       this.#windows.some(
-        ({ open, windowBuckets, resolutionMs }, index) =>
-          this.#rings[index]?.admits(timeMs) === false ||
+        ({ open, windowBuckets, resolutionMs }) =>
           timeMs < startOf(Math.min(open, windowBuckets), resolutionMs, newestMs),
       )
     );
   }
 
-  /** Keeps from now on each ring whose window has the raw sample that one of this time will push out. */
-  #keepRings(timeMs: UnixMs): void {
+  /** Puts a sample that leaves the recent ones into each window that reaches back to it. */
+  #keep(timeMs: UnixMs, value: number, newestMs: UnixMs): void {
     for (const [index, window] of this.#windows.entries()) {
-      const startMs = startOf(window.windowBuckets, window.resolutionMs, timeMs);
-      if (this.#raw.recentSinceMs >= startMs) this.#rings[index] ??= this.#ringOf(window);
+      const startMs = startOf(window.windowBuckets, window.resolutionMs, newestMs);
+      // A window begins with a bucket of which nothing has left before.
+      const beginsBucket = timeMs >= startOf(0, window.resolutionMs, this.#raw.completeAfterMs);
+      if (timeMs < startMs) this.#past[index] = null;
+      else if (beginsBucket) this.#past[index] ??= new PastBuckets(window);
+      this.#past[index]?.add(timeMs, value, startMs);
     }
-  }
-
-  /** Makes a ring of the raw samples, but never a bucket of which only a part is left. */
-  #ringOf(window: Layout): GaugeRing {
-    const { resolutionMs, windowBuckets, open } = window;
-    const { completeAfterMs, recentSinceMs, newestMs } = this.#raw;
-    const from = Math.max(
-      startOf(0, resolutionMs, completeAfterMs),
-      startOf(windowBuckets, resolutionMs, newestMs),
-    );
-    const ring = new GaugeRing(window, open);
-    ring.reserve(newestMs - recentSinceMs);
-    this.#raw.forEachRecent((timeMs, value) => {
-      if (timeMs >= from) ring.add(timeMs, value);
-    });
-    return ring;
   }
 }

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 import type { UnixMs } from '../../domain/clock.ts';
-import { quantile } from '../../theory/series/quantile.ts';
+import { quantileInPlace } from '../../theory/series/quantile.ts';
 import { SampleColumn } from './sample-column.ts';
 
 /** The newest samples of a series, all of them kept. */
@@ -62,14 +62,11 @@ export class RawSamples {
     return this.isEmpty ? Number.NaN : this.#recent.time(this.#recent.length - 1);
   }
 
-  /** Time of the oldest sample of the recent part; NaN when there is none. */
-  get recentSinceMs(): UnixMs {
-    return this.isEmpty ? Number.NaN : this.#recent.time(0);
-  }
-
-  /** True when the next sample makes the oldest leave the recent part. */
-  get isFull(): boolean {
-    return this.#recent.isFull;
+  /** Returns the sample that would leave the recent part for one that comes, which may be that one; `null`: none. */
+  leavingFor(timeMs: UnixMs, value: number): readonly [timeMs: UnixMs, value: number] | null {
+    const recent = this.#recent;
+    if (!recent.isFull) return null;
+    return timeMs < recent.time(0) ? [timeMs, value] : [recent.time(0), recent.value(0)];
   }
 
   /** Time when the series was last heard of, a repeat included; NaN when there is no sample. */
@@ -188,9 +185,12 @@ export class RawSamples {
     }
   }
 
-  /** Calls `take` with every sample of the recent part, oldest first. */
-  forEachRecent(take: (timeMs: UnixMs, value: number) => void): void {
-    for (let index = 0; index < this.#recent.length; index++) {
+  /** Calls `take` with every sample of the recent part from a time on, oldest first. */
+  forEachRecent(
+    take: (timeMs: UnixMs, value: number) => void,
+    fromMs: UnixMs = Number.NEGATIVE_INFINITY,
+  ): void {
+    for (let index = this.#recent.lowerBound(fromMs); index < this.#recent.length; index++) {
       take(this.#recent.time(index), this.#recent.value(index));
     }
   }
@@ -220,7 +220,7 @@ export class RawSamples {
     for (let index = 1; index < length; index++) {
       distances[index - 1] = this.#recent.time(index) - this.#recent.time(index - 1);
     }
-    return quantile(distances, 0.5);
+    return quantileInPlace(distances, 0.5);
   }
 
   #pair(

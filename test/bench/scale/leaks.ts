@@ -30,6 +30,8 @@ export const policiesFor =
 /** Time between the beginnings of two leaks. */
 const APART_MS = 500;
 const PATIENCE_MS = 180_000;
+/** The records have the times, so nothing is lost by asking seldom; each list keeps the API server from the operator. */
+const LOOK_MS = 5_000;
 
 interface SeenRecord {
   readonly spec: { readonly cause: { readonly observedAt: string } };
@@ -39,8 +41,12 @@ interface SeenRecord {
 /** What became of the leaks that were found, for whoever wonders why the others were not acted on. */
 const reasons = async (cluster: World['cluster'], namespace: string): Promise<string> => {
   const incidents = await ourObjects(cluster, 'incidents', namespace);
-  const counts = Map.groupBy(incidents, ({ status }) => `${status?.reason}: ${status?.message}`);
-  return [...counts].map(([text, { length }]) => `${length} x ${text}`).join('\n') || 'none found';
+  const counts = Map.groupBy(incidents, ({ status }) => status?.reason);
+  return (
+    [...counts]
+      .map(([reason, all]) => `${all.length} x ${reason}: ${all[0]?.status?.message}`)
+      .join('\n') || 'none found'
+  );
 };
 
 /** The smallest value that at least this share of all does not exceed. */
@@ -69,6 +75,7 @@ export const decisionTimes = async (
     .waitFor(
       `${leaks} leaks are acted on`,
       async () => {
+        await sleep(LOOK_MS);
         const { body } = await cluster.request<{ items?: readonly SeenRecord[] }>('GET', path);
         times = (body.items ?? []).flatMap(({ spec, status }) =>
           status?.actedAt === undefined

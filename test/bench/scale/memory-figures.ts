@@ -122,6 +122,8 @@ export class MemoryFigures {
       await sleep(AGAIN_MS);
       said = await this.#post(body);
     }
+    // A policy with a resolution of 1 s looks back for five minutes, and rightly says so of two hours.
+    if (times.length > 1 && /^200 .*"\d+ too late"/.test(said)) return;
     if (!said.startsWith('200') || said.includes('rejected')) this.#refusals.push(said);
   }
 

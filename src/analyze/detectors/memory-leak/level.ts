@@ -75,9 +75,12 @@ export const isContested = (
 ): boolean =>
   nowMs - (contestedMs ?? Number.NEGATIVE_INFINITY) < MINIMUM_AGE_BUCKETS * resolutionMs;
 
-/** Names one life of a container; a restart begins another, also one that only the floor shows. */
+/**
+ * Names one life of a container; a restart begins another, also one that only the floor shows. Joined, the name is one
+ * text; a template would be kept as a tree of its parts, at four times the size.
+ */
 const lifeOf = ({ ref, restartCount }: ContainerFacts, segment: Segment): string =>
-  `${containerKey(ref.pod.uid, ref.container)}/${restartCount}/${segment.bornMs}`;
+  [ref.pod.uid, ref.container, restartCount, segment.bornMs].join('/');
 
 /** Share of the limit by which a floor may be above all that was seen. */
 const ABOVE_SHARE = 0.03;
@@ -119,16 +122,13 @@ export class Level {
   /** Gives evidence about a container; what keeps it from a verdict is `unknown`, with the reason. */
   judge(subject: Case): Evidence {
     const ready = this.#prepare(subject);
-    if (ready.segment !== null) {
-      const { facts } = subject.container;
-      const key = containerKey(facts.ref.pod.uid, facts.ref.container);
-      this.#lives.set(key, lifeOf(facts, ready.segment));
-    }
+    const life =
+      ready.segment === null ? '' : this.#noteLife(subject.container.facts, ready.segment);
     if ('missing' in ready) return this.#unknown(subject, ready.segment, ready.missing);
     const found = this.#assess(subject, ready);
     return found === null
       ? this.#unknown(subject, ready.segment, 'too few samples of this life')
-      : this.#evidence(subject, ready, found);
+      : this.#evidence(subject, ready, found, life);
   }
 
   /** Forgets containers that are gone and lives that have ended, so that the state is bounded by the view. */
@@ -137,6 +137,15 @@ export class Level {
     const lives = new Set(this.#lives.values());
     this.#calibration.keepOnly(lives);
     this.#confirmations.keepOnly(lives);
+  }
+
+  /** Remembers which life is judged. @returns its name, the same text as before: equal ones are two in memory */
+  #noteLife(facts: ContainerFacts, segment: Segment): string {
+    const key = containerKey(facts.ref.pod.uid, facts.ref.container);
+    const [known, life] = [this.#lives.get(key), lifeOf(facts, segment)];
+    if (known === life) return known;
+    this.#lives.set(key, life);
+    return life;
   }
 
   /** Everything a verdict needs, or what is missing. */
@@ -208,11 +217,10 @@ export class Level {
     return other === null ? found : { ...none, classification: other };
   }
 
-  #evidence(subject: Case, ready: Judgeable, found: Assessment): Evidence {
+  #evidence(subject: Case, ready: Judgeable, found: Assessment, life: string): Evidence {
     const { container, nowMs, urgency } = subject;
     const { resolutionMs } = this.#setting;
     const { segment, source, limitBytes } = ready;
-    const life = lifeOf(container.facts, segment);
     const passes = found.risk !== 'none';
     // By the newest figures, not by the clock: looking twice at the same ones confirms nothing.
     const { buckets } = source.gauge;

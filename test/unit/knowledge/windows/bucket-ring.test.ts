@@ -1,10 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import type { BucketSeries } from '../../../../src/knowledge/view.ts';
 import { OPEN_BUCKETS } from '../../../../src/knowledge/windows/bucket-frame.ts';
-import { GaugeRing, RequestRing } from '../../../../src/knowledge/windows/bucket-ring.ts';
-import { sampleCap } from '../../../../src/knowledge/windows/bucket-sample.ts';
+import { RequestRing } from '../../../../src/knowledge/windows/bucket-ring.ts';
 
 const STEP = 10;
 
@@ -34,14 +32,6 @@ const samples = fc
     });
   });
 
-const type7 = (values: readonly number[], p: number): number => {
-  const sorted = [...values].sort((a, b) => a - b);
-  const place = (sorted.length - 1) * p;
-  const low = sorted[Math.floor(place)]!;
-  const high = sorted[Math.ceil(place)]!;
-  return low + (high - low) * (place - Math.floor(place));
-};
-
 /** The window as a plain map from bucket to values. */
 class NaiveRing {
   readonly window: number;
@@ -67,87 +57,6 @@ class NaiveRing {
     }
   }
 }
-
-const expectBucket = (series: BucketSeries, index: number, values: readonly number[]): void => {
-  expect(series.count[index]).toBe(values.length);
-  if (values.length === 0) {
-    for (const column of [series.min, series.p30, series.median, series.max]) {
-      expect(column[index]).toBeNaN();
-    }
-    return;
-  }
-  expect(series.min[index]).toBe(Math.fround(Math.min(...values)));
-  expect(series.max[index]).toBe(Math.fround(Math.max(...values)));
-  if (values.length > sampleCap(OPEN_BUCKETS)) return;
-  const expectNear = (found: number, expected: number): void =>
-    expect(Math.abs(found - expected)).toBeLessThanOrEqual(2 ** -22 * Math.max(...values));
-  expectNear(series.p30[index]!, type7(values, 0.3));
-  expectNear(series.median[index]!, type7(values, 0.5));
-};
-
-const expectSame = (series: BucketSeries | null, naive: NaiveRing): void => {
-  if (naive.buckets.size === 0 || series === null) {
-    expect([series, naive.buckets.size]).toEqual([null, 0]);
-    return;
-  }
-  const first = series.startMs / STEP;
-  expect(first + series.length - 1).toBe(naive.newest);
-  expect(first).toBeLessThanOrEqual(Math.min(...naive.buckets.keys()));
-  expect(series.length).toBeLessThanOrEqual(naive.window);
-  for (let index = 0; index < series.length; index++) {
-    expectBucket(series, index, naive.buckets.get(first + index) ?? []);
-  }
-};
-
-describe('GaugeRing', () => {
-  it('shows the same buckets as a plain map does, whatever the order of the samples', () => {
-    fc.assert(
-      fc.property(fc.integer({ min: 1, max: 40 }), samples, fc.nat(7), (window, input, pause) => {
-        const ring = new GaugeRing({ resolutionMs: STEP, windowBuckets: window });
-        const naive = new NaiveRing(window);
-        for (const [index, { t, v }] of input.entries()) {
-          expect(ring.admits(t)).toBe(naive.admits(t));
-          if (!naive.admits(t)) continue;
-          ring.add(t, v);
-          naive.add(t, v);
-          // Reading between samples must not change what is read later.
-          if (index % (pause + 1) === 0) ring.series(window);
-        }
-        expectSame(ring.series(window), naive);
-      }),
-      { numRuns: 100 },
-    );
-  });
-
-  it('shows only the newest buckets when a shorter window is asked for', () => {
-    const ring = new GaugeRing({ resolutionMs: STEP, windowBuckets: 100 });
-    for (let t = 0; t < 5_000; t += STEP) ring.add(t, t);
-    const series = ring.series(7)!;
-    expect([...series.min]).toEqual([4930, 4940, 4950, 4960, 4970, 4980, 4990]);
-    expect(series.startMs).toBe(4930);
-  });
-
-  it('estimates percentiles from a uniform sample when a bucket overflows, the same each time', () => {
-    const fill = (): GaugeRing => {
-      const ring = new GaugeRing({ resolutionMs: 1_000, windowBuckets: 3 });
-      for (let i = 0; i < 1_000; i++) ring.add(5_000 + i, i);
-      return ring;
-    };
-    const series = fill().series(3)!;
-    expect(series.count[0]).toBe(1_000);
-    expect([series.min[0], series.max[0]]).toEqual([0, 999]);
-    // Six standard errors of a quantile of 64 uniform draws: 6 * sqrt(p(1-p)/64) * 1000.
-    expect(Math.abs(series.median[0]! - 500)).toBeLessThan(375);
-    expect(Math.abs(series.p30[0]! - 300)).toBeLessThan(344);
-    expect(fill().series(3)).toEqual(series);
-  });
-
-  it('gives windows into its own memory, not copies', () => {
-    const ring = new GaugeRing({ resolutionMs: STEP, windowBuckets: 10 });
-    ring.add(0, 1);
-    expect(ring.series(10)!.min.buffer).toBe(ring.series(10)!.min.buffer);
-  });
-});
 
 describe('RequestRing', () => {
   const totals = (ring: RequestRing, window: number): [number, number][] => {

@@ -5,8 +5,18 @@ import { SampleColumn } from '../../../../src/knowledge/windows/sample-column.ts
 
 const LIMIT = 20;
 
+/** Mostly what 32 bits can tell, so that a column is narrow for a while before it must widen. */
+const value = fc.oneof(
+  { weight: 60, arbitrary: fc.nat().map((bytes) => 2 ** 36 + bytes) },
+  { weight: 1, arbitrary: fc.double().map((number) => number + 0) },
+);
+const move = fc.oneof(
+  { weight: 60, arbitrary: fc.integer({ min: -30, max: 60 }) },
+  { weight: 1, arbitrary: fc.constantFrom(0.5, 2 ** 30, 2 ** 31) },
+);
+
 const step = fc.oneof(
-  { weight: 5, arbitrary: fc.record({ put: fc.integer({ min: -30, max: 60 }), v: fc.nat() }) },
+  { weight: 5, arbitrary: fc.record({ put: move, v: value }) },
   { weight: 1, arbitrary: fc.record({ drop: fc.nat(4) }) },
 );
 
