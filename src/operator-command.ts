@@ -5,7 +5,9 @@ import { readProcessConfig, readProcessEndpoint, settingsTable } from './config.
 import { HomeostatError } from './errors.ts';
 import { finishInstallation } from './finish.ts';
 import { createLog } from './instrumentation/log.ts';
+import { systemClock } from './instrumentation/system-clock.ts';
 import { startOperator } from './operator.ts';
+import { saveMemoryWhileLarge } from './threads/thrift.ts';
 import { VERSION } from './version.ts';
 
 const complain = (error: HomeostatError): number => {
@@ -46,7 +48,13 @@ const run = async (argv: readonly string[]): Promise<number> => {
     detail: `version ${VERSION}`,
     address: `otlp grpc ${ports.grpc}, otlp http ${ports.http}, health ${ports.health}${peer}`,
   });
+  const ended = new AbortController();
+  void saveMemoryWhileLarge(
+    { clock: systemClock, residentBytes: process.memoryUsage.rss, setFlag: setFlagsFromString },
+    ended.signal,
+  );
   const reason = await operator.ended;
+  ended.abort();
   // Who lost leadership exits, so that nothing of the term survives; the kubelet starts it afresh.
   if (!isAsked) {
     log.error('the term ended, exiting', { reason });

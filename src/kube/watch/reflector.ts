@@ -196,7 +196,7 @@ export class Reflector<T extends KubeObject = KubeObject> {
           if (list.complete) {
             this.#apply(event);
           } else if (list.take(event)) {
-            const applied = await this.#replace(list.snapshot, from === 'latest');
+            const applied = await this.#replace(list.handOver(), from === 'latest');
             if (!applied) this.#round.abort();
           }
         },

@@ -12,7 +12,7 @@ export interface Snapshot<T> {
 /** Collects the initial events of a streamed list. */
 export class StreamedList<T extends KubeObject> {
   readonly #prepare: (object: KubeObject) => T;
-  readonly #items = new Map<string, T>();
+  #items = new Map<string, T>();
   #version: string | null = null;
 
   constructor(prepare: (object: KubeObject) => T) {
@@ -24,9 +24,14 @@ export class StreamedList<T extends KubeObject> {
     return this.#version !== null;
   }
 
-  /** The list; the order of its events says nothing, its version is the bookmark's. */
-  get snapshot(): Snapshot<T> {
-    return { items: this.#items, version: this.#version ?? '' };
+  /**
+   * Gives the list away: the stream goes on for minutes, and must not hold a second copy of every object. The order
+   * of its events says nothing, its version is the bookmark's.
+   */
+  handOver(): Snapshot<T> {
+    const items = this.#items;
+    this.#items = new Map();
+    return { items, version: this.#version ?? '' };
   }
 
   /** Takes an event. @returns true when the list is complete now */
