@@ -83,7 +83,10 @@ export class Decisions {
           (workload === undefined || subject.workload?.name === workload),
       );
     if (found.length === 0) return [];
-    const incidents = Map.groupBy(this.#state.incidents(namespace), keyOfIncident);
+    const own = this.#state
+      .incidents(namespace)
+      .filter((each) => policyUid === undefined || policyUidOf(each) === policyUid);
+    const incidents = Map.groupBy(own, keyOfIncident);
     const open = this.#state
       .actions(namespace)
       .filter((record) => isOpen(record) && !isStopgapRecord(record));

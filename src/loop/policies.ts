@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import type { ClusterHealingPolicy } from '../api/cluster-healing-policy.ts';
+import type { HealingAction } from '../api/healing-action.ts';
 import type { HealingPolicy, HealingPolicyStatus } from '../api/healing-policy.ts';
 import { ownPolicyOf, rivalPolicies } from '../api/policy-target.ts';
 import type { MonoMs } from '../domain/clock.ts';
-import type { WorkloadFacts } from '../domain/healing.ts';
+import type { ActionSummary, WorkloadFacts } from '../domain/healing.ts';
 import { protectingMark } from '../domain/marks.ts';
 import { population } from '../execute/gather/population.ts';
 import { summarise } from '../execute/protocol/record.ts';
@@ -38,6 +39,15 @@ interface Looked {
   /** Of a ClusterHealingPolicy in one namespace: only the sum of all is written. */
   readonly share?: Share;
 }
+
+const summaries = new WeakMap<readonly HealingAction[], readonly ActionSummary[]>();
+
+/** A change of one record makes every status of its namespace due: all of them count the same list. */
+const summariesOf = (records: readonly HealingAction[]): readonly ActionSummary[] => {
+  const known = summaries.get(records) ?? records.map(summarise);
+  summaries.set(records, known);
+  return known;
+};
 
 /** Knows which policies select each workload, so that none has to be compared with all others. */
 class Rivals {
@@ -262,7 +272,7 @@ export class PolicyStatuses {
       starting: startingReplicas(targets, clock.wallMs()),
       decisions: this.#decisions.query({ namespace, policyUid }),
       failures: this.#failures(policy),
-      records: records.map(summarise),
+      records: summariesOf(records),
       rivals: this.#rivals
         .of(policy, targets.workloads)
         .filter(({ spec }) => spec.priority >= policy.spec.priority)

@@ -6,6 +6,25 @@ import { textAt } from '../../objects/raw-json.ts';
 import { RECORDS, summarise } from '../protocol/record.ts';
 import { type ReadPorts, readList } from './reads.ts';
 
+type Parsed = ReadonlyMap<string, HealingAction | null>;
+
+/** What each cluster listed last, by the whole text: after a restore of etcd a version may name another. */
+const lastLists = new WeakMap<ReadPorts['cluster'], Parsed>();
+
+/** Each action lists all records three times, and few differ: to check one takes ten times as long as to know it. */
+const parseAll = (
+  { cluster }: ReadPorts,
+  items: readonly unknown[],
+): readonly (HealingAction | null)[] => {
+  const before = lastLists.get(cluster);
+  const parsed = items.map((item) => {
+    const text = JSON.stringify(item);
+    return [text, before?.get(text) ?? parseHealingAction(item)] as const;
+  });
+  lastLists.set(cluster, new Map(parsed));
+  return parsed.map(([, record]) => record);
+};
+
 /** Reads the records of a namespace; one that this version cannot read makes all of them unknown. */
 export const gatherRecords = async (
   ports: ReadPorts,
@@ -13,7 +32,7 @@ export const gatherRecords = async (
 ): Promise<Fact<readonly HealingAction[]>> => {
   const fact = await readList(ports, { ...RECORDS, namespace });
   if (fact.kind === 'unknown') return fact;
-  const records = fact.value.map(parseHealingAction);
+  const records = parseAll(ports, fact.value);
   const unreadable = records.indexOf(null);
   if (unreadable >= 0) {
     const name = textAt(fact.value[unreadable], 'metadata', 'name');
