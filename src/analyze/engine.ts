@@ -79,6 +79,7 @@ export interface EngineCounters extends StoreCounters {
   /** Evidence rows given so far. */
   readonly evidence: number;
   readonly traces: TraceCounters;
+  readonly flows: ReturnType<FlowKnowledge['counters']>;
 }
 
 const NO_REQUESTS: ServedRequests = {
@@ -120,6 +121,7 @@ export class AnalysisEngine {
     this.#store = new KnowledgeStore(options.limits ?? DEFAULT_STORE_LIMITS);
     this.#flows = new FlowKnowledge({
       pods: this.#store,
+      logs: this.#store.logs,
       seed: options.seed ?? 0,
       nodeOfPeer: (peer) => this.#traces.nodeOfPeer(peer),
     });
@@ -438,6 +440,7 @@ export class AnalysisEngine {
       rounds: this.#rounds,
       evidence: this.#evidence,
       traces: this.#traces.counters(),
+      flows: this.#flows.counters(),
     };
   }
 }

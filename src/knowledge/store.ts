@@ -19,6 +19,7 @@ import {
 } from '../domain/telemetry.ts';
 import { addDrops, type DropCounts, type DropReason } from './drop-reason.ts';
 import { LiveView, type ViewSource } from './live-view.ts';
+import { LogPatterns } from './logs/log-patterns.ts';
 import { containerEntity, podEntity } from './metrics/entity.ts';
 import type { Speaker } from './metrics/measure.ts';
 import type { MetricDrops } from './metrics/metric-drops.ts';
@@ -103,6 +104,7 @@ export class KnowledgeStore {
   readonly #metrics: MetricStore;
   /** What metrics and counts of logs say of all entities. */
   readonly metrics: MetricView;
+  readonly logs = new LogPatterns();
   readonly workloads = new WorkloadBook();
   #selection: Selection = new Map();
   #objectChanges = 0;
@@ -277,6 +279,7 @@ export class KnowledgeStore {
     const { workloads } = this;
     return {
       rollout: workloads.rolloutOf(uid),
+      logs: this.logs.ofWorkloads.get(uid) ?? null,
       served: (nowMs) => workloads.read(uid, 'served', nowMs).served(nowMs),
       counts: (nowMs) => workloads.read(uid, 'served', nowMs).counts(nowMs),
       statements: (nowMs) => workloads.read(uid, 'statements', nowMs).statements(nowMs),

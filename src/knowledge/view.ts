@@ -12,6 +12,7 @@
 import type { UnixMs } from '../domain/clock.ts';
 import type { ContainerFacts } from '../domain/entity.ts';
 import type { GaugeQuantity } from '../domain/telemetry.ts';
+import type { LogBook } from './logs/log-patterns.ts';
 import type { CountedStep } from './workloads/request-counts.ts';
 import type { Slice } from './workloads/slices.ts';
 import type { Rollout } from './workloads/templates.ts';
@@ -81,6 +82,8 @@ export interface PodLevel {
 export interface WorkloadTelemetry {
   /** The same object until the next one; `null`: none was seen. */
   readonly rollout: Rollout | null;
+  /** The templates of its log lines; `null`: none has come. */
+  readonly logs: Readonly<LogBook> | null;
   /** The requests that it served in the last slices, by spans or by metrics, never by both. */
   served(nowMs: UnixMs): readonly Slice[];
   /** How many they were, in the last minutes. */

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// How often the diagnosis names the cause: on simulated shops, and on public incidents if their folder is given.
+// How often the diagnosis names the cause: on recorded and simulated shops, and on public incidents if their folder is given.
 // Method and layout of the data: docs/diagnosis.md.
 import { execFileSync } from 'node:child_process';
 import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
@@ -22,6 +22,7 @@ import {
 import { inFolder } from './rca/files.ts';
 import { nezhaCases } from './rca/nezha.ts';
 import { petshopCases } from './rca/petshop.ts';
+import { recordedTrials, recordingNames } from './rca/recorded.ts';
 import { rootCauseBenchCases } from './rca/root-cause-bench.ts';
 import { falseAlarms, type Trial, trial } from './rca/trials.ts';
 
@@ -32,8 +33,13 @@ const flags = benchFlags({
     about: 'folder with nezha*, petshop*, rootcausebench*, as folders or .tar.xz',
   },
   shops: { type: 'string', about: 'simulated shops with a fault (240; quick: 48)' },
-  hours: { type: 'string', about: 'healthy hours, 24 for each shop (96; quick: 6)' },
+  hours: { type: 'string', about: 'healthy hours, 24 for each shop (72; quick: 6)' },
   first: { type: 'string', default: '1', about: 'the first seed' },
+  'no-recordings': {
+    type: 'boolean',
+    default: false,
+    about: 'leaves the recordings of the real node out',
+  },
   cases: { type: 'boolean', default: false, about: 'prints the answer to each incident' },
 });
 
@@ -166,7 +172,18 @@ const simulated = async (first: number, count: number): Promise<void> => {
   console.log(`\nsimulated shops, seeds ${first} to ${first + count - 1}`);
   const trials: Trial[] = [];
   for (let seed = first; seed < first + count; seed += 1) trials.push(await trial(seed));
-  report('shops', trials, []);
+  reportTrials('shops', trials);
+};
+
+const recorded = async (): Promise<void> => {
+  console.log('\nrecordings of the real node');
+  const trials: Trial[] = [];
+  for (const name of recordingNames()) trials.push(...(await recordedTrials(name)));
+  reportTrials('recordings', trials);
+};
+
+const reportTrials = (name: string, trials: readonly Trial[]): void => {
+  report(name, trials, []);
   for (const [what, key] of [
     ['named after', 'namedMs'],
     ['onset off by', 'onsetErrorMs'],
@@ -231,10 +248,11 @@ const ablation = (): string[] => {
 const [first, shops, hours] = [
   countOf('first', 1),
   countOf('shops', flags.quick ? 48 : 240),
-  countOf('hours', flags.quick ? 6 : 96),
+  countOf('hours', flags.quick ? 6 : 72),
 ];
 if (flags.data === undefined) console.log('No --data: the public incidents are left out.');
 else await publicSets(flags.data);
+if (!flags['no-recordings']) await recorded();
 if (shops > 0) await simulated(first, shops);
 if (hours > 0) await healthy(first, hours);
 console.log(['', ...(sets.size > 0 ? ablation() : []), '', ...verdictLines(rows)].join('\n'));

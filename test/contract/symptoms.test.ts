@@ -5,7 +5,12 @@ import { DETECTORS } from '../../src/analyze/detectors/index.ts';
 import { type Behaviour, stateOf, volumeAt, Watched } from '../unit/analyze/watched.ts';
 
 const QUERY = { text: 'SELECT * FROM orders WHERE id = #', ms: 3 };
-const HEALTHY: Behaviour = { ...volumeAt(0.3), perSecond: 5, queries: [QUERY] };
+const HEALTHY: Behaviour = {
+  ...volumeAt(0.3),
+  perSecond: 5,
+  queries: [QUERY],
+  logs: { error: 'no such user' },
+};
 const V2 = { templateHash: 'v2' };
 
 type Story = (web: Watched) => Watched;
@@ -19,6 +24,7 @@ const FAULTS: Readonly<Record<string, Story>> = {
   CrashLoop: (web) => web.crash('a', 3),
   ErrorRate: suffers({ errorShare: 0.4 }),
   Latency: suffers({ ms: 400 }),
+  NewLogPattern: suffers({ logs: { error: 'the disk is gone' } }),
   RequestRate: suffers({ perSecond: 40 }),
   RolloutRegression: (web) =>
     suffers({ errorShare: 0.4 })(web.remove('a', 'b').put('c', V2).put('d', V2)),
@@ -32,6 +38,8 @@ const PARAMETERS: Readonly<Record<string, readonly [unknown, Story?]>> = {
   'ErrorRate.minIncreasePercent': [60],
   'Latency.factor': [50],
   'Latency.minIncreaseMilliseconds': [2_000],
+  'NewLogPattern.minLines': [100],
+  'NewLogPattern.warnings': [true, suffers({ logs: { warning: 'the disk is slow' } })],
   'RequestRate.factor': [20],
   'RolloutRegression.within': [
     '30s',

@@ -5,6 +5,7 @@ import { crashLoop } from './crash-loop/detector.ts';
 import { errorRate } from './error-rate/detector.ts';
 import { latency } from './latency/detector.ts';
 import { memoryLeak } from './memory-leak/detector.ts';
+import { newLogPattern } from './new-log-pattern/detector.ts';
 import { requestRate } from './request-rate/detector.ts';
 import { rolloutRegression } from './rollout-regression/detector.ts';
 import { slowQuery } from './slow-query/detector.ts';
@@ -16,6 +17,7 @@ export const DETECTORS: readonly Detector[] = [
   errorRate,
   latency,
   memoryLeak,
+  newLogPattern,
   requestRate,
   rolloutRegression,
   slowQuery,

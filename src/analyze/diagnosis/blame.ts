@@ -3,8 +3,8 @@
 import type { Change } from '../../knowledge/flows/changes.ts';
 import type { Finding } from './finding.ts';
 
-/** How long before its effect a change may be. */
-const BEFORE_MS = 600_000;
+/** What has served well for longer is not blamed for its time alone. */
+const BEFORE_MS = 180_000;
 /** And after it: clocks differ, and pods are counted only now and then. */
 const AFTER_MS = { Rollout: 5_000, Configuration: 5_000, Scaling: 15_000 };
 

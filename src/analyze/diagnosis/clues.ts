@@ -13,6 +13,7 @@ import {
   isSymptom,
   weightOf,
 } from './finding.ts';
+import { longestDelayMs } from './fit.ts';
 import type { Situation } from './situation.ts';
 
 /** A finding as the network takes it. */
@@ -22,6 +23,8 @@ export type Vote = Finding & Clue<Party>;
 const HARMLESS = { families: ['form', 'logs', 'cpu'], beforeMs: 180_000 };
 /** A delay that is a smaller part of a party's longest is beside the point. */
 const LEAST_PART = 0.02;
+
+const FAILURES = ['errors', 'countedErrors', 'failedCalls'];
 
 type ByParty = ReadonlyMap<Party, readonly Finding[]>;
 
@@ -39,20 +42,29 @@ const shows = ({ established }: Context, party: Party, ...families: readonly Fam
 const byCaller: Rule = (finding, context) => {
   const { caller, database } = finding;
   if (caller === undefined) return [];
-  if (database !== undefined && shows(context, caller, 'query', 'pool')) return [[caller, 1]];
+  const isOwnPool = database !== undefined && !shows(context, database, 'query');
+  if (isOwnPool && shows(context, caller, 'query', 'pool')) return [[caller, 1]];
   const isChanged = changesBehind([finding], context.changes.get(caller)).length > 0;
-  const isBusy = shows(context, caller, 'cpu', 'selfTime', 'network');
+  const delays = (context.established.get(caller) ?? []).filter(
+    ({ family }) => family === 'selfTime' || family === 'network',
+  );
+  const isBusy =
+    shows(context, caller, 'cpu') || 2 * longestDelayMs(delays) > (finding.excessMs ?? 0);
   return [[caller, isChanged || isBusy ? CHANCE.often : CHANCE.seldom]];
 };
 
-/** A slow statement is its sender's, unless others find the same database slow. */
-const bySharedDatabase: Rule = ({ at, database }, context) => {
-  if (database === undefined) return [];
-  const isShared = [...(context.links.get(database)?.keys() ?? [])].some(
-    (other) =>
-      other !== at && context.established.get(other)?.some((each) => each.database === database),
-  );
-  return isShared ? [[database, 1]] : [];
+/** A slow statement may be the database's doing even if its sender was changed. */
+const byDatabase: Rule = ({ family, database }) =>
+  family === 'query' && database !== undefined ? [[database, CHANCE.seldom]] : [];
+
+/** When no connection comes back to its pool, either the program keeps them or its statements hang. No span tells which. */
+const byHanging: Rule = (finding, context) => {
+  const { at, family, database } = finding;
+  if (family !== 'pool' || database === undefined || !shows(context, database, 'silence'))
+    return [];
+  const isOwn =
+    shows(context, at, 'query') || changesBehind([finding], context.changes.get(at)).length > 0;
+  return isOwn ? [] : [[database, 1]];
 };
 
 /** Who calls many times as often keeps its callee, or itself, busy. */
@@ -77,7 +89,7 @@ const bySenders: Rule = ({ at, family }, context) => {
     .map((party) => [party, CHANCE.often]);
 };
 
-const RULES = [byCaller, bySharedDatabase, byRepetition, bySenders];
+const RULES = [byCaller, byDatabase, byHanging, byRepetition, bySenders];
 
 /** Ten series of one pod are one piece of evidence: the strongest, with a detector's words before ours. */
 const strongest = (findings: readonly Finding[]): readonly Finding[] => {
@@ -101,28 +113,63 @@ const strongest = (findings: readonly Finding[]): readonly Finding[] => {
   });
 };
 
+/** Statements that get slow though their sender is as it was are the database's: no restart of the sender helps. */
+const placed = ({ findings, changes }: Situation): readonly Finding[] =>
+  [...Map.groupBy(findings, ({ at }) => at)].flatMap(([caller, own]) => {
+    const queries = own.filter((each) => each.family === 'query' && weightOf(each) > 0);
+    const database = queries.find((each) => each.database !== undefined)?.database;
+    const isChanged =
+      changesBehind(queries, changes.get(caller)).some(({ kind }) => kind !== 'Scaling') ||
+      own.some((each) => isEstablished(each) && ['regression', 'repetition'].includes(each.family));
+    if (database === undefined || isChanged) return own;
+    return own.map((each) =>
+      queries.includes(each)
+        ? { ...each, at: each.database ?? database, caller, podUids: [] }
+        : each,
+    );
+  });
+
+/** Where traces mark failures, error lines are no larger a matter than those; and a mere symptom if none is the party's own. */
+const besideFailures = (finding: Finding, { shifts }: Situation): Finding => {
+  if (finding.family !== 'logs') return finding;
+  const own = shifts.filter((each) => each.party === finding.at && weightOf(each) > 0);
+  const failures = own.filter(({ measure }) => FAILURES.includes(measure));
+  if (failures.length === 0) return finding;
+  const isOwn = own.some(({ measure }) => measure === 'ownErrors');
+  return {
+    ...finding,
+    family: isOwn ? 'logs' : 'failing',
+    size: Math.max(...failures.map(({ size }) => size)),
+  };
+};
+
+/** What follows from another finding is no second surprise: logs and form from failures, a queue from slow statements. */
+const isReaction = ({ at, family }: Finding, context: Context): boolean => {
+  if (family === 'logs' || family === 'form') return shows(context, at, 'ownErrors');
+  if (family === 'ownErrors') return shows(context, at, 'selfTime', 'pool');
+  if (family !== 'pool' && family !== 'selfTime') return false;
+  return context.findings.some(
+    (each) => each.family === 'query' && each.caller === at && isEstablished(each),
+  );
+};
+
 /** Gives the clues of a situation. */
 export const votesOf = (situation: Situation, links: Links<Party>): readonly Vote[] => {
-  const sure = situation.findings.filter(isEstablished);
+  const all = placed(situation).map((finding) => besideFailures(finding, situation));
+  const sure = all.filter(isEstablished);
   const onsets = sure.filter(isSymptom).map(({ onsetMs }) => onsetMs);
   const oldestMs = onsets.length === 0 ? 0 : Math.min(...onsets) - HARMLESS.beforeMs;
-  const findings = situation.findings.filter(
+  const findings = all.filter(
     ({ family, onsetMs, isFiring }) =>
       // More load is no fault: it only names the kind of one.
       isFiring ||
       (family !== 'surge' && (onsetMs >= oldestMs || !HARMLESS.families.includes(family))),
   );
-  const failed = situation.shifts.filter(
-    (each) => each.measure === 'failedCalls' && weightOf(each) > 0,
-  );
-  // Whose calls fail will log that, and leave out what would have come next.
-  const isReaction = ({ at, family }: Finding): boolean =>
-    (family === 'logs' || family === 'form') && failed.some(({ party }) => party === at);
-  const context = { ...situation, links, established: Map.groupBy(sure, ({ at }) => at) };
+  const context = { ...situation, findings, links, established: Map.groupBy(sure, ({ at }) => at) };
   return [...Map.groupBy(findings, ({ at }) => at).values()].flatMap(strongest).map((finding) => ({
     ...finding,
     ...FAMILIES[finding.family],
-    ...(isReaction(finding) && { ofVictim: CHANCE.usual }),
+    ...(isReaction(finding, context) && { ofVictim: CHANCE.usual }),
     weight: weightOf(finding),
     ofOthers: new Map(RULES.flatMap((rule) => rule(finding, context))),
   }));

@@ -3,11 +3,12 @@
  * From a situation to its causes. The root that explains most takes its clues with it; what is left and is no
  * chance has another root. Each competes with every other party, and with "something that sends no telemetry".
  */
-import type { Disturbance, FaultKind, Party, Suspect, Victim } from '../../domain/disturbance.ts';
+import type { Disturbance, Party, Suspect, Victim } from '../../domain/disturbance.ts';
 import { type Account, accountOf, type Links, posterior } from '../../theory/inference/network.ts';
 import { changesBehind } from './blame.ts';
 import { type Vote, votesOf } from './clues.ts';
-import { CHANCE, type Family, isEstablished, isSymptom, weightOf } from './finding.ts';
+import { behindGraver, doubtOf } from './doubt.ts';
+import { CHANCE, isEstablished, isSymptom, weightOf } from './finding.ts';
 import { fitTo } from './fit.ts';
 import { linksOf } from './links.ts';
 import type { Situation } from './situation.ts';
@@ -17,27 +18,8 @@ const MAX_SUSPECTS = 5;
 /** Bounds of the work. Beyond so many faults at once, each party is told of by itself and none is named. */
 const MAX_CANDIDATES = 48;
 const MAX_FAULTS = 16;
-/** A cause is named when it is so much likelier than all else together. */
-const LEAST_ODDS = 3;
 /** The model is not the world: no probability is higher. */
 const TRUST = 0.99;
-/** Until traces are exported, complete and judged, a callee's fault may look like its caller's. */
-const SETTLE_MS = 30_000;
-/** What is no harm by itself. */
-const BENIGN: readonly Family[] = [
-  'form',
-  'logs',
-  'cpu',
-  'memory',
-  'repetition',
-  'selfTime',
-  'network',
-  'query',
-  'pool',
-  'remote',
-];
-
-const MERE_DELAYS: readonly FaultKind[] = ['Slow', 'Network', 'Cpu'];
 
 interface Model {
   readonly situation: Situation;
@@ -92,7 +74,7 @@ const victimsOf = (root: Party, model: Model, roots: ReadonlySet<Party>): readon
   );
   const suffered = Map.groupBy(
     [...explained].filter(({ weight }) => weight > 0),
-    ({ at }) => at,
+    ({ at, caller }) => (at === root ? (caller ?? at) : at),
   );
   const aside = [...suffered].filter(([, all]) =>
     all.some((each) => isSymptom(each) || each.isFiring),
@@ -106,27 +88,6 @@ const victimsOf = (root: Party, model: Model, roots: ReadonlySet<Party>): readon
       const text = told.map((each) => each.text).join('; ') || 'it passes the trouble on';
       return { party: plain(party), through: (through.get(party) ?? root).name, text };
     });
-};
-
-const doubtOf = (
-  best: Hypothesis,
-  [first, second]: readonly Suspect[],
-  model: Model,
-): string | null => {
-  const { situation, votes } = model;
-  const causes = best.direct.filter((each) => !isSymptom(each));
-  if (!causes.some(isEstablished))
-    return 'it suffers, but nothing shows for certain that the fault is its own';
-  if ((first?.probability ?? 0) < LEAST_ODDS / (1 + LEAST_ODDS)) {
-    return `${second?.party.name ?? 'something without telemetry'} may be the cause as well`;
-  }
-  const sure = [...weigh(best.root, votes, model).explained].filter(isEstablished);
-  if (sure.every(({ family, isFiring }) => !isFiring && BENIGN.includes(family)))
-    return 'nobody is seen to suffer from it';
-  const isEarly = sure.every(({ onsetMs }) => situation.nowMs - onsetMs < SETTLE_MS);
-  return isEarly && (situation.calls.get(best.root)?.size ?? 0) > 0
-    ? 'the traces of its callees are still coming in'
-    : null;
 };
 
 const disturbanceOf = (
@@ -155,7 +116,12 @@ const disturbanceOf = (
   const others = rivals.slice(0, MAX_SUSPECTS - 1).map((each, index) => described(each, index + 1));
   const suspects = [described(best, 0), ...others] as const;
   const onsetMs = Math.min(...[...explained].filter(isEstablished).map((each) => each.onsetMs));
-  return { onsetMs: Math.round(onsetMs), suspects, doubt: doubtOf(best, suspects, model) };
+  const effects = [...weigh(root, model.votes, model).explained];
+  return {
+    onsetMs: Math.round(onsetMs),
+    suspects,
+    doubt: doubtOf({ ...best, effects }, suspects, model.situation),
+  };
 };
 
 /** By its own findings, and by the triggers that it accounts for: a long chain of callers makes no fault graver. */
@@ -168,24 +134,6 @@ const gravityOf = ({ root, direct }: Hypothesis, model: Model): number => {
     own.reduce((all, each) => all + weightOf(each), 0) +
     Math.log(Math.max(CHANCE.seldom, ...fired.map(fit)))
   );
-};
-
-/** Services also slow each other down by ways that no trace shows, such as a node that they share. */
-const behindGraver = (
-  found: Disturbance,
-  index: number,
-  all: readonly Disturbance[],
-): Disturbance => {
-  if (found.doubt !== null || !MERE_DELAYS.includes(found.suspects[0].kind)) return found;
-  const hit = ({ suspects, victims }: Disturbance) =>
-    [suspects[0], ...victims].map(({ party }) => party.workload?.uid ?? party.name);
-  const own = new Set(hit(found));
-  const graver = all.slice(0, index).find((each) => hit(each).some((id) => own.has(id)));
-  if (graver === undefined) return found;
-  return {
-    ...found,
-    doubt: `it may be a side effect of the graver fault of ${graver.suspects[0].party.name}`,
-  };
 };
 
 const unexplained = (open: readonly Vote[], situation: Situation): readonly Disturbance[] =>

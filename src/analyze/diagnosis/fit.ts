@@ -29,7 +29,7 @@ export const fitTo = (shown: readonly Finding[]): ((effect: Finding) => number) 
     if (effect.excessMs !== undefined)
       return effect.family === 'slow' ? 1 : fitOfDelay(delayMs, meanDelayMs(effect));
     return effect.family === 'form' || effect.family === 'logs'
-      ? fitOfDelay(delayMs, TIMEOUT_MS)
+      ? Math.min(1, delayMs / TIMEOUT_MS) ** 2
       : 1;
   };
   const byTime = (cause: Finding, effect: Finding): number => {

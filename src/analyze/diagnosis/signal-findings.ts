@@ -9,15 +9,15 @@ import {
   traceIdsOf,
   type Witness,
 } from '../../knowledge/flows/signals.ts';
-import type { LogBook } from '../../knowledge/logs/log-patterns.ts';
-import { evidenceOfChange, hasCeased, SLOT_EVIDENCE } from '../../theory/inference/shift.ts';
+import { evidenceOfRun, isGoingOn, type LogBook } from '../../knowledge/logs/log-patterns.ts';
+import { hasCeased, SLOT_MS } from '../../theory/inference/shift.ts';
 import { CHANCE, type Family, type Finding } from './finding.ts';
 
 const figure = (value: number): number => Number(value.toPrecision(2));
 const percent = (share: number): string => `${Math.round(100 * share)} %`;
 
 const level = ({ value, usualValue }: ShiftedSignal, unit: string, per = 1): string =>
-  `${figure(value / per)} ${unit} instead of ${figure(usualValue / per)}`;
+  `${figure(value / per)} ${unit} instead of ${figure(usualValue / per)} ${unit}`;
 const ms = (s: ShiftedSignal): string =>
   `${level(s, 'ms')}${s.share < 0.9 ? `, ${percent(s.share)} of the time` : ''}`;
 const often = ({ share, usualShare }: ShiftedSignal): string =>
@@ -47,11 +47,11 @@ const READINGS: Readonly<Record<Measure, Reading | null>> = {
   unexpected: ['form', (s) => `${s.operation} has ${s.step} ${often(s)}`],
   repeated: ['repetition', (s) => `${s.operation} repeats ${s.step} in a row (N+1) ${often(s)}`],
   fanned: ['repetition', (s) => `${s.operation} fans out into many of ${s.step} ${often(s)}`],
-  retried: ['failing', (s) => `${s.operation} retries ${s.step} ${often(s)}`],
-  load: ['surge', (s) => `it gets ${level(s, 'requests a second')}`],
+  retried: ['failing', (s) => `${s.operation} retries a call ${often(s)}`],
+  load: ['surge', (s) => `requests come at ${level(s, 'a second')}`],
   cpu: ['cpu', (s) => `it uses ${level(s, 'cores')}`],
   memory: ['memory', (s) => `it uses ${level(s, 'MiB', 2 ** 20)}`],
-  pool: ['pool', (s) => `its pool has ${level(s, 'requests waiting')}`],
+  pool: ['pool', (s) => `its pool keeps ${level(s, 'requests')} waiting`],
   wait: null,
   failedCalls: null,
 };
@@ -72,13 +72,14 @@ const podsOf = (witnesses: readonly Witness[]): readonly string[] =>
 
 /** Gives the finding of a signal, if it is one. */
 export const signalFindings = (signal: ShiftedSignal): readonly Finding[] => {
-  const { measure, party, callee, evidence, among, onsetMs, witnesses, size, share } = signal;
+  const { measure, party, callee, evidence, among, onsetMs, witnesses, size, share, isFading } =
+    signal;
   const reading = READINGS[measure];
   if (reading === null) return [];
   const at = OF_CALLEE.includes(measure) ? (callee ?? party) : party;
   return [
     {
-      ...{ at, evidence, among, onsetMs, size, share },
+      ...{ at, evidence, among, onsetMs, size, share, isFading },
       family: measure === 'unanswered' && callee === undefined ? 'remote' : reading[0],
       text: reading[1](signal),
       traceIds: traceIdsOf(witnesses),
@@ -93,16 +94,14 @@ export const signalFindings = (signal: ShiftedSignal): readonly Finding[] => {
 /** Gives the warnings and errors that a party logs now and did not before. */
 export const logFindings = (at: Party, book: LogBook, nowMs: UnixMs): readonly Finding[] =>
   book.patterns.flatMap(({ level, words, run }) => {
-    const { quietSlots, fromSlot, fromMs, times, lines, witnesses } = run;
+    const { fromMs, lines, witnesses } = run;
     if (level === 'info' || nowMs - fromMs > HABIT_MS || hasCeased(run, nowMs)) return [];
-    const since = { count: book.slots - fromSlot + 1, odd: times };
+    if (!isGoingOn(run, book)) return [];
     return {
       at,
       family: 'logs',
-      evidence: Math.min(
-        times * SLOT_EVIDENCE,
-        evidenceOfChange({ count: quietSlots, odd: 0 }, since),
-      ),
+      evidence: evidenceOfRun(run),
+      isFading: nowMs - run.toMs > 2 * SLOT_MS + (run.toMs - fromMs) / run.times,
       among: level === 'error' ? 1 : 1 / CHANCE.sometimes,
       onsetMs: fromMs,
       text: `it has begun to log the ${level} "${words.join(' ')}", ${lines} so far`,

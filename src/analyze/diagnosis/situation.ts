@@ -88,7 +88,7 @@ const crashFindings = (at: Party, store: KnowledgeStore, nowMs: UnixMs): readonl
     evidence: ESTABLISHED,
     among: 1,
     onsetMs: lastTermination?.finishedAtMs ?? nowMs,
-    text: `${ref.container} in ${ref.pod.name} has ended (${lastTermination?.reason}, restarts: ${restartCount})`,
+    text: `container ${ref.container} of ${ref.pod.name} has ended (${lastTermination?.reason}, restarts: ${restartCount})`,
     traceIds: [],
     podUids: ended.map((each) => each.ref.pod.uid),
   }));

@@ -10,7 +10,7 @@ import type { GraphNode } from '../../domain/service-graph.ts';
 import { type Batch, type LogLine, SPAN_STATUS, type SpanRows } from '../../domain/telemetry.ts';
 import { visitsOf } from '../../theory/flow/path.ts';
 import { SLOT_MS } from '../../theory/inference/shift.ts';
-import { LogPatterns } from '../logs/log-patterns.ts';
+import type { LogPatterns } from '../logs/log-patterns.ts';
 import { placeOf } from '../logs/template.ts';
 import { Changes } from './changes.ts';
 import { observeMetric, WATCHED } from './observe-metric.ts';
@@ -32,6 +32,7 @@ const LOAD_MS = 2 * SLOT_MS;
 /** What a {@link FlowKnowledge} is made with. */
 export interface FlowOptions {
   readonly pods: Pods;
+  readonly logs: LogPatterns;
   readonly seed: number;
   /** The node that the number of a peer means; `null`: none. */
   readonly nodeOfPeer: (peer: number) => GraphNode | null;
@@ -41,7 +42,7 @@ export interface FlowOptions {
 export class FlowKnowledge {
   readonly parties: Parties;
   readonly signals = new Signals();
-  readonly logs = new LogPatterns();
+  readonly logs: LogPatterns;
   readonly changes = new Changes();
   readonly #options: FlowOptions;
   readonly #open: OpenTraces;
@@ -57,13 +58,20 @@ export class FlowKnowledge {
 
   constructor(options: FlowOptions) {
     this.#options = options;
+    this.logs = options.logs;
     this.parties = new Parties(options.pods);
     this.#open = new OpenTraces(options.seed);
   }
 
-  /** Times that something found no room. */
-  get overflows(): number {
-    return this.parties.overflows + this.signals.overflows + this.logs.overflows;
+  /** Returns the part of the traces that is followed, and how often something found no room. */
+  counters() {
+    const { parties, signals, logs } = this;
+    const overflow = {
+      parties: parties.overflows,
+      signals: signals.overflows,
+      templates: logs.overflows,
+    };
+    return { followedShare: this.#open.share, overflow };
   }
 
   /** Begins a batch, and takes in all of it but its spans. */
@@ -151,7 +159,7 @@ export class FlowKnowledge {
     const { party, podUid } = origin;
     const { level, ids, row } = line;
     const timeMs = Math.min(line.timeMs, this.#nowMs);
-    this.logs.hear(party, timeMs);
+    this.logs.hearLine(party, timeMs);
     if (line.change !== undefined) this.changes.tell(party, line.change, timeMs);
     const trace = ids === null ? null : this.#open.admit(ids.traceId, row, this.#nowMs);
     if (trace === null && (level === 'info' || !this.#mayRead(party))) return;

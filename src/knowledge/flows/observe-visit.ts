@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** What one visit tells the signals of its operation: where the time went, who failed, which steps were taken. */
 import { criticalPath } from '../../theory/flow/critical-path.ts';
-import type { Taken } from '../../theory/flow/form.ts';
+import { isRetried, type Taken } from '../../theory/flow/form.ts';
 import type { Call, Visit } from '../../theory/flow/path.ts';
 import type { FlowSpan } from './open-traces.ts';
 import type { KnownParty } from './parties.ts';
@@ -23,12 +23,18 @@ export interface Scene {
   readonly peerOf: (span: FlowSpan) => KnownParty | null;
 }
 
+/** A Service without pods leads to no workload, but mostly has the name of the one that used to answer. */
+const namesake = (peer: KnownParty | null, { operation }: Scene): KnownParty | null =>
+  peer === null || peer.workload !== null || peer.isDatabase
+    ? peer
+    : ([...operation.answerers.values()].find((each) => each?.name === peer.name) ?? peer);
+
 /** Who does not answer is the one who always did. */
 const calleeOf = ({ step, inner, answer }: Call<FlowSpan>, scene: Scene): KnownParty | null => {
   const { answerers, takeRoom } = scene.operation;
   const key = `${inner.peer} ${step.name}`;
   const usual = answerers.get(key);
-  if (answer === null) return usual ?? scene.peerOf(step) ?? scene.peerOf(inner);
+  if (answer === null) return usual ?? namesake(scene.peerOf(step) ?? scene.peerOf(inner), scene);
   if (usual === undefined) {
     if (takeRoom()) answerers.set(key, answer.place);
   } else answerers.set(key, usual?.name === answer.place.name ? answer.place : null);
@@ -67,7 +73,8 @@ export const observeVisit = ({ entry, work, calls }: Visit<FlowSpan>, scene: Sce
     entry,
     calls.map(({ step }) => step),
   );
-  const isOwnFailure = entry.isFailed && !calls.some(hasFailed);
+  const isLetDown = calls.some(hasFailed);
+  const isOwnFailure = entry.isFailed && !isLetDown;
   operation.observe({ measure: 'latency' }, entry.durationMs, witness);
   operation.observe({ measure: 'self' }, selfMs, witness);
   operation.observe({ measure: 'errors', before: PRESUMED }, entry.isFailed, witness);
@@ -88,6 +95,13 @@ export const observeVisit = ({ entry, work, calls }: Visit<FlowSpan>, scene: Sce
     [...work, ...called],
     ({ name }) => name,
   );
+  operation.observe(
+    { measure: 'retried' },
+    isLetDown && [...steps.values()].some(isRetried),
+    witness,
+  );
+  // After a call that failed everything goes otherwise, and that says nothing of this party.
+  if (isLetDown) return;
   for (const { id } of [entry, ...work]) {
     for (const { name } of lines.get(id) ?? []) steps.set(name, LOGGED);
   }

@@ -8,7 +8,7 @@ import type { Party } from '../../domain/disturbance.ts';
 import type { WorkloadRef } from '../../domain/entity.ts';
 import { type IdentityClaim, saidByOf } from '../../domain/identity-claim.ts';
 import type { GraphNode, Said } from '../../domain/service-graph.ts';
-import type { KnowledgeStore } from '../store.ts';
+import type { PodDirectory } from '../pod-directory.ts';
 import { FairRoom } from '../traces/fair-room.ts';
 
 const MAX_PARTIES = 2_048;
@@ -20,7 +20,7 @@ const WORKLOAD_KINDS = ['Deployment', 'StatefulSet', 'DaemonSet', 'Rollout'];
 export const IDLE_MS = 3_600_000;
 
 /** What the API server says of pods. */
-export type Pods = Pick<KnowledgeStore, 'podUid' | 'podsOf' | 'containersOf'>;
+export type Pods = Pick<PodDirectory, 'podUid' | 'podsOf' | 'containersOf'>;
 
 /** One object for each party, as long as it is known. */
 export interface KnownParty extends Party, Said {

@@ -13,7 +13,7 @@ import { FairRoom } from '../traces/fair-room.ts';
 import { IDLE_MS, type KnownParty } from './parties.ts';
 
 /** Operations, their steps and their signals: of all parties, of one, and of one operation. */
-const ROOM = { all: 32_768, ofParty: 2_048, ofOperation: 256 };
+const ROOM = { all: 32_768, ofParty: 2_048, ofOperation: 1_024 };
 
 const HARM: Nature = { adoptMs: 6 * 3_600_000 };
 /** Releases and customers change some things all the time, and it hurts nobody: they are usual after this time. */
@@ -28,7 +28,6 @@ const DEPARTURES: Readonly<Record<Departure, Nature>> = {
   unexpected: HABIT,
   repeated: HARM,
   fanned: HARM,
-  retried: HARM,
 };
 
 const NATURES = {
@@ -45,6 +44,8 @@ const NATURES = {
   /** Time of a callee on the critical path; calls to it that failed. */
   wait: TIME,
   failedCalls: HARM,
+  /** Requests in which a call that failed was made again. */
+  retried: HARM,
   /** The caller's duration less the callee's. */
   gap: TIME,
   /** Calls that failed, of which the callee tells nothing. */

@@ -2,23 +2,29 @@
 /** The templates of what each party logs, and when each came. No line is kept. Bounded. */
 import type { UnixMs } from '../../domain/clock.ts';
 import type { LogLevel } from '../../domain/telemetry.ts';
-import { SLOT_MS } from '../../theory/inference/shift.ts';
+import {
+  ESTABLISHED,
+  evidenceOfChange,
+  isRaised,
+  SLOT_EVIDENCE,
+  SLOT_MS,
+} from '../../theory/inference/shift.ts';
 import { IDLE_MS, type KnownParty } from '../flows/parties.ts';
 import type { Witness } from '../flows/signals.ts';
 import { FairRoom } from '../traces/fair-room.ts';
 import { isAlike, merged, wordsOf } from './template.ts';
 
 const ROOM = { all: 8_192, ofLevel: 64 };
-/** After so many slots in which its party was heard without it, a template comes anew. */
-const PAUSE_SLOTS = 60;
+/** A run ends when its party is heard without it for so many of its usual distances; a single line after these slots. */
+const PAUSE = { distances: 4, slots: 12 };
 /** Longer than a week, so that a weekly job is known. */
 const FORGET_MS = 8 * 86_400_000;
 const WITNESSES = 5;
 
 /** Lines of one template without a long pause. */
 export interface Run {
-  /** Slots before it in which the party was heard without this template. */
-  readonly quietSlots: number;
+  /** Slots with a line before it, but for those of faults. */
+  readonly usualTimes: number;
   /** By the party's count of slots. */
   readonly fromSlot: number;
   toSlot: number;
@@ -53,8 +59,8 @@ export interface LogBook {
   patterns: LogPattern[];
 }
 
-const runFrom = (fromMs: UnixMs, fromSlot: number, lastSlot: number): Run => ({
-  quietSlots: fromSlot - lastSlot - 1,
+const runFrom = (fromMs: UnixMs, fromSlot: number, usualTimes: number): Run => ({
+  usualTimes,
   fromSlot,
   toSlot: fromSlot,
   fromMs,
@@ -64,9 +70,25 @@ const runFrom = (fromMs: UnixMs, fromSlot: number, lastSlot: number): Run => ({
   witnesses: [],
 });
 
+/** False when a run has ended. */
+export const isGoingOn = ({ fromSlot, toSlot, times }: Run, { slots }: LogBook): boolean =>
+  slots - toSlot <
+  (times === 1 ? PAUSE.slots : (PAUSE.distances * (toSlot - fromSlot)) / (times - 1));
+
+/** In nats, against a template that has always come so often. */
+export const evidenceOfRun = ({ usualTimes, fromSlot, toSlot, times }: Run): number => {
+  const before = { count: fromSlot - 1, odd: usualTimes };
+  const since = { count: toSlot - fromSlot + 1, odd: times };
+  return isRaised(since, before)
+    ? Math.min(times * SLOT_EVIDENCE, evidenceOfChange(before, since))
+    : 0;
+};
+
 /** See the top of this file. */
 export class LogPatterns {
   readonly books = new Map<KnownParty, LogBook>();
+  /** Of workloads that have logged, by their uids. */
+  readonly ofWorkloads = new Map<string, LogBook>();
   readonly #room = new FairRoom(ROOM.all);
   /** Lines whose template found no room. */
   overflows = 0;
@@ -84,6 +106,12 @@ export class LogPatterns {
     book.newestMs = Math.max(book.newestMs, timeMs);
     this.books.set(party, book);
     return book;
+  }
+
+  /** Notes that a party logs. */
+  hearLine(party: KnownParty, timeMs: UnixMs): void {
+    const book = this.hear(party, timeMs);
+    if (party.workload !== null) this.ofWorkloads.set(party.workload.uid, book);
   }
 
   /** Counts a line. @returns its template; `null`: there is no room */
@@ -105,8 +133,11 @@ export class LogPatterns {
       book.patterns.push(pattern);
     }
     pattern.words = merged(pattern.words, words);
-    const { toSlot } = pattern.run;
-    if (book.slots - toSlot > PAUSE_SLOTS) pattern.run = runFrom(timeMs, book.slots, toSlot);
+    if (!isGoingOn(pattern.run, book)) {
+      const { usualTimes, times } = pattern.run;
+      const wasFault = evidenceOfRun(pattern.run) >= ESTABLISHED;
+      pattern.run = runFrom(timeMs, book.slots, usualTimes + (wasFault ? 0 : times));
+    }
     const { run } = pattern;
     if (book.slots > run.toSlot) run.times += 1;
     run.toSlot = book.slots;
@@ -126,7 +157,9 @@ export class LogPatterns {
       for (let left = book.patterns.length; left > kept.length; left -= 1)
         this.#room.giveBack(party);
       book.patterns = kept;
-      if (isGone) this.books.delete(party);
+      if (!isGone) continue;
+      this.books.delete(party);
+      this.ofWorkloads.delete(party.workload?.uid ?? '');
     }
   }
 }

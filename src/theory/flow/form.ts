@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /** The usual form of an operation, and in what one request departs from it. */
 
-/** `repeated`: one after the other, as in N+1. `fanned`: side by side. `retried`: again after a failure. */
-export type Departure = 'missing' | 'unexpected' | 'repeated' | 'fanned' | 'retried';
+/** `repeated`: one after the other, as in N+1. `fanned`: side by side. */
+export type Departure = 'missing' | 'unexpected' | 'repeated' | 'fanned';
 
 /** One time that a step was taken. */
 export interface Taken {
@@ -30,15 +30,22 @@ interface Usual {
 /** Requests that are only learned from. */
 const FIRST_REQUESTS = 10;
 
+/** The times after which the step was taken again, not beside them. */
+const followed = (taken: readonly Taken[]): readonly Taken[] =>
+  taken
+    .toSorted((a, b) => a.startMs - b.startMs)
+    .filter(
+      ({ startMs, durationMs }, at, all) =>
+        (all[at + 1]?.startMs ?? -1) >= startMs + durationMs / 2,
+    );
+
+/** True when a step was taken again after it had failed. */
+export const isRetried = (taken: readonly Taken[]): boolean =>
+  followed(taken).some(({ isFailed }) => isFailed);
+
 const repetitionOf = (taken: readonly Taken[], usualTimes: number): Departure | null => {
-  if (taken.length < 2) return null;
-  const inOrder = taken.toSorted((a, b) => a.startMs - b.startMs);
-  const followed = inOrder.filter(
-    ({ startMs, durationMs }, at) => (inOrder[at + 1]?.startMs ?? -1) >= startMs + durationMs / 2,
-  );
-  if (followed.some(({ isFailed }) => isFailed)) return 'retried';
   if (taken.length <= 2 * usualTimes + 1) return null;
-  return 2 * followed.length >= taken.length ? 'repeated' : 'fanned';
+  return 2 * followed(taken).length >= taken.length ? 'repeated' : 'fanned';
 };
 
 /** The steps of one operation. One that all requests take alike costs a counter, and is never told of. */

@@ -61,6 +61,8 @@ export interface Shift<Witness> {
   /** In nats. */
   readonly evidence: number;
   readonly onsetMs: number;
+  /** The newest observations speak for the former share. */
+  readonly isFading: boolean;
   /** Of odd observations, now and before. */
   readonly share: number;
   readonly usualShare: number;
@@ -98,7 +100,8 @@ const sum = (tallies: readonly Tally[]): Tally => {
 export const evidenceOfChange = (before: Tally, since: Tally): number =>
   logLikelihood(before) + logLikelihood(since) - logLikelihood(sum([before, since]));
 
-const isRaised = ({ count, odd }: Tally, usual: Tally): boolean => {
+/** True for a share that is higher than the usual one by enough to matter. */
+export const isRaised = ({ count, odd }: Tally, usual: Tally): boolean => {
   const share = usual.odd / usual.count;
   const least = (LEAST_ODDS * share) / (1 + (LEAST_ODDS - 1) * share);
   return odd / count >= Math.max(least, LEAST_FACTOR * share, share + LEAST_SHARE);
@@ -164,6 +167,9 @@ export class ShiftWatch<Witness> {
     return {
       evidence: held === null ? evidence : Math.max(ESTABLISHED, evidence),
       onsetMs: held?.onsetMs ?? slots[0]?.firstOddMs ?? nowMs,
+      isFading: slots
+        .slice(-CALM.slots)
+        .some((_, at, last) => this.#isCalm(sum(last.slice(at)), shareOf({ count, odd }))),
       size: this.#sizeOf(slots),
       share: odd / count,
       usualShare: this.#usual.odd / Math.max(1, this.#usual.count),
@@ -173,6 +179,11 @@ export class ShiftWatch<Witness> {
         .flatMap(({ witnesses }) => witnesses)
         .flatMap(([witness, seen]) => (seen >= value / 2 ? [witness] : [])),
     };
+  }
+
+  #isCalm(since: Tally, share: number): boolean {
+    const evidence = logLikelihood(since, shareOf(this.#usual)) - logLikelihood(since, share);
+    return evidence >= CALM.evidence && !isRaised(since, this.#usual);
   }
 
   #isStale(slots: readonly Slot<Witness>[], nowMs: number): boolean {
@@ -223,9 +234,7 @@ export class ShiftWatch<Witness> {
     if (slots.length > MAX_SLOTS) slots.shift();
     const isCalm = slots.slice(CALM.slots - 1).some((_, from) => {
       const since = sum(slots.slice(from));
-      const evidence =
-        logLikelihood(since, shareOf(this.#usual)) - logLikelihood(since, held.share);
-      return !isRaised(since, this.#usual) && (from === 0 || evidence >= CALM.evidence);
+      return this.#isCalm(since, held.share) || (from === 0 && !isRaised(since, this.#usual));
     });
     if (isCalm || this.#isStale(slots, nowMs)) this.#slots = [];
     else if (nowMs - held.onsetMs >= this.#nature.adoptMs) {

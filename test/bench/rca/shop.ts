@@ -119,6 +119,7 @@ export class Shop {
     if (kind === 'rollout') this.rollOut(service);
     if (kind === 'flag')
       this.stage.add(flagChange({ service: name, pod: pods[0]! }, this.stage.nowMs, 'new-cart'));
+    if (kind === 'query') return `${name}-db`;
     return kind === 'upstream' ? `${name}.example.com` : name;
   }
 
@@ -239,7 +240,10 @@ export class Shop {
     };
     for (let left = this.#hits(service, 'repeats') ? 30 : 1; left > 0; left -= 1) {
       const ms = this.#about(3, 0.4) + this.#delay(service, 'query');
-      leaf('SELECT items', ms, false, { 'db.system.name': 'postgresql', 'db.namespace': 'shop' });
+      leaf('SELECT items', ms, false, {
+        'db.system.name': 'postgresql',
+        'db.namespace': `${service.name}-db`,
+      });
     }
     const outside = { 'server.address': `${service.name}.example.com` };
     let isFailed =

@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Simulated shops, asked every five seconds. Nobody tells them of an onset.
+import { disturbancesOf } from '../../../src/analyze/diagnosis/disturbances.ts';
+import type { Situation } from '../../../src/analyze/diagnosis/situation.ts';
 import { type Case, cpuMs, isActedOn, isHarmful } from './case.ts';
 import { FAULTS, type Fault, placesOf, Shop } from './shop.ts';
 import { EXPORT_MS } from './stage.ts';
@@ -14,6 +16,35 @@ export interface Trial extends Case {
   readonly claims: readonly { readonly probability: number; readonly isRight: boolean }[];
 }
 
+/** Judges the answers to the situations of one fault. */
+export const judged = (
+  situations: readonly Situation[],
+  truth: Pick<Case, 'root' | 'isOfRollout'>,
+  onsetMs: number,
+) => {
+  const answers = situations.flatMap((situation) => {
+    const afterMs = situation.nowMs - onsetMs;
+    return disturbancesOf(situation).map((found) => ({
+      found,
+      afterMs,
+      isRight: afterMs > 0 && found.suspects[0].party.name === truth.root,
+    }));
+  });
+  const named = answers.find(({ found, isRight }) => isRight && isActedOn(found));
+  return {
+    ...truth,
+    namedMs: named?.afterMs ?? null,
+    onsetErrorMs: named === undefined ? null : Math.abs(named.found.onsetMs - onsetMs),
+    wasHarmful: answers.some(({ found, afterMs }) =>
+      isHarmful(found, afterMs > 0 ? truth : { root: '' }),
+    ),
+    claims: answers.map(({ found, isRight }) => ({
+      probability: found.suspects[0].probability,
+      isRight,
+    })),
+  };
+};
+
 /** Healthy for 90 s to 5 minutes, an innocent rollout elsewhere, then two minutes of a fault. */
 export const trial = async (seed: number): Promise<Trial> => {
   const beganMs = cpuMs();
@@ -27,31 +58,17 @@ export const trial = async (seed: number): Promise<Trial> => {
   await shop.run(20_000);
   const onsetMs = stage.nowMs;
   const truth = { root: shop.inject(fault, service), isOfRollout: fault === 'rollout' };
-  const answers = [];
+  const situations: Situation[] = [];
   while (stage.nowMs < onsetMs + 120_000) {
     await shop.run(EXPORT_MS);
-    for (const found of stage.disturbances()) {
-      answers.push({
-        found,
-        afterMs: stage.nowMs - onsetMs,
-        isRight: found.suspects[0].party.name === truth.root,
-      });
-    }
+    situations.push(stage.engine.situation(stage.nowMs));
   }
-  const named = answers.find(({ found, isRight }) => isRight && isActedOn(found));
   return {
-    ...truth,
+    ...judged(situations, truth, onsetMs),
     id: `${seed} ${fault} ${service.fault?.share} ${service.fault?.delayMs.toFixed(0)} ms`,
     kinds: [FAULTS[fault]],
-    situation: stage.engine.situation(stage.nowMs),
+    situation: situations.at(-1)!,
     cpuMs: cpuMs() - beganMs,
-    namedMs: named?.afterMs ?? null,
-    onsetErrorMs: named === undefined ? null : Math.abs(named.found.onsetMs - onsetMs),
-    wasHarmful: answers.some(({ found }) => isHarmful(found, truth)),
-    claims: answers.map(({ found, isRight }) => ({
-      probability: found.suspects[0].probability,
-      isRight,
-    })),
   };
 };
 

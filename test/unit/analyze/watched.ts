@@ -5,7 +5,7 @@ import { createEngine } from '../../../src/analyze/engine.ts';
 import type { ContainerFacts } from '../../../src/domain/entity.ts';
 import { type Evidence, hasCleared } from '../../../src/domain/evidence.ts';
 import type { MetricPoint, MetricSeries } from '../../../src/domain/metrics.ts';
-import type { Batch } from '../../../src/domain/telemetry.ts';
+import type { Batch, LogLevel } from '../../../src/domain/telemetry.ts';
 import { Random } from '../../../src/theory/series/random.ts';
 import { NOW_MS, spanRows, type TestSpan, TestSymbols } from '../../fixtures/traces/span-rows.ts';
 
@@ -45,6 +45,8 @@ export interface Behaviour {
   readonly queries?: readonly { text?: string; name?: string; ms: number; times?: number }[];
   readonly levels?: Readonly<Record<string, number>>;
   readonly attributes?: Readonly<Record<string, string>>;
+  /** What it logs, twice in five seconds. */
+  readonly logs?: Partial<Record<LogLevel, string>>;
   /** Nothing of it arrives. */
   readonly isLost?: boolean;
 }
@@ -190,6 +192,13 @@ export class Watched {
       ...{ signal: 'metrics', receivedAtMs: timeMs, gauges: [], requests: [] },
       ...{ items: spans.length, rejected: 0, rejectionMessage: '' },
       spans: spanRows(spans.filter(this.#setting.keepsSpan ?? (() => true)), this.#symbols),
+      lines: Object.entries(does.logs ?? {}).flatMap(([level, text]) =>
+        [0, 1].map((row) => ({
+          ...{ claim: { podUid }, timeMs, level: level as LogLevel, ids: null, row },
+          change: undefined,
+          text: () => text,
+        })),
+      ),
       metrics: [...levels, ...this.#histograms(podUid, place, spans)],
     };
     this.engine.ingest(batch, timeMs);

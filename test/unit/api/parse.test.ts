@@ -41,8 +41,8 @@ describe('parseHealingPolicy', () => {
       '`spec.frobnicate` is no field: there are mode, suspend, pauseRequests, priority, targets, triggers, actions, approval, windows, safety, verify, history',
     ]);
     expect(objections(having({ triggers: [{ name: 'leak', memoryLaek: {} }] }))).toEqual([
-      '`spec.triggers[0].memoryLaek` is no field: there are name, crashLoop, errorRate, latency, memoryLeak, requestRate, rolloutRegression, slowQuery, volumeFilling, quorumLoss, networkPartition, detector',
-      '`spec.triggers[0]` must have exactly one detector: `crashLoop`, `errorRate`, `latency`, `memoryLeak`, `requestRate`, `rolloutRegression`, `slowQuery`, `volumeFilling`, `quorumLoss`, `networkPartition` or `detector`; without settings write `memoryLeak: {}`',
+      '`spec.triggers[0].memoryLaek` is no field: there are name, crashLoop, errorRate, latency, memoryLeak, newLogPattern, requestRate, rolloutRegression, slowQuery, volumeFilling, quorumLoss, networkPartition, detector',
+      '`spec.triggers[0]` must have exactly one detector: `crashLoop`, `errorRate`, `latency`, `memoryLeak`, `newLogPattern`, `requestRate`, `rolloutRegression`, `slowQuery`, `volumeFilling`, `quorumLoss`, `networkPartition` or `detector`; without settings write `memoryLeak: {}`',
     ]);
   });
 

@@ -335,6 +335,19 @@ spec:
                         x-kubernetes-validations:
                           - rule: "!has(self.resolution) || !(has(self.horizon) ? self.horizon : '30m').matches(r'^([0-9]+(\\.[0-9]+)?(ms|s|m|h))+$') || !self.resolution.matches(r'^([0-9]+(\\.[0-9]+)?(ms|s|m|h))+$') || duration((has(self.horizon) ? self.horizon : '30m')) >= duration(self.resolution)"
                             message: "`horizon` must be at least `resolution`, or the leak is found too late: lengthen the one or shorten the other"
+                      newLogPattern:
+                        type: object
+                        properties:
+                          minLines:
+                            type: integer
+                            format: int64
+                            minimum: 4
+                            maximum: 100000
+                            description: Fewer lines of a new template are no fault; 10 when left out.
+                          warnings:
+                            type: boolean
+                            description: New warnings count too; only errors when left out.
+                        description: Watches for log lines of a new template.
                       requestRate:
                         type: object
                         properties:
@@ -455,8 +468,8 @@ spec:
                     required:
                       - name
                     x-kubernetes-validations:
-                      - rule: "[has(self.crashLoop), has(self.errorRate), has(self.latency), has(self.memoryLeak), has(self.requestRate), has(self.rolloutRegression), has(self.slowQuery), has(self.volumeFilling), has(self.quorumLoss), has(self.networkPartition), has(self.detector)].filter(isSet, isSet).size() == 1"
-                        message: "must have exactly one detector: `crashLoop`, `errorRate`, `latency`, `memoryLeak`, `requestRate`, `rolloutRegression`, `slowQuery`, `volumeFilling`, `quorumLoss`, `networkPartition` or `detector`; without settings write `memoryLeak: {}`"
+                      - rule: "[has(self.crashLoop), has(self.errorRate), has(self.latency), has(self.memoryLeak), has(self.newLogPattern), has(self.requestRate), has(self.rolloutRegression), has(self.slowQuery), has(self.volumeFilling), has(self.quorumLoss), has(self.networkPartition), has(self.detector)].filter(isSet, isSet).size() == 1"
+                        message: "must have exactly one detector: `crashLoop`, `errorRate`, `latency`, `memoryLeak`, `newLogPattern`, `requestRate`, `rolloutRegression`, `slowQuery`, `volumeFilling`, `quorumLoss`, `networkPartition` or `detector`; without settings write `memoryLeak: {}`"
                   maxItems: 32
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys:

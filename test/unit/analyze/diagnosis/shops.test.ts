@@ -7,7 +7,7 @@ const GROSS = { share: 1, delayMs: 600 };
 
 /** s0 calls s1 and s3, s1 calls s2; healthy for 90 s. */
 const settled = async (): Promise<Shop> => {
-  const shop = new Shop(1, { size: 4, perSecond: 4 });
+  const shop = new Shop(1, { size: 4, perSecond: 3 });
   for (const [index, callees] of [[3, 1], [2], [], []].entries()) {
     const calls = callees.map((callee) => ({ service: shop.services[callee]!, chance: 1 }));
     shop.services[index]!.callees.splice(0, 4, ...calls);
@@ -63,14 +63,15 @@ describe('the diagnosis of a shop', () => {
     shop.inject('errors', shop.services[2]!, GROSS);
     shop.inject('query', shop.services[3]!, GROSS);
     await shop.run(60_000);
-    expect(named(shop)).toEqual(['s2 Code', 's3 SlowQuery']);
+    expect(named(shop)).toEqual(['s2 Code', 's3-db SlowQuery']);
   });
 
-  it('blames a database that all find slow', async () => {
+  it('blames the release that a slow statement came with, not the database', async () => {
     const shop = await settled();
-    for (const each of shop.services) shop.inject('query', each, { share: 1, delayMs: 100 });
+    shop.rollOut(shop.services[2]!);
+    shop.inject('query', shop.services[2]!, GROSS);
     await shop.run(60_000);
-    expect(named(shop)).toEqual(['shop SlowQuery']);
+    expect(named(shop)).toEqual(['s2 Rollout']);
   });
 
   it('names the one bad replica', async () => {

@@ -1,0 +1,100 @@
+// SPDX-License-Identifier: Apache-2.0
+import { z } from 'zod';
+import type { UnixMs } from '../../../domain/clock.ts';
+import { traceIdsOf } from '../../../knowledge/flows/signals.ts';
+import { isGoingOn, type LogBook, type LogPattern } from '../../../knowledge/logs/log-patterns.ts';
+import { evidenceOfChange, SLOT_MS } from '../../../theory/inference/shift.ts';
+import { defineSymptom, type Finding, type Watch, type WorkloadView } from '../../symptom.ts';
+
+const LINES = 10;
+/** What is logged in this first time is usual; and after as long without anything, nothing is known. */
+const HEARD_MS = 60_000;
+/** Slots with a line: one burst is no fault. */
+const TIMES = 4;
+/** In nats, against a template that always came at this rate and was not seen by chance. */
+const EVIDENCE = 8;
+
+const isNew = ({ run, firstMs }: LogPattern, { sinceMs }: LogBook): boolean => {
+  const before = { count: (firstMs - sinceMs) / SLOT_MS, odd: 0 };
+  const since = { count: Math.max(run.times, (run.toMs - run.fromMs) / SLOT_MS), odd: run.times };
+  return (
+    run.usualTimes < TIMES &&
+    firstMs - sinceMs >= HEARD_MS &&
+    evidenceOfChange(before, since) >= EVIDENCE
+  );
+};
+
+class PatternWatch implements Watch {
+  readonly #lines: number;
+  readonly #levels: readonly string[];
+  /** What has fired once is a fault when it comes back, too. */
+  readonly #fired = new WeakSet<LogPattern>();
+
+  constructor(lines: number, levels: readonly string[]) {
+    this.#lines = lines;
+    this.#levels = levels;
+  }
+
+  look({ logs }: WorkloadView, nowMs: UnixMs): Finding {
+    if (logs === null || nowMs - logs.newestMs > HEARD_MS)
+      return { state: 'unknown', summary: 'no logs of it come' };
+    if (nowMs - logs.sinceMs < HEARD_MS)
+      return { state: 'unknown', summary: 'its usual logs are being learned' };
+    const seen = {
+      fromMs: logs.sinceMs,
+      toMs: logs.newestMs,
+      samples: logs.slots,
+      intervalMs: SLOT_MS,
+    };
+    const found = logs.patterns
+      .filter(
+        ({ level, run }) =>
+          this.#levels.includes(level) && run.lines >= this.#lines && run.times >= TIMES,
+      )
+      .filter((each) => isGoingOn(each.run, logs) && (this.#fired.has(each) || isNew(each, logs)))
+      .sort((a, b) => b.run.lines - a.run.lines);
+    for (const each of found) this.#fired.add(each);
+    const [most] = found;
+    if (most === undefined) {
+      return logs.fullMs !== null && nowMs - logs.fullMs < HEARD_MS
+        ? { state: 'unknown', summary: 'it logs more kinds of lines than are kept', seen }
+        : { state: 'fine', summary: 'nothing new keeps coming in its logs', seen };
+    }
+    const { level, words, run } = most;
+    return {
+      state: 'firing',
+      classification: 'new-pattern',
+      summary: `it has logged the new ${level} "${words.join(' ')}" at least ${run.lines} times`,
+      seen,
+      sinceMs: run.fromMs,
+      traceIds: traceIdsOf(run.witnesses),
+      measures: { lines: run.lines, patterns: found.length },
+      blame: ({ ref }) => run.witnesses.filter(({ podUid }) => podUid === ref.pod.uid).length,
+    };
+  }
+}
+
+/** Finds errors in the logs of a workload that it has not logged before, and keeps logging. */
+export const newLogPattern = defineSymptom({
+  id: 'NewLogPattern',
+  title: 'A workload keeps logging an error that it never did',
+  needs: ['logs'],
+  quantity: 'log.records',
+  params: z
+    .object({
+      minLines: z
+        .int()
+        .min(TIMES)
+        .max(100_000)
+        .optional()
+        .describe(`Fewer lines of a new template are no fault; ${LINES} when left out.`),
+      warnings: z
+        .boolean()
+        .optional()
+        .describe('New warnings count too; only errors when left out.'),
+    })
+    .describe('Watches for log lines of a new template.'),
+  reference: 'He et al., "Drain: An Online Log Parsing Approach with Fixed Depth Tree", ICWS 2017',
+  watch: ({ minLines = LINES, warnings }) =>
+    new PatternWatch(minLines, warnings ? ['error', 'warning'] : ['error']),
+});

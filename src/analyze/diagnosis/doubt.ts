@@ -1,0 +1,113 @@
+// SPDX-License-Identifier: Apache-2.0
+/** When the first suspect is not named as the cause. Signals begin and end at different moments, and mislead most in between. */
+import type { Disturbance, FaultKind, Party, Suspect } from '../../domain/disturbance.ts';
+import { type Family, type Finding, isEstablished, isSymptom, weightOf } from './finding.ts';
+import { longestDelayMs } from './fit.ts';
+import type { Situation } from './situation.ts';
+
+/** A cause is named when it is three times as likely as all else together. */
+const LEAST_PROBABILITY = 0.75;
+/** Until traces are exported, complete and judged, a callee's fault may look like its caller's. */
+const SETTLE_MS = 30_000;
+/** What is no harm by itself. */
+const BENIGN: readonly Family[] = [
+  'form',
+  'logs',
+  'cpu',
+  'memory',
+  'repetition',
+  'selfTime',
+  'network',
+  'query',
+  'pool',
+  'remote',
+];
+
+const MERE_DELAYS: readonly FaultKind[] = ['Slow', 'Network', 'Cpu'];
+
+/** What a queue looks like from outside, and the refusals when it is full. */
+const OF_QUEUES: readonly Family[] = [
+  'selfTime',
+  'network',
+  'ownErrors',
+  'logs',
+  'form',
+  'regression',
+];
+
+/** A callee that is later than the root is by itself; or, if only its release speaks against the root, any in trouble. */
+const troubledCallee = (
+  root: Party,
+  causes: readonly Finding[],
+  { shifts, calls }: Situation,
+): Party | undefined => {
+  const real = shifts.filter((each) => weightOf(each) > 0);
+  if (causes.every(({ family }) => family === 'regression')) {
+    return real.find(
+      ({ party, measure }) => party === root && (measure === 'wait' || measure === 'failedCalls'),
+    )?.callee;
+  }
+  const ownMs = longestDelayMs(causes);
+  if (ownMs === 0 || !causes.every(({ family }) => OF_QUEUES.includes(family))) return undefined;
+  const longer = real.filter(
+    ({ value, usualValue, isFading }) => !isFading && value - usualValue > ownMs,
+  );
+  return (
+    longer.find(({ party, measure }) => party === root && measure === 'wait')?.callee ??
+    longer.find(({ party, measure }) => measure === 'self' && calls.get(root)?.has(party))?.party
+  );
+};
+
+interface Case {
+  readonly root: Party;
+  /** What it would bring about directly, and in all. */
+  readonly direct: readonly Finding[];
+  readonly effects: readonly Finding[];
+}
+
+/** Gives the doubt as a clause; `null`: there is none. */
+export const doubtOf = (
+  { root, direct, effects }: Case,
+  [first, second]: readonly Suspect[],
+  situation: Situation,
+): string | null => {
+  const { nowMs, calls } = situation;
+  const causes = direct.filter(
+    (each) => each.at === root && !isSymptom(each) && isEstablished(each),
+  );
+  const present = causes.filter(({ isFading }) => !isFading);
+  if (causes.length === 0) return 'nothing shows for certain that the fault is its own';
+  if (present.length === 0) return 'it seems to be recovering';
+  if ((first?.probability ?? 0) < LEAST_PROBABILITY)
+    return `${second?.party.name ?? 'something without telemetry'} may be the cause as well`;
+  if (
+    effects
+      .filter(isEstablished)
+      .every(({ family, isFiring }) => !isFiring && BENIGN.includes(family))
+  )
+    return 'nobody is seen to suffer from it';
+  const callee = troubledCallee(root, present, situation);
+  if (callee !== undefined) return `it may only suffer from ${callee.name}`;
+  const isEarly = present.every(({ onsetMs }) => nowMs - onsetMs < SETTLE_MS);
+  return isEarly && (calls.get(root)?.size ?? 0) > 0
+    ? 'the traces of its callees are still coming in'
+    : null;
+};
+
+/** Services also slow each other down by ways that no trace shows, such as a node that they share. */
+export const behindGraver = (
+  found: Disturbance,
+  index: number,
+  all: readonly Disturbance[],
+): Disturbance => {
+  if (found.doubt !== null || !MERE_DELAYS.includes(found.suspects[0].kind)) return found;
+  const hit = ({ suspects, victims }: Disturbance) =>
+    [suspects[0], ...victims].map(({ party }) => party.workload?.uid ?? party.name);
+  const own = new Set(hit(found));
+  const graver = all.slice(0, index).find((each) => hit(each).some((id) => own.has(id)));
+  if (graver === undefined) return found;
+  return {
+    ...found,
+    doubt: `it may be a side effect of the graver fault of ${graver.suspects[0].party.name}`,
+  };
+};

@@ -1,0 +1,44 @@
+// SPDX-License-Identifier: Apache-2.0
+// Faults of real programs on a real node (test/fixtures/shop), asked every five seconds and without a policy.
+import { basename } from 'node:path';
+import { requestsOf } from '../../../src/backtest/recording.ts';
+import { Replay } from '../../../src/backtest/replay.ts';
+import { RECORDINGS, readRecording } from '../../rig/cascade/recordings.ts';
+import { cpuMs } from './case.ts';
+import { foldersWith } from './files.ts';
+import { EXPORT_MS } from './stage.ts';
+import { judged, type Trial } from './trials.ts';
+
+/** The names of all recordings. */
+export const recordingNames = (): string[] =>
+  foldersWith(RECORDINGS, 'truth.json').map((path) => basename(path));
+
+/** Replays one. Every answer counts for the fault that began last; those before the first can only be harmful. */
+export const recordedTrials = async (name: string): Promise<readonly Trial[]> => {
+  const { truth, recording, changes } = await readRecording(name);
+  const beganMs = cpuMs();
+  const replay = new Replay([], changes, recording.fromMs);
+  const situations = [replay.engine.situation(recording.fromMs)];
+  for await (const job of requestsOf(recording)) {
+    await replay.hear(job);
+    const isDue = job.receivedAtMs - situations.at(-1)!.nowMs >= EXPORT_MS;
+    if (isDue) situations.push(replay.engine.situation(job.receivedAtMs));
+  }
+  await replay.finish();
+  const eachMs = (cpuMs() - beganMs) / truth.faults.length;
+  return truth.faults.map(({ kind, root, isOfRollout, from, to }, index) => {
+    const onsetMs = Date.parse(from);
+    const next = truth.faults[index + 1];
+    const own = situations.filter(
+      ({ nowMs }) =>
+        (index === 0 || nowMs >= onsetMs) && (next === undefined || nowMs < Date.parse(next.from)),
+    );
+    return {
+      ...judged(own, { root, isOfRollout }, onsetMs),
+      ...(isOfRollout && { kinds: ['Rollout'] as const }),
+      id: `${name} ${kind} ${root}`,
+      situation: own.findLast(({ nowMs }) => nowMs <= Date.parse(to))!,
+      cpuMs: eachMs,
+    };
+  });
+};
