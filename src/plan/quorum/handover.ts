@@ -56,9 +56,7 @@ export const handoverOf = (
           why: `${pod.name} ${why}`,
         };
   if (pod.deleting) return to(heirs[0], 'is being deleted');
-  const waiting = about(pod).find(({ status }) =>
-    status?.message?.includes(mustHandOver(pod.name)),
-  );
+  const waiting = incidents.find(({ status }) => status?.message?.includes(mustHandOver(pod.name)));
   if (waiting !== undefined)
     return to(heirs[0], `is to be restarted for Incident ${waiting.metadata.name}`);
   return isOutdated(pod, workload)
