@@ -10,6 +10,8 @@ import { PULSE_MS, type Word } from './quorum-traffic.ts';
 /** Who was heard within this time is none of the missing. */
 const QUIET_MS = 2_500;
 const ALIKE = 0.95;
+/** Of etcd 3.7: two streams, each with three messages of two bytes in five seconds. No message is smaller. */
+const LEAST_BEAT = 2.4;
 
 type Group = Pick<Sight, 'voters' | 'leader'>;
 
@@ -30,6 +32,10 @@ export const beatOf = (
   known: number | undefined,
 ): number | undefined => {
   const { voters, leader } = group;
+  const heard = voters.flatMap(({ name }) => pulseOf(words, name) || []);
+  // Nothing need be learned where most pulses are too faint for larger messages.
+  if (2 * heard.filter((pulse) => pulse < LEAST_BEAT * voters.length).length > heard.length)
+    return LEAST_BEAT;
   const ofLeader = pulseOf(words, leader?.name);
   if (!ofLeader || votersIn(group, 'Serving').length < voters.length) return known;
   const before = words.find(({ from }) => from === leader?.name)?.pulseBefore ?? ofLeader;

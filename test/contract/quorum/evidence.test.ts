@@ -69,14 +69,19 @@ describe('members that call every peer active, and count keep-alives', () => {
   });
 
   it('does not take the keep-alives that a heal lets through at once for their usual rate', async () => {
-    const world = await cutWorld(5, []);
-    world.beatBytes = () => 12;
+    const world = await cutWorld(5, [], () => 40);
+    world.beatBytes = () => 120;
     await world.run(6);
-    world.beatBytes = () => 4;
+    world.beatBytes = () => 40;
     await world.run(1);
     world.etcd.hidden = [0, 1, 2];
     await world.run(30);
     expect(world.verdicts).toEqual(new Set(['Healthy', 'ObserverPartition']));
+  });
+
+  it('learns the size of the keep-alives of another version', async () => {
+    const world = await cutWorld(5, [[[1], [4]]], () => 40);
+    expect(world.status).toMatchObject({ verdict: 'Partial', about: ['etcd-1', 'etcd-4'] });
   });
 
   it('takes no successor that misses another follower', async () => {

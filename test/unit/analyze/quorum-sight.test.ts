@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Every network of three to five members, at rest, as etcd 3.7 shows it: each peer is called active.
+// Every network of three to five members, at rest, as etcd 3.7 shows it: each peer is called active. The look
+// before was in the seconds after a heal, when too few keep-alives had come.
 import { expect, it } from 'vitest';
 import { type Probe, sightOf } from '../../../src/analyze/quorum-sight.ts';
 import { classify, linksOf, quorumOf } from '../../../src/theory/quorum/classify.ts';
@@ -62,7 +63,7 @@ const lookAt = (names: readonly string[], cuts: readonly string[]) => {
     {
       cuts,
       truth,
-      sight: sightOf(probes, { samples, calls: [] }, { membership, beat: BEAT }, NOW_MS),
+      sight: sightOf(probes, { samples, calls: [] }, { membership, beat: 0.75 * BEAT }, NOW_MS),
     },
   ];
 };
