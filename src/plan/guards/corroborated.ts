@@ -7,12 +7,7 @@
 import { SEND_MEMORY } from '../../domain/coverage.ts';
 import { humanDuration } from '../../domain/duration.ts';
 import type { Evidence } from '../../domain/evidence.ts';
-import {
-  type CorroborationSeries,
-  changesWorkload,
-  isDisruptive,
-  type Plan,
-} from '../../domain/healing.ts';
+import { type CorroborationSeries, changesWorkload, type Plan } from '../../domain/healing.ts';
 import { RESOURCE_METRICS } from '../../domain/telemetry.ts';
 import { PASS, type Verdict } from '../../domain/verdict.ts';
 import { median } from '../../theory/series/quantile.ts';
@@ -183,18 +178,18 @@ const standingAlone = ({ live, target }: Plan): Verdict =>
     : PASS;
 
 /**
- * Nobody else counts errors. So on their word no ready replica is taken away, unless a person is the second witness.
- * A rollback asks the API server by itself whether there was a rollout.
+ * Nobody else counts errors, so the second witness against a pod is its kubelet, or a person. A rollback asks the
+ * API server by itself whether there was a rollout.
  */
-const ofSymptom = ({ plan, predicted }: GuardInput): Verdict =>
-  withFacts({ predicted }, (known) => {
+const ofSymptom = ({ plan, target }: GuardInput): Verdict =>
+  withFacts({ target }, (known) => {
     if (
       changesWorkload(plan.step.action) ||
       plan.needsApproval === true ||
-      !isDisruptive(known.predicted)
+      known.target?.ready === false
     )
       return PASS;
-    const message = `${podText(plan.target.pod)} is Ready and only telemetry speaks against it: where its replacement cannot come first, it takes \`mode: Approve\``;
+    const message = `${podText(plan.target.pod)} is Ready and only telemetry speaks against it: with \`mode: Approve\` you are asked`;
     return { kind: 'Refuse', reason: 'NotCorroborated', message };
   });
 
@@ -202,7 +197,7 @@ const ofSymptom = ({ plan, predicted }: GuardInput): Verdict =>
 export const corroborated: Guard<'corroborated'> = {
   id: 'corroborated',
   title:
-    'Does metrics.k8s.io show the same growth, or was this very container OOMKilled meanwhile? Of a symptom: is no ready replica taken away on telemetry alone?',
+    'Does metrics.k8s.io show the same growth, or was this very container OOMKilled meanwhile? Of a symptom: is the pod not Ready, or a person asked?',
   check: (input) => {
     const { nowMs, plan, corroboration } = input;
     if (plan.diagnosis.evidence.symptom !== undefined) return ofSymptom(input);

@@ -9,7 +9,7 @@ import type { Suspect } from '../../../src/domain/disturbance.ts';
 import type { KubeObject } from '../../../src/kube/resource.ts';
 import { problemsOf } from '../../../src/loop/problems.ts';
 import { CauseWorld, CHAIN } from '../../model/cause-world.ts';
-import { say } from '../../model/people.ts';
+import { approveAll, say } from '../../model/people.ts';
 import { ACTIONS } from '../../model/shop.ts';
 import { invariantOf } from '../../unit/plan/invariant-of.ts';
 
@@ -204,13 +204,17 @@ describe('nothing is changed', () => {
     expect(incidents(world)).toEqual(['cart Open NoWayBack']);
   });
 
-  it('where a ready replica would go on the word of telemetry', async () => {
+  it('on the word of telemetry, until the kubelet finds the pod ill too', async () => {
     const world = await inCascade({
-      actions: [{ name: 'restart', restart: { order: 'EvictFirst' } }],
+      actions: [{ name: 'restart', restart: {} }],
     });
     world.blame({ kind: 'Code', podUid: world.subject('stock').pod.uid });
     await world.pass(10);
     expect(incidents(world)).toEqual(['stock Open NotCorroborated']);
+    expect(world.writes()).toEqual([]);
+    world.workloads.get('stock')!.setReady(world.subject('stock').pod.name, false);
+    await world.pass(30);
+    expect(world.writes()).toContain('eviction stock');
   });
 
   it('against an invariant', async () => {
@@ -249,7 +253,8 @@ describe('nothing is changed', () => {
 
 describe('the ladder', () => {
   it('is climbed step by step, and ends with a person', async () => {
-    const world = await inCascade();
+    const world = await inCascade({ mode: 'Approve' });
+    approveAll(world.server, world.clock);
     world.blame({ podUid: world.subject('stock').pod.uid });
     await world.pass(300);
     expect(records(world)).toEqual(['restart Failed', 'back Failed']);
