@@ -3,12 +3,18 @@
  * Each configuration of examples/collector, as it is, in a real Collector with telemetry going
  * through: only addresses are replaced. kubeletstats needs a kubelet; the scenario test has one.
  */
+import { once } from 'node:events';
 import { readdirSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
+import { createServer } from 'node:http';
+import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { gunzipSync } from 'node:zlib';
 import { afterAll, afterEach, beforeAll, describe, expect, it, vi } from 'vitest';
+import { engineSink } from '../../src/analyze/engine.ts';
 import type { SignalKind } from '../../src/domain/telemetry.ts';
+import { Ingest } from '../../src/monitor/otlp/ingest.ts';
+import { Normaliser } from '../../src/monitor/otlp/semantics/normalise.ts';
 import { decode, type Message, REQUEST_TYPES } from '../fixtures/otlp/oracle.ts';
 import { startRig } from '../fixtures/otlp/receiver-rig.ts';
 import { DEADLINE } from '../patience.ts';
@@ -20,6 +26,7 @@ import {
 import type { ControlPlane } from '../rig/control-plane/control-plane.ts';
 import { startControlPlane } from '../rig/control-plane/start-control-plane.ts';
 import { runTelemetrygen } from '../rig/otlp-senders/telemetrygen.ts';
+import { Watched } from '../unit/analyze/watched.ts';
 
 const EXAMPLES = join(import.meta.dirname, '../../examples/collector');
 const SIGNALS = ['traces', 'metrics', 'logs'] as const;
@@ -124,6 +131,7 @@ describe('examples/collector', () => {
       'kustomization.yaml',
       'loadbalancing.yaml',
       'sidecar.yaml',
+      'volumes.yaml',
     ]);
   });
 
@@ -249,4 +257,44 @@ describe('examples/collector', () => {
     expect((first?.size ?? 0) + (second?.size ?? 0)).toBe(TRACES);
     expect(await complaints(collector)).toEqual([]);
   });
+});
+
+it('volumes.yaml brings a full claim to the detector, and no other volume', async () => {
+  const pod = { namespace: 'shop', name: 'b', uid: 'b' };
+  const volumes = [
+    { name: 'data', persistentVolumeClaim: { claimName: 'data-0' } },
+    { name: 'scratch', emptyDir: {} },
+  ];
+  const volume = [
+    { name: 'data', capacityBytes: 100, availableBytes: 3 },
+    { name: 'scratch', capacityBytes: 100, availableBytes: 0 },
+  ];
+  const pods = { items: [{ metadata: pod, spec: { volumes } }] };
+  const summary = { pods: [{ podRef: pod, volume }] };
+  const kubelet = createServer(({ url }, answer) =>
+    answer.end(JSON.stringify(url === '/pods' ? pods : summary)),
+  );
+  await once(kubelet.listen(0, '127.0.0.1'), 'listening');
+  closers.push(() => kubelet.close());
+  const web = new Watched('VolumeFilling', { startMs: Date.now() });
+  const sink = engineSink(web.engine, { wallMs: Date.now });
+  const ingest = new Ingest({ normaliser: new Normaliser(), sink, limitBytes: 1 << 20 });
+  const rig = await startRig({ forward: (job) => ingest.accept(job) });
+  closers.push(() => rig.stop());
+  const endpoint = `http://127.0.0.1:${(kubelet.address() as AddressInfo).port}`;
+  await start(
+    () => [
+      example('kubeletstats'),
+      example('volumes'),
+      {
+        receivers: { kubelet_stats: { auth_type: 'none', endpoint, collection_interval: '1s' } },
+        exporters: { otlp_grpc: { endpoint: `127.0.0.1:${rig.grpcPort}` } },
+      },
+    ],
+    { K8S_NODE_IP: '127.0.0.1' },
+  );
+  await vi.waitFor(() => {
+    web.engine.tick(Date.now());
+    expect(web.evidence?.summary).toBe('web: 97 % of the space of volume data-0 used');
+  }, DEADLINE);
 });

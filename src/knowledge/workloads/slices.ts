@@ -9,7 +9,7 @@ import { Tally } from './tally.ts';
 /** Length of a slice of spans: SDKs export as often. */
 export const SLICE_MS = 5_000;
 /** Detectors read after every slice; one that is held up for more loses the oldest. */
-const KEPT = 4;
+const KEPT = 3;
 
 /** What one pod has in a slice. */
 export interface PodShare {

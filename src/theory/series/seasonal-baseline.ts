@@ -6,6 +6,8 @@
 
 const RECENT = 240;
 const LEAST = 3;
+/** But for the first ones, a value counts only after so many more: a slight fault must be found before it is learned. */
+const DELAY = { values: 8, first: 6 } as const;
 const SLOT_MS = 1_800_000;
 const DAY_MS = 86_400_000;
 const SLOTS = DAY_MS / SLOT_MS;
@@ -42,7 +44,8 @@ export class SeasonalBaseline {
     // The median of three: some stray value is in every half hour.
     if (this.#last.length === 3) this.#remember(timeMs, this.#last.toSorted((a, b) => a - b)[1]!);
     if (this.#recent.length < LEAST) return;
-    const sorted = Float64Array.from(this.#recent).sort();
+    const counted = Math.max(DELAY.first, this.#recent.length - DELAY.values);
+    const sorted = Float64Array.from(this.#recent.slice(0, counted)).sort();
     const quarter = Math.ceil(sorted.length / 4);
     this.#usual = {
       low: Math.min(sorted[quarter]!, -this.#recurring(timeMs, 1)),

@@ -56,6 +56,7 @@ type Script = Behaviour | ((pod: ContainerFacts, seconds: number) => Behaviour);
 /** How it is watched, and how it tells. */
 export interface Setting {
   readonly params?: object;
+  readonly startMs?: number;
   readonly seed?: number;
   /** Missing: it sends no histogram. */
   readonly metricsEveryMs?: number;
@@ -87,7 +88,7 @@ export class Watched {
   readonly pods = new Map<string, ContainerFacts>();
   /** The evidence that was sent during the last run. */
   sent: Evidence[] = [];
-  nowMs = NOW_MS;
+  nowMs: number;
   readonly #detectors: readonly string[];
   readonly #setting: Setting;
   readonly #random: Random;
@@ -99,7 +100,8 @@ export class Watched {
     this.#detectors = [detectors].flat();
     this.#setting = setting;
     this.#random = new Random(setting.seed ?? 1);
-    const dayAgo = NOW_MS - 86_400_000;
+    this.nowMs = setting.startMs ?? NOW_MS;
+    const dayAgo = this.nowMs - 86_400_000;
     for (const uid of ['a', 'b']) this.put(uid, { podCreatedAtMs: dayAgo, startedAtMs: dayAgo });
     this.engine.tick(this.nowMs);
   }

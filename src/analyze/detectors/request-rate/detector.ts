@@ -29,6 +29,8 @@ class RateWatch implements Watch {
   #block = { requests: 0, lengthMs: 0 };
   /** Start of the newest step that was read, and when that was. */
   #read = { stepMs: 0, atMs: 0 };
+  /** What is told late of a silence is over, and opens no incident now. */
+  #resumedMs = 0;
   #perSecond = 0;
 
   constructor(factor: number) {
@@ -37,13 +39,10 @@ class RateWatch implements Watch {
 
   look(view: WorkloadView, nowMs: UnixMs): Finding {
     const steps = view.counts(nowMs);
-    for (const step of steps) {
-      if (step.fromMs <= this.#read.stepMs && this.#read.stepMs <= nowMs) continue;
-      this.#take(step);
-      this.#read = { stepMs: step.fromMs, atMs: nowMs };
-    }
+    this.#follow(steps, nowMs);
     const [first] = steps;
-    if (first === undefined || nowMs - this.#read.atMs > SILENCE_MS) return NO_REQUESTS;
+    const isSilent = nowMs - this.#read.atMs > SILENCE_MS || this.#read.stepMs < this.#resumedMs;
+    if (first === undefined || isSilent) return NO_REQUESTS;
     const toMs = this.#read.stepMs + SLICE_MS;
     const intervalMs = Math.max(SLICE_MS, this.#read.atMs - toMs);
     const seen = { fromMs: first.fromMs, toMs, samples: steps.length, intervalMs };
@@ -60,6 +59,17 @@ class RateWatch implements Watch {
     if (alarm === undefined) return { state: 'fine', ...told };
     const classification = alarm === this.#drop ? 'drop' : 'surge';
     return { state: alarm.state, classification, sinceMs: alarm.sinceMs, ...told };
+  }
+
+  #follow(steps: readonly CountedStep[], nowMs: UnixMs): void {
+    this.#resumedMs = Math.min(this.#resumedMs, nowMs);
+    for (const step of steps) {
+      const { stepMs, atMs } = this.#read;
+      if (step.fromMs <= stepMs && stepMs <= nowMs) continue;
+      if (atMs > 0 && nowMs - Math.max(atMs, step.fromMs) > SILENCE_MS) this.#resumedMs = nowMs;
+      if (step.fromMs >= this.#resumedMs) this.#take(step);
+      this.#read = { stepMs: step.fromMs, atMs: nowMs };
+    }
   }
 
   /** A step that nobody told of is left out, since it may have been lost; so a rate is that of the others. */

@@ -5,9 +5,10 @@ import type { Tally } from '../../../knowledge/workloads/tally.ts';
 import { ShareAlarm } from '../../../theory/series/alarm.ts';
 import type { Finding } from '../../symptom.ts';
 import { BLOCK } from '../../symptoms/blocks.ts';
-import { Excess, percent, took, WORSE } from '../../symptoms/excess.ts';
+import { Excess, percent, took } from '../../symptoms/excess.ts';
 
-const TIMES_SLOWER = 5;
+/** Slow is so many times its usual duration, and so much more. */
+const SLOWER = { times: 5, ms: 20 } as const;
 /** Share of its runs that may be slow, and of its traces in which it may be repeated. */
 const LIMIT = 0.2;
 /** Slices over which its usual duration is averaged: an hour. */
@@ -104,9 +105,7 @@ export class Statement {
   #time(slice: Slice, calls: Tally): void {
     const { usualMs } = this;
     const ownMs =
-      usualMs === null
-        ? this.#firstBoundMs
-        : Math.max(TIMES_SLOWER * usualMs, usualMs + WORSE.slowerMs);
+      usualMs === null ? this.#firstBoundMs : Math.max(SLOWER.times * usualMs, usualMs + SLOWER.ms);
     const boundMs = Math.min(this.#bounds.slowMs, ownMs);
     this.#slow.ofDurations(slice, calls, boundMs, LIMIT);
     const highMs = calls.quantileMs(0.9);

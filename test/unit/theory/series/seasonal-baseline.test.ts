@@ -15,6 +15,15 @@ const usualAfter = (days: readonly number[], value: number, hour: number) => {
 };
 
 describe('SeasonalBaseline', () => {
+  it('learns a new level only after a test has had time to find it', () => {
+    const baseline = new SeasonalBaseline();
+    const highs = Array.from({ length: 20 }, (_, at) => {
+      baseline.add(15_000 * at, at < 6 ? 10 : 30, true);
+      return baseline.usual?.high;
+    });
+    expect([highs[1], highs[2], highs[13], highs[19]]).toEqual([undefined, 10, 10, 30]);
+  });
+
   it.each([
     ['a nightly peak', [12, 13, 14], 90, 3, { low: 10, high: 90 }],
     ['a nightly lull', [10, 12, 14], 1, 3, { low: 1, high: 10 }],

@@ -31,6 +31,6 @@ describe('RequestRate', () => {
   it('accepts a level that stays for more than an hour', () => {
     const web = new Watched('RequestRate').run(90);
     expect(web.run(3_500, { perSecond: 0.5 }).state).toBe('firing');
-    expect(web.run(300, { perSecond: 0.5 }).state).toBe('fine');
+    expect(web.run(600, { perSecond: 0.5 }).state).toBe('fine');
   });
 });

@@ -1,0 +1,57 @@
+// SPDX-License-Identifier: Apache-2.0
+/** The detectors of workloads on what real programs sent from the real node. */
+import { expect, it, vi } from 'vitest';
+import { requestsOf } from '../../src/backtest/recording.ts';
+import { Replay } from '../../src/backtest/replay.ts';
+import { hasCleared, subjectKey } from '../../src/domain/evidence.ts';
+import { healingPolicySpecSchema } from '../../src/registered.ts';
+import { ofLength } from '../length.ts';
+import { readRecording } from '../rig/cascade/recordings.ts';
+
+const FIELDS = [
+  'crashLoop',
+  'errorRate',
+  'latency',
+  'requestRate',
+  'rolloutRegression',
+  'slowQuery',
+];
+const selector = { matchExpressions: [{ key: 'unwatched', operator: 'DoesNotExist' }] };
+const spec = healingPolicySpecSchema.parse({
+  mode: 'Observe',
+  targets: [{ name: 'all', kind: 'Deployment', selector }],
+  triggers: FIELDS.map((field) => ({ name: field.toLowerCase(), [field]: {} })),
+  actions: [{ name: 'restart', restart: {} }],
+});
+
+it.each(ofLength([3], [1, 2, 3, 4]))(
+  'faults-%d: each fault fires, nothing else does, and all clears',
+  { timeout: 300_000 },
+  async (number) => {
+    const { truth, recording, changes } = await readRecording(`faults-${number}`);
+    const metadata = { name: 'all', namespace: truth.namespace };
+    const policy = { apiVersion: 'homeostat.dev/v1alpha1', kind: 'HealingPolicy', metadata, spec };
+    const replay = new Replay([policy], changes, recording.fromMs);
+    const { mock } = vi.spyOn(replay.engine, 'tick');
+    for await (const job of requestsOf(recording)) await replay.hear(job);
+    await replay.finish();
+
+    const open = new Set<string>();
+    const causes = new Set<unknown>();
+    for (const [at, [nowMs]] of mock.calls.entries()) {
+      // What happens at the end of a fault is told up to 10 s later.
+      const fault = truth.faults.find(
+        ({ from, to }) => nowMs > Date.parse(from) && nowMs < Date.parse(to) + 10_000,
+      );
+      for (const evidence of mock.results[at]!.value) {
+        const key = `${evidence.detector} ${subjectKey(evidence)}`;
+        if (hasCleared(evidence)) open.delete(key);
+        if (!evidence.firing || open.has(key)) continue;
+        open.add(key);
+        causes.add(fault ?? evidence.summary);
+      }
+    }
+    expect([...causes]).toEqual(truth.faults);
+    expect([...open]).toEqual([]);
+  },
+);
