@@ -269,11 +269,20 @@ export class Causes {
       disturbance.suspects[0],
       state.podsOf(place).map(({ facts }) => facts),
     );
+    // A detector sees where it shows most; the diagnosis knows which replica is at fault.
+    const guilty = state.pod(fault.podUid ?? '')?.facts;
+    const pod = guilty && {
+      pod: { namespace: guilty.namespace, name: guilty.name, uid: guilty.uid },
+    };
     const diagnoses = symptoms
       .filter(
         (each) => subjectKey(each) === place && each.trigger.policyUid === policy.metadata.uid,
       )
-      .map((evidence) => ({ ...diagnosisOf(incident.metadata.name, evidence), fault }));
+      .map((evidence) => ({
+        ...diagnosisOf(incident.metadata.name, evidence),
+        fault,
+        subject: { ...evidence.subject, ...pod },
+      }));
     const input = {
       nowMs: clock.wallMs(),
       policy,

@@ -214,7 +214,7 @@ describe('nothing is changed', () => {
     expect(world.writes()).toEqual([]);
     world.workloads.get('stock')!.setReady(world.subject('stock').pod.name, false);
     await world.pass(30);
-    expect(world.writes()).toContain('eviction stock');
+    expect(world.writes(), world.state.incidents()[0]?.status?.message).toContain('eviction stock');
   });
 
   it('against an invariant', async () => {
