@@ -67,7 +67,7 @@ export const demoImage = async (): Promise<string> =>
   });
 
 /** @param flags say which cluster and which operator are meant */
-const asking =
+export const asking =
   (...flags: readonly string[]): Stage['ask'] =>
   async (question) => {
     let said = '';

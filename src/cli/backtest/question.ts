@@ -20,7 +20,7 @@ import type { Asked } from '../subcommand.ts';
 import { AS_KUBECTL, readManifests } from '../verify/documents.ts';
 import { verifyObjects } from '../verify/verify.ts';
 
-const GET = '`kubectl get ns,deploy,rs,sts,controllerrevisions,pods,svc,pdb -o yaml`';
+const GET = '`kubectl get ns,deploy,rs,sts,controllerrevisions,pods,svc,pdb -o yaml --show-managed-fields`';
 const PLAYED = kinds(registered).filter(({ kind }) => /Policy$|^InvariantSpec$/.test(kind));
 
 /** Before a marker, and where `>>` or `--watch -o json` have put one output behind the other. */

@@ -16,7 +16,7 @@ export const backtest: Subcommand = {
     ],
   ],
   more: `No cluster is asked. Telemetry is what the Collector's file exporter writes, also rotated or packed. Objects are the
-output of \`kubectl get ns,deploy,rs,sts,controllerrevisions,pods,svc,pdb -o yaml\`, taken at the end of the recording.
+output of \`kubectl get ns,deploy,rs,sts,controllerrevisions,pods,svc,pdb -o yaml --show-managed-fields\`, taken at the end of the recording.
 With -n the policy is tried in that namespace instead of its own.`,
   options: [
     ['--policy <path>', 'file or folder with policies and InvariantSpecs; - for standard input'],

@@ -1,0 +1,173 @@
+// SPDX-License-Identifier: Apache-2.0
+// Three faults of a shop, each under its example policy. Their recordings are played by `backtest`. At full length they
+// also happen on a real node: all at once, in three shops with the same names under one operator.
+import { readFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { parse } from 'yaml';
+import type { HealingAction } from '../../src/api/healing-action.ts';
+import type { Incident } from '../../src/api/incident.ts';
+import type { Report } from '../../src/backtest/backtest.ts';
+import { asking } from '../../demo/stage.ts';
+import { IS_LONG } from '../length.ts';
+import { SCENARIOS } from '../rig/cascade/faults.ts';
+import { RECORDINGS, readTruth } from '../rig/cascade/recordings.ts';
+import { Shop, startShopNode } from '../rig/cascade/shop.ts';
+import { NoticeReceiver } from '../rig/notice-receiver.ts';
+import { bundleOperator } from '../rig/operator/bundle-operator.ts';
+import { apply, installKinds, namespaceObject, OPERATOR, operatorObjects } from '../rig/operator/objects.ts';
+import { startOperatorProcess } from '../rig/operator/operator-process.ts';
+import type { RealNodeCluster } from '../rig/real-node/real-node-cluster.ts';
+import { reasonToSkipRealNode } from '../rig/real-node/requirements.ts';
+
+const CALLERS = ['orders < inventory', 'checkout < orders', 'frontend < checkout'];
+const CASES = [
+  {
+    name: 'cascade',
+    cause: { name: 'inventory', kind: 'Rollout' },
+    ...{ chain: CALLERS, sign: /at_supplier|pool/, rolledBack: ['inventory'] },
+  },
+  {
+    name: 'slow-query',
+    cause: { name: 'inventory', kind: 'SlowQuery' },
+    ...{ chain: CALLERS, sign: /FROM stock WHERE sku/, rolledBack: [] },
+  },
+  {
+    name: 'bad-rollout',
+    cause: { name: 'checkout', kind: 'Rollout' },
+    ...{ chain: CALLERS.slice(2), sign: /fail/, rolledBack: ['checkout'] },
+  },
+] as const;
+type Case = (typeof CASES)[number];
+
+const policyOf = (name: string): string => join(import.meta.dirname, `../../examples/scenarios/${name}.yaml`);
+
+const expectOneAtTheCause = (incidents: readonly Pick<Incident, 'status'>[], wanted: Case): void => {
+  expect(incidents.map(({ status }) => status?.diagnosis?.cause)).toMatchObject([wanted.cause]);
+  const { doubt, chain = [], evidence = [] } = incidents[0]?.status?.diagnosis ?? {};
+  expect(doubt).toBeUndefined();
+  expect(chain.map(({ name, through }) => `${name} < ${through}`)).toEqual(wanted.chain);
+  expect(evidence.map(({ text }) => text).join('\n')).toMatch(wanted.sign);
+  expect(evidence.flatMap(({ traceIds }) => traceIds)).not.toEqual([]);
+};
+
+describe.each(CASES)('the recording of $name', (wanted) => {
+  const { name, rolledBack } = wanted;
+  const objects = rolledBack.length === 0 ? ['objects'] : ['objects', 'objects/end.yaml.zst'];
+
+  it.each(objects)('with %s has its cause within a minute, and no action elsewhere', async (path) => {
+    const said = await asking('--output=json')([
+      ...['backtest', '--policy', policyOf(name), '--objects', join(RECORDINGS, name, path)],
+      ...['--otlp', join(RECORDINGS, name, 'otlp.jsonl.zst')],
+    ]);
+    const { incidents, actions }: Report = JSON.parse(said.slice(said.indexOf('{')));
+    expectOneAtTheCause(incidents, wanted);
+    expect(actions).toMatchObject(
+      rolledBack.map((each) => ({ action: 'rollback', target: `${name}/deployment/${each}` })),
+    );
+    const onsetMs = Date.parse((await readTruth(name)).faults[0]?.from ?? '');
+    for (const { time } of [...incidents, ...actions]) {
+      expect(Date.parse(time) - onsetMs).toBeGreaterThan(0);
+      expect(Date.parse(time) - onsetMs).toBeLessThan(60_000);
+    }
+  });
+});
+
+const HOME = 'homeostat-system';
+/** Requests before the fault: some 100 s. */
+const USUAL = 1_000;
+const DEADLINE_MS = 300_000;
+const VERIFY = { initialDelay: '15s', window: '30s', interval: '5s' };
+
+let cluster: RealNodeCluster;
+let receiver: NoticeReceiver;
+let shops: readonly Shop[] = [];
+
+const openShops = async (): Promise<void> => {
+  [cluster, receiver] = await Promise.all([startShopNode('diagnosis'), NoticeReceiver.start()]);
+  receiver.write({ receivers: [{ name: 'people', webhook: { url: receiver.url } }] });
+  const [main] = await Promise.all([bundleOperator(cluster), installKinds(cluster)]);
+  for (const { name } of CASES) {
+    const policy = parse(await readFile(policyOf(name), 'utf8'));
+    await apply(cluster, [
+      ...[HOME, name].map(namespaceObject),
+      ...operatorObjects({ namespace: HOME, watches: name, rollback: true }),
+      { ...policy, spec: { ...policy.spec, mode: 'Auto', verify: VERIFY } },
+    ]);
+  }
+  const { ports } = await startOperatorProcess({
+    ...{ main, namespace: HOME, watchdog: cluster.watchdog },
+    kubeconfig: await cluster.kubeconfigFor({ serviceAccount: { namespace: HOME, name: OPERATOR } }),
+    logFile: join(cluster.dir, 'operator.log'),
+    args: [
+      `--watch-namespaces=${CASES.map(({ name }) => name)}`,
+      ...[`--otlp-http-address=${cluster.hostIp}:0`, `--notices=${receiver.path}`],
+    ],
+  });
+  shops = CASES.map(({ name }) => new Shop(cluster, name, `http://${cluster.hostIp}:${ports.http}`));
+  await Promise.all(shops.map((shop) => shop.build()));
+  for (const [index, shop] of shops.entries()) void shop.serve(index + 1);
+};
+
+const listed = async <T>(namespace: string, plural: string): Promise<readonly T[]> => {
+  const path = `/apis/homeostat.dev/v1alpha1/namespaces/${namespace}/${plural}`;
+  return (await cluster.request<{ items: T[] }>('GET', path)).body.items;
+};
+
+/** What the operator has changed there, besides its own objects. */
+const writtenIn = async (namespace: string): Promise<readonly string[]> =>
+  (await cluster.audit.read())
+    .filter(({ user }) => user.username === `system:serviceaccount:${HOME}:${OPERATOR}`)
+    .filter(({ requestURI, responseStatus }) => !requestURI.includes('dryRun') && (responseStatus?.code ?? 0) < 300)
+    .flatMap(({ objectRef }) => (objectRef?.namespace === namespace ? objectRef : []))
+    .filter(({ apiGroup, resource }) => apiGroup !== 'homeostat.dev' && resource !== 'events')
+    .map(({ resource, name }) => `${resource}/${name}`);
+
+const playLive = async (wanted: Case): Promise<void> => {
+  const { name, rolledBack } = wanted;
+  const shop = shops.find(({ namespace }) => namespace === name) as Shop;
+  const incidents = () => listed<Incident>(name, 'incidents');
+  const notices = () => receiver.received.map(({ body }) => body).filter((each) => each.namespace === name);
+  const served = (more: number, before = shop.answers.length) =>
+    cluster.waitFor('customers have come', () => shop.answers.length >= before + more, DEADLINE_MS);
+  await served(USUAL);
+  expect(await incidents()).toEqual([]);
+
+  const onsetMs = Date.now();
+  await SCENARIOS[name].begin(shop);
+  await cluster.waitFor('a person is told', () => notices().length > 0, DEADLINE_MS);
+  if (rolledBack.length === 0) await served(USUAL / 4).then(() => SCENARIOS[name].end?.(shop));
+  const isOver = async () => (await incidents()).every(({ status }) => status?.closedAt);
+  await cluster.waitFor('the Incident is closed', isOver, DEADLINE_MS);
+  await served(100);
+
+  const [all, actions] = [await incidents(), await listed<HealingAction>(name, 'healingactions')];
+  const after = (time = '') => `${Math.round((Date.parse(time) - onsetMs) / 1_000)} s`;
+  for (const { metadata, status } of all) {
+    const ask = asking(`--kubeconfig=${cluster.kubeconfigPath}`, '-n', name);
+    const page = await ask(['explain', `incident/${metadata.name}`]);
+    const acted = actions.map((each) => `, acted after ${after(each.status?.actedAt)}`).join('');
+    console.log(`${name}: opened after ${after(status?.openedAt)}${acted}, closed after ${after(status?.closedAt)}\n${page}\n${notices()[0].text}`);
+  }
+  expectOneAtTheCause(all, wanted);
+  expect(all[0]?.status?.state).toBe('Resolved');
+  expect(actions.map(({ status }) => status?.phase)).toEqual(rolledBack.map(() => 'Succeeded'));
+  expect(await writtenIn(name)).toEqual(rolledBack.map((each) => `deployments/${each}`));
+  expect(notices()).toMatchObject([{ news: 'Found', text: expect.stringContaining(`The cause is ${wanted.cause.name}`) }]);
+  expect(new Set(shop.answers.slice(-100))).toEqual(new Set([200]));
+};
+
+if (IS_LONG) {
+  const skip = await reasonToSkipRealNode();
+  if (skip !== undefined) console.warn(skip);
+  describe.skipIf(skip !== undefined)('on a real node', () => {
+    beforeAll(openShops);
+    afterAll(async () => {
+      for (const shop of shops) shop.close();
+      await cluster?.stop();
+      await receiver?.close();
+    });
+
+    it.concurrent.each(CASES)('$name is one Incident and one notice, and only its cause is touched', playLive);
+  });
+}
