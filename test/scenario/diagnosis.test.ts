@@ -29,8 +29,8 @@ const CASES = [
   },
   {
     name: 'slow-query',
-    cause: { name: 'inventory', kind: 'SlowQuery' },
-    ...{ chain: CALLERS, sign: /FROM stock WHERE sku/, rolledBack: [] },
+    cause: { name: 'postgres', kind: 'SlowQuery' },
+    ...{ chain: ['inventory < postgres', ...CALLERS], sign: /FROM stock WHERE sku/, rolledBack: [] },
   },
   {
     name: 'bad-rollout',

@@ -17,10 +17,20 @@ const counted = (count: number, noun: string): string =>
 const acted = ({ length }: readonly unknown[]): string =>
   ['would not have acted', 'would have acted once'][length] ?? `would have acted ${length} times`;
 
-const episodeRows = ({ time, target, status, resolvedTime }: Episode): readonly Row[] => [
-  [time, { strong: 'incident' }, `${target}: ${status?.cause?.summary ?? status?.message ?? ''}`],
-  ...(resolvedTime === undefined ? [] : [[resolvedTime, { faint: 'over' }, target] as const]),
-];
+/** @param isPlanned other rows tell what became of it */
+const episodeRows = (episode: Episode, isPlanned: boolean): readonly Row[] => {
+  const { time, target, status, resolvedTime = '' } = episode;
+  const { cause, diagnosis, reason, message = '' } = status ?? {};
+  const summary = cause?.summary ?? message;
+  const why = message === summary ? 'no step was due yet' : `${reason}: ${message}`;
+  const rows: readonly Row[] = [
+    [time, { strong: 'incident' }, `${target}: ${summary}`],
+    [time, { faint: 'victims' }, diagnosis?.chain.map(({ name }) => name).join(', ') ?? ''],
+    [time, { faint: 'no action' }, isPlanned || status === undefined ? '' : why],
+    [resolvedTime, { faint: 'over' }, target],
+  ];
+  return rows.filter((row) => !row.includes(''));
+};
 
 const blockedRow = ({ time, lastTime, action, target, guard, reason, message }: Blocked): Row => {
   const by = guard === null ? '' : ` by the guard ${guard}`;
@@ -61,8 +71,9 @@ export const printReport = (page: Page, report: Report): void => {
   page.beside(0, [], {
     faint: `From ${moment(from)} UTC: ${counted(traces, 'span')}, ${counted(metrics, 'data point')}, ${counted(logs, 'log record')}.`,
   });
+  const planned = new Set([...blocked, ...actions].map(({ incident }) => incident));
   printRows(page, [
-    ...incidents.flatMap(episodeRows),
+    ...incidents.flatMap((each) => episodeRows(each, planned.has(each.name))),
     ...blocked.map(blockedRow),
     ...actions.map(({ time, action, target }): Row => [time, { good: action }, target]),
   ]);
