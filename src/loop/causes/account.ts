@@ -41,10 +41,12 @@ const fresh = ({ disturbance, symptoms }: Case): IncidentDiagnosis => {
       through: through.slice(0, MAX.name),
       suffers: text.slice(0, MAX.text),
     })),
-    evidence: once(signs, ({ text }) => text, MAX.signs).map(({ text, traceIds }) => ({
-      text: text.slice(0, MAX.text),
-      traceIds: traceIds.slice(0, MAX.traces),
-    })),
+    evidence: once(signs, ({ text }) => text.replace(/\.$/, ''), MAX.signs).map(
+      ({ text, traceIds }) => ({
+        text: text.slice(0, MAX.text),
+        traceIds: traceIds.slice(0, MAX.traces),
+      }),
+    ),
     symptoms: symptoms.map(({ subject, detector }) => ({
       workload: `${subject.pod.namespace}/${subject.workload?.name}`,
       detector,
@@ -58,6 +60,8 @@ const isBetter = (now: IncidentDiagnosis, before: IncidentDiagnosis): boolean =>
   if ((now.doubt === undefined) !== (before.doubt === undefined)) return now.doubt === undefined;
   const gain = (now.cause?.percent ?? 0) - (before.cause?.percent ?? 0);
   if (now.cause?.name !== before.cause?.name) return now.doubt === undefined || gain > 0;
+  // A rollout that somebody has undone is no suspect any more, but it was the cause.
+  if (before.cause?.kind === 'Rollout' && now.cause?.kind !== 'Rollout') return false;
   return (
     gain > 0 ||
     (gain === 0 &&

@@ -90,9 +90,10 @@ export const casesOf = (
       ) ??
       leaks?.find((each) => each.spec.since === undefined && isUnclosed(each)) ??
       healed.find(
-        ({ status }) =>
-          status?.diagnosis?.chain.some(({ workloadUid }) => workloadUid === place) === true &&
-          beganAtMs(symptoms[0]) < Date.parse(status.openedAt) + AFTERMATH_MS,
+        (each) =>
+          each.status?.diagnosis?.chain.some(({ workloadUid }) => workloadUid === place) === true &&
+          beganAtMs(symptoms[0]) <
+            Math.min(closedAtMs(each), Date.parse(each.status.openedAt) + AFTERMATH_MS),
       );
     return { ...found, incident: incident ?? null };
   });

@@ -167,6 +167,25 @@ describe('a cascade', () => {
     expect(incidents(world)).toEqual(['stock Resolved Effective', 'web Open NotConfident']);
   });
 
+  it('does not hide a new fault of a victim that had got well', async () => {
+    const world = await inCascade({ mode: 'Observe' });
+    await world.pass(10);
+    world.recover();
+    await world.pass(20);
+    world.fail('web');
+    world.blame({ kind: 'Slow' }, ['web']);
+    await world.pass(5);
+    expect(incidents(world)).toEqual(['stock Resolved SignalCleared', 'web Open Observed']);
+  });
+
+  it('still names the rollout while its trouble fades after a person has undone it', async () => {
+    const world = await inCascade({ mode: 'Observe' });
+    await world.pass(10);
+    world.blame({ kind: 'Code', probability: 0.99 });
+    await world.pass(5);
+    expect(world.state.incidents()[0]?.status?.diagnosis?.cause?.kind).toBe('Rollout');
+  });
+
   it('does not hide an older trouble of a victim', async () => {
     const world = await afterRelease({ mode: 'Observe' });
     world.fail('web');
