@@ -6,7 +6,7 @@
 import { PASS, type Verdict } from '../domain/verdict.ts';
 import type { GuardInput } from '../plan/guard.ts';
 import { type GuardId, guards, guardsBeforeRehearsal } from '../plan/guards/index.ts';
-import { NOT_RECORDED } from './past-cluster.ts';
+import { NOT_RECORDED, type PastCluster } from './past-cluster.ts';
 
 /** What the guards said of one plan. */
 export interface Hindsight {
@@ -27,22 +27,31 @@ const missedBy = (id: GuardId, verdict: Exclude<Verdict, { kind: 'Pass' }>): str
     : verdict.missing;
 };
 
+type Seen = Pick<PastCluster, 'recorded' | 'hasManagers'>;
+
 /** Guards that pass where they have not seen everything. */
-const blindSpots = (recorded: ReadonlySet<string>): Hindsight['notJudged'] => {
+const blindSpots = (
+  { plan }: GuardInput,
+  { recorded, hasManagers }: Seen,
+): Hindsight['notJudged'] => {
   const budgets = recorded.has('poddisruptionbudgets')
     ? ''
     : `, and PodDisruptionBudgets ${NOT_RECORDED}`;
   const marks = `Namespaces, which may carry a mark, ${NOT_RECORDED}`;
   return {
     ...(!recorded.has('namespaces') && { notPaused: marks, protected: marks }),
+    ...(plan.step.action === 'rollback' &&
+      !hasManagers && {
+        ownership: 'whether Git owns the template shows only with --show-managed-fields',
+      }),
     rehearsalAccepted: `rights and admission need an API server${budgets}`,
   };
 };
 
-/** Asks the guards in their order. @param recorded plural names of the kinds of which there are objects */
-export const judgeInHindsight = (input: GuardInput, recorded: ReadonlySet<string>): Hindsight => {
+/** Asks the guards in their order. */
+export const judgeInHindsight = (input: GuardInput, seen: Seen): Hindsight => {
   const notJudged: Hindsight['notJudged'] = {};
-  const unseen = blindSpots(recorded);
+  const unseen = blindSpots(input, seen);
   for (const { id, check } of input.rehearsal === null ? guardsBeforeRehearsal : guards) {
     const verdict = check(input);
     const missed = verdict.kind === 'Pass' ? unseen[id] : missedBy(id, verdict);

@@ -22,8 +22,7 @@ export interface History {
   readonly notes: readonly string[];
 }
 
-/** Tells whether a policy can target it. */
-export const isWorkload = ({ kind }: ModelObject): boolean =>
+const hasRevisions = ({ kind }: ModelObject): boolean =>
   kind === 'Deployment' || kind === 'StatefulSet';
 
 /** What an operator did at the time, and by which policies, is not what is asked. */
@@ -39,7 +38,7 @@ export const historyOf = (all: readonly Life[], recording: Recording): History =
   const earlier = new Map(
     lives.flatMap((life) => {
       if (life.first.object.kind === 'Pod') return [[life, earlierPods(life)] as const];
-      return isWorkload(life.first.object) ? [...earlierWorkload(life, ownedBy)] : [];
+      return hasRevisions(life.first.object) ? [...earlierWorkload(life, ownedBy)] : [];
     }),
   );
   const changes = lives.flatMap((life): readonly Change[] => {

@@ -28,7 +28,7 @@ export interface Blocked extends Planned {
   readonly reason: string;
 }
 
-/** An incident from when it opened, with the last that it said before it was resolved. */
+/** An incident from when it opened, with the last that it said before it was acted on or resolved. */
 export interface Episode extends Pick<Incident, 'spec' | 'status'> {
   readonly time: string;
   readonly name: string;
@@ -69,6 +69,8 @@ export class Journal {
       for (const known of [this.#open, this.#refusals, this.#answered]) known.delete(name);
       return;
     }
+    // What it says after its action is of a past that would not have been.
+    if (open?.status !== undefined && this.#answered.has(name)) return;
     const episode = open ?? { time, name, target: named(namespace, spec.subject.workload), spec };
     if (open === undefined) this.incidents.push(episode);
     this.#open.set(name, Object.assign(episode, { status }));

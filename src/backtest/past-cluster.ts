@@ -29,6 +29,8 @@ export class PastCluster implements ClusterPort {
   readonly server: ModelApiServer;
   /** Plural names of the kinds of which there are objects. */
   readonly recorded: ReadonlySet<string>;
+  /** False: the objects do not say who has written their fields. */
+  readonly hasManagers: boolean;
   readonly #clock: Clock;
   readonly #changes: readonly Change[];
   #next = 0;
@@ -36,6 +38,7 @@ export class PastCluster implements ClusterPort {
   constructor(clock: Clock, changes: readonly Change[]) {
     this.server = new ModelApiServer(clock, { unaudited: true });
     this.recorded = new Set(changes.map(({ object }) => placeOf(object).resource));
+    this.hasManagers = changes.some(({ object }) => 'managedFields' in object.metadata);
     this.#clock = clock;
     this.#changes = changes;
     for (const name of new Set(changes.flatMap(({ object }) => object.metadata.namespace ?? []))) {

@@ -158,7 +158,7 @@ export class Replay {
 
   #decide(input: GuardInput): Hindsight['verdict'] {
     if (input.recordName === null && this.#journal.isAnswered(input.plan)) return ANSWERED;
-    const said = judgeInHindsight(input, this.#cluster.recorded);
+    const said = judgeInHindsight(input, this.#cluster);
     this.#said.set(refusalKey(input.plan), said);
     return said.verdict;
   }

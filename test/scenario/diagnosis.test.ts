@@ -5,17 +5,23 @@ import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { parse } from 'yaml';
+import { asking } from '../../demo/stage.ts';
 import type { HealingAction } from '../../src/api/healing-action.ts';
 import type { Incident } from '../../src/api/incident.ts';
 import type { Report } from '../../src/backtest/backtest.ts';
-import { asking } from '../../demo/stage.ts';
-import { IS_LONG } from '../length.ts';
-import { SCENARIOS } from '../rig/cascade/faults.ts';
+import { IS_LONG, ofLength } from '../length.ts';
+import { SCENARIOS, SERIES } from '../rig/cascade/faults.ts';
 import { RECORDINGS, readTruth } from '../rig/cascade/recordings.ts';
 import { Shop, startShopNode } from '../rig/cascade/shop.ts';
 import { NoticeReceiver } from '../rig/notice-receiver.ts';
 import { bundleOperator } from '../rig/operator/bundle-operator.ts';
-import { apply, installKinds, namespaceObject, OPERATOR, operatorObjects } from '../rig/operator/objects.ts';
+import {
+  apply,
+  installKinds,
+  namespaceObject,
+  OPERATOR,
+  operatorObjects,
+} from '../rig/operator/objects.ts';
 import { startOperatorProcess } from '../rig/operator/operator-process.ts';
 import type { RealNodeCluster } from '../rig/real-node/real-node-cluster.ts';
 import { reasonToSkipRealNode } from '../rig/real-node/requirements.ts';
@@ -30,7 +36,11 @@ const CASES = [
   {
     name: 'slow-query',
     cause: { name: 'postgres', kind: 'SlowQuery' },
-    ...{ chain: ['inventory < postgres', ...CALLERS], sign: /FROM stock WHERE sku/, rolledBack: [] },
+    ...{
+      chain: ['inventory < postgres', ...CALLERS],
+      sign: /FROM stock WHERE sku/,
+      rolledBack: [],
+    },
   },
   {
     name: 'bad-rollout',
@@ -40,38 +50,73 @@ const CASES = [
 ] as const;
 type Case = (typeof CASES)[number];
 
-const policyOf = (name: string): string => join(import.meta.dirname, `../../examples/scenarios/${name}.yaml`);
+const policyOf = (name: string): string =>
+  join(import.meta.dirname, `../../examples/scenarios/${name}.yaml`);
 
-const expectOneAtTheCause = (incidents: readonly Pick<Incident, 'status'>[], wanted: Case): void => {
+const expectOneAtTheCause = (
+  incidents: readonly Pick<Incident, 'status'>[],
+  wanted: Case,
+): void => {
   expect(incidents.map(({ status }) => status?.diagnosis?.cause)).toMatchObject([wanted.cause]);
   const { doubt, chain = [], evidence = [] } = incidents[0]?.status?.diagnosis ?? {};
   expect(doubt).toBeUndefined();
   expect(chain.map(({ name, through }) => `${name} < ${through}`)).toEqual(wanted.chain);
   expect(evidence.map(({ text }) => text).join('\n')).toMatch(wanted.sign);
+  expect(new Set(evidence.map(({ text }) => text.replace(/\.$/, ''))).size).toBe(evidence.length);
   expect(evidence.flatMap(({ traceIds }) => traceIds)).not.toEqual([]);
+};
+
+const played = async (name: string, policy: string, objects = 'objects'): Promise<Report> => {
+  const said = await asking(
+    '--output=json',
+    '-n',
+    name,
+  )([
+    ...['backtest', '--policy', policyOf(policy), '--objects', join(RECORDINGS, name, objects)],
+    ...['--otlp', join(RECORDINGS, name, 'otlp.jsonl.zst')],
+  ]);
+  // Lines of progress come first.
+  return JSON.parse(said.slice(said.indexOf('{')));
 };
 
 describe.each(CASES)('the recording of $name', (wanted) => {
   const { name, rolledBack } = wanted;
   const objects = rolledBack.length === 0 ? ['objects'] : ['objects', 'objects/end.yaml.zst'];
 
-  it.each(objects)('with %s has its cause within a minute, and no action elsewhere', async (path) => {
-    const said = await asking('--output=json')([
-      ...['backtest', '--policy', policyOf(name), '--objects', join(RECORDINGS, name, path)],
-      ...['--otlp', join(RECORDINGS, name, 'otlp.jsonl.zst')],
-    ]);
-    const { incidents, actions }: Report = JSON.parse(said.slice(said.indexOf('{')));
-    expectOneAtTheCause(incidents, wanted);
-    expect(actions).toMatchObject(
-      rolledBack.map((each) => ({ action: 'rollback', target: `${name}/deployment/${each}` })),
-    );
-    const onsetMs = Date.parse((await readTruth(name)).faults[0]?.from ?? '');
-    for (const { time } of [...incidents, ...actions]) {
-      expect(Date.parse(time) - onsetMs).toBeGreaterThan(0);
-      expect(Date.parse(time) - onsetMs).toBeLessThan(60_000);
-    }
-  });
+  it.each(objects)(
+    'with %s has its cause within a minute, and no action elsewhere',
+    async (path) => {
+      const { incidents, actions } = await played(name, name, path);
+      expectOneAtTheCause(incidents, wanted);
+      expect(actions).toMatchObject(
+        rolledBack.map((each) => ({ action: 'rollback', target: `${name}/deployment/${each}` })),
+      );
+      // The list at the end has no managed fields.
+      for (const { notJudged } of actions)
+        expect('ownership' in notJudged).toBe(path !== 'objects');
+      const onsetMs = Date.parse((await readTruth(name)).faults[0]?.from ?? '');
+      for (const { time } of [...incidents, ...actions]) {
+        expect(Date.parse(time) - onsetMs).toBeGreaterThan(0);
+        expect(Date.parse(time) - onsetMs).toBeLessThan(60_000);
+      }
+    },
+  );
 });
+
+it.each(ofLength(['faults-3'], Object.keys(SERIES)))(
+  'each of the %s is one Incident, and only its root is acted on',
+  async (name) => {
+    const { faults } = await readTruth(name);
+    const { incidents, actions } = await played(name, 'cascade');
+    const faultAt = ({ time }: { time: string }) => faults.findLast(({ from }) => from < time);
+    expect(incidents.map(faultAt)).toEqual(faults);
+    expect(actions).not.toEqual([]);
+    for (const each of actions) {
+      expect(each.target).toContain(`/${faultAt(each)?.root}`);
+      expect(each.action).toBe(faultAt(each)?.isOfRollout ? 'rollback' : 'restart');
+    }
+  },
+);
 
 const HOME = 'homeostat-system';
 /** Requests before the fault: some 100 s. */
@@ -97,14 +142,18 @@ const openShops = async (): Promise<void> => {
   }
   const { ports } = await startOperatorProcess({
     ...{ main, namespace: HOME, watchdog: cluster.watchdog },
-    kubeconfig: await cluster.kubeconfigFor({ serviceAccount: { namespace: HOME, name: OPERATOR } }),
+    kubeconfig: await cluster.kubeconfigFor({
+      serviceAccount: { namespace: HOME, name: OPERATOR },
+    }),
     logFile: join(cluster.dir, 'operator.log'),
     args: [
       `--watch-namespaces=${CASES.map(({ name }) => name)}`,
       ...[`--otlp-http-address=${cluster.hostIp}:0`, `--notices=${receiver.path}`],
     ],
   });
-  shops = CASES.map(({ name }) => new Shop(cluster, name, `http://${cluster.hostIp}:${ports.http}`));
+  shops = CASES.map(
+    ({ name }) => new Shop(cluster, name, `http://${cluster.hostIp}:${ports.http}`),
+  );
   await Promise.all(shops.map((shop) => shop.build()));
   for (const [index, shop] of shops.entries()) void shop.serve(index + 1);
 };
@@ -118,7 +167,10 @@ const listed = async <T>(namespace: string, plural: string): Promise<readonly T[
 const writtenIn = async (namespace: string): Promise<readonly string[]> =>
   (await cluster.audit.read())
     .filter(({ user }) => user.username === `system:serviceaccount:${HOME}:${OPERATOR}`)
-    .filter(({ requestURI, responseStatus }) => !requestURI.includes('dryRun') && (responseStatus?.code ?? 0) < 300)
+    .filter(
+      ({ requestURI, responseStatus }) =>
+        !requestURI.includes('dryRun') && (responseStatus?.code ?? 0) < 300,
+    )
     .flatMap(({ objectRef }) => (objectRef?.namespace === namespace ? objectRef : []))
     .filter(({ apiGroup, resource }) => apiGroup !== 'homeostat.dev' && resource !== 'events')
     .map(({ resource, name }) => `${resource}/${name}`);
@@ -127,7 +179,8 @@ const playLive = async (wanted: Case): Promise<void> => {
   const { name, rolledBack } = wanted;
   const shop = shops.find(({ namespace }) => namespace === name) as Shop;
   const incidents = () => listed<Incident>(name, 'incidents');
-  const notices = () => receiver.received.map(({ body }) => body).filter((each) => each.namespace === name);
+  const notices = () =>
+    receiver.received.map(({ body }) => body).filter((each) => each.namespace === name);
   const served = (more: number, before = shop.answers.length) =>
     cluster.waitFor('customers have come', () => shop.answers.length >= before + more, DEADLINE_MS);
   await served(USUAL);
@@ -147,13 +200,17 @@ const playLive = async (wanted: Case): Promise<void> => {
     const ask = asking(`--kubeconfig=${cluster.kubeconfigPath}`, '-n', name);
     const page = await ask(['explain', `incident/${metadata.name}`]);
     const acted = actions.map((each) => `, acted after ${after(each.status?.actedAt)}`).join('');
-    console.log(`${name}: opened after ${after(status?.openedAt)}${acted}, closed after ${after(status?.closedAt)}\n${page}\n${notices()[0].text}`);
+    console.log(
+      `${name}: opened after ${after(status?.openedAt)}${acted}, closed after ${after(status?.closedAt)}\n${page}\n${notices()[0].text}`,
+    );
   }
   expectOneAtTheCause(all, wanted);
   expect(all[0]?.status?.state).toBe('Resolved');
   expect(actions.map(({ status }) => status?.phase)).toEqual(rolledBack.map(() => 'Succeeded'));
   expect(await writtenIn(name)).toEqual(rolledBack.map((each) => `deployments/${each}`));
-  expect(notices()).toMatchObject([{ news: 'Found', text: expect.stringContaining(`The cause is ${wanted.cause.name}`) }]);
+  expect(notices()).toMatchObject([
+    { news: 'Found', text: expect.stringContaining(`The cause is ${wanted.cause.name}`) },
+  ]);
   expect(new Set(shop.answers.slice(-100))).toEqual(new Set([200]));
 };
 
@@ -168,6 +225,9 @@ if (IS_LONG) {
       await receiver?.close();
     });
 
-    it.concurrent.each(CASES)('$name is one Incident and one notice, and only its cause is touched', playLive);
+    it.concurrent.each(CASES)(
+      '$name is one Incident and one notice, and only its cause is touched',
+      playLive,
+    );
   });
 }

@@ -8,7 +8,7 @@ import { kinds } from '../../api/kinds.ts';
 import { parseObject } from '../../api/parse.ts';
 import { API_VERSION } from '../../api/scalars.ts';
 import type { Question } from '../../backtest/backtest.ts';
-import { historyOf, isWorkload } from '../../backtest/history.ts';
+import { historyOf } from '../../backtest/history.ts';
 import { type Life, livesOf } from '../../backtest/lives.ts';
 import { surveyRecording } from '../../backtest/recording.ts';
 import type { Manifest } from '../../backtest/replay.ts';
@@ -20,7 +20,8 @@ import type { Asked } from '../subcommand.ts';
 import { AS_KUBECTL, readManifests } from '../verify/documents.ts';
 import { verifyObjects } from '../verify/verify.ts';
 
-const GET = '`kubectl get ns,deploy,rs,sts,controllerrevisions,pods,svc,pdb -o yaml --show-managed-fields`';
+const GET =
+  '`kubectl get ns,deploy,rs,sts,controllerrevisions,pods,svc,pdb -o yaml --show-managed-fields`';
 const PLAYED = kinds(registered).filter(({ kind }) => /Policy$|^InvariantSpec$/.test(kind));
 
 /** Before a marker, and where `>>` or `--watch -o json` have put one output behind the other. */
@@ -100,13 +101,16 @@ const manifestsOf = async (path: string, namespaces: readonly string[], asked: A
 const namespacesOf = (lives: readonly Life[]): readonly string[] => {
   const objects = lives.map(({ first }) => first.object);
   const has = (kind: string): boolean => objects.some((each) => each.kind === kind);
-  if (!objects.some(isWorkload)) {
+  const workloads = objects.filter(({ kind = '' }) =>
+    /^(Deployment|StatefulSet|Rollout)$/.test(kind),
+  );
+  if (workloads.length === 0) {
     throw wrong(`--objects has no Deployment or StatefulSet as a cluster gives it: ${GET} does`);
   }
   if (has('Deployment') && !has('ReplicaSet')) {
     throw wrong(`--objects has no ReplicaSets, which tie pods to Deployments: ${GET} has them`);
   }
-  return [...new Set(objects.filter(isWorkload).map(({ metadata }) => metadata.namespace ?? ''))];
+  return [...new Set(workloads.map(({ metadata }) => metadata.namespace ?? ''))];
 };
 
 /** See the top of this file. @throws Failure that says which is wrong, and how */
