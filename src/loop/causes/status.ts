@@ -83,10 +83,17 @@ const withoutSymptom = ({ evidence, isWatched, actions }: CaseInput): Finding =>
       };
 };
 
+/** The signs of a fault fade as it ends. An Incident that keeps its cause keeps its reason too. */
+const inDoubt = ({ incident }: Case): Finding => {
+  const { reason, message = '', foldedInto } = incident?.status ?? {};
+  return reason === 'NoRemedy' || (reason === 'Inhibited' && foldedInto === undefined)
+    ? open(reason, message)
+    : open('NotConfident', `nothing is done before a cause is ${100 * SURE} % certain`);
+};
+
 const whyNoStep = (found: Case): Finding => {
   const { disturbance } = found;
-  if (disturbance === null || !isSure(disturbance))
-    return open('NotConfident', `nothing is done before a cause is ${100 * SURE} % certain`);
+  if (disturbance === null || !isSure(disturbance)) return inDoubt(found);
   const [{ party, kind }] = disturbance.suspects;
   return isRootOf(disturbance, placeOf(found))
     ? open('NoRemedy', `no step of the policy cures this fault (${kind})`)

@@ -186,6 +186,14 @@ describe('a cascade', () => {
     expect(world.state.incidents()[0]?.status?.diagnosis?.cause?.kind).toBe('Rollout');
   });
 
+  it('keeps saying why nothing is done while the signs of a known cause fade', async () => {
+    const world = await inCascade({}, { kind: 'SlowQuery' });
+    await world.pass(10);
+    world.blame({ kind: 'SlowQuery', probability: 0.6 });
+    await world.pass(5);
+    expect(incidents(world)).toEqual(['stock Open NoRemedy']);
+  });
+
   it('does not hide an older trouble of a victim', async () => {
     const world = await afterRelease({ mode: 'Observe' });
     world.fail('web');
