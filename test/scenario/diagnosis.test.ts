@@ -104,12 +104,14 @@ describe.each(CASES)('the recording of $name', (wanted) => {
 });
 
 it.each(ofLength(['faults-3'], Object.keys(SERIES)))(
-  'each of the %s is one Incident, and only its root is acted on',
+  'each of the %s that a trigger feels is one Incident, and only its root is acted on',
   async (name) => {
     const { faults } = await readTruth(name);
     const { incidents, actions } = await played(name, 'cascade');
     const faultAt = ({ time }: { time: string }) => faults.findLast(({ from }) => from < time);
-    expect(incidents.map(faultAt)).toEqual(faults);
+    // Four more calls of `orders` take less than the 50 ms from which `latency` fires.
+    const felt = faults.filter(({ kind, root }) => kind !== 'repeatedCall' || root !== 'orders');
+    expect(incidents.map(faultAt)).toEqual(felt);
     expect(actions).not.toEqual([]);
     for (const each of actions) {
       expect(each.target).toContain(`/${faultAt(each)?.root}`);
