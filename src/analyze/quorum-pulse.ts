@@ -41,6 +41,8 @@ export const beatOf = (
   const before = words.find(({ from }) => from === leader?.name)?.pulseBefore ?? ofLeader;
   if (!areAlike([before, ofLeader])) return known;
   const pulses = voters.map(({ name }) => pulseOf(words, name) ?? 0);
+  // Just after a heal all serve, and the pulses are still those of the cut.
+  if (pulses.includes(0) || !areAlike([ofLeader, Math.max(...pulses)])) return known;
   const beat = ofLeader / (voters.length - 1);
   return areAlike(pulses) ? beat : (known ?? beat);
 };

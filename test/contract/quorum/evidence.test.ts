@@ -84,6 +84,18 @@ describe('members that call every peer active, and count keep-alives', () => {
     expect(world.status).toMatchObject({ verdict: 'Partial', about: ['etcd-1', 'etcd-4'] });
   });
 
+  it('does not learn the rate from the time in which a member was missing', async () => {
+    const world = await cutWorld(5, [[[1]]], () => 40);
+    world.restart();
+    await world.run(15);
+    world.etcd.heal();
+    await world.run(5);
+    world.etcd.hidden = [0];
+    world.etcd.cut([0]);
+    await world.run(25);
+    expect([world.status.verdict, world.verdicts.has('Partial')]).toEqual(['Isolated', false]);
+  });
+
   it('takes no successor that misses another follower', async () => {
     const world = await cutWorld(5, [[[2], [3]]]);
     world.etcd.cut([0], [1]);

@@ -32,6 +32,8 @@ export interface PlayOptions {
 type Write = readonly [startMs: number, endMs: number | null];
 
 const POLL_MS = 250;
+/** Part of the play: a new policy sees a calm group for so long, until the last fault has left the rate of keep-alives. */
+const CALM_MS = 13_000;
 
 /** Waits until every client has written anew. */
 export const allWrite = ({ writes }: Clients): Promise<boolean> => {
@@ -111,9 +113,14 @@ const watch = async (
 
 /** Sets the policy, and waits until the group is whole and the operator has noticed both. */
 export const settle = async (lab: ObservedLab, policy: PlayOptions['policy']) => {
+  const isNew = policy !== null && (await saidOf(lab)).verdict === undefined;
   await setPolicy(lab, policy);
   await wholeGroup(lab.hosts);
   await linksResumed(lab, lab.hosts.length);
+  if (isNew) {
+    await untilSaid(lab, 'the operator has metrics', ({ members }) => members?.[0]?.reaches.length);
+    await sleep(CALM_MS);
+  }
   await untilSaid(
     lab,
     'the operator finds the group healthy, or has left it',
