@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Three etcd pods on three real nodes, the operator and a Collector on a fourth, and packets dropped between them. The short
-// form plays the fault that needs a move; the others are replayed in test/contract/quorum/recordings.test.ts.
+// form plays the fault that needs a move; S1 to S9 are replayed in test/contract/quorum/recordings.test.ts.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { IS_LONG } from '../length.ts';
 import { PATIENCE_MS } from '../patience.ts';
