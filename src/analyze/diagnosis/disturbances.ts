@@ -5,10 +5,11 @@
  */
 import type { Disturbance, Party, Suspect, Victim } from '../../domain/disturbance.ts';
 import { type Account, accountOf, type Links, posterior } from '../../theory/inference/network.ts';
+import { ESTABLISHED } from '../../theory/inference/shift.ts';
 import { changesBehind } from './blame.ts';
 import { type Vote, votesOf } from './clues.ts';
 import { behindGraver, doubtOf } from './doubt.ts';
-import { CHANCE, isEstablished, isSymptom, weightOf } from './finding.ts';
+import { CHANCE, type Finding, isEstablished, isSymptom, weightOf } from './finding.ts';
 import { fitTo } from './fit.ts';
 import { linksOf } from './links.ts';
 import type { Situation } from './situation.ts';
@@ -39,8 +40,8 @@ const weigh = (
   { links, votes }: Model,
 ): Account<Party, Vote> => {
   const own = votes.filter(({ at, ofOthers }) => at === root || ofOthers.get(root) === 1);
-  const sure = own.filter(isEstablished);
-  return accountOf(root, clues, links, fitTo(sure.length > 0 ? sure : own));
+  const choices = [own.filter(isEstablished), own.filter(({ weight }) => weight > 0)];
+  return accountOf(root, clues, links, fitTo(choices.find(({ length }) => length > 0) ?? own));
 };
 
 const hypothesisOf = (root: Party, votes: readonly Vote[], model: Model): Hypothesis => {
@@ -149,9 +150,20 @@ const unexplained = (open: readonly Vote[], situation: Situation): readonly Dist
     victims: [],
   }));
 
+/**
+ * Unless a trigger fires, some findings need more evidence: every hiccup of every callee shows in a service's symptoms
+ * and logs, and the queue behind a pause takes a while to drain.
+ */
+const isAlarming = (finding: Finding): boolean => {
+  const { isFiring, family, evidence } = finding;
+  if (isFiring) return true;
+  if (isSymptom(finding) || family === 'logs') return evidence >= 2 * ESTABLISHED;
+  return evidence >= (family === 'selfTime' ? 1.5 : 1) * ESTABLISHED;
+};
+
 /** Diagnoses a situation: the gravest disturbance comes first. Pure. */
 export const disturbancesOf = (situation: Situation): readonly Disturbance[] => {
-  if (!situation.findings.some(isEstablished)) return [];
+  if (!situation.findings.some(isAlarming)) return [];
   const links = linksOf(situation);
   const model = { situation, links, votes: votesOf(situation, links) };
   const found: (readonly [number, Disturbance])[] = [];

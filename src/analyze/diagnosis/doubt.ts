@@ -23,7 +23,7 @@ const BENIGN: readonly Family[] = [
   'remote',
 ];
 
-const MERE_DELAYS: readonly FaultKind[] = ['Slow', 'Network', 'Cpu'];
+const MERE_DELAYS: readonly FaultKind[] = ['Slow', 'Network', 'Cpu', 'Surge'];
 
 /** What a queue looks like from outside, and the refusals when it is full. */
 const OF_QUEUES: readonly Family[] = [
@@ -94,16 +94,18 @@ export const doubtOf = (
     : null;
 };
 
-/** Services also slow each other down by ways that no trace shows, such as a node that they share. */
+/** The victim of a graver fault is no certain cause. And services slow each other down by ways that no trace shows, such as a node that they share. */
 export const behindGraver = (
   found: Disturbance,
   index: number,
   all: readonly Disturbance[],
 ): Disturbance => {
-  if (found.doubt !== null || !MERE_DELAYS.includes(found.suspects[0].kind)) return found;
+  if (found.doubt !== null) return found;
   const hit = ({ suspects, victims }: Disturbance) =>
     [suspects[0], ...victims].map(({ party }) => party.workload?.uid ?? party.name);
-  const own = new Set(hit(found));
+  const own = new Set(
+    MERE_DELAYS.includes(found.suspects[0].kind) ? hit(found) : hit(found).slice(0, 1),
+  );
   const graver = all.slice(0, index).find((each) => hit(each).some((id) => own.has(id)));
   if (graver === undefined) return found;
   return {

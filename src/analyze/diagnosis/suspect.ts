@@ -73,7 +73,10 @@ export const suspectOf = (
   const own = findings.filter(({ at }) => at === party);
   const first = leading(own.length > 0 ? own : findings);
   const onsetMs = Math.min(...first.map((each) => each.onsetMs));
-  const shown = ownKind(party, first, situation);
+  const seen = ownKind(party, first, situation);
+  // Metrics come too seldom to be established as soon as traces.
+  const isBusy = own.some((each) => each.family === 'cpu' && weightOf(each) > 0);
+  const shown = seen === 'Slow' && isBusy ? 'Cpu' : seen;
   const surge = situation.findings.find(
     (each) =>
       each.at === party &&

@@ -30,13 +30,13 @@ interface Usual {
 /** Requests that are only learned from. */
 const FIRST_REQUESTS = 10;
 
-/** The times after which the step was taken again, not beside them. */
+/** The times after which the step was taken again, not beside them. Some SDKs cut starts to whole ms. */
 const followed = (taken: readonly Taken[]): readonly Taken[] =>
   taken
     .toSorted((a, b) => a.startMs - b.startMs)
     .filter(
       ({ startMs, durationMs }, at, all) =>
-        (all[at + 1]?.startMs ?? -1) >= startMs + durationMs / 2,
+        (all[at + 1]?.startMs ?? Number.NEGATIVE_INFINITY) + 1 >= startMs + durationMs / 2,
     );
 
 /** True when a step was taken again after it had failed. */

@@ -262,7 +262,8 @@ export class ShiftWatch<Witness> {
         (all, { count }) => all + 1 - (1 - since.odd / since.count) ** count,
         0,
       );
-      const worth = raised.length * Math.min(1, raised.length / filled);
+      const bearing = this.#bearing(raised);
+      const worth = bearing * Math.min(1, bearing / filled) ** 2;
       const most = worth * (this.#nature.slotEvidence ?? SLOT_EVIDENCE);
       if (ratio > best.ratio) best = { from, ratio, evidence: Math.min(ratio, most) };
     }
@@ -279,6 +280,13 @@ export class ShiftWatch<Witness> {
       );
     const excess = slots.reduce((all, { odd, oddSum }) => all + oddSum - odd * this.#median, 0);
     return Math.max(0, excess) / count / Math.max(this.#median / 2, this.#swing, leastRise / 2);
+  }
+
+  /** How many of some slots bear the change: one that is raised far less than the others is the usual tail. */
+  #bearing(raised: readonly Slot<Witness>[]): number {
+    const rises = raised.map(({ count, odd, oddSum }) => (oddSum - odd * this.#median) / count);
+    const mean = rises.reduce((all, rise) => all + rise, 0) / rises.length;
+    return rises.filter((rise) => rise >= mean / 4).length;
   }
 
   /** Even with a tail as heavy as 1/x, ten times the highest value is ten times as rare. */
@@ -312,11 +320,9 @@ export class ShiftWatch<Witness> {
       sorted.reduce((all, value) => all + Math.min(value, this.#highest), 0) / sorted.length -
       median;
     this.#fence = median + Math.max(median, 3 * (at(0.75) - median), this.#nature.leastRise ?? 0);
-    // The fence still moves: what was odd by a former one says nothing.
-    if (!isFull)
-      this.#usual = {
-        count: sorted.length,
-        odd: sorted.filter((value) => value > this.#fence).length,
-      };
+    // The fence moves, and jumps where values have two peaks: what was odd by a former one says too little.
+    const share = sorted.filter((value) => value > this.#fence).length / sorted.length;
+    const { count, odd } = isFull ? this.#usual : { count: sorted.length, odd: 0 };
+    this.#usual = { count, odd: Math.max(odd, share * count) };
   }
 }

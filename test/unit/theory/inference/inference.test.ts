@@ -32,6 +32,17 @@ describe('a watch for a shift', () => {
     ]);
   });
 
+  it('finds none in durations with two peaks, whose quartile jumps between them', () => {
+    const random = new Random(1);
+    const watch = new ShiftWatch<null>({ leastRise: 10, adoptMs: 3_600_000 });
+    let wasShifted = false;
+    for (let nowMs = 0; nowMs < 43_200_000; nowMs += 500) {
+      watch.observe(nowMs, random.between(5, 10) * (random.uniform() < 0.25 ? 10 : 1), null);
+      wasShifted ||= watch.isShifted;
+    }
+    expect(wasShifted).toBe(false);
+  });
+
   it('keeps its onset and its baseline while it lasts, fades, and ends', () => {
     const { run } = stream();
     const long = run(3_000, 200);
