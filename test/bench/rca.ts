@@ -211,14 +211,17 @@ const reportTrials = (name: string, trials: readonly Trial[]): void => {
 };
 
 const healthy = async (first: number, hours: number): Promise<void> => {
-  let alarms = 0;
-  for (let day = 0; 24 * day < hours; day += 1)
-    alarms += await falseAlarms(first + day, Math.min(24, hours - 24 * day));
+  let [alarms, suspicions] = [0, 0];
+  for (let day = 0; 24 * day < hours; day += 1) {
+    const begun = await falseAlarms(first + day, Math.min(24, hours - 24 * day));
+    alarms += begun.alarms;
+    suspicions += begun.suspicions;
+  }
   // The upper end of a Poisson count, by Wilson and Hilferty.
   const most =
     (alarms + 1) * (1 - 1 / (9 * (alarms + 1)) + 1.645 / (3 * Math.sqrt(alarms + 1))) ** 3;
   console.log(
-    `\n${alarms} false alarms in ${hours} healthy hours: under ${((24 * most) / hours).toFixed(2)} a day, at 95 %`,
+    `\n${alarms} false alarms in ${hours} healthy hours: under ${((24 * most) / hours).toFixed(2)} a day, at 95 %; the diagnosis saw something ${suspicions} times`,
   );
   rows.push({
     id: 'shops.false-alarms',

@@ -25,36 +25,47 @@ const BENIGN: readonly Family[] = [
 
 const MERE_DELAYS: readonly FaultKind[] = ['Slow', 'Network', 'Cpu', 'Surge'];
 
-/** What a queue looks like from outside, and the refusals when it is full. */
-const OF_QUEUES: readonly Family[] = [
-  'selfTime',
-  'network',
-  'ownErrors',
-  'logs',
-  'form',
-  'regression',
-];
+/** What any caller of a failing service shows: it complains, leaves steps out, is retried, and does worse than its last release. */
+const OF_CALLERS: readonly Family[] = ['logs', 'form', 'surge', 'regression'];
 
-/** A callee that is later than the root is by itself; or, if only its release speaks against the root, any in trouble. */
+/** And what a queue looks like from outside, with the refusals when it is full. */
+const OF_QUEUES: readonly Family[] = [...OF_CALLERS, 'selfTime', 'network', 'ownErrors'];
+
+/** A callee that is later, or fails about as often, as the root by itself; or, if the root shows no more than any caller would, any in trouble. */
 const troubledCallee = (
   root: Party,
   causes: readonly Finding[],
   { shifts, calls }: Situation,
 ): Party | undefined => {
   const real = shifts.filter((each) => weightOf(each) > 0);
-  if (causes.every(({ family }) => family === 'regression')) {
+  if (causes.every(({ family }) => OF_CALLERS.includes(family))) {
     return real.find(
       ({ party, measure }) => party === root && (measure === 'wait' || measure === 'failedCalls'),
     )?.callee;
   }
   const ownMs = longestDelayMs(causes);
-  if (ownMs === 0 || !causes.every(({ family }) => OF_QUEUES.includes(family))) return undefined;
-  const longer = real.filter(
-    ({ value, usualValue, isFading }) => !isFading && value - usualValue > ownMs,
-  );
+  if (!causes.every(({ family }) => OF_QUEUES.includes(family))) return undefined;
+  if (ownMs === 0) {
+    const ownShare = Math.max(
+      ...causes.map(({ family, share = 1 }) => (family === 'ownErrors' ? share : 0)),
+    );
+    return real.find(
+      ({ party, measure, share }) =>
+        party === root && measure === 'failedCalls' && share >= ownShare / 2,
+    )?.callee;
+  }
+  // A doubt needs less than a verdict: a few long waits fill a queue, and it drains long after them.
+  const longer = shifts.filter(({ value, usualValue }) => value - usualValue > ownMs);
   return (
-    longer.find(({ party, measure }) => party === root && measure === 'wait')?.callee ??
-    longer.find(({ party, measure }) => measure === 'self' && calls.get(root)?.has(party))?.party
+    longer.find(({ party, measure }) => party === root && (measure === 'wait' || measure === 'gap'))
+      ?.callee ??
+    longer.find(
+      (each) =>
+        real.includes(each) &&
+        !each.isFading &&
+        each.measure === 'self' &&
+        calls.get(root)?.has(each.party),
+    )?.party
   );
 };
 
@@ -83,7 +94,7 @@ export const doubtOf = (
   if (
     effects
       .filter(isEstablished)
-      .every(({ family, isFiring }) => !isFiring && BENIGN.includes(family))
+      .every(({ family, isFiring }) => family === 'surge' || (!isFiring && BENIGN.includes(family)))
   )
     return 'nobody is seen to suffer from it';
   const callee = troubledCallee(root, present, situation);

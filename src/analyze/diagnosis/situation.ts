@@ -77,6 +77,18 @@ const firingFindings = (firing: readonly Evidence[], { flows }: Sources): readon
 const containersOf = ({ workload }: Party, store: KnowledgeStore): readonly ContainerFacts[] =>
   workload === null ? [] : store.podsOf(workload).flatMap((uid) => store.containersOf(uid));
 
+/** Only the last end of a container is told. One that has ended every minute of its pod's life has done so from the start. */
+const firstCrashMs = ({
+  lastTermination,
+  restartCount,
+  podCreatedAtMs,
+}: ContainerFacts): UnixMs => {
+  const lastMs = lastTermination?.finishedAtMs ?? podCreatedAtMs;
+  return restartCount > 1 && lastMs - podCreatedAtMs < restartCount * CRASH_MS
+    ? podCreatedAtMs
+    : lastMs;
+};
+
 const crashFindings = (at: Party, store: KnowledgeStore, nowMs: UnixMs): readonly Finding[] => {
   const ended = containersOf(at, store).filter(
     ({ lastTermination: last, startedAtMs }) =>
@@ -87,7 +99,7 @@ const crashFindings = (at: Party, store: KnowledgeStore, nowMs: UnixMs): readonl
     family: 'crash',
     evidence: ESTABLISHED,
     among: 1,
-    onsetMs: lastTermination?.finishedAtMs ?? nowMs,
+    onsetMs: Math.min(...ended.map(firstCrashMs)),
     text: `container ${ref.container} of ${ref.pod.name} has ended (${lastTermination?.reason}, restarts: ${restartCount})`,
     traceIds: [],
     podUids: ended.map((each) => each.ref.pod.uid),

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import { at, textAt } from '../../objects/raw-json.ts';
+import { at, textAt, timeAt } from '../../objects/raw-json.ts';
 import { expectNamespace } from '../cluster.ts';
 import { EXIT, Failure } from '../exit.ts';
 import { printIncident } from '../explain/page.ts';
@@ -42,7 +42,12 @@ export const explain: Subcommand = {
       );
     const { items, missing } = await cluster.list({ type: KINDS.actions, namespace });
     const actions = items.filter((each) => textAt(each, 'spec', 'incidentRef', 'name') === name);
-    const deeds = actions.map(deedOf).toSorted((a, b) => a.atMs - b.atMs);
+    const deeds = actions
+      .map((each) => ({
+        ...deedOf(each),
+        atMs: timeAt(each, 'status', 'actedAt') ?? deedOf(each).atMs,
+      }))
+      .toSorted((a, b) => a.atMs - b.atMs);
     return {
       data: { incident, actions },
       print: (page) => {

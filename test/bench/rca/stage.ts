@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 // The product's analysis on a virtual clock: OTLP bodies go through its decoder, normaliser and engine.
+
 import { DETECTORS } from '../../../src/analyze/detectors/index.ts';
 import { createEngine, engineSink } from '../../../src/analyze/engine.ts';
 import type { Disturbance } from '../../../src/domain/disturbance.ts';
 import type { ContainerFacts } from '../../../src/domain/entity.ts';
+import { subjectKey } from '../../../src/domain/evidence.ts';
 import type { SignalKind } from '../../../src/domain/telemetry.ts';
 import { Ingest } from '../../../src/monitor/otlp/ingest.ts';
 import { Normaliser } from '../../../src/monitor/otlp/semantics/normalise.ts';
@@ -128,6 +130,10 @@ export class Stage {
   });
   /** By the export in which they go. */
   readonly #waiting = new Map<number, Item[]>();
+  readonly #containers = new Set<string>();
+  #detectors: readonly string[] = [];
+  /** What fires, by trigger and workload. */
+  readonly firing = new Map<string, string>();
   nowMs: number;
 
   constructor(startMs: number) {
@@ -144,6 +150,23 @@ export class Stage {
       ...{ podCreatedAtMs: 1, podReady: true, lastTermination: null, ...facts },
     };
     this.engine.apply([{ kind: 'upsert', podUid: pod, containers: [container] }]);
+    this.#containers.add(`${pod}/main`);
+    if (this.#detectors.length > 0) this.watch(this.#detectors);
+  }
+
+  /** Lets a policy watch all pods by these detectors, with their defaults. */
+  watch(detectors: readonly string[]): void {
+    this.#detectors = detectors;
+    const policy = { policyUid: 'all', policyNamespace: 'shop', policyName: 'all' };
+    const containers = [...this.#containers];
+    this.engine.bind(
+      detectors.map((detector) => ({
+        trigger: { ...policy, trigger: detector },
+        detector,
+        params: {},
+        containers,
+      })),
+    );
   }
 
   /** Replaces a pod by one of another template. */
@@ -173,7 +196,15 @@ export class Stage {
           throw new Error(JSON.stringify(answer));
       }
       this.engine.expire(this.nowMs);
-      this.engine.tick(this.nowMs);
+      this.#analyse();
+    }
+  }
+
+  #analyse(): void {
+    for (const each of this.engine.tick(this.nowMs)) {
+      const key = `${each.detector} ${subjectKey(each)}`;
+      if (each.firing) this.firing.set(key, each.summary);
+      else this.firing.delete(key);
     }
   }
 

@@ -6,6 +6,16 @@ import { type Case, cpuMs, isActedOn, isHarmful } from './case.ts';
 import { FAULTS, type Fault, placesOf, Shop } from './shop.ts';
 import { EXPORT_MS } from './stage.ts';
 
+/** Those that these shops can make fire. */
+const TRIGGERS = [
+  'ErrorRate',
+  'Latency',
+  'NewLogPattern',
+  'RequestRate',
+  'RolloutRegression',
+  'SlowQuery',
+];
+
 /** One fault in one shop. */
 export interface Trial extends Case {
   /** From the fault to the first answer that may be acted on; `null`: none came. */
@@ -50,6 +60,7 @@ export const trial = async (seed: number): Promise<Trial> => {
   const beganMs = cpuMs();
   const shop = new Shop(seed);
   const { stage } = shop;
+  stage.watch(TRIGGERS);
   const faults = Object.keys(FAULTS) as Fault[];
   const fault = faults[seed % faults.length]!;
   const service = shop.pick(placesOf(fault, shop));
@@ -72,22 +83,31 @@ export const trial = async (seed: number): Promise<Trial> => {
   };
 };
 
-/** Counts how often a disturbance begins, doubted or not, in a shop that has recovered from a fault. It rolls out hourly. */
-export const falseAlarms = async (seed: number, hours: number): Promise<number> => {
+/**
+ * Counts in a shop that has recovered from a fault, and rolls out hourly, how often a trigger begins to fire, which
+ * opens an Incident; and how often the diagnosis begins to see something, of which alone nobody is told.
+ */
+export const falseAlarms = async (seed: number, hours: number) => {
   const shop = new Shop(seed, { perSecond: 2 });
+  shop.stage.watch(TRIGGERS);
   const service = shop.pick(shop.services);
   await shop.run(300_000);
   shop.inject('slow', service);
   await shop.run(120_000);
   service.fault = null;
   await shop.run(180_000);
-  let [alarms, wasQuiet] = [0, true];
+  const begun = { alarms: 0, suspicions: 0 };
+  let before = { alarms: false, suspicions: false };
   for (let passedMs = 0; passedMs < hours * 3_600_000; passedMs += EXPORT_MS) {
     if (passedMs % 3_600_000 === 0) shop.rollOut(shop.pick(shop.services));
     await shop.run(EXPORT_MS);
-    const isQuiet = shop.stage.disturbances().length === 0;
-    if (wasQuiet && !isQuiet) alarms += 1;
-    wasQuiet = isQuiet;
+    const now = {
+      alarms: shop.stage.firing.size > 0,
+      suspicions: shop.stage.disturbances().length > 0,
+    };
+    for (const key of ['alarms', 'suspicions'] as const)
+      begun[key] += Number(now[key] && !before[key]);
+    before = now;
   }
-  return alarms;
+  return begun;
 };
