@@ -50,7 +50,12 @@ const run = async (argv: readonly string[]): Promise<number> => {
   });
   const ended = new AbortController();
   void saveMemoryWhileLarge(
-    { clock: systemClock, residentBytes: process.memoryUsage.rss, setFlag: setFlagsFromString },
+    {
+      clock: systemClock,
+      residentBytes: process.memoryUsage.rss,
+      workedMs: () => performance.eventLoopUtilization().active,
+      setFlag: setFlagsFromString,
+    },
     ended.signal,
   );
   const reason = await operator.ended;

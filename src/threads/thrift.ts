@@ -10,27 +10,34 @@ const MIB = 2 ** 20;
 const BEGIN_BYTES = 400 * MIB;
 const END_BYTES = 320 * MIB;
 const LOOK_MS = 2_000;
+/** With the main thread at work for more of its time, decisions wait for the collector. */
+const BUSY_SHARE = 0.4;
 
 /** What is needed of the process. */
 export interface ThriftPorts {
   readonly clock: Pick<Clock, 'sleep'>;
   /** May throw: it opens a file. */
   readonly residentBytes: () => number;
+  /** For how long the main thread has been at work so far, in ms. */
+  readonly workedMs: () => number;
   /** Sets a flag of V8. */
   readonly setFlag: (flag: string) => void;
 }
 
-/** Lets V8 favour size over speed whenever the process is large, until the signal aborts. */
+/** Lets V8 favour size over speed whenever the process is large and has the time, until the signal aborts. */
 export const saveMemoryWhileLarge = async (
-  { clock, residentBytes, setFlag }: ThriftPorts,
+  { clock, residentBytes, workedMs, setFlag }: ThriftPorts,
   signal: AbortSignal,
 ): Promise<void> => {
   let isSaving = false;
+  let beforeMs = workedMs();
   while (!signal.aborted) {
+    const hasTime = workedMs() - beforeMs < BUSY_SHARE * LOOK_MS;
+    beforeMs = workedMs();
     try {
-      const isLarge: boolean = residentBytes() > (isSaving ? END_BYTES : BEGIN_BYTES);
-      if (isLarge !== isSaving) setFlag(isLarge ? '--optimize-for-size' : '--no-optimize-for-size');
-      isSaving = isLarge;
+      const isDue: boolean = hasTime && residentBytes() > (isSaving ? END_BYTES : BEGIN_BYTES);
+      if (isDue !== isSaving) setFlag(isDue ? '--optimize-for-size' : '--no-optimize-for-size');
+      isSaving = isDue;
     } catch {
       // Without /proc, or a free descriptor, it stays as it is.
     }

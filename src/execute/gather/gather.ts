@@ -3,6 +3,7 @@
  * All reads before a decision, live and from the quorum, as one snapshot of facts. No judgement here:
  * what could not be read is said to be unknown, and the guards refuse on that.
  */
+
 import type { GatheredFacts } from '../../api/gathered-facts.ts';
 import type { HealingAction } from '../../api/healing-action.ts';
 import type { HealingPolicy } from '../../api/healing-policy.ts';
@@ -27,6 +28,7 @@ import { gatherCorroboration } from './corroboration.ts';
 import { gatherDisturbance } from './disturbance.ts';
 import { gatherGates } from './gates.ts';
 import { type Intention, intend, intendAs } from './intention.ts';
+import { listParser } from './list-parser.ts';
 import { type OwnedFacts, population } from './population.ts';
 import { bothFacts, mapFact, readAround, readObject } from './reads.ts';
 import { gatherRecords } from './records.ts';
@@ -179,6 +181,8 @@ const gatherPopulation = async (
   );
 };
 
+const parsePolicies = listParser(parseHealingPolicy);
+
 /** A list that decisions share is parsed once. */
 const parsedLists = new WeakMap<readonly unknown[], readonly HealingPolicy[]>();
 
@@ -189,7 +193,7 @@ const gatherPolicies = async (
 ): Promise<Fact<readonly HealingPolicy[]>> =>
   mapFact(await readAround(ports, { ...POLICIES, namespace }), (items) => {
     const policies =
-      parsedLists.get(items) ?? items.map(parseHealingPolicy).filter((policy) => policy !== null);
+      parsedLists.get(items) ?? parsePolicies(ports, items).filter((policy) => policy !== null);
     parsedLists.set(items, policies);
     return policies;
   });

@@ -13,9 +13,27 @@ it('favours size from when the process is large until it is small, also past a l
     return mib * 2 ** 20;
   };
   const setFlag = (flag: string) => flags.push(`${mib} ${flag}`);
-  const saving = saveMemoryWhileLarge({ clock, residentBytes, setFlag }, ended.signal);
+  const saving = saveMemoryWhileLarge(
+    { clock, residentBytes, workedMs: () => 0, setFlag },
+    ended.signal,
+  );
   for (mib of [390, 410, null, 350, 500, 300, 390]) await clock.advance(10_000);
   ended.abort();
   await saving;
   expect(flags).toEqual(['410 --optimize-for-size', '300 --no-optimize-for-size']);
+});
+
+it('favours speed while the main thread is busy', async () => {
+  const [clock, ended] = [new VirtualClock(), new AbortController()];
+  const flags: string[] = [];
+  const workedMs = () => Math.min(clock.monoMs(), busyUntilMs);
+  const busyUntilMs = clock.monoMs() + 10_000;
+  const saving = saveMemoryWhileLarge(
+    { clock, residentBytes: () => 2 ** 30, workedMs, setFlag: (flag) => flags.push(flag) },
+    ended.signal,
+  );
+  await clock.advance(20_000);
+  ended.abort();
+  await saving;
+  expect(flags).toEqual(['--optimize-for-size', '--no-optimize-for-size', '--optimize-for-size']);
 });

@@ -1,0 +1,19 @@
+// SPDX-License-Identifier: Apache-2.0
+import type { ReadPorts } from './reads.ts';
+
+/**
+ * Makes a parser for a list that is read again and again with few changes: to check an object takes ten times as long
+ * as to know it. It is known by its whole text, since after a restore of etcd a version may name another.
+ */
+export const listParser = <T>(parse: (item: unknown) => T) => {
+  const lastLists = new WeakMap<ReadPorts['cluster'], ReadonlyMap<string, T>>();
+  return ({ cluster }: ReadPorts, items: readonly unknown[]): readonly T[] => {
+    const before = lastLists.get(cluster);
+    const parsed = items.map((item) => {
+      const text = JSON.stringify(item);
+      return [text, before?.get(text) ?? parse(item)] as const;
+    });
+    lastLists.set(cluster, new Map(parsed));
+    return parsed.map(([, each]) => each);
+  };
+};
