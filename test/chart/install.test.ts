@@ -294,7 +294,7 @@ describe('kubectl apply -k manifests/', () => {
 
   it('grants the same rights as the chart', async () => {
     const account = { namespace: NAMESPACE, name: 'homeostat' };
-    const all = Object.values(rbac).flat();
+    const all = [...rbac.watched, ...rbac.cluster, ...rbac.everywhere, ...rbac.own];
     expect(await rightsOf(cluster, account, NAMESPACE)).toEqual(linesOf(all, 'homeostat'));
   });
 
