@@ -227,6 +227,7 @@ export class Crowd {
       this.#hear = listener;
     },
     query: answerBy({
+      disturbances: ({ kind }) => ({ kind, disturbances: [] }),
       evidence: ({ kind, podUid }) => {
         const member = this.#byPod.get(podUid);
         if (member === undefined) return { kind, evidence: null };
