@@ -21,6 +21,8 @@ import type { GroupView } from './view.ts';
 const CONFIDENT = 0.95;
 /** A withdrawal that no look has borne out for so long ends. */
 const LAPSE_MS = 120_000;
+/** After a heal most connections resume within this time. Clients do not wait for the last. */
+const REJOIN_MS = 30_000;
 /** How long a pod is left alone after one that ended so. */
 const REST_MS: Partial<Record<Withdrawal['outcome'], number>> = {
   NotDone: 20_000,
@@ -105,6 +107,11 @@ const resting = (
     : null;
 };
 
+const rejoining = ({ name }: PodFacts, { headlessMs, lookedMs }: GroupView): Why | null =>
+  headlessMs !== undefined && lookedMs - headlessMs < REJOIN_MS
+    ? { reason: 'Unsettled', message: `the majority has just come back, and ${name} may follow` }
+    : null;
+
 const unlabelled = ({ name, labels }: PodFacts): Why | null =>
   labels[SERVING] === undefined
     ? {
@@ -137,6 +144,7 @@ export const nextWithdrawal = (
         contested(facts) ??
         unlabelled(pod) ??
         resting(pod, facts, steered) ??
+        rejoining(pod, view) ??
         tooFewLeft(view, facts, open) ??
         exhaustedBudget(facts, facts.records, facts.charges),
     }));

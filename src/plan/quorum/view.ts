@@ -15,7 +15,8 @@ const BLIND: readonly Verdict[] = [
   'Unknown',
 ];
 const CUT: readonly Verdict[] = ['Partial', 'Asymmetric', 'Isolated', 'NoMajority'];
-const SPLIT: readonly Verdict[] = ['Isolated', 'NoMajority', 'MinorityView'];
+const HEADLESS: readonly Verdict[] = ['NoMajority', 'MinorityView'];
+const SPLIT: readonly Verdict[] = ['Isolated', ...HEADLESS];
 
 /** The newest look, and the course up to it. */
 export interface GroupView {
@@ -27,6 +28,8 @@ export interface GroupView {
   readonly servesSinceMs: ReadonlyMap<string, MonoMs>;
   /** When it was last seen in separate parts; absent: not since it was Healthy. */
   readonly splitMs?: MonoMs | undefined;
+  /** Likewise, when no majority was last in sight. */
+  readonly headlessMs?: MonoMs | undefined;
   readonly lookedMs: MonoMs;
 }
 
@@ -53,7 +56,10 @@ export const withLook = (
   const course = follow(before.course, sight, nowMs);
   const { verdict } = course.isSteady ? course.finding : UNSETTLED;
   return {
-    ...(verdict !== 'Healthy' && { splitMs: SPLIT.includes(verdict) ? lookedMs : before.splitMs }),
+    ...(verdict !== 'Healthy' && {
+      splitMs: SPLIT.includes(verdict) ? lookedMs : before.splitMs,
+      headlessMs: HEADLESS.includes(verdict) ? lookedMs : before.headlessMs,
+    }),
     sight,
     course,
     lookedMs,

@@ -63,6 +63,18 @@ it.each([
   expect(world.events.filter(({ reason }) => reason === 'ClientsSteered')).toHaveLength(2);
 });
 
+it('gives a member half a minute to come back when the majority has', async () => {
+  const world = await isolated({}, ({ etcd }) => Object.assign(etcd, { hidden: [0, 2] }));
+  await world.run(10);
+  expect(world.status.verdict).toBe('MinorityView');
+  Object.assign(world.etcd, { hidden: [] });
+  await world.run(25);
+  expect(world.foreignWrites).toEqual([]);
+  expect(world.status).toMatchObject({ verdict: 'Isolated', reason: 'Unsettled' });
+  await world.run(10);
+  expect(withdrawn(world)).toEqual(['etcd-1']);
+});
+
 it('withdraws a whole minority, and never more', async () => {
   const world = await steerable({ actions: [{ ...STEER, steer: { healthyDelay: '1h' } }] }, 5);
   world.etcd.cut([3, 4]);
