@@ -24,6 +24,12 @@ const coefficientOfVariation = (values: readonly number[]): number => {
   return Math.sqrt(square / Math.max(1, values.length - 1)) / mean;
 };
 
+/** True when most of a rise only makes up for a dip just before it. */
+const isRecovery = (y: Float64Array, from: number, lag: number): boolean => {
+  const [low, high] = [y[from]!, y[from + lag]!];
+  return high > low && Math.max(...y.subarray(Math.max(0, from - lag), from)) > (low + high) / 2;
+};
+
 /** Jumps over `lag` elements beyond `threshold`, each at its steepest element. */
 const findJumps = (y: Float64Array, lag: number, threshold: number): number[] => {
   const jumps: number[] = [];
@@ -34,7 +40,7 @@ const findJumps = (y: Float64Array, lag: number, threshold: number): number[] =>
     for (let j = i; j + lag < y.length && j < i + lag + 1; j += 1) {
       if (Math.abs(y[j + lag]! - y[j]!) > Math.abs(y[best + lag]! - y[best]!)) best = j;
     }
-    jumps.push(best);
+    if (!isRecovery(y, best, lag)) jumps.push(best);
     i = best + lag;
   }
   return jumps;

@@ -134,11 +134,16 @@ const PROVEN_JUMPS = 3;
 /** A next jump to this share of the limit is the last: no two are of the same height. */
 const NEXT_SHARE = 0.95;
 
+/** True when less than half a step of the whole climb is left once the load is taken off, as with a canary's traffic. */
+const areStepsOfLoad = ({ height }: Staircase, { adjusted }: Trend): boolean =>
+  quantile(adjusted, 0.9) - quantile(adjusted, 0.1) < height / 2;
+
 /** A staircase that is still climbed: memory stands on its last step, and the next one is not long overdue. */
 const liveStaircase = (floor: Floor, whole: Trend, limitBytes: number): Staircase | null => {
   const least = 0.01 * limitBytes;
-  // Steps that can be seen without any account of the load are no matter of the load.
-  const plain = findStaircase(floor.x, floor.y, least);
+  // An account of the load blurs steps that are no matter of it, so the floor comes first.
+  const seen = findStaircase(floor.x, floor.y, least);
+  const plain = seen !== null && areStepsOfLoad(seen, whole) ? null : seen;
   const stairs = plain ?? findStaircase(floor.x, whole.adjusted, least);
   if (stairs === null) return null;
   const last = floor.x.length - 1;

@@ -47,6 +47,36 @@ const firstFiring = (seed: number, leak: number): number | undefined => {
   return firings(said)[0];
 };
 
+describe('what looks like stairs', () => {
+  const plant = { resolutionMs: 1_000, horizonMs: 30_000, limitBytes: 512 * MIB, until: UNTIL };
+  const firingSeeds = (load: (age: number) => number, mib: (age: number) => number) =>
+    SEEDS.slice(0, 5).filter((seed) => {
+      const memory = (age: number, noise: Random) => (mib(age) + 4 * noise.uniform()) * MIB;
+      return firings(play({ ...plant, seed, load, memory })).length > 0;
+    });
+  /** As a canary gets its traffic. */
+  const stepwise = (age: number) => 100 * Math.min(6, Math.ceil(age / 14));
+
+  it('is no leak where the load rises in the same steps', () => {
+    expect(firingSeeds(stepwise, (age) => 100 + 0.4 * stepwise(age))).toEqual([]);
+  });
+
+  it('is one where the load rises evenly', () => {
+    expect(
+      firingSeeds(
+        (age) => 100 + 6 * age,
+        (age) => 100 + 0.4 * stepwise(age),
+      ),
+    ).toHaveLength(5);
+  });
+
+  it('is none where a stalled program only catches up', () => {
+    const load = (age: number) => 10 * wantedAt(age * PARTS);
+    const dip = (age: number) => (age > 25 && age % 10 < 1 ? 45 : 0);
+    expect(firingSeeds(load, (age) => 100 + 9 * load(age) - dip(age))).toEqual([]);
+  });
+});
+
 describe('memory that follows a load of few requests', () => {
   it('is no leak, however unevenly they come', () => {
     expect(SEEDS.filter((seed) => firstFiring(seed, 0) !== undefined)).toEqual([]);
