@@ -38,12 +38,10 @@ const can = await canRunRealNode();
 if (!can.ok) refuse(`the lab cannot run here: ${can.reason}`);
 
 /** Of an even number, the greater of the two in the middle. */
-const median = (values: readonly (number | undefined)[]): string => {
-  const ms = values.map((value) => value ?? Infinity).toSorted((a, b) => a - b)[
-    values.length >> 1
-  ]!;
-  return ms === Infinity ? 'never' : `${(ms / 1000).toFixed(1)} s`;
-};
+const medianMs = (values: readonly (number | undefined)[]): number =>
+  values.map((value) => value ?? Infinity).toSorted((a, b) => a - b)[values.length >> 1]!;
+const seconds = (ms: number): string => (ms === Infinity ? 'never' : `${(ms / 1000).toFixed(1)} s`);
+const median = (values: readonly (number | undefined)[]): string => seconds(medianMs(values));
 
 interface Row {
   readonly members: number;
@@ -64,6 +62,22 @@ const cellsOf = (some: readonly Row[]): readonly string[] => {
     sides.map((side) => median(side.map((seen) => seen.outageMs))).join(' / '),
     sides.map((side) => side.reduce((sum, seen) => sum + seen.elections, 0)).join(' / '),
   ];
+};
+
+/** What the runs of one fault should show, besides being right. */
+const GOALS: Readonly<Record<string, (some: readonly Row[], needsMove: boolean) => boolean>> = {
+  'median outage at most 1.2 times that without a policy': (some) =>
+    medianMs(some.map((row) => row.withPolicy.outageMs)) <=
+    1.2 * medianMs(some.map((row) => row.without.outageMs)),
+  'no more elections than without, but for the move': (some, needsMove) =>
+    Math.max(...some.map((row) => row.withPolicy.elections)) <=
+    Math.max(...some.map((row) => row.without.elections)) + Number(needsMove),
+  'a starved follower writes within 10 s of the evidence': (some, needsMove) =>
+    !needsMove ||
+    some.every(
+      ({ withPolicy: { followerWritesMs = Infinity, evidenceMs = 0 } }) =>
+        followerWritesMs - evidenceMs <= 10_000,
+    ),
 };
 
 const print = (cells: readonly unknown[]) => console.log(`| ${cells.join(' | ')} |`);
@@ -121,9 +135,8 @@ for (const members of sizes) {
 console.log('Times are medians, from the start of the fault. Pairs: with a policy / without.\n');
 print(HEAD);
 print(HEAD.map(() => '---'));
-for (const [members, fault] of sizes.flatMap((size) =>
-  faults.map((each) => [size, each] as const),
-)) {
+const played = sizes.flatMap((size) => faults.map((each) => [size, each] as const));
+for (const [members, fault] of played) {
   const [scenario, some] = [known.get(fault)!, rowsOf(members, fault)];
   print([members, fault, scenario.verdict, ...cellsOf(some)]);
   if (flags.svg === undefined) continue;
@@ -132,6 +145,15 @@ for (const [members, fault] of sizes.flatMap((size) =>
     join(flags.svg, `${fault}-of-${members}.svg`),
     pictureOf(`${fault}: ${scenario.what}`, scenario, some[0]!.withPolicy),
   );
+}
+console.log();
+for (const [goal, isMet] of Object.entries(GOALS)) {
+  const missed = played
+    .filter(
+      ([members, fault]) => !isMet(rowsOf(members, fault), known.get(fault)?.needsMove === true),
+    )
+    .map(([members, fault]) => `${fault} of ${members}`);
+  console.log(`${goal}: ${missed.length === 0 ? 'met' : `missed in ${missed.join(', ')}`}`);
 }
 for (const { members, fault, flaws } of rows.filter((row) => row.flaws.length > 0)) {
   console.error(`${fault} with ${members} members: ${flaws.join('; ')}`);

@@ -7,6 +7,7 @@ import type { Operation } from './linearizable.ts';
 
 const DEADLINE_MS = 500;
 const PAUSE_MS = 200;
+const PULSE_MS = 100;
 const MAX_ROUNDS = 10_000;
 
 /** Clients at work, and what they have seen so far. */
@@ -72,4 +73,28 @@ export const startClients = (members: readonly string[], service: string): Clien
     await Promise.all(loops);
   };
   return { history, localReads, writes, stop };
+};
+
+/**
+ * Writes to one member at a steady beat, answered or not: a client that waits for each answer measures an outage only in
+ * steps of its deadline. @returns what stops it, and tells for how long writes that were begun failed
+ */
+export const startPulse = (host: string): (() => Promise<number>) => {
+  const body = { success: [{ request_put: { key: btoa('pulse') } }] };
+  const beats: Promise<number>[] = [];
+  let lastMs = performance.now();
+  const timer = setInterval(() => {
+    const sinceMs = performance.now() - lastMs;
+    lastMs += sinceMs;
+    beats.push(
+      askMember(host, 'kv/txn', body, DEADLINE_MS).then(
+        () => 0,
+        () => sinceMs,
+      ),
+    );
+  }, PULSE_MS);
+  return async () => {
+    clearInterval(timer);
+    return Math.round((await Promise.all(beats)).reduce((sum, failedMs) => sum + failedMs, 0));
+  };
 };

@@ -2,7 +2,7 @@
 // Plays one fault from a whole group to a whole group, with clients at work, and tells what was seen.
 import { setTimeout as sleep } from 'node:timers/promises';
 import { waitFor } from '../control-plane/wait-for.ts';
-import { type Clients, startClients } from './clients.ts';
+import { type Clients, startClients, startPulse } from './clients.ts';
 import { linksResumed, wholeGroup } from './etcd-pods.ts';
 import { violationOf } from './linearizable.ts';
 import {
@@ -42,14 +42,6 @@ export const allWrite = ({ writes }: Clients): Promise<boolean> => {
     writes.every((own) => own.some(({ startMs, endMs }) => startMs > nowMs && endMs < Infinity)),
   );
 };
-
-/** The time in which a client's writes failed: from the start of each that did to the start of the next. */
-const outageOf = (writes: readonly Write[], lastedMs: number): number =>
-  writes.reduce(
-    (sum, [startMs, endMs], index) =>
-      endMs === null ? sum + (writes[index + 1]?.[0] ?? lastedMs) - startMs : sum,
-    0,
-  );
 
 const podsToWithdraw = ({ withdraws }: Scenario, cast: Cast): readonly string[] =>
   (withdraws?.(cast) ?? []).map((member) => `etcd-${member}`);
@@ -95,9 +87,15 @@ const watch = async (
       : said.verdict === scenario.verdict &&
         (!scenario.needsMove || firstWriteMs(cast.follower) !== undefined) &&
         (wanted === '' || withdrawnMs !== undefined);
-  await options.meanwhile?.(cast);
-  await follow(elapsedMs() + options.deadlineMs, isOver);
-  await follow(elapsedMs() + options.holdMs);
+  const stopPulse = startPulse(lab.hosts[ofMajority]!);
+  let outageMs: number;
+  try {
+    await options.meanwhile?.(cast);
+    await follow(elapsedMs() + options.deadlineMs, isOver);
+    await follow(elapsedMs() + options.holdMs);
+  } finally {
+    outageMs = await stopPulse();
+  }
   return {
     ...{ said, verdicts, withdrawnMs },
     /** When the record first showed a member that misses another. */
@@ -107,7 +105,7 @@ const watch = async (
     /** Of the client of each member, then of that of the Service. */
     writes: [...clients.writes.keys()].map(writesOf),
     followerWritesMs: firstWriteMs(cast.follower),
-    outageMs: outageOf(writesOf(ofMajority), elapsedMs()),
+    outageMs,
   };
 };
 
