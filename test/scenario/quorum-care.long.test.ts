@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // Modes, invariants, crashes of the operator and both repairs, on real etcd on real nodes. The tests share one group, and
-// the last two change it for good. Their short forms run on the model, in test/contract/quorum.
+// the last three change it for good. Their short forms run on the model, in test/contract/quorum.
 import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { PATIENCE_MS } from '../patience.ts';
 import { waitFor } from '../rig/control-plane/wait-for.ts';
@@ -38,6 +39,8 @@ if (skip !== undefined) console.warn(skip);
 const RIGHTS = join(import.meta.dirname, '../../examples/repair/rights.yaml');
 const SPARE = 4;
 const TIMES = { deadlineMs: PATIENCE_MS, holdMs: 0 };
+/** Twice what the operator takes to move a leader: the time in which a wrong act would show. */
+const UNRECORDED_MS = 20_000;
 const KEPT = { key: btoa('kept'), value: btoa('from before') };
 
 let lab: ObservedLab;
@@ -78,6 +81,26 @@ describe.skipIf(skip !== undefined)('in a cut', () => {
       await untilSaid(lab, 'it is done', ({ moves }) => moves?.at(-1)?.outcome === 'Done');
     };
     const seen = await play(lab, SCENARIOS.S5, { ...TIMES, policy: { mode: 'DryRun' }, meanwhile });
+    expect(flawsOf(SCENARIOS.S5, seen)).toEqual([]);
+  });
+
+  it('nothing is moved while the API server cannot write, and the move follows when it can', async () => {
+    const meanwhile = async ({ leader }: { leader: number }) => {
+      const store = lab.cluster.component('etcd');
+      store.pause();
+      try {
+        await sleep(UNRECORDED_MS);
+        const status = await askMember<{ leader: string; header: { member_id: string } }>(
+          lab.hosts[leader]!,
+          'maintenance/status',
+          {},
+        );
+        expect(status.leader).toBe(status.header.member_id);
+      } finally {
+        store.resume();
+      }
+    };
+    const seen = await play(lab, SCENARIOS.S5, { ...TIMES, policy: {}, meanwhile });
     expect(flawsOf(SCENARIOS.S5, seen)).toEqual([]);
   });
 
@@ -204,5 +227,24 @@ describe.skipIf(skip !== undefined)('after a loss', () => {
     expect(await kubectl('get', 'pod', 'etcd-1', '-o', 'jsonpath={.metadata}')).not.toContain(
       'force-new',
     );
+  });
+});
+
+describe.skipIf(skip !== undefined)('before a restart', () => {
+  it('a leader whose pod is deleted hands over, and nobody else is elected', async () => {
+    await setPolicy(lab, {});
+    await untilSaid(lab, 'it is healthy', ({ verdict }) => verdict === 'Healthy');
+    const before = await wholeGroup(await hostsOf(lab, 3));
+    const from = `etcd-${before.leader}`;
+    await kubectl('delete', 'pod', from);
+    const after = await wholeGroup(await hostsOf(lab, 3));
+    const { moves } = await untilSaid(lab, 'it is whole', ({ verdict }) => verdict === 'Healthy');
+    expect(moves?.at(-1)).toMatchObject({
+      from,
+      to: `etcd-${after.leader}`,
+      outcome: 'Done',
+      message: expect.stringContaining('is being deleted'),
+    });
+    expect(after.term).toBe(before.term + 1);
   });
 });

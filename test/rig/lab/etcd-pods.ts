@@ -112,6 +112,7 @@ const workload = ({ size, electionTimeoutMs }: GroupOptions) => {
     ],
     ports: [{ containerPort: 2379 }, { containerPort: 2380 }],
     resources: { requests: { cpu: '500m' } },
+    lifecycle: { preStop: { sleep: { seconds: 10 } } },
     volumeMounts: [{ name: 'data', mountPath: '/data' }],
   };
   return [
