@@ -77,24 +77,23 @@ export const startClients = (members: readonly string[], service: string): Clien
 
 /**
  * Writes to one member at a steady beat, answered or not: a client that waits for each answer measures an outage only in
- * steps of its deadline. @returns what stops it, and tells for how long writes that were begun failed
+ * steps of its deadline. @returns what stops it, and tells the sum of all times in which none was
+ * acknowledged for longer than that deadline
  */
-export const startPulse = (host: string): (() => Promise<number>) => {
+export const startPulse = (host: string): (() => number) => {
   const body = { success: [{ request_put: { key: btoa('pulse') } }] };
-  const beats: Promise<number>[] = [];
-  let lastMs = performance.now();
+  const acknowledgedMs = [performance.now()];
   const timer = setInterval(() => {
-    const sinceMs = performance.now() - lastMs;
-    lastMs += sinceMs;
-    beats.push(
-      askMember(host, 'kv/txn', body, DEADLINE_MS).then(
-        () => 0,
-        () => sinceMs,
-      ),
+    askMember(host, 'kv/txn', body, DEADLINE_MS).then(
+      () => acknowledgedMs.push(performance.now()),
+      () => undefined,
     );
   }, PULSE_MS);
-  return async () => {
+  return () => {
     clearInterval(timer);
-    return Math.round((await Promise.all(beats)).reduce((sum, failedMs) => sum + failedMs, 0));
+    return acknowledgedMs
+      .map((atMs, index) => Math.round((acknowledgedMs[index + 1] ?? performance.now()) - atMs))
+      .filter((gapMs) => gapMs > DEADLINE_MS)
+      .reduce((sum, gapMs) => sum + gapMs, 0);
   };
 };

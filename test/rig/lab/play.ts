@@ -94,7 +94,7 @@ const watch = async (
     await follow(elapsedMs() + options.deadlineMs, isOver);
     await follow(elapsedMs() + options.holdMs);
   } finally {
-    outageMs = await stopPulse();
+    outageMs = stopPulse();
   }
   return {
     ...{ said, verdicts, withdrawnMs },
