@@ -83,10 +83,10 @@ export const rivalPolicies = (
   return policies.filter(
     (other) =>
       other.metadata.uid !== policyUid &&
+      workloads.some((workload) => selectingTarget(other, workload) !== undefined) &&
       isActing(other) &&
       doesTheSame(other) &&
       // One for leaks and one for bad releases work side by side.
-      (asked === null || detectorsOf(other).some((each) => asked.includes(each))) &&
-      workloads.some((workload) => selectingTarget(other, workload) !== undefined),
+      (asked === null || detectorsOf(other).some((each) => asked.includes(each))),
   );
 };

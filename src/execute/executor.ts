@@ -12,7 +12,7 @@ import type { HealingAction } from '../api/healing-action.ts';
 import { isActingMode } from '../api/healing-policy.ts';
 import type { ApiRequest, ClusterPort } from '../domain/cluster.ts';
 import { type Evidence, hasCleared } from '../domain/evidence.ts';
-import type { Known } from '../domain/fact.ts';
+import type { Fact, Known } from '../domain/fact.ts';
 import type { Plan } from '../domain/healing.ts';
 import { refusalCause } from '../domain/refusal-cause.ts';
 import type { Verdict } from '../domain/verdict.ts';
@@ -54,6 +54,16 @@ interface Passed {
   readonly records: readonly HealingAction[];
 }
 
+/** The records of a namespace as they were listed in a turn, and those that were made since. */
+interface Counted {
+  readonly records: Fact<readonly HealingAction[]>;
+  /** Plans that had passed when the list was asked for. */
+  readonly passes: number;
+}
+
+/** What came of a turn, and the records after it where those are certain. */
+type Turn<T> = readonly [result: T, left?: Counted];
+
 const unknownVerdict = (missing: string): NotPassed => ({ kind: 'Unknown', missing });
 
 /** Verdicts that mean nothing while telemetry has not come back after a restart. */
@@ -89,7 +99,9 @@ export class Executor {
   readonly #actions: readonly Action[];
   readonly #running = new Map<string, Promise<DriveEnd>>();
   /** The last recording of each namespace, as long as it is under way. */
-  readonly #recordings = new Map<string, Promise<unknown>>();
+  readonly #recordings = new Map<string, Promise<Counted | undefined>>();
+  /** Plans that have passed so far. */
+  #passes = 0;
 
   constructor(
     ports: ExecutionPorts,
@@ -103,13 +115,16 @@ export class Executor {
 
   /**
    * Judges, rehearses and records a plan. Never waits for an effect, and for other plans only once this one
-   * has passed: each is recorded on facts that were read after the one before was.
+   * has passed: each is judged on all that was recorded before it.
    */
   async submit(plan: Plan): Promise<Submission> {
     const judged = await this.#admit(plan);
-    return judged.kind === 'passed'
-      ? this.#inTurn(plan.target.pod.namespace, () => this.#record(plan, judged))
-      : judged;
+    if (judged.kind !== 'passed') return judged;
+    this.#passes += 1;
+    const pass = this.#passes;
+    return this.#inTurn(plan.target.pod.namespace, (left) =>
+      this.#record(plan, judged, left !== undefined && pass <= left.passes ? left : undefined),
+    );
   }
 
   /**
@@ -178,24 +193,38 @@ export class Executor {
   }
 
   /** Does something after everything else that waits for its turn in the namespace. */
-  #inTurn<T>(namespace: string, work: () => Promise<T>): Promise<T> {
-    const before = this.#recordings.get(namespace) ?? Promise.resolve();
+  #inTurn<T>(namespace: string, work: (left?: Counted) => Promise<Turn<T>>): Promise<T> {
+    const before = this.#recordings.get(namespace) ?? Promise.resolve(undefined);
     const done = before.then(work);
     const over = done
-      .catch(() => undefined)
+      .then(
+        ([, left]) => left,
+        () => undefined,
+      )
       .finally(() => {
         if (this.#recordings.get(namespace) === over) this.#recordings.delete(namespace);
       });
     this.#recordings.set(namespace, over);
-    return done;
+    return done.then(([result]) => result);
   }
 
-  /** Records a plan that has passed, unless another one was recorded meanwhile: then it must pass again. */
-  async #record(plan: Plan, judged: Passed): Promise<Submission> {
-    const now = await gatherRecords(this.#ports, plan.target.pod.namespace);
-    const isStill = now.kind === 'known' && this.#stillPasses(judged, now);
-    const passed = isStill ? judged : await this.#admit(plan);
-    return passed.kind === 'passed' ? this.#create(passed) : passed;
+  /**
+   * Records a plan that has passed, unless another one was recorded meanwhile: then it must pass again. One list
+   * serves all plans that were waiting when it was asked for: the longer the queue, the less each of them costs.
+   */
+  async #record(plan: Plan, judged: Passed, left?: Counted): Promise<Turn<Submission>> {
+    const { cluster, clock } = this.#ports;
+    const { passes, records } = left ?? {
+      passes: this.#passes,
+      records: await gatherRecords({ cluster, clock }, plan.target.pod.namespace),
+    };
+    if (records.kind === 'unknown' || !this.#stillPasses(judged, records)) {
+      const again = await this.#admit(plan);
+      return [again.kind === 'passed' ? await this.#create(again) : again];
+    }
+    const made = await this.#create(judged);
+    if (made.kind !== 'recorded' || made.adopted) return [made];
+    return [made, { passes, records: { ...records, value: [...records.value, made.record] } }];
   }
 
   /**
@@ -212,7 +241,7 @@ export class Executor {
       this.#ports.judge.decide({
         ...facts,
         records: counted,
-        nowMs: now.observedAtMs,
+        nowMs: this.#ports.clock.wallMs(),
         rehearsal: null,
       }).kind === 'Pass'
     );
@@ -322,10 +351,10 @@ export class Executor {
     admission: ApiRequest,
     cluster: ClusterPort,
   ): Promise<Decision> {
-    return this.#inTurn(record.metadata.namespace, async () => {
+    return this.#inTurn<Decision>(record.metadata.namespace, async () => {
       const decision = await this.#decideAgain(record);
-      if (decision.verdict.kind !== 'Pass') return decision;
-      return { ...decision, admission: await cluster.send(admission) };
+      if (decision.verdict.kind !== 'Pass') return [decision];
+      return [{ ...decision, admission: await cluster.send(admission) }];
     });
   }
 

@@ -6,6 +6,7 @@ import type { Incident } from '../api/incident.ts';
 import { policyUidOf } from '../api/policy-ref.ts';
 import { containerKey } from '../domain/entity.ts';
 import type { Evidence } from '../domain/evidence.ts';
+import { oncePer } from '../domain/once-per.ts';
 import { isOpen, isStopgapRecord } from '../execute/protocol/record.ts';
 import type { ClusterState } from './cluster-state.ts';
 import type { EvidenceBook } from './evidence-book.ts';
@@ -15,6 +16,14 @@ import type { Refusals } from './refusals.ts';
 interface Causes {
   decisionOn(evidence: Evidence, underWay: ReadonlyMap<string, HealingAction>): ContainerDecision;
 }
+
+/** Records of cures that have not ended, by incident. */
+export const curesUnderWay = oncePer(
+  (records: readonly HealingAction[]): ReadonlyMap<string, HealingAction> => {
+    const open = records.filter((record) => isOpen(record) && !isStopgapRecord(record));
+    return new Map(open.map((record) => [record.spec.incidentRef.name, record]));
+  },
+);
 
 const subjectKey = (policyUid: string, trigger: string, container: string): string =>
   JSON.stringify([policyUid, trigger, container]);
@@ -87,10 +96,7 @@ export class Decisions {
       .incidents(namespace)
       .filter((each) => policyUid === undefined || policyUidOf(each) === policyUid);
     const incidents = Map.groupBy(own, keyOfIncident);
-    const open = this.#state
-      .actions(namespace)
-      .filter((record) => isOpen(record) && !isStopgapRecord(record));
-    const underWay = new Map(open.map((record) => [record.spec.incidentRef.name, record]));
+    const underWay = curesUnderWay(this.#state.actions(namespace));
     return found.map((evidence) => {
       if (evidence.symptom !== undefined) return this.#causes.decisionOn(evidence, underWay);
       const lives = incidents.size === 0 ? [] : (incidents.get(keyOfEvidence(evidence)) ?? []);

@@ -45,12 +45,14 @@ export class EvidenceBook {
 
   /** Forgets policies, triggers and containers that are no longer watched, and takes none of them in from now on. */
   retain(watched: ReadonlyMap<string, WatchedSubjects>): void {
+    const before = this.#watched;
     this.#watched = watched;
     for (const [policyUid, page] of this.#pages) {
       if (!watched.has(policyUid)) {
         this.#pages.delete(policyUid);
         continue;
       }
+      if (before?.get(policyUid) === watched.get(policyUid)) continue;
       for (const [row, evidence] of page.rows) {
         if (this.#isWatched(evidence)) continue;
         page.rows.delete(row);

@@ -6,18 +6,20 @@
 import { diagnose } from '../analyze/diagnose.ts';
 import type { HealingAction } from '../api/healing-action.ts';
 import { actionOf, detectorOf, type HealingPolicy, type Mode } from '../api/healing-policy.ts';
+import type { Incident } from '../api/incident.ts';
 import { policyUidOf } from '../api/policy-ref.ts';
 import type { Evidence } from '../domain/evidence.ts';
 import { type Diagnosis, isStopgap, type Plan } from '../domain/healing.ts';
+import { oncePer } from '../domain/once-per.ts';
 import {
   isAwaitingApproval,
-  isOpen,
   isStopgapRecord,
   phaseOf,
   summarise,
 } from '../execute/protocol/record.ts';
 import { Controller } from '../kube/queue/controller.ts';
 import { effectiveMode } from '../plan/effective-mode.ts';
+import { curesUnderWay } from './decisions.ts';
 import type { Drives } from './drives.ts';
 import type { EvidenceBook } from './evidence-book.ts';
 import { incidentObject } from './incident-object.ts';
@@ -86,8 +88,9 @@ interface Life {
 export const isAsked = ({ spec }: HealingPolicy, { trigger, detector }: Evidence): boolean =>
   spec.triggers.some((each) => each.name === trigger.trigger && detectorOf(each).type === detector);
 
-const hasStopgap = ({ spec }: HealingPolicy): boolean =>
-  spec.actions.some((step) => isStopgap(actionOf(step).type));
+const hasStopgap = oncePer(({ spec }: HealingPolicy): boolean =>
+  spec.actions.some((step) => isStopgap(actionOf(step).type)),
+);
 
 /** A policy that is to be healed, and who waits for that. */
 interface Due {
@@ -104,6 +107,11 @@ const askedOften = (records: Iterable<HealingAction>): readonly string[] => {
   return [...byWorkload].filter(([, all]) => all.length >= MAX_ASKED).map(([uid]) => uid);
 };
 
+const byName = oncePer(
+  (incidents: readonly Incident[]): ReadonlyMap<string, Incident> =>
+    new Map(incidents.map((each) => [each.metadata.name, each])),
+);
+
 /** Turns evidence into incidents and records, on the leader only. */
 export class Healing {
   readonly #ports: LoopPorts;
@@ -113,6 +121,8 @@ export class Healing {
   readonly #controller: Controller;
   /** Policies that wait for their turn or have it, by uid, as the newest round saw them. */
   readonly #due = new Map<string, Due>();
+  /** What fires under each policy, as of a version of its evidence. */
+  readonly #diagnosed = new WeakMap<WatchedPolicy, { version: number; lives: readonly Life[] }>();
 
   constructor(ports: LoopPorts, options: LoopOptions, parts: HealingParts) {
     this.#ports = ports;
@@ -142,7 +152,7 @@ export class Healing {
 
   /** Begins what a round does, and waits for nothing. */
   begin(watched: readonly WatchedPolicy[], signal: AbortSignal): void {
-    const ill = watched.filter(({ policy }) => this.#parts.book.isFiring(policy.metadata.uid));
+    const ill = watched.filter((each) => this.#needsHealing(each));
     for (const each of this.#inTurn(ill)) {
       const { uid } = each.policy.metadata;
       const { promise: healed, resolve: end } = this.#due.get(uid) ?? Promise.withResolvers<void>();
@@ -154,6 +164,19 @@ export class Healing {
   /** Resolves when no submission is under way. */
   async idle(): Promise<void> {
     await Promise.all([...this.#due.values()].map(({ promise }) => promise));
+  }
+
+  /** False too when all that fires is being cured: it goes on firing until the replacement is Ready. */
+  #needsHealing(watched: WatchedPolicy): boolean {
+    const { uid, namespace } = watched.policy.metadata;
+    if (!this.#parts.book.isFiring(uid)) return false;
+    if (hasStopgap(watched.policy)) return true;
+    const { state } = this.#ports;
+    const underWay = curesUnderWay(state.actions(namespace));
+    const known = byName(state.incidents(namespace));
+    return this.#lives(watched).some(
+      ({ diagnosis: { incident } }) => !underWay.has(incident) || !known.has(incident),
+    );
   }
 
   /** Who was recorded last comes last, so that a shared budget is not always taken by the same policy. */
@@ -187,7 +210,16 @@ export class Healing {
     }
   }
 
-  #lives({ policy, targets }: WatchedPolicy): readonly Life[] {
+  #lives(watched: WatchedPolicy): readonly Life[] {
+    const version = this.#parts.book.versionOf(watched.policy.metadata.uid);
+    const before = this.#diagnosed.get(watched);
+    if (before?.version === version) return before.lives;
+    const lives = this.#diagnose(watched);
+    this.#diagnosed.set(watched, { version, lives });
+    return lives;
+  }
+
+  #diagnose({ policy, targets }: WatchedPolicy): readonly Life[] {
     const firing = this.#parts.book
       .firing(policy.metadata.uid)
       .filter((evidence) => evidence.symptom === undefined && isAsked(policy, evidence));
@@ -249,7 +281,7 @@ export class Healing {
     const { clock, state } = this.#ports;
     const { refusals } = this.#parts;
     const { namespace, generation } = policy.metadata;
-    const known = new Set(state.incidents(namespace).map(({ metadata }) => metadata.name));
+    const known = byName(state.incidents(namespace));
     const diagnoses = lives
       .filter(({ diagnosis, isEnding }) => !isEnding && known.has(diagnosis.incident))
       .map(({ diagnosis }) => diagnosis);
@@ -273,7 +305,7 @@ export class Healing {
    */
   async #submitDue(policy: HealingPolicy, plans: readonly Plan[], signal: AbortSignal) {
     const { refusals } = this.#parts;
-    const underWay = this.#underWay(policy.metadata.namespace);
+    const underWay = curesUnderWay(this.#ports.state.actions(policy.metadata.namespace));
     const isDue = ({ incident }: Plan): boolean =>
       !underWay.has(incident) &&
       !refusals.holdsBack(incident, policy.metadata.generation, this.#ports.clock.monoMs());
@@ -293,14 +325,6 @@ export class Healing {
     return begun;
   }
 
-  /** Records of cures that have not ended, by incident. */
-  #underWay(namespace: string): ReadonlyMap<string, HealingAction> {
-    const open = this.#ports.state
-      .actions(namespace)
-      .filter((record) => isOpen(record) && !isStopgapRecord(record));
-    return new Map(open.map((record) => [record.spec.incidentRef.name, record]));
-  }
-
   /**
    * Tells whether the next pod of the workload would hear the same. One at a time; but what is wrong
    * about one pod alone, such as a forged history, must not keep the next from being healed, nor must a
@@ -317,9 +341,7 @@ export class Healing {
     const { diagnosis } = life;
     const { cluster, state, log } = this.#ports;
     const { namespace } = policy.metadata;
-    const found = state
-      .incidents(namespace)
-      .find(({ metadata }) => metadata.name === diagnosis.incident);
+    const found = byName(state.incidents(namespace)).get(diagnosis.incident);
     if (found !== undefined) return !isFinal(found.status);
     const reply = await cluster.send({
       verb: 'create',

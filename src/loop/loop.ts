@@ -12,6 +12,7 @@
 import type { ContainerDecision, DecisionFilter } from '../api/container-decision.ts';
 import { CONCERNS } from '../api/policy-target.ts';
 import type { GroupLookup } from '../domain/group-standing.ts';
+import { oncePer } from '../domain/once-per.ts';
 import { tellApprovers } from './approvals.ts';
 import { Bindings } from './bindings.ts';
 import { Causes } from './causes/causes.ts';
@@ -42,6 +43,11 @@ interface Term {
   /** True once every open record carries this term's epoch: nothing is driven before. */
   isAdopted: boolean;
 }
+
+const subjectsOf = oncePer(({ policy, targets }: WatchedPolicy) => ({
+  subjects: new Set([...targets.containers, ...targets.workloads.map(({ ref }) => ref.uid)]),
+  triggers: new Set(policy.spec.triggers.map(({ name }) => name)),
+}));
 
 /** Runs rounds. */
 export class Loop {
@@ -179,20 +185,7 @@ export class Loop {
     const { state, analysis } = this.#ports;
     const { watched, isRebound } = this.#bindings.refresh(state, analysis);
     if (!isRebound) return watched;
-    this.#book.retain(
-      new Map(
-        watched.map(({ policy, targets }) => [
-          policy.metadata.uid,
-          {
-            subjects: new Set([
-              ...targets.containers,
-              ...targets.workloads.map(({ ref }) => ref.uid),
-            ]),
-            triggers: new Set(policy.spec.triggers.map(({ name }) => name)),
-          },
-        ]),
-      ),
-    );
+    this.#book.retain(new Map(watched.map((each) => [each.policy.metadata.uid, subjectsOf(each)])));
     return watched;
   }
 

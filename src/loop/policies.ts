@@ -5,8 +5,9 @@ import type { HealingAction } from '../api/healing-action.ts';
 import type { HealingPolicy, HealingPolicyStatus } from '../api/healing-policy.ts';
 import { ownPolicyOf, rivalPolicies } from '../api/policy-target.ts';
 import type { MonoMs } from '../domain/clock.ts';
-import type { ActionSummary, WorkloadFacts } from '../domain/healing.ts';
+import type { WorkloadFacts } from '../domain/healing.ts';
 import { protectingMark } from '../domain/marks.ts';
+import { oncePer } from '../domain/once-per.ts';
 import { population } from '../execute/gather/population.ts';
 import { summarise } from '../execute/protocol/record.ts';
 import type { FaultyPolicy } from '../objects/parse-kinds.ts';
@@ -40,14 +41,8 @@ interface Looked {
   readonly share?: Share;
 }
 
-const summaries = new WeakMap<readonly HealingAction[], readonly ActionSummary[]>();
-
 /** A change of one record makes every status of its namespace due: all of them count the same list. */
-const summariesOf = (records: readonly HealingAction[]): readonly ActionSummary[] => {
-  const known = summaries.get(records) ?? records.map(summarise);
-  summaries.set(records, known);
-  return known;
-};
+const summariesOf = oncePer((records: readonly HealingAction[]) => records.map(summarise));
 
 /** Knows which policies select each workload, so that none has to be compared with all others. */
 class Rivals {

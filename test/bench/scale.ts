@@ -18,7 +18,7 @@ import { measureScale } from './scale/measure.ts';
 const flags = benchFlags({
   ...COMMON_FLAGS,
   pods: { type: 'string', default: '10000', about: 'how many the larger namespace has' },
-  only: { type: 'string', default: 'watching,telemetry,leaks', about: 'parts to run' },
+  only: { type: 'string', default: 'watching,telemetry,leaks,storm', about: 'parts to run' },
   'keep-log': { type: 'string', about: "copies the operator's log to this file" },
 });
 

@@ -159,15 +159,13 @@ const gatherPopulation = async (
   ports: ExecutionPorts,
   plan: Plan,
   reads: {
-    readonly policy: Fact<HealingPolicy>;
+    readonly selected: Fact<readonly WorkloadFacts[]>;
     readonly disturbance: GatheredFacts['disturbance'];
     readonly records: Fact<readonly HealingAction[]>;
     readonly owned: Fact<readonly OwnedFacts[]>;
   },
 ): Promise<GatheredFacts['population']> => {
-  const { policy, records, owned } = reads;
-  if (policy.kind === 'unknown') return policy;
-  const selected = await readSelected(ports, policy.value);
+  const { selected, records, owned } = reads;
   if (selected.kind === 'unknown') return selected;
   const reading = { selected: selected.value, owned };
   const pods = await gatherSelected(ports, plan.target.workload, reading);
@@ -183,20 +181,14 @@ const gatherPopulation = async (
 
 const parsePolicies = listParser(parseHealingPolicy);
 
-/** A list that decisions share is parsed once. */
-const parsedLists = new WeakMap<readonly unknown[], readonly HealingPolicy[]>();
-
 /** Lists the policies of the namespace. One that does not hold together never acts. */
 const gatherPolicies = async (
   ports: ExecutionPorts,
   namespace: string,
 ): Promise<Fact<readonly HealingPolicy[]>> =>
-  mapFact(await readAround(ports, { ...POLICIES, namespace }), (items) => {
-    const policies =
-      parsedLists.get(items) ?? parsePolicies(ports, items).filter((policy) => policy !== null);
-    parsedLists.set(items, policies);
-    return policies;
-  });
+  mapFact(await readAround(ports, { ...POLICIES, namespace }), (items) =>
+    parsePolicies(ports, items).filter((policy) => policy !== null),
+  );
 
 /** Lists other policies that target the workload and may act on it. */
 const gatherRivals = async (
@@ -233,6 +225,9 @@ const readAll = async (plan: Plan, ports: ExecutionPorts, options: ExecutionOpti
   const policyRead = ofCluster
     ? policiesRead.then((policies) => planPolicyAmong(policies, plan))
     : gatherPolicy(ports, plan);
+  const selectedRead = policyRead.then((fact) =>
+    fact.kind === 'unknown' ? fact : readSelected(ports, fact.value),
+  );
   const targetRead = gatherTarget(ports, plan);
   const recordsRead = gatherRecords(ports, namespace);
   const ownedRead = targetRead.then(({ workload }) => gatherOwned(ports, plan, workload));
@@ -252,11 +247,11 @@ const readAll = async (plan: Plan, ports: ExecutionPorts, options: ExecutionOpti
     namespaceRead,
     targetRead,
     ownedRead,
-    Promise.all([policyRead, recordsRead, ownedRead, disturbanceRead]).then(
-      ([policyFact, recordsFact, ownedFact, disturbance]) =>
+    Promise.all([selectedRead, recordsRead, ownedRead, disturbanceRead]).then(
+      ([selected, recordsFact, ownedFact, disturbance]) =>
         gatherPopulation(ports, plan, {
           disturbance,
-          policy: policyFact,
+          selected,
           records: recordsFact,
           owned: ownedFact,
         }),

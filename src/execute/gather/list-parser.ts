@@ -7,13 +7,18 @@ import type { ReadPorts } from './reads.ts';
  */
 export const listParser = <T>(parse: (item: unknown) => T) => {
   const lastLists = new WeakMap<ReadPorts['cluster'], ReadonlyMap<string, T>>();
+  const shared = new WeakMap<readonly unknown[], readonly T[]>();
   return ({ cluster }: ReadPorts, items: readonly unknown[]): readonly T[] => {
+    const known = shared.get(items);
+    if (known !== undefined) return known;
     const before = lastLists.get(cluster);
     const parsed = items.map((item) => {
       const text = JSON.stringify(item);
       return [text, before?.get(text) ?? parse(item)] as const;
     });
     lastLists.set(cluster, new Map(parsed));
-    return parsed.map(([, each]) => each);
+    const all = parsed.map(([, each]) => each);
+    shared.set(items, all);
+    return all;
   };
 };

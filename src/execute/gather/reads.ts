@@ -10,7 +10,10 @@ export interface ReadPorts {
   readonly cluster: ClusterPort;
   readonly clock: Pick<Clock, 'wallMs'>;
   /** Without it every list is read anew. */
-  readonly longLists?: { read(place: Place): Promise<Fact<readonly unknown[]>> };
+  readonly longLists?: Record<
+    'read' | 'readLive',
+    (place: Place) => Promise<Fact<readonly unknown[]>>
+  >;
 }
 
 /** Where something is read, without the verb. */

@@ -14,7 +14,8 @@ export const gatherRecords = async (
   ports: ReadPorts,
   namespace: string,
 ): Promise<Fact<readonly HealingAction[]>> => {
-  const fact = await readList(ports, { ...RECORDS, namespace });
+  const place = { ...RECORDS, namespace };
+  const fact = await (ports.longLists?.readLive(place) ?? readList(ports, place));
   if (fact.kind === 'unknown') return fact;
   const records = parseAll(ports, fact.value);
   const unreadable = records.indexOf(null);

@@ -5,15 +5,16 @@
  */
 import type { HealingAction } from '../../api/healing-action.ts';
 import type { Analysis, AnalysisAnswer, AnalysisQuery } from '../../domain/analysis.ts';
-import type { Clock } from '../../domain/clock.ts';
+import type { Clock, MonoMs } from '../../domain/clock.ts';
 import type { ApiReply, ApiRequest, ClusterPort, Leadership } from '../../domain/cluster.ts';
-import type { Action } from '../action.ts';
+import type { Fact } from '../../domain/fact.ts';
+import type { Action, SeenWorkload } from '../action.ts';
 import type { Said } from '../approval/verdict-of-person.ts';
-import { observeWorkload } from '../gather/workloads.ts';
+import { observeWorkload, readWorkload } from '../gather/workloads.ts';
 import type { Decision, DriveEnd, ExecutionObserver, ExecutionPorts } from '../ports.ts';
 import { begin, step } from './protocol.ts';
 import { phaseOf } from './record.ts';
-import type { Now, ProtocolState, Reply, Request, Wake } from './state.ts';
+import type { Now, ProtocolState, Reply, Request, Transition, Wake } from './state.ts';
 
 /** What one drive needs. */
 export interface DriverPorts {
@@ -36,6 +37,20 @@ export interface DriverPorts {
 
 /** However often pods change, they are looked at no more often than this, in ms. */
 const MIN_LOOK_MS = 250;
+/** Pods of which the watch has no news are listed again after this time all the same, in ms: it may be deaf. */
+const RELIST_MS = 30_000;
+
+interface Look {
+  readonly atMs: MonoMs;
+  /** Something was heard since, or nobody listens. */
+  isOld: boolean;
+  seen?: Fact<SeenWorkload>;
+}
+
+const workloadOf = ({ spec, metadata }: HealingAction) => ({
+  ...spec.workload,
+  namespace: metadata.namespace,
+});
 
 /** Hears what changes from the moment of a look on: what happens during the look must not be slept through. */
 class Ear {
@@ -43,6 +58,7 @@ class Ear {
   readonly #signal: AbortSignal;
   #over = new AbortController();
   #changed: Promise<void> | null = null;
+  #look: Look = { atMs: 0, isOld: true };
 
   constructor(ports: DriverPorts, signal: AbortSignal) {
     this.#ports = ports;
@@ -60,6 +76,29 @@ class Ear {
     this.#changed = changed?.(scope, signal) ?? null;
   }
 
+  /** Looks at the workload and its pods. */
+  async observe(record: HealingAction): Promise<Reply> {
+    this.listen(record, 'pods');
+    const look: Look = { atMs: this.#ports.clock.monoMs(), isOld: this.#changed === null };
+    this.#look = look;
+    void this.#changed?.then(() => {
+      look.isOld = true;
+    });
+    look.seen = await observeWorkload(this.#ports, workloadOf(record));
+    return { kind: 'observation', seen: look.seen };
+  }
+
+  /** Gives the last look again; `null`: the workload or its pods may have changed since. */
+  async recall(record: HealingAction): Promise<Reply | null> {
+    const { seen, atMs, isOld } = this.#look;
+    if (isOld || seen?.kind !== 'known' || this.#ports.clock.monoMs() - atMs >= RELIST_MS)
+      return null;
+    const now = await readWorkload(this.#ports, workloadOf(record));
+    const isSame =
+      now.kind === 'known' && now.value?.resourceVersion === seen.value.workload?.resourceVersion;
+    return isSame ? { kind: 'observation', seen } : null;
+  }
+
   /** Sleeps for a time, or until what was last looked at has changed. */
   async sleep(ms: number, wake: Wake): Promise<void> {
     const { clock } = this.#ports;
@@ -68,11 +107,11 @@ class Ear {
     const over = new AbortController();
     const rest = clock.sleep(ms - MIN_LOOK_MS, AbortSignal.any([this.#signal, over.signal]));
     await Promise.race([rest, this.#changed]);
-    over.abort();
+    over.abort('over');
   }
 
   close(): void {
-    this.#over.abort();
+    this.#over.abort('over');
   }
 }
 
@@ -103,11 +142,8 @@ const perform = async (
     case 'askPeople':
       ear.listen(record, 'approvals');
       return { kind: 'said', said: await ports.askPeople(record) };
-    case 'observe': {
-      ear.listen(record, 'pods');
-      const ref = { ...record.spec.workload, namespace: record.metadata.namespace };
-      return { kind: 'observation', seen: await observeWorkload(ports, ref) };
-    }
+    case 'observe':
+      return ear.observe(record);
     case 'query':
       return { kind: 'answer', answer: await query(ports, request.query) };
     case 'wait':
@@ -138,6 +174,16 @@ const report = (
 };
 
 /**
+ * To list the pods of a workload the API server goes through all of the namespace. So after a wait the last look is
+ * used again while nothing has changed, but only to wait on: whatever is written rests on a new one.
+ */
+const waitOn = async (woken: Transition, ear: Ear, now: () => Now): Promise<Transition> => {
+  const recalled = woken.request.kind === 'observe' ? await ear.recall(woken.state.record) : null;
+  const next = recalled && step(woken.state, recalled, now());
+  return next?.request.kind === 'wait' ? next : woken;
+};
+
+/**
  * Drives one record until it is terminal, owned by a newer leader, or gone; or until this process no
  * longer leads in the term that it began in. Never rejects.
  */
@@ -158,7 +204,8 @@ export const driveRecord = async (
       const reply = await perform(ports, state, request, { ear, signal });
       const next = step(state, reply, now());
       report(ports, state, next.state, { request, reply });
-      ({ state, request } = next);
+      const hasWaited = request.kind === 'wait' && !signal.aborted;
+      ({ state, request } = hasWaited ? await waitOn(next, ear, now) : next);
     }
   } finally {
     ear.close();

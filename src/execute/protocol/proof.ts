@@ -69,7 +69,9 @@ const notSettled = (
   // A write that came late because the one before took long has its own time to settle all the same.
   const isOver = done.length === 1 && isTimedOut(state, now);
   const isLate = settlingMs >= durationMs(settle) || isOver;
-  if (isStuck) return nap(state, isLate ? OBSERVE_LATE_MS : OBSERVE_EVERY_MS, 'pods');
+  // A hundred slow starts must not keep the API server from the next decision.
+  const everyMs = Math.min(OBSERVE_LATE_MS, Math.max(OBSERVE_EVERY_MS, settlingMs));
+  if (isStuck) return nap(state, isLate ? OBSERVE_LATE_MS : everyMs, 'pods');
   if (settlingMs >= durationMs(settle)) {
     const message = `${what} after ${settle}`;
     return endOrGoBack(state, { phase: 'Failed', reason: 'SettleTimeout', message }, now);
@@ -78,8 +80,6 @@ const notSettled = (
     const message = `${what} when \`timeout\` (${timeout}) was over`;
     return endOrGoBack(state, { phase: 'Failed', reason: 'Timeout', message }, now);
   }
-  // Each look lists pods: a hundred slow starts must not keep the API server from the next decision.
-  const everyMs = Math.min(OBSERVE_LATE_MS, Math.max(OBSERVE_EVERY_MS, settlingMs));
   return nap(state, Math.min(everyMs, durationMs(settle) - settlingMs), 'pods');
 };
 

@@ -175,7 +175,7 @@ export class Controller {
     const running = this.#reconcile(key, AbortSignal.any([deadline.signal, this.#cutOff.signal]));
     const late = clock.sleep(deadlineMs, ended.signal).then(() => null);
     const ending = await Promise.race([running, late]);
-    ended.abort();
+    ended.abort('over');
     metrics?.observeSeconds(name, (clock.monoMs() - startedAt) / 1000);
     if (ending !== null) {
       this.#settle(key, priority, ending);

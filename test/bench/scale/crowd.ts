@@ -11,7 +11,7 @@ export interface CrowdSize {
 }
 
 /** Gives the spec of the policy for a Deployment. */
-export type CrowdPolicy = (deployment: string, index: number) => object;
+export type CrowdPolicy = (deployment: string) => object;
 
 /** A pod of the crowd. */
 export interface CrowdPod {
@@ -33,7 +33,7 @@ export interface Crowd {
 /** Container of every pod. */
 export const CONTAINER = 'app';
 /** Older than any window: telemetry of its whole length counts. */
-const AGE_MS = 86_400_000;
+const AGE_MS = 6 * 86_400_000;
 const NODE_PODS = 110;
 
 /** The same name has the same uid in every run. */
@@ -43,6 +43,9 @@ const uidOf = (text: string): string => {
     .concat(hex.slice(20, 32))
     .join('-');
 };
+
+/** Names a workload, and its policy. */
+export const appOf = (index: number): string => `app-${index}`;
 
 const template = (app: string) => ({
   metadata: { labels: { app } },
@@ -94,7 +97,6 @@ export const makeCrowd = (
     ...{ apiVersion: 'apps/v1', kind, name, uid: metaOf(kind, name).uid },
     ...{ controller: true, blockOwnerDeletion: true },
   });
-  const appOf = (index: number): string => `app-${index}`;
   const HASH = '5d9c8b7f6';
 
   const pods = Array.from({ length: count }, (_, index): CrowdPod => {
@@ -173,7 +175,7 @@ export const makeCrowd = (
         key: `homeostat.dev/healingpolicies/${namespace}/${app}`,
         object: {
           ...{ apiVersion: 'homeostat.dev/v1alpha1', kind: 'HealingPolicy' },
-          ...{ metadata: metaOf('HealingPolicy', app), spec: policy(app, index) },
+          ...{ metadata: metaOf('HealingPolicy', app), spec: policy(app) },
         },
       },
     ];

@@ -6,7 +6,7 @@ import type { OperatorProcess } from '../../rig/operator/operator-process.ts';
 import { cpuMs, residentMemory, threadCpuMs } from '../ingest/process-figures.ts';
 import type { Row } from '../ingest/rows.ts';
 import type { Crowd } from './crowd.ts';
-import { decisionTimes, policiesFor } from './leaks.ts';
+import { decisionTimes, shortPolicy, WAVES } from './leaks.ts';
 import { MemoryFigures } from './memory-figures.ts';
 import { writePods } from './updates.ts';
 import { startWorld, type World } from './world.ts';
@@ -22,7 +22,7 @@ export interface ScaleSetting {
   readonly program: string;
   readonly pods: number;
   readonly isQuick: boolean;
-  /** `watching`, `telemetry`, `leaks`. */
+  /** `watching`, `telemetry`, `leaks`, `storm`. */
   readonly parts: ReadonlySet<string>;
   readonly keepLog?: string;
   readonly print: (line: string) => void;
@@ -39,9 +39,9 @@ const cpuIn = async (seconds: number, pids: readonly number[]): Promise<readonly
   return pids.map((pid, index) => cpuMs(pid) - (before[index] ?? 0));
 };
 
-/** Waits until the processes together take less than a fifth of a core, or for five minutes. */
+/** Waits until the processes together take less than a fifth of a core, or for a minute. */
 const settled = async (pids: readonly number[]): Promise<void> => {
-  for (let look = 0; look < 60; look += 1) {
+  for (let look = 0; look < 12; look += 1) {
     const busyMs = (await cpuIn(5, pids)).reduce((sum, ms) => sum + ms, 0);
     if (busyMs < 1_000) return;
   }
@@ -105,8 +105,8 @@ const tellHistory = async (
   progress: ScaleSetting['progress'],
 ): Promise<void> => {
   for (const each of figures) {
-    await each.tellHistory(2 * 3_600_000, (share) =>
-      progress(`telling two hours of memory figures: ${(100 * share).toFixed(0)} %`),
+    await each.tellHistory((share) =>
+      progress(`telling five days of memory figures: ${(100 * share).toFixed(0)} %`),
     );
   }
 };
@@ -154,11 +154,9 @@ export const measureScale = async (setting: ScaleSetting): Promise<void> => {
   try {
     const size = { pods, policies: 300, services: 500 };
     const part = { pods: pods / PART, policies: 300 / PART, services: 500 / PART };
-    const leaks = isQuick ? 20 : 100;
-    const policy = policiesFor(leaks);
     progress(`making ${size.pods} pods, ${size.policies} policies, ${size.services} services`);
-    const many = await world.addCrowd('many', size, policy);
-    const few = await world.addCrowd('few', part, policy);
+    const many = await world.addCrowd('many', size, shortPolicy);
+    const few = await world.addCrowd('few', part, shortPolicy);
     progress('starting the operator');
     const operator = await world.startOperator(many);
     if (keepLog !== undefined) linkSync(operator.logFile, keepLog);
@@ -172,13 +170,23 @@ export const measureScale = async (setting: ScaleSetting): Promise<void> => {
     const metrics = await registerMetricsApi(cluster, () =>
       figures.flatMap((each) => each.metrics()),
     );
+    for (const each of figures) each.start({ awaitsHistory: parts.has('telemetry') });
     if (parts.has('telemetry')) await tellHistory(figures, progress);
-    for (const each of figures) each.start();
     if (parts.has('telemetry')) await measureTelemetry(world, sides, figures, setting);
     await smaller.stop();
     const [told] = figures;
-    if (parts.has('leaks') && told !== undefined) {
-      await decisionTimes(world, { crowd: many, figures: told, leaks }, setting);
+    for (const [name, whole] of Object.entries(WAVES)) {
+      if (!parts.has(name) || told === undefined) continue;
+      const wave = isQuick ? { ...whole, leaks: whole.leaks / 5 } : whole;
+      await decisionTimes(world, { crowd: many, figures: told, wave }, setting);
+      const value = residentMemory(operator.pid).nowBytes / MIB;
+      setting.add({
+        id: `scale.memory-after-${name}`,
+        value,
+        unit: 'MiB',
+        better: 'lower',
+        goal: null,
+      });
     }
     await Promise.all(figures.map((each) => each.stop()));
     await operator.stop();

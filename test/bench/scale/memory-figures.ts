@@ -8,7 +8,9 @@ const MIB = 2 ** 20;
 /** Each pod has one figure in this time. */
 export const INTERVAL_MS = 30_000;
 /** Time between two requests; each tells of the pods that are due. */
-const SLOT_MS = 500;
+export const SLOT_MS = 500;
+/** A figure leaves within this time of being taken; a timer as long as a slot would drift by all of it. */
+const TICK_MS = 10;
 const SLOTS = INTERVAL_MS / SLOT_MS;
 /** A pod that leaks is told of in every slot, and gains this much a second. */
 const LEAK_BYTES_PER_SECOND = 1.5 * MIB;
@@ -16,6 +18,20 @@ const LEAK_BYTES_PER_SECOND = 1.5 * MIB;
 /** A request that finds no room is sent again after this time, so often. */
 const AGAIN_MS = 1_000;
 const MOST_TIMES = 30;
+
+const HOUR_MS = 3_600_000;
+const agesMs = (fromHours: number, toHours: number, apartMs: number): readonly number[] =>
+  Array.from(
+    { length: ((fromHours - toHours) * HOUR_MS) / apartMs },
+    (_, index) => fromHours * HOUR_MS - index * apartMs,
+  );
+/** Five days. A closed bucket keeps four figures however many it has seen, so three fill the old ones. */
+const HISTORY_AGES_MS = [
+  ...agesMs(119, 24, HOUR_MS / 3),
+  ...agesMs(24, 3, 100_000),
+  ...agesMs(3, 0, INTERVAL_MS),
+];
+const HISTORIES_AT_ONCE = 8;
 
 const attribute = (key: string, value: string) => ({ key, value: { stringValue: value } });
 
@@ -27,6 +43,8 @@ export class MemoryFigures {
   readonly #refusals: string[] = [];
   #timer: NodeJS.Timeout | null = null;
   #slot = 0;
+  /** Pods of later slots say nothing of now before their history is told: it would come too late. */
+  #liveSlots = 0;
   #sending: Promise<void> = Promise.resolve();
 
   constructor(crowd: Crowd, port: number) {
@@ -62,31 +80,38 @@ export class MemoryFigures {
     this.#leaksSince.set(index, Date.now());
   }
 
-  /** Tells what the pods held in a time that is over, as if it had been told then; `told` hears which share was. */
-  async tellHistory(lengthMs: number, told: (share: number) => void): Promise<void> {
-    const count = lengthMs / INTERVAL_MS;
-    const untilMs = Date.now() - INTERVAL_MS;
+  /** Lets all pods hold what they did before. */
+  endLeaks(): void {
+    this.#leaksSince.clear();
+  }
+
+  /** Fills all windows with what the pods held, as if it had been told then; `told` hears which share was. */
+  async tellHistory(told: (share: number) => void): Promise<void> {
     for (let slot = 0; slot < SLOTS; slot += 1) {
-      const times = Array.from(
-        { length: count },
-        (_, index) => untilMs - (count - 1 - index) * INTERVAL_MS + slot * SLOT_MS,
-      );
-      await this.#tell(this.#due(slot), times);
+      const nowMs = Date.now();
+      const times = HISTORY_AGES_MS.map((ageMs) => nowMs - ageMs);
+      const due = this.#due(slot);
+      for (let at = 0; at < due.length; at += HISTORIES_AT_ONCE) {
+        await this.#tell(due.slice(at, at + HISTORIES_AT_ONCE), times);
+      }
+      this.#liveSlots = slot + 1;
       if ((slot + 1) % (SLOTS / 4) === 0) told((slot + 1) / SLOTS);
     }
   }
 
   /** Tells every pod's figure once in each interval, until `stop`. */
-  start(): void {
+  start({ awaitsHistory }: { readonly awaitsHistory: boolean }): void {
+    this.#liveSlots = awaitsHistory ? 0 : SLOTS;
     const startedAtMs = Date.now();
     this.#timer = setInterval(() => {
       const due = Math.floor((Date.now() - startedAtMs) / SLOT_MS);
       for (; this.#slot < due; this.#slot += 1) {
+        if (this.#slot % SLOTS >= this.#liveSlots) continue;
         const pods = new Set([...this.#due(this.#slot % SLOTS), ...this.#leaksSince.keys()]);
         const timeMs = startedAtMs + (this.#slot + 1) * SLOT_MS;
         this.#sending = this.#sending.then(() => this.#tell([...pods], [timeMs]));
       }
-    }, SLOT_MS);
+    }, TICK_MS);
   }
 
   async stop(): Promise<void> {
@@ -122,8 +147,6 @@ export class MemoryFigures {
       await sleep(AGAIN_MS);
       said = await this.#post(body);
     }
-    // A policy with a resolution of 1 s looks back for five minutes, and rightly says so of two hours.
-    if (times.length > 1 && /^200 .*"\d+ too late"/.test(said)) return;
     if (!said.startsWith('200') || said.includes('rejected')) this.#refusals.push(said);
   }
 

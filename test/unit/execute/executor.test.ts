@@ -27,6 +27,11 @@ const executor = (shop: Shop, plan?: FaultPlan, ports: Partial<ExecutionPorts> =
 
 const writes = (shop: Shop) => shop.server.audit.filter(({ request }) => isWrite(request));
 
+const listsOf = (shop: Shop, resource: string): number =>
+  shop.server.audit.filter(
+    ({ request }) => request.verb === 'list' && request.resource === resource,
+  ).length;
+
 /** Number of the record's creation among the writes: two rehearsals come before. */
 const CREATION = 2;
 
@@ -304,5 +309,83 @@ describe('drive', () => {
     const tookMs = Date.parse(verification?.startedAt ?? '') - Date.parse(actedAt ?? '');
     // Made after 0.5 s, Ready after 2 s more.
     expect(tookMs).toBe(2_500);
+  });
+});
+
+describe('plans for several workloads that wait for their turn', () => {
+  const roomForTwo: ExecutionPorts['judge'] = {
+    ...judge,
+    decide: ({ records }) =>
+      records.kind === 'known' && records.value.length < 2
+        ? { kind: 'Pass' }
+        : { kind: 'Refuse', reason: 'BudgetExhausted', message: 'two' },
+  };
+  const submitAll = async (shop: Shop, uids: readonly string[], faults?: FaultPlan) => {
+    const execution = executor(shop, faults, { judge: roomForTwo });
+    const { target } = shop.plan();
+    const plans = uids.map((uid) =>
+      shop.plan({ incident: uid, target: { ...target, workload: { ...target.workload, uid } } }),
+    );
+    return (await Promise.all(plans.map((plan) => execution.submit(plan)))).map(({ kind }) => kind);
+  };
+
+  it('share one list of the records, beside that on which each was judged', async () => {
+    const shop = await Shop.open();
+    expect(await submitAll(shop, ['a', 'b'])).toEqual(['recorded', 'recorded']);
+    expect(listsOf(shop, ACTIONS.resource)).toBe(3);
+  });
+
+  it.each(['answered', 'lost'])('count the records of those before them: %s', async (kind) => {
+    const shop = await Shop.open();
+    const lose: FaultPlan = ({ request: { resource, verb } }) =>
+      kind === 'lost' && resource === ACTIONS.resource && verb !== 'list' ? { kind } : null;
+    expect((await submitAll(shop, ['a', 'b', 'c'], lose))[2]).toBe('refused');
+    expect(shop.records()).toHaveLength(2);
+  });
+});
+
+describe('a wait of which the watch has no news', () => {
+  const waiting = async (settle: string, readyDelayMs: number) => {
+    const actions = [{ name: 'restart', restart: {}, timeout: '10m', settle }];
+    const shop = await Shop.open({ policy: { actions }, workload: { readyDelayMs } });
+    const execution = executor(shop, undefined, {
+      podsChanged: () => new Promise(() => undefined),
+    });
+    const { record } = (await execution.submit(shop.plan())) as { record: HealingAction };
+    void execution.drive(record, new AbortController().signal);
+    await shop.clock.advance(1_000);
+    return shop;
+  };
+
+  it('lists the pods only every half minute', async () => {
+    const shop = await waiting('5m', 60_000);
+    const before = listsOf(shop, 'pods');
+    await shop.clock.advance(28_000);
+    expect(listsOf(shop, 'pods')).toBe(before);
+    await shop.clock.advance(20_000);
+    expect(listsOf(shop, 'pods')).toBe(before + 1);
+  });
+
+  it('gives nothing up on an old look', async () => {
+    const shop = await waiting('10s', 60_000);
+    await shop.clock.advance(8_000);
+    const { length } = shop.server.audit;
+    await shop.clock.advance(2_000);
+    const requests = shop.server.audit.slice(length).map(({ request }) => request);
+    const first = requests.findIndex(isWrite);
+    expect(JSON.stringify(requests[first])).toContain('Undoing');
+    expect(requests.slice(0, first).map(({ resource }) => resource)).toContain('pods');
+  });
+
+  it('looks anew when the workload has changed', async () => {
+    const shop = await waiting('5m', 60_000);
+    const before = listsOf(shop, 'pods');
+    await shop.server.portFor('person').send({
+      ...{ verb: 'patch', group: 'apps', version: 'v1', resource: 'deployments' },
+      ...{ namespace: 'shop', name: 'web', patchType: 'merge' },
+      body: { metadata: { labels: { team: 'a' } } },
+    });
+    await shop.clock.advance(2_000);
+    expect(listsOf(shop, 'pods')).toBe(before + 1);
   });
 });

@@ -4,10 +4,10 @@ import { describe, expect, it } from 'vitest';
 import { ClusterIndex } from '../../../../src/loop/cluster-index.ts';
 import type { WatchedResource } from '../../../../src/loop/cluster-state.ts';
 import { makeCrowd } from '../../../bench/scale/crowd.ts';
-import { policiesFor } from '../../../bench/scale/leaks.ts';
+import { shortPolicy } from '../../../bench/scale/leaks.ts';
 
 describe('a crowd', () => {
-  const crowd = makeCrowd('shop', { pods: 60, policies: 20, services: 5 }, policiesFor(3));
+  const crowd = makeCrowd('shop', { pods: 60, policies: 20, services: 5 }, shortPolicy);
   const index = new ClusterIndex();
   for (const { key, object } of crowd.objects) {
     const [name = '', namespace = '', resource] = key.split('/').toReversed();

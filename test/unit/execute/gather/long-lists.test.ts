@@ -30,3 +30,27 @@ describe('LongLists', () => {
     expect(requests).toBe(expected);
   });
 });
+
+describe('those who ask while a list is under way', () => {
+  it.each([
+    ['share the next one if it must be live', 'readLive', 100, 100, [101, 101]],
+    ['do not wait for one that hangs', 'readLive', 100, 60_000, [101, 101]],
+    ['take that one if it is long and may be old', 'read', 100, 100, [100, 100]],
+    ['share the next one if it is short', 'read', 5, 100, [6, 6]],
+  ] as const)('%s', async (_, how, first, firstTakesMs, expected) => {
+    const clock = new VirtualClock();
+    let next: number = first;
+    const send = async (): Promise<ApiReply> => {
+      const length = next++;
+      await clock.sleep(length === first ? firstTakesMs : 100);
+      return listOf(length);
+    };
+    const lists = new LongLists({ clock, cluster: { send } });
+    const lengths: unknown[] = [];
+    const ask = () =>
+      lists[how](SERVICES).then((fact) => lengths.push(fact.kind === 'known' && fact.value.length));
+    void Promise.all([lists[how](SERVICES), ask(), ask()]);
+    await clock.advance(1_000);
+    expect(lengths).toEqual(expected);
+  });
+});
