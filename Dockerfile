@@ -10,6 +10,7 @@ RUN make image-tree
 FROM scratch
 COPY --from=build /src/dist/image/ /
 ENV NODE_ENV=production
+ENV MALLOC_ARENA_MAX=1
 LABEL org.opencontainers.image.title=homeostat
 LABEL org.opencontainers.image.version=0.1.0
 LABEL org.opencontainers.image.licenses=Apache-2.0

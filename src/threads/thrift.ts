@@ -12,6 +12,8 @@ const END_BYTES = 320 * MIB;
 const LOOK_MS = 2_000;
 /** With the main thread at work for more of its time, decisions wait for the collector. */
 const BUSY_SHARE = 0.4;
+/** Saving is work itself: it begins only well below that. */
+const CALM_SHARE = 0.2;
 
 /** What is needed of the process. */
 export interface ThriftPorts {
@@ -32,7 +34,7 @@ export const saveMemoryWhileLarge = async (
   let isSaving = false;
   let beforeMs = workedMs();
   while (!signal.aborted) {
-    const hasTime = workedMs() - beforeMs < BUSY_SHARE * LOOK_MS;
+    const hasTime: boolean = workedMs() - beforeMs < (isSaving ? BUSY_SHARE : CALM_SHARE) * LOOK_MS;
     beforeMs = workedMs();
     try {
       const isDue: boolean = hasTime && residentBytes() > (isSaving ? END_BYTES : BEGIN_BYTES);

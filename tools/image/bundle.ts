@@ -53,7 +53,10 @@ export const bundle = async (
     platform: 'node',
     format: 'esm',
     target: 'node24',
-    charset: 'utf8',
+    // Each thread keeps the text of what it loads, in two bytes a character if a single one needs them. Names stay.
+    charset: 'ascii',
+    minifyWhitespace: packages === 'bundle',
+    lineLimit: 200,
     banner: { js: banner },
     legalComments: 'inline',
     logLevel: 'error',

@@ -16,6 +16,9 @@ const USER = '65532';
  */
 export const NODE_FLAGS = ['--max-semi-space-size=4'] as const;
 
+/** glibc keeps what a thread has freed for that thread alone, and V8 has four that are mostly idle: all share one pool. */
+export const MALLOC_ENV = { MALLOC_ARENA_MAX: '1' } as const;
+
 const etc: readonly TarEntry[] = [
   {
     path: 'etc/passwd',
@@ -36,7 +39,7 @@ export const operatorImage = (tree: readonly TarEntry[]): OciImage => ({
   name: `homeostat:${VERSION}`,
   tree,
   entrypoint: [`/${NODE_PATH}`, ...NODE_FLAGS, '/app/main.mjs'],
-  env: { NODE_ENV: 'production' },
+  env: { NODE_ENV: 'production', ...MALLOC_ENV },
   user: `${USER}:${USER}`,
   workdir: '/app',
   labels: {

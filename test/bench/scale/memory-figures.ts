@@ -94,6 +94,8 @@ export class MemoryFigures {
       for (let at = 0; at < due.length; at += HISTORIES_AT_ONCE) {
         await this.#tell(due.slice(at, at + HISTORIES_AT_ONCE), times);
       }
+      if (this.#refusals.length > 0)
+        throw new Error(`the windows stay empty: ${this.#refusals[0]}`);
       this.#liveSlots = slot + 1;
       if ((slot + 1) % (SLOTS / 4) === 0) told((slot + 1) / SLOTS);
     }

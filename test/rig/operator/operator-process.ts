@@ -3,7 +3,7 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { createWriteStream } from 'node:fs';
 import { join } from 'node:path';
-import { NODE_FLAGS } from '../../../tools/image/operator-image.ts';
+import { MALLOC_ENV, NODE_FLAGS } from '../../../tools/image/operator-image.ts';
 import type { Watchdog } from '../control-plane/watchdog.ts';
 
 const MAIN = join(import.meta.dirname, '../../../src/main.ts');
@@ -104,7 +104,7 @@ class RunningOperator implements OperatorProcess {
     this.logFile = logFile;
     this.#child = spawn(process.execPath, [...NODE_FLAGS, main, ...flags], {
       stdio: ['ignore', 'ignore', 'pipe'],
-      env: { ...process.env, ...watchdog.environment },
+      env: { ...process.env, ...MALLOC_ENV, ...watchdog.environment },
       detached: true,
     });
     const { pid } = this.#child;

@@ -37,3 +37,21 @@ it('favours speed while the main thread is busy', async () => {
   await saving;
   expect(flags).toEqual(['--optimize-for-size', '--no-optimize-for-size', '--optimize-for-size']);
 });
+
+it('favours size again only when the main thread is calm', async () => {
+  const [clock, ended] = [new VirtualClock(), new AbortController()];
+  const flags: string[] = [];
+  let [worked, share] = [0, 0];
+  const setFlag = (flag: string) => flags.push(`${share} ${flag}`);
+  const saving = saveMemoryWhileLarge(
+    { clock, residentBytes: () => 2 ** 30, workedMs: () => worked, setFlag },
+    ended.signal,
+  );
+  for (share of [0.3, 0.5, 0.3, 0.1]) {
+    worked += share * 2_000;
+    await clock.advance(2_000);
+  }
+  ended.abort();
+  await saving;
+  expect(flags.slice(1)).toEqual(['0.5 --no-optimize-for-size', '0.1 --optimize-for-size']);
+});
