@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 /** The servers that are compared, each a process of its own. */
+
 import { type ChildProcess, spawn } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { createInterface, type Interface } from 'node:readline';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { MALLOC_ENV } from '../../../tools/image/operator-image.ts';
 import { parseFigures } from '../../rig/collector/figures.ts';
 import { freePort } from '../../rig/control-plane/ports.ts';
 import type { Watchdog } from '../../rig/control-plane/watchdog.ts';
@@ -98,7 +100,11 @@ export const startOurs = async (options: OursOptions): Promise<Contender> => {
   const { variant, program, watchdog, nodeFlags = [], connections = 1_024 } = options;
   const flags = [`--variant=${variant}`, `--connections=${connections}`];
   const server = join(program, 'server-process.mjs');
-  const dialogue = new Dialogue([process.execPath, ...nodeFlags, server, ...flags], watchdog);
+  const dialogue = new Dialogue(
+    [process.execPath, ...nodeFlags, server, ...flags],
+    watchdog,
+    MALLOC_ENV,
+  );
   const ports = JSON.parse(await dialogue.read()) as Contender['ports'];
   const counters = async () => JSON.parse(await dialogue.ask()) as Record<string, number>;
   return {

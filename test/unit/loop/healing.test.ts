@@ -27,7 +27,7 @@ const evidence = (trigger: string, restartCount: number, detector = 'MemoryLeak'
 const watched = {
   policy: {
     metadata: { uid: 'p', name: 'web-leaks', namespace: 'shop', generation: 1 },
-    spec: { mode: 'Auto', triggers: [{ name: 'leak', memoryLeak: {} }] },
+    spec: { mode: 'Auto', actions: [], triggers: [{ name: 'leak', memoryLeak: {} }] },
   },
   targets: {
     pods: [{ pod: { facts: { uid: 'pod-1', containers: [{ name: 'app', restartCount: 1 }] } } }],

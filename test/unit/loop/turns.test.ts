@@ -47,7 +47,11 @@ const watchedOf = (leaks: readonly string[]): readonly WatchedPolicy[] =>
   [...Map.groupBy(leaks.map(partsOf), ({ policy }) => policy)].map(([policy, own]) => ({
     policy: {
       metadata: { uid: policy, name: policy, namespace: own[0]?.namespace, generation: 1 },
-      spec: { mode: 'Auto', triggers: [{ name: 'leak', detector: { type: 'MemoryLeak' } }] },
+      spec: {
+        mode: 'Auto',
+        actions: [],
+        triggers: [{ name: 'leak', detector: { type: 'MemoryLeak' } }],
+      },
     },
     targets: {
       pods: own.map(({ pod }) => ({
@@ -71,7 +75,7 @@ const healing = (leaks: readonly string[]) => {
   const records: object[] = [];
   const ports = {
     clock,
-    state: { incidents: () => [], actions: () => records, namespaceAnnotations: () => ({}) },
+    state: { incidents: () => [], actions: () => [...records], namespaceAnnotations: () => ({}) },
     cluster: { send: async () => ({ kind: 'ok', status: 201, body: {} }) },
     strategies: [
       {
