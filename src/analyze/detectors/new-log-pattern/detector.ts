@@ -2,8 +2,14 @@
 import { z } from 'zod';
 import type { UnixMs } from '../../../domain/clock.ts';
 import { traceIdsOf } from '../../../knowledge/flows/signals.ts';
-import { isGoingOn, type LogBook, type LogPattern } from '../../../knowledge/logs/log-patterns.ts';
-import { evidenceOfChange, SLOT_MS } from '../../../theory/inference/shift.ts';
+import {
+  evidenceOfRun,
+  isGoingOn,
+  type LogBook,
+  type LogPattern,
+  type Run,
+} from '../../../knowledge/logs/log-patterns.ts';
+import { ESTABLISHED, evidenceOfChange, SLOT_MS } from '../../../theory/inference/shift.ts';
 import { defineSymptom, type Finding, type Watch, type WorkloadView } from '../../symptom.ts';
 
 const LINES = 10;
@@ -27,12 +33,19 @@ const isNew = ({ run, firstMs }: LogPattern, { sinceMs }: LogBook): boolean => {
 class PatternWatch implements Watch {
   readonly #lines: number;
   readonly #levels: readonly string[];
-  /** What has fired once is a fault when it comes back, too. */
-  readonly #fired = new WeakSet<LogPattern>();
+  /** The run with which each has fired last. */
+  readonly #fired = new WeakMap<LogPattern, Run>();
 
   constructor(lines: number, levels: readonly string[]) {
     this.#lines = lines;
     this.#levels = levels;
+  }
+
+  /** What has fired once is a fault when it comes back, too; but not the stray lines that it has all day. */
+  #isFault(pattern: LogPattern, logs: LogBook): boolean {
+    const fired = this.#fired.get(pattern);
+    const isBack = fired !== undefined && evidenceOfRun(pattern.run) >= ESTABLISHED;
+    return fired === pattern.run || isBack || isNew(pattern, logs);
   }
 
   look({ logs }: WorkloadView, nowMs: UnixMs): Finding {
@@ -51,9 +64,9 @@ class PatternWatch implements Watch {
         ({ level, run }) =>
           this.#levels.includes(level) && run.lines >= this.#lines && run.times >= TIMES,
       )
-      .filter((each) => isGoingOn(each.run, logs) && (this.#fired.has(each) || isNew(each, logs)))
+      .filter((each) => isGoingOn(each.run, logs) && this.#isFault(each, logs))
       .sort((a, b) => b.run.lines - a.run.lines);
-    for (const each of found) this.#fired.add(each);
+    for (const each of found) this.#fired.set(each, each.run);
     const [most] = found;
     if (most === undefined) {
       return logs.fullMs !== null && nowMs - logs.fullMs < HEARD_MS

@@ -15,6 +15,17 @@ describe('NewLogPattern', () => {
     expect(web.run(30, NEW).state).toBe('firing');
   });
 
+  it('does not take the stray lines of a former fault for its return', () => {
+    const web = settled().run(40, NEW).run(60, USUAL);
+    const every = (seconds: number, times: number) => {
+      for (let left = times; left > 0; left -= 1) web.run(5, NEW).run(seconds - 5, USUAL);
+    };
+    every(80, 8);
+    every(50, 11);
+    expect(web.state).toBe('fine');
+    expect(web.run(240, USUAL).run(60, NEW).state).toBe('firing');
+  });
+
   it('takes neither other values nor one burst for a fault', () => {
     const web = settled();
     expect(web.run(60, { logs: { error: 'no user 99' } }).hasFired).toBe(false);
