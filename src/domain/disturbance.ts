@@ -36,6 +36,9 @@ export type FaultKind =
   | 'Upstream'
   | 'Surge';
 
+/** What no change is blamed for by its time alone. */
+export const FROM_OUTSIDE: readonly FaultKind[] = ['Network', 'Upstream', 'Surge'];
+
 /** One candidate for the cause. */
 export interface Suspect {
   readonly party: Party;

@@ -15,6 +15,7 @@ import {
   cpuMs,
   isActedOn,
   isHarmful,
+  isRightKind,
   METHODS,
   rankingOf,
   withInterval,
@@ -150,6 +151,13 @@ const report = (name: string, cases: readonly (Case | Trial)[], goals: readonly 
   );
 };
 
+const sayUnbeatable = (cases: readonly Case[]): void => {
+  if (cases.every(({ root }) => root === cases[0]?.root))
+    say('cannot be beaten here', 'a constant answer: all have the same cause');
+  if (cases.every(({ root, alert }) => root === alert?.service))
+    say('cannot be beaten here', 'the service of the alert: it is the label of each');
+};
+
 const publicSets = async (data: string): Promise<void> => {
   const scratch = mkdtempSync(join(tmpdir(), 'homeostat-rca-'));
   process.on('exit', () => rmSync(scratch, { recursive: true, force: true }));
@@ -164,6 +172,7 @@ const publicSets = async (data: string): Promise<void> => {
     if (cases.length === 0) refuse(`${path} has no incident: docs/diagnosis.md has the layout`);
     console.log(`\n${name} (${set.credit})`);
     report(name, cases, set.goals);
+    sayUnbeatable(cases);
   }
   if (sets.size === 0) refuse(`${data} has no set of incidents: docs/diagnosis.md has the layout`);
 };
@@ -232,20 +241,27 @@ const healthy = async (first: number, hours: number): Promise<void> => {
   });
 };
 
+/** Each set counts the same in the mean. */
 const ablation = (): string[] => {
   const all = [...sets.values()];
-  const methods = Object.entries(METHODS).map(([name, rank]) => [
-    name,
-    ...all.map((cases) => `${cases.filter((each) => rank(alerted(each))[0] === each.root).length}`),
+  const row = (name: string, count: (cases: readonly Case[]) => readonly number[]): string[] => {
+    const counts = all.map(count);
+    const shares = counts.reduce((sum, [first = 0], at) => sum + first / all[at]!.length, 0);
+    return [name, ...counts.map((each) => each.join(' / ')), (shares / all.length).toFixed(2)];
+  };
+  const methods = Object.entries(METHODS).map(([name, method]) =>
+    row(name, (cases) => {
+      const kinds = cases.flatMap((each) => {
+        const answer = method(alerted(each));
+        return answer?.party.name === each.root ? [isRightKind(answer, each)] : [];
+      });
+      return [kinds.length, kinds.filter(Boolean).length];
+    }),
+  );
+  const constant = row('baseline: best constant answer', (cases) => [
+    Math.max(...[...Map.groupBy(cases, ({ root }) => root).values()].map(({ length }) => length)),
   ]);
-  const constant = all.map(
-    (cases) =>
-      `${Math.max(...[...Map.groupBy(cases, ({ root }) => root).values()].map(({ length }) => length))}`,
-  );
-  return tableLines(
-    ['cause first', ...sets.keys()],
-    [...methods, ['baseline: best constant answer', ...constant]],
-  );
+  return tableLines(['cause first / and its kind', ...sets.keys(), 'mean'], [...methods, constant]);
 };
 
 const [first, shops, hours] = [

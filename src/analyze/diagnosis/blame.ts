@@ -15,7 +15,10 @@ export const changesBehind = (
 ): readonly Change[] => {
   const onsetMs = Math.min(...findings.map((each) => each.onsetMs));
   const pods = findings.flatMap(({ podUids }) => podUids);
+  const isOnTheWay = findings.every(({ family }) => family === 'network');
   const near = changes.filter(({ kind, atMs, spared = [] }) => {
+    // Requests queue before too few pods; no release makes the way to them longer.
+    if (isOnTheWay && kind !== 'Scaling') return false;
     const isElsewhere = pods.filter((uid) => spared.includes(uid)).length > pods.length / 5;
     return atMs <= onsetMs + AFTER_MS[kind] && atMs >= onsetMs - BEFORE_MS && !isElsewhere;
   });

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** From findings to the clues of the network: one vote for each family, and rules for who else may be behind it. */
 import type { Party } from '../../domain/disturbance.ts';
-import type { Clue, Links } from '../../theory/inference/network.ts';
+import { type Clue, type Links, reachedFrom } from '../../theory/inference/network.ts';
 import { changesBehind } from './blame.ts';
 import {
   CHANCE,
@@ -80,9 +80,7 @@ const byRepetition: Rule = ({ at, family }, context) =>
 /** Requests stay away, or are retried, when those who send them are in trouble, or another of their callees is. */
 const bySenders: Rule = ({ at, family }, context) => {
   if (family !== 'idle' && family !== 'surge') return [];
-  const near = new Set([at]);
-  for (const party of near)
-    for (const caller of context.links.get(party)?.keys() ?? []) near.add(caller);
+  const near = reachedFrom(at, (party) => context.links.get(party)?.keys());
   for (const party of near) for (const callee of context.calls.get(party) ?? []) near.add(callee);
   return [...near]
     .filter((party) => context.established.has(party))
@@ -143,6 +141,16 @@ const besideFailures = (finding: Finding, { shifts }: Situation): Finding => {
   };
 };
 
+/** Metrics do not tell whose requests are hit. Who gets one in a hundred of those of a caller can spoil no more of them. */
+const byTraffic = (finding: Finding, { served }: Situation, links: Links<Party>): Finding => {
+  const { at, size, isCounted } = finding;
+  const own = served.get(at);
+  if (!isCounted || size === undefined || own === undefined) return finding;
+  const above = [...reachedFrom(at, (party) => links.get(party)?.keys())];
+  const most = Math.max(...above.map((party) => served.get(party) ?? 0));
+  return { ...finding, size: (size * own) / most };
+};
+
 /** What follows from another finding is no second surprise: logs and form from failures, a queue from slow statements. */
 const isReaction = ({ at, family }: Finding, context: Context): boolean => {
   if (family === 'logs' || family === 'form') return shows(context, at, 'ownErrors');
@@ -155,7 +163,9 @@ const isReaction = ({ at, family }: Finding, context: Context): boolean => {
 
 /** Gives the clues of a situation. */
 export const votesOf = (situation: Situation, links: Links<Party>): readonly Vote[] => {
-  const all = placed(situation).map((finding) => besideFailures(finding, situation));
+  const all = placed(situation).map((finding) =>
+    byTraffic(besideFailures(finding, situation), situation, links),
+  );
   const sure = all.filter(isEstablished);
   const onsets = sure.filter(isSymptom).map(({ onsetMs }) => onsetMs);
   const oldestMs = onsets.length === 0 ? 0 : Math.min(...onsets) - HARMLESS.beforeMs;

@@ -166,7 +166,7 @@ export const disturbancesOf = (situation: Situation): readonly Disturbance[] => 
   if (!situation.findings.some(isAlarming)) return [];
   const links = linksOf(situation);
   const model = { situation, links, votes: votesOf(situation, links) };
-  const found: (readonly [number, Disturbance])[] = [];
+  const found: (readonly [number, Disturbance, Hypothesis])[] = [];
   const roots = new Set<Party>();
   let open = model.votes;
   while (found.length < MAX_FAULTS) {
@@ -175,15 +175,16 @@ export const disturbancesOf = (situation: Situation): readonly Disturbance[] => 
     found.push([
       gravityOf(best, model),
       { ...disturbanceOf(best, open, model), victims: victimsOf(best.root, model, roots) },
+      best,
     ]);
     roots.add(best.root);
     open = open.filter((each) => !best.explained.has(each));
   }
+  const all = found.sort(([a], [b]) => b - a).map(([, each]) => each);
   return [
-    ...found
-      .sort(([a], [b]) => b - a)
-      .map(([, each]) => each)
-      .map(behindGraver),
+    ...found.map(([, each, { direct }], index) =>
+      behindGraver(each, leading(direct), all.slice(0, index)),
+    ),
     ...unexplained(open, situation),
   ];
 };

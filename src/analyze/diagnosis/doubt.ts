@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /** When the first suspect is not named as the cause. Signals begin and end at different moments, and mislead most in between. */
 import type { Disturbance, FaultKind, Party, Suspect } from '../../domain/disturbance.ts';
+import type { Measure } from '../../knowledge/flows/signals.ts';
+import { reachedFrom } from '../../theory/inference/network.ts';
 import { type Family, type Finding, isEstablished, isSymptom, weightOf } from './finding.ts';
 import { longestDelayMs } from './fit.ts';
 import type { Situation } from './situation.ts';
@@ -31,17 +33,28 @@ const OF_CALLERS: readonly Family[] = ['logs', 'form', 'surge', 'regression'];
 /** And what a queue looks like from outside, with the refusals when it is full. */
 const OF_QUEUES: readonly Family[] = [...OF_CALLERS, 'selfTime', 'network', 'ownErrors'];
 
-/** A callee that is later, or fails about as often, as the root by itself; or, if the root shows no more than any caller would, any in trouble. */
+/** Time that is lost at one place, and not passed on from another. */
+const OWN_DELAYS: readonly Measure[] = ['self', 'gap', 'query', 'connect', 'remote'];
+
+/** A callee, however far down, that is later, or fails about as often, as the root by itself; or, if the root shows no more than any caller would, any in trouble. */
 const troubledCallee = (
   root: Party,
   causes: readonly Finding[],
-  { shifts, calls }: Situation,
+  { shifts, calls, findings }: Situation,
 ): Party | undefined => {
   const real = shifts.filter((each) => weightOf(each) > 0);
+  const below = reachedFrom(root, (party) => calls.get(party));
+  below.delete(root);
   if (causes.every(({ family }) => OF_CALLERS.includes(family))) {
-    return real.find(
+    const call = real.find(
       ({ party, measure }) => party === root && (measure === 'wait' || measure === 'failedCalls'),
-    )?.callee;
+    );
+    // The signals of a call may end before the triggers at its two ends do.
+    const ill = findings.find(
+      (each) =>
+        below.has(each.at) && ['failing', 'slow'].includes(each.family) && isEstablished(each),
+    );
+    return call?.callee ?? ill?.at;
   }
   const ownMs = longestDelayMs(causes);
   if (!causes.every(({ family }) => OF_QUEUES.includes(family))) return undefined;
@@ -56,17 +69,18 @@ const troubledCallee = (
   }
   // A doubt needs less than a verdict: a few long waits fill a queue, and it drains long after them.
   const longer = shifts.filter(({ value, usualValue }) => value - usualValue > ownMs);
-  return (
-    longer.find(({ party, measure }) => party === root && (measure === 'wait' || measure === 'gap'))
-      ?.callee ??
+  const late =
+    longer.find(
+      ({ party, measure }) => party === root && (measure === 'wait' || measure === 'gap'),
+    ) ??
     longer.find(
       (each) =>
         real.includes(each) &&
         !each.isFading &&
-        each.measure === 'self' &&
-        calls.get(root)?.has(each.party),
-    )?.party
-  );
+        OWN_DELAYS.includes(each.measure) &&
+        below.has(each.party),
+    );
+  return late?.callee ?? late?.party;
 };
 
 interface Case {
@@ -105,19 +119,22 @@ export const doubtOf = (
     : null;
 };
 
-/** The victim of a graver fault is no certain cause. And services slow each other down by ways that no trace shows, such as a node that they share. */
+/**
+ * The victim of a graver fault is no certain cause. And services slow each other down, or change each other's steps, by
+ * ways that no trace shows: a node or data that they share.
+ */
 export const behindGraver = (
   found: Disturbance,
-  index: number,
-  all: readonly Disturbance[],
+  causes: readonly Finding[],
+  gravers: readonly Disturbance[],
 ): Disturbance => {
   if (found.doubt !== null) return found;
   const hit = ({ suspects, victims }: Disturbance) =>
     [suspects[0], ...victims].map(({ party }) => party.workload?.uid ?? party.name);
-  const own = new Set(
-    MERE_DELAYS.includes(found.suspects[0].kind) ? hit(found) : hit(found).slice(0, 1),
-  );
-  const graver = all.slice(0, index).find((each) => hit(each).some((id) => own.has(id)));
+  const isMild =
+    MERE_DELAYS.includes(found.suspects[0].kind) || causes.every(({ family }) => family === 'form');
+  const own = new Set(isMild ? hit(found) : hit(found).slice(0, 1));
+  const graver = gravers.find((each) => hit(each).some((id) => own.has(id)));
   if (graver === undefined) return found;
   return {
     ...found,

@@ -76,6 +76,8 @@ export interface Finding extends Sign {
   readonly caller?: Party;
   /** The database that it is about. */
   readonly database?: Party;
+  /** It is of a metric of requests, not of traces. */
+  readonly isCounted?: boolean;
   /** Lately it has not shown. */
   readonly isFading?: boolean;
   /** A detector of some policy says so. */

@@ -4,7 +4,7 @@ import type { Party } from '../../domain/disturbance.ts';
 import type { ShiftedSignal } from '../../knowledge/flows/signals.ts';
 import type { Links } from '../../theory/inference/network.ts';
 import { CHANCE, type Finding, weightOf } from './finding.ts';
-import { fitOfDelay, longestDelayMs } from './fit.ts';
+import { fitOfDelay, fitOfTimeout, longestDelayMs } from './fit.ts';
 import type { Situation } from './situation.ts';
 
 const excessOf = ({ value, usualValue }: ShiftedSignal): number => value - usualValue;
@@ -35,6 +35,13 @@ const failureChance = ({ callee, shifts, ofCallee }: Ends): number => {
   return ofCallee.some(({ family }) => family === 'failing') ? CHANCE.usual : CHANCE.often;
 };
 
+/** Who waits too long fails. Where no failure is seen, that takes a long wait. */
+const timeoutChance = ({ ofCaller }: Ends, ofWaiting: number): number => {
+  if (ofWaiting <= CHANCE.sometimes) return 0;
+  const fails = ofCaller.some(({ family }) => family === 'failing' || family === 'regression');
+  return fails ? ofWaiting : ofWaiting * fitOfTimeout(longestDelayMs(ofCaller));
+};
+
 /** Gives the links of the network, with chances in the order of the channels. */
 export const linksOf = ({ calls, shifts, findings }: Situation): Links<Party> => {
   const shiftsAt = Map.groupBy(
@@ -51,8 +58,7 @@ export const linksOf = ({ calls, shifts, findings }: Situation): Links<Party> =>
     for (const callee of callees) {
       const ends = { ...own, callee, ofCallee: findingsAt.get(callee) ?? [] };
       const time = timeChance(ends);
-      // Who waits too long fails.
-      const outcome = Math.max(time > CHANCE.sometimes ? time : 0, failureChance(ends));
+      const outcome = Math.max(timeoutChance(ends, time), failureChance(ends));
       links.set(callee, (links.get(callee) ?? new Map()).set(caller, [time, outcome]));
     }
   }

@@ -85,6 +85,7 @@ export const signalFindings = (signal: ShiftedSignal): readonly Finding[] => {
       traceIds: traceIdsOf(witnesses),
       podUids: at === party || measure === 'gap' ? podsOf(witnesses) : [],
       ...(IN_MS.includes(measure) && { excessMs: signal.value - signal.usualValue }),
+      isCounted: measure === 'meanLatency' || measure === 'countedErrors',
       ...(at !== party && { caller: party }),
       ...(callee?.isDatabase && { database: callee }),
     },

@@ -38,6 +38,8 @@ export interface Situation {
   readonly nowMs: UnixMs;
   readonly findings: readonly Finding[];
   readonly calls: ReadonlyMap<Party, ReadonlySet<Party>>;
+  /** Requests of late, of those whose metrics count them. */
+  readonly served: ReadonlyMap<Party, number>;
   /** What has changed in traces; it tells along which calls trouble passes. */
   readonly shifts: readonly ShiftedSignal[];
   readonly changes: ReadonlyMap<Party, readonly Change[]>;
@@ -135,6 +137,7 @@ export const situationOf = (
     nowMs,
     findings: [...seen, ...parties.flatMap((party) => crashFindings(party, store, nowMs))],
     calls: flows.signals.calls(),
+    served: flows.signals.served(nowMs),
     shifts,
     changes: new Map(
       parties.map((party) => [party, [...flows.changes.of(party), ...rolloutsOf(party, store)]]),

@@ -1,6 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 /** What is said of a candidate: in which way it has failed, in which pod, and what shows it. */
-import type { FaultKind, Party, Sign, Suspect } from '../../domain/disturbance.ts';
+import {
+  type FaultKind,
+  FROM_OUTSIDE,
+  type Party,
+  type Sign,
+  type Suspect,
+} from '../../domain/disturbance.ts';
 import type { Change } from '../../knowledge/flows/changes.ts';
 import { changesBehind } from './blame.ts';
 import { FAMILIES, type Finding, isEstablished, isSymptom, weightOf } from './finding.ts';
@@ -17,8 +23,6 @@ const OF_LOAD: readonly FaultKind[] = [
   'Network',
   'Silent',
 ];
-/** What no release is blamed for by its time alone. */
-const FROM_OUTSIDE: readonly FaultKind[] = ['Network', 'Upstream', 'Surge'];
 /** Load is counted when traces are complete, so its onset seems later by this. */
 const LOAD_LAG_MS = 45_000;
 

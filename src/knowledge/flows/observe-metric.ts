@@ -37,6 +37,7 @@ export const observeMetric = (
   if (point.kind !== 'distribution' || point.distribution.count === 0) return;
   const { count, sum } = point.distribution;
   const isFailed = isError(new Map(attributes));
+  operation.serve(count);
   operation.observe({ measure: 'countedErrors' }, isFailed, witness, count);
   if (sum !== null && !isFailed) operation.observe(topic, (1_000 * sum) / count, witness);
 };

@@ -118,6 +118,8 @@ export class Operation {
   /** Takes the room of one entry; false: there is none. */
   readonly takeRoom: () => boolean;
   seenMs: UnixMs = 0;
+  #served = 0;
+  #servedMs: UnixMs = 0;
 
   constructor(takeRoom: (operation: Operation) => boolean) {
     this.takeRoom = () => takeRoom(this);
@@ -126,6 +128,17 @@ export class Operation {
   /** Entries that it has taken room for. */
   get size(): number {
     return 1 + this.form.size + this.signals.size + this.answerers.size;
+  }
+
+  /** Requests that were counted; they fade within {@link HABIT_MS}. */
+  served(nowMs: UnixMs): number {
+    return this.#served * Math.exp(-Math.abs(nowMs - this.#servedMs) / HABIT_MS);
+  }
+
+  /** Counts requests. */
+  serve(count: number): void {
+    this.#served = this.served(this.seenMs) + count;
+    this.#servedMs = this.seenMs;
   }
 
   /** Takes in an observation. What is true or false again and again in one trace counts once. */
@@ -207,6 +220,16 @@ export class Signals {
       calls.set(party, callees);
     }
     return calls;
+  }
+
+  /** Gives the requests of late of each party whose metrics count them. */
+  served(nowMs: UnixMs): ReadonlyMap<KnownParty, number> {
+    const served = new Map<KnownParty, number>();
+    for (const [party, { operations }] of this.#books) {
+      const count = [...operations.values()].reduce((all, each) => all + each.served(nowMs), 0);
+      if (count > 0) served.set(party, count);
+    }
+    return served;
   }
 
   /** Forgets idle operations. */

@@ -53,6 +53,16 @@ const SECOND_FAULT = 0.01;
 /** log(1 + e^x) */
 const softPlus = (x: number): number => Math.max(0, x) + Math.log1p(Math.exp(-Math.abs(x)));
 
+/** Gives a node and all that can be reached from it, the nearest first. */
+export const reachedFrom = <Node>(
+  start: Node,
+  next: (node: Node) => Iterable<Node> | undefined,
+): Set<Node> => {
+  const reached = new Set([start]);
+  for (const node of reached) for (const each of next(node) ?? []) reached.add(each);
+  return reached;
+};
+
 /** Dijkstra's algorithm; parents come before their children. */
 const treeOf = <Node>(root: Node, links: Links<Node>): readonly Branch<Node>[] => {
   const tree = new Map<Node, Branch<Node>>();

@@ -4,6 +4,9 @@
  * beyond a fence. The evidence is the log-likelihood ratio of "the share of odd ones rose at some time" against
  * "it is as it was", at the likeliest time. Nothing is assumed of the distribution of durations.
  *
+ * A few very long durations hardly raise the share beyond the fence where the usual tail reaches it too. So the same test
+ * is made at a second fence, far out.
+ *
  * What may be part of a change is not learned, so a fault does not become the baseline while it lasts.
  */
 
@@ -30,6 +33,8 @@ const VALUES = { least: 5, most: 90, ofSlot: 8, replaceMs: 20_000 };
 /** The values of the first minute are learned whatever they are: a few seconds are no baseline. */
 const FIRST_MS = 60_000;
 const WITNESSES_OF_SLOT = 3;
+/** The far fence, in near ones. */
+const FAR = 5;
 
 /** Observations, and the odd ones among them. */
 export interface Tally {
@@ -125,6 +130,9 @@ export class ShiftWatch<Witness> {
   #distanceMs = SLOT_MS;
   /** The established change. */
   #held: { readonly onsetMs: number; readonly share: number } | null = null;
+  /** The test at the far fence, from the first value beyond it. It learns no values of its own. */
+  #far: ShiftWatch<Witness> | null = null;
+  #isFar = false;
 
   /** @param before what was observed before there was a watch */
   constructor(nature: Nature, before: Readonly<Tally> = { count: 0, odd: 0 }) {
@@ -143,8 +151,9 @@ export class ShiftWatch<Witness> {
     const slot = this.#slotAt(timeMs);
     slot.count += times;
     const wanted = this.#values.length < VALUES.most ? VALUES.ofSlot : 1;
-    if (this.#nature.leastRise !== undefined && slot.values.length < wanted) {
-      slot.values.push(value);
+    if (this.#nature.leastRise !== undefined && !this.#isFar) {
+      this.#farFor(value)?.observe(timeMs, value, witness, times);
+      if (slot.values.length < wanted) slot.values.push(value);
     }
     if (value <= this.#fence) return;
     slot.firstOddMs = slot.odd === 0 ? timeMs : Math.min(slot.firstOddMs, timeMs);
@@ -156,6 +165,27 @@ export class ShiftWatch<Witness> {
 
   /** Gives the change that is going on; `null`: none. */
   shift(nowMs: number): Shift<Witness> | null {
+    const near = this.#ownShift(nowMs);
+    if (near !== null && near.evidence >= ESTABLISHED) return near;
+    const far = this.#far?.shift(nowMs) ?? null;
+    return far !== null && far.evidence > (near?.evidence ?? 0) ? far : near;
+  }
+
+  #farFor(value: number): ShiftWatch<Witness> | null {
+    if (this.#far === null && value <= FAR * this.#fence) return null;
+    const far = this.#far ?? new ShiftWatch(this.#nature, { count: this.#usual.count, odd: 0 });
+    this.#far = far;
+    far.#isFar = true;
+    if (far.isShifted) return far;
+    far.#firstMs = this.#firstMs;
+    far.#fence = FAR * this.#fence;
+    far.#median = this.#median;
+    far.#highest = this.#highest;
+    far.#swing = this.#swing;
+    return far;
+  }
+
+  #ownShift(nowMs: number): Shift<Witness> | null {
     if (this.#slots.every(({ odd }) => odd === 0)) return null;
     const { from, evidence } = this.#likeliest();
     const held = this.#held;

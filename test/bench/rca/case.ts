@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 // An incident that was replayed, and how answers to it are judged. The truth never reaches the engine.
 import { disturbancesOf } from '../../../src/analyze/diagnosis/disturbances.ts';
-import { type Family, isSymptom } from '../../../src/analyze/diagnosis/finding.ts';
+import { FAMILIES, type Family, isSymptom } from '../../../src/analyze/diagnosis/finding.ts';
 import type { Situation } from '../../../src/analyze/diagnosis/situation.ts';
-import type { Disturbance, FaultKind } from '../../../src/domain/disturbance.ts';
+import type { Disturbance, FaultKind, Party } from '../../../src/domain/disturbance.ts';
 import { ESTABLISHED } from '../../../src/theory/inference/shift.ts';
 
 /** What the engine knew at the end of an incident, and the truth. */
@@ -64,31 +64,46 @@ export const isHarmful = (
   return isActedOn(found) && party.workload !== null && isWrong;
 };
 
-const strongest = (findings: Situation['findings']): readonly string[] =>
+/** Whom a method puts first, and for what. */
+interface Answer {
+  readonly party: Party;
+  readonly kind: FaultKind;
+}
+
+/** The kind decides what is done. Where the data names none, it says at most whether a rollback would help. */
+export const isRightKind = ({ kind }: Answer, { kinds, isOfRollout = false }: Case): boolean =>
+  kinds?.includes(kind) ?? (kind === 'Rollout') === isOfRollout;
+
+type Method = (situation: Situation) => Answer | undefined;
+
+const strongest = (findings: Situation['findings']): Answer | undefined =>
   findings
     .toSorted((a, b) => b.evidence - a.evidence || (b.excessMs ?? 0) - (a.excessMs ?? 0))
-    .map(({ at }) => at.name);
+    .map(({ at, family }) => ({ party: at, kind: FAMILIES[family].kind }))[0];
+
+const whole: Method = (situation) => disturbancesOf(situation)[0]?.suspects[0];
 
 const without =
-  (...families: readonly Family[]) =>
-  (situation: Situation) =>
-    rankingOf({
+  (...families: readonly Family[]): Method =>
+  (situation) =>
+    whole({
       ...situation,
       findings: situation.findings.filter(({ family }) => !families.includes(family)),
     });
 
 /** The whole, the whole without each part, and a baseline. */
-export const METHODS: Readonly<Record<string, (situation: Situation) => readonly string[]>> = {
-  'all parts': rankingOf,
+export const METHODS: Readonly<Record<string, Method>> = {
+  'all parts': whole,
   'no network: strongest own finding': ({ findings }) =>
     strongest(findings.filter((each) => !isSymptom(each))),
-  'no critical path on links': (situation) => rankingOf({ ...situation, shifts: [] }),
+  'no critical path on links': (situation) => whole({ ...situation, shifts: [] }),
   'no self time, own errors': without('selfTime', 'ownErrors'),
   'no signals of calls': without('network', 'silence', 'remote', 'query', 'pool'),
   'no form': without('form', 'repetition'),
   'no new log templates': without('logs'),
   'no CPU, memory': without('cpu', 'memory'),
-  'no changes': (situation) => rankingOf({ ...situation, changes: new Map() }),
+  'no shares of traffic': (situation) => whole({ ...situation, served: new Map() }),
+  'no changes': (situation) => whole({ ...situation, changes: new Map() }),
   'baseline: loudest service': ({ findings }) => strongest(findings.filter(isSymptom)),
 };
 

@@ -105,13 +105,18 @@ const KEYS = {
   metrics: ['resourceMetrics', 'scopeMetrics', 'metrics'],
 } as const;
 
-const bodyOf = (signal: SignalKind, items: readonly Item[]): ArrayBuffer => {
+/** Makes the body of an export. */
+export const bodyOf = (
+  signal: SignalKind,
+  items: readonly Item[],
+  namespace = 'shop',
+): ArrayBuffer => {
   const [resources, scopes, rows] = KEYS[signal];
   const all = [...Map.groupBy(items, ({ pod }) => pod)].map(([pod, own]) => ({
     resource: {
       attributes: attributesOf({
         'service.name': own[0]!.service,
-        'k8s.namespace.name': 'shop',
+        'k8s.namespace.name': namespace,
         'k8s.pod.name': pod,
       }),
     },

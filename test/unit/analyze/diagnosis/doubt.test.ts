@@ -5,6 +5,7 @@ import { trial } from '../../../bench/rca/trials.ts';
 it.each([
   ['a sound release whose callee goes down right after it', 2081],
   ['a service whose queue fills behind a slow network', 2079],
+  ['a service whose queue fills two hops above a slow network', 3051],
   ['a service that logs the timeouts of its callee', 2020],
 ])('does not name as the cause %s', async (_, seed) => {
   const { wasHarmful, claims } = await trial(seed);

@@ -33,6 +33,16 @@ describe('the diagnosis of what detectors find', () => {
     const web = new Watched('Latency').run(90, cores(0.1)).run(60, { ...cores(1), ms: 400 });
     expect(asked(web)).toMatchObject([{ doubt: null, suspects: [{ kind: 'Cpu' }] }]);
   });
+
+  it('does so with memory too', () => {
+    const mebibytes = (used: number) => ({
+      levels: { 'k8s.pod.memory.working_set': used * 2 ** 20 },
+    });
+    const web = new Watched('Latency')
+      .run(90, mebibytes(100))
+      .run(90, { ...mebibytes(900), ms: 400 });
+    expect(asked(web)).toMatchObject([{ doubt: null, suspects: [{ kind: 'Memory' }] }]);
+  });
 });
 
 describe('the diagnosis of real programs', () => {

@@ -2,7 +2,7 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { accountOf } from '../../../../src/theory/inference/network.ts';
-import { ShiftWatch } from '../../../../src/theory/inference/shift.ts';
+import { ESTABLISHED, ShiftWatch } from '../../../../src/theory/inference/shift.ts';
 import { Random } from '../../../../src/theory/series/random.ts';
 
 describe('a watch for a shift', () => {
@@ -50,6 +50,18 @@ describe('a watch for a shift', () => {
     expect(long.usualValue).toBeLessThan(30);
     expect(run(5).isFading).toBe(true);
     expect(run(15).isShifted).toBe(false);
+  });
+
+  it('finds a few very long durations among a tail that is as frequent', () => {
+    const { run } = stream();
+    for (let round = 0; round < 15; round += 1) {
+      run(0.2, 2_000);
+      run(3.8);
+    }
+    const found = run(0);
+    expect(found.evidence).toBeGreaterThanOrEqual(ESTABLISHED);
+    expect(found.value).toBeGreaterThan(1_500);
+    expect(run(90).evidence ?? 0).toBeLessThan(ESTABLISHED);
   });
 
   it('takes it for usual in the end, and finds the next', () => {
