@@ -17,6 +17,8 @@ export interface Planned {
   /** As `shop/deployment/web` or `shop/pod/web-1`. */
   readonly target: string;
   readonly message: string;
+  /** A person would have been asked first. */
+  readonly needsApproval: boolean;
   readonly notJudged: Hindsight['notJudged'];
 }
 
@@ -85,6 +87,7 @@ export class Journal {
         target.pod.namespace,
         step.action === 'rollback' ? target.workload : target.pod,
       ),
+      needsApproval: plan.needsApproval === true,
       notJudged: said?.notJudged ?? {},
     };
     if (submission.kind === 'recorded') {

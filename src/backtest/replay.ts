@@ -5,6 +5,7 @@
  */
 import { DETECTORS } from '../analyze/detectors/index.ts';
 import { createEngine, engineSink } from '../analyze/engine.ts';
+import type { HealingPolicy } from '../api/healing-policy.ts';
 import type { Incident } from '../api/incident.ts';
 import type { UnixMs } from '../domain/clock.ts';
 import type { Plan } from '../domain/healing.ts';
@@ -14,6 +15,7 @@ import { createDatabases } from '../execute/targets/databases.ts';
 import type { Log } from '../instrumentation/log.ts';
 import { noTracer } from '../instrumentation/trace.ts';
 import { ResourceMetricsStore } from '../knowledge/resource-metrics.ts';
+import type { ClusterState } from '../loop/cluster-state.ts';
 import { Loop } from '../loop/loop.ts';
 import type { Execution } from '../loop/ports.ts';
 import { refusalKey } from '../loop/refusals.ts';
@@ -65,6 +67,12 @@ const ANSWERED = {
   message: 'it would have been acted on; the recording goes on without that',
 } as const;
 
+/** Some actions are permitted only because a person is asked. That person is taken to agree at once. */
+const asIn = (policy: HealingPolicy | undefined, plan: Plan): Plan => ({
+  ...plan,
+  needsApproval: policy?.spec.mode === 'Approve',
+});
+
 const ignore = (): void => undefined;
 
 /** See the top of this file. */
@@ -111,7 +119,7 @@ export class Replay {
     this.#loop = new Loop(
       {
         ...{ ...parts, state, strategies, tracer: noTracer, events: { emit: ignore } },
-        execution: this.#witnessed(executor),
+        execution: this.#witnessed(executor, state),
         log: { debug: ignore, info: ignore, warn: ignore, error: complain },
         databases: { ...createDatabases(''), access: async () => 'the past cannot be probed' },
         denials: () => [],
@@ -158,13 +166,18 @@ export class Replay {
 
   #decide(input: GuardInput): Hindsight['verdict'] {
     if (input.recordName === null && this.#journal.isAnswered(input.plan)) return ANSWERED;
-    const said = judgeInHindsight(input, this.#cluster);
+    const plan = asIn(input.policy.kind === 'known' ? input.policy.value : undefined, input.plan);
+    const said = judgeInHindsight({ ...input, plan }, this.#cluster);
     this.#said.set(refusalKey(input.plan), said);
     return said.verdict;
   }
 
-  #witnessed(executor: Executor): Execution {
-    const submit = async (plan: Plan): Promise<Submission> => {
+  #witnessed(executor: Executor, state: ClusterState): Execution {
+    const submit = async (proposed: Plan): Promise<Submission> => {
+      const plan = asIn(
+        state.policies().find(({ metadata }) => metadata.uid === proposed.policyUid),
+        proposed,
+      );
       const submission = await executor.submit(plan);
       const said = this.#said.get(refusalKey(plan));
       this.#said.delete(refusalKey(plan));

@@ -1,9 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 // Three faults of a shop, each under its example policy. Their recordings are played by `backtest`. At full length they
 // also happen on a real node: all at once, in three shops with the same names under one operator.
+
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { parse } from 'yaml';
 import { asking } from '../../demo/stage.ts';
 import type { HealingAction } from '../../src/api/healing-action.ts';
@@ -72,7 +75,7 @@ const played = async (name: string, policy: string, objects = 'objects'): Promis
     '-n',
     name,
   )([
-    ...['backtest', '--policy', policyOf(policy), '--objects', join(RECORDINGS, name, objects)],
+    ...['backtest', '--policy', policy, '--objects', join(RECORDINGS, name, objects)],
     ...['--otlp', join(RECORDINGS, name, 'otlp.jsonl.zst')],
   ]);
   // Lines of progress come first.
@@ -86,7 +89,7 @@ describe.each(CASES)('the recording of $name', (wanted) => {
   it.each(objects)(
     'with %s has its cause within a minute, and no action elsewhere',
     async (path) => {
-      const { incidents, actions } = await played(name, name, path);
+      const { incidents, actions } = await played(name, policyOf(name), path);
       expectOneAtTheCause(incidents, wanted);
       expect(actions).toMatchObject(
         rolledBack.map((each) => ({ action: 'rollback', target: `${name}/deployment/${each}` })),
@@ -107,7 +110,7 @@ it.each(ofLength(['faults-3'], Object.keys(SERIES)))(
   'each of the %s that a trigger feels is one Incident, and only its root is acted on',
   async (name) => {
     const { faults } = await readTruth(name);
-    const { incidents, actions } = await played(name, 'cascade');
+    const { incidents, actions } = await played(name, policyOf('cascade'));
     const faultAt = ({ time }: { time: string }) => faults.findLast(({ from }) => from < time);
     // Four more calls of `orders` take less than the 50 ms from which `latency` fires.
     const felt = faults.filter(({ kind, root }) => kind !== 'repeatedCall' || root !== 'orders');
@@ -119,6 +122,19 @@ it.each(ofLength(['faults-3'], Object.keys(SERIES)))(
     }
   },
 );
+
+it('a backtest shows the restarts that only an approval permits', async () => {
+  const folder = mkdtempSync(join(tmpdir(), 'backtest-'));
+  onTestFinished(() => rmSync(folder, { recursive: true }));
+  const policy = join(folder, 'policy.yaml');
+  const text = readFileSync(policyOf('cascade'), 'utf8');
+  writeFileSync(policy, text.replace('mode: DryRun', 'mode: Approve'));
+  const { actions, blocked } = await played('faults-3', policy);
+  expect(actions).toContainEqual(
+    expect.objectContaining({ action: 'restart', needsApproval: true }),
+  );
+  expect(blocked.map(({ reason }) => reason)).not.toContain('NotCorroborated');
+});
 
 const HOME = 'homeostat-system';
 /** Requests before the fault: some 100 s. */

@@ -71,7 +71,7 @@ const namespaceOf = (raw: unknown, namespaces: readonly string[], asked: Asked):
   );
 };
 
-/** Each policy is played as a rehearsal, whatever its mode. */
+/** A policy that only observes is asked what it would do, too. */
 const manifestsOf = async (path: string, namespaces: readonly string[], asked: Asked) => {
   const { objects, faults } = await readManifests([path]);
   const [fault] = [...faults, ...verifyObjects(objects)];
@@ -84,10 +84,8 @@ const manifestsOf = async (path: string, namespaces: readonly string[], asked: A
       const place = kind !== 'ClusterHealingPolicy' && {
         namespace: namespaceOf(raw, namespaces, asked),
       };
-      const spec = {
-        ...Object(parsed.value.spec),
-        ...(kind !== 'InvariantSpec' && { mode: 'DryRun' }),
-      };
+      const written = Object(parsed.value.spec);
+      const spec = written.mode === 'Observe' ? { ...written, mode: 'DryRun' } : written;
       return [
         { apiVersion: API_VERSION, kind, metadata: { name, labels, annotations, ...place }, spec },
       ];

@@ -75,7 +75,13 @@ export const printReport = (page: Page, report: Report): void => {
   printRows(page, [
     ...incidents.flatMap((each) => episodeRows(each, planned.has(each.name))),
     ...blocked.map(blockedRow),
-    ...actions.map(({ time, action, target }): Row => [time, { good: action }, target]),
+    ...actions.map(
+      ({ time, action, target, needsApproval }): Row => [
+        time,
+        { good: action },
+        needsApproval ? `${target}, if you approve` : target,
+      ],
+    ),
   ]);
   if (against !== undefined) {
     const same = against.differences.length === 0 ? ': no action differs.' : '. With this one:';
