@@ -319,4 +319,13 @@ export const rbac = {
   rollback: merged(
     (rollback.rbacOnRequest ?? []).map((rule) => ({ ...rule, why: 'The action rollback.' })),
   ),
+  /** Likewise with `rbac.configMaps`. */
+  configMaps: merged([
+    {
+      apiGroups: [''],
+      resources: ['configmaps'],
+      verbs: ['get'],
+      why: 'When those of the cause of an Incident were edited; their data is not kept.',
+    },
+  ]),
 } as const satisfies Record<string, readonly Grant[]>;

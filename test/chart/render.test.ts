@@ -57,6 +57,12 @@ describe('the chart', () => {
     });
   });
 
+  it('lets ConfigMaps be read only with `rbac.configMaps`', async () => {
+    const rule = '"resources":["configmaps"],"verbs":["get"]';
+    expect(JSON.stringify(await objects([]))).not.toContain(rule);
+    expect(JSON.stringify(await objects(['--set', 'rbac.configMaps=true']))).toContain(rule);
+  });
+
   it('has nothing that helm lint complains of', async () => {
     const { code, stdout, stderr } = await helm(['lint', CHART, '--strict']);
     expect(code, stdout + stderr).toBe(0);

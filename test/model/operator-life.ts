@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { DETECTORS } from '../../src/analyze/detectors/index.ts';
-import { createEngine } from '../../src/analyze/engine.ts';
+import { createEngine, engineSink } from '../../src/analyze/engine.ts';
 import type { ClusterPort, EventSink } from '../../src/domain/cluster.ts';
 import type { MetricPoint } from '../../src/domain/metrics.ts';
 import type { GaugePoint, SpanRows } from '../../src/domain/telemetry.ts';
@@ -96,6 +96,11 @@ export class OperatorLife {
     );
     this.loop.lead(this.#over.signal);
     void this.#rounds(options.roundMs);
+  }
+
+  /** For a decoder of OTLP. */
+  get sink() {
+    return engineSink(this.#engine, this.#clock);
   }
 
   /** Receives figures of memory, all of now, and what was served. */

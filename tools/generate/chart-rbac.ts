@@ -30,6 +30,7 @@ export const chartRbac: Generator = {
   files: () =>
     new Map([
       ['cluster-rules.yaml', rulesYaml(rbac.cluster)],
+      ['config-map-rules.yaml', rulesYaml(rbac.configMaps)],
       ['everywhere-rules.yaml', rulesYaml(rbac.everywhere)],
       ['own-namespace-rules.yaml', rulesYaml(rbac.own)],
       ['rollback-rules.yaml', rulesYaml(rbac.rollback)],

@@ -10,6 +10,9 @@ metadata:
   labels: {{- $labels | nindent 4 }}
 rules:
   {{- .Files.Get "files/watched-rules.yaml" | trim | nindent 2 }}
+  {{- if .Values.rbac.configMaps }}
+  {{- .Files.Get "files/config-map-rules.yaml" | trim | nindent 2 }}
+  {{- end }}
   {{- if .Values.rbac.rollback }}
   {{- .Files.Get "files/rollback-rules.yaml" | trim | nindent 2 }}
   {{- end }}

@@ -60,10 +60,7 @@ const section = (page: Page, title: string, texts: readonly Span[]): void => {
 const suspectText = ({ name, kind, percent }: IncidentDiagnosis['others'][number]): string =>
   `${name} (${kind}), ${percent} %`;
 
-const printDiagnosis = (
-  page: Page,
-  { cause, doubt, others, chain, evidence, symptoms }: IncidentDiagnosis,
-): void => {
+const printSuspects = (page: Page, { cause, doubt, others }: IncidentDiagnosis): void => {
   const isNamed = cause !== undefined && doubt === undefined;
   section(page, 'Cause', [
     isNamed ? { bad: suspectText(cause) } : { warn: `not certain: ${doubt}` },
@@ -73,6 +70,12 @@ const printDiagnosis = (
     isNamed ? 'Else' : 'Suspects',
     [...(isNamed || cause === undefined ? [] : [cause]), ...others].map(suspectText),
   );
+};
+
+const printEffects = (
+  page: Page,
+  { cause, chain, evidence, symptoms }: IncidentDiagnosis,
+): void => {
   if (cause !== undefined && chain.length > 0) drawChain(page, cause.name, chain);
   page.line();
   section(
@@ -113,9 +116,10 @@ export const printIncident = (
   section(page, 'Since', [
     `${when(diagnosis?.since ?? openedAt)}${closedAt === undefined ? '' : `; ${state.toLowerCase()}: ${when(closedAt)}`}`,
   ]);
-  if (diagnosis !== undefined) printDiagnosis(page, diagnosis);
+  if (diagnosis !== undefined && status.quorum === undefined) printSuspects(page, diagnosis);
   else if (cause !== undefined) section(page, 'Cause', [cause.summary]);
   if (status.quorum !== undefined) printMatrix(page, status.quorum);
+  if (diagnosis !== undefined) printEffects(page, diagnosis);
   page.line();
   section(
     page,

@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** The diagnosis as an Incident keeps it. Pure. */
+
+import type { Violation } from '../../api/incident.ts';
 import { type IncidentDiagnosis, DIAGNOSIS_LIMITS as MAX } from '../../api/incident-diagnosis.ts';
 import { percentOf, type Suspect } from '../../domain/disturbance.ts';
 import { beganAtMs } from '../../domain/evidence.ts';
@@ -55,13 +57,16 @@ const fresh = ({ disturbance, symptoms }: Case): IncidentDiagnosis => {
   };
 };
 
+const isOfChange = ({ cause }: IncidentDiagnosis): boolean =>
+  cause?.kind === 'Rollout' || cause?.kind === 'Configuration';
+
 /** Figures change all the time, and the signs of a fault fade as it ends: only a better answer replaces one. */
 const isBetter = (now: IncidentDiagnosis, before: IncidentDiagnosis): boolean => {
   if ((now.doubt === undefined) !== (before.doubt === undefined)) return now.doubt === undefined;
   const gain = (now.cause?.percent ?? 0) - (before.cause?.percent ?? 0);
   if (now.cause?.name !== before.cause?.name) return now.doubt === undefined || gain > 0;
-  // A rollout that somebody has undone is no suspect any more, but it was the cause.
-  if (before.cause?.kind === 'Rollout' && now.cause?.kind !== 'Rollout') return false;
+  // A change that somebody has undone is no suspect any more, but it was the cause.
+  if (isOfChange(before) && !isOfChange(now)) return false;
   return (
     gain > 0 ||
     (gain === 0 &&
@@ -95,4 +100,27 @@ export const accountOf = (
     ),
     symptoms: symptomsOf(both.flatMap(({ symptoms }) => symptoms)),
   };
+};
+
+/** The same for a quorum group, which its clients may know by several names. Its members are the witnesses, so no doubt is left. */
+export const accountOfGroup = (
+  { metadata, spec, status }: Violation,
+  cases: readonly Case[],
+): IncidentDiagnosis | undefined => {
+  const { name } = spec.subject.workload;
+  const advice = `Its clients are left alone. See to the group: kubectl describe quorumgroup/${name} -n ${metadata.namespace}`;
+  return cases.reduce((before, found) => {
+    const { disturbance } = found;
+    if (disturbance === null) return before;
+    const cause: Suspect = {
+      ...disturbance.suspects[0],
+      party: { name, workload: null },
+      kind: status?.cause?.type === 'NetworkPartition' ? 'Network' : 'Silent',
+    };
+    const told: Case = {
+      ...found,
+      disturbance: { ...disturbance, suspects: [cause], doubt: null },
+    };
+    return Object.assign(accountOf(told, before, true), { advice });
+  }, status?.diagnosis);
 };

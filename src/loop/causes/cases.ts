@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Which symptoms belong together, and in which Incident. Pure. */
-import type { Incident } from '../../api/incident.ts';
+import type { Incident, Violation } from '../../api/incident.ts';
 import type { UnixMs } from '../../domain/clock.ts';
 import { type Disturbance, disturbanceOf, isRootOf } from '../../domain/disturbance.ts';
 import { beganAtMs, type Evidence, subjectKey } from '../../domain/evidence.ts';
 
 /** Victims get well a little later than their cause. */
-const AFTERMATH_MS = 120_000;
+export const AFTERMATH_MS = 120_000;
 
 /** One fault with the symptoms that fire because of it, under whichever policies. */
 export interface Case {
@@ -16,6 +16,8 @@ export interface Case {
   readonly symptoms: readonly [Evidence, ...Evidence[]];
   /** `null`: it has none yet. */
   readonly incident: Incident | null;
+  /** The Incident of the quorum group that it suffers from. */
+  readonly group?: Violation;
 }
 
 /** Uid of the workload that the Incident of a case is about. */
@@ -29,7 +31,8 @@ export const ownsIncident = (found: Case): boolean =>
   found.incident?.spec.since !== undefined &&
   found.incident.spec.subject.workload.uid === placeOf(found);
 
-const closedAtMs = ({ status }: Incident): UnixMs =>
+/** Infinity: it is not closed. */
+export const closedAtMs = ({ status }: Incident | Violation): UnixMs =>
   status?.closedAt === undefined ? Number.POSITIVE_INFINITY : Date.parse(status.closedAt);
 
 const grouped = (

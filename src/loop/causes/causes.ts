@@ -21,8 +21,11 @@ import { writeIncident } from '../incidents.ts';
 import type { LoopOptions, LoopPorts } from '../ports.ts';
 import { Submissions } from '../submissions.ts';
 import type { WatchedPolicy } from '../targets.ts';
-import { accountOf } from './account.ts';
+import { writeViolation } from '../violations.ts';
+import { accountOf, accountOfGroup } from './account.ts';
 import { type Case, casesOf, isUnclosed, ownsIncident, placeOf } from './cases.ts';
+import { Edits } from './edits.ts';
+import { withGroup } from './groups.ts';
 import { caseStatus, heldBackFor } from './status.ts';
 
 const LOOK_MS = 1_000;
@@ -32,6 +35,7 @@ const GRACE_MS = 20_000;
 type Policies = ReadonlyMap<string, WatchedPolicy>;
 
 const isAtCause = (found: Case): boolean =>
+  found.group === undefined &&
   found.disturbance !== null &&
   isSure(found.disturbance) &&
   isRootOf(found.disturbance, placeOf(found));
@@ -58,6 +62,7 @@ export class Causes {
   readonly #options: LoopOptions;
   readonly #parts: HealingParts;
   readonly #submissions: Submissions;
+  readonly #edits: Edits;
   /** The case of each symptom that fires. */
   #cases = new Map<string, Case>();
   /** Since when a symptom has no Incident. */
@@ -70,6 +75,7 @@ export class Causes {
     this.#options = options;
     this.#parts = parts;
     this.#submissions = new Submissions(ports, parts);
+    this.#edits = new Edits(ports);
   }
 
   /** Begins a look if one is due, and waits for nothing. */
@@ -95,7 +101,10 @@ export class Causes {
 
   /** Tells what is done about a symptom, or why nothing. @param underWay open records by incident */
   decisionOn(evidence: Evidence, underWay: ReadonlyMap<string, HealingAction>): ContainerDecision {
-    const incident = (evidence.firing && this.#cases.get(symptomKey(evidence))?.incident) || null;
+    const found = evidence.firing ? this.#cases.get(symptomKey(evidence)) : undefined;
+    const incident = found?.incident ?? null;
+    if (found?.group !== undefined)
+      return { evidence, incident, refusal: heldBackFor(found.group), action: null };
     if (incident?.status === undefined) return { evidence, incident, refusal: null, action: null };
     if (incident.spec.subject.workload.uid !== subjectKey(evidence))
       return { evidence, incident, refusal: heldBackFor(incident), action: null };
@@ -110,7 +119,7 @@ export class Causes {
   }
 
   async #look(watched: readonly WatchedPolicy[], signal: AbortSignal): Promise<void> {
-    const { state, analysis, clock } = this.#ports;
+    const { state } = this.#ports;
     const { book } = this.#parts;
     const firing = watched
       .filter(({ policy }) => book.isFiring(policy.metadata.uid))
@@ -119,20 +128,12 @@ export class Causes {
           .firing(policy.metadata.uid)
           .filter((each) => each.symptom !== undefined && isAsked(policy, each)),
       );
-    const nowMs = clock.wallMs();
-    const cases =
-      firing.length === 0
-        ? []
-        : casesOf(
-            firing,
-            (await analysis.query({ kind: 'disturbances', nowMs })).disturbances,
-            state.incidents(),
-            nowMs,
-          );
+    const cases = firing.length === 0 ? [] : await this.#casesOf(firing);
     const unclosed = state.incidents().filter(isUnclosed);
     this.#cases = new Map(
       cases.flatMap((found) => found.symptoms.map((each) => [symptomKey(each), found] as const)),
     );
+    await this.#addToGroups(cases, signal);
     const due = this.#dueToOpen(cases);
     if (due.length + unclosed.length === 0) return;
     const policies = new Map(watched.map((each) => [each.policy.metadata.uid, each]));
@@ -145,9 +146,32 @@ export class Causes {
     }
   }
 
+  async #casesOf(firing: readonly Evidence[]): Promise<readonly Case[]> {
+    const { state, analysis, clock } = this.#ports;
+    const nowMs = clock.wallMs();
+    const { disturbances } = await analysis.query({ kind: 'disturbances', nowMs });
+    const groups = state.violations();
+    return Promise.all(
+      casesOf(firing, disturbances, state.incidents(), nowMs).map((found) =>
+        this.#edits.behind(withGroup(found, groups, nowMs)),
+      ),
+    );
+  }
+
+  /** Its keeper sees to a group; its Incident only learns who suffers. */
+  async #addToGroups(cases: readonly Case[], signal: AbortSignal): Promise<void> {
+    for (const [group, own] of Map.groupBy(cases, (each) => each.group)) {
+      if (group?.status?.state !== 'Open' || signal.aborted) continue;
+      await writeViolation(this.#ports, group, {
+        ...group.status,
+        diagnosis: accountOfGroup(group, own),
+      });
+    }
+  }
+
   #dueToOpen(cases: readonly Case[]): readonly Case[] {
     const nowMs = this.#ports.clock.monoMs();
-    const without = cases.filter(({ incident }) => incident === null);
+    const without = cases.filter(({ incident, group }) => incident === null && group === undefined);
     const sinceMs = (each: Evidence): MonoMs => this.#waiting.get(symptomKey(each)) ?? nowMs;
     this.#waiting = new Map(
       without.flatMap(({ symptoms }) =>

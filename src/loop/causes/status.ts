@@ -11,7 +11,7 @@
  */
 import type { Refusal } from '../../api/container-decision.ts';
 import type { HealingAction } from '../../api/healing-action.ts';
-import type { Incident, IncidentState, IncidentStatus } from '../../api/incident.ts';
+import type { Incident, IncidentState, IncidentStatus, Violation } from '../../api/incident.ts';
 import type { IncidentDiagnosis } from '../../api/incident-diagnosis.ts';
 import type { UnixMs } from '../../domain/clock.ts';
 import { isRootOf, isSure, SURE } from '../../domain/disturbance.ts';
@@ -55,7 +55,10 @@ const deedOf = (record: HealingAction): string =>
   `${actionIdOf(record)} of ${actedOn(record).kind} ${actedOn(record).name}`;
 
 /** Says of a victim where its cause is told. */
-export const heldBackFor = ({ metadata: { name, namespace }, status }: Incident): Refusal => ({
+export const heldBackFor = ({
+  metadata: { name, namespace },
+  status,
+}: Incident | Violation): Refusal => ({
   reason: 'Inhibited',
   message: `it suffers from ${status?.diagnosis?.cause?.name ?? 'a fault elsewhere'}: kubectl homeostat explain incident/${name} -n ${namespace}`,
 });
@@ -135,11 +138,12 @@ const findingOf = (input: CaseInput): Finding => {
       : { state: 'Mitigating', reason, message: `the ${deedOf(record)} is under way` };
   }
   if (found === null) return withoutSymptom(input);
-  if (found.incident === null) return open('Detected', 'its cause seems to lie elsewhere');
-  const { uid, namespace, name } = found.incident.metadata;
+  const cause = found.group ?? found.incident;
+  if (cause === null) return open('Detected', 'its cause seems to lie elsewhere');
+  const { uid, namespace, name } = cause.metadata;
   return uid === incident.metadata.uid
     ? withSymptom(input, found)
-    : { state: 'Open', ...heldBackFor(found.incident), foldedInto: `${namespace}/${name}` };
+    : { state: 'Open', ...heldBackFor(cause), foldedInto: `${namespace}/${name}` };
 };
 
 const causeOf = ({ cause, doubt, evidence }: IncidentDiagnosis) => {

@@ -1,0 +1,189 @@
+// SPDX-License-Identifier: Apache-2.0
+// Causes that traces alone do not tell of.
+import { describe, expect, it } from 'vitest';
+import { incidentStatusSchema } from '../../../src/api/incident.ts';
+import { SPAN_KIND } from '../../../src/domain/telemetry.ts';
+import { Ingest } from '../../../src/monitor/otlp/ingest.ts';
+import { Normaliser } from '../../../src/monitor/otlp/semantics/normalise.ts';
+import { bodyOf, span } from '../../bench/rca/stage.ts';
+import { CauseWorld } from '../../model/cause-world.ts';
+import { calmWorld, ETCD } from '../../model/quorum-world.ts';
+import { ModelWorkload } from '../../model/workload.ts';
+
+const namespace = 'shop';
+const settings = { name: 'settings' };
+const mounted = (mount: object = {}) => ({ volumeMounts: [{ name: 'files', ...mount }] });
+const IN_ENV = { envFrom: [{ configMapRef: settings }] };
+
+/** Times are in seconds from the onset. */
+const afterEdit = async ({
+  use = mounted() as object,
+  edited = -40,
+  started = -900,
+  field = 'f:data',
+  name = 'settings',
+}) => {
+  const world = new CauseWorld({ mode: 'Approve' });
+  await world.pass(5);
+  const time = (seconds: number) => new Date(world.clock.wallMs() + 1_000 * seconds).toISOString();
+  const { pod, container } = world.subject('stock');
+  const pods = { group: '', resource: 'pods' };
+  const before = world.server.find(pods, pod)!;
+  world.server.put(pods, {
+    ...before,
+    spec: {
+      ...Object(before.spec),
+      containers: [{ name: container, ...use }],
+      volumes: [{ name: 'files', projected: { sources: [{ configMap: settings }] } }],
+    },
+    status: {
+      ...Object(before.status),
+      containerStatuses: [
+        { name: container, restartCount: 0, state: { running: { startedAt: time(started) } } },
+      ],
+    },
+  });
+  const managedFields = [
+    { manager: 'kubectl-edit', time: time(edited), fieldsV1: { [field]: {} } },
+  ];
+  const metadata = { name, namespace, creationTimestamp: time(-9_000), managedFields };
+  world.server.put({ group: '', resource: 'configmaps' }, { metadata });
+  world.fail('stock');
+  world.blame({ kind: 'Code', podUid: pod.uid });
+  await world.pass(10);
+  return { world, diagnosis: world.state.incidents()[0]?.status?.diagnosis };
+};
+
+describe('the edit of a ConfigMap', () => {
+  it.each([
+    ['that is mounted', {}],
+    ['whose variables were read since', { use: IN_ENV, started: -10 }],
+  ])('%s is the cause, and no restart is proposed', async (_, edit) => {
+    const { world, diagnosis } = await afterEdit(edit);
+    expect(diagnosis?.cause?.kind).toBe('Configuration');
+    expect(diagnosis?.evidence[1]?.text).toBe(
+      'stock: kubectl-edit wrote its ConfigMap settings 40 s before.',
+    );
+    expect(world.state.actions()).toEqual([]);
+  });
+
+  it.each([
+    ['long before', { edited: -600 }],
+    ['after the onset', { edited: 8 }],
+    ['of its labels', { field: 'f:metadata' }],
+    ['that the pod does not use', { name: 'other' }],
+    ['whose variables were read before', { use: IN_ENV }],
+    ['that a subPath keeps from the pod', { use: mounted({ subPath: 'a.conf' }) }],
+  ])('%s is not blamed', async (_, edit) => {
+    const { world, diagnosis } = await afterEdit(edit);
+    expect(diagnosis?.cause?.kind).toBe('Code');
+    expect(world.state.actions()).toHaveLength(1);
+  });
+});
+
+/** `web` asks a database twice a second, and has done so without a failure. */
+const withClient = async (host: string) => {
+  const world = await calmWorld(3, { triggers: [{ name: 'cut', networkPartition: {} }] });
+  const { server, clock } = world;
+  const web = new ModelWorkload(server, clock, {
+    ...ETCD,
+    name: 'web',
+    kind: 'Deployment',
+    replicas: 1,
+  });
+  world.addPolicy('web', {
+    targets: [{ name: 'web', kind: 'Deployment', resourceName: 'web' }],
+    triggers: [{ name: 'errors', errorRate: {} }],
+    actions: [{ name: 'restart', restart: {} }],
+  });
+  const ingest = new Ingest({
+    normaliser: new Normaliser(),
+    sink: world.operator.sink,
+    limitBytes: 2 ** 20,
+  });
+  const sender = { service: 'web', pod: web.pods()[0]!.metadata.name };
+  const attributes = { 'db.system.name': 'etcd', 'server.address': host };
+  const request = (endMs: number, isFailed: boolean) => {
+    const both = {
+      traceId: `${endMs}`.padStart(32, '0'),
+      name: 'put',
+      startMs: endMs - 5,
+      endMs,
+      isFailed,
+    };
+    const [outer, inner] = ['1'.repeat(16), '2'.repeat(16)];
+    return [
+      span(sender, { ...both, spanId: outer, parentSpanId: '', kind: SPAN_KIND.server }),
+      span(sender, {
+        ...both,
+        spanId: inner,
+        parentSpanId: outer,
+        kind: SPAN_KIND.client,
+        attributes,
+      }),
+    ];
+  };
+  const serve = async (seconds: number, isFailed: boolean) => {
+    for (let left = seconds; left > 0; left -= 1) {
+      const receivedAtMs = clock.wallMs();
+      const body = bodyOf(
+        'traces',
+        [0, 500].flatMap((ms) => request(receivedAtMs - ms, isFailed)),
+        ETCD.namespace,
+      );
+      await ingest.accept({
+        signal: 'traces',
+        body,
+        receivedAtMs,
+        encoding: '',
+        contentType: 'json',
+      });
+      await world.run(1);
+    }
+    return server
+      .peek({ group: 'homeostat.dev', resource: 'incidents' })
+      .map(({ status }) => incidentStatusSchema.parse(status));
+  };
+  await serve(90, false);
+  return { etcd: world.etcd, serve };
+};
+
+describe('a partition', () => {
+  it.each(['etcd', 'etcd-client.db.svc', 'etcd-1.etcd'])(
+    'is one Incident with the errors of who calls %s',
+    async (host) => {
+      const { etcd, serve } = await withClient(host);
+      etcd.cut([1]);
+      const diagnosis = {
+        cause: { name: 'etcd', kind: 'Network' },
+        chain: [{ name: 'web' }],
+        symptoms: [{ workload: 'db/web', detector: 'ErrorRate' }],
+      };
+      expect(await serve(70, true)).toMatchObject([
+        { cause: { type: 'NetworkPartition' }, diagnosis },
+      ]);
+      etcd.heal();
+      expect(await serve(70, false)).toMatchObject([{ state: 'Resolved', diagnosis }]);
+    },
+  );
+
+  it.each(['postgres', 'etcd.other.svc'])(
+    'does not hide the errors of who calls %s',
+    async (host) => {
+      const { etcd, serve } = await withClient(host);
+      etcd.cut([1]);
+      expect(await serve(70, true)).toHaveLength(2);
+    },
+  );
+
+  it('takes in the Incident of a client that cried first, and lets it go if it stays ill', async () => {
+    const { etcd, serve } = await withClient('etcd');
+    const folded = async (seconds: number) =>
+      (await serve(seconds, true)).flatMap(({ foldedInto }) => foldedInto ?? []);
+    expect(await serve(60, true)).toHaveLength(1);
+    etcd.cut([1]);
+    expect(await folded(30)).toHaveLength(1);
+    etcd.heal();
+    expect(await folded(160)).toEqual([]);
+  });
+});
