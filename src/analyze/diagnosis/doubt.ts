@@ -54,7 +54,14 @@ const troubledCallee = (
       (each) =>
         below.has(each.at) && ['failing', 'slow'].includes(each.family) && isEstablished(each),
     );
-    return call?.callee ?? ill?.at;
+    // Log lines come before the traces that would tell whose fault they are.
+    const loud = causes.every(({ family }) => family === 'logs')
+      ? findings.find(
+          (each) =>
+            below.has(each.at) && each.family === 'logs' && !each.isFading && weightOf(each) > 0,
+        )
+      : undefined;
+    return call?.callee ?? (ill ?? loud)?.at;
   }
   const ownMs = longestDelayMs(causes);
   if (!causes.every(({ family }) => OF_QUEUES.includes(family))) return undefined;
@@ -81,6 +88,18 @@ const troubledCallee = (
         below.has(each.party),
     );
   return late?.callee ?? late?.party;
+};
+
+/** Five times the requests bring five times the usual error lines, and five times the calls. */
+const isOnlyBusier = (
+  root: Party,
+  causes: readonly Finding[],
+  { findings, calls }: Situation,
+): boolean => {
+  const busier = findings.filter((each) => each.family === 'surge' && weightOf(each) > 0);
+  if (!causes.every(({ family }) => family === 'logs' || family === 'surge')) return false;
+  const hasLogs = causes.some(({ family }) => family === 'logs');
+  return busier.some(({ at }) => (at === root ? hasLogs : calls.get(at)?.has(root)));
 };
 
 interface Case {
@@ -111,6 +130,7 @@ export const doubtOf = (
       .every(({ family, isFiring }) => family === 'surge' || (!isFiring && BENIGN.includes(family)))
   )
     return 'nobody is seen to suffer from it';
+  if (isOnlyBusier(root, causes, situation)) return 'it may only be that more is asked of it';
   const callee = troubledCallee(root, present, situation);
   if (callee !== undefined) return `it may only suffer from ${callee.name}`;
   const isEarly = present.every(({ onsetMs }) => nowMs - onsetMs < SETTLE_MS);

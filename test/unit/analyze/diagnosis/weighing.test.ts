@@ -53,6 +53,12 @@ it('doubts a release that only does worse while a callee fails', () => {
   );
 });
 
+it('doubts error lines that come with more requests', () => {
+  const lines = seen(search, 'logs', { isFiring: true });
+  expect(firstOf([lines], {})?.doubt).toBeNull();
+  expect(firstOf([lines, seen(search, 'surge')], {})?.doubt).toContain('more is asked');
+});
+
 it('lets no faint finding borrow the weight of one that does not fit', () => {
   const [delay, faint] = [
     seen(search, 'selfTime', { excessMs: 30 }),
