@@ -2,7 +2,10 @@
 // Causes that traces alone do not tell of.
 import { describe, expect, it } from 'vitest';
 import { incidentStatusSchema } from '../../../src/api/incident.ts';
+import { printIncident } from '../../../src/cli/explain/page.ts';
+import { Page } from '../../../src/cli/page.ts';
 import { SPAN_KIND } from '../../../src/domain/telemetry.ts';
+import type { KubeObject } from '../../../src/kube/resource.ts';
 import { Ingest } from '../../../src/monitor/otlp/ingest.ts';
 import { Normaliser } from '../../../src/monitor/otlp/semantics/normalise.ts';
 import { bodyOf, span } from '../../bench/rca/stage.ts';
@@ -10,6 +13,7 @@ import { CauseWorld } from '../../model/cause-world.ts';
 import { calmWorld, ETCD } from '../../model/quorum-world.ts';
 import { ModelWorkload } from '../../model/workload.ts';
 
+const INCIDENTS = { group: 'homeostat.dev', resource: 'incidents' };
 const namespace = 'shop';
 const settings = { name: 'settings' };
 const mounted = (mount: object = {}) => ({ volumeMounts: [{ name: 'files', ...mount }] });
@@ -140,12 +144,10 @@ const withClient = async (host: string) => {
       });
       await world.run(1);
     }
-    return server
-      .peek({ group: 'homeostat.dev', resource: 'incidents' })
-      .map(({ status }) => incidentStatusSchema.parse(status));
+    return server.peek(INCIDENTS).map(({ status }) => incidentStatusSchema.parse(status));
   };
   await serve(90, false);
-  return { etcd: world.etcd, serve };
+  return { etcd: world.etcd, server, clock, serve };
 };
 
 describe('a partition', () => {
@@ -166,6 +168,46 @@ describe('a partition', () => {
       expect(await serve(70, false)).toMatchObject([{ state: 'Resolved', diagnosis }]);
     },
   );
+
+  it('is explained with the matrix and with who suffers', async () => {
+    const { etcd, server, clock, serve } = await withClient('etcd');
+    etcd.cut([1]);
+    const [status] = await serve(70, true);
+    const incident = server.peek(INCIDENTS)[0] as unknown as KubeObject;
+    const page = new Page({ width: 100, isColoured: false });
+    printIncident(page, {
+      incident,
+      status: status!,
+      deeds: [],
+      program: 'homeostat',
+      now: clock.wallMs(),
+    });
+    expect(page.toString().replaceAll(/\d\d:\d\d:\d\d/g, 'hh:mm:ss')).toMatchInlineSnapshot(`
+      "NetworkPartition in StatefulSet db/etcd: Open
+
+      Since     Today hh:mm:ss
+      Cause     Isolated: cut off from the majority, frozen or gone: etcd-1
+
+      MEMBER            PROBE        etcd-0   etcd-1   etcd-2
+      etcd-0 (leader)   Serving      -        CUT      up
+      etcd-1            Leaderless   CUT      -        CUT
+      etcd-2            Serving      up       CUT      -
+
+      Chain     etcd
+                └─► web  100 % of requests fail; up to 2 % would be ordinary
+
+      Evidence  - etcd: calls from web fail and no span answers them, 100 % of the time instead of 1 %.
+                trace 00000000000000000001772366510000
+                - web: 100 % of requests fail; up to 2 % would be ordinary
+                trace 00000000000000000001772366500000
+      Symptoms  db/web: ErrorRate
+
+      Now       Isolated: cut off from the majority, frozen or gone: etcd-1
+      To do     Its clients are left alone. See to the group:
+                kubectl describe quorumgroup/etcd -n db
+      "
+    `);
+  });
 
   it.each(['postgres', 'etcd.other.svc'])(
     'does not hide the errors of who calls %s',
