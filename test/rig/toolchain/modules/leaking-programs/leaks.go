@@ -38,11 +38,12 @@ const scratchSize = 4 << 20
 
 // resizePicture leaks a little on top of much garbage: the heap goes up and down like a saw.
 func resizePicture() string {
+	// One at a time: the requests that pile up on a busy machine would fill the limit with no leak at all.
+	picturesLock.Lock()
+	defer picturesLock.Unlock()
 	scratch := filled(scratchSize)
 	small := make([]byte, keepBytes)
 	copy(small, scratch)
-	picturesLock.Lock()
-	defer picturesLock.Unlock()
 	pictures = append(pictures, small)
 	return fmt.Sprintf("%d pictures", len(pictures))
 }
