@@ -3,7 +3,7 @@
 // the last three change it for good. Their short forms run on the model, in test/contract/quorum.
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, onTestFailed, onTestFinished } from 'vitest';
 import { PATIENCE_MS } from '../patience.ts';
 import { waitFor } from '../rig/control-plane/wait-for.ts';
 import { startClients } from '../rig/lab/clients.ts';
@@ -140,6 +140,13 @@ describe.skipIf(skip !== undefined)('in a cut', () => {
 });
 
 const expectWhole = async (): Promise<void> => {
+  // The record says only that a member does not come; why, the member knows.
+  onTestFailed(async () => {
+    console.log(await kubectl('get', 'pods,pvc', '-o', 'wide'));
+    console.log(
+      await kubectl('logs', '-l', 'app=etcd', '--prefix', '--tail=60', '--ignore-errors'),
+    );
+  });
   await untilSaid(
     lab,
     'it is repaired',
