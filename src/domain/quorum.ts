@@ -72,9 +72,12 @@ export interface Expected {
   readonly voters: readonly MemberId[];
 }
 
-/** One change of who belongs. Nobody is ever added as a voter: an unseen cut would then cost the majority. */
+/**
+ * One step in a change of who belongs. Nobody is ever added as a voter: an unseen cut would then cost the majority.
+ * `wake` sends a learner an entry of the log that changes nothing, and may be repeated at will.
+ */
 export type MemberChange =
-  | { readonly kind: 'remove' | 'promote'; readonly id: MemberId }
+  | { readonly kind: 'remove' | 'promote' | 'wake'; readonly id: MemberId }
   | { readonly kind: 'addLearner'; readonly peerUrls: readonly string[] };
 
 /** One kind of database. Every call ends when its signal aborts. */

@@ -64,8 +64,10 @@ const cellsOf = (some: readonly Row[]): readonly string[] => {
   ];
 };
 
-/** What the runs of one fault should show, besides being right. */
-const GOALS: Readonly<Record<string, (some: readonly Row[], needsMove: boolean) => boolean>> = {
+/** What the runs of one fault should show, besides being right. `null`: it does not apply to them. */
+const GOALS: Readonly<
+  Record<string, (some: readonly Row[], needsMove: boolean) => boolean | null>
+> = {
   'median outage at most 1.2 times that without a policy': (some) =>
     medianMs(some.map((row) => row.withPolicy.outageMs)) <=
     1.2 * medianMs(some.map((row) => row.without.outageMs)),
@@ -73,11 +75,12 @@ const GOALS: Readonly<Record<string, (some: readonly Row[], needsMove: boolean) 
     Math.max(...some.map((row) => row.withPolicy.elections)) <=
     Math.max(...some.map((row) => row.without.elections)) + Number(needsMove),
   'a starved follower writes within 10 s of the evidence': (some, needsMove) =>
-    !needsMove ||
-    some.every(
-      ({ withPolicy: { followerWritesMs = Infinity, evidenceMs = 0 } }) =>
-        followerWritesMs - evidenceMs <= 10_000,
-    ),
+    needsMove
+      ? some.every(
+          ({ withPolicy: { followerWritesMs = Infinity, evidenceMs = 0 } }) =>
+            followerWritesMs - evidenceMs <= 10_000,
+        )
+      : null,
 };
 
 const print = (cells: readonly unknown[]) => console.log(`| ${cells.join(' | ')} |`);
@@ -148,10 +151,12 @@ for (const [members, fault] of played) {
 }
 console.log();
 for (const [goal, isMet] of Object.entries(GOALS)) {
+  const results = played.map(([members, fault]) =>
+    isMet(rowsOf(members, fault), known.get(fault)?.needsMove === true),
+  );
+  if (results.every((result) => result === null)) continue;
   const missed = played
-    .filter(
-      ([members, fault]) => !isMet(rowsOf(members, fault), known.get(fault)?.needsMove === true),
-    )
+    .filter((_, index) => results[index] === false)
     .map(([members, fault]) => `${fault} of ${members}`);
   console.log(`${goal}: ${missed.length === 0 ? 'met' : `missed in ${missed.join(', ')}`}`);
 }

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
  * A world whose members can be replaced: volumes, nodes, and an etcd whose list of members changes. A member that starts
- * empty joins only as etcd does: as a listed learner, told of exactly the members that there are.
+ * empty joins only as etcd does: as a listed learner, told of exactly the members that there are; and as no client writes,
+ * it answers only once it is woken.
  */
 import type { MemberAddress, QuorumAdapter } from '../../src/domain/quorum.ts';
 import { FORCE } from '../../src/domain/repair-site.ts';
@@ -46,6 +47,7 @@ export class RepairWorld extends QuorumWorld {
   clusterId = 'c1';
   /** The identity in the volume of each member; `null`: it is empty. */
   readonly #stored: (string | null)[] = this.etcd.members.map(idOf);
+  readonly #woken = new Set<string>();
 
   constructor(size: number, policy: object) {
     super(size, {
@@ -128,6 +130,7 @@ export class RepairWorld extends QuorumWorld {
         .join();
     return this.listed.filter(({ id, name, isLearner }) => {
       if (isLearner && isTold) this.#stored[ordinalOf(name)] ??= id;
+      if (isLearner && !this.#woken.has(id)) return false;
       return this.#stored[ordinalOf(name)] === id && !this.etcd.dead.includes(ordinalOf(name));
     });
   }
@@ -161,6 +164,10 @@ export class RepairWorld extends QuorumWorld {
         leader && !isLearner ? { by: id } : null,
       ),
       changeMembers: (_, change) => {
+        if (change.kind === 'wake') {
+          if (this.#stored.includes(change.id)) this.#woken.add(change.id);
+          return Promise.resolve({ kind: 'ok' });
+        }
         this.changes.push(change.kind);
         if (this.etcd.fate === 'refused')
           return Promise.resolve({ kind: 'refused', reason: 'unhealthy cluster' });

@@ -210,6 +210,9 @@ describe.skipIf(skip !== undefined)('after a loss', () => {
 
   it('a group whose majority has lost its data starts anew from the survivor', async () => {
     await setPolicy(lab, { actions: [{ name: 'recover', recoverQuorum: { after: '10s' } }] });
+    // With a log as long as any real one, the learners have to be woken.
+    for (let entries = 0; entries <= 5_000; entries += 10)
+      await Promise.all(Array.from({ length: 10 }, () => askMember(lab.hosts[1]!, 'kv/put', KEPT)));
     for (const [worker, member] of [
       [0, 0],
       [SPARE, 2],

@@ -19,8 +19,9 @@ import type { MoveFacts } from '../../plan/quorum/moves.ts';
 import type { GroupView } from '../../plan/quorum/view.ts';
 import { allowanceOf, invariantAgainst, obstacleTo } from '../../plan/repair/obstacles.ts';
 import { type Loss, lossOf, proposalOf, termsOf, withVolumes } from '../../plan/repair/proposal.ts';
-import { orderOf, pictureOf, turnAt } from '../../plan/repair/scene.ts';
+import { orderOf, pictureOf, turnAt, wakingOf } from '../../plan/repair/scene.ts';
 import type { Why } from '../../plan/scaling/facts.ts';
+import type { Turn } from '../../theory/quorum/gates.ts';
 import type { LoopPorts } from '../ports.ts';
 import type { Claim } from '../quorum/claims.ts';
 import { isStillWanted } from '../quorum/consent.ts';
@@ -178,6 +179,7 @@ export class Repairs {
     if (turn.kind === 'cancel') return end('Cancelled', 'what was lost serves again');
     const obstacle = obstacleTo(repair, facts, claim.target, site);
     if (obstacle !== null || typeof site === 'string') return waiting(repair, obstacle);
+    await this.#wake(look, repair, turn);
     // A refusal says more than that the next try has to wait.
     if (turn.kind === 'wait')
       return repair.reason === 'Refused' && turn.reason === 'TargetBusy'
@@ -186,6 +188,11 @@ export class Repairs {
     if (isArmed) return waiting(repair, await this.#send(look, repair, site));
     this.#armed = now;
     return { ...waiting(repair, null), sentAt: now };
+  }
+
+  async #wake({ claim, signal }: Look, repair: Repair, turn: Turn): Promise<void> {
+    const order = wakingOf(repair, turn, this.#members.probes);
+    if (order !== null) await this.#members.change(claim, order, signal);
   }
 
   async #send(

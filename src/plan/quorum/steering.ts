@@ -107,8 +107,8 @@ const resting = (
     : null;
 };
 
-const rejoining = ({ name }: PodFacts, { headlessMs, lookedMs }: GroupView): Why | null =>
-  headlessMs !== undefined && lookedMs - headlessMs < REJOIN_MS
+const rejoining = ({ name }: PodFacts, { withoutMajorityMs, lookedMs }: GroupView): Why | null =>
+  withoutMajorityMs !== undefined && lookedMs - withoutMajorityMs < REJOIN_MS
     ? { reason: 'Unsettled', message: `the majority has just come back, and ${name} may follow` }
     : null;
 

@@ -15,8 +15,8 @@ const BLIND: readonly Verdict[] = [
   'Unknown',
 ];
 const CUT: readonly Verdict[] = ['Partial', 'Asymmetric', 'Isolated', 'NoMajority'];
-const HEADLESS: readonly Verdict[] = ['NoMajority', 'MinorityView'];
-const SPLIT: readonly Verdict[] = ['Isolated', ...HEADLESS];
+const WITHOUT_MAJORITY: readonly Verdict[] = ['NoMajority', 'MinorityView'];
+const SPLIT: readonly Verdict[] = ['Isolated', ...WITHOUT_MAJORITY];
 
 /** The newest look, and the course up to it. */
 export interface GroupView {
@@ -29,7 +29,7 @@ export interface GroupView {
   /** When it was last seen in separate parts; absent: not since it was Healthy. */
   readonly splitMs?: MonoMs | undefined;
   /** Likewise, when no majority was last in sight. */
-  readonly headlessMs?: MonoMs | undefined;
+  readonly withoutMajorityMs?: MonoMs | undefined;
   readonly lookedMs: MonoMs;
 }
 
@@ -58,7 +58,7 @@ export const withLook = (
   return {
     ...(verdict !== 'Healthy' && {
       splitMs: SPLIT.includes(verdict) ? lookedMs : before.splitMs,
-      headlessMs: HEADLESS.includes(verdict) ? lookedMs : before.headlessMs,
+      withoutMajorityMs: WITHOUT_MAJORITY.includes(verdict) ? lookedMs : before.withoutMajorityMs,
     }),
     sight,
     course,

@@ -149,3 +149,13 @@ export const orderOf = (
     ? null
     : { leader: probe.name, change, expected: { clusterId, leader: id, term, voters } };
 };
+
+/** What helps the learner that a repair waits for, where no client writes; `null`: it waits for none. */
+export const wakingOf = (repair: Repair, turn: Turn, probes: readonly Probe[]): Order | null => {
+  const step = repair.steps[repair.done];
+  if (step === undefined || turn.kind !== 'wait' || turn.reason !== 'CatchingUp') return null;
+  const order = orderOf(repair, step, probes);
+  return order?.change.kind === 'promote'
+    ? { ...order, change: { ...order.change, kind: 'wake' } }
+    : null;
+};

@@ -149,12 +149,52 @@ describe('access to real members', () => {
       if (answer.kind !== 'ok') throw new Error(answer.reason);
       return answer.value.id;
     });
+    await make({ kind: 'wake', id: learner });
     await make({ kind: 'promote', id: learner });
     await waitFor(
       'it serves',
       async () => (await root.proveCommit(lost.at, patiently())).kind === 'ok',
     );
     expect(learner).not.toBe(id);
+  });
+
+  it('wakes a learner that has got a long log from a group in which nobody writes', async () => {
+    const group = await startLoopbackGroup(2, [STEADY]);
+    onTestFinished(group.stop);
+    const { leader, voters } = await agreementOf(group);
+    const kept = group.members[voters.indexOf(leader)]!;
+    const lost = group.members.find((each) => each !== kept)!;
+    await waitFor('it is removed', () =>
+      post(kept.at, 'cluster/member/remove', {
+        ID: `${BigInt(`0x${voters.find((id) => id !== leader)}`)}`,
+      }),
+    );
+    await lost.program.stop('SIGKILL');
+    const expected = await agreementOf({ ...group, members: [kept] });
+    for (let entries = 0; entries <= 5_000; entries += 50)
+      await Promise.all(Array.from({ length: 50 }, () => post(kept.at, 'kv/put', { key: 'AQ==' })));
+    const { member } = await post<{ member: { ID: string } }>(kept.at, 'cluster/member/add', {
+      peerURLs: [lost.peerUrl],
+      isLearner: true,
+    });
+    const revision = async () =>
+      (await post<{ header: { revision: string } }>(kept.at, 'kv/range', { key: 'AQ==' })).header
+        .revision;
+    const before = await revision();
+    const started = lost.rejoin();
+    const wake = { kind: 'wake', id: BigInt(member.ID).toString(16) } as const;
+    await waitFor('it has the snapshot', async () =>
+      (await readFile(lost.program.logFile, 'utf8')).includes('"applied snapshot"'),
+    );
+    expect(await adapter.changeMembers?.(kept.at, wake, expected, patiently())).toEqual({
+      kind: 'ok',
+    });
+    await started;
+    await waitFor(
+      'it answers',
+      async () => (await adapter.view(lost.at, patiently())).kind === 'ok',
+    );
+    expect(await revision()).toBe(before);
   });
 
   it('checks the certificate, shows its own, and tells a dead member by its closed port', async () => {

@@ -113,7 +113,7 @@ class EtcdAdapter implements QuorumAdapter {
   ): Promise<ChangeOutcome> {
     return this.#change(at, expected, signal, ({ members }) => {
       const learners = members.flatMap(({ id, isLearner }) => (isLearner ? id : [])).join();
-      if (learners !== (change.kind === 'promote' ? change.id : ''))
+      if (learners !== (change.kind === 'promote' || change.kind === 'wake' ? change.id : ''))
         return 'the learners have changed';
       return (
         (change.kind === 'remove' && noOtherVoter(change.id, expected)) || changeOfMembers(change)

@@ -80,11 +80,25 @@ export const authenticate = (name: string, password: string): Call<string> => ({
 
 const decimal = (id: MemberId): string => BigInt(`0x${id}`).toString();
 
+const requestFor = (change: MemberChange): Omit<Call<unknown>, 'answer'> => {
+  switch (change.kind) {
+    case 'addLearner':
+      return {
+        path: '/v3/cluster/member/add',
+        body: { peerURLs: change.peerUrls, isLearner: true },
+      };
+    // etcd does not count a snapshot as applied. After one of over 5,000 entries a learner takes itself for overloaded, and
+    // answers nobody until the next entry comes. Asking for the alarms goes through the log, and touches no data.
+    case 'wake':
+      return { path: '/v3/maintenance/alarm', body: { action: 'GET' } };
+    default:
+      return { path: `/v3/cluster/member/${change.kind}`, body: { ID: decimal(change.id) } };
+  }
+};
+
 /** Is answered once the change is committed; without a majority never. */
 export const changeOfMembers = (change: MemberChange): Call<unknown> => ({
-  ...(change.kind === 'addLearner'
-    ? { path: '/v3/cluster/member/add', body: { peerURLs: change.peerUrls, isLearner: true } }
-    : { path: `/v3/cluster/member/${change.kind}`, body: { ID: decimal(change.id) } }),
+  ...requestFor(change),
   answer: z.object({ header }),
 });
 
