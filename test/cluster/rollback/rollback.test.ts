@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-// A release that never gets Ready, before the real controllers, and an operator with the rights of its chart. For an
-// Argo Rollout the test is the controller.
+// A release that never gets Ready, before the real controllers, and an operator with the rights of its chart.
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
+import { startArgoRollouts } from '../../rig/control-plane/argo-rollouts.ts';
 import type { ControlPlane } from '../../rig/control-plane/control-plane.ts';
 import {
   apply,
@@ -21,10 +21,14 @@ import { sharedControlPlane } from '../shared-control-plane.ts';
 const [SHOP, OWN] = ['released', 'op-released'];
 const ARGO = { apiVersion: 'argoproj.io/v1alpha1', kind: 'Rollout' };
 const NOWHERE = { nodeSelector: { there: 'is-none' } };
-const HASH = 'rollouts-pod-template-hash';
+const STRATEGIES = {
+  canary: { canary: { steps: [{ setWeight: 30 }, { pause: {} }] } },
+  'blue-green': { blueGreen: { activeService: 'blue-green' } },
+};
 
 let cluster: ControlPlane;
 let operator: OperatorProcess;
+let removeArgo: (() => Promise<void>) | undefined;
 
 const kubectl = async (...args: readonly string[]): Promise<string> => {
   const { stdout, stderr, code } = await cluster.kubectl([...args, '-n', SHOP]);
@@ -34,63 +38,6 @@ const kubectl = async (...args: readonly string[]): Promise<string> => {
 const field = (object: string, path: string) => kubectl('get', object, `-o=jsonpath={${path}}`);
 const patch = (object: string, body: object, ...more: readonly string[]) =>
   kubectl('patch', object, '--type=merge', '-p', JSON.stringify(body), ...more);
-
-const rolloutKind = {
-  ...{ apiVersion: 'apiextensions.k8s.io/v1', kind: 'CustomResourceDefinition' },
-  metadata: { name: 'rollouts.argoproj.io' },
-  spec: {
-    ...{
-      group: 'argoproj.io',
-      scope: 'Namespaced',
-      names: { kind: 'Rollout', plural: 'rollouts' },
-    },
-    versions: [
-      {
-        ...{ name: 'v1alpha1', served: true, storage: true, subresources: { status: {} } },
-        schema: {
-          openAPIV3Schema: { type: 'object', 'x-kubernetes-preserve-unknown-fields': true },
-        },
-      },
-    ],
-  },
-};
-
-const addRevision = async (
-  revision: string,
-  replicas: number,
-  change: object = {},
-): Promise<void> => {
-  const { template } = webDeployment(SHOP, 'canary').spec;
-  const labels = { app: 'canary', [HASH]: revision };
-  const owner = {
-    ...ARGO,
-    name: 'canary',
-    controller: true,
-    uid: await field('rollout/canary', '.metadata.uid'),
-  };
-  await apply(cluster, [
-    {
-      ...{ apiVersion: 'apps/v1', kind: 'ReplicaSet' },
-      metadata: {
-        name: `canary-${revision}`,
-        namespace: SHOP,
-        labels,
-        ownerReferences: [owner],
-        annotations: { 'rollout.argoproj.io/revision': revision },
-      },
-      spec: {
-        replicas,
-        selector: { matchLabels: labels },
-        template: { metadata: { labels }, spec: { ...template.spec, ...change } },
-      },
-    },
-  ]);
-  await patch(
-    'rollout/canary',
-    { status: { observedGeneration: '1', stableRS: '1', currentPodHash: revision } },
-    '--subresource=status',
-  );
-};
 
 const policyFor = (name: string, type: object) => ({
   ...fastPolicy(SHOP, {
@@ -112,13 +59,13 @@ const incidentOf = (workload: string, reason: string) =>
 
 beforeAll(async () => {
   cluster = await sharedControlPlane();
-  await apply(cluster, [namespaceObject(SHOP), namespaceObject(OWN), rolloutKind]);
-  await kubectl('wait', '--for=condition=Established', 'crd/rollouts.argoproj.io');
+  await apply(cluster, [namespaceObject(SHOP), namespaceObject(OWN)]);
+  removeArgo = await startArgoRollouts(cluster, SHOP);
+  await kubectl('create', 'service', 'clusterip', 'blue-green', '--tcp=80');
   const types = {
     web: { kind: 'Deployment' },
     synced: { kind: 'Deployment' },
     queue: { kind: 'StatefulSet' },
-    canary: ARGO,
   };
   await apply(cluster, [
     ...operatorObjects({ namespace: OWN, watches: SHOP }),
@@ -126,9 +73,19 @@ beforeAll(async () => {
       { ...webDeployment(SHOP, name), ...type },
       policyFor(name, type),
     ]),
+    ...Object.entries(STRATEGIES).flatMap(([name, strategy]) => {
+      const { metadata, spec } = webDeployment(SHOP, name);
+      return [{ ...ARGO, metadata, spec: { ...spec, strategy } }, policyFor(name, ARGO)];
+    }),
   ]);
-  await addRevision('1', 3);
-  await podsReady(cluster, [SHOP], 12);
+  await podsReady(cluster, [SHOP], 15);
+  await kubectl(
+    'wait',
+    '--for=jsonpath={.status.phase}=Healthy',
+    'rollouts',
+    '--all',
+    '--timeout=5m',
+  );
   operator = await startOperatorProcess({
     kubeconfig: await cluster.kubeconfigFor({ serviceAccount: { namespace: OWN, name: OPERATOR } }),
     namespace: OWN,
@@ -140,7 +97,7 @@ beforeAll(async () => {
 
 afterAll(async () => {
   await operator?.stop();
-  await cluster?.kubectl(['delete', 'crd', rolloutKind.metadata.name]);
+  await removeArgo?.();
 });
 
 it('says before any release that the right to roll back is missing', async () => {
@@ -184,10 +141,22 @@ it.concurrent('leaves to Git what comes from Git', async () => {
   expect(await field('deployment/synced', '.metadata.generation')).toBe('2');
 });
 
-it.concurrent('aborts the update of an Argo Rollout', async () => {
-  await addRevision('2', 1, NOWHERE);
-  await incidentOf('canary', 'Verifying');
-  expect(await field('rollout/canary', '.status.abort')).toBe('true');
-  await kubectl('scale', 'replicaset/canary-2', '--replicas=0');
-  await incidentOf('canary', 'Effective');
-});
+it.concurrent.each(Object.keys(STRATEGIES))(
+  'aborts the %s update of an Argo Rollout, also one from Git',
+  async (name) => {
+    const object = `rollout/${name}`;
+    const stable = await field(object, '.status.stableRS');
+    await patch(
+      object,
+      { spec: { template: { spec: NOWHERE } } },
+      '--field-manager=argocd-controller',
+    );
+    await incidentOf(name, 'Effective');
+    expect(JSON.parse(await field(object, '.status'))).toMatchObject({
+      abort: true,
+      stableRS: stable,
+      availableReplicas: 3,
+    });
+    expect(await field(object, '.metadata.generation')).toBe('2');
+  },
+);

@@ -4,7 +4,7 @@ import { readFile, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type BinaryPaths, ensureBinaries } from '../toolchain/ensure-binaries.ts';
-import { ensureKwokStages } from '../toolchain/kwok-stages.ts';
+import { ensureKwokStages } from '../toolchain/module-yaml.ts';
 import { printProgress } from '../toolchain/progress.ts';
 import { runCommand } from '../toolchain/run-command.ts';
 import { connectAddress } from './arguments.ts';

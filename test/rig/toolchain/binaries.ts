@@ -225,6 +225,14 @@ const recipes = {
     group: 'tools',
     roughSeconds: 50,
   },
+  'argo-rollouts': {
+    ...plain,
+    module: 'argo-rollouts',
+    package: 'github.com/argoproj/argo-rollouts/cmd/rollouts-controller',
+    version: 'v1.10.1',
+    group: 'tools',
+    roughSeconds: 200,
+  },
   // Workloads of a scenario test; the standard library alone.
   'leaking-programs': {
     ...plain,

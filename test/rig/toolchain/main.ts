@@ -4,7 +4,7 @@ import { type BinaryGroup, binaries, binariesOf, binaryGroups, binaryNames } fro
 import { cacheFolder, findCached } from './cache.ts';
 import { ensureDebianPackages } from './debian.ts';
 import { ensureBinaries } from './ensure-binaries.ts';
-import { ensureKwokStages } from './kwok-stages.ts';
+import { ensureKwokStages, ensureRolloutKinds } from './module-yaml.ts';
 import { inMinutes, printProgress } from './progress.ts';
 import { ToolchainError } from './toolchain-error.ts';
 
@@ -30,6 +30,7 @@ const ensure = async (group: BinaryGroup | 'all', signal: AbortSignal): Promise<
   const paths = await ensureBinaries(binariesOf(group), { onProgress, signal });
   for (const [name, path] of Object.entries(paths)) console.log(`${name}\t${path}`);
   if ('kwok' in paths) console.log(`kwok stages\t${await ensureKwokStages()}`);
+  if ('argo-rollouts' in paths) console.log(`argo-rollouts kinds\t${await ensureRolloutKinds()}`);
   console.error(`ready after ${inMinutes((performance.now() - started) / 1000)}`);
 };
 
