@@ -21,7 +21,6 @@ import { allowanceOf, invariantAgainst, obstacleTo } from '../../plan/repair/obs
 import { type Loss, lossOf, proposalOf, termsOf, withVolumes } from '../../plan/repair/proposal.ts';
 import { orderOf, pictureOf, turnAt, wakingOf } from '../../plan/repair/scene.ts';
 import type { Why } from '../../plan/scaling/facts.ts';
-import type { Turn } from '../../theory/quorum/gates.ts';
 import type { LoopPorts } from '../ports.ts';
 import type { Claim } from '../quorum/claims.ts';
 import { isStillWanted } from '../quorum/consent.ts';
@@ -190,7 +189,11 @@ export class Repairs {
     return { ...waiting(repair, null), sentAt: now };
   }
 
-  async #wake({ claim, signal }: Look, repair: Repair, turn: Turn): Promise<void> {
+  async #wake(
+    { claim, signal }: Look,
+    repair: Repair,
+    turn: ReturnType<typeof turnAt>,
+  ): Promise<void> {
     const order = wakingOf(repair, turn, this.#members.probes);
     if (order !== null) await this.#members.change(claim, order, signal);
   }

@@ -51,6 +51,14 @@ interface Slot<Witness> extends Tally {
   readonly witnesses: (readonly [Witness, number])[];
 }
 
+/** How large the usual values are. */
+interface Level {
+  readonly median: number;
+  readonly highest: number;
+  /** By how much the mean lies above the median. */
+  readonly swing: number;
+}
+
 /** What is watched. */
 export interface Nature {
   /** The least rise of a value that matters; missing: values are 1 for odd, else 0. */
@@ -119,10 +127,7 @@ export class ShiftWatch<Witness> {
   #values: number[] = [];
   #firstMs = Number.POSITIVE_INFINITY;
   #replacedMs = 0;
-  #median = 0;
-  #highest = 0;
-  /** By how much the mean lies above the median. */
-  #swing = 0;
+  #level: Level = { median: 0, highest: 0, swing: 0 };
   #fence: number;
   /** Not learned yet, the oldest first; the last is still filling. */
   #slots: Slot<Witness>[] = [];
@@ -132,7 +137,6 @@ export class ShiftWatch<Witness> {
   #held: { readonly onsetMs: number; readonly share: number } | null = null;
   /** The test at the far fence, from the first value beyond it. It learns no values of its own. */
   #far: ShiftWatch<Witness> | null = null;
-  #isFar = false;
 
   /** @param before what was observed before there was a watch */
   constructor(nature: Nature, before: Readonly<Tally> = { count: 0, odd: 0 }) {
@@ -148,19 +152,23 @@ export class ShiftWatch<Witness> {
 
   /** Takes in a value, or several equal ones. One that comes late counts in the newest slot. */
   observe(timeMs: number, value: number, witness: Witness, times = 1): void {
+    const { values } = this.#count(timeMs, value, witness, times);
+    if (this.#nature.leastRise === undefined) return;
+    if (values.length < (this.#values.length < VALUES.most ? VALUES.ofSlot : 1)) values.push(value);
+    if (this.#far !== null || value > FAR * this.#fence)
+      this.#farTest().#count(timeMs, value, witness, times);
+  }
+
+  #count(timeMs: number, value: number, witness: Witness, times: number): Slot<Witness> {
     const slot = this.#slotAt(timeMs);
     slot.count += times;
-    const wanted = this.#values.length < VALUES.most ? VALUES.ofSlot : 1;
-    if (this.#nature.leastRise !== undefined && !this.#isFar) {
-      this.#farFor(value)?.observe(timeMs, value, witness, times);
-      if (slot.values.length < wanted) slot.values.push(value);
-    }
-    if (value <= this.#fence) return;
+    if (value <= this.#fence) return slot;
     slot.firstOddMs = slot.odd === 0 ? timeMs : Math.min(slot.firstOddMs, timeMs);
     slot.lastOddMs = Math.max(slot.lastOddMs, timeMs);
     slot.odd += times;
     slot.oddSum += times * value;
     if (slot.witnesses.length < WITNESSES_OF_SLOT) slot.witnesses.push([witness, value]);
+    return slot;
   }
 
   /** Gives the change that is going on; `null`: none. */
@@ -171,17 +179,13 @@ export class ShiftWatch<Witness> {
     return far !== null && far.evidence > (near?.evidence ?? 0) ? far : near;
   }
 
-  #farFor(value: number): ShiftWatch<Witness> | null {
-    if (this.#far === null && value <= FAR * this.#fence) return null;
+  #farTest(): ShiftWatch<Witness> {
     const far = this.#far ?? new ShiftWatch(this.#nature, { count: this.#usual.count, odd: 0 });
     this.#far = far;
-    far.#isFar = true;
     if (far.isShifted) return far;
     far.#firstMs = this.#firstMs;
     far.#fence = FAR * this.#fence;
-    far.#median = this.#median;
-    far.#highest = this.#highest;
-    far.#swing = this.#swing;
+    far.#level = this.#level;
     return far;
   }
 
@@ -204,7 +208,7 @@ export class ShiftWatch<Witness> {
       share: odd / count,
       usualShare: this.#usual.odd / Math.max(1, this.#usual.count),
       value,
-      usualValue: this.#median,
+      usualValue: this.#level.median,
       witnesses: slots
         .flatMap(({ witnesses }) => witnesses)
         .flatMap(([witness, seen]) => (seen >= value / 2 ? [witness] : [])),
@@ -308,13 +312,22 @@ export class ShiftWatch<Witness> {
       return (
         Math.max(0, odd / count - this.#usual.odd / Math.max(1, this.#usual.count)) / LEAST_SHARE
       );
-    const excess = slots.reduce((all, { odd, oddSum }) => all + oddSum - odd * this.#median, 0);
-    return Math.max(0, excess) / count / Math.max(this.#median / 2, this.#swing, leastRise / 2);
+    const excess = slots.reduce(
+      (all, { odd, oddSum }) => all + oddSum - odd * this.#level.median,
+      0,
+    );
+    return (
+      Math.max(0, excess) /
+      count /
+      Math.max(this.#level.median / 2, this.#level.swing, leastRise / 2)
+    );
   }
 
   /** How many of some slots bear the change: one that is raised far less than the others is the usual tail. */
   #bearing(raised: readonly Slot<Witness>[]): number {
-    const rises = raised.map(({ count, odd, oddSum }) => (oddSum - odd * this.#median) / count);
+    const rises = raised.map(
+      ({ count, odd, oddSum }) => (oddSum - odd * this.#level.median) / count,
+    );
     const mean = rises.reduce((all, rise) => all + rise, 0) / rises.length;
     return rises.filter((rise) => rise >= mean / 4).length;
   }
@@ -322,7 +335,7 @@ export class ShiftWatch<Witness> {
   /** Even with a tail as heavy as 1/x, ten times the highest value is ten times as rare. */
   #farness({ odd, oddSum }: Slot<Witness>): number {
     if (this.#nature.leastRise === undefined) return 0;
-    return Math.max(0, Math.log(oddSum / odd / Math.max(this.#fence, this.#highest)));
+    return Math.max(0, Math.log(oddSum / odd / Math.max(this.#fence, this.#level.highest)));
   }
 
   #learn(slots: number): void {
@@ -344,11 +357,9 @@ export class ShiftWatch<Witness> {
     const sorted = Float64Array.from(this.#values).sort();
     const at = (part: number): number => sorted[Math.floor(part * (sorted.length - 1))] ?? 0;
     const median = at(0.5);
-    this.#median = median;
-    this.#highest = at(0.95);
-    this.#swing =
-      sorted.reduce((all, value) => all + Math.min(value, this.#highest), 0) / sorted.length -
-      median;
+    const highest = at(0.95);
+    const mean = sorted.reduce((all, value) => all + Math.min(value, highest), 0) / sorted.length;
+    this.#level = { median, highest, swing: mean - median };
     this.#fence = median + Math.max(median, 3 * (at(0.75) - median), this.#nature.leastRise ?? 0);
     // The fence moves, and jumps where values have two peaks: what was odd by a former one says too little.
     const share = sorted.filter((value) => value > this.#fence).length / sorted.length;
