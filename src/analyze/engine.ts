@@ -297,6 +297,11 @@ export class AnalysisEngine {
       kind,
       disturbances: this.#diagnosis.at(nowMs, this.#firing(), () => this.situation(nowMs)),
     }),
+    edited: ({ kind, workload, edits }) => {
+      this.#flows.edits.add(workload.uid, edits);
+      this.#diagnosis.forget();
+      return { kind };
+    },
     interpolate: ({ kind, podUid, container, quantity, timesMs }) => {
       const series = this.#store.gauge(podUid, container, quantity);
       return { kind, values: timesMs.map((timeMs) => series?.at(timeMs) ?? null) };

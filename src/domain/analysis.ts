@@ -6,7 +6,7 @@
 
 import type { UnixMs } from './clock.ts';
 import type { WorkloadCoverage } from './coverage.ts';
-import type { Disturbance } from './disturbance.ts';
+import type { Disturbance, Edit } from './disturbance.ts';
 import type { ObjectDelta, ServiceDelta, WorkloadRef } from './entity.ts';
 import type { Evidence, TriggerRef } from './evidence.ts';
 import type { Fact } from './fact.ts';
@@ -146,6 +146,11 @@ interface Queries {
   readonly disturbances: {
     readonly asks: { readonly nowMs: UnixMs };
     readonly answer: { readonly disturbances: readonly Disturbance[] };
+  };
+  /** Tells of edits that have reached a workload. It is answered once the diagnosis counts them. */
+  readonly edited: {
+    readonly asks: { readonly workload: WorkloadRef; readonly edits: readonly Edit[] };
+    readonly answer: unknown;
   };
   /** The service graph of a time. */
   readonly graph: {

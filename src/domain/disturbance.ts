@@ -39,6 +39,13 @@ export type FaultKind =
 /** What no change is blamed for by its time alone. */
 export const FROM_OUTSIDE: readonly FaultKind[] = ['Network', 'Upstream', 'Surge'];
 
+/** A write to a ConfigMap by somebody who manages some of its data. */
+export interface Edit {
+  readonly name: string;
+  readonly manager: string;
+  readonly atMs: UnixMs;
+}
+
 /** One candidate for the cause. */
 export interface Suspect {
   readonly party: Party;

@@ -1,7 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Which ConfigMaps a pod reads, and when one was edited. */
 import type { UnixMs } from '../domain/clock.ts';
+import type { Edit } from '../domain/disturbance.ts';
 import { at, listAt, textAt, timeAt } from './raw-json.ts';
+
+const IN_EVERY_POD = 'kube-root-ca.crt';
 
 const inVolume = (volume: unknown): readonly string[] =>
   [volume, ...listAt(volume, 'projected', 'sources')].map((each) =>
@@ -33,15 +36,10 @@ export const configMapsOf = (pod: unknown): ReadonlyMap<string, UnixMs> => {
     });
     return [...variables.map((name) => [name, startMs] as const), ...files];
   });
-  return new Map(uses.filter(([name]) => name !== '').sort(([, a], [, b]) => a - b));
+  return new Map(
+    uses.filter(([name]) => name !== '' && name !== IN_EVERY_POD).sort(([, a], [, b]) => a - b),
+  );
 };
-
-/** A write to a ConfigMap by somebody who manages some of its data. */
-export interface Edit {
-  readonly name: string;
-  readonly manager: string;
-  readonly atMs: UnixMs;
-}
 
 /** The API server keeps the last write of each manager. The creation is no edit. */
 export const editsOf = (configMap: unknown): readonly Edit[] =>

@@ -16,11 +16,11 @@ export const changesBehind = (
   const onsetMs = Math.min(...findings.map((each) => each.onsetMs));
   const pods = findings.flatMap(({ podUids }) => podUids);
   const isOnTheWay = findings.every(({ family }) => family === 'network');
-  const near = changes.filter(({ kind, atMs, spared = [] }) => {
+  const near = changes.filter(({ kind, atMs, lagMs = 0, spared = [] }) => {
     // Requests queue before too few pods; no release makes the way to them longer.
     if (isOnTheWay && kind !== 'Scaling') return false;
     const isElsewhere = pods.filter((uid) => spared.includes(uid)).length > pods.length / 5;
-    return atMs <= onsetMs + AFTER_MS[kind] && atMs >= onsetMs - BEFORE_MS && !isElsewhere;
+    return atMs <= onsetMs + AFTER_MS[kind] && atMs + lagMs >= onsetMs - BEFORE_MS && !isElsewhere;
   });
   const isRolling = near.some(({ kind }) => kind === 'Rollout');
   return near

@@ -14,6 +14,11 @@ export class NewestDiagnosis {
   #firing: readonly Evidence[] = [];
   #disturbances: readonly Disturbance[] = [];
 
+  /** The next one is made anew. */
+  forget(): void {
+    this.#madeMs = Number.NEGATIVE_INFINITY;
+  }
+
   /** Gives the disturbances; the situation is read only if they are made anew. */
   at(nowMs: UnixMs, firing: readonly Evidence[], read: () => Situation): readonly Disturbance[] {
     const isSame =

@@ -140,7 +140,14 @@ export const situationOf = (
     served: flows.signals.served(nowMs),
     shifts,
     changes: new Map(
-      parties.map((party) => [party, [...flows.changes.of(party), ...rolloutsOf(party, store)]]),
+      parties.map((party) => [
+        party,
+        [
+          ...flows.changes.of(party),
+          ...rolloutsOf(party, store),
+          ...flows.edits.of(party.workload?.uid ?? ''),
+        ],
+      ]),
     ),
   };
 };

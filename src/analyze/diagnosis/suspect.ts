@@ -91,25 +91,24 @@ export const suspectOf = (
       OF_LOAD.includes(shown),
   );
   const kind = surge === undefined ? shown : 'Surge';
-  const change = changesBehind(first, situation.changes.get(party)).find((each) =>
+  const [change, ...earlier] = changesBehind(first, situation.changes.get(party)).filter((each) =>
     mayCause(each, kind),
   );
   const isRegression =
     own.some(({ family }) => family === 'regression') && !FROM_OUTSIDE.includes(kind);
   const rest = findings.filter((each) => !first.includes(each) && weightOf(each) > 0);
   const signs = [...(surge === undefined ? [] : [surge]), ...first, ...rest].map(signOf);
-  if (change !== undefined) {
-    const seconds = Math.max(0, Math.round((onsetMs - change.atMs) / 1_000));
-    signs.splice(
-      1,
-      0,
-      signOf({ at: party, text: `${change.text} ${seconds} s before`, traceIds: [] }),
-    );
-  }
+  // A release often brings its configuration along, and a person should hear of both.
+  const changed = [change, earlier.find((each) => each.kind !== change?.kind)]
+    .filter((each) => each !== undefined)
+    .map(({ text, atMs }) => {
+      const seconds = Math.max(0, Math.round((onsetMs - atMs) / 1_000));
+      return signOf({ at: party, text: `${text} ${seconds} s before`, traceIds: [] });
+    });
   return {
     party: plain(party),
     podUid: own.length > 0 ? onlyPod(first) : null,
     kind: change?.kind ?? (isRegression ? 'Rollout' : kind),
-    signs: signs.slice(0, MAX_SIGNS),
+    signs: signs.toSpliced(1, 0, ...changed).slice(0, MAX_SIGNS),
   };
 };

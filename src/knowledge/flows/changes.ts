@@ -13,6 +13,8 @@ const STEADY_MS = 120_000;
 export interface Change {
   readonly kind: 'Rollout' | 'Configuration' | 'Scaling';
   readonly atMs: UnixMs;
+  /** It may take effect so much later. */
+  readonly lagMs?: number;
   /** A clause. */
   readonly text: string;
   /** Pods that it has not reached. */

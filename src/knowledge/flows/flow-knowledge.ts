@@ -13,6 +13,7 @@ import { SLOT_MS } from '../../theory/inference/shift.ts';
 import type { LogPatterns } from '../logs/log-patterns.ts';
 import { placeOf } from '../logs/template.ts';
 import { Changes } from './changes.ts';
+import { KnownEdits } from './edits.ts';
 import { observeMetric, WATCHED } from './observe-metric.ts';
 import { observeVisit } from './observe-visit.ts';
 import { type FlowSpan, idAt, type OpenTrace, OpenTraces } from './open-traces.ts';
@@ -44,6 +45,7 @@ export class FlowKnowledge {
   readonly signals = new Signals();
   readonly logs: LogPatterns;
   readonly changes = new Changes();
+  readonly edits = new KnownEdits();
   readonly #options: FlowOptions;
   readonly #open: OpenTraces;
   /** Of the present batch. */

@@ -149,12 +149,14 @@ export class Causes {
   async #casesOf(firing: readonly Evidence[]): Promise<readonly Case[]> {
     const { state, analysis, clock } = this.#ports;
     const nowMs = clock.wallMs();
-    const { disturbances } = await analysis.query({ kind: 'disturbances', nowMs });
+    const diagnose = async () =>
+      (await analysis.query({ kind: 'disturbances', nowMs })).disturbances;
+    const first = await diagnose();
+    const newest = (await this.#edits.tell(first)) ? await diagnose() : first;
+    const disturbances = newest.map((each) => this.#edits.doubting(each));
     const groups = state.violations();
-    return Promise.all(
-      casesOf(firing, disturbances, state.incidents(), nowMs).map((found) =>
-        this.#edits.behind(withGroup(found, groups, nowMs)),
-      ),
+    return casesOf(firing, disturbances, state.incidents(), nowMs).map((found) =>
+      withGroup(found, groups, nowMs),
     );
   }
 

@@ -1,88 +1,92 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * Edits of ConfigMaps as causes. They are not watched, which would take the right to list them and the memory to hold them:
- * those of a suspect are read when it is one.
+ * Brings edits of ConfigMaps to the diagnosis. They are not watched, which would take the right to list them and the memory
+ * to hold them: those of a suspect are read when it is one.
  */
 import type { MonoMs } from '../../domain/clock.ts';
-import { type Disturbance, FROM_OUTSIDE, type Suspect } from '../../domain/disturbance.ts';
-import { configMapsOf, type Edit, editsOf } from '../../objects/configuration.ts';
+import type { Disturbance, Edit, Suspect } from '../../domain/disturbance.ts';
+import type { PodFacts } from '../../domain/healing.ts';
+import { readObject } from '../../execute/gather/reads.ts';
+import { configMapsOf, editsOf } from '../../objects/configuration.ts';
 import type { LoopPorts } from '../ports.ts';
-import type { Case } from './cases.ts';
 
-/** As for other changes, and two minutes in which the kubelet brings it to the pod. */
-const BEFORE_MS = 300_000;
-/** Clocks differ. */
-const AFTER_MS = 5_000;
-const AGAIN_MS = 60_000;
+const AGAIN_MS = { least: 5_000, most: 60_000 };
 const MAX_MAPS = 16;
+const MAX_SUSPECTS = 32;
 
-const blaming = (found: Disturbance, edits: readonly Edit[]): Disturbance => {
-  const { onsetMs } = found;
-  const [first, ...others] = found.suspects;
-  const [edit] = edits
-    .filter(({ atMs }) => atMs >= onsetMs - BEFORE_MS && atMs <= onsetMs + AFTER_MS)
-    .sort((a, b) => b.atMs - a.atMs);
-  if (edit === undefined) return found;
-  const seconds = Math.max(0, Math.round((onsetMs - edit.atMs) / 1_000));
-  const text = `${first.party.name}: ${edit.manager} wrote its ConfigMap ${edit.name} ${seconds} s before.`;
-  const signs = first.signs.toSpliced(1, 0, { text, traceIds: [] });
-  // Whether a release can be taken back without its configuration is for the guards of the rollback.
-  const kind = first.kind === 'Rollout' ? first.kind : 'Configuration';
-  return { ...found, suspects: [{ ...first, kind, signs }, ...others] };
-};
+/** The right is optional, and so may the ConfigMap be. */
+const NOTHING_TO_READ = [403, 404];
 
 /** See the top of this file. */
 export class Edits {
   readonly #ports: LoopPorts;
-  /** By pod. */
-  readonly #known = new Map<string, { readonly atMs: MonoMs; readonly edits: readonly Edit[] }>();
+  /** By workload. */
+  readonly #asked = new Map<string, { readonly atMs: MonoMs; readonly isRead: boolean }>();
 
   constructor(ports: LoopPorts) {
     this.#ports = ports;
   }
 
-  /** Gives the case with the edit that came just before it, if one can be read. */
-  async behind(found: Case): Promise<Case> {
-    const { disturbance } = found;
-    if (disturbance?.doubt !== null || FROM_OUTSIDE.includes(disturbance.suspects[0].kind))
-      return found;
-    return { ...found, disturbance: blaming(disturbance, await this.#of(disturbance.suspects[0])) };
+  /** Tells the diagnosis of the edits of all suspects. @returns whether there were any, so that it must be asked again */
+  async tell(disturbances: readonly Disturbance[]): Promise<boolean> {
+    const { clock } = this.#ports;
+    const nowMs = clock.monoMs();
+    // What was read before a fault began cannot hold the edit that brought it.
+    const holdsMs = Math.min(
+      AGAIN_MS.most,
+      ...disturbances.map(({ onsetMs }) => clock.wallMs() - onsetMs),
+    );
+    for (const [uid, { atMs, isRead }] of this.#asked)
+      if (nowMs - atMs > Math.max(AGAIN_MS.least, isRead ? holdsMs : 0)) this.#asked.delete(uid);
+    const told = disturbances
+      .flatMap(({ suspects }) => suspects)
+      .sort((a, b) => b.probability - a.probability)
+      .slice(0, MAX_SUSPECTS)
+      .map((each) => this.#tellOf(each, nowMs));
+    return (await Promise.all(told)).includes(true);
   }
 
-  async #of({ party, podUid }: Suspect): Promise<readonly Edit[]> {
-    const { state, clock } = this.#ports;
-    const nowMs = clock.monoMs();
-    for (const [uid, { atMs }] of this.#known) if (nowMs - atMs > AGAIN_MS) this.#known.delete(uid);
-    const pods = state.podsOf(party.workload?.uid ?? '').map(({ facts }) => facts);
+  /** Names no cause whose edits are unknown: no restart cures a wrong setting, and it may spread one. */
+  doubting(found: Disturbance): Disturbance {
+    const asked = this.#asked.get(found.suspects[0].party.workload?.uid ?? '');
+    return asked?.isRead === false
+      ? { ...found, doubt: found.doubt ?? 'its ConfigMaps could not be read' }
+      : found;
+  }
+
+  async #tellOf({ party: { workload }, podUid }: Suspect, atMs: MonoMs): Promise<boolean> {
+    const { state, analysis } = this.#ports;
+    if (workload === null || this.#asked.has(workload.uid)) return false;
+    const pods = state.podsOf(workload.uid).map(({ facts }) => facts);
     const pod =
       pods.find(({ uid }) => uid === podUid) ??
       pods.toSorted((a, b) => b.createdAtMs - a.createdAtMs)[0];
-    if (pod === undefined) return [];
-    const known = this.#known.get(pod.uid) ?? {
-      atMs: nowMs,
-      edits: await this.#read(pod.namespace, pod.name),
-    };
-    this.#known.set(pod.uid, known);
-    return known.edits;
+    if (pod === undefined) return false;
+    this.#asked.set(workload.uid, { atMs, isRead: false });
+    const edits = await this.#read(pod);
+    if (edits === null) return false;
+    if (edits.length > 0) await analysis.query({ kind: 'edited', workload, edits });
+    this.#asked.set(workload.uid, { atMs, isRead: true });
+    return edits.length > 0;
   }
 
-  async #read(namespace: string, pod: string): Promise<readonly Edit[]> {
-    const get = async (resource: string, name: string): Promise<unknown> => {
-      const reply = await this.#ports.cluster.send({
-        verb: 'get',
-        group: '',
-        version: 'v1',
-        resource,
-        namespace,
-        name,
-      });
-      return reply.kind === 'ok' ? reply.body : null;
-    };
-    const edits = [...configMapsOf(await get('pods', pod))]
-      .slice(-MAX_MAPS)
-      .map(async ([name, reachedMs]) =>
-        editsOf(await get('configmaps', name)).filter(({ atMs }) => atMs <= reachedMs),
-      );
-    return (await Promise.all(edits)).flat();
+  /** `null`: they are unknown. */
+  async #read({ namespace, name: podName }: PodFacts): Promise<readonly Edit[] | null> {
+    const place = { group: '', version: 'v1', namespace };
+    const pod = await readObject(this.#ports, { ...place, resource: 'pods', name: podName });
+    if (pod.kind === 'unknown') return null;
+    const edits = await Promise.all(
+      [...configMapsOf(pod.value)].slice(-MAX_MAPS).map(async ([name, reachedMs]) => {
+        const reply = await this.#ports.cluster.send({
+          ...place,
+          verb: 'get',
+          resource: 'configmaps',
+          name,
+        });
+        if (reply.kind === 'ok') return editsOf(reply.body).filter(({ atMs }) => atMs <= reachedMs);
+        return reply.kind === 'refused' && NOTHING_TO_READ.includes(reply.status) ? [] : null;
+      }),
+    );
+    return edits.every((each) => each !== null) ? edits.flat() : null;
   }
 }

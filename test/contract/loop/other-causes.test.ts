@@ -9,93 +9,29 @@ import type { KubeObject } from '../../../src/kube/resource.ts';
 import { Ingest } from '../../../src/monitor/otlp/ingest.ts';
 import { Normaliser } from '../../../src/monitor/otlp/semantics/normalise.ts';
 import { bodyOf, span } from '../../bench/rca/stage.ts';
-import { CauseWorld } from '../../model/cause-world.ts';
+import { installAdmission } from '../../model/people.ts';
 import { calmWorld, ETCD } from '../../model/quorum-world.ts';
-import { ModelWorkload } from '../../model/workload.ts';
+import { CONTAINER, ModelWorkload } from '../../model/workload.ts';
 
 const INCIDENTS = { group: 'homeostat.dev', resource: 'incidents' };
-const namespace = 'shop';
+const ACTIONS = { ...INCIDENTS, resource: 'healingactions' };
+const { namespace } = ETCD;
 const settings = { name: 'settings' };
 const mounted = (mount: object = {}) => ({ volumeMounts: [{ name: 'files', ...mount }] });
 const IN_ENV = { envFrom: [{ configMapRef: settings }] };
 
-/** Times are in seconds from the onset. */
-const afterEdit = async ({
-  use = mounted() as object,
-  edited = -40,
-  started = -900,
-  field = 'f:data',
-  name = 'settings',
-}) => {
-  const world = new CauseWorld({ mode: 'Approve' });
-  await world.pass(5);
-  const time = (seconds: number) => new Date(world.clock.wallMs() + 1_000 * seconds).toISOString();
-  const { pod, container } = world.subject('stock');
-  const pods = { group: '', resource: 'pods' };
-  const before = world.server.find(pods, pod)!;
-  world.server.put(pods, {
-    ...before,
-    spec: {
-      ...Object(before.spec),
-      containers: [{ name: container, ...use }],
-      volumes: [{ name: 'files', projected: { sources: [{ configMap: settings }] } }],
-    },
-    status: {
-      ...Object(before.status),
-      containerStatuses: [
-        { name: container, restartCount: 0, state: { running: { startedAt: time(started) } } },
-      ],
-    },
-  });
-  const managedFields = [
-    { manager: 'kubectl-edit', time: time(edited), fieldsV1: { [field]: {} } },
-  ];
-  const metadata = { name, namespace, creationTimestamp: time(-9_000), managedFields };
-  world.server.put({ group: '', resource: 'configmaps' }, { metadata });
-  world.fail('stock');
-  world.blame({ kind: 'Code', podUid: pod.uid });
-  await world.pass(10);
-  return { world, diagnosis: world.state.incidents()[0]?.status?.diagnosis };
-};
-
-describe('the edit of a ConfigMap', () => {
-  it.each([
-    ['that is mounted', {}],
-    ['whose variables were read since', { use: IN_ENV, started: -10 }],
-  ])('%s is the cause, and no restart is proposed', async (_, edit) => {
-    const { world, diagnosis } = await afterEdit(edit);
-    expect(diagnosis?.cause?.kind).toBe('Configuration');
-    expect(diagnosis?.evidence[1]?.text).toBe(
-      'stock: kubectl-edit wrote its ConfigMap settings 40 s before.',
-    );
-    expect(world.state.actions()).toEqual([]);
-  });
-
-  it.each([
-    ['long before', { edited: -600 }],
-    ['after the onset', { edited: 8 }],
-    ['of its labels', { field: 'f:metadata' }],
-    ['that the pod does not use', { name: 'other' }],
-    ['whose variables were read before', { use: IN_ENV }],
-    ['that a subPath keeps from the pod', { use: mounted({ subPath: 'a.conf' }) }],
-  ])('%s is not blamed', async (_, edit) => {
-    const { world, diagnosis } = await afterEdit(edit);
-    expect(diagnosis?.cause?.kind).toBe('Code');
-    expect(world.state.actions()).toHaveLength(1);
-  });
-});
-
-/** `web` asks a database twice a second, and has done so without a failure. */
-const withClient = async (host: string) => {
+/** `web` asks a database twice a second, and has done so without a failure. Without a host it asks nobody. */
+const withClient = async (host = '') => {
   const world = await calmWorld(3, { triggers: [{ name: 'cut', networkPartition: {} }] });
   const { server, clock } = world;
   const web = new ModelWorkload(server, clock, {
     ...ETCD,
     name: 'web',
     kind: 'Deployment',
-    replicas: 1,
+    replicas: 2,
   });
   world.addPolicy('web', {
+    mode: 'Approve',
     targets: [{ name: 'web', kind: 'Deployment', resourceName: 'web' }],
     triggers: [{ name: 'errors', errorRate: {} }],
     actions: [{ name: 'restart', restart: {} }],
@@ -125,7 +61,7 @@ const withClient = async (host: string) => {
         kind: SPAN_KIND.client,
         attributes,
       }),
-    ];
+    ].slice(0, host === '' ? 1 : 2);
   };
   const serve = async (seconds: number, isFailed: boolean) => {
     for (let left = seconds; left > 0; left -= 1) {
@@ -147,8 +83,87 @@ const withClient = async (host: string) => {
     return server.peek(INCIDENTS).map(({ status }) => incidentStatusSchema.parse(status));
   };
   await serve(90, false);
-  return { etcd: world.etcd, server, clock, serve };
+  return { world, web, etcd: world.etcd, server, clock, serve };
 };
+
+/** Times are in seconds from the onset. */
+const afterEdit = async ({
+  use = mounted() as object,
+  edited = -40,
+  started = -900,
+  field = 'f:data',
+  name = 'settings',
+  refusal = 0,
+}) => {
+  const { world, web, serve } = await withClient();
+  installAdmission(world.server);
+  world.faults = ({ request }) =>
+    refusal > 0 && request.resource === 'configmaps' ? { kind: 'refuse', status: refusal } : null;
+  const time = (seconds: number) => new Date(world.clock.wallMs() + 1_000 * seconds).toISOString();
+  const pods = { group: '', resource: 'pods' };
+  const before = web.pods()[0]!;
+  world.server.put(pods, {
+    ...before,
+    spec: {
+      ...Object(before.spec),
+      containers: [{ name: CONTAINER, ...use }],
+      volumes: [{ name: 'files', projected: { sources: [{ configMap: settings }] } }],
+    },
+    status: {
+      ...Object(before.status),
+      containerStatuses: [
+        { name: CONTAINER, restartCount: 0, state: { running: { startedAt: time(started) } } },
+      ],
+    },
+  });
+  const managedFields = [
+    { manager: 'kubectl-edit', time: time(edited), fieldsV1: { [field]: {} } },
+  ];
+  const metadata = { name, namespace, creationTimestamp: time(-9_000), managedFields };
+  world.server.put({ group: '', resource: 'configmaps' }, { metadata });
+  const [status] = await serve(60, true);
+  return { world, serve, diagnosis: status?.diagnosis };
+};
+
+describe('the edit of a ConfigMap', () => {
+  it.each([
+    ['that is mounted', {}],
+    ['whose variables were read since', { use: IN_ENV, started: -10 }],
+  ])('%s is the cause, and no restart is proposed', async (_, edit) => {
+    const { world, diagnosis } = await afterEdit(edit);
+    expect(diagnosis?.cause?.kind).toBe('Configuration');
+    expect(diagnosis?.evidence[1]?.text).toBe(
+      'web: kubectl-edit wrote its ConfigMap settings 40 s before.',
+    );
+    expect(world.server.peek(ACTIONS)).toEqual([]);
+  });
+
+  it.each([
+    ['that the operator may not read', { refusal: 403 }],
+    ['long before', { edited: -600 }],
+    ['after the onset', { edited: 20 }],
+    ['of its labels', { field: 'f:metadata' }],
+    ['that the pod does not use', { name: 'other' }],
+    ['whose variables were read before', { use: IN_ENV }],
+    ['that a subPath keeps from the pod', { use: mounted({ subPath: 'a.conf' }) }],
+  ])('%s is not blamed', async (_, edit) => {
+    const { world, diagnosis } = await afterEdit(edit);
+    expect(diagnosis?.cause?.kind).toBe('Code');
+    expect(world.server.peek(ACTIONS)).toHaveLength(1);
+  });
+
+  it('that the kubelet took two minutes to bring is still blamed', async () => {
+    expect((await afterEdit({ edited: -280 })).diagnosis?.cause?.kind).toBe('Configuration');
+  });
+
+  it('that cannot be read just now is not taken for none', async () => {
+    const { world, serve, diagnosis } = await afterEdit({ refusal: 503 });
+    expect(diagnosis?.doubt).toBe('its ConfigMaps could not be read');
+    world.faults = () => null;
+    expect(await serve(10, true)).toMatchObject([{ cause: { type: 'Configuration' } }]);
+    expect(world.server.peek(ACTIONS)).toEqual([]);
+  });
+});
 
 describe('a partition', () => {
   it.each(['etcd', 'etcd-client.db.svc', 'etcd-1.etcd'])(

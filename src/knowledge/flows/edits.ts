@@ -1,0 +1,39 @@
+// SPDX-License-Identifier: Apache-2.0
+import type { Edit } from '../../domain/disturbance.ts';
+import type { Change } from './changes.ts';
+
+const MAX_WORKLOADS = 256;
+const MAX_EDITS = 8;
+/** In so long the kubelet brings an edit to the pod. */
+const LAG_MS = 120_000;
+
+/** The edits of ConfigMaps of those that were suspects last, whether or not they send telemetry. */
+export class KnownEdits {
+  readonly #all = new Map<string, readonly Change[]>();
+
+  of(workloadUid: string): readonly Change[] {
+    return this.#all.get(workloadUid) ?? [];
+  }
+
+  /** Adds to what is known: the API server forgets an edit when the same tool makes the next. */
+  add(workloadUid: string, edits: readonly Edit[]): void {
+    const before = this.of(workloadUid);
+    const added = edits
+      .map(
+        ({ name, manager, atMs }): Change => ({
+          kind: 'Configuration',
+          atMs,
+          lagMs: LAG_MS,
+          text: `${manager} wrote its ConfigMap ${name}`,
+        }),
+      )
+      .filter(({ atMs, text }) => !before.some((each) => each.atMs === atMs && each.text === text));
+    this.#all.delete(workloadUid);
+    this.#all.set(
+      workloadUid,
+      [...before, ...added].sort((a, b) => a.atMs - b.atMs).slice(-MAX_EDITS),
+    );
+    const [oldest = ''] = this.#all.keys();
+    if (this.#all.size > MAX_WORKLOADS) this.#all.delete(oldest);
+  }
+}
