@@ -6,6 +6,8 @@ import { at } from '../../../theory/series/element.ts';
 
 /** A level reached once or twice may have been an accident. */
 const TIMES = 3;
+/** Share of the limit by which a new high may be above the earlier ones, and still be one of them. */
+export const BROKEN_SHARE = 0.03;
 
 /**
  * Returns how high memory has been several times in this life before a moment, -Infinity when it was nowhere: a

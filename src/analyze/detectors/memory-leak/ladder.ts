@@ -11,7 +11,7 @@ import type { ContainerView, KnowledgeView } from '../../../knowledge/view.ts';
 import type { WindowSpec } from '../../../knowledge/windows/bucket-frame.ts';
 import type { BoundDetector } from '../../detector.ts';
 import { chooseMemorySource, isFresh, type MemorySource } from '../../memory-source.ts';
-import { usualHigh } from './earlier-highs.ts';
+import { BROKEN_SHARE, usualHigh } from './earlier-highs.ts';
 import { evidenceOf, FormerLives, Growth, likeness } from './former-lives.ts';
 import { lastChance, straightRun } from './last-chance.ts';
 import { type Case, isContested, Level, MINIMUM_AGE_BUCKETS, type Setting } from './level.ts';
@@ -28,6 +28,7 @@ import {
 } from './look.ts';
 import { evidenceOfPace } from './pace.ts';
 import { growsOnlyAsPageCache } from './page-cache.ts';
+import { risingPeaks } from './rising-peaks.ts';
 import { soonestEndMs } from './soonest-end.ts';
 import {
   asLateAsSafe,
@@ -59,8 +60,6 @@ const DAY = 1;
 
 /** The end is near when the fastest growth of late reaches the limit within this many needed times. */
 const NEAR = 3;
-/** Share of the limit by which a new high may be above the earlier ones, and still be one of them. */
-const BROKEN_SHARE = 0.03;
 /** A life that is not near its end is looked at again after this share of its age. */
 const AGE_SHARE = 0.06;
 const LEAST_PAUSE_MS = 60_000;
@@ -271,7 +270,8 @@ export class Ladder implements BoundDetector {
     };
     const found =
       lastChance(source.gauge, fine.facts, occasion) ??
-      straightRun(source.gauge, fine.facts, occasion);
+      straightRun(source.gauge, fine.facts, occasion) ??
+      risingPeaks(source.gauge, fine.facts, occasion);
     if (found === null || found.bytesPerMs < this.#leastBytesPerMs) return null;
     if (
       source.resident !== null &&

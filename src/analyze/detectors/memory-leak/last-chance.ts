@@ -17,7 +17,7 @@ const LEAST_POINTS = 8;
 /** The slope must be so many times its error. */
 const SURE = 5;
 /** Either half of a stretch rises at this share of its slope, or there was a jump and no growth. */
-const EVEN = 0.3;
+export const EVEN = 0.3;
 /** Share of the limit above which no program is meant to live: there any growth counts, below only a proven leak. */
 const JUST_BELOW = 0.96;
 

@@ -27,7 +27,7 @@ export const within = (horizonMs: number, lastMs: number): Urgency => ({
 });
 
 /** Part of the limit that is left to peaks that were never seen: a slow leak has time for many before its end. */
-const SPARE_SHARE = 0.03;
+export const SPARE_SHARE = 0.03;
 
 /** What a look has found is counted down this often, whatever its resolution. */
 export const GLANCE_MS = 10_000;

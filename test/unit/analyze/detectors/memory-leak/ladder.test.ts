@@ -191,3 +191,26 @@ describe('MemoryLeak with a horizon only', () => {
     expect(Math.abs((left ?? 0) / HOUR_MS - 1)).toBeLessThan(0.3);
   });
 });
+
+describe('under a saw whose teeth are two or three figures long', () => {
+  const lengthMs = 40 * MINUTE_MS;
+  const TEETH_MS = [110_000, 125_000, 155_000, 170_000];
+  const left = (toothMs: number, floor: Life['memory']) => {
+    const memory = (share: number) => floor(share) + 0.2 * (((share * lengthMs) / toothMs) % 1);
+    return timesLeft([{ lengthMs, memory }], {}, MINUTE_MS)[0];
+  };
+
+  it.each(TEETH_MS)('a leak is acted on before a peak ends it: %i ms', (toothMs) => {
+    expect(left(toothMs, (share) => 0.55 + 0.27 * share) ?? 0).toBeGreaterThanOrEqual(
+      neededMs(MINUTE_MS, MINUTE_MS) / 2,
+    );
+  });
+
+  it('a leak whose peaks no figure shows until its last two minutes is acted on then, which is late', () => {
+    expect(left(140_000, (share) => 0.55 + 0.27 * share)).not.toBeNull();
+  });
+
+  it.each(TEETH_MS)('peaks that have always been as high are left alone: %i ms', (toothMs) => {
+    expect(left(toothMs, () => 0.76)).toBeNull();
+  });
+});
