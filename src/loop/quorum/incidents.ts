@@ -10,6 +10,7 @@ import { quorumTargetOf } from '../../api/policy-target.ts';
 import type { QuorumGroupStatus } from '../../api/quorum-group.ts';
 import { API_VERSION } from '../../api/scalars.ts';
 import { hashName } from '../../domain/hash-name.ts';
+import { isRejoining } from '../../plan/quorum/view.ts';
 import { timeText } from '../incident-status.ts';
 import type { LoopPorts } from '../ports.ts';
 import { Violations, writeViolation } from '../violations.ts';
@@ -141,6 +142,8 @@ export class GroupIncidents {
         );
     }
     if (due === undefined || isTold(due.cause)) return;
+    // Members come back one by one: that is the end of a fault, and no new one.
+    if (due.cause === 'NetworkPartition' && asking === 'Inactive' && isRejoining(view)) return;
     const { namespace, ...workload } = claim.workload.ref;
     const last = incidents.findLast((each) => causeOf(each) === due.cause);
     const policyRef = policyRefOf(due.policy);

@@ -16,13 +16,11 @@ import { outsideWindow, paused, protection } from '../scaling/brakes.ts';
 import type { Why } from '../scaling/facts.ts';
 import { exhaustedBudget } from '../scaling/gate.ts';
 import { contested, type MoveFacts } from './moves.ts';
-import type { GroupView } from './view.ts';
+import { type GroupView, isRejoining } from './view.ts';
 
 const CONFIDENT = 0.95;
 /** A withdrawal that no look has borne out for so long ends. */
 const LAPSE_MS = 120_000;
-/** After a heal most connections resume within this time. Clients do not wait for the last. */
-const REJOIN_MS = 30_000;
 /** How long a pod is left alone after one that ended so. */
 const REST_MS: Partial<Record<Withdrawal['outcome'], number>> = {
   NotDone: 20_000,
@@ -107,8 +105,8 @@ const resting = (
     : null;
 };
 
-const rejoining = ({ name }: PodFacts, { withoutMajorityMs, lookedMs }: GroupView): Why | null =>
-  withoutMajorityMs !== undefined && lookedMs - withoutMajorityMs < REJOIN_MS
+const rejoining = ({ name }: PodFacts, view: GroupView): Why | null =>
+  isRejoining(view)
     ? { reason: 'Unsettled', message: `the majority has just come back, and ${name} may follow` }
     : null;
 

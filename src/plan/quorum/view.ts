@@ -73,6 +73,17 @@ export const withLook = (
 /** Tells whether the network between its members is in trouble. */
 export const isCut = ({ course }: GroupView): boolean => CUT.includes(course.finding.verdict);
 
+/** After a heal most connections resume within this time. Clients do not wait for the last. */
+const REJOIN_MS = 30_000;
+
+/** Tells whether the majority has only just come back, so that the others may yet follow. */
+export const isRejoining = ({
+  withoutMajorityMs = -Infinity,
+  lookedMs,
+  course,
+}: GroupView): boolean =>
+  lookedMs - withoutMajorityMs < REJOIN_MS && !WITHOUT_MAJORITY.includes(course.finding.verdict);
+
 /** What guards and invariants go by. */
 export const standingOf = (view: GroupView, nowMs: MonoMs): GroupStanding => {
   const { sight, course, serving } = currentOf(view, nowMs);

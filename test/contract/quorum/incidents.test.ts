@@ -131,3 +131,18 @@ it('is no rival of a policy that heals leaks', async () => {
   await world.run(5);
   expect(world.condition('Conflicted', 'leaks')).toMatchObject({ status: 'False' });
 });
+
+it.each([
+  [20, ['QuorumLoss']],
+  [60, ['QuorumLoss', 'NetworkPartition']],
+])('a member that comes back %i s after the majority makes %j', async (seconds, causes) => {
+  const world = await calmWorld(3, { triggers });
+  split(world.etcd);
+  await world.run(25);
+  world.etcd.heal();
+  world.etcd.cut([1]);
+  await world.run(seconds);
+  world.etcd.heal();
+  await world.run(30);
+  expect(incidents(world).map(({ detector }) => detector)).toEqual(causes);
+});
