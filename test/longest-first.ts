@@ -8,6 +8,7 @@ const LONGEST: readonly string[] = [
   'scenario/replacement',
   'scenario/quorum-care.long',
   'scenario/partition',
+  'scenario/partition-clients.long',
   'scenario/surge',
   'rig/real-node/life-cycle',
   'chart/real-node',

@@ -28,14 +28,15 @@ export class NoticeReceiver {
   });
 
   /** Listens on a free port. */
-  static async start(): Promise<NoticeReceiver> {
+  static async start(host = '127.0.0.1'): Promise<NoticeReceiver> {
     const receiver = new NoticeReceiver();
-    await new Promise<void>((resolve) => receiver.#server.listen(0, '127.0.0.1', resolve));
+    await new Promise<void>((resolve) => receiver.#server.listen(0, host, resolve));
     return receiver;
   }
 
   get url(): string {
-    return `http://127.0.0.1:${(this.#server.address() as AddressInfo).port}`;
+    const { address, port } = this.#server.address() as AddressInfo;
+    return `http://${address}:${port}`;
   }
 
   /** Where the file of receivers lies. */

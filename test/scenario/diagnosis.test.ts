@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Three faults of a shop, each under its example policy. Their recordings are played by `backtest`. At full length they
-// also happen on a real node: all at once, in three shops with the same names under one operator.
+// and a fourth happen on a real node: all at once, in shops with the same names under one operator.
 
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
@@ -13,7 +13,7 @@ import type { HealingAction } from '../../src/api/healing-action.ts';
 import type { Incident } from '../../src/api/incident.ts';
 import type { Report } from '../../src/backtest/backtest.ts';
 import { IS_LONG, ofLength } from '../length.ts';
-import { SCENARIOS, SERIES } from '../rig/cascade/faults.ts';
+import { BAD_SETTING, type Fault, SCENARIOS, SERIES } from '../rig/cascade/faults.ts';
 import { RECORDINGS, readTruth } from '../rig/cascade/recordings.ts';
 import { Shop, startShopNode } from '../rig/cascade/shop.ts';
 import { NoticeReceiver } from '../rig/notice-receiver.ts';
@@ -51,14 +51,26 @@ const CASES = [
     ...{ chain: CALLERS.slice(2), sign: /fail/, rolledBack: ['checkout'] },
   },
 ] as const;
-type Case = (typeof CASES)[number];
+const LIVE = [
+  ...CASES.map((each) => ({ ...each, policy: each.name, fault: SCENARIOS[each.name] as Fault })),
+  {
+    ...{ name: 'bad-setting', policy: 'cascade', fault: BAD_SETTING },
+    cause: { name: 'orders', kind: 'Configuration' },
+    ...{
+      chain: CALLERS.slice(1),
+      sign: /kubectl-patch wrote its ConfigMap orders/,
+      rolledBack: [],
+    },
+  },
+];
+type Case = (typeof LIVE)[number];
 
 const policyOf = (name: string): string =>
   join(import.meta.dirname, `../../examples/scenarios/${name}.yaml`);
 
 const expectOneAtTheCause = (
   incidents: readonly Pick<Incident, 'status'>[],
-  wanted: Case,
+  wanted: Pick<Case, 'cause' | 'chain' | 'sign'>,
 ): void => {
   expect(incidents.map(({ status }) => status?.diagnosis?.cause)).toMatchObject([wanted.cause]);
   const { doubt, chain = [], evidence = [] } = incidents[0]?.status?.diagnosis ?? {};
@@ -150,12 +162,16 @@ const openShops = async (): Promise<void> => {
   [cluster, receiver] = await Promise.all([startShopNode('diagnosis'), NoticeReceiver.start()]);
   receiver.write({ receivers: [{ name: 'people', webhook: { url: receiver.url } }] });
   const [main] = await Promise.all([bundleOperator(cluster), installKinds(cluster)]);
-  for (const { name } of CASES) {
-    const policy = parse(await readFile(policyOf(name), 'utf8'));
+  for (const { name, policy: example } of LIVE) {
+    const policy = parse(await readFile(policyOf(example), 'utf8'));
     await apply(cluster, [
       ...[HOME, name].map(namespaceObject),
-      ...operatorObjects({ namespace: HOME, watches: name, rollback: true }),
-      { ...policy, spec: { ...policy.spec, mode: 'Auto', verify: VERIFY } },
+      ...operatorObjects({ namespace: HOME, watches: name, rollback: true, configMaps: true }),
+      {
+        ...policy,
+        metadata: { ...policy.metadata, namespace: name },
+        spec: { ...policy.spec, mode: 'Auto', verify: VERIFY },
+      },
     ]);
   }
   const { ports } = await startOperatorProcess({
@@ -165,13 +181,11 @@ const openShops = async (): Promise<void> => {
     }),
     logFile: join(cluster.dir, 'operator.log'),
     args: [
-      `--watch-namespaces=${CASES.map(({ name }) => name)}`,
+      `--watch-namespaces=${LIVE.map(({ name }) => name)}`,
       ...[`--otlp-http-address=${cluster.hostIp}:0`, `--notices=${receiver.path}`],
     ],
   });
-  shops = CASES.map(
-    ({ name }) => new Shop(cluster, name, `http://${cluster.hostIp}:${ports.http}`),
-  );
+  shops = LIVE.map(({ name }) => new Shop(cluster, name, `http://${cluster.hostIp}:${ports.http}`));
   await Promise.all(shops.map((shop) => shop.build()));
   for (const [index, shop] of shops.entries()) void shop.serve(index + 1);
 };
@@ -205,9 +219,9 @@ const playLive = async (wanted: Case): Promise<void> => {
   expect(await incidents()).toEqual([]);
 
   const onsetMs = Date.now();
-  await SCENARIOS[name].begin(shop);
+  await wanted.fault.begin(shop);
   await cluster.waitFor('a person is told', () => notices().length > 0, DEADLINE_MS);
-  if (rolledBack.length === 0) await served(USUAL / 4).then(() => SCENARIOS[name].end?.(shop));
+  if (rolledBack.length === 0) await served(USUAL / 4).then(() => wanted.fault.end?.(shop));
   const isOver = async () => (await incidents()).every(({ status }) => status?.closedAt);
   await cluster.waitFor('the Incident is closed', isOver, DEADLINE_MS);
   await served(100);
@@ -243,7 +257,7 @@ if (IS_LONG) {
       await receiver?.close();
     });
 
-    it.concurrent.each(CASES)(
+    it.concurrent.each(LIVE)(
       '$name is one Incident and one notice, and only its cause is touched',
       playLive,
     );

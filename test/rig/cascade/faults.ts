@@ -58,6 +58,13 @@ export const SCENARIOS = {
   'bad-rollout': released('errors', 'checkout', { failing: 0.3 }),
 } as const satisfies Record<string, Fault>;
 
+/** Is only played live: the edit is read from the API server. */
+export const BAD_SETTING: Fault = {
+  ...{ kind: 'errors', root: 'orders', isOfRollout: false },
+  begin: (shop) => shop.configure('orders', { failing: 0.4 }),
+  end: (shop) => shop.configure('orders', {}),
+};
+
 /** Twenty faults in four shops, one after the other. */
 export const SERIES: Readonly<Record<string, readonly Fault[]>> = {
   'faults-1': [

@@ -1,8 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 import { IMAGES } from './images.ts';
-import { type Defect, PORT, type ServiceName } from './services.ts';
+import { type Defect, PORT, SETTINGS, type ServiceName } from './services.ts';
 
-const workload = (namespace: string, name: string, port: number, container: object) => {
+const workload = (
+  namespace: string,
+  name: string,
+  port: number,
+  container: object,
+  pod: object = {},
+) => {
   const labels = { app: name, 'app.kubernetes.io/part-of': 'shop' };
   const metadata = { namespace, name, labels };
   const readinessProbe = { tcpSocket: { port }, periodSeconds: 2, failureThreshold: 30 };
@@ -12,7 +18,7 @@ const workload = (namespace: string, name: string, port: number, container: obje
       ...{ apiVersion: 'apps/v1', kind: 'Deployment', metadata },
       spec: {
         selector: { matchLabels: { app: name } },
-        template: { metadata: { labels }, spec: { containers, enableServiceLinks: false } },
+        template: { metadata: { labels }, spec: { containers, enableServiceLinks: false, ...pod } },
       },
     },
     {
@@ -34,22 +40,30 @@ export interface Release {
   readonly endpoint: string;
   readonly version: string;
   readonly defect: Defect;
+  readonly nodeName?: string;
 }
 
 /** Its Deployment and Service. */
-export const serviceObjects = ({ namespace, name, endpoint, version, defect }: Release) =>
-  workload(namespace, name, PORT, {
-    image: IMAGES.service,
-    resources: { requests: { memory: '64Mi' }, limits: { memory: '512Mi' } },
-    env: [
-      { name: 'POD_NAME', valueFrom: { fieldRef: { fieldPath: 'metadata.name' } } },
-      { name: 'POD_UID', valueFrom: { fieldRef: { fieldPath: 'metadata.uid' } } },
-      { name: 'DEFECT', value: JSON.stringify(defect) },
-      { name: 'OTEL_SERVICE_NAME', value: name },
-      { name: 'OTEL_EXPORTER_OTLP_ENDPOINT', value: endpoint },
-      {
-        name: 'OTEL_RESOURCE_ATTRIBUTES',
-        value: `service.version=${version},k8s.namespace.name=${namespace},k8s.pod.name=$(POD_NAME),k8s.pod.uid=$(POD_UID)`,
-      },
-    ],
-  });
+export const serviceObjects = ({ namespace, name, endpoint, version, defect, nodeName }: Release) =>
+  workload(
+    namespace,
+    name,
+    PORT,
+    {
+      image: IMAGES.service,
+      resources: { requests: { cpu: '50m', memory: '64Mi' }, limits: { memory: '512Mi' } },
+      volumeMounts: [{ name, mountPath: SETTINGS }],
+      env: [
+        { name: 'POD_NAME', valueFrom: { fieldRef: { fieldPath: 'metadata.name' } } },
+        { name: 'POD_UID', valueFrom: { fieldRef: { fieldPath: 'metadata.uid' } } },
+        { name: 'DEFECT', value: JSON.stringify(defect) },
+        { name: 'OTEL_SERVICE_NAME', value: name },
+        { name: 'OTEL_EXPORTER_OTLP_ENDPOINT', value: endpoint },
+        {
+          name: 'OTEL_RESOURCE_ATTRIBUTES',
+          value: `service.version=${version},k8s.namespace.name=${namespace},k8s.pod.name=$(POD_NAME),k8s.pod.uid=$(POD_UID)`,
+        },
+      ],
+    },
+    { nodeName, volumes: [{ name, configMap: { name, optional: true } }] },
+  );

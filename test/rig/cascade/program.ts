@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // One service of the shop. Its work is waiting, so a busy machine changes little. A defect comes with a
-// release (DEFECT) or while it runs (PUT); neither is told in telemetry.
+// release (DEFECT), with its ConfigMap, or while it runs (PUT); none is told in telemetry.
 import { randomInt } from 'node:crypto';
+import { readFileSync, watchFile } from 'node:fs';
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { createRequire } from 'node:module';
 import { json } from 'node:stream/consumers';
@@ -9,7 +10,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { trace } from '@opentelemetry/api';
 import { SeverityNumber } from '@opentelemetry/api-logs';
 import { flush, logger } from './sdk.ts';
-import { type Defect, PORT, SERVICES, type ServiceName } from './services.ts';
+import { type Defect, PORT, SERVICES, SETTINGS, type ServiceName } from './services.ts';
 
 // Instrumentations see only what is required after them, and is not in the bundle.
 const load = createRequire(import.meta.url);
@@ -20,6 +21,10 @@ const { timeoutMs, routes } = SERVICES[process.env['OTEL_SERVICE_NAME'] as Servi
 const callsOf = new Map<string, readonly string[]>(Object.entries(routes));
 let defect: Defect = JSON.parse(process.env['DEFECT'] ?? '{}');
 let isEnding = false;
+
+watchFile(`${SETTINGS}/defect`, { interval: 1_000 }, ({ size }) => {
+  if (size > 0) defect = JSON.parse(readFileSync(`${SETTINGS}/defect`, 'utf8'));
+});
 
 const complain = (body: string): void =>
   logger.emit({ severityNumber: SeverityNumber.ERROR, severityText: 'ERROR', body });

@@ -5,6 +5,9 @@
 /** Where every service listens. */
 export const PORT = 8080;
 
+/** Where a service finds the ConfigMap of its name. */
+export const SETTINGS = '/settings';
+
 /** For each route what it calls, in order. Whoever is nearer to the customer waits longer. */
 export const SERVICES = {
   frontend: {

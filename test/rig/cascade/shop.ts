@@ -53,6 +53,12 @@ export class Shop {
   async build(): Promise<void> {
     await apply(this.#cluster, [
       namespaceObject(this.namespace),
+      ...Object.keys(SERVICES).map((name) => ({
+        apiVersion: 'v1',
+        kind: 'ConfigMap',
+        data: { defect: '{}' },
+        metadata: { name, namespace: this.namespace },
+      })),
       ...databaseObjects(this.namespace),
       ...(Object.keys(SERVICES) as ServiceName[]).flatMap((name) => this.#objects(name, {})),
     ]);
@@ -81,6 +87,12 @@ export class Shop {
   release(name: ServiceName, defect: Defect): Promise<void> {
     this.#releases += 1;
     return apply(this.#cluster, this.#objects(name, defect));
+  }
+
+  /** Edits the ConfigMap that a running program follows. */
+  configure(name: ServiceName, defect: Defect): Promise<string> {
+    const data = { defect: JSON.stringify(defect) };
+    return this.kubectl('patch', `configmap/${name}`, '-p', JSON.stringify({ data }));
   }
 
   /** Changes a running program; the cluster does not hear of it. */

@@ -95,12 +95,20 @@ export interface Admission {
   readonly watches: string;
   /** As the chart value `rbac.rollback`. */
   readonly rollback?: boolean;
+  /** As `rbac.configMaps`. */
+  readonly configMaps?: boolean;
   /** A rule that is left out. */
   readonly without?: ScopedGrant | undefined;
 }
 
 /** ServiceAccount, Lease and roles of one operator, as the chart with `watchNamespaces` has them. */
-export const operatorObjects = ({ namespace, watches, without, rollback }: Admission) => {
+export const operatorObjects = ({
+  namespace,
+  watches,
+  without,
+  rollback,
+  configMaps,
+}: Admission) => {
   const granted = (scope: keyof typeof rbac): readonly Grant[] =>
     rbac[scope].filter((grant) => grant !== without?.grant);
   const account = { namespace };
@@ -113,7 +121,11 @@ export const operatorObjects = ({ namespace, watches, without, rollback }: Admis
     },
     ...roleWithBinding({
       ...{ kind: 'Role', name: `${OPERATOR}-watched`, namespace: watches, account },
-      grants: [...granted('watched'), ...(rollback === true ? rbac.rollback : [])],
+      grants: [
+        ...granted('watched'),
+        ...(rollback === true ? rbac.rollback : []),
+        ...(configMaps === true ? rbac.configMaps : []),
+      ],
     }),
     ...roleWithBinding({
       ...{ kind: 'ClusterRole', name: `${OPERATOR}-${namespace}`, account },
