@@ -13,7 +13,7 @@ describe('BuildEstimate', () => {
       fc.property(fc.double({ min: 0.1, max: 8, noNaN: true }), (pace) => {
         let nowMs = 0;
         const estimate = new BuildEstimate(names, () => nowMs);
-        expect(estimate.leftSeconds).toBe(allSeconds);
+        expect(estimate.leftSeconds).toBeCloseTo(allSeconds);
         for (const name of names) {
           for (let part = 0; part < 1; part += 0.25) {
             estimate.compile([name], part);
