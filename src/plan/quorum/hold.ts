@@ -21,6 +21,9 @@ export const holdOn = (
   if (group === undefined) return null;
   const { isCalm, text, voters, leader } = group;
   if (!isCalm) return `its pods are left alone until its quorum is Healthy; it is ${text}`;
+  // It would never be Healthy again, and so nothing of ours could bring the pod back.
+  if (states.some(({ desiredReplicas }) => desiredReplicas < voters.length))
+    return `each of its ${voters.length} voters needs a pod: remove a member from the database first`;
   const quorum = quorumOf(voters.length);
   const fewest = Math.min(...states.map((state) => readyAmong(voters, state)));
   if (fewest < quorum)

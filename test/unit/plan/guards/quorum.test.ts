@@ -23,6 +23,18 @@ it.each([
   expect(quorum.check({ ...valid, gates, predicted: known(states, NOW, 'test') }).kind).toBe(kind);
 });
 
+it.each([
+  [3, 'Pass'],
+  [4, 'Refuse'],
+])('four pods are scaled to three, and %i vote: %s', (size, kind) => {
+  const pods = podsOn('a', 'b', 'c', 'd');
+  const voters = pods.slice(0, size).map(({ name }) => name);
+  const group = { text: '', isCalm: true, voters, serving: voters, leader: voters[0] };
+  const gates = known({ specs: [], ...factsOf({ group }) }, NOW, 'test');
+  const states = [4, 3].map((count) => ({ pods: pods.slice(0, count), desiredReplicas: count }));
+  expect(quorum.check({ ...valid, gates, predicted: known(states, NOW, 'test') }).kind).toBe(kind);
+});
+
 it('lets a member of a degraded group have more memory', () => {
   const group = { text: '', isCalm: false, voters: [], serving: null };
   const gates = known({ specs: [], ...factsOf({ group }) }, NOW, 'test');
