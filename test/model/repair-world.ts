@@ -23,6 +23,8 @@ export const SETS = { group: 'apps', resource: 'statefulsets' };
 export const JOIN = { ...ETCD, name: 'etcd-join' };
 
 const SETTINGS = {
+  args: ['--data-dir=/data/etcd'],
+  volumeMounts: [{ name: 'data', mountPath: '/data' }],
   envFrom: [{ configMapRef: { name: JOIN.name } }],
   env: [
     {
@@ -90,6 +92,13 @@ export class RepairWorld extends QuorumWorld {
       await this.run(1);
       each?.();
     }
+  }
+
+  /** Says of a pod what its kubelet would. */
+  setReady(member: number, isReady: boolean): void {
+    this.server.update(PODS, { ...ETCD, name: `etcd-${member}` }, ({ status }) => {
+      status.conditions[0].status = isReady ? 'True' : 'False';
+    });
   }
 
   #kubelet(type: string, { metadata: { name, annotations }, spec }: ModelObject): void {
@@ -193,6 +202,7 @@ export const afterLoss = async (
   size = 3,
 ): Promise<RepairWorld> => {
   const world = new RepairWorld(size, {});
+  for (const member of dead) world.setReady(member, false);
   prepare?.(world);
   world.etcd.dead = dead;
   await world.run(35);

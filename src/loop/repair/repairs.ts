@@ -18,7 +18,14 @@ import { judge } from '../../plan/judge.ts';
 import type { MoveFacts } from '../../plan/quorum/moves.ts';
 import type { GroupView } from '../../plan/quorum/view.ts';
 import { allowanceOf, invariantAgainst, obstacleTo } from '../../plan/repair/obstacles.ts';
-import { type Loss, lossOf, proposalOf, termsOf, withVolumes } from '../../plan/repair/proposal.ts';
+import {
+  type Loss,
+  lossOf,
+  proposalOf,
+  termsOf,
+  troubleOf,
+  withVolumes,
+} from '../../plan/repair/proposal.ts';
 import { orderOf, pictureOf, turnAt, wakingOf } from '../../plan/repair/scene.ts';
 import type { Why } from '../../plan/scaling/facts.ts';
 import type { LoopPorts } from '../ports.ts';
@@ -89,7 +96,7 @@ export class Repairs {
       view: { course, lookedMs },
     } = look;
     const before = group.status?.repair;
-    const lastedMs = this.#ages.finding.of(course.finding.summary, lookedMs);
+    const lastedMs = this.#ages.finding.of(troubleOf(look.view), lookedMs);
     this.#quietMs(look);
     if (before?.state === 'Running') {
       const repair = await this.#drive(look, before);

@@ -9,6 +9,7 @@ import { durationMs } from '../../domain/duration.ts';
 import type { Fact } from '../../domain/fact.ts';
 import { protectingMark } from '../../domain/marks.ts';
 import type { RepairSite } from '../../domain/repair-site.ts';
+import { quorumOf } from '../../theory/quorum/classify.ts';
 import { objectionOf } from '../guards/invariants.ts';
 import { judgeGates } from '../judge-invariants.ts';
 import { isDisturbing } from '../judging-records.ts';
@@ -16,6 +17,10 @@ import { workloadText } from '../object-names.ts';
 import type { MoveFacts } from '../quorum/moves.ts';
 import { outsideWindow, paused, protection } from '../scaling/brakes.ts';
 import type { Why } from '../scaling/facts.ts';
+import { exhaustedBudget } from '../scaling/gate.ts';
+
+/** A container that has run for so long is in no crash loop. */
+const RUNNING_MS = 30_000;
 
 /** Finds the step of a policy that allows a repair; `null`: none does. */
 export const allowanceOf = ({ spec }: HealingPolicy, action: Repair['action']) => {
@@ -59,6 +64,27 @@ const othersAtWork = ({ rivals, records, workload }: MoveFacts): Why | null => {
     : { reason: 'TargetBusy', message: `HealingAction ${busy.name} is under way` };
 };
 
+/** A firewall refuses a connection just as a dead member does, so a lost majority takes the word of the kubelets too. */
+const stillRunning = ({ steps, done, members }: Repair, { pods, nowMs }: MoveFacts): Why | null => {
+  const left = steps.slice(done);
+  if (left.every(({ deed }) => deed !== 'Force')) return null;
+  const running = pods
+    .filter(
+      ({ name, ready, deleting, containers }) =>
+        ready &&
+        !deleting &&
+        containers.every(({ startedAtMs }) => Math.abs(nowMs - (startedAtMs ?? 0)) >= RUNNING_MS) &&
+        left.some(({ deed, member }) => member === name && ['DeletePod', 'Force'].includes(deed)),
+    )
+    .map(({ name }) => name);
+  return running.length < quorumOf(members.length)
+    ? null
+    : {
+        reason: 'NotCorroborated',
+        message: `Kubernetes says that a majority runs (${running.toSorted().join(', ')}): a firewall may refuse the operator`,
+      };
+};
+
 /** Judges the invariants on the state in which every pod that the steps touch is out at once. */
 export const invariantAgainst = (
   { steps }: Repair,
@@ -100,7 +126,10 @@ export const obstacleTo = (
     paused(facts) ??
     (step && outsideWindow({ ...facts, step })) ??
     othersAtWork(facts) ??
+    stillRunning(repair, facts) ??
     unfit(repair, site) ??
+    // To stop halfway for a budget would leave the group weaker than it was.
+    (repair.state === 'Running' ? null : exhaustedBudget(facts, facts.records, facts.charges)) ??
     (isActingMode(facts.mode) ? null : { reason: 'Paused', message: `the mode is ${facts.mode}` })
   );
 };

@@ -54,6 +54,16 @@ export const lossOf = ({ sight, course }: GroupView, probes: readonly Probe[]): 
   return { action: 'recoverQuorum', member: newest, newest, evidence };
 };
 
+/**
+ * What must stay the same for `after`. NoMajority reads alike for a cut and for a loss, so it matters whether a majority
+ * answers. Whether the others are Dead does not: one in a crash loop is Silent now and then.
+ */
+export const troubleOf = ({ sight, course: { finding } }: GroupView): string => {
+  const isElectable =
+    votersIn(sight, 'Leaderless', 'Waiting').length >= quorumOf(sight.voters.length);
+  return [finding.summary, finding.verdict === 'NoMajority' && isElectable].join();
+};
+
 const textOf = ({ deed, member, peers = [] }: RepairStep, set: string, id = ''): string => {
   const texts: Record<Deed, string> = {
     Remove: `remove member ${id} (${member}) from etcd`,

@@ -17,6 +17,7 @@ import {
   SETS,
   VOLUMES,
 } from '../../model/repair-world.ts';
+import { POLICIES } from '../../model/scaling-world.ts';
 
 type Change = (world: RepairWorld) => unknown;
 
@@ -30,6 +31,8 @@ const silenceNodes = changing(NODES, ({ status }) =>
 );
 const ofEtcd = (change: object) =>
   changing(SETS, ({ spec }) => Object.assign(spec.template.spec.containers[0], change));
+const ofRunningEtcd = (change: object) =>
+  changing(PODS, ({ spec }) => Object.assign(spec.containers[0], change));
 const written = ({ foreignWrites }: RepairWorld) =>
   foreignWrites.map((each) => each.split(' ')[0]).join(' ');
 const expectUntouched = (world: RepairWorld) =>
@@ -153,6 +156,51 @@ it('prepares no recovery for a majority that is only cut apart', async () => {
   expect([world.status.verdict, world.status.repair]).toEqual(['NoMajority', undefined]);
 });
 
+it('counts `after` from the death of a majority, not from a cut before it', async () => {
+  const world = await calmWorld(3, {
+    actions: [{ name: 'recover', recoverQuorum: { after: '30s' } }],
+  });
+  for (const member of [0, 1]) world.etcd.cut([member]);
+  await world.run(50);
+  world.etcd.dead = [0, 1];
+  await world.run(20);
+  expect(world.status.repair).toBeUndefined();
+  await world.run(15);
+  expect(world.status.repair?.action).toBe('recoverQuorum');
+});
+
+it('recovers no majority that refuses the operator while Kubernetes says that it runs', async () => {
+  const world = await afterLoss([0, 1]);
+  await world.approved(1);
+  for (const member of [0, 1]) world.setReady(member, true);
+  await world.run(25);
+  expectUntouched(world);
+  const { status } = await afterLoss([0, 1], (each) => each.setReady(0, true));
+  expect(status.repair).toMatchObject({ state: 'Prepared', reason: 'NotCorroborated' });
+});
+
+it.each<[string, object]>([
+  ['Prepared', { args: [] }],
+  ['Prepared', { args: ['--data-dir=/database'] }],
+  ['Prepared', { args: ['--data-dir=/data/../tmp'] }],
+  ['Prepared', { args: ['--data-dir=/data', '--wal-dir=/wal'] }],
+  [
+    'Prepared',
+    {
+      volumeMounts: [
+        { name: 'scratch', mountPath: '/data/etcd' },
+        { name: 'data', mountPath: '/data' },
+      ],
+    },
+  ],
+  ['Asked', { args: ['--data-dir', '/data/'] }],
+  ['Asked', { args: [], command: ['sh', '-c', 'exec etcd --data-dir "/data/$POD" --name $POD'] }],
+  ['Asked', { args: [], env: [{ name: 'ETCD_DATA_DIR', value: '/data/$(POD)' }] }],
+])('asks only where the data is on a volume claim: %s with %j', async (state, settings) => {
+  const { status } = await afterLoss([2], ofEtcd(settings));
+  expect(status.repair?.state).toBe(state);
+});
+
 it('replaces no second member soon after the first', async () => {
   const world = await afterLoss([3, 4], undefined, 5);
   await world.approved();
@@ -210,7 +258,15 @@ it.each<[string, Change]>([
     'NotRepairable',
     changing(SETS, ({ spec }) => Object.assign(spec, { podManagementPolicy: 'OrderedReady' })),
   ],
-  ['NotRepairable', changing(PODS, ({ spec }) => Object.assign(spec.containers[0], { env: [] }))],
+  ['NotRepairable', ofRunningEtcd({ env: [] })],
+  ['NotRepairable', ofRunningEtcd({ args: ['--data-dir=/tmp/etcd'] })],
+  [
+    'BudgetExhausted',
+    (world) =>
+      world.server.update(POLICIES, ETCD, ({ spec }) => {
+        spec.safety.budgets = [{ name: 'none', max: 0, window: '1h', scope: 'Policy' }];
+      }),
+  ],
   [
     'Refused',
     (world) => {
@@ -264,8 +320,8 @@ it('shows why etcd refuses, and tries again', async () => {
 });
 
 it('asks nobody about what an enforced invariant forbids', async () => {
-  const spec = { target: { kind: 'StatefulSet', resourceName: 'etcd' }, minReady: { replicas: 3 } };
-  const { status } = await afterLoss([2], ({ server }) =>
+  const spec = { target: { kind: 'StatefulSet', resourceName: 'etcd' }, minReady: { replicas: 1 } };
+  const { status } = await afterLoss([0, 1], ({ server }) =>
     server.put({ ...GROUPS, resource: 'invariantspecs' }, { metadata: ETCD, spec }),
   );
   expect(status.repair).toMatchObject({ state: 'Prepared', reason: 'InvariantViolated' });

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Reads what a repair of etcd in a StatefulSet would touch. One read that fails makes all of it unknown. */
+import { posix } from 'node:path';
 import type { Repair } from '../../../api/repair.ts';
 import type { WorkloadRef } from '../../../domain/entity.ts';
 import type { Fact } from '../../../domain/fact.ts';
@@ -19,6 +20,32 @@ const isForcible = (container: unknown): boolean =>
       textAt(each, 'valueFrom', 'fieldRef', 'fieldPath') === `metadata.annotations['${FORCE}']`,
   );
 
+/** Where the spec of a container puts one of etcd's directories; empty: it does not say. */
+const directoryOf = (container: unknown, kind: 'data' | 'wal'): string => {
+  const line = [...listAt(container, 'command'), ...listAt(container, 'args')].join(' ');
+  const flag = [...line.matchAll(new RegExp(`-${kind}-dir[= ]+["']?([^\\s"']+)`, 'g'))].at(-1);
+  const variable = listAt(container, 'env').findLast(
+    (each) => at(each, 'name') === `ETCD_${kind.toUpperCase()}_DIR`,
+  );
+  return flag?.[1] ?? textAt(variable, 'value');
+};
+
+/** Data anywhere else would end with the restart of the survivor, or outlast the claims of the others. */
+const storesOnClaims = (container: unknown, set: unknown): boolean => {
+  const folder = (path: string): string => posix.normalize(`${path}/`);
+  const isOnClaim = (path: string): boolean => {
+    const [deepest] = listAt(container, 'volumeMounts')
+      .map((each) => ({ name: textAt(each, 'name'), root: folder(textAt(each, 'mountPath')) }))
+      .filter(({ root }) => folder(path).startsWith(root))
+      .toSorted((a, b) => b.root.length - a.root.length);
+    return listAt(set, 'spec', 'volumeClaimTemplates').some(
+      (each) => textAt(each, 'metadata', 'name') === deepest?.name,
+    );
+  };
+  const data = directoryOf(container, 'data');
+  return isOnClaim(data) && isOnClaim(directoryOf(container, 'wal') || data);
+};
+
 /** @param survivor the pod that a recovery forces, which may be of an older template; `undefined`: it is no recovery */
 const lackOf = (set: unknown, joinMap: unknown, survivor: unknown): string | null => {
   const name = textAt(set, 'metadata', 'name');
@@ -31,12 +58,13 @@ const lackOf = (set: unknown, joinMap: unknown, survivor: unknown): string | nul
   if (/initial.cluster(?!.token)|config.file/i.test(settings))
     return 'its initial cluster and state from `envFrom` alone';
   if (listAt(set, 'spec', 'volumeClaimTemplates').length === 0) return '`volumeClaimTemplates`';
+  const running = survivor ? etcdOf(survivor) : etcd;
+  if (![etcd, running].every((each) => storesOnClaims(each, set)))
+    return 'a `--data-dir`, or ETCD_DATA_DIR in `env`, on a volume of its `volumeClaimTemplates`, and no `--wal-dir` elsewhere';
   if (survivor === undefined) return null;
   if (textAt(set, 'spec', 'podManagementPolicy') !== 'Parallel')
     return '`podManagementPolicy: Parallel`';
-  return isForcible(survivor === null ? etcd : etcdOf(survivor))
-    ? null
-    : `ETCD_FORCE_NEW_CLUSTER from the annotation ${FORCE}`;
+  return isForcible(running) ? null : `ETCD_FORCE_NEW_CLUSTER from the annotation ${FORCE}`;
 };
 
 const isDeleting = (raw: unknown): boolean => textAt(raw, 'metadata', 'deletionTimestamp') !== '';
