@@ -46,6 +46,13 @@ describe.each([3, 5])('%i members', (size) => {
   );
 });
 
+const EVERY_ACTION = [
+  { name: 'move', moveLeader: {} },
+  { name: 'steer', steer: {} },
+  { name: 'replace', replaceMember: { after: '10s' } },
+  { name: 'recover', recoverQuorum: { after: '10s' } },
+];
+
 describe('bad input moves nothing', () => {
   it.each<[string, Partial<QuorumWorld>, Partial<EtcdGroup>]>([
     ['no metrics', { tell: () => null }, {}],
@@ -57,11 +64,13 @@ describe('bad input moves nothing', () => {
     ['two members with one identity', {}, { lie: (each) => (each === 1 ? { id: idOf(2) } : {}) }],
     ['a member of another cluster', {}, { lie: (each) => (each === 1 ? { clusterId: 'c2' } : {}) }],
   ])('%s', async (_, telemetry, members) => {
-    const world = await afterCut({}, (each) =>
+    const world = await afterCut({ actions: EVERY_ACTION }, (each) =>
       Object.assign(Object.assign(each, telemetry).etcd, members),
     );
     await world.run(130);
-    expect(world.status).toMatchObject({ verdict: 'Unknown', moves: [] });
+    // An action that is only wished for would show as Blocked.
+    expect(world.status).toMatchObject({ verdict: 'Unknown', phase: 'Watching', moves: [] });
+    expect([world.status.steered, world.status.repair]).toEqual([undefined, undefined]);
   });
 
   it('metrics of both ends that invent a cut', async () => {
