@@ -208,7 +208,7 @@ describe.skipIf(skip !== undefined)('after a loss', () => {
     expect(await kubectl('get', 'pv', ...asked.repair!.members[2]!.volumes)).toContain('Released');
   });
 
-  it('a group whose majority has lost its data starts anew from the survivor', async () => {
+  it('a group whose majority has lost its data starts anew from the survivor, with a crash of the operator between every two steps', async () => {
     await setPolicy(lab, { actions: [{ name: 'recover', recoverQuorum: { after: '10s' } }] });
     // With a log as long as any real one, the learners have to be woken.
     for (let entries = 0; entries <= 5_000; entries += 10)
@@ -229,10 +229,10 @@ describe.skipIf(skip !== undefined)('after a loss', () => {
     });
     expect(await snapshot.text()).toContain('"blob"');
     await approve(lab);
-    await untilSaid(lab, 'it is forced', (said) =>
-      repair!.steps.slice(0, said.repair?.done).some(({ deed }) => deed === 'Force'),
-    );
-    await killOperator(lab);
+    for (const step of repair!.steps.slice(0, -1).keys()) {
+      await untilSaid(lab, `step ${step} is done`, (said) => said.repair!.done > step);
+      await killOperator(lab);
+    }
     await expectWhole();
     expect(await kubectl('get', 'pod', 'etcd-1', '-o', 'jsonpath={.metadata}')).not.toContain(
       'force-new',
