@@ -43,7 +43,8 @@ const noteOf = (raw: unknown, name: string): unknown => {
   }
 };
 
-const managersOf = (raw: unknown, field: string): readonly unknown[] =>
+/** The entries of `managedFields` that own a field of `spec`. */
+export const managersOf = (raw: unknown, field: string): readonly unknown[] =>
   listAt(raw, 'metadata', 'managedFields').filter(
     (each) => at(each, 'fieldsV1', 'f:spec', `f:${field}`) !== undefined,
   );

@@ -78,6 +78,26 @@ const inVain = ({ from, changes }: WayBack, facts: Facts): string | null => {
     : null;
 };
 
+/**
+ * A release that got stuck is often followed by a mend that is bad too, and its template would then replace pods that
+ * serve by pods that never start. The one before it may be what it was meant to cure, so a person chooses.
+ */
+const unproven = ({ from, to, revisions }: WayBack, facts: Facts): string | null => {
+  const { peers, workload, nowMs } = facts;
+  const serves = ({ hash }: WayBack['to']): boolean =>
+    peers.some(({ templateHash, ready, deleting }) => templateHash === hash && ready && !deleting);
+  if (isAbort(facts) || workload.update.partition > 0 || serves(to)) return null;
+  const older = revisions
+    .filter(({ number, createdAtMs }) => number < to.number && createdAtMs < to.createdAtMs)
+    .find(
+      (each) => serves(each) || (each.scaledAtMs >= from.createdAtMs && each.scaledAtMs <= nowMs),
+    );
+  const { kind, name, namespace } = workload.ref;
+  return older === undefined
+    ? null
+    : `never finished the rollout of revision ${to.number}, so nobody knows whether that works. To the one before: \`kubectl rollout undo ${kind.toLowerCase()}/${name} -n ${namespace} --to-revision=${older.number}\``;
+};
+
 const mistimed = (
   { from }: WayBack,
   { sinceMs = Number.NaN, params: { within = WITHIN } }: Facts,
@@ -93,8 +113,13 @@ const mistimed = (
 const notesOf = (object: unknown) => textsAt(object, 'metadata', 'annotations');
 
 /** A template is all that is taken back: not the data, nor what was released beside it. */
-const risky = ({ raw, from, to }: WayBack, facts: Facts): string | null => {
-  if ([raw, from.template].some((each) => isMarked(notesOf(each), NO_ROLLBACK)))
+const risky = ({ raw, from, to, revisions }: WayBack, facts: Facts): string | null => {
+  const left = [from, ...revisions.filter(({ number }) => number > to.number)];
+  if (
+    [raw, ...left.map(({ template }) => template)].some((each) =>
+      isMarked(notesOf(each), NO_ROLLBACK),
+    )
+  )
     return `carries the annotation \`${NO_ROLLBACK}\``;
   if (facts.needsApproval === true || isAbort(facts)) return null;
   const ask = 'only `mode: Approve` rolls it back';
@@ -135,9 +160,9 @@ export const guards: readonly ActionGuard<RollbackParams>[] = [
   },
   {
     title:
-      'Is there a former template with other containers, and has nobody chosen the present one twice?',
+      'Is there a former template with other containers that was rolled out, and has nobody chosen the present one twice?',
     reason: 'NoWayBack',
-    objection: ofWay(inVain),
+    objection: ofWay((way, facts) => inVain(way, facts) ?? unproven(way, facts)),
   },
   {
     title: 'Is it still the release that was to be taken back?',

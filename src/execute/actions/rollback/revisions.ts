@@ -5,6 +5,7 @@ import type { WorkloadFacts } from '../../../domain/healing.ts';
 import { collectionOf } from '../../../domain/workload-kinds.ts';
 import { controllerOf } from '../../../objects/pod-facts.ts';
 import { at, countAt, listAt, textAt, textsAt, timeAt } from '../../../objects/raw-json.ts';
+import { managersOf } from '../../../objects/replica-owner.ts';
 import type { ActFacts } from '../../action.ts';
 import type { Place } from '../../gather/reads.ts';
 import { labelled } from '../../gather/workloads.ts';
@@ -18,6 +19,8 @@ interface Revision {
   /** What its pods have as their `templateHash`. */
   readonly hash: string;
   readonly createdAtMs: UnixMs;
+  /** When its replicas were last set; 0: that is not told, as of a StatefulSet's. */
+  readonly scaledAtMs: UnixMs;
   /** It was left once, and taken up again. */
   readonly wasThereBefore: boolean;
   readonly template: unknown;
@@ -29,6 +32,8 @@ export interface WayBack {
   readonly raw: unknown;
   readonly from: Revision;
   readonly to: Revision;
+  /** All that the workload keeps, the newest first. */
+  readonly revisions: readonly Revision[];
   readonly changes: readonly Change[];
 }
 
@@ -66,6 +71,10 @@ const revisionOf = (raw: unknown): Revision => {
       labels['rollouts-pod-template-hash'] ??
       textAt(raw, 'metadata', 'name'),
     createdAtMs: timeAt(raw, 'metadata', 'creationTimestamp') ?? Number.NaN,
+    scaledAtMs: Math.max(
+      0,
+      ...managersOf(raw, 'replicas').map((each) => timeAt(each, 'time') ?? 0),
+    ),
     wasThereBefore: Object.keys(notes).some((name) => name.endsWith('/revision-history')),
     template: asWritten(at(at(raw, 'data') ?? raw, 'spec', 'template')),
   };
@@ -79,7 +88,7 @@ const abort = (raw: unknown, revisions: readonly Revision[]): WayBack | string =
   if (at(raw, 'status', 'abort') === true) return 'is aborted already';
   if (from === undefined || to === undefined || from === to)
     return 'has no update under way that could be aborted: revert its template';
-  return { raw, from, to, changes: [{ op: 'add', path: '/status/abort', value: true }] };
+  return { raw, from, to, revisions, changes: [{ op: 'add', path: '/status/abort', value: true }] };
 };
 
 /** Finds the way back, or says in a clause about the workload why there is none. */
@@ -100,5 +109,5 @@ export const wayBack = ({ read, workload: { ref } }: ActFacts): WayBack | string
   const wasThereBefore =
     newest.wasThereBefore || former.some(({ createdAtMs }) => createdAtMs > newest.createdAtMs);
   const changes = difference(at(raw, 'spec', 'template'), to.template, '/spec/template');
-  return { raw, from: { ...newest, wasThereBefore }, to, changes };
+  return { raw, from: { ...newest, wasThereBefore }, to, revisions, changes };
 };

@@ -15,6 +15,18 @@ const earlier = (record: Partial<ActionSummary>) => ({
   history: [{ action: 'rollback', ...record } as ActionSummary],
 });
 
+/** Three releases, of which the first was scaled down so many minutes ago, and these have a pod that serves. */
+const third = (scaledMinutesAgo: number, ...serving: readonly string[]) => ({
+  ...released({
+    releases: [
+      ['one', 600, {}, scaledMinutesAgo],
+      ['two', 20],
+      ['three', 2],
+    ],
+  }),
+  peers: serving.map((templateHash) => ({ ...usual.target, templateHash })),
+});
+
 describe('rollback', () => {
   it('makes any template of any other, and knows when it has', () => {
     const { tree } = fc.letrec((tie) => ({
@@ -117,6 +129,18 @@ describe('rollback', () => {
         ],
       }),
     ],
+    [
+      'no-rollback',
+      released({
+        releases: [
+          ['one', 600],
+          ['two', 2.1, { 'homeostat.dev/no-rollback': 'migration' }],
+          ['three', 2],
+        ],
+      }),
+    ],
+    ['never finished the rollout of revision 2', third(600, 'one')],
+    ['--to-revision=1', third(1.5, 'three')],
     ['keeps data', withData],
     [
       'is paused',
@@ -130,6 +154,30 @@ describe('rollback', () => {
     ],
   ])('objects: %s', (text, facts) => {
     expect(objectionTo(facts)).toContain(text);
+  });
+
+  it.each([
+    ['was rolled out', third(19, 'three')],
+    ['still serves', third(1.5, 'one', 'two', 'three')],
+    [
+      'was held at a partition',
+      {
+        ...third(600, 'one', 'three'),
+        workload: { ...usual.workload, update: { ...usual.workload.update, partition: 1 } },
+      },
+    ],
+    [
+      'was being returned to',
+      released({
+        releases: [
+          ['bad', 20, {}, 1.5],
+          ['good', 600],
+          ['three', 2],
+        ],
+      }),
+    ],
+  ])('returns to a template that %s', (_, facts) => {
+    expect(objectionTo(facts)).toBe('');
   });
 
   it('leaves data to a person who is asked', () => {

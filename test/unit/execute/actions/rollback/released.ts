@@ -3,8 +3,13 @@ import type { ActFacts } from '../../../../../src/execute/action.ts';
 import { guards, type RollbackParams } from '../../../../../src/execute/actions/rollback/guards.ts';
 import { actFacts } from '../../../plan/valid-input.ts';
 
-/** An image, and how many minutes ago its ReplicaSet was made. */
-type Release = readonly [image: string, minutesAgo: number, annotations?: object];
+/** An image, how many minutes ago its ReplicaSet was made, and how many ago it was last scaled. */
+type Release = readonly [
+  image: string,
+  minutesAgo: number,
+  annotations?: object,
+  scaledMinutesAgo?: number,
+];
 
 /** A Deployment with these releases, the oldest first, whose trouble began a minute ago. */
 export const released = ({
@@ -18,20 +23,27 @@ export const released = ({
   manager?: string;
 } = {}): ActFacts<RollbackParams> => {
   const { nowMs, workload } = actFacts;
-  const revisions = releases.map(([image, minutesAgo, annotations], index) => ({
-    metadata: {
-      creationTimestamp: new Date(nowMs - minutesAgo * 60_000).toISOString(),
-      labels: { 'pod-template-hash': image },
-      annotations: { 'deployment.kubernetes.io/revision': String(index + 1) },
-      ownerReferences: [{ ...workload.ref, controller: true }],
-    },
-    spec: {
-      template: {
-        metadata: { labels: { app: 'web' }, annotations },
-        spec: { containers: [{ image }] },
+  const ago = (minutes: number): string => new Date(nowMs - minutes * 60_000).toISOString();
+  const revisions = releases.map(
+    ([image, minutesAgo, annotations, scaled = minutesAgo], index) => ({
+      metadata: {
+        creationTimestamp: ago(minutesAgo),
+        managedFields: [
+          { time: ago(scaled), fieldsV1: { 'f:spec': { 'f:replicas': {} } } },
+          { time: ago(0), fieldsV1: { 'f:status': { 'f:replicas': {} } } },
+        ],
+        labels: { 'pod-template-hash': image },
+        annotations: { 'deployment.kubernetes.io/revision': String(index + 1) },
+        ownerReferences: [{ ...workload.ref, controller: true }],
       },
-    },
-  }));
+      spec: {
+        template: {
+          metadata: { labels: { app: 'web' }, annotations },
+          spec: { containers: [{ image }] },
+        },
+      },
+    }),
+  );
   const metadata = {
     generation: workload.generation,
     managedFields: [{ manager, fieldsV1: { 'f:spec': { 'f:template': {} } } }],
