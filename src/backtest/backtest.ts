@@ -6,10 +6,12 @@ import type { Planned } from './journal.ts';
 import { type Recording, requestsOf } from './recording.ts';
 import { type Manifest, type Outcome, Replay } from './replay.ts';
 
-/** An action that the two versions do not take at the same time; `null`: this one never does. */
+/** An action that the two versions do not take at the same time, or in the same way; `null`: this one never does. */
 export interface Difference extends Pick<Planned, 'action' | 'target'> {
   readonly time: string | null;
   readonly timeBefore: string | null;
+  /** Whether this version asks a person; missing: as the other does. */
+  readonly needsApproval?: boolean;
 }
 
 /** The answer of a backtest. */
@@ -51,7 +53,11 @@ export const differencesOf = (
   });
   const when = ({ time, timeBefore }: Difference): number => Date.parse(time ?? timeBefore ?? '');
   return [
-    ...pairs.filter(({ ms }) => ms > 0).map(({ one, other }) => row(one, one.time, other.time)),
+    ...pairs.flatMap(({ one, other, ms }) => {
+      const [{ needsApproval }, both] = [one, row(one, one.time, other.time)];
+      if (needsApproval !== other.needsApproval) return { ...both, needsApproval };
+      return ms > 0 ? both : [];
+    }),
     ...now.filter((one) => single.has(one)).map((one) => row(one, one.time, null)),
     ...before.filter((other) => single.has(other)).map((other) => row(other, null, other.time)),
   ].sort((a, b) => when(a) - when(b));

@@ -39,14 +39,14 @@ const newestIn = (value: unknown): UnixMs =>
 const writtenAt = ({ metadata, status }: ModelObject): UnixMs =>
   newestIn([at(metadata, 'managedFields'), { time: metadata.creationTimestamp }, status]);
 
-/** The objects of a document: a list, an event of a watch, or itself. */
+/** The objects of a document: a list, its bare items, an event of a watch, or itself. */
 const objectsIn = (document: unknown): readonly ModelObject[] => {
   const [kind, apiVersion] = [textAt(document, 'kind'), textAt(document, 'apiVersion')];
   // Items of the API server's own lists do not repeat their kind.
   const type = { kind: kind.replace(/List$/, ''), apiVersion };
   const all = kind.endsWith('List')
     ? listAt(document, 'items').map((item) => ({ ...type, ...Object(item) }))
-    : [at(document, 'object') ?? document];
+    : [at(document, 'object') ?? document].flat();
   const needed = [['kind'], ['apiVersion'], ['metadata', 'name'], ['metadata', 'uid']];
   return all.filter((each) => needed.every((path) => textAt(each, ...path) !== ''));
 };

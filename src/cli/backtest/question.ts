@@ -13,7 +13,7 @@ import { type Life, livesOf } from '../../backtest/lives.ts';
 import { surveyRecording } from '../../backtest/recording.ts';
 import type { Manifest } from '../../backtest/replay.ts';
 import { unpack } from '../../backtest/unpack.ts';
-import { textAt } from '../../objects/raw-json.ts';
+import { at, textAt } from '../../objects/raw-json.ts';
 import { registered } from '../../registered.ts';
 import { EXIT, Failure } from '../exit.ts';
 import type { Asked } from '../subcommand.ts';
@@ -45,12 +45,18 @@ const filesBelow = async (paths: unknown, names: RegExp): Promise<readonly strin
   return [...new Set((await Promise.all((paths as string[]).map(below))).flat())];
 };
 
-/** Reads the output of `kubectl get`. @throws Failure when it is no YAML or JSON */
+/** YAML that ends early is still YAML. But kubectl sorts its keys: a list ends with its kind, an event with its type. */
+const isCutOff = (document: unknown): boolean =>
+  (at(document, 'items') ?? at(document, 'object')) !== undefined &&
+  (at(document, 'kind') ?? at(document, 'type')) === undefined;
+
+/** Reads the output of `kubectl get`. @throws Failure when it is no YAML or JSON, or not whole */
 export const documentsOf = async (file: string): Promise<readonly unknown[]> => {
   let line = 1;
   try {
     return (await text(unpack(file))).split(NEXT_DOCUMENT).map((part) => {
       const document = /^\{\s*"/.test(part) ? JSON.parse(part) : parse(part, AS_KUBECTL);
+      if (isCutOff(document)) throw new RangeError('it is cut off. Take it anew, or delete it');
       line += part.split('\n').length - 1;
       return document;
     });

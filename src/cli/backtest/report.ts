@@ -17,6 +17,9 @@ const counted = (count: number, noun: string): string =>
 const acted = ({ length }: readonly unknown[]): string =>
   ['would not have acted', 'would have acted once'][length] ?? `would have acted ${length} times`;
 
+const tally = ({ incidents, blocked }: Pick<Report, 'incidents' | 'blocked'>): string =>
+  `: ${counted(incidents.length, 'incident')}, ${counted(blocked.length, 'refusal')}.`;
+
 /** @param isPlanned other rows tell what became of it */
 const episodeRows = (episode: Episode, isPlanned: boolean): readonly Row[] => {
   const { time, target, status, resolvedTime = '' } = episode;
@@ -42,12 +45,15 @@ const blockedRow = ({ time, lastTime, action, target, guard, reason, message }: 
   ];
 };
 
-const differenceRow = ({ action, target, time, timeBefore }: Difference): Row => {
+const differenceRows = (difference: Difference): readonly Row[] => {
+  const { action, target, time, timeBefore, needsApproval } = difference;
   const what = `${action} of ${target}`;
-  if (time === null) return [timeBefore ?? '', { bad: 'no longer' }, what];
-  if (timeBefore === null) return [time, { good: 'new' }, what];
+  if (time === null) return [[timeBefore ?? '', { bad: 'no longer' }, what]];
+  if (timeBefore === null) return [[time, { good: 'new' }, what]];
   const head = time < timeBefore ? 'sooner' : 'later';
-  return [time, { warn: head }, `${what}, by ${between(time, timeBefore)}`];
+  const moved: Row = [time, { warn: head }, `${what}, by ${between(time, timeBefore)}`];
+  const asked: Row = [time, { warn: needsApproval ? 'asked' : 'unasked' }, what];
+  return [...(time === timeBefore ? [] : [moved]), ...(needsApproval === undefined ? [] : [asked])];
 };
 
 const printRows = (page: Page, rows: readonly Row[]): void => {
@@ -64,10 +70,7 @@ const printRows = (page: Page, rows: readonly Row[]): void => {
 export const printReport = (page: Page, report: Report): void => {
   const { recording, incidents, actions, blocked, against, notes } = report;
   const { from, to, traces, metrics, logs } = recording;
-  page.line(
-    { strong: `In ${between(from, to)} this policy ${acted(actions)}` },
-    `: ${counted(incidents.length, 'incident')}, ${counted(blocked.length, 'refusal')}.`,
-  );
+  page.line({ strong: `In ${between(from, to)} this policy ${acted(actions)}` }, tally(report));
   page.beside(0, [], {
     faint: `From ${moment(from)} UTC: ${counted(traces, 'span')}, ${counted(metrics, 'data point')}, ${counted(logs, 'log record')}.`,
   });
@@ -84,10 +87,10 @@ export const printReport = (page: Page, report: Report): void => {
     ),
   ]);
   if (against !== undefined) {
-    const same = against.differences.length === 0 ? ': no action differs.' : '. With this one:';
+    const same = against.differences.length === 0 ? ' No action differs.' : ' With this one:';
     page.line();
-    page.line({ strong: `The other version ${acted(against.actions)}` }, same);
-    printRows(page, against.differences.map(differenceRow));
+    page.line({ strong: `The other version ${acted(against.actions)}` }, tally(against), same);
+    printRows(page, against.differences.flatMap(differenceRows));
   }
   const guards = new Map(
     [...blocked, ...actions].flatMap(({ notJudged }) => Object.entries(notJudged)),

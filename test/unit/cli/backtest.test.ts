@@ -79,12 +79,19 @@ describe('backtest', () => {
       file(policy({ safety: { cooldown: { perTarget, perAction: '10s' } } })),
     );
     const differences = async (flags: object) =>
-      (await ask(flags)).out.match(/(new|no longer|sooner|later) +restart.*|no action differs/g);
+      (await ask(flags)).out.match(/(new|no longer|sooner|later) +restart.*|No action differs/g);
     const what = `restart of shop/pod/${SECOND}`;
     expect(await differences({ against: once })).toEqual([`new       ${what}`]);
     expect(await differences({ policy: once, against: slow })).toEqual([`no longer ${what}`]);
     expect(await differences({ against: slow })).toEqual([`sooner    ${what}, by 10s`]);
-    expect(await differences({ against: USUAL.policy })).toEqual(['no action differs']);
+    expect(await differences({ against: USUAL.policy })).toEqual(['No action differs']);
+  });
+
+  it('tells that a version no longer asks, and how much the other saw', async () => {
+    const asking = file(policy({ mode: 'Approve' }));
+    const { out } = await ask({ against: asking });
+    expect(out).toContain('The other version would have acted 2 times: 2 incidents');
+    expect(out.match(/(?<=unasked +restart of shop\/pod\/)\S+/g)).toEqual([FIRST, SECOND]);
   });
 
   it('obeys a PodDisruptionBudget among the objects', async () => {
@@ -120,6 +127,7 @@ describe('backtest', () => {
       'objects as JSON',
       { objects: file(OBJECTS.map((each) => JSON.stringify(each, null, 4)).join('\n')) },
     ],
+    ['the items of a list alone', { objects: file(JSON.stringify(OBJECTS, null, 2)) }],
     ['a gap of a year', { otlp: file(memoryLine(-3e7, { other: 1 }) + LINES.join('')) }],
   ])('takes %s', async (_, flags) => {
     expect((await report(flags)).actions).toHaveLength(2);
@@ -147,6 +155,11 @@ describe('backtest', () => {
     ['no Deployment or StatefulSet', { objects: USUAL.policy }],
     ['no ReplicaSets', { objects: file(workload(1)) }],
     ['begins in line 2 cannot be read', { objects: file('a: 1\n', 'b: [') }],
+    [
+      'begins in line 1 cannot be read: it is cut off',
+      { objects: file(stringify({ apiVersion: 'v1', items: OBJECTS }), list(...OBJECTS)) },
+    ],
+    ['it is cut off', { objects: file(list(...OBJECTS), { object: workload(3) }) }],
     ['has no HealingPolicy', { policy: USUAL.objects }],
     ['spec.mode', { policy: file(policy({ mode: 'Yes' })) }],
     ['the objects have workloads in shop', { namespace: 'prod' }],
