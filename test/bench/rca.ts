@@ -64,7 +64,7 @@ const SETS = [
     read: rootCauseBenchCases,
     goals: [],
     credit:
-      'Edge Delta, Apache-2.0. Published for the commit, which we do not name: scripts 7 of 24, language models 23 or 24',
+      'Edge Delta, Apache-2.0. Published for the commit, which we do not name: scripts 7 of 24, the best language models 23 or 24',
   },
 ];
 
