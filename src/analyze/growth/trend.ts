@@ -9,7 +9,7 @@ export interface Trend {
   /** Bytes per bucket, and its standard error with the noise's autocorrelation. */
   readonly slope: number;
   readonly slopeError: number;
-  /** `slope / slopeError`; 0 when nothing varies. */
+  /** How sure it is that there is growth: the slope in errors, without that of getting faster; 0 when nothing varies. */
   readonly z: number;
   /** Degrees of freedom for the slope, at least 1. */
   readonly freedom: number;
@@ -32,6 +32,16 @@ export interface Load {
   /** Bytes for one request per bucket more. */
   readonly effect: number;
 }
+
+/**
+ * The error of a slope if the noise were a random walk, which no noise that returns to its mean exceeds. A smooth curve
+ * leaves residuals that look fully correlated, and the factor for that, made for long series, grows without bound.
+ */
+const errorOfWalk = (x: Float64Array, residuals: Float64Array): number => {
+  let squares = 0;
+  for (let i = 1; i < x.length; i += 1) squares += (at(residuals, i) - at(residuals, i - 1)) ** 2;
+  return Math.sqrt(squares) / (at(x, x.length - 1) - at(x, 0));
+};
 
 /**
  * Estimates the trend: Theil-Sen on what the load leaves, its error from the robust regression on
@@ -63,11 +73,18 @@ export const estimateTrend = (
   // What is no straight line has no one slope: half of what the later half says otherwise is added.
   const later = fitLine(x, adjusted, n >> 1).slope;
   const bend = Number.isNaN(later) ? 0 : (later - slope) / 2;
-  const slopeError = Math.max(Math.hypot(at(fit.standardErrors, 1) * inflation, bend), least);
+  // Growth that slows down may end by itself, so all doubt stays. That it gets faster is no doubt that there is any.
+  const quickens = bend > 0;
+  const scatter = Math.min(
+    at(fit.standardErrors, 1) * inflation,
+    quickens && load === null ? errorOfWalk(x, residuals) : Number.POSITIVE_INFINITY,
+  );
+  const slopeError = Math.max(Math.hypot(scatter, bend), least);
+  const doubt = quickens ? Math.max(scatter, least) : slopeError;
   return {
     slope,
     slopeError,
-    z: slopeError > 0 ? slope / slopeError : 0,
+    z: doubt > 0 ? slope / doubt : 0,
     freedom: Math.max(1, effectiveSampleSize(n, rho) - columns.length),
     level: base + slope * (at(x, n - 1) - centre),
     deviation: Math.sqrt(mean(residuals.map((value) => value * value))),

@@ -64,8 +64,11 @@ export const choose = (looks: readonly Look[], nowMs: UnixMs): Look | undefined 
  */
 export const unlessFallen = (look: Look, { newestValue }: GaugeView): Look => {
   const { evidence } = look;
-  const least = figure(evidence, 'floorBytes') - FALLEN_SHARE * figure(evidence, 'limitBytes');
-  if (!evidence.firing || newestValue >= least) return look;
+  if (!evidence.firing) return look;
+  const [floor, limit] = [figure(evidence, 'floorBytes'), figure(evidence, 'limitBytes')];
+  // What peaks above its floor also dips below it after each collection, by less: the floor is a low quantile.
+  const peak = limit - floor - figure(evidence, 'headroomBytes');
+  if (newestValue >= floor - Math.max(FALLEN_SHARE * limit, peak / 2)) return look;
   return { ...look, evidence: { ...evidence, firing: false } };
 };
 

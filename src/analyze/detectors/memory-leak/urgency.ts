@@ -29,6 +29,9 @@ export const within = (horizonMs: number, lastMs: number): Urgency => ({
 /** Part of the limit that is left to peaks that were never seen: a slow leak has time for many before its end. */
 export const SPARE_SHARE = 0.03;
 
+/** Where teeth are high, more of them falls between two figures: this part of the highest that was seen. */
+const UNSEEN_SHARE = 0.3;
+
 /** What a look has found is counted down this often, whatever its resolution. */
 export const GLANCE_MS = 10_000;
 
@@ -54,13 +57,17 @@ export const leadMs = (neededMs: number, ageMs: number): number => {
 export const asLateAsSafe = (neededMs: number, limitBytes: number): Urgency => ({
   leastMs: neededMs,
   anyGrowthMs: 2 * neededMs,
-  horizonMs: ({ reserveBytes, age, trend: { slope }, time: { median, lower80 } }, resolutionMs) => {
+  horizonMs: (
+    { reserveBytes, highBytes, floorBytes, age, trend: { slope }, time: { median, lower80 } },
+    resolutionMs,
+  ) => {
     const replacementMs = neededMs / 2;
     if (!Number.isFinite(median)) return replacementMs;
     const timeOf = (bytes: number): number => (slope > 0 ? (resolutionMs * bytes) / slope : 0);
+    const unseenBytes = Math.max(SPARE_SHARE * limitBytes, UNSEEN_SHARE * (highBytes - floorBytes));
     const spareMs = Math.max(
       leadMs(neededMs, age * resolutionMs),
-      replacementMs + timeOf(SPARE_SHARE * limitBytes),
+      replacementMs + timeOf(unseenBytes),
     );
     const wantedMs = spareMs + timeOf(reserveBytes) + GLANCE_MS;
     // It is compared with the lower end of the interval.
@@ -81,18 +88,41 @@ const GRACE_MS = 30_000;
 /** A pod that took longer was hindered, or has lost its readiness meanwhile. */
 const MOST_READY_AFTER_MS = 600_000;
 
+type Replica = Partial<
+  Pick<
+    ContainerFacts,
+    'readyAfterMs' | 'graceMs' | 'restartCount' | 'startedAtMs' | 'podCreatedAtMs'
+  >
+>;
+
+/** From the new start of a container to its pod's being Ready again; `undefined`: no restart has cost its readiness. */
+const readyAgainMs = (replica: Replica): number | undefined => {
+  const { restartCount, podCreatedAtMs, readyAfterMs, startedAtMs } = replica;
+  const ms =
+    (podCreatedAtMs ?? Number.NaN) + (readyAfterMs ?? Number.NaN) - (startedAtMs ?? Number.NaN);
+  return restartCount && ms >= 0 ? ms : undefined;
+};
+
+const least = (times: readonly (number | undefined)[], otherwise: number): number => {
+  const known = times.filter((ms) => ms !== undefined);
+  return known.length === 0 ? otherwise : known.reduce((a, b) => Math.min(a, b));
+};
+
 /** How long a replacement of a pod of a workload usually takes: until it is Ready, and the old one has ended. */
-export const usualReplacementMs = (
-  replicas: readonly Pick<ContainerFacts, 'readyAfterMs' | 'graceMs'>[],
-): number => {
-  let [readyMs, graceMs] = [Number.POSITIVE_INFINITY, Number.POSITIVE_INFINITY];
-  for (const replica of replicas) {
-    readyMs = Math.min(readyMs, replica.readyAfterMs ?? readyMs);
-    graceMs = Math.min(graceMs, replica.graceMs ?? graceMs);
-  }
+export const usualReplacementMs = (replicas: readonly Replica[]): number => {
+  const firstMs = least(
+    replicas.map(({ readyAfterMs }) => readyAfterMs),
+    READY_AFTER_MS,
+  );
+  // After a restart that time includes the former lives. A new start lacks scheduling and the pull, so it counts last.
+  const readyMs =
+    firstMs < MOST_READY_AFTER_MS ? firstMs : least(replicas.map(readyAgainMs), firstMs);
   return (
-    Math.min(Number.isFinite(readyMs) ? readyMs : READY_AFTER_MS, MOST_READY_AFTER_MS) +
-    (Number.isFinite(graceMs) ? graceMs : GRACE_MS)
+    Math.min(readyMs, MOST_READY_AFTER_MS) +
+    least(
+      replicas.map(({ graceMs }) => graceMs),
+      GRACE_MS,
+    )
   );
 };
 

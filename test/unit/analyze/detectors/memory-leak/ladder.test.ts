@@ -125,6 +125,25 @@ describe('MemoryLeak without any parameter', () => {
     },
   );
 
+  it.each([18, 20, 25, 30])(
+    'acts in time on memory that grows fivefold in %i minutes, ever faster, with a figure a minute',
+    (minutes) => {
+      const life = { lengthMs: minutes * MINUTE_MS, memory: (share: number) => 5 ** (share - 1) };
+      const [left] = timesLeft([life], {}, MINUTE_MS);
+      expect(left).toBeGreaterThanOrEqual(neededMs(MINUTE_MS, MINUTE_MS) / 2);
+    },
+  );
+
+  it.each([23_000, 47_000, 78_000, 104_000])(
+    'acts in time on a heap that doubles between collections, %i ms apart, while it leaks',
+    (toothMs) => {
+      const lengthMs = 2 * HOUR_MS;
+      const memory = (share: number): number =>
+        (0.1 + 0.4 * share) * (1 + (((share * lengthMs) / toothMs) % 1));
+      expect(timesLeft([{ lengthMs, memory }])[0]).toBeGreaterThanOrEqual(REPLACEMENT_MS);
+    },
+  );
+
   it('takes no steep warm-up for a leak with a figure a minute', () => {
     const memory = (share: number): number => 0.95 - 0.9 * 0.01 ** share;
     expect(timesLeft([{ lengthMs: 15 * MINUTE_MS, memory }], {}, MINUTE_MS)).toEqual([null]);

@@ -99,6 +99,14 @@ describe('unlessFallen', () => {
     const calm = lookOf('noise', false, { atMs: NOW_MS, leftMs: 2_000, horizonMs: 100_000 });
     expect(unlessFallen(calm, gaugeAt(460))).toBe(calm);
   });
+
+  it('takes the trough after a collection for no fall', () => {
+    const { evidence } = lookOf('leak', true, { atMs: NOW_MS, leftMs: 2_000, horizonMs: 100_000 });
+    const measures = { ...evidence.measures, headroomBytes: 200 };
+    const saw = { atMs: NOW_MS, evidence: { ...evidence, measures } };
+    const isFiring = (bytes: number): boolean => unlessFallen(saw, gaugeAt(bytes)).evidence.firing;
+    expect([370, 330].map(isFiring)).toEqual([true, false]);
+  });
 });
 
 describe('keptInStep', () => {

@@ -122,6 +122,19 @@ describe('the time that a replacement needs', () => {
     expect(usualReplacementMs([{ readyAfterMs: 86_400_000, graceMs: 0 }])).toBe(600_000);
   });
 
+  it('leaves out the former lives of a pod that has restarted, and prefers one that has not', () => {
+    const restarted = {
+      ...{ podCreatedAtMs: 1_000, restartCount: 1, graceMs: 0 },
+      ...{ startedAtMs: 3_601_000, readyAfterMs: 3_608_000 },
+    };
+    const beside = { ...restarted, restartCount: 0, startedAtMs: 2_000 };
+    expect(usualReplacementMs([restarted])).toBe(8_000);
+    expect(usualReplacementMs([beside, restarted])).toBe(8_000);
+    expect(usualReplacementMs([{ ...beside, readyAfterMs: 50_000 }, restarted])).toBe(50_000);
+    // It stayed Ready, as when a sidecar without a probe starts again.
+    expect(usualReplacementMs([{ ...restarted, readyAfterMs: 50_000 }])).toBe(50_000);
+  });
+
   it('grows by two intervals of the figures for each interval', () => {
     expect(neededMs(60_000, 45_000) - neededMs(60_000, Number.NaN)).toBe(90_000);
   });
