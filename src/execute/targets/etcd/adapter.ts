@@ -14,6 +14,7 @@ import type {
   MemberView,
   QuorumAdapter,
 } from '../../../domain/quorum.ts';
+import { advised } from './advice.ts';
 import {
   authenticate,
   changeOfMembers,
@@ -36,6 +37,13 @@ const NOT_BEGUN =
 
 const hasStaleToken = (answer: Answer<unknown>): boolean =>
   answer.kind === 'failed' && STALE_TOKEN.test(answer.reason);
+
+/** Some releases, such as 3.4.23, answer a stale token by closing the connection. So does a member that dies. */
+const hasHungUp = (answer: Answer<unknown>): boolean =>
+  answer.kind === 'failed' && answer.reason === 'socket hang up';
+
+const keyOf = ({ serverName, host, port }: MemberAddress): string =>
+  `${serverName} ${host} ${port}`;
 
 /** Says how the group differs from what a change was decided on. */
 const differenceOf = (
@@ -64,6 +72,8 @@ class EtcdAdapter implements QuorumAdapter {
   readonly #login: GroupAccess['login'];
   /** One for each member: one that is cut off knows no token that the others have issued since. */
   readonly #tokens = new Map<string, string>();
+  /** Logins under way. Questions with one deadline share one: a member with little CPU hashes no three in time. */
+  readonly #logins = new WeakMap<AbortSignal, Map<string, Promise<Answer<string>>>>();
 
   constructor({ tls, login }: GroupAccess) {
     this.#gateway = new Gateway(tls);
@@ -149,18 +159,41 @@ class EtcdAdapter implements QuorumAdapter {
   /** Only for questions: it asks a second time when the token has expired. */
   async #ask<T>(at: MemberAddress, call: Call<T>, signal: AbortSignal): Promise<Answer<T>> {
     const answer = await this.#send(at, call, signal);
-    return this.#login !== undefined && hasStaleToken(answer)
-      ? this.#send(at, call, signal)
-      : answer;
+    if (this.#login === undefined) return advised(answer);
+    // The old token stays until there is a new one: without a majority none is issued.
+    const isRenewed =
+      hasHungUp(answer) && (await this.#logIn(at, this.#login, signal)).kind === 'ok';
+    return advised(
+      isRenewed || hasStaleToken(answer) ? await this.#send(at, call, signal) : answer,
+    );
+  }
+
+  #logIn(
+    at: MemberAddress,
+    { user, password }: NonNullable<GroupAccess['login']>,
+    signal: AbortSignal,
+  ): Promise<Answer<string>> {
+    const key = keyOf(at);
+    const pending = this.#logins.get(signal) ?? new Map<string, Promise<Answer<string>>>();
+    const login =
+      pending.get(key) ??
+      this.#gateway.post(at, authenticate(user, password), signal).then((issued) => {
+        pending.delete(key);
+        if (issued.kind !== 'ok') return issued;
+        if (this.#tokens.size >= MAX_TOKENS) this.#tokens.clear();
+        this.#tokens.set(key, issued.value);
+        return issued;
+      });
+    this.#logins.set(signal, pending.set(key, login));
+    return login;
   }
 
   async #send<T>(at: MemberAddress, call: Call<T>, signal: AbortSignal): Promise<Answer<T>> {
     if (this.#login === undefined) return this.#gateway.post(at, call, signal);
-    const key = `${at.serverName} ${at.host} ${at.port}`;
+    const key = keyOf(at);
     let token = this.#tokens.get(key);
     if (token === undefined) {
-      const { user, password } = this.#login;
-      const issued = await this.#gateway.post(at, authenticate(user, password), signal);
+      const issued = await this.#logIn(at, this.#login, signal);
       if (issued.kind !== 'ok') {
         // A learner logs nobody in. It knows the tokens that the voters have issued since it joined.
         if (!issued.reason.endsWith('for learner')) return issued;
@@ -169,12 +202,10 @@ class EtcdAdapter implements QuorumAdapter {
         if (lent !== '' && hasStaleToken(heard)) this.#tokens.clear();
         return heard;
       }
-      if (this.#tokens.size >= MAX_TOKENS) this.#tokens.clear();
       token = issued.value;
-      this.#tokens.set(key, token);
     }
     const answer = await this.#gateway.post(at, { ...call, token }, signal);
-    if (hasStaleToken(answer)) this.#tokens.delete(key);
+    if (hasStaleToken(answer) && this.#tokens.get(key) === token) this.#tokens.delete(key);
     return answer;
   }
 }
