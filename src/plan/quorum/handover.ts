@@ -14,16 +14,20 @@ export interface HandoverFacts {
   readonly incidents: readonly Incident[];
 }
 
-const isOutdated = ({ name, labels }: PodFacts, { update }: WorkloadFacts): boolean =>
+const ordinalOf = ({ name }: PodFacts): number => Number(name.split('-').at(-1));
+
+/** A partition counts from `ordinals.start`, which in a Healthy group is the lowest ordinal. */
+const isOutdated = (pod: PodFacts, { workload: { update }, pods }: HandoverFacts): boolean =>
   update.mode === 'Rolling' &&
-  ![labels[REVISION_LABEL], ''].includes(update.revision) &&
-  Number(name.split('-').at(-1)) >= update.partition;
+  ![pod.labels[REVISION_LABEL], ''].includes(update.revision) &&
+  ordinalOf(pod) - Math.min(...pods.map(ordinalOf)) >= update.partition;
 
 /** The move that a coming restart calls for, and why; `null`: none. */
 export const handoverOf = (
   { sight: { leader, voters }, course }: GroupView,
-  { workload, pods, incidents }: HandoverFacts,
+  facts: HandoverFacts,
 ): (Move & { readonly why: string }) | null => {
+  const { pods, incidents } = facts;
   const pod = pods.find(({ name }) => name === leader?.name);
   // Healthy: every voter has caught up and reaches every other.
   if (
@@ -35,7 +39,7 @@ export const handoverOf = (
     return null;
   const about = ({ uid }: PodFacts) => incidents.filter(({ spec }) => spec.subject.pod.uid === uid);
   const troubleOf = (each: PodFacts): number =>
-    about(each).length + Number(isOutdated(each, workload));
+    about(each).length + Number(isOutdated(each, facts));
   const heirs = pods
     .filter(
       (each) =>
@@ -59,9 +63,9 @@ export const handoverOf = (
   const waiting = incidents.find(({ status }) => status?.message?.includes(mustHandOver(pod.name)));
   if (waiting !== undefined)
     return to(heirs[0], `is to be restarted for Incident ${waiting.metadata.name}`);
-  return isOutdated(pod, workload)
+  return isOutdated(pod, facts)
     ? to(
-        heirs.find((each) => !isOutdated(each, workload)),
+        heirs.find((each) => !isOutdated(each, facts)),
         'will be restarted by the rollout',
       )
     : null;
