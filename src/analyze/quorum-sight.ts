@@ -58,20 +58,27 @@ const stateOf = (probe: Probe | undefined): Voter['state'] => {
   return view.value.leader === undefined ? 'Leaderless' : 'Waiting';
 };
 
+const NAMING = 'the `--name` of each member must be that of its pod';
+
 const doubtOf = (probes: readonly Probe[], { clusterId, members }: Membership): string | null => {
   const voters = members.filter(({ isLearner }) => !isLearner);
   if (voters.length > MAX_MEMBERS) return `it has more than ${MAX_MEMBERS} voters`;
+  const unstarted = voters.find(({ name }) => name === '');
+  if (unstarted !== undefined)
+    return `voter ${unstarted.id} was added and has never started: start its pod, or remove the member`;
   const names = new Set(
     voters.map(({ name }) => name).filter((name) => /^[-a-z0-9.]{1,63}$/.test(name)),
   );
-  if (names.size < voters.length) return 'not every voter has the name of a pod to itself';
+  if (names.size < voters.length)
+    return `not every voter has the name of a pod to itself: ${NAMING}`;
   for (const { name, view, membership, proof } of probes) {
     const said = [...answered(view), ...answered(membership), ...answered(proof)];
     if (said.some((each) => each.clusterId !== clusterId))
       return 'its pods answer for different clusters';
     const ids = [...answered(view).map(({ id }) => id), ...answered(proof).map(({ by }) => by)];
-    if (ids.some((id) => members.find((each) => each.id === id)?.name !== name))
-      return `pod ${name} does not answer as the member of that name`;
+    const other = ids.find((id) => members.find((each) => each.id === id)?.name !== name);
+    if (other !== undefined)
+      return `pod ${name} answers as member ${voters.find(({ id }) => id === other)?.name ?? other}: ${NAMING}`;
   }
   return null;
 };

@@ -118,7 +118,11 @@ const withoutCuts = (sight: Sight): Finding => {
     (name) => sight.matrix.saidBy(name).length < sight.voters.length - 1,
   );
   if (mute.length > 0)
-    return finding('Unknown', mute, 'serving, but no current metrics tell of each link of');
+    return {
+      verdict: 'Unknown',
+      about: mute,
+      summary: `serving, but no current metrics tell of each link of: ${mute.join(', ')}; see that a Collector scrapes them at least every 15 s, and that its clock is right`,
+    };
   return linksOf(sight).every(({ state }) => state === 'up')
     ? finding('Healthy', [], 'every voter serves and reaches every other')
     : finding('Unknown', [], 'the reports on a link contradict each other');
