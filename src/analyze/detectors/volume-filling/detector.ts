@@ -92,7 +92,7 @@ class VolumeWatch implements Watch {
       if (capacity <= 0 || READ_ONLY.includes(level.attributes.get('k8s.volume.type') ?? ''))
         continue;
       const fill = this.#volumes.get(`${what} ${key}`)?.fill ?? new Fill(this.#limits);
-      fill.add(level.timeMs, Math.min(1, Math.max(0, 1 - level.value / capacity)));
+      fill.add(level.timeMs, Math.min(1, Math.max(0, 1 - level.value / capacity)), capacity);
       this.#volumes.set(`${what} ${key}`, {
         fill,
         text: `the ${what} of volume ${nameOf(level).slice(0, 63)}`,

@@ -73,6 +73,7 @@ export class Fill {
   #floors = noFloors();
   /** From where it was last cleaned up. */
   #cleaned = { share: 0, atMs: 0 };
+  #capacity = 0;
   share = 0;
   /** `Infinity`: it is not seen to fill. */
   fullInMs = Infinity;
@@ -91,12 +92,13 @@ export class Fill {
     return this.seen.samples >= POINTS.least;
   }
 
-  /** Takes the share that is used; the same time again counts nothing. */
-  add(timeMs: UnixMs, share: number): void {
+  /** Takes the share of a capacity that is used; the same time again counts nothing. */
+  add(timeMs: UnixMs, share: number, capacity: number): void {
     const { fromMs, toMs, samples } = this.seen;
     if (timeMs === toMs) return;
     const intervalMs = samples === 0 ? 0 : Math.abs(timeMs - toMs);
     this.seen = { fromMs: fromMs || timeMs, toMs: timeMs, samples: samples + 1, intervalMs };
+    this.#resize(capacity);
     if (share < this.share - FREED) this.#cleaned = { share: this.share, atMs: timeMs };
     if (timeMs < toMs) this.#floors = noFloors();
     this.share = share;
@@ -107,6 +109,16 @@ export class Fill {
     this.fullInMs = isRoutine ? Infinity : this.#predict();
     const isBad = this.isFull || this.fullInMs <= this.#limits.horizonMs;
     this.alarm.add(isBad ? Infinity : -Infinity, { fromMs: timeMs, lengthMs: intervalMs });
+  }
+
+  /** A share that falls because the volume was enlarged is no clean-up. Some file systems tell another size each time. */
+  #resize(capacity: number): void {
+    const scale = this.#capacity / capacity;
+    this.#capacity = capacity;
+    if (Math.abs(1 - scale) < FREED) return;
+    this.share *= scale;
+    this.#cleaned.share *= scale;
+    this.#floors = noFloors();
   }
 
   #predict(): number {

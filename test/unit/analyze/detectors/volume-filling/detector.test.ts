@@ -60,4 +60,24 @@ describe('VolumeFilling', () => {
       'unknown',
     );
   });
+
+  it('takes an enlargement for no clean-up', () => {
+    const doubled = (_: unknown, s: number) => ({
+      ...volumeAt(0),
+      levels: { 'k8s.pod.volume.capacity': 2e9, 'k8s.pod.volume.available': 1.04e9 - 1e6 * s },
+    });
+    const web = watched().run(90, volumeAt(0.96));
+    expect(web.run(30, doubled(null, 0)).state).toBe('fine');
+    expect(web.run(300, doubled).evidence).toMatchObject({ classification: 'filling' });
+  });
+
+  it('expects a clean-up at the same bytes after an enlargement', () => {
+    const doubled = (usedBytes: number) => ({
+      ...volumeAt(0),
+      levels: { 'k8s.pod.volume.capacity': 2e9, 'k8s.pod.volume.available': 2e9 - usedBytes },
+    });
+    const web = watched().run(30, volumeAt(0.8)).run(30, volumeAt(0.2));
+    expect(web.run(300, (_, s) => doubled(2e8 + 2e6 * s)).hasFired).toBe(false);
+    expect(web.run(200, (_, s) => doubled(8e8 + 2e6 * s)).state).toBe('firing');
+  });
 });
