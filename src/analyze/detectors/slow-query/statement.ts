@@ -18,6 +18,9 @@ const GONE = { turns: 4, ms: 20_000 } as const;
 /** Names of spans in which a client waits for a connection. */
 const CONNECTS = /^\S*(?:connect|connection|acquire)$/i;
 
+/** Commands of Redis and MongoDB that wait for news, as the worker of a queue does all day. */
+const LISTENS = /^(?:\S*[.\-:])?(?:b[lrz]m?(?:pop|move)\w*|xread(?:group)?|getmore)(?: |$)/i;
+
 /** What is too much for any statement. */
 export interface Bounds {
   readonly slowMs: number;
@@ -57,6 +60,7 @@ export class Statement {
   }
 
   take(slice: Slice, calls: Tally): void {
+    if (LISTENS.test(this.#text)) return;
     const pauseMs = slice.openedMs - (this.#toldMs ?? slice.openedMs);
     this.#pauseMs = Math.max(slice.lengthMs, (this.#pauseMs + pauseMs) / 2);
     this.#toldMs = slice.openedMs;

@@ -77,4 +77,16 @@ describe('SlowQuery', () => {
       summary: expect.stringContaining('SELECT orders'),
     });
   });
+
+  it.each([
+    ['BRPOP', false],
+    ['bzpopmin', false],
+    ['XREADGROUP', false],
+    ['mongodb.getMore', false],
+    ['getMore orders', false],
+    ['HGETALL', true],
+    ['find blpop', true],
+  ])('a %s of two seconds is slow: %s', (name, isSlow) => {
+    expect(settled().run(40, { queries: [{ name, ms: 2_000 }] }).hasFired).toBe(isSlow);
+  });
 });
