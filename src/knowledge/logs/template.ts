@@ -8,7 +8,10 @@ const ANY = '*';
 const MAX_WORDS = 16;
 /** Keys of JSON whose value is the message. */
 const MESSAGE = /"(?:msg|message)"\s*:\s*"((?:[^"\\]|\\.)*)/;
-const QUOTED = /"[^"]*"|(?<!\w)'[^']*'|(?<==)[^\s,;)\]}]+/g;
+/** What follows its name is a secret even if it looks like a word. */
+const SECRET =
+  /((?:password|passwd|secret|token|api[-_]?key|authorization)\s*:\s*)(?:(?:bearer|basic)\s+)?[^\s"',;)\]}]+/gi;
+const QUOTED = /"[^"]*(?:"|$)|(?<!\w)'[^']*'|(?<==)[^\s,;)\]}]+/g;
 const BETWEEN = /[\s[\](){},;:=|]+/;
 const VALUE = /[\d@/]|^.{41}/;
 /** `Cart#31`, `cart.go:31` */
@@ -19,6 +22,7 @@ export const wordsOf = (line: string): string[] => {
   const message = (MESSAGE.exec(line)?.[1] ?? line).split('\n', 1)[0] ?? '';
   return message
     .replace(QUOTED, ANY)
+    .replace(SECRET, `$1${ANY}`)
     .split(BETWEEN)
     .filter((word) => word !== '')
     .map((word) => (VALUE.test(word) ? ANY : word))

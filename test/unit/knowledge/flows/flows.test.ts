@@ -79,4 +79,14 @@ describe('the knowledge of flows', () => {
       'login with password * as * refused',
     ]);
   });
+
+  it.each([
+    ['login refused, password: hunter for ann', 'login refused password * for ann'],
+    ['bad header Authorization: Bearer abcDEF', 'bad header Authorization *'],
+    ['refused {apiKey: abcDEF, mode: fast}', 'refused apiKey * mode fast'],
+    ['cannot parse "cut off sec', 'cannot parse *'],
+    ['the token has expired', 'the token has expired'],
+  ])('keeps no secret of the line %j', (line, template) => {
+    expect(new LogPatterns().add(anyone(), 'error', line, WITNESS)?.name).toBe(template);
+  });
 });

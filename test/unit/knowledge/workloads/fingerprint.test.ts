@@ -15,6 +15,9 @@ describe('fingerprint', () => {
     ['SELECT "t"."a" FROM "t" WHERE b = "secret"', 'SELECT "t"."a" FROM "t" WHERE b = ?'],
     ["UPDATE t SET a = 'cut off sec", 'UPDATE t SET a = ?'],
     [`SELECT ${'column, '.repeat(40)}z FROM t`, 'SELECT … FROM t'],
+    ["SELECT a # it's ann\nFROM t WHERE b = 'secret'", 'SELECT a'],
+    ["SELECT q'[it's secret]' FROM t", 'SELECT'],
+    ["SELECT a #> '{b}', c # 1 FROM #t", 'SELECT a #> ?, c # ? FROM #t'],
     ['HSET session:ann password secret', 'HSET'],
   ])('of %j', (text, form) => {
     expect(fingerprint(text, 'HSET')).toBe(form);
