@@ -7,11 +7,19 @@ import type { UnixMs } from '../../domain/clock.ts';
 import type { IdentityClaim } from '../../domain/identity-claim.ts';
 import type { MetricPoint } from '../../domain/metrics.ts';
 import type { GraphNode } from '../../domain/service-graph.ts';
-import { type Batch, type LogLine, SPAN_STATUS, type SpanRows } from '../../domain/telemetry.ts';
+import {
+  type Batch,
+  type LogLine,
+  PEER_KIND,
+  SPAN_STATUS,
+  type SpanRows,
+} from '../../domain/telemetry.ts';
 import { visitsOf } from '../../theory/flow/path.ts';
 import { SLOT_MS } from '../../theory/inference/shift.ts';
 import type { LogPatterns } from '../logs/log-patterns.ts';
 import { placeOf } from '../logs/template.ts';
+import { withoutTexts } from '../workloads/fingerprint.ts';
+import { isProbe } from '../workloads/probe.ts';
 import { Changes } from './changes.ts';
 import { KnownEdits } from './edits.ts';
 import { observeMetric, WATCHED } from './observe-metric.ts';
@@ -29,6 +37,13 @@ const ID = /\b(?:[0-9a-f-]{16,}|\d+)\b/gi;
 const LINES_OF_SLOT = 100;
 /** Senders export every few seconds: over a shorter time their load would seem to jump. */
 const LOAD_MS = 2 * SLOT_MS;
+
+/** Some drivers name a span after its whole statement, and names are shown in Incidents and notices. */
+const stepName = (spans: SpanRows, row: number): string => {
+  const text = spans.operationText(row);
+  const bare = spans.peerKind[row] === PEER_KIND.database ? withoutTexts(text) : text;
+  return bare.slice(0, MAX_NAME).replace(ID, '*');
+};
 
 /** What a {@link FlowKnowledge} is made with. */
 export interface FlowOptions {
@@ -130,8 +145,7 @@ export class FlowKnowledge {
 
   #nameOf(spans: SpanRows, row: number): string {
     const symbol = spans.operation[row] ?? 0;
-    const name =
-      this.#names.get(symbol) ?? spans.operationText(row).slice(0, MAX_NAME).replace(ID, '*');
+    const name = this.#names.get(symbol) ?? stepName(spans, row);
     if (symbol !== 0) this.#names.set(symbol, name);
     return name;
   }
@@ -191,12 +205,12 @@ export class FlowKnowledge {
     for (const visit of visitsOf(trace.spans)) {
       const { place, name, podUid, startMs, durationMs } = visit.entry;
       visited.add(place);
-      const operation = this.signals.operation(place, name, this.#nowMs);
-      if (operation === null) continue;
       // A sender whose clock is ahead would keep a slot open.
       const timeMs = Math.min(startMs + durationMs, trace.touchedMs);
-      const witness = { timeMs, podUid, traceId: trace.id };
       this.logs.hear(place, timeMs);
+      const operation = isProbe(name) ? null : this.signals.operation(place, name, this.#nowMs);
+      if (operation === null) continue;
+      const witness = { timeMs, podUid, traceId: trace.id };
       observeVisit(visit, { operation, witness, lines, peerOf: this.#peerOf });
     }
     for (const party of visited) {

@@ -4,6 +4,7 @@ import type { ContainerFacts } from '../../domain/entity.ts';
 import type { MetricPoint } from '../../domain/metrics.ts';
 import { isError, tellsErrors } from '../metrics/service-red.ts';
 import { fingerprint } from './fingerprint.ts';
+import { isProbe } from './probe.ts';
 import { type CountedStep, RequestCounts } from './request-counts.ts';
 import { type Slice, Slices } from './slices.ts';
 import type { Call } from './tally.ts';
@@ -58,6 +59,9 @@ const statementOf = (attributes: ReadonlyMap<string, string>): string => {
   return fingerprint(summary, summary) || OTHERS;
 };
 
+const isOfProbes = (attributes: ReadonlyMap<string, string>): boolean =>
+  isProbe(attributes.get('http.route') ?? attributes.get('rpc.method') ?? '');
+
 /** The requests that the pods of one workload serve, and the statements that they send. */
 export class Traffic {
   readonly #spans: Source;
@@ -67,6 +71,12 @@ export class Traffic {
   constructor(members: { readonly size: number }) {
     this.#spans = new Source(members);
     this.#metrics = new Source(members);
+  }
+
+  /** A probe is only counted: it shows that spans still come when nothing else does. */
+  addProbe({ endMs, weight }: PodCall, nowMs: UnixMs): void {
+    if (nowMs - endMs > MAX_AGE_MS) return;
+    this.#spans.counts.add(endMs, endMs, { requests: weight, samples: 1 }, nowMs);
   }
 
   addRequest(pod: ContainerFacts, call: PodCall, nowMs: UnixMs): void {
@@ -101,12 +111,13 @@ export class Traffic {
     const hasFailed = tellsErrors(attributes) ? isError(attributes) : null;
     const calls = distribution.count;
     const totalMs = 1_000 * (distribution.sum ?? 0);
-    const slice = this.#metrics[of].open(nowMs);
-    const share = { calls, errors: hasFailed === true ? calls : 0, totalMs };
-    slice.note(pod.ref.pod.uid, isRecent ? fromMs : toMs, toMs, share);
     if (of === 'served' && isRecent && fromMs < toMs) {
       this.#metrics.counts.add(fromMs, toMs, { requests: calls, samples: calls }, nowMs);
     }
+    if (isOfProbes(attributes)) return;
+    const slice = this.#metrics[of].open(nowMs);
+    const share = { calls, errors: hasFailed === true ? calls : 0, totalMs };
+    slice.note(pod.ref.pod.uid, isRecent ? fromMs : toMs, toMs, share);
     if (calls === 0) return;
     const name =
       of === 'served'

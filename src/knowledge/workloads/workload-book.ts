@@ -12,6 +12,7 @@ import { SERVED } from '../metrics/service-red.ts';
 import { hex } from '../traces/histogram-pool.ts';
 import { endMs, hasLocalParent, type SpanReader } from '../traces/trace-knowledge.ts';
 import { fingerprint } from './fingerprint.ts';
+import { isProbe } from './probe.ts';
 import { type Rollout, Templates } from './templates.ts';
 import { type PodCall, Traffic } from './traffic.ts';
 
@@ -47,10 +48,23 @@ const callOf = (spans: SpanRows, row: number, nowMs: UnixMs): PodCall => ({
   traceId: () => hex(spans.traceId, 4 * row, 4),
 });
 
+/** For one batch: each name is read once. */
+const probesByName = (): ((spans: SpanRows, row: number) => boolean) => {
+  const known = new Map<number, boolean>();
+  return (spans, row) => {
+    const symbol = spans.operation[row] ?? 0;
+    const is = known.get(symbol) ?? isProbe(spans.operationText(row));
+    if (symbol !== 0) known.set(symbol, is);
+    return is;
+  };
+};
+
 /** Holds the rollouts of all workloads, and the traffic of those that a detector reads. */
 export class WorkloadBook {
   readonly #workloads = new Map<string, Workload>();
   readonly #byPod = new Map<string, Workload>();
+  /** Pods that were not seen Ready yet. No Service sends them anything: whatever they answer is a probe. */
+  readonly #starting = new Set<string>();
   readonly #fingerprints = new Map<string, string>();
   #sweptMs: UnixMs = 0;
 
@@ -62,8 +76,10 @@ export class WorkloadBook {
       before?.pods.delete(delta.podUid);
       this.#byPod.delete(delta.podUid);
       touched.add(before);
+      const wasStarting = this.#starting.delete(delta.podUid) || before === undefined;
       const [first] = delta.kind === 'upsert' ? delta.containers : [];
       if (first === undefined || first.ref.workload === null) continue;
+      if (wasStarting && !first.podReady) this.#starting.add(delta.podUid);
       const workload = this.#workload(first.ref.workload.uid);
       workload.pods.set(delta.podUid, first);
       this.#byPod.set(delta.podUid, workload);
@@ -91,10 +107,14 @@ export class WorkloadBook {
     const pod = workload?.pods.get(podUid);
     if (workload === undefined || workload.traffic === null || pod === undefined) return null;
     const { traffic, readMs } = workload;
+    const isProbed = this.#starting.has(podUid) ? () => true : probesByName();
     return (spans, row) => {
       const kind = spans.kind[row];
       if (kind === SPAN_KIND.server || kind === SPAN_KIND.consumer) {
-        if (!hasLocalParent(spans, row)) traffic.addRequest(pod, callOf(spans, row, nowMs), nowMs);
+        if (hasLocalParent(spans, row)) return;
+        const call = callOf(spans, row, nowMs);
+        if (kind === SPAN_KIND.server && isProbed(spans, row)) traffic.addProbe(call, nowMs);
+        else traffic.addRequest(pod, call, nowMs);
       } else if (spans.peerKind[row] === PEER_KIND.database && readMs.has('statements')) {
         traffic.addStatement(pod, this.#statementOf(spans, row), callOf(spans, row, nowMs), nowMs);
       }

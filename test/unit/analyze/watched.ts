@@ -47,6 +47,8 @@ export interface Behaviour {
   readonly attributes?: Readonly<Record<string, string>>;
   /** What it logs, twice in five seconds. */
   readonly logs?: Partial<Record<LogLevel, string>>;
+  /** The kubelet asks once a second, also a pod that is not Ready. */
+  readonly probe?: { readonly name: string; readonly fails?: boolean };
   /** Nothing of it arrives. */
   readonly isLost?: boolean;
 }
@@ -158,7 +160,10 @@ export class Watched {
       this.nowMs += STEP_MS;
       for (const [place, pod] of [...this.pods.values()].entries()) {
         const does = typeof script === 'function' ? script(pod, ms / 1_000) : script;
-        if (pod.podReady && does.isLost !== true) this.#tell(pod.ref.pod.uid, place, does);
+        if (does.isLost === true) continue;
+        if (pod.podReady) this.#tell(pod.ref.pod.uid, place, does);
+        else if (does.probe)
+          this.#tell(pod.ref.pod.uid, place, { perSecond: 0, probe: does.probe });
       }
       this.engine.expire(this.nowMs);
       this.sent.push(...this.engine.tick(this.nowMs));
@@ -183,7 +188,8 @@ export class Watched {
   #tell(podUid: string, place: number, does: Behaviour): void {
     const { nowMs: timeMs } = this;
     const requests = this.#requests(podUid, does);
-    const spans = [...requests, ...requests.flatMap((each) => this.#queries(each, does))];
+    const queries = requests.flatMap((each) => this.#queries(each, does));
+    const spans = [...requests, ...queries, ...this.#probes(podUid, does)];
     const levels = Object.entries(does.levels ?? {}).map(
       ([quantity, value]): MetricPoint => ({
         ...{ kind: 'level', timeMs, value },
@@ -221,6 +227,18 @@ export class Watched {
     return spans;
   }
 
+  #probes(podUid: string, { probe }: Behaviour): TestSpan[] {
+    if (probe === undefined) return [];
+    return [1, 2, 3, 4, 5].map((seconds) => {
+      this.#ids += 1;
+      return {
+        ...{ trace: this.#ids, id: 1, kind: 'server', podUid, name: probe.name },
+        ...{ startMs: this.nowMs - 1_000 * seconds, durationMs: 1 },
+        status: probe.fails ? 'error' : 'unset',
+      };
+    });
+  }
+
   #queries(request: TestSpan, { queries = [] }: Behaviour): TestSpan[] {
     return queries
       .flatMap((query) => Array.from({ length: query.times ?? 1 }, () => query))
@@ -251,16 +269,23 @@ export class Watched {
         distribution: { count: of.length, sum, min: null, max: null, buckets },
       };
     };
-    const served = (code: string, status: string): MetricPoint =>
-      point(
-        seriesOf(podUid, 'http.server.request.duration', { 'http.response.status_code': code }),
-        all.filter((span) => span.kind === 'server' && span.status === status),
+    const requests = all.filter(({ kind }) => kind === 'server');
+    const names = new Set([undefined, ...requests.map(({ name }) => name)]);
+    const served = (code: string, status: string): MetricPoint[] =>
+      [...names].map((name) =>
+        point(
+          seriesOf(podUid, 'http.server.request.duration', {
+            'http.response.status_code': code,
+            ...(name !== undefined && { 'http.route': name.split(' ').at(-1) }),
+          }),
+          requests.filter((span) => span.name === name && span.status === status),
+        ),
       );
     const sent = point(
       seriesOf(podUid, 'db.client.operation.duration', { 'db.query.summary': 'SELECT orders' }),
       all.filter(({ kind }) => kind === 'client'),
     );
-    return [served('200', 'unset'), served('503', 'error'), sent];
+    return [...served('200', 'unset'), ...served('503', 'error'), sent];
   }
 }
 

@@ -43,6 +43,13 @@ describe('the diagnosis of what detectors find', () => {
       .run(90, { ...mebibytes(900), ms: 400 });
     expect(asked(web)).toMatchObject([{ doubt: null, suspects: [{ kind: 'Memory' }] }]);
   });
+
+  it('shows no value of a statement that is the name of its span', () => {
+    const name = "SELECT * FROM users WHERE token = 'secret'";
+    const web = new Watched('ErrorRate').run(90).run(60, { queries: [{ name, ms: 1 }] });
+    expect(JSON.stringify(asked(web))).not.toContain('secret');
+    expect(JSON.stringify(asked(web))).toContain('token = ?');
+  });
 });
 
 describe('the diagnosis of real programs', () => {
