@@ -19,7 +19,8 @@ export class ResourceMetricsPoll {
   readonly #ports: LoopPorts;
   readonly #options: LoopOptions;
   #dueAtMs: MonoMs = Number.NEGATIVE_INFINITY;
-  #polling: Promise<void> | null = null;
+  /** Lists that are under way, by namespace; `undefined`: that of all. */
+  readonly #underWay = new Set<string | undefined>();
 
   constructor(ports: LoopPorts, options: LoopOptions) {
     this.#ports = ports;
@@ -28,52 +29,58 @@ export class ResourceMetricsPoll {
 
   /**
    * Polls when the interval has passed; a namespace that cannot be read stays without samples. An
-   * answer that is late is taken in when it comes, and the round goes on without it.
+   * answer that is late is taken in when it comes, and the round and the other namespaces go on without it.
    */
   async round(namespaces: ReadonlySet<string>): Promise<void> {
-    const { clock } = this.#ports;
+    const { clock, metrics, state } = this.#ports;
     const nowMs = clock.monoMs();
-    if (this.#polling !== null || nowMs < this.#dueAtMs) return;
+    if (nowMs < this.#dueAtMs) return;
     this.#dueAtMs = nowMs + this.#options.resourceMetricsIntervalMs;
-    const polling = this.#pollAll(namespaces).finally(() => {
-      this.#polling = null;
+    metrics.retain((podUid) => {
+      const pod = state.pod(podUid);
+      return pod !== undefined && namespaces.has(pod.facts.namespace);
     });
-    this.#polling = polling;
+    const lists = namespaces.size < MANY_NAMESPACES ? [...namespaces] : [undefined];
     const answered = new AbortController();
-    await Promise.race([polling, clock.sleep(MAX_WAIT_MS, answered.signal)]);
+    await Promise.race([
+      this.#pollAll(lists, namespaces),
+      clock.sleep(MAX_WAIT_MS, answered.signal),
+    ]);
     answered.abort('answered');
   }
 
-  async #pollAll(namespaces: ReadonlySet<string>): Promise<void> {
-    const lists = namespaces.size < MANY_NAMESPACES ? [...namespaces] : [undefined];
-    await Promise.all(
-      lists.map(async (list) => {
-        const items = await this.#list(list);
-        const placeOf = (item: unknown): string => list ?? textAt(item, 'metadata', 'namespace');
-        const readings = [...Map.groupBy(items, placeOf)]
-          .filter(([namespace]) => namespaces.has(namespace))
-          .flatMap(([namespace, own]) => this.#readingsOf(namespace, own));
-        this.#ports.metrics.add(readings);
-        this.#ports.analysis.observe(readings);
-      }),
-    );
-    this.#ports.metrics.retain((podUid) => {
-      const pod = this.#ports.state.pod(podUid);
-      return pod !== undefined && namespaces.has(pod.facts.namespace);
-    });
+  async #pollAll(
+    lists: readonly (string | undefined)[],
+    namespaces: ReadonlySet<string>,
+  ): Promise<void> {
+    const due = lists.filter((list) => !this.#underWay.has(list));
+    await Promise.all(due.map((list) => this.#poll(list, namespaces)));
   }
 
-  /** @param namespace absent: all */
-  async #list(namespace: string | undefined): Promise<readonly unknown[]> {
-    const { cluster, log } = this.#ports;
-    const reply = await cluster.send({
-      ...{ verb: 'list', group: 'metrics.k8s.io', version: 'v1beta1', resource: 'pods' },
-      ...(namespace === undefined ? {} : { namespace }),
-    });
-    if (reply.kind === 'ok') return listAt(reply.body, 'items');
-    const entity = namespace ?? 'all namespaces';
-    log.debug('metrics.k8s.io could not be read', { entity, error: reply.message });
-    return [];
+  /** @param list a namespace; absent: all */
+  async #poll(list: string | undefined, namespaces: ReadonlySet<string>): Promise<void> {
+    const { cluster, log, metrics, analysis } = this.#ports;
+    this.#underWay.add(list);
+    const reply = await cluster
+      .send({
+        ...{ verb: 'list', group: 'metrics.k8s.io', version: 'v1beta1', resource: 'pods' },
+        ...(list === undefined ? {} : { namespace: list }),
+      })
+      .finally(() => this.#underWay.delete(list));
+    if (reply.kind !== 'ok') {
+      const entity = list ?? 'all namespaces';
+      log.debug('metrics.k8s.io could not be read', { entity, error: reply.message });
+      // With rights in single namespaces, one that has lost them would leave all others without a witness.
+      const isForbidden = reply.kind === 'refused' && reply.status === 403;
+      if (list === undefined && isForbidden) await this.#pollAll([...namespaces], namespaces);
+      return;
+    }
+    const placeOf = (item: unknown): string => list ?? textAt(item, 'metadata', 'namespace');
+    const readings = [...Map.groupBy(listAt(reply.body, 'items'), placeOf)]
+      .filter(([namespace]) => namespaces.has(namespace))
+      .flatMap(([namespace, own]) => this.#readingsOf(namespace, own));
+    metrics.add(readings);
+    analysis.observe(readings);
   }
 
   #readingsOf(namespace: string, items: readonly unknown[]): readonly ResourceReading[] {

@@ -76,4 +76,32 @@ describe('ResourceMetricsPoll', () => {
     expect(asked.map(({ verb, namespace }) => [verb, namespace])).toEqual([['list', undefined]]);
     expect(added.map(({ podUid }) => podUid)).toEqual(namespaces.map((name) => `pod-${name}`));
   });
+
+  it('goes on with the other namespaces while the list of one hangs', async () => {
+    const { clock, asked, added, poll } = polling(({ namespace }) =>
+      namespace === 'bank'
+        ? new Promise(() => undefined)
+        : Promise.resolve({ kind: 'ok', status: 200, body: { items: [itemOf('shop')] } }),
+    );
+    for (let round = 0; round < 3; round += 1) {
+      void poll.round(new Set(['bank', 'shop']));
+      await clock.advance(10_000);
+    }
+    expect(asked.map(({ namespace }) => namespace)).toEqual(['bank', 'shop', 'shop', 'shop']);
+    expect(added).toHaveLength(3);
+  });
+
+  it.each([
+    [403, 19],
+    [503, 0],
+  ])('after a %i for all of twenty namespaces hears of %i one by one', async (status, heard) => {
+    const namespaces = Array.from({ length: 20 }, (_, index) => `shop-${index}`);
+    const { asked, added, poll } = polling(async ({ namespace }) =>
+      namespace === undefined || namespace === 'shop-7'
+        ? { kind: 'refused', status, reason: '', message: 'no', retryAfterMs: null }
+        : { kind: 'ok', status: 200, body: { items: [itemOf(namespace)] } },
+    );
+    await poll.round(new Set(namespaces));
+    expect([added.length, asked.length]).toEqual([heard, heard === 0 ? 1 : 21]);
+  });
 });
