@@ -57,6 +57,8 @@ const PATIENCE_MS = 1_000;
 const MAX_ASKED = 5;
 /** Policies that are healed at a time: each reads a dozen things of the API server. */
 const AT_A_TIME = 8;
+/** One that takes longer, in ms, goes on but gives up its place: a webhook that hangs may hold many of them. */
+const TURN_MS = 5_000;
 
 /** What the healing round shares with the other parts of the loop. */
 export interface HealingParts {
@@ -133,6 +135,7 @@ export class Healing {
       name: 'healing',
       clock: ports.clock,
       workers: AT_A_TIME,
+      deadlineMs: TURN_MS,
       reconcile: (uid) => this.#heal(uid),
     });
     void this.#controller.start();

@@ -132,7 +132,7 @@ const healing = (leaks: readonly string[]) => {
       },
       status: { phase },
     });
-  return { clock, answers, round, record };
+  return { clock, asked, answers, round, record };
 };
 
 describe('a round', () => {
@@ -188,5 +188,17 @@ describe('a round', () => {
     hanging.resolve(refused('NotCorroborated'));
     await clock.advance(20_000);
     expect((await round()).toSorted()).toEqual(['a1', 'b1', 'c1']);
+  });
+
+  it('lets nobody wait long behind more policies that hang than are healed at a time', async () => {
+    const stuck = Array.from({ length: 10 }, (_, index) => `s${index}`);
+    const leaks = [...stuck.map((name) => `bank/${name}/${name}/${name}`), 'shop/q/c/c1'];
+    const { clock, asked, answers, round } = healing(leaks);
+    for (const name of stuck) answers.set(name, new Promise(() => undefined));
+    await round();
+    await clock.advance(5_000);
+    expect(asked).toEqual([...stuck, 'c1']);
+    await clock.advance(60_000);
+    expect(await round()).toEqual(['c1']);
   });
 });
