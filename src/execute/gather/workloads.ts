@@ -10,6 +10,7 @@ import { collectionOf, isHealable, typeOf } from '../../domain/workload-kinds.ts
 import { observedPods, replicaSetOwners, workloadUidOf } from '../../objects/ownership.ts';
 import { controllerOf, type ObservedPod, workloadFacts } from '../../objects/pod-facts.ts';
 import { textAt, textsAt } from '../../objects/raw-json.ts';
+import { selectorAt } from '../../objects/selecting-facts.ts';
 import type { SeenWorkload } from '../action.ts';
 import type { OwnedFacts } from './population.ts';
 import { bothFacts, mapFact, type Place, type ReadPorts, readList, readObject } from './reads.ts';
@@ -52,6 +53,15 @@ export const readPods = async (
   });
 };
 
+/** Labels that the expressions of a workload's selector leave no choice about: `app in (web)`. */
+const pinnedLabels = (workload: unknown): Labels =>
+  Object.fromEntries(
+    (selectorAt(workload, 'selector').matchExpressions ?? []).flatMap(
+      ({ key, operator, values }) =>
+        operator === 'In' && values?.length === 1 ? values.map((value) => [key, value]) : [],
+    ),
+  );
+
 /** Reads a workload by name; a known `null`: it does not exist, or is of a kind that we do not know. */
 export const readWorkload = async (
   ports: ReadPorts,
@@ -65,7 +75,10 @@ export const readWorkload = async (
   const facts = workloadFacts(fact.value, typeOf(ref.kind));
   return facts === null
     ? { kind: 'unknown', missing: `${fact.source}: the object has no identity` }
-    : { ...fact, value: facts };
+    : {
+        ...fact,
+        value: { ...facts, podLabels: { ...pinnedLabels(fact.value), ...facts.podLabels } },
+      };
 };
 
 /** Reads the workloads that one target of a policy can select, and maybe more. */

@@ -197,6 +197,26 @@ describe('gather', () => {
     expect(await askedFor({ policy: { targets: EVERYTHING } })).toEqual(['app=web', undefined]);
   });
 
+  it('lists no whole namespace for a workload that selects by expressions', async () => {
+    const world = await open();
+    const matchExpressions = [
+      { key: 'app', operator: 'In', values: ['web'] },
+      { key: 'tier', operator: 'NotIn', values: ['test'] },
+    ];
+    const reply = await world.server.portFor('person').send({
+      ...{ verb: 'patch', group: 'apps', version: 'v1', resource: 'deployments' },
+      ...{ namespace: 'shop', name: 'web', patchType: 'merge' },
+      body: { spec: { selector: { matchLabels: null, matchExpressions } } },
+    });
+    expect(reply.kind).toBe('ok');
+    const before = world.server.audit.length;
+    expect(valueOfFact(await read(world), 'peers')).toHaveLength(3);
+    const lists = world.server.audit
+      .slice(before)
+      .filter(({ request }) => request.verb === 'list' && request.resource === 'pods');
+    expect(lists.map(({ request }) => request.labelSelector)).toEqual(['app=web']);
+  });
+
   it('takes other workloads as the watches saw them while that is proven, and reads them otherwise', async () => {
     const world = await open({ policy: { targets: EVERYTHING } });
     const api = { kind: 'StatefulSet', namespace: 'shop', name: 'api', replicas: 2 } as const;
