@@ -8,6 +8,7 @@ import {
 import type { HealingPolicyStatus, Mode } from '../api/healing-policy.ts';
 import type { Condition } from '../api/scalars.ts';
 import type { UnixMs } from '../domain/clock.ts';
+import { SEND_MEMORY } from '../domain/coverage.ts';
 import { durationMs } from '../domain/duration.ts';
 import { timeText } from './incident-status.ts';
 
@@ -72,7 +73,9 @@ const merged = (type: string, shares: readonly Share[]): Finding => {
   });
   const isBad = ({ status }: Finding): boolean =>
     status === (TROUBLE_WHEN_TRUE.has(type) ? 'True' : 'False');
-  const bad = rows.filter(isBad);
+  // Nearly every namespace lacks some signal, and the message is cut off: what keeps from healing comes first.
+  const rank = ({ message }: Finding): number => Number(!message.includes(SEND_MEMORY));
+  const bad = rows.filter(isBad).toSorted((a, b) => rank(a) - rank(b));
   const good = rows.filter((row) => !isBad(row) && row.status !== 'Unknown');
   const shown = [type === 'Ready' ? good : bad, type === 'Ready' ? bad : good, rows].find(
     (each) => each.length > 0,

@@ -125,9 +125,12 @@ const gapOf = (row: Row): string => {
   return missing.length === 0 ? '' : `${row.workload}: ${missing.join(', ')}`;
 };
 
+const lacksMemory = ({ resources }: Row): boolean =>
+  resources === 'Absent' || resources === 'Stale';
+
 /** The gap that keeps leaks from being healed, with its remedy; empty: there is none. */
 const memoryGap = (rows: readonly Row[]): readonly string[] => {
-  const silent = rows.filter(({ resources }) => resources === 'Absent' || resources === 'Stale');
+  const silent = rows.filter(lacksMemory);
   if (silent.length === 0) return [];
   return [
     `nobody sends the memory of ${silent.length} of ${rows.length} workloads: what metrics.k8s.io says is enough to watch and to rehearse, not to heal; \`${SEND_MEMORY}\` sends it`,
@@ -149,7 +152,11 @@ export const coverageStatus = (
     .toSorted((a, b) => (a.workload < b.workload ? -1 : 1));
   const gaps = rows.map(gapOf).filter((gap) => gap !== '');
   const isUnknown = rows.some((row) => COVERAGE_SIGNALS.some((each) => row[each] === 'Unknown'));
-  const told = { rows: rows.slice(0, MAX_ROWS) };
+  // `doctor` reads the rows: of too many, those stay that keep leaks from being healed.
+  const kept = new Set(
+    rows.toSorted((a, b) => Number(lacksMemory(b)) - Number(lacksMemory(a))).slice(0, MAX_ROWS),
+  );
+  const told = { rows: rows.filter((row) => kept.has(row)) };
   if (gaps.length > 0) {
     const message = [...memoryGap(rows), ...gaps].join('; ');
     return { ...told, holds: false, reason: 'Gaps', message };

@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Whether the workloads that policies watch send what is needed to judge them, as the statuses of the policies say. */
-import { BUILT_IN } from '../../kube/resource.ts';
+import { SEND_MEMORY } from '../../domain/coverage.ts';
+import { BUILT_IN, type KubeObject } from '../../kube/resource.ts';
 import { listAt, textAt } from '../../objects/raw-json.ts';
 import type { Cluster } from '../cluster.ts';
 import { KINDS } from '../kinds.ts';
-import type { Check, Finding } from './check.ts';
+import type { Check, Finding, Patient } from './check.ts';
 
 interface Silent {
   readonly workload: string;
@@ -31,15 +32,45 @@ const insecureFlag = async (cluster: Cluster): Promise<string> => {
   return args.includes('--kubelet-insecure-tls') ? ' --insecure-kubelet' : '';
 };
 
-/** Looks from whom the figures of memory are missing: nothing else is needed to find leaks. */
-export const telemetry: Check = async ({ cluster, program }) => {
-  const policies = await cluster.list({ type: KINDS.policies });
-  if (policies.missing !== '') return [{ state: 'unknown', says: policies.missing }];
-  if (policies.items.length === 0) {
-    const says = 'no HealingPolicy watches anything, so nobody is missed';
-    return [{ state: 'unknown', says, mend: ['kubectl explain healingpolicy.spec'] }];
+/** The command that makes a Collector send the memory of all containers. */
+const sendMemory = async ({ cluster, program }: Patient): Promise<string> =>
+  `${program} manifests collector${await insecureFlag(cluster)} | kubectl apply -f -`;
+
+const TOO_EARLY: Finding = {
+  state: 'unknown',
+  says: 'it was not listened for long enough: ask again in some minutes',
+};
+
+/** A ClusterHealingPolicy has no row for each workload: its condition tells. */
+const ofClusterPolicies = async (
+  policies: readonly KubeObject[],
+  patient: Patient,
+): Promise<readonly Finding[]> => {
+  if (policies.length === 0) return [];
+  const coverage = (policy: KubeObject, field: string): string => {
+    const conditions = listAt(policy, 'status', 'conditions');
+    return textAt(
+      conditions.find((each) => textAt(each, 'type') === 'TelemetryCovered'),
+      field,
+    );
+  };
+  const silent = policies.filter((each) => coverage(each, 'message').includes(SEND_MEMORY));
+  if (silent.length > 0) {
+    const names = silent.map(({ metadata }) => metadata.name).join(', ');
+    const says = `memory figures are missing under ClusterHealingPolicy ${names}; its condition TelemetryCovered says where. A Collector on each node sends those of all containers`;
+    return [{ state: 'problem', says, mend: [await sendMemory(patient)] }];
   }
-  const rows = policies.items.flatMap((policy) =>
+  return policies.some((each) => ['True', 'False'].includes(coverage(each, 'status')))
+    ? [{ state: 'fine', says: 'no ClusterHealingPolicy misses memory figures' }]
+    : [TOO_EARLY];
+};
+
+const ofPolicies = async (
+  policies: readonly KubeObject[],
+  patient: Patient,
+): Promise<readonly Finding[]> => {
+  if (policies.length === 0) return [];
+  const rows = policies.flatMap((policy) =>
     listAt(policy, 'status', 'telemetry').map((row) => ({
       workload: `${policy.metadata.namespace}/${textAt(row, 'workload')}`,
       state: textAt(row, 'resources'),
@@ -55,14 +86,8 @@ export const telemetry: Check = async ({ cluster, program }) => {
   ];
   const findings: Finding[] = [];
   if (absent.length > 0) {
-    const flag = await insecureFlag(cluster);
-    const command = `${program} manifests collector${flag} | kubectl apply -f -`;
     const says = `memory figures never came from ${named(absent)}. A Collector on each node sends those of all containers`;
-    findings.push({
-      state: 'problem',
-      says,
-      mend: [command],
-    });
+    findings.push({ state: 'problem', says, mend: [await sendMemory(patient)] });
   }
   if (stale.length > 0) {
     const says = `memory figures no longer come from ${named(stale)}. If the Collector sends them, it says why`;
@@ -72,6 +97,21 @@ export const telemetry: Check = async ({ cluster, program }) => {
   if (findings.length > 0) return findings;
   const heard = unique.filter(({ state }) => state === 'Present').length;
   return heard === 0
-    ? [{ state: 'unknown', says: 'it was not listened for long enough: ask again in some minutes' }]
+    ? [TOO_EARLY]
     : [{ state: 'fine', says: `memory figures come from ${heard} workloads` }];
+};
+
+/** Looks from whom the figures of memory are missing: nothing else is needed to find leaks. */
+export const telemetry: Check = async (patient) => {
+  const policies = await patient.cluster.list({ type: KINDS.policies });
+  if (policies.missing !== '') return [{ state: 'unknown', says: policies.missing }];
+  const wide = await patient.cluster.list({ type: KINDS.clusterPolicies });
+  const findings: readonly Finding[] = [
+    ...(await ofPolicies(policies.items, patient)),
+    ...(await ofClusterPolicies(wide.items, patient)),
+    ...(wide.missing === '' ? [] : [{ state: 'unknown', says: wide.missing } as const]),
+  ];
+  if (findings.length > 0) return findings;
+  const says = 'no HealingPolicy watches anything, so nobody is missed';
+  return [{ state: 'unknown', says, mend: ['kubectl explain healingpolicy.spec'] }];
 };

@@ -6,6 +6,7 @@ import {
   MAX_STORMS,
 } from '../../../src/api/cluster-healing-policy.ts';
 import type { HealingPolicyStatus } from '../../../src/api/healing-policy.ts';
+import { SEND_MEMORY } from '../../../src/domain/coverage.ts';
 import { clusterPolicyStatus, type Share } from '../../../src/loop/cluster-policy-status.ts';
 import { registered } from '../../../src/registered.ts';
 import { MINUTE, NOW, policy, policySpec } from '../plan/valid-input.ts';
@@ -39,6 +40,21 @@ describe('clusterPolicyStatus', () => {
     expect(clusterPolicyStatusSchema.parse(status)).toEqual(status);
     expect(JSON.stringify(status).length).toBeLessThan(64 * 1024);
     expect(status).toMatchObject({ namespaces: 2_000, triggers: [{ state: 'Firing' }] });
+  });
+
+  it('gives the command that sends the memory, however many namespaces lack only logs', () => {
+    const gap = (namespace: string, message: string): Share => {
+      const found = { type: 'TelemetryCovered', status: 'False', reason: 'Gaps' } as const;
+      return share(namespace, {
+        conditions: [{ ...found, message, lastTransitionTime: iso(NOW) }],
+      });
+    };
+    const logless = Array.from({ length: 100 }, (_, n) =>
+      gap(`a${n}`, `Deployment/w${n}: no logs`),
+    );
+    const { conditions } = statusOf([...logless, gap('shop', `\`${SEND_MEMORY}\` sends it`)]);
+    const { message } = conditions?.find(({ type }) => type === 'TelemetryCovered') ?? {};
+    expect(message).toContain(`shop: \`${SEND_MEMORY}`);
   });
 
   it('remembers the storm of each namespace until its cooldown is over, the present ones first', () => {

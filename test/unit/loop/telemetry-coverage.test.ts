@@ -91,4 +91,15 @@ describe('coverageStatus', () => {
     const { rows, holds } = coverageStatus(names.map(workload), known);
     expect([rows.length, holds]).toEqual([50, false]);
   });
+
+  it('has a row for a workload without memory figures, however many come before it', () => {
+    const names = Array.from({ length: 60 }, (_, index) => `w${String(index).padStart(2, '0')}`);
+    const known = new Map(
+      names.map((name) => covered(name, { resources: name === 'w59' ? 'Stale' : 'Present' })),
+    );
+    const { rows } = coverageStatus(names.map(workload), known);
+    expect(rows.map((row) => row.workload)).toEqual(
+      [...names.slice(0, 49), 'w59'].map((name) => `Deployment/${name}`),
+    );
+  });
 });
