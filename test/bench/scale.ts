@@ -16,12 +16,20 @@ import { benchFlags, COMMON_FLAGS } from './bench-flags.ts';
 import { type Row, verdictLines } from './ingest/rows.ts';
 import { measureScale } from './scale/measure.ts';
 
+const PARTS = ['watching', 'telemetry', 'leaks', 'storm'];
+
 const flags = benchFlags({
   ...COMMON_FLAGS,
   pods: { type: 'string', default: '10000', about: 'how many the larger namespace has' },
-  only: { type: 'string', default: 'watching,telemetry,leaks,storm', about: 'parts to run' },
+  only: { type: 'string', default: PARTS.join(), about: 'parts to run' },
   'keep-log': { type: 'string', about: "copies the operator's log to this file" },
 });
+
+const parts = new Set(flags.only.split(','));
+if (![...parts].every((part) => PARTS.includes(part))) {
+  console.error(`--only knows ${PARTS.join(', ')}; not ${flags.only}`);
+  process.exit(2);
+}
 
 const began = performance.now();
 const progress = (text: string): void => {
@@ -49,7 +57,7 @@ const main = async (): Promise<void> => {
     );
     await measureScale({
       ...{ program, progress, isQuick: flags.quick, pods: Number(flags.pods) },
-      parts: new Set(flags.only.split(',')),
+      parts,
       ...(flags['keep-log'] === undefined ? {} : { keepLog: flags['keep-log'] }),
       print: (line) => console.log(line),
       add: (row) => {

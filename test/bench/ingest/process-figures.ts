@@ -73,3 +73,7 @@ export const threadCpuMs = (pid: number): ReadonlyMap<string, number> => {
 /** Memory of a process. */
 export const residentMemory = (pid: number): ResidentMemory =>
   parseStatus(readFileSync(`/proc/${pid}/status`, 'utf8'));
+
+/** Bytes that a process has read so far, from sockets too. */
+export const bytesRead = (pid: number): number =>
+  Number(/^rchar: (\d+)/m.exec(readFileSync(`/proc/${pid}/io`, 'utf8'))?.[1]);

@@ -3,7 +3,7 @@ import { linkSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { registerMetricsApi } from '../../rig/control-plane/metrics-api.ts';
 import type { OperatorProcess } from '../../rig/operator/operator-process.ts';
-import { cpuMs, residentMemory, threadCpuMs } from '../ingest/process-figures.ts';
+import { bytesRead, cpuMs, residentMemory, threadCpuMs } from '../ingest/process-figures.ts';
 import type { Row } from '../ingest/rows.ts';
 import type { Crowd } from './crowd.ts';
 import { decisionTimes, shortPolicy, WAVES } from './leaks.ts';
@@ -82,7 +82,11 @@ const measureWatching = async (
   const stop = writePods(cluster.etcdPort, crowd, UPDATES_PER_SECOND);
   await sleep(2_000);
   const before = threadCpuMs(operator.pid);
+  const readBefore = pids.map(bytesRead);
   const [ours = 0, theirs = 0, theirsJson = 0] = await cpuIn(seconds, pids);
+  const [read = 0, , readJson = 0] = pids.map(
+    (pid, index) => bytesRead(pid) - (readBefore[index] ?? 0),
+  );
   print(`  threads of the operator: ${threads(operator.pid, before)}`);
   const written = await stop();
   const heard = await protobuf.stop();
@@ -90,6 +94,9 @@ const measureWatching = async (
   // The last ones may still be on their way.
   if (heard < 0.9 * written)
     throw new Error(`the informers heard of ${heard} of ${written} updates`);
+  // A watch that has died is cheap.
+  if (!(read > 0.9 * readJson))
+    throw new Error(`the operator read ${read} bytes, the informers ${readJson}`);
   print(
     `CPU at ${UPDATES_PER_SECOND} updates a second: ${cores(ours, seconds)} of a core, client-go ${cores(theirs, seconds)} (protobuf), ${cores(theirsJson, seconds)} (JSON)`,
   );
@@ -134,15 +141,14 @@ const measureTelemetry = async (
   print(
     `CPU with telemetry: ${cores(many, seconds)} of a core, with a tenth of everything ${cores(few, seconds)}`,
   );
+  // Figures that were refused take no memory.
+  const [refusal] = figures.flatMap(({ refusals }) => refusals);
+  if (refusal !== undefined) throw new Error(`telemetry was refused: ${refusal}`);
   const { nowBytes, peakBytes } = residentMemory(pids[0] ?? 0);
   const memory = { unit: 'MiB', better: 'lower' } as const;
   add({ ...memory, id: 'scale.memory', value: nowBytes / MIB, goal: 512 });
   add({ ...memory, id: 'scale.memory-peak', value: peakBytes / MIB, goal: null });
   add({ id: 'scale.cost-ten-times', value: many / few, unit: 'x', goal: 11, better: 'lower' });
-  for (const { refusals } of figures) {
-    if (refusals.length > 0)
-      print(`  refused: ${refusals.length} requests, the first: ${refusals[0]}`);
-  }
 };
 
 /** Runs everything. */
