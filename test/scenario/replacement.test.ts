@@ -57,11 +57,12 @@ const LIVES = ofLength(1, 2);
 const STATS_SECONDS = ofLength(1, 10);
 /**
  * A life of minutes needs a fast clock of the detector. It is sure of a leak after about two thirds of a
- * life, whatever the clock: the last third must do for a slow machine to start the replacement.
+ * life, whatever the clock: the last third must do for a slow machine to start the replacement. With a
+ * horizon of a whole life it acts as soon as it is sure, so the cache must have ended its rise before.
  */
 const PACE = ofLength(
-  { resolutionSeconds: 1.5, lifeSeconds: 165 },
-  { resolutionSeconds: 10, lifeSeconds: 600 },
+  { resolutionSeconds: 1.5, lifeSeconds: 165, cacheShare: 0.2 },
+  { resolutionSeconds: 10, lifeSeconds: 600, cacheShare: 0.5 },
 );
 const LEAK = ofLength(
   `{ resolution: ${PACE.resolutionSeconds}s, horizon: ${PACE.lifeSeconds}s }`,

@@ -56,22 +56,23 @@ export interface Pace {
   readonly lifeSeconds: number;
   /** The policy's `resolution`: what comes in steps or begins late does so in multiples of it. */
   readonly resolutionSeconds: number;
+  /** Part of a life after which the cache is full. What it forgets piles up as garbage for up to as long again. */
+  readonly cacheShare: number;
 }
 
-const settings = (program: Program, { lifeSeconds, resolutionSeconds }: Pace) => {
+const settings = (program: Program, { lifeSeconds, resolutionSeconds, cacheShare }: Pace) => {
   const { limitMib, baseMib, growth } = program;
   const leakBytes = ((limitMib - baseMib) * MIB) / growth;
   const requests = (resolutions: number): number =>
     Math.round(resolutions * resolutionSeconds * REQUESTS_PER_SECOND);
   const KEEP_BYTES = Math.round(leakBytes / (lifeSeconds * REQUESTS_PER_SECOND));
-  // Of the healthy ones, the cache is full at half of its limit, the names at a quarter.
-  const half = Math.round((lifeSeconds * REQUESTS_PER_SECOND) / 2);
+  const ofLife = (share: number): number => Math.round(share * lifeSeconds * REQUESTS_PER_SECOND);
   return {
     KEEP_BYTES,
     CONNECTIONS: requests(10),
     REPORT_EVERY: requests(3),
-    PAGES: half,
-    NAMES: Math.round(half / 2),
+    PAGES: ofLife(cacheShare),
+    NAMES: ofLife(0.25),
   };
 };
 
