@@ -26,7 +26,7 @@ export interface Word
 const isQuiet = ({ heard, timeMs }: Word, dueMs: number): boolean =>
   heard !== undefined && (heard === null || timeMs - heard.toMs > dueMs);
 
-/** Corrects the words by what has arrived. It never turns down into up. @param beat see `beatOf` */
+/** Corrects the words by what has arrived. It turns down into up only with a confirmed read. @param beat see `beatOf` */
 export const checkedByTraffic = (
   words: readonly Word[],
   { voters, leader }: Pick<Sight, 'voters' | 'leader'>,
@@ -55,7 +55,14 @@ export const checkedByTraffic = (
     const dueMs = word === undefined ? null : dueMsOf(word);
     return word !== undefined && dueMs !== null && isQuiet(word, dueMs) && !isVouched(word);
   };
+  /** After a heal etcd may call a peer inactive for as long as their streams last, though its messages arrive. */
+  const isBack = (word: Word): boolean =>
+    [word.from, word.to].includes(leader?.name ?? '') &&
+    [word.from, word.to].every((name) => states.get(name) === 'Serving') &&
+    word.heard !== undefined &&
+    !isQuiet(word, HEARTBEAT_DUE_MS);
   return words.flatMap((word) => {
+    if (!word.isUp && isBack(word)) return { ...word, isUp: true };
     if (!word.isUp || isOverdue(word)) return { ...word, isUp: false };
     if (isVouched(word))
       return { ...word, asOfMs: Math.max(word.heard?.fromMs ?? 0, word.timeMs - PULSE_MS) };

@@ -268,8 +268,10 @@ export const wholeGroup = (hosts: readonly string[]) =>
   waitFor('all members serve under one leader', async () => {
     const all = await Promise.all(hosts.map(readMember));
     const leader = all.findIndex(({ leads }) => leads);
+    // The reads have proven the leader's links, of which it may go on calling one inactive.
     const isWhole = all.every(
-      ({ term, peers }) => term === all[leader]?.term && peers === hosts.length - 1,
+      ({ term, leads, peers }) =>
+        term === all[leader]?.term && (leads || peers === hosts.length - 1),
     );
     if (!isWhole) throw new Error(JSON.stringify(all));
     return { leader, term: all[leader]!.term, changes: all.map(({ changes }) => changes) };

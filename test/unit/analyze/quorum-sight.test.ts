@@ -10,8 +10,11 @@ const BEAT = 2.4;
 const clusterId = 'c';
 const ok = <T>(value: T) => ({ kind: 'ok', value }) as const;
 
-/** The first member leads if it can. Gives nothing where only another could: that is the same network by other names. */
-const lookAt = (names: readonly string[], cuts: readonly string[]) => {
+/**
+ * The first member leads if it can. Gives nothing where only another could: that is the same network by other names.
+ * @param inactive a member, and the one peer that it calls inactive
+ */
+const lookAt = (names: readonly string[], cuts: readonly string[], inactive = '') => {
   const reach = (a: string) => names.filter((b) => !cuts.includes([a, b].sort().join('')));
   const leader = names.find((each) => reach(each).length >= quorumOf(names.length));
   if (leader !== undefined && leader !== names[0]) return [];
@@ -45,7 +48,7 @@ const lookAt = (names: readonly string[], cuts: readonly string[]) => {
         podUid: local,
         local,
         remote,
-        isUp: true,
+        isUp: local + remote !== inactive,
         timeMs: NOW_MS,
         heard,
         pulse: BEAT * (reach(local).length - 1),
@@ -90,4 +93,15 @@ it.each([
   });
   expect(faults).toEqual([]);
   expect(looks.filter(({ sight }) => classify(sight).verdict === 'Unknown')).toHaveLength(unknown);
+});
+
+it.each([
+  ['ab', '', 'Healthy'],
+  ['ba', '', 'Healthy'],
+  ['ab', 'ab', 'Partial'],
+  // Between followers no read proves anything.
+  ['bc', '', 'Unknown'],
+])('with %s called inactive, and the cut "%s", the group is %s', (inactive, cut, verdict) => {
+  const looks = lookAt([...'abc'], cut === '' ? [] : [cut], inactive);
+  expect(looks.map(({ sight }) => classify(sight).verdict)).toEqual([verdict]);
 });
