@@ -249,6 +249,8 @@ export class Notices {
     );
     for (const [key, told] of this.#written) {
       const [uid = '', receiver = ''] = key.split(' ');
+      // A line that is busy still goes by the look that it began with, in which this does not stand.
+      if ((this.#lines.get(receiver)?.busy ?? null) !== null) continue;
       const notices = findings.get(uid)?.status.notices;
       if (!findings.has(uid) || isSameStatus(notices?.[receiver], told)) this.#written.delete(key);
     }

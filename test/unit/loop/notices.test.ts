@@ -33,6 +33,8 @@ class Night {
   readonly posts: { readonly post: Post; readonly atMs: number }[] = [];
   readonly results: string[] = [];
   answer: (post: Post) => PostReply = () => TAKEN;
+  /** How long a receiver takes for its answer. */
+  answerMs = 0;
   /** False: the API server takes no status. */
   isWritable = true;
   file = parseReceivers('receivers: [{ name: all, webhook: { url: "http://receiver.test" } }]');
@@ -63,9 +65,10 @@ class Night {
       },
       mailRoom: {
         receivers: () => Promise.resolve(this.file),
-        post: (post: Post) => {
+        post: async (post: Post) => {
           this.posts.push({ post, atMs: this.clock.monoMs() });
-          return Promise.resolve(this.answer(post));
+          if (this.answerMs > 0) await this.clock.sleep(this.answerMs, signal);
+          return this.answer(post);
         },
       },
     } as unknown as LoopPorts;
@@ -137,6 +140,14 @@ class Night {
 describe('Notices', () => {
   let night: Night;
   afterEach(() => night.stop());
+
+  it('tells each problem once to a receiver that takes longer than a look', async () => {
+    night = new Night(SECOND);
+    night.answerMs = 3 * SECOND;
+    for (const name of ['a', 'b', 'c']) night.open(name, name);
+    await night.clock.advance(MINUTE);
+    expect(night.bodies().map(({ workload }) => workload.name)).toEqual(['a', 'b', 'c']);
+  });
 
   it('tells of a problem and of its end once the workload has been quiet', async () => {
     night = new Night();
