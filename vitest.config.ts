@@ -20,6 +20,9 @@ interface Kind {
   readonly isolate?: boolean;
 }
 
+/** Counts every lost request of programs that live for minutes. Beside other clusters a slow machine starves them. */
+const ALONE = { name: 'scenario-alone', file: 'test/scenario/replacement.test.ts' };
+
 /**
  * The kinds of test. Groups run one after the other; the kinds of a group share its workers, so each names
  * the same number. Many files wait for programs of their own: three of them keep two cores at work, and with
@@ -34,6 +37,7 @@ const kinds: readonly Kind[] = [
   { name: 'rig', minutes: 15, group: 1, workers: 3 },
   { name: 'cluster', minutes: 25, group: 1, workers: 3, isolate: false },
   { name: 'scenario', minutes: 20, group: 1, workers: 3 },
+  { name: ALONE.name, minutes: 20, group: 2, workers: 1 },
 ];
 
 export default defineConfig({
@@ -43,8 +47,11 @@ export default defineConfig({
     projects: kinds.map(({ name, minutes, group, workers, isolate = true }) => ({
       test: {
         name,
-        include: [`test/${name}/**/*.test.ts`],
-        exclude: IS_LONG ? [] : ['**/*.long.test.ts'],
+        include: [name === ALONE.name ? ALONE.file : `test/${name}/**/*.test.ts`],
+        exclude: [
+          ...(IS_LONG ? [] : ['**/*.long.test.ts']),
+          ...(name === ALONE.name ? [] : [ALONE.file]),
+        ],
         globalSetup: ['test/require-node-24.ts'],
         testTimeout: minutes * MINUTE,
         hookTimeout: minutes * MINUTE,

@@ -5,7 +5,6 @@ import { IS_LONG } from './length.ts';
 
 /** Files that take more than a minute, in the order in which they begin. One that begins last keeps a core idle. */
 const LONGEST: readonly string[] = [
-  'scenario/replacement',
   'scenario/quorum-care.long',
   'scenario/partition',
   'scenario/partition-clients.long',
