@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import type { Reporter, TestModule } from 'vitest/node';
+import type { Reporter, TestCase, TestModule } from 'vitest/node';
 
 /** One failed test, or a file that could not be run. */
 export interface Failure {
@@ -97,6 +97,14 @@ const timeOf = (module: TestModule): FileTime => {
  * themselves. A file that could not be loaded, and an error outside of any test, count as failed.
  */
 export class CountReporter implements Reporter {
+  /** A long run tells why a test failed at once, not an hour later. */
+  onTestCaseResult(test: TestCase): void {
+    const { state, errors } = test.result();
+    if (state !== 'failed') return;
+    const why = errors.map(({ message, diff = '' }) => `${message}\n${diff}`).join('\n');
+    process.stdout.write(`Failed: ${test.module.relativeModuleId} > ${test.fullName}\n${why}\n`);
+  }
+
   onTestRunEnd(
     modules: readonly TestModule[],
     unhandled: readonly { readonly message: string }[],
