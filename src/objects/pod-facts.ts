@@ -59,28 +59,46 @@ const lastTermination = (status: unknown): PodFacts['containers'][number]['lastT
 export const isSidecar = (container: unknown): boolean =>
   textAt(container, 'restartPolicy') === 'Always';
 
-/** The containers that run as long as the pod, each with its status: what of it can leak. */
-const lasting = (raw: unknown): readonly { readonly spec: unknown; readonly status: unknown }[] => {
-  const withStatus = (specs: readonly unknown[], field: string) => {
-    const statuses = listAt(raw, 'status', field);
-    return specs.map((spec) => ({ spec, status: byName(statuses, textAt(spec, 'name')) }));
-  };
-  return [
-    ...withStatus(listAt(raw, 'spec', 'containers'), 'containerStatuses'),
-    ...withStatus(listAt(raw, 'spec', 'initContainers').filter(isSidecar), 'initContainerStatuses'),
-  ];
+const withStatus = (raw: unknown, specs: readonly unknown[], field: string) => {
+  const statuses = listAt(raw, 'status', field);
+  return specs.map((spec) => ({ spec, status: byName(statuses, textAt(spec, 'name')) }));
 };
+
+/** The containers that run as long as the pod, each with its status: what of it can leak. */
+const lasting = (raw: unknown) => [
+  ...withStatus(raw, listAt(raw, 'spec', 'containers'), 'containerStatuses'),
+  ...withStatus(
+    raw,
+    listAt(raw, 'spec', 'initContainers').filter(isSidecar),
+    'initContainerStatuses',
+  ),
+];
+
+/** Tells by its status whether an init container has failed, and not succeeded since: its pod cannot start. */
+const isFailingInit = (status: unknown): boolean =>
+  (lastTermination(status)?.reason ?? 'Completed') !== 'Completed';
+
+/** They are seen for their crashes alone: without a limit nothing counts down to their end. */
+export const failingInits = (raw: unknown) =>
+  withStatus(
+    raw,
+    listAt(raw, 'spec', 'initContainers').filter((each) => !isSidecar(each)),
+    'initContainerStatuses',
+  ).filter(({ status }) => isFailingInit(status));
 
 const containers = (raw: unknown): PodFacts['containers'] => {
   // The limit of the pod kills as well, whatever its containers may have.
   const limitOfPod = memoryLimit(at(raw, 'spec'), at(raw, 'status'));
-  return lasting(raw)
+  const inits = failingInits(raw);
+  return [...lasting(raw), ...inits]
     .filter(({ spec }) => textAt(spec, 'name') !== '')
     .map(({ spec, status }) => ({
       name: textAt(spec, 'name'),
       restartCount: countAt(status, 0, 'restartCount'),
       startedAtMs: timeAt(status, 'state', 'running', 'startedAt'),
-      memoryLimitBytes: memoryLimit(spec, status) ?? limitOfPod,
+      memoryLimitBytes: inits.some((each) => each.spec === spec)
+        ? null
+        : (memoryLimit(spec, status) ?? limitOfPod),
       lastTermination: lastTermination(status),
     }));
 };

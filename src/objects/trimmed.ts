@@ -6,7 +6,7 @@
  */
 import type { Unread } from '../domain/unread.ts';
 import { nodeTermsOf, ownTolerations } from './placement.ts';
-import { isResizeObstacle, isSharedVolume, isSidecar } from './pod-facts.ts';
+import { failingInits, isResizeObstacle, isSharedVolume, isSidecar } from './pod-facts.ts';
 import { at, listAt, textAt } from './raw-json.ts';
 
 /** Marks of ours are short; what is longer is somebody's data, such as the last applied configuration. */
@@ -84,11 +84,11 @@ const trimmedContainerStatus = (status: unknown): Fields => ({
   lastState: trimmedState(at(status, 'lastState')),
 });
 
-/** @param sidecars names of the init containers that are kept */
-const trimmedStatus = (status: unknown, sidecars: ReadonlySet<string>): Fields => {
+/** @param inits names of the init containers that are kept */
+const trimmedStatus = (status: unknown, inits: ReadonlySet<string>): Fields => {
   const isReady = (condition: unknown): boolean => textAt(condition, 'type') === 'Ready';
-  const ofSidecars = listAt(status, 'initContainerStatuses').filter((each) =>
-    sidecars.has(textAt(each, 'name')),
+  const ofInits = listAt(status, 'initContainerStatuses').filter((each) =>
+    inits.has(textAt(each, 'name')),
   );
   return {
     ...pick(status, 'phase', 'podIP', 'podIPs'),
@@ -98,7 +98,7 @@ const trimmedStatus = (status: unknown, sidecars: ReadonlySet<string>): Fields =
       .map((each) => pick(each, 'type', 'status', 'lastTransitionTime'))
       .concat(listAt(status, 'conditions').filter(isFields).filter(isResizeObstacle)),
     containerStatuses: listAt(status, 'containerStatuses').map(trimmedContainerStatus),
-    ...(ofSidecars.length > 0 && { initContainerStatuses: ofSidecars.map(trimmedContainerStatus) }),
+    ...(ofInits.length > 0 && { initContainerStatuses: ofInits.map(trimmedContainerStatus) }),
   };
 };
 
@@ -117,7 +117,10 @@ const trimmedPlacement = (raw: object): Fields => {
 const trimmedPod = (raw: object): Fields => {
   const spec = at(raw, 'spec');
   const volumes = listAt(spec, 'volumes').filter(isTellingVolume);
-  const sidecars = listAt(spec, 'initContainers').filter(isSidecar);
+  const inits = [
+    ...listAt(spec, 'initContainers').filter(isSidecar),
+    ...failingInits(raw).map((each) => each.spec),
+  ];
   return {
     metadata: trimmedMeta(raw),
     spec: {
@@ -125,10 +128,10 @@ const trimmedPod = (raw: object): Fields => {
       ...trimmedPlacement(raw),
       ...memoryOf(spec),
       containers: listAt(spec, 'containers').map(trimmedContainer),
-      ...(sidecars.length > 0 && { initContainers: sidecars.map(trimmedContainer) }),
+      ...(inits.length > 0 && { initContainers: inits.map(trimmedContainer) }),
       ...(volumes.length === 0 ? {} : { volumes }),
     },
-    status: trimmedStatus(at(raw, 'status'), new Set(sidecars.map((each) => textAt(each, 'name')))),
+    status: trimmedStatus(at(raw, 'status'), new Set(inits.map((each) => textAt(each, 'name')))),
   };
 };
 

@@ -12,6 +12,10 @@ import { rawDeployment, rawPod } from './raw-objects.ts';
 const DEPLOYMENT = { apiVersion: 'apps/v1', kind: 'Deployment' };
 const container = (fields: Parameters<typeof rawPod>[0]) => podFacts(rawPod(fields))?.containers[0];
 
+import { trimmed } from '../../../src/objects/trimmed.ts';
+
+const ended = (reason: string) => ({ reason, finishedAt: '2026-03-01T10:00:01Z' });
+
 describe('podFacts', () => {
   it('reads a whole pod', () => {
     expect(podFacts(rawPod())).toEqual({
@@ -80,6 +84,29 @@ describe('podFacts', () => {
       { name: 'app', restartCount: 0 },
       { name: 'proxy', restartCount: 2, startedAtMs: Date.parse('2026-03-01T10:00:01Z') },
     ]);
+  });
+
+  it.each([
+    ['waits after a crash', { lastState: { terminated: ended('Error') } }, true],
+    ['has just been killed', { state: { terminated: ended('OOMKilled') } }, true],
+    ['runs for the first time', { state: { running: {} } }, false],
+    ['runs again in a new sandbox', { lastState: { terminated: ended('Completed') } }, false],
+    [
+      'has succeeded at last',
+      { state: { terminated: ended('Completed') }, lastState: { terminated: ended('Error') } },
+      false,
+    ],
+  ])('counts an init container that %s only if that holds its pod up', (_, status, isCounted) => {
+    const raw = rawPod() as { spec: object; status: object };
+    const resources = { limits: { memory: '64Mi' } };
+    const pod = {
+      ...raw,
+      spec: { ...raw.spec, initContainers: [{ name: 'migrate', resources }] },
+      status: { initContainerStatuses: [{ name: 'migrate', restartCount: 3, ...status }] },
+    };
+    const counted = [{ name: 'migrate', restartCount: 3, memoryLimitBytes: null }];
+    for (const each of [pod, trimmed({ group: '', resource: 'pods' }, pod)])
+      expect(podFacts(each)?.containers.slice(1)).toMatchObject(isCounted ? counted : []);
   });
 
   it('takes the limit of the pod for a container that has none', () => {
