@@ -389,14 +389,16 @@ export class Executor {
     const verdict = this.#ports.judge.decide({ ...facts, rehearsal: null });
     const [first] = actFacts.kind === 'known' ? (action?.intents(actFacts.value) ?? []) : [];
     const target = first?.preconditions ?? null;
-    if (evidence === null && (verdict.kind === 'Pass' || needsTelemetry(verdict))) {
-      if (isAwaitingApproval(record) && newest !== null && hasCleared(newest)) {
-        const message = `it is no longer needed: ${newest.summary}`;
-        return { verdict: { kind: 'Refuse', reason: 'SignalCleared', message }, target };
-      }
-      const missing = `firing evidence about ${record.spec.target.name}: telemetry has none now`;
-      return { verdict: unknownVerdict(missing), target };
+    if (evidence !== null || (verdict.kind === 'Refuse' && !needsTelemetry(verdict)))
+      return { verdict, target };
+    // A later leader may call it over only because it has seen too little yet.
+    const sawItFire = record.spec.fencing.epoch === this.#ports.leadership.epoch();
+    if ((sawItFire || isAwaitingApproval(record)) && newest !== null && hasCleared(newest)) {
+      const message = `it is no longer needed: ${newest.summary}`;
+      return { verdict: { kind: 'Refuse', reason: 'SignalCleared', message }, target };
     }
-    return { verdict, target };
+    if (verdict.kind === 'Unknown') return { verdict, target };
+    const missing = `firing evidence about ${record.spec.target.name}: telemetry has none now`;
+    return { verdict: unknownVerdict(missing), target };
   }
 }

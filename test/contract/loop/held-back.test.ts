@@ -41,6 +41,30 @@ describe('a loop that is held back', () => {
     expect(world.evicted()).toEqual([first, second].map(({ metadata }) => metadata.name));
   });
 
+  it('ends a record that could not go on until its leak was over', async () => {
+    let isAway = true;
+    world = new LoopWorld({
+      isKilledAtLimit: false,
+      policy: { actions: [{ name: 'restart', restart: {}, timeout: '10m' }] },
+      faults: ({ request: { resource, subresource } }) =>
+        isAway && resource === 'healingactions' && subresource === 'status'
+          ? { kind: 'refuse', status: 503 }
+          : null,
+    });
+    await world.clock.advance(10_000);
+    const [pod] = world.web.pods() as [ModelObject];
+    world.leak(pod);
+    await world.clock.until(() => world.all('healingactions').length > 0, 5 * MINUTE);
+    world.leak(pod, 0);
+    await world.clock.advance(MINUTE);
+    isAway = false;
+    await world.clock.advance(MINUTE);
+    expect(world.all('healingactions')).toMatchObject([
+      { status: { phase: 'Blocked', reason: 'SignalCleared' } },
+    ]);
+    expect(world.foreignWrites()).toEqual([]);
+  });
+
   it('waits for the end of a window, says when that is, and acts then', async () => {
     // It is noon on the clock of this world.
     const window = { name: 'lunch', kind: 'deny', schedule: '0 12 * * *', duration: '6m' };
