@@ -2,6 +2,7 @@
 /** Whether an action against a symptom has helped: at the end of the window it is over, by figures from after the act. */
 import { type Disturbance, isRootOf } from '../domain/disturbance.ts';
 import { type Evidence, hasCleared } from '../domain/evidence.ts';
+import { relearned } from '../domain/relearned.ts';
 import type { Check, CheckResult } from './action.ts';
 import { triggerOf } from './protocol/plan-of-record.ts';
 
@@ -34,6 +35,8 @@ const conclude = (
     const what = evidence.firing ? summary : (lasting?.suspects[0].signs[0]?.text ?? summary);
     return { ...end, phase: 'Failed', reason: 'Ineffective', message: `it goes on: ${what}` };
   }
+  const asSlow = relearned(spec.cause.measures, evidence);
+  if (asSlow !== null) return { ...end, phase: 'Failed', reason: 'Ineffective', message: asSlow };
   const { minSamples } = spec.limits.verify;
   if (samples < minSamples)
     return unproven(`${samples} samples, \`verify.minSamples\` is ${minSamples}`);

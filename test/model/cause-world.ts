@@ -49,6 +49,8 @@ export class CauseWorld {
   readonly #failing = new Map<string, number>();
   disturbances: readonly Disturbance[] = [];
   isBlind = false;
+  /** The figures in all evidence. */
+  measures: Evidence['measures'] = {};
   #life = { epoch: 0, over: new AbortController(), round: async (): Promise<void> => undefined };
 
   constructor(policy: object = {}) {
@@ -148,7 +150,7 @@ export class CauseWorld {
     );
     return this.isBlind
       ? { ...said, firing: false, classification: 'unknown', summary: 'no spans' }
-      : said;
+      : { ...said, measures: this.measures };
   }
 
   /** Lets another operator lead, which remembers nothing. */

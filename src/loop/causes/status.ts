@@ -16,6 +16,7 @@ import type { IncidentDiagnosis } from '../../api/incident-diagnosis.ts';
 import type { UnixMs } from '../../domain/clock.ts';
 import { isRootOf, isSure, SURE } from '../../domain/disturbance.ts';
 import { type Evidence, hasCleared } from '../../domain/evidence.ts';
+import { relearned } from '../../domain/relearned.ts';
 import {
   actedOn,
   actionIdOf,
@@ -63,7 +64,24 @@ export const heldBackFor = ({
   message: `it suffers from ${status?.diagnosis?.cause?.name ?? 'a fault elsewhere'}: kubectl homeostat explain incident/${name} -n ${namespace}`,
 });
 
-const withoutSymptom = ({ evidence, isWatched, actions }: CaseInput): Finding => {
+/** After so long every operator takes a slowness for usual, also the one that saw it begin. */
+const NEW_USUAL_MS = 3 * 86_400_000;
+
+/** Says why an all-clear is none, by what the Incident holds of its own workload. */
+const stillSlow = (
+  { incident: { spec, status }, nowMs }: CaseInput,
+  now: Evidence,
+): string | null => {
+  const first = status?.evidence?.find(
+    ({ quantity, summary }) =>
+      quantity === now.quantity && summary.startsWith(`${spec.subject.workload.name}: `),
+  );
+  if (first === undefined || nowMs - Date.parse(first.observedAt) > NEW_USUAL_MS) return null;
+  return relearned(first.measures, now);
+};
+
+const withoutSymptom = (input: CaseInput): Finding => {
+  const { evidence, isWatched, actions } = input;
   if (!isWatched)
     return {
       state: 'Resolved',
@@ -76,6 +94,8 @@ const withoutSymptom = ({ evidence, isWatched, actions }: CaseInput): Finding =>
       `nobody knows whether it is over: ${evidence?.summary ?? 'no telemetry yet'}`,
     );
   if (!hasCleared(evidence)) return open('Detected', evidence.summary);
+  const lasting = stillSlow(input, evidence);
+  if (lasting !== null) return open('Detected', lasting);
   const cure = actions.findLast((each) => phaseOf(each) === 'Succeeded');
   return cure === undefined
     ? { state: 'Resolved', reason: 'SignalCleared', message: evidence.summary }

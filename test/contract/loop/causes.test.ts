@@ -297,6 +297,23 @@ describe('the ladder', () => {
     expect(world.writes()).toEqual(['deployments stock']);
   });
 
+  it('does not take a fault for cured that a new leader has learned as usual', async () => {
+    const world = await afterRelease();
+    world.measures = { p95BoundMs: 100 };
+    world.fail('stock');
+    world.blame({}, ['stock']);
+    await world.pass(10);
+    world.restart();
+    world.recover();
+    world.measures = { p95LevelMs: 900 };
+    await world.pass(120);
+    expect(records(world)).toEqual(['back Failed']);
+    expect(incidents(world)).toEqual(['stock Open Detected']);
+    world.measures = { p95LevelMs: 40 };
+    await world.pass(5);
+    expect(incidents(world)).toEqual(['stock Resolved SignalCleared']);
+  });
+
   it('takes silence neither for a cure nor for a failure', async () => {
     const world = await inCascade();
     await world.pass(10);

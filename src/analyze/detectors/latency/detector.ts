@@ -17,6 +17,8 @@ class LatencyWatch implements Watch {
     excess: new Excess(),
     /** The quantile in the newest slice that was too slow. */
     slowMs: 0,
+    /** The quantile in the newest block. */
+    newestMs: 0,
   }));
   readonly #boundMs: (usualMs: number) => number;
 
@@ -46,7 +48,7 @@ class LatencyWatch implements Watch {
         state: 'fine',
         summary: `${name} is near its usual ${took(usualMs)}`,
         seen,
-        measures,
+        measures: { ...measures, ...this.#levels() },
       };
     }
     return {
@@ -54,8 +56,20 @@ class LatencyWatch implements Watch {
       classification: 'slow',
       summary: `${name} is ${took(test.slowMs)}, usually ${took(usualMs)}; ${percent(worst.share)} of requests take over ${took(measures.boundMs)}`,
       seen,
-      measures: { ...measures, latencyMs: test.slowMs, slowShare: worst.share },
+      measures: {
+        ...{ ...measures, latencyMs: test.slowMs, slowShare: worst.share },
+        [`${name}BoundMs`]: measures.boundMs,
+      },
     };
+  }
+
+  #levels(): Record<string, number> {
+    return Object.fromEntries(
+      this.#tests.map(({ quantile, baseline, newestMs }) => [
+        `p${100 * quantile}LevelMs`,
+        Math.min(baseline.usual?.high ?? 0, newestMs),
+      ]),
+    );
   }
 
   #take(slice: Slice): void {
@@ -71,8 +85,9 @@ class LatencyWatch implements Watch {
     const block = this.#blocks.add(whole, slice, isOrdinary);
     // Failing is quick: after an outage, real work must not look slow.
     if (block === null || block.tally.errorShare > 0.5) return;
-    for (const { baseline, quantile } of this.#tests) {
-      baseline.add(slice.toMs, block.tally.quantileMs(quantile), block.isOrdinary);
+    for (const test of this.#tests) {
+      test.newestMs = block.tally.quantileMs(test.quantile);
+      test.baseline.add(slice.toMs, test.newestMs, block.isOrdinary);
     }
   }
 }

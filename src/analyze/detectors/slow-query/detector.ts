@@ -51,12 +51,25 @@ class QueryWatch implements Watch {
     const worst = gravest(all);
     if (worst === undefined) {
       if (pool?.state === 'unknown') return pool;
-      return { state: 'fine', summary: 'no statement is slow or repeated', seen };
+      const measures = { slowestLevelMs: this.#slowestMs(({ levelMs }) => levelMs) };
+      return { state: 'fine', summary: 'no statement is slow or repeated', seen, measures };
     }
     const also = all.find(
       ({ state, classification }) => state === 'firing' && classification !== worst.classification,
     );
-    return { seen, ...worst, summary: also ? `${worst.summary}; ${also.summary}` : worst.summary };
+    const summary = also ? `${worst.summary}; ${also.summary}` : worst.summary;
+    return { seen, ...worst, summary, measures: { ...worst.measures, ...this.#bound(worst) } };
+  }
+
+  /** A statement hides behind another that always was about as slow: then there is no bound. */
+  #bound({ measures }: Finding): Finding['measures'] {
+    const slowestBoundMs = (measures?.['durationMs'] ?? 0) / 2;
+    const standsOut = slowestBoundMs > 2 * this.#slowestMs(({ usualMs }) => usualMs ?? 0);
+    return standsOut ? { slowestBoundMs } : {};
+  }
+
+  #slowestMs(durationOf: (statement: Statement) => number): number {
+    return Math.max(0, ...[...this.#statements.values()].map(durationOf));
   }
 
   /** `undefined`: all room is taken by statements with a finding. */

@@ -37,6 +37,7 @@ export class Statement {
   /** Mean logarithm of its 90th percentile in ms, over ordinary slices. */
   readonly #usual = { log: 0, slices: 0, samples: 0 };
   #slowMs = 0;
+  #newestMs = 0;
   #repeats = { most: 0, traceIds: [] as readonly string[] };
   #pauseMs = 0;
   /** When it was last told of. */
@@ -53,6 +54,11 @@ export class Statement {
   get usualMs(): number | null {
     const { log, slices, samples } = this.#usual;
     return samples >= BLOCK.samples && slices >= 3 ? Math.exp(log) : null;
+  }
+
+  /** Its usual duration, or the newest if that is less; 0 once it is no longer sent. */
+  get levelMs(): number {
+    return Math.min(this.usualMs ?? Number.POSITIVE_INFINITY, this.#newestMs);
   }
 
   get isFine(): boolean {
@@ -78,7 +84,9 @@ export class Statement {
   /** Ends its alarms if it is no longer sent. @param othersMs when other statements were last told of */
   retire(othersMs: UnixMs): void {
     const absentMs = othersMs - (this.#toldMs ?? othersMs);
-    if (this.isFine || absentMs < Math.max(GONE.ms, GONE.turns * this.#pauseMs)) return;
+    if (absentMs < Math.max(GONE.ms, GONE.turns * this.#pauseMs)) return;
+    this.#newestMs = 0;
+    if (this.isFine) return;
     this.#slow = new Excess();
     this.#repeated = new ShareAlarm();
   }
@@ -113,6 +121,7 @@ export class Statement {
     const boundMs = Math.min(this.#bounds.slowMs, ownMs);
     this.#slow.ofDurations(slice, calls, boundMs, LIMIT);
     const highMs = calls.quantileMs(0.9);
+    this.#newestMs = highMs;
     if (calls.shareAbove(boundMs) > LIMIT) this.#slowMs = highMs;
     else if (this.#slow.state === 'fine') {
       const usual = this.#usual;
