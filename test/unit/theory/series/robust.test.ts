@@ -43,7 +43,8 @@ describe('quantile', () => {
         (values, raw) => {
           const k = raw % values.length;
           const sorted = values.slice().sort();
-          expect(selectInPlace(values.slice(), k)).toBe(sorted[k]);
+          // Only the sort tells 0 from -0; the sum does not.
+          expect(selectInPlace(values.slice(), k) + 0).toBe(sorted[k]! + 0);
           expect(quantile(values, values.length === 1 ? 0 : k / (values.length - 1))).toBeCloseTo(
             sorted[k]!,
             3,
