@@ -20,8 +20,13 @@ interface Kind {
   readonly isolate?: boolean;
 }
 
-/** Counts every lost request of programs that live for minutes. Beside other clusters a slow machine starves them. */
-const ALONE = { name: 'scenario-alone', file: 'test/scenario/replacement.test.ts' };
+/** Files that a slow machine starves beside other clusters; each runs by itself, after the others. */
+const ALONE: Readonly<Record<string, readonly string[]>> = {
+  // It counts every lost request of programs that live for minutes.
+  'scenario-alone': ['test/scenario/replacement.test.ts'],
+  // At full length four operators start again and again.
+  'cluster-alone': IS_LONG ? ['test/cluster/kill-sweep/kill-sweep.test.ts'] : [],
+};
 
 /**
  * The kinds of test. Groups run one after the other; the kinds of a group share its workers, so each names
@@ -37,7 +42,8 @@ const kinds: readonly Kind[] = [
   { name: 'rig', minutes: 15, group: 1, workers: 3 },
   { name: 'cluster', minutes: 25, group: 1, workers: 3, isolate: false },
   { name: 'scenario', minutes: 20, group: 1, workers: 3 },
-  { name: ALONE.name, minutes: 20, group: 2, workers: 1 },
+  { name: 'scenario-alone', minutes: 20, group: 2, workers: 1 },
+  { name: 'cluster-alone', minutes: 25, group: 3, workers: 1 },
 ];
 
 export default defineConfig({
@@ -47,10 +53,10 @@ export default defineConfig({
     projects: kinds.map(({ name, minutes, group, workers, isolate = true }) => ({
       test: {
         name,
-        include: [name === ALONE.name ? ALONE.file : `test/${name}/**/*.test.ts`],
+        include: [...(ALONE[name] ?? [`test/${name}/**/*.test.ts`])],
         exclude: [
           ...(IS_LONG ? [] : ['**/*.long.test.ts']),
-          ...(name === ALONE.name ? [] : [ALONE.file]),
+          ...(name in ALONE ? [] : Object.values(ALONE).flat()),
         ],
         globalSetup: ['test/require-node-24.ts'],
         testTimeout: minutes * MINUTE,
