@@ -30,6 +30,10 @@ let web: Awaited<ReturnType<typeof startWeb>>;
 const listed = async (plural: string) =>
   (await lab.cluster.request<{ items: Incident[] }>('GET', `${API}/${plural}`)).body.items;
 
+/** A slow machine lets a problem be over for long enough to be told so. */
+const notices = () =>
+  receiver.received.map(({ body }) => body).filter(({ news }) => news !== 'Resolved');
+
 const start = async (): Promise<void> => {
   lab = await startObservedLab({ size: 3, electionTimeoutMs: 3000 });
   const { cluster } = lab;
@@ -67,7 +71,9 @@ const expectOnlyOfTheGroup = async (count: number): Promise<void> => {
     new Array(count).fill('etcd'),
   );
   expect(await listed('healingactions')).toEqual([]);
-  expect(receiver.received.map(({ body }) => body.news)).toEqual(['Found']);
+  expect(notices().map(({ news, workload }) => `${news} ${workload.name}`)).toEqual(
+    new Array(count).fill('Found etcd'),
+  );
 };
 
 describe.skipIf(skip !== undefined)('the client of a group that is cut', () => {
@@ -106,6 +112,7 @@ describe.skipIf(skip !== undefined)('the client of a group that is cut', () => {
       );
       console.log(`in the chain after ${Math.round((Date.now() - beganMs) / 1_000)} s`);
       expect(diagnosis).toMatchObject({ cause: { name: 'etcd' }, chain: [{ name: 'frontend' }] });
+      await waitFor('people are told of the lost quorum', () => notices().length > 1);
     };
     expect(flawsOf(SCENARIOS.S3, await play(lab, SCENARIOS.S3, { ...PLAY, meanwhile }))).toEqual(
       [],
