@@ -12,8 +12,8 @@
  * With GROW_AFTER_SECONDS the growth of `cache` and `warmup` begins later; with JITTER_BYTES what it
  * holds wanders by up to so much, the same way for the same SEED.
  *
- * Memory is anonymous and touched. It stops on SIGTERM within a second, but serves on for LINGER_MS before:
- * a Service sends it requests until every node has heard that it goes.
+ * Memory is anonymous and touched. After SIGTERM it serves on for LINGER_MS, since a Service sends it requests until
+ * every node has heard that it goes; then it answers those that have connected, and stops.
  */
 import { createServer } from 'node:http';
 import { OTLPMetricExporter } from '@opentelemetry/exporter-metrics-otlp-proto';
@@ -135,10 +135,11 @@ server.listen(port, process.env['HOST'] ?? '0.0.0.0', () => {
 });
 
 const end = (): void => {
-  server.close();
-  server.closeAllConnections();
   const leave = (): never => process.exit(0);
-  provider.shutdown().then(leave, leave);
-  setTimeout(() => process.exit(0), 1000).unref();
+  server.close(() => {
+    provider.shutdown().then(leave, leave);
+    setTimeout(leave, 1000).unref();
+  });
+  setTimeout(leave, 6000).unref();
 };
 process.on('SIGTERM', () => setTimeout(end, lingerMs));

@@ -11,7 +11,8 @@ const NODES = ofLength(['process'] as const, ['process', 'real'] as const);
 const skip = IS_LONG ? await reasonToSkipRealNode() : undefined;
 if (skip !== undefined) console.warn(skip);
 
-describe.concurrent('the demo', () => {
+// One after the other: in one process each would hold up the requests of the other.
+describe('the demo', () => {
   it.each(NODES)('proves every claim of its story on a %s node', async (node) => {
     if (node === 'real' && skip !== undefined) return;
     const { kind, rows } = await runDemo({
