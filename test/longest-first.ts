@@ -14,6 +14,8 @@ const LONGEST: readonly string[] = [
   'scenario/left-alone',
   'chart/install',
   'scenario/demo',
+  'scenario/growth',
+  'scenario/diagnosis',
   'docs/plug-ins',
   'cluster/kill-sweep/kill-sweep',
   'cluster/scale/crowded-namespace',
