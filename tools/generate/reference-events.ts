@@ -58,7 +58,8 @@ const BLOCK_MEANING: Readonly<Record<BlockReason, string>> = {
   Rejected: 'a person has rejected this action on this pod',
   OutsideWindow: 'the maintenance windows of the policy keep this time free of the action',
   TargetChanged: 'the pod, its container or the policy is no longer what the evidence speaks of',
-  SignalCleared: 'what was to be healed went away while a person was asked',
+  SignalCleared:
+    'what was to be healed went away before anything was done, as while a person was asked',
   StaleData: 'the newest sample is too old, or from the future',
   NotCorroborated:
     'nothing but telemetry shows it: metrics.k8s.io has not the same growth, or no rollout came before',
