@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // What one operator wrote down of a fault, against what the real detectors of the next one say.
 import { describe, expect, it } from 'vitest';
+import { hasCleared } from '../../../src/domain/evidence.ts';
 import { relearned } from '../../../src/domain/relearned.ts';
 import { measuresText } from '../../../src/loop/incident-status.ts';
 import { type Behaviour, Watched } from '../analyze/watched.ts';
@@ -33,7 +34,19 @@ describe.each<[string, string, Behaviour, Behaviour]>([
 
   it('is over as soon as the operator that saw it says so', () => {
     const { web, written } = inFault();
-    while (web.state !== 'fine') web.run(5, well);
-    expect(relearned(written, web.evidence!)).toBeNull();
+    const first = web.run(60, well).sent.find(hasCleared);
+    expect(relearned(written, first!)).toBeNull();
   });
+});
+
+it('does not hold a rare report against the end of a slow statement', () => {
+  const web = new Watched('SlowQuery').run(120, queries(3)).run(30, queries(200));
+  const written = measuresText(web.evidence!.measures);
+  web.run(60, queries(3)).run(5, (pod) => ({
+    perSecond: 1,
+    queries: pod.ref.pod.uid === 'a' ? [{ text: 'SELECT * FROM reports', ms: 170 }] : [],
+  }));
+  const cleared = web.run(10, queries(3)).evidence!;
+  expect(hasCleared(cleared)).toBe(true);
+  expect(relearned(written, cleared)).toBeNull();
 });

@@ -2,7 +2,13 @@
 import { z } from 'zod';
 import type { UnixMs } from '../../../domain/clock.ts';
 import { STATEMENT_ATTRIBUTES } from '../../../domain/telemetry.ts';
-import { defineSymptom, type Finding, type Watch, type WorkloadView } from '../../symptom.ts';
+import {
+  defineSymptom,
+  type Finding,
+  type Seen,
+  type Watch,
+  type WorkloadView,
+} from '../../symptom.ts';
 import { gravest } from '../../symptoms/excess.ts';
 import { SliceReader } from '../../symptoms/slice-reader.ts';
 import { Pools } from './pools.ts';
@@ -31,6 +37,8 @@ class QueryWatch implements Watch {
   readonly #statements = new Map<string, Statement>();
   readonly #pools = new Pools();
   readonly #bounds: Bounds;
+  /** It has seen a statement turn slow, and so has not learned that as usual. */
+  #isWitness = false;
 
   constructor(bounds: Bounds) {
     this.#bounds = bounds;
@@ -49,23 +57,31 @@ class QueryWatch implements Watch {
     }
     const all = [...(pool === null ? [] : [pool]), ...found].sort(byGravity);
     const worst = gravest(all);
-    if (worst === undefined) {
-      if (pool?.state === 'unknown') return pool;
-      const measures = { slowestLevelMs: this.#slowestMs(({ levelMs }) => levelMs) };
-      return { state: 'fine', summary: 'no statement is slow or repeated', seen, measures };
-    }
+    if (worst === undefined) return pool?.state === 'unknown' ? pool : this.#allClear(seen);
+    return { seen, ...this.#described(worst, all) };
+  }
+
+  #described(worst: Finding, all: readonly Finding[]): Finding {
     const also = all.find(
       ({ state, classification }) => state === 'firing' && classification !== worst.classification,
     );
     const summary = also ? `${worst.summary}; ${also.summary}` : worst.summary;
-    return { seen, ...worst, summary, measures: { ...worst.measures, ...this.#bound(worst) } };
+    const bound = this.#bound(worst);
+    this.#isWitness ||= worst.state === 'firing' && bound !== null;
+    return { ...worst, summary, measures: { ...worst.measures, ...bound } };
+  }
+
+  #allClear(seen: Seen): Finding {
+    const slowestLevelMs = this.#isWitness ? 0 : this.#slowestMs(({ levelMs }) => levelMs);
+    const measures = { slowestLevelMs };
+    return { state: 'fine', summary: 'no statement is slow or repeated', seen, measures };
   }
 
   /** A statement hides behind another that always was about as slow: then there is no bound. */
-  #bound({ measures }: Finding): Finding['measures'] {
+  #bound({ measures }: Finding): { slowestBoundMs: number } | null {
     const slowestBoundMs = (measures?.['durationMs'] ?? 0) / 2;
     const standsOut = slowestBoundMs > 2 * this.#slowestMs(({ usualMs }) => usualMs ?? 0);
-    return standsOut ? { slowestBoundMs } : {};
+    return standsOut ? { slowestBoundMs } : null;
   }
 
   #slowestMs(durationOf: (statement: Statement) => number): number {
