@@ -39,10 +39,12 @@ const field = (object: string, path: string) => kubectl('get', object, `-o=jsonp
 const patch = (object: string, body: object, ...more: readonly string[]) =>
   kubectl('patch', object, '--type=merge', '-p', JSON.stringify(body), ...more);
 
-const policyFor = (name: string, type: object) => ({
+const REGRESSION = { rolloutRegression: { readyWithin: '5s' } };
+
+const policyFor = (name: string, type: object, trigger: object = REGRESSION) => ({
   ...fastPolicy(SHOP, {
     targets: [{ name, ...type, resourceName: name }],
-    triggers: [{ name: 'release', rolloutRegression: { readyWithin: '5s' } }],
+    triggers: [{ name: 'release', ...trigger }],
     actions: [{ name: 'back', rollback: {} }],
   }),
   metadata: { name, namespace: SHOP },
@@ -73,12 +75,14 @@ beforeAll(async () => {
       { ...webDeployment(SHOP, name), ...type },
       policyFor(name, type),
     ]),
+    webDeployment(SHOP, 'migrating'),
+    policyFor('migrating', { kind: 'Deployment' }, { crashLoop: {} }),
     ...Object.entries(STRATEGIES).flatMap(([name, strategy]) => {
       const { metadata, spec } = webDeployment(SHOP, name);
       return [{ ...ARGO, metadata, spec: { ...spec, strategy } }, policyFor(name, ARGO)];
     }),
   ]);
-  await podsReady(cluster, [SHOP], 15);
+  await podsReady(cluster, [SHOP], 18);
   await kubectl(
     'wait',
     '--for=jsonpath={.status.phase}=Healthy',
@@ -130,6 +134,28 @@ it.concurrent.each(['deployment/web', 'statefulset/queue'])(
     expect(stdout).toMatch(/Cause .*\(Rollout\)[\s\S]*Done .*rollback of .* It helped/);
   },
 );
+
+it.concurrent('takes back a release whose init container keeps failing', async () => {
+  const object = 'deployment/migrating';
+  const before = await field(object, '.spec.template');
+  const migrate = { name: 'migrate', image: 'migrate' };
+  await patch(object, { spec: { template: { spec: { ...NOWHERE, initContainers: [migrate] } } } });
+  const pod = await cluster.waitFor('its first pod exists', async () => {
+    const pending = ['-l=app=migrating', '--field-selector=status.phase=Pending', '-o=name'];
+    return (await kubectl('get', 'pods', ...pending)).trim() || false;
+  });
+  // No node has this pod, so the test speaks for its kubelet.
+  const finishedAt = new Date().toISOString();
+  const failing = {
+    ...{ ...migrate, imageID: '', ready: false, restartCount: 3 },
+    state: { waiting: { reason: 'CrashLoopBackOff' } },
+    lastState: { terminated: { exitCode: 1, reason: 'Error', finishedAt } },
+  };
+  await patch(pod, { status: { initContainerStatuses: [failing] } }, '--subresource=status');
+  const { status } = await incidentOf('migrating', 'Effective');
+  expect(JSON.stringify(status)).toMatch(/container migrate of migrating-\S+ has ended 4 times/);
+  expect(await field(object, '.spec.template')).toBe(before);
+});
 
 it.concurrent('leaves to Git what comes from Git', async () => {
   await patch(

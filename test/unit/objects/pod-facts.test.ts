@@ -7,13 +7,11 @@ import {
   podFacts,
   workloadFacts,
 } from '../../../src/objects/pod-facts.ts';
+import { trimmed } from '../../../src/objects/trimmed.ts';
 import { rawDeployment, rawPod } from './raw-objects.ts';
 
 const DEPLOYMENT = { apiVersion: 'apps/v1', kind: 'Deployment' };
 const container = (fields: Parameters<typeof rawPod>[0]) => podFacts(rawPod(fields))?.containers[0];
-
-import { trimmed } from '../../../src/objects/trimmed.ts';
-
 const ended = (reason: string) => ({ reason, finishedAt: '2026-03-01T10:00:01Z' });
 
 describe('podFacts', () => {
