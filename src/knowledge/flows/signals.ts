@@ -92,7 +92,7 @@ export interface ShiftedSignal extends Topic, Shift<Witness> {
 }
 
 interface Signal {
-  readonly topic: Topic;
+  topic: Topic;
   readonly watch: ShiftWatch<Witness>;
   /** While a step is missing its absence must not be learned, or its return would be unexpected. */
   opposite?: Signal;
@@ -100,8 +100,7 @@ interface Signal {
   wasOdd: boolean;
 }
 
-const keyOf = ({ measure, step, callee }: Topic): string =>
-  step === undefined && callee === undefined ? measure : `${measure} ${callee?.name} ${step}`;
+type ByName<Value> = Map<string | undefined, Value>;
 
 const oppose = (one: Signal, other: Signal | undefined): void => {
   if (other === undefined) return;
@@ -112,12 +111,14 @@ const oppose = (one: Signal, other: Signal | undefined): void => {
 /** One kind of request of one party, or one of its metrics. */
 export class Operation {
   readonly form = new Form();
-  readonly signals = new Map<string, Signal>();
+  readonly signals: Signal[] = [];
   /** Who answered each kind of call; `null`: not always the same. */
   readonly answerers = new Map<string, KnownParty | null>();
   /** Takes the room of one entry; false: there is none. */
   readonly takeRoom: () => boolean;
   seenMs: UnixMs = 0;
+  /** By callee, step and measure: to join these into one key for each observation costs a tenth of the analysis. */
+  readonly #byTopic: ByName<ByName<Map<Measure, Signal>>> = new Map();
   #served = 0;
   #servedMs: UnixMs = 0;
 
@@ -127,7 +128,7 @@ export class Operation {
 
   /** Entries that it has taken room for. */
   get size(): number {
-    return 1 + this.form.size + this.signals.size + this.answerers.size;
+    return 1 + this.form.size + this.signals.length + this.answerers.size;
   }
 
   /** Requests that were counted; they fade within {@link HABIT_MS}. */
@@ -143,18 +144,11 @@ export class Operation {
 
   /** Takes in an observation. What is true or false again and again in one trace counts once. */
   observe(topic: Topic, value: number | boolean, witness: Witness, times = 1): void {
-    const { measure, callee } = topic;
-    const key = keyOf(topic);
-    let signal = this.signals.get(key);
-    if (signal === undefined && !this.takeRoom()) return;
+    const { measure, callee, step } = topic;
+    const signal = this.#byTopic.get(callee?.name)?.get(step)?.get(measure) ?? this.#begin(topic);
+    if (signal === null) return;
     // A callee that was forgotten, or made anew, is another one.
-    if (signal === undefined || signal.topic.callee !== callee) {
-      const watch = signal?.watch ?? new ShiftWatch<Witness>(NATURES[measure], topic.before);
-      signal = { topic, watch, last: null, wasOdd: false };
-      this.signals.set(key, signal);
-      if (measure === 'unexpected')
-        oppose(signal, this.signals.get(keyOf({ ...topic, measure: 'missing' })));
-    }
+    if (signal.topic.callee !== callee) Object.assign(signal, { topic, last: null, wasOdd: false });
     if (signal.opposite?.watch.isShifted && !signal.watch.isShifted) return;
     const isOdd = value === true;
     const isSameTrace =
@@ -163,6 +157,20 @@ export class Operation {
     signal.last = witness.traceId;
     signal.wasOdd = isOdd;
     signal.watch.observe(witness.timeMs, Number(value), witness, times);
+  }
+
+  /** `null`: there is no room. */
+  #begin(topic: Topic): Signal | null {
+    if (!this.takeRoom()) return null;
+    const { measure, callee, step, before } = topic;
+    const watch = new ShiftWatch<Witness>(NATURES[measure], before);
+    const signal = { topic, watch, last: null, wasOdd: false };
+    const ofCallee: ByName<Map<Measure, Signal>> = this.#byTopic.get(callee?.name) ?? new Map();
+    const ofStep = ofCallee.get(step) ?? new Map<Measure, Signal>();
+    this.#byTopic.set(callee?.name, ofCallee.set(step, ofStep.set(measure, signal)));
+    this.signals.push(signal);
+    if (measure === 'unexpected') oppose(signal, ofStep.get('missing'));
+    return signal;
   }
 }
 
@@ -198,7 +206,7 @@ export class Signals {
       const counts = new Map<Measure, number>();
       const found: Omit<ShiftedSignal, 'among'>[] = [];
       for (const [operation, { signals }] of operations) {
-        for (const { topic, watch } of signals.values()) {
+        for (const { topic, watch } of signals) {
           counts.set(topic.measure, (counts.get(topic.measure) ?? 0) + 1);
           const shift = watch.shift(nowMs);
           if (shift !== null) found.push({ ...topic, ...shift, party, operation });
@@ -214,7 +222,7 @@ export class Signals {
     for (const [party, { operations }] of this.#books) {
       const callees = new Set<KnownParty>();
       for (const { signals } of operations.values()) {
-        for (const { topic } of signals.values()) callees.add(topic.callee ?? party);
+        for (const { topic } of signals) callees.add(topic.callee ?? party);
       }
       callees.delete(party);
       calls.set(party, callees);
