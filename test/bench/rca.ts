@@ -44,6 +44,8 @@ const flags = benchFlags({
   cases: { type: 'boolean', default: false, about: 'prints the answer to each incident' },
 });
 
+const GOAL_SECONDS = 5;
+
 const SETS = [
   {
     prefix: 'nezha',
@@ -133,6 +135,12 @@ const report = (name: string, cases: readonly (Case | Trial)[], goals: readonly 
     'of the first: sure enough to act',
     shareOf(right, ({ found }) => isActedOn(found[0]!)),
   );
+  const times = Float64Array.from(answers, ({ seconds }) => seconds);
+  const slow = times.filter((seconds) => seconds > GOAL_SECONDS).length;
+  say(
+    'CPU time',
+    `${quantile(times, 0.5).toFixed(1)} s in the median, ${slow} of ${times.length} above ${GOAL_SECONDS} s`,
+  );
   rows.push(
     {
       id: `${name}.harmful`,
@@ -143,9 +151,9 @@ const report = (name: string, cases: readonly (Case | Trial)[], goals: readonly 
     },
     {
       id: `${name}.slowest`,
-      value: Math.max(...answers.map(({ seconds }) => seconds)),
+      value: Math.max(...times),
       unit: 'CPU s',
-      goal: 5,
+      goal: GOAL_SECONDS,
       better: 'lower',
     },
   );
