@@ -85,17 +85,22 @@ const sets = new Map<string, readonly Case[]>();
 const say = (what: string, value: string): void => console.log(`  ${what.padEnd(34)} ${value}`);
 const shareOf = <T>(all: readonly T[], isSo: (each: T) => boolean): string =>
   withInterval(all.filter(isSo).length, all.length);
+const spreadOf = (seconds: Float64Array): string => {
+  const [half, most] = [0.5, 0.95].map((part) => quantile(seconds, part).toFixed(2));
+  const slow = seconds.filter((each) => each > GOAL_SECONDS).length;
+  return `p50 ${half} s, p95 ${most} s, ${slow} of ${seconds.length} above ${GOAL_SECONDS} s`;
+};
 
 const report = (name: string, cases: readonly (Case | Trial)[], goals: readonly number[]): void => {
   sets.set(name, cases);
   const answers = cases.map((each) => {
     const beganMs = cpuMs();
     const found = disturbancesOf(alerted(each));
-    const seconds = (each.cpuMs + cpuMs() - beganMs) / 1_000;
+    const askingMs = cpuMs() - beganMs;
     const rank = rankingOf(alerted(each)).indexOf(each.root) + 1 || Number.POSITIVE_INFINITY;
     const isBad =
       'wasHarmful' in each ? each.wasHarmful : found.some((one) => isHarmful(one, each));
-    return { ...each, found, seconds, rank, isBad, first: found[0]?.suspects[0] };
+    return { ...each, found, askingMs, rank, isBad, first: found[0]?.suspects[0] };
   });
   for (const { id, rank, first, isBad } of flags.cases ? answers : []) {
     const answer =
@@ -135,12 +140,11 @@ const report = (name: string, cases: readonly (Case | Trial)[], goals: readonly 
     'of the first: sure enough to act',
     shareOf(right, ({ found }) => isActedOn(found[0]!)),
   );
-  const times = Float64Array.from(answers, ({ seconds }) => seconds);
-  const slow = times.filter((seconds) => seconds > GOAL_SECONDS).length;
-  say(
-    'CPU time',
-    `${quantile(times, 0.5).toFixed(1)} s in the median, ${slow} of ${times.length} above ${GOAL_SECONDS} s`,
-  );
+  const secondsOf = (key: 'delayMs' | 'cpuMs') =>
+    Float64Array.from(answers, (each) => (each[key] + each.askingMs) / 1_000);
+  const [delays, times] = [secondsOf('delayMs'), secondsOf('cpuMs')];
+  say('CPU from an export to the answer', spreadOf(delays));
+  say('CPU of the whole replay', spreadOf(times));
   rows.push(
     {
       id: `${name}.harmful`,
@@ -150,10 +154,18 @@ const report = (name: string, cases: readonly (Case | Trial)[], goals: readonly 
       better: 'lower',
     },
     {
+      id: `${name}.delay`,
+      value: Math.max(...delays),
+      unit: 'CPU s',
+      goal: GOAL_SECONDS,
+      better: 'lower',
+    },
+    // It grows with the history, which a running operator has taken in before the incident.
+    {
       id: `${name}.slowest`,
       value: Math.max(...times),
       unit: 'CPU s',
-      goal: GOAL_SECONDS,
+      goal: null,
       better: 'lower',
     },
   );

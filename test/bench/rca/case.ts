@@ -19,6 +19,8 @@ export interface Case {
   readonly alert?: { readonly service: string; readonly atMs: number; readonly family: Family };
   /** Of decoding and taking in all its telemetry, history included. */
   readonly cpuMs: number;
+  /** CPU time from the bodies of five seconds to the situation, where it was longest. */
+  readonly delayMs: number;
 }
 
 /** CPU time of this process. */

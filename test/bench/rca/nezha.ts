@@ -110,7 +110,7 @@ export async function* nezhaCases(folder: string): AsyncGenerator<Case> {
       root: label.service,
       kinds: KINDS[label.inject_type] ?? [],
       alert: { service: front, atMs: Date.parse(`${label.inject_time}Z`), family: 'failing' },
-      situation: stage.engine.situation(stage.nowMs),
+      ...stage.outcome(),
       cpuMs: cpuMs() - beganMs,
     };
   }

@@ -122,7 +122,7 @@ export async function* petshopCases(folder: string): AsyncGenerator<Case> {
           atMs: alertMs,
           family: target.metric === 'latency' ? 'slow' : 'failing',
         },
-        situation: stage.engine.situation(stage.nowMs),
+        ...stage.outcome(),
         cpuMs: cpuMs() - beganMs,
       };
     }

@@ -19,10 +19,13 @@ export const recordedTrials = async (name: string): Promise<readonly Trial[]> =>
   const beganMs = cpuMs();
   const replay = new Replay([], changes, recording.fromMs);
   const situations = [replay.engine.situation(recording.fromMs)];
+  let [askedMs, delayMs] = [cpuMs(), 0];
   for await (const job of requestsOf(recording)) {
     await replay.hear(job);
-    const isDue = job.receivedAtMs - situations.at(-1)!.nowMs >= EXPORT_MS;
-    if (isDue) situations.push(replay.engine.situation(job.receivedAtMs));
+    if (job.receivedAtMs - situations.at(-1)!.nowMs < EXPORT_MS) continue;
+    situations.push(replay.engine.situation(job.receivedAtMs));
+    delayMs = Math.max(delayMs, cpuMs() - askedMs);
+    askedMs = cpuMs();
   }
   await replay.finish();
   const eachMs = (cpuMs() - beganMs) / truth.faults.length;
@@ -39,6 +42,7 @@ export const recordedTrials = async (name: string): Promise<readonly Trial[]> =>
       id: `${name} ${kind} ${root}`,
       situation: own.findLast(({ nowMs }) => nowMs <= Date.parse(to))!,
       cpuMs: eachMs,
+      delayMs,
     };
   });
 };

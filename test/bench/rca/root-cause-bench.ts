@@ -91,7 +91,7 @@ export async function* rootCauseBenchCases(folder: string): AsyncGenerator<Case>
       root: truth.first_failing_service,
       isOfRollout: truth.remediation === 'rollback',
       alert: { service: alert.service, atMs: Date.parse(alert.fired_at), family: 'failing' },
-      situation: stage.engine.situation(stage.nowMs),
+      ...stage.outcome(),
       cpuMs: cpuMs() - beganMs,
     };
   }

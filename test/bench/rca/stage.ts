@@ -9,6 +9,7 @@ import { subjectKey } from '../../../src/domain/evidence.ts';
 import type { SignalKind } from '../../../src/domain/telemetry.ts';
 import { Ingest } from '../../../src/monitor/otlp/ingest.ts';
 import { Normaliser } from '../../../src/monitor/otlp/semantics/normalise.ts';
+import { type Case, cpuMs } from './case.ts';
 
 /** As an SDK exports. */
 export const EXPORT_MS = 5_000;
@@ -137,6 +138,7 @@ export class Stage {
   readonly #waiting = new Map<number, Item[]>();
   readonly #containers = new Set<string>();
   #detectors: readonly string[] = [];
+  #longestRoundMs = 0;
   /** What fires, by trigger and workload. */
   readonly firing = new Map<string, string>();
   nowMs: number;
@@ -194,14 +196,20 @@ export class Stage {
       this.nowMs += EXPORT_MS;
       const due = this.#waiting.get(this.nowMs) ?? [];
       this.#waiting.delete(this.nowMs);
-      for (const [signal, items] of Map.groupBy(due, (item) => item.signal)) {
-        const job = { signal, body: bodyOf(signal, items), receivedAtMs: this.nowMs, encoding: '' };
+      const bodies = [...Map.groupBy(due, (item) => item.signal)].map(([signal, items]) => ({
+        signal,
+        body: bodyOf(signal, items),
+      }));
+      const beganMs = cpuMs();
+      for (const body of bodies) {
+        const job = { ...body, receivedAtMs: this.nowMs, encoding: '' };
         const answer = await this.#ingest.accept({ ...job, contentType: 'json' });
         if (answer.kind !== 'accepted' && answer.kind !== 'partial')
           throw new Error(JSON.stringify(answer));
       }
       this.engine.expire(this.nowMs);
       this.#analyse();
+      this.#longestRoundMs = Math.max(this.#longestRoundMs, cpuMs() - beganMs);
     }
   }
 
@@ -211,6 +219,13 @@ export class Stage {
       if (each.firing) this.firing.set(key, each.summary);
       else this.firing.delete(key);
     }
+  }
+
+  /** What the engine knows now, and how long that would take after the dearest export so far. */
+  outcome(): Pick<Case, 'situation' | 'delayMs'> {
+    const beganMs = cpuMs();
+    const situation = this.engine.situation(this.nowMs);
+    return { situation, delayMs: this.#longestRoundMs + cpuMs() - beganMs };
   }
 
   /** Asks as the loop does. */

@@ -78,7 +78,7 @@ export const trial = async (seed: number): Promise<Trial> => {
     ...judged(situations, truth, onsetMs),
     id: `${seed} ${fault} ${service.fault?.share} ${service.fault?.delayMs.toFixed(0)} ms`,
     kinds: [FAULTS[fault]],
-    situation: situations.at(-1)!,
+    ...stage.outcome(),
     cpuMs: cpuMs() - beganMs,
   };
 };
