@@ -117,12 +117,11 @@ for (const members of sizes) {
         deadlineMs: 45_000,
         holdMs: HOLD_MS,
       });
-      // Where etcd recovers by itself the run may end then: a shorter one can only look better than ours.
-      const lasts = scenario.needsMove || scenario.verdict === 'NoMajority';
+      // As long as the other: the outage is a sum, and a stall of the machine must have the same chance to be in it.
       const without = await play(lab, scenario, {
         policy: null,
-        deadlineMs: lasts ? 0 : withPolicy.lastedMs,
-        holdMs: lasts ? withPolicy.lastedMs : 1000,
+        deadlineMs: 0,
+        holdMs: withPolicy.lastedMs,
       });
       rows.push({ members, fault, flaws: flawsOf(scenario, withPolicy), withPolicy, without });
       console.error(

@@ -77,10 +77,10 @@ export const startClients = (members: readonly string[], service: string): Clien
 
 /**
  * Writes to one member at a steady beat, answered or not: a client that waits for each answer measures an outage only in
- * steps of its deadline. @returns what stops it, and tells the sum of all times in which none was
+ * steps of its deadline. @returns what stops it, and tells each time in which none was
  * acknowledged for longer than that deadline
  */
-export const startPulse = (host: string): (() => number) => {
+export const startPulse = (host: string): (() => readonly number[]) => {
   const body = { success: [{ request_put: { key: btoa('pulse') } }] };
   const acknowledgedMs = [performance.now()];
   const timer = setInterval(() => {
@@ -93,7 +93,6 @@ export const startPulse = (host: string): (() => number) => {
     clearInterval(timer);
     return acknowledgedMs
       .map((atMs, index) => Math.round((acknowledgedMs[index + 1] ?? performance.now()) - atMs))
-      .filter((gapMs) => gapMs > DEADLINE_MS)
-      .reduce((sum, gapMs) => sum + gapMs, 0);
+      .filter((gapMs) => gapMs > DEADLINE_MS);
   };
 };

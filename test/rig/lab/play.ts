@@ -88,13 +88,13 @@ const watch = async (
         (!scenario.needsMove || firstWriteMs(cast.follower) !== undefined) &&
         (wanted === '' || withdrawnMs !== undefined);
   const stopPulse = startPulse(lab.hosts[ofMajority]!);
-  let outageMs: number;
+  let gapsMs: readonly number[];
   try {
     await options.meanwhile?.(cast);
     await follow(elapsedMs() + options.deadlineMs, isOver);
     await follow(elapsedMs() + options.holdMs);
   } finally {
-    outageMs = stopPulse();
+    gapsMs = stopPulse();
   }
   return {
     ...{ said, verdicts, withdrawnMs },
@@ -105,7 +105,9 @@ const watch = async (
     /** Of the client of each member, then of that of the Service. */
     writes: [...clients.writes.keys()].map(writesOf),
     followerWritesMs: firstWriteMs(cast.follower),
-    outageMs,
+    /** One by one, they tell a slow election from a later stall. */
+    gapsMs,
+    outageMs: gapsMs.reduce((sum, gapMs) => sum + gapMs, 0),
   };
 };
 
