@@ -22,8 +22,14 @@ interface Kind {
 
 /** Files that a slow machine starves beside other clusters; each runs by itself, after the others. */
 const ALONE: Readonly<Record<string, readonly string[]>> = {
-  // It counts every lost request of programs that live for minutes.
-  'scenario-alone': ['test/scenario/replacement.test.ts'],
+  'scenario-alone': [
+    // It counts every lost request of programs that live for minutes.
+    'test/scenario/replacement.test.ts',
+    // It counts notices, and one that is answered too late, or whose sender is killed, comes twice.
+    'test/scenario/partition-clients.long.test.ts',
+    // A second restart is refused when the first took more than a tenth of the pod's life.
+    ...(IS_LONG ? ['test/scenario/demo.test.ts'] : []),
+  ],
   // At full length four operators start again and again.
   'cluster-alone': IS_LONG ? ['test/cluster/kill-sweep/kill-sweep.test.ts'] : [],
 };

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // A real client of a real etcd that is cut, under a policy of its own that would restart it. The short form runs on the
 // model, in test/contract/loop/other-causes.test.ts.
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, onTestFailed } from 'vitest';
 import { asking } from '../../demo/stage.ts';
 import type { Incident } from '../../src/api/incident.ts';
 import { CHART, mustHelm, NAMESPACE } from '../chart/helm.ts';
@@ -62,7 +62,18 @@ const start = async (): Promise<void> => {
   await Promise.all([settle(lab, {}), web.next(USUAL)]);
 };
 
+/** Tells a notice that was sent again, after a timeout or a restart, from one too many. */
+const tellOfNotices = async (): Promise<void> => {
+  console.log(receiver.received.map(({ body }) => JSON.stringify(body)).join('\n'));
+  for (const ask of [
+    ['get', 'pods'],
+    ['logs', 'deployment/homeostat', '--tail=200'],
+  ])
+    console.log((await lab.cluster.kubectl([...ask, '-n', NAMESPACE])).stdout);
+};
+
 const expectOnlyOfTheGroup = async (count: number): Promise<void> => {
+  onTestFailed(tellOfNotices);
   const incidents = await listed('incidents');
   const ask = asking(`--kubeconfig=${lab.cluster.kubeconfigPath}`, '-n', DB);
   for (const { metadata } of incidents)
