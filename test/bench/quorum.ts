@@ -4,9 +4,10 @@
 import { existsSync } from 'node:fs';
 import { mkdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { startObservedLab } from '../rig/lab/observer.ts';
-import { flawsOf, type Played, play } from '../rig/lab/play.ts';
-import { FAULTS as known } from '../rig/lab/scenarios.ts';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { type ObservedLab, startObservedLab } from '../rig/lab/observer.ts';
+import { CALM_MS, flawsOf, type Played, play, settle } from '../rig/lab/play.ts';
+import { FAULTS as known, type Scenario } from '../rig/lab/scenarios.ts';
 import { canRunRealNode } from '../rig/real-node/requirements.ts';
 import { benchFlags, COMMON_FLAGS } from './bench-flags.ts';
 import { pictureOf } from './quorum/picture.ts';
@@ -15,7 +16,7 @@ const flags = benchFlags({
   ...COMMON_FLAGS,
   members: { type: 'string', about: 'sizes of the group (3,5; quick: 3)' },
   faults: { type: 'string', about: `some of ${[...known.keys()].join()} (all; quick: S4,S5)` },
-  runs: { type: 'string', about: 'of each fault (5; quick: 1)' },
+  runs: { type: 'string', about: 'of each fault (5, or 15 where the leader is lost; quick: 1)' },
   resume: {
     type: 'boolean',
     about: 'keeps the runs in the file of --json, and plays the missing ones',
@@ -24,7 +25,15 @@ const flags = benchFlags({
 });
 const sizes = (flags.members ?? (flags.quick ? '3' : '3,5')).split(',').map(Number);
 const faults = flags.faults?.split(',') ?? (flags.quick ? ['S4', 'S5'] : [...known.keys()]);
-const runs = Number(flags.runs ?? (flags.quick ? 1 : 5));
+/**
+ * Where the leader is lost, the outage is a timeout that etcd draws between 1 and 2 s. Two medians of five such draws
+ * are often more than 1.2 times apart with no operator at all.
+ */
+const runsOf = (fault: string): number => {
+  const usual = known.get(fault)?.deposes ? 15 : 5;
+  return Number(flags.runs ?? (flags.quick ? 1 : usual));
+};
+const rounds = Math.max(...faults.map(runsOf));
 
 const refuse = (message: string): never => {
   console.error(message);
@@ -33,7 +42,7 @@ const refuse = (message: string): never => {
 if (!sizes.every((size) => size === 3 || size === 5)) refuse('--members takes 3, 5 or 3,5');
 if (!faults.every((name) => known.has(name)))
   refuse(`--faults takes some of ${[...known.keys()].join()}`);
-if (!(Number.isInteger(runs) && runs > 0)) refuse('--runs takes a whole number from 1');
+if (!(Number.isInteger(rounds) && rounds > 0)) refuse('--runs takes a whole number from 1');
 const can = await canRunRealNode();
 if (!can.ok) refuse(`the lab cannot run here: ${can.reason}`);
 
@@ -102,28 +111,29 @@ const rowsOf = (members: number, fault: string) =>
   rows.filter((row) => row.members === members && row.fault === fault);
 
 const HOLD_MS = 4000;
+const playPair = async (lab: ObservedLab, scenario: Scenario) => {
+  const withPolicy = await play(lab, scenario, { policy: {}, deadlineMs: 45_000, holdMs: HOLD_MS });
+  if (scenario.deposes) {
+    // A new policy is given a calm, so both elections begin after one.
+    await settle(lab, null);
+    await sleep(CALM_MS);
+  }
+  // As long as the other: the outage is a sum, and a stall of the machine must have the same chance to be in it.
+  const holdMs = withPolicy.lastedMs;
+  const without = await play(lab, scenario, { policy: null, deadlineMs: 0, holdMs });
+  return { flaws: flawsOf(scenario, withPolicy), withPolicy, without };
+};
+
 for (const members of sizes) {
   // Round by round, so that a run that is broken off has seen every fault.
-  const missing = Array.from({ length: runs }, (_, run) =>
-    faults.filter((fault) => rowsOf(members, fault).length <= run),
+  const missing = Array.from({ length: rounds }, (_, round) =>
+    faults.filter((fault) => rowsOf(members, fault).length <= round && round < runsOf(fault)),
   ).flat();
   if (missing.length === 0) continue;
   const lab = await startObservedLab({ size: members, electionTimeoutMs: 1000 });
   try {
     for (const fault of missing) {
-      const scenario = known.get(fault)!;
-      const withPolicy = await play(lab, scenario, {
-        policy: {},
-        deadlineMs: 45_000,
-        holdMs: HOLD_MS,
-      });
-      // As long as the other: the outage is a sum, and a stall of the machine must have the same chance to be in it.
-      const without = await play(lab, scenario, {
-        policy: null,
-        deadlineMs: 0,
-        holdMs: withPolicy.lastedMs,
-      });
-      rows.push({ members, fault, flaws: flawsOf(scenario, withPolicy), withPolicy, without });
+      rows.push({ members, fault, ...(await playPair(lab, known.get(fault)!)) });
       console.error(
         [members, fault, ...cellsOf(rows.slice(-1)), ...rows.at(-1)!.flaws].join(' | '),
       );

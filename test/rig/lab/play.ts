@@ -33,7 +33,7 @@ type Write = readonly [startMs: number, endMs: number | null];
 
 const POLL_MS = 250;
 /** Part of the play: a new policy sees a calm group for so long, until the last fault has left the rate of keep-alives. */
-const CALM_MS = 13_000;
+export const CALM_MS = 13_000;
 
 /** Waits until every client has written anew. */
 export const allWrite = ({ writes }: Clients): Promise<boolean> => {

@@ -19,6 +19,8 @@ export interface Scenario {
   readonly verdict: string;
   /** The follower starves until the leader is moved. In all other faults the operator must leave etcd alone. */
   readonly needsMove?: true;
+  /** The majority loses its leader and elects another by itself. */
+  readonly deposes?: true;
   /** Who must leave the Service for clients. Besides them only a follower that starves may. */
   readonly withdraws?: (cast: Cast) => readonly number[];
   readonly cut?: (cast: Cast) => readonly Direction[];
@@ -48,6 +50,7 @@ export const SCENARIOS = {
   S2: {
     what: 'the leader is cut from all',
     verdict: 'Isolated',
+    deposes: true,
     withdraws: ({ leader }) => [leader],
     cut: ({ leader, follower, rest, observer }) => between([leader], [follower, ...rest, observer]),
   },
@@ -87,6 +90,7 @@ export const SCENARIOS = {
   S9: {
     what: 'the leader is frozen',
     verdict: 'Isolated',
+    deposes: true,
     freeze: 'leader',
     withdraws: ({ leader }) => [leader],
   },
@@ -98,6 +102,7 @@ export const SCENARIOS = {
   deposed: {
     what: 'operator and leader are with a minority',
     verdict: 'MinorityView',
+    deposes: true,
     cut: (cast) => withMinority(cast.leader, cast.follower, cast),
   },
   followers: {
