@@ -69,7 +69,9 @@ const cellsOf = (some: readonly Row[]): readonly string[] => {
       ? sides.map((side) => median(side.map((seen) => seen.followerWritesMs))).join(' / ')
       : '',
     sides.map((side) => median(side.map((seen) => seen.outageMs))).join(' / '),
-    sides.map((side) => side.reduce((sum, seen) => sum + seen.elections, 0)).join(' / '),
+    ...(['elections', 'leaderChanges'] as const).map((count) =>
+      sides.map((side) => side.reduce((sum, seen) => sum + seen[count], 0)).join(' / '),
+    ),
   ];
 };
 
@@ -80,9 +82,9 @@ const GOALS: Readonly<
   'median outage at most 1.2 times that without a policy': (some) =>
     medianMs(some.map((row) => row.withPolicy.outageMs)) <=
     1.2 * medianMs(some.map((row) => row.without.outageMs)),
-  'no more elections than without, but for the move': (some, needsMove) =>
-    Math.max(...some.map((row) => row.withPolicy.elections)) <=
-    Math.max(...some.map((row) => row.without.elections)) + Number(needsMove),
+  'no more changes of leader than without, but for the move': (some, needsMove) =>
+    Math.max(...some.map((row) => row.withPolicy.leaderChanges)) <=
+    Math.max(...some.map((row) => row.without.leaderChanges)) + Number(needsMove),
   'a starved follower writes within 10 s of the evidence': (some, needsMove) =>
     needsMove
       ? some.every(
@@ -102,6 +104,7 @@ const HEAD = [
   'Follower writes',
   'Outage',
   'Elections',
+  'Changes of leader',
 ];
 const rows: Row[] =
   flags.resume && existsSync(flags.json ?? '')

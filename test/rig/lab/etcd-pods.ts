@@ -260,10 +260,14 @@ const readMember = async (host: string) => {
     leads: sumOf(metrics, /^etcd_server_is_leader /) === 1,
     peers: sumOf(metrics, /^etcd_network_active_peers/),
     changes: sumOf(metrics, CHANGES),
+    leadersSeen: sumOf(metrics, /^etcd_server_leader_changes_seen_total /),
   };
 };
 
-/** Waits until all members serve and reach one another. `changes` is what each was asked to change since its start. */
+/**
+ * Waits until all members serve and reach one another. Of each member, since its start: `changes` is what it was asked
+ * to change, `leadersSeen` how often it has found a leader.
+ */
 export const wholeGroup = (hosts: readonly string[]) =>
   waitFor('all members serve under one leader', async () => {
     const all = await Promise.all(hosts.map(readMember));
@@ -274,5 +278,10 @@ export const wholeGroup = (hosts: readonly string[]) =>
         term === all[leader]?.term && (leads || peers === hosts.length - 1),
     );
     if (!isWhole) throw new Error(JSON.stringify(all));
-    return { leader, term: all[leader]!.term, changes: all.map(({ changes }) => changes) };
+    return {
+      leader,
+      term: all[leader]!.term,
+      changes: all.map(({ changes }) => changes),
+      leadersSeen: all.map(({ leadersSeen }) => leadersSeen),
+    };
   });

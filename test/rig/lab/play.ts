@@ -46,6 +46,9 @@ export const allWrite = ({ writes }: Clients): Promise<boolean> => {
 const podsToWithdraw = ({ withdraws }: Scenario, cast: Cast): readonly string[] =>
   (withdraws?.(cast) ?? []).map((member) => `etcd-${member}`);
 
+/** The last of the followers is in the majority wherever there is one, and no fault kills it. */
+const witnessOf = ({ rest }: Cast): number => rest.at(-1)!;
+
 /** Follows a fault that has just begun. Times count from now. */
 const watch = async (
   lab: ObservedLab,
@@ -63,8 +66,7 @@ const watch = async (
       ],
     );
   const firstWriteMs = (client: number) => writesOf(client).flatMap(([, endMs]) => endMs ?? [])[0];
-  // The last of the followers is in the majority wherever there is one.
-  const ofMajority = cast.rest.at(-1)!;
+  const ofMajority = witnessOf(cast);
   const wanted = podsToWithdraw(scenario, cast).join();
   const verdicts: { verdict: string | undefined; atMs: number }[] = [];
   const verdictMs = () => verdicts.find(({ verdict }) => verdict === scenario.verdict)?.atMs;
@@ -150,7 +152,9 @@ export const play = async (lab: ObservedLab, scenario: Scenario, options: PlayOp
     ...seen,
     cast,
     leaderAfter: after.leader,
+    /** Terms. A split vote is one, though nobody comes to lead. */
     elections: after.term - before.term,
+    leaderChanges: after.leadersSeen[witnessOf(cast)]! - before.leadersSeen[witnessOf(cast)]!,
     // A member that was killed counts from zero again.
     databaseChanges: after.changes.reduce(
       (sum, count, member) => sum + Math.max(0, count - before.changes[member]!),
