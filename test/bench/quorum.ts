@@ -60,6 +60,10 @@ interface Row {
   readonly without: Played;
 }
 
+/** A change of leader needs a new term and is seen by the members; each count alone can be too high. */
+const leaderChangesOf = ({ elections, leadersFound }: Played): number =>
+  Math.min(elections, leadersFound);
+
 const cellsOf = (some: readonly Row[]): readonly string[] => {
   const sides = [some.map((row) => row.withPolicy), some.map((row) => row.without)] as const;
   return [
@@ -69,8 +73,8 @@ const cellsOf = (some: readonly Row[]): readonly string[] => {
       ? sides.map((side) => median(side.map((seen) => seen.followerWritesMs))).join(' / ')
       : '',
     sides.map((side) => median(side.map((seen) => seen.outageMs))).join(' / '),
-    ...(['elections', 'leaderChanges'] as const).map((count) =>
-      sides.map((side) => side.reduce((sum, seen) => sum + seen[count], 0)).join(' / '),
+    ...[(seen: Played) => seen.elections, leaderChangesOf].map((count) =>
+      sides.map((side) => side.reduce((sum, seen) => sum + count(seen), 0)).join(' / '),
     ),
   ];
 };
@@ -83,8 +87,8 @@ const GOALS: Readonly<
     medianMs(some.map((row) => row.withPolicy.outageMs)) <=
     1.2 * medianMs(some.map((row) => row.without.outageMs)),
   'no more changes of leader than without, but for the move': (some, needsMove) =>
-    Math.max(...some.map((row) => row.withPolicy.leaderChanges)) <=
-    Math.max(...some.map((row) => row.without.leaderChanges)) + Number(needsMove),
+    Math.max(...some.map((row) => leaderChangesOf(row.withPolicy))) <=
+    Math.max(...some.map((row) => leaderChangesOf(row.without))) + Number(needsMove),
   'a starved follower writes within 10 s of the evidence': (some, needsMove) =>
     needsMove
       ? some.every(

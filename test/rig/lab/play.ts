@@ -154,7 +154,8 @@ export const play = async (lab: ObservedLab, scenario: Scenario, options: PlayOp
     leaderAfter: after.leader,
     /** Terms. A split vote is one, though nobody comes to lead. */
     elections: after.term - before.term,
-    leaderChanges: after.leadersSeen[witnessOf(cast)]! - before.leadersSeen[witnessOf(cast)]!,
+    /** By one member, which may find two within one new term, as after S3. */
+    leadersFound: after.leadersSeen[witnessOf(cast)]! - before.leadersSeen[witnessOf(cast)]!,
     // A member that was killed counts from zero again.
     databaseChanges: after.changes.reduce(
       (sum, count, member) => sum + Math.max(0, count - before.changes[member]!),
