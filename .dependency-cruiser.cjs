@@ -150,6 +150,21 @@ module.exports = {
       to: { path: '(^|/)@bufbuild/' },
     },
     {
+      name: 'page-knows-only-the-model',
+      comment: 'the page runs in a browser',
+      severity: 'error',
+      from: { path: '^src/console/page/' },
+      to: {
+        pathNot: '^src/console/(page|model)/|^src/domain/|(^|/)(preact|uplot|@dagrejs/dagre)(/|$)',
+      },
+    },
+    {
+      name: 'page-is-only-bundled',
+      severity: 'error',
+      from: { pathNot: '^(src/console/page|test)/' },
+      to: { path: '^src/console/page/' },
+    },
+    {
       name: 'product-does-not-import-tests',
       severity: 'error',
       from: { path: '^src/' },

@@ -44,6 +44,7 @@ const kinds: readonly Kind[] = [
   { name: 'contract', minutes: 6, group: 0, workers: 3, isolate: false },
   { name: 'docs', minutes: 10, group: 1, workers: 3 },
   { name: 'collector', minutes: 10, group: 1, workers: 3 },
+  { name: 'browser', minutes: 10, group: 1, workers: 3 },
   { name: 'chart', minutes: 20, group: 1, workers: 3 },
   { name: 'rig', minutes: 15, group: 1, workers: 3 },
   { name: 'cluster', minutes: 25, group: 1, workers: 3, isolate: false },

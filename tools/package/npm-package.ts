@@ -4,6 +4,7 @@ import type { Plugin } from 'esbuild';
 import { bundle } from '../image/bundle.ts';
 import { writeTree } from '../image/tree.ts';
 import { embedDemo } from './embed-demo.ts';
+import { embedPage } from './embed-page.ts';
 
 const root = join(import.meta.dirname, '../..');
 
@@ -17,7 +18,11 @@ export const buildNpmPackage = async (
 ): Promise<readonly string[]> => {
   await writeTree(
     folder,
-    await bundle('', { homeostat: 'src/cli/main.ts' }, 'external', [embedDemo, ...plugins]),
+    await bundle('', { homeostat: 'src/cli/main.ts' }, 'external', [
+      embedDemo,
+      embedPage,
+      ...plugins,
+    ]),
   );
   return [folder];
 };

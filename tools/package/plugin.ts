@@ -7,6 +7,7 @@ import { promisify } from 'node:util';
 import { build, type Plugin } from 'esbuild';
 import { pinnedNode } from '../image/node-runtime.ts';
 import { embedDemo } from './embed-demo.ts';
+import { embedPage } from './embed-page.ts';
 
 const run = promisify(execFile);
 const root = join(import.meta.dirname, '../..');
@@ -46,7 +47,7 @@ export const bundlePlugin = async (
     outfile: path,
     banner: { js: '#!/usr/bin/env node' },
     bundle: true,
-    plugins: [embedDemo, ...plugins],
+    plugins: [embedDemo, embedPage, ...plugins],
     minify: true,
     platform: 'node',
     // A single executable begins with a script, and so does a file without an ending.

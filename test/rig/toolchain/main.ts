@@ -5,6 +5,7 @@ import { nodeBinaries } from '../real-node/node-components.ts';
 import { canRunRealNode } from '../real-node/requirements.ts';
 import { benchmarkBinaries } from './binaries.ts';
 import { cacheFolder } from './cache.ts';
+import { ensureChromium } from './chromium.ts';
 import { ensureDebianPackages } from './debian.ts';
 import { availabilityOf, type EnsureOptions, ensureBinaries } from './ensure-binaries.ts';
 import { ensureKwokStages, ensureRolloutKinds } from './module-yaml.ts';
@@ -36,6 +37,10 @@ const ensureForTests = async (signal: AbortSignal): Promise<void> => {
   } else {
     for (const name of [...nodeBinaries, 'leaking-programs'] as const) unused.add(name);
   }
+  await ensureChromium({ onProgress: (line) => console.error(line), signal }).catch((error) => {
+    if (!(error instanceof ToolchainError)) throw error;
+    console.error(`The browser tests will fail: ${error.message}`);
+  });
   const names: BinaryName[] = [];
   for (const name of binaryNames.filter((each) => !unused.has(each))) {
     if ((await availabilityOf([name])) !== 'unavailable') names.push(name);
