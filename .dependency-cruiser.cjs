@@ -85,6 +85,9 @@ const MAY_IMPORT = {
     'manager',
     'simulate',
   ],
+  'console/model': [],
+  'console/page': ['console/model'],
+  console: ['domain', 'api', 'objects', 'kube/resource.ts', 'safety'],
   cli: [
     'domain',
     'api',
@@ -98,6 +101,7 @@ const MAY_IMPORT = {
     'quorum/decide',
     'simulate',
     'backtest',
+    'console',
     'errors.ts',
     'registered.ts',
     'rbac.ts',

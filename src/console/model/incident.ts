@@ -1,0 +1,92 @@
+// SPDX-License-Identifier: Apache-2.0
+import type { ApprovalRow } from './approvals.ts';
+import type { Badge, IncidentRow, ObjectId, Part, ViewBase, WorkloadId } from './parts.ts';
+import type { Plot } from './plot.ts';
+import type { QuorumMatrix } from './quorum.ts';
+
+/** A possible root cause. */
+export interface Suspect {
+  readonly name: string;
+  /** Type of fault, such as `Rollout`. */
+  readonly kind: string;
+  readonly percent: number;
+}
+
+/** A service that the root cause affects. */
+export interface ChainLink {
+  readonly name: string;
+  /** The next service toward the root cause: another link, or the root. */
+  readonly through: string;
+  readonly symptom: string;
+  /** Steps from the root cause, from 1. */
+  readonly depth: number;
+  readonly workload: WorkloadId | null;
+}
+
+/** What one guard decided. */
+export interface GuardRow {
+  readonly id: string;
+  /** What it checks, as a question. */
+  readonly title: string;
+  /** `unknown`: it lacked data. `notEvaluated`: an earlier guard refused, or its result is not recorded. */
+  readonly verdict: 'passed' | 'refused' | 'unknown' | 'exempt' | 'notEvaluated';
+  /** Empty if there is nothing to add. */
+  readonly message: string;
+}
+
+/** One HealingAction of an Incident. */
+export interface ActionRow extends ObjectId {
+  /** Such as `restart of pod web-1`. */
+  readonly what: string;
+  readonly mode: string;
+  /** The text is the phase. */
+  readonly state: Badge;
+  /** What became of it, in a sentence. */
+  readonly outcome: string;
+  readonly approver: string | null;
+  readonly createdMs: number;
+  readonly actedMs: number | null;
+  readonly finishedMs: number | null;
+}
+
+/** One Incident in full. */
+export interface IncidentDetail extends IncidentRow {
+  /** When the failure began, if earlier than it was detected. */
+  readonly sinceMs: number;
+  readonly policy: string | null;
+  readonly pod: string | null;
+  readonly container: string | null;
+  /** The first is the one that shows the failure; others give context. */
+  readonly plots: Part<readonly Plot[]>;
+  /** `null`: no root cause analysis applies, as for a memory leak. */
+  readonly diagnosis: {
+    readonly root: Suspect | null;
+    /** Why the root cause is not confirmed; `null`: it is. */
+    readonly doubt: string | null;
+    /** Each link comes after the one that it goes through. */
+    readonly chain: readonly ChainLink[];
+    readonly others: readonly Suspect[];
+  } | null;
+  readonly evidence: readonly {
+    readonly text: string;
+    /** `url` is http or https; `null` without `--trace-url`. */
+    readonly traces: readonly { readonly id: string; readonly url: string | null }[];
+  }[];
+  /** For the latest proposed action, in evaluation order; `null`: none was proposed. */
+  readonly guards: { readonly action: string; readonly rows: readonly GuardRow[] } | null;
+  /** Oldest first. */
+  readonly actions: Part<readonly ActionRow[]>;
+  readonly approvals: readonly ApprovalRow[];
+  readonly quorum: QuorumMatrix | null;
+  /** What to do manually. */
+  readonly advice: { readonly text: string; readonly command: string | null } | null;
+  /** The Incident of which this one turned out to be a symptom. */
+  readonly foldedInto: ObjectId | null;
+  /** The post-mortem, for download. */
+  readonly postMortem: { readonly fileName: string; readonly markdown: string };
+}
+
+/** The screen of one Incident. */
+export interface IncidentView extends ViewBase {
+  readonly incident: Part<IncidentDetail>;
+}

@@ -1,0 +1,44 @@
+// SPDX-License-Identifier: Apache-2.0
+import type { ApprovalRow } from './approvals.ts';
+import type { Badge, IncidentRow, Part, PauseState, Rows, ViewBase, WorkloadId } from './parts.ts';
+
+/** Whether a kind of telemetry arrives. Unknown: the operator has not listened long enough. */
+export type SignalState = 'Present' | 'Stale' | 'Absent' | 'Unknown';
+
+/** One workload in a list. */
+export interface WorkloadRow extends WorkloadId {
+  /** `ok` only if telemetry arrives and no Incident is open. */
+  readonly state: Badge;
+  readonly pods: number;
+  /** `red`: requests, errors and durations. `resources`: memory or CPU. */
+  readonly signals: Readonly<Record<'traces' | 'red' | 'resources' | 'logs', SignalState>>;
+}
+
+/** The first screen. Every list is sorted worst first. */
+export interface OverviewView extends ViewBase {
+  /** The state of everything shown, in a sentence. */
+  readonly headline: Badge;
+  /** Pauses everything, or the namespace that is shown. */
+  readonly pause: Part<PauseState>;
+  /** Other pauses in effect: of namespaces and policies. */
+  readonly otherPauses: readonly PauseState[];
+  readonly waiting: Part<Rows<ApprovalRow>>;
+  /** Incidents that are not resolved. */
+  readonly broken: Part<Rows<IncidentRow>>;
+  /** Resolved Incidents, newest first. Their state is `ok` only if an action was verified to help. */
+  readonly healed: Part<Rows<IncidentRow>>;
+  /** Workloads without current telemetry. */
+  readonly unobserved: Part<Rows<WorkloadRow> & { readonly command: string }>;
+  /** All workloads, or those whose name contains the `search` parameter. */
+  readonly workloads: Part<Rows<WorkloadRow>>;
+  /** Workloads by health, whatever the search. */
+  readonly totals: Part<
+    Readonly<Record<'critical' | 'warning' | 'unknown' | 'ok' | 'pods', number>>
+  >;
+  /** Policies that are not active, and why. */
+  readonly policyProblems: readonly {
+    readonly namespace: string | null;
+    readonly name: string;
+    readonly problem: string;
+  }[];
+}
