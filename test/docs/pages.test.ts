@@ -132,13 +132,13 @@ describe('docs/architecture.md', () => {
   });
 
   it('says of every folder of the product what it may import, as the checked rules do', () => {
-    const rows = [...page.matchAll(/^\| `(\w+)` \| [^|]+ \| (.*)\|$/gm)];
+    const rows = [...page.matchAll(/^\| `([\w/]+)` \| [^|]+ \| (.*)\|$/gm)];
     const shown = rows.map(([, folder, names = '']) => [
       folder,
       [...names.matchAll(/`([^`]+)`/g)].map(([, name]) => name),
     ]);
     const folders = projectFiles(/^src\/[^/]+\//).map((path) => path.split('/')[1]);
-    expect(new Set(shown.map(([folder]) => folder))).toEqual(new Set(folders));
+    expect(new Set(rows.map(([, folder = '']) => folder.split('/')[0]))).toEqual(new Set(folders));
     expect(Object.fromEntries(shown)).toEqual(mayImport());
   });
 });
