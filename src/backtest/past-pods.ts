@@ -51,20 +51,28 @@ const podAt = ({ first: { object }, fromMs }: Life, readyMs: UnixMs, atMs: UnixM
   return { ...object, metadata, status };
 };
 
-/** The versions of a pod before the first that is known. One that has restarted since was Ready before. */
+/**
+ * The versions of a pod before the first that is known. One that has restarted since was Ready before,
+ * and one that is Pending has always been.
+ */
 export const earlierPods = (life: Life): readonly Version[] => {
   const { first, fromMs } = life;
   const pod = observedPod(first.object);
+  if (pod?.facts.phase === 'Pending')
+    return fromMs < first.atMs ? [{ ...first, atMs: fromMs }] : [];
   const hasRestarted = pod?.facts.containers.some(({ restartCount }) => restartCount > 0);
   const notReadyMs = pod?.isStarting ? Number.POSITIVE_INFINITY : fromMs;
   const readyMs = hasRestarted ? fromMs : (pod?.readySinceMs ?? notReadyMs);
   const startsMs = listAt(first.object.status, 'containerStatuses').flatMap((status) =>
     runsOf(status, fromMs).map(({ startMs }) => startMs),
   );
-  return [...new Set([fromMs, readyMs, ...startsMs])]
+  // The status says since when a pod has been in its present trouble.
+  const isLasting = pod?.trouble?.state === 'NotReady' || pod?.trouble?.state === 'NodeLost';
+  const lostMs = isLasting && !hasRestarted ? pod.trouble.sinceMs : Number.POSITIVE_INFINITY;
+  return [...new Set([fromMs, readyMs, lostMs, ...startsMs])]
     .filter((atMs) => atMs >= fromMs && atMs < first.atMs)
     .sort((a, b) => a - b)
-    .map((atMs) => ({ atMs, object: podAt(life, readyMs, atMs) }));
+    .map((atMs) => ({ atMs, object: atMs >= lostMs ? first.object : podAt(life, readyMs, atMs) }));
 };
 
 const isNamedAfter = ({ namespace, name }: Heard, { kind, metadata }: ModelObject): boolean => {

@@ -25,6 +25,24 @@ export interface ContainerRef {
   readonly container: string;
 }
 
+/** Why a pod is not Ready, as far as the pod's own status says. */
+export interface PodTrouble {
+  /**
+   * - `Unschedulable`: the scheduler has found no node for it, or a scheduling gate holds it back.
+   * - `Starting`: it has never been Ready and nothing is wrong yet. A pod whose readiness probe has
+   *   never passed stays so; `sinceMs` shows for how long.
+   * - `Waiting`: a container cannot start, or has crashed and is not running again.
+   * - `NotReady`: it runs, and has lost its readiness or has not regained it after a restart.
+   * - `NodeLost`: the node controller has marked it as not Ready. A pod that was not Ready before
+   *   its node failed keeps its previous state, because Nodes are not watched.
+   */
+  readonly state: 'Unschedulable' | 'Starting' | 'Waiting' | 'NotReady' | 'NodeLost';
+  /** A short clause that follows "pod NAME is ". It can name images and Secrets of the pod's namespace. */
+  readonly text: string;
+  /** Since when the pod has not been Ready. */
+  readonly sinceMs: UnixMs;
+}
+
 /**
  * What the API server says of one container. The truth that telemetry is checked against; goes to the
  * analysis worker as object deltas, never the other way.
@@ -35,11 +53,15 @@ export interface ContainerFacts {
   readonly templateHash: string;
   /** Memory limit in bytes as it is in force now; `null`: none is set, so no time to OOM exists. */
   readonly memoryLimitBytes: number | null;
+  /** CPU limit as it is in force now, the container's or else the pod's; missing: none is set. */
+  readonly cpuLimitCores?: number;
   readonly restartCount: number;
   /** Start of the running container; `null`: it is not running. */
   readonly startedAtMs: UnixMs | null;
   readonly podCreatedAtMs: UnixMs;
   readonly podReady: boolean;
+  /** Missing: the pod is Ready, has ended, or is being deleted on a node that works. */
+  readonly podTrouble?: PodTrouble;
   /** The pod is being deleted, or has ended for good. */
   readonly podLeaving?: true;
   /** From the pod's creation to its being Ready; missing: it is not, or nobody knows. */

@@ -138,6 +138,7 @@ export interface PodFacts {
     readonly restartCount: number;
     readonly startedAtMs: UnixMs | null;
     readonly memoryLimitBytes: number | null;
+    readonly cpuLimitCores?: number;
     readonly lastTermination: { readonly reason: string; readonly finishedAtMs: UnixMs } | null;
   }[];
   readonly templateHash: string;

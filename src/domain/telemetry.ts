@@ -141,6 +141,8 @@ export interface SpanRows {
   readonly peerSystem: Uint32Array;
   /** Symbol of the other end's network address, whatever the peer is called; 0: none. */
   readonly peerAddress: Uint32Array;
+  /** Symbol of the host that was called (`server.address`), whatever the peer is called; 0: none. */
+  readonly peerHost: Uint32Array;
   /** Spans that this one stands for, from the sampling threshold; 1 when it does not say. */
   readonly weight: Float64Array;
   /** Links to spans of other traces; row numbers in `linkSpan`. */

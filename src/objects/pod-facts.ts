@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Raw objects of the API server, reduced to what decisions look at. Tolerant: nothing here throws. */
 import type { UnixMs } from '../domain/clock.ts';
+import type { PodTrouble } from '../domain/entity.ts';
 import type {
   Controller,
   PodFacts,
@@ -10,6 +11,7 @@ import type {
 } from '../domain/healing.ts';
 import { parseQuantity } from '../domain/quantity-text.ts';
 import { placementOf } from './placement.ts';
+import { podCondition, podTrouble } from './pod-trouble.ts';
 import { at, countAt, listAt, textAt, textsAt, timeAt } from './raw-json.ts';
 
 /** A pod with the moment since which it is Ready without a break; `null`: it is not Ready. */
@@ -18,6 +20,7 @@ export interface ObservedPod {
   readonly readySinceMs: UnixMs | null;
   /** It is on its way to being Ready for the first time, and nothing in it has crashed. */
   readonly isStarting?: true;
+  readonly trouble?: PodTrouble;
   /** What it gets to end by itself; missing: the object does not say. */
   readonly graceMs?: number;
   /** Why the kubelet has not carried out a resize: `Deferred`, `Infeasible` or `Error`; missing: it says nothing. */
@@ -31,16 +34,13 @@ const MIRROR = 'kubernetes.io/config.mirror';
 const byName = (items: readonly unknown[], name: string): unknown =>
   items.find((item) => textAt(item, 'name') === name);
 
-const condition = (raw: unknown, type: string): unknown =>
-  listAt(raw, 'status', 'conditions').find((each) => textAt(each, 'type') === type);
-
-/** Reads the memory limit in force: what the kubelet reports, else what was asked for; 0 is none. */
-const memoryLimit = (spec: unknown, status: unknown): number | null => {
+/** Reads a limit in force: what the kubelet reports, else what was asked for; 0 is none. */
+const limitOf = (resource: 'memory' | 'cpu', spec: unknown, status: unknown): number | null => {
   for (const source of [status, spec]) {
-    const raw = at(source, 'resources', 'limits', 'memory');
+    const raw = at(source, 'resources', 'limits', resource);
     if (raw === undefined) continue;
-    const bytes = parseQuantity(String(raw));
-    if (bytes !== null && bytes > 0) return bytes;
+    const limit = parseQuantity(String(raw));
+    if (limit !== null && limit > 0) return limit;
   }
   return null;
 };
@@ -88,7 +88,9 @@ export const failingInits = (raw: unknown) =>
 
 const containers = (raw: unknown): PodFacts['containers'] => {
   // The limit of the pod kills as well, whatever its containers may have.
-  const limitOfPod = memoryLimit(at(raw, 'spec'), at(raw, 'status'));
+  const limit = (resource: 'memory' | 'cpu', spec: unknown, status: unknown): number | null =>
+    limitOf(resource, spec, status) ?? limitOf(resource, at(raw, 'spec'), at(raw, 'status'));
+  const cpuOf = (cpuLimitCores: number | null) => cpuLimitCores !== null && { cpuLimitCores };
   const inits = failingInits(raw);
   return [...lasting(raw), ...inits]
     .filter(({ spec }) => textAt(spec, 'name') !== '')
@@ -98,7 +100,8 @@ const containers = (raw: unknown): PodFacts['containers'] => {
       startedAtMs: timeAt(status, 'state', 'running', 'startedAt'),
       memoryLimitBytes: inits.some((each) => each.spec === spec)
         ? null
-        : (memoryLimit(spec, status) ?? limitOfPod),
+        : limit('memory', spec, status),
+      ...cpuOf(limit('cpu', spec, status)),
       lastTermination: lastTermination(status),
     }));
 };
@@ -150,7 +153,7 @@ export const podFacts = (raw: unknown): PodFacts | null => {
     ...id,
     createdAtMs,
     deleting: at(raw, 'metadata', 'deletionTimestamp') !== undefined,
-    ready: textAt(condition(raw, 'Ready'), 'status') === 'True',
+    ready: textAt(podCondition(raw, 'Ready'), 'status') === 'True',
     phase: textAt(raw, 'status', 'phase'),
     labels,
     annotations,
@@ -213,7 +216,7 @@ const isStarting = (raw: unknown, pod: PodFacts): boolean => {
   const hasCrashed = pod.containers.some(({ restartCount }) => restartCount > 0);
   if (pod.ready || pod.deleting || hasCrashed) return false;
   // One that was Ready has lost that after all of its containers began.
-  const sinceMs = timeAt(condition(raw, 'Ready'), 'lastTransitionTime') ?? Infinity;
+  const sinceMs = timeAt(podCondition(raw, 'Ready'), 'lastTransitionTime') ?? Infinity;
   return (
     pod.phase === 'Pending' ||
     pod.containers.some(({ startedAtMs }) => startedAtMs !== null && startedAtMs >= sinceMs)
@@ -224,13 +227,16 @@ const isStarting = (raw: unknown, pod: PodFacts): boolean => {
 export const observedPod = (raw: unknown): ObservedPod | null => {
   const facts = podFacts(raw);
   if (facts === null) return null;
+  const starting = isStarting(raw, facts);
+  const trouble = podTrouble(raw, facts, starting);
   return {
     facts,
     // A Ready pod without a transition time counts as ready since it was made.
     readySinceMs: facts.ready
-      ? (timeAt(condition(raw, 'Ready'), 'lastTransitionTime') ?? facts.createdAtMs)
+      ? (timeAt(podCondition(raw, 'Ready'), 'lastTransitionTime') ?? facts.createdAtMs)
       : null,
-    ...(isStarting(raw, facts) && { isStarting: true }),
+    ...(starting && { isStarting: true }),
+    ...(trouble !== null && { trouble }),
     ...graceOf(raw),
     ...resizeObstacleOf(raw),
     ips: ownAddresses(raw),

@@ -8,6 +8,7 @@ import { areTooLong, MAX_TESTS_LENGTH } from '../api/invariant-spec.ts';
 import type { Unread } from '../domain/unread.ts';
 import { nodeTermsOf, ownTolerations } from './placement.ts';
 import { failingInits, isResizeObstacle, isSharedVolume, isSidecar } from './pod-facts.ts';
+import { isStuck, MAX_POD_MESSAGE, podCondition } from './pod-trouble.ts';
 import { at, listAt, textAt } from './raw-json.ts';
 
 /** Marks of ours are short; what is longer is somebody's data, such as the last applied configuration. */
@@ -53,16 +54,22 @@ const trimmedMeta = (raw: object): Fields => {
   };
 };
 
-const memoryOf = (container: unknown): Fields => {
-  const memory = at(container, 'resources', 'limits', 'memory');
-  return memory === undefined ? {} : { resources: { limits: { memory } } };
+const limitsOf = (container: unknown): Fields => {
+  const limits = pick(at(container, 'resources', 'limits'), 'memory', 'cpu');
+  return Object.keys(limits).length === 0 ? {} : { resources: { limits } };
+};
+
+/** The reason of a condition or a container state, with the start of its message. */
+const reasonOf = (source: unknown): Fields => {
+  const message = textAt(source, 'message').slice(0, MAX_POD_MESSAGE);
+  return { ...pick(source, 'reason'), ...(message !== '' && { message }) };
 };
 
 const trimmedContainer = (container: unknown): Fields => {
   const ports = listAt(container, 'ports').filter((port) => at(port, 'hostPort') !== undefined);
   return {
     ...pick(container, 'name', 'restartPolicy'),
-    ...memoryOf(container),
+    ...limitsOf(container),
     ...(ports.length === 0 ? {} : { ports: ports.map((port) => pick(port, 'hostPort')) }),
   };
 };
@@ -80,24 +87,34 @@ const trimmedState = (state: unknown): Fields => {
 
 const trimmedContainerStatus = (status: unknown): Fields => ({
   ...pick(status, 'name', 'restartCount'),
-  ...memoryOf(status),
-  state: trimmedState(at(status, 'state')),
+  ...limitsOf(status),
+  state: {
+    ...trimmedState(at(status, 'state')),
+    ...(isStuck(status) && { waiting: reasonOf(at(status, 'state', 'waiting')) }),
+  },
   lastState: trimmedState(at(status, 'lastState')),
 });
 
+/** Of a Ready pod only that condition is kept; of another, also those that say why it is not. */
+const trimmedConditions = (raw: object): readonly Fields[] => {
+  const ready = podCondition(raw, 'Ready');
+  const others = textAt(ready, 'status') === 'True' ? [] : ['ContainersReady', 'PodScheduled'];
+  return [ready, ...others.map((type) => podCondition(raw, type))]
+    .filter(isFields)
+    .map((each) => ({ ...pick(each, 'type', 'status', 'lastTransitionTime'), ...reasonOf(each) }))
+    .concat(listAt(raw, 'status', 'conditions').filter(isFields).filter(isResizeObstacle));
+};
+
 /** @param inits names of the init containers that are kept */
-const trimmedStatus = (status: unknown, inits: ReadonlySet<string>): Fields => {
-  const isReady = (condition: unknown): boolean => textAt(condition, 'type') === 'Ready';
-  const ofInits = listAt(status, 'initContainerStatuses').filter((each) =>
-    inits.has(textAt(each, 'name')),
+const trimmedStatus = (raw: object, inits: ReadonlySet<string>): Fields => {
+  const status = at(raw, 'status');
+  const ofInits = listAt(status, 'initContainerStatuses').filter(
+    (each) => inits.has(textAt(each, 'name')) || isStuck(each),
   );
   return {
     ...pick(status, 'phase', 'podIP', 'podIPs'),
-    ...memoryOf(status),
-    conditions: listAt(status, 'conditions')
-      .filter(isReady)
-      .map((each) => pick(each, 'type', 'status', 'lastTransitionTime'))
-      .concat(listAt(status, 'conditions').filter(isFields).filter(isResizeObstacle)),
+    ...limitsOf(status),
+    conditions: trimmedConditions(raw),
     containerStatuses: listAt(status, 'containerStatuses').map(trimmedContainerStatus),
     ...(ofInits.length > 0 && { initContainerStatuses: ofInits.map(trimmedContainerStatus) }),
   };
@@ -127,12 +144,12 @@ const trimmedPod = (raw: object): Fields => {
     spec: {
       ...pick(spec, 'nodeName', 'hostNetwork', 'terminationGracePeriodSeconds'),
       ...trimmedPlacement(raw),
-      ...memoryOf(spec),
+      ...limitsOf(spec),
       containers: listAt(spec, 'containers').map(trimmedContainer),
       ...(inits.length > 0 && { initContainers: inits.map(trimmedContainer) }),
       ...(volumes.length === 0 ? {} : { volumes }),
     },
-    status: trimmedStatus(at(raw, 'status'), new Set(inits.map((each) => textAt(each, 'name')))),
+    status: trimmedStatus(raw, new Set(inits.map((each) => textAt(each, 'name')))),
   };
 };
 

@@ -1,5 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-import { type ServiceDelta, type ServiceFacts, serviceKey } from '../../domain/entity.ts';
+import { isDeepStrictEqual } from 'node:util';
+import {
+  type ServiceDelta,
+  type ServiceFacts,
+  serviceKey,
+  type WorkloadRef,
+} from '../../domain/entity.ts';
 import { canonicalHost } from './host-text.ts';
 import type { NodeTable } from './node-table.ts';
 import type { PodAddresses } from './pod-addresses.ts';
@@ -11,6 +17,8 @@ interface Service {
   /** Number of its node as of `epoch`. */
   node: number;
   epoch: number;
+  /** The workload of the last pod that left it: what it leads to while it has no pods. */
+  previous: WorkloadRef | null;
 }
 
 /**
@@ -27,11 +35,17 @@ export class ClusterAddresses {
   readonly #nodes: NodeTable;
   readonly #services = new Map<string, Service>();
   readonly #byIp = new Map<string, Service>();
+  readonly #byNamespace = new Map<string, Set<Service>>();
   #changes = 0;
 
   constructor(nodes: NodeTable, pods: PodAddresses) {
     this.#nodes = nodes;
     this.pods = pods;
+    pods.onRemove = (owner, isSelected) => {
+      for (const service of this.#byNamespace.get(owner.namespace) ?? []) {
+        if (isSelected(service.facts.selector)) service.previous = owner;
+      }
+    };
   }
 
   /** Changes with everything that may change an answer. */
@@ -43,10 +57,18 @@ export class ClusterAddresses {
   apply(deltas: readonly ServiceDelta[]): void {
     for (const delta of deltas) {
       const key = serviceKey(delta.service);
+      const before = this.#services.get(key);
       this.#remove(key);
       if (delta.kind === 'delete') continue;
       const ips = delta.service.ips.map(canonicalHost);
-      const service = { facts: delta.service, ips, node: -1, epoch: -1 };
+      const { namespace, selector } = delta.service;
+      const isSame = before !== undefined && isDeepStrictEqual(before.facts.selector, selector);
+      const previous = isSame ? before.previous : null;
+      const service = { facts: delta.service, ips, node: -1, epoch: -1, previous };
+      this.#byNamespace.set(
+        namespace,
+        (this.#byNamespace.get(namespace) ?? new Set()).add(service),
+      );
       this.#services.set(key, service);
       for (const ip of ips) this.#byIp.set(ip, service);
     }
@@ -68,6 +90,55 @@ export class ClusterAddresses {
     return this.#nodeOf(this.#services.get(keyOfName(host, home)));
   }
 
+  /** True when a pod or a Service has a canonical address. */
+  has(ip: string): boolean {
+    return this.pods.at(ip) !== undefined || this.#byIp.has(ip);
+  }
+
+  /** Finds the workload behind a canonical address, be it a pod's or a Service's. */
+  workloadAt(ip: string): WorkloadRef | null {
+    return this.pods.at(ip)?.owner ?? this.#workloadOf(this.#byIp.get(ip));
+  }
+
+  /**
+   * Finds the workload behind a canonical DNS name of a Service, or of one of its pods.
+   * @param home namespace of the caller; empty: not known
+   */
+  workloadNamed(host: string, home: string): WorkloadRef | null {
+    if (host === 'localhost') return null;
+    const [first = '', second = '', third = home, fourth] = host.split('.');
+    if (third === 'pod') return this.pods.at(first.replaceAll('-', '.'))?.owner ?? null;
+    const ofPod = this.#services.get(serviceKey({ namespace: third, name: second }));
+    const service = this.#services.get(keyOfName(host, home));
+    const isClusterName = fourth === undefined || fourth === 'svc';
+    const owner = ofPod !== undefined && isClusterName ? this.#ownerOfPod(ofPod, first) : null;
+    return owner ?? this.#workloadOf(service);
+  }
+
+  /** The pods of a StatefulSet keep their names, so the name of one that is gone still means it. */
+  #ownerOfPod(service: Service, podName: string): WorkloadRef | null {
+    const pods = this.pods.selected(service.facts.namespace, service.facts.selector);
+    const setName = /^(.+)-[0-9]+$/.exec(podName)?.[1];
+    return (
+      pods.find(({ name }) => name === podName)?.owner ??
+      [...pods.map(({ owner }) => owner), service.previous].find(
+        (owner) => owner?.kind === 'StatefulSet' && owner.name === setName,
+      ) ??
+      null
+    );
+  }
+
+  /** Pods without an owner do not count: a restart releases one from its workload while it still serves. */
+  #workloadOf(service: Service | undefined): WorkloadRef | null {
+    if (service === undefined) return null;
+    const pods = this.pods.selected(service.facts.namespace, service.facts.selector);
+    if (pods.length === 0) return service.previous;
+    const [first = null, ...others] = pods.flatMap(({ owner }) => owner ?? []);
+    return others.every(({ kind, name }) => kind === first?.kind && name === first.name)
+      ? first
+      : null;
+  }
+
   #nodeOf(service: Service | undefined): number {
     if (service === undefined) return -1;
     const { epoch } = this;
@@ -84,6 +155,9 @@ export class ClusterAddresses {
     const service = this.#services.get(key);
     if (service === undefined) return;
     this.#services.delete(key);
+    const neighbours = this.#byNamespace.get(service.facts.namespace);
+    neighbours?.delete(service);
+    if (neighbours?.size === 0) this.#byNamespace.delete(service.facts.namespace);
     for (const ip of service.ips) if (this.#byIp.get(ip) === service) this.#byIp.delete(ip);
   }
 }

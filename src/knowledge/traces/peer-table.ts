@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 import type { UnixMs } from '../../domain/clock.ts';
+import type { WorkloadRef } from '../../domain/entity.ts';
 import { PEER_KIND, type SpanRows } from '../../domain/telemetry.ts';
 import type { ClusterAddresses } from './cluster-addresses.ts';
 import { canonicalHost } from './host-text.ts';
@@ -14,8 +15,11 @@ const MAX_TEXT = 128;
 const PACKED_SYMBOLS = 2 ** 14;
 const PACKED_KINDS = 2 ** 3;
 const MAX_NAMESPACES = 2 ** 15;
+const MAX_CONTEXTS = 2 ** 30;
 /** A host by a name without a dot: which one it is depends on who says so. */
 const SHORT_NAME = /^[^.:]+(?::[0-9]+)?$/;
+/** The same, or a pod of a headless Service in the caller's namespace: `db-0.db`. */
+const RELATIVE = /^[^.:]+(?:\.[^.:]+)?$/;
 /** An address in digits, of either family, with or without a port; or the caller's own machine. */
 const ADDRESS = /^(?:(?:localhost|[0-9.]+)(?::[0-9]+)?|\[?[0-9a-fA-F:.]*:[0-9a-fA-F:.]*\]?)$/;
 
@@ -26,12 +30,17 @@ interface Peer {
   readonly name: string;
   /** In canonical form. */
   readonly address: string;
+  /** The host that was called, in canonical form. */
+  readonly host: string;
   /** Namespace of the callers that say so, where it matters; else empty. */
   readonly home: string;
   lastSeenMs: UnixMs;
   /** Number of its node as of `epoch`; -1: it has none. */
   node: number;
   epoch: number;
+  /** The workload that runs it as of `workloadEpoch`. */
+  workload: WorkloadRef | null;
+  workloadEpoch: number;
 }
 
 /**
@@ -47,6 +56,9 @@ export class PeerTable {
   #namespaces = [''];
   #namespaceIds = new Map([['', 0]]);
   readonly #cache = new SymbolCache();
+  /** Numbers for the parts of a peer that do not fit into the key of `#cache`. */
+  readonly #contexts = new SymbolCache();
+  #nextContext = 0;
   readonly #ids = new Map<string, number>();
   readonly #peers: (Peer | undefined)[] = [undefined];
   readonly #free: number[] = [];
@@ -77,6 +89,7 @@ export class PeerTable {
   /** Begins a batch. */
   begin(spans: SpanRows): void {
     this.#cache.begin(spans.generation);
+    this.#contexts.begin(spans.generation);
     if (this.#namespaces.length < MAX_NAMESPACES) return;
     this.#namespaces = [''];
     this.#namespaceIds = new Map([['', 0]]);
@@ -107,9 +120,10 @@ export class PeerTable {
     if (system >= PACKED_SYMBOLS || name >= PACKED_SYMBOLS || address >= PACKED_SYMBOLS) {
       return this.#find(spans, row, home, nowMs);
     }
-    // Of the kinds only an address may mean something else elsewhere.
-    const place = kind === PEER_KIND.address ? home * PACKED_KINDS : 0;
-    const first = (place + kind) * PACKED_SYMBOLS + system;
+    const host = spans.peerHost[row]!;
+    // Only a host may mean something else in another namespace.
+    const place = kind === PEER_KIND.address || host !== 0 ? home * PACKED_KINDS : 0;
+    const first = this.#contextOf((place + kind) * PACKED_SYMBOLS + system, host);
     const second = name * PACKED_SYMBOLS + address;
     const known = this.#cache.get(first, second);
     if (known >= 0) {
@@ -139,6 +153,22 @@ export class PeerTable {
     return peer.node;
   }
 
+  /** Finds the workload that runs a peer. @returns `null`: none, several, or it is not in this cluster */
+  workload(id: number): WorkloadRef | null {
+    const peer = this.#peers[id];
+    if (peer === undefined) return null;
+    const cluster = this.#cluster;
+    if (peer.workloadEpoch === cluster.epoch) return peer.workload;
+    const { address, host, home } = peer;
+    const found =
+      cluster.workloadAt(address) ?? cluster.workloadAt(host) ?? cluster.workloadNamed(host, home);
+    // Callers go on calling the address of a pod that is gone.
+    const isVacant = ADDRESS.test(host || address) && !cluster.has(address) && !cluster.has(host);
+    peer.workload = found ?? (isVacant ? peer.workload : null);
+    peer.workloadEpoch = cluster.epoch;
+    return peer.workload;
+  }
+
   /** Finds the pod that a span's other end is in. @returns -1: no pod has the address */
   podNode(id: number): number {
     const address = this.#peers[id]?.address ?? '';
@@ -164,15 +194,29 @@ export class PeerTable {
     if (isChanged) this.#cache.clear();
   }
 
+  /** Gives a pair a number that no other pair in `#cache` has; the same pair may get another one later. */
+  #contextOf(packed: number, host: number): number {
+    const known = this.#contexts.get(packed, host);
+    if (known >= 0) return known;
+    if (this.#nextContext === MAX_CONTEXTS) {
+      this.#nextContext = 0;
+      this.#contexts.clear();
+      this.#cache.clear();
+    }
+    this.#contexts.set(packed, host, this.#nextContext);
+    return this.#nextContext++;
+  }
+
   #find(spans: SpanRows, row: number, home: number, nowMs: UnixMs): number {
     const kind = spans.peerKind[row]!;
     const textOf = (symbol: number): string => spans.name(symbol).slice(0, MAX_TEXT);
     const system = textOf(spans.peerSystem[row]!);
     const name = textOf(spans.peer[row]!);
     const address = canonicalHost(textOf(spans.peerAddress[row]!));
-    const isShort = kind === PEER_KIND.address && SHORT_NAME.test(name);
+    const host = canonicalHost(textOf(spans.peerHost[row]!));
+    const isShort = (kind === PEER_KIND.address && SHORT_NAME.test(name)) || RELATIVE.test(host);
     const namespace = isShort ? this.#namespaces[home]! : '';
-    const key = [kind, system, name, address, namespace].join('\0');
+    const key = [kind, system, name, address, host, namespace].join('\0');
     const known = this.#ids.get(key);
     if (known !== undefined) {
       this.#peers[known]!.lastSeenMs = nowMs;
@@ -184,8 +228,8 @@ export class PeerTable {
     }
     const id = this.#free.pop() ?? this.#peers.length;
     this.#peers[id] = {
-      ...{ kind, system, name, address, home: namespace },
-      ...{ lastSeenMs: nowMs, node: -1, epoch: -1 },
+      ...{ kind, system, name, address, host, home: namespace },
+      ...{ lastSeenMs: nowMs, node: -1, epoch: -1, workload: null, workloadEpoch: -1 },
     };
     this.#ids.set(key, id);
     return id;

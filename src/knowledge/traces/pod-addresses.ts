@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import type { ObjectDelta } from '../../domain/entity.ts';
+import type { ObjectDelta, WorkloadRef } from '../../domain/entity.ts';
 import { canonicalHost } from './host-text.ts';
 import type { NodeTable } from './node-table.ts';
 import { PodLabels } from './pod-labels.ts';
@@ -7,10 +7,18 @@ import { PodLabels } from './pod-labels.ts';
 /** Two services speak for one pod, or one workload: none of them is taken for it. */
 const AMBIGUOUS = -1;
 
+type Selector = Readonly<Record<string, string>>;
+
 /** Node of the service whose spans come from somewhere; `null`: none did. */
 type Speaker = number | null;
 
-interface Pod {
+/** A pod's name and the workload that owns it. */
+export interface OwnedPod {
+  readonly name: string;
+  readonly owner: WorkloadRef | null;
+}
+
+interface Pod extends OwnedPod {
   readonly namespace: string;
   /** The pod's workload, or the pod itself when nobody owns it. */
   readonly workload: string;
@@ -33,6 +41,8 @@ const podOf = (delta: ObjectDelta & { kind: 'upsert' }, before: Pod | undefined)
   const { pod, workload } = first.ref;
   return {
     namespace: pod.namespace,
+    name: pod.name,
+    owner: workload,
     workload: workload?.name ?? pod.name,
     ips: (delta.placement?.ips ?? []).map(canonicalHost),
     node: before?.node ?? null,
@@ -40,7 +50,10 @@ const podOf = (delta: ObjectDelta & { kind: 'upsert' }, before: Pod | undefined)
 };
 
 const isAlike = (a: Pod, b: Pod): boolean =>
-  a.namespace === b.namespace && a.workload === b.workload && a.ips.join() === b.ips.join();
+  a.namespace === b.namespace &&
+  a.workload === b.workload &&
+  a.owner?.uid === b.owner?.uid &&
+  a.ips.join() === b.ips.join();
 
 /**
  * Which pod an address belongs to, and which pods a selector selects, as the API server says; and which
@@ -53,6 +66,8 @@ export class PodAddresses {
   readonly #labels = new PodLabels<Pod>();
   /** Changes with everything that may change an answer. */
   epoch = 0;
+  /** Is called before a pod of a workload is removed or changed, with a test of whether a selector selects it. */
+  onRemove: (owner: WorkloadRef, isSelected: (selector: Selector) => boolean) => void = () => {};
 
   constructor(nodes: NodeTable) {
     this.#nodes = nodes;
@@ -133,6 +148,16 @@ export class PodAddresses {
     return isOne ? this.#nodeOf(speaker, { namespace, workload }) : -1;
   }
 
+  /** Finds the pod that has a canonical address. */
+  at(ip: string): OwnedPod | undefined {
+    return this.#pods.get(this.#byIp.get(ip) ?? '');
+  }
+
+  /** Finds the pods that a selector selects, Ready or not. */
+  selected(namespace: string, selector: Selector): readonly OwnedPod[] {
+    return this.#labels.select(namespace, selector);
+  }
+
   /** Forgets nodes that are gone. */
   retain(used: ReadonlySet<number>): void {
     for (const pod of this.#pods.values()) {
@@ -155,6 +180,9 @@ export class PodAddresses {
   #remove(podUid: string): void {
     const pod = this.#pods.get(podUid);
     if (pod === undefined) return;
+    if (pod.owner !== null) {
+      this.onRemove(pod.owner, (selector) => this.#labels.matches(pod, pod.namespace, selector));
+    }
     this.#pods.delete(podUid);
     this.#labels.remove(pod);
     for (const ip of pod.ips) if (this.#byIp.get(ip) === podUid) this.#byIp.delete(ip);

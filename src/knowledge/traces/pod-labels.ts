@@ -31,12 +31,16 @@ export class PodLabels<Pod extends object> {
 
   /** True when a pod has these labels and no others. */
   has(pod: Pod, namespace: string, labels: Readonly<Record<string, string>>): boolean {
-    const entries = Object.entries(labels);
     return (
-      entries.length === this.#labelsOf.get(pod)?.length &&
-      entries.every(([label, value]) =>
-        this.#byLabel.get(keyOf(namespace, label, value))?.pods.has(pod),
-      )
+      Object.keys(labels).length === this.#labelsOf.get(pod)?.length &&
+      this.matches(pod, namespace, labels)
+    );
+  }
+
+  /** True when a pod has all these labels. */
+  matches(pod: Pod, namespace: string, labels: Readonly<Record<string, string>>): boolean {
+    return Object.entries(labels).every(([label, value]) =>
+      this.#byLabel.get(keyOf(namespace, label, value))?.pods.has(pod),
     );
   }
 

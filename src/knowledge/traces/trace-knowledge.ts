@@ -10,7 +10,7 @@
  */
 
 import type { UnixMs } from '../../domain/clock.ts';
-import type { ObjectDelta, ServiceDelta } from '../../domain/entity.ts';
+import type { ObjectDelta, ServiceDelta, WorkloadRef } from '../../domain/entity.ts';
 import type { IdentityClaim } from '../../domain/identity-claim.ts';
 import type { GraphNode, ServiceId } from '../../domain/service-graph.ts';
 import { PEER_KIND, SPAN_KIND, SPAN_STATUS, type SpanRows } from '../../domain/telemetry.ts';
@@ -19,6 +19,7 @@ import { Calls, type PairingCounters } from './calls.ts';
 import { ClusterAddresses } from './cluster-addresses.ts';
 import { EdgeStore } from './edge-store.ts';
 import { HistogramPool } from './histogram-pool.ts';
+import { LinkCursor } from './link-cursor.ts';
 import { NodeTable, OVERFLOW_NODE } from './node-table.ts';
 import { MAX_LINKS, Pairing } from './pairing.ts';
 import { PeerCalls } from './peer-calls.ts';
@@ -281,6 +282,14 @@ export class TraceKnowledge {
     return node < 0 ? null : this.nodes.get(node);
   }
 
+  /**
+   * Gives the workload that runs a peer, also while it has no Ready pod, or no pod any more. It can be in another
+   * namespace than the caller. `null`: an outside host, localhost, or a Service with several workloads.
+   */
+  workloadOfPeer(peer: number): WorkloadRef | null {
+    return this.#peers.workload(peer);
+  }
+
   /** Returns the running totals. */
   counters(): TraceCounters {
     return {
@@ -470,25 +479,6 @@ const flagsOf = (spans: SpanRows, row: number): number => {
   if ((said & REMOTE_KNOWN) !== 0) flags |= said & REMOTE ? FLAG.remoteParent : FLAG.localParent;
   return flags;
 };
-
-/** Finds the links of spans, which come in the order of their spans. */
-class LinkCursor {
-  readonly #spans: SpanRows;
-  first = 0;
-
-  constructor(spans: SpanRows) {
-    this.#spans = spans;
-  }
-
-  /** Moves to the links of a span. @returns how many there are */
-  seek(row: number): number {
-    const { linkSpan, links } = this.#spans;
-    while (this.first < links && linkSpan[this.first]! < row) this.first += 1;
-    let end = this.first;
-    while (end < links && linkSpan[end] === row) end += 1;
-    return end - this.first;
-  }
-}
 
 /** Bits 8 and 9 of the flags: it is known whether the parent is remote, and it is not. */
 export const hasLocalParent = ({ flags, parentId }: SpanRows, row: number): boolean =>

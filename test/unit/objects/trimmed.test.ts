@@ -17,7 +17,7 @@ const state = fc.record(
   {
     running: fc.record({ startedAt: time }),
     terminated: fc.record({ reason: fc.constantFrom('OOMKilled', 'Error'), finishedAt: time }),
-    waiting: fc.record({ reason: fc.string() }),
+    waiting: fc.record({ reason: fc.string(), message: fc.string({ size: 'large' }) }),
   },
   { requiredKeys: [] },
 );
@@ -25,7 +25,7 @@ const resources = fc.record(
   {
     limits: fc.record({
       memory: fc.constantFrom<unknown>('64Mi', '1G', 1024, null),
-      cpu: anything,
+      cpu: fc.constantFrom<unknown>('250m', 2, null),
     }),
   },
   { requiredKeys: [] },
@@ -90,7 +90,7 @@ const pod = fc.record({
         ...{ phase: name, podIP: name, podIPs: fc.array(fc.record({ ip: name })) },
         conditions: fc.array(
           fc.record({
-            type: fc.constantFrom('Ready', 'Initialized', 'PodResizePending'),
+            type: fc.constantFrom('Ready', 'ContainersReady', 'PodScheduled', 'PodResizePending'),
             reason: fc.constantFrom('', 'Deferred'),
             status: fc.constantFrom('True', 'False'),
             lastTransitionTime: time,

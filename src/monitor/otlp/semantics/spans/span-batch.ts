@@ -45,6 +45,7 @@ export class SpanBatch implements SpanRows {
   peer = new Uint32Array(FIRST_ROWS);
   peerSystem = new Uint32Array(FIRST_ROWS);
   peerAddress = new Uint32Array(FIRST_ROWS);
+  peerHost = new Uint32Array(FIRST_ROWS);
   weight = new Float64Array(FIRST_ROWS);
   links = 0;
   linkSpan: Uint32Array = NO_WORDS;
@@ -105,6 +106,7 @@ export class SpanBatch implements SpanRows {
     this.peer[row] = peer.name;
     this.peerSystem[row] = peer.system;
     this.peerAddress[row] = peer.address;
+    this.peerHost[row] = peer.host;
     const length = spans.traceStateLength[row]!;
     this.weight[row] =
       length === 0 ? 1 : this.#weights.read(columns.bytes, spans.traceStateOffset[row]!, length);
@@ -170,6 +172,7 @@ export class SpanBatch implements SpanRows {
     this.peer = new Uint32Array(size);
     this.peerSystem = new Uint32Array(size);
     this.peerAddress = new Uint32Array(size);
+    this.peerHost = new Uint32Array(size);
     this.weight = new Float64Array(size);
   }
 }

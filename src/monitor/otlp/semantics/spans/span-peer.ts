@@ -23,6 +23,7 @@ export class SpanPeerReader {
   name = 0;
   system = 0;
   address = 0;
+  host = 0;
   /** Attributes tell of an error that the status may not tell. */
   isError = false;
   readonly #values = new Uint32Array(ROLES);
@@ -57,6 +58,7 @@ export class SpanPeerReader {
     this.name = 0;
     this.system = 0;
     this.address = 0;
+    this.host = 0;
     this.isError = false;
     this.#collect(columns, row);
     if (this.#said === 0) return;
@@ -100,6 +102,7 @@ export class SpanPeerReader {
     const { symbols } = columns;
     this.address = this.#addressOf();
     const host = this.#hostOf(columns);
+    this.host = host;
     const service = this.#first(SPAN_ROLE.peerService, SPAN_ROLE.oldPeerService);
     if (this.#says(SPAN_ROLE.messagingSystem)) {
       this.#readDestination(symbols, spanKind);

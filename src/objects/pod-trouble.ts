@@ -1,0 +1,81 @@
+// SPDX-License-Identifier: Apache-2.0
+/** Reads from a raw Pod why it is not Ready, in the words of Kubernetes. */
+import type { PodTrouble } from '../domain/entity.ts';
+import type { PodFacts } from '../domain/healing.ts';
+import { at, listAt, textAt, timeAt } from './raw-json.ts';
+
+/** Characters that are kept of a message of the scheduler or the kubelet. */
+export const MAX_POD_MESSAGE = 200;
+
+/** Reasons for which every container waits while it starts. */
+const NORMAL_WAITS = ['', 'ContainerCreating', 'PodInitializing'];
+
+/** Finds a condition of a raw Pod by its type. */
+export const podCondition = (raw: unknown, type: string): unknown =>
+  listAt(raw, 'status', 'conditions').find((each) => textAt(each, 'type') === type);
+
+/** True when a container's status says that it cannot start. */
+export const isStuck = (status: unknown): boolean =>
+  !NORMAL_WAITS.includes(textAt(status, 'state', 'waiting', 'reason'));
+
+const hasCrashed = (status: unknown): boolean =>
+  !['', 'Completed'].includes(textAt(status, 'state', 'terminated', 'reason'));
+
+/** "Reason (message)" of a condition or a container state. */
+const reasonOf = (source: unknown): string => {
+  const reason = textAt(source, 'reason').slice(0, MAX_POD_MESSAGE);
+  // The message of a back-off only repeats the names, with a delay that keeps changing.
+  const message = reason === 'CrashLoopBackOff' ? '' : textAt(source, 'message');
+  const line = message.slice(0, MAX_POD_MESSAGE).replace(/\s+/g, ' ').trim().replace(/\.$/, '');
+  return line === '' ? reason : `${reason} (${line})`;
+};
+
+/**
+ * The node controller sets Ready to False and touches nothing else, whereas a kubelet always gives a
+ * reason, and changes ContainersReady too unless a readiness gate is the cause.
+ */
+const isOnLostNode = (raw: unknown): boolean =>
+  textAt(podCondition(raw, 'Ready'), 'status') !== '' &&
+  textAt(podCondition(raw, 'Ready'), 'reason') === '' &&
+  textAt(podCondition(raw, 'ContainersReady'), 'status') === 'True';
+
+/** Describes the first container that is not running and should be; `null`: there is none. */
+const containerTrouble = (raw: unknown, { containers }: PodFacts): string | null => {
+  const statuses = ['initContainerStatuses', 'containerStatuses'].flatMap((field) =>
+    listAt(raw, 'status', field),
+  );
+  const stuck = statuses.find(isStuck);
+  if (stuck !== undefined) {
+    return `container ${textAt(stuck, 'name')} is in ${reasonOf(at(stuck, 'state', 'waiting'))}`;
+  }
+  const crashed = containers.find(({ name }) =>
+    statuses.some((each) => textAt(each, 'name') === name && hasCrashed(each)),
+  );
+  if (crashed === undefined) return null;
+  return `container ${crashed.name} has terminated (${crashed.lastTermination?.reason ?? 'Error'})`;
+};
+
+/**
+ * Says why a pod is not Ready; `null`: it is Ready, has ended, or is being deleted on a node that works.
+ * @param isStarting it has never been Ready, and nothing in it has crashed
+ */
+export const podTrouble = (raw: unknown, pod: PodFacts, isStarting: boolean): PodTrouble | null => {
+  if (pod.ready || pod.phase === 'Succeeded' || pod.phase === 'Failed') return null;
+  const ready = podCondition(raw, 'Ready');
+  const sinceMs = timeAt(ready, 'lastTransitionTime') ?? pod.createdAtMs;
+  if (pod.nodeName !== null && isOnLostNode(raw)) {
+    return { state: 'NodeLost', text: `on node ${pod.nodeName}, which is not Ready`, sinceMs };
+  }
+  if (pod.deleting) return null;
+  const scheduled = podCondition(raw, 'PodScheduled');
+  if (textAt(scheduled, 'status') === 'False') {
+    const text = `Pending: ${reasonOf(scheduled) || 'not scheduled'}`;
+    return { state: 'Unschedulable', text, sinceMs };
+  }
+  const phase = pod.phase === 'Pending' ? 'Pending' : 'not Ready';
+  const container = containerTrouble(raw, pod);
+  if (container !== null) return { state: 'Waiting', text: `${phase}: ${container}`, sinceMs };
+  if (isStarting) return { state: 'Starting', text: 'starting and not Ready yet', sinceMs };
+  const isGated = textAt(ready, 'reason') === 'ReadinessGatesNotReady';
+  return { state: 'NotReady', text: isGated ? `${phase}: ReadinessGatesNotReady` : phase, sinceMs };
+};
