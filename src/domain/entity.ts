@@ -68,6 +68,10 @@ export interface ContainerFacts {
   readonly readyAfterMs?: number;
   /** What the pod gets to end by itself; missing: not known. */
   readonly graceMs?: number;
+  /** Paths of the HTTP probes of all containers of the pod, without queries; missing: it has none. */
+  readonly probePaths?: readonly string[];
+  /** Requests that those probes make together. */
+  readonly probesPerSecond?: number;
   /** Reason and end of the container's last termination, for example `OOMKilled`; `null`: none. */
   readonly lastTermination: { readonly reason: string; readonly finishedAtMs: UnixMs } | null;
 }

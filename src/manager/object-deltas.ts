@@ -26,6 +26,7 @@ const containerFacts = ({ pod, owner }: KnownPod): readonly ContainerFacts[] =>
     ...((pod.facts.deleting || ENDED.includes(pod.facts.phase)) && { podLeaving: true }),
     ...(pod.readySinceMs !== null && { readyAfterMs: pod.readySinceMs - pod.facts.createdAtMs }),
     ...(pod.graceMs !== undefined && { graceMs: pod.graceMs }),
+    ...pod.probes,
     lastTermination: container.lastTermination,
   }));
 

@@ -23,6 +23,8 @@ export interface ObservedPod {
   readonly trouble?: PodTrouble;
   /** What it gets to end by itself; missing: the object does not say. */
   readonly graceMs?: number;
+  /** Its HTTP probes; missing: it has none. */
+  readonly probes?: { readonly probePaths: readonly string[]; readonly probesPerSecond: number };
   /** Why the kubelet has not carried out a resize: `Deferred`, `Infeasible` or `Error`; missing: it says nothing. */
   readonly resizeObstacle?: { readonly reason: string; readonly message: string };
   /** Its own addresses; empty with host network, where an address names no pod. */
@@ -193,6 +195,24 @@ const graceOf = (raw: unknown): Pick<ObservedPod, 'graceMs'> => {
   return typeof seconds === 'number' && seconds >= 0 ? { graceMs: 1_000 * seconds } : {};
 };
 
+/** The fields of a container that hold a probe. */
+export const PROBE_FIELDS = ['livenessProbe', 'readinessProbe', 'startupProbe'] as const;
+
+const probesOf = (raw: unknown): Pick<ObservedPod, 'probes'> => {
+  const probes = lasting(raw)
+    .flatMap(({ spec }) => PROBE_FIELDS.map((field) => at(spec, field)))
+    .filter((probe) => at(probe, 'httpGet') !== undefined);
+  if (probes.length === 0) return {};
+  const paths = probes.map((probe) => textAt(probe, 'httpGet', 'path').replace(/^\/|\?.*/gs, ''));
+  const rates = probes.map((probe) => 1 / (countAt(probe, 0, 'periodSeconds') || 10));
+  return {
+    probes: {
+      probePaths: [...new Set(paths.map((path) => `/${path}`))],
+      probesPerSecond: rates.reduce((sum, each) => sum + each, 0),
+    },
+  };
+};
+
 /** Tells whether a condition of a pod says what keeps the kubelet from resizing it. */
 export const isResizeObstacle = (each: unknown): boolean =>
   textAt(each, 'type').startsWith('PodResize') && textAt(each, 'reason') !== '';
@@ -238,6 +258,7 @@ export const observedPod = (raw: unknown): ObservedPod | null => {
     ...(starting && { isStarting: true }),
     ...(trouble !== null && { trouble }),
     ...graceOf(raw),
+    ...probesOf(raw),
     ...resizeObstacleOf(raw),
     ips: ownAddresses(raw),
   };

@@ -1,13 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * Raw objects without what nobody here reads: a pod of 9 KiB is mostly its environment, probes and mounts.
+ * Raw objects without what nobody here reads: a pod of 9 KiB is mostly its environment and mounts.
  * What a reader of `objects/` finds in a trimmed object is what it finds in the whole one. Effects are never
  * computed from a trimmed object: their targets are read again.
  */
 import { areTooLong, MAX_TESTS_LENGTH } from '../api/invariant-spec.ts';
 import type { Unread } from '../domain/unread.ts';
 import { nodeTermsOf, ownTolerations } from './placement.ts';
-import { failingInits, isResizeObstacle, isSharedVolume, isSidecar } from './pod-facts.ts';
+import {
+  failingInits,
+  isResizeObstacle,
+  isSharedVolume,
+  isSidecar,
+  PROBE_FIELDS,
+} from './pod-facts.ts';
 import { isStuck, MAX_POD_MESSAGE, podCondition } from './pod-trouble.ts';
 import { at, listAt, textAt } from './raw-json.ts';
 
@@ -65,11 +71,22 @@ const reasonOf = (source: unknown): Fields => {
   return { ...pick(source, 'reason'), ...(message !== '' && { message }) };
 };
 
+const httpProbesOf = (container: unknown): Fields =>
+  Object.fromEntries(
+    PROBE_FIELDS.flatMap((field) => {
+      const httpGet = at(container, field, 'httpGet');
+      if (httpGet === undefined) return [];
+      const period = pick(at(container, field), 'periodSeconds');
+      return [[field, { httpGet: pick(httpGet, 'path'), ...period }]];
+    }),
+  );
+
 const trimmedContainer = (container: unknown): Fields => {
   const ports = listAt(container, 'ports').filter((port) => at(port, 'hostPort') !== undefined);
   return {
     ...pick(container, 'name', 'restartPolicy'),
     ...limitsOf(container),
+    ...httpProbesOf(container),
     ...(ports.length === 0 ? {} : { ports: ports.map((port) => pick(port, 'hostPort')) }),
   };
 };
@@ -190,8 +207,7 @@ const META = members('managedFields');
 /** The bulk of a container. */
 const CONTAINER = members(
   ...['image', 'command', 'args', 'env', 'envFrom', 'volumeMounts', 'securityContext'],
-  ...['livenessProbe', 'readinessProbe', 'startupProbe', 'lifecycle'],
-  ...['terminationMessagePath', 'terminationMessagePolicy'],
+  ...['lifecycle', 'terminationMessagePath', 'terminationMessagePolicy'],
 );
 
 const CONTAINER_STATUS = members(

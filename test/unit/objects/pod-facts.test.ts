@@ -276,3 +276,25 @@ describe('workloadFacts', () => {
     });
   });
 });
+
+describe('the probes of a pod', () => {
+  it('are the HTTP paths of all its containers, also after trimming', () => {
+    const metadata = {
+      namespace: 'n',
+      name: 'p',
+      uid: 'u',
+      resourceVersion: '1',
+      creationTimestamp: '2026-01-01T00:00:00Z',
+    };
+    const containers = [
+      {
+        name: 'a',
+        livenessProbe: { httpGet: { path: 'ping?deep' }, periodSeconds: 2 },
+        startupProbe: { exec: {} },
+      },
+      { name: 'b', readinessProbe: { httpGet: { port: 80 } } },
+    ];
+    const raw = trimmed({ group: '', resource: 'pods' }, { metadata, spec: { containers } });
+    expect(observedPod(raw)?.probes).toEqual({ probePaths: ['/ping', '/'], probesPerSecond: 0.6 });
+  });
+});
