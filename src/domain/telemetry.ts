@@ -91,6 +91,22 @@ export const PEER_KIND = {
   source: 5,
 } as const;
 
+/** What the attributes of a span say about its request; each is one bit. */
+export const SPAN_TRAIT = {
+  /** The user agent is the kubelet's, or that of a load balancer's health check. */
+  prober: 1,
+  /** There is a user agent, and it is no prober's. */
+  otherAgent: 2,
+  /** A WebSocket or an event stream. */
+  stream: 4,
+  /** It receives or settles messages, and does not process them. */
+  receives: 8,
+  /** A server span whose caller left before the response: HTTP 499, gRPC CANCELLED. */
+  abandoned: 16,
+  /** A client span that failed without a response. */
+  unanswered: 32,
+} as const;
+
 /** Who sent spans: one for each resource of a request. */
 export interface SpanSender {
   readonly claim: IdentityClaim;
@@ -126,8 +142,13 @@ export interface SpanRows {
   readonly startHi: Uint32Array;
   /** Nanoseconds, exact below 2^53; negative when the span ends before it starts. */
   readonly durationNs: Float64Array;
-  /** One of {@link SPAN_STATUS}; an error that only the attributes tell is an error too. */
+  /**
+   * One of {@link SPAN_STATUS}. The HTTP or gRPC status code decides, and the span's own flag only without one: a
+   * server fails with 5xx; a call fails with 5xx, 408, 429, or without a response.
+   */
   readonly status: Uint8Array;
+  /** Bits of {@link SPAN_TRAIT}. */
+  readonly traits: Uint8Array;
   /** Row in {@link senders}. */
   readonly sender: Uint32Array;
   readonly senders: readonly SpanSender[];
@@ -158,6 +179,10 @@ export interface SpanRows {
   operationText(row: number): string;
   /** The statement that a row sends to a database, values and all; empty: not said, or no detector wants it. */
   statementText?(row: number): string;
+  /** Returns whether a row's request went to this URL path, whatever its query. */
+  hasPath?(row: number, path: string): boolean;
+  /** Why a row failed, in its own words with values masked: `HTTP 500, KeyError`. Slow: for failed spans only. */
+  errorText?(row: number): string;
 }
 
 /** Attributes of spans that hold a statement, the new name first. */

@@ -31,6 +31,7 @@ import {
 } from './metrics/metric-store.ts';
 import { MetricView } from './metrics/metric-view.ts';
 import { type Identity, PodDirectory } from './pod-directory.ts';
+import { RequestLedger } from './requests/ledger.ts';
 import { UnusedFigures } from './unused-figures.ts';
 import type { KnowledgeView, PodLevel, WorkloadTelemetry } from './view.ts';
 import type { WindowSpec } from './windows/bucket-frame.ts';
@@ -107,6 +108,7 @@ export class KnowledgeStore {
   readonly metrics: MetricView;
   readonly logs = new LogPatterns();
   readonly workloads = new WorkloadBook();
+  readonly requests = new RequestLedger(this.#pods);
   #selection: Selection = new Map();
   #objectChanges = 0;
   #accepted = 0;

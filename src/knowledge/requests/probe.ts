@@ -7,7 +7,22 @@
 /** Only at the top of a path: `/patients/{id}/health` is work. */
 const HTTP =
   /^(?:(?:HTTP )?(?:GET|HEAD) \/?|\/)(?:(?:actuator|api|q|-)\/)?(?:health(?:[yz]|-?check)?|readyz?|readiness|livez|liveness)(?:\/(?:live|ready|liveness|readiness|started))?\/?$/i;
+/** Spring Boot reports all its health groups as `/actuator/health/**`. */
+const SPRING = /\/actuator\/health(?:\/|$)/;
 const GRPC = 'grpc.health.v1.Health/';
+/** `{id}`, `<int:id>`, `:id`, `*` */
+const PLACEHOLDER = /[{<*]|^:/;
 
-/** Tells whether the name of a span, a route or a method is that of a health check. */
-export const isProbe = (name: string): boolean => HTTP.test(name) || name.includes(GRPC);
+/** Returns whether the name of a span, a route or a method is a usual one of health checks. */
+export const isProbe = (name: string): boolean =>
+  HTTP.test(name) || SPRING.test(name) || name.includes(GRPC);
+
+const segmentsOf = (path: string): string[] => path.split('/').filter((each) => each !== '');
+
+/** Returns whether a route, such as `/status/<code>` or Django's `health/`, serves a path. */
+export const servesPath = (route: string, path: string): boolean => {
+  const [pattern, segments] = [segmentsOf(route.replace(/^\^|\$$/g, '')), segmentsOf(path)];
+  const takesRest = pattern.at(-1)?.includes('*') === true && segments.length >= pattern.length - 1;
+  if (route === '' || (!takesRest && pattern.length !== segments.length)) return false;
+  return pattern.every((part, at) => part === segments[at] || PLACEHOLDER.test(part));
+};

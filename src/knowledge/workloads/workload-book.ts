@@ -9,10 +9,10 @@ import type { IdentityClaim } from '../../domain/identity-claim.ts';
 import type { MetricPoint } from '../../domain/metrics.ts';
 import { PEER_KIND, SPAN_KIND, SPAN_STATUS, type SpanRows } from '../../domain/telemetry.ts';
 import { SERVED } from '../metrics/service-red.ts';
+import { isProbe } from '../requests/probe.ts';
 import { hex } from '../traces/histogram-pool.ts';
 import { endMs, hasLocalParent, type SpanReader } from '../traces/trace-knowledge.ts';
 import { fingerprint } from './fingerprint.ts';
-import { isProbe } from './probe.ts';
 import { type Rollout, Templates } from './templates.ts';
 import { type PodCall, Traffic } from './traffic.ts';
 

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Old and new names of attributes of metrics, with their values, in one canonical form. */
+import { GRPC_STATUS } from '../../../../knowledge/requests/status-codes.ts';
 import { DATABASE_SYSTEMS } from '../database-systems.ts';
 import type { Quantity } from './names/quantity.ts';
 
@@ -48,27 +49,6 @@ export const VALUE_RENAMES: Readonly<Record<string, Readonly<Record<string, stri
   'messaging.operation.type': { publish: 'send', deliver: 'process' },
   'jvm.memory.type': { nonheap: 'non_heap' },
 };
-
-/** Names of the status codes of gRPC by their numbers. Source: google.rpc.Code. */
-export const GRPC_STATUS: readonly string[] = [
-  'OK',
-  'CANCELLED',
-  'UNKNOWN',
-  'INVALID_ARGUMENT',
-  'DEADLINE_EXCEEDED',
-  'NOT_FOUND',
-  'ALREADY_EXISTS',
-  'PERMISSION_DENIED',
-  'RESOURCE_EXHAUSTED',
-  'FAILED_PRECONDITION',
-  'ABORTED',
-  'OUT_OF_RANGE',
-  'UNIMPLEMENTED',
-  'INTERNAL',
-  'UNAVAILABLE',
-  'DATA_LOSS',
-  'UNAUTHENTICATED',
-];
 
 const SERVICE = 'rpc.service';
 const GRPC_CODE = 'rpc.grpc.status_code';

@@ -25,6 +25,8 @@ import { convert } from './units.ts';
 const NO_RECORDED_VALUE = 1;
 /** A first cumulative point counts as requests in full when its counter is no older than this. */
 const NEW_COUNTER_MS = 300_000;
+/** One collection of an SDK takes less. */
+const FIRST_READING_MS = 1_000;
 /** Quantiles taken of one point of a summary. */
 const MAX_QUANTILES = 32;
 const TWO_32 = 4_294_967_296;
@@ -257,11 +259,21 @@ const growth = (before: SeriesState, now: SeriesState): number => {
   return (now.intHi - before.intHi) * TWO_32 + (now.intLo - before.intLo);
 };
 
+/**
+ * An SDK that reads a total from the system, such as CPU time, gives the series the time of the first reading as its
+ * start. The total is older than that, so it says nothing about a rate.
+ */
+const predatesItsStart = ({ metric, times, timeMs }: Found): boolean =>
+  metric.name.quantity.name.endsWith('cpu.time') ||
+  timeMs - nanoToMs(times.startLo, times.startHi) < FIRST_READING_MS;
+
 const emitCounter = (context: Context, found: Found, next: SeriesState): void => {
   const { draft } = context;
   const { known, times, timeMs, metric } = found;
   const before = known.state;
-  const step = advance(context, found, stepOf(context, found), next);
+  const met = stepOf(context, found);
+  const isBaseline = (met === 'first' || met === 'restart') && predatesItsStart(found);
+  const step = advance(context, found, isBaseline ? 'baseline' : met, next);
   if (step === undefined) return;
   const grown = step === 'difference' && before !== undefined ? growth(before, next) : next.value;
   draft.metrics.push({

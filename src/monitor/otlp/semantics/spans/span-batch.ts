@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 import {
   SPAN_KIND,
-  SPAN_STATUS,
   type SpanRows,
   type SpanSender,
   STATEMENT_ATTRIBUTES,
@@ -9,6 +8,10 @@ import {
 import { type Columns, VALUE } from '../../decode/columns.ts';
 import type { BatchDraft } from '../batch-draft.ts';
 import type { Source } from '../identity-claim.ts';
+import { errorTextOf } from './error-text.ts';
+import { SpanAttributes } from './span-attributes.ts';
+import { SpanOutcomeReader } from './span-outcome.ts';
+import { hasPath } from './span-path.ts';
 import { SpanPeerReader } from './span-peer.ts';
 import { SpanWeights } from './span-weight.ts';
 
@@ -38,6 +41,7 @@ export class SpanBatch implements SpanRows {
   startHi: Uint32Array = NO_WORDS;
   durationNs: Float64Array = new Float64Array(0);
   status = new Uint8Array(FIRST_ROWS);
+  traits = new Uint8Array(FIRST_ROWS);
   sender = new Uint32Array(FIRST_ROWS);
   senders: SpanSender[] = [];
   operation: Uint32Array = NO_WORDS;
@@ -52,7 +56,9 @@ export class SpanBatch implements SpanRows {
   linkTraceId: Uint32Array = NO_WORDS;
   linkSpanId: Uint32Array = NO_WORDS;
   generation = 0;
-  readonly #peer = new SpanPeerReader();
+  readonly #attributes = new SpanAttributes();
+  readonly #peer = new SpanPeerReader(this.#attributes);
+  readonly #outcome = new SpanOutcomeReader(this.#attributes);
   readonly #weights = new SpanWeights();
   /** The sender that a source is: made once for each source that is remembered. */
   readonly #sendersBySource = new WeakMap<Source, SpanSender>();
@@ -88,6 +94,7 @@ export class SpanBatch implements SpanRows {
     if (this.#senderOfResource.length < resources.rows) {
       this.#senderOfResource = new Uint32Array(2 * resources.rows);
     } else this.#senderOfResource.fill(0, 0, resources.rows);
+    this.#attributes.begin(columns);
     this.#peer.begin(columns);
     this.generation = symbols.generation;
   }
@@ -99,9 +106,12 @@ export class SpanBatch implements SpanRows {
     const said = spans.kind[row]!;
     const kind = said >= 0 && said <= SPAN_KIND.consumer ? said : SPAN_KIND.unspecified;
     const peer = this.#peer;
-    peer.read(columns, row, kind);
+    this.#attributes.collect(row);
+    peer.read(columns, kind);
+    this.#outcome.read(kind, spans.statusCode[row]!);
     this.kind[row] = kind;
-    this.status[row] = statusOf(spans.statusCode[row]!, peer.isError);
+    this.status[row] = this.#outcome.status;
+    this.traits[row] = this.#outcome.traits;
     this.peerKind[row] = peer.kind;
     this.peer[row] = peer.name;
     this.peerSystem[row] = peer.system;
@@ -140,6 +150,16 @@ export class SpanBatch implements SpanRows {
     return '';
   }
 
+  hasPath(row: number, path: string): boolean {
+    return this.#columns !== null && hasPath(this.#columns, row, path);
+  }
+
+  errorText(row: number): string {
+    if (this.#columns === null) return '';
+    this.#attributes.collect(row);
+    return errorTextOf(this.#columns, row, this.#outcome.codeText());
+  }
+
   #senderOf(draft: BatchDraft, scope: number): number {
     const resource = draft.columns.scopes.resource[scope]!;
     const known = this.#senderOfResource[resource]!;
@@ -167,6 +187,7 @@ export class SpanBatch implements SpanRows {
     this.isUsable = new Uint8Array(size);
     this.kind = new Uint8Array(size);
     this.status = new Uint8Array(size);
+    this.traits = new Uint8Array(size);
     this.sender = new Uint32Array(size);
     this.peerKind = new Uint8Array(size);
     this.peer = new Uint32Array(size);
@@ -176,12 +197,6 @@ export class SpanBatch implements SpanRows {
     this.weight = new Float64Array(size);
   }
 }
-
-/** An explicit OK stands, whatever the attributes say. */
-const statusOf = (said: number, isError: boolean): number => {
-  if (said === SPAN_STATUS.error || said === SPAN_STATUS.ok) return said;
-  return isError ? SPAN_STATUS.error : SPAN_STATUS.unset;
-};
 
 /** A later duplicate of the key wins. */
 const versionOf = (columns: Columns, resource: number): string => {

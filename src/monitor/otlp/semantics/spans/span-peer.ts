@@ -1,19 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 import { PEER_KIND, SPAN_KIND } from '../../../../domain/telemetry.ts';
-import { type Columns, VALUE } from '../../decode/columns.ts';
+import type { Columns } from '../../decode/columns.ts';
 import type { SymbolTable } from '../../decode/symbol-table.ts';
 import { DATABASE_SYSTEMS } from '../database-systems.ts';
+import type { SpanAttributes } from './span-attributes.ts';
 import { hostOfUrl } from './url-host.ts';
-import { rolesOf, SPAN_ROLE } from './wanted-attributes.ts';
+import { SPAN_ROLE } from './wanted-attributes.ts';
 
-const ROLES = 32;
-const SERVER_ERROR = 500;
 /** Operations on messages that the conventions have a client span for, though nothing is sent. */
 const RECEIVE = 'receive';
 const SETTLE = 'settle';
 
 /**
- * Reads what the attributes of a span tell about its other end, and whether it failed. One object
+ * Reads what the attributes of a span tell about its other end. One object
  * serves for all spans; its fields are those of the last span that was read.
  */
 export class SpanPeerReader {
@@ -24,12 +23,7 @@ export class SpanPeerReader {
   system = 0;
   address = 0;
   host = 0;
-  /** Attributes tell of an error that the status may not tell. */
-  isError = false;
-  readonly #values = new Uint32Array(ROLES);
-  #said = 0;
-  #roles = rolesOf(null);
-  #wanted: Columns['wanted'] = null;
+  readonly #span: SpanAttributes;
   #generation = 0;
   /** The symbol of the new name of a database product, by the symbol that was said. */
   #systems = new Map<number, number>();
@@ -39,12 +33,12 @@ export class SpanPeerReader {
    */
   #databases = new Map<number, Map<number, number>>();
 
+  constructor(span: SpanAttributes) {
+    this.#span = span;
+  }
+
   /** Begins a batch. */
-  begin({ wanted, symbols }: Columns): void {
-    if (wanted !== this.#wanted) {
-      this.#wanted = wanted;
-      this.#roles = rolesOf(wanted);
-    }
+  begin({ symbols }: Columns): void {
     if (symbols.generation !== this.#generation) {
       this.#generation = symbols.generation;
       this.#systems = new Map();
@@ -52,50 +46,14 @@ export class SpanPeerReader {
     }
   }
 
-  /** Reads the attributes of a span. */
-  read(columns: Columns, row: number, spanKind: number): void {
+  /** Reads the span whose attributes were collected last. */
+  read(columns: Columns, spanKind: number): void {
     this.kind = PEER_KIND.none;
     this.name = 0;
     this.system = 0;
     this.address = 0;
-    this.host = 0;
-    this.isError = false;
-    this.#collect(columns, row);
-    if (this.#said === 0) return;
-    this.isError = this.#tellsError();
     if (spanKind === SPAN_KIND.server) this.address = this.#addressOf();
     else if (spanKind >= SPAN_KIND.client) this.#readPeer(columns, spanKind);
-  }
-
-  #collect(columns: Columns, span: number): void {
-    const { attributes, spans } = columns;
-    const { key, symbol, kind, intLo, intHi } = attributes;
-    const first = spans.firstAttribute[span]!;
-    const end = first + spans.attributeCount[span]!;
-    let said = 0;
-    for (let row = first; row < end; row += 1) {
-      const role = this.#roles[key[row]!]!;
-      if (role === SPAN_ROLE.none) continue;
-      if (kind[row] === VALUE.string) {
-        if (attributes.length[row] === 0) continue;
-        if (role === SPAN_ROLE.oldUrl) this.#values[role] = row;
-        else this.#values[role] = this.#isStatus(role) ? statusOf(columns, row) : symbol[row]!;
-        said |= 1 << role;
-      } else if (kind[row] === VALUE.int && this.#isStatus(role) && intHi[row] === 0) {
-        this.#values[role] = intLo[row]!;
-        said |= 1 << role;
-      }
-    }
-    this.#said = said;
-  }
-
-  #isStatus(role: number): boolean {
-    return role === SPAN_ROLE.httpStatus || role === SPAN_ROLE.oldHttpStatus;
-  }
-
-  #tellsError(): boolean {
-    if ((this.#said & (1 << SPAN_ROLE.errorType)) !== 0) return true;
-    return this.#first(SPAN_ROLE.httpStatus, SPAN_ROLE.oldHttpStatus) >= SERVER_ERROR;
   }
 
   #readPeer(columns: Columns, spanKind: number): void {
@@ -130,14 +88,14 @@ export class SpanPeerReader {
       if (operation === RECEIVE || operation === SETTLE) this.kind = PEER_KIND.source;
       if (operation === SETTLE) return;
     }
-    this.system = this.#values[SPAN_ROLE.messagingSystem]!;
+    this.system = this.#span.symbol(SPAN_ROLE.messagingSystem);
     this.name = this.#first(SPAN_ROLE.destination, SPAN_ROLE.oldDestination);
   }
 
   #hostOf(columns: Columns): number {
     const host = this.#first(SPAN_ROLE.host, SPAN_ROLE.oldHost);
     if (host !== 0 || !this.#says(SPAN_ROLE.oldUrl)) return host;
-    return hostOfUrl(columns, this.#values[SPAN_ROLE.oldUrl]!);
+    return hostOfUrl(columns, this.#span.row(SPAN_ROLE.oldUrl));
   }
 
   #addressOf(): number {
@@ -146,13 +104,12 @@ export class SpanPeerReader {
   }
 
   #says(role: number): boolean {
-    return (this.#said & (1 << role)) !== 0;
+    return this.#span.has(role);
   }
 
-  /** The value of the first of two roles that has one; 0: neither. */
+  /** The symbol of the first of two roles that has one; 0: neither. */
   #first(role: number, other: number): number {
-    if (this.#says(role) && this.#values[role] !== 0) return this.#values[role]!;
-    return this.#says(other) ? this.#values[other]! : 0;
+    return this.#span.symbol(role) || this.#span.symbol(other);
   }
 
   #databaseName(symbols: SymbolTable): number {
@@ -191,11 +148,3 @@ const DATABASE_NAMES: ReadonlyMap<string, (namespace: string) => string> = new M
   ['redis', (namespace: string) => (/^\d+$/.test(namespace) ? '' : namespace)],
   ['postgresql', (namespace: string) => namespace.split('|', 1)[0]!],
 ]);
-
-/** A status code that was sent as text; 0: it is none. */
-const statusOf = (columns: Columns, row: number): number => {
-  const { offset, length } = columns.attributes;
-  if (length[row]! !== 3) return 0;
-  const code = Number(columns.text(offset[row]!, 3));
-  return Number.isInteger(code) ? code : 0;
-};

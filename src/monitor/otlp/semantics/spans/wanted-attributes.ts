@@ -29,6 +29,13 @@ export const SPAN_ROLE = {
   operation: 18,
   oldOperation: 19,
   oldUrl: 20,
+  rpcStatus: 21,
+  micrometerStatus: 22,
+  micrometerOutcome: 23,
+  userAgent: 24,
+  contentType: 25,
+  operationName: 26,
+  envoyFlags: 27,
 } as const;
 
 const ROLES: Readonly<Record<string, number>> = {
@@ -47,18 +54,37 @@ const ROLES: Readonly<Record<string, number>> = {
   'net.sock.peer.addr': SPAN_ROLE.oldAddress,
   'net.peer.ip': SPAN_ROLE.olderAddress,
   'error.type': SPAN_ROLE.errorType,
-  'http.response.status_code': SPAN_ROLE.httpStatus,
-  'http.status_code': SPAN_ROLE.oldHttpStatus,
   'messaging.operation.type': SPAN_ROLE.operation,
   'messaging.operation': SPAN_ROLE.oldOperation,
+  'messaging.operation.name': SPAN_ROLE.operationName,
 };
 
-/** The same for values that are different each time. */
+/** The same for values that get no symbols: they differ each time, or only their bytes are compared. */
 const TEXT_ROLES: Readonly<Record<string, number>> = {
   // All that clients for Python say of the other end, unless they were told to use the new names.
   'http.url': SPAN_ROLE.oldUrl,
+  'http.response.status_code': SPAN_ROLE.httpStatus,
+  'http.status_code': SPAN_ROLE.oldHttpStatus,
+  'rpc.response.status_code': SPAN_ROLE.rpcStatus,
+  'rpc.status_code': SPAN_ROLE.rpcStatus,
+  'rpc.grpc.status_code': SPAN_ROLE.rpcStatus,
+  'rpc.connect_rpc.error_code': SPAN_ROLE.rpcStatus,
+  'grpc.status_code': SPAN_ROLE.rpcStatus,
+  status: SPAN_ROLE.micrometerStatus,
+  outcome: SPAN_ROLE.micrometerOutcome,
+  'user_agent.original': SPAN_ROLE.userAgent,
+  'http.user_agent': SPAN_ROLE.userAgent,
+  user_agent: SPAN_ROLE.userAgent,
+  'http.response.header.content-type': SPAN_ROLE.contentType,
+  'http.response.header.content_type': SPAN_ROLE.contentType,
+  response_flags: SPAN_ROLE.envoyFlags,
 };
 const ALL_ROLES = { ...ROLES, ...TEXT_ROLES };
+
+/** Attributes that hold the path of a request, or its whole URL. */
+export const PATH_ATTRIBUTES = ['url.path', 'http.target', 'http.url'] as const;
+/** Read only for the few spans that a reader asks about. */
+const ON_DEMAND = [...PATH_ATTRIBUTES, 'exception', 'exception.message'];
 
 /** What is read of log records and of events of spans. */
 const LOG_ATTRIBUTES = [
@@ -74,7 +100,7 @@ const isText = (name: string): boolean => STATEMENT_ATTRIBUTES.includes(name);
 export const wantedSpanAttributes = (more: readonly string[] = []): WantedKeys =>
   wantedKeys(
     [...Object.keys(ROLES), ...LOG_ATTRIBUTES, ...more.filter((name) => !isText(name))],
-    [...Object.keys(TEXT_ROLES), ...more.filter(isText)],
+    [...Object.keys(TEXT_ROLES), ...ON_DEMAND, ...more.filter(isText)],
   );
 
 /** Gives the role of each key id of a set; other keys have {@link SPAN_ROLE.none}. */

@@ -43,7 +43,12 @@ const micrometer = (side: 'server' | 'client') => [
 export const HTTP: readonly Quantity[] = [
   distribution('http.server.request.duration', 'time', {
     attributes: SERVER,
-    rename: { ...MICROMETER, response_code: 'http.response.status_code' },
+    rename: {
+      ...MICROMETER,
+      response_code: 'http.response.status_code',
+      // Python's instrumentations put the route there unless they are set to the new conventions.
+      'http.target': 'http.route',
+    },
     old: [{ name: 'http.server.duration', unit: 'ms' }, [...micrometer('server'), ISTIO]],
   }),
   distribution('http.client.request.duration', 'time', {

@@ -1,49 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 import { describe, expect, it } from 'vitest';
 import { PEER_KIND, SPAN_KIND, SPAN_STATUS } from '../../../../../../src/domain/telemetry.ts';
-import { Columns } from '../../../../../../src/monitor/otlp/decode/columns.ts';
-import { decodeRequest } from '../../../../../../src/monitor/otlp/decode/decode.ts';
-import { Normaliser } from '../../../../../../src/monitor/otlp/semantics/normalise.ts';
-import { wantedSpanAttributes } from '../../../../../../src/monitor/otlp/semantics/spans/wanted-attributes.ts';
 import { NOW } from '../../../../../fixtures/otlp/feed.ts';
-import { encode, type Message, REQUEST_TYPES } from '../../../../../fixtures/otlp/oracle.ts';
+import type { Message } from '../../../../../fixtures/otlp/oracle.ts';
 import { POD, serverSpan, tracesRequest } from '../../../../../fixtures/otlp/samples.ts';
-
-type Value = string | number | boolean;
-
-const attributes = (of: Readonly<Record<string, Value>>): Message[] =>
-  Object.entries(of).map(([key, value]) => ({
-    key,
-    value:
-      typeof value === 'string'
-        ? { stringValue: value }
-        : typeof value === 'boolean'
-          ? { boolValue: value }
-          : { intValue: String(value) },
-  }));
-
-/** The normaliser as it runs, with columns that are kept between requests. */
-const reader = () => {
-  const columns = new Columns();
-  columns.want(wantedSpanAttributes());
-  const normaliser = new Normaliser();
-  return (message: Message) => {
-    const body = encode(REQUEST_TYPES.traces, message);
-    const outcome = decodeRequest(
-      { signal: 'traces', contentType: 'protobuf', encoding: '', body, limitBytes: 1 << 26 },
-      columns,
-    );
-    if (outcome.kind !== 'decoded') throw new Error(outcome.kind);
-    const { spans } = normaliser.normalise(columns, NOW);
-    if (spans === undefined) throw new Error('no spans');
-    return { spans, normaliser };
-  };
-};
+import { type Attributes, attributes, reader } from './reader.ts';
 
 const PEER_NAMES = Object.fromEntries(Object.entries(PEER_KIND).map(([name, id]) => [id, name]));
 
 /** What one span with these attributes says of its other end. */
-const peerOf = (of: Readonly<Record<string, Value>>, kind: keyof typeof SPAN_KIND = 'client') => {
+const peerOf = (of: Attributes, kind: keyof typeof SPAN_KIND = 'client') => {
   const span = serverSpan(NOW, { kind: SPAN_KIND[kind], attributes: attributes(of) });
   const { spans } = reader()(tracesRequest([span]));
   return [
@@ -55,7 +21,7 @@ const peerOf = (of: Readonly<Record<string, Value>>, kind: keyof typeof SPAN_KIN
 };
 
 describe('SpanBatch, the other end', () => {
-  it.each<[string, Readonly<Record<string, Value>>, string]>([
+  it.each<[string, Attributes, string]>([
     [
       'a database',
       { 'db.system.name': 'postgresql', 'db.namespace': 'orders' },

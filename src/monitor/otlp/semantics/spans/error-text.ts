@@ -1,0 +1,71 @@
+// SPDX-License-Identifier: Apache-2.0
+/**
+ * Why a span failed, short and without values: it is shown in Incidents and notifications. It is for people only;
+ * no decision reads it.
+ */
+import { wordsOf } from '../../../../knowledge/logs/template.ts';
+import { type AttributeTable, type Columns, VALUE } from '../../decode/columns.ts';
+
+const MAX_CHARS = 120;
+const MAX_MESSAGE_BYTES = 1_024;
+/** Libraries wrap these in long texts, at whose end or in whose quotes they would be lost. */
+const NETWORK_FAULT =
+  /connection (?:refused|reset|aborted|timed out)|(?:read|connect|operation) timed out|no route to host|network is unreachable|no such host|name or service not known|temporary failure in name resolution|broken pipe|certificate (?:has expired|verify failed)/i;
+/** A class, with or without its package, or a constant such as ECONNREFUSED. */
+const TYPE = /^\*?(?:[\w$/-]+(?:\.|::|\\))*([a-z_][\w$]{0,63})$/i;
+/** What log templates do not mask: a quote that was cut off, backticks, and a value after a key in brackets. */
+const QUOTED = /`[^`]*(?:`|$)|(?<!\w)'[^']*(?:'|$)|=\([^)]*(?:\)|$)|[“‘«][^”’»]*(?:[”’»]|$)/g;
+/** Host names, file names and hexadecimal ids. */
+const NAME_OR_ID = /\w[.\\]\w|^[a-f-]{8,}$/i;
+
+const textOf = (
+  columns: Columns,
+  table: AttributeTable,
+  [first, count]: readonly [number, number],
+  key: string,
+): string => {
+  const id = columns.wanted?.id(key) || -1;
+  for (let row = first; row < first + count; row += 1) {
+    if (table.key[row] !== id || table.kind[row] !== VALUE.string) continue;
+    return columns.text(table.offset[row]!, Math.min(MAX_MESSAGE_BYTES, table.length[row]!));
+  }
+  return '';
+};
+
+/** The last exception of a span is the one that ended it. */
+const exceptionOf = (columns: Columns, span: number): { type: string; message: string } => {
+  const { spans, events, detailAttributes } = columns;
+  const first = spans.firstEvent[span]!;
+  for (let row = first + spans.eventCount[span]! - 1; row >= first; row -= 1) {
+    const range = [events.firstAttribute[row]!, events.attributeCount[row]!] as const;
+    const type = textOf(columns, detailAttributes, range, 'exception.type');
+    const message = textOf(columns, detailAttributes, range, 'exception.message');
+    if (type !== '' || message !== '') return { type, message };
+  }
+  return { type: '', message: '' };
+};
+
+const masked = (message: string): string => {
+  const known = NETWORK_FAULT.exec(message)?.[0].toLowerCase();
+  if (known !== undefined) return known;
+  const words = wordsOf(message.replace(QUOTED, ' * ').replace(/[^\P{C}\n]/gu, ' '))
+    .map((word) => (NAME_OR_ID.test(word) ? '*' : word))
+    .filter((word, at, all) => word !== '*' || all[at - 1] !== '*');
+  return words.some((word) => /\p{L}/u.test(word)) ? words.join(' ') : '';
+};
+
+/** @param code the status code as text, or empty */
+export const errorTextOf = (columns: Columns, span: number, code: string): string => {
+  const { spans, attributes } = columns;
+  const range = [spans.firstAttribute[span]!, spans.attributeCount[span]!] as const;
+  const exception = exceptionOf(columns, span);
+  const types = ['error.type', 'exception'].map((key) => textOf(columns, attributes, range, key));
+  const type = [exception.type, ...types]
+    .map((each) => (each.length > 256 ? '' : (TYPE.exec(each)?.[1] ?? '')))
+    .find((each) => !['', 'none', 'None', '_OTHER'].includes(each) && !code.endsWith(` ${each}`));
+  const length = Math.min(MAX_MESSAGE_BYTES, spans.statusMessageLength[span]!);
+  const message = exception.message || columns.text(spans.statusMessageOffset[span]!, length);
+  const words = masked(message.startsWith(`${type}:`) ? message.slice(`${type}:`.length) : message);
+  const cause = [type, words === type ? '' : words].filter(Boolean).join(': ');
+  return [code, cause].filter(Boolean).join(', ').slice(0, MAX_CHARS);
+};
