@@ -34,6 +34,8 @@ import { serveDecisions } from './serve/decisions.ts';
 import { serveHistory } from './serve/history.ts';
 import type { Probes } from './serve/http.ts';
 import { startListeners } from './serve/listeners.ts';
+import { ScalingHistory } from './serve/scaling-history.ts';
+import { serveSeries } from './serve/series.ts';
 import { serveTelemetry } from './serve/telemetry.ts';
 import { RequestedPermissions } from './status/requested-permissions.ts';
 import { ServerFeatures } from './status/server-features.ts';
@@ -65,6 +67,7 @@ interface Parts {
   readonly tracer: DecisionTracer;
   readonly telemetry: TelemetryThreads;
   readonly memory: EventMemory;
+  readonly scaling: ScalingHistory;
   /** Aborted when a record is met that belongs to a newer leader. */
   readonly fenced: AbortController;
 }
@@ -135,13 +138,14 @@ const createLoop = (
       watchNamespaces: config.watchNamespaces,
       operatorMaxMode: config.maxMode,
       resourceMetricsIntervalMs: config.resourceMetricsInterval,
+      storesPlots: true,
     },
   );
   return loop;
 };
 
 const probes = (
-  { metrics, telemetry, memory }: Parts,
+  { metrics, telemetry, memory, scaling }: Parts,
   { election, watches, denials }: ClusterAccess,
   loop: Loop,
 ): Probes => ({
@@ -168,6 +172,7 @@ const probes = (
   telemetry: (url) => serveTelemetry(telemetry.analysis, url, clock.wallMs()),
   decisions: (url) => serveDecisions((filter) => loop.decisions(filter), url),
   history: (url) => serveHistory(memory, url),
+  series: (url) => serveSeries({ analysis: telemetry.analysis, scaling }, url, clock.wallMs()),
 });
 
 /** Joins this replica to the others; `null`: there are no others. */
@@ -213,7 +218,8 @@ export const startOperator = async (
   telemetry.analysis.onEvidence(observeEvidence(metrics));
   const fenced = new AbortController();
   const memory = new EventMemory();
-  const parts: Parts = { config, log, metrics, tracer, telemetry, memory, fenced };
+  const scaling = new ScalingHistory();
+  const parts: Parts = { config, log, metrics, tracer, telemetry, memory, scaling, fenced };
   const term = {
     onStartedLeading: async (epoch: number, signal: AbortSignal) => {
       log.info('this replica is now the leader', { epoch });
@@ -272,6 +278,7 @@ export const startOperator = async (
     log.info('all watches are established');
     while (!stopping.signal.aborted) {
       await loop.round();
+      scaling.sample(watches.state.holds(), clock.wallMs());
       await alarm.sleep(ROUND_MS, stopping.signal);
     }
   };

@@ -57,6 +57,7 @@ import { type Situation, situationOf } from './diagnosis/situation.ts';
 import { DueRounds } from './due-rounds.ts';
 import { selectWindows } from './selection.ts';
 import { Shards } from './shards.ts';
+import { WorkloadSeries } from './workload-series.ts';
 
 /** What an engine is built from. */
 export interface EngineOptions {
@@ -102,6 +103,7 @@ export class AnalysisEngine {
   readonly #coverage = new CoverageBook();
   readonly #traces: TraceKnowledge;
   readonly #flows: FlowKnowledge;
+  readonly #series: WorkloadSeries;
   readonly #diagnosis = new NewestDiagnosis();
   #triggers = new Map<string, BoundTrigger>();
   readonly #shards = new Shards<BoundTrigger>();
@@ -111,6 +113,7 @@ export class AnalysisEngine {
   constructor(options: EngineOptions) {
     this.#detectors = new Map(options.detectors.map((detector) => [detector.id, detector]));
     this.#store = new KnowledgeStore(options.limits ?? DEFAULT_STORE_LIMITS);
+    this.#series = new WorkloadSeries(this.#store);
     this.#flows = new FlowKnowledge({
       pods: this.#store,
       logs: this.#store.logs,
@@ -151,6 +154,7 @@ export class AnalysisEngine {
     this.#traces.expire(nowMs);
     this.#store.workloads.expire(nowMs);
     this.#flows.expire(nowMs);
+    this.#series.sample(nowMs);
   }
 
   /** Attributes of spans that the bound detectors read besides those that everybody gets. */
@@ -192,6 +196,11 @@ export class AnalysisEngine {
     this.#triggers = triggers;
     this.#due.bind([...triggers.values()]);
     this.#store.select(selectWindows(triggers.values()));
+    this.#series.select(
+      bindings
+        .filter(({ detector }) => this.#detectors.get(detector)?.needs.includes('traces'))
+        .map(({ containers }) => containers),
+    );
   }
 
   /** What metrics and counts of logs say of all entities. */
@@ -313,6 +322,15 @@ export class AnalysisEngine {
       const { value, omitted } = readGraph(this.#traces, query);
       return { kind: query.kind, graph: value, omitted };
     },
+    'service-workloads': ({ kind, nowMs }) => ({
+      kind,
+      workloads: this.#coverage.workloads(nowMs).flatMap(({ workload }) => {
+        const pods = this.#store.podsOf(workload);
+        const [service] = pods.flatMap((uid) => this.#traces.serviceOfPod(uid) ?? []);
+        return service === undefined ? [] : [{ service, workload }];
+      }),
+    }),
+    series: (query) => ({ kind: query.kind, series: this.#series.read(query, query.nowMs) }),
     'trace-metrics': ({ kind, limit }) => ({ kind, text: traceMetricsText(this.#traces, limit) }),
   };
 

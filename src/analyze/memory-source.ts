@@ -4,7 +4,7 @@ import { type GaugeQuantity, RESOURCE_METRICS } from '../domain/telemetry.ts';
 import type { ContainerView, GaugeView } from '../knowledge/view.ts';
 
 /** In order of preference: what the kernel counts against the limit first. */
-const PREFERENCE: readonly GaugeQuantity[] = [
+export const MEMORY_PREFERENCE: readonly GaugeQuantity[] = [
   'container.memory.working_set',
   'container.memory.rss',
   'process.memory.usage',
@@ -36,7 +36,7 @@ export const chooseMemorySource = (
   container: ContainerView,
   nowMs: UnixMs,
 ): MemorySource | null => {
-  const known = PREFERENCE.flatMap((quantity) => {
+  const known = MEMORY_PREFERENCE.flatMap((quantity) => {
     const gauge = container.gauge(quantity);
     return gauge === null ? [] : [{ quantity, gauge }];
   });

@@ -9,6 +9,7 @@ import { z } from 'zod';
 import type { IncidentReason } from '../domain/reasons/status.ts';
 import { workloadRefSchema } from './healing-action.ts';
 import { incidentDiagnosisSchema } from './incident-diagnosis.ts';
+import { incidentPlotSchema } from './incident-plot.ts';
 import { policyRefSchema } from './policy-ref.ts';
 import { groupIncidentSpecSchema, incidentQuorumSchema } from './quorum-incident.ts';
 import { atomicList, immutable, mapOf, ruled } from './rule.ts';
@@ -229,6 +230,7 @@ export const incidentStatusSchema = z.object({
     .optional()
     .describe('HealingActions created for this Incident.'),
   quorum: incidentQuorumSchema.optional(),
+  plot: incidentPlotSchema.optional(),
   notices: mapOf(z.string().max(63), toldSchema, 16)
     .optional()
     .describe(

@@ -14,7 +14,14 @@ import type { CalledPod, PeerCall, PeerSample } from './group-standing.ts';
 import type { ServedRequests } from './healing.ts';
 import type { Figures } from './measured.ts';
 import type { DemandFigure, DemandQuestion } from './scaling.ts';
-import type { MetricRedRow, RedRow, ServiceGraph, ServiceRedRow } from './service-graph.ts';
+import type { Series, SeriesQuery } from './series.ts';
+import type {
+  MetricRedRow,
+  RedRow,
+  ServiceGraph,
+  ServiceRedRow,
+  ServiceWorkload,
+} from './service-graph.ts';
 import type { GaugeQuantity, ResourceReading } from './telemetry.ts';
 
 /** A trigger of a policy with the containers it selects, as the main thread resolved them. */
@@ -158,6 +165,16 @@ interface Queries {
   readonly graph: {
     readonly asks: TraceRange;
     readonly answer: { readonly graph: ServiceGraph; readonly omitted: number };
+  };
+  /** The workloads that send spans, each with its service in the graph. */
+  readonly 'service-workloads': {
+    readonly asks: { readonly nowMs: UnixMs };
+    readonly answer: { readonly workloads: readonly ServiceWorkload[] };
+  };
+  /** Memory and requests of a workload over time. */
+  readonly series: {
+    readonly asks: SeriesQuery & { readonly nowMs: UnixMs };
+    readonly answer: { readonly series: Series };
   };
   /** Totals of all series as text of the Prometheus exposition format. */
   readonly 'trace-metrics': {

@@ -165,3 +165,9 @@ export interface ServiceGraph {
   readonly edges: readonly GraphEdge[];
   readonly pairing: readonly PairingRow[];
 }
+
+/** A workload, and the service that its spans name. Workloads of several namespaces may name the same one. */
+export interface ServiceWorkload {
+  readonly service: Omit<ServiceId, 'version'>;
+  readonly workload: Readonly<Record<'namespace' | 'kind' | 'name' | 'uid', string>>;
+}

@@ -16,7 +16,7 @@ export type IncidentReport = Pick<IncidentStatus, 'state' | 'reason'> &
   Optional<
     Omit<
       IncidentStatus,
-      'state' | 'reason' | 'closedAt' | 'observedGeneration' | 'notices' | 'conditions'
+      'state' | 'reason' | 'closedAt' | 'observedGeneration' | 'notices' | 'plot' | 'conditions'
     >
   >;
 

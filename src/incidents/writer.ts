@@ -4,6 +4,7 @@
  * times, skips writes that change nothing, and emits the Event, the log line and the metric.
  */
 import type { Incident, IncidentStatus, Told, Violation } from '../api/incident.ts';
+import type { IncidentPlot } from '../api/incident-plot.ts';
 import { GROUP, VERSION } from '../api/scalars.ts';
 import type { MonoMs } from '../domain/clock.ts';
 import type { ApiReply, ClusterPort } from '../domain/cluster.ts';
@@ -115,4 +116,20 @@ export const recordNotification = (
     namespace,
     name,
     body: { metadata: { uid }, status: { notices: { [receiver]: { ...EMPTY_ENTRY, ...sent } } } },
+  });
+
+/** Stores the plot, without touching the rest of the status. */
+export const recordPlot = (
+  cluster: ClusterPort,
+  { name, namespace, uid }: Incident['metadata'],
+  plot: IncidentPlot,
+): Promise<ApiReply> =>
+  cluster.send({
+    ...INCIDENTS,
+    verb: 'patch',
+    patchType: 'merge',
+    subresource: 'status',
+    namespace,
+    name,
+    body: { metadata: { uid }, status: { plot } },
   });

@@ -27,6 +27,7 @@ import { Refusals } from '../healing/refusals.ts';
 import { ResourceMetricsPoll } from '../healing/resource-metrics-poll.ts';
 import { Takeover } from '../healing/takeover.ts';
 import { HistoryCleaner } from '../incidents/expiry.ts';
+import { IncidentPlots } from '../incidents/plots.ts';
 import { unwatchedTasks } from '../incidents/unwatched.ts';
 import { NotificationController } from '../notices/controller.ts';
 import { QuorumController } from '../quorum/controller.ts';
@@ -226,11 +227,13 @@ export class Loop {
     const orphanedPods = new OrphanedPods(ports);
     const holdIncidents = new HoldIncidents(ports);
     const historyCleaner = new HistoryCleaner(ports);
+    const plots = this.#options.storesPlots === true ? new IncidentPlots(ports) : null;
     return new BackgroundTasks(ports, [
       () => incidentTasks(ports, { decisions, refusals: this.#refusals }),
       (watched) => groups.incidentTasks(watched),
       () => holdIncidents.tasks(),
       () => unwatchedTasks(ports),
+      () => plots?.tasks() ?? [],
       () => approvalTasks(ports),
       (watched) => policies.tasks(watched),
       (_, signal) => invariants.tasks(signal),

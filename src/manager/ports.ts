@@ -12,4 +12,7 @@ export type LoopPorts = HealingPorts & ScalingPorts & QuorumPorts & StatusPorts 
 export type LoopObserver = NonNullable<LoopPorts['observer']>;
 
 /** Settings of the control loop. */
-export type LoopOptions = HealingOptions & ScalingOptions;
+export interface LoopOptions extends HealingOptions, ScalingOptions {
+  /** Whether Incidents keep a plot. A replay has no use for one. */
+  readonly storesPlots?: boolean;
+}

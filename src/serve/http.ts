@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
-import type { Page } from './page.ts';
+import { type Page, text } from './page.ts';
 
 /** What the operator says about itself; each answer is computed at the time of the request. */
 export interface Probes {
@@ -16,7 +16,17 @@ export interface Probes {
   decisions?(url: URL): Page;
   /** Answers `/history`. */
   history?(url: URL): Page;
+  /** Answers `/series`, for loopback connections only. */
+  series?(url: URL): Promise<Page>;
 }
+
+/** The addresses that a port-forward connects to. No other pod can reach them, so the API server has authorized the caller. */
+const LOOPBACK: ReadonlySet<string | undefined> = new Set(['127.0.0.1', '::1', '::ffff:127.0.0.1']);
+
+const NOT_FORWARDED = text(
+  403,
+  '/series requires permission: it is served only through `kubectl port-forward`\n',
+);
 
 const answer = (
   response: ServerResponse,
@@ -31,7 +41,13 @@ const answer = (
   response.end(body);
 };
 
-const pageOf = (probes: Probes, url: URL): Page | null | undefined | Promise<Page | null> => {
+const pageOf = (
+  probes: Probes,
+  url: URL,
+  { socket }: IncomingMessage,
+): Page | null | undefined | Promise<Page | null> => {
+  if (url.pathname === '/series')
+    return LOOPBACK.has(socket.localAddress) ? probes.series?.(url) : NOT_FORWARDED;
   if (url.pathname === '/decisions') return probes.decisions?.(url);
   if (url.pathname === '/history') return probes.history?.(url);
   return probes.telemetry?.(url);
@@ -54,7 +70,7 @@ const handle = async (probes: Probes, request: IncomingMessage, response: Server
     return;
   }
   const url = URL.parse(request.url ?? '/', 'http://localhost');
-  const reply = url && (await pageOf(probes, url));
+  const reply = url && (await pageOf(probes, url, request));
   if (reply) {
     answer(response, reply.status, reply.body, reply.contentType);
     return;
@@ -62,12 +78,12 @@ const handle = async (probes: Probes, request: IncomingMessage, response: Server
   answer(
     response,
     404,
-    'served here: /healthz /readyz /metrics /decisions /history /telemetry/services /telemetry/graph /telemetry/coverage /telemetry/metrics\n',
+    'served here: /healthz /readyz /metrics /decisions /history /series /telemetry/services /telemetry/graph /telemetry/coverage /telemetry/metrics\n',
   );
 };
 
 /**
- * Serves /healthz, /readyz, /metrics, /decisions, /history and /telemetry/.
+ * Serves /healthz, /readyz, /metrics, /decisions, /history, /series and /telemetry/.
  * @returns the listening server and its port, which differs from the asked one when that was 0
  * @throws the listen error, for example EADDRINUSE
  */

@@ -27,6 +27,7 @@ const withoutQueries = (probes: Probes, queryPort: number): Probes => {
     telemetry: async ({ pathname }) => (pathname.startsWith('/telemetry/') ? refusal : null),
     decisions: () => refusal,
     history: () => refusal,
+    series: async () => refusal,
   };
 };
 

@@ -59,7 +59,9 @@ const ROUTES = {
   },
   '/telemetry/graph': async ({ analysis, range }) => {
     const { graph, omitted } = await analysis.query({ ...range, kind: 'graph' });
-    return json(200, { ...windowIn(range), ...graph, omittedEdges: omitted });
+    const named = await analysis.query({ kind: 'service-workloads', nowMs: range.untilMs });
+    const workloads = named.workloads.slice(0, range.limit);
+    return json(200, { ...windowIn(range), ...graph, omittedEdges: omitted, workloads });
   },
   '/telemetry/coverage': async ({ analysis, range: { limit, untilMs } }) => {
     const { workloads } = await analysis.query({ kind: 'coverage', nowMs: untilMs });

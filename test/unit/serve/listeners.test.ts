@@ -15,9 +15,10 @@ const probes: Required<Probes> = {
   telemetry: async ({ pathname }) => (pathname.startsWith('/telemetry/') ? page : null),
   decisions: () => page,
   history: () => page,
+  series: async () => page,
 };
 const QUERIES = [
-  ...['/history?namespace=billing&names=web', '/decisions'],
+  ...['/history?namespace=billing&names=web', '/decisions', '/series'],
   ...['services', 'graph', 'coverage', 'metrics'].map((name) => `/telemetry/${name}`),
 ];
 
@@ -29,8 +30,8 @@ const start = async (...flags: readonly string[]) => {
 };
 
 /** The status, and whether the body names the tenant. */
-const get = async (port: number, path: string) => {
-  const response = await fetch(`http://127.0.0.1:${port}${path}`);
+const get = async (port: number, path: string, host = '127.0.0.1') => {
+  const response = await fetch(`http://${host}:${port}${path}`);
   return [response.status, (await response.text()).includes(TENANT)];
 };
 
@@ -40,6 +41,17 @@ describe('startListeners', () => {
     for (const path of QUERIES) expect(await get(port, path), path).toEqual([200, true]);
     expect(await get(port, '/readyz')).toEqual([503, true]);
   });
+
+  // The second address stands in for the pod's: a port-forward never connects to it.
+  it.each(['http', 'query'])(
+    'refuses /series on an open %s address, except through a port-forward',
+    async (name) => {
+      const { queryPort } = await start(`--${name}-address=127.0.0.2:0`);
+      expect(await get(queryPort, '/decisions', '127.0.0.2')).toEqual([200, true]);
+      expect(await get(queryPort, '/series', '127.0.0.2')).toEqual([403, false]);
+      expect(await get(queryPort, '/x/../series', '127.0.0.2')).toEqual([403, false]);
+    },
+  );
 
   it('serves queries only on the query address when there is one', async () => {
     const { port, queryPort } = await start('--query-address=127.0.0.1:0');

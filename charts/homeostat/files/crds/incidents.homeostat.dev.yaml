@@ -609,6 +609,65 @@ spec:
                     - confidence
                     - members
                   description: "For a quorum group: the verdict and the connectivity between members when the problem was last observed."
+                plot:
+                  type: object
+                  properties:
+                    start:
+                      type: string
+                      maxLength: 40
+                      pattern: ^[0-9]{4}-(0[1-9]|1[0-2])-(0[1-9]|[12][0-9]|3[01])T([01][0-9]|2[0-3]):[0-5][0-9]:[0-5][0-9](\.[0-9]{1,9})?Z$
+                      format: date-time
+                      description: Time of the first value of each line.
+                    stepSeconds:
+                      type: integer
+                      format: int32
+                      minimum: 1
+                      description: Time between two values.
+                    lines:
+                      type: array
+                      items:
+                        type: object
+                        properties:
+                          quantity:
+                            type: string
+                            maxLength: 63
+                            description: "memory: bytes. rate: requests per second. errors: the share of requests that failed. latency: their 95th percentile in milliseconds."
+                          pod:
+                            type: string
+                            minLength: 1
+                            maxLength: 253
+                            pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
+                            description: "For memory: the name of the pod."
+                          podUid:
+                            type: string
+                            minLength: 1
+                            maxLength: 128
+                            description: "For memory: the UID of the pod."
+                          container:
+                            type: string
+                            minLength: 1
+                            maxLength: 63
+                            pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
+                            description: "For memory: the container."
+                          limitBytes:
+                            type: number
+                            minimum: 0
+                            description: "For memory: the latest limit."
+                          values:
+                            type: string
+                            maxLength: 1320
+                            description: Numbers separated by commas. An empty one is a gap.
+                        required:
+                          - quantity
+                          - values
+                      maxItems: 4
+                      x-kubernetes-list-type: atomic
+                      description: The measured quantities.
+                  required:
+                    - start
+                    - stepSeconds
+                    - lines
+                  description: Samples from before the problem until its end, which the console plots.
                 notices:
                   type: object
                   additionalProperties:
