@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
+
+import { deedOf } from '../../console/timeline/our-deeds.ts';
 import { at, textAt, timeAt } from '../../objects/raw-json.ts';
 import { expectNamespace } from '../cluster.ts';
 import { EXIT, Failure } from '../exit.ts';
 import { printIncident } from '../explain/page.ts';
 import { KINDS } from '../kinds.ts';
 import type { Subcommand } from '../subcommand.ts';
-import { deedOf } from '../why/our-deeds.ts';
 
 const INCIDENT = /^(?:inc|incidents?)(?:\.homeostat\.dev)?\//i;
 

@@ -1,14 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
+
+import { type Story, storyOf, type Told } from '../../console/timeline/story.ts';
 import type { UnixMs } from '../../domain/clock.ts';
 import { durationMs } from '../../domain/duration.ts';
 import { EXIT, Failure } from '../exit.ts';
+import { gatherWhy } from '../gather-why.ts';
 import { DEFAULT_PLACE } from '../operator-pages.ts';
 import type { Page } from '../page.ts';
 import { objectSaid } from '../said.ts';
 import type { Asked, Subcommand } from '../subcommand.ts';
 import { dayOf, timeOfDay } from '../when.ts';
-import { gatherWhy } from '../why/gather.ts';
-import { type Story, storyOf, type Told } from '../why/story.ts';
 import { findWorkload, inNamespaceOf, workloadNames } from '../workload.ts';
 
 const DEFAULT_SINCE = '24h';

@@ -3,13 +3,13 @@
 
 import type { IncidentStatus } from '../../api/incident.ts';
 import type { IncidentDiagnosis } from '../../api/incident-diagnosis.ts';
+import type { Deed } from '../../console/timeline/deed.ts';
 import type { UnixMs } from '../../domain/clock.ts';
 import type { KubeObject } from '../../kube/resource.ts';
 import { textAt } from '../../objects/raw-json.ts';
 import { printMatrix } from '../matrix.ts';
 import type { Page, Span } from '../page.ts';
 import { dayOf, timeOfDay } from '../when.ts';
-import type { Deed } from '../why/deed.ts';
 
 const MARGIN = 10;
 

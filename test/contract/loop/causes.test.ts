@@ -3,8 +3,8 @@
 import { describe, expect, it } from 'vitest';
 import { printIncident } from '../../../src/cli/explain/page.ts';
 import { Page } from '../../../src/cli/page.ts';
-import type { WhyFacts } from '../../../src/cli/why/deed.ts';
-import { deedOf, ourDeeds } from '../../../src/cli/why/our-deeds.ts';
+import type { WhyFacts } from '../../../src/console/timeline/deed.ts';
+import { deedOf, ourDeeds } from '../../../src/console/timeline/our-deeds.ts';
 import type { Suspect } from '../../../src/domain/disturbance.ts';
 import type { KubeObject } from '../../../src/kube/resource.ts';
 import { problemsOf } from '../../../src/notices/problems.ts';

@@ -3,7 +3,7 @@
 
 import { describe, expect, it } from 'vitest';
 import { HOLDS } from '../../../src/api/replica-hold.ts';
-import { holdDeeds, holdsNow } from '../../../src/cli/why/holds.ts';
+import { holdDeeds, holdsNow } from '../../../src/console/timeline/holds.ts';
 import { parseReplicaHold } from '../../../src/objects/parse-kinds.ts';
 import { PODS } from '../../../src/simulate/api-server.ts';
 import { healingAction } from '../../fixtures/api/records.ts';

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 import { describe, expect, it } from 'vitest';
-import type { WhyFacts } from '../../../src/cli/why/deed.ts';
-import { scalings } from '../../../src/cli/why/scalings.ts';
+import type { WhyFacts } from '../../../src/console/timeline/deed.ts';
+import { scalings } from '../../../src/console/timeline/scalings.ts';
 import type { ToldEvent } from '../../../src/domain/told-event.ts';
 
 const SECOND = 1_000;

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 import { expect, it } from 'vitest';
-import { ourDeeds } from '../../../src/cli/why/our-deeds.ts';
+import { ourDeeds } from '../../../src/console/timeline/our-deeds.ts';
 
 it('tells a resize, and still why the pod is not replaced', () => {
   const action = {

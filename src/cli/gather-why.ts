@@ -1,19 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Reads everything that may say who did something to a workload, with the rights of whoever asks. */
-import { selectorText } from '../../domain/label-selector.ts';
 
-import type { ToldEvent } from '../../domain/told-event.ts';
-import { BUILT_IN, type KubeObject, type ResourceType } from '../../kube/resource.ts';
-import { parseReplicaHold } from '../../objects/parse-kinds.ts';
-import { at, listAt, textAt } from '../../objects/raw-json.ts';
-import { selectorAt } from '../../objects/selecting-facts.ts';
-import { TELLING_EVENTS, toldEvent } from '../../objects/told-event.ts';
-import type { Cluster } from '../cluster.ts';
-import { holders } from '../hold.ts';
-import { KINDS } from '../kinds.ts';
-import { askOperator } from '../operator-pages.ts';
-import type { FoundWorkload } from '../workload.ts';
-import type { WhyFacts } from './deed.ts';
+import type { WhyFacts } from '../console/timeline/deed.ts';
+import { selectorText } from '../domain/label-selector.ts';
+import type { ToldEvent } from '../domain/told-event.ts';
+import { BUILT_IN, type KubeObject, type ResourceType } from '../kube/resource.ts';
+import { parseReplicaHold } from '../objects/parse-kinds.ts';
+import { at, listAt, textAt } from '../objects/raw-json.ts';
+import { selectorAt } from '../objects/selecting-facts.ts';
+import { TELLING_EVENTS, toldEvent } from '../objects/told-event.ts';
+import type { Cluster } from './cluster.ts';
+import { holders } from './hold.ts';
+import { KINDS } from './kinds.ts';
+import { askOperator } from './operator-pages.ts';
+import type { FoundWorkload } from './workload.ts';
 
 /** The facts, and what could not be read, each as a sentence. */
 export interface Gathered {
