@@ -21,7 +21,7 @@ const LONGEST: readonly string[] = [
   'cluster/kill-sweep/kill-sweep',
   'cluster/scale/crowded-namespace.long',
   'cluster/two-replicas/two-replicas',
-  'cluster/rbac/missing-rights',
+  'cluster/rbac/missing-permissions',
   'cluster/gates/gates',
   'cluster/rollback/rollback',
   'cluster/bad-input/api-server-away',

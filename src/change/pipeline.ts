@@ -23,6 +23,7 @@ import {
   isExempt,
   type Refusal,
 } from '../safety/guard-table.ts';
+import type { GuardId } from '../safety/guards/index.ts';
 import type { BudgetLedger } from './budget-ledger.ts';
 import { editedPolicy, readControls } from './controls.ts';
 import type { ChangeReporter } from './reporter.ts';
@@ -46,7 +47,7 @@ export interface Change<Facts, R> {
   /** `null`: the caller reports the decision, because it may try another step first. */
   readonly reporter: ChangeReporter | null;
   /** Replaces the evaluation of the guards. A backtest has to get past facts that a recording lacks. */
-  readonly evaluate?: ((facts: Facts) => R | Refusal | null) | undefined;
+  readonly evaluate?: ((facts: Facts, ids?: readonly GuardId[]) => R | Refusal | null) | undefined;
 }
 
 /** The result of writing a record. */
@@ -63,8 +64,8 @@ export type Recorder<T> = (records: readonly HealingAction[] | null) => Promise<
 
 /** The steps of admission that depend on the action and on the kind of its record. */
 export interface AdmissionSteps<Facts, R, T> {
-  /** Missing only where the action is exempt, or no request would be sent in any mode. */
-  readonly dryRun?: (() => Promise<Fact<DryRunResult>>) | undefined;
+  /** Skipped only where the action is exempt, or no request would be sent to the target. */
+  readonly dryRun: (() => Promise<Fact<DryRunResult>>) | { readonly skipped: `because ${string}` };
   /** Requests approval where it is needed; `null`: go on. `afterRecord`: the record itself waits for it. */
   readonly approve: (() => Promise<R | Refusal | null>) | 'afterRecord';
   /** Reads again what was cached while the change waited. */
@@ -89,8 +90,11 @@ type AnyRefusal = Refusal<string>;
 const evaluate = <Facts extends ChangeFacts, R extends AnyRefusal>(
   change: Change<Facts, R>,
   facts: Facts,
+  ids?: readonly GuardId[],
 ): R | Refusal | null =>
-  change.evaluate === undefined ? firstRefusal(change.action, facts) : change.evaluate(facts);
+  change.evaluate === undefined
+    ? firstRefusal(change.action, facts, ids)
+    : change.evaluate(facts, ids);
 
 /** A HealingAction's facts are gathered with the charges. */
 const withCharges = <Facts extends ChangeFacts, R>(
@@ -161,9 +165,13 @@ export const admit = async <Facts extends ChangeFacts, R extends AnyRefusal, T>(
   const byGuard = evaluate(change, gathered);
   if (byGuard !== null) return refuse(change, 'guards', byGuard);
 
-  const dryRun = isExempt(change.action, DRY_RUN_GUARD) ? null : ((await steps.dryRun?.()) ?? null);
+  const dryRun =
+    'skipped' in steps.dryRun || isExempt(change.action, DRY_RUN_GUARD)
+      ? null
+      : await steps.dryRun();
   const facts = { ...gathered, dryRun };
-  const byDryRun = dryRun === null ? null : evaluate(change, facts);
+  // No other fact has changed, and no other guard reads this one.
+  const byDryRun = dryRun === null ? null : evaluate(change, facts, [DRY_RUN_GUARD]);
   if (byDryRun !== null) {
     return {
       ...refuse(change, 'dryRun', byDryRun),

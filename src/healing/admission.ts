@@ -17,6 +17,7 @@ import { evaluateInvariants } from '../safety/evaluate-invariants.ts';
 import type { GatheredFacts } from '../safety/gathered-facts.ts';
 import type { GuardInput } from '../safety/guard.ts';
 import { firstRefusal, type Refusal, verdictOf } from '../safety/guard-table.ts';
+import type { GuardId } from '../safety/guards/index.ts';
 import { planGeneration } from '../safety/lineage.ts';
 import type { Action } from './action.ts';
 import { dryRunAction } from './dry-run.ts';
@@ -57,7 +58,8 @@ export const changeOf = (
   facts: { ...facts, dryRun: null },
   charge: 'HealingAction',
   reporter: null,
-  evaluate: (input) => (ports.evaluate ?? firstRefusal)(action, input),
+  evaluate: (input: GuardInput, ids?: readonly GuardId[]) =>
+    ports.evaluate === undefined ? firstRefusal(action, input, ids) : ports.evaluate(action, input),
 });
 
 /** Returns whether the HealingActions about the plan's workload differ from those that it was gathered with. */

@@ -113,6 +113,7 @@ export class LeaderTransfers {
     const write = (result: Partial<LeaderMove> = {}) =>
       this.#record.write(withMove({ ...status, approval }, { ...intent, ...result }));
     const admitted = await admit(this.#ports, changeAt(seen), {
+      dryRun: { skipped: 'because etcd has no dry run' },
       approve: async () => {
         const result = await requestApproval(this.#ports, facts.snapshot, {
           kind: 'quorumgroup',

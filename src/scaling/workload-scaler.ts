@@ -298,9 +298,10 @@ export class WorkloadScaler {
       reporter: isObserved ? null : this.#reporter,
     };
     const admitted = await admit(ports, change, {
-      dryRun:
-        isObserved || scaling.owner.managedBy !== null
-          ? undefined
+      dryRun: isObserved
+        ? { skipped: 'because mode Observe sends no request' }
+        : scaling.owner.managedBy !== null
+          ? { skipped: 'because another tool manages the replicas, so the change is only advice' }
           : () => dryRun(ports, [ownerPatch(next)]),
       approve: async () => unapproved,
       record: async () => {
