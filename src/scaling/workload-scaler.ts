@@ -33,6 +33,16 @@ import { HoldRecord } from './record.ts';
 
 const NEW: ReplicaHoldStatus = { phase: 'Watching', reason: 'StaleData', message: '' };
 
+/** Says why a change gets no dry run; `null`: it gets one. */
+const withoutDryRun = ({ mode, owner }: ScalingFacts) => {
+  if (mode === 'Observe') return { skipped: 'because mode Observe sends no request' } as const;
+  return owner.managedBy === null
+    ? null
+    : ({
+        skipped: 'because another tool manages the replicas, so the change is only advice',
+      } as const);
+};
+
 /** The longest backoff for a target that cannot be found. */
 const MAX_RETRY_MS = 60_000;
 
@@ -298,11 +308,7 @@ export class WorkloadScaler {
       reporter: isObserved ? null : this.#reporter,
     };
     const admitted = await admit(ports, change, {
-      dryRun: isObserved
-        ? { skipped: 'because mode Observe sends no request' }
-        : scaling.owner.managedBy !== null
-          ? { skipped: 'because another tool manages the replicas, so the change is only advice' }
-          : () => dryRun(ports, [ownerPatch(next)]),
+      dryRun: withoutDryRun(scaling) ?? (() => dryRun(ports, [ownerPatch(next)])),
       approve: async () => unapproved,
       record: async () => {
         const failure = await this.#write(
