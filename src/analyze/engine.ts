@@ -302,7 +302,10 @@ export class AnalysisEngine {
       }
       return { kind, quantities };
     },
-    coverage: ({ kind, nowMs }) => ({ kind, workloads: this.#coverage.workloads(nowMs) }),
+    coverage: ({ kind, nowMs }) => ({
+      kind,
+      workloads: this.#coverage.workloads(nowMs, this.#traces.backends()),
+    }),
     red: (query) => {
       const { value, omitted } = readRed(this.#traces, query, query.service ?? undefined);
       return { kind: query.kind, rows: value, omitted, ...this.#redOfServices(query) };

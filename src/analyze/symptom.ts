@@ -42,6 +42,7 @@ export interface Finding {
   /** Follows the name of the workload. */
   readonly summary: string;
   readonly seen?: Seen;
+  readonly lacks?: NonNullable<Evidence['lacks']>;
   readonly sinceMs?: UnixMs;
   readonly traceIds?: readonly string[];
   readonly measures?: Evidence['measures'];
@@ -86,6 +87,7 @@ const evidenceOf = (
     subject: ref,
     symptom: { sinceMs, traceIds },
     classification: state === 'unknown' ? state : (finding.classification ?? 'healthy'),
+    ...(state === 'unknown' && finding.lacks !== undefined && { lacks: finding.lacks }),
     firing: state === 'firing',
     window: { fromMs: seen?.fromMs ?? nowMs, toMs: seen?.toMs ?? nowMs },
     newestSampleMs: seen?.toMs ?? 0,

@@ -160,7 +160,8 @@ export class Replay {
       this.#sight.fault(`The trigger ${trigger.trigger} failed`, message);
     }
     const { incidents, actions, blocked } = this.#journal;
-    return { incidents, actions, blocked, notes: this.#sight.notes() };
+    const { workloads } = this.engine.query({ kind: 'coverage', nowMs: this.#clock.wallMs() });
+    return { incidents, actions, blocked, notes: this.#sight.notes(workloads) };
   }
 
   async #round(): Promise<void> {

@@ -3,16 +3,19 @@
 import { scalingStepOf } from '../api/autoscale.ts';
 import type { HealingPolicy } from '../api/healing-policy.ts';
 import type { ClusterState } from '../cache/cluster-state.ts';
+import { type WorkloadCoverage, whyInapplicable } from '../domain/coverage.ts';
 import type { Evidence } from '../domain/evidence.ts';
 
 /** So many workloads are named in a note. */
 const MAX_NAMED = 5;
 
+type Coverage = ReadonlyMap<string, WorkloadCoverage>;
+
 /** See the top of this file. */
 export class Sight {
   readonly #state: ClusterState;
-  /** By trigger and workload: why nothing is known; `null`: something was, at some time. */
-  readonly #blind = new Map<string, Map<string, string | null>>();
+  /** By trigger and workload: the last evidence that knew nothing; `null`: some did, at some time. */
+  readonly #blind = new Map<string, Map<string, Evidence | null>>();
   readonly #faults = new Map<string, { readonly first: string; readonly times: number }>();
 
   constructor(state: ClusterState) {
@@ -20,11 +23,12 @@ export class Sight {
   }
 
   see(evidence: readonly Evidence[]): void {
-    for (const { trigger, subject, classification, summary } of evidence) {
+    for (const each of evidence) {
+      const { trigger, subject, classification } = each;
       const [key, name] = [`${trigger.policyUid}/${trigger.trigger}`, subject.workload?.name ?? ''];
-      const workloads = this.#blind.get(key) ?? new Map<string, string | null>();
+      const workloads = this.#blind.get(key) ?? new Map<string, Evidence | null>();
       if (workloads.get(name) === null) continue;
-      this.#blind.set(key, workloads.set(name, classification === 'unknown' ? summary : null));
+      this.#blind.set(key, workloads.set(name, classification === 'unknown' ? each : null));
     }
   }
 
@@ -34,25 +38,29 @@ export class Sight {
     this.#faults.set(what, { first, times: times + 1 });
   }
 
-  notes(): readonly string[] {
+  /** @param workloads what each sent by the end */
+  notes(workloads: readonly WorkloadCoverage[]): readonly string[] {
+    const coverage = new Map(workloads.map((each) => [each.workload.uid, each]));
     const policies = this.#state.policies();
     return [
       ...(policies.length === 0 ? ['No namespace among the objects is selected'] : []),
-      ...policies.flatMap((policy) => this.#notesOn(policy)),
+      ...policies.flatMap((policy) => this.#notesOn(policy, coverage)),
       ...[...this.#faults].map(([what, { first, times }]) => `${what} (${times} x): ${first}`),
     ];
   }
 
-  #notesOn({ metadata, spec, cluster }: HealingPolicy): readonly string[] {
+  #notesOn({ metadata, spec, cluster }: HealingPolicy, coverage: Coverage): readonly string[] {
     const notes = spec.triggers.flatMap(({ name }) => {
-      const workloads = this.#blind.get(`${metadata.uid}/${name}`);
-      if (workloads === undefined) {
+      const workloads = [...(this.#blind.get(`${metadata.uid}/${name}`) ?? [])].filter(
+        ([, last]) => last === null || whyInapplicable(last, coverage) === null,
+      );
+      if (workloads.length === 0) {
         return cluster === undefined ? `trigger ${name} had nothing to evaluate` : [];
       }
-      const blind = [...workloads].filter(([, why]) => why !== null);
+      const blind = workloads.filter(([, last]) => last !== null);
       const named = blind.slice(0, MAX_NAMED).map(([workload]) => workload);
       const more = blind.length > MAX_NAMED ? ` and ${blind.length - MAX_NAMED} more` : '';
-      const why = blind[0]?.[1];
+      const why = blind[0]?.[1]?.summary;
       return why ? `trigger ${name} could never evaluate ${named.join(', ')}${more}: ${why}` : [];
     });
     if (scalingStepOf(spec.actions)) notes.push('autoscale is not evaluated here: use `simulate`');

@@ -5,6 +5,7 @@
  */
 import type { UnixMs } from './clock.ts';
 import type { WorkloadRef } from './entity.ts';
+import type { Evidence } from './evidence.ts';
 
 /**
  * What a workload can send. `red`: requests, errors and durations that it served, by spans or by a
@@ -44,4 +45,26 @@ export interface WorkloadCoverage {
   /** Pods that exist. */
   readonly pods: number;
   readonly signals: Readonly<Record<CoverageSignal, SignalCoverage>>;
+  /** Others call it as a database, cache or broker. Their spans describe it, so it need send none. */
+  readonly isBackend?: true;
 }
+
+/**
+ * Explains why a trigger has nothing to evaluate in a workload although no telemetry is missing.
+ * @param coverage by uid of the workload
+ * @returns `null`: the trigger applies to the workload, or that is not known
+ */
+export const whyInapplicable = (
+  { lacks, subject }: Evidence,
+  coverage: ReadonlyMap<string, WorkloadCoverage> | null,
+): string | null => {
+  const found = coverage?.get(subject.workload?.uid ?? '');
+  if (lacks === undefined || found === undefined) return null;
+  const { workload, signals, isBackend } = found;
+  // Telemetry that came once and has stopped is a gap, whatever the workload is.
+  if (isBackend && signals.red.newestMs === null)
+    return `${workload.name}: a database, cache or broker, which is observed through its clients`;
+  return lacks === 'statements' && signals.traces.state === 'Present'
+    ? `${workload.name}: its traces show no calls to a database`
+    : null;
+};

@@ -33,6 +33,8 @@ export interface Evidence {
   readonly symptom?: Symptom;
   /** The detector's class, for example `leak`, `warming`, `load-growth`. */
   readonly classification: string;
+  /** The telemetry of which none arrives, where that is why the class is `unknown`. */
+  readonly lacks?: 'requests' | 'statements';
   /** True when the detector's own risk gate and confirmations are passed: the only kind that may lead to a plan. */
   readonly firing: boolean;
   /** Canonical name of what it was seen in. */

@@ -93,8 +93,11 @@ export class CoverageBook {
     return hasSent && this.isHeard(podUids, nowMs);
   }
 
-  /** Tells what each workload sends; pods that nobody controls belong to none and are left out. */
-  workloads(nowMs: UnixMs): readonly WorkloadCoverage[] {
+  /**
+   * Tells what each workload sends; pods that nobody controls belong to none and are left out.
+   * @param backends uids of the workloads that are called as databases, caches or brokers
+   */
+  workloads(nowMs: UnixMs, backends: ReadonlySet<string> = new Set()): readonly WorkloadCoverage[] {
     this.listen(nowMs);
     const sums = new Map<string, Sum>();
     for (const pod of this.#pods.values()) {
@@ -117,6 +120,7 @@ export class CoverageBook {
       signals: Object.fromEntries(
         COVERAGE_SIGNALS.map((signal) => [signal, coverageOf(sum, signal)]),
       ) as Record<CoverageSignal, SignalCoverage>,
+      ...(backends.has(sum.workload.uid) && { isBackend: true }),
     }));
   }
 }

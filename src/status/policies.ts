@@ -300,6 +300,7 @@ export class PolicyStatuses {
         .filter(({ spec }) => spec.priority >= policy.spec.priority)
         .map(({ metadata }) => metadata.name),
       denials: [...denials(namespace), ...missing],
+      coverage: this.#coverage.newest,
       telemetry: coverageStatus(
         targets.workloads.map(({ ref }) => ref),
         this.#coverage.newest,

@@ -20,6 +20,7 @@ import { GROUP_ACTIONS } from '../api/quorum.ts';
 import { TOO_MANY_POLICIES } from '../cache/policy-limits.ts';
 import type { UnixMs } from '../domain/clock.ts';
 import { timeText } from '../domain/clock.ts';
+import { whyInapplicable } from '../domain/coverage.ts';
 import { durationMs } from '../domain/duration.ts';
 import { type ActionSummary, isStopgap } from '../domain/healing.ts';
 import type { Charge } from '../domain/scaling.ts';
@@ -31,7 +32,7 @@ import { isStorm, nextStorm, type Storm } from '../safety/storm-state.ts';
 import { windowBlockOf } from '../safety/window-state.ts';
 import { scalingCondition, scalingProblems } from '../scaling/condition.ts';
 import type { ScaledWorkload } from '../scaling/controller.ts';
-import type { coverageStatus } from './telemetry-coverage.ts';
+import type { Coverage, coverageStatus } from './telemetry-coverage.ts';
 
 /** Everything that a policy's status is computed from. */
 export interface PolicyStatusInput {
@@ -70,6 +71,7 @@ export interface PolicyStatusInput {
   readonly holds?: readonly Charge[];
   /** The telemetry that the selected workloads send. */
   readonly telemetry: ReturnType<typeof coverageStatus>;
+  readonly coverage?: Coverage;
   readonly nowMs: UnixMs;
 }
 
@@ -115,14 +117,17 @@ const breakerNow = (input: PolicyStatusInput): BreakerState => {
     );
 };
 
-/** Data is fresh when every watched container has evidence that is not `unknown`. */
-const dataCondition = ({ decisions, targets, failures }: PolicyStatusInput): ConditionResult => {
+/** Data is fresh when every watched container has evidence that is not `unknown`, for each trigger that applies to it. */
+const dataCondition = (input: PolicyStatusInput): ConditionResult => {
+  const { decisions, targets, failures, coverage = null } = input;
   const [failure] = failures;
   if (failure !== undefined) {
     const message = `trigger ${failure[0]}: ${failure[1]}`;
     return { type: 'DataFresh', holds: false, reason: 'DetectorFailed', message };
   }
-  const rows = decisions.map(({ evidence }) => evidence);
+  const rows = decisions
+    .map(({ evidence }) => evidence)
+    .filter((each) => whyInapplicable(each, coverage) === null);
   const withoutData = rows.filter(({ classification }) => classification === 'unknown');
   const type = 'DataFresh';
   if (targets.pods === 0) {
@@ -265,11 +270,13 @@ const triggerStatus = (input: PolicyStatusInput, name: string) => {
   const before = input.policy.status?.triggers?.find((each) => each.name === name);
   const since =
     before?.state === state && before.since !== undefined ? before.since : timeText(input.nowMs);
-  const row = firing ?? evaluated[0] ?? rows[0];
+  const inapplicable = ({ evidence }: ContainerDecision) =>
+    whyInapplicable(evidence, input.coverage ?? null);
+  const row = firing ?? evaluated[0] ?? rows.find((each) => inapplicable(each) === null) ?? rows[0];
   const message =
     ofGroup?.message ??
     input.failures.get(name) ??
-    (row === undefined ? 'no telemetry yet' : describeDecision(row));
+    (row === undefined ? 'no telemetry yet' : (inapplicable(row) ?? describeDecision(row)));
   return { name, state, since, message: message.slice(0, 1024) } as const;
 };
 

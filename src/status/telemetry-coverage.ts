@@ -76,7 +76,8 @@ export class CoveragePoll {
 const hasSameStates = (before: Coverage, now: Coverage): boolean => {
   if (before === null || now === null) return before === now;
   if (before.size !== now.size) return false;
-  for (const [uid, { signals }] of now) {
+  for (const [uid, { signals, isBackend }] of now) {
+    if (before.get(uid)?.isBackend !== isBackend) return false;
     const known = before.get(uid)?.signals;
     if (COVERAGE_SIGNALS.some((each) => known?.[each].state !== signals[each].state)) return false;
   }
@@ -113,10 +114,10 @@ const rowOf = ({ kind, name, uid }: WorkloadRef, coverage: Coverage): Row => {
   return { workload, ...(Object.fromEntries(states) as Record<CoverageSignal, CoverageState>) };
 };
 
-/** Describes the missing signals of a workload; empty if there are none. */
-const gapOf = (row: Row): string => {
+/** Describes the missing signals of a workload; empty if there are none. Of a backend only resources are expected. */
+const gapOf = (row: Row, isBackend: boolean): string => {
   const missing = COVERAGE_SIGNALS.flatMap((signal) =>
-    row[signal] === 'Absent'
+    row[signal] === 'Absent' && (!isBackend || signal === 'resources')
       ? [`no ${signal}`]
       : row[signal] === 'Stale'
         ? [`stale ${signal}`]
@@ -151,7 +152,14 @@ export const coverageStatus = (
   const rows = workloads
     .map((workload) => rowOf(workload, coverage))
     .toSorted((a, b) => (a.workload < b.workload ? -1 : 1));
-  const gaps = rows.map(gapOf).filter((gap) => gap !== '');
+  const backends = new Set(
+    workloads
+      .filter(({ uid }) => coverage?.get(uid)?.isBackend)
+      .map(({ kind, name }) => `${kind}/${name}`),
+  );
+  const gaps = rows
+    .map((row) => gapOf(row, backends.has(row.workload)))
+    .filter((gap) => gap !== '');
   const isUnknown = rows.some((row) => COVERAGE_SIGNALS.some((each) => row[each] === 'Unknown'));
   // `doctor` reads the rows, so truncation keeps those that prevent healing leaks.
   const kept = new Set(
@@ -169,6 +177,9 @@ export const coverageStatus = (
         : 'telemetry has not been collected for long enough';
     return { ...shown, holds: null, reason: 'NotKnownYet', message };
   }
-  const message = `${rows.length} workloads send traces, requests, resources and logs`;
+  const message = [
+    `${rows.length - backends.size} workloads send traces, requests, resources and logs`,
+    ...(backends.size > 0 ? [`${backends.size} databases, caches or brokers send resources`] : []),
+  ].join('; ');
   return { ...shown, holds: true, reason: 'Complete', message };
 };

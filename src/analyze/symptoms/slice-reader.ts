@@ -10,8 +10,9 @@ const WINDOW_SLICES = 12;
 /** Nobody tells of requests. */
 export const NO_REQUESTS: Finding = {
   state: 'unknown',
+  lacks: 'requests',
   summary:
-    'no request telemetry is received: its pods must send server spans or `http.server.request.duration`, with `k8s.pod.uid`',
+    'no request telemetry is received: its pods must send server or consumer spans, or `http.server.request.duration`, with `k8s.pod.uid`',
 };
 
 /** Hands out each slice with calls once, and knows whether they still come. */

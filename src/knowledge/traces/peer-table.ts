@@ -16,6 +16,11 @@ const PACKED_SYMBOLS = 2 ** 14;
 const PACKED_KINDS = 2 ** 3;
 const MAX_NAMESPACES = 2 ** 15;
 const MAX_CONTEXTS = 2 ** 30;
+const BACKEND_KINDS: readonly number[] = [
+  PEER_KIND.database,
+  PEER_KIND.messaging,
+  PEER_KIND.source,
+];
 /** A host by a name without a dot: which one it is depends on who says so. */
 const SHORT_NAME = /^[^.:]+(?::[0-9]+)?$/;
 /** The same, or a pod of a headless Service in the caller's namespace: `db-0.db`. */
@@ -167,6 +172,12 @@ export class PeerTable {
     peer.workload = found ?? (isVacant ? peer.workload : null);
     peer.workloadEpoch = cluster.epoch;
     return peer.workload;
+  }
+
+  /** Gives the uids of the workloads that run the known databases and destinations of messages. */
+  backends(): ReadonlySet<string> {
+    const ids = [...this.#ids.values()].filter((id) => BACKEND_KINDS.includes(this.kind(id)));
+    return new Set(ids.flatMap((id) => this.workload(id)?.uid ?? []));
   }
 
   /** Finds the pod that a span's other end is in. @returns -1: no pod has the address */

@@ -290,6 +290,11 @@ export class TraceKnowledge {
     return this.#peers.workload(peer);
   }
 
+  /** Gives the uids of the workloads that were lately called as databases, caches or brokers. */
+  backends(): ReadonlySet<string> {
+    return this.#peers.backends();
+  }
+
   /** Returns the running totals. */
   counters(): TraceCounters {
     return {

@@ -26,6 +26,7 @@ const OF_WARM_UP = ['slow-query', 'pool-exhausted'];
 
 const NOTHING_TOLD: Finding = {
   state: 'unknown',
+  lacks: 'statements',
   summary:
     'no database telemetry is received: its pods must send database client spans or `db.client.operation.duration`, with `k8s.pod.uid`',
 };
