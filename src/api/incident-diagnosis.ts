@@ -31,9 +31,12 @@ export const incidentDiagnosisSchema = z.object({
   doubt: text
     .optional()
     .describe('Why the root cause is not confirmed. If set, the cause is only a guess.'),
-  others: atomicList(suspect, { max: DIAGNOSIS_LIMITS.others }).describe(
-    'The next most likely causes.',
-  ),
+  others: atomicList(
+    suspect.extend({
+      evidence: text.optional().describe('The strongest evidence for this suspect.'),
+    }),
+    { max: DIAGNOSIS_LIMITS.others },
+  ).describe('The next most likely causes.'),
   chain: atomicList(
     z.object({
       name: name.describe('The affected service.'),
@@ -59,7 +62,9 @@ export const incidentDiagnosisSchema = z.object({
     }),
     { max: DIAGNOSIS_LIMITS.rows },
   ).describe('Symptoms that are grouped into this Incident and get no Incident of their own.'),
-  advice: text.describe('Suggested manual remediation.'),
+  advice: text.describe(
+    'Suggested manual remediation, or what to check first if the cause is not confirmed.',
+  ),
 });
 
 /** `Incident.status.diagnosis`. */

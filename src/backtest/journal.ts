@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** What a policy would have done, written down as it happens: incidents and records expire within a long recording. */
 import type { Incident } from '../api/incident.ts';
+import type { IncidentDiagnosis } from '../api/incident-diagnosis.ts';
 import type { Clock } from '../domain/clock.ts';
 import { timeText } from '../domain/clock.ts';
 import type { Plan } from '../domain/healing.ts';
@@ -22,6 +23,8 @@ export interface Planned {
   /** What that person would have had to check. */
   readonly approvalReason?: string;
   readonly notJudged: Hindsight['notJudged'];
+  /** The root cause analysis that the action was taken on; missing for a leak, and for a refusal. */
+  diagnosis?: IncidentDiagnosis;
 }
 
 /** One that was refused, from `time` until `lastTime`, for one reason. */
@@ -32,7 +35,7 @@ export interface Blocked extends Planned {
   readonly reason: string;
 }
 
-/** An incident from when it opened, with the last that it said before it was acted on or resolved. */
+/** An incident from when it opened, with the status that it had when it was acted on, or else its last before it was resolved. */
 export interface Episode extends Pick<Incident, 'spec' | 'status'> {
   readonly time: string;
   readonly name: string;
@@ -55,6 +58,8 @@ export class Journal {
   /** By incident, until it is resolved. */
   readonly #refusals = new Map<string, Map<string, Blocked>>();
   readonly #answered = new Set<string>();
+  /** By incident: the action on a root cause whose diagnosis comes with the next status. */
+  readonly #undiagnosed = new Map<string, Planned>();
 
   constructor(clock: Clock) {
     this.#clock = clock;
@@ -70,11 +75,16 @@ export class Journal {
     const [open, time] = [this.#open.get(name), timeText(this.#clock.wallMs())];
     if (status?.state === 'Resolved') {
       if (open !== undefined) open.resolvedTime = time;
-      for (const known of [this.#open, this.#refusals, this.#answered]) known.delete(name);
+      for (const known of [this.#open, this.#refusals, this.#answered, this.#undiagnosed])
+        known.delete(name);
       return;
     }
+    const action = this.#undiagnosed.get(name);
+    this.#undiagnosed.delete(name);
+    if (action !== undefined && status?.diagnosis !== undefined)
+      action.diagnosis = status.diagnosis;
     // What it says after its action is of a past that would not have been.
-    if (open?.status !== undefined && this.#answered.has(name)) return;
+    if (action === undefined && open?.status !== undefined && this.#answered.has(name)) return;
     const episode = open ?? { time, name, target: named(namespace, spec.subject.workload), spec };
     if (open === undefined) this.incidents.push(episode);
     this.#open.set(name, Object.assign(episode, { status }));
@@ -95,10 +105,15 @@ export class Journal {
     if (submission.kind === 'recorded') {
       this.#answered.add(refusalKey(plan));
       const { approvalReason } = submission.record.spec;
-      this.actions.push({
+      const stored = this.#open.get(incident)?.status?.diagnosis;
+      const isDiagnosed = diagnosis.fault !== undefined;
+      const action = {
         ...{ ...planned, message: diagnosis.evidence.summary },
         ...(approvalReason !== undefined && { needsApproval: true, approvalReason }),
-      });
+        ...(isDiagnosed && stored !== undefined && { diagnosis: stored }),
+      };
+      this.actions.push(action);
+      if (isDiagnosed) this.#undiagnosed.set(incident, action);
       return;
     }
     const { reason, message } = refusalOf(submission);

@@ -40,6 +40,7 @@ export type FaultKind =
   | 'Code'
   | 'Slow'
   | 'Silent'
+  | 'Unavailable'
   | 'Upstream'
   | 'Surge';
 

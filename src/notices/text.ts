@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 import type { News } from '../api/incident.ts';
+import { suspectsOf } from '../incidents/suspects.ts';
 import type { Notification } from './notification.ts';
 
 const HEADINGS: Readonly<Record<News, string>> = {
@@ -8,6 +9,9 @@ const HEADINGS: Readonly<Record<News, string>> = {
   Escalated: 'Manual intervention needed: ',
   Resolved: 'Resolved: ',
 };
+
+/** Pieces of evidence in a notification, that of the summary included. */
+const MAX_EVIDENCE = 3;
 
 /** Names the problem in one line. */
 export const titleOf = ({ news, cluster, cause, workload, namespace }: Notification): string =>
@@ -21,9 +25,13 @@ const diagnosisLines = ({
 }: Notification): readonly string[] => {
   if (diagnosis === undefined || news === 'Resolved') return [];
   const victims = diagnosis.chain.map(({ name }) => name).join(', ');
+  // The summary has the first suspect and its strongest evidence.
+  const others = diagnosis.doubt === undefined ? [] : suspectsOf(diagnosis).slice(1);
   return [
+    ...diagnosis.evidence.slice(1, MAX_EVIDENCE).map(({ text }) => `Evidence: ${text}`),
+    ...others.map((text) => `Other suspect: ${text}`),
     victims && `Affected: ${victims}.`,
-    diagnosis.advice,
+    `To do: ${diagnosis.advice}`,
     `More: kubectl homeostat explain incident/${incidents.at(-1)} -n ${namespace}`,
   ];
 };

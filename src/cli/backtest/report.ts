@@ -1,13 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 /** The answer of a backtest for people. Times are UTC: it is read in pull requests, by people elsewhere. */
+import type { IncidentDiagnosis } from '../../api/incident-diagnosis.ts';
 import type { Difference, Report } from '../../backtest/backtest.ts';
-import type { Blocked, Episode } from '../../backtest/journal.ts';
+import type { Blocked, Episode, Planned } from '../../backtest/journal.ts';
 import { humanDuration } from '../../domain/duration.ts';
+import { suspectsOf, suspectText, withoutSubject } from '../../incidents/suspects.ts';
 import type { Page, Span } from '../page.ts';
 
 const MARGIN = 22;
 
-type Row = readonly [time: string, head: Span, text: string];
+/** A line without a time, which belongs to the row above it. */
+type Detail = readonly [head: string, text: string];
+type Row = readonly [time: string, head: Span, text: string, details?: readonly Detail[]];
 
 const moment = (time: string): string => time.slice(0, 19).replace('T', ' ');
 const between = (from: string, to: string): string =>
@@ -20,19 +24,51 @@ const acted = ({ length }: readonly unknown[]): string =>
 const tally = ({ incidents, blocked }: Pick<Report, 'incidents' | 'blocked'>): string =>
   `: ${counted(incidents.length, 'incident')}, ${counted(blocked.length, 'refusal')}.`;
 
-/** @param isPlanned other rows tell what became of it */
-const episodeRows = (episode: Episode, isPlanned: boolean): readonly Row[] => {
-  const { time, target, status, resolvedTime = '' } = episode;
-  const { cause, diagnosis, reason, message = '' } = status ?? {};
-  const summary = cause?.summary ?? message;
-  const why = message === summary ? 'no step was due yet' : `${reason}: ${message}`;
-  const rows: readonly Row[] = [
-    [time, { strong: 'incident' }, `${target}: ${summary}`],
-    [time, { faint: 'victims' }, diagnosis?.chain.map(({ name }) => name).join(', ') ?? ''],
-    [time, { faint: 'no action' }, isPlanned || status === undefined ? '' : why],
-    [resolvedTime, { faint: 'over' }, target],
+const listed = (head: string, texts: readonly string[]): readonly Detail[] =>
+  texts.map((text, index) => [index === 0 ? head : '', text]);
+
+const diagnosisDetails = (diagnosis: IncidentDiagnosis): readonly Detail[] => {
+  const { cause, doubt, evidence, chain, advice } = diagnosis;
+  const isConfirmed = cause !== undefined && doubt === undefined;
+  // The line of a suspect quotes its strongest evidence.
+  const quoted = isConfirmed || cause === undefined ? 0 : 1;
+  return [
+    ['cause', isConfirmed ? suspectText(cause) : `not confirmed: ${doubt}`],
+    ...listed('suspects', isConfirmed ? [] : suspectsOf(diagnosis)),
+    ...listed(
+      'evidence',
+      evidence.slice(quoted).map(({ text }) => `- ${text}`),
+    ),
+    ['affected', chain.map(({ name }) => name).join(', ')],
+    ['to do', advice],
   ];
-  return rows.filter((row) => !row.includes(''));
+};
+
+const actionRow = (planned: Planned): Row => {
+  const { time, action, target, needsApproval, approvalReason: why, diagnosis } = planned;
+  const text = needsApproval ? `${target}, if you approve${why ? `: ${why}` : ''}` : target;
+  return [time, { good: action }, text, diagnosis ? diagnosisDetails(diagnosis) : []];
+};
+
+const episodeRows = (episode: Episode, { actions, blocked }: Report): readonly Row[] => {
+  const { time, name, target, spec, status, resolvedTime } = episode;
+  const { cause, diagnosis, evidence, reason, message = '' } = status ?? {};
+  const isOwn = ({ incident }: Planned): boolean => incident === name;
+  const symptom = diagnosis && spec.since !== undefined ? evidence?.[0]?.summary : undefined;
+  const summary = symptom ?? cause?.summary ?? message;
+  const why = message === summary ? 'no step was due yet' : `${reason}: ${message}`;
+  const isPlanned = actions.some(isOwn) || blocked.some(isOwn);
+  // The diagnosis of an action is shown with the action.
+  const isShown = actions.some((each) => isOwn(each) && each.diagnosis !== undefined);
+  const details: readonly Detail[] = [
+    ...(diagnosis === undefined || isShown ? [] : diagnosisDetails(diagnosis)),
+    ['no action', isPlanned || status === undefined ? '' : why],
+  ];
+  const text = `${target}: ${withoutSubject(spec.subject.workload.name, summary)}`;
+  const opened: Row = [time, { strong: 'incident' }, text, details];
+  return resolvedTime === undefined
+    ? [opened]
+    : [opened, [resolvedTime, { faint: 'over' }, target]];
 };
 
 const blockedRow = ({ time, lastTime, action, target, guard, reason, message }: Blocked): Row => {
@@ -61,8 +97,11 @@ const printRows = (page: Page, rows: readonly Row[]): void => {
   for (const [day, own] of Map.groupBy(inOrder, ([time]) => time.slice(0, 10))) {
     page.line();
     page.line({ faint: day });
-    for (const [time, head, text] of own)
+    for (const [time, head, text, details = []] of own) {
       page.beside(MARGIN, [`  ${time.slice(11, 19)}  `, head], text);
+      for (const [faint, detail] of details.filter(([, each]) => each !== ''))
+        page.beside(MARGIN, [' '.repeat(12), { faint }], detail);
+    }
   }
 };
 
@@ -74,17 +113,10 @@ export const printTimeline = (page: Page, report: Report): void => {
   page.beside(0, [], {
     faint: `From ${moment(from)} UTC: ${counted(traces, 'span')}, ${counted(metrics, 'data point')}, ${counted(logs, 'log record')}.`,
   });
-  const planned = new Set([...blocked, ...actions].map(({ incident }) => incident));
   printRows(page, [
-    ...incidents.flatMap((each) => episodeRows(each, planned.has(each.name))),
+    ...incidents.flatMap((each) => episodeRows(each, report)),
     ...blocked.map(blockedRow),
-    ...actions.map(
-      ({ time, action, target, needsApproval, approvalReason: why }): Row => [
-        time,
-        { good: action },
-        needsApproval ? `${target}, if you approve${why ? `: ${why}` : ''}` : target,
-      ],
-    ),
+    ...actions.map(actionRow),
   ]);
 };
 

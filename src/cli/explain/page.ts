@@ -5,6 +5,7 @@ import type { IncidentStatus } from '../../api/incident.ts';
 import type { IncidentDiagnosis } from '../../api/incident-diagnosis.ts';
 import type { Deed } from '../../console/timeline/deed.ts';
 import type { UnixMs } from '../../domain/clock.ts';
+import { suspectsOf, suspectText } from '../../incidents/suspects.ts';
 import type { KubeObject } from '../../kube/resource.ts';
 import { textAt } from '../../objects/raw-json.ts';
 import { printMatrix } from '../matrix.ts';
@@ -57,19 +58,13 @@ const section = (page: Page, title: string, texts: readonly Span[]): void => {
     page.beside(MARGIN, index === 0 ? [{ strong: title }] : [], text);
 };
 
-const suspectText = ({ name, kind, percent }: IncidentDiagnosis['others'][number]): string =>
-  `${name} (${kind}), ${percent} %`;
-
-const printSuspects = (page: Page, { cause, doubt, others }: IncidentDiagnosis): void => {
+const printSuspects = (page: Page, diagnosis: IncidentDiagnosis): void => {
+  const { cause, doubt } = diagnosis;
   const isNamed = cause !== undefined && doubt === undefined;
   section(page, 'Cause', [
     isNamed ? { bad: suspectText(cause) } : { warn: `not confirmed: ${doubt}` },
   ]);
-  section(
-    page,
-    isNamed ? 'Others' : 'Suspects',
-    [...(isNamed || cause === undefined ? [] : [cause]), ...others].map(suspectText),
-  );
+  section(page, isNamed ? 'Others' : 'Suspects', suspectsOf(diagnosis).slice(isNamed ? 1 : 0));
 };
 
 const printEffects = (

@@ -262,7 +262,7 @@ export class RootCauseController {
     const [found] = cases;
     if (status === undefined || found === undefined) return;
     await this.#incidents.amend(incident, {
-      diagnosis: updateDiagnosis(metadata.namespace, found, status.diagnosis, true),
+      diagnosis: updateDiagnosis(metadata.namespace, found, status.diagnosis, { stage: 'settled' }),
     });
   }
 
@@ -301,6 +301,7 @@ export class RootCauseController {
       incident,
       evidence,
       actions,
+      podsOf: ({ uid }) => state.podsOf(uid),
       refusal: refusals.of(name),
       nowMs: clock.wallMs(),
       found: own ?? (evidence && this.#cases.get(symptomKey(evidence))) ?? null,

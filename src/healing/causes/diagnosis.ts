@@ -4,10 +4,27 @@
 import type { Violation } from '../../api/incident.ts';
 import { type IncidentDiagnosis, DIAGNOSIS_LIMITS as MAX } from '../../api/incident-diagnosis.ts';
 import { timeText } from '../../domain/clock.ts';
-import { percentOf, type Suspect, visibleIn } from '../../domain/disturbance.ts';
-import { beganAtMs } from '../../domain/evidence.ts';
-import { adviceFor } from './advice.ts';
+import {
+  type Disturbance,
+  isSure,
+  percentOf,
+  SURE,
+  type Suspect,
+  visibleIn,
+} from '../../domain/disturbance.ts';
+import { beganAtMs, type Evidence } from '../../domain/evidence.ts';
+import { withoutNumbers } from '../../kube/write-status.ts';
+import { type AdviceFacts, adviceFor } from './advice.ts';
 import { type FaultCase, symptomsIn } from './cases.ts';
+
+/**
+ * How far an Incident has come, which decides whether a newer diagnosis replaces the stored one.
+ * - `early`: if it is better, or has new evidence: probes and metrics are later than traces.
+ * - `open`: if it is better.
+ * - `acting`: always, because an action has just been recorded on it.
+ * - `settled`: no, the Incident keeps the diagnosis that led to the action.
+ */
+export type Stage = 'early' | 'open' | 'acting' | 'settled';
 
 const suspectRow = (suspect: Suspect) => ({
   name: suspect.party.name.slice(0, MAX.name),
@@ -18,27 +35,54 @@ const suspectRow = (suspect: Suspect) => ({
 const uniqueBy = <T>(rows: readonly T[], keyOf: (row: T) => string, max: number): T[] =>
   [...Map.groupBy(rows, keyOf).values()].flatMap((same) => same.slice(0, 1)).slice(0, max);
 
-const buildDiagnosis = (namespace: string, found: FaultCase): IncidentDiagnosis => {
+/** Says why the first suspect is not confirmed as the root cause; `null`: it is. */
+export const doubtAbout = (disturbance: Disturbance | null): string | null => {
+  if (disturbance === null) return 'no other telemetry points to a root cause';
+  if (isSure(disturbance)) return null;
+  return disturbance.doubt ?? `no suspect has a probability of ${100 * SURE} % or more`;
+};
+
+/** Names a piece of evidence apart from its values, which change all the time. */
+const factOf = ({ text }: { readonly text: string }): string =>
+  withoutNumbers(text).replace(/\.$/, '');
+
+const buildDiagnosis = (
+  namespace: string,
+  found: FaultCase,
+  podsOf: AdviceFacts['podsOf'],
+): IncidentDiagnosis => {
   const { symptoms } = found;
   const disturbance = found.disturbance && visibleIn(namespace, found.disturbance);
-  const [cause, ...others] = disturbance?.suspects ?? [];
-  const doubt =
-    disturbance === null ? 'no other telemetry points to a root cause' : disturbance.doubt;
+  const suspects = (disturbance?.suspects ?? []).filter(
+    (each, at) => at === 0 || percentOf(each) > 0,
+  );
+  const [cause, ...others] = suspects;
+  const doubt = doubtAbout(disturbance);
+  const visible = symptomsIn(namespace, found);
+  // The advice refers to the statement, so the limit on evidence must not drop it.
+  const isFirst = ({ detector }: Evidence): number =>
+    Number(cause?.kind === 'SlowQuery' && detector === 'SlowQuery');
   const signs = [
     ...(cause?.signs.slice(0, MAX.signs - 1) ?? []),
-    ...symptomsIn(namespace, found).map(({ summary, symptom }) => ({
-      text: summary,
-      traceIds: symptom?.traceIds ?? [],
-    })),
+    ...visible
+      .toSorted((a, b) => isFirst(b) - isFirst(a))
+      .map(({ summary, symptom }) => ({
+        text: summary,
+        traceIds: symptom?.traceIds ?? [],
+      })),
   ];
+  const advice = adviceFor(suspects, doubt === null, {
+    symptoms: visible,
+    podsOf: (workload) => (workload.namespace === namespace ? podsOf(workload) : null),
+  });
   return {
     since: timeText(disturbance?.onsetMs ?? beganAtMs(symptoms[0])),
     ...(cause && { cause: suspectRow(cause) }),
     ...(doubt !== null && { doubt: doubt.slice(0, MAX.text) }),
-    others: others
-      .slice(0, MAX.others)
-      .map(suspectRow)
-      .filter(({ percent }) => percent > 0),
+    others: others.slice(0, MAX.others).map((each) => ({
+      ...suspectRow(each),
+      ...(each.signs[0] && { evidence: each.signs[0].text.slice(0, MAX.text) }),
+    })),
     chain: (disturbance?.victims ?? []).map(({ party, through, text }) => ({
       name: party.name.slice(0, MAX.name),
       ...(party.workload && { workloadUid: party.workload.uid }),
@@ -55,7 +99,7 @@ const buildDiagnosis = (namespace: string, found: FaultCase): IncidentDiagnosis 
       workload: `${subject.pod.namespace}/${subject.workload?.name}`,
       detector,
     })),
-    advice: adviceFor(doubt === null ? cause : undefined).slice(0, MAX.text),
+    advice: advice.slice(0, MAX.text),
   };
 };
 
@@ -65,40 +109,64 @@ const isOfChange = ({ cause }: IncidentDiagnosis): boolean =>
 /**
  * Values change all the time, and the evidence of a fault fades as it ends, so only a better diagnosis replaces one.
  */
-const isBetter = (now: IncidentDiagnosis, before: IncidentDiagnosis): boolean => {
+const isBetter = (now: IncidentDiagnosis, before: IncidentDiagnosis, stage: Stage): boolean => {
   if ((now.doubt === undefined) !== (before.doubt === undefined)) return now.doubt === undefined;
   const gain = (now.cause?.percent ?? 0) - (before.cause?.percent ?? 0);
   if (now.cause?.name !== before.cause?.name) return now.doubt === undefined || gain > 0;
   // A change that was reverted is no longer a suspect, but it was still the cause.
   if (isOfChange(before) && !isOfChange(now)) return false;
+  const isFading = now.symptoms.length < before.symptoms.length;
+  if (gain > 0 || (now.doubt !== before.doubt && !isFading)) return true;
+  const known = new Set(before.evidence.map(factOf));
+  const addsEvidence =
+    stage === 'early' &&
+    !isFading &&
+    now.evidence.length >= before.evidence.length &&
+    now.evidence.some((each) => !known.has(factOf(each)));
   return (
-    gain > 0 ||
-    (gain === 0 &&
-      (now.cause?.kind !== before.cause?.kind || now.symptoms.length > before.symptoms.length))
+    gain === 0 &&
+    (addsEvidence ||
+      now.cause?.kind !== before.cause?.kind ||
+      now.symptoms.length > before.symptoms.length)
   );
+};
+
+const replaces = (now: IncidentDiagnosis, before: IncidentDiagnosis, stage: Stage): boolean => {
+  if (stage === 'acting') return true;
+  // No action follows from a doubt: the write that went with the action was lost.
+  if (stage === 'settled') return before.doubt !== undefined && now.doubt === undefined;
+  return isBetter(now, before, stage);
 };
 
 /**
  * Updates the diagnosis of an Incident. Workloads that were affected by the same cause stay in it.
  * @param namespace of the Incident; text from other namespaces is omitted
- * @param isSettled an action was taken, so the Incident keeps the diagnosis that led to it
  */
 export const updateDiagnosis = (
   namespace: string,
   found: FaultCase,
   before: IncidentDiagnosis | undefined,
-  isSettled: boolean,
+  {
+    stage,
+    podsOf = () => null,
+  }: { readonly stage: Stage; readonly podsOf?: AdviceFacts['podsOf'] },
 ): IncidentDiagnosis => {
-  const latest = buildDiagnosis(namespace, found);
+  const latest = buildDiagnosis(namespace, found, podsOf);
   const symptomsOf = (rows: IncidentDiagnosis['symptoms']) =>
     uniqueBy(rows, ({ workload, detector }) => `${workload} ${detector}`, MAX.rows);
   const now = { ...latest, symptoms: symptomsOf(latest.symptoms) };
   const [kept, other] =
-    before === undefined || (!isSettled && isBetter(now, before)) ? [now, before] : [before, now];
+    before === undefined || replaces(now, before, stage) ? [now, before] : [before, now];
   const both =
     other !== undefined && other.cause?.name === kept.cause?.name ? [kept, other] : [kept];
+  // The advice follows the pods, which change while the diagnosis stays.
+  const isSame =
+    now.cause?.name === kept.cause?.name &&
+    now.cause?.kind === kept.cause?.kind &&
+    now.doubt === kept.doubt;
   return {
     ...kept,
+    ...(isSame && kept.cause?.kind !== 'SlowQuery' && { advice: now.advice }),
     chain: uniqueBy(
       both.flatMap(({ chain }) => chain),
       ({ name }) => name,
@@ -124,12 +192,18 @@ export const updateGroupDiagnosis = (
     const cause: Suspect = {
       ...disturbance.suspects[0],
       party: { name, workload: null },
+      probability: 1,
       kind: status?.cause?.type === 'NetworkPartition' ? 'Network' : 'Silent',
     };
     const attributed: FaultCase = {
       ...found,
       disturbance: { ...disturbance, suspects: [cause], doubt: null },
     };
-    return Object.assign(updateDiagnosis(metadata.namespace, attributed, before, true), { advice });
+    return Object.assign(
+      updateDiagnosis(metadata.namespace, attributed, before, { stage: 'settled' }),
+      {
+        advice,
+      },
+    );
   }, status?.diagnosis);
 };

@@ -15,12 +15,13 @@ import type { HealingAction } from '../../api/healing-action.ts';
 import type { Incident, IncidentState, IncidentStatus, Violation } from '../../api/incident.ts';
 import type { IncidentDiagnosis } from '../../api/incident-diagnosis.ts';
 import type { UnixMs } from '../../domain/clock.ts';
-import { isRootOf, isSure, SURE } from '../../domain/disturbance.ts';
+import { isRootOf, isSure } from '../../domain/disturbance.ts';
 import { type Evidence, hasCleared } from '../../domain/evidence.ts';
 import type { IncidentReason } from '../../domain/reasons/status.ts';
 import { relearned } from '../../domain/relearned.ts';
 import { evidenceRow } from '../../incidents/evidence.ts';
 import { type IncidentReport, MAX_MESSAGE } from '../../incidents/status.ts';
+import { withoutSubject } from '../../incidents/suspects.ts';
 import { withoutNumbers } from '../../kube/write-status.ts';
 import {
   actedOn,
@@ -30,11 +31,12 @@ import {
   phaseOf,
 } from '../../objects/healing-action.ts';
 import { workloadOfEvidence } from '../../objects/released-text.ts';
+import type { AdviceFacts } from './advice.ts';
 import { type FaultCase, symptomsIn, workloadUidOf } from './cases.ts';
-import { updateDiagnosis } from './diagnosis.ts';
+import { doubtAbout, type Stage, updateDiagnosis } from './diagnosis.ts';
 
 /** Everything that the status is computed from. */
-export interface FaultCaseInput {
+export interface FaultCaseInput extends Pick<AdviceFacts, 'podsOf'> {
   readonly incident: Incident;
   /** The case with the symptoms of its workload, which may belong to another Incident; `null` without symptoms. */
   readonly found: FaultCase | null;
@@ -115,22 +117,29 @@ const withoutSymptom = (input: FaultCaseInput): IncidentOutcome => {
 };
 
 /** The evidence of a fault fades as it ends. An Incident that keeps its diagnosis keeps its reason too. */
-const inDoubt = ({ incident }: FaultCase): IncidentOutcome => {
+const inDoubt = (
+  { incident, disturbance }: FaultCase,
+  shown: IncidentDiagnosis | null,
+): IncidentOutcome => {
   const { reason, message = '', foldedInto } = incident?.status ?? {};
-  return reason === 'NoRemedy' || (reason === 'Inhibited' && foldedInto === undefined)
-    ? open(reason, message)
-    : open('NotConfident', `no action is taken until a root cause is ${100 * SURE} % certain`);
+  if (reason === 'NoRemedy' || (reason === 'Inhibited' && foldedInto === undefined))
+    return open(reason, message);
+  return open(
+    'NotConfident',
+    shown?.doubt === undefined
+      ? `no action is taken, because the newest telemetry no longer confirms the root cause: ${doubtAbout(disturbance)}`
+      : `no action is taken, because the root cause is not confirmed: ${shown.doubt}`,
+  );
 };
 
-const whyNoStep = (found: FaultCase): IncidentOutcome => {
+const whyNoStep = (found: FaultCase, shown: IncidentDiagnosis | null): IncidentOutcome => {
   const { disturbance } = found;
-  if (disturbance === null || !isSure(disturbance)) return inDoubt(found);
-  const [{ party, kind }] = disturbance.suspects;
+  if (disturbance === null || !isSure(disturbance)) return inDoubt(found, shown);
   return isRootOf(disturbance, workloadUidOf(found))
-    ? open('NoRemedy', `no step of the policy fixes this fault (${kind})`)
+    ? open('NoRemedy', 'no action of the policy fixes this kind of fault')
     : open(
         'Inhibited',
-        `no action is taken on this workload: the root cause is ${party.name}, for which no trigger fires`,
+        `no action on this workload would help, because the root cause is ${disturbance.suspects[0].party.name}`,
       );
 };
 
@@ -139,6 +148,7 @@ const UNSUCCESSFUL: ReadonlySet<string> = new Set(['Failed', 'Undone', 'Inconclu
 const withSymptom = (
   { actions, ladder, refusal }: FaultCaseInput,
   found: FaultCase,
+  shown: IncidentDiagnosis | null,
 ): IncidentOutcome => {
   if (ladder === 'observed') return open('Observed', 'mode Observe: nothing is done');
   if (ladder === 'step') {
@@ -146,7 +156,7 @@ const withSymptom = (
     return { state: refusal.reason === 'Recurrence' ? 'Escalated' : 'Open', ...refusal };
   }
   const last = actions.at(-1);
-  if (last?.status === undefined) return whyNoStep(found);
+  if (last?.status === undefined) return whyNoStep(found, shown);
   const { phase, reason = phase, message = '' } = last.status;
   if (UNSUCCESSFUL.has(phase))
     return {
@@ -156,10 +166,11 @@ const withSymptom = (
     };
   return phase === 'Simulated' || phase === 'Rejected'
     ? open(reason, `${describeAction(last)}: ${message}`)
-    : whyNoStep(found);
+    : whyNoStep(found, shown);
 };
 
-const outcomeOf = (input: FaultCaseInput): IncidentOutcome => {
+/** @param shown the diagnosis in the Incident, which the message must agree with */
+const outcomeOf = (input: FaultCaseInput, shown: IncidentDiagnosis | null): IncidentOutcome => {
   const { incident, found, actions } = input;
   const record = actions.find(isOpen);
   if (record !== undefined) {
@@ -176,30 +187,44 @@ const outcomeOf = (input: FaultCaseInput): IncidentOutcome => {
   if (cause === null) return open('Detected', 'the root cause appears to be in another workload');
   const { uid, namespace, name } = cause.metadata;
   return uid === incident.metadata.uid
-    ? withSymptom(input, found)
+    ? withSymptom(input, found, shown)
     : { state: 'Open', ...inhibitedBy(cause), foldedInto: `${namespace}/${name}` };
 };
 
 const causeOf = ({ cause, doubt, evidence }: IncidentDiagnosis) => {
   const seen = evidence[0]?.text ?? '';
-  return cause === undefined || doubt !== undefined
-    ? { type: 'Unknown', summary: `The cause is not certain: ${seen}` }
+  if (cause === undefined) return { type: 'Unknown', summary: `The cause is not known: ${seen}` };
+  const { name, kind, percent } = cause;
+  const fact = withoutSubject(name, seen);
+  return doubt === undefined
+    ? { type: kind, summary: `The cause is ${name} (${kind}, ${percent} %): ${fact}` }
     : {
-        type: cause.kind,
-        summary: `The cause is ${cause.name} (${cause.kind}, ${cause.percent} %): ${seen}`,
+        type: 'Unknown',
+        summary: `The cause is not confirmed. The first suspect is ${name} (${kind}): ${fact}`,
       };
+};
+
+/** For so long after an Incident is opened, evidence that arrives late is added to its diagnosis. */
+const EARLY_MS = 180_000;
+
+const stageOf = ({ incident, actions, ladder, refusal, nowMs }: FaultCaseInput): Stage => {
+  if (ladder === 'step' && refusal === null) return 'acting';
+  const hasLedToAction = actions.some(
+    (each) => isOpen(each) || phaseOf(each) === 'Simulated' || each.status?.actedAt !== undefined,
+  );
+  if (hasLedToAction) return 'settled';
+  return nowMs - Date.parse(incident.status?.openedAt ?? '') < EARLY_MS ? 'early' : 'open';
 };
 
 /** Computes the report on an Incident that is not closed. */
 export const caseReport = (input: FaultCaseInput): IncidentReport => {
-  const { incident, found, actions } = input;
+  const { incident, found, actions, podsOf } = input;
   const before: Partial<IncidentStatus> = incident.status ?? {};
-  const outcome = outcomeOf(input);
-  const message = outcome.message.slice(0, MAX_MESSAGE);
-  const isSettled =
-    input.ladder !== 'step' && actions.some(({ status }) => status?.actedAt !== undefined);
   const { namespace } = incident.metadata;
-  const diagnosis = found && updateDiagnosis(namespace, found, before.diagnosis, isSettled);
+  const diagnosis =
+    found && updateDiagnosis(namespace, found, before.diagnosis, { stage: stageOf(input), podsOf });
+  const outcome = outcomeOf(input, diagnosis);
+  const message = outcome.message.slice(0, MAX_MESSAGE);
   const isUnchanged =
     before.reason === outcome.reason &&
     !actions.some(isOpen) &&

@@ -88,7 +88,7 @@ describe('a cascade', () => {
 
       Done      hh:mm:ss rollback of stock. It helped: stock: no requests fail
       Now       Effective: the rollback of Deployment stock helped: stock: no requests fail
-      To do     Revert the last release at its source, or the next deploy will reapply it:
+      To do     stock: revert its last release at the source, or the next deploy will apply it again:
                 kubectl rollout history deployment/stock -n shop
       "
     `);
@@ -202,6 +202,77 @@ describe('a cascade', () => {
     world.blame();
     await world.pass(6);
     expect(incidents(world)).toEqual(['web Open Observed', 'stock Open Observed']);
+  });
+});
+
+describe('the diagnosis in an Incident', () => {
+  const statusOf = ({ state }: CauseWorld) => state.incidents()[0]?.status;
+  const saying = (...texts: string[]) => ({
+    signs: texts.map((text) => ({ text, namespace: 'shop', traceIds: [] })),
+  });
+
+  it.each(['DryRun', 'Approve'])('is the one that led to the action in mode %s', async (mode) => {
+    const world = await inCascade({ mode }, { kind: 'Code', probability: 0.99 });
+    await world.pass(10);
+    expect(statusOf(world)?.reason).toBe('NoRemedy');
+    world.blame({ kind: 'Rollout', probability: 0.92 });
+    await world.pass(10);
+    expect(records(world)).toHaveLength(1);
+    world.blame({ kind: 'Configuration', probability: 0.99 });
+    await world.pass(10);
+    expect(statusOf(world)?.diagnosis?.cause).toEqual({
+      name: 'stock',
+      kind: 'Rollout',
+      percent: 92,
+    });
+  });
+
+  it('lists the suspects with their evidence, and the doubt is the reason for not acting', async () => {
+    const world = await inCascade({}, { probability: 0.8 });
+    const [found] = world.disturbances;
+    const [first] = found!.suspects;
+    const party = { name: 'cart', workload: world.subject('cart').workload };
+    const second = { ...first, party, probability: 0.15, ...saying('it times out') };
+    world.disturbances = [{ ...found!, suspects: [first, second] }];
+    await world.pass(30);
+    expect(statusOf(world)).toMatchObject({
+      cause: { type: 'Unknown' },
+      diagnosis: {
+        doubt: expect.any(String),
+        others: [{ name: 'cart', evidence: 'it times out' }],
+      },
+    });
+    for (const doubt of ['its callee fails too', 'its traffic has risen']) {
+      world.disturbances = [{ ...found!, suspects: [{ ...first, probability: 0.98 }], doubt }];
+      await world.pass(5);
+      expect(statusOf(world)).toMatchObject({
+        reason: 'NotConfident',
+        message: expect.stringContaining(doubt),
+        diagnosis: { doubt },
+      });
+    }
+  });
+
+  it('takes in evidence that comes late, but only in its first minutes', async () => {
+    const world = await inCascade({}, { kind: 'Network', ...saying('calls fail') });
+    const firstAfter = async (text: string, seconds: number) => {
+      world.blame({ kind: 'Network', ...saying(text) });
+      await world.pass(seconds);
+      return statusOf(world)?.diagnosis?.evidence[0]?.text;
+    };
+    await world.pass(10);
+    expect(await firstAfter('its pod is not Ready', 180)).toBe('its pod is not Ready');
+    expect(await firstAfter('calls fail', 10)).toBe('its pod is not Ready');
+  });
+
+  it('has advice that follows the pods', async () => {
+    const world = await inCascade({}, { kind: 'Unavailable' });
+    await world.pass(10);
+    const { name } = world.subject('stock').pod;
+    expect(statusOf(world)?.diagnosis?.advice).not.toContain(name);
+    world.workloads.get('stock')!.setReady(name, false);
+    await world.pass(5);
+    expect(statusOf(world)?.diagnosis?.advice).toContain(`pod/${name}`);
   });
 });
 

@@ -341,6 +341,10 @@ spec:
                             minimum: 0
                             maximum: 100
                             description: Probability that this is the root cause.
+                          evidence:
+                            type: string
+                            maxLength: 512
+                            description: The strongest evidence for this suspect.
                         required:
                           - name
                           - kind
@@ -422,7 +426,7 @@ spec:
                     advice:
                       type: string
                       maxLength: 512
-                      description: Suggested manual remediation.
+                      description: Suggested manual remediation, or what to check first if the cause is not confirmed.
                   required:
                     - since
                     - others

@@ -1,0 +1,25 @@
+# The recommended policy: it watches every Deployment and StatefulSet of one namespace for the usual faults.
+# It changes nothing until you raise its mode. Apply it with: kubectl apply -n NAMESPACE -f recommended.yaml
+# Setup: docs/howto/heal-the-cause.md
+apiVersion: homeostat.dev/v1alpha1
+kind: HealingPolicy
+metadata:
+  name: recommended
+spec:
+  mode: DryRun # first see what it would have done; then Approve or Auto
+  targets:
+    - { name: deployments, kind: Deployment, selector: {} }
+    - { name: statefulsets, kind: StatefulSet, selector: {} }
+  triggers:
+    - { name: errors, errorRate: {} }
+    - { name: slow, latency: {} }
+    - { name: queries, slowQuery: {} }
+    - { name: crashes, crashLoop: {} }
+    - { name: release, rolloutRegression: {} }
+    - { name: leak, memoryLeak: {} }
+    # Add this if your Collector sends volume metrics (examples/collector/volumes.yaml):
+    # - { name: volumes, volumeFilling: {} }
+    # requestRate and newLogPattern are left out: they also fire when no request is harmed.
+  actions:
+    - { name: back, rollback: {} } # needs the chart value rbac.rollback=true, even in DryRun
+    - { name: restart, restart: {} }
