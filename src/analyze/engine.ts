@@ -79,6 +79,8 @@ export interface EngineCounters extends StoreCounters {
   readonly rounds: number;
   /** Evidence rows given so far. */
   readonly evidence: number;
+  /** Messages and lag metrics that found no room among the queues of their namespace. */
+  readonly queueOverflows: number;
   readonly traces: TraceCounters;
   readonly flows: ReturnType<FlowKnowledge['counters']>;
 }
@@ -121,7 +123,10 @@ export class AnalysisEngine {
       nodeOfPeer: (peer) => this.#traces.nodeOfPeer(peer),
     });
     this.#traces = new TraceKnowledge({
-      onSpan: (spans, row, peer) => this.#flows.takeSpan(spans, row, peer),
+      onSpan: (spans, row, peer) => {
+        this.#flows.takeSpan(spans, row, peer);
+        this.#store.queues.takeSpan(spans, row);
+      },
       limits: options.traceLimits ?? DEFAULT_TRACE_LIMITS,
       seed: options.seed ?? 0,
       podUid: (claim) => this.#store.podUid(claim),
@@ -138,6 +143,7 @@ export class AnalysisEngine {
       for (const signal of signals) this.#coverage.note(podUid, signal, nowMs);
     }
     const result = this.#store.ingest(batch, nowMs);
+    this.#store.queues.ingest(batch, nowMs);
     this.#flows.ingest(batch, nowMs);
     // Last, and unable to fail: nothing may refuse a batch whose spans were counted.
     if (batch.spans !== undefined) this.#traces.apply(batch.spans, nowMs);
@@ -153,6 +159,7 @@ export class AnalysisEngine {
   expire(nowMs: UnixMs): void {
     this.#traces.expire(nowMs);
     this.#store.workloads.expire(nowMs);
+    this.#store.queues.expire(nowMs);
     this.#flows.expire(nowMs);
     this.#series.sample(nowMs);
   }
@@ -437,6 +444,7 @@ export class AnalysisEngine {
       bindings: this.#triggers.size,
       rounds: this.#due.begun,
       evidence: this.#evidence,
+      queueOverflows: this.#store.queues.dropped,
       traces: this.#traces.counters(),
       flows: this.#flows.counters(),
     };

@@ -31,6 +31,7 @@ import {
 } from './metrics/metric-store.ts';
 import { MetricView } from './metrics/metric-view.ts';
 import { type Identity, PodDirectory } from './pod-directory.ts';
+import { QueueBook } from './queues/queue-book.ts';
 import { RequestLedger } from './requests/ledger.ts';
 import { UnusedFigures } from './unused-figures.ts';
 import type { KnowledgeView, PodLevel, WorkloadTelemetry } from './view.ts';
@@ -109,6 +110,7 @@ export class KnowledgeStore {
   readonly logs = new LogPatterns();
   readonly workloads = new WorkloadBook();
   readonly requests = new RequestLedger(this.#pods);
+  readonly queues = new QueueBook(this.#pods);
   #selection: Selection = new Map();
   #objectChanges = 0;
   #accepted = 0;
@@ -277,8 +279,9 @@ export class KnowledgeStore {
   }
 
   #workloadOf(sources: readonly ViewSource[]): WorkloadTelemetry | undefined {
-    const uid = sources[0]?.facts.ref.workload?.uid;
-    if (uid === undefined) return undefined;
+    const workload = sources[0]?.facts.ref.workload;
+    if (!workload) return undefined;
+    const { uid } = workload;
     const { workloads } = this;
     return {
       rollout: workloads.rolloutOf(uid),
@@ -287,6 +290,7 @@ export class KnowledgeStore {
       warmAtMs: (nowMs) => workloads.read(uid, 'served', nowMs).warmUps.lastMs,
       counts: (nowMs) => workloads.read(uid, 'served', nowMs).counts(nowMs),
       statements: (nowMs) => workloads.read(uid, 'statements', nowMs).statements(nowMs),
+      consumptions: (nowMs) => this.queues.read(workload, nowMs),
       levels: (quantity, nowMs) => this.#levels(sources, quantity, nowMs),
     };
   }

@@ -13,6 +13,7 @@ import type { UnixMs } from '../domain/clock.ts';
 import type { ContainerFacts } from '../domain/entity.ts';
 import type { GaugeQuantity } from '../domain/telemetry.ts';
 import type { LogBook } from './logs/log-patterns.ts';
+import type { Consumption } from './queues/consumption.ts';
 import type { CountedStep } from './workloads/request-counts.ts';
 import type { Slice } from './workloads/slices.ts';
 import type { Rollout } from './workloads/templates.ts';
@@ -92,6 +93,8 @@ export interface WorkloadTelemetry {
   counts(nowMs: UnixMs): readonly CountedStep[];
   /** The statements that it sent to databases in the last slices. */
   statements(nowMs: UnixMs): readonly Slice[];
+  /** The queues and topics that it usually consumes. */
+  consumptions(nowMs: UnixMs): readonly Consumption[];
   /** The fresh series of a canonical gauge, of the selected containers and their pods. */
   levels(quantity: string, nowMs: UnixMs): readonly PodLevel[];
 }

@@ -10,6 +10,7 @@ import { Blocks } from '../../symptoms/blocks.ts';
 import { Excess, gravest, percent, QUANTILES, took, WORSE } from '../../symptoms/excess.ts';
 import { NO_REQUESTS, SliceReader } from '../../symptoms/slice-reader.ts';
 import { slowBeyondWarmUp } from '../../symptoms/warm-up.ts';
+import { WaitingMessages } from './waiting-messages.ts';
 
 /** More failures than this, and than twice the usual share, are not part of a warm-up. */
 const FAILING_SHARE = 0.12;
@@ -32,6 +33,7 @@ class LatencyWatch implements Watch {
   }));
   readonly #errors = new Excess();
   readonly #usualErrors = new SeasonalBaseline();
+  readonly #waiting = new WaitingMessages();
   readonly #boundMs: (usualMs: number) => number;
 
   constructor(factor: number, increaseMs: number) {
@@ -39,6 +41,16 @@ class LatencyWatch implements Watch {
   }
 
   look(view: WorkloadView, nowMs: UnixMs): Finding {
+    const ofRequests = this.#ofRequests(view, nowMs);
+    const ofMessages = this.#waiting.look(view, nowMs);
+    if (ofMessages === undefined) return ofRequests;
+    // Slow processing is why messages wait, and says more about the cause.
+    return (
+      gravest([ofRequests, ofMessages]) ?? (ofRequests.state === 'fine' ? ofRequests : ofMessages)
+    );
+  }
+
+  #ofRequests(view: WorkloadView, nowMs: UnixMs): Finding {
     const slices = view.served(nowMs);
     const timed = slices.filter(({ whole }) => whole.isTimed);
     for (const slice of this.#reader.next(timed, nowMs)) this.#take(slice);

@@ -62,7 +62,11 @@ export class SpanPeerReader {
     const host = this.#hostOf(columns);
     this.host = host;
     const service = this.#first(SPAN_ROLE.peerService, SPAN_ROLE.oldPeerService);
-    if (this.#says(SPAN_ROLE.messagingSystem)) {
+    // Celery's spans name their queue, but no messaging system.
+    const namesQueue =
+      spanKind > SPAN_KIND.client &&
+      this.#first(SPAN_ROLE.destination, SPAN_ROLE.oldDestination) !== 0;
+    if (namesQueue || this.#says(SPAN_ROLE.messagingSystem)) {
       this.#readDestination(symbols, spanKind);
     } else if (spanKind === SPAN_KIND.consumer) {
       this.kind = PEER_KIND.none;
