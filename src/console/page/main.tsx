@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 import { render } from 'preact';
+import { App } from './app.tsx';
 
-render(<h1>Homeostat</h1>, document.body);
+render(<App />, document.body);

@@ -1,0 +1,77 @@
+// SPDX-License-Identifier: Apache-2.0
+import { useEffect, useState } from 'preact/hooks';
+import type { WriteResult } from '../../model/protocol.ts';
+import type { SessionView } from '../../model/session.ts';
+import { CurrentScreen } from '../screens/current-screen.tsx';
+import { useNavigation } from '../state/navigation.ts';
+import { useView } from '../state/use-view.ts';
+import { type Change, ConfirmContext, ConfirmDialog, Outcome } from '../ui/confirm.tsx';
+import { FrameContext } from '../ui/screen.tsx';
+import { Sidebar } from './sidebar.tsx';
+import { TimeSlider } from './time-slider.tsx';
+import { TopBar } from './top-bar.tsx';
+
+const identityOf = (source: SessionView['source'] | undefined): string =>
+  source?.kind === 'cluster'
+    ? `Sent as ${source.user.value ?? 'the user of your kubeconfig'} to context ${source.context}.`
+    : '';
+
+interface FrameProps {
+  isConnected: boolean;
+  /** A change was sent, so the views are out of date. */
+  onChanged: () => void;
+  onToggleTheme: () => void;
+}
+
+/** What surrounds every screen: navigation, context and user, the time slider, and the confirmation of changes. */
+export const Frame = ({ isConnected, onChanged, onToggleTheme }: FrameProps) => {
+  const { view: session, failure } = useView('session');
+  const { path, params } = useNavigation().route;
+  const [change, setChange] = useState<Change | null>(null);
+  const [result, setResult] = useState<WriteResult | null>(null);
+  // A screen starts empty when this changes, so that it never shows the data of another object.
+  const screenKey = JSON.stringify([path, params['recording']]);
+  useEffect(() => setResult(null), [screenKey]);
+  const source = session?.source;
+  const frame = {
+    isConnected,
+    isRecording: source?.kind === 'recording',
+    missing: session?.missing ?? [],
+    banner: result && <Outcome result={result} onDismiss={() => setResult(null)} />,
+  };
+  const onResult = (received: WriteResult) => {
+    setResult(received);
+    onChanged();
+  };
+  return (
+    <div class="frame">
+      <button type="button" class="skip" onClick={() => document.querySelector('h1')?.focus()}>
+        Skip to content
+      </button>
+      <Sidebar session={session} />
+      <div class="content">
+        <header class="bars">
+          <TopBar
+            session={session}
+            isLive={isConnected && !failure}
+            onToggleTheme={onToggleTheme}
+          />
+          {source?.kind === 'recording' && <TimeSlider recordings={source.recordings} />}
+        </header>
+        <FrameContext.Provider value={frame}>
+          <ConfirmContext.Provider value={setChange}>
+            <CurrentScreen key={screenKey} path={path} />
+          </ConfirmContext.Provider>
+        </FrameContext.Provider>
+      </div>
+      {change && (
+        <ConfirmDialog
+          change={change}
+          identity={identityOf(source)}
+          onResult={onResult}
+          onClose={() => setChange(null)}
+        />
+      )}
+    </div>
+  );
+};

@@ -1,0 +1,61 @@
+// SPDX-License-Identifier: Apache-2.0
+import type { Plot } from '../../model/plot.ts';
+import { capitalized, clockText, valueText } from '../format.ts';
+import { seriesColors, WINDOW_HEALTH } from './colors.ts';
+
+/** Names everything that is drawn. */
+export const Legend = ({ plot }: { plot: Plot }) => {
+  const { series, usual, limits, windows, unit } = plot;
+  const colors = seriesColors(plot);
+  return (
+    <ul class="legend">
+      {series.map(({ label, role }, index) => (
+        <li key={index}>
+          <span class={`swatch ${role}`} style={{ color: `var(--${colors[index]})` }} />
+          {label}
+        </li>
+      ))}
+      {usual && (
+        <li>
+          <span class="swatch area usual" />
+          Usual range, {valueText(usual.low, unit)} to {valueText(usual.high, unit)}
+        </li>
+      )}
+      {limits.map(({ label, value }, index) => (
+        <li key={`limit-${index}`}>
+          <span class="swatch limit" />
+          {capitalized(label)} {valueText(value, unit)}
+        </li>
+      ))}
+      {windows.map(({ label, result, fromMs, toMs }, index) => (
+        <li
+          key={`window-${index}`}
+          data-window={result}
+          title={`${clockText(fromMs)} to ${clockText(toMs)}`}
+        >
+          <span class="swatch area" data-health={WINDOW_HEALTH[result]} />
+          {capitalized(label)}: {result}
+        </li>
+      ))}
+    </ul>
+  );
+};
+
+/** The values under the pointer, on the side of the plot that the pointer is not on. */
+export const Readout = ({ plot, index }: { plot: Plot; index: number }) => {
+  const atMs = plot.timesMs[index];
+  if (atMs === undefined) return null;
+  const colors = seriesColors(plot);
+  return (
+    <div class={index > plot.timesMs.length / 2 ? 'readout left' : 'readout'} aria-hidden="true">
+      <strong>{clockText(atMs)}</strong>
+      {plot.series.map(({ label, role, values }, line) => (
+        <p key={line}>
+          <span class={`swatch ${role}`} style={{ color: `var(--${colors[line]})` }} />
+          <span class="grow">{label}</span>
+          <strong>{valueText(values[index], plot.unit)}</strong>
+        </p>
+      ))}
+    </div>
+  );
+};

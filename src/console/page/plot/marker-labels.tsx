@@ -1,0 +1,50 @@
+// SPDX-License-Identifier: Apache-2.0
+import type { Plot } from '../../model/plot.ts';
+import { capitalized, clockText } from '../format.ts';
+import { MARKER_COLORS } from './colors.ts';
+import { AXIS_PX, placeLabels, RIGHT_PX, timeRange } from './geometry.ts';
+
+const ROW_PX = 20;
+const CHARACTER_PX = 6.6;
+/** The time and the padding. */
+const EXTRA_PX = 68;
+const MAX_LABEL_PX = 320;
+
+/** Names each vertical line, above the plot. These are text rather than pixels, so they can be read and copied. */
+export const MarkerLabels = ({ plot, width }: { plot: Plot; width: number }) => {
+  const [fromMs, toMs] = timeRange(plot);
+  const areaWidth = width - AXIS_PX - RIGHT_PX;
+  const markers = plot.markers
+    .filter(({ atMs }) => atMs >= fromMs && atMs <= toMs)
+    .map((marker) => ({
+      ...marker,
+      x: Math.round(((marker.atMs - fromMs) / (toMs - fromMs)) * areaWidth),
+      width: Math.min(
+        marker.label.length * CHARACTER_PX + EXTRA_PX,
+        MAX_LABEL_PX,
+        areaWidth / 2 + RIGHT_PX,
+      ),
+    }));
+  const places = placeLabels(markers, areaWidth);
+  const rows = Math.max(0, ...places.map(({ row }) => row + 1));
+  return (
+    <div class="markers" style={{ height: `${rows * ROW_PX}px` }}>
+      {markers.map(({ kind, label, atMs, x, width: labelWidth }, index) => (
+        <div
+          key={index}
+          data-marker={kind}
+          class={places[index]?.isFlipped ? 'flipped' : undefined}
+          style={{
+            color: `var(--${MARKER_COLORS[kind]})`,
+            left: `${AXIS_PX + x}px`,
+            height: `${((places[index]?.row ?? 0) + 1) * ROW_PX}px`,
+          }}
+        >
+          <p style={{ maxWidth: `${labelWidth}px` }} title={label}>
+            <strong>{capitalized(label)}</strong> <span>{clockText(atMs)}</span>
+          </p>
+        </div>
+      ))}
+    </div>
+  );
+};

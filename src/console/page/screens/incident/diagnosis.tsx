@@ -1,0 +1,91 @@
+// SPDX-License-Identifier: Apache-2.0
+import type { ChainLink, IncidentDetail, Suspect } from '../../../model/incident.ts';
+import { workloadPath } from '../../state/route.ts';
+import { Meter } from '../../ui/bars.tsx';
+import { Callout } from '../../ui/callout.tsx';
+import { Card } from '../../ui/card.tsx';
+import { Link } from '../../ui/link.tsx';
+import { Status } from '../../ui/status.tsx';
+import { type Column, Table } from '../../ui/table.tsx';
+
+/** The services that fail through `parent`. A link's parent comes before it, so the recursion ends. */
+const Affected = (props: { chain: readonly ChainLink[]; parent: string | null; from: number }) => {
+  const { chain, parent, from } = props;
+  const parentOf = (link: ChainLink, index: number) =>
+    chain.slice(0, index).some(({ name }) => name === link.through) ? link.through : null;
+  const children = [...chain.entries()].filter(
+    ([index, link]) => index >= from && parentOf(link, index) === parent,
+  );
+  if (children.length === 0) return null;
+  return (
+    <ul>
+      {children.map(([index, { name, symptom, workload }]) => (
+        <li key={index}>
+          <div class="link">
+            {workload ? (
+              <Link path={workloadPath(workload)} class="strong">
+                {name}
+              </Link>
+            ) : (
+              <strong>{name}</strong>
+            )}
+            <span class="muted grow">{symptom}</span>
+            <Status health="warning" text="Affected" isPlain />
+          </div>
+          <Affected chain={chain} parent={name} from={index + 1} />
+        </li>
+      ))}
+    </ul>
+  );
+};
+
+const SUSPECTS: readonly Column<Suspect>[] = [
+  { title: 'Other suspects', cell: ({ name }) => name },
+  { title: 'Fault', cell: ({ kind }) => <span class="muted">{kind}</span> },
+  {
+    title: 'Probability',
+    kind: 'number',
+    cell: ({ percent }) => (
+      <>
+        {percent}% <Meter share={percent / 100} />
+      </>
+    ),
+  },
+];
+
+/** The root cause, the chain of services that it affects, and the other suspects. */
+export const Diagnosis = ({
+  diagnosis,
+}: {
+  diagnosis: NonNullable<IncidentDetail['diagnosis']>;
+}) => {
+  const { root, doubt, chain, others } = diagnosis;
+  const health = doubt === null ? 'critical' : 'unknown';
+  return (
+    <Card title="Cause chain" aside={<Link path={['map']}>Service map</Link>}>
+      {doubt !== null && (
+        <Callout health="unknown" title="Root cause not confirmed">
+          {doubt}
+        </Callout>
+      )}
+      <div class="chain">
+        {root && (
+          <div class="link root" data-health={health}>
+            <strong>{root.name}</strong>
+            <span class="grow">
+              {root.kind}, {root.percent}% probable
+            </span>
+            <Status health={health} text={doubt === null ? 'Root cause' : 'Suspect'} isPlain />
+          </div>
+        )}
+        <Affected chain={chain} parent={null} from={0} />
+      </div>
+      <Table
+        label="Other suspects"
+        columns={SUSPECTS}
+        rows={others}
+        empty="There is no other suspect."
+      />
+    </Card>
+  );
+};

@@ -1,0 +1,38 @@
+// SPDX-License-Identifier: Apache-2.0
+import type { IncidentDetail } from '../../../model/incident.ts';
+import { Card } from '../../ui/card.tsx';
+
+const Trace = ({ id, url }: { id: string; url: string | null }) =>
+  // The server checks the scheme too; a `javascript:` link would run with the console's key.
+  url !== null && /^https?:\/\//i.test(url) ? (
+    <a href={url} target="_blank" rel="noreferrer" title="Opens in your trace UI">
+      <code>{id}</code>
+    </a>
+  ) : (
+    <code>{id}</code>
+  );
+
+/** What was observed, with example traces. */
+export const Evidence = ({ evidence }: Pick<IncidentDetail, 'evidence'>) => (
+  <Card title="Evidence">
+    {evidence.length === 0 && <p class="empty">The Incident records no evidence.</p>}
+    {evidence.map(({ text, traces }, index) => (
+      <div key={index}>
+        <p>{text}</p>
+        {traces.length > 0 && (
+          <p class="traces">
+            <span class="muted">Traces</span>
+            {traces.map((trace) => (
+              <Trace key={trace.id} {...trace} />
+            ))}
+          </p>
+        )}
+      </div>
+    ))}
+    {evidence.some(({ traces }) => traces.some(({ url }) => url === null)) && (
+      <p class="muted small">
+        To link these to your trace UI, start the console with <code>--trace-url</code>.
+      </p>
+    )}
+  </Card>
+);

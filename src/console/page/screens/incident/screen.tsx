@@ -1,0 +1,129 @@
+// SPDX-License-Identifier: Apache-2.0
+import type { IncidentDetail } from '../../../model/incident.ts';
+import type { ObjectId } from '../../../model/parts.ts';
+import { durationText } from '../../format.ts';
+import { PlotFigure, PlotGrid } from '../../plot/plot-figure.tsx';
+import { incidentPath } from '../../state/route.ts';
+import { useView } from '../../state/use-view.ts';
+import { ApprovalList } from '../../ui/approval-list.tsx';
+import { Callout } from '../../ui/callout.tsx';
+import { Card, Facts } from '../../ui/card.tsx';
+import { Icon } from '../../ui/icon.tsx';
+import { Link, WorkloadLink } from '../../ui/link.tsx';
+import { WithPart } from '../../ui/missing.tsx';
+import { Screen } from '../../ui/screen.tsx';
+import { Status } from '../../ui/status.tsx';
+import { Time } from '../../ui/time.tsx';
+import { Matrix } from '../quorum/matrix.tsx';
+import { Diagnosis } from './diagnosis.tsx';
+import { Evidence } from './evidence.tsx';
+import { Guards } from './guards.tsx';
+import { Response } from './response.tsx';
+
+const download = ({ fileName, markdown }: IncidentDetail['postMortem']): void => {
+  const link = document.createElement('a');
+  link.href = URL.createObjectURL(new Blob([markdown], { type: 'text/markdown' }));
+  link.download = fileName;
+  link.click();
+  URL.revokeObjectURL(link.href);
+};
+
+const factsOf = (incident: IncidentDetail) => ({
+  Workload: <WorkloadLink workload={incident.workload} />,
+  Pod: incident.pod,
+  Container: incident.container,
+  Policy: incident.policy,
+  Began: <Time ms={incident.sinceMs} />,
+  'Detected after':
+    incident.openedMs > incident.sinceMs
+      ? durationText(incident.openedMs - incident.sinceMs)
+      : null,
+  'Closed after':
+    incident.closedMs === null ? null : durationText(incident.closedMs - incident.sinceMs),
+});
+
+const Proof = ({ plots, quorum }: IncidentDetail) => {
+  // The matrix is the evidence of a quorum Incident, which has no plot.
+  if (quorum)
+    return (
+      <Card title="Who reaches whom">
+        <Matrix matrix={quorum} />
+      </Card>
+    );
+  const main = plots.value?.[0];
+  if (main === undefined) return <WithPart part={plots}>{() => null}</WithPart>;
+  return (
+    <section class="card padded">
+      <PlotFigure plot={main} isMain />
+    </section>
+  );
+};
+
+const Incident = ({ incident }: { incident: IncidentDetail }) => {
+  const { approvals, foldedInto, diagnosis, guards } = incident;
+  const related = incident.plots.value?.slice(1) ?? [];
+  return (
+    <>
+      <p class="cause">{incident.cause}</p>
+      <Facts facts={factsOf(incident)} />
+      {foldedInto && (
+        <Callout health="neutral" title="This is a symptom of another Incident">
+          <Link path={incidentPath(foldedInto)}>
+            Open {foldedInto.namespace}/{foldedInto.name}
+          </Link>
+        </Callout>
+      )}
+      {approvals.length > 0 && (
+        <div class="boxed">
+          <ApprovalList rows={approvals} />
+        </div>
+      )}
+      <Proof {...incident} />
+      <div class="columns">
+        <div class="stack">
+          {diagnosis && <Diagnosis diagnosis={diagnosis} />}
+          <Evidence evidence={incident.evidence} />
+          {related.length > 0 && (
+            <Card title="Related metrics">
+              <PlotGrid plots={related} />
+            </Card>
+          )}
+        </div>
+        <div class="stack">
+          <Response incident={incident} />
+          {guards && <Guards guards={guards} />}
+        </div>
+      </div>
+    </>
+  );
+};
+
+/** One Incident: its cause, the plot that shows it, and what was done. */
+export const IncidentScreen = (id: ObjectId) => {
+  const loaded = useView('incident', { ...id });
+  const shown = loaded.view?.incident.value;
+  return (
+    <Screen
+      title={shown ? `${shown.title} in ${shown.workload.name}` : 'Incident'}
+      parent={
+        <>
+          <Link path={[]}>Overview</Link> / {id.namespace} / {id.name}
+        </>
+      }
+      status={shown && <Status {...shown.state} />}
+      actions={
+        shown && (
+          <button type="button" onClick={() => download(shown.postMortem)}>
+            <Icon name="download" />
+            Export post-mortem
+          </button>
+        )
+      }
+      loaded={loaded}
+    >
+      {(view) => (
+        <WithPart part={view.incident}>{(incident) => <Incident incident={incident} />}</WithPart>
+      )}
+    </Screen>
+  );
+};

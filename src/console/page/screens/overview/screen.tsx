@@ -1,0 +1,128 @@
+// SPDX-License-Identifier: Apache-2.0
+import type { OverviewView } from '../../../model/overview.ts';
+import type { Part, Rows } from '../../../model/parts.ts';
+import { useView } from '../../state/use-view.ts';
+import { ApprovalList } from '../../ui/approval-list.tsx';
+import { Callout } from '../../ui/callout.tsx';
+import { Card } from '../../ui/card.tsx';
+import { Command } from '../../ui/command.tsx';
+import { IncidentTable } from '../../ui/incident-table.tsx';
+import { Link } from '../../ui/link.tsx';
+import { WithPart } from '../../ui/missing.tsx';
+import { PauseCallout, PauseSwitch } from '../../ui/pause-switch.tsx';
+import { Screen } from '../../ui/screen.tsx';
+import { Status } from '../../ui/status.tsx';
+import { Omitted } from '../../ui/table.tsx';
+import { WorkloadTable } from '../workload/workload-table.tsx';
+import { countOf, Summary } from './summary.tsx';
+
+/** A cluster without a Collector has hundreds, and one remedy for all. */
+const UNOBSERVED_ROWS = 8;
+
+const isEmpty = (part: Part<Rows<unknown>>): boolean => countOf(part) === 0;
+
+const PolicyProblems = ({ problems }: { problems: OverviewView['policyProblems'] }) =>
+  problems.length > 0 ? (
+    <Callout health="warning" title="Some policies are not active">
+      {problems.map(({ namespace, name, problem }) => (
+        <p key={`${namespace}/${name}`}>
+          <Link path={['policies']} params={{ policy: `${namespace ?? ''}/${name}` }}>
+            {namespace === null ? name : `${namespace}/${name}`}
+          </Link>
+          : {problem}
+        </p>
+      ))}
+    </Callout>
+  ) : null;
+
+const Unobserved = ({ part }: { part: OverviewView['unobserved'] }) => (
+  <Card title="Not observed" count={countOf(part)}>
+    <WithPart part={part}>
+      {({ rows, omitted, command }) => (
+        <>
+          <WorkloadTable
+            label="Workloads without current telemetry"
+            rows={rows.slice(0, UNOBSERVED_ROWS)}
+            omitted={omitted + Math.max(rows.length - UNOBSERVED_ROWS, 0)}
+            hint="Search for one under Workloads."
+            empty="No workload lacks telemetry."
+          />
+          {rows.length > 0 && (
+            <div class="remedy">
+              <p class="muted">
+                Homeostat cannot detect failures from telemetry that it does not receive.
+              </p>
+              <Command text={command} />
+            </div>
+          )}
+        </>
+      )}
+    </WithPart>
+  </Card>
+);
+
+const Overview = ({ view }: { view: OverviewView }) => (
+  <>
+    <Summary view={view} />
+    {view.pause.value && <PauseCallout pause={view.pause.value} />}
+    {!isEmpty(view.waiting) && (
+      <Card title="Waiting for approval" count={countOf(view.waiting)}>
+        <WithPart part={view.waiting}>
+          {({ rows, omitted }) => (
+            <>
+              <ApprovalList rows={rows} />
+              <Omitted count={omitted} hint="See Approvals." />
+            </>
+          )}
+        </WithPart>
+      </Card>
+    )}
+    <Card title="Open Incidents" count={countOf(view.broken)}>
+      <WithPart part={view.broken}>
+        {(rows) => <IncidentTable {...rows} label="Open Incidents" empty="No Incident is open." />}
+      </WithPart>
+    </Card>
+    {view.otherPauses.map((pause) => (
+      <PauseCallout key={JSON.stringify(pause.target)} pause={pause} hasSwitch />
+    ))}
+    <PolicyProblems problems={view.policyProblems} />
+    <Card title="Resolved" count={countOf(view.healed)}>
+      <WithPart part={view.healed}>
+        {(rows) => (
+          <IncidentTable
+            {...rows}
+            label="Resolved Incidents"
+            empty="No Incident was resolved recently."
+          />
+        )}
+      </WithPart>
+    </Card>
+    <Unobserved part={view.unobserved} />
+  </>
+);
+
+const Pause = ({ part }: { part: OverviewView['pause'] }) =>
+  part.value ? (
+    <PauseSwitch pause={part.value} />
+  ) : (
+    part.missing.reason !== 'NotRecorded' && (
+      <span title={part.missing.message}>
+        <Status health="unknown" text="Pause state unknown" />
+      </span>
+    )
+  );
+
+/** What waits for the user, what is broken, what was healed and what is not observed. */
+export const OverviewScreen = () => {
+  const loaded = useView('overview');
+  return (
+    <Screen
+      title="Overview"
+      loaded={loaded}
+      actions={loaded.view && <Pause part={loaded.view.pause} />}
+      parts={({ waiting, broken, healed, unobserved }) => [waiting, broken, healed, unobserved]}
+    >
+      {(view) => <Overview view={view} />}
+    </Screen>
+  );
+};

@@ -1,0 +1,66 @@
+// SPDX-License-Identifier: Apache-2.0
+import type { OverviewView } from '../../../model/overview.ts';
+import type { Health, Part, Rows } from '../../../model/parts.ts';
+import { counted, valueText } from '../../format.ts';
+import { Breakdown } from '../../ui/bars.tsx';
+import { Icon } from '../../ui/icon.tsx';
+import { Status } from '../../ui/status.tsx';
+
+/** The full length of a list; `undefined` if it could not be read. */
+export const countOf = ({ value }: Part<Rows<unknown>>): number | undefined =>
+  value && value.rows.length + value.omitted;
+
+const Tile = (props: { label: string; part: Part<Rows<unknown>>; health: Health }) => {
+  const count = countOf(props.part);
+  const known = count === 0 ? 'neutral' : props.health;
+  return (
+    <div data-health={count === undefined ? 'unknown' : known}>
+      <dt>{props.label}</dt>
+      <dd>{count === undefined ? 'Unknown' : valueText(count, 'count')}</dd>
+    </div>
+  );
+};
+
+const Fleet = ({ totals }: Pick<OverviewView, 'totals'>) => {
+  if (totals.missing) {
+    return (
+      <div class="fleet">
+        <p class="muted">Workloads</p>
+        <Status health="unknown" text="Health unknown" isPlain />
+      </div>
+    );
+  }
+  const { critical, warning, unknown, ok, pods } = totals.value;
+  return (
+    <div class="fleet">
+      <p class="muted">
+        {counted(critical + warning + unknown + ok, 'workload')}, {counted(pods, 'pod')}
+      </p>
+      <Breakdown
+        shares={[
+          { label: 'critical', count: critical, health: 'critical' },
+          { label: 'warning', count: warning, health: 'warning' },
+          { label: 'unknown', count: unknown, health: 'unknown' },
+          { label: 'healthy', count: ok, health: 'ok' },
+        ]}
+      />
+    </div>
+  );
+};
+
+/** The state of everything in one sentence and five numbers. */
+export const Summary = ({ view }: { view: OverviewView }) => (
+  <section class="card summary">
+    <p class="headline" role="status" data-health={view.headline.health}>
+      <Icon name={view.headline.health} />
+      {view.headline.text}
+    </p>
+    <dl class="tiles">
+      <Tile label="Waiting for approval" part={view.waiting} health="warning" />
+      <Tile label="Open Incidents" part={view.broken} health="critical" />
+      <Tile label="Resolved" part={view.healed} health="neutral" />
+      <Tile label="Not observed" part={view.unobserved} health="unknown" />
+    </dl>
+    <Fleet totals={view.totals} />
+  </section>
+);

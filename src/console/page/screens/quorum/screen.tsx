@@ -1,0 +1,125 @@
+// SPDX-License-Identifier: Apache-2.0
+import type { QuorumRow } from '../../../model/quorum.ts';
+import { capitalized } from '../../format.ts';
+import { useView } from '../../state/use-view.ts';
+import { ApprovalList } from '../../ui/approval-list.tsx';
+import { Callout } from '../../ui/callout.tsx';
+import { Facts } from '../../ui/card.tsx';
+import { Command } from '../../ui/command.tsx';
+import { EmptyScreen, WithPart } from '../../ui/missing.tsx';
+import { Screen } from '../../ui/screen.tsx';
+import { Status } from '../../ui/status.tsx';
+import { Omitted } from '../../ui/table.tsx';
+import { Time } from '../../ui/time.tsx';
+import { Matrix } from './matrix.tsx';
+
+const Changes = ({ changes }: Pick<QuorumRow, 'changes'>) => (
+  <div class="stack tight">
+    <h3>Leader transfers and withdrawals</h3>
+    {changes.length === 0 && <p class="muted">None is recorded.</p>}
+    <ol class="steps">
+      {changes.map(({ atMs, what, outcome, message }, index) => (
+        <li key={index}>
+          <div class="line">
+            <strong class="grow">{capitalized(what)}</strong>
+            <Status {...outcome} />
+          </div>
+          <p class="muted">
+            <Time ms={atMs} />
+            {message && ` · ${message}`}
+          </p>
+        </li>
+      ))}
+    </ol>
+  </div>
+);
+
+const Repair = ({ repair }: { repair: NonNullable<QuorumRow['repair']> }) => (
+  <div class="stack tight">
+    <h3>Repair</h3>
+    <div class="line">
+      <strong class="grow">{capitalized(repair.what)}</strong>
+      <Status {...repair.state} />
+    </div>
+    <p>{capitalized(repair.why)}</p>
+    <p class="muted">{repair.message}</p>
+    <ol class="guards">
+      {repair.steps.map(({ text, isDone }, index) => (
+        <li key={index}>
+          <Status health={isDone ? 'ok' : 'neutral'} text={isDone ? 'Done' : 'Not done'} isPlain />
+          {capitalized(text)}
+        </li>
+      ))}
+    </ol>
+    {repair.snapshotCommand && (
+      <>
+        <p class="muted">Take a snapshot first:</p>
+        <Command text={repair.snapshotCommand} />
+      </>
+    )}
+  </div>
+);
+
+const Group = ({ group }: { group: QuorumRow }) => (
+  <section class="card">
+    <header>
+      <h2>
+        {group.namespace}/{group.name}
+      </h2>
+      <Status {...group.verdict} />
+    </header>
+    <div class="card-body">
+      <p class="cause">{capitalized(group.summary)}</p>
+      <Facts
+        facts={{
+          Leader: group.leader ?? <Status health="unknown" text="None known" isPlain />,
+          Confidence: `${group.confidencePercent}%`,
+          Mode: group.mode,
+          Observed: group.observedMs === null ? 'Never' : <Time ms={group.observedMs} />,
+        }}
+      />
+      {group.blocked && (
+        <Callout health="warning" title="A needed action is blocked">
+          {group.blocked}
+        </Callout>
+      )}
+      {group.approval && (
+        <div class="boxed">
+          <ApprovalList rows={[group.approval]} />
+        </div>
+      )}
+      {group.members.length > 0 && <Matrix matrix={group} />}
+      <div class="columns even">
+        <Changes changes={group.changes} />
+        {group.repair && <Repair repair={group.repair} />}
+      </div>
+    </div>
+  </section>
+);
+
+/** Each quorum group: who reaches whom, the leader, the verdict, transfers and repairs. */
+export const QuorumScreen = () => (
+  <Screen title="Quorum" loaded={useView('quorum')}>
+    {({ groups }) => (
+      <WithPart part={groups}>
+        {({ rows, omitted }) => (
+          <>
+            {rows.length === 0 && (
+              <EmptyScreen
+                title="No quorum group is watched"
+                command="kubectl explain healingpolicy.spec.quorum"
+              >
+                To watch an etcd cluster for network partitions, set spec.quorum in a policy that
+                selects its StatefulSet.
+              </EmptyScreen>
+            )}
+            {rows.map((group) => (
+              <Group key={`${group.namespace}/${group.name}`} group={group} />
+            ))}
+            <Omitted count={omitted} hint="Select a namespace to see fewer." />
+          </>
+        )}
+      </WithPart>
+    )}
+  </Screen>
+);

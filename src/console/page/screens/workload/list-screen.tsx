@@ -1,0 +1,38 @@
+// SPDX-License-Identifier: Apache-2.0
+import { useNavigation } from '../../state/navigation.ts';
+import { useView } from '../../state/use-view.ts';
+import { Card } from '../../ui/card.tsx';
+import { WithPart } from '../../ui/missing.tsx';
+import { Screen } from '../../ui/screen.tsx';
+import { Search } from '../../ui/search.tsx';
+import { countOf } from '../overview/summary.tsx';
+import { WorkloadTable } from './workload-table.tsx';
+
+/** Finds a workload by its name. */
+export const WorkloadListScreen = () => {
+  const { search } = useNavigation().route.params;
+  return (
+    <Screen
+      title="Workloads"
+      loaded={useView('overview', { search })}
+      actions={<Search label="Search by name" />}
+    >
+      {({ workloads }) => (
+        <Card title="Worst first" count={countOf(workloads)}>
+          <WithPart part={workloads}>
+            {(rows) => (
+              <WorkloadTable
+                {...rows}
+                label="Workloads"
+                hint="Search by name, or select a namespace."
+                empty={
+                  search ? `No workload has "${search}" in its name.` : 'No workload is known here.'
+                }
+              />
+            )}
+          </WithPart>
+        </Card>
+      )}
+    </Screen>
+  );
+};

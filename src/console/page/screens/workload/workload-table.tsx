@@ -1,0 +1,52 @@
+// SPDX-License-Identifier: Apache-2.0
+import type { SignalState, WorkloadRow } from '../../../model/overview.ts';
+import type { Health, Rows } from '../../../model/parts.ts';
+import { valueText } from '../../format.ts';
+import { WorkloadLink } from '../../ui/link.tsx';
+import { Status } from '../../ui/status.tsx';
+import { type Column, Table } from '../../ui/table.tsx';
+
+const HEALTH: Readonly<Record<SignalState, Health>> = {
+  Present: 'ok',
+  Stale: 'warning',
+  Absent: 'neutral',
+  Unknown: 'unknown',
+};
+
+/** The kinds of telemetry, with their titles. */
+export const SIGNALS = [
+  ['traces', 'Traces'],
+  ['red', 'Request metrics'],
+  ['resources', 'Memory and CPU'],
+  ['logs', 'Logs'],
+] as const;
+
+/** Whether one kind of telemetry arrives. */
+export const Signal = ({ state }: { state: SignalState }) => (
+  <Status health={HEALTH[state]} text={state} isPlain />
+);
+
+const COLUMNS: readonly Column<WorkloadRow>[] = [
+  { title: 'State', kind: 'narrow', cell: ({ state }) => <Status {...state} /> },
+  { title: 'Workload', cell: (row) => <WorkloadLink workload={row} /> },
+  { title: 'Kind', kind: 'narrow', cell: ({ kind }) => <span class="muted">{kind}</span> },
+  { title: 'Pods', kind: 'number', cell: ({ pods }) => valueText(pods, 'count') },
+  ...SIGNALS.map(
+    ([signal, title]): Column<WorkloadRow> => ({
+      title,
+      kind: 'narrow',
+      cell: ({ signals }) => <Signal state={signals[signal]} />,
+    }),
+  ),
+];
+
+/** Workloads with their health and telemetry. */
+export const WorkloadTable = (
+  props: Rows<WorkloadRow> & { label: string; empty: string; hint: string },
+) => (
+  <Table
+    {...props}
+    columns={COLUMNS}
+    keyOf={({ namespace, kind, name }) => `${namespace}/${kind}/${name}`}
+  />
+);

@@ -1,0 +1,38 @@
+// SPDX-License-Identifier: Apache-2.0
+import type { ApprovalRow, RequestId } from '../../model/approvals.ts';
+import { capitalized } from '../format.ts';
+import { Link, WorkloadLink } from './link.tsx';
+import { Status } from './status.tsx';
+import { Time } from './time.tsx';
+
+/** Differs for any two requests, also for two of the same object. */
+export const requestKey = ({ uid, id }: RequestId): string => `${uid}/${id}`;
+
+/** Pending requests, each with a link to the screen on which it is decided. */
+export const ApprovalList = ({ rows }: { rows: readonly ApprovalRow[] }) => (
+  <ul class="rows">
+    {rows.map(({ request, what, why, workload, expiresMs, deletesData }) => (
+      <li key={requestKey(request)}>
+        <span class="state">
+          <Status
+            health={deletesData ? 'critical' : 'warning'}
+            text={deletesData ? 'Deletes data' : 'Needs approval'}
+          />
+        </span>
+        <div class="grow">
+          <strong>{capitalized(what)}</strong>
+          <p class="clamped">{why}</p>
+        </div>
+        <WorkloadLink workload={workload} />
+        {expiresMs !== null && (
+          <span class="muted">
+            expires <Time ms={expiresMs} />
+          </span>
+        )}
+        <Link path={['approvals']} params={{ request: request.uid }} class="button primary">
+          Review<span class="visually-hidden"> {what}</span>
+        </Link>
+      </li>
+    ))}
+  </ul>
+);

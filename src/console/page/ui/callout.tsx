@@ -1,0 +1,27 @@
+// SPDX-License-Identifier: Apache-2.0
+import type { ComponentChildren } from 'preact';
+import type { Health } from '../../model/parts.ts';
+import { Command } from './command.tsx';
+import { Icon } from './icon.tsx';
+
+interface CalloutProps {
+  health: Health;
+  title: string;
+  command?: string | null;
+  /** A control at its right. */
+  action?: ComponentChildren;
+  children?: ComponentChildren;
+}
+
+/** A message that needs attention, with the command that deals with it. */
+export const Callout = ({ health, title, command, action, children }: CalloutProps) => (
+  <div class="callout" data-health={health}>
+    <Icon name={health} />
+    <div class="grow">
+      <strong>{title}</strong>
+      {children && <div>{children}</div>}
+      {command && <Command text={command} />}
+    </div>
+    {action}
+  </div>
+);

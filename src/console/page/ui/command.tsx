@@ -1,0 +1,27 @@
+// SPDX-License-Identifier: Apache-2.0
+import { useState } from 'preact/hooks';
+import { IconButton } from './icon.tsx';
+
+/** A shell command with a button that copies it. */
+export const Command = ({ text }: { text: string }) => {
+  const [isCopied, setCopied] = useState(false);
+  const copy = () =>
+    navigator.clipboard.writeText(text).then(
+      () => {
+        setCopied(true);
+        setTimeout(() => setCopied(false), 2_000);
+      },
+      // The browser may deny the clipboard; the command can still be selected.
+      () => undefined,
+    );
+  return (
+    <div class="command">
+      <code>{text}</code>
+      <IconButton
+        icon={isCopied ? 'check' : 'copy'}
+        label={isCopied ? 'Copied' : 'Copy command'}
+        onClick={() => void copy()}
+      />
+    </div>
+  );
+};

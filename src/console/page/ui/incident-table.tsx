@@ -1,0 +1,40 @@
+// SPDX-License-Identifier: Apache-2.0
+import type { IncidentRow, Rows } from '../../model/parts.ts';
+import { incidentPath } from '../state/route.ts';
+import { Link, WorkloadLink } from './link.tsx';
+import { Status } from './status.tsx';
+import { type Column, Table } from './table.tsx';
+import { Time } from './time.tsx';
+
+const COLUMNS: readonly Column<IncidentRow>[] = [
+  { title: 'State', kind: 'narrow', cell: ({ state }) => <Status {...state} /> },
+  {
+    title: 'Incident',
+    cell: (row) => (
+      <>
+        <Link path={incidentPath(row)} class="strong">
+          {row.title} in {row.workload.name}
+        </Link>
+        <p class="clamped">{row.cause}</p>
+      </>
+    ),
+  },
+  {
+    title: 'Response',
+    cell: ({ message, reason }) => <p class="clamped muted">{message || reason}</p>,
+  },
+  { title: 'Workload', cell: ({ workload }) => <WorkloadLink workload={workload} /> },
+  { title: 'Opened', kind: 'number', cell: ({ openedMs }) => <Time ms={openedMs} /> },
+];
+
+/** Incidents, each linked to its screen. */
+export const IncidentTable = (props: Rows<IncidentRow> & { label: string; empty: string }) => (
+  <div class="incidents">
+    <Table
+      {...props}
+      columns={COLUMNS}
+      keyOf={({ namespace, name }) => `${namespace}/${name}`}
+      hint="Select a namespace to see fewer."
+    />
+  </div>
+);

@@ -1,0 +1,65 @@
+// SPDX-License-Identifier: Apache-2.0
+import { type ComponentChildren, createContext } from 'preact';
+import { useContext } from 'preact/hooks';
+import type { Missing, MissingReason, Part } from '../../model/parts.ts';
+import { capitalized } from '../format.ts';
+import { Callout } from './callout.tsx';
+import { Command } from './command.tsx';
+import { Status } from './status.tsx';
+
+const REASONS: Readonly<Record<MissingReason, string>> = {
+  NoOperator: 'the operator is not available',
+  NotInstalled: 'Homeostat is not installed',
+  Forbidden: 'permission denied',
+  Unauthenticated: 'not logged in',
+  Unreachable: 'the cluster is unreachable',
+  NoTelemetry: 'no telemetry',
+  NotFound: 'not found',
+  NotRecorded: 'not recorded',
+};
+
+const titleOf = ({ what, reason }: Missing): string => `${capitalized(what)}: ${REASONS[reason]}`;
+
+/** Says what could not be read, why, and how to fix it. */
+export const MissingData = ({ missing }: { missing: Missing }) => (
+  <Callout health="unknown" title={titleOf(missing)} command={missing.command}>
+    {missing.message}
+  </Callout>
+);
+
+/** The gaps that are explained at the top of the screen. */
+export const ExplainedContext = createContext<readonly Missing[]>([]);
+
+/** Whether two gaps have the same explanation and remedy. */
+export const isSameCause = (a: Missing, b: Missing): boolean =>
+  a.reason === b.reason && a.message === b.message && a.command === b.command;
+
+/** Shows a part of a view, or why it is missing. An explanation that is already on the screen is not repeated. */
+export const WithPart = <T,>(props: {
+  part: Part<T>;
+  children: (value: T) => ComponentChildren;
+}) => {
+  const explained = useContext(ExplainedContext);
+  const { missing, value } = props.part;
+  if (missing === undefined) return <>{props.children(value)}</>;
+  if (!explained.some((each) => isSameCause(each, missing)))
+    return <MissingData missing={missing} />;
+  return (
+    <p class="empty">
+      <Status health="unknown" text={titleOf(missing)} isPlain />
+    </p>
+  );
+};
+
+/** Fills a screen whose list is known to be empty, and says how to get a first entry. */
+export const EmptyScreen = (props: {
+  title: string;
+  command?: string;
+  children: ComponentChildren;
+}) => (
+  <div class="card empty-screen">
+    <h2>{props.title}</h2>
+    <p class="muted">{props.children}</p>
+    {props.command && <Command text={props.command} />}
+  </div>
+);
