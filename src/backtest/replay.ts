@@ -47,6 +47,7 @@ export interface Outcome extends Pick<Journal, 'incidents' | 'actions' | 'blocke
 }
 
 const ROUND_MS = 1_000;
+const COVERAGE_ROUNDS = 60;
 /** Of a longer gap in the recording only so much is played. */
 const GAP_MS = 600_000;
 const OPTIONS = {
@@ -88,6 +89,7 @@ export class Replay {
   readonly #analysis: InProcessAnalysis;
   readonly #ingest: Ingest;
   readonly #loop: Loop;
+  #rounds = 0;
 
   constructor(manifests: readonly Manifest[], changes: readonly Change[], fromMs: UnixMs) {
     const clock = new VirtualClock(fromMs - ROUND_MS);
@@ -156,21 +158,29 @@ export class Replay {
   async finish(): Promise<Outcome> {
     await this.#round();
     this.#over.abort();
+    this.#cover();
     for (const { trigger, message } of this.engine.failures()) {
       this.#sight.fault(`The trigger ${trigger.trigger} failed`, message);
     }
     const { incidents, actions, blocked } = this.#journal;
-    const { workloads } = this.engine.query({ kind: 'coverage', nowMs: this.#clock.wallMs() });
-    return { incidents, actions, blocked, notes: this.#sight.notes(workloads) };
+    return { incidents, actions, blocked, notes: this.#sight.notes() };
   }
 
   async #round(): Promise<void> {
     this.#cluster.catchUp();
     this.#sight.see(this.#analysis.tick());
+    this.#rounds += 1;
+    if (this.#rounds % COVERAGE_ROUNDS === 0) this.#cover();
     // It may sleep on this clock.
     void this.#loop.round();
     await this.#clock.advance(ROUND_MS);
     this.#ingest.want(this.engine.wantedAttributes());
+  }
+
+  #cover(): void {
+    this.#sight.cover(
+      this.engine.query({ kind: 'coverage', nowMs: this.#clock.wallMs() }).workloads,
+    );
   }
 
   #decide(action: Action, input: GuardInput): Hindsight['refusal'] {

@@ -9,13 +9,13 @@ import type { Evidence } from '../domain/evidence.ts';
 /** So many workloads are named in a note. */
 const MAX_NAMED = 5;
 
-type Coverage = ReadonlyMap<string, WorkloadCoverage>;
-
 /** See the top of this file. */
 export class Sight {
   readonly #state: ClusterState;
   /** By trigger and workload: the last evidence that knew nothing; `null`: some did, at some time. */
   readonly #blind = new Map<string, Map<string, Evidence | null>>();
+  /** Triggers with the workloads that they do not apply to. */
+  readonly #inapplicable = new Set<string>();
   readonly #faults = new Map<string, { readonly first: string; readonly times: number }>();
 
   constructor(state: ClusterState) {
@@ -38,21 +38,31 @@ export class Sight {
     this.#faults.set(what, { first, times: times + 1 });
   }
 
-  /** @param workloads what each sent by the end */
-  notes(workloads: readonly WorkloadCoverage[]): readonly string[] {
+  /** Notes which triggers do not apply to a workload. What shows it may go with the workload's pods. */
+  cover(workloads: readonly WorkloadCoverage[]): void {
     const coverage = new Map(workloads.map((each) => [each.workload.uid, each]));
+    for (const [key, ofTrigger] of this.#blind) {
+      for (const [name, last] of ofTrigger) {
+        if (last !== null && whyInapplicable(last, coverage) !== null)
+          this.#inapplicable.add(`${key}/${name}`);
+      }
+    }
+  }
+
+  notes(): readonly string[] {
     const policies = this.#state.policies();
     return [
       ...(policies.length === 0 ? ['No namespace among the objects is selected'] : []),
-      ...policies.flatMap((policy) => this.#notesOn(policy, coverage)),
+      ...policies.flatMap((policy) => this.#notesOn(policy)),
       ...[...this.#faults].map(([what, { first, times }]) => `${what} (${times} x): ${first}`),
     ];
   }
 
-  #notesOn({ metadata, spec, cluster }: HealingPolicy, coverage: Coverage): readonly string[] {
+  #notesOn({ metadata, spec, cluster }: HealingPolicy): readonly string[] {
     const notes = spec.triggers.flatMap(({ name }) => {
-      const workloads = [...(this.#blind.get(`${metadata.uid}/${name}`) ?? [])].filter(
-        ([, last]) => last === null || whyInapplicable(last, coverage) === null,
+      const key = `${metadata.uid}/${name}`;
+      const workloads = [...(this.#blind.get(key) ?? [])].filter(
+        ([workload, last]) => last === null || !this.#inapplicable.has(`${key}/${workload}`),
       );
       if (workloads.length === 0) {
         return cluster === undefined ? `trigger ${name} had nothing to evaluate` : [];

@@ -40,10 +40,10 @@ const onOneLine = (span: Span): Span =>
     ? visible(span)
     : Object.fromEntries(Object.entries(span).map(([style, text]) => [style, visible(text)]));
 
-/** Breaks a text between words; a word that is longer than the line stays whole, so that it can be copied. */
+/** Breaks a text between words, but not before `%`; a word that is longer than the line stays whole, so that it can be copied. */
 const wrapped = (text: string, width: number): readonly string[] => {
   const lines = [''];
-  for (const word of text.split(' ')) {
+  for (const word of text.split(/ (?!%)/)) {
     const line = lines.at(-1) as string;
     if (line !== '' && line.length + 1 + word.length > width) lines.push(word);
     else lines[lines.length - 1] = line === '' ? word : `${line} ${word}`;

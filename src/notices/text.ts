@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 import type { News } from '../api/incident.ts';
-import { suspectsOf } from '../incidents/suspects.ts';
+import { suspectsOf } from '../incidents/diagnosis-text.ts';
 import type { Notification } from './notification.ts';
 
 const HEADINGS: Readonly<Record<News, string>> = {

@@ -6,6 +6,7 @@
 
 import { watchedState } from '../../src/backtest/watched-state.ts';
 import type { Analysis, Binding } from '../../src/domain/analysis.ts';
+import type { WorkloadCoverage } from '../../src/domain/coverage.ts';
 import type { Disturbance, Suspect } from '../../src/domain/disturbance.ts';
 import type { Evidence, TriggerRef } from '../../src/domain/evidence.ts';
 import type { Metrics } from '../../src/instrumentation/metrics.ts';
@@ -44,6 +45,7 @@ export class CauseWorld {
   readonly #failing = new Map<string, number>();
   disturbances: readonly Disturbance[] = [];
   isBlind = false;
+  coverage: readonly WorkloadCoverage[] = [];
   /** The figures in all evidence. */
   measures: Evidence['measures'] = {};
   /** For the operators that start from now on. */
@@ -151,7 +153,13 @@ export class CauseWorld {
       this.clock.wallMs(),
     );
     return this.isBlind
-      ? { ...said, firing: false, classification: 'unknown', summary: 'no spans' }
+      ? {
+          ...said,
+          firing: false,
+          classification: 'unknown',
+          lacks: 'requests',
+          summary: 'no spans',
+        }
       : { ...said, measures: this.measures };
   }
 
@@ -176,6 +184,7 @@ export class CauseWorld {
       },
       query: answerBy({
         disturbances: ({ kind }) => ({ kind, disturbances: this.disturbances }),
+        coverage: ({ kind }) => ({ kind, workloads: this.coverage }),
         symptom: ({ kind, trigger, workloadUid }) => ({
           kind,
           evidence: this.#evidence(

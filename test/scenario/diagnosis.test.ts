@@ -118,6 +118,22 @@ describe.each(CASES)('the recording of $name', (wanted) => {
   );
 });
 
+it.each(CASES.slice(0, ofLength(1, 3)))(
+  'the recommended policy finds the cause of $name, and shows the diagnosis that it acted on',
+  async (wanted) => {
+    const policy = join(import.meta.dirname, '../../examples/policies/recommended.yaml');
+    expect(parse(readFileSync(policy, 'utf8')).spec.mode).toBe('DryRun');
+    const { incidents, actions, notes } = await played(wanted.name, policy);
+    expectOneAtTheCause(incidents, wanted);
+    expect(actions).toMatchObject(
+      wanted.rolledBack.map(() => ({ action: 'rollback', diagnosis: { cause: wanted.cause } })),
+    );
+    for (const { diagnosis } of actions) expect(diagnosis).toEqual(incidents[0]?.status?.diagnosis);
+    // Most of its services call no database.
+    expect(notes.filter((note) => note.includes('trigger queries'))).toEqual([]);
+  },
+);
+
 it.each(ofLength(['faults-3'], Object.keys(SERIES)))(
   'each of the %s that a trigger feels is one Incident, and only its root is acted on',
   async (name) => {

@@ -4,7 +4,12 @@ import type { IncidentDiagnosis } from '../../api/incident-diagnosis.ts';
 import type { Difference, Report } from '../../backtest/backtest.ts';
 import type { Blocked, Episode, Planned } from '../../backtest/journal.ts';
 import { humanDuration } from '../../domain/duration.ts';
-import { suspectsOf, suspectText, withoutSubject } from '../../incidents/suspects.ts';
+import {
+  adviceLines,
+  suspectsOf,
+  suspectText,
+  withoutSubject,
+} from '../../incidents/diagnosis-text.ts';
 import type { Page, Span } from '../page.ts';
 
 const MARGIN = 22;
@@ -40,7 +45,7 @@ const diagnosisDetails = (diagnosis: IncidentDiagnosis): readonly Detail[] => {
       evidence.slice(quoted).map(({ text }) => `- ${text}`),
     ),
     ['affected', chain.map(({ name }) => name).join(', ')],
-    ['to do', advice],
+    ...listed('to do', adviceLines(advice)),
   ];
 };
 

@@ -5,7 +5,7 @@ import type { IncidentStatus } from '../../api/incident.ts';
 import type { IncidentDiagnosis } from '../../api/incident-diagnosis.ts';
 import type { Deed } from '../../console/timeline/deed.ts';
 import type { UnixMs } from '../../domain/clock.ts';
-import { suspectsOf, suspectText } from '../../incidents/suspects.ts';
+import { adviceLines, suspectsOf, suspectText } from '../../incidents/diagnosis-text.ts';
 import type { KubeObject } from '../../kube/resource.ts';
 import { textAt } from '../../objects/raw-json.ts';
 import { printMatrix } from '../matrix.ts';
@@ -127,8 +127,6 @@ export const printIncident = (
   if (answers.length === 0) section(page, 'Now', [[reason, message].filter(Boolean).join(': ')]);
   section(page, 'To do', [
     ...answers,
-    ...(diagnosis === undefined || reason === 'SignalCleared'
-      ? []
-      : diagnosis.advice.split(/(?<=:) (?=kubectl )/)),
+    ...(diagnosis === undefined || reason === 'SignalCleared' ? [] : adviceLines(diagnosis.advice)),
   ]);
 };

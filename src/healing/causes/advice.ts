@@ -151,17 +151,25 @@ const stepFor = (suspect: Suspect, { podsOf, symptoms }: AdviceFacts): Step => {
   return withVerb(kind === 'Upstream' ? STEPS.Silent : step, command);
 };
 
+/** True when the API server shows that a suspect cannot serve at all. */
+const isDown = ({ party: { workload } }: Suspect, { podsOf }: AdviceFacts): boolean =>
+  (workload && podsOf(workload))?.every(({ facts }) => !facts.ready) ?? false;
+
 /**
  * Recommends what to do about a confirmed cause, or what to check first without one. A command, if any, comes last.
  * @param suspects the likeliest first
  */
 export const adviceFor = (
-  [first, second]: readonly Suspect[],
+  suspects: readonly Suspect[],
   isConfirmed: boolean,
   facts: AdviceFacts,
 ): string => {
+  // A suspect without a Ready pod needs attention whether or not it is the root cause.
+  const [first, second] = isConfirmed
+    ? suspects
+    : suspects.toSorted((a, b) => Number(isDown(b, facts)) - Number(isDown(a, facts)));
   if (first === undefined)
-    return 'No suspect is known. Start with the traces in the evidence, and with the last changes to the workload.';
+    return 'No suspect is known. Start with the evidence, and with the last changes to the workload.';
   const { check, fix = check, command } = stepFor(first, facts);
   const { name, workload } = first.party;
   const order = second === undefined ? name : `${name} (then ${second.party.name})`;

@@ -26,6 +26,9 @@ import { type FaultCase, symptomsIn } from './cases.ts';
  */
 export type Stage = 'early' | 'open' | 'acting' | 'settled';
 
+/** Signs end with a full stop, and the summaries of triggers do not. */
+const clause = (text: string): string => text.replace(/\.$/, '').slice(0, MAX.text);
+
 const suspectRow = (suspect: Suspect) => ({
   name: suspect.party.name.slice(0, MAX.name),
   kind: suspect.kind,
@@ -43,8 +46,7 @@ export const doubtAbout = (disturbance: Disturbance | null): string | null => {
 };
 
 /** Names a piece of evidence apart from its values, which change all the time. */
-const factOf = ({ text }: { readonly text: string }): string =>
-  withoutNumbers(text).replace(/\.$/, '');
+const factOf = ({ text }: { readonly text: string }): string => withoutNumbers(clause(text));
 
 const buildDiagnosis = (
   namespace: string,
@@ -81,7 +83,7 @@ const buildDiagnosis = (
     ...(doubt !== null && { doubt: doubt.slice(0, MAX.text) }),
     others: others.slice(0, MAX.others).map((each) => ({
       ...suspectRow(each),
-      ...(each.signs[0] && { evidence: each.signs[0].text.slice(0, MAX.text) }),
+      ...(each.signs[0] && { evidence: clause(each.signs[0].text) }),
     })),
     chain: (disturbance?.victims ?? []).map(({ party, through, text }) => ({
       name: party.name.slice(0, MAX.name),
@@ -89,12 +91,10 @@ const buildDiagnosis = (
       through: through.slice(0, MAX.name),
       suffers: text.slice(0, MAX.text),
     })),
-    evidence: uniqueBy(signs, ({ text }) => text.replace(/\.$/, ''), MAX.signs).map(
-      ({ text, traceIds }) => ({
-        text: text.slice(0, MAX.text),
-        traceIds: traceIds.slice(0, MAX.traces),
-      }),
-    ),
+    evidence: uniqueBy(signs, ({ text }) => clause(text), MAX.signs).map(({ text, traceIds }) => ({
+      text: clause(text),
+      traceIds: traceIds.slice(0, MAX.traces),
+    })),
     symptoms: symptoms.map(({ subject, detector }) => ({
       workload: `${subject.pod.namespace}/${subject.workload?.name}`,
       detector,

@@ -19,9 +19,9 @@ import { isRootOf, isSure } from '../../domain/disturbance.ts';
 import { type Evidence, hasCleared } from '../../domain/evidence.ts';
 import type { IncidentReason } from '../../domain/reasons/status.ts';
 import { relearned } from '../../domain/relearned.ts';
+import { withoutSubject } from '../../incidents/diagnosis-text.ts';
 import { evidenceRow } from '../../incidents/evidence.ts';
 import { type IncidentReport, MAX_MESSAGE } from '../../incidents/status.ts';
-import { withoutSubject } from '../../incidents/suspects.ts';
 import { withoutNumbers } from '../../kube/write-status.ts';
 import {
   actedOn,

@@ -276,6 +276,27 @@ describe('the diagnosis in an Incident', () => {
   });
 });
 
+it('a policy does not ask databases, caches and brokers for spans', async () => {
+  const world = new CauseWorld();
+  world.isBlind = true;
+  const absent = { state: 'Absent', pods: 0, newestMs: null } as const;
+  const resources = { state: 'Present', pods: 2, newestMs: 1 } as const;
+  const signals = { traces: absent, red: absent, logs: absent, resources };
+  const conditionsWith = async (backends: readonly string[]) => {
+    world.coverage = CHAIN.map((name) => ({
+      ...{ workload: world.subject(name).workload, pods: 2, signals },
+      ...(backends.includes(name) && { isBackend: true }),
+    }));
+    await world.pass(15);
+    return world.state
+      .policies()[0]
+      ?.status?.conditions?.filter(({ type }) => ['DataFresh', 'TelemetryCovered'].includes(type))
+      .map(({ status }) => status);
+  };
+  expect(await conditionsWith(['stock'])).toEqual(['False', 'False']);
+  expect(await conditionsWith(CHAIN)).toEqual(['Unknown', 'True']);
+});
+
 describe('nothing is changed', () => {
   it.each<[string, object, Partial<Suspect>]>([
     ['NotConfident', {}, { probability: 0.89 }],

@@ -5,7 +5,16 @@ import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
 import { stringify } from 'yaml';
 import type { Report } from '../../../src/backtest/backtest.ts';
-import { list, marked, memoryLine, object, pod, replicaSet, workload } from '../backtest/past.ts';
+import {
+  list,
+  marked,
+  memoryLine,
+  object,
+  pod,
+  replicaSet,
+  START_MS,
+  workload,
+} from '../backtest/past.ts';
 import { CannedTransport, say } from './canned-cluster.ts';
 
 const nobody = new CannedTransport([], [{ path: /./, code: 0, message: 'asked a cluster' }]);
@@ -72,6 +81,44 @@ describe('backtest', () => {
     expect(out).toContain('Guard corroborated: not evaluated: metrics.k8s.io keeps no history');
     expect(out).toMatch(/Guard rehearsalAccepted: not evaluated: .*PodDisruptionBudgets/);
     expect(code).toBe(0);
+  });
+
+  it('asks a workload for request telemetry, unless it is called as a database', async () => {
+    const attributes = (all: Record<string, string>) =>
+      Object.entries(all).map(([key, stringValue]) => ({ key, value: { stringValue } }));
+    const service = {
+      ...object('Service', 'cache', -900),
+      apiVersion: 'v1',
+      spec: { selector: { app: 'web' } },
+    };
+    const notesWith = async (host: string) => {
+      const lines = [1, 20].map((second) => {
+        const time = `${START_MS + 1_000 * second}000000`;
+        const span = {
+          ...{
+            traceId: `${second}`.padStart(32, 'a'),
+            spanId: 'b'.repeat(16),
+            name: 'GET',
+            kind: 3,
+          },
+          ...{ startTimeUnixNano: time, endTimeUnixNano: time },
+          attributes: attributes({
+            'db.system.name': 'redis',
+            'db.namespace': 'carts',
+            'server.address': host,
+          }),
+        };
+        const resource = { attributes: attributes({ 'service.name': 'client' }) };
+        return `${JSON.stringify({ resourceSpans: [{ resource, scopeSpans: [{ spans: [span] }] }] })}\n`;
+      });
+      const { notes } = await report({
+        policy: file(policy({ triggers: [{ name: 'errors', errorRate: {} }] })),
+        ...{ otlp: file(lines.join('')), objects: file(list(...OBJECTS, service)) },
+      });
+      return notes.join();
+    };
+    expect(await notesWith('cache.example')).toContain('could never evaluate web');
+    expect(await notesWith('cache.shop')).not.toContain('could never evaluate');
   });
 
   it('tells how two versions differ', async () => {

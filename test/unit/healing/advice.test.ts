@@ -88,6 +88,13 @@ describe('the advice', () => {
     expect(advice('SlowQuery', [READY])).not.toContain('EXPLAIN');
   });
 
+  it('starts with a suspect that has no Ready pod, while the cause is not confirmed', () => {
+    const cache = suspect('Silent', { name: 'cache', workload: { ...workload, name: 'cache' } });
+    const podsOf = ({ name }: { name: string }) => [name === 'cache' ? PENDING : READY];
+    const text = adviceFor([suspect('Rollout'), cache], false, { podsOf, symptoms: [] });
+    expect(commandOf(text)).toBe('describe pod/pending');
+  });
+
   it('names the order of the suspects, and no change, while the cause is not confirmed', () => {
     const suspects = [suspect('Rollout'), suspect('Silent', { name: 'cache', workload: null })];
     const text = adviceFor(suspects, false, { podsOf: () => [READY], symptoms: [] });

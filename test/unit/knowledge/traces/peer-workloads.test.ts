@@ -98,6 +98,14 @@ describe('the workload of a peer', () => {
     expect(called({ host: '10-1-0-6.shop.pod.cluster.local' })).toBe('shop/blue');
   });
 
+  it('is a backend if it is called as a database or broker, not as a plain service', () => {
+    const { traces, called } = cluster();
+    called({ host: 'db' });
+    called({ peerKind: 'messaging', kind: 'producer', host: 'db.mail' });
+    called({ peerKind: 'address', peer: 'reports', host: 'reports' });
+    expect(traces.backends()).toEqual(new Set(['shop-pg', 'mail-mysql']));
+  });
+
   it('follows an address to its next pod, and a Service to its next selector', () => {
     const { traces, called } = cluster();
     expect([called({ address: '10.1.0.5' }), called({ host: 'db' })]).not.toContain(null);

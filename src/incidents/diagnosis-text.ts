@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/** The suspects of a diagnosis as text, the same in the CLI and in notifications. */
+/** Parts of a diagnosis as text, the same in the CLI and in notifications. */
 import type { IncidentDiagnosis } from '../api/incident-diagnosis.ts';
 
 /** Names a suspect with its kind of fault and its probability. */
@@ -17,3 +17,7 @@ export const suspectsOf = ({ cause, others, evidence }: IncidentDiagnosis): read
       ? suspectText(each)
       : `${suspectText(each)}: ${withoutSubject(each.name, each.evidence)}`,
   );
+
+/** Puts the command of an advice on a line of its own, so that it can be copied. */
+export const adviceLines = (advice: string): readonly string[] =>
+  advice.split(/(?<=:) (?=kubectl )/);
