@@ -87,7 +87,14 @@ const MAY_IMPORT = {
   ],
   'console/model': [],
   'console/page': ['console/model'],
-  console: ['domain', 'api', 'objects', 'kube/resource.ts', 'safety'],
+  console: [
+    'domain',
+    'api',
+    'objects',
+    'kube/resource.ts',
+    'safety',
+    'incidents/diagnosis-text.ts',
+  ],
   cli: [
     'domain',
     'api',

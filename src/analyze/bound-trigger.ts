@@ -131,6 +131,14 @@ export class BoundTrigger {
     return [...this.#newest.values()].filter(({ firing }) => firing);
   }
 
+  /** Lists the UID of each workload that it watches, and whether it has enough data to evaluate that. */
+  *workloads(): Generator<readonly [uid: string, isEvaluated: boolean]> {
+    const isKnown = (key: string): boolean =>
+      (this.#newest.get(key)?.classification ?? 'unknown') !== 'unknown';
+    for (const [uid, targets] of this.#targets)
+      yield [uid, isKnown(uid) || targets.some(({ key }) => isKnown(key))];
+  }
+
   /** Forgets the evidence about a container whose life ended. */
   forget(key: string): void {
     this.#newest.delete(key);

@@ -313,6 +313,16 @@ export class AnalysisEngine {
       kind,
       workloads: this.#coverage.workloads(nowMs, this.#traces.backends()),
     }),
+    'watched-coverage': ({ kind, nowMs }) => {
+      const watched = [...this.#triggers.values()].flatMap((trigger) => [...trigger.workloads()]);
+      const byWorkload = Map.groupBy(watched, ([uid]) => uid);
+      const workloads = this.#coverage.workloads(nowMs).map((row) => {
+        const own = byWorkload.get(row.workload.uid) ?? [];
+        const evaluated = own.filter(([, isEvaluated]) => isEvaluated).length;
+        return { ...row, triggers: { total: own.length, evaluated } };
+      });
+      return { kind, workloads };
+    },
     red: (query) => {
       const { value, omitted } = readRed(this.#traces, query, query.service ?? undefined);
       return { kind: query.kind, rows: value, omitted, ...this.#redOfServices(query) };

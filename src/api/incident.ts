@@ -186,6 +186,13 @@ export const incidentStatusSchema = z.object({
     .optional()
     .describe('Machine-readable reason: what blocked an action, or its outcome.'),
   message: z.string().max(2048).optional().describe('Human-readable explanation.'),
+  previousRefusal: z
+    .object({
+      reason: reasonSchema<IncidentReason>().describe('Machine-readable reason of the refusal.'),
+      message: z.string().max(2048).describe('Human-readable explanation.'),
+    })
+    .optional()
+    .describe('What last blocked an action, once `reason` has changed to something else.'),
   leaderToMove: objectNameSchema
     .optional()
     .describe(

@@ -5,6 +5,7 @@ import type { History } from './history.ts';
 import type { Planned } from './journal.ts';
 import { type Recording, requestsOf } from './recording.ts';
 import { type Manifest, type Outcome, Replay } from './replay.ts';
+import type { Tape } from './tape.ts';
 
 /** An action that the two versions do not take at the same time, or in the same way; `null`: this one never does. */
 export interface Difference extends Pick<Planned, 'action' | 'target'> {
@@ -28,6 +29,8 @@ export interface Question {
   readonly policy: readonly Manifest[];
   readonly against: readonly Manifest[] | null;
   readonly progress: (text: string) => void;
+  /** Takes the history of `policy`, for the console. */
+  readonly tape?: Tape;
 }
 
 /** Pairs equal actions on equal targets, the nearest in time first. */
@@ -68,6 +71,7 @@ export const backtest = async (question: Question): Promise<Report> => {
   const { recording, history, policy, against, progress } = question;
   const { fromMs, toMs, items } = recording;
   const own = new Replay(policy, history.changes, fromMs);
+  if (question.tape) own.recordOn(question.tape);
   const other = against && new Replay(against, history.changes, fromMs);
   const total = recording.files.reduce((sum, { timesMs }) => sum + timesMs.length, 0);
   let played = 0;

@@ -35,6 +35,7 @@ import type { Change } from './history.ts';
 import { Journal } from './journal.ts';
 import { PastCluster, placeOf } from './past-cluster.ts';
 import { Sight } from './sight.ts';
+import type { Tape } from './tape.ts';
 import { watchedState } from './watched-state.ts';
 
 /** A policy or an InvariantSpec, with its defaults filled in. */
@@ -90,6 +91,7 @@ export class Replay {
   readonly #ingest: Ingest;
   readonly #loop: Loop;
   #rounds = 0;
+  #tape: Tape | undefined;
 
   constructor(manifests: readonly Manifest[], changes: readonly Change[], fromMs: UnixMs) {
     const clock = new VirtualClock(fromMs - ROUND_MS);
@@ -139,6 +141,12 @@ export class Replay {
     this.#loop.lead(this.#over.signal);
   }
 
+  /** Keeps the objects and the analysis of every time on a tape. */
+  recordOn(tape: Tape): void {
+    this.#tape = tape;
+    tape.follow(this.#cluster.server, () => this.#clock.wallMs());
+  }
+
   /** Lets the time pass until a request came, and takes it in. */
   async hear(job: ExportJob): Promise<void> {
     const gapFromMs = this.#clock.wallMs() + GAP_MS;
@@ -157,6 +165,7 @@ export class Replay {
   /** Decides on the last requests, and ends. */
   async finish(): Promise<Outcome> {
     await this.#round();
+    this.#tape?.sample(this.engine, this.#clock.wallMs(), true);
     this.#over.abort();
     this.#cover();
     for (const { trigger, message } of this.engine.failures()) {
@@ -171,6 +180,7 @@ export class Replay {
     this.#sight.see(this.#analysis.tick());
     this.#rounds += 1;
     if (this.#rounds % COVERAGE_ROUNDS === 0) this.#cover();
+    this.#tape?.sample(this.engine, this.#clock.wallMs());
     // It may sleep on this clock.
     void this.#loop.round();
     await this.#clock.advance(ROUND_MS);

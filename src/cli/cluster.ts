@@ -15,7 +15,7 @@ import { inClusterEndpoint, kubeconfigEndpoint } from '../kube/transport/kubecon
 import type { PortForwarding } from '../kube/transport/port-forward.ts';
 import { type ApiRequest, createTransport, type Transport } from '../kube/transport/transport.ts';
 import { type ListQuery, listPages } from '../kube/watch/list.ts';
-import { textAt } from '../objects/raw-json.ts';
+import { at, textAt } from '../objects/raw-json.ts';
 import { VERSION } from '../version.ts';
 import { EXIT, Failure } from './exit.ts';
 
@@ -36,14 +36,26 @@ export class Cluster {
   readonly namespace: string;
   /** Address of the API server, for people. */
   readonly server: string;
+  /** Name of the kubeconfig context. */
+  readonly context: string;
 
   constructor(
     transport: Transport & PortForwarding,
-    place: { readonly namespace: string; readonly server: string },
+    place: {
+      readonly namespace: string;
+      readonly server: string;
+      readonly context?: string | undefined;
+    },
   ) {
     this.transport = transport;
     this.namespace = place.namespace;
     this.server = place.server;
+    this.context = place.context ?? 'in-cluster';
+  }
+
+  /** The same cluster, as if `-n` had named another namespace. */
+  in(namespace: string): Cluster {
+    return new Cluster(this.transport, { namespace, server: this.server, context: this.context });
   }
 
   /** Sends one request; a write is never repeated. @throws ApiError */
@@ -53,9 +65,9 @@ export class Cluster {
   }
 
   /** Reads one object; `null`: there is none. @throws ApiError */
-  async get(type: ResourceType, at: ObjectName): Promise<KubeObject | null> {
+  async get(type: ResourceType, id: ObjectName): Promise<KubeObject | null> {
     try {
-      return (await this.request({ method: 'GET', path: objectPath(type, at) })) as KubeObject;
+      return (await this.request({ method: 'GET', path: objectPath(type, id) })) as KubeObject;
     } catch (error) {
       if (isNotFound(error)) return null;
       throw error;
@@ -94,10 +106,34 @@ export const expectNamespace = async (cluster: Cluster): Promise<void> => {
 };
 
 /** Asks the API server who calls, as it knows them. @throws ApiError */
-export const whoAmI = async (cluster: Cluster): Promise<string> => {
+export const whoAmI = async (
+  cluster: Cluster,
+  limits: Pick<ApiRequest, 'deadlineMs' | 'retries'> = {},
+): Promise<string> => {
   const path = '/apis/authentication.k8s.io/v1/selfsubjectreviews';
-  const review = await cluster.request({ method: 'POST', path, body: {} });
+  const review = await cluster.request({ method: 'POST', path, body: {}, ...limits });
   return textAt(review, 'status', 'userInfo', 'username');
+};
+
+/** Asks the API server whether the caller may do something; without a namespace, in all. @throws ApiError */
+export const isAllowed = async (
+  cluster: Cluster,
+  {
+    type: { group, resource },
+    ...attributes
+  }: {
+    readonly verb: string;
+    readonly type: ResourceType;
+    readonly namespace?: string | undefined;
+    readonly name?: string | undefined;
+  },
+): Promise<boolean> => {
+  const review = await cluster.request({
+    method: 'POST',
+    path: '/apis/authorization.k8s.io/v1/selfsubjectaccessreviews',
+    body: { spec: { resourceAttributes: { group, resource, ...attributes } } },
+  });
+  return at(review, 'status', 'allowed') === true;
 };
 
 /** Which cluster is meant, as kubectl's flags say it. */
@@ -131,7 +167,11 @@ export const connect = async (place: Place, environment: Environment): Promise<C
       userAgent: () => `homeostat-cli/${VERSION}`,
     });
     const namespace = place.namespace ?? endpoint.namespace;
-    return new Cluster(transport, { namespace, server: endpoint.server });
+    return new Cluster(transport, {
+      namespace,
+      server: endpoint.server,
+      context: endpoint.context,
+    });
   } catch (error) {
     if (!(error instanceof HomeostatError)) throw error;
     const detail = error.details['detail'];

@@ -7,6 +7,7 @@ import {
   approvalObject,
   type Decision,
   decisionArguments,
+  isPendingRequest,
   type RequestKind,
   requestOf,
 } from '../objects/approval-request.ts';
@@ -73,16 +74,11 @@ const objectsNamed = async (cluster: Cluster, argument: string): Promise<readonl
 
 const phaseOf = ({ record }: Found): string => textAt(record, 'status', 'phase');
 
-/** A ReplicaHold keeps its request while something else blocks it, such as a closed window. */
-const isPending = (found: Found): boolean =>
-  phaseOf(found) === 'AwaitingApproval' ||
-  (found.request.since !== '' && textAt(found.record, 'status', 'approval', 'decision') === '');
-
 /** @throws Failure unless exactly one object of that name waits */
 const awaited = async (cluster: Cluster, argument: string): Promise<Found> => {
   const name = argument.split('/').at(-1) ?? '';
   const found = await objectsNamed(cluster, argument);
-  const [first, second] = found.filter(isPending);
+  const [first, second] = found.filter(({ record }) => isPendingRequest(record));
   if (first !== undefined && second !== undefined) {
     const choices = [first, second].map(({ request }) => `${request.kind}/${name}`);
     throw new Failure(EXIT.usage, `${name} is ambiguous: specify ${choices.join(' or ')}`);

@@ -2,6 +2,7 @@
 /** Reads everything that may say who did something to a workload, with the rights of whoever asks. */
 
 import type { WhyFacts } from '../console/timeline/deed.ts';
+import { holders } from '../console/views/policy-state.ts';
 import { selectorText } from '../domain/label-selector.ts';
 import type { ToldEvent } from '../domain/told-event.ts';
 import { BUILT_IN, type KubeObject, type ResourceType } from '../kube/resource.ts';
@@ -10,10 +11,19 @@ import { at, listAt, textAt } from '../objects/raw-json.ts';
 import { selectorAt } from '../objects/selecting-facts.ts';
 import { TELLING_EVENTS, toldEvent } from '../objects/told-event.ts';
 import type { Cluster } from './cluster.ts';
-import { holders } from './hold.ts';
 import { KINDS } from './kinds.ts';
-import { askOperator } from './operator-pages.ts';
+import type { OperatorReply } from './operator-pages.ts';
 import type { FoundWorkload } from './workload.ts';
+
+type Lists = Pick<Cluster, 'list' | 'namespace'>;
+
+interface WhyOptions {
+  /** Namespace of the operator, whose pause applies everywhere. */
+  readonly operator: string;
+  readonly nowMs: number;
+  /** Queries the operator's history of Events. */
+  readonly history: (path: string) => Promise<OperatorReply>;
+}
 
 /** The facts, and what could not be read, each as a sentence. */
 export interface Gathered {
@@ -64,7 +74,7 @@ const concerns = (incident: KubeObject, { metadata }: KubeObject): boolean =>
   );
 
 /** Who holds Homeostat back here, or everywhere. Whoever may not read a namespace reads it in the Incidents. */
-const pausesOf = async (cluster: Cluster, operator: string): Promise<readonly string[]> => {
+const pausesOf = async (cluster: Lists, operator: string): Promise<readonly string[]> => {
   const found = await Promise.all(
     [cluster.namespace, operator].map(async (name) => {
       const fieldSelector = `metadata.name=${name}`;
@@ -75,11 +85,11 @@ const pausesOf = async (cluster: Cluster, operator: string): Promise<readonly st
   return [...new Set(found.flat())];
 };
 
-/** Reads the facts. @param operator where the operator is: see `askOperator` */
+/** Reads the facts. */
 export const gatherWhy = async (
-  cluster: Cluster,
+  cluster: Lists,
   { type, object: workload }: FoundWorkload,
-  { operator, nowMs }: { readonly operator: string; readonly nowMs: number },
+  { operator, nowMs, history: readHistory }: WhyOptions,
 ): Promise<Gathered> => {
   const { namespace } = cluster;
   const { name, uid } = workload.metadata;
@@ -116,7 +126,7 @@ export const gatherWhy = async (
       .map(({ metadata }) => metadata.name),
   ];
   const path = `/history?limit=5000&namespace=${namespace}&names=${names.slice(0, 32).join(',')}`;
-  const history = await askOperator(cluster, operator, path);
+  const history = await readHistory(path);
   if (history.problem !== '') {
     missing.push(
       `the operator's Event history: ${history.problem}. Without it, Events older than an hour are not shown`,

@@ -3,9 +3,11 @@
  * Holds Homeostat back, and lets it go again. What says so stands on the objects concerned, where the operator and
  * everybody else find it; so it also works while the operator is away.
  */
+
+import { holders } from '../console/views/policy-state.ts';
 import { FREEZE } from '../domain/marks.ts';
 import { BUILT_IN, type KubeObject, objectPath, type ResourceType } from '../kube/resource.ts';
-import { at, listAt } from '../objects/raw-json.ts';
+import { at } from '../objects/raw-json.ts';
 import { type Cluster, whoAmI } from './cluster.ts';
 import { EXIT, Failure } from './exit.ts';
 import { KINDS } from './kinds.ts';
@@ -79,13 +81,6 @@ export const otherHolds = async (
   return isSuspended
     ? [...frozen, "its `spec.suspend` is true: set it to false in the policy's manifest"]
     : frozen;
-};
-
-/** Who holds it back at present, as they wrote it. */
-export const holders = ({ type, object }: Pick<Held, 'type' | 'object'>): readonly string[] => {
-  if (type !== BUILT_IN.namespaces) return listAt(object, 'spec', 'pauseRequests').map(String);
-  const said = object.metadata.annotations?.[FREEZE];
-  return said === undefined || said === 'false' ? [] : [said];
 };
 
 const patch = async (cluster: Cluster, { type, object }: Held, body: object): Promise<void> => {

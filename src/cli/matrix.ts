@@ -1,15 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 import type { QuorumGroupStatus } from '../api/quorum-group.ts';
+import { linkOf } from '../console/views/quorum-state.ts';
 import type { Page } from './page.ts';
 
-const cell = (
-  { name, reaches, misses }: QuorumGroupStatus['members'][number],
-  peer: string,
-): string => {
-  if (peer === name) return '-';
-  if (misses.includes(peer)) return 'CUT';
-  return reaches.includes(peer) ? 'up' : '?';
-};
+const CELLS = { self: '-', disconnected: 'CUT', connected: 'up', unknown: '?' } as const;
 
 /** Draws which members of a group reach each other. */
 export const printMatrix = (
@@ -24,7 +18,7 @@ export const printMatrix = (
       members.map((each) => [
         each.name === leader ? `${leader} (leader)` : each.name,
         each.state,
-        ...names.map((peer) => cell(each, peer)),
+        ...names.map((peer) => CELLS[linkOf(each, peer)]),
       ]),
     );
   }

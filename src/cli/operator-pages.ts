@@ -28,25 +28,31 @@ export interface OperatorReply {
   readonly problem: string;
 }
 
-const fromAddress = async (address: string, path: string): Promise<OperatorReply> => {
+const fromAddress = async (address: string, path: string): Promise<PodReply> => {
   try {
     const reply = await fetch(new URL(path, address), { signal: AbortSignal.timeout(DEADLINE_MS) });
-    if (reply.ok) return { pages: [await reply.json()], problem: '' };
-    return { pages: [], problem: `${address} returned ${reply.status}: ${await reply.text()}` };
+    if (reply.ok) return { page: await reply.json() };
+    return { problem: `${address} returned ${reply.status}: ${await reply.text()}` };
   } catch (error) {
     return {
-      pages: [],
       problem: `${address} does not respond: ${String((error as Error).cause ?? error)}`,
     };
   }
 };
 
-/** @param name name of the operator's Deployment, after which the chart names its Role */
-const forbidden = (message: string, namespace: string, name = DEFAULT_NAME): string =>
-  `you lack permission to query it (${message}). You need list on pods, and get and create on pods/portforward, in ${namespace}, which shows the data of all namespaces. An administrator can grant the chart's Role: kubectl create rolebinding ${name}-query-YOU -n ${namespace} --role=${name}-query --user=YOU`;
-
 /** What one replica answered, or why it did not. */
-type PodReply = { readonly page: unknown } | { readonly problem: string };
+export interface PodReply {
+  readonly page?: unknown;
+  readonly problem?: string;
+  /** The command that grants the permission, if the user lacks it. */
+  readonly grant?: string | undefined;
+}
+
+/** @param name name of the operator's Deployment, after which the chart names its Role */
+const forbidden = (message: string, namespace: string, name = DEFAULT_NAME) => ({
+  problem: `you lack permission to query it (${message}). You need list on pods, and get and create on pods/portforward, in ${namespace}, which shows the data of all namespaces. An administrator can grant the chart's Role`,
+  grant: `kubectl create rolebinding ${name}-query-YOU -n ${namespace} --role=${name}-query --user=YOU`,
+});
 
 /** The request for one replica. */
 interface PodQuery {
@@ -84,7 +90,8 @@ const askPod = async (cluster: Cluster, pod: KubeObject, path: string): Promise<
   const { namespace = '', name } = pod.metadata;
   const { port, isRestricted } = queryListenerOf(pod);
   // Users of an open installation may have either permission, and a NetworkPolicy may block the proxy.
-  const ways = isRestricted ? [throughPortForward] : [throughProxy, throughPortForward];
+  const isForwardedOnly = isRestricted || path.startsWith('/series');
+  const ways = isForwardedOnly ? [throughPortForward] : [throughProxy, throughPortForward];
   const problems: string[] = [];
   let refusal = '';
   for (const way of ways) {
@@ -96,10 +103,33 @@ const askPod = async (cluster: Cluster, pod: KubeObject, path: string): Promise<
       else problems.push(`pod ${name}: ${error.message}`);
     }
   }
-  if (refusal !== '') {
-    problems.push(forbidden(refusal, namespace, settingOf(pod, 'lease-name') || DEFAULT_NAME));
-  }
-  return { problem: problems.join('; ') };
+  if (refusal === '') return { problem: problems.join('; ') };
+  const { problem, grant } = forbidden(
+    refusal,
+    namespace,
+    settingOf(pod, 'lease-name') || DEFAULT_NAME,
+  );
+  return { problem: [...problems, problem].join('; '), grant };
+};
+
+/** Asks the replicas that `choose` picks among the running ones. */
+const ask = async (
+  cluster: Cluster,
+  place: string,
+  path: string,
+  choose: (running: readonly KubeObject[]) => readonly KubeObject[],
+): Promise<readonly PodReply[]> => {
+  if (/^https?:\/\//.test(place)) return [await fromAddress(place, path)];
+  const { items, missing } = await cluster.list({
+    type: BUILT_IN.pods,
+    namespace: place,
+    labelSelector: OWN_PODS,
+  });
+  if (missing !== '') return [forbidden(missing, place)];
+  const running = items.filter((pod) => textAt(pod, 'status', 'phase') === 'Running');
+  if (running.length === 0)
+    return [{ problem: `no operator pod is running in namespace ${place}` }];
+  return Promise.all(choose(running).map((pod) => askPod(cluster, pod, path)));
 };
 
 /**
@@ -111,20 +141,22 @@ export const askOperator = async (
   place: string,
   path: string,
 ): Promise<OperatorReply> => {
-  if (/^https?:\/\//.test(place)) return fromAddress(place, path);
-  const { items, missing } = await cluster.list({
-    type: BUILT_IN.pods,
-    namespace: place,
-    labelSelector: OWN_PODS,
-  });
-  if (missing !== '') return { pages: [], problem: forbidden(missing, place) };
-  const running = items.filter((pod) => textAt(pod, 'status', 'phase') === 'Running');
-  if (running.length === 0) {
-    return { pages: [], problem: `no operator pod is running in namespace ${place}` };
-  }
-  const replies = await Promise.all(running.map((pod) => askPod(cluster, pod, path)));
+  const replies = await ask(cluster, place, path, (running) => running);
+  const failed = replies.find(({ problem }) => problem !== undefined);
   return {
     pages: replies.flatMap((reply) => ('page' in reply ? [reply.page] : [])),
-    problem: replies.find((reply) => 'problem' in reply)?.problem ?? '',
+    problem: [failed?.problem, failed?.grant].filter(Boolean).join(': '),
   };
+};
+
+/** Asks one replica, since all have the same telemetry: the pod named `leader` if it runs. */
+export const askOneReplica = async (
+  cluster: Cluster,
+  place: string,
+  { path, leader }: { readonly path: string; readonly leader: string },
+): Promise<PodReply> => {
+  const [reply = {}] = await ask(cluster, place, path, (running) =>
+    [...running.filter(({ metadata }) => metadata.name === leader), ...running].slice(0, 1),
+  );
+  return reply;
 };

@@ -153,6 +153,7 @@ export const runCommandLine = async (surroundings: Surroundings): Promise<ExitCo
     command.action(async () => {
       const answer = await subcommand.run(askedWith(command, command.args));
       out(written(answer, command.optsWithGlobals<Flags>().output, surroundings));
+      await answer.running;
       code = answer.code ?? EXIT.fine;
     });
   }

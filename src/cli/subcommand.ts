@@ -24,6 +24,8 @@ export interface Answer {
   readonly data: unknown;
   /** For people; wide: with the columns and details that are left out otherwise. */
   readonly print: (page: Page, isWide: boolean) => void;
+  /** What goes on after the answer is printed, such as a server; the program ends with it. */
+  readonly running?: Promise<unknown>;
   /** `fine` by default. */
   readonly code?: ExitCode;
 }

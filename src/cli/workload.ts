@@ -2,7 +2,7 @@
 /** Finds the workload that a person means. */
 import { BUILT_IN, type KubeObject, type ResourceType } from '../kube/resource.ts';
 import { controllerOf } from '../objects/pod-facts.ts';
-import { Cluster, expectNamespace } from './cluster.ts';
+import { type Cluster, expectNamespace } from './cluster.ts';
 import { EXIT, Failure } from './exit.ts';
 import { KINDS } from './kinds.ts';
 
@@ -107,8 +107,7 @@ export const inNamespaceOf = async (cluster: Cluster, said: string): Promise<Clu
     throw new Failure(EXIT.usage, `${places.size} namespaces have ${said}: specify -n ${flags}`);
   }
   const [namespace] = places;
-  if (namespace !== undefined)
-    return new Cluster(cluster.transport, { namespace, server: cluster.server });
+  if (namespace !== undefined) return cluster.in(namespace);
   const refusal = lists.find(({ missing }) => missing !== '')?.missing;
   throw new Failure(
     EXIT.finding,

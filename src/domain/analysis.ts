@@ -5,7 +5,7 @@
  */
 
 import type { UnixMs } from './clock.ts';
-import type { WorkloadCoverage } from './coverage.ts';
+import type { WatchedCoverage, WorkloadCoverage } from './coverage.ts';
 import type { Disturbance, Edit } from './disturbance.ts';
 import type { ObjectDelta, ServiceDelta, WorkloadRef } from './entity.ts';
 import type { Evidence, TriggerRef } from './evidence.ts';
@@ -96,6 +96,11 @@ interface Queries {
   readonly coverage: {
     readonly asks: { readonly nowMs: UnixMs };
     readonly answer: { readonly workloads: readonly WorkloadCoverage[] };
+  };
+  /** The same, with the triggers that watch each. */
+  readonly 'watched-coverage': {
+    readonly asks: { readonly nowMs: UnixMs };
+    readonly answer: { readonly workloads: readonly WatchedCoverage[] };
   };
   /** RED of operations with requests in a time, those with the most first; `null`: of all services. */
   readonly red: {

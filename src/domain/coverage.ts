@@ -68,3 +68,14 @@ export const whyInapplicable = (
     ? `${workload.name}: its traces show no calls to a database`
     : null;
 };
+
+/** The triggers that watch a workload, and those of them that have enough data to evaluate it. */
+export interface TriggerCoverage {
+  readonly total: number;
+  readonly evaluated: number;
+}
+
+/** A row of `/telemetry/coverage`. An earlier operator does not report the triggers. */
+export interface WatchedCoverage extends WorkloadCoverage {
+  readonly triggers?: TriggerCoverage;
+}

@@ -8,6 +8,10 @@ export const BLOCK_REASONS = namesOf(GUARD_REASONS);
 /** One of {@link BLOCK_REASONS}. */
 export type BlockReason = GuardReason;
 
+/** Returns whether a reason says that an action was refused. A signal that has cleared needs no action. */
+export const isRefusalReason = (reason: string | undefined): reason is BlockReason =>
+  reason !== undefined && reason !== 'SignalCleared' && Object.hasOwn(GUARD_REASONS, reason);
+
 /** What a guard says. `Unknown` does not pass. */
 export type Verdict =
   | { readonly kind: 'Pass' }

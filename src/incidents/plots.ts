@@ -10,7 +10,7 @@ import type { Analysis } from '../domain/analysis.ts';
 import type { UnixMs } from '../domain/clock.ts';
 import { endOf, fillFrom, type Series } from '../domain/series.ts';
 import type { Task } from '../domain/tasks.ts';
-import { linesAbout, plotQuery } from '../objects/plot-query.ts';
+import { linesAbout, PLOT_TAIL_MS, plotQuery } from '../objects/plot-query.ts';
 import type { IncidentPorts } from './ports.ts';
 import { recordPlot } from './writer.ts';
 
@@ -20,13 +20,11 @@ const QUERY_MS = { least: 2_000, most: 60_000 } as const;
 const QUERIES_PER_ROUND = 20;
 /** Time between two writes: at least, and if nothing has happened. */
 const WRITE_MS = { least: 10_000, quiet: 600_000 } as const;
-/** A plot goes on for this long after its Incident has closed, since requests are reported late. */
-const TAIL_MS = 30_000;
 /** After this long a closed Incident is left alone, even if its last write failed. */
 const GIVE_UP_MS = 300_000;
 
 interface PlotPorts extends Pick<IncidentPorts, 'clock' | 'cluster'> {
-  readonly state: Pick<ClusterState, 'incidents' | 'actions' | 'pod'>;
+  readonly state: ClusterState;
   readonly analysis: Pick<Analysis, 'query'>;
 }
 
@@ -59,7 +57,7 @@ export class IncidentPlots {
     this.#collected = new Map(current.map((each) => [each.incident.metadata.uid, each.collected]));
     return current
       .filter(({ incident, collected: { queryAtMs, written } }) => {
-        const isComplete = written !== null && written.atMs >= closedMsOf(incident) + TAIL_MS;
+        const isComplete = written !== null && written.atMs >= closedMsOf(incident) + PLOT_TAIL_MS;
         return !isComplete && queryAtMs <= nowMs;
       })
       .sort((a, b) => a.collected.queryAtMs - b.collected.queryAtMs)
@@ -84,7 +82,7 @@ export class IncidentPlots {
     const { clock, cluster, state, analysis } = this.#ports;
     const { metadata, spec, status } = incident;
     const nowMs = clock.wallMs();
-    const endMs = closedMsOf(incident) + TAIL_MS;
+    const endMs = closedMsOf(incident) + PLOT_TAIL_MS;
     const actions = state
       .actions(metadata.namespace)
       .filter((action) => action.spec.incidentRef.name === metadata.name);

@@ -2,6 +2,7 @@
 /** The rules that the status of every Incident follows, whoever reports on it. */
 import type { Incident, IncidentStatus } from '../api/incident.ts';
 import { timeText, type UnixMs } from '../domain/clock.ts';
+import { isRefusalReason } from '../domain/verdict.ts';
 
 /** The longest message that an Incident can store. */
 export const MAX_MESSAGE = 2048;
@@ -16,7 +17,14 @@ export type IncidentReport = Pick<IncidentStatus, 'state' | 'reason'> &
   Optional<
     Omit<
       IncidentStatus,
-      'state' | 'reason' | 'closedAt' | 'observedGeneration' | 'notices' | 'plot' | 'conditions'
+      | 'state'
+      | 'reason'
+      | 'closedAt'
+      | 'observedGeneration'
+      | 'notices'
+      | 'plot'
+      | 'previousRefusal'
+      | 'conditions'
     >
   >;
 
@@ -48,6 +56,10 @@ export const nextStatus = (
     message: merged.message?.slice(0, MAX_MESSAGE),
     // It makes the quorum controller transfer leadership, so it must not outlast the refusal that set it.
     leaderToMove: report.leaderToMove,
+    previousRefusal:
+      isRefusalReason(before?.reason) && !isRefusalReason(merged.reason)
+        ? { reason: before.reason, message: before.message ?? '' }
+        : before?.previousRefusal,
     openedAt: before?.openedAt ?? report.openedAt ?? timeText(nowMs),
     closedAt: closedAtOf(before, report, nowMs),
     observedGeneration: metadata.generation,

@@ -67,6 +67,12 @@ export const requestOf = (kind: RequestKind, record: unknown): ApprovalRequest =
   };
 };
 
+/** Returns whether an object waits for a decision. A ReplicaHold keeps its request while something else blocks it. */
+export const isPendingRequest = (record: unknown): boolean =>
+  textAt(record, 'status', 'phase') === 'AwaitingApproval' ||
+  (textAt(record, 'status', 'approval', 'since') !== '' &&
+    textAt(record, 'status', 'approval', 'decision') === '');
+
 /** The arguments of the plugin that decide exactly this request. */
 export const decisionArguments = (
   { kind, name, namespace, id }: ApprovalRequest,

@@ -6,6 +6,8 @@ import { PLOT_LIMITS } from '../api/incident-plot.ts';
 import type { UnixMs } from '../domain/clock.ts';
 import { gridOver, REQUEST_STEP_MS, type Series, type SeriesQuery } from '../domain/series.ts';
 
+/** A plot goes on for this long after its Incident has closed, since requests are reported late. */
+export const PLOT_TAIL_MS = 30_000;
 /** Time before the onset that shows what is usual. */
 const BEFORE_MS = 300_000;
 const MAX_TREND_MS = 7 * 86_400_000;

@@ -64,7 +64,7 @@ const ROUTES = {
     return json(200, { ...windowIn(range), ...graph, omittedEdges: omitted, workloads });
   },
   '/telemetry/coverage': async ({ analysis, range: { limit, untilMs } }) => {
-    const { workloads } = await analysis.query({ kind: 'coverage', nowMs: untilMs });
+    const { workloads } = await analysis.query({ kind: 'watched-coverage', nowMs: untilMs });
     const omitted = Math.max(0, workloads.length - limit);
     return json(200, { workloads: workloads.slice(0, limit), omitted });
   },

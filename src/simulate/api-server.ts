@@ -177,6 +177,19 @@ export class ModelApiServer {
     return [...this.#kind(kind).values()];
   }
 
+  /** Every object, as the change that would add it: to be read only. */
+  everything(): readonly ModelChange[] {
+    return [...this.#objects].flatMap(([id, objects]) => {
+      const [group = '', resource = ''] = id.split('/');
+      return [...objects.values()].map((object) => ({
+        type: 'ADDED' as const,
+        group,
+        resource,
+        object,
+      }));
+    });
+  }
+
   /** One object as a copy. */
   find(kind: Kind, place: { namespace?: string; name: string }): ModelObject | undefined {
     const object = this.#find({ ...kind, ...place });

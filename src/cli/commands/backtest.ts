@@ -1,5 +1,23 @@
 // SPDX-License-Identifier: Apache-2.0
-import type { Subcommand } from '../subcommand.ts';
+import { EXIT, Failure } from '../exit.ts';
+import type { Answer, Asked, Subcommand } from '../subcommand.ts';
+import { consoleOptionsOf, RECORDING_OPTIONS, wantsConsole } from '../ui/options.ts';
+
+const openConsole = async (asked: Asked): Promise<Answer> => {
+  const options = consoleOptionsOf(asked);
+  if (asked.options['against'] !== undefined)
+    throw new Failure(EXIT.usage, '--ui shows one version of a policy: omit --against');
+  const [{ questionOf }, { replayForConsole, serveRecordings }] = await Promise.all([
+    import('../backtest/question.ts'),
+    import('../ui/recording.ts'),
+  ]);
+  const replayed = await replayForConsole(await questionOf(asked), {
+    name: 'backtest',
+    title: 'Backtest',
+    description: `The recording, replayed against ${String(asked.options['policy'])}.`,
+  });
+  return serveRecordings([replayed], asked.program, options);
+};
 
 /** Plays recorded telemetry and objects to a policy. */
 export const backtest: Subcommand = {
@@ -9,6 +27,10 @@ export const backtest: Subcommand = {
     [
       'Replay last week against a policy',
       'backtest --policy policy.yaml --otlp telemetry/ --objects objects/',
+    ],
+    [
+      'Explore the replay in the web console',
+      'backtest --ui --policy policy.yaml --otlp telemetry/ --objects objects/',
     ],
     [
       'Compare two versions of a policy',
@@ -23,8 +45,10 @@ With -n, the policy is tried in that namespace instead of its own.`,
     ['--otlp <paths...>', 'files or directories with the telemetry'],
     ['--objects <paths...>', 'files or directories with the output of kubectl get'],
     ['--against <path>', 'an earlier version of the policy, to compare with'],
+    ...RECORDING_OPTIONS,
   ],
   run: async (asked) => {
+    if (wantsConsole(asked)) return openConsole(asked);
     // Loaded only here: it is most of the operator.
     const [{ questionOf }, { backtest: played }, { printReport }] = await Promise.all([
       import('../backtest/question.ts'),

@@ -2,6 +2,7 @@
 import { SCENES, type Scene } from '../demo/scenes.ts';
 import { EXIT, Failure } from '../exit.ts';
 import type { Answer, Subcommand } from '../subcommand.ts';
+import { RECORDING_OPTIONS, wantsConsole } from '../ui/options.ts';
 
 const NAMES = SCENES.map(({ name }) => name);
 
@@ -16,9 +17,11 @@ export const demo: Subcommand = {
   examples: [
     ['Run all scenarios', 'demo'],
     [`Run one of ${NAMES.join(', ')}`, 'demo cascade'],
+    ['Explore the recordings in the web console', 'demo --ui'],
     ['Also list the checks that a replay cannot run', 'demo leak -o wide'],
   ],
   more: LABEL,
+  options: RECORDING_OPTIONS,
   run: async (asked) => {
     const [name] = asked.args;
     const scenes = SCENES.filter((each) => name === undefined || each.name === name);
@@ -26,7 +29,8 @@ export const demo: Subcommand = {
       throw new Failure(EXIT.usage, `unknown demo ${name}: choose one of ${NAMES.join(', ')}`);
     }
     // Loaded only here: it is most of the operator.
-    const { playScene } = await import('../demo/play.ts');
+    const { openScenes, playScene } = await import('../demo/play.ts');
+    if (wantsConsole(asked)) return openScenes(scenes, asked);
     const played: (readonly [Scene, Answer])[] = [];
     for (const scene of scenes) played.push([scene, await playScene(scene, asked)]);
     return {

@@ -14,6 +14,7 @@ import { reject } from './reject.ts';
 import { resume } from './resume.ts';
 import { simulate } from './simulate.ts';
 import { status } from './status.ts';
+import { ui } from './ui.ts';
 import { verify } from './verify.ts';
 import { version } from './version.ts';
 import { why } from './why.ts';
@@ -23,6 +24,7 @@ export const commands: readonly Subcommand[] = [
   why,
   explain,
   status,
+  ui,
   quorum,
   approve,
   reject,

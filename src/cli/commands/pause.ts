@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-import { addHolder, applyWarning, entryOf, findHeld, holders } from '../hold.ts';
+import { holders } from '../../console/views/policy-state.ts';
+import { addHolder, applyWarning, entryOf, findHeld } from '../hold.ts';
 import { DEFAULT_PLACE } from '../operator-pages.ts';
 import { objectSaid } from '../said.ts';
 import type { Subcommand } from '../subcommand.ts';

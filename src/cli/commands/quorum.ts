@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 import type { QuorumGroupStatus } from '../../api/quorum-group.ts';
 import type { Repair } from '../../api/repair.ts';
+import { isTurning, TURNING } from '../../console/views/quorum-state.ts';
 import {
   commandsOfStep,
   isStopReason,
@@ -96,12 +97,9 @@ export const quorum: Subcommand = {
     }
     const isCurrent = asked.now - Date.parse(status.observedAt ?? '') < 2 * HEARTBEAT_MS;
     const isHealthy = status.verdict === 'Healthy';
-    const isTurning =
-      isHealthy &&
-      status.members.some(({ state, misses }) => state !== 'Serving' || misses.length > 0);
     return {
       data,
-      code: isCurrent && isHealthy && !isTurning ? EXIT.fine : EXIT.finding,
+      code: isCurrent && isHealthy && !isTurning(status) ? EXIT.fine : EXIT.finding,
       print: (page) => {
         if (!isCurrent)
           page.beside(
@@ -109,12 +107,7 @@ export const quorum: Subcommand = {
             [],
             `Out of date: last updated ${status.observedAt}. Run ${asked.program} doctor to see why.`,
           );
-        print(
-          page,
-          isTurning
-            ? { ...status, summary: 'until a moment ago; the next verdict has not settled' }
-            : status,
-        );
+        print(page, isTurning(status) ? { ...status, summary: TURNING } : status);
         const { repair } = status;
         const isByHand = isUnfinished(repair) && (!isCurrent || isStopReason(repair.reason));
         if (status.repair) printRepair(page, status.repair, isByHand ? { namespace, name } : null);

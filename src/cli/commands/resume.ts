@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
+import { holders } from '../../console/views/policy-state.ts';
 import { EXIT } from '../exit.ts';
-import { findHeld, foreignHolders, holders, otherHolds, removeHolders } from '../hold.ts';
+import { findHeld, foreignHolders, otherHolds, removeHolders } from '../hold.ts';
 import { DEFAULT_PLACE } from '../operator-pages.ts';
 import type { Subcommand } from '../subcommand.ts';
 

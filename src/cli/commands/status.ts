@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
+
+import { conditionOf, holders, modeOf, problemOf } from '../../console/views/policy-state.ts';
 import { BUILT_IN, type KubeObject } from '../../kube/resource.ts';
 import { type ApprovalRequest, decisionArguments } from '../../objects/approval-request.ts';
-import { listAt, textAt } from '../../objects/raw-json.ts';
+import { textAt } from '../../objects/raw-json.ts';
 import { expectNamespace } from '../cluster.ts';
 import { EXIT } from '../exit.ts';
-import { holders } from '../hold.ts';
 import { KINDS } from '../kinds.ts';
 import { DEFAULT_PLACE } from '../operator-pages.ts';
 import { type OperatorState, operatorSentence, operatorState } from '../operator-state.ts';
@@ -12,51 +13,12 @@ import type { Page, Span } from '../page.ts';
 import { pendingIn } from '../pending.ts';
 import type { Subcommand } from '../subcommand.ts';
 
-const conditionOf = (object: KubeObject, type: string): unknown =>
-  listAt(object, 'status', 'conditions').find((each) => textAt(each, 'type') === type);
-
-/** Conditions that keep a policy from its work, the status that does, and what stands before its message. */
-const TROUBLES = [
-  ['Paused', 'True', 'paused: '],
-  ['RBACSatisfied', 'False', 'the operator lacks permissions: '],
-  ['BreakerOpen', 'True', 'stopped after too many failures: '],
-  ['StormActive', 'True', 'waiting, too few pods are Ready: '],
-  ['Conflicted', 'True', ''],
-  ['Scaling', 'False', 'not scaling '],
-  ['QuorumHealthy', 'False', ''],
-  ['ActionsSupported', 'False', ''],
-] as const;
-
-/** What of a policy is not as it should be, in a sentence; empty: it is at work. */
-const troubleOf = (policy: KubeObject): string => {
-  const pauses = listAt(policy, 'spec', 'pauseRequests').map(String);
-  if (pauses.length > 0) return `paused by ${pauses.join('; ')}`;
-  const ready = conditionOf(policy, 'Ready');
-  if (ready === undefined) return 'the operator has not seen it yet';
-  for (const [type, troubled, text] of TROUBLES) {
-    const condition = conditionOf(policy, type);
-    if (textAt(condition, 'status') === troubled) return text + textAt(condition, 'message');
-  }
-  if (textAt(ready, 'status') !== 'True') return textAt(ready, 'message');
-  const windows = listAt(policy, 'status', 'windows');
-  const isOpen = windows.length === 0 || windows.some((each) => textAt(each, 'state') !== 'Closed');
-  if (isOpen) return '';
-  const [opensAt] = windows
-    .map((each) => textAt(each, 'opensAt'))
-    .filter(Boolean)
-    .toSorted();
-  return opensAt === undefined
-    ? 'its maintenance windows do not open again'
-    : `outside its maintenance windows until ${opensAt}`;
-};
-
 const policyRow = (policy: KubeObject): readonly Span[] => {
-  const trouble = troubleOf(policy);
-  const mode = textAt(policy, 'status', 'effectiveMode') || textAt(policy, 'spec', 'mode');
+  const trouble = problemOf(policy);
   return [
     policy.metadata.namespace ?? '(cluster)',
     policy.metadata.name,
-    mode,
+    modeOf(policy),
     textAt(policy, 'status', 'lastAction', 'phase') || '-',
     trouble === '' ? { good: 'active' } : { warn: trouble },
   ];

@@ -5,7 +5,7 @@ import type { UnixMs } from '../../domain/clock.ts';
 import { durationMs } from '../../domain/duration.ts';
 import { EXIT, Failure } from '../exit.ts';
 import { gatherWhy } from '../gather-why.ts';
-import { DEFAULT_PLACE } from '../operator-pages.ts';
+import { askOperator, DEFAULT_PLACE } from '../operator-pages.ts';
 import type { Page } from '../page.ts';
 import { objectSaid } from '../said.ts';
 import type { Asked, Subcommand } from '../subcommand.ts';
@@ -66,7 +66,7 @@ const printStory = (page: Page, { now, deeds }: Story, style: Style): void => {
   }
 };
 
-const inJson = ({ atMs, sinceMs: firstMs, series: _, answer: __, ...deed }: Told) => ({
+const inJson = ({ atMs, sinceMs: firstMs, series, answer, lane, incident, ...deed }: Told) => ({
   at: new Date(atMs).toISOString(),
   since: new Date(firstMs).toISOString(),
   ...deed,
@@ -98,7 +98,11 @@ and the operator's history of Events, which Kubernetes deletes after an hour.`,
     const cluster = asked.allNamespaces ? await inNamespaceOf(here, said) : here;
     const workload = await findWorkload(cluster, said);
     const operator = String(asked.options['operator'] ?? DEFAULT_PLACE);
-    const { facts, missing } = await gatherWhy(cluster, workload, { operator, nowMs: asked.now });
+    const { facts, missing } = await gatherWhy(cluster, workload, {
+      operator,
+      nowMs: asked.now,
+      history: (path) => askOperator(cluster, operator, path),
+    });
     const story = storyOf(facts);
     const deeds = story.deeds.filter(({ atMs }) => atMs >= fromMs);
     const older = story.deeds.length - deeds.length;

@@ -11,6 +11,8 @@ import { EXIT, Failure } from '../exit.ts';
 import { printScores } from '../simulate/scores.ts';
 import { settingsOf } from '../simulate/settings.ts';
 import type { Answer, Asked } from '../subcommand.ts';
+import { consoleOptionsOf } from '../ui/options.ts';
+import { type Replayed, replayForConsole, serveRecordings } from '../ui/recording.ts';
 import { bundledFile } from './bundled-files.ts';
 import { filesOf, type Scene } from './scenes.ts';
 
@@ -37,7 +39,11 @@ const PLAYERS: Readonly<Record<Scene['command'], (asked: Asked, scene: Scene) =>
   };
 
 /** Leaves no file behind. @throws Failure when there is no folder for temporary files */
-export const playScene = async (scene: Scene, asked: Asked): Promise<Answer> => {
+const unpacked = async <T>(
+  scene: Scene,
+  asked: Asked,
+  play: (asked: Asked, scene: Scene) => Promise<T>,
+): Promise<T> => {
   const folder = await mkdtemp(join(tmpdir(), 'homeostat-demo-')).catch((error: Error) => {
     const remedy = 'set TMPDIR to a writable directory';
     throw new Failure(EXIT.usage, `the recordings cannot be unpacked: ${error.message}; ${remedy}`);
@@ -51,7 +57,7 @@ export const playScene = async (scene: Scene, asked: Asked): Promise<Answer> => 
       name,
       typeof paths === 'string' ? join(folder, paths) : paths.map((path) => join(folder, path)),
     ]);
-    return await PLAYERS[scene.command](
+    return await play(
       {
         ...{ ...asked, options: Object.fromEntries(options), namespace: undefined },
         progress: () => asked.progress(`replaying ${scene.name}`),
@@ -61,4 +67,26 @@ export const playScene = async (scene: Scene, asked: Asked): Promise<Answer> => 
   } finally {
     await rm(folder, { recursive: true, force: true });
   }
+};
+
+/** Plays a scene for the terminal. @throws Failure */
+export const playScene = (scene: Scene, asked: Asked): Promise<Answer> =>
+  unpacked(scene, asked, PLAYERS[scene.command]);
+
+/** Replays the scenes that are recordings, and serves the console on them. @throws Failure */
+export const openScenes = async (scenes: readonly Scene[], asked: Asked): Promise<Answer> => {
+  const options = consoleOptionsOf(asked);
+  const replayed: Replayed[] = [];
+  for (const scene of scenes.filter(({ command }) => command === 'backtest')) {
+    const names = { name: scene.name, title: scene.title, description: scene.story };
+    replayed.push(
+      await unpacked(scene, asked, async (own) => replayForConsole(await questionOf(own), names)),
+    );
+  }
+  if (replayed.length === 0)
+    throw new Failure(
+      EXIT.usage,
+      `${asked.args[0]} is a simulation, not a recording: run it without --ui`,
+    );
+  return serveRecordings(replayed, asked.program, options);
 };

@@ -4,6 +4,7 @@
 import type { IncidentStatus } from '../../api/incident.ts';
 import type { IncidentDiagnosis } from '../../api/incident-diagnosis.ts';
 import type { Deed } from '../../console/timeline/deed.ts';
+import { branchesOf } from '../../console/views/chain.ts';
 import type { UnixMs } from '../../domain/clock.ts';
 import { adviceLines, suspectsOf, suspectText } from '../../incidents/diagnosis-text.ts';
 import type { KubeObject } from '../../kube/resource.ts';
@@ -26,26 +27,11 @@ export interface Explained {
 
 type Chain = IncidentDiagnosis['chain'];
 
-/** Draws each victim once, whatever circles there are among them. */
-const branches = (
-  children: Chain,
-  left: Map<string, Chain>,
-  indent: string,
-): (readonly [string, string])[] =>
-  children.flatMap(({ name, suffers }, index) => {
-    const isLast = index === children.length - 1;
-    const own = left.get(name) ?? [];
-    left.delete(name);
-    return [
-      [`${indent}${isLast ? '└' : '├'}─► ${name}`, suffers] as const,
-      ...branches(own, left, `${indent}${isLast ? ' ' : '│'}   `),
-    ];
-  });
-
 const drawChain = (page: Page, root: string, chain: Chain): void => {
-  const names = new Set(chain.map(({ name }) => name));
-  const left = Map.groupBy(chain, ({ through }) => (names.has(through) ? through : root));
-  const rows = branches(left.get(root) ?? [], left, '');
+  const rows = branchesOf(root, chain).map(({ link, isLast }) => {
+    const indent = isLast.slice(0, -1).map((last) => (last ? '    ' : '│   '));
+    return [`${indent.join('')}${isLast.at(-1) ? '└' : '├'}─► ${link.name}`, link.suffers] as const;
+  });
   const width = Math.max(...rows.map(([branch]) => branch.length));
   page.line();
   page.beside(MARGIN, [{ strong: 'Chain' }], { bad: root });

@@ -10,6 +10,8 @@ export interface Suspect {
   /** Type of fault, such as `Rollout`. */
   readonly kind: string;
   readonly percent: number;
+  /** The strongest evidence for one of the other suspects. */
+  readonly evidence?: string | undefined;
 }
 
 /** A service that the root cause affects. */

@@ -2,7 +2,7 @@
 /**
  * What the page and the console's server exchange. These routes are all that the server has.
  *
- * The console prints `http://127.0.0.1:PORT/#key=KEY`. The page moves the key from the fragment to `sessionStorage`, and
+ * The console prints `http://127.0.0.1:PORT/#key=KEY`. The page moves the key from the fragment to `localStorage`, and
  * sends it in {@link KEY_HEADER} with every request below `/api/`. Its own screens are addressed by the fragment too.
  */
 import type { ApprovalsView, RequestId } from './approvals.ts';

@@ -4,6 +4,7 @@
 import type { UnixMs } from '../../domain/clock.ts';
 import type { KubeObject } from '../../kube/resource.ts';
 import { countAt, listAt, textAt } from '../../objects/raw-json.ts';
+import type { Lane } from '../model/workload.ts';
 import type { Deed, WhyFacts } from './deed.ts';
 import { endings } from './endings.ts';
 import { holdDeeds, holdsNow } from './holds.ts';
@@ -13,6 +14,9 @@ import { scalings } from './scalings.ts';
 
 /** A deed, or several in a row that are the same one. */
 export interface Told extends Deed {
+  readonly lane: Lane;
+  /** Name of the Incident that it belongs to; empty: none. */
+  readonly incident: string;
   readonly times: number;
   /** When the first of them was. */
   readonly sinceMs: UnixMs;
@@ -26,7 +30,7 @@ export interface Story {
   readonly deeds: readonly Told[];
 }
 
-const joined = (deeds: readonly Deed[]): readonly Told[] => {
+const joined = (deeds: readonly (Deed & Pick<Told, 'lane' | 'incident'>)[]): readonly Told[] => {
   const told: Told[] = [];
   for (const deed of deeds) {
     const last = told.at(-1);
@@ -70,15 +74,33 @@ const replicasNow = ({ workload, kind }: WhyFacts): string => {
   return `${ready} of ${wanted} replicas are ready`;
 };
 
+const incidentsBySource = ({ actions, incidents }: WhyFacts): ReadonlyMap<string, string> =>
+  new Map([
+    ...incidents.map(({ metadata: { name } }) => [`incident/${name}`, name] as const),
+    ...actions.map(
+      (each) =>
+        [
+          `healingaction/${each.metadata.name}`,
+          textAt(each, 'spec', 'incidentRef', 'name'),
+        ] as const,
+    ),
+  ]);
+
 /** Tells the story of a workload. */
 export const storyOf = (facts: WhyFacts): Story => {
   const { autoscalers, verticalAutoscalers } = facts;
+  const incidents = incidentsBySource(facts);
+  const placed = (lane: Lane, deed: Deed) => ({
+    ...deed,
+    lane,
+    incident: incidents.get(deed.see) ?? '',
+  });
+  const workload = `${facts.kind.toLowerCase()}/${facts.workload.metadata.name}`;
   const deeds = [
-    ...ourDeeds(facts),
-    ...holdDeeds(facts),
-    ...scalings(facts),
-    ...endings(facts),
-    ...rollouts(facts),
+    ...[...ourDeeds(facts), ...holdDeeds(facts)].map((deed) => placed('homeostat', deed)),
+    ...scalings(facts).map((deed) => placed(deed.see === workload ? 'users' : 'autoscalers', deed)),
+    ...endings(facts).map((deed) => placed(deed.who === 'VPA' ? 'autoscalers' : 'kubelet', deed)),
+    ...rollouts(facts).map((deed) => placed('rollouts', deed)),
   ];
   return {
     now: [

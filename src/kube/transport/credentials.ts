@@ -26,6 +26,8 @@ export interface Endpoint {
   readonly server: string;
   /** `http:`, `https:` or `socks5:` URL of a proxy in between. */
   readonly proxyUrl?: string;
+  /** Name of the kubeconfig context; missing inside a pod. */
+  readonly context?: string;
   /** Default namespace of the context or of the pod. */
   readonly namespace: string;
   /** Reads files, or runs the exec plugin, anew. Called about once a minute. */

@@ -203,6 +203,7 @@ export async function kubeconfigEndpoint(settings: KubeconfigSettings = {}): Pro
   const { namespace } = context;
   return {
     server: cluster.server,
+    context: name,
     ...(proxyUrl === undefined ? {} : { proxyUrl }),
     namespace: typeof namespace === 'string' && namespace !== '' ? namespace : 'default',
     loadCredentials: async () => {

@@ -58,6 +58,7 @@ it('writes, emits and counts each change once', async () => {
   expect(await report({ state: 'Resolved', reason: 'NotWatched' })).toEqual({
     state: 'Resolved',
     reason: 'NotWatched',
+    previousRefusal: { reason: 'Recurrence', message: '' },
     openedAt: first?.openedAt,
     closedAt,
     observedGeneration: 1,
@@ -102,7 +103,7 @@ it('is the only code that addresses Incidents, besides what reads or deletes the
   const root = new URL('../../../src/', import.meta.url);
   const naming = globSync('**/*.ts', { cwd: root }).filter(
     (file) =>
-      !/^(api|backtest|cli|simulate)\//.test(file) &&
+      !/^(api|backtest|cli|console|simulate)\//.test(file) &&
       readFileSync(new URL(file, root), 'utf8').includes("'incidents'"),
   );
   expect(naming.toSorted()).toEqual([

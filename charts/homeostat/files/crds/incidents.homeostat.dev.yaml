@@ -254,6 +254,21 @@ spec:
                   type: string
                   maxLength: 2048
                   description: Human-readable explanation.
+                previousRefusal:
+                  type: object
+                  properties:
+                    reason:
+                      type: string
+                      maxLength: 63
+                      description: Machine-readable reason of the refusal.
+                    message:
+                      type: string
+                      maxLength: 2048
+                      description: Human-readable explanation.
+                  required:
+                    - reason
+                    - message
+                  description: What last blocked an action, once `reason` has changed to something else.
                 leaderToMove:
                   type: string
                   minLength: 1

@@ -1,0 +1,66 @@
+// SPDX-License-Identifier: Apache-2.0
+import { type Cluster, isAllowed } from '../cluster.ts';
+import { EXIT, Failure } from '../exit.ts';
+import { KINDS } from '../kinds.ts';
+import { DEFAULT_PLACE } from '../operator-pages.ts';
+import type { Asked, Subcommand } from '../subcommand.ts';
+import { CONSOLE_OPTIONS, consoleOptionsOf, isWebUrl } from '../ui/options.ts';
+
+/** Without a flag: all namespaces, unless the API server says that the user may not read them. */
+const scopeOf = async (cluster: Cluster, asked: Asked): Promise<string | null> => {
+  if (asked.allNamespaces) return null;
+  if (asked.namespace !== undefined) return asked.namespace;
+  // If the review fails, the console starts all the same and shows why.
+  const mayReadAll = await isAllowed(cluster, { verb: 'list', type: KINDS.incidents }).catch(
+    () => true,
+  );
+  return mayReadAll ? null : cluster.namespace;
+};
+
+/** Serves the web console. */
+export const ui: Subcommand = {
+  name: 'ui',
+  summary: 'Serve the web console on this machine',
+  examples: [
+    ['Show every namespace that you may read', 'ui'],
+    ['Show one namespace', 'ui -n shop'],
+    ['Link traces to Jaeger', "ui --trace-url 'https://jaeger.example.com/trace/{traceId}'"],
+  ],
+  more: `Prints a URL on 127.0.0.1 and runs until you stop it. The console reads the cluster with your kubeconfig, and approves, rejects
+and pauses in your name. To try it without a cluster, run \`demo --ui\`.`,
+  options: [
+    ...CONSOLE_OPTIONS,
+    ['--operator <namespace>', `namespace of the operator (default: ${DEFAULT_PLACE})`],
+    ['--operator-url <url>', 'URL of the query port of an operator that runs outside the cluster'],
+  ],
+  run: async (asked) => {
+    const { options, program } = asked;
+    const { port, traceUrl } = consoleOptionsOf(asked);
+    const operatorUrl =
+      options['operatorUrl'] === undefined ? null : String(options['operatorUrl']);
+    if (operatorUrl !== null && !isWebUrl(operatorUrl))
+      throw new Failure(
+        EXIT.usage,
+        `--operator-url must be an http or https URL, not ${operatorUrl}`,
+      );
+    const operatorNamespace = String(options['operator'] ?? DEFAULT_PLACE);
+    if (isWebUrl(operatorNamespace))
+      throw new Failure(EXIT.usage, '--operator takes a namespace: for a URL, use --operator-url');
+    const cluster = await asked.cluster();
+    // Loaded only here: the schemas and guards take long to load.
+    const [{ liveBackend }, { serveConsole }, scope] = await Promise.all([
+      import('../ui/live.ts'),
+      import('../ui/serve.ts'),
+      scopeOf(cluster, asked),
+    ]);
+    const backend = liveBackend(cluster, {
+      program,
+      traceUrl,
+      scope,
+      operatorNamespace,
+      operatorUrl,
+    });
+    const where = scope === null ? 'all namespaces' : `namespace ${scope}`;
+    return serveConsole(backend, { port, subject: `${where} of context ${cluster.context}` });
+  },
+};

@@ -1,0 +1,39 @@
+// SPDX-License-Identifier: Apache-2.0
+import type { Missing, WorkloadId } from '../../console/model/parts.ts';
+import type { ListName } from '../../console/reader.ts';
+import { BUILT_IN, type ResourceType } from '../../kube/resource.ts';
+import { KINDS } from '../kinds.ts';
+
+/** The resource behind each list of the console. */
+export const LISTED: Readonly<Record<ListName, ResourceType>> = {
+  incidents: KINDS.incidents,
+  actions: KINDS.actions,
+  approvals: KINDS.approvals,
+  policies: KINDS.policies,
+  clusterPolicies: KINDS.clusterPolicies,
+  holds: KINDS.holds,
+  groups: KINDS.groups,
+  namespaces: BUILT_IN.namespaces,
+};
+
+/** The resource of a workload; `undefined` for a kind that `why` does not know. */
+export const workloadTypeOf = ({ kind }: WorkloadId): ResourceType | undefined =>
+  [BUILT_IN.deployments, BUILT_IN.statefulSets, KINDS.daemonSets].find(
+    (type) => type.kind === kind,
+  );
+
+/** Says why a workload has no timeline. */
+export const workloadNotFound = (workload: WorkloadId): { readonly missing: Missing } => {
+  const { namespace, kind, name } = workload;
+  return {
+    missing: {
+      what: 'the timeline',
+      reason: 'NotFound',
+      message:
+        workloadTypeOf(workload) === undefined
+          ? 'Only Deployments, StatefulSets and DaemonSets have a timeline.'
+          : `${kind} ${name} was not found in namespace ${namespace}.`,
+      command: `kubectl describe ${kind.toLowerCase()} ${name} -n ${namespace}`,
+    },
+  };
+};

@@ -1,0 +1,223 @@
+// SPDX-License-Identifier: Apache-2.0
+/** Reads a cluster for the console, with the user's own credentials. */
+import type { Missing, Part, Permission, WorkloadId } from '../../console/model/parts.ts';
+import type { SessionView } from '../../console/model/session.ts';
+import {
+  type Access,
+  type ConsoleSettings,
+  type GraphAnswer,
+  type ListName,
+  MAP_WINDOW_MS,
+  type Reader,
+} from '../../console/reader.ts';
+import { mapPart, missingIn } from '../../console/views/parts.ts';
+import type { UnixMs } from '../../domain/clock.ts';
+import type { WatchedCoverage } from '../../domain/coverage.ts';
+import type { Series, SeriesQuery } from '../../domain/series.ts';
+import { systemClock } from '../../instrumentation/system-clock.ts';
+import { BUILT_IN, type KubeObject } from '../../kube/resource.ts';
+import { at } from '../../objects/raw-json.ts';
+import { type Cluster, isAllowed, whoAmI } from '../cluster.ts';
+import { gatherWhy } from '../gather-why.ts';
+import { askOneReplica } from '../operator-pages.ts';
+import { type OperatorState, operatorSentence, operatorState } from '../operator-state.ts';
+import { LISTED, workloadNotFound, workloadTypeOf } from './kinds.ts';
+import type { Recent } from './recent.ts';
+import { type Caller, explainFailure, grantCommand } from './remedies.ts';
+import type { WatchedLists } from './watched-lists.ts';
+
+/** How long a result is reused. Pages fetch again every five seconds, and should get a new one then. */
+const KEEP_MS = { data: 3_000, permissions: 30_000 } as const;
+/** A screen does not wait longer to learn that the API server is unreachable. */
+const PROBE_MS = 4_000;
+const MAX_ROWS = 5_000;
+
+/** What all readers of one console share. */
+export interface LiveParts {
+  readonly cluster: Cluster;
+  readonly settings: ConsoleSettings;
+  /** Where the operator's query routes are, if not behind the API server. */
+  readonly operatorUrl: string | null;
+  readonly lists: WatchedLists;
+  readonly recent: Recent;
+}
+
+/** The cluster at the time of one request. */
+export class LiveReader implements Reader {
+  readonly nowMs: UnixMs = systemClock.wallMs();
+  readonly #parts: LiveParts;
+  readonly #caller: Caller;
+
+  constructor(parts: LiveParts) {
+    this.#parts = parts;
+    this.#caller = { program: parts.settings.program, server: parts.cluster.server };
+  }
+
+  async source(): Promise<SessionView['source']> {
+    const { cluster, settings } = this.#parts;
+    const [user, { value: state, missing }] = await Promise.all([this.#user(), this.#operator()]);
+    const detail = state ? operatorSentence(state, settings.operatorNamespace) : missing.message;
+    const badge = state?.leader
+      ? ({ health: state.ready < state.replicas ? 'warning' : 'ok', text: 'Running' } as const)
+      : state?.missing === ''
+        ? ({ health: 'critical', text: 'No leader' } as const)
+        : ({ health: 'unknown', text: 'Unknown' } as const);
+    const { context, server } = cluster;
+    return { kind: 'cluster', context, server, user, operator: { ...badge, detail } };
+  }
+
+  async problems(): Promise<readonly Missing[]> {
+    const { program, operatorNamespace } = this.#parts.settings;
+    const operator = await this.#operator();
+    if (operator.value?.leader !== '' || operator.value.missing !== '') return missingIn(operator);
+    const message = `No operator is the leader in namespace ${operatorNamespace}, so nothing is detected or healed, and statuses are out of date. If it runs in another namespace, name that with --operator.`;
+    return [{ what: 'the operator', reason: 'NoOperator', message, command: `${program} doctor` }];
+  }
+
+  async list(kind: ListName): Promise<Part<readonly KubeObject[]>> {
+    const { lists, settings } = this.#parts;
+    const watched = await lists.watched(kind);
+    if (watched !== null) return { value: watched };
+    const type = LISTED[kind];
+    const namespace = type.namespaced ? (settings.scope ?? '') : '';
+    const listed = await this.#read(kind, `${type.kind} objects`, () => lists.list(kind), {
+      grant: (user) => grantCommand({ verbs: 'get,list,watch', type, namespace }, user),
+    });
+    return kind === 'namespaces' && listed.missing ? this.#ownNamespace(listed) : listed;
+  }
+
+  async coverage(): ReturnType<Reader['coverage']> {
+    type Page = { workloads: WatchedCoverage[]; omitted: number };
+    const path = `/telemetry/coverage?limit=${MAX_ROWS}`;
+    const page = await this.#query<Page>('the health of workloads', path, 'workloads');
+    return mapPart(page, ({ workloads, omitted }) => ({ rows: workloads, omitted }));
+  }
+
+  graph(): Promise<Part<GraphAnswer>> {
+    const path = `/telemetry/graph?window=${MAP_WINDOW_MS}ms&limit=${MAX_ROWS}`;
+    return this.#query('the service graph', path, 'edges');
+  }
+
+  series({ workload, fromMs, stepMs, points, podUids }: SeriesQuery): Promise<Part<Series>> {
+    const params = { ...workload, fromMs, stepMs, points, ...(podUids && { podUids }) };
+    const query = new URLSearchParams(
+      Object.entries(params).map(([name, value]): [string, string] => [name, String(value)]),
+    );
+    return this.#query('time series', `/series?${query}`, 'lines');
+  }
+
+  async why(workload: WorkloadId): ReturnType<Reader['why']> {
+    const { cluster, settings } = this.#parts;
+    const { namespace, kind, name } = workload;
+    const type = workloadTypeOf(workload);
+    const found = await this.#read(`why ${namespace}/${kind}/${name}`, 'the timeline', async () => {
+      const object = type && (await cluster.get(type, { namespace, name }));
+      if (!object) return null;
+      const history = async (path: string) => {
+        const { value, missing } = await this.#query('the history of Events', path, 'events');
+        return { pages: [value], problem: missing?.message.replace(/\.$/, '') ?? '' };
+      };
+      const place = { operator: settings.operatorNamespace, nowMs: this.nowMs, history };
+      return gatherWhy(cluster.in(namespace), { type, object }, place);
+    });
+    if (found.value === null) return workloadNotFound(workload);
+    if (found.missing) return found;
+    const missing = found.value.missing.map(
+      (problem): Missing => ({
+        what: 'a part of the timeline',
+        reason: 'NotRecorded',
+        message: `Could not read ${problem}.`,
+        command: `${settings.program} doctor`,
+      }),
+    );
+    return { value: { facts: found.value.facts, missing } };
+  }
+
+  async may({ verb, kind, namespace, name }: Access): Promise<Permission> {
+    const type = LISTED[kind];
+    const review = (place: { namespace?: string | undefined; name?: string | undefined }) =>
+      this.#read(
+        `may ${verb} ${kind} ${place.namespace} ${place.name}`,
+        'your permissions',
+        () => isAllowed(this.#parts.cluster, { verb, type, ...place }),
+        { keepMs: KEEP_MS.permissions },
+      );
+    // One review answers for an administrator, however many objects a screen has.
+    const everywhere = await review({});
+    const { value, missing } =
+      everywhere.value === false ? await review({ namespace, name }) : everywhere;
+    if (value) return { isAllowed: true };
+    if (missing) return { isAllowed: false, message: missing.message, command: missing.command };
+    const user = (await this.#user()).value ?? 'USER';
+    const where = type.namespaced ? ` in namespace ${namespace}` : '';
+    return {
+      isAllowed: false,
+      message: `User ${user} may not ${verb} ${type.resource}${where}. An administrator can grant it.`,
+      command: grantCommand({ verbs: verb, type, namespace: namespace ?? '' }, user),
+    };
+  }
+
+  /** Also the probe of the connection: watches do not say when the server is unreachable or a token has expired. */
+  #user(): Promise<Part<string>> {
+    const { cluster, recent } = this.#parts;
+    return recent.get('user', KEEP_MS.data, () =>
+      whoAmI(cluster, { deadlineMs: PROBE_MS, retries: 0 }).then(
+        (value): Part<string> => ({ value }),
+        (error: unknown) => ({ missing: explainFailure(error, 'current data', this.#caller) }),
+      ),
+    );
+  }
+
+  /** Reads from the API server, unless the probe has just failed. */
+  async #read<T>(
+    key: string,
+    what: string,
+    read: () => Promise<T>,
+    { keepMs = KEEP_MS.data, grant }: { keepMs?: number; grant?: (user: string) => string } = {},
+  ): Promise<Part<T>> {
+    const { value: user = 'USER', missing } = await this.#user();
+    if (missing?.reason === 'Unreachable' || missing?.reason === 'Unauthenticated')
+      return { missing: { ...missing, what } };
+    try {
+      return { value: await this.#parts.recent.get(key, keepMs, read) };
+    } catch (error) {
+      return { missing: explainFailure(error, what, this.#caller, grant?.(user)) };
+    }
+  }
+
+  #operator(): Promise<Part<OperatorState>> {
+    const { cluster, settings } = this.#parts;
+    return this.#read('operator', 'current data', () =>
+      operatorState(cluster, settings.operatorNamespace),
+    );
+  }
+
+  /** A tenant may not list namespaces, but may usually read their own. */
+  async #ownNamespace(refused: Part<readonly KubeObject[]>): Promise<Part<readonly KubeObject[]>> {
+    const { cluster, settings } = this.#parts;
+    const name = settings.scope ?? settings.operatorNamespace;
+    const { value } = await this.#read('own namespace', 'the namespace', () =>
+      cluster.get(BUILT_IN.namespaces, { name }),
+    );
+    return value ? { value: [value] } : refused;
+  }
+
+  /** Queries the operator. @param list a field that the response must have */
+  async #query<T>(what: string, path: string, list: string): Promise<Part<T>> {
+    const { cluster, settings, operatorUrl } = this.#parts;
+    const [leader = ''] = (await this.#operator()).value?.leader.split('_') ?? [];
+    const place = operatorUrl ?? settings.operatorNamespace;
+    const reply = await this.#read(path, what, () =>
+      askOneReplica(cluster, place, { path, leader }),
+    );
+    if (reply.missing) return reply;
+    const { page, problem = 'its response is not what this version expects', grant } = reply.value;
+    if (Array.isArray(at(page, list))) return { value: page as T };
+    const message = `Cannot query the operator: ${problem}.`;
+    return {
+      missing: grant
+        ? { what, reason: 'Forbidden', message, command: grant }
+        : { what, reason: 'NoOperator', message, command: `${settings.program} doctor` },
+    };
+  }
+}

@@ -1,0 +1,29 @@
+// SPDX-License-Identifier: Apache-2.0
+import type { ConsoleSettings } from '../../console/reader.ts';
+import type { Backend } from '../../console/server.ts';
+import { systemClock } from '../../instrumentation/system-clock.ts';
+import { guardedActions } from '../../registered.ts';
+import { VERSION } from '../../version.ts';
+import type { Cluster } from '../cluster.ts';
+import { LiveReader } from './live-reader.ts';
+import { Recent } from './recent.ts';
+import { WatchedLists } from './watched-lists.ts';
+import { liveWriters } from './writers.ts';
+
+/** Starts to watch a cluster for the console, until it is closed. */
+export const liveBackend = (
+  cluster: Cluster,
+  options: Omit<ConsoleSettings, 'version' | 'actions'> & { readonly operatorUrl: string | null },
+): Backend & { close(): Promise<void> } => {
+  const { operatorUrl, ...chosen } = options;
+  const settings = { ...chosen, version: VERSION, actions: guardedActions };
+  const lists = new WatchedLists(cluster.transport, settings.scope);
+  const parts = { cluster, settings, operatorUrl, lists, recent: new Recent(systemClock) };
+  return {
+    settings,
+    reader: () => new LiveReader(parts),
+    writers: liveWriters(parts),
+    revision: () => lists.revision,
+    close: () => lists.stop(),
+  };
+};

@@ -1,0 +1,56 @@
+// SPDX-License-Identifier: Apache-2.0
+/** Explains a failed request to the API server, with the command that helps. */
+import type { Missing } from '../../console/model/parts.ts';
+import { ApiError } from '../../kube/api-error.ts';
+import type { ResourceType } from '../../kube/resource.ts';
+
+/** What commands are made of. */
+export interface Caller {
+  readonly program: string;
+  readonly server: string;
+}
+
+const sentence = (text: string): string => text.replace(/\.?\s*$/, '.');
+
+/** Quotes a text for a shell. A user name comes from the identity provider, and may contain anything. */
+const quoted = (text: string): string =>
+  /^[\w@:.-]+$/.test(text) ? text : `'${text.replaceAll("'", "'\\''")}'`;
+
+/** The commands with which an administrator grants one permission. @param namespace empty: in all */
+export const grantCommand = (
+  { verbs, type, namespace }: { verbs: string; type: ResourceType; namespace: string },
+  user: string,
+): string => {
+  const resource = [type.resource, type.group].filter(Boolean).join('.');
+  const name = `homeostat-${verbs.split(',')[0]}-${type.resource}`;
+  const [role, where] = namespace === '' ? ['clusterrole', ''] : ['role', ` -n ${namespace}`];
+  return `kubectl create ${role} ${name}${where} --verb=${verbs} --resource=${resource} && kubectl create ${role}binding ${name}${where} --${role}=${name} --user=${quoted(user)}`;
+};
+
+/**
+ * Explains why something could not be read.
+ * @param grant the command for a missing permission
+ * @throws the error, if it is not one of the API server
+ */
+export const explainFailure = (
+  error: unknown,
+  what: string,
+  { program, server }: Caller,
+  grant = 'kubectl auth can-i --list',
+): Missing => {
+  if (!(error instanceof ApiError)) throw error;
+  if (error.code === 401) {
+    const message = `The API server does not accept your credentials, which may have expired. Log in again. If that changes your kubeconfig, restart \`${program} ui\`.`;
+    return { what, reason: 'Unauthenticated', message, command: 'kubectl auth whoami' };
+  }
+  if (error.code === 403) {
+    const message = `You lack a permission: ${sentence(error.message)} An administrator can grant it.`;
+    return { what, reason: 'Forbidden', message, command: grant };
+  }
+  if (error.code === 404) {
+    const message = `The cluster has no ${what}: Homeostat is not installed, or is an earlier version.`;
+    return { what, reason: 'NotInstalled', message, command: `${program} doctor` };
+  }
+  const message = `The request to the API server ${server} failed: ${sentence(error.message)}`;
+  return { what, reason: 'Unreachable', message, command: 'kubectl cluster-info' };
+};

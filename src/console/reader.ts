@@ -1,0 +1,73 @@
+// SPDX-License-Identifier: Apache-2.0
+/** Where the console's data comes from: a cluster now, or a recording at one time. No read throws; it says what is missing. */
+import type { UnixMs } from '../domain/clock.ts';
+import type { WatchedCoverage } from '../domain/coverage.ts';
+import type { Series, SeriesQuery } from '../domain/series.ts';
+import type { ServiceGraph, ServiceWorkload } from '../domain/service-graph.ts';
+import type { KubeObject } from '../kube/resource.ts';
+import type { GuardedAction } from '../safety/guard-table.ts';
+import type { Missing, ObjectId, Part, Permission, Rows, WorkloadId } from './model/parts.ts';
+import type { SessionView } from './model/session.ts';
+import type { WhyFacts } from './timeline/deed.ts';
+
+/** The kinds that the screens are made of. */
+export type ListName =
+  | 'incidents'
+  | 'actions'
+  | 'approvals'
+  | 'policies'
+  | 'clusterPolicies'
+  | 'holds'
+  | 'groups'
+  | 'namespaces';
+
+/** The period over which the service map adds up requests. */
+export const MAP_WINDOW_MS = 60_000;
+
+/** The response of `/telemetry/graph`. An earlier operator does not name the workloads. */
+export interface GraphAnswer extends Omit<ServiceGraph, 'pairing'> {
+  readonly sinceMs: UnixMs;
+  readonly untilMs: UnixMs;
+  readonly omittedEdges: number;
+  readonly workloads?: readonly ServiceWorkload[];
+}
+
+/** A request whose permission is checked before the user tries it. */
+export interface Access {
+  readonly verb: 'create' | 'patch';
+  readonly kind: ListName;
+  readonly namespace?: string;
+  readonly name?: string;
+}
+
+/** What does not change while the console runs. */
+export interface ConsoleSettings {
+  /** How the plugin is called, for commands. */
+  readonly program: string;
+  readonly version: string;
+  readonly operatorNamespace: string;
+  /** The only namespace that is read; `null`: all. */
+  readonly scope: string | null;
+  /** A URL with `{traceId}`; `null`: traces are not linked. */
+  readonly traceUrl: string | null;
+  /** The actions with their guard tables. */
+  readonly actions: readonly GuardedAction[];
+}
+
+/** The data at one time. */
+export interface Reader {
+  readonly nowMs: UnixMs;
+  source(): Promise<SessionView['source']>;
+  /** What makes every screen doubtful, such as a lost connection or an operator without a leader. */
+  problems(): Promise<readonly Missing[]>;
+  list(kind: ListName): Promise<Part<readonly KubeObject[]>>;
+  coverage(): Promise<Part<Rows<WatchedCoverage>>>;
+  graph(): Promise<Part<GraphAnswer>>;
+  series(query: SeriesQuery): Promise<Part<Series>>;
+  why(
+    workload: WorkloadId,
+  ): Promise<Part<{ readonly facts: WhyFacts; readonly missing: readonly Missing[] }>>;
+  may(access: Access): Promise<Permission>;
+  /** The guards that a replay could not evaluate for an Incident, each with why. */
+  skippedGuards?(incident: ObjectId): Readonly<Record<string, string | undefined>>;
+}

@@ -1,0 +1,158 @@
+// SPDX-License-Identifier: Apache-2.0
+import type { HealingAction } from '../../api/healing-action.ts';
+import type { HealingApproval } from '../../api/healing-approval.ts';
+import type { QuorumGroup } from '../../api/quorum-group.ts';
+import type { ReplicaHold } from '../../api/replica-hold.ts';
+import {
+  decisionArguments,
+  isPendingRequest,
+  type RequestKind,
+  requestOf,
+} from '../../objects/approval-request.ts';
+import type { ApprovalDetail, ApprovalRow, DecisionRow } from '../model/approvals.ts';
+import { msOf } from './parts.ts';
+
+/** A pending request, before the user's permission is known. */
+export type PendingRequest = Omit<ApprovalDetail, 'permission'>;
+
+type Particulars = Pick<PendingRequest, 'why' | 'incident' | 'steps' | 'predictions' | 'warnings'>;
+
+const sentences = (...all: readonly (string | false | undefined)[]): readonly string[] =>
+  all.filter((each) => typeof each === 'string').filter(Boolean);
+
+const indented = (body: string): string => {
+  try {
+    return JSON.stringify(JSON.parse(body), null, 2);
+  } catch {
+    return body;
+  }
+};
+
+const predictionsOf = ({ spec: { predicted, limits } }: HealingAction): readonly string[] => {
+  const { readyReplicas, desiredReplicas, keepsReady, invariants = [] } = predicted;
+  return sentences(
+    readyReplicas.length > 0 &&
+      `Ready replicas: ${readyReplicas.join(', then ')}, of ${desiredReplicas} desired.`,
+    keepsReady === true && 'The number of ready replicas never drops.',
+    ...invariants.map(
+      ({ name, states }) =>
+        `Invariant ${name}: ${states.map(({ verdict }) => verdict).join(', then ')} (${states.at(-1)?.values}).`,
+    ),
+    `The guards run again before anything is sent. The result is verified for ${limits.verify.window}.`,
+  );
+};
+
+const ofAction = (action: HealingAction): Particulars => {
+  const { metadata, spec, status } = action;
+  return {
+    why: spec.cause.summary,
+    incident: { namespace: metadata.namespace, name: spec.incidentRef.name },
+    steps: spec.intents.map(({ verb, path, body }) => ({
+      summary: verb,
+      path,
+      body: body === undefined ? null : indented(body),
+    })),
+    predictions: predictionsOf(action),
+    warnings: sentences(
+      spec.approvalReason && `Check first: ${spec.approvalReason}`,
+      spec.fallback && `A less disruptive method is not used: ${spec.fallback}`,
+      spec.undoUnavailableReason && `It cannot be undone: ${spec.undoUnavailableReason}`,
+      status?.approval?.approver && `${status.approval.approver} has already decided it.`,
+      status?.approval?.problem,
+    ),
+  };
+};
+
+const textStep = (summary: string) => ({ summary, path: null, body: null });
+
+const ofHold = ({ spec, status }: ReplicaHold): Particulars => ({
+  why: `Policy ${spec.policyRef.name} scales this workload only after its settings are approved.`,
+  incident: null,
+  steps: sentences(status?.approval?.what).map(textStep),
+  predictions: sentences(
+    status?.asked !== undefined &&
+      `The workload has ${status.replicas} replicas. The current demand needs ${status.asked.present}, and the forecast up to ${status.asked.upper}.`,
+    'The approval covers every later change within these settings.',
+  ),
+  warnings: sentences(status?.approval?.problem),
+});
+
+const ofGroup = ({ status }: QuorumGroup): Particulars => {
+  const repair = status?.repair?.state === 'Asked' ? status.repair : undefined;
+  const volumes = repair?.members.flatMap((member) => member.volumes) ?? [];
+  const steps = repair?.steps.map(({ text }) => text) ?? sentences(status?.approval?.what);
+  return {
+    why: repair?.evidence ?? `${status?.verdict}: ${status?.summary}`,
+    incident: null,
+    steps: steps.map(textStep),
+    predictions: sentences(
+      volumes.length > 0 && `The old data is kept in: ${volumes.join(', ')}.`,
+      'The members are probed again before anything is sent.',
+    ),
+    warnings: sentences(
+      repair?.action === 'recoverQuorum' && 'Writes that the survivor does not have are lost.',
+      repair && `Take a snapshot first: ${repair.snapshot}`,
+      status?.approval?.problem,
+    ),
+  };
+};
+
+/** Lists the pending requests, the first to expire first. */
+export const pendingRequests = (
+  objects: {
+    readonly actions: readonly HealingAction[];
+    readonly holds: readonly ReplicaHold[];
+    readonly groups: readonly QuorumGroup[];
+  },
+  program: string,
+): readonly PendingRequest[] => {
+  const of = <T extends HealingAction | ReplicaHold | QuorumGroup>(
+    kind: RequestKind,
+    all: readonly T[],
+    particulars: (object: T) => Particulars,
+  ) =>
+    all.filter(isPendingRequest).map((object): PendingRequest => {
+      const request = requestOf(kind, object);
+      const { namespace, name, uid, id, what, since, deadline, deletesData } = request;
+      const { workload } = object.spec;
+      return {
+        request: { kind, namespace, name, uid, id },
+        workload: { namespace, kind: workload.kind, name: workload.name },
+        what,
+        deletesData,
+        requestedMs: Date.parse(since || object.metadata.creationTimestamp),
+        expiresMs: msOf(deadline || undefined),
+        command: `${program} ${decisionArguments(request)}`,
+        ...particulars(object),
+      };
+    });
+  return [
+    ...of('healingaction', objects.actions, ofAction),
+    ...of('replicahold', objects.holds, ofHold),
+    ...of('quorumgroup', objects.groups, ofGroup),
+  ].sort((a, b) => (a.expiresMs ?? 0) - (b.expiresMs ?? 0));
+};
+
+/** Summarizes a request for a list. */
+export const approvalRow = (pending: PendingRequest): ApprovalRow => {
+  const { request, workload, what, why, expiresMs, deletesData } = pending;
+  return { request, workload, what, why, expiresMs, deletesData };
+};
+
+const RESULT_HEALTH = { Counted: 'ok', Ignored: 'warning', Pending: 'unknown' } as const;
+
+/** Describes a decision. */
+export const decisionRow = ({ metadata, spec, status }: HealingApproval): DecisionRow => {
+  const text = status?.result ?? 'Pending';
+  return {
+    namespace: metadata.namespace,
+    name: metadata.name,
+    subject: spec.actionRef.name,
+    decision: spec.decision,
+    approver: spec.approver,
+    reason: spec.reason ?? '',
+    atMs: Date.parse(metadata.creationTimestamp),
+    result: { health: RESULT_HEALTH[text], text },
+    message: status?.message ?? '',
+  };
+};

@@ -1,0 +1,123 @@
+// SPDX-License-Identifier: Apache-2.0
+/**
+ * What each guard decided about an Incident's latest action. Guards run in order and the first refusal ends the
+ * evaluation, so the objects need not store each verdict: a HealingAction proves that all passed, and the reason of a
+ * refusal says how far the evaluation got.
+ */
+import type { HealingAction } from '../../api/healing-action.ts';
+import type { IncidentStatus } from '../../api/incident.ts';
+import type { GuardReason } from '../../domain/reasons/actions.ts';
+import { isRefusalReason } from '../../domain/verdict.ts';
+import { actionIdOf, isOpen } from '../../objects/healing-action.ts';
+import type { GuardedAction } from '../../safety/guard-table.ts';
+import { type GuardId, guards } from '../../safety/guards/index.ts';
+import type { GuardRow, IncidentDetail } from '../model/incident.ts';
+
+/** The guards that refuse with each reason, in evaluation order. Any guard can lack a fact. */
+export const GUARDS_OF_REASON: Readonly<Record<GuardReason, readonly GuardId[]>> = {
+  NotLeader: ['leader'],
+  Paused: ['notPaused'],
+  Rejected: ['notRejected'],
+  Protected: ['protected', 'othersWishes'],
+  OutsideWindow: ['maintenanceWindow'],
+  TargetChanged: ['sameTarget', 'ownership'],
+  SignalCleared: [],
+  StaleData: ['fresh'],
+  WarmingUp: ['warmedUp'],
+  NotCorroborated: ['corroborated', 'ownership'],
+  Inhibited: ['notInhibited'],
+  NotConfident: ['confident'],
+  StormActive: ['noStorm'],
+  MinHealthy: ['minHealthy', 'quorum'],
+  BreakerOpen: ['breaker'],
+  Recurrence: ['recurrence'],
+  NotResizable: ['recurrence', 'ownership'],
+  Cooldown: ['cooldown'],
+  BudgetExhausted: ['budget'],
+  UnsupportedOwner: ['ownership'],
+  NoWayBack: ['ownership'],
+  OwnedByGit: ['ownership'],
+  OwnedByController: ['ownership'],
+  TargetBusy: ['ownership'],
+  Conflict: ['conflict'],
+  InvariantViolated: ['invariants'],
+  InvariantUnknown: ['invariants'],
+  RBACDenied: ['rehearsalAccepted'],
+  PDBBlocked: ['ownership', 'rehearsalAccepted'],
+  DryRunRefused: ['rehearsalAccepted'],
+  FactMissing: [],
+};
+
+/** The diagnosis gives these reasons too, without proposing an action, so they prove nothing about earlier guards. */
+const OF_DIAGNOSIS: ReadonlySet<string> = new Set(['Inhibited', 'NotConfident']);
+const LACKS_DATA: ReadonlySet<string> = new Set(['FactMissing', 'InvariantUnknown']);
+
+/** What the verdicts are derived from. */
+export interface GuardFacts {
+  readonly status: IncidentStatus | undefined;
+  /** Of the Incident, oldest first. */
+  readonly actions: readonly HealingAction[];
+  readonly tables: readonly GuardedAction[];
+  /** Guards that a replay could not evaluate, each with why. */
+  readonly skipped: Readonly<Record<string, string | undefined>>;
+}
+
+interface Refused {
+  readonly reason: GuardReason;
+  readonly message: string;
+}
+
+const refusalIn = (from?: { reason?: string | undefined; message?: string | undefined }) =>
+  isRefusalReason(from?.reason) ? { reason: from.reason, message: from.message ?? '' } : null;
+
+const passedRows = (facts: GuardFacts, action: string | null): readonly GuardRow[] => {
+  const table = facts.tables.find(({ id }) => id === action)?.guards;
+  return guards.map(({ id, title }) => {
+    const [answer, skipped] = [table?.[id], facts.skipped[id]];
+    if (typeof answer === 'object' && 'exempt' in answer)
+      return { id, title, verdict: 'exempt', message: `Exempt ${answer.exempt}` };
+    return skipped === undefined
+      ? { id, title, verdict: 'passed', message: '' }
+      : { id, title, verdict: 'notEvaluated', message: `Not in a replay: ${skipped}` };
+  });
+};
+
+/** Where several guards give the same reason, they share one row rather than one being blamed. */
+const refusedRows = (passed: readonly GuardRow[], { reason, message }: Refused): GuardRow[] => {
+  const ids: readonly string[] = GUARDS_OF_REASON[reason];
+  const candidates = passed.filter(({ id, verdict }) => ids.includes(id) && verdict !== 'exempt');
+  const position = candidates[0] === undefined ? 0 : passed.indexOf(candidates[0]);
+  const notEvaluated = (row: GuardRow): GuardRow =>
+    row.verdict === 'passed' ? { ...row, verdict: 'notEvaluated' } : row;
+  const earlier = passed.slice(0, position);
+  return [
+    ...(OF_DIAGNOSIS.has(reason) ? earlier.map(notEvaluated) : earlier),
+    {
+      id: candidates.map(({ id }) => id).join(' or ') || 'any guard',
+      title: candidates.map(({ title }) => title).join(' ') || 'Could the data be read?',
+      verdict: LACKS_DATA.has(reason) ? 'unknown' : 'refused',
+      message: `${reason}: ${message}`,
+    },
+    ...passed
+      .slice(position)
+      .filter((row) => !candidates.includes(row))
+      .map(notEvaluated),
+  ];
+};
+
+/** Returns the verdicts; `null` if no action was proposed. */
+export const guardVerdicts = (facts: GuardFacts): IncidentDetail['guards'] => {
+  const { status, actions } = facts;
+  const last = actions.at(-1);
+  // The Incident repeats the reason with which an action ended, and an action may end as a guard refuses.
+  const isNewer = last === undefined || (!isOpen(last) && last.status?.reason !== status?.reason);
+  const refusal = isNewer ? refusalIn(status) : null;
+  const proposed = refusal ?? (last === undefined ? refusalIn(status?.previousRefusal) : null);
+  if (proposed !== null)
+    return { action: 'the proposed action', rows: refusedRows(passedRows(facts, null), proposed) };
+  if (last === undefined) return null;
+  const action = actionIdOf(last);
+  const blocked = last.status?.phase === 'Blocked' ? refusalIn(last.status) : null;
+  const passed = passedRows(facts, action);
+  return { action, rows: blocked === null ? passed : refusedRows(passed, blocked) };
+};

@@ -1,0 +1,172 @@
+// SPDX-License-Identifier: Apache-2.0
+/** The plots that show an Incident's failure, and whether its action helped. */
+import type { HealingAction } from '../../api/healing-action.ts';
+import type { Incident } from '../../api/incident.ts';
+import type { UnixMs } from '../../domain/clock.ts';
+import { endOf, type Series, timesOf } from '../../domain/series.ts';
+import { isAboutMemory, onsetOf } from '../../objects/plot-query.ts';
+import type { Plot, PlotSeries } from '../model/plot.ts';
+import { msOf } from './parts.ts';
+import {
+  type Annotations,
+  annotationsOf,
+  framed,
+  knownValues,
+  REQUEST_PLOTS,
+  rangeText,
+  timesIn,
+  valueText,
+} from './plots.ts';
+
+type RequestQuantity = keyof typeof REQUEST_PLOTS;
+
+/** The plot that shows the failure, by the classification of the evidence, else by the detector; else errors. */
+const SHOWN_FIRST: ReadonlyMap<string | undefined, RequestQuantity> = new Map([
+  ['slow', 'latency'],
+  ['Latency', 'latency'],
+  ['SlowQuery', 'latency'],
+  ['RequestRate', 'rate'],
+]);
+
+/** The measure of the evidence that is the detector's threshold. */
+const THRESHOLDS = { errors: 'limitShare', latency: 'p95BoundMs', rate: '' } as const;
+/** Fewer values before the onset say nothing about what is usual. */
+const MIN_USUAL_VALUES = 3;
+
+/** A leak's evidence is refreshed until the Incident closes; an action keeps the evidence that led to it. */
+export const asActedOn = (incident: Incident, actions: readonly HealingAction[]): Incident => {
+  const cause = actions[0]?.spec.cause;
+  const { status } = incident;
+  if (cause === undefined || status === undefined || !isAboutMemory(incident)) return incident;
+  const { type, summary, quantity, measures, observedAt } = cause;
+  const evidence = [{ classification: type, summary, quantity, measures, observedAt }];
+  return { ...incident, status: { ...status, cause: { type, summary }, evidence } };
+};
+
+const annotate = (incident: Incident, actions: readonly HealingAction[], nowMs: UnixMs) => {
+  const { markers, windows } = annotationsOf(actions, nowMs);
+  const { openedAt, closedAt, state = '' } = incident.status ?? {};
+  const own = [
+    { kind: 'onset', label: 'Onset', atMs: onsetOf(incident) },
+    { kind: 'detected', label: 'Detected', atMs: msOf(openedAt) },
+    { kind: 'resolved', label: state, atMs: msOf(closedAt) },
+  ] as const;
+  const known = own.flatMap(({ atMs, ...marker }) => (atMs === null ? [] : { ...marker, atMs }));
+  return { markers: [...known, ...markers].sort((a, b) => a.atMs - b.atMs), windows };
+};
+
+/** The detector's fitted line; `null` if the evidence has none. */
+const trendOf = ({ status }: Incident) => {
+  const [evidence] = status?.evidence ?? [];
+  const measure = (name: string): number => Number(evidence?.measures[name]);
+  const [bytes, perMs] = [measure('floorBytes'), measure('slopeBytesPerSecond') / 1_000];
+  if (evidence === undefined || !(bytes >= 0 && perMs > 0 && Number.isFinite(bytes + perMs)))
+    return null;
+  const [atMs, limitBytes] = [Date.parse(evidence.observedAt), measure('limitBytes')];
+  return {
+    perMs,
+    limitBytes,
+    at: (timeMs: UnixMs): number => bytes + perMs * (timeMs - atMs),
+    limitAtMs: limitBytes > 0 ? atMs + (limitBytes - bytes) / perMs : atMs,
+  };
+};
+
+const memoryLimits = (series: Series, before: number | undefined): Plot['limits'] => {
+  const value = series.lines.findLast(({ limitBytes }) => limitBytes)?.limitBytes ?? before;
+  if (value === undefined || !(value > 0)) return [];
+  const wasOther = before !== undefined && before > 0 && before !== value;
+  return [
+    { label: 'Memory limit', value },
+    ...(wasOther ? [{ label: 'Previous limit', value: before }] : []),
+  ];
+};
+
+const memoryPlot = (incident: Incident, series: Series, annotations: Annotations): Plot => {
+  const { pod, container } = incident.spec.subject;
+  const [trend, onsetMs] = [trendOf(incident), onsetOf(incident)];
+  // The trend goes on to the limit, unless that would leave the samples little room.
+  const reachMs = endOf(series) + (endOf(series) - series.fromMs) / 2;
+  const ahead = trend === null ? [] : [Math.max(onsetMs, Math.min(trend.limitAtMs, reachMs))];
+  const shown = framed(series, series.lines, [...timesIn(annotations), ...ahead]);
+  const timesMs = timesOf(shown);
+  const measured = shown.lines.map(
+    ({ pod: name = '', podUid, values }): PlotSeries =>
+      podUid === pod.uid
+        ? { label: name, role: 'observed', values }
+        : { label: `${name} (replacement)`, role: 'replacement', values },
+  );
+  const fitted = timesMs.map((timeMs) =>
+    trend !== null && timeMs >= onsetMs && timeMs <= trend.limitAtMs
+      ? Math.max(0, trend.at(timeMs))
+      : null,
+  );
+  const limits = memoryLimits(shown, trend?.limitBytes);
+  return {
+    title: `Memory of container ${container}`,
+    unit: 'bytes',
+    summary: [
+      ...measured.map(({ label, values }) => rangeText(label, values, 'bytes')),
+      ...limits.slice(0, 1).map(({ value }) => `The limit is ${valueText(value, 'bytes')}.`),
+    ].join(' '),
+    timesMs,
+    series: [
+      ...measured,
+      ...(trend === null ? [] : [{ label: 'Trend', role: 'trend', values: fitted } as const]),
+    ],
+    limits,
+    usual: null,
+    ...annotations,
+  };
+};
+
+const requestPlots = (incident: Incident, series: Series, annotations: Annotations): Plot[] => {
+  const { spec, status } = incident;
+  const own = (status?.evidence ?? []).filter(
+    ({ workload = spec.subject.workload.name }) => workload === spec.subject.workload.name,
+  );
+  const first =
+    SHOWN_FIRST.get(spec.detector) ?? SHOWN_FIRST.get(own[0]?.classification) ?? 'errors';
+  const shown = framed(series, series.lines, timesIn(annotations));
+  const timesMs = timesOf(shown);
+  const usualPoints = timesMs.filter((ms) => ms + shown.stepMs <= onsetOf(incident)).length;
+  return [...new Set([first, 'errors', 'latency', 'rate'] as const)].flatMap((quantity) => {
+    const values = shown.lines.find((line) => line.quantity === quantity)?.values;
+    if (values === undefined) return [];
+    const { title, unit } = REQUEST_PLOTS[quantity];
+    const before = knownValues(values.slice(0, usualPoints));
+    const usual =
+      before.length < MIN_USUAL_VALUES
+        ? null
+        : { low: Math.min(...before), high: Math.max(...before) };
+    const thresholds = own.map(({ measures }) => Number(measures[THRESHOLDS[quantity]]));
+    const usualText =
+      usual === null ? '' : ` Before the onset it was at most ${valueText(usual.high, unit)}.`;
+    return {
+      title,
+      unit,
+      summary: rangeText(title, values, unit) + usualText,
+      timesMs,
+      series: [{ label: spec.subject.workload.name, role: 'observed', values } as const],
+      limits: thresholds
+        .filter(Number.isFinite)
+        .slice(0, 1)
+        .map((value) => ({ label: 'Threshold', value })),
+      usual,
+      ...annotations,
+    };
+  });
+};
+
+/** Draws an Incident; none if the series has no lines. @param actions its own, oldest first */
+export const incidentPlots = (
+  incident: Incident,
+  actions: readonly HealingAction[],
+  series: Series,
+  nowMs: UnixMs,
+): readonly Plot[] => {
+  if (series.lines.length === 0) return [];
+  const annotations = annotate(incident, actions, nowMs);
+  return isAboutMemory(incident)
+    ? [memoryPlot(incident, series, annotations)]
+    : requestPlots(incident, series, annotations);
+};

@@ -1,0 +1,155 @@
+// SPDX-License-Identifier: Apache-2.0
+import type { HealingAction, Phase } from '../../api/healing-action.ts';
+import type { IncidentDiagnosis } from '../../api/incident-diagnosis.ts';
+import type { UnixMs } from '../../domain/clock.ts';
+import type { WorkloadRef } from '../../domain/entity.ts';
+import { ACTION_PHASES } from '../../domain/reasons/status.ts';
+import type { Series } from '../../domain/series.ts';
+import { adviceLines } from '../../incidents/diagnosis-text.ts';
+import { requestOf } from '../../objects/approval-request.ts';
+import { phaseOf } from '../../objects/healing-action.ts';
+import { onsetOf } from '../../objects/plot-query.ts';
+import type { ApprovalRow } from '../model/approvals.ts';
+import type { ActionRow, IncidentDetail } from '../model/incident.ts';
+import type { Health, Missing, Part } from '../model/parts.ts';
+import type { ConsoleSettings } from '../reader.ts';
+import { branchesOf } from './chain.ts';
+import { type GuardFacts, guardVerdicts } from './guards.ts';
+import { asActedOn, incidentPlots } from './incident-plots.ts';
+import { incidentRow } from './incident-row.ts';
+import { type AnyIncident, isOfTrigger } from './objects.ts';
+import { mapPart, msOf } from './parts.ts';
+import { postMortem } from './post-mortem.ts';
+import { quorumMatrix } from './quorum.ts';
+
+/** What the screen of an Incident is made of. */
+export interface IncidentFacts {
+  readonly incident: AnyIncident;
+  /** Its own, oldest first. */
+  readonly actions: Part<readonly HealingAction[]>;
+  readonly approvals: readonly ApprovalRow[];
+  /** The stored plot with the newest samples; `null` for an Incident that has no plot by its nature. */
+  readonly series: Part<Series> | null;
+  /** Those that are known, to link the affected services. */
+  readonly workloads: readonly Omit<WorkloadRef, 'apiVersion'>[];
+  readonly skippedGuards: GuardFacts['skipped'];
+  readonly nowMs: UnixMs;
+}
+
+const PHASE_HEALTH: Readonly<Partial<Record<Phase, Health>>> = {
+  Succeeded: 'ok',
+  Failed: 'critical',
+  Undone: 'critical',
+  Inconclusive: 'unknown',
+  Simulated: 'neutral',
+  Rejected: 'neutral',
+};
+
+const actionRow = (action: HealingAction): ActionRow => {
+  const { metadata, spec, status } = action;
+  const phase = phaseOf(action);
+  // While it waits, its message is the command that approves it.
+  const message = phase === 'AwaitingApproval' ? status?.approval?.problem : status?.message;
+  return {
+    namespace: metadata.namespace,
+    name: metadata.name,
+    what: requestOf('healingaction', action).what,
+    mode: spec.mode,
+    state: { health: PHASE_HEALTH[phase] ?? 'warning', text: phase },
+    outcome: message || ACTION_PHASES[phase],
+    approver: status?.approval?.approver ?? null,
+    createdMs: Date.parse(metadata.creationTimestamp),
+    actedMs: msOf(status?.actedAt),
+    finishedMs: msOf(status?.finishedAt),
+  };
+};
+
+/** Fills in the template of a trace's URL. An ID comes from a workload, so anything but hex digits is not linked. */
+const traceUrlOf = (template: string | null, id: string): string | null =>
+  template !== null && /^[0-9a-f]{1,32}$/i.test(id) ? template.replaceAll('{traceId}', id) : null;
+
+const diagnosisOf = (
+  { cause, doubt, chain, others }: IncidentDiagnosis,
+  workloads: IncidentFacts['workloads'],
+): IncidentDetail['diagnosis'] => ({
+  root: cause ?? null,
+  doubt: doubt ?? null,
+  others,
+  chain: (cause === undefined ? [] : branchesOf(cause.name, chain)).map(
+    ({ link, parent, isLast }) => {
+      const found = workloads.find(({ uid }) => uid === link.workloadUid);
+      return {
+        name: link.name,
+        through: parent,
+        symptom: link.suffers,
+        depth: isLast.length,
+        workload: found ? { namespace: found.namespace, kind: found.kind, name: found.name } : null,
+      };
+    },
+  ),
+});
+
+const evidenceOf = ({ status }: AnyIncident, template: string | null): IncidentDetail['evidence'] =>
+  status?.diagnosis?.evidence.map(({ text, traceIds }) => ({
+    text,
+    traces: traceIds.map((id) => ({ id, url: traceUrlOf(template, id) })),
+  })) ?? (status?.evidence ?? []).map(({ summary }) => ({ text: summary, traces: [] }));
+
+const adviceOf = ({ status }: AnyIncident): IncidentDetail['advice'] => {
+  if (!status?.diagnosis?.advice || status.reason === 'SignalCleared') return null;
+  const [text = '', ...command] = adviceLines(status.diagnosis.advice);
+  return { text, command: command.join(' ') || null };
+};
+
+const noPlot = (reason: Missing['reason'], message: string, command: string | null) => ({
+  missing: { what: 'the plot', reason, message, command },
+});
+
+const plotsOf = (facts: IncidentFacts, program: string): IncidentDetail['plots'] => {
+  const { incident, actions, series, nowMs } = facts;
+  if (series === null || !isOfTrigger(incident))
+    return noPlot('NotRecorded', 'Incidents of quorum groups and invariants have no plot.', null);
+  const plots = mapPart(series, (each) =>
+    incidentPlots(incident, actions.value ?? [], each, nowMs),
+  );
+  if (plots.value?.length !== 0) return plots;
+  return noPlot(
+    'NoTelemetry',
+    'The Incident has no stored plot, and the operator has no samples of the workload for that time.',
+    `${program} doctor`,
+  );
+};
+
+const subjectOf = (incident: AnyIncident, openedMs: UnixMs) => {
+  if (!isOfTrigger(incident)) return { sinceMs: openedMs, pod: null, container: null };
+  const { pod, container } = incident.spec.subject;
+  return { sinceMs: onsetOf(incident), pod: pod.name, container };
+};
+
+/** Describes one Incident in full. */
+export const incidentDetail = (facts: IncidentFacts, settings: ConsoleSettings): IncidentDetail => {
+  const actions = facts.actions.value ?? [];
+  const incident = isOfTrigger(facts.incident)
+    ? asActedOn(facts.incident, actions)
+    : facts.incident;
+  const { spec, status } = incident;
+  const row = incidentRow(incident);
+  const [namespace = '', name] = status?.foldedInto?.split('/') ?? [];
+  const guardFacts = { status, actions, tables: settings.actions, skipped: facts.skippedGuards };
+  const detail = {
+    ...row,
+    ...subjectOf(incident, row.openedMs),
+    policy: 'policyRef' in spec ? spec.policyRef.name : null,
+    plots: plotsOf({ ...facts, incident }, settings.program),
+    diagnosis: status?.diagnosis ? diagnosisOf(status.diagnosis, facts.workloads) : null,
+    evidence: evidenceOf(incident, settings.traceUrl),
+    // Without its HealingActions, an earlier refusal would look like the last word.
+    guards: isOfTrigger(incident) && facts.actions.value ? guardVerdicts(guardFacts) : null,
+    actions: mapPart(facts.actions, (all) => all.map(actionRow)),
+    approvals: facts.approvals,
+    quorum: status?.quorum ? quorumMatrix(status.quorum) : null,
+    advice: adviceOf(incident),
+    foldedInto: name === undefined ? null : { namespace, name },
+  };
+  return { ...detail, postMortem: { fileName: `${row.name}.md`, markdown: postMortem(detail) } };
+};

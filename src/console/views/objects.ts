@@ -1,0 +1,61 @@
+// SPDX-License-Identifier: Apache-2.0
+/** Parses the objects of the screens, each version of an object once. */
+import type { HealingAction } from '../../api/healing-action.ts';
+import { type Incident, REQUEST_CAUSES, type Violation } from '../../api/incident.ts';
+import { oncePer } from '../../domain/once-per.ts';
+import type { KubeObject } from '../../kube/resource.ts';
+import { parseIncident, parseViolation } from '../../objects/parse-incident.ts';
+import {
+  parseHealingAction,
+  parseHealingApproval,
+  parseQuorumGroup,
+  parseReplicaHold,
+} from '../../objects/parse-kinds.ts';
+
+/** An Incident of any kind. */
+export type AnyIncident = Incident | Violation;
+
+/** An object that cannot be parsed, as one written by a newer version, gives none. */
+const parser = <T>(parse: (raw: unknown) => T | null): ((raw: KubeObject) => readonly T[]) =>
+  oncePer((raw: KubeObject) => {
+    const parsed = parse(raw);
+    return parsed === null ? [] : [parsed];
+  });
+
+/** The parser of each kind, for `flatMap`. */
+export const PARSERS = {
+  incidents: parser<AnyIncident>((raw) => parseIncident(raw) ?? parseViolation(raw)),
+  actions: parser(parseHealingAction),
+  approvals: parser(parseHealingApproval),
+  holds: parser(parseReplicaHold),
+  groups: parser(parseQuorumGroup),
+} as const;
+
+/** Returns whether a trigger opened the Incident for a container or a workload. */
+export const isOfTrigger = (incident: AnyIncident): incident is Incident =>
+  'pod' in incident.spec.subject;
+
+/** The detector that opened an Incident, or its counterpart for an invariant. */
+export const detectorOf = ({ spec }: AnyIncident): string =>
+  'detector' in spec ? spec.detector : 'InvariantViolated';
+
+/** Some Incidents exist only to send an approval request to receivers. They report no failure. */
+export const isFailure = (incident: AnyIncident): boolean =>
+  !Object.values<string>(REQUEST_CAUSES).includes(detectorOf(incident));
+
+/** Returns whether an Incident is not resolved; an escalated one still needs attention. */
+export const isUnresolved = ({ status }: AnyIncident): boolean => status?.state !== 'Resolved';
+
+/** Returns a function that finds the HealingActions of an Incident, oldest first. */
+export const actionsByIncident = (
+  actions: readonly HealingAction[],
+): ((incident: AnyIncident) => readonly HealingAction[]) => {
+  const groups = Map.groupBy(
+    actions,
+    ({ metadata, spec }) => `${metadata.namespace}/${spec.incidentRef.name}`,
+  );
+  return ({ metadata }) =>
+    (groups.get(`${metadata.namespace}/${metadata.name}`) ?? []).toSorted((a, b) =>
+      a.metadata.creationTimestamp.localeCompare(b.metadata.creationTimestamp),
+    );
+};

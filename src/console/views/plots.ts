@@ -1,0 +1,97 @@
+// SPDX-License-Identifier: Apache-2.0
+/** Turns series into plots. */
+import type { HealingAction } from '../../api/healing-action.ts';
+import type { UnixMs } from '../../domain/clock.ts';
+import {
+  gridOver,
+  type Line,
+  resample,
+  type Series,
+  timesOf,
+  type Values,
+} from '../../domain/series.ts';
+import { actedOn, actionIdOf } from '../../objects/healing-action.ts';
+import type { Plot, PlotUnit } from '../model/plot.ts';
+import { msOf } from './parts.ts';
+
+const MAX_PLOT_POINTS = 400;
+const MIB = 2 ** 20;
+
+/** What is drawn over the lines. */
+export type Annotations = Pick<Plot, 'markers' | 'windows'>;
+
+/** The plots of requests, by quantity. */
+export const REQUEST_PLOTS = {
+  rate: { title: 'Request rate', unit: 'perSecond' },
+  errors: { title: 'Failed requests', unit: 'ratio' },
+  latency: { title: 'Latency (p95)', unit: 'milliseconds' },
+} as const;
+
+const rounded = (value: number): number => Number(value.toPrecision(3));
+
+const WRITERS: Readonly<Record<PlotUnit, (value: number) => string>> = {
+  bytes: (value) => `${Math.round(value / MIB)} MiB`,
+  perSecond: (value) => `${rounded(value)}/s`,
+  ratio: (value) => `${rounded(100 * value)} %`,
+  milliseconds: (value) => (value < 1_000 ? `${rounded(value)} ms` : `${rounded(value / 1_000)} s`),
+  count: (value) => String(rounded(value)),
+};
+
+/** Writes a value with its unit. */
+export const valueText = (value: number, unit: PlotUnit): string => WRITERS[unit](value);
+
+/** The values that are not gaps. */
+export const knownValues = (values: Values): readonly number[] =>
+  values.filter((value) => value !== null);
+
+/** Describes a line in a sentence: its range and its last value. */
+export const rangeText = (label: string, values: Values, unit: PlotUnit): string => {
+  const known = knownValues(values);
+  const [low, high, last] = [Math.min(...known), Math.max(...known), known.at(-1) ?? 0].map(
+    (value) => valueText(value, unit),
+  );
+  return low === high
+    ? `${label} stayed at ${low}.`
+    : `${label} ranged from ${low} to ${high}, and was last ${last}.`;
+};
+
+/** Cuts a series to the period that has values, extended to cover some times. */
+export const framed = (series: Series, lines: readonly Line[], timesMs: readonly UnixMs[]) => {
+  const measured = timesOf(series).filter((_, index) =>
+    lines.some(({ values }) => (values[index] ?? null) !== null),
+  );
+  const all = [...measured, ...timesMs.flatMap((ms) => [ms, ms + series.stepMs - 1])];
+  const size = { minStepMs: series.stepMs, maxPoints: MAX_PLOT_POINTS };
+  return resample({ ...series, lines }, gridOver(Math.min(...all), Math.max(...all), size));
+};
+
+/** The times that a plot must cover to show its annotations. */
+export const timesIn = ({ markers, windows }: Annotations): readonly UnixMs[] => [
+  ...markers.map(({ atMs }) => atMs),
+  ...windows.flatMap(({ fromMs, toMs }) => [fromMs, toMs]),
+];
+
+const markerOf = (action: HealingAction): Annotations['markers'] => {
+  const { metadata, status } = action;
+  const what = `${actionIdOf(action)} of ${actedOn(action).name}`;
+  if (status?.phase === 'Simulated') {
+    const atMs = Date.parse(status.finishedAt ?? metadata.creationTimestamp);
+    return [{ kind: 'action', label: `Dry run: ${what}`, atMs }];
+  }
+  const atMs = msOf(status?.doneAt?.[0] ?? status?.actedAt);
+  return atMs === null ? [] : [{ kind: 'action', label: what, atMs }];
+};
+
+const windowOf = ({ status }: HealingAction, nowMs: UnixMs): Annotations['windows'] => {
+  if (status?.verification === undefined) return [];
+  const fromMs = Date.parse(status.verification.startedAt);
+  const finishedMs = msOf(status.finishedAt);
+  const result = status.verification.verdict ?? (finishedMs === null ? 'Running' : 'Inconclusive');
+  return [{ label: 'Verification', fromMs, toMs: Math.max(fromMs, finishedMs ?? nowMs), result }];
+};
+
+/** When actions were taken or simulated, and when they were verified. */
+export const annotationsOf = (actions: readonly HealingAction[], nowMs: UnixMs): Annotations => ({
+  markers: actions.flatMap(markerOf),
+  windows: actions.flatMap((action) => windowOf(action, nowMs)),
+});

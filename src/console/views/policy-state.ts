@@ -1,0 +1,61 @@
+// SPDX-License-Identifier: Apache-2.0
+/** How a policy is doing, for `kubectl homeostat status` and the console alike. Raw JSON, so any version can be read. */
+import { FREEZE } from '../../domain/marks.ts';
+import { BUILT_IN, type KubeObject, type ResourceType } from '../../kube/resource.ts';
+import { listAt, textAt } from '../../objects/raw-json.ts';
+
+/** Finds a condition of an object. */
+export const conditionOf = (object: KubeObject, type: string): unknown =>
+  listAt(object, 'status', 'conditions').find((each) => textAt(each, 'type') === type);
+
+/** Conditions that keep a policy from working: the type, its status, and a prefix for its message. */
+const PROBLEMS = [
+  ['Paused', 'True', 'paused: '],
+  ['RBACSatisfied', 'False', 'the operator lacks permissions: '],
+  ['BreakerOpen', 'True', 'stopped after too many failures: '],
+  ['StormActive', 'True', 'waiting, too few pods are Ready: '],
+  ['Conflicted', 'True', ''],
+  ['Scaling', 'False', 'not scaling '],
+  ['QuorumHealthy', 'False', ''],
+  ['ActionsSupported', 'False', ''],
+] as const;
+
+/** What keeps a policy from working, in a sentence; empty: it is active. */
+export const problemOf = (policy: KubeObject): string => {
+  const pauses = listAt(policy, 'spec', 'pauseRequests').map(String);
+  if (pauses.length > 0) return `paused by ${pauses.join('; ')}`;
+  const ready = conditionOf(policy, 'Ready');
+  if (ready === undefined) return 'the operator has not seen it yet';
+  for (const [type, status, text] of PROBLEMS) {
+    const condition = conditionOf(policy, type);
+    if (textAt(condition, 'status') === status) return text + textAt(condition, 'message');
+  }
+  if (textAt(ready, 'status') !== 'True') return textAt(ready, 'message');
+  const windows = listAt(policy, 'status', 'windows');
+  const isOpen = windows.length === 0 || windows.some((each) => textAt(each, 'state') !== 'Closed');
+  if (isOpen) return '';
+  const [opensAt] = windows
+    .map((each) => textAt(each, 'opensAt'))
+    .filter(Boolean)
+    .toSorted();
+  return opensAt === undefined
+    ? 'its maintenance windows do not open again'
+    : `outside its maintenance windows until ${opensAt}`;
+};
+
+/** The mode that a policy runs in, after any caps. */
+export const modeOf = (policy: KubeObject): string =>
+  textAt(policy, 'status', 'effectiveMode') || textAt(policy, 'spec', 'mode');
+
+/** Who has paused a policy or a namespace, as they wrote it. */
+export const holders = ({
+  type,
+  object,
+}: {
+  readonly type?: ResourceType;
+  readonly object: KubeObject;
+}): readonly string[] => {
+  if (type !== BUILT_IN.namespaces) return listAt(object, 'spec', 'pauseRequests').map(String);
+  const value = object.metadata.annotations?.[FREEZE];
+  return value === undefined || value === 'false' ? [] : [value];
+};
