@@ -43,7 +43,7 @@ const PARAMETERS: Readonly<Record<string, readonly [unknown, Story?]>> = {
   'RequestRate.factor': [20],
   'RolloutRegression.within': [
     '30s',
-    (web) => suffers({ errorShare: 1 })(web.remove('a', 'b').put('c', V2).run(60)),
+    (web) => web.remove('a', 'b').put('c', V2).run(60).crash('c', 2),
   ],
   'RolloutRegression.readyWithin': [
     '10s',

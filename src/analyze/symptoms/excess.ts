@@ -61,7 +61,7 @@ export class Excess extends ShareAlarm {
   }
 
   #test(slice: Slice, share: number, samples: number, limit: number): void {
-    if (this.state === 'fine') {
+    if (this.isCalm) {
       this.#traceIds = [];
       this.#blame = null;
     }

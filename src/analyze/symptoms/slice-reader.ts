@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 import type { UnixMs } from '../../domain/clock.ts';
-import type { Slice } from '../../knowledge/workloads/slices.ts';
+import { SLICE_MS, type Slice } from '../../knowledge/workloads/slices.ts';
 import type { Finding, Seen } from '../symptom.ts';
 
-/** Silence says nothing for this long, or for three of the usual pauses; but never for longer than the most. */
+/** Silence says nothing for this long, or for some of the usual pauses; but never for longer than the most. */
 const PATIENCE_MS = { least: 30_000, most: 600_000 } as const;
+/** Metrics come on time; the calls of a quiet service come at random. */
+const PAUSES = { ofExports: 3, ofCalls: 6 } as const;
 const WINDOW_SLICES = 12;
 
 /** Nobody tells of requests. */
@@ -41,7 +43,8 @@ export class SliceReader {
     if (first === undefined || last === undefined) return null;
     const pauseMs = (last.openedMs - first.openedMs) / Math.max(1, this.#read.length - 1);
     const intervalMs = Math.round(Math.max(last.lengthMs, pauseMs));
-    const patienceMs = Math.min(PATIENCE_MS.most, Math.max(PATIENCE_MS.least, 3 * intervalMs));
+    const pauses = last.lengthMs > SLICE_MS ? PAUSES.ofExports : PAUSES.ofCalls;
+    const patienceMs = Math.min(PATIENCE_MS.most, Math.max(PATIENCE_MS.least, pauses * intervalMs));
     if (nowMs - last.openedMs > patienceMs) return null;
     const samples = this.#read.reduce((sum, each) => sum + each.samples, 0);
     return { fromMs: Math.min(first.fromMs, last.fromMs), toMs: last.toMs, samples, intervalMs };

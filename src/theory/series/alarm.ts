@@ -2,9 +2,9 @@
 /**
  * Sequential tests: a cumulative sum of log-likelihood ratios raises an alarm, a second one ends it. For
  * independent observations a false alarm takes e^12, some 160,000, of them or more on average. Real ones come in
- * bursts, so no batch counts for more than a part of what is needed, however large it is.
+ * bursts, so a batch counts for only a part of what is needed, however large it is, unless no burst can explain it.
  *
- * Source: Page, "Continuous inspection schemes" (1954); Lorden (1971) for the bound.
+ * Source: Page, "Continuous inspection schemes" (1954); Lorden (1971) for the bound, and for parallel sums.
  */
 
 const THRESHOLD = 12;
@@ -13,6 +13,14 @@ const TO_RAISE = 4;
 const TO_END = 3;
 /** Of batches this long, two do either. */
 const LONG_MS = 30_000;
+/** A burst in which every observation is bad may last this long. */
+const BURST_MS = 10_000;
+/** Fewer observations may all lie in one burst, however long the batch. */
+const BURST_SAMPLES = 30;
+/** The share of bad observations in an outage. */
+const OUTAGE = 0.9;
+/** Observations over which the share of a fault is averaged, besides the newest batch. */
+const SHARE_MEMORY = 20;
 
 /** When the observations of a batch were made. */
 export interface BatchTime {
@@ -20,56 +28,101 @@ export interface BatchTime {
   readonly lengthMs: number;
 }
 
+/** What else a batch shows. */
+interface Further {
+  /** Its ratio for an outage, which few observations prove and few refute. */
+  readonly outageRatio?: number;
+  /** True: no burst explains it, so it may decide alone. */
+  readonly isLasting?: boolean;
+}
+
 /** An alarm with memory: it takes as much proof to end it as to raise it. */
 export class Alarm {
   #sum = 0;
+  #outageSum = 0;
   #isRaised = false;
   #sinceMs = 0;
 
   get state(): 'fine' | 'suspect' | 'firing' {
     if (this.#isRaised) return 'firing';
-    return this.#sum >= THRESHOLD / TO_RAISE ? 'suspect' : 'fine';
+    // One bad observation alone is no reason to suspect an outage.
+    return this.#sum >= THRESHOLD / TO_RAISE || this.#outageSum >= THRESHOLD / 2
+      ? 'suspect'
+      : 'fine';
   }
 
-  /** Start of the batch with which it ceased to be fine. */
+  /** True when not even the newest observations point to a fault. */
+  get isCalm(): boolean {
+    return this.state === 'fine' && this.#outageSum === 0;
+  }
+
+  /** Start of the batch with which it ceased to be calm. */
   get sinceMs(): number {
     return this.#sinceMs;
   }
 
   /** @param ratio ln of how much likelier the batch is with the fault than without; may be infinite */
-  add(ratio: number, { fromMs, lengthMs }: BatchTime): void {
-    if (this.state === 'fine') this.#sinceMs = fromMs;
+  add(ratio: number, { fromMs, lengthMs }: BatchTime, further: Further = {}): void {
+    const { outageRatio = 0, isLasting = false } = further;
+    if (this.isCalm) this.#sinceMs = fromMs;
     const batches = this.#isRaised ? TO_END : TO_RAISE;
-    const most = THRESHOLD / (lengthMs >= LONG_MS ? 2 : batches);
-    const forChange = this.#isRaised ? -ratio : ratio;
-    this.#sum = Math.max(0, this.#sum + Math.max(-most, Math.min(most, forChange)));
-    if (this.#sum < THRESHOLD) return;
+    const most = THRESHOLD / (isLasting ? 1 : lengthMs >= LONG_MS ? 2 : batches);
+    const added = (sum: number, more: number): number =>
+      Math.max(0, sum + Math.max(-most, Math.min(most, more)));
+    this.#sum = added(this.#sum, this.#isRaised ? -ratio : ratio);
+    this.#outageSum = this.#isRaised ? 0 : added(this.#outageSum, outageRatio);
+    if (Math.max(this.#sum, this.#outageSum) < THRESHOLD) return;
     this.#isRaised = !this.#isRaised;
     this.#sum = 0;
+    this.#outageSum = 0;
   }
 }
 
 const withOdds = (share: number, factor: number): number =>
   (factor * share) / (1 - share + factor * share);
 
-/** Tests whether the share of bad observations lies above a limit: twice its odds against half of them. */
+/** Returns ln of how much likelier a share of bad observations is, for each of them, with the mean `bad` than with `good`. */
+export const shareRatio = (share: number, good: number, bad: number): number =>
+  share * Math.log(bad / good) + (1 - share) * Math.log((1 - bad) / (1 - good));
+
+/** Tests whether the share of bad observations lies above a limit: twice its odds, or an outage, against half of them. */
 export class ShareAlarm extends Alarm {
   #share = 0;
+  #samples = 0;
+  /** The observations since the last batch that was above the limit. */
+  #since = { samples: 0, bad: 0 };
 
-  /** The share of late, in the batches that spoke for the fault. */
+  /** The recent share, up to the last batch that was above the limit. */
   get share(): number {
     return this.#share;
   }
 
   /** @param limit in (0, 1) */
   observe(share: number, samples: number, limit: number, time: BatchTime): void {
-    const good = withOdds(limit, 1 / 2);
-    // The end of a gross fault shows in fewer observations than that of a slight one.
-    const gross = this.state === 'firing' ? Math.min(this.#share / 2, withOdds(limit, 6)) : 0;
-    const bad = Math.max(withOdds(limit, 2), gross);
-    const each = share * Math.log(bad / good) + (1 - share) * Math.log((1 - bad) / (1 - good));
-    if (share > limit) this.#share = this.state === 'fine' ? share : (this.#share + share) / 2;
-    this.add(samples * each, time);
+    const slight = withOdds(limit, 2);
+    const ratioFor = (bad: number): number =>
+      samples * shareRatio(share, withOdds(limit, 1 / 2), Math.max(slight, bad));
+    this.#follow(share, samples, limit);
+    if (this.state !== 'firing') {
+      const isLasting = samples >= BURST_SAMPLES && share >= limit + BURST_MS / time.lengthMs;
+      this.add(ratioFor(slight), time, { outageRatio: ratioFor(OUTAGE), isLasting });
+    } else if (share > limit) {
+      this.add(Math.max(ratioFor(slight), ratioFor(this.#share / 2)), time);
+    } else {
+      // The end of a gross fault shows in fewer observations than that of a slight one.
+      this.add(ratioFor(this.#share / 2), time, { isLasting: time.lengthMs >= LONG_MS });
+    }
+  }
+
+  #follow(share: number, samples: number, limit: number): void {
+    if (this.isCalm) [this.#samples, this.#since] = [0, { samples: 0, bad: 0 }];
+    const since = this.#since;
+    since.samples += samples;
+    since.bad += share * samples;
+    if (share <= limit || since.samples === 0) return;
+    const all = this.#samples + since.samples;
+    this.#share = (this.#share * this.#samples + since.bad) / all;
+    [this.#samples, this.#since] = [Math.min(SHARE_MEMORY, all), { samples: 0, bad: 0 }];
   }
 }
 

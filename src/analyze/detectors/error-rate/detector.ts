@@ -16,6 +16,8 @@ class ErrorWatch implements Watch {
   readonly #baseline = new SeasonalBaseline();
   readonly #excess = new Excess();
   readonly #increase: number;
+  /** An alarm that has ended shows that it is fine, also before there is a baseline. */
+  #hasFired = false;
 
   constructor(increase: number) {
     this.#increase = increase;
@@ -32,6 +34,7 @@ class ErrorWatch implements Watch {
     for (const slice of this.#reader.next(telling, nowMs)) {
       const { whole } = slice;
       excess.ofErrors(slice, whole, this.#limit);
+      this.#hasFired ||= excess.state === 'firing';
       const block = this.#blocks.add(whole, slice, excess.state === 'fine');
       if (block !== null) this.#baseline.add(slice.toMs, block.tally.errorShare, block.isOrdinary);
     }
@@ -50,7 +53,7 @@ class ErrorWatch implements Watch {
         measures: { errorShare: excess.share, limitShare },
       };
     }
-    if (this.#baseline.usual === null) {
+    if (this.#baseline.usual === null && !this.#hasFired) {
       return { state: 'unknown', summary: 'its baseline error rate is still being learned', seen };
     }
     const summary = `no more than ${percent(limitShare)} of requests fail`;

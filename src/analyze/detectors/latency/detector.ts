@@ -10,6 +10,7 @@ import { Blocks } from '../../symptoms/blocks.ts';
 import { Excess, gravest, percent, QUANTILES, took, WORSE } from '../../symptoms/excess.ts';
 import { NO_REQUESTS, SliceReader } from '../../symptoms/slice-reader.ts';
 import { slowBeyondWarmUp } from '../../symptoms/warm-up.ts';
+import { FirstRequests } from './first-requests.ts';
 import { WaitingMessages } from './waiting-messages.ts';
 
 /** More failures than this, and than twice the usual share, are not part of a warm-up. */
@@ -17,9 +18,16 @@ const FAILING_SHARE = 0.12;
 /** With few requests an alarm ends long after the warm-up that raised it; but not later than this. */
 const CLEARING_MS = 600_000;
 
+/** A quantile of the durations, and what is usual for it. */
+interface Quantile {
+  readonly quantile: number;
+  readonly baseline: SeasonalBaseline;
+}
+
 class LatencyWatch implements Watch {
   readonly #reader = new SliceReader();
   readonly #blocks = new Blocks();
+  readonly #first = new FirstRequests();
   readonly #tests = QUANTILES.map((each) => ({
     ...each,
     baseline: new SeasonalBaseline(),
@@ -29,7 +37,7 @@ class LatencyWatch implements Watch {
     /** The quantile in the newest slice that was too slow. */
     slowMs: 0,
     /** The quantile in the newest block. */
-    newestMs: 0,
+    newestMs: Number.POSITIVE_INFINITY,
   }));
   readonly #errors = new Excess();
   readonly #usualErrors = new SeasonalBaseline();
@@ -61,7 +69,7 @@ class LatencyWatch implements Watch {
     }
     const worst = gravest(this.#tests.map(({ excess }) => excess));
     const test = this.#tests.find(({ excess }) => worst === undefined || excess === worst);
-    const usualMs = test?.baseline.usual?.high;
+    const usualMs = test && this.#usualMs(test);
     if (test === undefined || usualMs === undefined) {
       return { state: 'unknown', summary: 'its baseline latency is still being learned', seen };
     }
@@ -95,11 +103,15 @@ class LatencyWatch implements Watch {
     );
   }
 
+  #usualMs({ baseline, quantile }: Quantile): number | undefined {
+    return baseline.usual?.high ?? this.#first.requests?.quantileMs(quantile);
+  }
+
   #levels(): Record<string, number> {
     return Object.fromEntries(
-      this.#tests.map(({ quantile, baseline, newestMs }) => [
-        `p${100 * quantile}LevelMs`,
-        Math.min(baseline.usual?.high ?? 0, newestMs),
+      this.#tests.map((test) => [
+        `p${100 * test.quantile}LevelMs`,
+        Math.min(this.#usualMs(test) ?? 0, test.newestMs),
       ]),
     );
   }
@@ -110,13 +122,21 @@ class LatencyWatch implements Watch {
     const usualErrors = this.#usualErrors.usual?.high ?? 0;
     this.#errors.ofErrors(slice, whole, Math.max(FAILING_SHARE, 2 * usualErrors));
     for (const test of this.#tests) {
-      const { baseline, excess, beyondWarmUp, limit, quantile } = test;
-      if (baseline.usual === null) continue;
-      const boundMs = this.#boundMs(baseline.usual.high);
+      const { baseline, excess, beyondWarmUp, quantile } = test;
+      const usualMs = this.#usualMs(test);
+      if (usualMs === undefined) continue;
+      const boundMs = this.#boundMs(usualMs);
+      const limit = test.limit + (baseline.usual === null ? this.#first.margin : 0);
       excess.ofDurations(slice, whole, boundMs, limit);
-      const share = slowBeyondWarmUp(whole, warming, { usualMs: baseline.usual.high, boundMs });
+      const share = slowBeyondWarmUp(whole, warming, { usualMs, boundMs });
       beyondWarmUp.ofSlowShare(slice, whole, share, limit);
       if (whole.shareAbove(boundMs) > limit) test.slowMs = whole.quantileMs(quantile);
+    }
+    if (this.#tests.some(({ baseline }) => baseline.usual === null)) {
+      this.#first.add(
+        slice,
+        this.#tests.map(({ excess }) => excess),
+      );
     }
     const isOrdinary = this.#tests.every(({ excess }) => excess.state === 'fine');
     const block = this.#blocks.add(whole, slice, isOrdinary);

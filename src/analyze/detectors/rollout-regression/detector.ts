@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
  * Compares the pods of a new template with those of the last good one: side by side while both run, then with
- * what the former did last. A return to a good template never fires, and is fine once that works as it did.
+ * what the former did last; `course.ts` decides whether a fault follows the new pods.
+ * A return to a good template never fires, and is fine once that works as it did.
  */
 import { z } from 'zod';
 import { durationFrom } from '../../../api/scalars.ts';
@@ -55,10 +56,9 @@ class RolloutWatch implements Watch {
     const open = this.#case;
     for (const slice of this.#reader.next(view.served(nowMs), nowMs)) {
       for (const [hash, requests] of slice.parts) this.#conducts.get(hash)?.serve(requests);
-      const own = open && slice.parts.get(open.template);
-      if (!open || !own) continue;
+      if (!open || !slice.parts.has(open.template)) continue;
       open.reader.next([slice], nowMs);
-      open.trial.take(slice, own, slice.warming.get(open.template));
+      open.trial.take(slice, open.template, open.former);
     }
     const seen = looksSince(this.#firstMs, nowMs);
     if (open === null) {
@@ -143,6 +143,12 @@ class RolloutWatch implements Watch {
       return { state: 'unknown', summary: `template ${template} has served too few requests` };
     }
     this.#conduct(template).hasRegressed = false;
+    if (trial.hasOtherFault) {
+      return {
+        state: 'fine',
+        summary: `requests fail or are slow, but that did not begin with the pods of template ${template}`,
+      };
+    }
     const verdict = template === former ? 'is back and works' : `is no worse than ${former}`;
     const reserve = trial.comparesRequests ? '' : '; no requests were compared';
     return { state: 'fine', summary: `template ${template} ${verdict}${reserve}` };

@@ -10,6 +10,7 @@ import { crashText, hasRun } from '../../symptoms/crashes.ts';
 import { Excess, gravest, percent, QUANTILES, took, WORSE } from '../../symptoms/excess.ts';
 import { slowBeyondWarmUp } from '../../symptoms/warm-up.ts';
 import type { Conduct } from './conduct.ts';
+import { Course, type Fault, type Origin } from './course.ts';
 
 /** A pod gets three times what the former ones took to be Ready, within these bounds. */
 const READY_MS = { least: 60_000, most: 600_000 } as const;
@@ -17,6 +18,8 @@ const READY_MS = { least: 60_000, most: 600_000 } as const;
 const PULL_MS = 120_000;
 /** A template has shown that it works when it has run so long. */
 const PROOF_MS = 15_000;
+/** Requests so many times quicker than the slow ones do not have their fault, though they may be cold. */
+const TIMES_QUICKER = 3;
 
 /** One template against the one that is its yardstick. */
 export class Trial {
@@ -24,7 +27,17 @@ export class Trial {
   readonly #former: Conduct;
   readonly #readyWithinMs: number | null;
   readonly #errors = new Excess();
-  readonly #durations = QUANTILES.map((each) => ({ ...each, excess: new Excess(), boundMs: 0 }));
+  readonly #durations = QUANTILES.map((each) => ({
+    ...each,
+    excess: new Excess(),
+    boundMs: 0,
+    slowMs: 0,
+  }));
+  readonly #course = new Course();
+  /** Where the faults that the alarms show come from. */
+  readonly #origins = new Map<Excess, Origin>();
+  /** The alarms that have fired for a fault of the new pods; when it comes back, it is theirs again. */
+  readonly #blamed = new Set<Excess>();
   /** What the former template served before the two met. */
   #before: Tally;
   #samples = 0;
@@ -42,11 +55,19 @@ export class Trial {
     return this.#before.samples >= BLOCK.samples;
   }
 
-  /** Tests the requests that the template has in a slice. @param warming those of them that new pods served */
-  take(slice: Slice, requests: Tally, warming: Tally | undefined): void {
+  /** True when requests fail or are slow, but not because of the template. */
+  get hasOtherFault(): boolean {
+    return [...this.#origins.values()].some((origin) => origin === 'later' || origin === 'shared');
+  }
+
+  /** Tests the requests that the template has in a slice. */
+  take(slice: Slice, template: string, formerTemplate: string): void {
+    const requests = slice.parts.get(template);
     if (!this.comparesRequests) this.#before = this.#former.served;
-    if (!this.comparesRequests) return;
+    if (!this.comparesRequests || requests === undefined) return;
     this.#samples += requests.samples;
+    const both = { own: requests, former: slice.parts.get(formerTemplate) };
+    this.#course.add(slice, both, this.#own.containers);
     const before = this.#before;
     // What the former template suffers too, or did at its end, is not the fault of the new one.
     const yardsticks = (excess: Excess): readonly Tally[] =>
@@ -55,18 +76,45 @@ export class Trial {
         : [before, this.#former.served, this.#former.newest];
     const failed = Math.max(...yardsticks(this.#errors).map(({ errorShare }) => errorShare));
     // A few requests without an error do not show that there are none.
-    const chance = 1 / before.samples;
-    this.#errors.ofErrors(slice, requests, 2 * (failed + chance) + WORSE.errorPercent / 100);
+    const limitAt = (share: number): number =>
+      2 * (share + 1 / before.samples) + WORSE.errorPercent / 100;
+    this.#errors.ofErrors(slice, requests, limitAt(failed));
+    const limit = limitAt(before.errorShare);
+    this.#trace(this.#errors, { limit, amount: 'errors', shareOf: (each) => each.errorShare });
     // Failing is quick: the template that mends it is not slow.
     if (!before.isTimed || before.errorShare > 0.25) return;
     for (const test of this.#durations) {
-      const usualMs = Math.max(
-        ...yardsticks(test.excess).map((each) => each.quantileMs(test.quantile)),
-      );
-      test.boundMs = Math.max(WORSE.timesSlower * usualMs, usualMs + WORSE.slowerMs);
-      const share = slowBeyondWarmUp(requests, warming, { usualMs, boundMs: test.boundMs });
-      test.excess.ofSlowShare(slice, requests, share, test.limit);
+      const { excess, quantile, limit } = test;
+      const usualMs = Math.max(...yardsticks(excess).map((each) => each.quantileMs(quantile)));
+      const boundMs = Math.max(WORSE.timesSlower * usualMs, usualMs + WORSE.slowerMs);
+      const share = slowBeyondWarmUp(requests, slice.warming.get(template), { usualMs, boundMs });
+      excess.ofSlowShare(slice, requests, share, limit);
+      test.boundMs = boundMs;
+      if (share > limit) test.slowMs = requests.quantileMs(1 - share / 2);
+      const aboveMs = Math.max(boundMs, test.slowMs / TIMES_QUICKER);
+      this.#trace(excess, {
+        limit,
+        amount: 'totalMs',
+        shareOf: (each) => each.shareAbove(aboveMs),
+      });
     }
+  }
+
+  /** Finds where the fault that an alarm shows comes from. After a return only its end matters. */
+  #trace(excess: Excess, kind: Omit<Fault, 'sinceMs' | 'share'>): void {
+    const { state, sinceMs, share } = excess;
+    this.#origins.delete(excess);
+    if (state === 'fine' || this.#own === this.#former || this.#blamed.has(excess)) return;
+    const hasFormerPods = this.#former.containers.some(({ podReady }) => podReady);
+    const origin = this.#course.originOf({ ...kind, sinceMs, share }, hasFormerPods);
+    this.#origins.set(excess, origin);
+    if (origin === 'release' && state === 'firing') this.#blamed.add(excess);
+  }
+
+  #found(excess: Excess): Excess['found'] {
+    const origin = this.#origins.get(excess) ?? 'release';
+    if (origin === 'release') return excess.found;
+    return { ...excess.found, state: origin === 'open' ? 'suspect' : 'fine' };
   }
 
   /** What the API server has against the template. */
@@ -104,13 +152,13 @@ export class Trial {
     const [errors, before] = [this.#errors, this.#before];
     return gravest<Finding>([
       {
-        ...errors.found,
+        ...this.#found(errors),
         classification: 'errors',
         summary: `${percent(errors.share)} of its requests fail, against ${percent(before.errorShare)}`,
         measures: { errorShare: errors.share, formerErrorShare: before.errorShare },
       },
       ...this.#durations.map(({ excess, boundMs }) => ({
-        ...excess.found,
+        ...this.#found(excess),
         classification: 'slow',
         summary: `${percent(excess.share)} of its requests take over ${took(boundMs)}, against ${percent(before.shareAbove(boundMs))}`,
         measures: { slowShare: excess.share, boundMs },

@@ -37,6 +37,8 @@ export class Statement {
   /** Mean logarithm of its 90th percentile in ms, over ordinary slices. */
   readonly #usual = { log: 0, slices: 0, samples: 0 };
   #slowMs = 0;
+  /** The share of its runs that failed, when it was last slow. */
+  #failedShare = 0;
   #newestMs = 0;
   #repeats = { most: 0, traceIds: [] as readonly string[] };
   #pauseMs = 0;
@@ -97,13 +99,18 @@ export class Statement {
     const { state, sinceMs, share } = this.#repeated;
     const { most, traceIds } = this.#repeats;
     const usually = usualMs === null ? '' : `, usually ${took(usualMs)}`;
+    const failing = this.#failedShare > 0 ? `, and ${percent(this.#failedShare)} fail` : '';
     const waits = CONNECTS.test(this.#text);
     return [
       {
         ...this.#slow.found,
         classification: waits ? 'pool-exhausted' : 'slow-query',
-        summary: `${waits ? 'getting a connection' : `\`${this.#text}\``} takes ${took(this.#slowMs)}${usually}`,
-        measures: { durationMs: this.#slowMs, ...(usualMs !== null && { usualMs }) },
+        summary: `${waits ? 'getting a connection' : `\`${this.#text}\``} takes ${took(this.#slowMs)}${usually}${failing}`,
+        measures: {
+          durationMs: this.#slowMs,
+          errorShare: this.#failedShare,
+          ...(usualMs !== null && { usualMs }),
+        },
       },
       {
         ...{ state, sinceMs, traceIds },
@@ -122,8 +129,10 @@ export class Statement {
     this.#slow.ofDurations(slice, calls, boundMs, LIMIT);
     const highMs = calls.quantileMs(0.9);
     this.#newestMs = highMs;
-    if (calls.shareAbove(boundMs) > LIMIT) this.#slowMs = highMs;
-    else if (this.#slow.state === 'fine') {
+    if (calls.shareAbove(boundMs) > LIMIT) {
+      this.#slowMs = highMs;
+      this.#failedShare = calls.errorShare;
+    } else if (this.#slow.state === 'fine') {
       const usual = this.#usual;
       usual.slices += 1;
       usual.samples += calls.samples;

@@ -28,6 +28,23 @@ describe('ErrorRate', () => {
     expect(web.run(120, { perSecond: 0.1, errorShare: 1 }).state).toBe('firing');
   });
 
+  it.each([1, 2, 3])(
+    'fires for four calls a minute without a baseline, and clears (seed %i)',
+    (seed) => {
+      const quiet = { perSecond: 4 / 60 };
+      const web = new Watched('ErrorRate', { seed }).remove('b').run(240, quiet);
+      expect(web.run(150, { ...quiet, errorShare: 1 }).state).toBe('firing');
+      expect(web.run(480, quiet).state).toBe('fine');
+    },
+  );
+
+  it('fires on one export of which a quarter fail, clears on one, and bears a burst in one', () => {
+    const web = new Watched('ErrorRate', BY_METRICS).remove('b').run(300);
+    expect(web.run(120, (_, s) => ({ errorShare: s < 10 ? 0.7 : 0 })).hasFired).toBe(false);
+    expect(web.run(60, { errorShare: 0.25 }).run(5).state).toBe('firing');
+    expect(web.run(60).state).toBe('fine');
+  });
+
   it('finds one bad pod of four by metrics that each exports at its own time', () => {
     const web = new Watched('ErrorRate', BY_METRICS).put('c').put('d').run(300);
     web.run(180, ({ ref }) => ({ errorShare: ref.pod.uid === 'c' ? 0.5 : 0 }));

@@ -97,6 +97,31 @@ describe('Latency', () => {
     expect(web.evidence?.summary).toMatch(/^web: p50 is 1\d0 ms, usually/);
   });
 
+  it.each([
+    [4, 210, {}],
+    [16, 60, {}],
+    [8, 185, BY_METRICS],
+  ])(
+    'finds a delay of all of %i calls a minute within %i s, and clears',
+    (calls, seconds, setting) => {
+      for (const seed of [1, 2, 3, 4, 5]) {
+        const quiet = { perSecond: calls / 60 };
+        const web = new Watched('Latency', { ...setting, seed }).remove('b').run(300, quiet);
+        expect(web.hasFired).toBe(false);
+        expect(web.run(seconds, { ...quiet, delayMs: 2_000 }).state).toBe('firing');
+        expect(web.run(600, { ...quiet, delayMs: 2_000 }).state).toBe('firing');
+        expect(web.run(2_400 / calls, quiet).state).toBe('fine');
+      }
+    },
+  );
+
+  it('bears a quiet service whose first calls do not show its long tail', () => {
+    for (let seed = 1; seed <= 20; seed += 1) {
+      const web = new Watched('Latency', { seed }).remove('b');
+      expect(web.run(900, { perSecond: 0.1, ms: 100, sigma: 2 }).hasFired).toBe(false);
+    }
+  });
+
   it('learns nothing from a cold start, nor from the fault', () => {
     const web = new Watched('Latency').run(10, { ms: 2_000 }).run(80);
     expect(web.run(900, { ms: 300 }).state).toBe('firing');

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 import { describe, expect, it } from 'vitest';
-import { type Behaviour, Watched } from '../../watched.ts';
+import { type Behaviour, BY_METRICS, Watched } from '../../watched.ts';
 
 const V2 = { templateHash: 'v2' };
 const settled = () => new Watched('RolloutRegression').run(90);
@@ -91,5 +91,70 @@ describe('RolloutRegression', () => {
     expect(web.run(30, FAILS).evidence).toMatchObject(blamed('errors', 'd'));
     web.put('e', { templateHash: 'v3' }).remove('a', 'b', 'd').run(30, FAILS);
     expect(web.evidence?.summary).toMatch(/^web: template v3 is worse than v1/);
+  });
+});
+
+describe('a fault that begins after the new pods have served well', () => {
+  const FAULTS: readonly Behaviour[] = [{ errorShare: 0.4 }, { ms: 900 }];
+  const replaced = (seed = 1) =>
+    new Watched('RolloutRegression', { seed }).run(90).remove('a', 'b').put('c', V2);
+
+  it.each(FAULTS)('is not the release: %o', (fault) => {
+    for (const seed of [1, 2]) {
+      const web = replaced(seed).run(35).put('d', V2).run(25).run(240, fault);
+      expect([web.hasFired, web.state]).toEqual([false, 'fine']);
+    }
+  });
+
+  it('is not the release, though its pods were still cold', () => {
+    expect(replaced().run(40, { ms: 80 }).run(120, { ms: 3_000 }).hasFired).toBe(false);
+  });
+
+  it.each(FAULTS)('is the release where the previous pods stay fine: %o', (fault) => {
+    expect(settled().put('c', V2).run(60).run(30, whenNew(fault)).state).toBe('firing');
+  });
+
+  it('is the release after a few good seconds, or requests too few to show it', () => {
+    expect(replaced().run(10).run(30, FAILS).state).toBe('firing');
+    expect(replaced().run(30, { perSecond: 0.2 }).run(30, FAILS).state).toBe('firing');
+  });
+
+  it('is not the release where latency only grows from then on', () => {
+    const web = replaced()
+      .run(40)
+      .run(240, (_, seconds) => ({ ms: 150 + 3 * seconds }));
+    expect(web.hasFired).toBe(false);
+  });
+
+  it('is the release where latency grows steadily', () => {
+    const web = replaced().run(200, (_, seconds) => ({ ms: 20 + 1.5 * seconds }));
+    expect(web.evidence).toMatchObject(blamed('slow'));
+  });
+
+  it.each(FAULTS)('is the release where each pod gets it at the same age: %o', (fault) => {
+    const web = replaced();
+    const leaks = ({ startedAtMs }: { startedAtMs: number | null }) =>
+      web.nowMs - startedAtMs! > 80_000 ? fault : {};
+    expect(web.run(50, leaks).put('d', V2).run(70, leaks).hasFired).toBe(false);
+    expect(web.run(40, leaks).state).toBe('firing');
+  });
+
+  it('is the release again when its fault comes back', () => {
+    expect(replaced().run(30, FAILS).run(60).run(30, FAILS).state).toBe('firing');
+  });
+});
+
+describe('RolloutRegression by metrics', () => {
+  const exported = () => new Watched('RolloutRegression', BY_METRICS).run(180);
+
+  it('fires on the first export of the new pod', () => {
+    const web = exported().remove('a', 'b').put('c', V2).run(125, FAILS);
+    const { newestSampleMs } = web.sent.find(({ firing }) => firing)!;
+    expect(newestSampleMs - web.pods.get('c')!.podCreatedAtMs).toBeLessThanOrEqual(60_000);
+  });
+
+  it.each([0, 20, 40])('waits for the previous pods, which fail too from %i s on', (at) => {
+    const web = exported().put('c', V2);
+    expect(web.run(300, (_, s) => ({ errorShare: s >= at ? 0.8 : 0 })).hasFired).toBe(false);
   });
 });

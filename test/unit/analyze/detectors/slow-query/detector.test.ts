@@ -22,6 +22,15 @@ describe('SlowQuery', () => {
     );
   });
 
+  it('names a statement that times out, though only a few runs end', () => {
+    const locked = { perSecond: 0.2, errorShare: 1, queries: [{ ...ORDER, ms: 5_000 }] };
+    expect(settled().run(45, locked).evidence).toMatchObject({
+      firing: true,
+      summary: expect.stringContaining('FROM orders'),
+      measures: { errorShare: 1 },
+    });
+  });
+
   it('finds a new slow statement among hundreds, and lets it go when it is no longer sent', () => {
     const many = Array.from({ length: 200 }, (_, at) => ({ text: `SELECT 1 FROM t${at}`, ms: 1 }));
     const web = settled().run(30, {
