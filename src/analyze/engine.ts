@@ -25,7 +25,6 @@ import type { IdentityClaim } from '../domain/identity-claim.ts';
 import type { Figures } from '../domain/measured.ts';
 import { isLogCount, LOG_COUNTS, type LogCount } from '../domain/metrics.ts';
 import type { Batch, ResourceReading, Sink, SinkAnswer } from '../domain/telemetry.ts';
-import { countedOnce } from '../knowledge/counted-once.ts';
 import { CoverageBook } from '../knowledge/coverage.ts';
 import { readDemand } from '../knowledge/demand/read-demand.ts';
 import { reportToSender } from '../knowledge/drop-reason.ts';
@@ -33,8 +32,7 @@ import { FlowKnowledge } from '../knowledge/flows/flow-knowledge.ts';
 import { countLogs, type Metric, measure, type Speaker } from '../knowledge/metrics/measure.ts';
 import type { MetricView, Window } from '../knowledge/metrics/metric-view.ts';
 import { peerSamples } from '../knowledge/metrics/peer-samples.ts';
-import { redByMetrics } from '../knowledge/metrics/service-red.ts';
-import { sentBySpans, servedByMetrics, servedBySpans } from '../knowledge/served-by-pods.ts';
+import { servedBy } from '../knowledge/requests/read-ledger.ts';
 import {
   DEFAULT_STORE_LIMITS,
   type IngestResult,
@@ -42,8 +40,9 @@ import {
   type StoreCounters,
   type StoreLimits,
 } from '../knowledge/store.ts';
+import { sentBySpans, serviceTotals, totalsOfRoute } from '../knowledge/totals-by-name.ts';
 import { traceMetricsText } from '../knowledge/traces/prometheus-text.ts';
-import { readGraph, readRed, readServed } from '../knowledge/traces/read-traces.ts';
+import { readGraph, readRed } from '../knowledge/traces/read-traces.ts';
 import {
   DEFAULT_TRACE_LIMITS,
   type TraceCounters,
@@ -130,6 +129,7 @@ export class AnalysisEngine {
       limits: options.traceLimits ?? DEFAULT_TRACE_LIMITS,
       seed: options.seed ?? 0,
       podUid: (claim) => this.#store.podUid(claim),
+      requests: this.#store.requests,
       readerOf: (podUid, nowMs) => this.#store.workloads.readerOf(podUid, nowMs),
     });
   }
@@ -158,6 +158,7 @@ export class AnalysisEngine {
   /** Decides what has waited long enough; to be called about once a second, also when nothing comes. */
   expire(nowMs: UnixMs): void {
     this.#traces.expire(nowMs);
+    this.#store.requests.expire(nowMs);
     this.#store.workloads.expire(nowMs);
     this.#store.queues.expire(nowMs);
     this.#flows.expire(nowMs);
@@ -325,7 +326,12 @@ export class AnalysisEngine {
     },
     red: (query) => {
       const { value, omitted } = readRed(this.#traces, query, query.service ?? undefined);
-      return { kind: query.kind, rows: value, omitted, ...this.#redOfServices(query) };
+      return {
+        kind: query.kind,
+        rows: value,
+        omitted,
+        ...serviceTotals(this.#store, this.#traces, query),
+      };
     },
     served: (query) => ({ kind: query.kind, ...this.#servedBy(query) }),
     measured: (query) => ({ kind: query.kind, ...this.#measured(query) }),
@@ -362,7 +368,6 @@ export class AnalysisEngine {
     return { speakers, rest: rest.length === speakers.length ? null : rest };
   }
 
-  /** Metrics count every request, also where spans are sampled; one that counts none is of something else. */
   #servedBy(query: AnalysisQuery<'served'>): Omit<AnalysisAnswer<'served'>, 'kind'> {
     const { route, to, sinceMs: fromMs, untilMs: toMs } = query;
     const { speakers, rest } = this.#asked(query);
@@ -375,17 +380,25 @@ export class AnalysisEngine {
         others: null,
       };
     }
-    const { metrics } = this.#store;
-    const counted = servedByMetrics(metrics, speakers, window, route);
-    if (counted !== null && counted.requests > 0) {
-      if (rest?.length === 0) return { all: counted, others: NO_REQUESTS };
-      const others = rest === null ? null : servedByMetrics(metrics, rest, window, route);
-      return { all: counted, others };
+    const read = (pods: readonly Speaker[]) =>
+      route === undefined
+        ? servedBy(
+            pods.flatMap(({ podUid }) => this.#store.requests.find(podUid) ?? []),
+            window,
+          )
+        : totalsOfRoute(this.#store, this.#traces, {
+            pods,
+            route,
+            window,
+            isWhole: pods === speakers,
+          });
+    const counted = read(speakers);
+    if (counted === 'unknown') return { all: null, others: null };
+    if (counted === null) {
+      return { all: this.#coverage.isHeard(podUids, toMs) ? NO_REQUESTS : null, others: null };
     }
-    const told = servedBySpans(this.#traces, speakers, window, route);
-    const isHeard = counted !== null || this.#coverage.isHeard(podUids, toMs);
-    const all = told === 'partial' ? null : (told ?? (isHeard ? NO_REQUESTS : null));
-    return { all, others: null };
+    const others = rest === null ? null : rest.length === 0 ? NO_REQUESTS : read(rest);
+    return { all: counted, others: others === 'unknown' ? null : others };
   }
 
   #measured(query: AnalysisQuery<'measured'>): Omit<AnalysisAnswer<'measured'>, 'kind'> {
@@ -422,17 +435,6 @@ export class AnalysisEngine {
       window.toMs,
       'telemetry',
     );
-  }
-
-  #redOfServices(query: AnalysisQuery<'red'>) {
-    // The limit comes last: what metrics tell must not be told by spans because it was cut off.
-    const all = { ...query, limit: Number.POSITIVE_INFINITY };
-    const metrics = redByMetrics(this.#store.metrics, all, (podUid) =>
-      this.#traces.serviceOfPod(podUid),
-    );
-    const spans = readServed(this.#traces, query, query.service ?? undefined);
-    const services = countedOnce(metrics, spans).slice(0, query.limit);
-    return { services, byMetrics: metrics.slice(0, query.limit) };
   }
 
   /** Returns one row for each trigger that has failed. */

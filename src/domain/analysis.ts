@@ -128,7 +128,7 @@ interface Queries {
     };
     readonly answer: {
       readonly all: ServedRequests | null;
-      /** `null` also where only spans tell: they are added up by service. */
+      /** `null` also for a route that spans count: those totals are by service. */
       readonly others: ServedRequests | null;
     };
   };

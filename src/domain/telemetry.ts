@@ -48,23 +48,6 @@ export interface GaugePoint {
   readonly sender?: string;
 }
 
-/**
- * Requests served by a container since the previous report of the same series, already a difference:
- * cumulative counters are turned into increments by the reader, resets included.
- */
-export interface RequestIncrement {
-  readonly claim: IdentityClaim;
-  readonly timeMs: UnixMs;
-  /** Number of requests, not negative. */
-  readonly count: number;
-  /** Since when a metric counted them; missing: they came at `timeMs`. */
-  readonly fromMs?: UnixMs;
-  /** Tells processes that report apart, and says nothing else; missing: there is one. */
-  readonly sender?: string;
-  /** Spans tell of them; missing: a metric does. */
-  readonly isOfSpans?: true;
-}
-
 /** Kinds of spans, with the numbers of OTLP. */
 export const SPAN_KIND = {
   unspecified: 0,
@@ -221,7 +204,6 @@ export interface Batch {
   readonly gauges: readonly GaugePoint[];
   /** Points for which another sender spoke already; the store says whose figures stand, and if any do. */
   readonly rivals?: readonly GaugePoint[];
-  readonly requests: readonly RequestIncrement[];
   /** Points of canonical series, of metrics and of counts of logs. */
   readonly metrics?: readonly MetricPoint[];
   /** The spans of a traces request. */

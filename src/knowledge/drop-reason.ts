@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/** Why a sample or a request increment did not enter a window: a label value of the drop counter. */
+/** Why a sample did not enter a window: a label value of the drop counter. */
 export const DROP_REASONS = [
-  /** Not a number of bytes or requests, or no usable time. */
+  /** Not a number of bytes, or no usable time. */
   'invalid',
   /** The resource names no pod. */
   'no_identity',
@@ -28,10 +28,7 @@ export const DROP_REASONS = [
   'duplicate',
   /** This series has another value at this time; the first one stays. */
   'contradiction',
-  /**
-   * Another sender speaks for this quantity of the container, and has not fallen silent; or requests
-   * that spans tell of, where a metric counts them.
-   */
+  /** Another sender speaks for this quantity of the container, and has not fallen silent. */
   'rival',
   /** The container sends more samples per second than one container may. */
   'rate',

@@ -14,7 +14,6 @@ import {
   type GaugePoint,
   type GaugeQuantity,
   RESOURCE_METRICS,
-  type RequestIncrement,
   type ResourceReading,
 } from '../domain/telemetry.ts';
 import { addDrops, type DropCounts, type DropReason } from './drop-reason.ts';
@@ -109,7 +108,10 @@ export class KnowledgeStore {
   readonly metrics: MetricView;
   readonly logs = new LogPatterns();
   readonly workloads = new WorkloadBook();
-  readonly requests = new RequestLedger(this.#pods);
+  readonly requests = new RequestLedger(this.#pods, {
+    trafficOf: (podUid) => this.workloads.trafficOf(podUid),
+    loadOf: (podUid, nowMs) => this.#loadOf(podUid, nowMs),
+  });
   readonly queues = new QueueBook(this.#pods);
   #selection: Selection = new Map();
   #objectChanges = 0;
@@ -136,6 +138,7 @@ export class KnowledgeStore {
       this.#objectChanges += 1;
     }
     for (const delta of deltas) {
+      this.requests.apply(delta);
       if (delta.kind === 'delete') {
         this.#metrics.forget(podEntity(delta.podUid));
         this.#unused.forget(delta.podUid);
@@ -182,13 +185,13 @@ export class KnowledgeStore {
       if (podUid !== null) this.#unused.note(podUid, told, fate);
     }
     for (const point of batch.rivals ?? []) note(this.#takeGauge(point, identify, nowMs));
-    for (const increment of batch.requests) note(this.#takeRequests(increment, identify, nowMs));
     this.#accepted += accepted;
     addDrops(this.#dropped, dropped);
     const before = this.#metrics.accepted;
     if (batch.metrics !== undefined) {
       const arrival = { nowMs, areMetrics: batch.signal === 'metrics' };
       addDrops(dropped, reported(this.#metrics.take(batch.metrics, this.#pods, arrival)));
+      if (arrival.areMetrics) this.requests.takePoints(batch.metrics, nowMs);
       this.workloads.take(batch.metrics, this.#pods, nowMs);
     }
     // A point may be kept as a sample of a window and as a point of a series: it is one item.
@@ -288,7 +291,7 @@ export class KnowledgeStore {
       logs: this.logs.ofWorkloads.get(uid) ?? null,
       served: (nowMs) => workloads.read(uid, 'served', nowMs).served(nowMs),
       warmAtMs: (nowMs) => workloads.read(uid, 'served', nowMs).warmUps.lastMs,
-      counts: (nowMs) => workloads.read(uid, 'served', nowMs).counts(nowMs),
+      counts: (nowMs) => this.requests.counts(uid, nowMs),
       statements: (nowMs) => workloads.read(uid, 'statements', nowMs).statements(nowMs),
       consumptions: (nowMs) => this.queues.read(workload, nowMs),
       levels: (quantity, nowMs) => this.#levels(sources, quantity, nowMs),
@@ -359,23 +362,27 @@ export class KnowledgeStore {
     return series.add(point.timeMs, point.value, point.sender);
   }
 
-  #takeRequests(
-    increment: RequestIncrement,
-    identify: Identify,
-    nowMs: UnixMs,
-  ): DropReason | 'accepted' {
-    if (!(increment.count >= 0 && increment.count < Number.POSITIVE_INFINITY)) return 'invalid';
-    const admission = this.#admit(increment.claim, increment.timeMs, identify, nowMs);
-    if (typeof admission === 'string') return admission;
-    const { key, window } = admission;
-    // Before a token is taken: many workers' spans must not use up the room of the figures that count.
-    if (window.isRival(increment)) return 'rival';
-    if (!window.takeToken(this.#limits.rate, nowMs)) return 'rate';
-    if (!window.countsRequests) {
-      if (!this.#reserve(key, ContainerWindow.requestBytes(window.specs))) return 'memory';
-      window.addRequests();
-    }
-    return window.addIncrement(increment);
+  /** The load of a container is that of its pod: a proxy and the program serve the same requests. */
+  #loadOf(podUid: string, nowMs: UnixMs): ((timeMs: UnixMs, requests: number) => void) | null {
+    if (this.#selection.size === 0) return null;
+    const claims = this.#pods
+      .containersOf(podUid)
+      .map(({ ref: { container } }) => ({ podUid, container }))
+      .filter(({ container }) => this.#selection.has(containerKey(podUid, container)));
+    if (claims.length === 0) return null;
+    const identify = this.#identifier();
+    return (timeMs, requests) => {
+      for (const claim of claims) {
+        const admission = this.#admit(claim, timeMs, identify, nowMs);
+        if (typeof admission === 'string') continue;
+        const { key, window } = admission;
+        if (!window.countsRequests) {
+          if (!this.#reserve(key, ContainerWindow.requestBytes(window.specs))) continue;
+          window.addRequests();
+        }
+        window.addLoad(timeMs, Math.max(0, requests));
+      }
+    };
   }
 
   /** Everything that must hold before a row of either kind may touch a window. */

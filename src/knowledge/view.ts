@@ -14,7 +14,7 @@ import type { ContainerFacts } from '../domain/entity.ts';
 import type { GaugeQuantity } from '../domain/telemetry.ts';
 import type { LogBook } from './logs/log-patterns.ts';
 import type { Consumption } from './queues/consumption.ts';
-import type { CountedStep } from './workloads/request-counts.ts';
+import type { CountedStep } from './requests/read-ledger.ts';
 import type { Slice } from './workloads/slices.ts';
 import type { Rollout } from './workloads/templates.ts';
 

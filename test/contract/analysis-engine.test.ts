@@ -49,7 +49,6 @@ const batchOf = (timeMs: number, value: number): Batch => ({
       value,
     },
   ],
-  requests: [],
   items: 1,
   rejected: 0,
   rejectionMessage: '',

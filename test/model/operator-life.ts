@@ -150,7 +150,6 @@ export class OperatorLife {
         signal: 'metrics',
         receivedAtMs: nowMs,
         gauges,
-        requests: [],
         ...(spans && { spans }),
         metrics,
         presence: gauges.map(({ claim }) => ({ claim, signals: ['resources'] })),

@@ -1,19 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * What is demanded of a workload, by its server spans or its metrics. Where both tell, the higher counts: spans
- * are sooner, metrics miss nothing that was sampled away.
+ * What is demanded of a workload, from the ledger of requests. A forecast cannot wait until the sources have been
+ * compared, so it takes the newest that each has, and the higher counts.
  */
 import type { UnixMs } from '../../domain/clock.ts';
 import { type Fact, known, unknown } from '../../domain/fact.ts';
 import { DEMAND_STEP_MS, type DemandFigure, type DemandQuestion } from '../../domain/scaling.ts';
-import { quantileOf } from '../metrics/distribution.ts';
-import type { EntityKey } from '../metrics/entity.ts';
 import type { Speaker } from '../metrics/measure.ts';
-import type { MetricView } from '../metrics/metric-view.ts';
-import { redOfEntities, SERVED } from '../metrics/service-red.ts';
+import { type Account, MAX_DELAY_MS } from '../requests/account.ts';
+import { type Book, noCounts } from '../requests/book.ts';
+import type { MetricBook } from '../requests/metric-book.ts';
 import type { KnowledgeStore } from '../store.ts';
 import type { TraceKnowledge } from '../traces/trace-knowledge.ts';
-import type { SpanTally } from './span-tally.ts';
+import { SLICE_MS } from '../workloads/slices.ts';
+import { Tally } from '../workloads/tally.ts';
 import { troubledCallee } from './troubled-callee.ts';
 
 /** Without a span for so long, an idle service cannot be told from a broken pipeline. */
@@ -22,114 +22,185 @@ const SILENCE_MS = 120_000;
 const MISSED_SPANS = 10;
 /** Share of the Ready pods that may be silent: less than the reserve that stays when replicas go. */
 const SILENT_SHARE = 0.1;
+/**
+ * Requests that take twenty times the goal were held open, whatever their route: always from a minute on, and from
+ * ten seconds on if they are few. One of them would outweigh hundreds in the mean.
+ */
+const HELD = { goals: 20, alwaysMs: 60_000, ifFewMs: 10_000, fewShare: 0.1 } as const;
+/** A goal of this many seconds is one for streamed responses, such as a language model's. */
+const STREAMED_GOAL_SECONDS = 5;
 
-type Told = Omit<DemandFigure, 'troubledCallee'>;
+const POD_WENT = 'a pod was removed after these requests were counted';
+const TOO_LATE = 'its spans arrive more than two minutes late';
 
-const sum = (values: readonly number[]): number => values.reduce((all, each) => all + each, 0);
+type Figure = Omit<DemandFigure, 'troubledCallee'>;
+
+/** The newest time that one book has fully reported. */
+interface Reading {
+  readonly book: Book;
+  readonly fromMs: UnixMs;
+  readonly toMs: UnixMs;
+  /** The time in which its durations were entered. */
+  readonly entered: readonly [UnixMs, UnixMs];
+}
+
+const floor = (timeMs: UnixMs, stepMs: number): UnixMs => Math.floor(timeMs / stepMs) * stepMs;
+
+const rates = (readings: readonly Reading[], { goal }: DemandQuestion) => {
+  const hasStreams = goal.seconds >= STREAMED_GOAL_SECONDS;
+  const [sum, all] = [noCounts(), new Tally()];
+  let perSecond = 0;
+  for (const { book, fromMs, toMs, entered } of readings) {
+    const { requests, streams } = book.sum(fromMs, toMs);
+    perSecond += (1_000 * Math.max(0, requests - (hasStreams ? 0 : streams))) / (toMs - fromMs);
+    book.sum(fromMs, toMs, sum);
+    for (const each of book.durations(...entered)) {
+      all.merge(each.work);
+      if (hasStreams) all.merge(each.streams);
+    }
+  }
+  const heldMs = 1_000 * HELD.goals * goal.seconds;
+  const alwaysMs = Math.max(HELD.alwaysMs, heldMs);
+  const ifFewMs = Math.max(HELD.ifFewMs, heldMs);
+  const work = all.below(alwaysMs);
+  const usual = work.shareAbove(ifFewMs) <= HELD.fewShare ? work.below(ifFewMs) : work;
+  const meanMs = usual.meanMs ?? usual.estimateMs(0.5);
+  return {
+    perSecond: perSecond * (1 - all.shareAbove(alwaysMs)),
+    meanSeconds: meanMs === null ? null : meanMs / 1_000,
+    errorShare: sum.requests > 0 ? Math.min(1, sum.errors / sum.requests) : 0,
+    isSlow: work.shareAbove(1_000 * goal.seconds) > 1 - goal.percentile,
+  };
+};
 
 const silence = (
   speakers: readonly Speaker[],
-  isSilent: (each: Speaker) => boolean,
+  isSilent: (podUid: string) => boolean,
 ): string | null => {
   const ready = speakers.filter(({ isReady }) => isReady);
-  const silent = ready.filter(isSilent).length;
+  const silent = ready.filter(({ podUid }) => isSilent(podUid)).length;
   return silent > SILENT_SHARE * ready.length
     ? `${silent} of ${ready.length} Ready pods report no requests`
     : null;
 };
 
-const POD_WENT = 'a pod was removed after these requests were counted';
-const TOO_LATE = "its spans arrive more than two minutes late, or the sender's clock is behind";
+const spanBooks = ({ sources }: Account): Book[] =>
+  [...sources.values()].map(({ spans }) => spans).filter(({ isEmpty }) => !isEmpty);
 
-const bySpans = (
-  tally: SpanTally,
-  speakers: readonly Speaker[],
-  { goal, nowMs }: DemandQuestion,
-): Told | null => {
-  const step = tally.newest(nowMs);
-  if (step === null || nowMs - tally.newestMs > SILENCE_MS) return null;
-  const { atMs, spans, requests, errors, slow, seconds } = step;
+const lastSpanMs = (account: Account): UnixMs =>
+  Math.max(...spanBooks(account).map(({ lastMs }) => lastMs));
+
+/** One pod that is far behind has a wrong clock. If all have stalled alike, their spans are minutes old. */
+const areLate = (accounts: readonly Account[]): boolean =>
+  accounts.length > 0 &&
+  accounts.every(({ clock }) => clock.hasStalled && clock.offsetMs > MAX_DELAY_MS);
+
+/** Gives the steps of spans to read. The median delay sets the pace: a slower pod is read at its own. */
+const spanSteps = (accounts: readonly Account[], nowMs: UnixMs) => {
+  const endOf = ({ clock }: Account): UnixMs => floor(nowMs - clock.delayMs(nowMs), DEMAND_STEP_MS);
+  const ends = accounts.filter((each) => nowMs - lastSpanMs(each) <= SILENCE_MS).map(endOf);
+  const atMs = ends.sort((a, b) => a - b)[ends.length >> 1] ?? null;
+  const read = (account: Account, book: Book): Reading => {
+    const toMs = Math.min(atMs ?? nowMs, endOf(account));
+    const fromMs = toMs - DEMAND_STEP_MS;
+    return { book, fromMs, toMs, entered: [fromMs, toMs] };
+  };
+  return { atMs, read };
+};
+
+/** The pods that a question is about, and those of their workload that have gone. */
+interface Pods {
+  readonly speakers: readonly Speaker[];
+  readonly present: readonly Account[];
+  readonly gone: readonly Account[];
+}
+
+const bySpans = ({ speakers, present, gone }: Pods, question: DemandQuestion): Figure | null => {
+  const { nowMs } = question;
+  const { atMs, read } = spanSteps(present, nowMs);
+  const readings = [...present, ...gone].flatMap((each) =>
+    spanBooks(each).map((book) => read(each, book)),
+  );
+  if (atMs === null || areLate(present.filter((each) => spanBooks(each).length > 0))) return null;
+  const fromMs = atMs - DEMAND_STEP_MS;
+  // The first step is only partly reported, and so is the one in which the clocks were corrected.
+  const firstMs = readings.reduce((ms, { book }) => Math.min(ms, book.firstMs), nowMs);
+  if (firstMs > fromMs + SLICE_MS / 2 || present.every(({ clock }) => clock.sinceMs > fromMs))
+    return null;
+  const spans = readings.reduce(
+    (all, each) => all + each.book.sum(each.fromMs, each.toMs).reports,
+    0,
+  );
+  const heardMs = new Map(
+    present.map((each) => [
+      each.facts.ref.pod.uid,
+      lastSpanMs(each) + each.clock.delayMs(nowMs) - SLICE_MS,
+    ]),
+  );
   // What one pod sends in a step: by all pods, or by those heard, less the one span that made each of them so.
-  const heard = [...tally.heardMs.values()].filter((ms) => ms >= atMs - DEMAND_STEP_MS).length;
+  const heard = [...heardMs.values()].filter((ms) => ms >= fromMs).length;
   const share = Math.max(spans / speakers.length, spans / heard - 1);
   const patienceMs = DEMAND_STEP_MS * Math.max(1, MISSED_SPANS / share);
   const doubtOf = (): string | null => {
     if (spans === 0) return 'no spans were received: it is idle, or its spans are lost';
-    if (nowMs - tally.lateMs < SILENCE_MS) return TOO_LATE;
-    if (tally.shrunkMs > atMs - DEMAND_STEP_MS) return POD_WENT;
-    return silence(speakers, ({ podUid }) => atMs - (tally.heardMs.get(podUid) ?? 0) > patienceMs);
+    if (present.some(({ lateMs }) => nowMs - lateMs < SILENCE_MS)) return TOO_LATE;
+    if (gone.some(({ goneMs }) => (goneMs ?? 0) > fromMs)) return POD_WENT;
+    return silence(speakers, (uid) => atMs - Math.max(heardMs.get(uid) ?? 0, firstMs) > patienceMs);
   };
+  return { atMs, source: 'spans', ...rates(readings, question), doubt: doubtOf() };
+};
+
+const lastExport = (book: MetricBook): Reading => {
+  const { completeMs, intervalMs, firstMs, lastMs } = book;
+  const toMs = floor(completeMs, SLICE_MS);
+  const startMs = Math.max(toMs - Math.max(DEMAND_STEP_MS, intervalMs), firstMs + SLICE_MS - 1);
+  const fromMs = Math.min(floor(startMs, SLICE_MS), toMs - SLICE_MS);
   return {
-    atMs,
-    source: 'spans',
-    perSecond: requests / (DEMAND_STEP_MS / 1_000),
-    meanSeconds: spans === 0 ? null : seconds / requests,
-    errorShare: spans === 0 ? 0 : errors / requests,
-    isSlow: slow > (1 - goal.percentile) * requests,
-    doubt: doubtOf(),
+    book,
+    fromMs,
+    toMs,
+    entered: [Math.min(lastMs, fromMs + 2 * DEMAND_STEP_MS), lastMs + 1],
   };
 };
 
-/** The newest export of an entity, or the one before where that is still on its way. */
-const lastExport = (view: MetricView, entity: EntityKey, nowMs: UnixMs) => {
-  const series = view
-    .presence(entity, nowMs)
-    .find(({ quantity }) => SERVED.some((each) => each === quantity));
-  if (series === undefined) return null;
-  for (const intervals of [1, 3]) {
-    const window = { fromMs: nowMs - intervals * series.intervalMs, toMs: nowMs };
-    const red = redOfEntities(view, [entity], window);
-    if (!red.known) continue;
-    const parts = SERVED.flatMap((quantity) => view.distributions({ entity, quantity }, window));
-    return { ...red, parts, sinceMs: window.fromMs - series.intervalMs };
-  }
-  return null;
-};
-
-const byMetrics = (
-  view: MetricView,
-  speakers: readonly Speaker[],
-  { goal, nowMs }: DemandQuestion,
-  shrunkMs: UnixMs,
-): Told | null => {
-  const pods = speakers.flatMap(({ podUid, entities }) => {
-    const exports = entities.flatMap((entity) => lastExport(view, entity, nowMs) ?? []);
-    // A proxy beside the program counts the same requests.
-    const [most] = exports.toSorted((a, b) => b.perSecond - a.perSecond);
-    return most === undefined ? [] : [{ ...most, podUid }];
-  });
-  if (pods.length === 0) return null;
-  const requests = sum(pods.map((each) => each.requests));
-  const parts = pods.flatMap((each) => each.parts);
-  const summed = parts.filter((part) => part.sum !== null && part.count > 0);
-  const telling = new Set(pods.map(({ podUid }) => podUid));
+const byMetrics = ({ speakers, present, gone }: Pods, question: DemandQuestion): Figure | null => {
+  const { nowMs } = question;
+  const measuring = present.filter(({ sources }) =>
+    [...sources.values()].some((each) => each.metric(nowMs) !== null),
+  );
+  if (measuring.length === 0) return null;
+  const { read } = spanSteps(measuring, nowMs);
+  const readings = measuring.flatMap((account) =>
+    [...account.sources.values()].map((sources) => {
+      const metric = sources.metric(nowMs);
+      return metric === null ? read(account, sources.spans) : lastExport(metric);
+    }),
+  );
+  const sinceMs = readings.reduce((ms, { fromMs }) => Math.min(ms, fromMs), nowMs);
+  const uids = new Set(measuring.map(({ facts }) => facts.ref.pod.uid));
   return {
-    atMs: Math.floor(nowMs / DEMAND_STEP_MS) * DEMAND_STEP_MS,
+    atMs: floor(nowMs, DEMAND_STEP_MS),
     source: 'metrics',
-    perSecond: sum(pods.map(({ perSecond }) => perSecond)),
-    meanSeconds:
-      summed.length === 0
-        ? (quantileOf(parts, 0.5)?.value ?? null)
-        : sum(summed.map((part) => part.sum ?? 0)) / sum(summed.map(({ count }) => count)),
-    errorShare: requests === 0 ? 0 : sum(pods.map(({ errors }) => errors ?? 0)) / requests,
-    isSlow: (quantileOf(parts, goal.percentile)?.low ?? 0) >= goal.seconds,
-    doubt: pods.some(({ sinceMs }) => shrunkMs > sinceMs)
+    ...rates(readings, question),
+    doubt: gone.some(({ goneMs }) => (goneMs ?? 0) > sinceMs)
       ? POD_WENT
-      : silence(speakers, ({ podUid }) => !telling.has(podUid)),
+      : silence(speakers, (uid) => !uids.has(uid)),
   };
 };
 
-const higher = (spans: Told | null, metrics: Told | null): Told | null => {
+const higher = (spans: Figure | null, metrics: Figure | null): Figure | null => {
   if (spans === null || metrics === null) return spans ?? metrics;
   // One clock for both, or a change of the source would look like a gap.
   if (metrics.perSecond >= spans.perSecond) return { ...metrics, atMs: spans.atMs };
   const isConfirmed = metrics.doubt === null && metrics.perSecond > spans.perSecond / 2;
-  return isConfirmed ? { ...spans, doubt: null } : spans;
+  const errorShare = Math.max(spans.errorShare, metrics.errorShare);
+  return { ...spans, errorShare, doubt: isConfirmed ? null : spans.doubt };
 };
 
-const whyUnknown = ({ lateMs, newestMs }: SpanTally, nowMs: UnixMs): string => {
-  if (nowMs - lateMs < SILENCE_MS) return TOO_LATE;
-  return nowMs - newestMs < SILENCE_MS
+const whyUnknown = (accounts: readonly Account[], nowMs: UnixMs): string => {
+  const isLate = (each: Account): boolean => nowMs - each.lateMs < SILENCE_MS || areLate([each]);
+  if (accounts.some(isLate)) return TOO_LATE;
+  return accounts.some((each) => nowMs - lastSpanMs(each) < SILENCE_MS)
     ? 'its first spans are being counted'
     : 'neither server spans nor `http.server.request.duration` are received from its pods; they must identify the pod (`k8s.pod.uid`). Run `kubectl homeostat doctor` to check the telemetry';
 };
@@ -141,13 +212,16 @@ export const readDemand = (
   question: DemandQuestion,
 ): Fact<DemandFigure> => {
   const { podUids, nowMs } = question;
-  const tally = traces.tallies.of(question);
-  const speakers = store.speakers(podUids, nowMs);
-  const told = higher(
-    bySpans(tally, speakers, question),
-    byMetrics(store.metrics, speakers, question, tally.shrunkMs),
+  const present = podUids.flatMap((uid) => store.requests.open(uid) ?? []);
+  const groups = [...new Set(present.map(({ group }) => group))];
+  for (const group of groups) group.scaledMs = nowMs;
+  const gone = groups.flatMap(({ accounts }) =>
+    [...accounts].filter(({ goneMs }) => goneMs !== null),
   );
-  if (told === null) return unknown(whyUnknown(tally, nowMs));
-  const callee = told.isSlow || told.errorShare > 0 ? troubledCallee(traces, question) : undefined;
-  return known({ ...told, troubledCallee: callee?.text ?? null }, nowMs, told.source);
+  const pods = { speakers: store.speakers(podUids, nowMs), present, gone };
+  const figure = higher(bySpans(pods, question), byMetrics(pods, question));
+  if (figure === null) return unknown(whyUnknown(present, nowMs));
+  const callee =
+    figure.isSlow || figure.errorShare > 0 ? troubledCallee(traces, question) : undefined;
+  return known({ ...figure, troubledCallee: callee?.text ?? null }, nowMs, figure.source);
 };

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /** What points of metrics tell the signals. */
 import type { MetricPoint } from '../../domain/metrics.ts';
-import { isError, SERVED } from '../metrics/service-red.ts';
+import { SERVED } from '../metrics/service-red.ts';
+import { outcomeOf } from '../requests/definition.ts';
 import type { Measure, Operation, Witness } from './signals.ts';
 
 /** The metrics that are watched, by their canonical names. */
@@ -36,7 +37,7 @@ export const observeMetric = (
   }
   if (point.kind !== 'distribution' || point.distribution.count === 0) return;
   const { count, sum } = point.distribution;
-  const isFailed = isError(new Map(attributes));
+  const isFailed = outcomeOf(new Map(attributes)) === 'failure';
   operation.serve(count);
   operation.observe({ measure: 'countedErrors' }, isFailed, witness, count);
   if (sum !== null && !isFailed) operation.observe(topic, (1_000 * sum) / count, witness);

@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * Requests, errors and durations of a service as its own metrics count them: every request, also where
- * spans are sampled.
+ * Totals of the request histograms by service name or by route, probes and all. What a workload served is in the
+ * ledger of requests.
  */
 import type { UnixMs } from '../../domain/clock.ts';
 import type { Distribution } from '../../domain/metrics.ts';
 import type { DurationQuantiles, MetricRedRow } from '../../domain/service-graph.ts';
+import { outcomeOf } from '../requests/definition.ts';
 import { type QuantileEstimate, quantileOf } from './distribution.ts';
 import {
   type EntityKey,
@@ -23,16 +24,6 @@ const ROUTE = {
   'http.server.request.duration': 'http.route',
   'rpc.server.call.duration': 'rpc.method',
 } as const;
-
-/** Statuses of gRPC that are the server's fault. Source: semantic conventions, "gRPC". */
-const SERVER_FAULTS: ReadonlySet<string> = new Set([
-  'UNKNOWN',
-  'DEADLINE_EXCEEDED',
-  'UNIMPLEMENTED',
-  'INTERNAL',
-  'UNAVAILABLE',
-  'DATA_LOSS',
-]);
 
 /** RED of one service over a window. */
 export interface ServiceRed {
@@ -191,23 +182,9 @@ const addEntity = (
   sum.perSecond += rate.perSecond;
   sum.parts.push(...view.distributions(selector, window));
   for (const { attributes, count } of view.counts(selector, window)) {
-    const known = new Map(attributes);
-    if (!tellsErrors(known)) continue;
-    sum.tellsErrors = true;
-    if (isError(known)) sum.errors += count;
+    const outcome = outcomeOf(new Map(attributes));
+    sum.tellsErrors ||= outcome !== 'unknown';
+    if (outcome === 'failure') sum.errors += count;
   }
   return null;
-};
-
-/** True when the attributes of a series say whether its requests failed. */
-export const tellsErrors = (attributes: ReadonlyMap<string, string>): boolean =>
-  attributes.has('http.response.status_code') ||
-  attributes.has('rpc.status_code') ||
-  attributes.has('error.type');
-
-/** True when they say that the server failed. */
-export const isError = (attributes: ReadonlyMap<string, string>): boolean => {
-  if (attributes.has('error.type')) return true;
-  if (Number(attributes.get('http.response.status_code') ?? 0) >= 500) return true;
-  return SERVER_FAULTS.has(attributes.get('rpc.status_code') ?? '');
 };

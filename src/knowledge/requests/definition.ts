@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-/** What a request is. Every reader of spans and request metrics asks here. */
+/** What a request is. The ledger applies these rules for every reader; docs/reference/requests.md explains them. */
 import type { ContainerFacts } from '../../domain/entity.ts';
 import type { MetricPoint } from '../../domain/metrics.ts';
 import { SPAN_KIND, SPAN_TRAIT, type SpanRows } from '../../domain/telemetry.ts';
-import { isProbe, servesPath } from './probe.ts';
+import { servesPath } from './probe.ts';
+import type { Route } from './routes.ts';
 import { CLIENT_CLOSED, grpcStatusOf, isServerError, responseCode } from './status-codes.ts';
 
 /**
@@ -26,49 +27,71 @@ export interface MeasuredRequests {
   readonly route: string;
 }
 
-/** What the definition needs to know of a pod. */
-export type ProbedPod = Pick<ContainerFacts, 'probePaths' | 'probesPerSecond'>;
+/** What a histogram counted since its last export. */
+export type Measured = MetricPoint & { readonly kind: 'distribution' };
+
+/** What the definition needs to know of the pod that serves. */
+export interface Server {
+  readonly facts: Pick<ContainerFacts, 'probePaths'>;
+  /** It was never Ready. No Service sends it anything, so whatever it answers is a probe. */
+  readonly isStarting: boolean;
+  /** Its spans show more requests to a probe's path than the probes make. */
+  readonly isProbePathShared: boolean;
+}
+
+/** The histogram that counts consumed messages. */
+export const MESSAGE_METRIC = 'messaging.process.duration';
 
 /** The histograms that count requests, each with the attribute that names the route. */
 export const REQUEST_METRICS: ReadonlyMap<string, string> = new Map([
   ['http.server.request.duration', 'http.route'],
   ['rpc.server.call.duration', 'rpc.method'],
-  ['messaging.process.duration', 'messaging.destination.name'],
+  [MESSAGE_METRIC, 'messaging.destination.name'],
 ]);
 
-const NO_REQUESTS: MeasuredRequests = { kind: 'none', outcome: 'unknown', route: '' };
-const NO_PATHS: readonly string[] = [];
+/** A caller that leaves sooner has changed its mind, or had its answer from another replica. */
+export const GAVE_UP_MS = 250;
+/** Mean duration of probes, at most. */
+const PROBE_SECONDS = 0.05;
 /** Bits 8 and 9 of a span's flags: it is known whether the parent is remote, and it is. */
-const REMOTENESS = 0x300;
+const REMOTE = 0x300;
 const LOCAL = 0x100;
 
 const hasParent = ({ parentId }: SpanRows, row: number): boolean =>
   ((parentId[2 * row] ?? 0) | (parentId[2 * row + 1] ?? 0)) !== 0;
 
-/** The kubelet sends no trace context. Users may request a probe's path too, but then under their own user agent. */
-const isOnProbePath = (spans: SpanRows, row: number, pod: ProbedPod): boolean => {
-  if (((spans.traits[row] ?? 0) & SPAN_TRAIT.otherAgent) !== 0 || hasParent(spans, row))
-    return false;
-  return (pod.probePaths ?? NO_PATHS).some((path) => spans.hasPath?.(row, path));
-};
+/** Returns whether a span may be the kubelet's by its path. The kubelet sends no trace context. */
+export const isOnProbePath = (spans: SpanRows, row: number, { facts }: Server): boolean =>
+  facts.probePaths !== undefined &&
+  ((spans.traits[row] ?? 0) & (SPAN_TRAIT.otherAgent | SPAN_TRAIT.prober)) === 0 &&
+  !hasParent(spans, row) &&
+  facts.probePaths.some((path) => spans.hasPath?.(row, path));
 
-/** Returns what a span is by its own attributes. */
-export const kindOfSpan = (spans: SpanRows, row: number, pod: ProbedPod): RequestKind => {
+const isProbeSpan = (spans: SpanRows, row: number, server: Server, route: Route): boolean =>
+  ((spans.traits[row] ?? 0) & SPAN_TRAIT.prober) !== 0 ||
+  route.isProbe ||
+  server.isStarting ||
+  (!server.isProbePathShared && isOnProbePath(spans, row, server));
+
+/** Returns what a span is. @param route needed for server spans only */
+export const kindOfSpan = (
+  spans: SpanRows,
+  row: number,
+  server: Server,
+  route: Route | null,
+): RequestKind => {
   const kind = spans.kind[row];
   const traits = spans.traits[row] ?? 0;
+  const parent = (spans.flags[row] ?? 0) & REMOTE;
   if ((traits & SPAN_TRAIT.receives) !== 0) {
     // A span that continues the producer's trace began after its message had arrived.
-    const hasMessage =
-      kind === SPAN_KIND.consumer && ((spans.flags[row] ?? 0) & REMOTENESS) === REMOTENESS;
-    return hasMessage ? 'work' : 'waiting';
+    return kind === SPAN_KIND.consumer && parent === REMOTE ? 'work' : 'waiting';
   }
   if (kind === SPAN_KIND.consumer) return 'work';
-  if (kind !== SPAN_KIND.server) return 'none';
-  // A framework's span below that of its HTTP server.
-  if (((spans.flags[row] ?? 0) & REMOTENESS) === LOCAL && hasParent(spans, row)) return 'none';
-  if ((traits & SPAN_TRAIT.prober) !== 0 || isOnProbePath(spans, row, pod)) return 'probe';
-  if (isProbe(spans.operationText(row))) return 'probe';
-  return (traits & SPAN_TRAIT.stream) === 0 ? 'work' : 'stream';
+  // With a local parent it is a framework's span below that of its HTTP server.
+  if (route === null || (parent === LOCAL && hasParent(spans, row))) return 'none';
+  if (isProbeSpan(spans, row, server, route)) return 'probe';
+  return (traits & SPAN_TRAIT.stream) !== 0 || route.isHeld ? 'stream' : 'work';
 };
 
 /** Returns how the requests of a series ended, as their server sees it. */
@@ -83,29 +106,41 @@ export const outcomeOf = (attributes: ReadonlyMap<string, string>): RequestOutco
   return attributes.has('error.type') ? 'failure' : 'unknown';
 };
 
-/** A metric has no user agent: a route that serves a probe's path is work only if it gets more than the probes. */
-const areProbes = (point: MetricPoint, count: number, route: string, pod: ProbedPod): boolean => {
-  if (isProbe(route) || isProbe(`/${route}`)) return true;
-  if (!pod.probePaths?.some((path) => servesPath(route, path))) return false;
-  const fromMs = 'fromMs' in point ? point.fromMs : null;
-  const seconds = fromMs === null ? 60 : (point.timeMs - fromMs) / 1_000;
-  // The kubelet also probes out of turn while a pod is not Ready.
-  return count <= 1.5 * (pod.probesPerSecond ?? 0) * seconds + 2;
-};
+/** One point of a request histogram, read as far as that is possible without its route's past. */
+export interface ReadPoint extends Omit<MeasuredRequests, 'kind'> {
+  readonly point: Measured;
+  /** A metric has neither path nor user agent: these are probes unless there are too many. */
+  readonly mayBeProbes: boolean;
+  readonly isUpgraded: boolean;
+}
 
-/** Returns what the requests of a point are by its own attributes. */
-export const kindOfPoint = (point: MetricPoint, pod: ProbedPod): MeasuredRequests => {
+/** Reads a point; `null`: it counts no requests. */
+export const readPoint = (point: MetricPoint, { facts }: Server): ReadPoint | null => {
   const routeKey = REQUEST_METRICS.get(point.series.quantity);
-  if (routeKey === undefined || point.kind !== 'distribution') return NO_REQUESTS;
+  if (routeKey === undefined || point.kind !== 'distribution') return null;
   const attributes = new Map(point.series.attributes);
   const route = attributes.get(routeKey) ?? '';
   const outcome = outcomeOf(attributes);
-  if (routeKey === 'messaging.destination.name') {
+  const code = attributes.get('http.response.status_code');
+  const { count, sum } = point.distribution;
+  const isQuickAndNameless = route === '' && code === '200' && (sum ?? 0) <= PROBE_SECONDS * count;
+  const isGet =
+    routeKey === 'http.route' && (attributes.get('http.request.method') ?? 'GET') === 'GET';
+  const paths = (isGet && facts.probePaths) || [];
+  return {
+    point,
+    route,
     // A message has no status code: only a failure is marked.
-    return { kind: 'work', outcome: outcome === 'unknown' ? 'success' : outcome, route };
-  }
-  if (areProbes(point, point.distribution.count, route, pod))
-    return { kind: 'probe', outcome, route };
-  const isUpgraded = attributes.get('http.response.status_code') === '101';
-  return { kind: isUpgraded ? 'stream' : 'work', outcome, route };
+    outcome:
+      outcome === 'unknown' && point.series.quantity === MESSAGE_METRIC ? 'success' : outcome,
+    mayBeProbes: paths.some((path) => isQuickAndNameless || servesPath(route, path)),
+    isUpgraded: code === '101',
+  };
+};
+
+/** Returns what the requests of a point are. */
+export const kindOfPoint = (read: ReadPoint, route: Route): RequestKind => {
+  if (read.point.series.quantity === MESSAGE_METRIC) return 'work';
+  if (route.isProbe || (read.mayBeProbes && !route.isShared)) return 'probe';
+  return read.isUpgraded || route.isHeld ? 'stream' : 'work';
 };

@@ -3,8 +3,9 @@ import type { UnixMs } from '../../domain/clock.ts';
 import { SPAN_KIND } from '../../domain/telemetry.ts';
 import { CONNECTION, type EdgeStore } from './edge-store.ts';
 import type { ServiceTable } from './service-table.ts';
+import { FLAG } from './span-flags.ts';
 import { isCallee, isCaller } from './span-kinds.ts';
-import { FLAG, type SpanRing, WORD } from './span-ring.ts';
+import { type SpanRing, WORD } from './span-ring.ts';
 
 /** What became of spans that may have a counterpart; spans, not adjusted counts. */
 export interface PairingCounters {

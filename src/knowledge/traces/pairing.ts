@@ -14,8 +14,9 @@
  */
 import { SPAN_KIND, type SpanRows } from '../../domain/telemetry.ts';
 import type { Calls } from './calls.ts';
+import { FLAG } from './span-flags.ts';
 import { isCallee, isCaller, isTransparent } from './span-kinds.ts';
-import { FLAG, hasParent, type SpanRing, WORD } from './span-ring.ts';
+import { hasParent, type SpanRing, WORD } from './span-ring.ts';
 
 /** A client span that hides below internal ones is looked for so far up. */
 export const MAX_DEPTH = 16;
@@ -30,10 +31,13 @@ const WAITING_LINK = FLAG.isLink | FLAG.receives;
 export class Pairing {
   readonly #ring: SpanRing;
   readonly #calls: Calls;
+  readonly #onMeet: (child: number, parent: number) => void;
   /** Some client and server spans share their ids. */
   #hasTwins = false;
 
-  constructor(ring: SpanRing, calls: Calls) {
+  /** @param onMeet is told of each child and parent, however long apart they came */
+  constructor(ring: SpanRing, calls: Calls, onMeet: (child: number, parent: number) => void) {
+    this.#onMeet = onMeet;
     this.#ring = ring;
     this.#calls = calls;
   }
@@ -150,6 +154,7 @@ export class Pairing {
   /** A child and its parent are both there. */
   #meet(child: number, parent: number): void {
     const ring = this.#ring;
+    this.#onMeet(child, parent);
     const isCall = this.#isCall(child, parent);
     if (ring.has(child, FLAG.settled) || ring.has(parent, FLAG.settled)) {
       if (isCall) this.#calls.counters.late += 1;

@@ -11,8 +11,9 @@ import { CONNECTION } from './edge-store.ts';
 import { type NodeTable, USER_NODE } from './node-table.ts';
 import { MAX_DEPTH, type Pairing } from './pairing.ts';
 import { NO_PEER, type PeerTable } from './peer-table.ts';
+import { FLAG } from './span-flags.ts';
 import { isCallee, isCaller, isTransparent } from './span-kinds.ts';
-import { FLAG, type SpanRing, WORD } from './span-ring.ts';
+import { type SpanRing, WORD } from './span-ring.ts';
 
 /** What a {@link Settling} works with. */
 export interface SettlingParts {

@@ -10,6 +10,7 @@
  * Cost of a span: one row, and two cells of the indexes.
  */
 import type { SpanRows } from '../../domain/telemetry.ts';
+import { FLAG } from './span-flags.ts';
 
 const WORDS = 24;
 /** Cells of the indexes per row: many look-ups of what is not there end at an empty cell. */
@@ -47,40 +48,12 @@ export const WORD = {
   bucket: 22,
   /** Of a link: sequence number of the span that has it. */
   owner: 23,
+  /** Of a span: the id of its pod's account in the ledger of requests; 0: none. */
+  account: 23,
 } as const;
 
 /** Doubles of a row. */
 const DOUBLE = { durationNs: 7, weight: 8 } as const;
-
-/** Bits of {@link WORD.flags}; the lowest three are the kind of the span. */
-export const FLAG = {
-  kind: 7,
-  error: 1 << 3,
-  /** Its parent is known. */
-  linked: 1 << 4,
-  /** A span that it called is known. */
-  answered: 1 << 5,
-  /** What depends on others' arrival was decided. */
-  settled: 1 << 6,
-  /** A client span of the same service lies below. */
-  clientBelow: 1 << 7,
-  /** Not a span but one of its links: it waits for the span that it names as its parent. */
-  isLink: 1 << 8,
-  /** Its parent is in another process, as the sender says. */
-  remoteParent: 1 << 9,
-  /** Its parent is in the same process, as the sender says. */
-  localParent: 1 << 10,
-  /** It calls a database. */
-  database: 1 << 11,
-  /** A client span of the same service that calls a database lies below. */
-  databaseBelow: 1 << 12,
-  /** The span that called it is known. */
-  called: 1 << 13,
-  /** A client span that takes messages, or a link of one. */
-  receives: 1 << 14,
-  /** Its call was counted by a span that is neither a server's nor a consumer's. */
-  vaguely: 1 << 15,
-} as const;
 
 /** What a row is made of besides the columns of the batch; one object serves for many rows. */
 export interface RowFacts {
@@ -93,6 +66,7 @@ export interface RowFacts {
   series: number;
   arrival: number;
   bucket: number;
+  account: number;
 }
 
 const NO_IDS = new Uint32Array(0);
@@ -374,6 +348,7 @@ export class SpanRing {
       series: this.word(owner, WORD.series),
       arrival: this.word(owner, WORD.arrival),
       bucket: this.word(owner, WORD.bucket),
+      account: 0,
     });
     const at = this.#at(sequence);
     const of = this.#at(owner);
@@ -415,6 +390,7 @@ export class SpanRing {
     words[at + WORD.series] = facts.series;
     words[at + WORD.arrival] = facts.arrival;
     words[at + WORD.bucket] = facts.bucket;
+    words[at + WORD.account] = facts.account;
     return sequence;
   }
 

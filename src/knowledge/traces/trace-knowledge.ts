@@ -14,7 +14,7 @@ import type { ObjectDelta, ServiceDelta, WorkloadRef } from '../../domain/entity
 import type { IdentityClaim } from '../../domain/identity-claim.ts';
 import type { GraphNode, ServiceId } from '../../domain/service-graph.ts';
 import { PEER_KIND, SPAN_KIND, SPAN_STATUS, type SpanRows } from '../../domain/telemetry.ts';
-import { SpanTallies } from '../demand/span-tally.ts';
+import type { RequestLedger } from '../requests/ledger.ts';
 import { Calls, type PairingCounters } from './calls.ts';
 import { ClusterAddresses } from './cluster-addresses.ts';
 import { EdgeStore } from './edge-store.ts';
@@ -26,10 +26,13 @@ import { PeerCalls } from './peer-calls.ts';
 import { PeerTable } from './peer-table.ts';
 import { PodAddresses } from './pod-addresses.ts';
 import { endBucket, RedStore } from './red-store.ts';
+import { RequestSpans } from './request-spans.ts';
 import { SelfTime } from './self-time.ts';
 import { ServiceTable } from './service-table.ts';
 import { Settling } from './settling.ts';
-import { BLOCK, FLAG, SPAN_ROW_BYTES, SpanRing, WORD } from './span-ring.ts';
+import { FLAG } from './span-flags.ts';
+import { endMs } from './span-kinds.ts';
+import { BLOCK, SPAN_ROW_BYTES, SpanRing, WORD } from './span-ring.ts';
 
 /** How long a span waits for its counterpart, by the time of arrival. */
 export const PAIRING_MS = 10_000;
@@ -129,6 +132,8 @@ export interface TraceOptions {
   readonly seed?: number;
   /** Finds the pod that a claim speaks for, as the API server knows it; `null`: the claim does not stand. */
   readonly podUid: (claim: IdentityClaim) => string | null;
+  /** Counts the requests of pods; missing: nobody does. */
+  readonly requests?: RequestLedger;
   /** Finds who else reads the spans of a pod; `null`: nobody. */
   readonly readerOf?: (podUid: string, nowMs: UnixMs) => SpanReader | null;
   /** Is told of each span that has not come before, with the number of its peer. */
@@ -142,9 +147,7 @@ export class TraceKnowledge {
   readonly red: RedStore;
   readonly edges: EdgeStore;
   readonly pool: HistogramPool;
-  readonly tallies = new SpanTallies();
-  /** What counts the server spans of each sender of a batch as demand. */
-  readonly #counterOfSender: ReturnType<SpanTallies['counterOf']>[] = [];
+  readonly #requests: RequestSpans;
   readonly #readerOfSender: (SpanReader | null | undefined)[] = [];
   readonly peerCalls = new PeerCalls();
   readonly #takerOfSender: ReturnType<PeerCalls['takerOf']>[] = [];
@@ -167,6 +170,7 @@ export class TraceKnowledge {
     series: 0,
     arrival: 0,
     bucket: 0,
+    account: 0,
   };
   /**
    * Tells whether a row comes from senders with the same rights as the span that is being taken: nobody
@@ -207,7 +211,8 @@ export class TraceKnowledge {
     this.#peers = new PeerTable(limits.maxPeers, { nodes, services, cluster: this.#cluster });
     const ring = this.#ring;
     const calls = new Calls(ring, services, edges);
-    const pairing = new Pairing(ring, calls);
+    this.#requests = new RequestSpans(ring, options.requests);
+    const pairing = new Pairing(ring, calls, this.#requests.meet);
     this.#calls = calls;
     this.#pairing = pairing;
     this.#settling = new Settling({ ring, nodes, peers: this.#peers, calls, pairing });
@@ -245,6 +250,7 @@ export class TraceKnowledge {
       }
       this.#makeRoom();
     }
+    this.#requests.end();
     this.#settle();
     return this.#spans - before;
   }
@@ -255,7 +261,6 @@ export class TraceKnowledge {
     this.#settle();
     if (this.#nowMs - this.#sweptMs < SWEEP_MS) return;
     this.#sweptMs = this.#nowMs;
-    this.tallies.expire(this.#nowMs);
     this.peerCalls.expire(this.#nowMs);
     this.red.expire(this.#nowMs - SERIES_IDLE_MS);
     this.edges.expire(this.#nowMs - EDGE_IDLE_MS);
@@ -338,16 +343,16 @@ export class TraceKnowledge {
       this.#homeOfSender = new Uint32Array(2 * senders.length);
     }
     const known = this.services.size;
+    const podUids = senders.map(({ claim }) => this.#options.podUid(claim));
+    this.#requests.begin(spans, podUids, nowMs);
     for (let index = 0; index < senders.length; index += 1) {
       const sender = senders[index]!;
-      const podUid = this.#options.podUid(sender.claim);
+      const podUid = podUids[index] ?? null;
       const named = sender.service.name === '' ? this.#addresses.serviceOf(podUid) : null;
       const speaker = named === null ? sender : { ...sender, service: named };
       const home = this.#addresses.namespaceOf(podUid);
       const service = this.services.id(speaker, home, this.#nowMs);
       this.#serviceOfSender[index] = service;
-      this.#counterOfSender[index] =
-        podUid === null ? null : this.tallies.counterOf(podUid, this.#nowMs);
       this.#readerOfSender[index] =
         podUid === null ? null : this.#options.readerOf?.(podUid, nowMs);
       this.#takerOfSender[index] = this.peerCalls.takerOf(podUid);
@@ -377,15 +382,8 @@ export class TraceKnowledge {
     const bucket = endBucket(endMs(spans, row), this.#nowMs);
     this.red.record(row, facts.series, bucket);
     this.#readerOfSender[sender]?.(spans, row);
-    // One inside another of the same process, as a framework below its HTTP server, is the same request.
-    if (kind === SPAN_KIND.server && !hasLocalParent(spans, row)) {
-      this.#counterOfSender[sender]?.({
-        endMs: endMs(spans, row),
-        seconds: Math.max(0, spans.durationNs[row]!) / 1e9,
-        weight: spans.weight[row]!,
-        isError: spans.status[row] === SPAN_STATUS.error,
-      });
-    }
+    facts.flags |= this.#requests.flagsOf(spans, row);
+    facts.account = this.#requests.accountId(sender);
     this.#takerOfSender[sender]?.(spans, row);
     facts.bucket = bucket + 1;
     facts.peer = this.#peers.peerOf(spans, row, this.#homeOfSender[sender]!, this.#nowMs);
@@ -393,6 +391,7 @@ export class TraceKnowledge {
     const sequence = ring.push(row, facts);
     this.#spans += 1;
     this.#pairing.arrive(spans, row, sequence, facts);
+    this.#requests.count(spans, row, sequence);
     return sequence;
   }
 
@@ -462,12 +461,6 @@ export class TraceKnowledge {
   }
 }
 
-/** When a span ended. */
-export const endMs = (spans: SpanRows, row: number): UnixMs => {
-  const startNs = spans.startHi[row]! * 2 ** 32 + spans.startLo[row]!;
-  return (startNs + Math.max(0, spans.durationNs[row]!)) / 1e6;
-};
-
 /** True for a client span that takes messages, as the newer conventions have it. */
 const isReceiver = ({ kind, peerKind }: SpanRows, row: number): boolean =>
   peerKind[row] === PEER_KIND.source && kind[row] === SPAN_KIND.client;
@@ -484,7 +477,3 @@ const flagsOf = (spans: SpanRows, row: number): number => {
   if ((said & REMOTE_KNOWN) !== 0) flags |= said & REMOTE ? FLAG.remoteParent : FLAG.localParent;
   return flags;
 };
-
-/** Bits 8 and 9 of the flags: it is known whether the parent is remote, and it is not. */
-export const hasLocalParent = ({ flags, parentId }: SpanRows, row: number): boolean =>
-  (flags[row]! & 0x300) === 0x100 && (parentId[2 * row]! | parentId[2 * row + 1]!) !== 0;

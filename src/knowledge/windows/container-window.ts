@@ -1,10 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 import type { UnixMs } from '../../domain/clock.ts';
 import type { ContainerFacts } from '../../domain/entity.ts';
-import type { GaugeQuantity, RequestIncrement } from '../../domain/telemetry.ts';
+import type { GaugeQuantity } from '../../domain/telemetry.ts';
 import { RequestRing } from './bucket-ring.ts';
 import { GaugeSeries, type WindowSpecs } from './gauge-series.ts';
-import { RequestTeller } from './request-teller.ts';
 
 /** The samples that one container may send: a token bucket, so that a flood costs only itself. */
 export interface RateLimit {
@@ -30,7 +29,6 @@ export class ContainerWindow {
   #specs: WindowSpecs;
   readonly #gauges = new Map<GaugeQuantity, GaugeSeries>();
   #requests = NO_REQUESTS;
-  #teller: RequestTeller | undefined;
   /** Time of the newest increment; `null`: none yet. */
   #countedUntilMs: UnixMs | null = null;
   #tokens: number;
@@ -106,20 +104,11 @@ export class ContainerWindow {
     );
   }
 
-  /** True when spans tell of requests that a metric of the container counts. */
-  isRival({ isOfSpans, timeMs }: RequestIncrement): boolean {
-    return isOfSpans === true && this.#teller?.isCounted(timeMs) === true;
-  }
-
   /** Adds requests to every resolution, or to none: they come too late. */
-  addIncrement(increment: RequestIncrement): 'accepted' | 'late' {
-    const { timeMs } = increment;
-    for (const ring of this.#requests.values()) if (!ring.admits(timeMs)) return 'late';
-    this.#teller ??= new RequestTeller();
-    const count = this.#teller.untold(increment);
-    for (const ring of this.#requests.values()) ring.add(timeMs, count, this.#countedUntilMs);
+  addLoad(timeMs: UnixMs, requests: number): void {
+    for (const ring of this.#requests.values()) if (!ring.admits(timeMs)) return;
+    for (const ring of this.#requests.values()) ring.add(timeMs, requests, this.#countedUntilMs);
     this.#countedUntilMs = Math.max(this.#countedUntilMs ?? timeMs, timeMs);
-    return 'accepted';
   }
 
   /** Returns the requests at a resolution, or `undefined` when none were ever reported. */
@@ -129,7 +118,7 @@ export class ContainerWindow {
 
   /** Returns the bytes that rings for requests may hold. */
   static requestBytes(specs: WindowSpecs): number {
-    let bytes = RequestTeller.maxBytes;
+    let bytes = 0;
     for (const windowBuckets of specs.values()) bytes += RequestRing.maxBytes(windowBuckets);
     return bytes;
   }
@@ -138,7 +127,6 @@ export class ContainerWindow {
   beginLife(startMs: UnixMs): void {
     for (const series of this.#gauges.values()) series.beginLife(startMs);
     for (const ring of this.#requests.values()) ring.dropBefore(startMs);
-    this.#teller?.forget();
     this.#countedUntilMs = null;
   }
 

@@ -7,14 +7,12 @@ import type { UnixMs } from '../../domain/clock.ts';
 import type { ContainerFacts, ObjectDelta } from '../../domain/entity.ts';
 import type { IdentityClaim } from '../../domain/identity-claim.ts';
 import type { MetricPoint } from '../../domain/metrics.ts';
-import { PEER_KIND, SPAN_KIND, SPAN_STATUS, type SpanRows } from '../../domain/telemetry.ts';
-import { SERVED } from '../metrics/service-red.ts';
-import { isProbe } from '../requests/probe.ts';
-import { hex } from '../traces/histogram-pool.ts';
-import { endMs, hasLocalParent, type SpanReader } from '../traces/trace-knowledge.ts';
+import { PEER_KIND, type SpanRows } from '../../domain/telemetry.ts';
+import { endMs } from '../traces/span-kinds.ts';
+import type { SpanReader } from '../traces/trace-knowledge.ts';
 import { fingerprint } from './fingerprint.ts';
 import { type Rollout, Templates } from './templates.ts';
-import { type PodCall, Traffic } from './traffic.ts';
+import { callOf, Traffic } from './traffic.ts';
 
 /** So long a workload without pods is remembered. */
 export const ABSENCE_MS = 3_600_000;
@@ -25,11 +23,6 @@ const FINGERPRINTS = 512;
 
 type Calls = 'served' | 'statements';
 
-const MEASURES: ReadonlyMap<string, Calls> = new Map([
-  ...SERVED.map((quantity): [string, Calls] => [quantity, 'served']),
-  ['db.client.operation.duration', 'statements'],
-]);
-
 interface Workload {
   /** One container of each pod, by the pod's uid. */
   readonly pods: Map<string, ContainerFacts>;
@@ -39,32 +32,10 @@ interface Workload {
   emptyMs: UnixMs | null;
 }
 
-const callOf = (spans: SpanRows, row: number, nowMs: UnixMs): PodCall => ({
-  endMs: Math.min(nowMs, Math.round(endMs(spans, row))),
-  durationNs: Math.max(0, spans.durationNs[row]!),
-  weight: spans.weight[row]!,
-  isError: spans.status[row] === SPAN_STATUS.error,
-  traceHash: spans.traceId[4 * row]! ^ Math.imul(31, spans.traceId[4 * row + 3]!),
-  traceId: () => hex(spans.traceId, 4 * row, 4),
-});
-
-/** For one batch: each name is read once. */
-const probesByName = (): ((spans: SpanRows, row: number) => boolean) => {
-  const known = new Map<number, boolean>();
-  return (spans, row) => {
-    const symbol = spans.operation[row] ?? 0;
-    const is = known.get(symbol) ?? isProbe(spans.operationText(row));
-    if (symbol !== 0) known.set(symbol, is);
-    return is;
-  };
-};
-
 /** Holds the rollouts of all workloads, and the traffic of those that a detector reads. */
 export class WorkloadBook {
   readonly #workloads = new Map<string, Workload>();
   readonly #byPod = new Map<string, Workload>();
-  /** Pods that were not seen Ready yet. No Service sends them anything: whatever they answer is a probe. */
-  readonly #starting = new Set<string>();
   readonly #fingerprints = new Map<string, string>();
   #sweptMs: UnixMs = 0;
 
@@ -76,10 +47,8 @@ export class WorkloadBook {
       before?.pods.delete(delta.podUid);
       this.#byPod.delete(delta.podUid);
       touched.add(before);
-      const wasStarting = this.#starting.delete(delta.podUid) || before === undefined;
       const [first] = delta.kind === 'upsert' ? delta.containers : [];
       if (first === undefined || first.ref.workload === null) continue;
-      if (wasStarting && !first.podReady) this.#starting.add(delta.podUid);
       const workload = this.#workload(first.ref.workload.uid);
       workload.pods.set(delta.podUid, first);
       this.#byPod.set(delta.podUid, workload);
@@ -101,41 +70,37 @@ export class WorkloadBook {
     return workload.traffic;
   }
 
-  /** Gives what counts the spans of a pod; `null`: nobody reads them. */
+  /** The traffic that a pod's requests go into; `null`: no detector reads its workload. */
+  trafficOf(podUid: string): Traffic | null {
+    return this.#byPod.get(podUid)?.traffic ?? null;
+  }
+
+  /** Gives what counts the statements of a pod; `null`: nobody reads them. */
   readerOf(podUid: string, nowMs: UnixMs): SpanReader | null {
     const workload = this.#byPod.get(podUid);
-    const pod = workload?.pods.get(podUid);
-    if (workload === undefined || workload.traffic === null || pod === undefined) return null;
-    const { traffic, readMs } = workload;
-    const isProbed = this.#starting.has(podUid) ? () => true : probesByName();
+    const [pod, traffic] = [workload?.pods.get(podUid), workload?.traffic];
+    if (!pod || !traffic || !workload?.readMs.has('statements')) return null;
     return (spans, row) => {
-      const kind = spans.kind[row];
-      if (kind === SPAN_KIND.server || kind === SPAN_KIND.consumer) {
-        if (hasLocalParent(spans, row)) return;
-        const call = callOf(spans, row, nowMs);
-        if (kind === SPAN_KIND.server && isProbed(spans, row)) traffic.addProbe(call, nowMs);
-        else traffic.addRequest(pod, call, nowMs);
-      } else if (spans.peerKind[row] === PEER_KIND.database && readMs.has('statements')) {
-        traffic.addStatement(pod, this.#statementOf(spans, row), callOf(spans, row, nowMs), nowMs);
-      }
+      if (spans.peerKind[row] !== PEER_KIND.database) return;
+      const call = callOf(spans, row, Math.min(nowMs, Math.round(endMs(spans, row))));
+      traffic.addStatement(pod, this.#statementOf(spans, row), call, nowMs);
     };
   }
 
-  /** Counts the points that tell of requests or statements. */
+  /** Counts the points that report statements. */
   take(
     points: readonly MetricPoint[],
     pods: { podUid(claim: IdentityClaim): string | null },
     nowMs: UnixMs,
   ): void {
     for (const point of points) {
-      if (point.kind !== 'distribution') continue;
-      const calls = MEASURES.get(point.series.quantity);
-      if (calls === undefined) continue;
+      if (point.kind !== 'distribution' || point.series.quantity !== 'db.client.operation.duration')
+        continue;
       const podUid = pods.podUid(point.series.claim) ?? '';
       const workload = this.#byPod.get(podUid);
       const pod = workload?.pods.get(podUid);
-      if (pod === undefined || !workload?.readMs.has(calls)) continue;
-      workload.traffic?.addMeasured(pod, calls, point, nowMs);
+      if (pod === undefined || !workload?.readMs.has('statements')) continue;
+      workload.traffic?.addMeasuredStatements(pod, point, nowMs);
     }
   }
 

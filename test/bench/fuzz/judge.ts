@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Decodes, normalises and applies one input of a fuzz run, and says what is wrong with what came of it. */
+
 import { deepStrictEqual } from 'node:assert';
 import type { Batch, SignalKind, Sink, SinkAnswer } from '../../../src/domain/telemetry.ts';
 import { Columns } from '../../../src/monitor/otlp/decode/columns.ts';
@@ -8,6 +9,7 @@ import { Ingest } from '../../../src/monitor/otlp/ingest.ts';
 import { Normaliser } from '../../../src/monitor/otlp/semantics/normalise.ts';
 import type { ReceiverAnswer } from '../../../src/monitor/otlp/server/port-messages.ts';
 import type { Input } from '../../fixtures/otlp/mutations.ts';
+import { measuredIn } from '../../fixtures/otlp/new-requests.ts';
 import { decode, REQUEST_TYPES } from '../../fixtures/otlp/oracle.ts';
 import { expected, rebuild } from '../../fixtures/otlp/rebuild.ts';
 
@@ -45,7 +47,7 @@ const checkBatch = (batch: Batch): void => {
     if (!Number.isFinite(value) || value < 0) throw new Error('a bad sample got through');
     if (!Number.isSafeInteger(timeMs)) throw new Error('a bad time got through');
   }
-  for (const { count } of batch.requests) {
+  for (const { count } of measuredIn(batch)) {
     if (!Number.isFinite(count) || count < 0) throw new Error('a bad count got through');
   }
 };
@@ -57,7 +59,7 @@ const meaningOf = (batch: Batch | null): unknown =>
     : {
         gauges: batch.gauges,
         rivals: batch.rivals,
-        requests: batch.requests,
+        requests: measuredIn(batch),
         items: batch.items,
         rejected: batch.rejected,
         rejectionMessage: batch.rejectionMessage,

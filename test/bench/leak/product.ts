@@ -3,6 +3,7 @@
  * Plays a course to the product: its figures go into the analysis engine, which is asked as often as the analysis
  * worker asks, and the strategy says when the pod is to be replaced. That ends the course.
  */
+
 import { DETECTORS } from '../../../src/analyze/detectors/index.ts';
 import {
   neededMs,
@@ -15,6 +16,7 @@ import type { ContainerFacts } from '../../../src/domain/entity.ts';
 import type { Evidence } from '../../../src/domain/evidence.ts';
 import { healLeaking } from '../../../src/healing/strategies/heal-leaking.ts';
 import { healingPolicySpecSchema } from '../../../src/registered.ts';
+import { requestPoint } from '../../fixtures/otlp/new-requests.ts';
 import type { Course } from './course.ts';
 
 const LIMIT_BYTES = 512 * 1_048_576;
@@ -95,7 +97,7 @@ export const playCourse = (course: Course, policy = SHORTEST): Outcome => {
             rejectionMessage: '',
           },
           gauges: [{ claim, quantity: 'container.memory.working_set', timeMs, value }],
-          requests: [{ claim, timeMs, count, fromMs: EPOCH_MS + fromMs }],
+          metrics: [requestPoint(claim, EPOCH_MS + fromMs, timeMs, count)],
         },
         timeMs,
       );

@@ -57,7 +57,7 @@ describe('figures that arrive and do not count', () => {
     const timeMs = (factsOf().startedAtMs ?? 0) + 60_000;
     const claim = { podUid: pod.uid, container: 'wrong' };
     const quantity = 'container.memory.working_set';
-    const batch = { signal: 'metrics', receivedAtMs: timeMs, items: 1, requests: [] } as const;
+    const batch = { signal: 'metrics', receivedAtMs: timeMs, items: 1 } as const;
     const gauges = [{ claim, quantity, timeMs, value: 1 }] as const;
     engine.ingest({ ...batch, gauges, rejected: 0, rejectionMessage: '' }, timeMs);
     engine.observe([{ podUid: pod.uid, container, timeMs, bytes: 1 }], timeMs);

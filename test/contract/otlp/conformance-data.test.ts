@@ -296,7 +296,9 @@ describe('OTLP data', () => {
   conformance(26, 'both', 'span flags 0xFFFFFD01 say what 0x101 says', async () => {
     const rig = await start();
     const read: unknown[] = [];
-    rig.sink.offer = async ({ spans, requests, rejected }) => {
+    rig.sink.offer = async (batch) => {
+      const { spans, rejected } = batch;
+      const requests = rig.sink.requestsIn(batch);
       const flags = spans?.flags[0] ?? Number.NaN;
       read.push({
         isSampled: (flags & 0x01) !== 0,
@@ -390,7 +392,8 @@ describe('OTLP data', () => {
         [0, 0],
         [0, 0],
       ]);
-      expect(rig.normaliser.counters.duplicates).toBe(5);
+      // Those of points and log records: a span is found to be a repetition behind the sink.
+      expect(rig.normaliser.counters.duplicates).toBe(3);
       // The connection broke before the answer: the same again, on a new one.
       const session = await connect(rig);
       const again = call(session, GRPC_PATHS.traces, frame(spans));

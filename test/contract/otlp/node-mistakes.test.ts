@@ -92,7 +92,6 @@ describe('the twelve mistakes of Node', () => {
     await send(rig.httpPort, { path, headers: JSON_TYPE, body: Buffer.from(upper) });
     // It is the same span: it is not counted again.
     expect(rig.sink.batches.map(({ requests }) => requests.length)).toEqual([1, 0]);
-    expect(rig.normaliser.counters.duplicates).toBe(1);
   });
 
   mistake(3, 'base64 ids and names of enums are refused, snake_case is not seen', async () => {
@@ -214,8 +213,9 @@ describe('the twelve mistakes of Node', () => {
     const answers: SinkAnswer[] = [{ kind: 'busy', retryAfterMs: 1 }, { kind: 'accepted' }];
     const offered: number[] = [];
     rig.sink.offer = async (batch) => {
-      offered.push(batch.requests.length + batch.gauges.length);
-      return answers.shift() ?? { kind: 'accepted' };
+      const answer = answers.shift() ?? { kind: 'accepted' };
+      offered.push(answer.kind === 'busy' ? batch.items : rig.sink.requestsIn(batch).length);
+      return answer;
     };
     const body = encode(REQUEST_TYPES.traces, tracesRequest([serverSpan(Date.now())]));
     const path = GRPC_PATHS.traces;

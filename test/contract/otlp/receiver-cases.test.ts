@@ -186,7 +186,7 @@ describe('the cases of the receiver of the Collector', () => {
     rig.sink.offer = async (batch) => {
       // Some time passes: there is always something on its way.
       await new Promise((resolve) => setTimeout(resolve, 2));
-      applied += batch.requests.reduce((sum, { count }) => sum + count, 0);
+      applied += rig.sink.requestsIn(batch).reduce((sum, { count }) => sum + count, 0);
       return { kind: 'accepted' };
     };
     let isStopping = false;

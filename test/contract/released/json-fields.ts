@@ -102,7 +102,7 @@ const telemetryAnswers = () => {
     { trace: 1, id: 1, kind: 'client', service: 'shop' },
     { trace: 1, id: 2, parent: 1, kind: 'server', service: 'web', podUid: 'pod', status: 'error' },
   ]);
-  const rest = { gauges: [], requests: [], items: 2, rejected: 0, rejectionMessage: '' };
+  const rest = { gauges: [], items: 2, rejected: 0, rejectionMessage: '' };
   engine.ingest({ signal: 'traces', receivedAtMs: NOW_MS, spans, ...rest }, NOW_MS);
   engine.expire(NOW_MS + 10_000);
   const analysis = inProcessAnalysis(engine, { wallMs: () => NOW_MS });

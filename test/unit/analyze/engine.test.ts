@@ -106,7 +106,6 @@ const batch = (uid: string, values: readonly (readonly [number, number])[]): Bat
     timeMs,
     value,
   })),
-  requests: [],
   items: values.length,
   rejected: 0,
   rejectionMessage: '',

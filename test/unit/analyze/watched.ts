@@ -197,7 +197,7 @@ export class Watched {
       }),
     );
     const batch: Batch = {
-      ...{ signal: 'metrics', receivedAtMs: timeMs, gauges: [], requests: [] },
+      ...{ signal: 'metrics', receivedAtMs: timeMs, gauges: [] },
       ...{ items: spans.length, rejected: 0, rejectionMessage: '' },
       spans: spanRows(spans.filter(this.#setting.keepsSpan ?? (() => true)), this.#symbols),
       lines: Object.entries(does.logs ?? {}).flatMap(([level, text]) =>

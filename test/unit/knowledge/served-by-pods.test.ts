@@ -48,7 +48,7 @@ const ask = (
     const pod = { ...web.ref.pod, uid: podUid, name: podUid };
     engine.apply([{ kind: 'upsert', podUid, containers: [{ ...web, ref: { ...web.ref, pod } }] }]);
   }
-  const common = { receivedAtMs: NOW_MS, gauges: [], requests: [], items: 1, rejected: 0 };
+  const common = { receivedAtMs: NOW_MS, gauges: [], items: 1, rejected: 0 };
   engine.ingest({ ...common, signal: 'metrics', rejectionMessage: '', ...batch }, NOW_MS);
   const untilMs = NOW_MS + 10_000 + afterMs;
   const range = { sinceMs: untilMs - 5 * MINUTE, untilMs };
@@ -70,11 +70,11 @@ describe('what pods served', () => {
     });
   });
 
-  it('is told by the spans of their service, all together', () => {
+  it('is told by their spans, pod by pod', () => {
     const rows = [...spans('uid-1', 3, { status: 'error' }), ...spans('uid-2', 7)];
     expect(ask({ signal: 'traces', spans: spanRows(rows) })).toMatchObject({
       all: { requests: 10, errors: 3 },
-      others: null,
+      others: { requests: 7, errors: 0 },
     });
   });
 
@@ -85,7 +85,7 @@ describe('what pods served', () => {
     const engine = createEngine({ detectors: [] });
     const uids = { shop: 'uid-1', staging: 'uid-2' } as const;
     const rows = { shop: spans('uid-1', 7), staging: spans('uid-2', 3, { status: 'error' }) };
-    const common = { receivedAtMs: NOW_MS, gauges: [], requests: [], items: 1, rejected: 0 };
+    const common = { receivedAtMs: NOW_MS, gauges: [], items: 1, rejected: 0 };
     for (const namespace of order as (keyof typeof uids)[]) {
       const [web, podUid] = [facts('web'), uids[namespace]];
       const ref = { ...web.ref, pod: { ...web.ref.pod, namespace, uid: podUid } };

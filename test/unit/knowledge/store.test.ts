@@ -1,13 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
+
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { ContainerFacts } from '../../../src/domain/entity.ts';
-import {
-  type Batch,
-  type GaugePoint,
-  RESOURCE_METRICS,
-  type RequestIncrement,
-} from '../../../src/domain/telemetry.ts';
+import type { MetricPoint } from '../../../src/domain/metrics.ts';
+import { type Batch, type GaugePoint, RESOURCE_METRICS } from '../../../src/domain/telemetry.ts';
 import { DROP_REASONS, reportToSender } from '../../../src/knowledge/drop-reason.ts';
 import {
   DEFAULT_STORE_LIMITS,
@@ -15,6 +12,7 @@ import {
   type StoreLimits,
 } from '../../../src/knowledge/store.ts';
 import { GaugeSeries } from '../../../src/knowledge/windows/gauge-series.ts';
+import { requestPoint } from '../../fixtures/otlp/new-requests.ts';
 
 const NOW = 1_700_000_000_000;
 const STEP = 1_000;
@@ -40,15 +38,12 @@ const point = (podUid: string, timeMs: number, value = 1): GaugePoint => ({
   value,
 });
 
-const batch = (
-  gauges: readonly GaugePoint[],
-  requests: readonly RequestIncrement[] = [],
-): Batch => ({
+const batch = (gauges: readonly GaugePoint[], metrics: readonly MetricPoint[] = []): Batch => ({
   signal: 'metrics',
   receivedAtMs: NOW,
   gauges,
-  requests,
-  items: gauges.length + requests.length,
+  metrics,
+  items: gauges.length + metrics.length,
   rejected: 0,
   rejectionMessage: '',
 });
@@ -178,8 +173,11 @@ describe('KnowledgeStore', () => {
   it('begins a new life at a restart, keeping the samples of the new life that came before the news', () => {
     const one = store();
     const history = Array.from({ length: 40 }, (_, i) => point('a', NOW - 39_500 + i * 1_000, i));
-    const requests = history.map(({ claim, timeMs }) => ({ claim, timeMs, count: 2 }));
+    const requests = history.map(({ claim, timeMs }) =>
+      requestPoint(claim, timeMs - 1_000, timeMs, 2),
+    );
     one.ingest(batch(history, requests), NOW);
+    one.requests.expire(NOW + 10_000);
     const restarted = facts('a', {
       restartCount: 1,
       startedAtMs: NOW - 10_000,
@@ -293,20 +291,13 @@ describe('KnowledgeStore', () => {
         .requests();
     expect(read()).toBeNull();
     const claim = { podUid: 'a' };
-    const { accepted, dropped } = one.ingest(
-      batch(
-        [],
-        [
-          { claim, timeMs: NOW - 2_000, count: 3 },
-          { claim, timeMs: NOW, count: 0 },
-          { claim, timeMs: NOW, count: 4 },
-          { claim, timeMs: NOW, count: -1 },
-          { claim, timeMs: NOW - 40_000, count: 9 },
-        ],
-      ),
-      NOW,
+    const counted = (timeMs: number, count: number) =>
+      requestPoint(claim, timeMs - 1, timeMs, count);
+    one.ingest(
+      batch([], [counted(NOW - 2_000, 3), counted(NOW, 0), counted(NOW + 999, 4)]),
+      NOW + 999,
     );
-    expect([accepted, dropped]).toEqual([3, { invalid: 1, late: 1 }]);
+    one.requests.expire(NOW + 10_000);
     expect(read()).toEqual({ startMs: NOW - 2_000, stepMs: STEP, count: Float64Array.of(3, 0, 4) });
   });
 
@@ -320,19 +311,6 @@ describe('KnowledgeStore', () => {
     expect(one.ingest(batch(later), NOW + 2_000)).toEqual({ accepted: 20, dropped: { rate: 30 } });
     // A clock set back gives nothing away.
     expect(one.ingest(batch(later.slice(30)), NOW).accepted).toBe(0);
-  });
-
-  it('lets no spans cost figures their room, when a metric counts the same requests', () => {
-    const one = store({ rate: { samplesPerSecond: 10, burst: 100 } });
-    const claim = { podUid: 'a', container: 'app' };
-    one.ingest(batch([], [{ claim, timeMs: NOW - 1_000, count: 5 }]), NOW);
-    const span = { claim, timeMs: NOW, count: 1, isOfSpans: true } as const;
-    const spans = Array.from({ length: 5_000 }, () => span);
-    expect(one.ingest(batch([point('a', NOW)], spans), NOW).accepted).toBe(1);
-    expect(one.ingest(batch([point('a', NOW + 1)], spans), NOW)).toEqual({
-      accepted: 1,
-      dropped: { rival: 5_000 },
-    });
   });
 
   it('bounds the containers and the memory, and counts what finds no room', () => {
@@ -401,7 +379,10 @@ describe('KnowledgeStore', () => {
       maxLength: 60,
       size: 'max',
     });
-    const requests = fc.array(fc.record({ claim, timeMs, count: value }), { maxLength: 20 });
+    const counted = fc
+      .record({ claim, timeMs: fc.integer({ min: 1, max: NOW + 300_000 }), count: fc.nat() })
+      .map((each) => requestPoint(each.claim, each.timeMs - 1_000, each.timeMs, each.count));
+    const requests = fc.array(counted, { maxLength: 20 });
     const limits = {
       maxContainers: 2,
       maxWindowBytes: 200_000,
@@ -415,8 +396,8 @@ describe('KnowledgeStore', () => {
         for (const [points, increments] of batches) {
           const result = one.ingest(batch(points, increments), NOW);
           const dropped = DROP_REASONS.reduce((sum, each) => sum + (result.dropped[each] ?? 0), 0);
-          expect(result.accepted + dropped).toBe(points.length + increments.length);
-          rows += points.length + increments.length;
+          expect(result.accepted + dropped).toBe(points.length);
+          rows += points.length;
           expect(reportToSender(result.dropped).rejected).toBeLessThanOrEqual(dropped);
         }
         const counters = one.counters();

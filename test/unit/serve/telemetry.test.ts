@@ -9,7 +9,7 @@ import { NOW_MS, spanRows } from '../../fixtures/traces/span-rows.ts';
 const engine = createEngine({ detectors: [] });
 engine.ingest(
   {
-    ...{ signal: 'traces', receivedAtMs: NOW_MS, gauges: [], requests: [], items: 3, rejected: 0 },
+    ...{ signal: 'traces', receivedAtMs: NOW_MS, gauges: [], items: 3, rejected: 0 },
     rejectionMessage: '',
     spans: spanRows([
       { trace: 1, id: 1, kind: 'client', service: 'shop', name: 'GET "x"\n', durationMs: 3 },

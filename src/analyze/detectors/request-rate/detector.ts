@@ -2,7 +2,7 @@
 import { z } from 'zod';
 import type { UnixMs } from '../../../domain/clock.ts';
 import { WARM_UP } from '../../../domain/warm-up.ts';
-import type { CountedStep } from '../../../knowledge/workloads/request-counts.ts';
+import type { CountedStep } from '../../../knowledge/requests/read-ledger.ts';
 import { SLICE_MS } from '../../../knowledge/workloads/slices.ts';
 import { Alarm, countRatio } from '../../../theory/series/alarm.ts';
 import { SeasonalBaseline, type UsualRange } from '../../../theory/series/seasonal-baseline.ts';

@@ -85,15 +85,13 @@ export class Normaliser {
       normaliseSpans({ ...context, spans: this.#spans });
       normaliseSpanExceptions(context);
     }
-    const requests = draft.requests();
     const presence = presenceOf(draft, this.#spans);
-    this.#count(draft, requests.length);
+    this.#count(draft);
     return {
       signal: columns.signal,
       receivedAtMs,
       gauges: draft.gauges,
       ...(draft.rivals.length > 0 && { rivals: draft.rivals }),
-      requests,
       ...(columns.signal === 'traces' && { spans: this.#spans }),
       ...(draft.metrics.length > 0 && { metrics: draft.metrics }),
       ...(draft.lines.length > 0 && { lines: draft.lines }),
@@ -142,7 +140,7 @@ export class Normaliser {
   #lastOldNames: ReadonlyMap<string, string> = new Map();
   #lastCutOff = 0;
 
-  #count(draft: BatchDraft, increments: number): void {
+  #count(draft: BatchDraft): void {
     const counters = this.#counters;
     const { columns } = draft;
     this.#lastOldNames = draft.oldNames;
@@ -153,7 +151,6 @@ export class Normaliser {
     counters.logRecords += columns.logs.rows;
     counters.gauges += draft.gauges.length;
     counters.metricPoints += draft.metrics.length;
-    counters.requestIncrements += increments;
     counters.stringIndexes += columns.stringIndexes;
     counters.symbolOverflows = columns.symbols.overflows;
     for (const [reason, count] of draft.tally.entries()) counters.rejected[reason] += count;

@@ -9,6 +9,7 @@ export interface NormaliserCounters {
   gauges: number;
   /** Points of canonical series. */
   metricPoints: number;
+  /** Server spans, and points of the histograms that count requests. */
   requestIncrements: number;
   /** Items rejected, by reason; the sender was told. */
   rejected: Record<Rejection, number>;
@@ -19,7 +20,7 @@ export interface NormaliserCounters {
   /** Resources whose `k8s.*` claims were dropped: their sender may not speak for that namespace. */
   cutOff: number;
   noRecordedValue: number;
-  /** Points, spans and log records that had come before, or late behind a newer one of their series. */
+  /** Points and log records that had come before, or late behind a newer one of their series. */
   duplicates: number;
   /** Points of an older name or a wider scope, where a better one reports the same. */
   superseded: number;

@@ -7,22 +7,6 @@ import { JournaledLru } from './journaled-lru.ts';
 import type { ContainerLives } from './metrics/container-lives.ts';
 import type { GaugeOwner } from './metrics/gauge-owner.ts';
 import { SeriesCache, type SeriesState } from './metrics/known-series.ts';
-import type { RequestFamily } from './metrics/request-metrics.ts';
-import { SpanIdSet } from './spans/span-id-set.ts';
-
-/** What is remembered of a process that reported requests. */
-export interface RequestReporter {
-  /** The best rank of metric name seen in each family; 0: none. */
-  readonly http: number;
-  readonly rpc: number;
-  /** Requests were counted from its spans. */
-  readonly hasSpans: boolean;
-  /** Receive time of its first batch with a metric of requests; 0: none yet. */
-  readonly metricSinceMs: UnixMs;
-}
-
-/** A process of which nothing is known yet. */
-export const NEW_REPORTER: RequestReporter = { http: 0, rpc: 0, hasSpans: false, metricSinceMs: 0 };
 
 /** Caps of the tables. */
 export interface StateBounds {
@@ -36,8 +20,6 @@ export interface StateBounds {
 const MAX_EXCEPTIONS = 32_768;
 /** Resources with their log records remembered to count each once, of about 150 bytes each. */
 const MAX_LOG_BLOCKS = 32_768;
-/** Server spans remembered to count each once; 32 bytes each. */
-const MAX_SPAN_IDS = 65_536;
 
 /** Everything a normaliser remembers between batches; changes are final or taken back together. */
 export class NormaliserState {
@@ -47,13 +29,11 @@ export class NormaliserState {
   readonly known: SeriesCache;
   /** What the last batch changed in {@link known}. */
   readonly journal = new Journal<SeriesState | undefined>();
-  readonly reporters: JournaledLru<RequestReporter>;
   readonly gaugeOwners: JournaledLru<GaugeOwner>;
   /** By sender, quantity and container. */
   readonly lives: JournaledLru<ContainerLives>;
   /** Receive time of the last sample of a container's own series, by quantity and pod. */
   readonly containerScope: JournaledLru<UnixMs>;
-  readonly spanIds: SpanIdSet;
   readonly exceptions: JournaledLru<true>;
   /** Digests of resources with their log records. */
   readonly logBlocks = new JournaledLru<true>(MAX_LOG_BLOCKS);
@@ -64,16 +44,14 @@ export class NormaliserState {
     this.known = new SeriesCache(bounds.maxSeries);
     this.isContainer = bounds.isContainer ?? (() => true);
     this.exceptions = new JournaledLru(MAX_EXCEPTIONS);
-    this.reporters = new JournaledLru(bounds.maxResources);
     this.gaugeOwners = new JournaledLru(bounds.maxSeries);
     this.lives = new JournaledLru(bounds.maxSeries);
     // A pod is there by its uid and by its name.
     this.containerScope = new JournaledLru(2 * bounds.maxResources);
-    this.spanIds = new SpanIdSet(MAX_SPAN_IDS);
   }
 
   /**
-   * Entries forgotten because a table was full; ids of spans, exceptions and log records do not count,
+   * Entries forgotten because a table was full; ids of exceptions and log records do not count,
    * they are meant to go.
    */
   get evicted(): number {
@@ -84,7 +62,6 @@ export class NormaliserState {
   /** Makes the changes of the last batch final. */
   commit(): void {
     for (const table of this.#tables()) table.commit();
-    this.spanIds.commit();
     this.exceptions.commit();
     this.logBlocks.commit();
     this.journal.commit();
@@ -93,31 +70,12 @@ export class NormaliserState {
   /** Takes the changes of the last batch back. */
   rollback(): void {
     for (const table of this.#tables()) table.rollback();
-    this.spanIds.rollback();
     this.exceptions.rollback();
     this.logBlocks.rollback();
     this.journal.rollback();
   }
 
-  /** Changes what is known of a process. */
-  amendReporter(key: string, change: Partial<RequestReporter>): void {
-    this.reporters.set(key, { ...(this.reporters.get(key) ?? NEW_REPORTER), ...change });
-  }
-
-  /** Notes that a process reports requests by a metric; a better name takes a worse one's place. */
-  noteRequestMetric(
-    key: string,
-    name: { readonly family: RequestFamily; readonly rank: number },
-    receivedAtMs: UnixMs,
-  ): void {
-    const known = this.reporters.get(key) ?? NEW_REPORTER;
-    const metricSinceMs = known.metricSinceMs === 0 ? receivedAtMs : known.metricSinceMs;
-    if (known[name.family] >= name.rank && known.metricSinceMs === metricSinceMs) return;
-    const rank = Math.max(known[name.family], name.rank);
-    this.amendReporter(key, { [name.family]: rank, metricSinceMs });
-  }
-
   #tables() {
-    return [this.reporters, this.gaugeOwners, this.lives, this.containerScope];
+    return [this.gaugeOwners, this.lives, this.containerScope];
   }
 }

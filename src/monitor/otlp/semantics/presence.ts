@@ -2,14 +2,9 @@
 import { COVERAGE_SIGNALS, type CoverageSignal } from '../../../domain/coverage.ts';
 import type { IdentityClaim } from '../../../domain/identity-claim.ts';
 import { type Presence, SPAN_KIND, type SpanRows } from '../../../domain/telemetry.ts';
+import { REQUEST_METRICS } from '../../../knowledge/requests/definition.ts';
 import type { BatchDraft } from './batch-draft.ts';
 
-/** Quantities that tell requests, errors or durations that a process served. */
-const RED_QUANTITIES: ReadonlySet<string> = new Set([
-  'http.server.request.duration',
-  'rpc.server.call.duration',
-  'messaging.process.duration',
-]);
 /** Quantities of memory or CPU, of a container or of what runs in it, by the beginning of the name. */
 const RESOURCE_QUANTITIES =
   /^(?:(?:container|k8s\.pod|process|jvm|dotnet\.process)\.(?:memory|cpu)|v8js\.memory|go\.memory)\./;
@@ -61,7 +56,7 @@ const markMetrics = ({ metrics }: BatchDraft, mark: Mark): void => {
   for (const { kind, series } of metrics) {
     // A sender that says that it has no value says nothing about the rest.
     if (kind === 'closed') continue;
-    if (RED_QUANTITIES.has(series.quantity)) mark(series.claim, BIT.red);
+    if (REQUEST_METRICS.has(series.quantity)) mark(series.claim, BIT.red);
     else if (RESOURCE_QUANTITIES.test(series.quantity)) mark(series.claim, BIT.resources);
   }
 };

@@ -57,7 +57,7 @@ const ask = (
     const pod = { ...web.ref.pod, uid: podUid, name: podUid };
     engine.apply([{ kind: 'upsert', podUid, containers: [{ ...web, ref: { ...web.ref, pod } }] }]);
   }
-  const common = { receivedAtMs: NOW, gauges: [], requests: [], items: 1, rejected: 0 };
+  const common = { receivedAtMs: NOW, gauges: [], items: 1, rejected: 0 };
   engine.ingest({ ...common, signal: 'metrics', rejectionMessage: '', metrics, ...batch }, NOW);
   return engine.query({
     ...{ kind: 'measured', metric, attributes, besides: 'uid-1' },

@@ -88,7 +88,6 @@ export const take = (store: KnowledgeStore, metrics: readonly MetricPoint[], now
     signal: 'metrics',
     receivedAtMs: nowMs,
     gauges: [],
-    requests: [],
     metrics,
     items: metrics.length,
     rejected: 0,

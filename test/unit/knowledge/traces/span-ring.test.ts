@@ -4,7 +4,7 @@ import { describe, expect, it } from 'vitest';
 import { BLOCK, SpanRing, WORD } from '../../../../src/knowledge/traces/span-ring.ts';
 import { spanRows, type TestSpan } from '../../../fixtures/traces/span-rows.ts';
 
-const FACTS = { flags: 1, service: 0, peer: 0, series: 0, arrival: 0, bucket: 0 };
+const FACTS = { flags: 1, service: 0, peer: 0, series: 0, arrival: 0, bucket: 0, account: 0 };
 
 const push = (ring: SpanRing, spans: readonly TestSpan[]): number[] => {
   const rows = spanRows(spans);

@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
+
 import { describe, expect, it } from 'vitest';
 import type { Batch, SinkAnswer } from '../../../../src/domain/telemetry.ts';
 import { Ingest } from '../../../../src/monitor/otlp/ingest.ts';
 import { Normaliser } from '../../../../src/monitor/otlp/semantics/normalise.ts';
 import type { ExportJob } from '../../../../src/monitor/otlp/server/port-messages.ts';
 import { HTTP, histogram, NOW, point, WORKING_SET } from '../../../fixtures/otlp/feed.ts';
+import { measuredIn } from '../../../fixtures/otlp/new-requests.ts';
 import { encode, type Message } from '../../../fixtures/otlp/oracle.ts';
 import { gauge, metricsRequest } from '../../../fixtures/otlp/samples.ts';
 
@@ -42,7 +44,7 @@ describe('Ingest', () => {
       const refused = await ingest.accept(job(counter(9, NOW + 1)));
       expect(refused.kind).toBe(failure instanceof Error ? 'unavailable' : 'busy');
       expect(await ingest.accept(job(counter(9, NOW + 1)))).toEqual({ kind: 'accepted' });
-      expect(batches.map((batch) => batch.requests[0]?.count)).toEqual([5, 4]);
+      expect(batches.map((batch) => measuredIn(batch)[0]?.count)).toEqual([5, 4]);
       expect(normaliser.counters.dataPoints).toBe(2);
     }
   });

@@ -9,7 +9,6 @@ import type { Rejection } from '../rejections.ts';
 import type { MetricRow } from './known-series.ts';
 import { metricName } from './metric-names.ts';
 import { hasNoRecordedValue, type PointUse, usePoint } from './normalise-points.ts';
-import { requestFamily } from './request-metrics.ts';
 import { unitFactor } from './units.ts';
 
 /** A longer name or unit is not one that is known; it is not even read. */
@@ -66,12 +65,8 @@ const boundedText = (columns: Columns, offset: number, length: number): string =
   length > MAX_TEXT_BYTES ? TOO_LONG : columns.text(offset, length);
 
 /** Notes which of the names of a quantity a source has, so that the better one counts. */
-const noteName = ({ draft, state }: Context, { source, name }: MetricRow): void => {
+const noteName = ({ draft }: Context, { source, name }: MetricRow): void => {
   const { receivedAtMs } = draft;
-  const family = requestFamily(name);
-  if (family !== undefined) {
-    state.noteRequestMetric(source.key, { family, rank: name.rank }, receivedAtMs);
-  }
   const quantity = name.quantity.name;
   const best = source.reported.get(quantity);
   const isBetter =

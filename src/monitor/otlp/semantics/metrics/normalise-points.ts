@@ -1,17 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 import type { Distribution, Exemplar } from '../../../../domain/metrics.ts';
 import { subtract } from '../../../../knowledge/metrics/distribution.ts';
+import { REQUEST_METRICS } from '../../../../knowledge/requests/definition.ts';
 import type { Columns } from '../../decode/columns.ts';
 import { METRIC, NUMBER, TEMPORALITY } from '../../decode/metric-columns.ts';
 import { type BatchDraft, nanoToMs } from '../batch-draft.ts';
 import { isNameless } from '../identity-claim.ts';
 import type { NormaliserCounters } from '../normaliser-counters.ts';
-import { NEW_REPORTER, type NormaliserState } from '../normaliser-state.ts';
+import type { NormaliserState } from '../normaliser-state.ts';
 import type { KnownSeries, MetricRow, SeriesState } from './known-series.ts';
 import { emitLeakGauge } from './leak-gauge.ts';
 import { readDistribution } from './point-distribution.ts';
 import { readExemplars } from './point-exemplars.ts';
-import { requestFamily } from './request-metrics.ts';
 import {
   cumulativeStep,
   deltaStep,
@@ -23,8 +23,6 @@ import { convert } from './units.ts';
 
 /** `DataPointFlags.NO_RECORDED_VALUE`. */
 const NO_RECORDED_VALUE = 1;
-/** A first cumulative point counts as requests in full when its counter is no older than this. */
-const NEW_COUNTER_MS = 300_000;
 /** One collection of an SDK takes less. */
 const FIRST_READING_MS = 1_000;
 /** Quantiles taken of one point of a summary. */
@@ -289,7 +287,7 @@ const emitCounter = (context: Context, found: Found, next: SeriesState): void =>
 };
 
 const useDistribution = (context: Context, found: Found): void => {
-  const { draft, state, counters } = context;
+  const { draft, counters } = context;
   const { metric, point } = found;
   const kind = draft.columns.metrics.kind[metric.row]!;
   const read = readDistribution(draft.columns, point, kind, metric.factor);
@@ -298,14 +296,7 @@ const useDistribution = (context: Context, found: Found): void => {
     return;
   }
   if (!read.isConsistent) counters.inconsistent += 1;
-  const family = requestFamily(metric.name);
-  const reporter = state.reporters.get(metric.source.key) ?? NEW_REPORTER;
-  if (family !== undefined && metric.name.rank < reporter[family]) {
-    counters.superseded += 1;
-    return;
-  }
   if (!isUsable(context, metric)) return;
-  if (family !== undefined && !metric.source.isIdentified) counters.unidentified += 1;
   emitDistribution(context, found, read.distribution);
   if (kind === METRIC.summary) emitQuantiles(context, found);
 };
@@ -326,6 +317,7 @@ const emitDistribution = (context: Context, found: Found, now: Distribution): vo
   const grown = last ? differenceOf(now, last) : now;
   const distribution = isDelta ? grown : { ...grown, min: null, max: null };
   const fromMs = fromOf(step, times, before);
+  if (REQUEST_METRICS.has(known.series.quantity)) context.counters.requestIncrements += 1;
   draft.metrics.push({
     kind: 'distribution',
     series: known.series,
@@ -335,10 +327,6 @@ const emitDistribution = (context: Context, found: Found, now: Distribution): vo
     ...(isDelta && { isDelta }),
     ...exemplarsOf(context, found),
   });
-  const isCounted = step !== 'first' || isWhollyNew(context, metric, timeMs - (fromMs ?? 0));
-  if (requestFamily(metric.name) === undefined || !metric.source.isIdentified) return;
-  if (isCounted) draft.addRequests(metric.source, { fromMs, timeMs }, distribution.count);
-  else context.counters.baselines += 1;
 };
 
 /** What was measured since the point before; after a reset all of it. */
@@ -349,17 +337,6 @@ const differenceOf = (now: Distribution, before: Distribution): Distribution => 
   // A bucket fell though the count did not: how many came is known, where they fell is not.
   const bare = { sum: null, min: null, max: null, buckets: null };
   return { ...bare, count: now.count - before.count };
-};
-
-/**
- * A series that is met for the first time counts as requests in full if it began lately, or if its
- * process was already watched before it appeared. Otherwise its past would look like a burst. What
- * was counted by spans before is not counted again.
- */
-const isWhollyNew = ({ state, draft }: Context, metric: MetricRow, ageMs: number): boolean => {
-  const reporter = state.reporters.get(metric.source.key) ?? NEW_REPORTER;
-  const isWatched = reporter.metricSinceMs !== 0 && reporter.metricSinceMs < draft.receivedAtMs;
-  return isWatched || (!reporter.hasSpans && ageMs <= NEW_COUNTER_MS);
 };
 
 const emitQuantiles = ({ draft }: Context, { known, point, timeMs, metric }: Found): void => {

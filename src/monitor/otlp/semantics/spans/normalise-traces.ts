@@ -1,25 +1,20 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { SPAN_KIND } from '../../../../domain/telemetry.ts';
-import { type BatchDraft, nanoToMs } from '../batch-draft.ts';
+import type { BatchDraft } from '../batch-draft.ts';
 import type { NormaliserCounters } from '../normaliser-counters.ts';
-import { NEW_REPORTER, type NormaliserState } from '../normaliser-state.ts';
 import type { Rejection } from '../rejections.ts';
 import type { SpanBatch } from './span-batch.ts';
 
 /** What spans are normalised with. */
 export interface SpanContext {
   readonly draft: BatchDraft;
-  readonly state: NormaliserState;
   readonly counters: NormaliserCounters;
   /** Gets the spans that pass, in canonical form. */
   readonly spans: SpanBatch;
 }
 
-/**
- * Normalises spans: each is checked by the rules of OTLP, and server spans count as requests. Whether
- * they or a metric tell the requests of a container is decided where both meet.
- */
+/** Normalises spans: each is checked by the rules of OTLP. */
 export const normaliseSpans = (context: SpanContext): void => {
   const { draft, counters, spans: canonical } = context;
   const { spans } = draft.columns;
@@ -32,28 +27,9 @@ export const normaliseSpans = (context: SpanContext): void => {
       continue;
     }
     canonical.take(draft, row);
-    if (spans.kind[row] === SPAN_KIND.server) countRequest(context, row);
+    if (spans.kind[row] === SPAN_KIND.server) counters.requestIncrements += 1;
   }
   counters.unusableWeights += canonical.unusableWeights - unusableWeights;
-};
-
-const countRequest = (context: SpanContext, row: number): void => {
-  const { draft, state, counters } = context;
-  const { spans } = draft.columns;
-  const source = draft.source(spans.scope[row]!);
-  if (!source.isIdentified) {
-    counters.unidentified += 1;
-    return;
-  }
-  if (!state.spanIds.add(draft.columns, row)) {
-    counters.duplicates += 1;
-    return;
-  }
-  const { hasSpans } = state.reporters.get(source.key) ?? NEW_REPORTER;
-  if (!hasSpans) state.amendReporter(source.key, { hasSpans: true });
-  // A sampler that follows the load keeps as many spans as ever: only their weights tell of growth.
-  const endMs = nanoToMs(spans.endLo[row]!, spans.endHi[row]!);
-  draft.addSpanRequest(source, endMs, context.spans.weight[row]!);
 };
 
 const refusedSpan = (draft: BatchDraft, row: number): Rejection | undefined => {

@@ -141,7 +141,7 @@ export class Broker {
     this.engine.ingest(
       {
         ...{ signal: metrics.length > 0 ? 'metrics' : 'traces', receivedAtMs: this.nowMs },
-        ...{ gauges: [], requests: [], items: spans.length, rejected: 0, rejectionMessage: '' },
+        ...{ gauges: [], items: spans.length, rejected: 0, rejectionMessage: '' },
         ...{ spans: rows, metrics },
       },
       this.nowMs,

@@ -40,7 +40,6 @@ const batchOf = (
       ...{ timeMs, value },
     },
   ],
-  requests: [],
 });
 
 const isToBeActedOn = ({ firing, measures }: Evidence): boolean =>

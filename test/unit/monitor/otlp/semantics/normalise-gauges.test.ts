@@ -20,7 +20,6 @@ describe('Normaliser, gauges', () => {
           sender: expect.any(String),
         },
       ],
-      requests: [],
       metrics: [
         {
           kind: 'level',

@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
+
 import { describe, expect, it } from 'vitest';
 import type { SignalKind } from '../../../../../src/domain/telemetry.ts';
 import { Normaliser } from '../../../../../src/monitor/otlp/semantics/normalise.ts';
 import { feed, HTTP, histogram, NOW, point, WORKING_SET } from '../../../../fixtures/otlp/feed.ts';
+import { measuredIn } from '../../../../fixtures/otlp/new-requests.ts';
 import type { Message } from '../../../../fixtures/otlp/oracle.ts';
 import {
   gauge,
@@ -16,7 +18,7 @@ const OLD_HTTP = 'http.server.duration';
 /** Feeds batches of metrics to one normaliser; gives the request counts of each. */
 const counts = (batches: Message[][], normaliser = new Normaliser()): number[][] =>
   batches.map((metrics, index) =>
-    feed(normaliser, 'metrics', metricsRequest(metrics), NOW + index).requests.map(
+    measuredIn(feed(normaliser, 'metrics', metricsRequest(metrics), NOW + index)).map(
       (each) => each.count,
     ),
   );
@@ -37,29 +39,11 @@ describe('Normaliser, requests', () => {
     ).toEqual([[5], [0], [7]]);
   });
 
-  it('takes a first point of unknown or old start as a baseline only', () => {
-    for (const startMs of [0, NOW - 3_600_000]) {
-      expect(
-        counts([
-          [histogram(HTTP, 1_000_000, { timeMs: NOW, startMs })],
-          [histogram(HTTP, 1_000_003, { timeMs: NOW + 10, startMs })],
-        ]),
-      ).toEqual([[], [3]]);
-    }
-  });
-
-  it('counts a new series in full when its process was watched before', () => {
-    const route = (name: string) => ({
-      attributes: [{ key: 'http.route', value: { stringValue: name } }],
-    });
-    const old = NOW - 3_600_000;
+  it('takes a first point of unknown start as a baseline only', () => {
     expect(
       counts([
-        [histogram(HTTP, 100, { ...at(NOW, old), point: route('/a') })],
-        [
-          histogram(HTTP, 101, { ...at(NOW + 10, old), point: route('/a') }),
-          histogram(HTTP, 2, { ...at(NOW + 10, old), point: route('/b') }),
-        ],
+        [histogram(HTTP, 1_000_000, { timeMs: NOW, startMs: 0 })],
+        [histogram(HTTP, 1_000_003, { timeMs: NOW + 10, startMs: 0 })],
       ]),
     ).toEqual([[], [3]]);
   });
@@ -169,10 +153,8 @@ describe('Normaliser, requests', () => {
     expect([shape([], []), shape(['1'], []), shape(['1', '0'], [5])]).toEqual([0, 0, 0]);
     expect([shape(['1'], [5]), shape([], [5]), shape(['1', '2', '3'], [5])]).toEqual([1, 1, 1]);
     const unspecified = metricsRequest([histogram(HTTP, 1, { ...at(NOW), temporality: 0 })]);
-    expect(feed(new Normaliser(), 'metrics', unspecified)).toMatchObject({
-      requests: [],
-      rejected: 1,
-    });
+    const batch = feed(new Normaliser(), 'metrics', unspecified);
+    expect([measuredIn(batch), batch.rejected]).toEqual([[], 1]);
   });
 
   it('forgets the oldest series at the cap and counts it', () => {

@@ -3,69 +3,13 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { nanoToMs } from '../../../../../src/monitor/otlp/semantics/batch-draft.ts';
 import { Normaliser } from '../../../../../src/monitor/otlp/semantics/normalise.ts';
-import { feed, HTTP, histogram, NOW } from '../../../../fixtures/otlp/feed.ts';
+import { feed, NOW } from '../../../../fixtures/otlp/feed.ts';
 import type { Message } from '../../../../fixtures/otlp/oracle.ts';
-import {
-  logsRequest,
-  metricsRequest,
-  nano,
-  POD_CLAIM,
-  serverSpan,
-  tracesRequest,
-} from '../../../../fixtures/otlp/samples.ts';
+import { logsRequest, nano, serverSpan, tracesRequest } from '../../../../fixtures/otlp/samples.ts';
 
 describe('Normaliser, spans and logs', () => {
   const requestsOf = (spans: Message[], normaliser = new Normaliser()) =>
     feed(normaliser, 'traces', tracesRequest(spans));
-
-  it('counts server spans of one second together and no other kind', () => {
-    const batch = requestsOf([
-      serverSpan(NOW),
-      serverSpan(NOW + 10),
-      serverSpan(NOW + 1_000),
-      ...[0, 1, 3, 4, 5, 99].map((kind) => serverSpan(NOW, { kind })),
-    ]);
-    expect(batch.requests).toEqual([
-      { claim: POD_CLAIM, timeMs: NOW + 10, count: 2, isOfSpans: true },
-      { claim: POD_CLAIM, timeMs: NOW + 1_000, count: 1, isOfSpans: true },
-    ]);
-    expect(batch).toMatchObject({ items: 9, rejected: 0 });
-  });
-
-  it('counts a sampled span as the requests that it stands for', () => {
-    const spans = ['ot=th:c', 'ot=th:8', ''].map((traceState) => serverSpan(NOW, { traceState }));
-    expect(requestsOf(spans).requests).toMatchObject([{ count: 4 + 2 + 1 }]);
-  });
-
-  it('counts a span once, however often it comes', () => {
-    const normaliser = new Normaliser();
-    const span = serverSpan(NOW);
-    expect(requestsOf([span, span], normaliser).requests).toMatchObject([{ count: 1 }]);
-    expect(requestsOf([span], normaliser)).toMatchObject({ requests: [], rejected: 0 });
-    expect(normaliser.counters.duplicates).toBe(2);
-  });
-
-  it('tells requests of spans from those of a metric, whose first point is a base beside spans', () => {
-    const normaliser = new Normaliser();
-    const spans = (timeMs: number) => requestsOf([serverSpan(timeMs)], normaliser).requests;
-    const metrics = (count: number, timeMs: number) =>
-      feed(
-        normaliser,
-        'metrics',
-        metricsRequest([histogram(HTTP, count, { timeMs, startMs: NOW - 1_000 })]),
-      ).requests;
-    expect(spans(NOW)).toMatchObject([{ count: 1, isOfSpans: true }]);
-    expect(metrics(1, NOW + 1)).toEqual([]);
-    // Who of the two tells them is decided by container, and may change: see RequestTeller.
-    expect(spans(NOW + 2)).toMatchObject([{ count: 1, isOfSpans: true }]);
-    const [increment] = metrics(2, NOW + 3);
-    expect(increment).toMatchObject({
-      claim: POD_CLAIM,
-      timeMs: NOW + 3,
-      count: 1,
-      fromMs: NOW + 1,
-    });
-  });
 
   it.each([
     ['a zero trace id', { traceId: Buffer.alloc(16) }, 'trace_id'],
@@ -84,7 +28,7 @@ describe('Normaliser, spans and logs', () => {
       rejected: 1,
       rejectionMessage: expect.stringContaining(message),
     });
-    expect(batch.requests).toMatchObject([{ count: 1 }]);
+    expect([...batch.spans!.isUsable.subarray(0, 2)]).toEqual([1, 0]);
   });
 
   it('keeps a log whose ids are wrong', () => {
@@ -101,7 +45,6 @@ describe('Normaliser, spans and logs', () => {
       items: 2,
       rejected: 0,
       gauges: [],
-      requests: [],
     });
   });
 });

@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Metrics as real systems send them, each of which was once lost or misread. */
+
 import { describe, expect, it } from 'vitest';
 import type { Batch } from '../../../../../src/domain/telemetry.ts';
 import { DEFAULT_STORE_LIMITS, KnowledgeStore } from '../../../../../src/knowledge/store.ts';
 import { Normaliser } from '../../../../../src/monitor/otlp/semantics/normalise.ts';
 import { feed, NOW } from '../../../../fixtures/otlp/feed.ts';
+import { measuredIn } from '../../../../fixtures/otlp/new-requests.ts';
 import type { Message } from '../../../../fixtures/otlp/oracle.ts';
 import { gauge, metricsRequest, nano, POD } from '../../../../fixtures/otlp/samples.ts';
 import { facts } from '../../../knowledge/metrics/one-pod.ts';
@@ -225,7 +227,7 @@ describe('Spring Boot, by Micrometer', () => {
   ])('counts its requests as %s', (name, unit, sum) => {
     const normaliser = new Normaliser();
     const batch = feed(normaliser, 'metrics', metricsRequest([served(name, unit, sum, TAGS)]));
-    expect(batch.requests).toMatchObject([{ count: 3 }]);
+    expect(measuredIn(batch)).toMatchObject([{ count: 3 }]);
     expect(batch.metrics).toMatchObject([{ distribution: { count: 3, sum: 1.5 } }]);
     expect(series(batch)).toEqual([['distribution', 'http.server.request.duration', EXPECTED]]);
   });

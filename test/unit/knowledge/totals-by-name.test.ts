@@ -37,7 +37,7 @@ const redOf = (
   engine.apply([
     { kind: 'upsert', podUid: 'uid-1', containers: containers.map((name) => facts(name)) },
   ]);
-  const common = { receivedAtMs: NOW_MS, gauges: [], requests: [], rejected: 0 };
+  const common = { receivedAtMs: NOW_MS, gauges: [], rejected: 0 };
   const batches: Batch[] = [
     { ...common, signal: 'traces', items: 1, rejectionMessage: '', spans: spanRows(spans) },
     { ...common, signal: 'metrics', items: 1, rejectionMessage: '', metrics },

@@ -3,6 +3,7 @@
 import { describe, expect, it } from 'vitest';
 import type { SignalKind } from '../../../../src/domain/telemetry.ts';
 import { DEFAULT_STORE_LIMITS, KnowledgeStore } from '../../../../src/knowledge/store.ts';
+import { TraceKnowledge } from '../../../../src/knowledge/traces/trace-knowledge.ts';
 import { Normaliser } from '../../../../src/monitor/otlp/semantics/normalise.ts';
 import { feed, histogram } from '../../../fixtures/otlp/feed.ts';
 import type { Message } from '../../../fixtures/otlp/oracle.ts';
@@ -23,6 +24,10 @@ const SCRAPED = {
 class Program {
   readonly #normaliser = new Normaliser();
   readonly #store = new KnowledgeStore(DEFAULT_STORE_LIMITS);
+  readonly #traces = new TraceKnowledge({
+    requests: this.#store.requests,
+    podUid: (claim) => this.#store.podUid(claim),
+  });
   #spanId = 0;
 
   constructor() {
@@ -77,7 +82,9 @@ class Program {
 
   #feed(signal: SignalKind, message: Message, minute: number): void {
     const nowMs = START + (minute + 1) * MINUTE;
-    this.#store.ingest(feed(this.#normaliser, signal, message, nowMs), nowMs);
+    const batch = feed(this.#normaliser, signal, message, nowMs);
+    this.#store.ingest(batch, nowMs);
+    if (batch.spans !== undefined) this.#traces.apply(batch.spans, nowMs);
   }
 }
 
@@ -88,8 +95,7 @@ describe('requests of a container that spans and a metric tell of', () => {
       program.spans(minute);
       program.scrape(minute);
     }
-    // The metric counts the minute before the first span too.
-    expect(program.total(12)).toBe(130);
+    expect(program.total(12)).toBe(120);
   });
 
   it('are told by spans while a metric counts nothing, such as that of an idle port', () => {
@@ -98,8 +104,7 @@ describe('requests of a container that spans and a metric tell of', () => {
       program.spans(minute);
       program.count(minute, [7]);
     }
-    // Not in the three intervals in which it might still count.
-    expect(program.total(12)).toBe(90);
+    expect(program.total(12)).toBe(120);
   });
 
   it('count once when they come in bursts with idle times between', () => {
@@ -112,7 +117,7 @@ describe('requests of a container that spans and a metric tell of', () => {
       }
       program.count(minute, [count]);
     }
-    expect(program.total(16)).toBe(40);
+    expect(program.total(16)).toBeCloseTo(40);
   });
 
   it.each([
@@ -138,7 +143,8 @@ describe('requests of a container that spans and a metric tell of', () => {
         program.scrape(minute, { ...POD, 'service.instance.id': `worker-${worker}` }, 50 * worker);
       }
     }
-    expect(program.total(12)).toBe(390);
+    // The first export shows nothing about spans from before the pod was heard of.
+    expect(program.total(12)).toBeCloseTo(10 + 11 * 30);
   });
 
   it('go on when the metric comes later', () => {

@@ -1,0 +1,109 @@
+// SPDX-License-Identifier: Apache-2.0
+/** Enters what one process reports in one export of its request histograms. */
+import type { UnixMs } from '../../domain/clock.ts';
+import type { MetricPoint } from '../../domain/metrics.ts';
+import { masses } from '../metrics/distribution.ts';
+import { Tally } from '../workloads/tally.ts';
+import { MAX_AGE_MS } from '../workloads/traffic.ts';
+import type { Account } from './account.ts';
+import { type Durations, KEPT_MS } from './book.ts';
+import {
+  GAVE_UP_MS,
+  kindOfPoint,
+  type Measured,
+  type ReadPoint,
+  type RequestKind,
+  readPoint,
+} from './definition.ts';
+import type { MetricBook } from './metric-book.ts';
+import type { Export } from './sources.ts';
+
+const meanMs = ({ distribution: { count, sum } }: Measured): number => (1_000 * (sum ?? 0)) / count;
+
+/**
+ * Many SDKs give a series that is new, such as the first 500, the start of its process. That is no burst from the
+ * past if the process has exported before: then it began after that export.
+ */
+const startOf = (point: Measured, previousMs: UnixMs | null): UnixMs | null => {
+  const { fromMs, timeMs, isDelta } = point;
+  if (previousMs !== null) return Math.max(previousMs, fromMs ?? previousMs);
+  if (fromMs !== null && timeMs - fromMs <= MAX_AGE_MS) return fromMs;
+  return isDelta === true ? timeMs : null;
+};
+
+/** All routes first: what one is depends on the others, and on all its series together. */
+const learn = (account: Account, points: readonly ReadPoint[], lengthMs: number): void => {
+  const { routes } = account.group;
+  const suspects = points.filter(({ mayBeProbes }) => mayBeProbes);
+  for (const [name, own] of Map.groupBy(suspects, ({ route }) => route)) {
+    const count = own.reduce((sum, { point }) => sum + point.distribution.count, 0);
+    routes.of(name).isShared = count > account.mostProbes(lengthMs) + 2;
+  }
+  const counted = points.filter(({ point }) => point.distribution.count > 0);
+  for (const read of counted.sort((a, b) => meanMs(a.point) - meanMs(b.point))) {
+    const route = routes.of(read.route);
+    if (read.outcome === 'failure' || kindOfPoint(read, route) === 'probe') continue;
+    const { distribution } = read.point;
+    if (read.isUpgraded) continue;
+    if (distribution.buckets === null) route.observe(meanMs(read.point), distribution.count);
+    for (const { low, count } of masses(distribution)) route.observe(1_000 * low, count);
+  }
+};
+
+const hasFailed = ({ outcome, point }: ReadPoint, kind: RequestKind): boolean | null => {
+  if (outcome === 'abandoned') return kind === 'work' && meanMs(point) >= GAVE_UP_MS;
+  return outcome === 'unknown' ? null : outcome === 'failure';
+};
+
+const addUp = (account: Account, points: readonly ReadPoint[], durations: Durations) => {
+  const sum = { tally: new Tally(), streams: 0, maybeProbes: 0 };
+  for (const read of points) {
+    const kind = kindOfPoint(read, account.group.routes.of(read.route));
+    const { distribution } = read.point;
+    if (kind === 'probe' || distribution.count === 0) continue;
+    const untimed = { ...distribution, sum: null, buckets: null };
+    sum.tally.addMeasured(kind === 'work' ? distribution : untimed, hasFailed(read, kind));
+    (kind === 'work' ? durations.work : durations.streams).addMeasured(distribution, null);
+    if (kind === 'stream') sum.streams += distribution.count;
+    if (read.mayBeProbes) sum.maybeProbes += distribution.count;
+  }
+  return sum;
+};
+
+/** What one process exported at one time. */
+interface Points {
+  /** None: it counted nothing. */
+  readonly points: readonly MetricPoint[];
+  /** The time of this export and of the one before, by the sender's clock; `null`: this is its first. */
+  readonly stampMs: UnixMs;
+  readonly previousMs: UnixMs | null;
+}
+
+/** Enters an export in a book. @returns `null`: it does not say what happened in any recent time */
+export const enterExport = (
+  account: Account,
+  book: MetricBook,
+  { points, previousMs, stampMs }: Points,
+  nowMs: UnixMs,
+): Export | null => {
+  const all = points.flatMap((point) => readPoint(point, account) ?? []);
+  const usable = all.filter(({ point }) => startOf(point, previousMs) !== null);
+  if (usable.length === 0 && (points.length > 0 || previousMs === null)) return null;
+  const startMs = usable.reduce(
+    (ms, { point }) => Math.min(ms, startOf(point, previousMs) ?? ms),
+    usable.length > 0 ? stampMs : (previousMs ?? stampMs),
+  );
+  const toMs = book.clock.correct(stampMs, nowMs);
+  const fromMs = toMs - (stampMs - startMs);
+  if (!(nowMs - toMs < KEPT_MS)) return null;
+  learn(account, usable, Math.max(toMs - fromMs, book.intervalMs));
+  const durations = book.durationsAt(toMs, account.group.durationsMs(nowMs));
+  const { tally, streams, maybeProbes } = addUp(account, usable, durations);
+  // Probes that the metric cannot tell from work are no requests that spans have missed.
+  const doubtful = Math.min(maybeProbes, account.mostProbes(toMs - fromMs));
+  const { calls: requests, errors } = tally;
+  const counts = { requests, samples: requests - doubtful, errors, streams, reports: 1 };
+  book.hasStatus ||= usable.some(({ outcome }) => outcome !== 'unknown');
+  book.add(fromMs, toMs, counts);
+  return { fromMs, toMs, stampMs, counts, tally };
+};

@@ -1,0 +1,69 @@
+// SPDX-License-Identifier: Apache-2.0
+import type { UnixMs } from '../../domain/clock.ts';
+import { Book } from './book.ts';
+import { SenderClock } from './sender-clock.ts';
+
+/** The default of the SDKs. */
+const USUAL_INTERVAL_MS = 60_000;
+/** Points of one export can differ by this much, and come in several batches. */
+const SAME_EXPORT_MS = 1_000;
+/** Preforked workers export one by one. */
+const MAX_PROCESSES = 64;
+
+interface Process {
+  /** Times of its last two exports, by its own clock. */
+  previousMs: UnixMs | null;
+  lastMs: UnixMs;
+  /** It leaves out the series that did not change. */
+  isDelta: boolean;
+}
+
+/** The requests of one pod as the histograms of one program report them. */
+export class MetricBook extends Book {
+  readonly clock = new SenderClock();
+  /** Time between two exports. */
+  intervalMs = USUAL_INTERVAL_MS;
+  /** When its last export arrived. */
+  heardMs: UnixMs = Number.NEGATIVE_INFINITY;
+  readonly #processes = new Map<string, Process>();
+
+  /** False: it has missed two exports. */
+  isFresh(nowMs: UnixMs): boolean {
+    return !this.isEmpty && nowMs - this.heardMs <= Math.max(30_000, 2.5 * this.intervalMs);
+  }
+
+  /** The time up to which all of its processes have reported. */
+  get completeMs(): UnixMs {
+    const times = [...this.#processes.values()].map(({ lastMs }) => lastMs + this.clock.offsetMs);
+    return Math.min(this.lastMs, ...times.filter((ms) => this.lastMs - ms < 1.5 * this.intervalMs));
+  }
+
+  /** The same, held back by an interval: it moves with our clock, and does not jump with each export. */
+  settledMs(nowMs: UnixMs): UnixMs {
+    return Math.min(this.completeMs, nowMs - this.intervalMs - (this.heardMs - this.lastMs));
+  }
+
+  /** Returns whether an export of a process without a request histogram means that no request came. */
+  omitsIdleSeries(process: string): boolean {
+    return this.#processes.get(process)?.isDelta === true;
+  }
+
+  /** Notes an export. @returns the time of that process's previous export, by its clock; `null`: this is its first */
+  noteExport(name: string, timeMs: UnixMs, isDelta: boolean, nowMs: UnixMs): UnixMs | null {
+    const process = this.#processes.get(name) ?? { previousMs: null, lastMs: timeMs, isDelta };
+    if (Math.abs(timeMs - process.lastMs) > SAME_EXPORT_MS) {
+      process.previousMs = timeMs > process.lastMs ? process.lastMs : null;
+      process.lastMs = timeMs;
+      // One lost export does not make the interval longer at once.
+      this.intervalMs = Math.min(1.5 * this.intervalMs, timeMs - (process.previousMs ?? 0));
+    }
+    process.isDelta ||= isDelta;
+    this.#processes.delete(name);
+    this.#processes.set(name, process);
+    const [oldest = ''] = this.#processes.keys();
+    if (this.#processes.size > MAX_PROCESSES) this.#processes.delete(oldest);
+    this.heardMs = nowMs;
+    this.clock.hear(timeMs, nowMs);
+    return process.previousMs;
+  }
+}

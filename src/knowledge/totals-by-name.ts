@@ -1,0 +1,97 @@
+// SPDX-License-Identifier: Apache-2.0
+/**
+ * Totals of whatever arrives under a name: a service, a route, a callee. Whoever names one has said what to count, so
+ * probes and streams are not left out. What a workload served is in the ledger of requests.
+ */
+import type { AnalysisQuery } from '../domain/analysis.ts';
+import type { ServedRequests } from '../domain/healing.ts';
+import type { MetricRedRow, ServiceRedRow } from '../domain/service-graph.ts';
+import { type ServiceName, serviceEntity } from './metrics/entity.ts';
+import type { Speaker } from './metrics/measure.ts';
+import type { Window } from './metrics/metric-view.ts';
+import { durationOf, redByMetrics, redOfEntities } from './metrics/service-red.ts';
+import type { KnowledgeStore } from './store.ts';
+import { readSent, readServed } from './traces/read-traces.ts';
+import type { TraceKnowledge } from './traces/trace-knowledge.ts';
+
+/** The one service that some pods are; `null`: none is known, or they are several. */
+const serviceOf = (traces: TraceKnowledge, speakers: readonly Speaker[]): ServiceName | null => {
+  const services = speakers.flatMap(({ podUid }) => traces.serviceOfPod(podUid) ?? []);
+  const [service] = services;
+  return service !== undefined && new Set(services.map(serviceEntity)).size === 1 ? service : null;
+};
+
+/** Lists each service once, by its metrics where they count anything; those with the most requests first. */
+export const serviceTotals = (
+  store: KnowledgeStore,
+  traces: TraceKnowledge,
+  query: AnalysisQuery<'red'>,
+): { readonly services: readonly ServiceRedRow[]; readonly byMetrics: readonly MetricRedRow[] } => {
+  // The limit comes last: a service must not be listed by its spans because its metrics were cut off.
+  const all = { ...query, limit: Number.POSITIVE_INFINITY };
+  const metrics = redByMetrics(store.metrics, all, (podUid) => traces.serviceOfPod(podUid));
+  const spans = readServed(traces, query, query.service ?? undefined);
+  const bySpans = new Map(spans.map((row) => [serviceEntity(row.service), row]));
+  const rows: ServiceRedRow[] = [];
+  for (const row of metrics) {
+    const key = serviceEntity(row.service);
+    const requestsBySpans = bySpans.get(key)?.requests ?? null;
+    if (row.requests === 0 && requestsBySpans !== null) continue;
+    bySpans.delete(key);
+    rows.push({ ...row, countedBy: 'metrics', requestsBySpans });
+  }
+  for (const row of bySpans.values()) rows.push({ ...row, countedBy: 'spans' });
+  const services = rows.sort((a, b) => b.requests - a.requests).slice(0, query.limit);
+  return { services, byMetrics: metrics.slice(0, query.limit) };
+};
+
+/** Asks for the requests of some pods to one route. */
+interface RouteQuestion {
+  readonly pods: readonly Speaker[];
+  /** They are all pods of their workload. */
+  readonly isWhole: boolean;
+  readonly route: string;
+  readonly window: Window;
+}
+
+/** Adds up the requests to a route; `null`: there were none. `unknown`: spans cannot be told apart that finely. */
+export const totalsOfRoute = (
+  store: KnowledgeStore,
+  traces: TraceKnowledge,
+  { pods, isWhole, route, window }: RouteQuestion,
+): ServedRequests | 'unknown' | null => {
+  const red = redOfEntities(
+    store.metrics,
+    pods.flatMap(({ entities }) => entities),
+    window,
+    route,
+  );
+  if (red.known && (red.requests > 0 || !isWhole)) {
+    return { requests: red.requests, errors: red.errors, duration: durationOf(red) };
+  }
+  const service = isWhole ? serviceOf(traces, pods) : null;
+  if (service === null) {
+    const hasSpans = pods.some(
+      ({ podUid }) => store.requests.find(podUid)?.sources.get('requests')?.spans.isEmpty === false,
+    );
+    return hasSpans ? 'unknown' : null;
+  }
+  const range = { sinceMs: window.fromMs, untilMs: window.toMs };
+  const rows = readServed(traces, range, service.name, route);
+  const row = rows.find((each) => serviceEntity(each.service) === serviceEntity(service));
+  if (row === undefined) return null;
+  return row.isPartial
+    ? 'unknown'
+    : { requests: row.requests, errors: row.errors, duration: row.duration };
+};
+
+/** Finds what spans say of the requests that some pods sent to a node of the service graph; `null`: nothing. */
+export const sentBySpans = (
+  traces: TraceKnowledge,
+  speakers: readonly Speaker[],
+  { fromMs, toMs }: Window,
+  to: string,
+): ServedRequests | null => {
+  const from = serviceOf(traces, speakers);
+  return from === null ? null : readSent(traces, { sinceMs: fromMs, untilMs: toMs }, { from, to });
+};

@@ -1,0 +1,161 @@
+// SPDX-License-Identifier: Apache-2.0
+/**
+ * Hands server and consumer spans to the ledger so that each request counts once. A proxy in the pod and the program
+ * behind it both send a span, in any order and in different batches: the first one counts, and the second can only add
+ * that the request failed. So can the caller's span: Node.js records a request that its caller gave up on as 200.
+ */
+import type { UnixMs } from '../../domain/clock.ts';
+import { SPAN_KIND, SPAN_TRAIT, type SpanRows } from '../../domain/telemetry.ts';
+import { type Account, familyOf, isFailure } from '../requests/account.ts';
+import type { Counts } from '../requests/book.ts';
+import { GAVE_UP_MS, type RequestKind } from '../requests/definition.ts';
+import type { RequestLedger } from '../requests/ledger.ts';
+import { FLAG } from './span-flags.ts';
+import { endMs, isCallee } from './span-kinds.ts';
+import { type SpanRing, WORD } from './span-ring.ts';
+
+/** Spans between two of one request, such as the proxy's client span. */
+const MAX_BETWEEN = 4;
+const OF_REQUEST = FLAG.request | FLAG.requestBelow;
+
+/** See the top of this file. */
+export class RequestSpans {
+  readonly #ring: SpanRing;
+  readonly #ledger: RequestLedger | undefined;
+  #accounts: readonly (Account | null)[] = [];
+  #nowMs: UnixMs = 0;
+  /** Of the span that is arriving: what it is, and the counted spans of its request that it has met. */
+  #kind: RequestKind = 'none';
+  #below = false;
+  #above = -1;
+  #hasFailedBefore = false;
+
+  constructor(ring: SpanRing, ledger: RequestLedger | undefined) {
+    this.#ring = ring;
+    this.#ledger = ledger;
+  }
+
+  /** Begins a batch. @param podUids of its senders */
+  begin(spans: SpanRows, podUids: readonly (string | null)[], nowMs: UnixMs): void {
+    this.#nowMs = nowMs;
+    this.#accounts = podUids.map((uid) => this.#ledger?.open(uid) ?? null);
+    const newest = new Float64Array(podUids.length);
+    for (let row = 0; row < spans.rows; row += 1) {
+      if (spans.isUsable[row] === 0 || !isCallee(spans.kind[row]!)) continue;
+      const sender = spans.sender[row]!;
+      newest[sender] = Math.max(newest[sender]!, endMs(spans, row));
+    }
+    const ofPods = new Map<Account | null, UnixMs>();
+    for (const [sender, account] of this.#accounts.entries()) {
+      ofPods.set(account, Math.max(ofPods.get(account) ?? 0, newest[sender]!));
+    }
+    for (const [account, newestMs] of ofPods) account?.begin(Math.round(newestMs), nowMs);
+  }
+
+  /** Ends a batch. */
+  end(): void {
+    for (const account of this.#accounts) account?.end();
+  }
+
+  /** The id of a sender's account; 0: it is no pod. */
+  accountId(sender: number): number {
+    return this.#accounts[sender]?.id ?? 0;
+  }
+
+  /** Begins a span that is new, and returns the flags for its row in the ring. */
+  flagsOf(spans: SpanRows, row: number): number {
+    const account = this.#accounts[spans.sender[row]!];
+    this.#kind = 'none';
+    this.#below = false;
+    this.#above = -1;
+    this.#hasFailedBefore = false;
+    if (!account || !isCallee(spans.kind[row]!)) {
+      return (spans.traits[row]! & SPAN_TRAIT.unanswered) === 0 ? 0 : FLAG.unanswered;
+    }
+    const kind = account.learn(spans, row);
+    this.#kind = kind;
+    if (kind !== 'work' && kind !== 'stream') return 0;
+    const failure = isFailure(spans, row, kind) ? FLAG.requestFailed : 0;
+    return FLAG.request | failure | (kind === 'stream' ? FLAG.stream : 0);
+  }
+
+  /** A child and its parent are both in the ring; one of them is the span that is arriving. */
+  readonly meet = (child: number, parent: number): void => {
+    const ring = this.#ring;
+    if (!ring.has(child, OF_REQUEST)) return;
+    if (ring.has(parent, FLAG.unanswered)) this.#giveUp(child, parent);
+    let [below, above] = [child, parent];
+    for (let between = 0; between <= MAX_BETWEEN && this.#mayJoin(below, above); between += 1) {
+      const failure = ring.word(below, WORD.flags) & FLAG.requestFailed;
+      if (ring.has(above, FLAG.request)) {
+        this.#join(below, above);
+        return;
+      }
+      ring.mark(above, FLAG.requestBelow | failure);
+      if (!ring.has(above, FLAG.linked)) return;
+      [below, above] = [above, ring.word(above, WORD.parent)];
+    }
+  };
+
+  /** Ends the span that is arriving, after it has met its parent and its children. */
+  count(spans: SpanRows, row: number, sequence: number): void {
+    const kind = this.#kind;
+    const above = this.#above;
+    const isRequest = kind === 'work' || kind === 'stream';
+    // It joins two spans that were both counted.
+    if (above >= 0 && (this.#below || !isRequest)) {
+      this.#amend(above, { requests: -this.#ring.weight(above), samples: -1 });
+    } else if (isRequest && (above >= 0 || this.#below)) {
+      const isNews = isFailure(spans, row, kind) && !this.#hasFailedBefore;
+      if (isNews) this.#amend(sequence, { errors: spans.weight[row]! });
+    } else if (kind !== 'none') this.#accounts[spans.sender[row]!]?.enter(spans, row, kind);
+  }
+
+  /** A pod that calls itself or sends itself a message makes a new request; a proxy has a service name of its own. */
+  #mayJoin(below: number, above: number): boolean {
+    const ring = this.#ring;
+    if (!ring.isHeld(above) || ring.word(below, WORD.account) !== ring.word(above, WORD.account))
+      return false;
+    const kind = ring.word(above, WORD.flags) & FLAG.kind;
+    if (kind !== SPAN_KIND.client) return kind !== SPAN_KIND.producer;
+    return ring.word(below, WORD.service) !== ring.word(above, WORD.service);
+  }
+
+  #join(below: number, above: number): void {
+    const ring = this.#ring;
+    const isAboveNew = (above + 1) >>> 0 === ring.next;
+    if (isAboveNew) this.#below = true;
+    else this.#above = above;
+    this.#hasFailedBefore ||= ring.has(isAboveNew ? below : above, FLAG.requestFailed);
+    const failure =
+      (ring.word(below, WORD.flags) | ring.word(above, WORD.flags)) & FLAG.requestFailed;
+    ring.mark(below, failure);
+    ring.mark(above, failure);
+  }
+
+  /** The server was still at work when its caller left. A caller in another namespace cannot fail a tenant's requests. */
+  #giveUp(request: number, call: number): void {
+    const ring = this.#ring;
+    const flags =
+      ring.word(request, WORD.flags) & (FLAG.request | FLAG.requestFailed | FLAG.stream);
+    const leastNs = Math.max(1e6 * GAVE_UP_MS, ring.durationNs(call) / 2);
+    if (flags !== FLAG.request || ring.durationNs(request) < leastNs) return;
+    const [callee, caller] = [request, call].map(
+      (each) => this.#accountOf(each)?.facts.ref.pod.namespace,
+    );
+    if (callee !== caller) return;
+    ring.mark(request, FLAG.requestFailed);
+    this.#amend(request, { errors: ring.weight(request) });
+  }
+
+  #amend(request: number, by: Partial<Counts>): void {
+    const ring = this.#ring;
+    const family = familyOf(ring.word(request, WORD.flags) & FLAG.kind);
+    const stampMs = Math.round(ring.startMs(request) + ring.durationNs(request) / 1e6);
+    this.#accountOf(request)?.amend(family, stampMs, by, this.#nowMs);
+  }
+
+  #accountOf(sequence: number): Account | undefined {
+    return this.#ledger?.withId(this.#ring.word(sequence, WORD.account));
+  }
+}
