@@ -13,7 +13,7 @@ const paceSchema = z.object({
     .max(3_600)
     .optional()
     .describe(
-      'How long the recommendation must last before it is applied. Defaults to 0 when scaling up and 600 when scaling down.',
+      'How long the recommendation must last before it is applied. Defaults to 0 when scaling up and 600 when scaling down, or 300 while the cost limit applies.',
     ),
   selectPolicy: z
     .enum(['Max', 'Min', 'Disabled'])

@@ -98,13 +98,13 @@ export const replicaHoldStatusSchema = z.object({
   asked: z
     .object({
       present: count('Replicas needed for the current demand.'),
-      expected: count(
-        'Replicas needed for the forecast demand. A value above the held one triggers a scale-up.',
-      ),
+      expected: count('Replicas needed for the forecast demand.'),
       upper: count(
-        'Replicas needed for the upper bound of the forecast: the target of a scale-up.',
+        'Replicas needed for the upper bound of the forecast, or to work off an overload: the target of a scale-up, unless the cost limit applies.',
       ),
-      recent: count('The highest `upper` within the scale-down stabilization window.'),
+      recent: count(
+        'The highest `upper` within the scale-down stabilization window, after the cost limit.',
+      ),
     })
     .optional()
     .describe('Replicas recommended at each step of the decision.'),

@@ -1,16 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
  * Our scaling beside the HorizontalPodAutoscaler's and Knative's, on demand that no constant was chosen on.
- * `node test/bench/autoscale.ts [--quick] [--tuning] [--parts] [--only NAME] [--trace FILE] [--svg FILE]
- * [--json FILE]`.
+ * `node test/bench/autoscale.ts [--quick] [--tuning] [--parts] [--only NAME] [--trace FILE] [--folder DIR]
+ * [--svg FILE] [--json FILE]`.
  */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { simulate } from '../../src/simulate/autoscale.ts';
 import type { Score } from '../../src/simulate/scaling/run.ts';
 import { EMPTY_DEMAND } from '../../src/theory/control/demand.ts';
 import { coverageOn } from './autoscale/band.ts';
+import { burstyDemands } from './autoscale/bursts.ts';
 import { type Contender, hpa, kpa, own, score } from './autoscale/contenders.ts';
 import { type Demand, demandOfFile, demandsFor } from './autoscale/demands.ts';
+import { demandsInFolder } from './autoscale/folder.ts';
 import { FUZZ_STEPS, fuzzRun } from './autoscale/fuzz.ts';
 import { benchFlags, COMMON_FLAGS } from './bench-flags.ts';
 import { type Row, tableLines, verdictLines } from './ingest/rows.ts';
@@ -27,6 +29,7 @@ const flags = benchFlags({
   only: { type: 'string', about: 'the demand of this name' },
   svg: { type: 'string', about: 'draws the first demand into this file, and ends' },
   trace: { type: 'string', multiple: true, about: 'a CSV file instead, several times if you like' },
+  folder: { type: 'string', about: 'also: each CSV file in it, in three stretches and two sizes' },
 });
 
 const FUZZED_RUNS = flags.quick ? 1_000 : 10_000;
@@ -161,6 +164,54 @@ for (const target of [50, 60, 70, 80] as const) {
   if (target === 70) report('alone.70.flaps', ours.flaps / theirs.flaps, 0.2);
 }
 
+/** One demand: the HPA at 70 %, and ours on it and alone. */
+interface Compared extends Readonly<Record<'rival' | 'floor' | 'alone', Score>> {
+  readonly name: string;
+}
+
+const compared = demands.map(({ name }, i): Compared => {
+  const of = ({ each }: Total): Score => each[i] as Score;
+  return { name, rival: of(rival), floor: of(floor), alone: of(totals['ours alone']) };
+});
+const seeds = (flags.tuning ? [1, 2] : [2_000, 2_001]).slice(flags.quick ? 1 : 0);
+const bursty = (flags.trace ?? flags.only) === undefined ? seeds.flatMap(burstyDemands) : [];
+const inFolder =
+  flags.folder === undefined
+    ? []
+    : demandsInFolder(flags.folder, (file, why) => console.log(`${file} is left out: ${why}`));
+for (const further of [bursty, inFolder]) {
+  for (const demand of further) {
+    progress(demand.name);
+    compared.push({
+      name: demand.name,
+      rival: score(demand, contenders['HPA 70 %']),
+      floor: score(demand, contenders['floor on HPA 70 %']),
+      alone: score(demand, contenders['ours alone']),
+    });
+  }
+}
+
+const WAYS = ['floor', 'alone'] as const;
+const costOf = (one: Compared, way: (typeof WAYS)[number]): number =>
+  one[way].podHours / one.rival.podHours;
+for (const way of WAYS) {
+  report(`each.${way}.podHours`, Math.max(...compared.map((one) => costOf(one, way))), 1.5);
+  const later = compared.filter((one) => one[way].violatedSeconds > one.rival.violatedSeconds);
+  report(`each.${way}.later`, later.length, 0, 'demands');
+}
+const comparedLines = tableLines(
+  [
+    'against the HPA at 70 %',
+    'HPA, s late',
+    ...WAYS.flatMap((way) => [`${way}, s late`, `${way}, cost`]),
+  ],
+  compared.map((one) => [
+    one.name,
+    String(one.rival.violatedSeconds),
+    ...WAYS.flatMap((way) => [String(one[way].violatedSeconds), costOf(one, way).toFixed(2)]),
+  ]),
+);
+
 const covered = demands.map((demand) => coverageOn(demand, 0.95));
 const band = covered.reduce((sum, share) => sum + share, 0) / covered.length;
 report('band.off', Math.abs(band - 0.95), 0.02);
@@ -181,6 +232,8 @@ console.log(
   `${demands.length} demands for ${flags.tuning ? 'tuning' : 'reporting'}, ${FUZZED_RUNS} fuzzed runs, Node ${process.version}.\n`,
 );
 for (const line of tableOf(totals)) console.log(line);
+console.log('');
+for (const line of comparedLines) console.log(line);
 if (flags.parts) {
   console.log('');
   const found = Object.entries(parts).map(([name, part]) => [name, totalOf(name, part)] as const);

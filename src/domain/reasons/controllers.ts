@@ -9,6 +9,8 @@ export const SCALING_REASONS = {
   DemandFallen: 'The demand stayed lower for the whole stabilization window.',
   Stabilizing: 'The demand has changed, but the stabilization window has not ended.',
   Paced: '`behavior` does not allow a larger change.',
+  CostLimited:
+    'The forecast needs more replicas, but scaling ahead has recently cost too much more than an HPA at 70 % would.',
   Bounded: 'The minimum or maximum number of replicas is reached.',
   Idle: 'The autoscaler keeps the idle workload at 0 replicas.',
   ScaledToZero: 'The replicas were set to 0. Scaling resumes when they are set again.',

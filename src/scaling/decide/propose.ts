@@ -77,6 +77,11 @@ const explain = (
       return { reason: 'DemandFallen', message: `${need}, and at most ${asked.recent} recently` };
     case 'window not over':
       return { reason: 'Stabilizing', message: `${need}; the stabilization window is not over` };
+    case 'allowance':
+      return {
+        reason: 'CostLimited',
+        message: `${need}; more replicas would cost too much more than an HPA at 70 %: raise the minimum to keep them ready`,
+      };
     case 'pace':
       return { reason: 'Paced', message: `${need}; \`behavior\` allows no greater change` };
     case 'bounds':
@@ -128,8 +133,10 @@ export const propose = (
     .filter((each) => each.how === how)
     .map((each) => ({ at: Date.parse(each.time) / 1_000, by: each.to - each.from }));
   // A value that somebody else has set is kept for a whole stabilization window.
-  const state = { ...(status.wanted === from ? before.scale : NEW_SCALE), changes };
-  const known = { now: nowMs / 1_000, current: Math.max(1, from), demand, capacity, holds: [] };
+  const { allowance } = before.scale;
+  const state = { ...(status.wanted === from ? before.scale : NEW_SCALE), changes, allowance };
+  const counts = { current: Math.max(1, from), running: workload.desiredReplicas };
+  const known = { now: nowMs / 1_000, ...counts, demand, capacity, holds: [] };
   const { state: scale, replicas, by, asked } = decideScale(state, known, rules);
   // If the autoscaler can scale to zero, it chooses between one pod and none.
   const isOwnersChoice =

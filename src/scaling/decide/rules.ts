@@ -46,6 +46,9 @@ export const rulesOf = (params: Autoscale, bounds: Bounds): ScaleRules => ({
   goal: goalOf(params),
   scaleUp: paceOf(params.behavior?.scaleUp, USUAL_RULES.scaleUp),
   scaleDown: paceOf(params.behavior?.scaleDown, USUAL_RULES.scaleDown),
+  // A window that a user has set always holds.
+  overdrawnWindowSeconds:
+    params.behavior?.scaleDown?.stabilizationWindowSeconds ?? USUAL_RULES.overdrawnWindowSeconds,
 });
 
 /** Returns the forecast settings for pods with this typical startup time. */

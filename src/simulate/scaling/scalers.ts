@@ -115,7 +115,14 @@ export const ownScaler = (
     known = without(observeDemand(known, ended.at, ended.requests / step, demand));
     const decision = decideScale(
       state,
-      { now, current: held, demand: forecastDemand(known, demand), capacity, holds: [] },
+      {
+        now,
+        current: held,
+        running: replicas,
+        demand: forecastDemand(known, demand),
+        capacity,
+        holds: [],
+      },
       rules,
     );
     state = decision.state;

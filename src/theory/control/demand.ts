@@ -6,6 +6,10 @@
  * is trusted on its word: a voice counts for the share of its announced rises that came. Above the higher
  * one lies a margin, which is as wide as it must be for the chosen share of outcomes to lie below.
  *
+ * Errors made at a low rate say nothing about a high one: a burst multiplies an idle service's rate by a hundred,
+ * and its peak by little. So trust is learned in requests a second, which is what costs pods, and a wide
+ * margin holds only up to the highest recent rate.
+ *
  * The state is plain data of bounded size (about 1,500 numbers), so it can be written out and read back.
  *
  * Sources: least squares through the origin with exponential forgetting (Hyndman and Athanasopoulos,
@@ -35,15 +39,15 @@ export const settingsForStart = (startSeconds: number, stepSeconds: number): Dem
   coverage: COVERAGE,
 });
 
-/** The logarithm of a rise that is announced, by voice. */
+/** The rise that is announced, in requests a second, by voice. */
 interface Announced {
   readonly trend: number;
   readonly yesterday: number;
 }
 
-/** What was announced at the end of a step, and the logarithm of the upper bound above its rate. */
+/** What was announced at the end of a step, and the upper bound that followed, in requests a second. */
 interface Said extends Announced {
-  readonly bound: number;
+  readonly upper: number;
 }
 
 /** Sums of a voice: what it announced with what came, and what it announced with itself. */
@@ -62,6 +66,8 @@ export interface DemandState {
   readonly trust: Readonly<Record<keyof Announced, Trust>>;
   /** Distance of the upper bound, as a logarithm. */
   readonly margin: number;
+  /** The highest recent rate; it fades with {@link HIGH_FADES_SECONDS}. */
+  readonly high: number;
   /** The highest rate in each part of the day when it was last seen; `null`: never. */
   readonly day: readonly (number | null)[];
   /** The highest rate in the part of the day that is not over. */
@@ -77,6 +83,8 @@ export interface DemandForecast {
   readonly upper: number;
   /** Who announces the rise that is expected. */
   readonly voice: keyof Announced;
+  /** How far it looks ahead. */
+  readonly horizonSeconds: number;
 }
 
 const DAY_SECONDS = 86_400;
@@ -84,14 +92,18 @@ const DAY_SECONDS = 86_400;
 const PART_SECONDS = 60;
 /** The slope is that between the means of two groups of so many steps. */
 const GROUP = 3;
-/** A slope is not believed to go on beyond e^1.5, 4.5 times the present. */
-const STEEPEST = 1.5;
-/** Smaller announcements than these teach nothing about who announces. */
+/** A slope is not believed to go on beyond a rise of 3.5 times the present. */
+const STEEPEST = 3.5;
+/** Announcements below these shares of the rate teach nothing about who announces. */
 const WORTH_LEARNING: Announced = { trend: 0.03, yesterday: 0.1 };
 /** Shares of its memory that a voice keeps after each announcement: a day of them, and a few events. */
 const MEMORY: Announced = { trend: 0.9999, yesterday: 0.995 };
 const MARGIN_STEP = 0.015;
 const WIDEST_MARGIN = 1.2;
+/** Above the highest recent rate, where no error has been measured, the margin is at most 35 %. */
+const UNTESTED_MARGIN = 0.3;
+/** The highest rate falls to 1/e in this time. */
+const HIGH_FADES_SECONDS = 14_400;
 
 /** Before any figure. */
 export const EMPTY_DEMAND: DemandState = {
@@ -100,6 +112,7 @@ export const EMPTY_DEMAND: DemandState = {
   said: [],
   trust: { trend: { came: 0.5, announced: 1 }, yesterday: { came: 0.5, announced: 1 } },
   margin: 0.15,
+  high: 0,
   day: Array.from({ length: DAY_SECONDS / PART_SECONDS }, () => null),
   peak: 0,
 };
@@ -126,24 +139,18 @@ const trendOf = (rates: readonly number[], settings: DemandSettings): number => 
   if (rates.length < 2 * GROUP) return 0;
   const slope = (mean(rates.slice(-GROUP)) - mean(rates.slice(-2 * GROUP, -GROUP))) / GROUP;
   const steps = settings.horizonSeconds / settings.stepSeconds + 1;
-  const rise = (slope * steps) / visible(rates.at(-1) ?? 0, settings);
-  return clamp(Math.log1p(Math.max(0, rise)), 0, STEEPEST);
+  return clamp(slope * steps, 0, STEEPEST * visible(rates.at(-1) ?? 0, settings));
 };
 
 /** As many requests more as there were more yesterday: a ratio would know nothing of a rise from zero. */
-const yesterdayOf = (
-  day: DemandState['day'],
-  at: number,
-  rate: number,
-  settings: DemandSettings,
-): number => {
+const yesterdayOf = (day: DemandState['day'], at: number, settings: DemandSettings): number => {
   const now = day[partOf(at) % day.length] ?? null;
   if (now === null) return 0;
   let most = now;
   for (let part = partOf(at) + 1; part <= partOf(at + settings.horizonSeconds - 1); part += 1) {
     most = Math.max(most, day[part % day.length] ?? 0);
   }
-  return Math.log1p((most - now) / visible(rate, settings));
+  return most - now;
 };
 
 const shareOf = ({ came, announced }: Trust): number => clamp(came / announced, 0, 1.2);
@@ -157,54 +164,66 @@ const expectedRise = (
   return byYesterday > byTrend ? [byYesterday, 'yesterday'] : [byTrend, 'trend'];
 };
 
-/** What was said so many steps ago, and the logarithm of the rise since; `null`: that is not known. */
+/** What became of a forecast, in requests a second. */
+interface Outcome {
+  readonly said: Said;
+  /** The rate when it was made, and the highest since. */
+  readonly from: number;
+  readonly most: number;
+}
+
+/** What was said so many steps ago, and what came since; `null`: that is not known. */
 const outcome = (
-  said: readonly Said[],
-  rates: readonly number[],
+  { said, rates }: Pick<DemandState, 'said' | 'rates'>,
   steps: number,
   settings: DemandSettings,
-): { readonly said: Said; readonly came: number } | null => {
+): Outcome | null => {
   const [then, before] = [rates.at(-1 - steps), said.at(-steps)];
   if (then === undefined || before === undefined) return null;
   const most = visible(Math.max(...rates.slice(-steps)), settings);
-  return { said: before, came: Math.log(most / visible(then, settings)) };
+  return { said: before, from: visible(then, settings), most };
 };
 
+/** Rises count as shares of the highest recent rate, so the sums do not depend on the size of the service. */
 const learnTrust = (
   voice: keyof Announced,
-  known: Trust,
-  found: ReturnType<typeof outcome>,
+  { trust, high }: DemandState,
+  found: Outcome | null,
 ): Trust => {
-  const announced = found?.said[voice] ?? 0;
-  if (found === null || announced < WORTH_LEARNING[voice]) return known;
+  const known = trust[voice];
+  if (found === null || found.said[voice] < WORTH_LEARNING[voice] * found.from) return known;
+  const unit = Math.max(high, found.from);
+  const [announced, came] = [found.said[voice] / unit, Math.max(0, found.most - found.from) / unit];
   const memory = MEMORY[voice];
   return {
-    came: memory * known.came + announced * Math.max(0, found.came),
+    came: memory * known.came + announced * came,
     announced: memory * known.announced + announced * announced,
   };
 };
 
 /** Compares what was said one horizon ago with what came since. */
 const learn = (
-  { said, trust, margin }: DemandState,
-  rates: readonly number[],
+  state: DemandState,
   settings: DemandSettings,
 ): Pick<DemandState, 'trust' | 'margin'> => {
   const steps = stepsOf(settings);
-  const found = outcome(said, rates, steps, settings);
-  if (found === null) return { trust, margin };
+  const found = outcome(state, steps, settings);
+  if (found === null) return state;
   const { coverage } = settings;
-  const move = MARGIN_STEP * (found.came > found.said.bound ? coverage : coverage - 1);
+  const move = MARGIN_STEP * (found.most > found.said.upper ? coverage : coverage - 1);
   // Yesterday is remembered by the minute: what it announces may come a minute later.
-  const later = outcome(said, rates, steps + partSteps(settings), settings);
+  const later = outcome(state, steps + partSteps(settings), settings);
   return {
     trust: {
-      trend: learnTrust('trend', trust.trend, found),
-      yesterday: learnTrust('yesterday', trust.yesterday, later),
+      trend: learnTrust('trend', state, found),
+      yesterday: learnTrust('yesterday', state, later),
     },
-    margin: clamp(margin + move, 0, WIDEST_MARGIN),
+    margin: clamp(state.margin + move, 0, WIDEST_MARGIN),
   };
 };
+
+const upperBound = (expected: number, margin: number, high: number): number =>
+  Math.min(expected * Math.exp(margin), Math.max(expected, high) * Math.exp(UNTESTED_MARGIN));
 
 /** The part of the day that a step lies in is that of the moment before it ends. */
 const remember = (
@@ -239,14 +258,13 @@ export const observeDemand = (
   const rates = [...(isNext ? state.rates.slice(-kept) : []), rate];
   const { day, peak } = remember(state, at, rate);
   const before = isNext ? state.said.slice(-kept) : [];
-  const { trust, margin } = learn({ ...state, said: before }, rates, settings);
-  const announced = {
-    trend: trendOf(rates, settings),
-    yesterday: yesterdayOf(day, at, rate, settings),
-  };
+  const high = Math.max(rate, state.high * Math.exp((state.at - at) / HIGH_FADES_SECONDS));
+  const { trust, margin } = learn({ ...state, rates, said: before, high }, settings);
+  const announced = { trend: trendOf(rates, settings), yesterday: yesterdayOf(day, at, settings) };
   const [rise] = expectedRise(announced, trust);
-  const said = [...before, { ...announced, bound: rise + margin }];
-  return { at, rates, said, trust, margin, day, peak };
+  const upper = upperBound(visible(rate, settings) + rise, margin, high);
+  const said = [...before, { ...announced, upper }];
+  return { at, rates, said, trust, margin, high, day, peak };
 };
 
 /** Says what comes next; `null` before the first figure. */
@@ -257,11 +275,11 @@ export const forecastDemand = (
   const [present, last] = [rates.at(-1), said.at(-1)];
   if (present === undefined || last === undefined) return null;
   const [rise, voice] = expectedRise(last, trust);
-  const least = visible(present, settings);
   return {
     present,
-    expected: least * Math.exp(rise),
-    upper: least * Math.exp(last.bound),
+    expected: visible(present, settings) + rise,
+    upper: last.upper,
     voice,
+    horizonSeconds: settings.horizonSeconds,
   };
 };

@@ -2,18 +2,20 @@
 /**
  * How many replicas there should be: up at once, down slowly and only on fresh figures.
  *
- *     expected demand no longer fits ──► raised until the upper bound fits
+ *     expected demand hardly fits any more ──► raised until the upper bound fits
  *     upper bound of the whole window fits into clearly less ──► lowered, with a reserve
  *     anything else ──► held
  *
  * Between the two lies the margin of the forecast, which absorbs most changes without a new pod: an (s, S)
- * rule.
+ * rule. The allowance (`allowance.ts`) caps both; while it is overdrawn, pods go sooner and no reserve stays.
  *
  * Source: Scarf, "The optimality of (S, s) policies in the dynamic inventory problem" (1960).
  */
+import { type Allowance, account, affordablePods } from './allowance.ts';
 import type { DemandForecast } from './demand.ts';
 import { type Change, type Pace, paceLimit, withChange } from './pace.ts';
 import { type LatencyGoal, type PodCapacity, podsFor } from './queue.ts';
+import { REACTIVE_WINDOW_SECONDS, UTILIZATION } from './reactive.ts';
 
 /** What a user sets. */
 export interface ScaleRules {
@@ -24,7 +26,14 @@ export interface ScaleRules {
   readonly scaleDown: Pace;
   /** Share by which the need must have fallen before replicas go; as much stays in reserve. */
   readonly tolerance: number;
+  /** The scale-down window while the allowance is overdrawn, if it is shorter than that of `scaleDown`. */
+  readonly overdrawnWindowSeconds: number;
 }
+
+/** Pods are added when less than this share of the forecast's margin is left. */
+const LEAST_MARGIN = 0.3;
+/** An overload leaves a queue behind: pods are added for this multiple of the demand, to work it off. */
+const CATCH_UP = 1.5;
 
 /** Adds at most 4 pods or as many as there are, and removes any number, in 15 s: the defaults of an HPA. */
 const usualPolicies = (pods: number): Pace['policies'] => [
@@ -37,6 +46,7 @@ export const USUAL_RULES = {
   scaleUp: { stabilizationWindowSeconds: 0, selectPolicy: 'Max', policies: usualPolicies(4) },
   scaleDown: { stabilizationWindowSeconds: 600, selectPolicy: 'Max', policies: usualPolicies(4) },
   tolerance: 0.15,
+  overdrawnWindowSeconds: REACTIVE_WINDOW_SECONDS,
 } as const satisfies Partial<ScaleRules>;
 
 /** What is known at a moment; `null`: not known, or too old. */
@@ -44,6 +54,8 @@ export interface ScaleFacts {
   readonly now: number;
   /** The replicas, or the floor, that the last decision left. */
   readonly current: number;
+  /** The replicas of the workload; an autoscaler may run more than a floor. */
+  readonly running: number;
   readonly demand: DemandForecast | null;
   readonly capacity: PodCapacity | null;
   /** Why replicas must not go now: a rollout, pods that do not start, an open incident. */
@@ -59,17 +71,25 @@ export interface ScaleState {
   readonly shortSince: number | null;
   /** Needs within the window, each higher than all that came after it; the highest first. */
   readonly needs: readonly { readonly at: number; readonly pods: number }[];
+  /** `null`: no demand has been known yet. */
+  readonly allowance: Allowance | null;
 }
 
 /** Before any decision. */
-export const NEW_SCALE: ScaleState = { changes: [], since: null, shortSince: null, needs: [] };
+export const NEW_SCALE: ScaleState = {
+  changes: [],
+  since: null,
+  shortSince: null,
+  needs: [],
+  allowance: null,
+};
 
 /** Pods that each step asked for. */
 export interface Asked {
   readonly present: number;
   readonly expected: number;
   readonly upper: number;
-  /** The highest need within the window. */
+  /** The highest need within the window, as far as the allowance covered it. */
   readonly recent: number;
 }
 
@@ -81,6 +101,7 @@ export type Decider =
   | 'window not over'
   | 'data missing'
   | 'hold'
+  | 'allowance'
   | 'pace'
   | 'bounds';
 
@@ -103,21 +124,78 @@ const withNeed = (
   { at, pods },
 ];
 
+/** What the needs come to within the allowance. */
+interface Afforded {
+  /** Pods below which more are added, and how many there are then. */
+  readonly least: number;
+  readonly upper: number;
+  /** Pods that stay when some are removed. */
+  readonly lowered: number;
+  readonly windowSeconds: number;
+}
+
 const wanted = (
   { current, holds, now }: ScaleFacts,
-  { upper, recent }: Asked,
-  { tolerance, scaleUp, scaleDown }: ScaleRules,
+  { upper, lowered, windowSeconds }: Afforded,
+  { tolerance, scaleUp }: ScaleRules,
   { since, shortSince }: { readonly since: number; readonly shortSince: number | null },
 ): readonly [replicas: number, by: Decider] => {
   if (shortSince !== null) {
     const hasLasted = now - shortSince >= scaleUp.stabilizationWindowSeconds;
     return hasLasted ? [upper, 'expected demand'] : [current, 'window not over'];
   }
-  const lowered = Math.round(recent * (1 + tolerance));
   if (lowered > current * (1 - tolerance)) return [current, 'nothing to change'];
   // What was needed before the first figure is not known.
-  if (now - since < scaleDown.stabilizationWindowSeconds) return [current, 'window not over'];
+  if (now - since < windowSeconds) return [current, 'window not over'];
   return holds.length > 0 ? [current, 'hold'] : [lowered, 'fallen demand'];
+};
+
+/** Pods beyond those that this rule would keep are there for another reason, such as a rollout, and cost no allowance. */
+const heldOf = ({ needs }: ScaleState, current: number, { tolerance, min }: ScaleRules): number => {
+  const kept = Math.ceil(((needs[0]?.pods ?? 0) * (1 + tolerance)) / (1 - tolerance));
+  return Math.min(current, Math.max(min, kept));
+};
+
+/** Turns the demand into pods, and books the time since the last decision. */
+const afford = (
+  state: ScaleState,
+  { now, current, running }: ScaleFacts,
+  { demand, capacity }: { readonly demand: DemandForecast; readonly capacity: PodCapacity },
+  rules: ScaleRules,
+): Pick<ScaleState, 'needs' | 'allowance'> & { asked: Asked; afforded: Afforded } => {
+  // One more than there may be tells that the bound decided.
+  const podsOf = (rate: number): number => podsFor(rate, capacity, rules.goal, rules.max + 1);
+  const [needed, expected] = [podsOf(demand.present), podsOf(demand.expected)];
+  const busy = (demand.present * capacity.serviceSeconds) / capacity.concurrency;
+  const isOverloaded = needed > Math.max(current, running);
+  const forecast = podsOf(Math.max(demand.upper, isOverloaded ? CATCH_UP * demand.present : 0));
+  // An HPA skips its metrics in the sync in which a floor overtakes it, so that floor must not be lower than its own step.
+  const isOvertaking = running > current && forecast > running;
+  const bound = Math.max(
+    forecast,
+    isOvertaking ? Math.min(rules.max, Math.ceil(busy / UTILIZATION)) : 0,
+  );
+  const load = { now, busy, needed, horizonSeconds: demand.horizonSeconds };
+  const held = heldOf(state, current, rules);
+  const allowance = account(state.allowance, { ...load, held, running }, rules);
+  const due = demand.voice === 'yesterday' ? expected : needed;
+  const most = affordablePods(allowance, { needed, due, current });
+  const isOverdrawn = allowance.balance < 0;
+  const usualSeconds = rules.scaleDown.stabilizationWindowSeconds;
+  const windowSeconds = isOverdrawn
+    ? Math.min(usualSeconds, rules.overdrawnWindowSeconds)
+    : usualSeconds;
+  const least = podsOf(demand.expected + LEAST_MARGIN * (demand.upper - demand.expected));
+  const upper = Math.min(most, bound);
+  const needs = withNeed(state.needs, now, upper, windowSeconds);
+  const recent = needs[0]?.pods ?? upper;
+  const lowered = isOverdrawn ? recent : Math.round(recent * (1 + rules.tolerance));
+  return {
+    needs,
+    allowance,
+    asked: { present: needed, expected, upper: bound, recent },
+    afforded: { least: Math.min(most, least), upper, lowered, windowSeconds },
+  };
 };
 
 /** Keeps a wish within pace and bounds; the bounds come last, and hold whatever else is true. */
@@ -157,20 +235,12 @@ export const decideScale = (
     return { state: { ...kept, changes }, replicas, by: limit ?? by, asked };
   };
   if (demand === null || capacity === null) {
-    return decide([current, 'data missing'], null, NEW_SCALE);
+    return decide([current, 'data missing'], null, { ...NEW_SCALE, allowance: state.allowance });
   }
-  // One more than there may be tells that the bound decided.
-  const podsOf = (rate: number): number => podsFor(rate, capacity, rules.goal, rules.max + 1);
-  const upper = podsOf(demand.upper);
-  const since = state.since ?? now;
-  const needs = withNeed(state.needs, now, upper, rules.scaleDown.stabilizationWindowSeconds);
-  const asked: Asked = {
-    present: podsOf(demand.present),
-    expected: podsOf(demand.expected),
-    upper,
-    recent: needs[0]?.pods ?? upper,
-  };
-  const shortSince = asked.expected > current ? Math.min(state.shortSince ?? now, now) : null;
-  const kept = { since, shortSince, needs };
-  return decide(wanted(facts, asked, rules, kept), asked, kept);
+  const { asked, afforded, ...booked } = afford(state, facts, { demand, capacity }, rules);
+  const shortSince = afforded.least > current ? Math.min(state.shortSince ?? now, now) : null;
+  const kept = { ...booked, since: state.since ?? now, shortSince };
+  const [wish, by] = wanted(facts, afforded, rules, kept);
+  const isCapped = wish >= afforded.upper && wish < Math.min(asked.expected, rules.max);
+  return decide([wish, isCapped ? 'allowance' : by], asked, kept);
 };

@@ -29,12 +29,12 @@ const DAYS = 6;
 const WARM_UP = 2 * DAY;
 
 /** 50 requests a second: four workers of 80 ms each. */
-const WEB = {
+export const WEB = {
   pod: { serviceSeconds: 0.08, concurrency: 4, startSeconds: 60, startSpread: 0.25 },
   goal: { seconds: 0.5, percentile: 0.95 },
 } as const;
 /** Answers of some hundred words, eight at a time. */
-const LANGUAGE_MODEL = {
+export const LANGUAGE_MODEL = {
   pod: { serviceSeconds: 6, concurrency: 8, startSeconds: 60, startSpread: 0.25 },
   goal: { seconds: 30, percentile: 0.95 },
 } as const;
@@ -166,4 +166,24 @@ export const demandOfFile = (name: string, bytes: Uint8Array): Demand => {
   const high = rates.toSorted()[Math.floor(0.995 * (rates.length - 1))] ?? 1;
   const perSecond = rates.map((rate) => Math.min(1.6 * PEAK, (rate * PEAK) / high));
   return { name, ...WEB, warmUpSeconds: Math.min(WARM_UP, rates.length / 3), perSecond };
+};
+
+/** Pods that the busiest times keep fully busy, and what kind of pods these are. */
+const SIZES = [
+  [9, LANGUAGE_MODEL],
+  [40, WEB],
+] as const;
+
+/** Scales the shape of a demand to a small service with long requests and to a large one with short requests. */
+export const inSizes = (name: string, shape: Float64Array): Demand[] => {
+  const high = shape.toSorted()[Math.floor(0.995 * (shape.length - 1))] || 1;
+  return SIZES.map(([pods, service]) => {
+    const peak = (pods * service.pod.concurrency) / service.pod.serviceSeconds;
+    return {
+      name: `${name}, ${pods} pods`,
+      ...service,
+      warmUpSeconds: Math.min(600, shape.length / 10),
+      perSecond: shape.map((rate) => peak * Math.min(1.6, rate / high)),
+    };
+  });
 };

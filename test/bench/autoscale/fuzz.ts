@@ -35,6 +35,7 @@ const drawRules = (random: Random): ScaleRules => {
     scaleUp: drawPace(random),
     scaleDown: drawPace(random),
     tolerance: random.between(0, 0.5),
+    overdrawnWindowSeconds: whole(random, 0, 900),
   };
 };
 
@@ -116,7 +117,11 @@ export const fuzzRun = (seed: number): string | null => {
       serviceSeconds: 10 ** random.between(-3, 1),
       concurrency: whole(random, 1, 16),
     };
-    const decision = decideScale(state, { now, current, demand: known, capacity, holds }, rules);
+    const decision = decideScale(
+      state,
+      { now, current, running: current + whole(random, 0, 5), demand: known, capacity, holds },
+      rules,
+    );
     state = decision.state;
     const { replicas } = decision;
     const answer = { current, replicas, mayNotFall: known === null || holds.length > 0 };

@@ -81,7 +81,9 @@ describe('the demand', () => {
       true,
     ],
   ])('is the same by %s', async (_, pipeline, hasMetrics) => {
-    const world = Object.assign(new ScalingWorld(), { pipeline, hasMetrics });
+    // The pods stay the same: one that is removed does not export its last minute.
+    const fixed = new ScalingWorld({ autoscale: { maxReplicas: 2 } });
+    const world = Object.assign(fixed, { pipeline, hasMetrics });
     await world.run(300, 50);
     expect(world.status.demand?.present).toBe(50);
   });

@@ -12,7 +12,7 @@ const pace = () => ({
 });
 
 const OTHERS: Readonly<Record<string, unknown>> = {
-  'slo.latency': '5s',
+  'slo.latency': '300ms',
   'slo.percentile': 99.99,
   'slo.errorRate': '1%',
   'slo.concurrency': 8,

@@ -9,6 +9,7 @@ import type { Fault } from '../../model/fault-port.ts';
 import { installAdmission, say } from '../../model/people.ts';
 import {
   afterSurge,
+  DEPLOYMENTS,
   HPAS,
   POLICIES,
   SCALED_OBJECTS,
@@ -181,6 +182,32 @@ describe('brakes', () => {
     });
     expect(world.status.changes?.length).toBeGreaterThan(1);
     expect(world.server.find(POLICIES, WEB)?.status.budgets[0].used).toBe(1);
+  });
+
+  it('a first change that never took effect leaves the budget to another workload', async () => {
+    const policy = {
+      targets: ['web', 'api'].map((name) => ({ name, kind: 'Deployment', resourceName: name })),
+      safety: { budgets: [{ name: 'one', max: 1, scope: 'Policy' }] },
+    };
+    const world = new ScalingWorld({
+      policy,
+      faults: ({ writeIndex, request }) =>
+        writeIndex !== null && request.resource === HPAS.resource && request.dryRun !== true
+          ? { kind: 'refuse', status: 403 }
+          : null,
+    });
+    await world.run(60);
+    await world.run(40, 100);
+    expect(world.status.reason).toBe('Refused');
+    await world.run(300, 10);
+    expect(world.status.intent ?? world.status.chargedAt).toBeUndefined();
+    // Its minimum is above its replicas, so it needs the one change that the budget allows.
+    world.addWorkload('api');
+    world.edit((spec) => Object.assign(spec.actions[0].autoscale, { minReplicas: 3 }));
+    world.edit((spec) => spec.targets.shift());
+    await world.run(90);
+    const api = world.server.find(DEPLOYMENTS, { ...WEB, name: 'api' });
+    expect(api?.spec.replicas).toBe(3);
   });
 
   it('a pause keeps the floor where it is, beyond its expiry', async () => {

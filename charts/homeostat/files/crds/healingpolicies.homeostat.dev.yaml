@@ -597,7 +597,7 @@ spec:
                                     format: int32
                                     minimum: 0
                                     maximum: 3600
-                                    description: How long the recommendation must last before it is applied. Defaults to 0 when scaling up and 600 when scaling down.
+                                    description: How long the recommendation must last before it is applied. Defaults to 0 when scaling up and 600 when scaling down, or 300 while the cost limit applies.
                                   selectPolicy:
                                     type: string
                                     enum:
@@ -644,7 +644,7 @@ spec:
                                     format: int32
                                     minimum: 0
                                     maximum: 3600
-                                    description: How long the recommendation must last before it is applied. Defaults to 0 when scaling up and 600 when scaling down.
+                                    description: How long the recommendation must last before it is applied. Defaults to 0 when scaling up and 600 when scaling down, or 300 while the cost limit applies.
                                   selectPolicy:
                                     type: string
                                     enum:

@@ -240,17 +240,17 @@ spec:
                       type: integer
                       format: int32
                       minimum: 0
-                      description: Replicas needed for the forecast demand. A value above the held one triggers a scale-up.
+                      description: Replicas needed for the forecast demand.
                     upper:
                       type: integer
                       format: int32
                       minimum: 0
-                      description: "Replicas needed for the upper bound of the forecast: the target of a scale-up."
+                      description: "Replicas needed for the upper bound of the forecast, or to work off an overload: the target of a scale-up, unless the cost limit applies."
                     recent:
                       type: integer
                       format: int32
                       minimum: 0
-                      description: The highest `upper` within the scale-down stabilization window.
+                      description: The highest `upper` within the scale-down stabilization window, after the cost limit.
                   required:
                     - present
                     - expected

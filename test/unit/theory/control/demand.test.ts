@@ -9,6 +9,7 @@ import {
 } from '../../../../src/theory/control/demand.ts';
 import { Random } from '../../../../src/theory/series/random.ts';
 import { coverageOn } from '../../../bench/autoscale/band.ts';
+import { burstyDemands } from '../../../bench/autoscale/bursts.ts';
 
 const settings = { stepSeconds: 10, horizonSeconds: 100, coverage: 0.95 };
 const DAY = 86_400;
@@ -67,6 +68,25 @@ describe('forecastDemand', () => {
     expect(said.came / said.announced).toBeLessThan(0.6);
     expect(calm?.present).toBe(300);
   });
+
+  it.each([1, 2, 3, 4, 5])(
+    'stays below twice the highest rate of bursts from zero, seed %d',
+    (seed) => {
+      for (const { name, perSecond } of burstyDemands(seed).filter((each) =>
+        each.name.startsWith('frequent'),
+      )) {
+        let [state, highest, upper] = [EMPTY_DEMAND, 0, 0];
+        for (let at = 10; at < perSecond.length; at += 10) {
+          const rate = perSecond[at] ?? 0;
+          state = observeDemand(state, at, rate, settings);
+          highest = Math.max(highest, rate);
+          // The first half hour is for making errors.
+          if (at > 1_800) upper = Math.max(upper, forecastDemand(state, settings)?.upper ?? 0);
+        }
+        expect(upper / highest, name).toBeLessThan(2);
+      }
+    },
+  );
 
   it.each([0.01, 0.1, 0.4])(
     'keeps 95 of 100 outcomes below the upper bound, at noise of %d',

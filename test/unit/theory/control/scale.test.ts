@@ -25,9 +25,17 @@ const demandOf = (rate: number, upper = rate): ScaleFacts['demand'] => ({
   expected: rate,
   upper,
   voice: 'trend',
+  horizonSeconds: 100,
 });
 
-const facts: ScaleFacts = { now: 0, current: 10, demand: demandOf(400), capacity, holds: [] };
+const facts: ScaleFacts = {
+  now: 0,
+  current: 10,
+  running: 10,
+  demand: demandOf(400),
+  capacity,
+  holds: [],
+};
 
 /** Decides every 10 s with the same facts. */
 const decideFor = (seconds: number, same: Partial<ScaleFacts>, with_ = rules): ScaleDecision => {
@@ -41,8 +49,8 @@ const decideFor = (seconds: number, same: Partial<ScaleFacts>, with_ = rules): S
 describe('decideScale', () => {
   it('raises at once, to what the upper bound needs', () => {
     const { replicas, by, asked } = decideScale(
-      NEW_SCALE,
-      { ...facts, demand: demandOf(600, 700) },
+      decideFor(3_600, {}).state,
+      { ...facts, now: 3_610, demand: demandOf(500, 800) },
       rules,
     );
     expect(by).toBe('expected demand');
@@ -50,9 +58,30 @@ describe('decideScale', () => {
     expect(replicas).toBe(asked?.upper);
   });
 
-  it('does nothing while the expected demand fits, whatever the upper bound says', () => {
-    const found = decideScale(NEW_SCALE, { ...facts, demand: demandOf(400, 700) }, rules);
+  it('adds pods to work off the queue of an overload', () => {
+    const saved = decideFor(3_600, {}).state;
+    const overload = { ...facts, now: 3_610, demand: demandOf(500) };
+    const { replicas, asked } = decideScale(saved, overload, rules);
+    expect(asked?.present).toBe(11);
+    expect(replicas).toBe(16);
+    // The autoscaler above a floor already runs enough pods, so there is no queue.
+    expect(decideScale(saved, { ...overload, running: 14 }, rules).replicas).toBe(11);
+  });
+
+  it('does nothing while the expected demand and some of the margin fit', () => {
+    const found = decideScale(NEW_SCALE, { ...facts, demand: demandOf(400, 550) }, rules);
     expect(found).toMatchObject({ replicas: 10, by: 'nothing to change' });
+    expect(found.asked?.upper).toBeGreaterThan(10);
+    const tight = decideScale(NEW_SCALE, { ...facts, demand: demandOf(460, 590) }, rules);
+    expect(tight.asked?.expected).toBe(10);
+    expect(tight.replicas).toBe(tight.asked?.upper);
+  });
+
+  it('does not overtake an HPA with a floor below the step that the HPA would take', () => {
+    const rising = { ...facts, now: 3_610, demand: demandOf(500, 560) };
+    const { state } = decideFor(3_600, {});
+    expect(decideScale(state, { ...rising, running: 11 }, rules).replicas).toBe(15);
+    expect(decideScale(state, { ...rising, running: 13 }, rules).replicas).toBe(12);
   });
 
   it('lowers only after the window, and leaves a reserve', () => {

@@ -1,0 +1,80 @@
+// SPDX-License-Identifier: Apache-2.0
+/**
+ * Limits what scaling ahead may cost. Where bursts come unannounced, being ready for all of them means running the peak
+ * all the time, however good the forecast is.
+ *
+ * An account earns {@link ALLOWED} times the pod-seconds of a reactive autoscaler (`reactive.ts`), and pays for the
+ * pods that run. Ordinary demand never uses up what it earns. Bursty demand does, and then gets a steady number of
+ * pods that the account can pay for.
+ */
+import { type Load, type Reactive, react, reactiveWith } from './reactive.ts';
+
+/** Below the 1.5 that is aimed at, because the model is approximate and a burst may end in debt. */
+const ALLOWED = 1.35;
+/** Savings and debts fall to 1/e in this time. */
+const MEMORY_SECONDS = 86_400;
+/** Savings are spent, and debts repaid, over this time. */
+const SPEND_SECONDS = 600;
+/** A surge may overdraw the account up to this multiple of its need, unless it has recently been overdrawn for this long. */
+const OVERDRAFT = 1.5;
+const OVERDRAFT_SECONDS = 300;
+/** Nothing is known of the load within a longer step, so it is not accounted for. */
+const LONGEST_STEP_SECONDS = 60;
+
+/** The account of one workload. */
+export interface Allowance {
+  readonly at: number;
+  /** The reactive autoscaler on its own, and with our replicas as its minimum. */
+  readonly alone: Reactive;
+  readonly above: Reactive;
+  /** Pod-seconds; negative: overdrawn. */
+  readonly balance: number;
+  /** How long it has recently been overdrawn. */
+  readonly overdrawnSeconds: number;
+}
+
+/** What is accounted for at one moment. */
+export interface Usage extends Omit<Load, 'seconds'> {
+  /** The replicas, or the floor, that are there by our choice. */
+  readonly held: number;
+  /** The replicas of the workload; an autoscaler may run more than a floor. */
+  readonly running: number;
+}
+
+/** Books the time since the last call. @param known `null`: opens an account */
+export const account = (
+  known: Allowance | null,
+  usage: Usage,
+  { min, max }: { readonly min: number; readonly max: number },
+): Allowance => {
+  const { now, held, running } = usage;
+  const seconds = now - (known?.at ?? Number.NEGATIVE_INFINITY);
+  if (known !== null && seconds === 0) return known;
+  if (known === null || seconds < 0 || seconds > LONGEST_STEP_SECONDS) {
+    const start = reactiveWith(Math.max(1, held, running), now);
+    return { balance: 0, overdrawnSeconds: 0, ...known, at: now, alone: start, above: start };
+  }
+  const load = { ...usage, seconds };
+  const alone = react(known.alone, load, { min, max });
+  const above = react(known.above, load, { min: held, max });
+  // A floor lets an HPA see more of a burst, and so add more pods. What it adds for reasons of its own is not our cost.
+  const spent = Math.max(held, Math.min(running, above.pods));
+  const kept = Math.exp(-seconds / MEMORY_SECONDS);
+  const balance = kept * known.balance + (ALLOWED * alone.pods - spent) * seconds;
+  const overdrawnSeconds = kept * known.overdrawnSeconds + (balance < 0 ? seconds : 0);
+  return { at: now, alone, above, balance, overdrawnSeconds };
+};
+
+/**
+ * Returns the most pods that the account permits. However deep its debt, it takes away no pod that the present demand
+ * needs, and follows that demand as fast as the reactive autoscaler does. `due` is the need that an overdraft is
+ * granted for: a demand that has been measured, now or at this time yesterday, and not one that is extrapolated.
+ */
+export const affordablePods = (
+  { alone, balance, overdrawnSeconds }: Allowance,
+  { needed, due, current }: Readonly<Record<'needed' | 'due' | 'current', number>>,
+): number => {
+  const least = Math.min(needed, Math.max(current, alone.pods));
+  const overdraft = overdrawnSeconds < OVERDRAFT_SECONDS ? Math.ceil(OVERDRAFT * due) : 0;
+  return Math.floor(Math.max(least, overdraft, alone.pods + balance / SPEND_SECONDS));
+};
