@@ -93,6 +93,9 @@ describe('a release', () => {
     expect(await run(process.execPath, [script, 'version'])).toBe(`${version}\n`);
     const paths = (await licenseFiles(version, packages)).map(({ path }) => path);
     expect(paths).toContain('node_modules/commander/LICENSE');
+    for (const name of ['preact', 'uplot', '@dagrejs/dagre']) {
+      expect(paths).toContain(`node_modules/${name}/LICENSE`);
+    }
     expect(paths).toContain('node_modules/@kubernetes/client-node/package.json');
     expect(paths.filter((path) => /vitest|esbuild/.test(path))).toEqual([]);
   });

@@ -76,5 +76,6 @@ export const tickText = (ms: number, spanMs: number): string => {
   return spanMs > 20 * 60_000 ? minuteText(ms) : clockText(ms);
 };
 
-/** Starts a text with a capital letter. */
-export const capitalized = (text: string): string => text.charAt(0).toUpperCase() + text.slice(1);
+/** Starts a text with a capital letter, unless its first word looks like a name, as in `web: ...` or `web-1 ...`. */
+export const capitalized = (text: string): string =>
+  text.replace(/^[a-z](?=[a-z]*(?:\s|$))/, (letter) => letter.toUpperCase());

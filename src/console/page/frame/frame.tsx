@@ -35,7 +35,12 @@ export const Frame = ({ isConnected, onChanged, onToggleTheme }: FrameProps) => 
   const source = session?.source;
   const frame = {
     isConnected,
-    isRecording: source?.kind === 'recording',
+    recording:
+      source?.kind === 'recording'
+        ? (source.recordings.find(({ name }) => name === params['recording']) ??
+          source.recordings[0] ??
+          null)
+        : null,
     missing: session?.missing ?? [],
     banner: result && <Outcome result={result} onDismiss={() => setResult(null)} />,
   };
@@ -56,7 +61,9 @@ export const Frame = ({ isConnected, onChanged, onToggleTheme }: FrameProps) => 
             isLive={isConnected && !failure}
             onToggleTheme={onToggleTheme}
           />
-          {source?.kind === 'recording' && <TimeSlider recordings={source.recordings} />}
+          {source?.kind === 'recording' && frame.recording && (
+            <TimeSlider recording={frame.recording} recordings={source.recordings} />
+          )}
         </header>
         <FrameContext.Provider value={frame}>
           <ConfirmContext.Provider value={setChange}>

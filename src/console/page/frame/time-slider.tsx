@@ -77,18 +77,19 @@ const Controls = ({ recording }: { recording: RecordingInfo }) => {
 };
 
 /** Chooses a recording and the time in it that every screen shows. */
-export const TimeSlider = ({ recordings }: { recordings: readonly RecordingInfo[] }) => {
+export const TimeSlider = (props: {
+  recording: RecordingInfo;
+  recordings: readonly RecordingInfo[];
+}) => {
+  const { recording, recordings } = props;
   const { route, go } = useNavigation();
-  const recording =
-    recordings.find(({ name }) => name === route.params['recording']) ?? recordings[0];
-  if (recording === undefined) return null;
+
   // The objects of one recording do not exist in another.
   const path = route.path.length > 1 ? [] : route.path;
   return (
     <div class="time-slider">
       <select
         aria-label="Recording"
-        title={recording.description}
         value={recording.name}
         onChange={(event) => go({ path, params: { recording: event.currentTarget.value } })}
       >

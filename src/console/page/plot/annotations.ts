@@ -69,11 +69,14 @@ export const drawLines = (chart: UPlot, { limits, markers, unit }: Plot): void =
     }
     context.setLineDash([6, 4]);
     context.strokeStyle = themeColor('critical');
-    context.fillStyle = themeColor('critical');
     context.textBaseline = 'bottom';
     for (const { label, value } of limits) {
       const y = Math.round(chart.valToPos(value, 'y')) + 0.5;
       stroke(context, [0, y], [width, y]);
-      context.fillText(`${capitalized(label)} ${valueText(value, unit)}`, 6, y - 3);
+      const text = `${capitalized(label)} ${valueText(value, unit)}`;
+      context.fillStyle = themeColor('surface');
+      context.fillRect(10, y - 16, context.measureText(text).width + 4, 14);
+      context.fillStyle = themeColor('critical');
+      context.fillText(text, 12, y - 3);
     }
   });

@@ -25,6 +25,7 @@ const lineOf = ({ role }: PlotSeries, color: string): UPlot.Series => {
   const stepped = role === 'steps' ? UPlot.paths.stepped?.({ align: 1 }) : undefined;
   return {
     stroke: color,
+    ...(role === 'observed' ? { fill: `${color}14` } : {}),
     width: role === 'peer' ? 1 : 2,
     points: { show: false, filter: isolated, size: 5, fill: color },
     ...(role === 'trend' || role === 'forecast'

@@ -48,12 +48,16 @@ export const placeLabels = (
   for (const [index, { x, width }] of [...labels.entries()].sort(
     ([i, a], [j, b]) => b.x - a.x || j - i,
   )) {
-    const isFlipped = x + width > areaWidth + RIGHT_PX && x > areaWidth / 2;
-    const [left, right] = isFlipped ? [x - width, x] : [x, x + width];
-    const isBlocked = (row: number) =>
-      taken.some((other) => other.row === row && other.left <= right && left <= other.right);
-    let row = 0;
-    while (isBlocked(row)) row += 1;
+    const side = (isFlipped: boolean) => {
+      const [left, right] = isFlipped ? [x - width, x] : [x, x + width];
+      const beside = taken.filter((other) => other.left <= right && left <= other.right);
+      let row = 0;
+      while (beside.some((other) => other.row === row)) row += 1;
+      return { isFlipped, left, right, row, fits: left >= 0 && right <= areaWidth + RIGHT_PX };
+    };
+    const [after, before] = [side(false), side(true)];
+    const { isFlipped, left, right, row } =
+      before.fits && (!after.fits || before.row < after.row) ? before : after;
     taken.push({ row, left, right });
     places.set(index, { x, row, isFlipped });
   }

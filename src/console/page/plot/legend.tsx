@@ -18,7 +18,10 @@ export const Legend = ({ plot }: { plot: Plot }) => {
       {usual && (
         <li>
           <span class="swatch area usual" />
-          Usual range, {valueText(usual.low, unit)} to {valueText(usual.high, unit)}
+          Usual range:{' '}
+          {[...new Set([usual.low, usual.high].map((value) => valueText(value, unit)))].join(
+            ' to ',
+          )}
         </li>
       )}
       {limits.map(({ label, value }, index) => (

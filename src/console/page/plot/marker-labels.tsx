@@ -16,15 +16,11 @@ export const MarkerLabels = ({ plot, width }: { plot: Plot; width: number }) => 
   const areaWidth = width - AXIS_PX - RIGHT_PX;
   const markers = plot.markers
     .filter(({ atMs }) => atMs >= fromMs && atMs <= toMs)
-    .map((marker) => ({
-      ...marker,
-      x: Math.round(((marker.atMs - fromMs) / (toMs - fromMs)) * areaWidth),
-      width: Math.min(
-        marker.label.length * CHARACTER_PX + EXTRA_PX,
-        MAX_LABEL_PX,
-        areaWidth / 2 + RIGHT_PX,
-      ),
-    }));
+    .map((marker) => {
+      const x = Math.round(((marker.atMs - fromMs) / (toMs - fromMs)) * areaWidth);
+      const room = Math.min(Math.max(x, areaWidth + RIGHT_PX - x), MAX_LABEL_PX);
+      return { ...marker, x, width: Math.min(marker.label.length * CHARACTER_PX + EXTRA_PX, room) };
+    });
   const places = placeLabels(markers, areaWidth);
   const rows = Math.max(0, ...places.map(({ row }) => row + 1));
   return (

@@ -33,7 +33,9 @@ export const parseRoute = (fragment: string): Route => {
 /** Encodes the parameters that are set. */
 export const queryOf = (params: Params): string =>
   new URLSearchParams(
-    Object.entries(params).flatMap(([name, value]) => (value ? [[name, value]] : [])),
+    Object.entries(params).flatMap(([name, value]): [string, string][] =>
+      value ? [[name, value]] : [],
+    ),
   ).toString();
 
 /** Returns the fragment of a route, with its `#`. */

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 import { useContext, useEffect, useRef, useState } from 'preact/hooks';
-import type { ViewName, Views } from '../../model/protocol.ts';
+import type { RecordingParams, ViewName, Views } from '../../model/protocol.ts';
 import { type Failure, fetchView } from './api.ts';
 import { useNavigation } from './navigation.ts';
 import { type Params, queryOf } from './route.ts';
@@ -23,8 +23,9 @@ export const useView = <Name extends ViewName>(
   name: Name,
   params: Params = {},
 ): Loaded<Views[Name]['view']> => {
-  const { namespace, recording, at } = useNavigation().route.params;
-  const query = queryOf({ namespace, recording, at, ...params });
+  const address = useNavigation().route.params;
+  const { recording, at }: RecordingParams = address;
+  const query = queryOf({ namespace: address['namespace'], recording, at, ...params });
   const revision = useContext(RevisionContext);
   const [last, setLast] = useState({
     view: null as Views[Name]['view'] | null,

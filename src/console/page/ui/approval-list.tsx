@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
+
 import type { ApprovalRow, RequestId } from '../../model/approvals.ts';
 import { capitalized } from '../format.ts';
 import { Link, WorkloadLink } from './link.tsx';
+import { Prose } from './prose.tsx';
 import { Status } from './status.tsx';
 import { Time } from './time.tsx';
 
@@ -21,7 +23,9 @@ export const ApprovalList = ({ rows }: { rows: readonly ApprovalRow[] }) => (
         </span>
         <div class="grow">
           <strong>{capitalized(what)}</strong>
-          <p class="clamped">{why}</p>
+          <p class="clamped">
+            <Prose text={why} />
+          </p>
         </div>
         <WorkloadLink workload={workload} />
         {expiresMs !== null && (

@@ -7,6 +7,8 @@ import { Icon } from './icon.tsx';
 interface CalloutProps {
   health: Health;
   title: string;
+  /** Follows the title. */
+  detail?: string;
   command?: string | null;
   /** A control at its right. */
   action?: ComponentChildren;
@@ -14,11 +16,12 @@ interface CalloutProps {
 }
 
 /** A message that needs attention, with the command that deals with it. */
-export const Callout = ({ health, title, command, action, children }: CalloutProps) => (
+export const Callout = ({ health, title, detail, command, action, children }: CalloutProps) => (
   <div class="callout" data-health={health}>
     <Icon name={health} />
     <div class="grow">
       <strong>{title}</strong>
+      {detail && <span class="muted"> · {detail}</span>}
       {children && <div>{children}</div>}
       {command && <Command text={command} />}
     </div>

@@ -1,7 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
+
 import type { IncidentRow, Rows } from '../../model/parts.ts';
+import { capitalized } from '../format.ts';
 import { incidentPath } from '../state/route.ts';
 import { Link, WorkloadLink } from './link.tsx';
+import { Prose } from './prose.tsx';
 import { Status } from './status.tsx';
 import { type Column, Table } from './table.tsx';
 import { Time } from './time.tsx';
@@ -15,13 +18,15 @@ const COLUMNS: readonly Column<IncidentRow>[] = [
         <Link path={incidentPath(row)} class="strong">
           {row.title} in {row.workload.name}
         </Link>
-        <p class="clamped">{row.cause}</p>
+        <p class="clamped">
+          <Prose text={row.cause} />
+        </p>
       </>
     ),
   },
   {
     title: 'Response',
-    cell: ({ message, reason }) => <p class="clamped muted">{message || reason}</p>,
+    cell: ({ message, reason }) => <p class="clamped muted">{capitalized(message || reason)}</p>,
   },
   { title: 'Workload', cell: ({ workload }) => <WorkloadLink workload={workload} /> },
   { title: 'Opened', kind: 'number', cell: ({ openedMs }) => <Time ms={openedMs} /> },

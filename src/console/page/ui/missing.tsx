@@ -1,29 +1,33 @@
 // SPDX-License-Identifier: Apache-2.0
+
 import { type ComponentChildren, createContext } from 'preact';
 import { useContext } from 'preact/hooks';
 import type { Missing, MissingReason, Part } from '../../model/parts.ts';
-import { capitalized } from '../format.ts';
 import { Callout } from './callout.tsx';
 import { Command } from './command.tsx';
+import { Prose } from './prose.tsx';
 import { Status } from './status.tsx';
 
 const REASONS: Readonly<Record<MissingReason, string>> = {
-  NoOperator: 'the operator is not available',
+  NoOperator: 'The operator is not available',
   NotInstalled: 'Homeostat is not installed',
-  Forbidden: 'permission denied',
-  Unauthenticated: 'not logged in',
-  Unreachable: 'the cluster is unreachable',
-  NoTelemetry: 'no telemetry',
-  NotFound: 'not found',
-  NotRecorded: 'not recorded',
+  Forbidden: 'Permission denied',
+  Unauthenticated: 'Not logged in',
+  Unreachable: 'No connection',
+  NoTelemetry: 'No telemetry',
+  NotFound: 'Not found',
+  NotRecorded: 'Not recorded',
 };
-
-const titleOf = ({ what, reason }: Missing): string => `${capitalized(what)}: ${REASONS[reason]}`;
 
 /** Says what could not be read, why, and how to fix it. */
 export const MissingData = ({ missing }: { missing: Missing }) => (
-  <Callout health="unknown" title={titleOf(missing)} command={missing.command}>
-    {missing.message}
+  <Callout
+    health="unknown"
+    title={REASONS[missing.reason]}
+    detail={`Missing: ${missing.what}`}
+    command={missing.command}
+  >
+    <Prose text={missing.message} />
   </Callout>
 );
 
@@ -45,8 +49,8 @@ export const WithPart = <T,>(props: {
   if (!explained.some((each) => isSameCause(each, missing)))
     return <MissingData missing={missing} />;
   return (
-    <p class="empty">
-      <Status health="unknown" text={titleOf(missing)} isPlain />
+    <p class="explained">
+      <Status health="unknown" text={REASONS[missing.reason]} isPlain />
     </p>
   );
 };

@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
+
 import { type ComponentChildren, createContext } from 'preact';
 import { useContext, useEffect, useErrorBoundary, useRef } from 'preact/hooks';
 import type { Missing, Part, ViewBase } from '../../model/parts.ts';
+import type { RecordingInfo } from '../../model/session.ts';
 import { clockText } from '../format.ts';
 import type { Failure } from '../state/api.ts';
 import type { Loaded } from '../state/use-view.ts';
@@ -12,7 +14,8 @@ import { NowContext } from './time.tsx';
 /** What the frame knows about every screen. */
 export const FrameContext = createContext({
   isConnected: true,
-  isRecording: false,
+  /** `null` on a cluster. */
+  recording: null as RecordingInfo | null,
   /** Gaps of the session. */
   missing: [] as readonly Missing[],
   /** Messages to show above the screen's content. */
@@ -22,7 +25,7 @@ export const FrameContext = createContext({
 const DISCONNECTED: Failure = { kind: 'unreachable', message: 'The console does not respond.' };
 
 const Problem = ({ failure, shownMs }: { failure: Failure; shownMs: number | undefined }) => {
-  const { isRecording } = useContext(FrameContext);
+  const isRecording = useContext(FrameContext).recording !== null;
   const age =
     shownMs === undefined || isRecording
       ? ''
@@ -78,7 +81,12 @@ const gapsOf = (
     ofParts.some((b, index) => index !== ofParts.indexOf(a) && isSameCause(a, b)),
   );
   const all = [...whole, ...shared];
-  return all.filter((a, index) => all.findIndex((b) => isSameCause(a, b)) === index);
+  return all
+    .filter((a, index) => all.findIndex((b) => isSameCause(a, b)) === index)
+    .map((a) => ({
+      ...a,
+      what: [...new Set(all.filter((b) => isSameCause(a, b)).map(({ what }) => what))].join(', '),
+    }));
 };
 
 interface ScreenProps<View> {

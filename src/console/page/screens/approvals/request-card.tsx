@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+
 import { useId } from 'preact/hooks';
 import type { ApprovalDetail } from '../../../model/approvals.ts';
 import { capitalized } from '../../format.ts';
@@ -9,6 +10,7 @@ import { Facts } from '../../ui/card.tsx';
 import { Command } from '../../ui/command.tsx';
 import { type Change, useConfirm } from '../../ui/confirm.tsx';
 import { Link, WorkloadLink } from '../../ui/link.tsx';
+import { Prose } from '../../ui/prose.tsx';
 import { Status } from '../../ui/status.tsx';
 import { Scroller } from '../../ui/table.tsx';
 import { Time } from '../../ui/time.tsx';
@@ -60,15 +62,14 @@ const Decision = ({ detail }: { detail: ApprovalDetail }) => {
           <Command text={detail.command} />
         </div>
       ) : (
-        <div id={id} class="grow">
-          <Callout
-            health="neutral"
-            title="You cannot decide this request"
-            command={permission.command}
-          >
-            {permission.message}
-          </Callout>
-        </div>
+        <>
+          <p id={id}>{permission.message}</p>
+          {permission.command && (
+            <div class="aside">
+              <Command text={permission.command} />
+            </div>
+          )}
+        </>
       )}
     </footer>
   );
@@ -129,7 +130,9 @@ export const RequestCard = ({ detail }: { detail: ApprovalDetail }) => {
         <div class="columns even">
           <div class="stack tight">
             <h3>Why</h3>
-            <p>{why}</p>
+            <p>
+              <Prose text={why} />
+            </p>
             <h3>Predicted effect</h3>
             {predictions.length === 0 && <p class="muted">No prediction is recorded.</p>}
             {predictions.map((text) => (

@@ -1,10 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
+
 import type { ChainLink, IncidentDetail, Suspect } from '../../../model/incident.ts';
+import { capitalized } from '../../format.ts';
 import { workloadPath } from '../../state/route.ts';
 import { Meter } from '../../ui/bars.tsx';
 import { Callout } from '../../ui/callout.tsx';
 import { Card } from '../../ui/card.tsx';
 import { Link } from '../../ui/link.tsx';
+import { Prose } from '../../ui/prose.tsx';
 import { Status } from '../../ui/status.tsx';
 import { type Column, Table } from '../../ui/table.tsx';
 
@@ -29,8 +32,10 @@ const Affected = (props: { chain: readonly ChainLink[]; parent: string | null; f
             ) : (
               <strong>{name}</strong>
             )}
-            <span class="muted grow">{symptom}</span>
             <Status health="warning" text="Affected" isPlain />
+            <p class="muted small">
+              <Prose text={symptom} />
+            </p>
           </div>
           <Affected chain={chain} parent={name} from={index + 1} />
         </li>
@@ -40,7 +45,19 @@ const Affected = (props: { chain: readonly ChainLink[]; parent: string | null; f
 };
 
 const SUSPECTS: readonly Column<Suspect>[] = [
-  { title: 'Other suspects', cell: ({ name }) => name },
+  {
+    title: 'Other suspects',
+    cell: ({ name, evidence }) => (
+      <>
+        {name}
+        {evidence && (
+          <p class="muted small">
+            <Prose text={evidence} />
+          </p>
+        )}
+      </>
+    ),
+  },
   { title: 'Fault', cell: ({ kind }) => <span class="muted">{kind}</span> },
   {
     title: 'Probability',
@@ -65,7 +82,7 @@ export const Diagnosis = ({
     <Card title="Cause chain" aside={<Link path={['map']}>Service map</Link>}>
       {doubt !== null && (
         <Callout health="unknown" title="Root cause not confirmed">
-          {doubt}
+          <Prose text={capitalized(doubt)} />
         </Callout>
       )}
       <div class="chain">
@@ -84,7 +101,7 @@ export const Diagnosis = ({
         label="Other suspects"
         columns={SUSPECTS}
         rows={others}
-        empty="There is no other suspect."
+        empty={root ? 'There is no other suspect.' : 'No suspect was found.'}
       />
     </Card>
   );

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
+
 import type { IncidentDetail } from '../../../model/incident.ts';
 import { Card } from '../../ui/card.tsx';
+import { Prose } from '../../ui/prose.tsx';
 
 const Trace = ({ id, url }: { id: string; url: string | null }) =>
   // The server checks the scheme too; a `javascript:` link would run with the console's key.
@@ -12,13 +14,22 @@ const Trace = ({ id, url }: { id: string; url: string | null }) =>
     <code>{id}</code>
   );
 
+/** Findings about one request share their examples, which are listed with the first. */
+const withoutRepeatedTraces = (evidence: IncidentDetail['evidence']) =>
+  evidence.map(({ text, traces }, index) => {
+    const earlier = evidence.slice(0, index).flatMap((each) => each.traces.map(({ id }) => id));
+    return { text, traces: traces.filter(({ id }) => !earlier.includes(id)) };
+  });
+
 /** What was observed, with example traces. */
 export const Evidence = ({ evidence }: Pick<IncidentDetail, 'evidence'>) => (
   <Card title="Evidence">
     {evidence.length === 0 && <p class="empty">The Incident records no evidence.</p>}
-    {evidence.map(({ text, traces }, index) => (
+    {withoutRepeatedTraces(evidence).map(({ text, traces }, index) => (
       <div key={index}>
-        <p>{text}</p>
+        <p>
+          <Prose text={text} />
+        </p>
         {traces.length > 0 && (
           <p class="traces">
             <span class="muted">Traces</span>

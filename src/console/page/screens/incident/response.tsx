@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
+
 import type { ActionRow, IncidentDetail } from '../../../model/incident.ts';
 import { capitalized } from '../../format.ts';
 import { Callout } from '../../ui/callout.tsx';
 import { Card } from '../../ui/card.tsx';
 import { WithPart } from '../../ui/missing.tsx';
+import { Prose } from '../../ui/prose.tsx';
 import { Status } from '../../ui/status.tsx';
 import { Time } from '../../ui/time.tsx';
 
@@ -13,7 +15,7 @@ const Action = ({ action }: { action: ActionRow }) => (
       <strong class="grow">{capitalized(action.what)}</strong>
       <Status {...action.state} />
     </div>
-    <p>{action.outcome}</p>
+    <p>{capitalized(action.outcome)}</p>
     <p class="muted small">
       <Time ms={action.actedMs ?? action.createdMs} /> · mode {action.mode}
       {action.approver !== null && ` · approved by ${action.approver}`} · {action.name}
@@ -24,13 +26,15 @@ const Action = ({ action }: { action: ActionRow }) => (
 /** What Homeostat did or why it does nothing, and what is left for the user. */
 export const Response = ({ incident }: { incident: IncidentDetail }) => {
   const { message, reason, advice, actions } = incident;
+  const isRepeated = actions.value?.some(
+    ({ outcome }) => outcome !== '' && message.endsWith(outcome),
+  );
   return (
     <Card title="Response" aside={reason && <code class="muted">{reason}</code>}>
-      {message && <p>{message}</p>}
-      {advice && (
-        <Callout health="neutral" title="What you can do" command={advice.command}>
-          {advice.text}
-        </Callout>
+      {message && !isRepeated && (
+        <p>
+          <Prose text={capitalized(message)} />
+        </p>
       )}
       <WithPart part={actions}>
         {(rows) =>
@@ -45,6 +49,11 @@ export const Response = ({ incident }: { incident: IncidentDetail }) => {
           )
         }
       </WithPart>
+      {advice && (
+        <Callout health="neutral" title="What you can do" command={advice.command}>
+          <Prose text={advice.text} />
+        </Callout>
+      )}
     </Card>
   );
 };

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+
 import type { IncidentDetail } from '../../../model/incident.ts';
 import type { ObjectId } from '../../../model/parts.ts';
 import { durationText } from '../../format.ts';
@@ -11,6 +12,7 @@ import { Card, Facts } from '../../ui/card.tsx';
 import { Icon } from '../../ui/icon.tsx';
 import { Link, WorkloadLink } from '../../ui/link.tsx';
 import { WithPart } from '../../ui/missing.tsx';
+import { Prose } from '../../ui/prose.tsx';
 import { Screen } from '../../ui/screen.tsx';
 import { Status } from '../../ui/status.tsx';
 import { Time } from '../../ui/time.tsx';
@@ -64,7 +66,9 @@ const Incident = ({ incident }: { incident: IncidentDetail }) => {
   const related = incident.plots.value?.slice(1) ?? [];
   return (
     <>
-      <p class="cause">{incident.cause}</p>
+      <p class="cause">
+        <Prose text={incident.cause} />
+      </p>
       <Facts facts={factsOf(incident)} />
       {foldedInto && (
         <Callout health="neutral" title="This is a symptom of another Incident">
@@ -83,17 +87,18 @@ const Incident = ({ incident }: { incident: IncidentDetail }) => {
         <div class="stack">
           {diagnosis && <Diagnosis diagnosis={diagnosis} />}
           <Evidence evidence={incident.evidence} />
-          {related.length > 0 && (
-            <Card title="Related metrics">
-              <PlotGrid plots={related} />
-            </Card>
-          )}
         </div>
         <div class="stack">
           <Response incident={incident} />
-          {guards && <Guards guards={guards} />}
-        </div>
+          {guards && <Guards guards={guards} />}{' '}
+        </div>{' '}
       </div>
+      {related.length > 0 && (
+        <Card title="Related metrics">
+          {' '}
+          <PlotGrid plots={related} />{' '}
+        </Card>
+      )}
     </>
   );
 };

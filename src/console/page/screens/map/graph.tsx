@@ -25,7 +25,7 @@ const NodeBox = ({ node, at, onActive }: NodeProps) => {
     <button
       type="button"
       class={node.role === 'rootCause' ? 'node root' : 'node'}
-      data-health={node.health}
+      data-health={stateOf(node).health}
       aria-pressed={isSelected}
       title={fullName(node)}
       style={{
@@ -41,7 +41,7 @@ const NodeBox = ({ node, at, onActive }: NodeProps) => {
       onBlur={() => onActive(null)}
     >
       <span class="line">
-        <Icon name={node.health} />
+        <Icon name={stateOf(node).health} />
         <strong class="grow">{node.name}</strong>
         {node.hiddenNeighbors > 0 && (
           <span class="muted" title="Neighbors that are not on this map">
@@ -128,7 +128,7 @@ const Edges = (props: {
   );
 };
 
-/** The services and their calls, from callers on the left to callees on the right. */
+/** The services and their calls. */
 export const ServiceGraph = ({ map }: { map: ServiceMap }) => {
   const { node: selected, focus } = useNavigation().route.params;
   const [pointed, setPointed] = useState<string | null>(null);
@@ -160,7 +160,10 @@ export const ServiceGraph = ({ map }: { map: ServiceMap }) => {
     map.nodes[0];
   // Tab then moves through the nodes in reading order.
   const ordered = map.nodes.toSorted(
-    (a, b) => placeOf(a).x - placeOf(b).x || placeOf(a).y - placeOf(b).y,
+    (a, b) =>
+      placeOf(a)[layout.axis] - placeOf(b)[layout.axis] ||
+      placeOf(a).x - placeOf(b).x ||
+      placeOf(a).y - placeOf(b).y,
   );
   return (
     <Viewport

@@ -32,7 +32,8 @@ export const stateOf = ({
   health: Health;
   role?: MapNode['role'];
 }): Badge => ({
-  health,
+  // As in the cause chain, so that the root cause stands out among failing services.
+  health: role === 'affected' ? 'warning' : health,
   text: role === null ? HEALTH[health] : ROLES[role],
 });
 

@@ -6,7 +6,7 @@ import { counted, durationText } from '../../format.ts';
 import { useNavigation } from '../../state/navigation.ts';
 import { useView } from '../../state/use-view.ts';
 import { Choices, Link } from '../../ui/link.tsx';
-import { EmptyScreen, WithPart } from '../../ui/missing.tsx';
+import { WithPart } from '../../ui/missing.tsx';
 import { Screen } from '../../ui/screen.tsx';
 import { Search } from '../../ui/search.tsx';
 import { ServiceGraph } from './graph.tsx';
@@ -74,14 +74,6 @@ const Drawing = ({ map }: { map: ServiceMap }) => {
 
 const Content = ({ map }: { map: ServiceMap }) => {
   const { view, search } = useNavigation().route.params;
-  if (map.totalNodes === 0) {
-    return (
-      <EmptyScreen title="No service has been seen" command="kubectl homeostat doctor">
-        The map is built from traces. Send them to Homeostat over OTLP, or find out why they do not
-        arrive:
-      </EmptyScreen>
-    );
-  }
   if (search) return <ServiceTable map={map} />;
   if (view !== 'table') return <Drawing map={map} />;
   return (

@@ -5,7 +5,7 @@ import { IconButton } from '../../ui/icon.tsx';
 import type { Point } from './layout.ts';
 
 /** A map does not open smaller than this, where its text can still be read; it scrolls instead. */
-const READABLE_SCALE = 0.8;
+const READABLE_SCALE = 0.75;
 const ZOOM_STEP = 1.25;
 
 interface ViewportProps {
@@ -22,7 +22,15 @@ interface ViewportProps {
 /** Shows a part of a large drawing. It scrolls natively, so the wheel, the arrow keys and focus all move it. */
 export const Viewport = ({ generation, extent, center, tools, children }: ViewportProps) => {
   const element = useRef<HTMLElement>(null);
-  const [zoom, setZoom] = useState({ scale: 1, center });
+  const [zoom, setZoom] = useState({ scale: 1, center, margin: '0' });
+  const zoomTo = (scale: number, middle: Point) => {
+    const { clientWidth = 0, clientHeight = 0 } = element.current ?? {};
+    const spare = (room: number, size: number) =>
+      Math.max(Math.floor((room - size * scale) / 2), 0);
+    // Centered now rather than by the style sheet, which would move every node when the drawing grows.
+    const margin = `${spare(clientHeight, extent.y)}px 0 0 ${spare(clientWidth, extent.x)}px`;
+    setZoom({ scale, center: middle, margin });
+  };
   const fitting = () => {
     const { clientWidth = 0, clientHeight = 0 } = element.current ?? {};
     return Math.min(clientWidth / extent.x, clientHeight / extent.y, 1.1);
@@ -32,12 +40,9 @@ export const Viewport = ({ generation, extent, center, tools, children }: Viewpo
     if (!box) return;
     const x = (box.scrollLeft + box.clientWidth / 2) / zoom.scale;
     const y = (box.scrollTop + box.clientHeight / 2) / zoom.scale;
-    setZoom({ scale: Math.min(Math.max(zoom.scale * factor, 0.1), 2), center: { x, y } });
+    zoomTo(Math.min(Math.max(zoom.scale * factor, 0.1), 2), { x, y });
   };
-  useLayoutEffect(
-    () => setZoom({ scale: Math.max(fitting(), READABLE_SCALE), center }),
-    [generation],
-  );
+  useLayoutEffect(() => zoomTo(Math.max(fitting(), READABLE_SCALE), center), [generation]);
   useLayoutEffect(() => {
     const box = element.current;
     box?.scrollTo(
@@ -50,7 +55,7 @@ export const Viewport = ({ generation, extent, center, tools, children }: Viewpo
       <div class="tools">
         <IconButton icon="plus" label="Zoom in" onClick={() => zoomBy(ZOOM_STEP)} />
         <IconButton icon="minus" label="Zoom out" onClick={() => zoomBy(1 / ZOOM_STEP)} />
-        <button type="button" onClick={() => setZoom({ scale: fitting(), center })}>
+        <button type="button" onClick={() => zoomTo(fitting(), center)}>
           Fit
         </button>
         {tools}
@@ -66,6 +71,7 @@ export const Viewport = ({ generation, extent, center, tools, children }: Viewpo
         <div
           class="scaled"
           style={{
+            margin: zoom.margin,
             width: `${Math.floor(extent.x * zoom.scale)}px`,
             height: `${Math.floor(extent.y * zoom.scale)}px`,
           }}

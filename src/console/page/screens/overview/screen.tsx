@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+import { useContext } from 'preact/hooks';
 import type { OverviewView } from '../../../model/overview.ts';
 import type { Part, Rows } from '../../../model/parts.ts';
 import { useView } from '../../state/use-view.ts';
@@ -10,10 +11,9 @@ import { IncidentTable } from '../../ui/incident-table.tsx';
 import { Link } from '../../ui/link.tsx';
 import { WithPart } from '../../ui/missing.tsx';
 import { PauseCallout, PauseSwitch } from '../../ui/pause-switch.tsx';
-import { Screen } from '../../ui/screen.tsx';
-import { Status } from '../../ui/status.tsx';
+import { FrameContext, Screen } from '../../ui/screen.tsx';
 import { Omitted } from '../../ui/table.tsx';
-import { WorkloadTable } from '../workload/workload-table.tsx';
+import { NoWorkloads, WorkloadTable } from '../workload/workload-table.tsx';
 import { countOf, Summary } from './summary.tsx';
 
 /** A cluster without a Collector has hundreds, and one remedy for all. */
@@ -64,7 +64,8 @@ const Unobserved = ({ part }: { part: OverviewView['unobserved'] }) => (
 const Overview = ({ view }: { view: OverviewView }) => (
   <>
     <Summary view={view} />
-    {view.pause.value && <PauseCallout pause={view.pause.value} />}
+    <WithPart part={view.pause}>{(pause) => <PauseCallout pause={pause} />}</WithPart>
+    {isEmpty(view.workloads) && <NoWorkloads />}
     {!isEmpty(view.waiting) && (
       <Card title="Waiting for approval" count={countOf(view.waiting)}>
         <WithPart part={view.waiting}>
@@ -97,30 +98,22 @@ const Overview = ({ view }: { view: OverviewView }) => (
         )}
       </WithPart>
     </Card>
-    <Unobserved part={view.unobserved} />
+    {!isEmpty(view.workloads) && <Unobserved part={view.unobserved} />}
   </>
 );
-
-const Pause = ({ part }: { part: OverviewView['pause'] }) =>
-  part.value ? (
-    <PauseSwitch pause={part.value} />
-  ) : (
-    part.missing.reason !== 'NotRecorded' && (
-      <span title={part.missing.message}>
-        <Status health="unknown" text="Pause state unknown" />
-      </span>
-    )
-  );
 
 /** What waits for the user, what is broken, what was healed and what is not observed. */
 export const OverviewScreen = () => {
   const loaded = useView('overview');
+  const { recording } = useContext(FrameContext);
+  const pause = loaded.view?.pause.value;
   return (
     <Screen
       title="Overview"
+      status={recording && <p class="muted">{recording.description}</p>}
       loaded={loaded}
-      actions={loaded.view && <Pause part={loaded.view.pause} />}
-      parts={({ waiting, broken, healed, unobserved }) => [waiting, broken, healed, unobserved]}
+      actions={pause && !recording && <PauseSwitch pause={pause} />}
+      parts={(view) => [view.waiting, view.broken, view.healed, view.unobserved, view.pause]}
     >
       {(view) => <Overview view={view} />}
     </Screen>

@@ -59,7 +59,7 @@ export const Totals = ({ policy }: { policy: PolicyRow }) =>
 const Explained = ({ badge, text }: { badge: Badge; text: string }) => (
   <>
     <Status health={badge.health} text={capitalized(badge.text)} isPlain />
-    <p class="clamped muted">{capitalized(text)}</p>
+    {text.toLowerCase() !== badge.text && <p class="clamped muted">{capitalized(text)}</p>}
   </>
 );
 

@@ -41,7 +41,7 @@ const SIMULATED: readonly Column<PolicyRow['simulated']['rows'][number]>[] = [
 const factsOf = ({ mode, requestedMode, targets, actions, budgets }: PolicyRow) => ({
   Mode: mode === requestedMode ? mode : `${mode} (lowered from ${requestedMode})`,
   Selects: targets && `${counted(targets.workloads, 'workload')}, ${counted(targets.pods, 'pod')}`,
-  Actions: actions.join(', '),
+  Steps: actions.join(', '),
   ...Object.fromEntries(
     budgets.map(({ name, used, max }) => [
       `Budget: ${name}`,

@@ -6,7 +6,7 @@ import { WithPart } from '../../ui/missing.tsx';
 import { Screen } from '../../ui/screen.tsx';
 import { Search } from '../../ui/search.tsx';
 import { countOf } from '../overview/summary.tsx';
-import { WorkloadTable } from './workload-table.tsx';
+import { NoWorkloads, WorkloadTable } from './workload-table.tsx';
 
 /** Finds a workload by its name. */
 export const WorkloadListScreen = () => {
@@ -20,16 +20,18 @@ export const WorkloadListScreen = () => {
       {({ workloads }) => (
         <Card title="Worst first" count={countOf(workloads)}>
           <WithPart part={workloads}>
-            {(rows) => (
-              <WorkloadTable
-                {...rows}
-                label="Workloads"
-                hint="Search by name, or select a namespace."
-                empty={
-                  search ? `No workload has "${search}" in its name.` : 'No workload is known here.'
-                }
-              />
-            )}
+            {(rows) =>
+              rows.rows.length === 0 && !search ? (
+                <NoWorkloads />
+              ) : (
+                <WorkloadTable
+                  {...rows}
+                  label="Workloads"
+                  hint="Search by name, or select a namespace."
+                  empty={`No workload has "${search}" in its name.`}
+                />
+              )
+            }
           </WithPart>
         </Card>
       )}

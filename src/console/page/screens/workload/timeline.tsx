@@ -65,7 +65,11 @@ export const Timeline = ({ part }: { part: WorkloadView['timeline'] }) => {
             .filter(({ atMs }) => atMs >= fromMs);
           return (
             <>
-              {now.length > 0 && <p>{now.join(' ')}</p>}
+              <div>
+                {now.map((line) => (
+                  <p key={line}>{capitalized(line)}</p>
+                ))}
+              </div>
               {entries.length > 0 && <Lanes entries={entries} fromMs={fromMs} toMs={nowMs} />}
               <Table
                 label="Changes, newest first"

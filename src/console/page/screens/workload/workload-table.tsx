@@ -2,6 +2,7 @@
 import type { SignalState, WorkloadRow } from '../../../model/overview.ts';
 import type { Health, Rows } from '../../../model/parts.ts';
 import { valueText } from '../../format.ts';
+import { Callout } from '../../ui/callout.tsx';
 import { WorkloadLink } from '../../ui/link.tsx';
 import { Status } from '../../ui/status.tsx';
 import { type Column, Table } from '../../ui/table.tsx';
@@ -49,4 +50,16 @@ export const WorkloadTable = (
     columns={COLUMNS}
     keyOf={({ namespace, kind, name }) => `${namespace}/${kind}/${name}`}
   />
+);
+
+/** Says why there may be no workload at all. */
+export const NoWorkloads = () => (
+  <Callout
+    health="unknown"
+    title="The operator sees no workload here"
+    command="kubectl homeostat doctor"
+  >
+    Select another namespace, or check which namespaces the operator watches and whether it may list
+    their pods.
+  </Callout>
 );

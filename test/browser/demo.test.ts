@@ -1,0 +1,58 @@
+// SPDX-License-Identifier: Apache-2.0
+// The page on a replayed recording, served by the bundled plugin.
+import { mkdtemp, rm } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import type { Browser } from 'playwright-core';
+import { afterAll, beforeAll, expect, it } from 'vitest';
+import { bundlePlugin } from '../../tools/package/plugin.ts';
+import { accessibilityViolations, openTab, startBrowser, tabTo } from '../rig/browser.ts';
+import { startDemoConsole } from './demo-console.ts';
+
+let folder: string;
+let browser: Browser;
+let demo: Awaited<ReturnType<typeof startDemoConsole>>;
+
+beforeAll(async () => {
+  folder = await mkdtemp(join(tmpdir(), 'homeostat-page-'));
+  const script = join(folder, 'plugin.cjs');
+  await bundlePlugin(script);
+  demo = await startDemoConsole(
+    ['rollout', '--trace-url', 'https://traces.example/{traceId}'],
+    script,
+  );
+  browser = await startBrowser();
+});
+afterAll(async () => {
+  await Promise.all([browser?.close(), demo?.stop()]);
+  await rm(folder, { recursive: true, force: true });
+});
+
+it('shows a bad release from its onset to its root cause, by keyboard and at any time', async () => {
+  const { page, problems } = await openTab(browser, demo.url, { colorScheme: 'dark' });
+  const incident = page.locator('main a[href^="#/incidents/"]').first();
+  await incident.waitFor();
+
+  await tabTo(page, page.getByRole('slider'));
+  await page.keyboard.press('Home');
+  await incident.waitFor({ state: 'detached' });
+  await page.waitForURL(/at=\d+/);
+  const next = page.getByRole('button', { name: 'Next event' });
+  await next.press('Enter');
+  await tabTo(page, incident);
+  await page.keyboard.press('Enter');
+  await page.locator('figure.main [data-marker=onset]').waitFor();
+  expect(await page.locator('.traces a').first().getAttribute('href')).toMatch(
+    /^https:\/\/traces\.example\/[0-9a-f]{32}$/,
+  );
+
+  await page.getByRole('slider').press('End');
+  await page.locator('figure.main [data-marker=action]').waitFor();
+  expect(await accessibilityViolations(page)).toEqual([]);
+  const workload = await page.locator('main .facts a.name').first().textContent();
+
+  await page.getByRole('navigation').getByRole('link', { name: 'Service map' }).click();
+  expect(await page.locator('.node.root').getAttribute('title')).toBe(workload);
+  expect(await page.locator('.edge-label[data-health=critical]').count()).toBeGreaterThan(0);
+  expect(problems).toEqual([]);
+});
