@@ -63,6 +63,7 @@ export const printHowToExplore = async (
     `kubectl get pods,healingpolicies,incidents,healingactions -n ${namespace}`,
     `kubectl events -n ${namespace}`,
     `homeostat status -n ${namespace}`,
+    `${['homeostat ui', ...stage.uiFlags].join(' ')}   # prints the URL of the web console`,
     ...queries.map((query) => `homeostat ${query.join(' ')}`),
     '',
     `To stop and remove it, press Ctrl-C here, or run: kill ${process.pid}`,

@@ -41,6 +41,8 @@ export interface Stage {
   readonly endpoint: string;
   /** What `homeostat why` needs to find an operator that runs in no pod. */
   readonly whyFlags: readonly string[];
+  /** The same for `homeostat ui`. */
+  readonly uiFlags: readonly string[];
   /** Makes a Node.js program available to pods under the name of an image. */
   addProgram(image: string, main: string): Promise<void>;
   /** Last lines of the operator's logs, for when something went wrong. */
@@ -92,6 +94,7 @@ export const realStage = (cluster: RealNodeCluster): Stage => ({
   cluster,
   endpoint: `http://${RELEASE}.${OPERATOR_NAMESPACE}:4318`,
   whyFlags: [],
+  uiFlags: [],
   addProgram: async (name, main) => {
     const files = [{ path: PROGRAM_PATH, content: await bundledProgram(main) }];
     await cluster.importImage(await nodeAppImage({ name, files, entrypoint: [PROGRAM_PATH] }));
@@ -162,9 +165,10 @@ const setProcessStage = async (options: StageOptions): Promise<Stage> => {
       startOperator(cluster, options),
     ]);
     onProgress("the operator runs as a local process, with the chart's ServiceAccount");
-    const whyFlags = [`--operator=http://127.0.0.1:${operator.ports.health}`];
+    const url = `http://127.0.0.1:${operator.ports.health}`;
     return {
-      ...{ kind: 'process', cluster, whyFlags },
+      ...{ kind: 'process', cluster, whyFlags: [`--operator=${url}`] },
+      uiFlags: [`--operator-url=${url}`],
       endpoint: `http://127.0.0.1:${operator.ports.http}`,
       addProgram: async (image, main) => {
         const file = join(cluster.dir, `${image.replaceAll(/\W/g, '-')}.mjs`);

@@ -13,6 +13,7 @@ export class ScreenData {
   /** `null`: all. */
   readonly namespace: string | null;
   readonly #missing = new Map<string, Missing>();
+  #hasUnreadable = false;
 
   constructor(reader: Reader, settings: ConsoleSettings, namespace: string | undefined) {
     this.reader = reader;
@@ -37,9 +38,9 @@ export class ScreenData {
     return { nowMs: this.reader.nowMs, missing: missingIn(...all.map((missing) => ({ missing }))) };
   }
 
-  /** Whether the objects are up to date, and an operator writes them. */
+  /** Whether the objects read so far are complete and up to date, and an operator writes them. */
   async isCurrent(): Promise<boolean> {
-    return (await this.reader.problems()).length === 0;
+    return !this.#hasUnreadable && (await this.reader.problems()).length === 0;
   }
 
   incidents() {
@@ -128,6 +129,7 @@ export class ScreenData {
       const parsed = all.flatMap((raw) => parse(raw));
       if (parsed.length < all.length) {
         const message = `This version of the plugin cannot read ${counted(all.length - parsed.length, 'object')} among the ${kind}. Upgrade it to the version of the operator.`;
+        this.#hasUnreadable = true;
         const command = `${this.settings.program} version`;
         this.note({ what: kind, reason: 'NotInstalled', message, command });
       }

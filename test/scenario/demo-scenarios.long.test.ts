@@ -9,6 +9,7 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { expect, it, onTestFinished } from 'vitest';
 import { PATIENCE_MS } from '../patience.ts';
+import { consoleClient } from '../rig/console-client.ts';
 import { waitFor } from '../rig/control-plane/wait-for.ts';
 import { reasonToSkipRealNode } from '../rig/real-node/requirements.ts';
 
@@ -83,7 +84,16 @@ it('heals a leak and a bad release, and with KEEP=1 leaves a cluster on which it
   );
   const kubeconfig = /KUBECONFIG=(\S+)/.exec(commands)?.[1] ?? '';
   expect(existsSync(kubeconfig)).toBe(true);
-  const { stdout } = await promisify(execFile)('bash', ['-ec', commands]);
+  // The console runs until it is stopped.
+  const [ui = ''] = /^ *homeostat ui.*$/m.exec(commands) ?? [];
+  const exports = commands.split('\n').filter((line) => line.includes('export '));
+  const server = spawn('bash', ['-ec', [...exports, `exec ${ui}`].join('\n')]);
+  onTestFinished(() => void server.kill());
+  const [url = ''] = /http:\S+/.exec(String(await once(server.stdout, 'data'))) ?? [];
+  const { healed, workloads } = await consoleClient(url).view('overview');
+  expect(healed.value?.rows.length).toBeGreaterThan(0);
+  expect(workloads.value?.rows.length).toBeGreaterThan(0);
+  const { stdout } = await promisify(execFile)('bash', ['-ec', commands.replace(ui, '')]);
   expect(stdout).toContain('healingpolicy.homeostat.dev/web-leak');
   expect(stdout).toContain('healingpolicy.homeostat.dev/shop');
   process.kill(Number(pid));

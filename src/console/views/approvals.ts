@@ -68,7 +68,7 @@ const textStep = (summary: string) => ({ summary, path: null, body: null });
 const ofHold = ({ spec, status }: ReplicaHold): Particulars => ({
   why: `Policy ${spec.policyRef.name} scales this workload only after its settings are approved.`,
   incident: null,
-  steps: sentences(status?.approval?.what).map(textStep),
+  steps: [],
   predictions: sentences(
     status?.asked !== undefined &&
       `The workload has ${status.replicas} replicas. The current demand needs ${status.asked.present}, and the forecast up to ${status.asked.upper}.`,
@@ -80,7 +80,7 @@ const ofHold = ({ spec, status }: ReplicaHold): Particulars => ({
 const ofGroup = ({ status }: QuorumGroup): Particulars => {
   const repair = status?.repair?.state === 'Asked' ? status.repair : undefined;
   const volumes = repair?.members.flatMap((member) => member.volumes) ?? [];
-  const steps = repair?.steps.map(({ text }) => text) ?? sentences(status?.approval?.what);
+  const steps = repair?.steps.map(({ text }) => text) ?? [];
   return {
     why: repair?.evidence ?? `${status?.verdict}: ${status?.summary}`,
     incident: null,
@@ -115,6 +115,7 @@ export const pendingRequests = (
       const request = requestOf(kind, object);
       const { namespace, name, uid, id, what, since, deadline, deletesData } = request;
       const { workload } = object.spec;
+      const own = particulars(object);
       return {
         request: { kind, namespace, name, uid, id },
         workload: { namespace, kind: workload.kind, name: workload.name },
@@ -123,7 +124,8 @@ export const pendingRequests = (
         requestedMs: Date.parse(since || object.metadata.creationTimestamp),
         expiresMs: msOf(deadline || undefined),
         command: `${program} ${decisionArguments(request)}`,
-        ...particulars(object),
+        ...own,
+        steps: own.steps.length > 0 ? own.steps : [textStep(what)],
       };
     });
   return [

@@ -86,7 +86,7 @@ const tally = <K extends string>(keys: readonly K[], found: readonly K[]): Recor
 
 const summaryOf = (cases: readonly PolicyCase[], isComplete: boolean): string => {
   if (!isComplete) return 'Its history is incomplete, because data is missing.';
-  if (cases.length === 0) return 'It has no Incidents.';
+  if (cases.length === 0) return 'No trigger on its workloads has opened an Incident.';
   const count = (response: Response['response'], ending?: Ending): number =>
     cases.filter((each) => each.response === response && (ending ?? each.ending) === each.ending)
       .length;

@@ -1,0 +1,307 @@
+// SPDX-License-Identifier: Apache-2.0
+// The views of objects that released operators have stored, and of variations of them.
+import { describe, expect, it } from 'vitest';
+import { encodePlot } from '../../../src/api/incident-plot.ts';
+import type { ViewName } from '../../../src/console/model/protocol.ts';
+import type { Reader } from '../../../src/console/reader.ts';
+import { readView } from '../../../src/console/screens.ts';
+import type { CoverageState, WatchedCoverage } from '../../../src/domain/coverage.ts';
+import { requestOf } from '../../../src/objects/approval-request.ts';
+import { guards } from '../../../src/safety/guards/index.ts';
+import * as records from '../../fixtures/api/records.ts';
+import { fixedReader, NO_OPERATOR, SETTINGS } from '../../fixtures/console/fixed-reader.ts';
+import {
+  RELEASES,
+  releasedObjects,
+  releasedSnapshot,
+} from '../../fixtures/released/read-released.ts';
+
+const view = <Name extends ViewName>(name: Name, reader: Reader, params = {}) =>
+  readView(name, params, { reader, settings: SETTINGS });
+const stored = (name: string) => releasedSnapshot('cabea28', name).items;
+
+const OPENED = records.incidentStatus.openedAt;
+const OPENED_MS = Date.parse(OPENED);
+const inShop = (name: string) => ({
+  name,
+  namespace: 'shop',
+  uid: name,
+  resourceVersion: '1',
+  generation: 1,
+  creationTimestamp: OPENED,
+});
+const ID = { namespace: 'shop', name: records.incident.metadata.name };
+const incident = (status: object, spec: object = {}, name = ID.name) => ({
+  kind: 'Incident',
+  metadata: inShop(name),
+  spec: { ...records.incident.spec, ...spec },
+  status: { ...records.incidentStatus, state: 'Open', ...status },
+});
+const action = (status: object, spec: object = {}) => ({
+  kind: 'HealingAction',
+  metadata: inShop('restart'),
+  spec: { ...records.healingAction.spec, ...spec },
+  status,
+});
+const detail = async (objects: readonly object[], more: Partial<Reader> = {}) => {
+  const { value, missing } = (await view('incident', fixedReader(objects, more), ID)).incident;
+  if (value === undefined) throw new Error(missing.message);
+  return value;
+};
+
+const covered = (state: CoverageState, triggers?: WatchedCoverage['triggers']) => {
+  const signal = { state, pods: 1, newestMs: 1 };
+  const signals = { traces: signal, red: signal, resources: signal, logs: signal };
+  const workload = { ...records.incident.spec.subject.workload, namespace: 'shop' };
+  const rows = [{ workload, pods: 3, signals, ...(triggers && { triggers }) }];
+  return { coverage: async () => ({ value: { rows, omitted: 0 } }) };
+};
+const WATCHED = covered('Present', { total: 1, evaluated: 1 });
+
+it.each(RELEASES)(
+  'opens every screen and every Incident that release %s stored',
+  async (release) => {
+    const objects = releasedObjects(release).map((each) => ({
+      ...each,
+      metadata: { ...each.metadata, resourceVersion: '1' },
+    }));
+    const reader = fixedReader(objects);
+    for (const name of ['session', 'overview', 'approvals', 'policies', 'quorum'] as const)
+      expect((await view(name, reader)).missing, name).toEqual([]);
+    for (const { metadata } of objects.filter(({ kind }) => kind === 'Incident')) {
+      const { value } = (await view('incident', reader, metadata)).incident;
+      expect(value?.postMortem.markdown, metadata.name).toContain('## Timeline');
+      expect(value?.plots.missing).toBeDefined();
+    }
+  },
+);
+
+describe('the overview', () => {
+  const forbidden = { ...NO_OPERATOR, reason: 'Forbidden' } as const;
+
+  it('is green for a watched workload with telemetry and no Incident', async () => {
+    expect(await view('overview', fixedReader([], WATCHED))).toMatchObject({
+      headline: { health: 'ok' },
+      totals: { value: { ok: 1, unknown: 0, pods: 3 } },
+      unobserved: { value: { rows: [] } },
+    });
+  });
+
+  it.each<readonly [string, Partial<Reader>]>([
+    ['no operator answers', {}],
+    ['telemetry has stopped', covered('Stale', { total: 1, evaluated: 1 })],
+    ['no trigger watches the workload', covered('Present', { total: 0, evaluated: 0 })],
+    ['its triggers lack data', covered('Present', { total: 2, evaluated: 0 })],
+    ['an earlier operator does not name the triggers', covered('Present')],
+    ['Incidents cannot be read', { ...WATCHED, list: async () => ({ missing: forbidden }) }],
+    ['the operator has no leader', { ...WATCHED, problems: async () => [NO_OPERATOR] }],
+  ])('is not green if %s', async (_, more) => {
+    const { headline, totals } = await view('overview', fixedReader([], more));
+    expect([headline.health, totals.value?.ok ?? 0]).toEqual(['unknown', 0]);
+  });
+
+  it('is not green if an Incident cannot be parsed', async () => {
+    const overview = await view('overview', fixedReader([incident({ state: 'Newer' })], WATCHED));
+    expect(overview.missing).toMatchObject([{ what: 'incidents' }]);
+    expect([overview.headline.health, overview.totals.value?.ok]).toEqual(['unknown', 0]);
+  });
+
+  it('sorts the worst first, and calls only a verified fix healed', async () => {
+    const objects = [
+      incident({ state: 'Mitigating' }, {}, 'mitigating'),
+      incident({}, {}, 'open'),
+      incident({ state: 'Escalated' }, {}, 'escalated'),
+      incident(
+        { state: 'Resolved', reason: 'Effective', closedAt: '2026-06-01T13:00:00Z' },
+        {},
+        'fixed',
+      ),
+      incident({ state: 'Resolved', reason: 'SubjectGone', closedAt: OPENED }, {}, 'gone'),
+    ];
+    const { broken, healed, workloads } = await view('overview', fixedReader(objects, WATCHED));
+    expect(broken.value?.rows.map(({ name }) => name)).toEqual(['escalated', 'open', 'mitigating']);
+    expect(healed.value?.rows.map(({ state }) => state.health)).toEqual(['ok', 'neutral']);
+    expect(workloads.value?.rows[0]?.state.health).toBe('critical');
+    const other = await view('overview', fixedReader(objects, WATCHED), { namespace: 'other' });
+    expect([other.broken.value?.rows, other.workloads.value?.rows]).toEqual([[], []]);
+  });
+
+  it('shows who has paused everything, also on the screen of one namespace', async () => {
+    const annotations = { 'homeostat.dev/freeze': 'alice' };
+    const reader = fixedReader([
+      { kind: 'Namespace', metadata: { name: SETTINGS.operatorNamespace, annotations } },
+      { kind: 'Namespace', metadata: { name: 'shop' } },
+    ]);
+    const paused = { target: { scope: 'everything' }, by: ['alice'] };
+    expect((await view('overview', reader)).pause.value).toMatchObject(paused);
+    expect(await view('overview', reader, { namespace: 'shop' })).toMatchObject({
+      pause: { value: { target: { scope: 'namespace', name: 'shop' }, by: [] } },
+      otherPauses: [paused],
+    });
+  });
+});
+
+describe('an Incident', () => {
+  const verdicts = async (...objects: readonly object[]) =>
+    Object.fromEntries(
+      (await detail(objects)).guards?.rows.map(({ id, verdict }) => [id, verdict]) ?? [],
+    );
+
+  it('shows how far the guards got', async () => {
+    expect(await verdicts(incident({ reason: 'Detected' }))).toEqual({});
+    const refused = { recurrence: 'passed', cooldown: 'refused', budget: 'notEvaluated' };
+    expect(await verdicts(incident({ reason: 'Cooldown' }))).toMatchObject(refused);
+    const previousRefusal = { reason: 'Cooldown', message: '' };
+    expect(await verdicts(incident({ state: 'Resolved', previousRefusal }))).toMatchObject(refused);
+    expect(await verdicts(incident({ reason: 'MinHealthy' }))).toMatchObject({
+      'minHealthy or quorum': 'refused',
+    });
+    expect(Object.values(await verdicts(incident({ reason: 'FactMissing' })))).not.toContain(
+      'passed',
+    );
+    const resized = await verdicts(
+      incident({}),
+      action({ phase: 'Succeeded' }, { action: { resize: {} } }),
+    );
+    expect(Object.keys(resized)).toEqual(guards.map(({ id }) => id));
+    expect(resized).toMatchObject({ budget: 'passed', cooldown: 'exempt' });
+    const blocked = { phase: 'Blocked', reason: 'Cooldown' };
+    expect(await verdicts(incident({ reason: 'Cooldown' }), action(blocked))).toMatchObject(
+      refused,
+    );
+  });
+
+  it('draws its stored plot without an operator, with onset, trend, action and verification', async () => {
+    const at = (seconds: number): string => new Date(OPENED_MS + 1_000 * seconds).toISOString();
+    const line = { quantity: 'memory', container: 'app', limitBytes: 1_000 } as const;
+    const plot = encodePlot({
+      ...{ fromMs: OPENED_MS - 20_000, stepMs: 10_000, points: 5 },
+      lines: [
+        { ...line, podUid: 'u-1', values: [300, 400, 500, null, null] },
+        { ...line, podUid: 'u-9', values: [null, null, null, 100, 100] },
+      ],
+    });
+    const measures = {
+      floorBytes: '500',
+      slopeBytesPerSecond: '10',
+      trendAgeMs: '20000',
+      limitBytes: '800',
+    };
+    const verification = { startedAt: at(10), samples: 2, verdict: 'Effective' };
+    const { plots } = await detail([
+      incident({ state: 'Resolved', closedAt: at(20), plot }),
+      action(
+        { phase: 'Succeeded', actedAt: at(5), finishedAt: at(20), verification },
+        { cause: { ...records.healingAction.spec.cause, measures } },
+      ),
+    ]);
+    expect(plots.value).toMatchObject([
+      {
+        series: [
+          { role: 'observed', values: [300, 400, 500, null, null, null] },
+          { role: 'replacement', values: [null, null, null, 100, 100, null] },
+          { role: 'trend', values: [300, 400, 500, 600, 700, 800] },
+        ],
+        limits: [{ value: 1_000 }, { value: 800 }],
+        markers: [-20, 0, 5, 20].map((seconds) => ({ atMs: Date.parse(at(seconds)) })),
+        windows: [{ fromMs: Date.parse(at(10)), toMs: Date.parse(at(20)), result: 'Effective' }],
+      },
+    ]);
+  });
+
+  it('keeps text from workloads out of links and Markdown', async () => {
+    const text = '<img src=x> [click](https://evil.example) `x` | @all\n# Heading';
+    const link = (name: string, through: string) => ({ name, through, suffers: text });
+    const diagnosis = {
+      since: OPENED,
+      cause: { name: 'db', kind: 'Rollout', percent: 95 },
+      others: [],
+      chain: [link('web', 'cart'), link('cart', 'db')],
+      evidence: [{ text, traceIds: ['abc123', '../../logout'] }],
+      symptoms: [],
+      advice: text,
+    };
+    const found = await detail([incident({ diagnosis, message: text }, { since: OPENED })]);
+    expect(found.evidence).toMatchObject([
+      { text, traces: [{ url: 'https://traces.example/abc123' }, { url: null }] },
+    ]);
+    expect(found.diagnosis?.chain).toMatchObject([
+      { name: 'cart', depth: 1 },
+      { name: 'web', depth: 2 },
+    ]);
+    const unescaped = found.postMortem.markdown.replaceAll(/\\./g, '');
+    expect(unescaped).not.toMatch(/<img|\[click|https:\/\/evil|`|@all|^# Heading/m);
+  });
+});
+
+describe('approvals', () => {
+  it.each([
+    ['restart-approval', 'healingaction', 'HealingAction', false],
+    ['scaling-approval', 'replicahold', 'ReplicaHold', false],
+    ['replacement-approval', 'quorumgroup', 'QuorumGroup', true],
+  ] as const)(
+    'names the same request as the command line: %s',
+    async (name, kind, objectKind, deletesData) => {
+      const { id, uid } = requestOf(
+        kind,
+        stored(name).find((each) => each.kind === objectKind),
+      );
+      const rows = (await view('approvals', fixedReader(stored(name)))).pending.value?.rows;
+      expect(rows).toMatchObject([{ request: { kind, id, uid }, deletesData }]);
+      expect(rows?.[0]?.steps.length).toBeGreaterThan(0);
+      // An Incident that only carries the request is no failure.
+      const { openIncidents } = await view('session', fixedReader(stored(name)));
+      expect(openIncidents).toBe(kind === 'healingaction' ? 1 : 0);
+    },
+  );
+
+  it('shows exactly the requests that would be sent', async () => {
+    const objects = stored('rollback-approval');
+    const { intents } = Object(objects.find(({ kind }) => kind === 'HealingAction')?.spec);
+    const [row] = (await view('approvals', fixedReader(objects))).pending.value?.rows ?? [];
+    const sent = (steps: readonly { path: string | null; body: string | null }[] = []) =>
+      steps.map(({ path, body }) => [path, JSON.parse(body ?? 'null')]);
+    expect(sent(row?.steps)).toEqual(sent(intents));
+  });
+});
+
+it('counts what a policy would have done, what blocked it, and how that ended', async () => {
+  const closed = { state: 'Resolved', closedAt: OPENED };
+  const previousRefusal = { reason: 'OutsideWindow', message: 'closed' };
+  const { policies } = await view(
+    'policies',
+    fixedReader([
+      {
+        kind: 'HealingPolicy',
+        metadata: { ...inShop('leaks'), uid: 'p-1' },
+        spec: { mode: 'DryRun' },
+      },
+      incident({ ...closed, reason: 'SubjectGone' }),
+      action({ phase: 'Simulated' }, { mode: 'DryRun' }),
+      incident({ ...closed, reason: 'SignalCleared', previousRefusal }, {}, 'cleared'),
+      incident({ reason: 'OutsideWindow' }, {}, 'open'),
+      incident({}, { policyRef: { name: 'other', uid: 'p-2', generation: 1 } }, 'foreign'),
+    ]),
+  );
+  expect(policies.value?.rows).toMatchObject([
+    {
+      responses: { acted: 0, wouldHaveActed: 1, blocked: 2, none: 0 },
+      endings: { podGone: 1, clearedByItself: 1, open: 1, healed: 0 },
+      blockedBy: [{ reason: 'OutsideWindow', count: 2 }],
+      promote: { mode: 'Approve' },
+    },
+  ]);
+});
+
+it('shows the steps of a repair, and does not trust a verdict that is out of date', async () => {
+  const groupAt = async (time: string) =>
+    (await view('quorum', fixedReader(stored('recovery'), { nowMs: Date.parse(time) }))).groups
+      .value?.rows[0];
+  const current = await groupAt('2026-12-26T13:55:00Z');
+  expect(current).toMatchObject({
+    verdict: { health: 'critical' },
+    repair: { state: { text: 'Running' } },
+  });
+  expect(current?.members).toMatchObject([{ links: ['self'] }]);
+  expect((await groupAt('2026-12-26T14:00:00Z'))?.verdict.health).toBe('unknown');
+});
