@@ -42,12 +42,12 @@ it('shows a bad release from its onset to its root cause, by keyboard and at any
   await tabTo(page, incident);
   await page.keyboard.press('Enter');
   await page.locator('figure.main [data-marker=onset]').waitFor();
-  expect(await page.locator('.traces a').first().getAttribute('href')).toMatch(
-    /^https:\/\/traces\.example\/[0-9a-f]{32}$/,
-  );
 
   await page.getByRole('slider').press('End');
   await page.locator('figure.main [data-marker=action]').waitFor();
+  expect(await page.locator('.traces a').first().getAttribute('href')).toMatch(
+    /^https:\/\/traces\.example\/[0-9a-f]{32}$/,
+  );
   expect(await accessibilityViolations(page)).toEqual([]);
   const workload = await page.locator('main .facts a.name').first().textContent();
 

@@ -128,15 +128,16 @@ describe('missing data', () => {
 
   it('keeps the last view without its green while disconnected, and recovers', async () => {
     await open(SCREENS.overview);
-    const color = () =>
+    const color = (within = 'main') =>
       page.evaluate(
-        'getComputedStyle(document.querySelector("main .status[data-health=ok]")).color',
+        `getComputedStyle(document.querySelector("${within} .status[data-health=ok]")).color`,
       );
     const green = await color();
     server.state.status = 503;
     server.endStreams();
     await page.getByRole('alert').waitFor();
     expect(await color()).not.toBe(green);
+    expect(await color('.sidebar')).not.toBe(green);
     server.state.status = 200;
     await page.getByRole('alert').waitFor({ state: 'detached' });
     expect(await color()).toBe(green);

@@ -33,6 +33,7 @@ export const Frame = ({ isConnected, onChanged, onToggleTheme }: FrameProps) => 
   const screenKey = JSON.stringify([path, params['recording']]);
   useEffect(() => setResult(null), [screenKey]);
   const source = session?.source;
+  const isLive = isConnected && !failure;
   const frame = {
     isConnected,
     recording:
@@ -49,18 +50,14 @@ export const Frame = ({ isConnected, onChanged, onToggleTheme }: FrameProps) => 
     onChanged();
   };
   return (
-    <div class="frame">
+    <div class={isLive ? 'frame' : 'frame outdated'}>
       <button type="button" class="skip" onClick={() => document.querySelector('h1')?.focus()}>
         Skip to content
       </button>
       <Sidebar session={session} />
       <div class="content">
         <header class="bars">
-          <TopBar
-            session={session}
-            isLive={isConnected && !failure}
-            onToggleTheme={onToggleTheme}
-          />
+          <TopBar session={session} isLive={isLive} onToggleTheme={onToggleTheme} />
           {source?.kind === 'recording' && frame.recording && (
             <TimeSlider recording={frame.recording} recordings={source.recordings} />
           )}

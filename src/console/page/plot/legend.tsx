@@ -2,6 +2,7 @@
 import type { Plot } from '../../model/plot.ts';
 import { capitalized, clockText, valueText } from '../format.ts';
 import { seriesColors, WINDOW_HEALTH } from './colors.ts';
+import { AXIS_PX, RIGHT_PX } from './geometry.ts';
 
 /** Names everything that is drawn. */
 export const Legend = ({ plot }: { plot: Plot }) => {
@@ -44,13 +45,18 @@ export const Legend = ({ plot }: { plot: Plot }) => {
   );
 };
 
-/** The values under the pointer, on the side of the plot that the pointer is not on. */
-export const Readout = ({ plot, index }: { plot: Plot; index: number }) => {
+/** The values under the pointer, beside it. */
+export const Readout = ({ plot, index, width }: { plot: Plot; index: number; width: number }) => {
   const atMs = plot.timesMs[index];
   if (atMs === undefined) return null;
   const colors = seriesColors(plot);
+  const x = AXIS_PX + (index / Math.max(plot.timesMs.length - 1, 1)) * (width - AXIS_PX - RIGHT_PX);
   return (
-    <div class={index > plot.timesMs.length / 2 ? 'readout left' : 'readout'} aria-hidden="true">
+    <div
+      class="readout"
+      style={x > width / 2 ? { right: `${width - x + 12}px` } : { left: `${x + 12}px` }}
+      aria-hidden="true"
+    >
       <strong>{clockText(atMs)}</strong>
       {plot.series.map(({ label, role, values }, line) => (
         <p key={line}>

@@ -49,7 +49,7 @@ export const PlotFigure = ({ plot, isMain = false }: { plot: Plot; isMain?: bool
             <Chart plot={plot} width={width} height={isMain ? 270 : 170} onCursor={setCursor} />
           </>
         )}
-        {cursor !== null && <Readout plot={plot} index={cursor} />}
+        {cursor !== null && <Readout plot={plot} index={cursor} width={width} />}
       </div>
       <Legend plot={plot} />
       <Disclosure summary="Values as a table">{() => <ValueTable plot={plot} />}</Disclosure>

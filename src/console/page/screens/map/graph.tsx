@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import { useRef, useState } from 'preact/hooks';
+import { useEffect, useRef, useState } from 'preact/hooks';
 import type { MapEdge, MapNode, ServiceMap } from '../../../model/service-map.ts';
 import { useNavigation } from '../../state/navigation.ts';
 import { Icon } from '../../ui/icon.tsx';
@@ -21,8 +21,14 @@ const NodeBox = ({ node, at, onActive }: NodeProps) => {
   const { route, setParams } = useNavigation();
   const isSelected = route.params['node'] === node.id;
   const { rate, errors, latency } = trafficOf(node);
+  const element = useRef<HTMLButtonElement>(null);
+  useEffect(() => {
+    // The panel that opens for the selected node narrows the map.
+    if (isSelected) element.current?.scrollIntoView({ block: 'nearest', inline: 'nearest' });
+  }, [isSelected]);
   return (
     <button
+      ref={element}
       type="button"
       class={node.role === 'rootCause' ? 'node root' : 'node'}
       data-health={stateOf(node).health}

@@ -1,9 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
+
+import { useContext } from 'preact/hooks';
 import type { SignalState, WorkloadRow } from '../../../model/overview.ts';
 import type { Health, Rows } from '../../../model/parts.ts';
 import { valueText } from '../../format.ts';
 import { Callout } from '../../ui/callout.tsx';
 import { WorkloadLink } from '../../ui/link.tsx';
+import { FrameContext } from '../../ui/screen.tsx';
 import { Status } from '../../ui/status.tsx';
 import { type Column, Table } from '../../ui/table.tsx';
 
@@ -53,13 +56,16 @@ export const WorkloadTable = (
 );
 
 /** Says why there may be no workload at all. */
-export const NoWorkloads = () => (
-  <Callout
-    health="unknown"
-    title="The operator sees no workload here"
-    command="kubectl homeostat doctor"
-  >
-    Select another namespace, or check which namespaces the operator watches and whether it may list
-    their pods.
-  </Callout>
-);
+export const NoWorkloads = () =>
+  useContext(FrameContext).recording ? (
+    <Callout health="unknown" title="The recording has no workload here at this time" />
+  ) : (
+    <Callout
+      health="unknown"
+      title="The operator sees no workload here"
+      command="kubectl homeostat doctor"
+    >
+      Select another namespace, or check which namespaces the operator watches and whether it may
+      list their pods.
+    </Callout>
+  );
