@@ -48,6 +48,8 @@ export interface ConsoleSettings {
   readonly operatorNamespace: string;
   /** The only namespace that is read; `null`: all. */
   readonly scope: string | null;
+  /** True for a replay, where no command on a cluster would help. */
+  readonly isRecording?: boolean;
   /** A URL with `{traceId}`; `null`: traces are not linked. */
   readonly traceUrl: string | null;
   /** The actions with their guard tables. */
@@ -71,3 +73,7 @@ export interface Reader {
   /** The guards that a replay could not evaluate for an Incident, each with why. */
   skippedGuards?(incident: ObjectId): Readonly<Record<string, string | undefined>>;
 }
+
+/** The command that finds out why telemetry is missing; `null` for a recording. */
+export const doctorCommand = ({ program, isRecording }: ConsoleSettings): string | null =>
+  isRecording ? null : `${program} doctor`;

@@ -10,7 +10,7 @@ import { linesAbout, PLOT_TAIL_MS, plotQuery } from '../objects/plot-query.ts';
 import type { Missing, Part, PauseState, PauseTarget, WorkloadId } from './model/parts.ts';
 import type { Plot } from './model/plot.ts';
 import type { ViewName, Views } from './model/protocol.ts';
-import type { ConsoleSettings, Reader } from './reader.ts';
+import { type ConsoleSettings, doctorCommand, type Reader } from './reader.ts';
 import { ScreenData } from './screen-data.ts';
 import { approvalRow, decisionRow } from './views/approvals.ts';
 import { incidentDetail } from './views/incident.ts';
@@ -54,7 +54,12 @@ type Screen<Name extends ViewName> = (
   params: z.output<(typeof PARAMS)[Name]>,
 ) => Promise<Views[Name]['view']>;
 
-const absent = (what: string, reason: Missing['reason'], message: string, command: string) => ({
+const absent = (
+  what: string,
+  reason: Missing['reason'],
+  message: string,
+  command: string | null,
+) => ({
   missing: { what, reason, message, command },
 });
 
@@ -230,7 +235,7 @@ const map: Screen<'map'> = async (data, { focus = null }) => {
     'the service map',
     'NoTelemetry',
     'No spans have arrived in the last minute. The map is built from the traces that workloads send to the operator.',
-    `${data.settings.program} doctor`,
+    doctorCommand(data.settings),
   );
   return { ...(await data.base()), map: built.value?.totalNodes === 0 ? empty : built };
 };
@@ -267,7 +272,7 @@ const workload: Screen<'workload'> = async (data, id) => {
   const own = (actions.value ?? []).filter(({ spec }) => isThis(spec.workload));
   const annotations = annotationsOf(own, reader.nowMs);
   const noData = (what: string, message: string) =>
-    absent(what, 'NoTelemetry', message, `${settings.program} doctor`);
+    absent(what, 'NoTelemetry', message, doctorCommand(settings));
   const plots = (draw: typeof memoryPlots, what: string, message: string) => {
     const part = plotted((series) => draw(series, annotations));
     return part.value?.length === 0 ? noData(what, message) : part;

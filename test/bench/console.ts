@@ -55,7 +55,7 @@ const timed = async (run: () => Promise<number>) => {
   return { first: all[0], median: all.toSorted((a, b) => a - b)[Math.floor(RUNS / 2)] };
 };
 
-const measure = async (name: 'overview' | 'map', route: string) => {
+const measure = async (name: 'overview' | 'map', route: string, selector: string) => {
   let bytes = 0;
   const served = await timed(async () => {
     const startMs = performance.now();
@@ -64,8 +64,11 @@ const measure = async (name: 'overview' | 'map', route: string) => {
   });
   const shown = await timed(async () => {
     const { page } = await openTab(browser, server.url.replace('#key', `#${route}?key`));
-    const isShown = `document.querySelector('main[aria-busy=false]') && performance.now()`;
-    const sinceNavigationMs = await (await page.waitForFunction(isShown)).jsonValue();
+    const isShown = `new Promise(function check(resolve) {
+      if (document.querySelector('${selector}')) resolve(performance.now());
+      else requestAnimationFrame(() => check(resolve));
+    })`;
+    const sinceNavigationMs = await page.evaluate(isShown);
     await page.close();
     return Number(sinceNavigationMs);
   });
@@ -80,7 +83,7 @@ const measure = async (name: 'overview' | 'map', route: string) => {
 };
 
 try {
-  const rows = [await measure('overview', '/'), await measure('map', '/map')];
+  const rows = [await measure('overview', '/', '.headline'), await measure('map', '/map', '.node')];
   const { totals } = await client.view('overview');
   const { value: map } = (await client.view('map')).map;
   const size = {

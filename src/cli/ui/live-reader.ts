@@ -27,7 +27,7 @@ import { type Caller, explainFailure, grantCommand } from './remedies.ts';
 import type { WatchedLists } from './watched-lists.ts';
 
 /** How long a result is reused. Pages fetch again every five seconds, and should get a new one then. */
-const KEEP_MS = { data: 3_000, permissions: 30_000 } as const;
+const KEEP_MS = { data: 3_000, timeline: 12_000, permissions: 30_000 } as const;
 /** A screen does not wait longer to learn that the API server is unreachable. */
 const PROBE_MS = 4_000;
 const MAX_ROWS = 5_000;
@@ -55,8 +55,10 @@ export class LiveReader implements Reader {
 
   async source(): Promise<SessionView['source']> {
     const { cluster, settings } = this.#parts;
-    const [user, { value: state, missing }] = await Promise.all([this.#user(), this.#operator()]);
-    const detail = state ? operatorSentence(state, settings.operatorNamespace) : missing.message;
+    const [user, { value: state }] = await Promise.all([this.#user(), this.#operator()]);
+    const place = settings.operatorNamespace;
+    const unreadable = `its Lease or its pods in namespace ${place} cannot be read`;
+    const detail = state?.missing === '' ? operatorSentence(state, place) : unreadable;
     const badge = state?.leader
       ? ({ health: state.ready < state.replicas ? 'warning' : 'ok', text: 'Running' } as const)
       : state?.missing === ''
@@ -110,16 +112,21 @@ export class LiveReader implements Reader {
     const { cluster, settings } = this.#parts;
     const { namespace, kind, name } = workload;
     const type = workloadTypeOf(workload);
-    const found = await this.#read(`why ${namespace}/${kind}/${name}`, 'the timeline', async () => {
-      const object = type && (await cluster.get(type, { namespace, name }));
-      if (!object) return null;
-      const history = async (path: string) => {
-        const { value, missing } = await this.#query('the history of Events', path, 'events');
-        return { pages: [value], problem: missing?.message.replace(/\.$/, '') ?? '' };
-      };
-      const place = { operator: settings.operatorNamespace, nowMs: this.nowMs, history };
-      return gatherWhy(cluster.in(namespace), { type, object }, place);
-    });
+    const found = await this.#read(
+      `why ${namespace}/${kind}/${name}`,
+      'the timeline',
+      async () => {
+        const object = type && (await cluster.get(type, { namespace, name }));
+        if (!object) return null;
+        const history = async (path: string) => {
+          const { value, missing } = await this.#query('the history of Events', path, 'events');
+          return { pages: [value], problem: missing?.message.replace(/\.$/, '') ?? '' };
+        };
+        const place = { operator: settings.operatorNamespace, nowMs: this.nowMs, history };
+        return gatherWhy(cluster.in(namespace), { type, object }, place);
+      },
+      { keepMs: KEEP_MS.timeline },
+    );
     if (found.value === null) return workloadNotFound(workload);
     if (found.missing) return found;
     const missing = found.value.missing.map(

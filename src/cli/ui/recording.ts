@@ -152,6 +152,7 @@ export const recordingBackend = (
     version: VERSION,
     operatorNamespace: DEFAULT_PLACE,
     scope: null,
+    isRecording: true,
     actions: guardedActions,
   },
   writers: null,

@@ -10,6 +10,7 @@ import { msOf } from './parts.ts';
 import {
   type Annotations,
   annotationsOf,
+  atStepEnds,
   framed,
   knownValues,
   REQUEST_PLOTS,
@@ -126,9 +127,9 @@ const requestPlots = (incident: Incident, series: Series, annotations: Annotatio
   );
   const first =
     SHOWN_FIRST.get(spec.detector) ?? SHOWN_FIRST.get(own[0]?.classification) ?? 'errors';
-  const shown = framed(series, series.lines, timesIn(annotations));
+  const shown = framed(atStepEnds(series), series.lines, timesIn(annotations));
   const timesMs = timesOf(shown);
-  const usualPoints = timesMs.filter((ms) => ms + shown.stepMs <= onsetOf(incident)).length;
+  const usualPoints = timesMs.filter((ms) => ms <= onsetOf(incident)).length;
   return [...new Set([first, 'errors', 'latency', 'rate'] as const)].flatMap((quantity) => {
     const values = shown.lines.find((line) => line.quantity === quantity)?.values;
     if (values === undefined) return [];
@@ -140,7 +141,7 @@ const requestPlots = (incident: Incident, series: Series, annotations: Annotatio
         : { low: Math.min(...before), high: Math.max(...before) };
     const thresholds = own.map(({ measures }) => Number(measures[THRESHOLDS[quantity]]));
     const usualText =
-      usual === null ? '' : ` Before the onset it was at most ${valueText(usual.high, unit)}.`;
+      usual === null ? '' : ` ${rangeText('Before the onset', [usual.low, usual.high], unit)}`;
     return {
       title,
       unit,

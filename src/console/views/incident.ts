@@ -12,7 +12,7 @@ import { onsetOf } from '../../objects/plot-query.ts';
 import type { ApprovalRow } from '../model/approvals.ts';
 import type { ActionRow, IncidentDetail } from '../model/incident.ts';
 import type { Health, Missing, Part } from '../model/parts.ts';
-import type { ConsoleSettings } from '../reader.ts';
+import { type ConsoleSettings, doctorCommand } from '../reader.ts';
 import { branchesOf } from './chain.ts';
 import { type GuardFacts, guardVerdicts } from './guards.ts';
 import { asActedOn, incidentPlots } from './incident-plots.ts';
@@ -105,7 +105,7 @@ const noPlot = (reason: Missing['reason'], message: string, command: string | nu
   missing: { what: 'the plot', reason, message, command },
 });
 
-const plotsOf = (facts: IncidentFacts, program: string): IncidentDetail['plots'] => {
+const plotsOf = (facts: IncidentFacts, settings: ConsoleSettings): IncidentDetail['plots'] => {
   const { incident, actions, series, nowMs } = facts;
   if (series === null || !isOfTrigger(incident))
     return noPlot('NotRecorded', 'Incidents of quorum groups and invariants have no plot.', null);
@@ -116,7 +116,7 @@ const plotsOf = (facts: IncidentFacts, program: string): IncidentDetail['plots']
   return noPlot(
     'NoTelemetry',
     'The Incident has no stored plot, and the operator has no samples of the workload for that time.',
-    `${program} doctor`,
+    doctorCommand(settings),
   );
 };
 
@@ -140,7 +140,7 @@ export const incidentDetail = (facts: IncidentFacts, settings: ConsoleSettings):
     ...row,
     ...subjectOf(incident, row.openedMs),
     policy: 'policyRef' in spec ? spec.policyRef.name : null,
-    plots: plotsOf({ ...facts, incident }, settings.program),
+    plots: plotsOf({ ...facts, incident }, settings),
     diagnosis: status?.diagnosis ? diagnosisOf(status.diagnosis, facts.workloads) : null,
     evidence: evidenceOf(incident, settings.traceUrl),
     // Without its HealingActions, an earlier refusal would look like the last word.

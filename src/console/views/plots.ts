@@ -50,9 +50,8 @@ export const rangeText = (label: string, values: Values, unit: PlotUnit): string
   const [low, high, last] = [Math.min(...known), Math.max(...known), known.at(-1) ?? 0].map(
     (value) => valueText(value, unit),
   );
-  return low === high
-    ? `${label} stayed at ${low}.`
-    : `${label} ranged from ${low} to ${high}, and was last ${last}.`;
+  if (low === high) return `${label}: ${low} throughout.`;
+  return `${label}: ${low} to ${high}${last === high ? '' : `, last ${last}`}.`;
 };
 
 /** Cuts a series to the period that has values, extended to cover some times. */
@@ -64,6 +63,12 @@ export const framed = (series: Series, lines: readonly Line[], timesMs: readonly
   const size = { minStepMs: series.stepMs, maxPoints: MAX_PLOT_POINTS };
   return resample({ ...series, lines }, gridOver(Math.min(...all), Math.max(...all), size));
 };
+
+/** Moves each sum of requests to the end of its step: at the start, a failure would show before it began. */
+export const atStepEnds = (series: Series): Series => ({
+  ...series,
+  fromMs: series.fromMs + series.stepMs,
+});
 
 /** The times that a plot must cover to show its annotations. */
 export const timesIn = ({ markers, windows }: Annotations): readonly UnixMs[] => [

@@ -6,7 +6,14 @@ import type { TimelineEntry, WorkloadView } from '../model/workload.ts';
 import type { WhyFacts } from '../timeline/deed.ts';
 import { storyOf } from '../timeline/story.ts';
 import { firstRows } from './parts.ts';
-import { type Annotations, framed, REQUEST_PLOTS, rangeText, valueText } from './plots.ts';
+import {
+  type Annotations,
+  atStepEnds,
+  framed,
+  REQUEST_PLOTS,
+  rangeText,
+  valueText,
+} from './plots.ts';
 
 const SHOWN_ENTRIES = 200;
 const HEALTH = { good: 'ok', bad: 'critical', asks: 'warning', plain: 'neutral' } as const;
@@ -92,7 +99,11 @@ export const requestPlots = (series: Series, annotations: Annotations): readonly
   (['rate', 'errors', 'latency'] as const).flatMap((quantity) => {
     const { title, unit } = REQUEST_PLOTS[quantity];
     const styleOf: Drawing['styleOf'] = () => ({ label: title, role: 'observed' });
-    return draw(series, { title, unit, lines: linesOf(series, quantity), styleOf }, annotations);
+    return draw(
+      atStepEnds(series),
+      { title, unit, lines: linesOf(series, quantity), styleOf },
+      annotations,
+    );
   });
 
 const SCALING_STYLES: Partial<Record<LineQuantity, Omit<PlotSeries, 'values'>>> = {

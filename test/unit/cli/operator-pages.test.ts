@@ -3,7 +3,7 @@
 import { describe, expect, it } from 'vitest';
 import { Cluster } from '../../../src/cli/cluster.ts';
 import { queries } from '../../../src/cli/doctor/queries.ts';
-import { askOperator } from '../../../src/cli/operator-pages.ts';
+import { askOneReplica, askOperator } from '../../../src/cli/operator-pages.ts';
 import { ApiError } from '../../../src/kube/api-error.ts';
 import type { ForwardedRequest } from '../../../src/kube/transport/port-forward.ts';
 import { CannedTransport, say } from './canned-cluster.ts';
@@ -66,6 +66,16 @@ describe('askOperator', () => {
     expect(problem).toContain('forward failed');
     expect(problem).not.toContain('--role');
   });
+});
+
+it('asks only the leader for a series, and through a port-forward even if queries are open', async () => {
+  const cluster = clusterOf([pod('a', RESTRICTED), pod('b', OPEN)]);
+  const from = (leader: string) =>
+    askOneReplica(cluster, NAMESPACE, { path: '/series?n=1', leader });
+  expect([await from('b'), await from('gone')]).toEqual([
+    { page: '8080/series?n=1' },
+    { page: '8081/series?n=1' },
+  ]);
 });
 
 describe('doctor', () => {
