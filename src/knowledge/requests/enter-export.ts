@@ -15,7 +15,7 @@ import {
   type RequestKind,
   readPoint,
 } from './definition.ts';
-import type { MetricBook } from './metric-book.ts';
+import { type MetricBook, SAME_EXPORT_MS } from './metric-book.ts';
 import type { Export } from './sources.ts';
 
 const meanMs = ({ distribution: { count, sum } }: Measured): number => (1_000 * (sum ?? 0)) / count;
@@ -86,9 +86,14 @@ export const enterExport = (
   { points, previousMs, stampMs }: Points,
   nowMs: UnixMs,
 ): Export | null => {
-  const all = points.flatMap((point) => readPoint(point, account) ?? []);
-  const usable = all.filter(({ point }) => startOf(point, previousMs) !== null);
-  if (usable.length === 0 && (points.length > 0 || previousMs === null)) return null;
+  const usable = points
+    .flatMap((point) => readPoint(point, account) ?? [])
+    .filter(({ point }) => startOf(point, previousMs) !== null);
+  if (previousMs === null) {
+    // A first export counts whole or not at all: its young series alone may be nothing but errors.
+    if (usable.length < Math.max(1, points.length)) book.skippedMs = stampMs;
+    if (Math.abs(stampMs - book.skippedMs) <= SAME_EXPORT_MS) return null;
+  } else if (usable.length === 0 && points.length > 0) return null;
   const startMs = usable.reduce(
     (ms, { point }) => Math.min(ms, startOf(point, previousMs) ?? ms),
     usable.length > 0 ? stampMs : (previousMs ?? stampMs),

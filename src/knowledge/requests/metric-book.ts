@@ -6,7 +6,7 @@ import { SenderClock } from './sender-clock.ts';
 /** The default of the SDKs. */
 const USUAL_INTERVAL_MS = 60_000;
 /** Points of one export can differ by this much, and come in several batches. */
-const SAME_EXPORT_MS = 1_000;
+export const SAME_EXPORT_MS = 1_000;
 /** Preforked workers export one by one. */
 const MAX_PROCESSES = 64;
 
@@ -25,6 +25,8 @@ export class MetricBook extends Book {
   intervalMs = USUAL_INTERVAL_MS;
   /** When its last export arrived. */
   heardMs: UnixMs = Number.NEGATIVE_INFINITY;
+  /** Time of the last first export that was of no use, by the sender's clock. */
+  skippedMs: UnixMs = Number.NEGATIVE_INFINITY;
   readonly #processes = new Map<string, Process>();
 
   /** False: it has missed two exports. */

@@ -30,6 +30,8 @@ export class Route {
   #isOrdinary = false;
   #brief = 0;
   #long = 0;
+  /** Never halved, like the workload's count of short ones: a night of long polls alone changes little. */
+  #allLong = 0;
 
   /** @param workload counts the requests of all its routes that were not long */
   constructor(name: string, workload = { short: 0 }) {
@@ -42,12 +44,13 @@ export class Route {
   observe(durationMs: number, count: number): void {
     const longMs = this.#isNamed ? LONG_MS.named : LONG_MS.plain;
     if (durationMs < longMs) this.#workload.short += count;
+    else this.#allLong += count;
     if (this.#isOrdinary) return;
     this.total += count;
     if (durationMs >= longMs) this.#long += count;
     else if (durationMs < longMs / 4) this.#brief += count;
     // Where most requests are long, that is the service's work, or an overload that began before we did.
-    const standsOut = this.isHeld || this.#isNamed || this.#workload.short > 2 * this.#long;
+    const standsOut = this.#isNamed || this.#workload.short > 2 * this.#allLong;
     this.isHeld = standsOut && this.#long > Math.max(this.#brief, this.total / 4);
     this.#isOrdinary =
       (this.#brief >= PROOF.brief && this.#brief >= 0.9 * this.total) ||
