@@ -65,6 +65,7 @@ export class Account implements Server {
   group: Group;
   isStarting = false;
   isProbePathShared = false;
+  isProcessing = false;
   /** When the pod was deleted; `null`: it exists. */
   goneMs: UnixMs | null = null;
   /** Of its spans. */
@@ -121,6 +122,7 @@ export class Account implements Server {
     const route = this.#routeOf(spans, row);
     if (route !== null && isOnProbePath(spans, row, this)) this.#noteProbePath(endMs(spans, row));
     const kind = this.kindOf(spans, row, route);
+    this.isProcessing ||= route === null && kind === 'work';
     const isRequest = kind === 'work' || kind === 'stream';
     if (route === null || !isRequest || spans.status[row] === SPAN_STATUS.error) return kind;
     if ((spans.traits[row]! & SPAN_TRAIT.stream) !== 0) return kind;

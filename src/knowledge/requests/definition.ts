@@ -37,6 +37,8 @@ export interface Server {
   readonly isStarting: boolean;
   /** Its spans show more requests to a probe's path than the probes make. */
   readonly isProbePathShared: boolean;
+  /** It sends spans for the processing of messages. */
+  readonly isProcessing: boolean;
 }
 
 /** The histogram that counts consumed messages. */
@@ -84,8 +86,10 @@ export const kindOfSpan = (
   const traits = spans.traits[row] ?? 0;
   const parent = (spans.flags[row] ?? 0) & REMOTE;
   if ((traits & SPAN_TRAIT.receives) !== 0) {
-    // A span that continues the producer's trace began after its message had arrived.
-    return kind === SPAN_KIND.consumer && parent === REMOTE ? 'work' : 'waiting';
+    // One that continues the producer's trace got a message, but may have waited for it first.
+    return kind === SPAN_KIND.consumer && parent === REMOTE && !server.isProcessing
+      ? 'stream'
+      : 'waiting';
   }
   if (kind === SPAN_KIND.consumer) return 'work';
   // With a local parent it is a framework's span below that of its HTTP server.
@@ -141,6 +145,6 @@ export const readPoint = (point: MetricPoint, { facts }: Server): ReadPoint | nu
 /** Returns what the requests of a point are. */
 export const kindOfPoint = (read: ReadPoint, route: Route): RequestKind => {
   if (read.point.series.quantity === MESSAGE_METRIC) return 'work';
-  if (route.isProbe || (read.mayBeProbes && !route.isShared)) return 'probe';
+  if (route.isProbe || (read.mayBeProbes && route.isOnlyProbed)) return 'probe';
   return read.isUpgraded || route.isHeld ? 'stream' : 'work';
 };

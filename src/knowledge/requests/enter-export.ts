@@ -37,7 +37,7 @@ const learn = (account: Account, points: readonly ReadPoint[], lengthMs: number)
   const suspects = points.filter(({ mayBeProbes }) => mayBeProbes);
   for (const [name, own] of Map.groupBy(suspects, ({ route }) => route)) {
     const count = own.reduce((sum, { point }) => sum + point.distribution.count, 0);
-    routes.of(name).isShared = count > account.mostProbes(lengthMs) + 2;
+    routes.of(name).isOnlyProbed = count <= account.mostProbes(lengthMs) + 2;
   }
   const counted = points.filter(({ point }) => point.distribution.count > 0);
   for (const read of counted.sort((a, b) => meanMs(a.point) - meanMs(b.point))) {

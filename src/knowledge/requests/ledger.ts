@@ -27,7 +27,12 @@ import { type CountedStep, countedSteps } from './read-ledger.ts';
 import { Route } from './routes.ts';
 import type { Sources } from './sources.ts';
 
-const NO_POD: Server = { facts: {}, isStarting: false, isProbePathShared: false };
+const NO_POD: Server = {
+  facts: {},
+  isStarting: false,
+  isProbePathShared: false,
+  isProcessing: false,
+};
 const NO_REQUESTS: MeasuredRequests = { kind: 'none', outcome: 'unknown', route: '' };
 
 interface Pods {

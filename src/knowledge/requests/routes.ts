@@ -13,15 +13,17 @@ const LONG_MS = { plain: 10_000, named: 2_000 } as const;
 const PROOF = { brief: 10, short: 100 } as const;
 /** Counts are halved here, so that a route which was mistaken for a stream recovers. */
 const MEMORY = 1_000;
-const MAX_ROUTES = 64;
+/** Fewer long requests show nothing: a name with an id in it comes once. */
+const LEAST_LONG = 3;
+const MAX_ROUTES = 256;
 const MAX_NAME = 128;
 
 /** One span name, HTTP route or RPC method of a workload. */
 export class Route {
   /** Its name is a usual one of health checks. */
   readonly isProbe: boolean;
-  /** It serves a probe's path, but its metric counts more requests than the probes make. */
-  isShared = false;
+  /** It serves a probe's path, and its metric counts no more requests than the probes make. */
+  isOnlyProbed = false;
   /** Its requests are held open on purpose. */
   isHeld = false;
   total = 0;
@@ -50,7 +52,8 @@ export class Route {
     if (durationMs >= longMs) this.#long += count;
     else if (durationMs < longMs / 4) this.#brief += count;
     // Where most requests are long, that is the service's work, or an overload that began before we did.
-    const standsOut = this.#isNamed || this.#workload.short > 2 * this.#allLong;
+    const standsOut =
+      this.#isNamed || (this.#allLong >= LEAST_LONG && this.#workload.short > 2 * this.#allLong);
     this.isHeld = standsOut && this.#long > Math.max(this.#brief, this.total / 4);
     this.#isOrdinary =
       (this.#brief >= PROOF.brief && this.#brief >= 0.9 * this.total) ||
@@ -66,17 +69,21 @@ export class Route {
 export class Routes {
   readonly #routes = new Map<string, Route>();
   readonly #workload = { short: 0 };
+  #misses = 0;
 
   /** Finds or makes a route. One that finds no room has no past. */
   of(name: string): Route {
     const known = this.#routes.get(name);
     if (known !== undefined) return known;
-    const made = new Route(name.slice(0, MAX_NAME), this.#workload);
-    if (this.#routes.size >= MAX_ROUTES) {
-      // Names with ids in them come once.
-      for (const [key, { total }] of this.#routes) if (total < 2) this.#routes.delete(key);
+    if (this.#routes.size >= MAX_ROUTES && ++this.#misses % MAX_ROUTES === 1) {
+      for (const [key, route] of this.#routes) {
+        if (route.total < 2 && !route.isOnlyProbed) this.#routes.delete(key);
+      }
     }
-    if (this.#routes.size < MAX_ROUTES && name.length <= MAX_NAME) this.#routes.set(name, made);
+    if (this.#routes.size >= MAX_ROUTES || name.length > MAX_NAME)
+      return new Route(name.slice(0, MAX_NAME));
+    const made = new Route(name, this.#workload);
+    this.#routes.set(name, made);
     return made;
   }
 }

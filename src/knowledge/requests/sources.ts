@@ -128,9 +128,12 @@ export class Sources {
     for (let [first] = this.#pending; first !== undefined; [first] = this.#pending) {
       const isDue = Math.abs(nowMs - first.arrivedMs) >= delayMs;
       if (!isDue && this.#pending.length <= MAX_PENDING) return true;
-      this.#pending.shift();
       this.#judge(first.exported, nowMs);
-      if (this.#isByMetric && !first.isPassedOn) this.#pass(first.exported, nowMs);
+      for (const each of this.#isByMetric ? this.#pending : []) {
+        if (!each.isPassedOn) this.#pass(each.exported, nowMs);
+        each.isPassedOn = true;
+      }
+      this.#pending.shift();
     }
     return false;
   }

@@ -258,7 +258,7 @@ describe('requests that are held open', () => {
     const counted = [{ count: 12 * count, route: name.slice(4), ms }, { count: 600 }];
     byMetric.run(190, (isDue) => isDue && byMetric.export('a', ...counted));
     for (const shop of [bySpans, byMetric]) {
-      expect(shop.detected().shareAbove(1_000)).toBe(0);
+      expect(shop.detected(NOW_MS + 10_000).shareAbove(1_000)).toBe(0);
       expect(shop.served()?.duration.p99).toBeLessThan(30);
       expect(shop.demand()).toMatchObject({
         perSecond: expect.closeTo(10),
@@ -292,6 +292,43 @@ describe('requests that are held open', () => {
       shop.send(shop.spans(5), shop.spans(10, { name: 'POST /render', durationMs: 20_000 })),
     );
     expect(shop.detected().shareAbove(10_000)).toBeCloseTo(2 / 3, 1);
+  });
+
+  it('are not those of names with ids, however many there are', () => {
+    const shop = new Shop();
+    const unique = () =>
+      shop
+        .spans(100, { durationMs: 30_000 })
+        .map((span) => ({ ...span, name: `GET /${span.trace}` }));
+    shop.run(30, () => shop.send(shop.spans(400), unique()));
+    expect(shop.detected().shareAbove(1_000)).toBeCloseTo(0.2);
+  });
+
+  it('include a receive that continues its trace; processing it is the work', () => {
+    const shop = new Shop();
+    const waits = () =>
+      shop.spans(5, {
+        kind: 'consumer',
+        traits: ['receives'],
+        parent: 9,
+        flags: REMOTE,
+        durationMs: 4_000,
+      });
+    expect(
+      shop
+        .run(20, () => shop.send(waits()))
+        .run(10)
+        .detected(),
+    ).toMatchObject({ calls: 20, isTimed: false });
+    const sinceMs = shop.nowMs + 5_000;
+    shop.run(25, () => {
+      const received = waits();
+      shop.send(
+        received,
+        like(received, { id: 2, parent: 1, flags: LOCAL, traits: [], durationMs: 4_020 }),
+      );
+    });
+    expect(shop.run(10).detected(sinceMs)).toMatchObject({ calls: 20, isTimed: true });
   });
 
   it('are demand under a goal that is meant for them', () => {

@@ -51,6 +51,18 @@ export class SpanAttributes {
     return (this.#present & (1 << role)) !== 0;
   }
 
+  /** @param roles one bit for each */
+  hasAny(roles: number): boolean {
+    return (this.#present & roles) !== 0;
+  }
+
+  /** The first byte of a text; 0: none. */
+  firstByte(role: number): number {
+    return this.has(role)
+      ? byteAt(this.#columns, this.#columns.attributes.offset[this.#rows[role]!]!)
+      : 0;
+  }
+
   /** Row in the table of attributes, of a role that the span has. */
   row(role: number): number {
     return this.#rows[role]!;

@@ -15,7 +15,24 @@ const SWITCHING_PROTOCOLS = 101;
 const GRPC_OK = 0;
 /** A gRPC client makes these up when no response comes. */
 const GRPC_NO_RESPONSE = ['DEADLINE_EXCEEDED', 'UNAVAILABLE'].map(grpcStatusOf);
-const PROBERS = ['kube-probe/', 'ELB-HealthChecker/', 'GoogleHC/', 'Envoy/HC'];
+/** User agents by their first byte: most are ruled out by one look. */
+const PROBERS: readonly (readonly string[] | undefined)[] = Array.from(
+  { length: 256 },
+  (_, byte) => {
+    const agents = ['kube-probe/', 'ELB-HealthChecker/', 'GoogleHC/', 'Envoy/HC'];
+    const found = agents.filter((agent) => agent.charCodeAt(0) === byte);
+    return found.length > 0 ? found : undefined;
+  },
+);
+const bits = (...roles: readonly number[]): number =>
+  roles.reduce((all, role) => all | (1 << role), 0);
+const CODES = bits(
+  SPAN_ROLE.httpStatus,
+  SPAN_ROLE.oldHttpStatus,
+  SPAN_ROLE.rpcStatus,
+  SPAN_ROLE.micrometerOutcome,
+);
+const OPERATIONS = bits(SPAN_ROLE.operation, SPAN_ROLE.oldOperation, SPAN_ROLE.operationName);
 const NO_PROCESSING: ReadonlySet<string> = new Set(['receive', 'poll', 'settle']);
 
 /** Reads how the request of a span ended, and of what sort it was. The fields are those of the last span read. */
@@ -35,8 +52,9 @@ export class SpanOutcomeReader {
     const isFlagged =
       flag === SPAN_STATUS.error ||
       (flag !== SPAN_STATUS.ok && this.#span.has(SPAN_ROLE.errorType));
-    const http = this.#httpCode();
-    const grpc = this.#grpcCode();
+    const hasCode = this.#span.hasAny(CODES);
+    const http = hasCode ? this.#httpCode() : -1;
+    const grpc = hasCode ? this.#grpcCode() : -1;
     const code = responseCode(Math.max(0, http), grpc);
     let isError: boolean;
     this.traits = 0;
@@ -50,7 +68,7 @@ export class SpanOutcomeReader {
       isError = isServerError(code) || (isFlagged && (code === 0 || grpc === GRPC_OK));
     }
     if (kind === SPAN_KIND.server) this.traits = this.#serverTraits(code, http);
-    else if (this.#receives()) this.traits |= SPAN_TRAIT.receives;
+    else if (this.#span.hasAny(OPERATIONS) && this.#receives()) this.traits |= SPAN_TRAIT.receives;
     if (isError) this.status = SPAN_STATUS.error;
     else this.status = flag === SPAN_STATUS.ok ? flag : SPAN_STATUS.unset;
   }
@@ -89,12 +107,13 @@ export class SpanOutcomeReader {
     const span = this.#span;
     let traits = 0;
     if (span.has(SPAN_ROLE.userAgent)) {
-      const isProber = PROBERS.some((agent) => span.startsWith(SPAN_ROLE.userAgent, agent));
+      const agents = PROBERS[span.firstByte(SPAN_ROLE.userAgent)];
+      const isProber = agents?.some((agent) => span.startsWith(SPAN_ROLE.userAgent, agent));
       traits = isProber ? SPAN_TRAIT.prober : SPAN_TRAIT.otherAgent;
     }
-    if (code === SWITCHING_PROTOCOLS || span.text(SPAN_ROLE.contentType).includes('event-stream')) {
-      traits |= SPAN_TRAIT.stream;
-    }
+    const isEventStream =
+      span.has(SPAN_ROLE.contentType) && span.text(SPAN_ROLE.contentType).includes('event-stream');
+    if (code === SWITCHING_PROTOCOLS || isEventStream) traits |= SPAN_TRAIT.stream;
     // DC is Envoy's flag for a downstream connection that ended.
     if (code === CLIENT_CLOSED || http === 0 || span.startsWith(SPAN_ROLE.envoyFlags, 'DC')) {
       traits |= SPAN_TRAIT.abandoned;
@@ -108,6 +127,6 @@ export class SpanOutcomeReader {
       span.text(SPAN_ROLE.operation) ||
       span.text(SPAN_ROLE.oldOperation) ||
       span.text(SPAN_ROLE.operationName);
-    return operation !== '' && NO_PROCESSING.has(operation);
+    return NO_PROCESSING.has(operation);
   }
 }

@@ -9,6 +9,7 @@ import type { Message } from '../../../../fixtures/otlp/oracle.ts';
 import {
   gauge,
   metricsRequest,
+  nano,
   serverSpan,
   tracesRequest,
 } from '../../../../fixtures/otlp/samples.ts';
@@ -194,5 +195,35 @@ describe('Normaliser, requests', () => {
       return { all, counters: normaliser.counters };
     };
     expect(run(true)).toEqual(run(false));
+  });
+});
+
+describe('Normaliser, what Python sends', () => {
+  it.each([
+    ['process.cpu.time', 5],
+    ['process.cpu.time', 50_000],
+    ['jvm.class.loaded', 5],
+  ])('makes no rate of the first total of %s, which began %i ms before', (name, ageMs) => {
+    const normaliser = new Normaliser();
+    const send = (asDouble: number, timeMs: number) => {
+      const dataPoints = [
+        { startTimeUnixNano: nano(NOW - ageMs), timeUnixNano: nano(timeMs), asDouble },
+      ];
+      const sum = { aggregationTemporality: 2, isMonotonic: true, dataPoints };
+      return feed(normaliser, 'metrics', metricsRequest([{ name, sum }]), timeMs).metrics;
+    };
+    expect(send(2, NOW)).toMatchObject([{ kind: 'baseline' }]);
+    expect(send(5, NOW + 60_000)).toMatchObject([{ kind: 'increment', fromMs: NOW, value: 3 }]);
+  });
+
+  it('takes `http.target` of the old histogram for the route', () => {
+    const attributes = [{ key: 'http.target', value: { stringValue: 'health/' } }];
+    const metric = histogram(OLD_HTTP, 1, {
+      timeMs: NOW,
+      startMs: NOW - 1_000,
+      point: { attributes },
+    });
+    const { metrics } = feed(new Normaliser(), 'metrics', metricsRequest([metric]));
+    expect(metrics).toMatchObject([{ series: { attributes: [['http.route', 'health/']] } }]);
   });
 });
