@@ -39,6 +39,14 @@ export const durationText = (ms: number): string => {
   return `${Math.round(seconds / 86_400)}d`;
 };
 
+/** Writes a duration to the second while that matters, as in `2m 4s`. */
+export const exactDurationText = (ms: number): string => {
+  const seconds = Math.round(ms / 1_000);
+  return seconds < 120 || seconds >= 3_600
+    ? durationText(ms)
+    : `${Math.floor(seconds / 60)}m ${seconds % 60}s`;
+};
+
 /** Such as `5m ago` or `in 30s`. */
 export const relativeText = (atMs: number, nowMs: number): string =>
   atMs > nowMs ? `in ${durationText(atMs - nowMs)}` : `${durationText(nowMs - atMs)} ago`;

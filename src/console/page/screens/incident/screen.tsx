@@ -2,7 +2,7 @@
 
 import type { IncidentDetail } from '../../../model/incident.ts';
 import type { ObjectId } from '../../../model/parts.ts';
-import { durationText } from '../../format.ts';
+import { exactDurationText } from '../../format.ts';
 import { PlotFigure, PlotGrid } from '../../plot/plot-figure.tsx';
 import { incidentPath } from '../../state/route.ts';
 import { useView } from '../../state/use-view.ts';
@@ -38,10 +38,10 @@ const factsOf = (incident: IncidentDetail) => ({
   Began: <Time ms={incident.sinceMs} />,
   'Detected after':
     incident.openedMs > incident.sinceMs
-      ? durationText(incident.openedMs - incident.sinceMs)
+      ? exactDurationText(incident.openedMs - incident.sinceMs)
       : null,
   'Closed after':
-    incident.closedMs === null ? null : durationText(incident.closedMs - incident.sinceMs),
+    incident.closedMs === null ? null : exactDurationText(incident.closedMs - incident.sinceMs),
 });
 
 const Proof = ({ plots, quorum }: IncidentDetail) => {
@@ -87,10 +87,11 @@ const Incident = ({ incident }: { incident: IncidentDetail }) => {
         <div class="stack">
           {diagnosis && <Diagnosis diagnosis={diagnosis} />}
           <Evidence evidence={incident.evidence} />
+          {guards && !diagnosis && <Guards guards={guards} />}
         </div>
         <div class="stack">
           <Response incident={incident} />
-          {guards && <Guards guards={guards} />}{' '}
+          {guards && diagnosis && <Guards guards={guards} />}{' '}
         </div>{' '}
       </div>
       {related.length > 0 && (

@@ -17,7 +17,7 @@ import { unhealthyPart } from './unhealthy-part.ts';
 
 const SELECTIONS: Readonly<Record<ServiceMap['selection'], string>> = {
   all: '',
-  unhealthy: ': the unhealthy ones and their neighbors',
+  unhealthy: ': the unhealthy part',
   focus: ': those around the one in focus',
   busiest: ': the busiest',
 };
