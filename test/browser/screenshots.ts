@@ -24,7 +24,7 @@ const firstLink = async (page: Page, to: string): Promise<string> =>
 const ofDemo = async (browser: Browser): Promise<void> => {
   const demo = await startDemoConsole(folder === undefined ? ['cascade'] : []);
   try {
-    const { page } = await openTab(browser, demo.url, { viewport: { width: 1280, height: 960 } });
+    const { page } = await openTab(browser, demo.url, { viewport: { width: 1280, height: 1_112 } });
     await show(page, '#/?recording=cascade');
     await show(page, await firstLink(page, 'incidents'));
     await save(page, IN_DOCS, false);
