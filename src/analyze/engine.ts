@@ -119,6 +119,9 @@ export class AnalysisEngine {
       pods: this.#store,
       logs: this.#store.logs,
       seed: options.seed ?? 0,
+      requests: this.#store.requests,
+      rolloutOf: (uid) => this.#store.workloads.rolloutOf(uid),
+      workloadOfPeer: (peer) => this.#traces.workloadOfPeer(peer),
       nodeOfPeer: (peer) => this.#traces.nodeOfPeer(peer),
     });
     this.#traces = new TraceKnowledge({

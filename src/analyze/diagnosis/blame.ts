@@ -1,26 +1,48 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Which change may be to blame. A rollback of an innocent release does harm, so nearness in time is not enough. */
 import type { Change } from '../../knowledge/flows/changes.ts';
-import type { Finding } from './finding.ts';
+import type { Family, Finding } from './finding.ts';
 
 /** What has served well for longer is not blamed for its time alone. */
 const BEFORE_MS = 180_000;
 /** And after it: clocks differ, and pods are counted only now and then. */
 const AFTER_MS = { Rollout: 5_000, Configuration: 5_000, Scaling: 15_000 };
+/** Evidence at which new pods count as having begun well, in nats. Chance gives it about once in a hundred. */
+export const GOOD_START = 4;
+/** These build up in a process, so a bad release begins well. */
+const ACCUMULATING: readonly Family[] = ['leak', 'memory', 'pool', 'crash', 'volume'];
 
-/** Gives the changes that came shortly before some findings and reached all their pods, the newest first. */
+/** The trouble follows the new pods if the old ones are free of it, and the new ones were never well. */
+const followsNewPods = (
+  findings: readonly Finding[],
+  spared: readonly string[],
+  goodStart: number,
+): boolean => {
+  const pods = findings.flatMap(({ podUids }) => podUids);
+  if (pods.filter((uid) => spared.includes(uid)).length > pods.length / 5) return false;
+  if (findings.some(({ family }) => ACCUMULATING.includes(family))) return true;
+  const [clearest] = findings
+    .filter((each) => each.goodStart !== undefined)
+    .sort((a, b) => b.evidence - a.evidence);
+  return (clearest?.goodStart ?? 0) < goodStart;
+};
+
+/**
+ * Gives the changes that may have brought some findings about, the newest first.
+ * @param goodStart evidence that clears a release
+ */
 export const changesBehind = (
   findings: readonly Finding[],
   changes: readonly Change[] = [],
+  goodStart = GOOD_START,
 ): readonly Change[] => {
   const onsetMs = Math.min(...findings.map((each) => each.onsetMs));
-  const pods = findings.flatMap(({ podUids }) => podUids);
   const isOnTheWay = findings.every(({ family }) => family === 'network');
   const near = changes.filter(({ kind, atMs, lagMs = 0, spared = [] }) => {
     // Requests queue before too few pods; no release makes the way to them longer.
     if (isOnTheWay && kind !== 'Scaling') return false;
-    const isElsewhere = pods.filter((uid) => spared.includes(uid)).length > pods.length / 5;
-    return atMs <= onsetMs + AFTER_MS[kind] && atMs + lagMs >= onsetMs - BEFORE_MS && !isElsewhere;
+    if (kind === 'Rollout' && !followsNewPods(findings, spared, goodStart)) return false;
+    return atMs <= onsetMs + AFTER_MS[kind] && atMs + lagMs >= onsetMs - BEFORE_MS;
   });
   const isRolling = near.some(({ kind }) => kind === 'Rollout');
   return near

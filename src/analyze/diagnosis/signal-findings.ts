@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Findings of signals and of log templates, in words and figures. */
+/** Turns changed signals and new log templates into findings, with their text. */
 import type { UnixMs } from '../../domain/clock.ts';
 import type { Party } from '../../domain/disturbance.ts';
 import {
@@ -11,56 +11,85 @@ import {
 } from '../../knowledge/flows/signals.ts';
 import { evidenceOfRun, isGoingOn, type LogBook } from '../../knowledge/logs/log-patterns.ts';
 import { hasCeased, SLOT_MS } from '../../theory/inference/shift.ts';
-import { CHANCE, type Family, type Finding } from './finding.ts';
+import type { Family, Finding } from './finding.ts';
 
-const figure = (value: number): number => Number(value.toPrecision(2));
+/** Programs have about so many times more kinds of warnings than of errors. */
+const WARNINGS = 10;
+
+const rounded = (value: number): number => Number(value.toPrecision(2));
 const percent = (share: number): string => `${Math.round(100 * share)} %`;
 
 const level = ({ value, usualValue }: ShiftedSignal, unit: string, per = 1): string =>
-  `${figure(value / per)} ${unit} instead of ${figure(usualValue / per)} ${unit}`;
+  `${rounded(value / per)} ${unit} instead of ${rounded(usualValue / per)} ${unit}`;
 const ms = (s: ShiftedSignal): string =>
   `${level(s, 'ms')}${s.share < 0.9 ? `, ${percent(s.share)} of the time` : ''}`;
 const often = ({ share, usualShare }: ShiftedSignal): string =>
   `${percent(share)} of the time instead of ${percent(usualShare)}`;
 const calls = ({ party, callee }: ShiftedSignal): string =>
-  callee === undefined ? 'its calls to an unknown service' : `calls from ${party.name}`;
+  `calls from ${party.name} to ${callee?.name ?? 'an unknown service'}`;
+
+/** The most frequent error text or statement among the observations. */
+const detailOf = ({ witnesses }: ShiftedSignal): string | undefined =>
+  [
+    ...Map.groupBy(
+      witnesses.flatMap(({ detail }) => detail ?? []),
+      (text) => text,
+    ).values(),
+  ].sort((a, b) => b.length - a.length)[0]?.[0];
+
+const failing = (s: ShiftedSignal): string => {
+  const error = detailOf(s);
+  return `${error === undefined ? '' : `with "${error}" `}${often(s)}`;
+};
 
 type Reading = readonly [Family, (signal: ShiftedSignal) => string];
 
-/** `null`: it tells of a link, not of a party. */
-const READINGS: Readonly<Record<Measure, Reading | null>> = {
+const READINGS: Readonly<Record<Measure, Reading>> = {
   latency: ['slow', (s) => `${s.operation} takes ${ms(s)}`],
-  errors: ['failing', (s) => `${s.operation} fails ${often(s)}`],
-  meanLatency: ['slow', (s) => `requests take ${ms(s)}`],
+  errors: ['failing', (s) => `${s.operation} fails ${failing(s)}`],
+  meanLatency: ['slow', (s) => `${s.step || 'a request'} takes ${ms(s)}`],
   countedErrors: ['failing', (s) => `requests fail ${often(s)}`],
-  self: ['selfTime', (s) => `without its calls, ${s.operation} takes ${ms(s)}`],
+  self: ['selfTime', (s) => `its own work in ${s.operation} takes ${ms(s)}`],
   ownErrors: [
     'ownErrors',
-    (s) => `${s.operation} fails though none of its calls does, ${often(s)}`,
+    (s) => `${s.operation} fails ${failing(s)}, though none of its calls does`,
   ],
+  wait: ['waiting', (s) => `${s.operation} waits for ${s.callee?.name} for ${ms(s)}`],
+  failedCalls: ['failedCalls', (s) => `${calls(s)} fail ${failing(s)}`],
   gap: ['network', (s) => `${calls(s)} are in transit for ${ms(s)}`],
-  unanswered: ['silence', (s) => `${calls(s)} fail without a matching server span, ${often(s)}`],
-  query: ['query', (s) => `${s.step} in ${s.callee?.name} takes ${ms(s)}`],
-  connect: ['pool', (s) => `getting a connection to ${s.callee?.name} takes ${ms(s)}`],
+  unanswered: ['silence', (s) => `${calls(s)} in ${s.operation} fail ${failing(s)}`],
+  lastCall: [
+    'lastCall',
+    (s) =>
+      `${s.operation} in ${s.party.name} stops after its call to ${s.callee?.name} ${often(s)}`,
+  ],
+  query: [
+    'query',
+    (s) => `${detailOf(s) ?? s.step} from ${s.party.name} in ${s.callee?.name} takes ${ms(s)}`,
+  ],
+  connect: [
+    'pool',
+    (s) => `${s.party.name} waits for a connection to ${s.callee?.name} for ${ms(s)}`,
+  ],
   remote: ['remote', (s) => `${calls(s)} take ${ms(s)}`],
   missing: ['form', (s) => `${s.operation} lacks ${s.step} ${often(s)}`],
   unexpected: ['form', (s) => `${s.operation} has ${s.step} ${often(s)}`],
   repeated: ['repetition', (s) => `${s.operation} repeats ${s.step} in a row (N+1) ${often(s)}`],
   fanned: ['repetition', (s) => `${s.operation} fans out into many of ${s.step} ${often(s)}`],
-  retried: ['failing', (s) => `${s.operation} retries a call ${often(s)}`],
   load: ['surge', (s) => `requests arrive at ${level(s, 'per second')}`],
   cpu: ['cpu', (s) => `it uses ${level(s, 'cores')}`],
+  throttled: ['throttled', (s) => `it is at its CPU limit ${often(s)}`],
   memory: ['memory', (s) => `it uses ${level(s, 'MiB', 2 ** 20)}`],
   pool: ['pool', (s) => `its pool keeps ${level(s, 'requests')} waiting`],
-  wait: null,
-  failedCalls: null,
 };
 
-const OF_CALLEE: readonly Measure[] = ['gap', 'unanswered', 'remote'];
+/** What a caller reports of these is the callee's, until the attribution finds otherwise. */
+const OF_CALLEE: readonly Measure[] = ['gap', 'unanswered', 'remote', 'query', 'lastCall'];
 const IN_MS: readonly Measure[] = [
   'latency',
   'meanLatency',
   'self',
+  'wait',
   'gap',
   'query',
   'connect',
@@ -70,27 +99,29 @@ const IN_MS: readonly Measure[] = [
 const podsOf = (witnesses: readonly Witness[]): readonly string[] =>
   witnesses.flatMap(({ podUid }) => podUid ?? []);
 
-/** Gives the finding of a signal, if it is one. */
-export const signalFindings = (signal: ShiftedSignal): readonly Finding[] => {
-  const { measure, party, callee, evidence, among, onsetMs, witnesses, size, share, isFading } =
-    signal;
-  const reading = READINGS[measure];
-  if (reading === null) return [];
-  const at = OF_CALLEE.includes(measure) ? (callee ?? party) : party;
-  return [
-    {
-      ...{ at, evidence, among, onsetMs, size, share, isFading },
-      family: measure === 'unanswered' && callee === undefined ? 'remote' : reading[0],
-      text: reading[1](signal),
-      namespace: party.workload?.namespace,
-      traceIds: traceIdsOf(witnesses),
-      podUids: at === party || measure === 'gap' ? podsOf(witnesses) : [],
-      ...(IN_MS.includes(measure) && { excessMs: signal.value - signal.usualValue }),
-      isCounted: measure === 'meanLatency' || measure === 'countedErrors',
-      ...(at !== party && { caller: party }),
-      ...(callee?.isDatabase && { database: callee }),
-    },
-  ];
+const familyOf = ({ measure, callee }: ShiftedSignal): Family => {
+  if (measure !== 'unanswered') return READINGS[measure][0];
+  if (callee === undefined) return 'remote';
+  return callee.isDatabase ? 'refused' : 'silence';
+};
+
+/** Gives the finding of a signal. */
+export const signalFinding = (signal: ShiftedSignal): Finding => {
+  const { measure, party, callee, evidence, among, onsetMs, witnesses, size } = signal;
+  const { usualShare, isFading, goodStart } = signal;
+  return {
+    ...{ evidence, among, onsetMs, size, usualShare, isFading, goodStart },
+    at: OF_CALLEE.includes(measure) ? (callee ?? party) : party,
+    family: familyOf(signal),
+    text: READINGS[measure][1](signal),
+    namespace: party.workload?.namespace,
+    traceIds: traceIdsOf(witnesses),
+    podUids: podsOf(witnesses),
+    perSecond: signal.perSecond * (witnesses.at(-1)?.requests ?? 1),
+    ...(IN_MS.includes(measure) && { excessMs: signal.value - signal.usualValue }),
+    isCounted: measure === 'meanLatency' || measure === 'countedErrors',
+    ...(callee !== undefined && callee !== party && { call: { caller: party, callee } }),
+  };
 };
 
 /** Gives the warnings and errors that a party logs now and did not before. */
@@ -104,7 +135,7 @@ export const logFindings = (at: Party, book: LogBook, nowMs: UnixMs): readonly F
       family: 'logs',
       evidence: evidenceOfRun(run),
       isFading: nowMs - run.toMs > 2 * SLOT_MS + (run.toMs - fromMs) / run.times,
-      among: level === 'error' ? 1 : 1 / CHANCE.sometimes,
+      among: level === 'error' ? 1 : WARNINGS,
       onsetMs: fromMs,
       text: `it has begun to log the ${level} "${words.join(' ')}", ${lines} so far`,
       namespace: at.workload?.namespace,

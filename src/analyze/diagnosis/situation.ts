@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Gathers all that a diagnosis is made of: signals, logs, what detectors and the API server say, and changes. */
+
 import type { UnixMs } from '../../domain/clock.ts';
 import type { Party } from '../../domain/disturbance.ts';
 import type { ContainerFacts } from '../../domain/entity.ts';
@@ -9,8 +10,9 @@ import type { FlowKnowledge } from '../../knowledge/flows/flow-knowledge.ts';
 import type { ShiftedSignal } from '../../knowledge/flows/signals.ts';
 import type { KnowledgeStore } from '../../knowledge/store.ts';
 import { ESTABLISHED } from '../../theory/inference/shift.ts';
-import { CHANCE, type Family, type Finding, weightOf } from './finding.ts';
-import { logFindings, signalFindings } from './signal-findings.ts';
+import { type Family, type Finding, strengthOf } from './finding.ts';
+import { podFindings } from './pod-findings.ts';
+import { logFindings, signalFinding } from './signal-findings.ts';
 
 /** Any other detector with a symptom tells that its workload is failing. */
 const FAMILY_OF_DETECTOR: Readonly<Record<string, Family>> = {
@@ -28,20 +30,18 @@ const FAMILY_OF_CLASS: Readonly<Record<string, Family>> = {
   surge: 'surge',
   'pool-exhausted': 'pool',
   'n-plus-one': 'repetition',
+  'stalled-consumer': 'backlog',
 };
-
-/** For so long the traces of a container's end are still coming in. */
-const CRASH_MS = 60_000;
 
 /** Everything at one moment. */
 export interface Situation {
   readonly nowMs: UnixMs;
   readonly findings: readonly Finding[];
   readonly calls: ReadonlyMap<Party, ReadonlySet<Party>>;
-  /** Requests of late, of those whose metrics count them. */
-  readonly served: ReadonlyMap<Party, number>;
-  /** What has changed in traces; it tells along which calls trouble passes. */
-  readonly shifts: readonly ShiftedSignal[];
+  /** Requests per second, of the parties whose metrics count them. */
+  readonly traffic: ReadonlyMap<Party, number>;
+  /** When the process of a party last sent telemetry. */
+  readonly aliveMs: ReadonlyMap<Party, UnixMs>;
   readonly changes: ReadonlyMap<Party, readonly Change[]>;
 }
 
@@ -80,36 +80,6 @@ const firingFindings = (firing: readonly Evidence[], { flows }: Sources): readon
 const containersOf = ({ workload }: Party, store: KnowledgeStore): readonly ContainerFacts[] =>
   workload === null ? [] : store.podsOf(workload).flatMap((uid) => store.containersOf(uid));
 
-/** Only the last end of a container is told. One that has ended every minute of its pod's life has done so from the start. */
-const firstCrashMs = ({
-  lastTermination,
-  restartCount,
-  podCreatedAtMs,
-}: ContainerFacts): UnixMs => {
-  const lastMs = lastTermination?.finishedAtMs ?? podCreatedAtMs;
-  return restartCount > 1 && lastMs - podCreatedAtMs < restartCount * CRASH_MS
-    ? podCreatedAtMs
-    : lastMs;
-};
-
-const crashFindings = (at: Party, store: KnowledgeStore, nowMs: UnixMs): readonly Finding[] => {
-  const ended = containersOf(at, store).filter(
-    ({ lastTermination: last, startedAtMs }) =>
-      last !== null && (startedAtMs === null || nowMs - last.finishedAtMs < CRASH_MS),
-  );
-  return ended.slice(0, 1).map(({ ref, lastTermination, restartCount }) => ({
-    at,
-    family: 'crash',
-    evidence: ESTABLISHED,
-    among: 1,
-    onsetMs: Math.min(...ended.map(firstCrashMs)),
-    text: `container ${ref.container} of ${ref.pod.name} terminated (${lastTermination?.reason}, restarts: ${restartCount})`,
-    namespace: ref.pod.namespace,
-    traceIds: [],
-    podUids: ended.map((each) => each.ref.pod.uid),
-  }));
-};
-
 /** A return to a former template is a cure, and no suspect. */
 const rolloutsOf = (party: Party, store: KnowledgeStore): readonly Change[] => {
   const rollout = store.workloads.rolloutOf(party.workload?.uid ?? '');
@@ -118,7 +88,29 @@ const rolloutsOf = (party: Party, store: KnowledgeStore): readonly Change[] => {
   const spared = containersOf(party, store)
     .filter(({ templateHash }) => templateHash !== template)
     .map(({ ref }) => ref.pod.uid);
-  return [{ kind: 'Rollout', atMs, text: `the rollout of template ${template} began`, spared }];
+  return [
+    {
+      kind: 'Rollout',
+      atMs,
+      text: `the rollout of a new release (pod template ${template}) began`,
+      spared,
+    },
+  ];
+};
+
+/** The pods of a rollback are Ready within this time. */
+const UNDOING_MS = 180_000;
+
+/** What only the pods of a release have shown is ending when that release is being rolled back. */
+const isUndone = (
+  { party, onsetMs, witnesses }: ShiftedSignal,
+  store: KnowledgeStore,
+  nowMs: UnixMs,
+): boolean => {
+  const rollout = store.workloads.rolloutOf(party.workload?.uid ?? '');
+  if (!rollout?.isReturn || rollout.sinceMs < onsetMs || nowMs - rollout.sinceMs > UNDOING_MS)
+    return false;
+  return witnesses.every((each) => each.rollout !== rollout);
 };
 
 /** Reads the situation. */
@@ -128,19 +120,39 @@ export const situationOf = (
   nowMs: UnixMs,
 ): Situation => {
   const { flows, store } = sources;
-  const shifts = flows.signals.shifted(nowMs);
   const seen = [
-    ...shifts.flatMap(signalFindings),
+    ...flows.signals
+      .shifted(nowMs)
+      .map((each) =>
+        signalFinding(isUndone(each, store, nowMs) ? { ...each, isFading: true } : each),
+      ),
     ...[...flows.logs.books].flatMap(([party, book]) => logFindings(party, book, nowMs)),
     ...firingFindings(firing, sources),
-  ].filter((finding) => weightOf(finding) > Math.log(CHANCE.sometimes));
-  const parties = [...new Set(seen.flatMap(({ at, caller }) => [at, caller ?? at]))];
+  ].filter((finding) => strengthOf(finding) > 0);
+  const calls: Situation['calls'] = flows.signals.calls();
+  const troubled = new Set(seen.flatMap(({ at, call }) => [at, call?.caller ?? at]));
+  // A callee that is down sends nothing, and the traces of its callers come later than their triggers fire.
+  const parties = [...new Set([...troubled].flatMap((each) => [each, ...(calls.get(each) ?? [])]))];
+  const unanswered = Map.groupBy(
+    seen.filter(({ family }) => family === 'silence' || family === 'refused'),
+    ({ at }) => at,
+  );
+  const ofPods = parties
+    .filter(({ workload }) => workload !== null)
+    .flatMap((party) =>
+      podFindings(
+        party,
+        containersOf(party, store),
+        unanswered.get(party)?.[0]?.onsetMs ?? null,
+        nowMs,
+      ),
+    );
   return {
     nowMs,
-    findings: [...seen, ...parties.flatMap((party) => crashFindings(party, store, nowMs))],
-    calls: flows.signals.calls(),
-    served: flows.signals.served(nowMs),
-    shifts,
+    findings: [...seen, ...ofPods],
+    calls,
+    traffic: flows.signals.traffic(),
+    aliveMs: new Map([...flows.parties.all()].map((party) => [party, party.aliveMs])),
     changes: new Map(
       parties.map((party) => [
         party,

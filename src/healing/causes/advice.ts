@@ -53,6 +53,9 @@ const STEPS: Readonly<Record<FaultKind, Step>> = {
     check:
       'open one of the traces to find the slow statement, and check on the database whether it waits for a lock; if not, look for a missing index',
   },
+  Database: {
+    check: 'read the error of its statements, and check its log and its connection limit',
+  },
   PoolExhausted: { check: 'find what holds its connections before you enlarge the pool' },
   Network: { check: 'check its node and the NetworkPolicies on the path to it' },
   Code: { check: 'read its logs for errors', command: 'logs' },

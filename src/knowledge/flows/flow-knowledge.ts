@@ -3,7 +3,9 @@
  * How requests usually go, and what has changed: whole traces, log lines and a few metrics become observations of
  * signals. It needs no policy. Until a span or a log line has come it holds nothing and does nothing.
  */
+
 import type { UnixMs } from '../../domain/clock.ts';
+import type { WorkloadRef } from '../../domain/entity.ts';
 import type { IdentityClaim } from '../../domain/identity-claim.ts';
 import type { MetricPoint } from '../../domain/metrics.ts';
 import type { GraphNode } from '../../domain/service-graph.ts';
@@ -18,11 +20,14 @@ import { visitsOf } from '../../theory/flow/path.ts';
 import { SLOT_MS } from '../../theory/inference/shift.ts';
 import type { LogPatterns } from '../logs/log-patterns.ts';
 import { placeOf } from '../logs/template.ts';
-import { isProbe } from '../requests/probe.ts';
-import { withoutTexts } from '../workloads/fingerprint.ts';
+import { REQUEST_METRICS } from '../requests/definition.ts';
+import type { RequestLedger } from '../requests/ledger.ts';
+import { fingerprint, withoutTexts } from '../workloads/fingerprint.ts';
+import { SLICE_MS } from '../workloads/slices.ts';
+import type { Rollout } from '../workloads/templates.ts';
 import { Changes } from './changes.ts';
 import { KnownEdits } from './edits.ts';
-import { observeMetric, WATCHED } from './observe-metric.ts';
+import { observeRequests, observeResource, WATCHED } from './observe-metric.ts';
 import { observeVisit } from './observe-visit.ts';
 import { type FlowSpan, idAt, type OpenTrace, OpenTraces } from './open-traces.ts';
 import { type KnownParty, type Origin, Parties, type Pods } from './parties.ts';
@@ -35,8 +40,7 @@ const MAX_NAME = 96;
 const ID = /\b(?:[0-9a-f-]{16,}|\d+)\b/gi;
 /** Warnings and errors of one party whose text is read in one slot; beyond that a part that gets ever smaller. */
 const LINES_OF_SLOT = 100;
-/** Senders export every few seconds: over a shorter time their load would seem to jump. */
-const LOAD_MS = 2 * SLOT_MS;
+const SWEEP_MS = 2 * SLOT_MS;
 
 /** Some drivers name a span after its whole statement, and names are shown in Incidents and notices. */
 const stepName = (spans: SpanRows, row: number): string => {
@@ -45,11 +49,35 @@ const stepName = (spans: SpanRows, row: number): string => {
   return bare.slice(0, MAX_NAME).replace(ID, '*');
 };
 
+/** Masking a statement is slow, so only those that may be shown are read. */
+const SLOW_STATEMENT_NS = 20e6;
+/** For so long the pods of a rollout are compared with how they began. */
+const ROLLOUT_MS = 900_000;
+
+/** The words of a span's error, or its statement if that was slow. */
+const detailOf = (spans: SpanRows, row: number): string | undefined => {
+  if (spans.status[row] === SPAN_STATUS.error) return spans.errorText?.(row) || undefined;
+  if (
+    spans.peerKind[row] !== PEER_KIND.database ||
+    (spans.durationNs[row] ?? 0) < SLOW_STATEMENT_NS
+  )
+    return undefined;
+  const text = spans.statementText?.(row) ?? '';
+  return text === '' ? undefined : fingerprint(text, spans.operationText(row));
+};
+
+/** A sender, with the recent rollout that brought its pod. */
+type Sender = Origin & { readonly rollout: Rollout | undefined };
+
 /** What a {@link FlowKnowledge} is made with. */
 export interface FlowOptions {
   readonly pods: Pods;
   readonly logs: LogPatterns;
+  readonly requests: Pick<RequestLedger, 'kindOfSpan' | 'kindOfPoint' | 'counts'>;
   readonly seed: number;
+  readonly rolloutOf: (workloadUid: string) => Rollout | null;
+  /** The workload behind the address of a peer; `null`: none. */
+  readonly workloadOfPeer: (peer: number) => WorkloadRef | null;
   /** The node that the number of a peer means; `null`: none. */
   readonly nodeOfPeer: (peer: number) => GraphNode | null;
 }
@@ -64,10 +92,11 @@ export class FlowKnowledge {
   readonly #options: FlowOptions;
   readonly #open: OpenTraces;
   /** Of the present batch. */
-  readonly #origins = new Map<IdentityClaim, Origin | null>();
+  readonly #origins = new Map<IdentityClaim, Sender | null>();
   readonly #names = new Map<number, string>();
-  /** Traces through each party, and its warnings and errors, since the last sweep. */
-  readonly #load = new Map<KnownParty, number>();
+  /** The newest step of each party's requests that was observed. */
+  readonly #loadMs = new WeakMap<KnownParty, UnixMs>();
+  /** Warnings and errors since the last sweep. */
   readonly #lines = new Map<KnownParty, number>();
   #hasSpans = false;
   #nowMs: UnixMs = 0;
@@ -108,16 +137,20 @@ export class FlowKnowledge {
     if (origin === null) return;
     this.#hasSpans = true;
     origin.party.isTraced = true;
+    origin.party.aliveMs = this.#nowMs;
     trace.spans.push({
       id: idAt(spans.spanId, 2 * row),
       parentId: idAt(spans.parentId, 2 * row),
       place: origin.party,
       podUid: origin.podUid,
+      rollout: origin.rollout,
+      kind: this.#options.requests.kindOfSpan(spans, row, origin.podUid),
       role: ROLES[spans.kind[row] ?? 0] ?? 'works',
       name: this.#nameOf(spans, row),
       startMs: ((spans.startHi[row] ?? 0) * 2 ** 32 + (spans.startLo[row] ?? 0)) / 1e6,
       durationMs: Math.max(0, spans.durationNs[row] ?? 0) / 1e6,
       isFailed: spans.status[row] === SPAN_STATUS.error,
+      detail: detailOf(spans, row),
       peer,
     });
   }
@@ -126,20 +159,24 @@ export class FlowKnowledge {
   expire(nowMs: UnixMs): void {
     this.#nowMs = nowMs;
     for (const trace of this.#open.close(nowMs)) this.#observe(trace);
-    const passedMs = Math.abs(nowMs - this.#sweptMs);
-    if (passedMs < LOAD_MS) return;
+    if (Math.abs(nowMs - this.#sweptMs) < SWEEP_MS) return;
     this.#sweptMs = nowMs;
-    const witness = { timeMs: nowMs, podUid: null, traceId: null };
-    for (const [party, traces] of this.#load) {
-      const operation = this.signals.operation(party, '', nowMs);
-      operation?.observe({ measure: 'load' }, (1_000 * traces) / passedMs, witness);
-    }
-    this.#load.clear();
     this.#lines.clear();
     for (const each of [this.parties, this.signals, this.logs]) each.expire(nowMs);
     for (const party of this.parties.all()) {
       if (party.workload === null) continue;
       this.changes.count(party, this.#options.pods.podsOf(party.workload).length, nowMs);
+      if (party.isTraced) this.#observeLoad(party, party.workload.uid);
+    }
+  }
+
+  #observeLoad(party: KnownParty, workloadUid: string): void {
+    for (const { fromMs, requests } of this.#options.requests.counts(workloadUid, this.#nowMs)) {
+      if (fromMs <= (this.#loadMs.get(party) ?? 0)) continue;
+      this.#loadMs.set(party, fromMs);
+      const witness = { timeMs: fromMs, podUid: null, traceId: null };
+      const operation = this.signals.operation(party, '', this.#nowMs);
+      operation?.observe({ measure: 'load' }, (1_000 * requests) / SLICE_MS, witness);
     }
   }
 
@@ -150,23 +187,42 @@ export class FlowKnowledge {
     return name;
   }
 
-  #originOf(claim: IdentityClaim): Origin | null {
+  #originOf(claim: IdentityClaim): Sender | null {
     const known = this.#origins.get(claim);
     if (known !== undefined) return known;
     const origin = this.parties.ofClaim(claim, this.#nowMs);
-    this.#origins.set(claim, origin);
-    return origin;
+    const sender = origin && { ...origin, rollout: this.#rolloutOf(origin) };
+    this.#origins.set(claim, sender);
+    return sender;
+  }
+
+  #rolloutOf({ party, podUid }: Origin): Rollout | undefined {
+    const rollout = party.workload && this.#options.rolloutOf(party.workload.uid);
+    if (rollout === null || podUid === null || this.#nowMs - rollout.sinceMs > ROLLOUT_MS)
+      return undefined;
+    return this.#options.pods.containersOf(podUid)[0]?.templateHash === rollout.template
+      ? rollout
+      : undefined;
   }
 
   #takePoint(point: MetricPoint): void {
     const { quantity, claim } = point.series;
-    const measure = WATCHED.get(quantity);
-    const origin = measure === undefined ? null : this.#originOf(claim);
-    if (measure === undefined || origin === null) return;
-    const operation = this.signals.operation(origin.party, quantity, this.#nowMs);
-    const timeMs = Math.min(point.timeMs, this.#nowMs);
-    const witness = { timeMs, podUid: origin.podUid, traceId: null };
-    if (operation !== null) observeMetric(point, measure, operation, witness);
+    const isOfRequests = REQUEST_METRICS.has(quantity);
+    const origin = isOfRequests || WATCHED.has(quantity) ? this.#originOf(claim) : null;
+    if (origin === null) return;
+    const { party, podUid, rollout } = origin;
+    if (isOfRequests || quantity.startsWith('process.')) party.aliveMs = this.#nowMs;
+    const operation = this.signals.operation(party, quantity, this.#nowMs);
+    if (operation === null) return;
+    const witness = { timeMs: Math.min(point.timeMs, this.#nowMs), podUid, rollout, traceId: null };
+    const { pods, requests } = this.#options;
+    if (!isOfRequests) {
+      observeResource(point, podUid === null ? [] : pods.containersOf(podUid), operation, witness);
+      return;
+    }
+    const measured = requests.kindOfPoint(point, podUid);
+    if (measured.kind === 'work' || measured.kind === 'stream')
+      observeRequests(point, measured, operation, witness);
   }
 
   #takeLine(line: LogLine): void {
@@ -200,25 +256,22 @@ export class FlowKnowledge {
 
   readonly #peerOf = ({ peer, place }: FlowSpan): KnownParty | null => {
     const node = this.#options.nodeOfPeer(peer);
-    return node === null ? null : this.parties.ofNode(node, place, this.#nowMs);
+    if (node === null) return null;
+    return this.parties.ofNode(node, place, this.#nowMs, this.#options.workloadOfPeer(peer));
   };
 
   #observe(trace: OpenTrace): void {
     const lines = Map.groupBy(trace.lines, ({ spanId }) => spanId);
-    const visited = new Set<KnownParty>();
     for (const visit of visitsOf(trace.spans)) {
-      const { place, name, podUid, startMs, durationMs } = visit.entry;
-      visited.add(place);
+      const { place, name, kind, podUid, rollout, startMs, durationMs } = visit.entry;
       // A sender whose clock is ahead would keep a slot open.
       const timeMs = Math.min(startMs + durationMs, trace.touchedMs);
       this.logs.hear(place, timeMs);
-      const operation = isProbe(name) ? null : this.signals.operation(place, name, this.#nowMs);
+      if (kind === 'probe') continue;
+      const operation = this.signals.operation(place, name, this.#nowMs);
       if (operation === null) continue;
-      const witness = { timeMs, podUid, traceId: trace.id };
+      const witness = { timeMs, podUid, rollout, traceId: trace.id };
       observeVisit(visit, { operation, witness, lines, peerOf: this.#peerOf });
-    }
-    for (const party of visited) {
-      this.#load.set(party, (this.#load.get(party) ?? 0) + 1 / this.#open.share);
     }
   }
 }

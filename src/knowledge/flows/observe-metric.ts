@@ -1,44 +1,87 @@
 // SPDX-License-Identifier: Apache-2.0
-/** What points of metrics tell the signals. */
+/** Turns points of metrics into observations of signals. */
+import type { ContainerFacts } from '../../domain/entity.ts';
 import type { MetricPoint } from '../../domain/metrics.ts';
-import { SERVED } from '../metrics/service-red.ts';
-import { outcomeOf } from '../requests/definition.ts';
+import type { MeasuredRequests } from '../requests/definition.ts';
 import type { Measure, Operation, Witness } from './signals.ts';
 
-/** The metrics that are watched, by their canonical names. */
+/** The metrics of resources that are watched, by their canonical names. */
 export const WATCHED: ReadonlyMap<string, Measure> = new Map([
   ['container.cpu.usage', 'cpu'],
   ['container.cpu.time', 'cpu'],
   ['k8s.pod.cpu.usage', 'cpu'],
+  ['k8s.pod.cpu.time', 'cpu'],
   ['process.cpu.time', 'cpu'],
+  ['k8s.container.cpu.limit.utilization', 'throttled'],
+  ['k8s.pod.cpu.limit.utilization', 'throttled'],
   ['container.memory.working_set', 'memory'],
   ['k8s.pod.memory.working_set', 'memory'],
   ['process.memory.usage', 'memory'],
   ['db.client.connection.pending_requests', 'pool'],
-  ...SERVED.map((quantity) => [quantity, 'meanLatency'] as const),
 ]);
 
-/** Attributes whose values are not alike, and need baselines of their own. */
-const APART = ['cpu.mode', 'http.route', 'rpc.method'];
+/** The kernel enforces a limit in periods of 100 ms, so a container whose mean is this close to it is throttled in many. */
+const AT_LIMIT = 0.8;
 
-/** Observes one point of a metric that is watched. */
-export const observeMetric = (
+/** Few containers are at their limit, and points come too seldom to learn that from each. */
+const BELOW_LIMIT = { count: 500, odd: 0 };
+
+const levelOf = (point: MetricPoint): number | null => {
+  if (point.kind === 'level') return point.value;
+  if (point.kind !== 'increment' || point.fromMs === null || point.timeMs <= point.fromMs)
+    return null;
+  return (1_000 * point.value) / (point.timeMs - point.fromMs);
+};
+
+/** The limit of the container that a point is about, or of the whole pod; `null`: there is none. */
+const cpuLimitOf = (
+  { series }: MetricPoint,
+  containers: readonly ContainerFacts[],
+): number | null => {
+  const named = containers.filter(({ ref }) => ref.container === series.claim.container);
+  const limits = (named.length > 0 ? named : containers).map(
+    ({ cpuLimitCores }) => cpuLimitCores ?? Number.NaN,
+  );
+  return limits.reduce((sum, each) => sum + each, 0) || null;
+};
+
+/** Observes a point of a metric in {@link WATCHED}. @param containers those of its pod */
+export const observeResource = (
   point: MetricPoint,
-  measure: Measure,
+  containers: readonly ContainerFacts[],
   operation: Operation,
   witness: Witness,
 ): void => {
-  const { attributes, claim } = point.series;
-  const apart = attributes.find(([key]) => APART.includes(key))?.[1];
-  const topic = { measure, step: `${claim.container} ${apart}` };
-  if (point.kind === 'level') operation.observe(topic, point.value, witness);
-  if (point.kind === 'increment' && point.fromMs !== null && point.timeMs > point.fromMs) {
-    operation.observe(topic, (1_000 * point.value) / (point.timeMs - point.fromMs), witness);
-  }
+  const { attributes, claim, quantity } = point.series;
+  const [measure, value] = [WATCHED.get(quantity), levelOf(point)];
+  if (measure === undefined || value === null) return;
+  const mode = attributes.find(([key]) => key === 'cpu.mode')?.[1];
+  const step = `${claim.container} ${mode}`;
+  if (measure !== 'throttled') operation.observe({ measure, step }, value, witness);
+  const limit =
+    measure === 'cpu' ? cpuLimitOf(point, containers) : measure === 'throttled' ? 1 : null;
+  if (limit !== null)
+    operation.observe(
+      { measure: 'throttled', step, before: BELOW_LIMIT },
+      value / limit >= AT_LIMIT,
+      witness,
+    );
+};
+
+/** Observes a point of a request metric. */
+export const observeRequests = (
+  point: MetricPoint,
+  { kind, outcome, route }: MeasuredRequests,
+  operation: Operation,
+  witness: Witness,
+): void => {
   if (point.kind !== 'distribution' || point.distribution.count === 0) return;
   const { count, sum } = point.distribution;
-  const isFailed = outcomeOf(new Map(attributes)) === 'failure';
-  operation.serve(count);
+  const isFailed = outcome === 'failure';
   operation.observe({ measure: 'countedErrors' }, isFailed, witness, count);
-  if (sum !== null && !isFailed) operation.observe(topic, (1_000 * sum) / count, witness);
+  if (sum === null || isFailed || kind !== 'work') return;
+  operation.observe({ measure: 'meanLatency', step: route }, (1_000 * sum) / count, {
+    ...witness,
+    requests: count,
+  });
 };

@@ -1,110 +1,59 @@
 // SPDX-License-Identifier: Apache-2.0
 /** What one visit tells the signals of its operation: where the time went, who failed, which steps were taken. */
 import { criticalPath } from '../../theory/flow/critical-path.ts';
-import { isRetried, type Taken } from '../../theory/flow/form.ts';
-import type { Call, Visit } from '../../theory/flow/path.ts';
-import type { FlowLine, FlowSpan } from './open-traces.ts';
+import type { Taken } from '../../theory/flow/form.ts';
+import type { Visit } from '../../theory/flow/path.ts';
+import {
+  calleeOf,
+  hasFailed,
+  isTimed,
+  OF_CONNECTION,
+  observeCall,
+  observeUntracedCall,
+} from './observe-call.ts';
+import type { FlowSpan } from './open-traces.ts';
 import type { KnownParty } from './parties.ts';
-import type { Operation, Witness } from './signals.ts';
+import { type Placed, PRESUMED, type Scene } from './scene.ts';
 
-/** As if a few had gone well: what fails from its first request on is a fault too. */
-const PRESUMED = { count: 3, odd: 0 };
-/** How instrumentations of pools name the wait for a connection. */
-const CONNECT = /(?:connect|getConnection|acquire)$/i;
-const LOGGED: readonly Taken[] = [{ startMs: 0, durationMs: 0, isFailed: false }];
+const LOGGED: readonly Taken[] = [{ startMs: 0, durationMs: 0 }];
 
-/** What a visit is observed with. */
-export interface Scene {
-  readonly operation: Operation;
-  readonly witness: Witness;
-  /** The lines that were logged in each span. */
-  readonly lines: ReadonlyMap<number, readonly FlowLine[]>;
-  /** Whom a span says that it calls. */
-  readonly peerOf: (span: FlowSpan) => KnownParty | null;
-}
-
-/** A Service without pods leads to no workload, but mostly has the name of the one that used to answer. */
-const namesake = (peer: KnownParty | null, { operation }: Scene): KnownParty | null =>
-  peer === null || peer.workload !== null || peer.isDatabase
-    ? peer
-    : ([...operation.answerers.values()].find((each) => each?.name === peer.name) ?? peer);
-
-/** Who does not answer is the one who always did. */
-const calleeOf = ({ step, inner, answer }: Call<FlowSpan>, scene: Scene): KnownParty | null => {
-  const { answerers, takeRoom } = scene.operation;
-  const key = `${inner.peer} ${step.name}`;
-  const usual = answerers.get(key);
-  if (answer === null) return usual ?? namesake(scene.peerOf(step) ?? scene.peerOf(inner), scene);
-  if (usual === undefined) {
-    if (takeRoom()) answerers.set(key, answer.place);
-  } else answerers.set(key, usual?.name === answer.place.name ? answer.place : null);
-  return answer.place;
+/** Frameworks often record the exception on a span below the server's, which only has the status code. */
+const errorOf = ({ entry, work }: Visit<FlowSpan>): string | undefined => {
+  const inner = work.findLast(({ isFailed }) => isFailed)?.detail;
+  if (inner === undefined || entry.detail === undefined) return entry.detail ?? inner;
+  return entry.detail.includes(inner) ? entry.detail : `${entry.detail}, ${inner}`;
 };
 
-const hasFailed = ({ step, answer }: Call<FlowSpan>): boolean =>
-  step.isFailed || answer?.isFailed === true;
-
-const observeCall = (call: Call<FlowSpan>, callee: KnownParty | null, scene: Scene): void => {
-  const { operation, witness } = scene;
-  const { step, answer } = call;
-  const to = callee === null ? {} : { callee };
-  const isConnect = callee?.isDatabase === true && CONNECT.test(step.name);
-  const isLost = step.isFailed && answer === null;
-  operation.observe({ measure: 'unanswered', ...to, before: PRESUMED }, isLost, witness);
-  operation.observe({ measure: 'failedCalls', ...to, before: PRESUMED }, hasFailed(call), witness);
-  if (answer !== null && answer !== step) {
-    const gapMs = Math.max(0, step.durationMs - answer.durationMs);
-    operation.observe({ measure: 'gap', ...to }, gapMs, { ...witness, podUid: answer.podUid });
-  } else if (callee?.isDatabase) {
-    const measure = isConnect ? 'connect' : 'query';
-    operation.observe({ measure, callee, step: step.name }, step.durationMs, witness);
-    // A new statement has no past but that of the others.
-    if (!isConnect)
-      operation.observe({ measure, callee, step: 'a statement' }, step.durationMs, witness);
-  } else if (!callee?.isTraced) {
-    operation.observe({ measure: 'remote', ...to }, step.durationMs, witness);
+const observeLastCall = (calls: readonly Placed[], { operation, witness }: Scene): void => {
+  const last = calls.reduce<Placed | undefined>(
+    (found, each) =>
+      found === undefined || each.step.startMs >= found.step.startMs ? each : found,
+    undefined,
+  );
+  for (const callee of new Set(calls.map((each) => each.callee))) {
+    if (callee?.isTraced)
+      operation.observe({ measure: 'lastCall', callee }, callee === last?.callee, witness);
   }
 };
 
-/** Observes one visit. */
-export const observeVisit = ({ entry, work, calls }: Visit<FlowSpan>, scene: Scene): void => {
-  const { operation, witness, lines } = scene;
-  const { selfMs, waitsMs } = criticalPath(
-    entry,
-    calls.map(({ step }) => step),
-  );
-  const isLetDown = calls.some(hasFailed);
-  const isOwnFailure = entry.isFailed && !isLetDown;
-  operation.observe({ measure: 'latency' }, entry.durationMs, witness);
-  operation.observe({ measure: 'self' }, selfMs, witness);
-  operation.observe({ measure: 'errors', before: PRESUMED }, entry.isFailed, witness);
-  operation.observe({ measure: 'ownErrors', before: PRESUMED }, isOwnFailure, witness);
-
+const observeForm = (
+  { entry, work }: Visit<FlowSpan>,
+  calls: readonly Placed[],
+  { operation, witness, lines }: Scene,
+): void => {
   // The names of steps are quoted as this party's, so none may come from another namespace.
   const home = entry.place.workload?.namespace;
-  const waits = new Map<KnownParty, number>();
-  const called = calls.map((call, index) => {
-    const callee = calleeOf(call, scene);
-    observeCall(call, callee, scene);
-    if (callee === null) return call.step;
-    waits.set(callee, (waits.get(callee) ?? 0) + (waitsMs[index] ?? 0));
-    const name = call.step.place.workload?.namespace === home ? call.step.name : 'a call';
-    return { ...call.step, name: `${name} to ${callee.name}` };
+  const called = calls.map(({ step, callee }) => {
+    if (callee === null) return step;
+    const own = step.place.workload?.namespace === home ? step.name : 'a call';
+    const name = `${own} to ${callee.name}`;
+    if (operation.form.knows(name)) operation.callees.set(name, callee);
+    return { ...step, name };
   });
-  for (const [callee, waitMs] of waits)
-    operation.observe({ measure: 'wait', callee }, waitMs, witness);
-
   const steps: Map<string, readonly Taken[]> = Map.groupBy(
     [...work, ...called],
     ({ name }) => name,
   );
-  operation.observe(
-    { measure: 'retried' },
-    isLetDown && [...steps.values()].some(isRetried),
-    witness,
-  );
-  // After a call that failed everything goes otherwise, and that says nothing of this party.
-  if (isLetDown) return;
   for (const { id } of [entry, ...work]) {
     for (const { name, namespace } of lines.get(id) ?? [])
       if (namespace === home) steps.set(name, LOGGED);
@@ -115,4 +64,48 @@ export const observeVisit = ({ entry, work, calls }: Visit<FlowSpan>, scene: Sce
   )) {
     operation.observe({ measure: departure, step, before }, isSo, witness);
   }
+};
+
+const observeTime = (
+  entry: FlowSpan,
+  calls: readonly Placed[],
+  isLetDown: boolean,
+  { operation, witness }: Scene,
+): void => {
+  const { selfMs, waitsMs } = criticalPath(
+    entry,
+    calls.map(({ step }) => step),
+  );
+  operation.observe({ measure: 'latency' }, entry.durationMs, witness);
+  // After a failed call a request pauses and retries. That is no work of this party.
+  if (!isLetDown) operation.observe({ measure: 'self' }, selfMs, witness);
+  const waits = new Map<KnownParty, number>();
+  for (const [index, { callee }] of calls.entries())
+    if (callee !== null) waits.set(callee, (waits.get(callee) ?? 0) + (waitsMs[index] ?? 0));
+  for (const [callee, waitMs] of waits)
+    operation.observe({ measure: 'wait', callee }, waitMs, witness);
+};
+
+/** Observes one visit. */
+export const observeVisit = (visit: Visit<FlowSpan>, scene: Scene): void => {
+  const { entry } = visit;
+  const { operation, witness } = scene;
+  const calls = visit.calls.map((call) => ({ ...call, callee: calleeOf(call, scene) }));
+  const ofError = entry.isFailed ? { ...witness, detail: errorOf(visit) } : witness;
+  const isLost = !calls.some(hasFailed) && OF_CONNECTION.test(ofError.detail ?? '');
+  const isLetDown = isLost || calls.some(hasFailed);
+  operation.observe({ measure: 'errors', before: PRESUMED }, entry.isFailed, ofError);
+  operation.observe(
+    { measure: 'ownErrors', before: PRESUMED },
+    entry.isFailed && !isLetDown,
+    ofError,
+  );
+  observeUntracedCall(isLost, calls, operation, ofError);
+  for (const call of calls) observeCall(call, call.callee, scene);
+  if (isTimed(entry) && calls.every(({ step, answer }) => isTimed(answer ?? step)))
+    observeTime(entry, calls, isLetDown, scene);
+  // A failure leaves steps out, and is evidence enough by itself.
+  if (isLetDown || entry.isFailed) return;
+  observeLastCall(calls, scene);
+  observeForm(visit, calls, scene);
 };

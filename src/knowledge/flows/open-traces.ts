@@ -3,8 +3,11 @@
  * Collects spans and log lines until their trace is complete. Above a budget only a part of the traces is
  * collected, chosen by their ids, so that each is there whole or not at all.
  */
+
 import type { UnixMs } from '../../domain/clock.ts';
 import { isUnderWay, type Step } from '../../theory/flow/path.ts';
+import type { RequestKind } from '../requests/definition.ts';
+import type { Rollout } from '../workloads/templates.ts';
 import type { KnownParty } from './parties.ts';
 
 /** A trace is complete when nothing of it has come for two exports of an SDK; or after the longest wait. */
@@ -19,7 +22,12 @@ export interface FlowSpan extends Step {
   readonly place: KnownParty;
   readonly podUid: string | null;
   readonly name: string;
+  readonly kind: RequestKind;
+  /** The recent rollout that brought its pod. */
+  readonly rollout?: Rollout | undefined;
   readonly isFailed: boolean;
+  /** The words of its error, or its statement if that was slow; without values. */
+  readonly detail?: string | undefined;
   /** What it says of its other end, as the knowledge of traces numbers it. */
   readonly peer: number;
 }

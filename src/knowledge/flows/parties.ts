@@ -24,10 +24,13 @@ export type Pods = Pick<PodDirectory, 'podUid' | 'podsOf' | 'containersOf'>;
 
 /** One object for each party, as long as it is known. */
 export interface KnownParty extends Party, Said {
-  readonly isDatabase: boolean;
+  /** Somebody sends it statements. */
+  isDatabase: boolean;
   /** It has sent spans. */
   isTraced: boolean;
   seenMs: UnixMs;
+  /** When its own process last sent something; a frozen one does not. */
+  aliveMs: UnixMs;
   readonly names: Set<string>;
 }
 
@@ -92,20 +95,32 @@ export class Parties {
     return { party, podUid };
   }
 
-  /** Finds or makes whom a caller means. @returns `null`: there is no room */
-  ofNode(node: GraphNode, caller: KnownParty, nowMs: UnixMs): KnownParty | null {
+  /**
+   * Finds or makes whom a caller means.
+   * @param runBy the workload behind the address that it calls
+   * @returns `null`: there is no room
+   */
+  ofNode(
+    node: GraphNode,
+    caller: KnownParty,
+    nowMs: UnixMs,
+    runBy: WorkloadRef | null = null,
+  ): KnownParty | null {
     if (node.kind === 'overflow') return null;
     const home = caller.workload?.namespace;
-    const found = this.#workloadNamed(node) ?? this.#speakerOf(node, home) ?? this.#speakerOf(node);
+    const found =
+      runBy ?? this.#workloadNamed(node) ?? this.#speakerOf(node, home) ?? this.#speakerOf(node);
     const workload = found !== null && mayName(caller, found) ? found : null;
     // Every team has a database that is called `postgres`.
     const namespace = node.kind === 'database' ? (home ?? '') : node.namespace;
     const { saidBy } = caller;
-    return this.#find(
+    const party = this.#find(
       { ...node, namespace, ...(saidBy !== undefined && { saidBy }) },
       workload,
       nowMs,
     );
+    if (party !== null && node.kind === 'database') party.isDatabase = true;
+    return party;
   }
 
   /** Forgets the idle ones. */
@@ -158,9 +173,10 @@ export class Parties {
       ...(workload === null &&
         node.kind === 'database' &&
         node.namespace !== '' && { namespace: node.namespace }),
-      isDatabase: node.kind === 'database',
+      isDatabase: false,
       isTraced: false,
       seenMs: nowMs,
+      aliveMs: 0,
       names: new Set<string>(),
       ...(node.saidBy !== undefined && { saidBy: node.saidBy }),
     };

@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /** What is watched of each party for a change, and whom it calls. Bounded; what finds no room is counted. */
+
 import type { UnixMs } from '../../domain/clock.ts';
 import { type Departure, Form } from '../../theory/flow/form.ts';
+import { GoodStart } from '../../theory/inference/good-start.ts';
 import {
   type Nature,
   type Shift,
@@ -10,6 +12,7 @@ import {
   type Tally,
 } from '../../theory/inference/shift.ts';
 import { FairRoom } from '../traces/fair-room.ts';
+import type { Rollout } from '../workloads/templates.ts';
 import { IDLE_MS, type KnownParty } from './parties.ts';
 
 /** Operations, their steps and their signals: of all parties, of one, and of one operation. */
@@ -44,8 +47,8 @@ const NATURES = {
   /** Time of a callee on the critical path; calls to it that failed. */
   wait: TIME,
   failedCalls: HARM,
-  /** Requests in which a call that failed was made again. */
-  retried: HARM,
+  /** Requests that make no further call after that to a callee: how a wrong answer shows that nobody marks as failed. */
+  lastCall: HABIT,
   /** The caller's duration less the callee's. */
   gap: TIME,
   /** Calls that failed, of which the callee tells nothing. */
@@ -54,12 +57,14 @@ const NATURES = {
   query: TIME,
   connect: TIME,
   remote: TIME,
-  /** Traces a second. */
+  /** Requests per second. */
   load: { ...HARM, leastRise: 2 },
   /** In cores, bytes, and requests that wait for a connection. */
   cpu: { ...HABIT, ...AVERAGED, leastRise: 0.1 },
   memory: { ...HABIT, ...AVERAGED, leastRise: 2 ** 26 },
   pool: { ...HARM, ...AVERAGED, leastRise: 1 },
+  /** Times that a container uses about all the CPU that its limit allows. */
+  throttled: { ...HABIT, ...AVERAGED },
 } as const;
 
 /** What a signal measures. */
@@ -71,6 +76,12 @@ export interface Witness {
   readonly podUid: string | null;
   /** Four words; one array for each trace. */
   readonly traceId: readonly number[] | null;
+  /** The words of its error, or its statement if that was slow; without values. */
+  readonly detail?: string | undefined;
+  /** The requests that it is the mean of. */
+  readonly requests?: number;
+  /** The recent rollout that brought the pod of the observed party. */
+  readonly rollout?: Rollout | undefined;
 }
 
 /** Tells the signals of one operation apart. */
@@ -89,6 +100,8 @@ export interface ShiftedSignal extends Topic, Shift<Witness> {
   readonly operation: string;
   /** Signals of the party with this measure: of so many, one changes by chance so much more often. */
   readonly among: number;
+  /** Evidence that the pods of the party's newest rollout did well at first, in nats. */
+  readonly goodStart: number;
 }
 
 interface Signal {
@@ -98,6 +111,8 @@ interface Signal {
   opposite?: Signal;
   last: Witness['traceId'];
   wasOdd: boolean;
+  /** How the pods of the newest rollout have done. */
+  start?: { readonly rollout: Rollout; readonly counts: GoodStart };
 }
 
 type ByName<Value> = Map<string | undefined, Value>;
@@ -114,13 +129,13 @@ export class Operation {
   readonly signals: Signal[] = [];
   /** Who answered each kind of call; `null`: not always the same. */
   readonly answerers = new Map<string, KnownParty | null>();
+  /** Whom each step of the form calls. */
+  readonly callees = new Map<string, KnownParty>();
   /** Takes the room of one entry; false: there is none. */
   readonly takeRoom: () => boolean;
   seenMs: UnixMs = 0;
   /** By callee, step and measure: to join these into one key for each observation costs a tenth of the analysis. */
   readonly #byTopic: ByName<ByName<Map<Measure, Signal>>> = new Map();
-  #served = 0;
-  #servedMs: UnixMs = 0;
 
   constructor(takeRoom: (operation: Operation) => boolean) {
     this.takeRoom = () => takeRoom(this);
@@ -129,17 +144,6 @@ export class Operation {
   /** Entries that it has taken room for. */
   get size(): number {
     return 1 + this.form.size + this.signals.length + this.answerers.size;
-  }
-
-  /** Requests that were counted; they fade within {@link HABIT_MS}. */
-  served(nowMs: UnixMs): number {
-    return this.#served * Math.exp(-Math.abs(nowMs - this.#servedMs) / HABIT_MS);
-  }
-
-  /** Counts requests. */
-  serve(count: number): void {
-    this.#served = this.served(this.seenMs) + count;
-    this.#servedMs = this.seenMs;
   }
 
   /** Takes in an observation. What is true or false again and again in one trace counts once. */
@@ -156,7 +160,12 @@ export class Operation {
     if (isSameTrace && (signal.wasOdd || !isOdd)) return;
     signal.last = witness.traceId;
     signal.wasOdd = isOdd;
-    signal.watch.observe(witness.timeMs, Number(value), witness, times);
+    const { timeMs, rollout } = witness;
+    const isUnusual = signal.watch.observe(timeMs, Number(value), witness, times);
+    if (rollout === undefined) return;
+    if (signal.start?.rollout !== rollout)
+      signal.start = { rollout, counts: new GoodStart(timeMs) };
+    signal.start.counts.observe(timeMs, isUnusual, times);
   }
 
   /** `null`: there is no room. */
@@ -205,11 +214,21 @@ export class Signals {
     return [...this.#books].flatMap(([party, { operations }]) => {
       const counts = new Map<Measure, number>();
       const found: Omit<ShiftedSignal, 'among'>[] = [];
-      for (const [operation, { signals }] of operations) {
-        for (const { topic, watch } of signals) {
+      for (const [operation, { signals, callees }] of operations) {
+        for (const { topic, watch, start } of signals) {
           counts.set(topic.measure, (counts.get(topic.measure) ?? 0) + 1);
           const shift = watch.shift(nowMs);
-          if (shift !== null) found.push({ ...topic, ...shift, party, operation });
+          if (shift === null) continue;
+          const goodStart = start?.counts.evidence ?? 0;
+          const callee = topic.callee ?? callees.get(topic.step ?? '');
+          found.push({
+            ...topic,
+            ...(callee && { callee }),
+            ...shift,
+            party,
+            operation,
+            goodStart,
+          });
         }
       }
       return found.map((each) => ({ ...each, among: counts.get(each.measure) ?? 1 }));
@@ -230,14 +249,14 @@ export class Signals {
     return calls;
   }
 
-  /** Gives the requests of late of each party whose metrics count them. */
-  served(nowMs: UnixMs): ReadonlyMap<KnownParty, number> {
-    const served = new Map<KnownParty, number>();
-    for (const [party, { operations }] of this.#books) {
-      const count = [...operations.values()].reduce((all, each) => all + each.served(nowMs), 0);
-      if (count > 0) served.set(party, count);
-    }
-    return served;
+  /** Gives the rate at which metrics report requests of each party. */
+  traffic(): ReadonlyMap<KnownParty, number> {
+    const rates = [...this.#books].map(([party, { operations }]) => {
+      const signals = [...operations.values()].flatMap((each) => each.signals);
+      const counted = signals.filter(({ topic }) => topic.measure === 'countedErrors');
+      return [party, counted.reduce((sum, { watch }) => sum + watch.perSecond, 0)] as const;
+    });
+    return new Map(rates);
   }
 
   /** Forgets idle operations. */

@@ -8,7 +8,6 @@ export type Departure = 'missing' | 'unexpected' | 'repeated' | 'fanned';
 export interface Taken {
   readonly startMs: number;
   readonly durationMs: number;
-  readonly isFailed: boolean;
 }
 
 /** Whether one request departs in one way at one step, and how many before it did. */
@@ -39,10 +38,6 @@ const followed = (taken: readonly Taken[]): readonly Taken[] =>
         (all[at + 1]?.startMs ?? Number.NEGATIVE_INFINITY) + 1 >= startMs + durationMs / 2,
     );
 
-/** True when a step was taken again after it had failed. */
-export const isRetried = (taken: readonly Taken[]): boolean =>
-  followed(taken).some(({ isFailed }) => isFailed);
-
 const repetitionOf = (taken: readonly Taken[], usualTimes: number): Departure | null => {
   if (taken.length <= 2 * usualTimes + 1) return null;
   return 2 * followed(taken).length >= taken.length ? 'repeated' : 'fanned';
@@ -56,6 +51,11 @@ export class Form {
   /** Steps that are known. */
   get size(): number {
     return this.#steps.size;
+  }
+
+  /** True for a step that has been learned. */
+  knows(step: string): boolean {
+    return this.#steps.has(step);
   }
 
   /** Compares a request with those before, and learns it. @param takeRoom false: no further step is learned */

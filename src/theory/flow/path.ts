@@ -37,21 +37,33 @@ interface Position<S> {
   readonly call: Call<S> | null;
 }
 
-/** Finds each span's parent. A server span may share the id of its client span, as those of Zipkin do. */
+const mayBegin = ({ role, parentId }: Step): boolean => role === 'takes' || parentId === 0;
+
+const encloses = (outer: Step, inner: Step): boolean =>
+  outer.place === inner.place &&
+  outer.startMs <= inner.startMs &&
+  inner.startMs <= outer.startMs + outer.durationMs;
+
+/**
+ * Finds each span's parent. A server span may share the id of its client span, as those of Zipkin do. Some
+ * instrumentations never end a span whose work has failed: its children belong to the request during which they ran.
+ */
 const parentsOf = <S extends Step>(steps: readonly S[]): ((step: S) => S | undefined) => {
   const takers = new Map<number, S>();
   const others = new Map<number, S>();
   for (const step of steps) (step.role === 'takes' ? takers : others).set(step.id, step);
-  return ({ id, parentId, role }) =>
-    (role === 'takes' ? others.get(id) : undefined) ?? takers.get(parentId) ?? others.get(parentId);
+  const entries = steps.filter(mayBegin);
+  return (step) =>
+    (step.role === 'takes' ? others.get(step.id) : undefined) ??
+    takers.get(step.parentId) ??
+    others.get(step.parentId) ??
+    (mayBegin(step) ? undefined : entries.find((entry) => encloses(entry, step)));
 };
 
-const mayBegin = ({ role, parentId }: Step): boolean => role === 'takes' || parentId === 0;
-
-/** True when a span lacks its parent in its own process: that one is still running. */
+/** True when a span lacks the request of its own process that it belongs to: that one is still running. */
 export const isUnderWay = (steps: readonly Step[]): boolean => {
-  const ids = new Set(steps.map(({ id }) => id));
-  return steps.some((step) => !mayBegin(step) && !ids.has(step.parentId));
+  const parentOf = parentsOf(steps);
+  return steps.some((step) => !mayBegin(step) && parentOf(step) === undefined);
 };
 
 const within = <S extends Step>(step: S, visit: Visit<S>, call: Call<S> | null): Position<S> => {

@@ -81,6 +81,8 @@ export interface Shift<Witness> {
   readonly usualShare: number;
   /** How many times the least change that matters it is. */
   readonly size: number;
+  /** Odd observations per second. */
+  readonly perSecond: number;
   /** Mean of the odd values, and the median before. */
   readonly value: number;
   readonly usualValue: number;
@@ -120,6 +122,17 @@ export const isRaised = ({ count, odd }: Tally, usual: Tally): boolean => {
   return odd / count >= Math.max(least, LEAST_FACTOR * share, share + LEAST_SHARE);
 };
 
+/**
+ * True when values like that of a change have stayed away for longer than usual, counted in slots. Metrics come at
+ * regular times, so one missed turn is enough; requests come at random, and their last slot is still filling.
+ */
+const hasPaused = (slots: readonly Slot<unknown>[], value: number, isRegular: boolean): boolean => {
+  const shows = slots.map(({ odd, oddSum }) => odd > 0 && oddSum / odd >= value / 4);
+  const until = shows.lastIndexOf(true) + 1;
+  const distance = until / shows.filter(Boolean).length;
+  return slots.length - until >= (isRegular ? distance : 2 * distance + 1);
+};
+
 /** Watches one stream of observations, in bounded memory. */
 export class ShiftWatch<Witness> {
   readonly #nature: Nature;
@@ -133,6 +146,8 @@ export class ShiftWatch<Witness> {
   #slots: Slot<Witness>[] = [];
   /** Between slots, smoothed. */
   #distanceMs = SLOT_MS;
+  /** Observations of one slot, smoothed. */
+  #ofSlot = 0;
   /** The established change. */
   #held: { readonly onsetMs: number; readonly share: number } | null = null;
   /** The test at the far fence, from the first value beyond it. It learns no values of its own. */
@@ -150,13 +165,19 @@ export class ShiftWatch<Witness> {
     return this.#held !== null;
   }
 
-  /** Takes in a value, or several equal ones. One that comes late counts in the newest slot. */
-  observe(timeMs: number, value: number, witness: Witness, times = 1): void {
+  /** Observations per second of late. */
+  get perSecond(): number {
+    return (1_000 * this.#ofSlot) / this.#distanceMs;
+  }
+
+  /** Takes in a value, or several equal ones. One that comes late counts in the newest slot. @returns whether it is odd */
+  observe(timeMs: number, value: number, witness: Witness, times = 1): boolean {
     const { values } = this.#count(timeMs, value, witness, times);
-    if (this.#nature.leastRise === undefined) return;
+    if (this.#nature.leastRise === undefined) return value > this.#fence;
     if (values.length < (this.#values.length < VALUES.most ? VALUES.ofSlot : 1)) values.push(value);
     if (this.#far !== null || value > FAR * this.#fence)
       this.#farTest().#count(timeMs, value, witness, times);
+    return value > this.#fence;
   }
 
   #count(timeMs: number, value: number, witness: Witness, times: number): Slot<Witness> {
@@ -201,10 +222,13 @@ export class ShiftWatch<Witness> {
     return {
       evidence: held === null ? evidence : Math.max(ESTABLISHED, evidence),
       onsetMs: held?.onsetMs ?? slots[0]?.firstOddMs ?? nowMs,
-      isFading: slots
-        .slice(-CALM.slots)
-        .some((_, at, last) => this.#isCalm(sum(last.slice(at)), shareOf({ count, odd }))),
+      isFading:
+        hasPaused(slots, value, this.#nature.slotEvidence !== undefined) ||
+        slots
+          .slice(-CALM.slots)
+          .some((_, at, last) => this.#isCalm(sum(last.slice(at)), shareOf({ count, odd }))),
       size: this.#sizeOf(slots),
+      perSecond: (1_000 * odd) / this.#spanMs(slots),
       share: odd / count,
       usualShare: this.#usual.odd / Math.max(1, this.#usual.count),
       value,
@@ -213,6 +237,11 @@ export class ShiftWatch<Witness> {
         .flatMap(({ witnesses }) => witnesses)
         .flatMap(([witness, seen]) => (seen >= value / 2 ? [witness] : [])),
     };
+  }
+
+  /** The time that some slots stand for. */
+  #spanMs(slots: readonly Slot<Witness>[]): number {
+    return ((slots.at(-1)?.index ?? 0) - (slots[0]?.index ?? 0)) * SLOT_MS + this.#distanceMs;
   }
 
   #isCalm(since: Tally, share: number): boolean {
@@ -239,6 +268,7 @@ export class ShiftWatch<Witness> {
     else this.#follow(this.#held, timeMs);
     const distanceMs = (index - (last?.index ?? index - 1)) * SLOT_MS;
     this.#distanceMs += (Math.min(distanceMs, 4 * this.#distanceMs) - this.#distanceMs) / 4;
+    this.#ofSlot += ((last?.count ?? 0) - this.#ofSlot) / 4;
     const slot = {
       index,
       count: 0,

@@ -1,10 +1,22 @@
 // SPDX-License-Identifier: Apache-2.0
 // An incident that was replayed, and how answers to it are judged. The truth never reaches the engine.
 import { disturbancesOf } from '../../../src/analyze/diagnosis/disturbances.ts';
-import { FAMILIES, type Family, isSymptom } from '../../../src/analyze/diagnosis/finding.ts';
+import type { Family } from '../../../src/analyze/diagnosis/finding.ts';
 import type { Situation } from '../../../src/analyze/diagnosis/situation.ts';
-import type { Disturbance, FaultKind, Party } from '../../../src/domain/disturbance.ts';
+import {
+  type Disturbance,
+  type FaultKind,
+  isSure,
+  type Suspect,
+} from '../../../src/domain/disturbance.ts';
 import { ESTABLISHED } from '../../../src/theory/inference/shift.ts';
+
+/** What the engine knew at one time. */
+export interface Moment {
+  readonly situation: Situation;
+  /** The fault has not begun yet, or has long been over: nobody is the cause. */
+  readonly isHealthy: boolean;
+}
 
 /** What the engine knew at the end of an incident, and the truth. */
 export interface Case {
@@ -14,7 +26,11 @@ export interface Case {
   readonly kinds?: readonly FaultKind[];
   /** A rollback of the root would help. */
   readonly isOfRollout?: boolean;
+  /** When the fault began; missing: the data does not say exactly. */
+  readonly onsetMs?: number;
   readonly situation: Situation;
+  /** What it knew at other moments, the oldest first. */
+  readonly moments?: readonly Moment[];
   /** Where and when somebody noticed it. */
   readonly alert?: { readonly service: string; readonly atMs: number; readonly family: Family };
   /** Of decoding and taking in all its telemetry, history included. */
@@ -30,7 +46,7 @@ export const cpuMs = (): number => {
 };
 
 /** The situation with the onset given: the alert is a symptom, like that of a detector. */
-export const alerted = ({ situation, alert }: Case): Situation => {
+export const alerted = ({ situation, alert }: Pick<Case, 'situation' | 'alert'>): Situation => {
   if (alert === undefined) return situation;
   const parties = [...situation.calls.keys(), ...situation.findings.map(({ at }) => at)];
   const symptom = {
@@ -45,16 +61,19 @@ export const alerted = ({ situation, alert }: Case): Situation => {
 };
 
 /** Distinct names: the first suspect of each disturbance, then their rivals. */
-export const rankingOf = (situation: Situation): readonly string[] => {
-  const all = disturbancesOf(situation).map(({ suspects }) => suspects);
+export const namesOf = (disturbances: readonly Disturbance[]): readonly string[] => {
+  const all = disturbances.map(({ suspects }) => suspects);
   return [
     ...new Set([...all.map(([first]) => first), ...all.flat()].map(({ party }) => party.name)),
   ];
 };
 
+/** The same for a situation, with the product's weights. */
+export const rankingOf = (situation: Situation): readonly string[] =>
+  namesOf(disturbancesOf(situation));
+
 /** True when the loop may act on it. */
-export const isActedOn = ({ doubt, suspects }: Disturbance): boolean =>
-  doubt === null && suspects[0].probability >= 0.9;
+export const isActedOn = isSure;
 
 /** True when it would let the loop act on an innocent workload, or roll an innocent release back. */
 export const isHarmful = (
@@ -66,48 +85,9 @@ export const isHarmful = (
   return isActedOn(found) && party.workload !== null && isWrong;
 };
 
-/** Whom a method puts first, and for what. */
-interface Answer {
-  readonly party: Party;
-  readonly kind: FaultKind;
-}
-
 /** The kind decides what is done. Where the data names none, it says at most whether a rollback would help. */
-export const isRightKind = ({ kind }: Answer, { kinds, isOfRollout = false }: Case): boolean =>
+export const isRightKind = ({ kind }: Suspect, { kinds, isOfRollout = false }: Case): boolean =>
   kinds?.includes(kind) ?? (kind === 'Rollout') === isOfRollout;
-
-type Method = (situation: Situation) => Answer | undefined;
-
-const strongest = (findings: Situation['findings']): Answer | undefined =>
-  findings
-    .toSorted((a, b) => b.evidence - a.evidence || (b.excessMs ?? 0) - (a.excessMs ?? 0))
-    .map(({ at, family }) => ({ party: at, kind: FAMILIES[family].kind }))[0];
-
-const whole: Method = (situation) => disturbancesOf(situation)[0]?.suspects[0];
-
-const without =
-  (...families: readonly Family[]): Method =>
-  (situation) =>
-    whole({
-      ...situation,
-      findings: situation.findings.filter(({ family }) => !families.includes(family)),
-    });
-
-/** The whole, the whole without each part, and a baseline. */
-export const METHODS: Readonly<Record<string, Method>> = {
-  'all parts': whole,
-  'no network: strongest own finding': ({ findings }) =>
-    strongest(findings.filter((each) => !isSymptom(each))),
-  'no critical path on links': (situation) => whole({ ...situation, shifts: [] }),
-  'no self time, own errors': without('selfTime', 'ownErrors'),
-  'no signals of calls': without('network', 'silence', 'remote', 'query', 'pool'),
-  'no form': without('form', 'repetition'),
-  'no new log templates': without('logs'),
-  'no CPU, memory': without('cpu', 'memory'),
-  'no shares of traffic': (situation) => whole({ ...situation, served: new Map() }),
-  'no changes': (situation) => whole({ ...situation, changes: new Map() }),
-  'baseline: loudest service': ({ findings }) => strongest(findings.filter(isSymptom)),
-};
 
 /** A count with Wilson's 95 % interval of its share. */
 export const withInterval = (hits: number, all: number): string => {

@@ -5,7 +5,7 @@ import { basename } from 'node:path';
 import type { FaultKind } from '../../../src/domain/disturbance.ts';
 import { SPAN_KIND } from '../../../src/domain/telemetry.ts';
 import { median } from '../ingest/rows.ts';
-import { type Case, cpuMs } from './case.ts';
+import { type Case, cpuMs, type Moment } from './case.ts';
 import { foldersWith, inFolder, jsonOf, rowsOf } from './files.ts';
 import { gauge, type Item, line, type Sender, Stage, span } from './stage.ts';
 
@@ -16,6 +16,7 @@ const KINDS: Readonly<Record<string, readonly FaultKind[]>> = {
   cpu_contention: ['Cpu'],
   cpu_consumed: ['Cpu'],
 };
+const MOMENT_MS = 15_000;
 const HISTORY_MS = 1_800_000;
 
 const senderOf = (pod = ''): Sender => ({ pod, service: pod.split('-').slice(0, -2).join('-') });
@@ -64,13 +65,20 @@ const metricsOf = (day: string): readonly Item[] =>
   inFolder(day, 'metric')
     .filter((file) => file.endsWith('_metric.csv'))
     .flatMap((file) => rowsOf(file).slice(1))
-    .flatMap(([, seconds, pod, cpu, , memory]) => [
+    .flatMap(([, seconds, pod, cpu, percentOfLimit, memory]) => [
       gauge(
         senderOf(pod),
         1_000 * Number(seconds),
         'k8s.pod.cpu.usage',
         '{cpu}',
         Number(cpu) / 1_000,
+      ),
+      gauge(
+        senderOf(pod),
+        1_000 * Number(seconds),
+        'k8s.pod.cpu_limit_utilization',
+        '1',
+        Number(percentOfLimit) / 100,
       ),
       gauge(
         senderOf(pod),
@@ -84,7 +92,7 @@ const metricsOf = (day: string): readonly Item[] =>
 /** Replays every incident in a folder. */
 export async function* nezhaCases(folder: string): AsyncGenerator<Case> {
   const days = foldersWith(folder, 'normal');
-  const metrics = days.flatMap(metricsOf);
+  const metrics = foldersWith(folder, 'metric').flatMap(metricsOf);
   for (const incident of foldersWith(folder, 'label.json')) {
     const label = jsonOf<{ inject_time: string; inject_type: string; service: string }>(
       incident,
@@ -104,10 +112,17 @@ export async function* nezhaCases(folder: string): AsyncGenerator<Case> {
     const stage = new Stage(fromMs);
     for (const pod of new Set(all.map((item) => item.pod))) stage.pod(senderOf(pod));
     for (const item of all) stage.add(item);
+    const moments: Moment[] = [];
+    for (let atMs = items[0]!.atMs + MOMENT_MS; atMs < endMs; atMs += MOMENT_MS) {
+      await stage.until(atMs);
+      // The labelled time is up to 70 s after the first effect, so no moment counts as healthy.
+      moments.push({ situation: stage.engine.situation(stage.nowMs), isHealthy: false });
+    }
     await stage.until(endMs);
     yield {
       id: basename(incident),
       root: label.service,
+      moments,
       kinds: KINDS[label.inject_type] ?? [],
       alert: { service: front, atMs: Date.parse(`${label.inject_time}Z`), family: 'failing' },
       ...stage.outcome(),

@@ -7,7 +7,10 @@ import { RECORDINGS, readRecording } from '../../rig/cascade/recordings.ts';
 import { cpuMs } from './case.ts';
 import { foldersWith } from './files.ts';
 import { EXPORT_MS } from './stage.ts';
-import { judged, type Trial } from './trials.ts';
+import type { Trial } from './trials.ts';
+
+/** A fault that was undone so long ago is over: the new pods are Ready, and their traces have come. */
+const RECOVERY_MS = 60_000;
 
 /** The names of all recordings. */
 export const recordingNames = (): string[] =>
@@ -37,7 +40,11 @@ export const recordedTrials = async (name: string): Promise<readonly Trial[]> =>
         (index === 0 || nowMs >= onsetMs) && (next === undefined || nowMs < Date.parse(next.from)),
     );
     return {
-      ...judged(own, { root, isOfRollout }, onsetMs),
+      ...{ root, isOfRollout, onsetMs },
+      moments: own.map((situation) => ({
+        situation,
+        isHealthy: situation.nowMs <= onsetMs || situation.nowMs > Date.parse(to) + RECOVERY_MS,
+      })),
       ...(isOfRollout && { kinds: ['Rollout'] as const }),
       id: `${name} ${kind} ${root}`,
       situation: own.findLast(({ nowMs }) => nowMs <= Date.parse(to))!,

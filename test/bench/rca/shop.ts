@@ -1,10 +1,21 @@
 // SPDX-License-Identifier: Apache-2.0
 // A shop made from a seed: services that call each other, with replicas, databases, timeouts and retries. While
 // healthy it has heavy tails, pauses, failures, error lines, skewed clocks and a daily rhythm.
+
 import type { FaultKind } from '../../../src/domain/disturbance.ts';
+import type { PodTrouble } from '../../../src/domain/entity.ts';
 import { SPAN_KIND } from '../../../src/domain/telemetry.ts';
 import { Random } from '../../../src/theory/series/random.ts';
-import { EXPORT_MS, flagChange, line, type Sender, Stage, span } from './stage.ts';
+import {
+  EXPORT_MS,
+  flagChange,
+  gauge,
+  line,
+  requestMetric,
+  type Sender,
+  Stage,
+  span,
+} from './stage.ts';
 
 /** What can go wrong, and how it should be called. */
 export const FAULTS = {
@@ -20,6 +31,9 @@ export const FAULTS = {
   skips: 'Code',
   upstream: 'Upstream',
   surge: 'Surge',
+  unschedulable: 'Unavailable',
+  frozen: 'Silent',
+  throttled: 'Cpu',
 } as const satisfies Record<string, FaultKind>;
 
 /** One of {@link FAULTS}. */
@@ -54,7 +68,23 @@ interface Inside {
   readonly id: string;
 }
 
+/** What differs between shops; what is missing is drawn, or off. */
+export interface ShopOptions {
+  readonly size?: number;
+  readonly perSecond?: number;
+  /** The share of traces that is kept. With it, pods send a request metric too. */
+  readonly sampling?: number;
+  /** Now and then, for under a minute, a third of the calls to a service lose a packet. */
+  readonly hasJitter?: boolean;
+}
+
+/** The least time after which TCP sends a packet again. */
+const RETRANSMIT_MS = 200;
 const TIMEOUT_MS = 2_000;
+/** Until the kubelet marks a pod as not Ready. */
+const PROBE_MS = 15_000;
+const SCRAPE_MS = 30_000;
+const OF_ALL_PODS: readonly Fault[] = ['unschedulable', 'frozen'];
 const DAY_MS = 86_400_000;
 
 /** See the top of this file. */
@@ -63,10 +93,17 @@ export class Shop {
   readonly services: Service[] = [];
   readonly random: Random;
   perSecond: number;
+  readonly #troubles = new Map<Service, PodTrouble>();
+  readonly #options: ShopOptions;
+  /** By pod, since the last export of metrics. */
+  readonly #served = new Map<string, { seconds: number; isFailed: boolean }[]>();
+  readonly #jitterUntilMs = new Map<Service, number>();
+  #isSampled = true;
   #ids = 0;
   #traceId = '';
 
-  constructor(seed: number, options: { size?: number; perSecond?: number } = {}) {
+  constructor(seed: number, options: ShopOptions = {}) {
+    this.#options = options;
     const random = new Random(seed);
     this.random = random;
     this.perSecond = options.perSecond ?? this.#anySize(1, 10);
@@ -115,10 +152,12 @@ export class Shop {
   inject(kind: Fault, service: Service, size: { share?: number; delayMs?: number } = {}): string {
     const { share = this.pick([0.1, 0.3, 1, 1]), delayMs = this.#anySize(50, 3_000) } = size;
     const { name, pods } = service;
-    service.fault = { kind, share, delayMs };
+    service.fault = { kind, share: OF_ALL_PODS.includes(kind) ? 1 : share, delayMs };
     if (kind === 'rollout') this.rollOut(service);
     if (kind === 'flag')
       this.stage.add(flagChange({ service: name, pod: pods[0]! }, this.stage.nowMs, 'new-cart'));
+    if (kind === 'unschedulable') this.#setTrouble(service, 'Unschedulable', 0);
+    if (kind === 'frozen') this.#setTrouble(service, 'NotReady', PROBE_MS);
     if (kind === 'query') return `${name}-db`;
     return kind === 'upstream' ? `${name}.example.com` : name;
   }
@@ -128,19 +167,64 @@ export class Shop {
     const { stage, random, services } = this;
     for (const endMs = stage.nowMs + durationMs; stage.nowMs < endMs; ) {
       const { nowMs } = stage;
-      // Each pauses about every ten minutes.
-      for (const each of services)
-        if (this.#happens(1 / 120)) each.pausedUntilMs = nowMs + this.#anySize(100, 4_000);
+      this.#hiccup(nowMs);
       const surge = services.some(({ fault }) => fault?.kind === 'surge') ? 5 : 1;
       const perMs =
         (surge * this.perSecond * (1 + 0.5 * Math.sin((2 * Math.PI * nowMs) / DAY_MS))) / 1_000;
       const next = () => -Math.log(1 - random.uniform()) / perMs;
       for (let atMs = nowMs + next(); atMs < nowMs + EXPORT_MS; atMs += next()) {
         this.#traceId = this.#id().repeat(2);
+        const { sampling } = this.#options;
+        this.#isSampled = sampling === undefined || this.#happens(sampling);
         this.#serve(services[0]!, '', atMs);
       }
+      this.#reportPods(nowMs);
+      if (nowMs % SCRAPE_MS === 0) this.#reportMetrics(nowMs);
       await stage.until(nowMs + EXPORT_MS);
     }
+  }
+
+  #hiccup(nowMs: number): void {
+    const { random, services } = this;
+    // Each pauses about every ten minutes.
+    for (const each of services)
+      if (this.#happens(1 / 120)) each.pausedUntilMs = nowMs + this.#anySize(100, 4_000);
+    for (const each of this.#options.hasJitter ? services : [])
+      if (this.#happens(1 / 150))
+        this.#jitterUntilMs.set(each, nowMs + random.between(20_000, 60_000));
+  }
+
+  #setTrouble(service: Service, state: PodTrouble['state'], afterMs: number): void {
+    this.#troubles.set(service, { state, text: state, sinceMs: this.stage.nowMs + afterMs });
+  }
+
+  #reportPods(nowMs: number): void {
+    for (const [service, podTrouble] of this.#troubles) {
+      const isOver = service.fault === null;
+      if (!isOver && podTrouble.sinceMs !== nowMs) continue;
+      for (const pod of service.pods)
+        this.stage.pod(
+          { service: service.name, pod },
+          isOver ? {} : { podReady: false, podTrouble },
+        );
+      if (isOver) this.#troubles.delete(service);
+    }
+  }
+
+  #reportMetrics(nowMs: number): void {
+    for (const { name, pods, fault } of this.services) {
+      const used = fault?.kind === 'throttled' ? 0.98 : 0.3;
+      for (const pod of pods) {
+        const sender = { service: name, pod };
+        this.stage.add(gauge(sender, nowMs, 'k8s.pod.cpu_limit_utilization', '1', used));
+        if (this.#options.sampling === undefined || OF_ALL_PODS.includes(fault?.kind ?? 'slow'))
+          continue;
+        this.stage.add(
+          requestMetric(sender, [nowMs - SCRAPE_MS, nowMs], this.#served.get(pod) ?? []),
+        );
+      }
+    }
+    this.#served.clear();
   }
 
   #anySize(least: number, most: number): number {
@@ -178,6 +262,7 @@ export class Shop {
     outcome: Outcome,
     attributes?: Record<string, string>,
   ): Outcome {
+    if (!this.#isSampled) return outcome;
     const { skewMs } = at.service;
     this.stage.add(
       span(at.sender, {
@@ -199,7 +284,7 @@ export class Shop {
     const sender = { service: service.name, pod: this.pick(service.pods) };
     const at = { service, sender, id: this.#id() };
     const delayMs =
-      this.#delay(service, 'slow', 'surge', 'flag') +
+      this.#delay(service, 'slow', 'surge', 'flag', 'throttled') +
       (sender.pod === service.pods[0] ? this.#delay(service, 'replica') : 0);
     const workMs = this.#about(service.workMs, service.spread) + delayMs + service.queueMs;
     const calledMs = Math.max(startMs, service.pausedUntilMs) + workMs;
@@ -220,6 +305,9 @@ export class Shop {
         line(sender, outcome.endMs, 'ERROR', text, { traceId: this.#traceId, spanId: at.id }),
       );
     }
+    const served = this.#served.get(sender.pod) ?? [];
+    served.push({ seconds: (outcome.endMs - startMs) / 1_000, isFailed: outcome.isFailed });
+    this.#served.set(sender.pod, served);
     return this.#tell(at, parent, `GET /${service.name}`, startMs, outcome);
   }
 
@@ -262,10 +350,18 @@ export class Shop {
 
   #call(at: Inside, callee: Service, startMs: number): Outcome {
     const id = this.#id();
-    const thereMs = startMs + this.#about(1, 0.5) + this.#delay(callee, 'network');
-    const answer = this.#hits(callee, 'down')
-      ? { endMs: thereMs, isFailed: true }
+    const isLost = startMs < (this.#jitterUntilMs.get(callee) ?? 0) && this.#happens(0.3);
+    const thereMs =
+      startMs + (isLost ? RETRANSMIT_MS : 0) + this.#about(1, 0.5) + this.#delay(callee, 'network');
+    const refused = {
+      endMs: thereMs + (callee.fault?.kind === 'frozen' ? TIMEOUT_MS : 0),
+      isFailed: true,
+    };
+    const served = this.#hits(callee, 'down', ...OF_ALL_PODS)
+      ? refused
       : this.#serve(callee, id, thereMs);
+    // A starved caller reads its answers late.
+    const answer = { ...served, endMs: served.endMs + this.#delay(at.service, 'throttled') / 2 };
     const outcome =
       answer.endMs > startMs + TIMEOUT_MS
         ? { endMs: startMs + TIMEOUT_MS, isFailed: true }
@@ -279,5 +375,5 @@ export class Shop {
 /** The services at which a fault can be. */
 export const placesOf = (fault: Fault, { services }: Shop): readonly Service[] => {
   if (fault === 'upstream') return services.filter(({ callees }) => callees.length === 0);
-  return fault === 'network' || fault === 'down' ? services.slice(1) : services;
+  return ['network', 'down', ...OF_ALL_PODS].includes(fault) ? services.slice(1) : services;
 };

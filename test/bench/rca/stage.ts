@@ -100,6 +100,30 @@ export const gauge = (
   json: { name, unit, gauge: { dataPoints: [{ timeUnixNano: nano(atMs), asDouble }] } },
 });
 
+const BOUNDS = [0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10];
+
+/** Makes the request metric of a pod, as a delta. */
+export const requestMetric = (
+  sender: Sender,
+  [fromMs, atMs]: readonly [number, number],
+  requests: readonly { readonly seconds: number; readonly isFailed: boolean }[],
+): Item => {
+  const dataPoints = [false, true].map((isFailed) => {
+    const all = requests.filter((each) => each.isFailed === isFailed).map(({ seconds }) => seconds);
+    const buckets = all.map((seconds) => BOUNDS.filter((bound) => bound < seconds).length);
+    return {
+      ...{ startTimeUnixNano: nano(fromMs), timeUnixNano: nano(atMs), count: all.length },
+      sum: all.reduce((sum, seconds) => sum + seconds, 0),
+      explicitBounds: BOUNDS,
+      bucketCounts: [...BOUNDS, 0].map((_, at) => buckets.filter((each) => each === at).length),
+      attributes: attributesOf({ 'http.response.status_code': isFailed ? '500' : '200' }),
+    };
+  });
+  const histogram = { aggregationTemporality: 1, dataPoints };
+  const json = { name: 'http.server.request.duration', unit: 's', histogram };
+  return { ...sender, signal: 'metrics', atMs, json };
+};
+
 const KEYS = {
   traces: ['resourceSpans', 'scopeSpans', 'spans'],
   logs: ['resourceLogs', 'scopeLogs', 'logRecords'],

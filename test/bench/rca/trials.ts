@@ -1,9 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // Simulated shops, asked every five seconds. Nobody tells them of an onset.
 import { disturbancesOf } from '../../../src/analyze/diagnosis/disturbances.ts';
-import type { Situation } from '../../../src/analyze/diagnosis/situation.ts';
-import { type Case, cpuMs, isActedOn, isHarmful } from './case.ts';
-import { FAULTS, type Fault, placesOf, Shop } from './shop.ts';
+import { type Case, cpuMs, isActedOn, isHarmful, type Moment } from './case.ts';
+import { FAULTS, type Fault, placesOf, Shop, type ShopOptions } from './shop.ts';
 import { EXPORT_MS } from './stage.ts';
 
 /** Those that these shops can make fire. */
@@ -16,70 +15,67 @@ const TRIGGERS = [
   'SlowQuery',
 ];
 
+/** Their number has no factor in common with that of the faults, so each fault meets each. */
+const CONDITIONS: readonly ShopOptions[] = [
+  {},
+  { hasJitter: true },
+  { sampling: 0.1 },
+  { sampling: 0.02, hasJitter: true },
+];
+const ALL = Object.keys(FAULTS) as Fault[];
+
 /** One fault in one shop. */
 export interface Trial extends Case {
-  /** From the fault to the first answer that may be acted on; `null`: none came. */
-  readonly namedMs: number | null;
-  readonly onsetErrorMs: number | null;
-  readonly wasHarmful: boolean;
-  /** Each first suspect of each answer. */
-  readonly claims: readonly { readonly probability: number; readonly isRight: boolean }[];
+  readonly onsetMs: number;
+  readonly moments: readonly Moment[];
 }
 
-/** Judges the answers to the situations of one fault. */
-export const judged = (
-  situations: readonly Situation[],
-  truth: Pick<Case, 'root' | 'isOfRollout'>,
-  onsetMs: number,
-) => {
-  const answers = situations.flatMap((situation) => {
-    const afterMs = situation.nowMs - onsetMs;
-    return disturbancesOf(situation).map((found) => ({
-      found,
-      afterMs,
-      isRight: afterMs > 0 && found.suspects[0].party.name === truth.root,
-    }));
-  });
-  const named = answers.find(({ found, isRight }) => isRight && isActedOn(found));
-  return {
-    ...truth,
-    namedMs: named?.afterMs ?? null,
-    onsetErrorMs: named === undefined ? null : Math.abs(named.found.onsetMs - onsetMs),
-    wasHarmful: answers.some(({ found, afterMs }) =>
-      isHarmful(found, afterMs > 0 ? truth : { root: '' }),
-    ),
-    claims: answers.map(({ found, isRight }) => ({
-      probability: found.suspects[0].probability,
-      isRight,
-    })),
-  };
-};
-
-/** Healthy for 90 s to 5 minutes, an innocent rollout elsewhere, then two minutes of a fault. */
-export const trial = async (seed: number): Promise<Trial> => {
+/** Healthy for 2 to 4 minutes, an innocent rollout elsewhere, then two minutes of a fault. */
+export const trial = async (seed: number, fault = ALL[seed % ALL.length]!): Promise<Trial> => {
   const beganMs = cpuMs();
-  const shop = new Shop(seed);
+  const shop = new Shop(seed, CONDITIONS[seed % CONDITIONS.length]);
   const { stage } = shop;
   stage.watch(TRIGGERS);
-  const faults = Object.keys(FAULTS) as Fault[];
-  const fault = faults[seed % faults.length]!;
   const service = shop.pick(placesOf(fault, shop));
-  await shop.run(shop.random.between(70_000, 280_000));
+  await shop.run(shop.random.between(100_000, 220_000));
   shop.rollOut(shop.pick(shop.services.filter((each) => each !== service)));
   await shop.run(20_000);
   const onsetMs = stage.nowMs;
-  const truth = { root: shop.inject(fault, service), isOfRollout: fault === 'rollout' };
-  const situations: Situation[] = [];
+  const root = shop.inject(fault, service);
+  const moments: Moment[] = [];
   while (stage.nowMs < onsetMs + 120_000) {
     await shop.run(EXPORT_MS);
-    situations.push(stage.engine.situation(stage.nowMs));
+    moments.push({ situation: stage.engine.situation(stage.nowMs), isHealthy: false });
   }
   return {
-    ...judged(situations, truth, onsetMs),
+    ...{ root, isOfRollout: fault === 'rollout', onsetMs, moments },
     id: `${seed} ${fault} ${service.fault?.share} ${service.fault?.delayMs.toFixed(0)} ms`,
     kinds: [FAULTS[fault]],
     ...stage.outcome(),
     cpuMs: cpuMs() - beganMs,
+  };
+};
+
+/** Judges the product's answers at all moments of a trial. */
+export const judged = (each: Trial) => {
+  const answers = each.moments.flatMap(({ situation, isHealthy }) =>
+    disturbancesOf(situation).map((found) => ({
+      found,
+      isHealthy,
+      afterMs: situation.nowMs - each.onsetMs,
+    })),
+  );
+  const named = answers.find(
+    ({ found, isHealthy }) =>
+      !isHealthy && isActedOn(found) && found.suspects[0].party.name === each.root,
+  );
+  return {
+    answers: answers.length,
+    /** From the fault to the first answer that may be acted on; `null`: none came. */
+    namedMs: named?.afterMs ?? null,
+    wasHarmful: answers.some(({ found, isHealthy }) =>
+      isHarmful(found, isHealthy ? { root: '' } : each),
+    ),
   };
 };
 

@@ -133,7 +133,7 @@ describe('the edit of a ConfigMap', () => {
     const { world, diagnosis } = await afterEdit(edit);
     expect(diagnosis?.cause?.kind).toBe('Configuration');
     expect(diagnosis?.evidence[1]?.text).toBe(
-      'web: kubectl-edit edited its ConfigMap settings 40 s before.',
+      'web: kubectl-edit edited its ConfigMap settings 40 s before the fault',
     );
     expect(world.server.peek(ACTIONS)).toEqual([]);
   });
@@ -211,8 +211,7 @@ describe('a partition', () => {
       Chain     etcd
                 └─► web  100 % of requests fail; up to 2 % would be normal
 
-      Evidence  - etcd: calls from web fail without a matching server span, 100 % of the time instead of 1
-                %.
+      Evidence  - etcd: calls from web to etcd in put fail 100 % of the time instead of 1 %
                 trace 00000000000000000001772366510000
                 - web: 100 % of requests fail; up to 2 % would be normal
                 trace 00000000000000000001772366500000

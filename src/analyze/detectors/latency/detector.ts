@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
+
 import { z } from 'zod';
 import type { UnixMs } from '../../../domain/clock.ts';
+import { STATEMENT_ATTRIBUTES } from '../../../domain/telemetry.ts';
 import { WARMING_UP } from '../../../domain/warm-up.ts';
 import type { Slice } from '../../../knowledge/workloads/slices.ts';
 import { Tally } from '../../../knowledge/workloads/tally.ts';
@@ -155,6 +157,8 @@ export const latency = defineSymptom({
   id: 'Latency',
   title: 'Requests take longer than usual',
   needs: ['traces', 'metrics'],
+  // The diagnosis of a slow request shows the statement that it waits for.
+  wantedAttributes: STATEMENT_ATTRIBUTES,
   quantity: 'request.duration',
   params: z
     .object({

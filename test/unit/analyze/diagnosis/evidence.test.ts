@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
+
 import { describe, expect, it } from 'vitest';
 import { recordedTrials, recordingNames } from '../../../bench/rca/recorded.ts';
+import { judged } from '../../../bench/rca/trials.ts';
 import { ofLength } from '../../../length.ts';
 import { BY_METRICS, Watched } from '../watched.ts';
 
@@ -56,7 +58,8 @@ describe('the diagnosis of real programs', () => {
   it.each(ofLength(['faults-3'], recordingNames()))(
     'names the causes in %s within a minute, and never an innocent',
     async (name) => {
-      for (const { id, namedMs, wasHarmful } of await recordedTrials(name)) {
+      for (const trial of await recordedTrials(name)) {
+        const [{ id }, { namedMs, wasHarmful }] = [trial, judged(trial)];
         expect(wasHarmful, id).toBe(false);
         // No statement ends, so no span tells a locked table from a leak of connections.
         if (!id.includes('lockedTable'))

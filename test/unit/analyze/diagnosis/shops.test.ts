@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 import { describe, expect, it } from 'vitest';
 import { isActedOn } from '../../../bench/rca/case.ts';
-import { FAULTS, type Fault, Shop } from '../../../bench/rca/shop.ts';
+import { FAULTS, type Fault, Shop, type ShopOptions } from '../../../bench/rca/shop.ts';
 
 const GROSS = { share: 1, delayMs: 600 };
 
 /** s0 calls s1 and s3, s1 calls s2; healthy for 90 s. */
-const settled = async (): Promise<Shop> => {
-  const shop = new Shop(1, { size: 4, perSecond: 3 });
+const settled = async (options: ShopOptions = {}): Promise<Shop> => {
+  const shop = new Shop(1, { size: 4, perSecond: 3, ...options });
   for (const [index, callees] of [[3, 1], [2], [], []].entries()) {
     const calls = callees.map((callee) => ({ service: shop.services[callee]!, chance: 1 }));
     shop.services[index]!.callees.splice(0, 4, ...calls);
@@ -32,7 +32,8 @@ describe('the diagnosis of a shop', () => {
       expect(stage.disturbances()).toEqual([]);
       const onsetMs = stage.nowMs;
       const root = shop.inject(fault, services[2]!, GROSS);
-      await shop.run(60_000);
+      // A process counts as frozen once it has missed an export of its metrics.
+      await shop.run(fault === 'frozen' ? 90_000 : 60_000);
       expect(named(shop)).toEqual([`${root} ${FAULTS[fault]}`]);
       const [found] = stage.disturbances();
       expect(JSON.parse(JSON.stringify(found))).toEqual(found);
@@ -45,9 +46,19 @@ describe('the diagnosis of a shop', () => {
       );
       services[2]!.fault = null;
       await shop.run(60_000);
-      expect(stage.disturbances()).toEqual([]);
+      // Two samples of the CPU do not prove that the throttling is over.
+      expect(stage.disturbances().map(({ doubt }) => doubt)).toEqual(
+        fault === 'throttled' ? ['it seems to be recovering'] : [],
+      );
     },
   );
+
+  it('names the cause with a tenth of the traces', async () => {
+    const shop = await settled({ sampling: 0.1, perSecond: 6 });
+    shop.inject('errors', shop.services[2]!, GROSS);
+    await shop.run(90_000);
+    expect(named(shop)).toEqual(['s2 Code']);
+  });
 
   it('tells of a missing step from which nobody suffers, and doubts it', async () => {
     const shop = await settled();
@@ -94,6 +105,22 @@ describe('the diagnosis of a shop', () => {
     await shop.run(40_000);
     expect(named(shop)).toEqual(['s2 Code']);
   });
+
+  it.each([
+    ['query', 2, 's2-db SlowQuery'],
+    ['errors', 2, 's2 Code'],
+    ['down', 1, 's2 Silent'],
+  ] as const)(
+    'does not blame a release that served well before %s began',
+    async (fault, released, cause) => {
+      const shop = await settled();
+      shop.rollOut(shop.services[released]!);
+      await shop.run(40_000);
+      shop.inject(fault, shop.services[2]!, GROSS);
+      await shop.run(60_000);
+      expect(named(shop)).toEqual([cause]);
+    },
+  );
 
   it('blames no rollout for what the old pods show', async () => {
     const shop = await settled();

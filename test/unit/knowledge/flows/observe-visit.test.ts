@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import { expect, it, vi } from 'vitest';
+import { describe, expect, it, vi } from 'vitest';
 import { observeVisit } from '../../../../src/knowledge/flows/observe-visit.ts';
 import type { FlowSpan } from '../../../../src/knowledge/flows/open-traces.ts';
 import type { KnownParty } from '../../../../src/knowledge/flows/parties.ts';
@@ -7,7 +7,7 @@ import { Operation } from '../../../../src/knowledge/flows/signals.ts';
 import { visitsOf } from '../../../../src/theory/flow/path.ts';
 
 const spanOf = (id: number, namespace: string, service: string, name: string): FlowSpan => ({
-  ...{ id, parentId: id - 1, name, role: 'takes', startMs: 0, durationMs: 5 },
+  ...{ id, parentId: id - 1, name, role: 'takes', kind: 'work', startMs: 0, durationMs: 5 },
   ...{ podUid: null, isFailed: false, peer: 0 },
   place: { name: service, workload: { namespace } } as KnownParty,
 });
@@ -35,4 +35,65 @@ it.each([
     peerOf: () => null,
   });
   expect([...compare.mock.calls[0]![0].keys()]).toEqual(expected);
+});
+
+describe('a request that fails', () => {
+  const [web, cache, database] = ['web', 'cache', 'database'].map(
+    (name) => ({ name, workload: { namespace: 'shop' } }) as KnownParty,
+  );
+  const entry = { ...spanOf(1, 'shop', 'web', 'GET /'), place: web!, durationMs: 900 };
+  const callTo = (peer: number): FlowSpan => ({
+    ...entry,
+    id: 1 + peer,
+    parentId: 1,
+    role: 'calls',
+    kind: 'none',
+    durationMs: 1,
+    peer,
+  });
+
+  /** The signals that it raises, after requests that called the cache and then the database. */
+  const raisedBy = (spans: readonly FlowSpan[]): string[] => {
+    const operation = new Operation(() => true);
+    const scene = {
+      ...{ operation, witness: { timeMs: 0, podUid: null, traceId: null }, lines: new Map() },
+      peerOf: ({ peer }: FlowSpan) => [null, cache!, database!][peer]!,
+    };
+    for (let left = 2; left > 0; left -= 1)
+      observeVisit(visitsOf([entry, callTo(1), callTo(2)])[0]!, scene);
+    const observe = vi.spyOn(operation, 'observe');
+    observeVisit(visitsOf(spans)[0]!, scene);
+    return observe.mock.calls
+      .filter(([{ measure }, value]) => value === true || measure === 'self')
+      .map(([{ measure, callee }]) => `${measure} ${callee?.name ?? ''}`.trim());
+  };
+  const failed = (detail: string): FlowSpan => ({ ...entry, isFailed: true, detail });
+
+  it('by itself has an error of its own', () => {
+    expect(raisedBy([failed('HTTP 500, KeyError'), callTo(1)])).toEqual([
+      'errors',
+      'ownErrors',
+      'self',
+    ]);
+  });
+
+  it('after a failed call has no time of its own, however long it pauses', () => {
+    expect(raisedBy([failed('HTTP 500'), { ...callTo(1), isFailed: true }]).sort()).toEqual([
+      'errors',
+      'failedCalls cache',
+      'unanswered cache',
+    ]);
+  });
+
+  it.each([
+    'OperationalError: connection refused',
+    'Error: connect ECONNREFUSED *',
+    'UnknownHostException',
+  ])('with %j and no failed span has lost the first callee that it did not get to', (error) => {
+    expect(raisedBy([failed(error), callTo(1)]).sort()).toEqual([
+      'errors',
+      'failedCalls database',
+      'unanswered database',
+    ]);
+  });
 });

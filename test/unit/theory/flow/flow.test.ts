@@ -2,7 +2,7 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { criticalPath } from '../../../../src/theory/flow/critical-path.ts';
-import { Form, isRetried, type Taken } from '../../../../src/theory/flow/form.ts';
+import { Form, type Taken } from '../../../../src/theory/flow/form.ts';
 import { isUnderWay, type Step, visitsOf } from '../../../../src/theory/flow/path.ts';
 
 const step = (id: number, parentId: number, place: string, role: Step['role']): Step => ({
@@ -41,6 +41,16 @@ describe('the path of a trace', () => {
     expect(pathOf(trace.slice(1))).toEqual(['b>?']);
   });
 
+  it('gives a call whose parent is never exported to the request during which it ran', () => {
+    const request = { ...step(1, 0, 'web', 'takes'), startMs: 0, durationMs: 100 };
+    const [inside, later] = [50, 150].map((startMs) => ({
+      ...step(3, 2, 'web', 'calls'),
+      startMs,
+    }));
+    expect(visitsOf([request, inside!])[0]?.calls.map((call) => call.step)).toEqual([inside]);
+    expect([inside!, later!].map((call) => isUnderWay([request, call]))).toEqual([false, true]);
+  });
+
   it('joins spans that share an id, waits for no message, and ends on circles', () => {
     const root = step(1, 0, 'a', 'takes');
     expect(pathOf([root, step(2, 1, 'a', 'calls'), step(2, 1, 'b', 'takes')])).toEqual([
@@ -76,16 +86,8 @@ describe('the critical path', () => {
 });
 
 describe('the form of an operation', () => {
-  const times = (length: number, apartMs = 10, isFailed = false): Taken[] =>
-    Array.from({ length }, (_, at) => ({ startMs: at * apartMs, durationMs: 10, isFailed }));
-
-  it('tells a retry from failures side by side', () => {
-    expect([times(2, 10, true), times(2, 0, true), times(2)].map(isRetried)).toEqual([
-      true,
-      false,
-      false,
-    ]);
-  });
+  const times = (length: number, apartMs = 10): Taken[] =>
+    Array.from({ length }, (_, at) => ({ startMs: at * apartMs, durationMs: 10 }));
 
   it.each([
     [[], { read: times(3) }],

@@ -1,7 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
+
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { accountOf } from '../../../../src/theory/inference/network.ts';
+import { GOOD_START } from '../../../../src/analyze/diagnosis/blame.ts';
+import { probabilitiesOf } from '../../../../src/theory/inference/choice.ts';
+import { GoodStart } from '../../../../src/theory/inference/good-start.ts';
 import { ESTABLISHED, ShiftWatch } from '../../../../src/theory/inference/shift.ts';
 import { Random } from '../../../../src/theory/series/random.ts';
 
@@ -77,26 +80,61 @@ describe('a watch for a shift', () => {
   });
 });
 
-describe('the network', () => {
-  it('gives the sum over who is affected, also with a circle', () => {
-    const chance = fc.double({ min: 0.05, max: 0.95, noNaN: true });
-    const ratio = fc.double({ min: 0.01, max: 1e4, noNaN: true });
+describe('the end of a shift', () => {
+  it.each([
+    [15_000, 1],
+    [4_000, 0.3],
+    [200, 0.1],
+  ])(
+    'shows within three minutes with a request every %i ms, of which %f were slow',
+    (everyMs, share) => {
+      for (let seed = 1; seed <= 20; seed += 1) {
+        const random = new Random(seed);
+        const watch = new ShiftWatch<null>({ leastRise: 10, adoptMs: 3_600_000 });
+        for (let nowMs = 0; nowMs < 1_080_000; nowMs += everyMs) {
+          const isHit = nowMs >= 600_000 && nowMs < 900_000 && random.uniform() < share;
+          watch.observe(nowMs, (isHit ? 2_000 : 0) + 20 * Math.exp(0.7 * random.normal()), null);
+        }
+        const { evidence = 0, isFading = true } = watch.shift(1_080_000) ?? {};
+        expect(isFading || evidence < ESTABLISHED, `seed ${seed}`).toBe(true);
+      }
+    },
+  );
+});
+
+describe('a good start', () => {
+  const evidenceOf = (seed: number, shareAt: (seconds: number) => number): number => {
+    const [random, start] = [new Random(seed), new GoodStart(0)];
+    for (let ms = 0; ms < 120_000; ms += 500)
+      start.observe(ms, random.uniform() < shareAt(ms / 1_000));
+    return start.evidence;
+  };
+  const cleared = (shareAt: (seconds: number) => number): number =>
+    Array.from({ length: 300 }, (_, seed) => evidenceOf(seed, shareAt)).filter(
+      (each) => each >= GOOD_START,
+    ).length;
+
+  it.each([0.1, 0.3, 1])('is seldom seen where %f have been odd all along', (share) => {
+    expect(cleared(() => share)).toBeLessThan(15);
+  });
+
+  it('is seen where the trouble begins after 40 seconds', () => {
+    expect(cleared((seconds) => (seconds < 40 ? 0.01 : 0.4))).toBe(300);
+  });
+});
+
+describe('a choice among candidates', () => {
+  it('gives the odds of the scores, and leaves the rest to "none of these"', () => {
     fc.assert(
-      fc.property(fc.tuple(chance, chance), fc.tuple(ratio, ratio, ratio), ([p, q], ratios) => {
-        const links = new Map(
-          [p, q, 0.5].map((each, at) => [at, new Map([[(at + 1) % 3, [each]]])]),
-        );
-        const clues = ratios.map((each, at) => ({
-          at,
-          weight: Math.log(each),
-          channel: 0,
-          ofVictim: 1,
-          ofOthers: new Map(),
-        }));
-        const [a, b, c] = ratios;
-        const sum = a * (1 - p + p * (1 - q) * (1 + b) + p * q * (1 + b) * (1 + c));
-        expect(accountOf(0, clues, links, () => 1).score).toBeCloseTo(Math.log(sum));
-      }),
+      fc.property(
+        fc.array(fc.double({ min: -20, max: 20, noNaN: true }), { minLength: 1 }),
+        (scores) => {
+          const all = 1 + scores.reduce((sum, score) => sum + Math.exp(score), 0);
+          for (const [at, probability] of probabilitiesOf(scores).entries())
+            expect(probability).toBeCloseTo(Math.exp(scores[at]!) / all);
+        },
+      ),
     );
+    expect(probabilitiesOf([1_000, 1_000])).toEqual([0.5, 0.5]);
   });
 });

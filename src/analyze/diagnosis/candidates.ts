@@ -1,0 +1,111 @@
+// SPDX-License-Identifier: Apache-2.0
+/** Finds the parties that could be a root cause, each with its features and its rivals. No weight enters here. */
+import type { Party } from '../../domain/disturbance.ts';
+import { RULES, type Rule } from './attribution.ts';
+import { DISCOUNTS, type Discount, unexplained } from './explained.ts';
+import { type ByFeature, featuresOf, type Weighed } from './features.ts';
+import {
+  FAMILIES,
+  type Finding,
+  isCause,
+  isEstablished,
+  leading,
+  SCOPES,
+  strongest,
+} from './finding.ts';
+import { linksOf, reachedFrom, waysFrom } from './propagation.ts';
+import type { Situation } from './situation.ts';
+import { SLACK_MS, type Troubled } from './troubled.ts';
+
+/** Bounds the work, for each namespace so that an outage in one does not use up the diagnosis of the others. */
+const MAX_OF_NAMESPACE = 64;
+const MAX_OF_CLUSTER = 8 * MAX_OF_NAMESPACE;
+
+/** A party that could be a root cause. */
+export interface Candidate extends Weighed {
+  readonly features: ByFeature;
+}
+
+/** The namespace of a party, or else that of the telemetry about it. */
+export const namespaceOf = ({
+  party,
+  findings,
+}: Pick<Troubled, 'party' | 'findings'>): string | undefined =>
+  party.workload?.namespace ?? party.namespace ?? findings[0]?.namespace;
+
+const troubledOf = (situation: Situation): readonly Troubled[] => {
+  const links = linksOf(situation);
+  const rank = (findings: readonly Finding[]): number =>
+    strongest(findings.filter(isCause)) + strongest(findings);
+  const all = [...Map.groupBy(situation.findings, ({ at }) => at)]
+    .map(([party, findings]) => ({ party, findings, rank: rank(findings) }))
+    .sort((a, b) => b.rank - a.rank);
+  return [...Map.groupBy(all, namespaceOf).values()]
+    .flatMap((own) => own.slice(0, MAX_OF_NAMESPACE).map((each, place) => ({ ...each, place })))
+    .sort((a, b) => a.place - b.place)
+    .slice(0, MAX_OF_CLUSTER)
+    .map(({ party, findings }) => {
+      const first = leading(findings);
+      const onsetMs = Math.min(...first.map((each) => each.onsetMs));
+      return { party, findings, leading: first, onsetMs, ways: waysFrom(party, links) };
+    });
+};
+
+/** What begins together has one cause. An older or a newer fault is no rival. */
+const isSimultaneous = (one: Troubled, other: Troubled): boolean =>
+  one.leading.some((a) =>
+    other.leading.some((b) => Math.abs(a.onsetMs - b.onsetMs) <= 2 * SLACK_MS),
+  );
+
+/** The one finding that the fewest others could have brought about decides. */
+const scopeOf = ({ leading }: Troubled): number =>
+  Math.min(
+    ...leading.map((each) =>
+      SCOPES.indexOf(isEstablished(each) ? FAMILIES[each.family].scope : 'neighbours'),
+    ),
+  );
+
+/** Gives the candidates of a situation. Pure. */
+export const candidatesOf = (
+  raw: Situation,
+  rules: readonly Rule[] = Object.values(RULES),
+  discounts: readonly Discount[] = Object.values(DISCOUNTS),
+): readonly Candidate[] => {
+  const situation = {
+    ...raw,
+    findings: rules.reduce((findings, rule) => rule(findings, raw), raw.findings),
+  };
+  const troubled = troubledOf(situation);
+  const callees = new Map(
+    troubled.map(({ party }) => [party, reachedFrom(party, (each) => situation.calls.get(each))]),
+  );
+  const callersOf = new Map<Party, Party[]>();
+  for (const [caller, all] of situation.calls)
+    for (const callee of all) callersOf.set(callee, [...(callersOf.get(callee) ?? []), caller]);
+  const lines = new Map(
+    troubled.map(({ party }) => [
+      party,
+      new Set([
+        ...reachedFrom(party, (each) => callersOf.get(each)),
+        ...(callees.get(party) ?? []),
+      ]),
+    ]),
+  );
+  return troubled.map((self) => {
+    const others = troubled.filter((each) => each !== self);
+    const below = others.filter(({ party }) => callees.get(self.party)?.has(party));
+    const above = others.filter(({ party }) => callees.get(party)?.has(self.party));
+    const line = lines.get(self.party) ?? new Set();
+    const beside = others.filter(
+      (each) =>
+        namespaceOf(each) === namespaceOf(self) &&
+        [...line].some((party) => lines.get(each.party)?.has(party)),
+    );
+    const inScope = new Set([below, above, beside].slice(0, scopeOf(self)).flat());
+    const rivals = [...inScope].filter((each) => isSimultaneous(self, each));
+    const placed = { ...self, situation, above, below, rivals };
+    const left = self.findings.map((each) => [each, unexplained(each, placed, discounts)] as const);
+    const candidate = { ...placed, left: new Map(left) };
+    return { ...candidate, features: featuresOf(candidate) };
+  });
+};

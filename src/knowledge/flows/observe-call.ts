@@ -1,0 +1,99 @@
+// SPDX-License-Identifier: Apache-2.0
+/** What the calls of a visit show: whom they go to, how long they take, and which fail. */
+import type { Call } from '../../theory/flow/path.ts';
+import type { FlowSpan } from './open-traces.ts';
+import type { KnownParty } from './parties.ts';
+import { type Placed, PRESUMED, type Scene } from './scene.ts';
+import type { Operation, Witness } from './signals.ts';
+
+/** How instrumentations of pools name the wait for a connection. */
+const CONNECT = /(?:connect|getConnection|acquire)$/i;
+/** The step that stands for all statements to a database. */
+const ANY_STATEMENT = 'a statement';
+/** How runtimes and drivers say that they could not reach or lost the other end. */
+export const OF_CONNECTION =
+  /connection (?:refused|reset|closed|failed|lost)|ECONN|ENOTFOUND|EAI_AGAIN|ETIMEDOUT|timed out|unreachable|no such host|(?:Connect(?:ion)?|UnknownHost|Socket|Timeout|Operational)(?:Error|Exception)/i;
+
+/** A Service without pods leads to no workload, but mostly has the name of the one that used to answer. */
+const namesake = (peer: KnownParty | null, { operation }: Scene): KnownParty | null =>
+  peer === null || peer.workload !== null || peer.isDatabase
+    ? peer
+    : ([...operation.answerers.values()].find((each) => each?.name === peer.name) ?? peer);
+
+/** Finds whom a call goes to. Who does not answer is the one who always did. */
+export const calleeOf = (
+  { step, inner, answer }: Call<FlowSpan>,
+  scene: Scene,
+): KnownParty | null => {
+  const { answerers, takeRoom } = scene.operation;
+  const key = `${inner.peer} ${step.name}`;
+  const usual = answerers.get(key);
+  if (answer === null) return usual ?? namesake(scene.peerOf(step) ?? scene.peerOf(inner), scene);
+  if (usual === undefined) {
+    if (takeRoom()) answerers.set(key, answer.place);
+  } else answerers.set(key, usual?.name === answer.place.name ? answer.place : null);
+  return answer.place;
+};
+
+/** Streams and waits for a message last as long as somebody wants them to. */
+export const isTimed = ({ kind }: FlowSpan): boolean => kind !== 'stream' && kind !== 'waiting';
+
+/** True for a call that failed at either end. */
+export const hasFailed = ({ step, answer }: Call<FlowSpan>): boolean =>
+  step.isFailed || answer?.isFailed === true;
+
+const detailOf = ({ step, inner, answer }: Call<FlowSpan>): string | undefined =>
+  // The caller's own words: those of the callee may be another tenant's.
+  step === answer ? undefined : (step.detail ?? inner.detail);
+
+/** Observes one call. */
+export const observeCall = (
+  call: Call<FlowSpan>,
+  callee: KnownParty | null,
+  scene: Scene,
+): void => {
+  const { operation } = scene;
+  const { step, answer } = call;
+  const detail = detailOf(call);
+  const witness = detail === undefined ? scene.witness : { ...scene.witness, detail };
+  const to = callee === null ? {} : { callee };
+  const isLost = step.isFailed && answer === null;
+  operation.observe({ measure: 'unanswered', ...to, before: PRESUMED }, isLost, witness);
+  operation.observe({ measure: 'failedCalls', ...to, before: PRESUMED }, hasFailed(call), witness);
+  if (!isTimed(step)) return;
+  if (answer !== null && answer !== step) {
+    const gapMs = Math.max(0, step.durationMs - answer.durationMs);
+    operation.observe({ measure: 'gap', ...to }, gapMs, { ...witness, podUid: answer.podUid });
+  } else if (callee?.isDatabase) {
+    const measure = CONNECT.test(step.name) ? 'connect' : 'query';
+    operation.observe({ measure, callee, step: step.name }, step.durationMs, witness);
+    // A new statement has no past but that of the others.
+    if (measure === 'query')
+      operation.observe({ measure, callee, step: ANY_STATEMENT }, step.durationMs, witness);
+  } else if (!callee?.isTraced) {
+    operation.observe({ measure: 'remote', ...to }, step.durationMs, witness);
+  }
+};
+
+/**
+ * Many drivers have no span for a connection that fails, so the request seems to fail by itself. Its error says
+ * otherwise, and the callee is then the first usual one that the request did not get to.
+ */
+export const observeUntracedCall = (
+  isLost: boolean,
+  calls: readonly Placed[],
+  operation: Operation,
+  witness: Witness,
+): void => {
+  const callee = isLost
+    ? [...operation.callees.values()].find((usual) => calls.every((each) => each.callee !== usual))
+    : undefined;
+  operation.observe(
+    { measure: 'unanswered', step: 'untraced', before: PRESUMED },
+    isLost && callee === undefined,
+    witness,
+  );
+  if (callee === undefined) return;
+  for (const measure of ['unanswered', 'failedCalls'] as const)
+    operation.observe({ measure, callee, before: PRESUMED }, true, witness);
+};

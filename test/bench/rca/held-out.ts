@@ -1,0 +1,137 @@
+// SPDX-License-Identifier: Apache-2.0
+// Scores each system with weights that were fitted on the others, for the whole diagnosis and for variants of it.
+
+import { RULES } from '../../../src/analyze/diagnosis/attribution.ts';
+import { type Candidate, candidatesOf } from '../../../src/analyze/diagnosis/candidates.ts';
+import { disturbancesAmong, isDisturbed } from '../../../src/analyze/diagnosis/disturbances.ts';
+import { DOUBTS } from '../../../src/analyze/diagnosis/doubt.ts';
+import { DISCOUNTS } from '../../../src/analyze/diagnosis/explained.ts';
+import type { Feature } from '../../../src/analyze/diagnosis/features.ts';
+import type { Situation } from '../../../src/analyze/diagnosis/situation.ts';
+import { WEIGHTS } from '../../../src/analyze/diagnosis/weights.ts';
+import type { Disturbance } from '../../../src/domain/disturbance.ts';
+import { alerted, type Case, isActedOn, isHarmful, namesOf } from './case.ts';
+import { type Example, exampleOf, fitWeights, lossOf } from './fit.ts';
+
+/** No system counts for more incidents than this, so that the simulation does not outweigh the real ones. */
+const MOST_INCIDENTS = 24;
+/** Moments that follow each other are much alike: the fit takes so many of an incident. */
+const MOMENTS = 8;
+
+/** The incidents of each system, by its name. */
+export type Systems = ReadonlyMap<string, readonly Case[]>;
+
+interface Asked {
+  readonly atMs: number;
+  readonly isHealthy: boolean;
+  readonly candidates: readonly Candidate[];
+}
+
+interface Prepared {
+  readonly incident: Case;
+  /** At the end with the alert, if the data has one; and at all moments without it. */
+  readonly last: Asked;
+  readonly moments: readonly Asked[];
+  readonly examples: readonly Example[];
+}
+
+const without = <Part>(parts: Readonly<Record<string, Part>>, name: string): readonly Part[] =>
+  Object.entries(parts).flatMap(([each, part]) => (each === name ? [] : [part]));
+
+const prepare = (incident: Case, weight: number, leftOut: string): Prepared => {
+  const ask = (situation: Situation, isHealthy: boolean): Asked => ({
+    ...{ atMs: situation.nowMs, isHealthy },
+    candidates: isDisturbed(situation)
+      ? candidatesOf(situation, without(RULES, leftOut), without(DISCOUNTS, leftOut))
+      : [],
+  });
+  const last = ask(alerted(incident), false);
+  const moments = (incident.moments ?? []).map(({ situation, isHealthy }) =>
+    ask(situation, isHealthy),
+  );
+  const seen = moments.filter(({ candidates }) => candidates.length > 0);
+  const taken = seen.filter((_, at) => at % Math.ceil(seen.length / MOMENTS) === 0);
+  // The end counts for half.
+  const share = taken.length === 0 ? 1 : 0.5;
+  const examples = [
+    exampleOf(last.candidates, incident.root, share * weight),
+    ...taken.map(({ candidates, isHealthy }) =>
+      exampleOf(candidates, isHealthy ? '' : incident.root, (share * weight) / taken.length),
+    ),
+  ];
+  return { incident, last, moments, examples };
+};
+
+/** Finds the candidates of all incidents. @param leftOut the name of a rule that is not applied */
+export const prepared = (
+  systems: Systems,
+  leftOut = '',
+): ReadonlyMap<string, readonly Prepared[]> =>
+  new Map(
+    [...systems].map(([name, cases]) => [
+      name,
+      cases.map((each) => prepare(each, Math.min(1, MOST_INCIDENTS / cases.length), leftOut)),
+    ]),
+  );
+
+/** The examples of all systems but one. */
+export const examplesOf = (all: ReturnType<typeof prepared>, except = ''): readonly Example[] =>
+  [...all].flatMap(([name, own]) =>
+    name === except ? [] : own.flatMap(({ examples }) => examples),
+  );
+
+/** How one incident was answered. */
+export interface Answer {
+  readonly incident: Case;
+  /** At its end. */
+  readonly found: readonly Disturbance[];
+  /** Of the cause; Infinity: it is not listed. */
+  readonly rank: number;
+  readonly isSure: boolean;
+  /** At any moment, an innocent party was named as sure; or an innocent workload or release was. */
+  readonly innocent: Disturbance | undefined;
+  readonly isHarmful: boolean;
+  /** When the cause was first named as sure. */
+  readonly namedAtMs: number | undefined;
+  /** The first suspect of each answer at each moment. */
+  readonly claims: readonly { readonly probability: number; readonly isRight: boolean }[];
+  readonly loss: number;
+}
+
+/** Answers each system with the weights of the others. @param leftOut the name of a feature or a doubt */
+export const heldOut = (
+  all: ReturnType<typeof prepared>,
+  leftOut = '',
+): ReadonlyMap<string, readonly Answer[]> =>
+  new Map(
+    [...all].map(([name, own]) => {
+      const weights =
+        all.size === 1 ? WEIGHTS : fitWeights(examplesOf(all, name), [leftOut as Feature]);
+      const model = { weights, doubts: without(DOUBTS, leftOut) };
+      const answers = own.map(({ incident, last, moments, examples }): Answer => {
+        const found = disturbancesAmong(last.candidates, model);
+        const ever = [...moments, last].flatMap(({ atMs, isHealthy, candidates }) =>
+          disturbancesAmong(candidates, model).map((each) => ({
+            ...{ each, atMs, isHealthy },
+            isRight: !isHealthy && each.suspects[0].party.name === incident.root,
+          })),
+        );
+        const sure = ever.filter(({ each }) => isActedOn(each));
+        const rank = namesOf(found).indexOf(incident.root) + 1 || Number.POSITIVE_INFINITY;
+        return {
+          ...{ incident, found, rank, isSure: rank === 1 && isActedOn(found[0]!) },
+          innocent: sure.find(({ isRight }) => !isRight)?.each,
+          isHarmful: sure.some(({ each, isHealthy }) =>
+            isHarmful(each, isHealthy ? { root: '' } : incident),
+          ),
+          namedAtMs: sure.find(({ isRight }) => isRight)?.atMs,
+          claims: ever.map(({ each, isRight }) => ({
+            probability: each.suspects[0].probability,
+            isRight,
+          })),
+          loss: lossOf(examples, weights),
+        };
+      });
+      return [name, answers];
+    }),
+  );
