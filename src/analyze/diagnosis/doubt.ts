@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** When a suspect is not named as the root cause, however likely it is. These are safety rules, and none is fitted. */
 import type { Candidate } from './candidates.ts';
-import { isCause, isEstablished } from './finding.ts';
+import { isCause, isEstablished, natureOf } from './finding.ts';
 
 /** Until traces are exported, complete and judged, a callee's fault may look like its caller's. */
 const SETTLE_MS = 30_000;
@@ -36,6 +36,14 @@ const blocked: Doubt = ({ party, leading, situation: { calls, aliveMs, nowMs } }
     : null;
 };
 
+/** Requests that stop after a call look the same whether the caller broke or the answer was wrong. */
+const wrongAnswer: Doubt = ({ party, leading }) => {
+  const stop = leading.find(({ family, call }) => family === 'lastCall' && call?.caller === party);
+  return stop !== undefined && leading.every((each) => natureOf(each) === 'form')
+    ? `it may have received a wrong answer from ${stop.call?.callee.name}`
+    : null;
+};
+
 const early: Doubt = ({ party, onsetMs, situation: { nowMs, calls } }) =>
   nowMs - onsetMs < SETTLE_MS && (calls.get(party)?.size ?? 0) > 0
     ? 'the traces of its callees are still coming in'
@@ -46,6 +54,7 @@ export const DOUBTS: Readonly<Record<string, Doubt>> = {
   symptomsOnly,
   recovering,
   blocked,
+  wrongAnswer,
   harmless,
   early,
 };

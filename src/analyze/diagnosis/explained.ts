@@ -18,6 +18,12 @@ import {
 } from './finding.ts';
 import { isAfter, type Surroundings, type Troubled } from './troubled.ts';
 
+/** What a party has lived with for so long is not why something begins now. */
+const LIVED_WITH_MS = 900_000;
+
+const isRecent = (cause: Finding, effect: Finding): boolean =>
+  effect.onsetMs - cause.onsetMs < LIVED_WITH_MS;
+
 const callsWith = (
   { findings }: Troubled,
   family: Finding['family'],
@@ -48,7 +54,7 @@ const surest = (findings: readonly Finding[], share: (finding: Finding) => numbe
 
 /** Failures outrank delays: failed calls explain anything but far more failures of its own. */
 const byFailedCalls = (finding: Finding, self: Troubled): number => {
-  const failed = failedCallsOf(self);
+  const failed = failedCallsOf(self).filter((each) => isRecent(each, finding));
   if (natureOf(finding) !== 'failure' || finding.perSecond === undefined)
     return surest(failed, () => 1);
   return surest(failed, () =>
@@ -81,7 +87,7 @@ const byCallees = (finding: Finding, self: Surroundings): number => {
     .filter((each) =>
       isTraced
         ? DOWN.includes(each.family) && isAfter(finding, each) && isAfter(each, finding)
-        : HARMFUL.includes(each.family) && isAfter(finding, each),
+        : HARMFUL.includes(each.family) && isAfter(finding, each) && isRecent(each, finding),
     );
   return Math.max(0, ...causes.map((each) => strengthOf(each) * fitsTimeout(each)));
 };

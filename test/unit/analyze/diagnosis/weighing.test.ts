@@ -43,6 +43,13 @@ describe('a caller whose calls fail', () => {
     expect(firstOf(findings)?.victims).toMatchObject([{ party: search }]);
   });
 
+  it('is the cause of what begins long after them', () => {
+    const old = unanswered(search, index, { onsetMs: -3_600_000 });
+    expect(
+      named([...old, traced(search, 'ownErrors'), seen(search, 'failing', { isFiring: true })]),
+    ).toContain('search Code');
+  });
+
   it('keeps a leak of its own', () => {
     const leak = seen(search, 'leak', { isFiring: true, onsetMs: -3_600_000 });
     expect(named([...unanswered(search, index), leak]).sort()).toEqual([
@@ -152,12 +159,13 @@ describe('changed steps', () => {
     ]);
   });
 
-  it('point to the callee after which two callers stop, and else to the caller', () => {
+  it('point to the callee after which two callers stop, and else to the caller, with a doubt', () => {
     const calls = new Map([
       [web, new Set([search, cart])],
       [cart, new Set([search])],
     ]);
-    expect(named([alert, skipped(), stopped()], { calls })).toEqual(['web Code']);
+    const unsure = firstOf([alert, skipped(), stopped()], { calls });
+    expect([unsure?.suspects[0].party, unsure && isSure(unsure)]).toEqual([web, false]);
     expect(named([alert, skipped(), stopped(), stopped(cart)], { calls })).toEqual(['search Code']);
   });
 });
