@@ -78,7 +78,7 @@ export interface Victim extends Quote {
 /** One fault with all that follows from it. Faults that have nothing to do with each other are two. */
 export interface Disturbance {
   readonly onsetMs: UnixMs;
-  /** The likeliest first. */
+  /** The party at which the fault shows most clearly, then its rivals, the likeliest first. */
   readonly suspects: readonly [Suspect, ...Suspect[]];
   /** Why the first suspect is not named as the cause, in a clause; `null`: it is. */
   readonly doubt: string | null;

@@ -1,56 +1,85 @@
 // SPDX-License-Identifier: Apache-2.0
-/** When a suspect is not named as the root cause, however likely it is. These are safety rules, and none is fitted. */
+/** When a suspect is not named as the root cause, however it ranks. These are safety rules, and none is fitted. */
+import type { FaultKind, Party } from '../../domain/disturbance.ts';
 import type { Candidate } from './candidates.ts';
 import { isCause, isEstablished, natureOf } from './finding.ts';
 
-/** Until traces are exported, complete and judged, a callee's fault may look like its caller's. */
-const SETTLE_MS = 30_000;
+/** Why a suspect is not named. */
+export interface Doubt {
+  /** A clause. */
+  readonly reason: string;
+  /** Parties without evidence against them, whose fault would look the same. The text is a clause about each. */
+  readonly alike?: {
+    readonly parties: readonly Party[];
+    readonly kind: FaultKind;
+    readonly text: string;
+  };
+}
 
-/** Gives a doubt as a clause; `null`: it has none. */
-export type Doubt = (candidate: Candidate) => string | null;
+/** Gives a doubt; `null`: it has none. */
+export type DoubtCheck = (candidate: Candidate) => Doubt | null;
 
-const symptomsOnly: Doubt = ({ leading }) =>
+const symptomsOnly: DoubtCheck = ({ leading }) =>
   leading.some((each) => isCause(each) && isEstablished(each))
     ? null
-    : 'no conclusive evidence shows that the fault originates here';
+    : { reason: 'no conclusive evidence shows that the fault originates here' };
 
-const recovering: Doubt = ({ leading }) =>
-  leading.every(({ isFading }) => isFading) ? 'it seems to be recovering' : null;
-
-const harmless: Doubt = ({ features }) =>
-  features.explains > 0 ? null : 'no service is seen to be affected by it';
+const recovering: DoubtCheck = ({ leading }) =>
+  leading.every(({ isFading }) => isFading) ? { reason: 'it seems to be recovering' } : null;
 
 /** SDKs export metrics every minute. */
 const SILENT_MS = 75_000;
 
 /** Pods that all fail their probes may be waiting for a callee, which no span shows yet. A frozen process sends nothing. */
-const blocked: Doubt = ({ party, leading, situation: { calls, aliveMs, nowMs } }) => {
+const blocked: DoubtCheck = ({ party, leading, situation: { calls, aliveMs, nowMs } }) => {
   const isAllUnready = leading.some(
     ({ family, size }) => family === 'unready' && size === undefined,
   );
-  const callees = [...(calls.get(party) ?? [])].map(({ name }) => name);
-  if (!isAllUnready || callees.length === 0 || nowMs - (aliveMs.get(party) ?? 0) > SILENT_MS)
+  const parties = [...(calls.get(party) ?? [])];
+  if (!isAllUnready || parties.length === 0 || nowMs - (aliveMs.get(party) ?? 0) > SILENT_MS)
     return null;
-  return leading.every(({ family }) => ['unready', 'silence', 'network'].includes(family))
-    ? `it still sends telemetry, so its requests may be blocked in a call to ${callees.slice(0, 3).join(' or ')}`
-    : null;
+  if (leading.some(({ family }) => !['unready', 'silence', 'network'].includes(family)))
+    return null;
+  return {
+    reason:
+      'it still sends telemetry, so its requests may be blocked in a call, for example by a lock',
+    alike: {
+      parties,
+      kind: 'Slow',
+      text: `${party.name} calls it, and a call that hangs leaves no span`,
+    },
+  };
 };
 
 /** Requests that stop after a call look the same whether the caller broke or the answer was wrong. */
-const wrongAnswer: Doubt = ({ party, leading }) => {
-  const stop = leading.find(({ family, call }) => family === 'lastCall' && call?.caller === party);
-  return stop !== undefined && leading.every((each) => natureOf(each) === 'form')
-    ? `it may have received a wrong answer from ${stop.call?.callee.name}`
-    : null;
+const wrongAnswer: DoubtCheck = ({ party, leading }) => {
+  const call = leading.find(
+    ({ family, call }) => family === 'lastCall' && call?.caller === party,
+  )?.call;
+  if (call === undefined || leading.some((each) => natureOf(each) !== 'form')) return null;
+  return {
+    reason: `it may have received a wrong answer from ${call.callee.name}`,
+    alike: {
+      parties: [call.callee],
+      kind: 'Code',
+      text: `requests of ${party.name} stop after its answer`,
+    },
+  };
 };
 
-const early: Doubt = ({ party, onsetMs, situation: { nowMs, calls } }) =>
+const harmless: DoubtCheck = ({ features }) =>
+  features.explains > 0 ? null : { reason: 'no service is seen to be affected by it' };
+
+/** Until traces are exported, complete and judged, a callee's fault may look like its caller's. */
+const SETTLE_MS = 30_000;
+
+const early: DoubtCheck = ({ party, onsetMs, situation: { nowMs, calls } }) =>
   nowMs - onsetMs < SETTLE_MS && (calls.get(party)?.size ?? 0) > 0
-    ? 'the traces of its callees are still coming in'
+    ? { reason: 'the traces of its callees are still coming in' }
     : null;
 
-/** All doubts by name. The first that applies is shown. */
-export const DOUBTS: Readonly<Record<string, Doubt>> = {
+/** All checks by name. The first doubt is shown. */
+export const DOUBTS: Readonly<Record<string, DoubtCheck>> = {
   symptomsOnly,
   recovering,
   blocked,

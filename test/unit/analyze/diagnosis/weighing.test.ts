@@ -89,7 +89,13 @@ describe('the state of pods', () => {
   it('names no service that is not Ready but still runs, because it may wait for a callee', () => {
     const findings = [...unanswered(web, search), seen(search, 'unready')];
     expect(named(findings, { aliveMs: new Map([[search, 0]]) })).toEqual(['search Silent']);
-    expect(named(findings, { aliveMs: new Map([[search, 100_000]]) })).toEqual([]);
+    const found = firstOf(findings, { aliveMs: new Map([[search, 100_000]]) });
+    expect(
+      found?.suspects.slice(0, 2).map(({ party, probability }) => [party, probability.toFixed(1)]),
+    ).toEqual([
+      [search, '0.5'],
+      [index, '0.5'],
+    ]);
   });
 });
 
