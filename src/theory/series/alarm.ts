@@ -19,7 +19,7 @@ const BURST_MS = 10_000;
 const BURST_SAMPLES = 30;
 /** The share of bad observations in an outage. */
 const OUTAGE = 0.9;
-/** Observations over which the share of a fault is averaged, besides the newest batch. */
+/** Observations over which the share of a fault is averaged besides the newest batch; at least two batches. */
 const SHARE_MEMORY = 20;
 
 /** When the observations of a batch were made. */
@@ -106,11 +106,12 @@ export class ShareAlarm extends Alarm {
     if (this.state !== 'firing') {
       const isLasting = samples >= BURST_SAMPLES && share >= limit + BURST_MS / time.lengthMs;
       this.add(ratioFor(slight), time, { outageRatio: ratioFor(OUTAGE), isLasting });
-    } else if (share > limit) {
+    } else if (share > slight) {
       this.add(Math.max(ratioFor(slight), ratioFor(this.#share / 2)), time);
     } else {
       // The end of a gross fault shows in fewer observations than that of a slight one.
-      this.add(ratioFor(this.#share / 2), time, { isLasting: time.lengthMs >= LONG_MS });
+      const isLasting = share <= limit && time.lengthMs >= LONG_MS;
+      this.add(ratioFor(this.#share / 2), time, { isLasting });
     }
   }
 
@@ -122,7 +123,8 @@ export class ShareAlarm extends Alarm {
     if (share <= limit || since.samples === 0) return;
     const all = this.#samples + since.samples;
     this.#share = (this.#share * this.#samples + since.bad) / all;
-    [this.#samples, this.#since] = [Math.min(SHARE_MEMORY, all), { samples: 0, bad: 0 }];
+    this.#samples = Math.min(Math.max(SHARE_MEMORY, 2 * samples), all);
+    this.#since = { samples: 0, bad: 0 };
   }
 }
 
