@@ -8,7 +8,7 @@ import type { UnixMs } from '../domain/clock.ts';
 import type { ContainerFacts, ContainerRef } from '../domain/entity.ts';
 import type { Evidence, TriggerRef } from '../domain/evidence.ts';
 import type { KnowledgeView, WorkloadTelemetry } from '../knowledge/view.ts';
-import { SLICE_MS, type Slice } from '../knowledge/workloads/slices.ts';
+import { SLICE_MS } from '../knowledge/workloads/slices.ts';
 import { CONFIRMATIONS } from './confirmations.ts';
 import { type BoundDetector, type Detector, defineDetector } from './detector.ts';
 
@@ -105,7 +105,6 @@ class BoundWatch implements BoundDetector {
   readonly #watch: Watch;
   readonly #about: About;
   #told: { state: Finding['state']; subject: ContainerRef; atMs: UnixMs } | undefined;
-  #firstMs = Number.POSITIVE_INFINITY;
   #firedMs = Number.NEGATIVE_INFINITY;
 
   constructor(watch: Watch, about: About) {
@@ -118,15 +117,7 @@ class BoundWatch implements BoundDetector {
     if (all.length === 0 || view.workload === undefined) return [];
     const staying = all.filter(({ podLeaving }) => podLeaving !== true);
     const containers = staying.length > 0 ? staying : all;
-    const { workload } = view;
-    const firstMs = Math.min(this.#firstMs, nowMs);
-    this.#firstMs = firstMs;
-    // Of the time before, a first export of cumulative metrics has only the youngest series, which are often the errors.
-    const served = (atMs: UnixMs): readonly Slice[] =>
-      workload
-        .served(atMs)
-        .filter(({ fromMs, lengthMs }) => lengthMs === SLICE_MS || fromMs >= firstMs);
-    const finding = this.#watch.look({ ...workload, served, containers }, nowMs);
+    const finding = this.#watch.look({ ...view.workload, containers }, nowMs);
     const subject = subjectOf(containers, finding, this.#told?.subject);
     if (finding.state === 'firing') this.#firedMs = nowMs;
     const isKnown =
