@@ -197,9 +197,12 @@ describe('brakes', () => {
           : null,
     });
     await world.run(60);
+    // The watch would replace the reservation with the record, which ends by itself.
+    world.operator.watch.lag(HOLDS.resource);
     await world.run(40, 100);
     expect(world.status.reason).toBe('Refused');
-    await world.run(300, 10);
+    await world.run(120, 10);
+    world.operator.watch.catchUp();
     expect(world.status.intent ?? world.status.chargedAt).toBeUndefined();
     // Its minimum is above its replicas, so it needs the one change that the budget allows.
     world.addWorkload('api');
