@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
  * How many leaks the product replaces in time, and how many healthy pods it touches, by the shortest policy.
- * `node test/bench/leak.ts [--quick] [--leaks N] [--healthy N] [--first SEED] [--family NAME] [--json FILE]`.
+ * `node test/bench/leak.ts [--quick] [--bursts] [--leaks N] [--healthy N] [--first SEED] [--family NAME] [--json FILE]`.
  * Ctrl-C ends it early with the figures so far. The detector is tuned on seeds below 6000 only.
  *
  * Played are leaks that can be found: 12 figures, and three times what a replacement needs, lie between visible growth
@@ -13,6 +13,7 @@ import { availableParallelism } from 'node:os';
 import { Worker } from 'node:worker_threads';
 import { benchFlags, COMMON_FLAGS } from './bench-flags.ts';
 import { median, type Row, tableLines, verdict } from './ingest/rows.ts';
+import { BURSTY_HEALTHY, BURSTY_LEAKS } from './leak/bursty.ts';
 import {
   drawTrials,
   FAMILIES,
@@ -26,6 +27,7 @@ import {
 const flags = benchFlags({
   ...COMMON_FLAGS,
   quick: { type: 'boolean', default: false, about: 'a minute or two, with wider bounds' },
+  bursts: { type: 'boolean', default: false, about: 'the families that move in bursts instead' },
   leaks: { type: 'string', about: 'number of leaks (500; quick: 40)' },
   healthy: { type: 'string', about: 'number of courses without one (1000; quick: 80)' },
   first: { type: 'string', default: '10000', about: 'the first seed' },
@@ -50,14 +52,17 @@ const counts = {
   healthy: wholeNumber('healthy', flags.healthy ?? (flags.quick ? '80' : '1000')),
 };
 const first = wholeNumber('first', flags.first);
-const known: readonly string[] = [...FAMILIES.leaks, ...FAMILIES.healthy];
+const families: Record<keyof typeof FAMILIES, readonly Trial['family'][]> = flags.bursts
+  ? { leaks: BURSTY_LEAKS, healthy: BURSTY_HEALTHY }
+  : FAMILIES;
+const known: readonly string[] = [...families.leaks, ...families.healthy];
 if (flags.family !== undefined && !known.includes(flags.family)) {
   refuse(`--family knows ${known.join(', ')}; not ${flags.family}`);
 }
 const total = counts.leaks + counts.healthy;
 
 const drawn = (kind: keyof typeof FAMILIES): Generator<Trial, void> => {
-  const wanted = FAMILIES[kind].filter((name) => (flags.family ?? name) === name);
+  const wanted = families[kind].filter((name) => (flags.family ?? name) === name);
   return drawTrials(wanted, { count: counts[kind], first });
 };
 
@@ -155,7 +160,7 @@ if (process.stderr.isTTY) process.stderr.write('\r\x1b[K');
 const leaks = results.filter((each) => each.leaks);
 const healthy = results.filter((each) => !each.leaks);
 console.log(
-  `Courses of 8 minutes to a week, a figure every 10 to 60 s, policy without any time, seeds from ${first}, Node ${process.version}.\n`,
+  `${flags.bursts ? 'Courses of 6 to 40 bursts' : 'Courses of 8 minutes to a week'}, a figure every 10 to 60 s, policy without any time, seeds from ${first}, Node ${process.version}.\n`,
 );
 for (const line of tableLines(
   ['family', 'played', 'in time', 'touched', 'minutes left'],

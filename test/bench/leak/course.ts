@@ -4,6 +4,7 @@
  * stretched so that it takes between eight minutes and a week, and sampled as a sender would.
  */
 import { Random, seedOf } from '../../../src/theory/series/random.ts';
+import { type BurstyFamily, drawBurstyCourse, isBursty } from './bursty.ts';
 import { drawTrace, type Family, type Life, POSITIVE, type Trace } from './families.ts';
 
 const MINUTE_MS = 60_000;
@@ -22,7 +23,7 @@ export const LEAKING = POSITIVE.filter((family) => family !== 'P_slow');
 
 /** One life, from its start to its end. */
 export interface Course {
-  readonly family: Family;
+  readonly family: Family | BurstyFamily;
   readonly leaks: boolean;
   readonly sampleMs: number;
   /** Until the container is out of memory; of one that does not leak, until nobody looks any more. */
@@ -60,7 +61,8 @@ const drawLife = (family: Family, seed: number): { trace: Trace; life: Life } =>
 };
 
 /** Draws one life of a family. */
-export const drawCourse = (family: Family, seed: number): Course => {
+export const drawCourse = (family: Course['family'], seed: number): Course => {
+  if (isBursty(family)) return drawBurstyCourse(family, seed);
   const random = new Random(seedOf(`course/${family}/${seed}`));
   const { trace, life } = drawLife(family, seed);
   const whole = trace.memory.slice(life.from, life.to);

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Which courses are played, what counts as a success, and how sure a rate is. */
 import { type Course, drawCourse, LEAKING } from './course.ts';
-import { type Family, NEGATIVE } from './families.ts';
+import { NEGATIVE } from './families.ts';
 import { neededOf } from './product.ts';
 
 /** Fewest figures, and fewest needed times, between visible growth and the end of a leak that can be found. */
@@ -10,7 +10,7 @@ const LEAST_NEEDED = 3;
 
 /** One course to play, by what it is drawn from. */
 export interface Trial {
-  readonly family: Family;
+  readonly family: Course['family'];
   readonly seed: number;
 }
 
@@ -30,7 +30,7 @@ export const isDetectable = (course: Course): boolean =>
 
 /** Draws so many courses, the same number of each family, from a first seed on; leaks that nobody can find are left out. */
 export function* drawTrials(
-  from: readonly Family[],
+  from: readonly Course['family'][],
   { count, first }: { readonly count: number; readonly first: number },
 ): Generator<Trial, void> {
   let drawn = 0;

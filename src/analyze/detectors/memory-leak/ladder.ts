@@ -11,6 +11,7 @@ import type { ContainerView, KnowledgeView } from '../../../knowledge/view.ts';
 import type { WindowSpec } from '../../../knowledge/windows/bucket-frame.ts';
 import type { BoundDetector } from '../../detector.ts';
 import { chooseMemorySource, isFresh, type MemorySource } from '../../memory-source.ts';
+import { BurstWatch } from './burst-watch.ts';
 import { BROKEN_SHARE, usualHigh } from './earlier-highs.ts';
 import { evidenceOf, FormerLives, Growth, likeness } from './former-lives.ts';
 import { lastChance, straightRun } from './last-chance.ts';
@@ -83,7 +84,10 @@ interface Watched {
   readonly coarse: (Look | null)[];
   /** What its pace alone says. */
   pace: Look | null;
+  /** What its fastest burst says. */
+  burst: Look | null;
   told: Look | null;
+  readonly bursts: BurstWatch;
   readonly growth: Growth;
 }
 
@@ -117,8 +121,8 @@ const isDue = ({ resolutionMs }: Rung, last: Look | null, subject: Subject): boo
 const hasLongView = ({ coarse }: Watched): boolean => coarse.some((look) => !isUnknown(look));
 
 /** True when not even a glance is needed before the next telling: the last one found the end far away. */
-const mayRest = ({ fine, told }: Watched, nowMs: UnixMs): boolean => {
-  if (fine !== null || told === null) return false;
+const mayRest = ({ fine, told, bursts }: Watched, nowMs: UnixMs): boolean => {
+  if (fine !== null || told === null || bursts.isBursty) return false;
   const sinceMs = nowMs - told.atMs;
   return sinceMs > 0 && sinceMs < TELL_MS && untilActMs(told, nowMs) > FAR_MS;
 };
@@ -197,7 +201,8 @@ export class Ladder implements BoundDetector {
       this.#former.learn(facts, present.growth.bytesPerMs, killed.finishedAtMs);
     }
     const watched = {
-      ...{ facts, fine: null, coarse: COARSE.map(() => null), pace: null, told: null },
+      ...{ facts, fine: null, coarse: COARSE.map(() => null), pace: null, burst: null, told: null },
+      bursts: new BurstWatch(),
       growth: isSameLife ? present.growth : new Growth(),
     };
     this.#watched.set(key, watched);
@@ -234,6 +239,15 @@ export class Ladder implements BoundDetector {
       watched.fine = null;
     }
     this.#lookAtPace(watched, subject, urgency.leastMs);
+    const isProven = [watched.fine, ...watched.coarse].some((look) => look?.evidence.firing);
+    const known = watched.fine ?? watched.coarse.find((look) => !isUnknown(look));
+    const evidence = known
+      ? watched.bursts.check(known.evidence, subject, {
+          isProven,
+          leastBytesPerMs: this.#leastBytesPerMs,
+        })
+      : null;
+    watched.burst = evidence === null ? null : { atMs: nowMs, evidence };
   }
 
   /** Looks at a life by its pace alone: when former ones went the same way, and just before its end. */
@@ -307,8 +321,8 @@ export class Ladder implements BoundDetector {
   /** What is to be told now: nothing when it was told a moment ago and can wait. */
   #tell(watched: Watched, subject: Subject): readonly Evidence[] {
     const { nowMs, source } = subject;
-    const { told, fine, coarse, pace } = watched;
-    const looks = (isHeard(subject) ? [pace, fine, ...coarse] : [fine])
+    const { told, fine, coarse, pace, burst } = watched;
+    const looks = (isHeard(subject) ? [pace, burst, fine, ...coarse] : [fine])
       .filter((look) => look !== null)
       .map((look) =>
         source === null ? look : keptInStep(unlessFallen(look, source.gauge), source.gauge),

@@ -12,6 +12,8 @@ export interface Pace {
   readonly points: number;
   /** Until the limit at this pace. */
   readonly leftMs: number;
+  /** Of growth in bursts; missing: the pace is even. */
+  readonly fastestBytesPerMs?: number;
 }
 
 /** Returns the figures from a moment on: times and bytes. */
@@ -35,11 +37,12 @@ const SPREAD = 1.25;
 /** Turns a pace into evidence to act on, by what is known of the container already. */
 export const evidenceOfPace = (
   known: Evidence,
-  { bytesPerMs, fromMs, floorBytes, points, leftMs }: Pace,
+  { bytesPerMs, fromMs, floorBytes, points, leftMs, fastestBytesPerMs = 0 }: Pace,
   about: { readonly summary: string; readonly horizonMs: number; readonly nowMs: UnixMs },
 ): Evidence => {
   const { summary, horizonMs, nowMs } = about;
   const perSecond = bytesPerMs * 1_000;
+  const faster = Math.max(SPREAD, fastestBytesPerMs / bytesPerMs);
   const limitBytes = known.measures['limitBytes'] ?? Number.NaN;
   return {
     ...known,
@@ -51,11 +54,11 @@ export const evidenceOfPace = (
       ...known.measures,
       slopeBytesPerSecond: perSecond,
       slopeLowBytesPerSecond: perSecond / SPREAD,
-      slopeHighBytesPerSecond: perSecond * SPREAD,
+      slopeHighBytesPerSecond: perSecond * faster,
       floorBytes,
       headroomBytes: limitBytes - floorBytes,
       ttoMedianTimeToOomMs: leftMs,
-      lower80TimeToOomMs: leftMs / SPREAD,
+      lower80TimeToOomMs: leftMs / faster,
       upper80TimeToOomMs: leftMs * SPREAD,
       trendAgeMs: nowMs - fromMs,
       horizonMs,

@@ -6,6 +6,7 @@ import { createEngine } from '../../../../../src/analyze/engine.ts';
 import type { Evidence } from '../../../../../src/domain/evidence.ts';
 import type { Batch, GaugeQuantity } from '../../../../../src/domain/telemetry.ts';
 import { Random } from '../../../../../src/theory/series/random.ts';
+import { ofLength } from '../../../../length.ts';
 import { factsOf } from '../../../knowledge/view-of.ts';
 
 const MINUTE_MS = 60_000;
@@ -230,5 +231,54 @@ describe('under a saw whose teeth are two or three figures long', () => {
 
   it.each(TEETH_MS)('peaks that have always been as high are left alone: %i ms', (toothMs) => {
     expect(left(toothMs, () => 0.76)).toBeNull();
+  });
+});
+
+describe('MemoryLeak on memory that grows in bursts', () => {
+  /** Bursts of 20 s and uneven size, 3 to 20 minutes apart, that add up to 1; the last ends with the run. */
+  const bursts = (seed: number, count: number) => {
+    const random = new Random(seed);
+    let lengthMs = 0;
+    const endsMs = Array.from({ length: count }, () => {
+      lengthMs += MINUTE_MS * (3 + 17 * random.uniform() ** 3);
+      return lengthMs;
+    });
+    const done = (share: number): number[] =>
+      endsMs.map((endMs) => Math.min(1, Math.max(0, 1 + (share * lengthMs - endMs) / 20_000)));
+    // The last is no larger than one before it: nothing could tell of a larger one.
+    const sizes = endsMs.map((_, i) => (i === 1 || i === count - 1 ? 1 : random.between(0.2, 1)));
+    const sum = sizes.reduce((a, b) => a + b);
+    const grown = (share: number): number =>
+      done(share).reduce((all, part, i) => all + (part * (sizes[i] ?? 0)) / sum, 0);
+    return { lengthMs, done, grown };
+  };
+  const seeds = Array.from({ length: ofLength(3, 40) }, (_, seed) => seed);
+
+  it.each(seeds)(
+    'acts before the last of nine bursts, and not before the fifth, seed %d',
+    (seed) => {
+      const { lengthMs, done, grown } = bursts(seed, 9);
+      const [left] = timesLeft([{ lengthMs, memory: (share) => 0.2 + 0.8 * grown(share) }]);
+      expect(left).toBeGreaterThanOrEqual(REPLACEMENT_MS);
+      expect(done(1 - (left ?? 0) / lengthMs)[4]).toBe(1);
+    },
+  );
+
+  it.each(seeds.slice(0, ofLength(1, 10)))(
+    'leaves alone what only looks alike, seed %d',
+    (seed) => {
+      const { lengthMs, grown } = bursts(seed, 9);
+      const lives: Life[] = [
+        { lengthMs, memory: (share) => 0.2 + 0.5 * grown(share) },
+        { lengthMs, memory: (share) => 0.2 + 0.8 * grown(share), resident: () => 0.2 },
+      ];
+      expect(lives.flatMap((life) => timesLeft([life]))).toEqual([null, null]);
+    },
+  );
+
+  it('respects the least growth that a policy asks for', () => {
+    const { lengthMs, grown } = bursts(0, 9);
+    const life = { lengthMs, memory: (share: number) => 0.2 + 0.8 * grown(share) };
+    expect(timesLeft([life], { minSlopeBytesPerHour: 2 * LIMIT })).toEqual([null]);
   });
 });
