@@ -104,6 +104,7 @@ const MAY_IMPORT = {
     'safety',
     'change/approval/admission-policy.ts',
     'healing/unfinished-action.ts',
+    'incidents/diagnosis-text.ts',
     'scaling/decide',
     'quorum/decide',
     'simulate',

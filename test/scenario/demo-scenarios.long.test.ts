@@ -93,6 +93,7 @@ it('heals a leak and a bad release, and with KEEP=1 leaves a cluster on which it
   const { healed, workloads } = await consoleClient(url).view('overview');
   expect(healed.value?.rows.length).toBeGreaterThan(0);
   expect(workloads.value?.rows.length).toBeGreaterThan(0);
+  server.kill();
   const { stdout } = await promisify(execFile)('bash', ['-ec', commands.replace(ui, '')]);
   expect(stdout).toContain('healingpolicy.homeostat.dev/web-leak');
   expect(stdout).toContain('healingpolicy.homeostat.dev/shop');
