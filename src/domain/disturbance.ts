@@ -42,7 +42,6 @@ export type FaultKind =
   | 'Code'
   | 'Slow'
   | 'Silent'
-  | 'Unavailable'
   | 'Upstream'
   | 'Surge';
 

@@ -78,6 +78,8 @@ const expectOneAtTheCause = (
   expect(chain.map(({ name, through }) => `${name} < ${through}`)).toEqual(wanted.chain);
   expect(evidence.map(({ text }) => text).join('\n')).toMatch(wanted.sign);
   expect(new Set(evidence.map(({ text }) => text.replace(/\.$/, ''))).size).toBe(evidence.length);
+  const statements = evidence.flatMap(({ text }) => /`.*/.exec(text)?.[0] ?? []);
+  expect(new Set(statements).size).toBe(statements.length);
   expect(evidence.flatMap(({ traceIds }) => traceIds)).not.toEqual([]);
 };
 

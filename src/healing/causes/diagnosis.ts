@@ -13,6 +13,7 @@ import {
   visibleIn,
 } from '../../domain/disturbance.ts';
 import { beganAtMs, type Evidence } from '../../domain/evidence.ts';
+import { withoutSubject } from '../../incidents/diagnosis-text.ts';
 import { withoutNumbers } from '../../kube/write-status.ts';
 import { type AdviceFacts, adviceFor } from './advice.ts';
 import { type FaultCase, symptomsIn } from './cases.ts';
@@ -64,14 +65,21 @@ const buildDiagnosis = (
   // The advice refers to the statement, so the limit on evidence must not drop it.
   const isFirst = ({ detector }: Evidence): number =>
     Number(cause?.kind === 'SlowQuery' && detector === 'SlowQuery');
+  const own = cause?.signs.slice(0, MAX.signs - 1) ?? [];
+  // The database and its client report the same statement.
+  const isRepeated = ({ detector, subject, summary }: Evidence): boolean =>
+    detector === 'SlowQuery' &&
+    own.some((sign) =>
+      factOf(sign).endsWith(
+        factOf({ text: withoutSubject(subject.workload?.name ?? '', summary) }),
+      ),
+    );
   const signs = [
-    ...(cause?.signs.slice(0, MAX.signs - 1) ?? []),
+    ...own,
     ...visible
+      .filter((each) => !isRepeated(each))
       .toSorted((a, b) => isFirst(b) - isFirst(a))
-      .map(({ summary, symptom }) => ({
-        text: summary,
-        traceIds: symptom?.traceIds ?? [],
-      })),
+      .map(({ summary, symptom }) => ({ text: summary, traceIds: symptom?.traceIds ?? [] })),
   ];
   const advice = adviceFor(suspects, doubt === null, {
     symptoms: visible,

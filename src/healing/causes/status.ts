@@ -135,11 +135,14 @@ const inDoubt = (
 const whyNoStep = (found: FaultCase, shown: IncidentDiagnosis | null): IncidentOutcome => {
   const { disturbance } = found;
   if (disturbance === null || !isSure(disturbance)) return inDoubt(found, shown);
+  const { name, workload } = disturbance.suspects[0].party;
+  const unwatched =
+    workload === null ? '' : '; no trigger fires there, so nothing is done there either';
   return isRootOf(disturbance, workloadUidOf(found))
     ? open('NoRemedy', 'no action of the policy fixes this kind of fault')
     : open(
         'Inhibited',
-        `no action on this workload would help, because the root cause is ${disturbance.suspects[0].party.name}`,
+        `no action on this workload would help, because the root cause is ${name}${unwatched}`,
       );
 };
 
