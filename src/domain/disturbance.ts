@@ -30,7 +30,6 @@ export type FaultKind =
   | 'Rollout'
   | 'Configuration'
   | 'Scaling'
-  | 'Unavailable'
   | 'Crash'
   | 'Memory'
   | 'Cpu'
@@ -42,6 +41,7 @@ export type FaultKind =
   | 'Code'
   | 'Slow'
   | 'Silent'
+  | 'Unavailable'
   | 'Upstream'
   | 'Surge';
 

@@ -4,7 +4,7 @@
  * Each rule is a pure function from findings to findings, so that the benchmark can leave it out.
  */
 import type { Party } from '../../domain/disturbance.ts';
-import { changesBehind, GOOD_START } from './blame.ts';
+import { GOOD_START, isBehind } from './blame.ts';
 import {
   type Family,
   type Finding,
@@ -47,7 +47,7 @@ const toCaller =
     const moved = new Set<Finding>();
     for (const [caller, all] of ofCalls) {
       for (const [callee, ofCall] of Map.groupBy(all, ({ at }) => at)) {
-        // What the callee shows itself, or to another caller as well, is the callee's.
+        // What its pods confirm, or another caller sees as well, is the callee's.
         const isConfirmed = context.at
           .get(callee)
           ?.some(
@@ -94,15 +94,14 @@ const commonEnd = toCaller((ofCall, { caller }, { at, ofCalls, calls, findings }
  * A call that has failed, or a statement that has been slow, ever since the caller's change is the caller's doing: a
  * wrong address, credential or query. The callee is the likelier cause otherwise, so half the evidence clears a release.
  */
-const changedCaller = toCaller((ofCall, { caller }, { changes }) => {
+const changedCaller = toCaller((ofCall, { caller, callee }, { changes }) => {
   const plausible = ofCall.filter(
     (each) => each.family === 'query' || natureOf(each) === 'failure',
   );
   return (
     plausible.length > 0 &&
-    changesBehind(plausible, changes.get(caller), GOOD_START / 2).some(
-      ({ kind }) => kind !== 'Scaling',
-    )
+    !isBehind(plausible, changes.get(callee)) &&
+    isBehind(plausible.map(atCaller), changes.get(caller), GOOD_START / 2)
   );
 });
 
@@ -110,8 +109,8 @@ const changedCaller = toCaller((ofCall, { caller }, { changes }) => {
 const pools: Rule = (findings) => {
   const queries = findings.filter((each) => each.family === 'query' && isEstablished(each));
   return findings.map((each) => {
-    const isBehind = queries.some(({ at, call }) => call?.caller === each.at && at === call.callee);
-    return each.family === 'pool' && isBehind ? { ...each, family: 'slow' } : each;
+    const isQueued = queries.some(({ at, call }) => call?.caller === each.at && at === call.callee);
+    return each.family === 'pool' && isQueued ? { ...each, family: 'slow' } : each;
   });
 };
 

@@ -104,8 +104,7 @@ export const candidatesOf = (
     const inScope = new Set([below, above, beside].slice(0, scopeOf(self)).flat());
     const rivals = [...inScope].filter((each) => isSimultaneous(self, each));
     const placed = { ...self, situation, above, below, rivals };
-    const left = self.findings.map((each) => [each, unexplained(each, placed, discounts)] as const);
-    const candidate = { ...placed, left: new Map(left) };
+    const candidate = { ...placed, left: unexplained(placed, discounts) };
     return { ...candidate, features: featuresOf(candidate) };
   });
 };

@@ -7,11 +7,14 @@ import type { Situation } from './situation.ts';
 
 /** Signals move in slots of 5 s. */
 const KEPT_MS = 2_500;
+/** In an outage of hundreds of services a diagnosis takes seconds, and must leave time for the detectors. */
+const MANY = { findings: 2_000, keptMs: 20_000 };
 
 /** Keeps the newest diagnosis for a moment, as long as the same evidence fires. */
 export class NewestDiagnosis {
   #madeMs: UnixMs = Number.NEGATIVE_INFINITY;
   #firing: readonly Evidence[] = [];
+  #findings = 0;
   #disturbances: readonly Disturbance[] = [];
 
   /** The next one is made anew. */
@@ -24,8 +27,11 @@ export class NewestDiagnosis {
     const isSame =
       firing.length === this.#firing.length &&
       firing.every((each, at) => each === this.#firing[at]);
-    if (!isSame || Math.abs(nowMs - this.#madeMs) >= KEPT_MS) {
-      this.#disturbances = disturbancesOf(read());
+    const keptMs = this.#findings >= MANY.findings ? MANY.keptMs : isSame ? KEPT_MS : 0;
+    if (Math.abs(nowMs - this.#madeMs) >= keptMs) {
+      const situation = read();
+      this.#findings = situation.findings.length;
+      this.#disturbances = disturbancesOf(situation);
       this.#madeMs = nowMs;
       this.#firing = firing;
     }

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /** When a suspect is not named as the root cause, however it ranks. These are safety rules, and none is fitted. */
+
 import type { FaultKind, Party } from '../../domain/disturbance.ts';
+import { isBehind } from './blame.ts';
 import type { Candidate } from './candidates.ts';
 import { isCause, isEstablished, natureOf } from './finding.ts';
 
@@ -30,23 +32,54 @@ const recovering: DoubtCheck = ({ leading }) =>
 /** SDKs export metrics every minute. */
 const SILENT_MS = 75_000;
 
-/** Pods that all fail their probes may be waiting for a callee, which no span shows yet. A frozen process sends nothing. */
-const blocked: DoubtCheck = ({ party, leading, situation: { calls, aliveMs, nowMs } }) => {
-  const isAllUnready = leading.some(
-    ({ family, size }) => family === 'unready' && size === undefined,
-  );
-  const parties = [...(calls.get(party) ?? [])];
-  if (!isAllUnready || parties.length === 0 || nowMs - (aliveMs.get(party) ?? 0) > SILENT_MS)
-    return null;
+/** Spans and metrics that a process made before it froze come so much later. */
+const EXPORT_MS = 15_000;
+
+/**
+ * A frozen process sends nothing. One that still does, and does not answer, may be waiting for a callee, which no span
+ * shows yet; or, if its pods are Ready and one caller alone complains, that caller may be cut off.
+ */
+const stillRuns: DoubtCheck = ({
+  party,
+  leading,
+  onsetMs,
+  situation: { calls, aliveMs, nowMs },
+}) => {
+  if (!leading.some(({ family }) => family === 'silence' || family === 'unready')) return null;
   if (leading.some(({ family }) => !['unready', 'silence', 'network'].includes(family)))
     return null;
+  const unready = leading.find(({ family }) => family === 'unready');
+  const heardMs = aliveMs.get(party) ?? 0;
+  // Other replicas that are Ready send telemetry, and show that no callee is to blame.
+  if (unready?.size !== undefined || nowMs - heardMs > SILENT_MS) return null;
+  if (unready === undefined && heardMs < onsetMs + EXPORT_MS) return null;
+  const callers = new Set(leading.flatMap(({ call }) => call?.caller ?? []));
+  callers.delete(party);
+  const parties = [
+    ...(unready === undefined && callers.size === 1 ? callers : []),
+    ...(calls.get(party) ?? []),
+  ];
+  if (parties.length === 0) return null;
   return {
     reason:
-      'it still sends telemetry, so its requests may be blocked in a call, for example by a lock',
+      'it still sends telemetry, so its requests may be blocked in a call, or may not reach it',
     alike: {
       parties,
-      kind: 'Slow',
-      text: `${party.name} calls it, and a call that hangs leaves no span`,
+      kind: 'Silent',
+      text: `a call between it and ${party.name} that hangs or is lost leaves no span`,
+    },
+  };
+};
+
+const unreachable: DoubtCheck = ({ party, leading, situation: { calls, changes } }) => {
+  if (leading[0]?.family !== 'unreachable' || isBehind(leading, changes.get(party))) return null;
+  const parties = [...(calls.get(party) ?? [])].filter((callee) => !calls.has(callee));
+  return {
+    reason: 'it cannot reach something that its spans do not name',
+    alike: {
+      parties,
+      kind: 'Upstream',
+      text: `${party.name} calls it, and a failed connection often has no span`,
     },
   };
 };
@@ -82,7 +115,8 @@ const early: DoubtCheck = ({ party, onsetMs, situation: { nowMs, calls } }) =>
 export const DOUBTS: Readonly<Record<string, DoubtCheck>> = {
   symptomsOnly,
   recovering,
-  blocked,
+  stillRuns,
+  unreachable,
   wrongAnswer,
   harmless,
   early,

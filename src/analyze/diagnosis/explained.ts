@@ -8,6 +8,9 @@ import {
   FAMILIES,
   type Family,
   type Finding,
+  isCause,
+  isEstablished,
+  LIVED_WITH_MS,
   natureOf,
   only,
   strengthOf,
@@ -18,15 +21,29 @@ import {
 } from './finding.ts';
 import { isAfter, type Surroundings, type Troubled } from './troubled.ts';
 
-/** What a party has lived with for so long is not why something begins now. */
-const LIVED_WITH_MS = 900_000;
+/** For one party, gives the share of each of its findings that something else explains, from 0 to 1. */
+export type Discount = (self: Surroundings) => (finding: Finding) => number;
+
+/** A part of a whole, which may be nothing. */
+const shareOf = (part: number, whole: number): number => (part >= whole ? 1 : part / whole);
+
+const most = <T>(all: readonly T[], measure: (each: T) => number): number =>
+  all.reduce((found, each) => Math.max(found, measure(each)), 0);
 
 const isRecent = (cause: Finding, effect: Finding): boolean =>
   effect.onsetMs - cause.onsetMs < LIVED_WITH_MS;
 
+const isTogether = (one: Finding, other: Finding): boolean =>
+  isAfter(one, other) && isAfter(other, one);
+
+/** How well something accounts for a request that was given up. A delay must be long for that. */
+const fitsTimeout = ({ excessMs = TIMEOUT_MS }: Finding): number =>
+  Math.min(1, excessMs / TIMEOUT_MS) ** 2;
+
+/** What a party reports of its calls, except for calls whose trouble is its own doing. */
 const callsWith = (
   { findings }: Troubled,
-  family: Finding['family'],
+  family: Family,
   own: readonly Finding[],
 ): readonly Finding[] => {
   const ofItself = new Set(own.map(({ call }) => call?.callee));
@@ -35,39 +52,46 @@ const callsWith = (
   );
 };
 
-/** The failed calls of a party, except those that are its own doing. */
-const failedCallsOf = (self: Troubled): readonly Finding[] =>
-  callsWith(self, 'failedCalls', only(self.findings, 'failure'));
-
 const delaysOf = ({ findings }: Troubled): readonly Finding[] =>
   only(findings, 'delay').filter(({ excessMs }) => excessMs !== undefined);
 
-/** From 0 to 1: how well something accounts for a request that was given up. A delay must be long for that. */
-const fitsTimeout = ({ excessMs = TIMEOUT_MS }: Finding): number =>
-  Math.min(1, excessMs / TIMEOUT_MS) ** 2;
-
-/** A part of a whole, which may be nothing. */
-const shareOf = (part: number, whole: number): number => (part >= whole ? 1 : part / whole);
-
-const surest = (findings: readonly Finding[], share: (finding: Finding) => number): number =>
-  Math.max(0, ...findings.map((each) => certaintyOf(each) * Math.min(1, share(each))));
-
-/** Failures outrank delays: failed calls explain anything but far more failures of its own. */
-const byFailedCalls = (finding: Finding, self: Troubled): number => {
-  const failed = failedCallsOf(self).filter((each) => isRecent(each, finding));
-  if (natureOf(finding) !== 'failure' || finding.perSecond === undefined)
-    return surest(failed, () => 1);
-  return surest(failed, () =>
-    shareOf(totalImpact(failed), TELLING_PART * totalImpact(only(self.findings, 'failure'))),
-  );
+/**
+ * Failures outrank delays: failed calls explain anything but far more failures of its own. They explain those too if
+ * most calls to a callee fail, because a circuit breaker then stops making them.
+ */
+const failedCalls: Discount = (self) => {
+  const failures = only(self.findings, 'failure');
+  const failed = callsWith(self, 'failedCalls', failures);
+  const ofFailures = shareOf(totalImpact(failed), TELLING_PART * totalImpact(failures));
+  return (finding) =>
+    most(
+      failed.filter((each) => isRecent(each, finding)),
+      // It takes less evidence to clear a party than to blame one.
+      (each) =>
+        Math.sqrt(certaintyOf(each)) *
+        (failures.includes(finding) ? Math.max(ofFailures, each.share ?? 0) : 1),
+    );
 };
 
-/** Waiting for a callee explains a delay of about its size, and anything else if it is as long as a timeout. */
-const byWaiting = (finding: Finding, self: Troubled): number => {
-  const waiting = callsWith(self, 'waiting', only(self.findings, 'delay'));
-  if (finding.excessMs === undefined) return surest(waiting, fitsTimeout);
-  const share = shareOf(totalImpact(waiting), totalImpact(waiting) + totalImpact(delaysOf(self)));
-  return surest(waiting, () => 2 * share);
+/**
+ * Waiting for a callee explains a delay of about its size, and warnings or a worse release that began with it.
+ * It explains anything else if it is as long as a timeout.
+ */
+const waiting: Discount = (self) => {
+  const waits = callsWith(self, 'waiting', only(self.findings, 'delay'));
+  const ofDelays = shareOf(
+    2 * totalImpact(waits),
+    totalImpact(waits) + totalImpact(delaysOf(self)),
+  );
+  return (finding) =>
+    most(waits, (wait) => {
+      if (finding.excessMs !== undefined) return certaintyOf(wait) * ofDelays;
+      const isReaction =
+        only([finding], 'logs', 'release').length > 0 &&
+        isEstablished(wait) &&
+        isTogether(wait, finding);
+      return isReaction ? 1 : certaintyOf(wait) * fitsTimeout(wait);
+    });
 };
 
 const DOWN: readonly Family[] = ['unavailable', 'crash', 'unready'];
@@ -78,69 +102,90 @@ const HARMFUL: readonly Family[] = [...DOWN, 'failing', 'slow', 'query', 'refuse
  * So only a callee that has just gone down explains them. Nothing separates them in a release that does worse, a failing
  * probe or a crash: any callee in trouble explains those, unless traces rule that out.
  */
-const byCallees = (finding: Finding, self: Surroundings): number => {
-  if (finding.family === 'throttled') return 0;
-  const isTraced = finding.perSecond !== undefined && !finding.isCounted;
+const callees: Discount = (self) => {
   const causes = self.below
     .filter(({ ways }) => ways.has(self.party))
-    .flatMap(({ findings }) => findings)
-    .filter((each) =>
-      isTraced
-        ? DOWN.includes(each.family) && isAfter(finding, each) && isAfter(each, finding)
-        : HARMFUL.includes(each.family) && isAfter(finding, each) && isRecent(each, finding),
+    .flatMap(({ findings }) => findings.filter(({ family }) => HARMFUL.includes(family)));
+  const down = causes.filter(({ family }) => DOWN.includes(family));
+  return (finding) => {
+    if (finding.family === 'throttled') return 0;
+    if (finding.perSecond !== undefined && !finding.isCounted)
+      return most(down, (each) => (isTogether(each, finding) ? strengthOf(each) : 0));
+    return most(causes, (each) =>
+      isAfter(finding, each) && isRecent(each, finding) ? strengthOf(each) * fitsTimeout(each) : 0,
     );
-  return Math.max(0, ...causes.map((each) => strengthOf(each) * fitsTimeout(each)));
+  };
 };
 
 /** A wrong answer that nobody marks as a failure shows only in the steps and log lines of both ends. */
-const byWrongAnswers = (finding: Finding, self: Surroundings): number => {
-  if (natureOf(finding) !== 'form' && natureOf(finding) !== 'logs') return 0;
-  const shares = self.below
-    .filter((each) => isAfter(finding, each))
-    .map(
-      ({ ways, findings }) =>
-        (ways.get(self.party)?.certainty ?? 0) *
-        strongest(only(findings, 'form', 'logs', 'failure')),
+const wrongAnswers: Discount = (self) => (finding) =>
+  only([finding], 'form', 'logs').length === 0
+    ? 0
+    : most(
+        self.below.filter((each) => isAfter(finding, each)),
+        ({ ways, findings }) =>
+          (ways.get(self.party)?.certainty ?? 0) *
+          strongest(only(findings, 'form', 'logs', 'failure')),
+      );
+
+/** A delay that is a hundredth of the longest among callers and rivals is beside the point, and so are failures. */
+const minor: Discount = (self) => {
+  const shortfall = (own: (each: Troubled) => readonly Finding[], symptom: Family): number => {
+    const suffered = most([self, ...self.above], ({ findings }) =>
+      totalImpact(findings.filter(({ family, isCounted }) => family === symptom && !isCounted)),
     );
-  return Math.max(0, ...shares);
+    const largest = Math.max(
+      suffered,
+      most(self.rivals, (each) => totalImpact(own(each))),
+    );
+    return Math.min(1, -Math.log10(shareOf(totalImpact(own(self)), largest)) / 2);
+  };
+  return (finding) => {
+    if (finding.perSecond === undefined) return 0;
+    if (natureOf(finding) === 'failure')
+      return shortfall(({ findings }) => only(findings, 'failure'), 'failing');
+    return natureOf(finding) === 'delay' && finding.excessMs !== undefined
+      ? shortfall(delaysOf, 'slow')
+      : 0;
+  };
 };
 
-/** From 1 down to 0 at a hundredth: the party's delay or failures, against the most that callers or rivals have. */
-const significance = (finding: Finding, self: Surroundings): number => {
-  const isDelay = finding.excessMs !== undefined;
-  if (finding.perSecond === undefined || natureOf(finding) !== (isDelay ? 'delay' : 'failure'))
-    return 1;
-  const own = (each: Troubled): number =>
-    totalImpact(isDelay ? delaysOf(each) : only(each.findings, 'failure'));
-  const suffered = [self, ...self.above].map(({ findings }) =>
-    totalImpact(
-      findings.filter(
-        ({ family, isCounted }) => family === (isDelay ? 'slow' : 'failing') && !isCounted,
-      ),
-    ),
-  );
-  const share = shareOf(own(self), Math.max(...suffered, ...self.rivals.map(own)));
-  return Math.max(0, 1 + Math.log10(share) / 2);
-};
-
-/** The parts of the explanation by name, so that the benchmark can leave one out. Each gives the share that is left. */
+/** All discounts by name, so that the benchmark can leave one out. */
 export const DISCOUNTS: Readonly<Record<string, Discount>> = {
-  failedCalls: (finding, self) => 1 - byFailedCalls(finding, self),
-  waiting: (finding, self) => 1 - byWaiting(finding, self),
-  callees: (finding, self) => 1 - byCallees(finding, self),
-  wrongAnswers: (finding, self) => 1 - byWrongAnswers(finding, self),
-  significance,
+  failedCalls,
+  waiting,
+  callees,
+  wrongAnswers,
+  minor,
 };
 
-/** Gives the share of a finding that is left, from 0 to 1. */
-export type Discount = (finding: Finding, self: Surroundings) => number;
+const SYMPTOM_OF: Partial<Record<ReturnType<typeof natureOf>, Family>> = {
+  delay: 'slow',
+  failure: 'failing',
+};
 
-/** From 0 to 1: the strength of a finding as evidence that the fault is in the party itself. */
+/** Gives, from 0 to 1, the strength of each finding that no other party explains. Symptoms from traces have none. */
 export const unexplained = (
-  finding: Finding,
   self: Surroundings,
   discounts: readonly Discount[],
-): number =>
-  FAMILIES[finding.family].scope === 'nobody'
-    ? strengthOf(finding)
-    : discounts.reduce((left, discount) => left * discount(finding, self), strengthOf(finding));
+): ReadonlyMap<Finding, number> => {
+  const shares = discounts.map((discount) => discount(self));
+  const firing = [
+    self,
+    ...self.above.filter(({ party }) => self.ways.get(party)?.certainty === 1),
+  ].flatMap(({ findings }) => findings.filter(({ isFiring }) => isFiring));
+  const left = (finding: Finding): number => {
+    // A change is large enough if a trigger fires for it.
+    const isFired = firing.some(
+      (each) => each.family === SYMPTOM_OF[natureOf(finding)] && isTogether(each, finding),
+    );
+    const strength = isFired ? certaintyOf(finding) : strengthOf(finding);
+    if (FAMILIES[finding.family].scope === 'nobody') return strength;
+    return shares.reduce((rest, share) => rest * (1 - share(finding)), strength);
+  };
+  return new Map(
+    self.findings
+      .filter((each) => isCause(each) || each.isCounted)
+      .map((each) => [each, left(each)]),
+  );
+};

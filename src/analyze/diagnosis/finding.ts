@@ -44,6 +44,7 @@ export const FAMILIES = {
   selfTime: family('Slow', 'delay', 'neighbours'),
   network: family('Network', 'delay', 'neighbours'),
   ownErrors: family('Code', 'failure', 'callPath'),
+  unreachable: family('Upstream', 'failure', 'callPath'),
   refused: family('Database', 'failure', 'callPath'),
   silence: family('Silent', 'failure', 'callPath'),
   backlog: family('Silent', 'failure', 'callees'),
@@ -79,7 +80,8 @@ export interface Finding extends Sign {
   readonly podUids: readonly string[];
   /** How many times the least change that matters it is; missing: it is large. */
   readonly size?: number;
-  /** How often it was seen before, as a share of the observations. */
+  /** How often it is seen now and was before, as a share of the observations. */
+  readonly share?: number;
   readonly usualShare?: number;
   /** Affected requests per second. */
   readonly perSecond?: number;
@@ -87,7 +89,7 @@ export interface Finding extends Sign {
   readonly excessMs?: number;
   /** The two ends of the call that it is about. `at` is one of them. */
   readonly call?: { readonly caller: Party; readonly callee: Party };
-  /** Evidence that the newest pods of the party that reported it did well at first, in nats. */
+  /** Evidence that it does not follow the newest pods of the party that reported it, in nats. */
   readonly goodStart?: number;
   /** It comes from a request metric, not from traces. */
   readonly isCounted?: boolean;
@@ -144,6 +146,8 @@ export const only = (
 export const longestDelayMs = (findings: readonly Finding[]): number =>
   findings.reduce((most, { excessMs = 0 }) => Math.max(most, excessMs), 0);
 
+/** What a party has lived with for so long is not why something begins now. */
+export const LIVED_WITH_MS = 900_000;
 /** Timeouts are seldom shorter, so a shorter delay explains no failure. */
 export const TIMEOUT_MS = 1_000;
 /** Queues multiply a delay: one that is this part of another may be the reason for all of it. */

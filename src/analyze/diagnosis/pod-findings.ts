@@ -4,7 +4,7 @@ import type { UnixMs } from '../../domain/clock.ts';
 import type { Party } from '../../domain/disturbance.ts';
 import type { ContainerFacts } from '../../domain/entity.ts';
 import { ESTABLISHED } from '../../theory/inference/shift.ts';
-import type { Family, Finding } from './finding.ts';
+import { type Family, type Finding, LIVED_WITH_MS } from './finding.ts';
 
 /** For so long the traces of a container's end are still coming in. */
 const CRASH_MS = 60_000;
@@ -46,18 +46,20 @@ const crashFindings = (at: Party, crashed: readonly ContainerFacts[]): readonly 
 
 /**
  * A pod that has never served takes nothing away from its callers while other pods are Ready: it is an extra one, or
- * that of a rollout that is stuck.
+ * that of a rollout that is stuck. Neither does one that they have long done without.
  */
 const troubleFindings = (
   at: Party,
   pods: readonly ContainerFacts[],
   crashed: readonly ContainerFacts[],
+  nowMs: UnixMs,
 ): readonly Finding[] => {
   const ready = pods.filter(({ podReady, podLeaving }) => podReady && !podLeaving).length;
   const troubled = pods.flatMap(({ podTrouble, ref: { pod } }) => {
     if (podTrouble === undefined || crashed.some(({ ref }) => ref.pod.uid === pod.uid)) return [];
     const hasServed = podTrouble.state === 'NotReady' || podTrouble.state === 'NodeLost';
-    return hasServed || ready === 0 ? [{ ...podTrouble, pod }] : [];
+    const isRecent = nowMs - podTrouble.sinceMs < LIVED_WITH_MS;
+    return (hasServed && isRecent) || ready === 0 ? [{ ...podTrouble, pod }] : [];
   });
   const byFamily = Map.groupBy(troubled, ({ state }) =>
     state === 'NotReady' ? 'unready' : 'unavailable',
@@ -91,5 +93,5 @@ export const podFindings = (
       ? []
       : [stated(at, 'unavailable', failingSinceMs, 'it has no pods')];
   const crashed = present.filter((each) => hasCrashed(each, nowMs));
-  return [...crashFindings(at, crashed), ...troubleFindings(at, pods, crashed)];
+  return [...crashFindings(at, crashed), ...troubleFindings(at, pods, crashed, nowMs)];
 };

@@ -101,16 +101,16 @@ const podsOf = (witnesses: readonly Witness[]): readonly string[] =>
 
 const familyOf = ({ measure, callee }: ShiftedSignal): Family => {
   if (measure !== 'unanswered') return READINGS[measure][0];
-  if (callee === undefined) return 'remote';
+  if (callee === undefined) return 'unreachable';
   return callee.isDatabase ? 'refused' : 'silence';
 };
 
 /** Gives the finding of a signal. */
 export const signalFinding = (signal: ShiftedSignal): Finding => {
   const { measure, party, callee, evidence, among, onsetMs, witnesses, size } = signal;
-  const { usualShare, isFading, goodStart } = signal;
+  const { share, usualShare, isFading, goodStart } = signal;
   return {
-    ...{ evidence, among, onsetMs, size, usualShare, isFading, goodStart },
+    ...{ evidence, among, onsetMs, size, share, usualShare, isFading, goodStart },
     at: OF_CALLEE.includes(measure) ? (callee ?? party) : party,
     family: familyOf(signal),
     text: READINGS[measure][1](signal),

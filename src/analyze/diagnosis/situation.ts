@@ -81,17 +81,22 @@ const containersOf = ({ workload }: Party, store: KnowledgeStore): readonly Cont
   workload === null ? [] : store.podsOf(workload).flatMap((uid) => store.containersOf(uid));
 
 /** A return to a former template is a cure, and no suspect. */
-const rolloutsOf = (party: Party, store: KnowledgeStore): readonly Change[] => {
+const rolloutsOf = (party: Party, { store, flows }: Sources): readonly Change[] => {
   const rollout = store.workloads.rolloutOf(party.workload?.uid ?? '');
   if (rollout === null || rollout.isReturn) return [];
   const { template, sinceMs: atMs } = rollout;
   const spared = containersOf(party, store)
     .filter(({ templateHash }) => templateHash !== template)
     .map(({ ref }) => ref.pod.uid);
+  const serving = party.workload && flows.parties.ofWorkload(party.workload)?.serving;
   return [
     {
       kind: 'Rollout',
       atMs,
+      ...(serving?.rollout === rollout && {
+        servingMs: serving.sinceMs,
+        lagMs: serving.sinceMs - atMs,
+      }),
       text: `the rollout of a new release (pod template ${template}) began`,
       spared,
     },
@@ -110,7 +115,7 @@ const isUndone = (
   const rollout = store.workloads.rolloutOf(party.workload?.uid ?? '');
   if (!rollout?.isReturn || rollout.sinceMs < onsetMs || nowMs - rollout.sinceMs > UNDOING_MS)
     return false;
-  return witnesses.every((each) => each.rollout !== rollout);
+  return witnesses.every(({ release }) => release?.rollout !== rollout || !release.isNew);
 };
 
 /** Reads the situation. */
@@ -158,7 +163,7 @@ export const situationOf = (
         party,
         [
           ...flows.changes.of(party),
-          ...rolloutsOf(party, store),
+          ...rolloutsOf(party, sources),
           ...flows.edits.of(party.workload?.uid ?? ''),
         ],
       ]),

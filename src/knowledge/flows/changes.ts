@@ -17,6 +17,8 @@ export interface Change {
   readonly lagMs?: number;
   /** A clause. */
   readonly text: string;
+  /** When its first pod began to serve requests; missing: none has. */
+  readonly servingMs?: UnixMs;
   /** Pods that it has not reached. */
   readonly spared?: readonly string[];
 }

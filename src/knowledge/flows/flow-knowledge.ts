@@ -31,7 +31,7 @@ import { observeRequests, observeResource, WATCHED } from './observe-metric.ts';
 import { observeVisit } from './observe-visit.ts';
 import { type FlowSpan, idAt, type OpenTrace, OpenTraces } from './open-traces.ts';
 import { type KnownParty, type Origin, Parties, type Pods } from './parties.ts';
-import { Signals } from './signals.ts';
+import { type Release, Signals } from './signals.ts';
 
 /** By the numbers of the kinds of spans. */
 const ROLES = ['works', 'works', 'takes', 'calls', 'sends', 'takes'] as const;
@@ -66,8 +66,7 @@ const detailOf = (spans: SpanRows, row: number): string | undefined => {
   return text === '' ? undefined : fingerprint(text, spans.operationText(row));
 };
 
-/** A sender, with the recent rollout that brought its pod. */
-type Sender = Origin & { readonly rollout: Rollout | undefined };
+type Sender = Origin & { readonly release: Release | undefined };
 
 /** What a {@link FlowKnowledge} is made with. */
 export interface FlowOptions {
@@ -143,7 +142,7 @@ export class FlowKnowledge {
       parentId: idAt(spans.parentId, 2 * row),
       place: origin.party,
       podUid: origin.podUid,
-      rollout: origin.rollout,
+      release: origin.release,
       kind: this.#options.requests.kindOfSpan(spans, row, origin.podUid),
       role: ROLES[spans.kind[row] ?? 0] ?? 'works',
       name: this.#nameOf(spans, row),
@@ -191,18 +190,17 @@ export class FlowKnowledge {
     const known = this.#origins.get(claim);
     if (known !== undefined) return known;
     const origin = this.parties.ofClaim(claim, this.#nowMs);
-    const sender = origin && { ...origin, rollout: this.#rolloutOf(origin) };
+    const sender = origin && { ...origin, release: this.#releaseOf(origin) };
     this.#origins.set(claim, sender);
     return sender;
   }
 
-  #rolloutOf({ party, podUid }: Origin): Rollout | undefined {
+  #releaseOf({ party, podUid }: Origin): Release | undefined {
     const rollout = party.workload && this.#options.rolloutOf(party.workload.uid);
-    if (rollout === null || podUid === null || this.#nowMs - rollout.sinceMs > ROLLOUT_MS)
+    const [pod] = podUid === null ? [] : this.#options.pods.containersOf(podUid);
+    if (rollout === null || pod === undefined || this.#nowMs - rollout.sinceMs > ROLLOUT_MS)
       return undefined;
-    return this.#options.pods.containersOf(podUid)[0]?.templateHash === rollout.template
-      ? rollout
-      : undefined;
+    return { rollout, isNew: pod.templateHash === rollout.template };
   }
 
   #takePoint(point: MetricPoint): void {
@@ -210,11 +208,11 @@ export class FlowKnowledge {
     const isOfRequests = REQUEST_METRICS.has(quantity);
     const origin = isOfRequests || WATCHED.has(quantity) ? this.#originOf(claim) : null;
     if (origin === null) return;
-    const { party, podUid, rollout } = origin;
+    const { party, podUid, release } = origin;
     if (isOfRequests || quantity.startsWith('process.')) party.aliveMs = this.#nowMs;
     const operation = this.signals.operation(party, quantity, this.#nowMs);
     if (operation === null) return;
-    const witness = { timeMs: Math.min(point.timeMs, this.#nowMs), podUid, rollout, traceId: null };
+    const witness = { timeMs: Math.min(point.timeMs, this.#nowMs), podUid, release, traceId: null };
     const { pods, requests } = this.#options;
     if (!isOfRequests) {
       observeResource(point, podUid === null ? [] : pods.containersOf(podUid), operation, witness);
@@ -263,14 +261,16 @@ export class FlowKnowledge {
   #observe(trace: OpenTrace): void {
     const lines = Map.groupBy(trace.lines, ({ spanId }) => spanId);
     for (const visit of visitsOf(trace.spans)) {
-      const { place, name, kind, podUid, rollout, startMs, durationMs } = visit.entry;
+      const { place, name, kind, podUid, release, startMs, durationMs } = visit.entry;
       // A sender whose clock is ahead would keep a slot open.
       const timeMs = Math.min(startMs + durationMs, trace.touchedMs);
       this.logs.hear(place, timeMs);
       if (kind === 'probe') continue;
+      if (release?.isNew && kind === 'work' && place.serving?.rollout !== release.rollout)
+        place.serving = { rollout: release.rollout, sinceMs: timeMs };
       const operation = this.signals.operation(place, name, this.#nowMs);
       if (operation === null) continue;
-      const witness = { timeMs, podUid, rollout, traceId: trace.id };
+      const witness = { timeMs, podUid, release, traceId: trace.id };
       observeVisit(visit, { operation, witness, lines, peerOf: this.#peerOf });
     }
   }

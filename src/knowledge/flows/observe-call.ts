@@ -2,18 +2,13 @@
 /** What the calls of a visit show: whom they go to, how long they take, and which fail. */
 import type { Call } from '../../theory/flow/path.ts';
 import type { FlowSpan } from './open-traces.ts';
-import type { KnownParty } from './parties.ts';
-import { type Placed, PRESUMED, type Scene } from './scene.ts';
-import type { Operation, Witness } from './signals.ts';
+import { idOf, type KnownParty } from './parties.ts';
+import { PRESUMED, type Scene } from './scene.ts';
 
 /** How instrumentations of pools name the wait for a connection. */
 const CONNECT = /(?:connect|getConnection|acquire)$/i;
 /** The step that stands for all statements to a database. */
 const ANY_STATEMENT = 'a statement';
-/** How runtimes and drivers say that they could not reach or lost the other end. */
-export const OF_CONNECTION =
-  /connection (?:refused|reset|closed|failed|lost)|ECONN|ENOTFOUND|EAI_AGAIN|ETIMEDOUT|timed out|unreachable|no such host|(?:Connect(?:ion)?|UnknownHost|Socket|Timeout|Operational)(?:Error|Exception)/i;
-
 /** A Service without pods leads to no workload, but mostly has the name of the one that used to answer. */
 const namesake = (peer: KnownParty | null, { operation }: Scene): KnownParty | null =>
   peer === null || peer.workload !== null || peer.isDatabase
@@ -31,7 +26,7 @@ export const calleeOf = (
   if (answer === null) return usual ?? namesake(scene.peerOf(step) ?? scene.peerOf(inner), scene);
   if (usual === undefined) {
     if (takeRoom()) answerers.set(key, answer.place);
-  } else answerers.set(key, usual?.name === answer.place.name ? answer.place : null);
+  } else answerers.set(key, idOf(usual) === idOf(answer.place) ? answer.place : null);
   return answer.place;
 };
 
@@ -73,27 +68,4 @@ export const observeCall = (
   } else if (!callee?.isTraced) {
     operation.observe({ measure: 'remote', ...to }, step.durationMs, witness);
   }
-};
-
-/**
- * Many drivers have no span for a connection that fails, so the request seems to fail by itself. Its error says
- * otherwise, and the callee is then the first usual one that the request did not get to.
- */
-export const observeUntracedCall = (
-  isLost: boolean,
-  calls: readonly Placed[],
-  operation: Operation,
-  witness: Witness,
-): void => {
-  const callee = isLost
-    ? [...operation.callees.values()].find((usual) => calls.every((each) => each.callee !== usual))
-    : undefined;
-  operation.observe(
-    { measure: 'unanswered', step: 'untraced', before: PRESUMED },
-    isLost && callee === undefined,
-    witness,
-  );
-  if (callee === undefined) return;
-  for (const measure of ['unanswered', 'failedCalls'] as const)
-    operation.observe({ measure, callee, before: PRESUMED }, true, witness);
 };

@@ -3,18 +3,17 @@
 import { criticalPath } from '../../theory/flow/critical-path.ts';
 import type { Taken } from '../../theory/flow/form.ts';
 import type { Visit } from '../../theory/flow/path.ts';
-import {
-  calleeOf,
-  hasFailed,
-  isTimed,
-  OF_CONNECTION,
-  observeCall,
-  observeUntracedCall,
-} from './observe-call.ts';
+import { calleeOf, hasFailed, isTimed, observeCall } from './observe-call.ts';
 import type { FlowSpan } from './open-traces.ts';
 import type { KnownParty } from './parties.ts';
 import { type Placed, PRESUMED, type Scene } from './scene.ts';
 
+/**
+ * How runtimes and drivers say that they could not reach or lost the other end. Many have no span for a connection that
+ * fails, so only these words show that the request did not fail by itself.
+ */
+const OF_CONNECTION =
+  /connection (?:refused|reset|closed|failed|lost)|ECONN|ENOTFOUND|EAI_AGAIN|ETIMEDOUT|timed out|unreachable|no such host|(?:Connect(?:ion)?|UnknownHost|Socket|Timeout|Operational)(?:Error|Exception)/i;
 const LOGGED: readonly Taken[] = [{ startMs: 0, durationMs: 0 }];
 
 /** Frameworks often record the exception on a span below the server's, which only has the status code. */
@@ -100,7 +99,7 @@ export const observeVisit = (visit: Visit<FlowSpan>, scene: Scene): void => {
     entry.isFailed && !isLetDown,
     ofError,
   );
-  observeUntracedCall(isLost, calls, operation, ofError);
+  operation.observe({ measure: 'unanswered', step: 'untraced', before: PRESUMED }, isLost, ofError);
   for (const call of calls) observeCall(call, call.callee, scene);
   if (isTimed(entry) && calls.every(({ step, answer }) => isTimed(answer ?? step)))
     observeTime(entry, calls, isLetDown, scene);

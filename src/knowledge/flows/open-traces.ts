@@ -7,8 +7,8 @@
 import type { UnixMs } from '../../domain/clock.ts';
 import { isUnderWay, type Step } from '../../theory/flow/path.ts';
 import type { RequestKind } from '../requests/definition.ts';
-import type { Rollout } from '../workloads/templates.ts';
 import type { KnownParty } from './parties.ts';
+import type { Release } from './signals.ts';
 
 /** A trace is complete when nothing of it has come for two exports of an SDK; or after the longest wait. */
 const QUIET_MS = 10_000;
@@ -23,8 +23,7 @@ export interface FlowSpan extends Step {
   readonly podUid: string | null;
   readonly name: string;
   readonly kind: RequestKind;
-  /** The recent rollout that brought its pod. */
-  readonly rollout?: Rollout | undefined;
+  readonly release?: Release | undefined;
   readonly isFailed: boolean;
   /** The words of its error, or its statement if that was slow; without values. */
   readonly detail?: string | undefined;

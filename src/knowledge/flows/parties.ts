@@ -3,6 +3,7 @@
  * Who takes part in requests. Where the API server knows a sender's pod that is its workload, whatever its
  * services and versions are called: a baseline outlives a rollout, and spans, logs and metrics meet.
  */
+
 import type { UnixMs } from '../../domain/clock.ts';
 import type { Party } from '../../domain/disturbance.ts';
 import type { WorkloadRef } from '../../domain/entity.ts';
@@ -10,6 +11,7 @@ import { type IdentityClaim, saidByOf } from '../../domain/identity-claim.ts';
 import type { GraphNode, Said } from '../../domain/service-graph.ts';
 import type { PodDirectory } from '../pod-directory.ts';
 import { FairRoom } from '../traces/fair-room.ts';
+import type { Rollout } from '../workloads/templates.ts';
 
 const MAX_PARTIES = 2_048;
 /** Names of services by which one workload is found. */
@@ -31,8 +33,14 @@ export interface KnownParty extends Party, Said {
   seenMs: UnixMs;
   /** When its own process last sent something; a frozen one does not. */
   aliveMs: UnixMs;
+  /** When a pod of a rollout first served a request. */
+  serving?: { readonly rollout: Rollout; readonly sinceMs: UnixMs };
   readonly names: Set<string>;
 }
+
+/** Tells the callees of one caller apart. Two namespaces may have a workload of the same name. */
+export const idOf = (party: Party | null | undefined): string | undefined =>
+  party?.workload?.uid ?? party?.name;
 
 /** Who sent something. */
 export interface Origin {

@@ -13,7 +13,7 @@ import {
 } from '../../theory/inference/shift.ts';
 import { FairRoom } from '../traces/fair-room.ts';
 import type { Rollout } from '../workloads/templates.ts';
-import { IDLE_MS, type KnownParty } from './parties.ts';
+import { IDLE_MS, idOf, type KnownParty } from './parties.ts';
 
 /** Operations, their steps and their signals: of all parties, of one, and of one operation. */
 const ROOM = { all: 32_768, ofParty: 2_048, ofOperation: 1_024 };
@@ -70,6 +70,12 @@ const NATURES = {
 /** What a signal measures. */
 export type Measure = keyof typeof NATURES;
 
+/** The recent rollout of the observed party, and whether it brought the pod that was observed. */
+export interface Release {
+  readonly rollout: Rollout;
+  readonly isNew: boolean;
+}
+
 /** Where an observation was made. */
 export interface Witness {
   readonly timeMs: UnixMs;
@@ -80,8 +86,7 @@ export interface Witness {
   readonly detail?: string | undefined;
   /** The requests that it is the mean of. */
   readonly requests?: number;
-  /** The recent rollout that brought the pod of the observed party. */
-  readonly rollout?: Rollout | undefined;
+  readonly release?: Release | undefined;
 }
 
 /** Tells the signals of one operation apart. */
@@ -100,7 +105,7 @@ export interface ShiftedSignal extends Topic, Shift<Witness> {
   readonly operation: string;
   /** Signals of the party with this measure: of so many, one changes by chance so much more often. */
   readonly among: number;
-  /** Evidence that the pods of the party's newest rollout did well at first, in nats. */
+  /** Evidence that it does not follow the pods of the party's newest rollout, in nats. */
   readonly goodStart: number;
 }
 
@@ -149,7 +154,7 @@ export class Operation {
   /** Takes in an observation. What is true or false again and again in one trace counts once. */
   observe(topic: Topic, value: number | boolean, witness: Witness, times = 1): void {
     const { measure, callee, step } = topic;
-    const signal = this.#byTopic.get(callee?.name)?.get(step)?.get(measure) ?? this.#begin(topic);
+    const signal = this.#byTopic.get(idOf(callee))?.get(step)?.get(measure) ?? this.#begin(topic);
     if (signal === null) return;
     // A callee that was forgotten, or made anew, is another one.
     if (signal.topic.callee !== callee) Object.assign(signal, { topic, last: null, wasOdd: false });
@@ -160,12 +165,13 @@ export class Operation {
     if (isSameTrace && (signal.wasOdd || !isOdd)) return;
     signal.last = witness.traceId;
     signal.wasOdd = isOdd;
-    const { timeMs, rollout } = witness;
+    const { timeMs, release } = witness;
     const isUnusual = signal.watch.observe(timeMs, Number(value), witness, times);
-    if (rollout === undefined) return;
-    if (signal.start?.rollout !== rollout)
-      signal.start = { rollout, counts: new GoodStart(timeMs) };
-    signal.start.counts.observe(timeMs, isUnusual, times);
+    if (release === undefined) return;
+    const { rollout, isNew } = release;
+    if (signal.start?.rollout !== rollout) signal.start = { rollout, counts: new GoodStart() };
+    if (isNew) signal.start.counts.observe(timeMs, isUnusual, times);
+    else signal.start.counts.observeOld(isUnusual, times);
   }
 
   /** `null`: there is no room. */
@@ -174,9 +180,9 @@ export class Operation {
     const { measure, callee, step, before } = topic;
     const watch = new ShiftWatch<Witness>(NATURES[measure], before);
     const signal = { topic, watch, last: null, wasOdd: false };
-    const ofCallee: ByName<Map<Measure, Signal>> = this.#byTopic.get(callee?.name) ?? new Map();
+    const ofCallee: ByName<Map<Measure, Signal>> = this.#byTopic.get(idOf(callee)) ?? new Map();
     const ofStep = ofCallee.get(step) ?? new Map<Measure, Signal>();
-    this.#byTopic.set(callee?.name, ofCallee.set(step, ofStep.set(measure, signal)));
+    this.#byTopic.set(idOf(callee), ofCallee.set(step, ofStep.set(measure, signal)));
     this.signals.push(signal);
     if (measure === 'unexpected') oppose(signal, ofStep.get('missing'));
     return signal;

@@ -89,7 +89,7 @@ const below = <S extends Step>({ visit, call }: Position<S>, step: S): Position<
   return enter(step);
 };
 
-/** Cuts a trace into visits, callers first. One whose entry is missing is left out, and so are circles. O(spans). */
+/** Cuts a trace into visits, callers first. One whose entry is missing is left out, and so are circles. */
 export const visitsOf = <S extends Step>(steps: readonly S[]): readonly Visit<S>[] => {
   const children = Map.groupBy(steps, parentsOf(steps));
   const tops = children.get(undefined) ?? [];

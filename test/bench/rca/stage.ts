@@ -44,6 +44,8 @@ export interface SpanFields {
   readonly startMs: number;
   readonly endMs: number;
   readonly isFailed?: boolean;
+  /** The message of its status. */
+  readonly error?: string | undefined;
   readonly attributes?: Readonly<Record<string, string>>;
 }
 
@@ -59,7 +61,7 @@ export const span = ({ service, pod }: Sender, fields: SpanFields): Item => {
     kind,
     startTimeUnixNano: nano(startMs),
     endTimeUnixNano: nano(endMs),
-    status: isFailed ? { code: 2 } : undefined,
+    status: isFailed ? { code: 2, message: fields.error } : undefined,
     attributes: attributes && attributesOf(attributes),
   };
   return { service, pod, signal: 'traces', atMs: endMs, json };

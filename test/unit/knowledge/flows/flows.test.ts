@@ -47,6 +47,20 @@ describe('the knowledge of flows', () => {
     expect(of('gone', 'test')).toBe(of('test', 'test'));
   });
 
+  it('watches the calls to namesakes in two namespaces apart', () => {
+    const [parties, operation] = [new Parties(store), new Signals().operation(anyone(), 'GET', 0)!];
+    for (const podUid of ['prod', 'test'])
+      operation.observe(
+        { measure: 'failedCalls', callee: parties.ofClaim({ podUid }, 0)!.party },
+        true,
+        WITNESS,
+      );
+    expect(operation.signals.map(({ topic }) => topic.callee?.workload?.namespace)).toEqual([
+      'prod',
+      'test',
+    ]);
+  });
+
   it.each([{}, { podUid: 'unseen' }])(
     'does not take a sender without a namespace for its namesake: %o',
     (claim) => {

@@ -89,11 +89,7 @@ describe('a request that fails', () => {
     'OperationalError: connection refused',
     'Error: connect ECONNREFUSED *',
     'UnknownHostException',
-  ])('with %j and no failed span has lost the first callee that it did not get to', (error) => {
-    expect(raisedBy([failed(error), callTo(1)]).sort()).toEqual([
-      'errors',
-      'failedCalls database',
-      'unanswered database',
-    ]);
+  ])('with %j and no failed span has no error of its own', (error) => {
+    expect(raisedBy([failed(error), callTo(1)]).sort()).toEqual(['errors', 'unanswered']);
   });
 });

@@ -104,7 +104,7 @@ describe('the end of a shift', () => {
 
 describe('a good start', () => {
   const evidenceOf = (seed: number, shareAt: (seconds: number) => number): number => {
-    const [random, start] = [new Random(seed), new GoodStart(0)];
+    const [random, start] = [new Random(seed), new GoodStart()];
     for (let ms = 0; ms < 120_000; ms += 500)
       start.observe(ms, random.uniform() < shareAt(ms / 1_000));
     return start.evidence;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * Why a span failed, short and without values: it is shown in Incidents and notifications. It is for people only;
- * no decision reads it.
+ * Why a span failed, short and without values: it is shown in Incidents and notifications. The diagnosis also
+ * looks for the words of a failed connection in it.
  */
 import { wordsOf } from '../../../../knowledge/logs/template.ts';
 import { type AttributeTable, type Columns, VALUE } from '../../decode/columns.ts';
