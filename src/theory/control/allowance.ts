@@ -7,7 +7,13 @@
  * pods that run. Ordinary demand never uses up what it earns. Bursty demand does, and then gets a steady number of
  * pods that the account can pay for.
  */
-import { type Load, type Reactive, react, reactiveWith } from './reactive.ts';
+import {
+  type Load,
+  REACTIVE_WINDOW_SECONDS,
+  type Reactive,
+  react,
+  reactiveWith,
+} from './reactive.ts';
 
 /** Below the 1.5 that is aimed at, because the model is approximate and a burst may end in debt. */
 const ALLOWED = 1.35;
@@ -78,3 +84,7 @@ export const affordablePods = (
   const overdraft = overdrawnSeconds < OVERDRAFT_SECONDS ? Math.ceil(OVERDRAFT * due) : 0;
   return Math.floor(Math.max(least, overdraft, alone.pods + balance / SPEND_SECONDS));
 };
+
+/** Returns whether the account is overdrawn, or would be if so many pods stayed for another scale-down window of an HPA. */
+export const isOverdrawnBy = ({ alone, balance }: Allowance, pods: number): boolean =>
+  balance < Math.max(0, pods - ALLOWED * alone.pods) * REACTIVE_WINDOW_SECONDS;

@@ -11,7 +11,7 @@
  *
  * Source: Scarf, "The optimality of (S, s) policies in the dynamic inventory problem" (1960).
  */
-import { type Allowance, account, affordablePods } from './allowance.ts';
+import { type Allowance, account, affordablePods, isOverdrawnBy } from './allowance.ts';
 import type { DemandForecast } from './demand.ts';
 import { type Change, type Pace, paceLimit, withChange } from './pace.ts';
 import { type LatencyGoal, type PodCapacity, podsFor } from './queue.ts';
@@ -180,7 +180,7 @@ const afford = (
   const allowance = account(state.allowance, { ...load, held, running }, rules);
   const due = demand.voice === 'yesterday' ? expected : needed;
   const most = affordablePods(allowance, { needed, due, current });
-  const isOverdrawn = allowance.balance < 0;
+  const isOverdrawn = isOverdrawnBy(allowance, held);
   const usualSeconds = rules.scaleDown.stabilizationWindowSeconds;
   const windowSeconds = isOverdrawn
     ? Math.min(usualSeconds, rules.overdrawnWindowSeconds)
