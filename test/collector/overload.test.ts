@@ -113,7 +113,7 @@ const overwhelmThreads = async (transport: Transport): Promise<void> => {
   );
   expect(refused).toBeGreaterThan(CONSUMERS / 2);
   expect(counters['receiver.rejectedItems.traces']).toBe(0);
-  expect(counters['analysis.normaliser.duplicates']).toBe(0);
+  expect(counters['analysis.traces.duplicates']).toBe(0);
 };
 
 const overwhelmAnalysis = async (transport: Transport): Promise<void> => {
@@ -136,7 +136,7 @@ const overwhelmAnalysis = async (transport: Transport): Promise<void> => {
   await expectNothingLost(collector);
   expect(rig.sink.batches.reduce((sum, { items }) => sum + items, 0)).toBe(SPANS);
   expect(rig.normaliser.counters.spans).toBe(SPANS);
-  expect(rig.normaliser.counters.duplicates).toBe(0);
+  expect(rig.sink.requestsIn.duplicates()).toBe(0);
 };
 
 describe('a real Collector that sends many times what we take at once', () => {

@@ -394,6 +394,7 @@ describe('OTLP data', () => {
       ]);
       // Those of points and log records: a span is found to be a repetition behind the sink.
       expect(rig.normaliser.counters.duplicates).toBe(3);
+      expect(rig.sink.requestsIn.duplicates()).toBe(2);
       // The connection broke before the answer: the same again, on a new one.
       const session = await connect(rig);
       const again = call(session, GRPC_PATHS.traces, frame(spans));

@@ -92,6 +92,7 @@ describe('the twelve mistakes of Node', () => {
     await send(rig.httpPort, { path, headers: JSON_TYPE, body: Buffer.from(upper) });
     // It is the same span: it is not counted again.
     expect(rig.sink.batches.map(({ requests }) => requests.length)).toEqual([1, 0]);
+    expect(rig.sink.requestsIn.duplicates()).toBe(1);
   });
 
   mistake(3, 'base64 ids and names of enums are refused, snake_case is not seen', async () => {
