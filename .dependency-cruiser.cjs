@@ -107,6 +107,7 @@ const MAY_IMPORT = {
     'incidents/diagnosis-text.ts',
     'scaling/decide',
     'quorum/decide',
+    'theory/consistency',
     'simulate',
     'backtest',
     'console',

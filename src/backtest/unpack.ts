@@ -60,8 +60,8 @@ const WRAPPINGS: Readonly<Record<string, (chunks: Chunks) => Chunks>> = {
 };
 
 /** Reads a file without its gzip, zstd, UTF-16 or byte order mark. The content tells which, not the name. */
-export async function* unpack(path: string): Chunks {
-  let chunks: Chunks = createReadStream(path);
+export async function* unpack(file: string | Chunks): Chunks {
+  let chunks: Chunks = typeof file === 'string' ? createReadStream(file) : file;
   for (const [mark, unwrap] of Object.entries(WRAPPINGS)) {
     const [head, all] = await peek(chunks);
     chunks = head.startsWith(mark) ? unwrap(all) : all;

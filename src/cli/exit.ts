@@ -10,6 +10,8 @@ export const EXIT = {
   usage: 2,
   /** The cluster could not be asked. */
   unreachable: 3,
+  /** A search ended without a verdict, which is not a pass. */
+  inconclusive: 4,
 } as const;
 
 /** One of {@link EXIT}. */

@@ -12,6 +12,7 @@ import { manifestCrds } from './manifest-crds.ts';
 import { otlpConformance } from './otlp-conformance.ts';
 import { referenceActions } from './reference-actions.ts';
 import { referenceCanonicalNames } from './reference-canonical-names.ts';
+import { referenceCommandLine } from './reference-command-line.ts';
 import { referenceConfiguration } from './reference-configuration.ts';
 import { referenceDetectors } from './reference-detectors.ts';
 import { referenceErrors } from './reference-errors.ts';
@@ -34,6 +35,7 @@ export const generators = [
   otlpConformance,
   referenceActions,
   referenceCanonicalNames,
+  referenceCommandLine,
   referenceConfiguration,
   referenceDetectors,
   referenceErrors,

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import type { Subcommand } from '../subcommand.ts';
+import { analyze } from './analyze.ts';
 import { approve } from './approve.ts';
 import { backtest } from './backtest.ts';
 import { completion } from './completion.ts';
@@ -35,6 +36,7 @@ export const commands: readonly Subcommand[] = [
   manifests,
   simulate,
   backtest,
+  analyze,
   demo,
   completion,
   version,
