@@ -7,6 +7,8 @@ import { PRESUMED, type Scene } from './scene.ts';
 
 /** How instrumentations of pools name the wait for a connection. */
 const CONNECT = /(?:connect|getConnection|acquire)$/i;
+/** Enough for failures of half the calls to show, and too few for a usual few percent. */
+const EXPERIENCED = { count: 50, odd: 0 };
 /** The step that stands for all statements to a database. */
 const ANY_STATEMENT = 'a statement';
 /** A Service without pods leads to no workload, but mostly has the name of the one that used to answer. */
@@ -23,7 +25,9 @@ export const calleeOf = (
   const { answerers, takeRoom } = scene.operation;
   const key = `${inner.peer} ${step.name}`;
   const usual = answerers.get(key);
-  if (answer === null) return usual ?? namesake(scene.peerOf(step) ?? scene.peerOf(inner), scene);
+  // A producer span names the queue, and the call below it the broker.
+  const [first, second] = step.role === 'sends' ? [inner, step] : [step, inner];
+  if (answer === null) return usual ?? namesake(scene.peerOf(first) ?? scene.peerOf(second), scene);
   if (usual === undefined) {
     if (takeRoom()) answerers.set(key, answer.place);
   } else answerers.set(key, idOf(usual) === idOf(answer.place) ? answer.place : null);
@@ -53,8 +57,10 @@ export const observeCall = (
   const witness = detail === undefined ? scene.witness : { ...scene.witness, detail };
   const to = callee === null ? {} : { callee };
   const isLost = step.isFailed && answer === null;
-  operation.observe({ measure: 'unanswered', ...to, before: PRESUMED }, isLost, witness);
-  operation.observe({ measure: 'failedCalls', ...to, before: PRESUMED }, hasFailed(call), witness);
+  // An operation that never made this call before did not fail by it either.
+  const before = operation.form.requests > EXPERIENCED.count ? EXPERIENCED : PRESUMED;
+  operation.observe({ measure: 'unanswered', ...to, before }, isLost, witness);
+  operation.observe({ measure: 'failedCalls', ...to, before }, hasFailed(call), witness);
   if (!isTimed(step)) return;
   if (answer !== null && answer !== step) {
     const gapMs = Math.max(0, step.durationMs - answer.durationMs);

@@ -53,6 +53,11 @@ export class Form {
     return this.#steps.size;
   }
 
+  /** Requests that were compared. */
+  get requests(): number {
+    return this.#requests;
+  }
+
   /** True for a step that has been learned. */
   knows(step: string): boolean {
     return this.#steps.has(step);

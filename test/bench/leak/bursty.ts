@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Memory that moves in bursts of seconds to minutes at irregular times, in real time: leaks, and what looks like one. */
 import { Random, seedOf } from '../../../src/theory/series/random.ts';
-import type { Course } from './course.ts';
 
 /** Leaks: with each request of a bursty load, with each run of a job, and the same on top of a steady leak. */
 export const BURSTY_LEAKS = ['P_traffic', 'P_jobs', 'P_mixed'] as const;
@@ -79,7 +78,7 @@ const growthOf = (
 };
 
 /** Draws one life of a bursty family. */
-export const drawBurstyCourse = (family: BurstyFamily, seed: number): Course => {
+export const drawBurstyCourse = (family: BurstyFamily, seed: number) => {
   const random = new Random(seedOf(`bursty/${family}/${seed}`));
   const bursts = drawBursts(family, random);
   const last = bursts.at(-1) as Burst;
@@ -104,8 +103,8 @@ export const drawBurstyCourse = (family: BurstyFamily, seed: number): Course => 
     // One burst is a single jump.
     visibleMs: leaks ? firstAt(base + 0.05, bursts[1]?.atMs) : Number.POSITIVE_INFINITY,
     readyAfterMs: logBetween(random, 1_000, 60_000),
-    memory: (ageMs) => exact(ageMs) + noise * random.normal(),
-    requests: (fromMs, toMs) => {
+    memory: (ageMs: number) => exact(ageMs) + noise * random.normal(),
+    requests: (fromMs: number, toMs: number) => {
       const inBursts = family === 'P_traffic' ? growth(toMs) - growth(fromMs) : 0;
       return Math.round(((toMs - fromMs) / 1_000) * random.between(0.8, 1.2) + 200_000 * inBursts);
     },

@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 // An incident that was replayed, and how answers to it are judged. The truth never reaches the engine.
-import { disturbancesOf } from '../../../src/analyze/diagnosis/disturbances.ts';
 import type { Family } from '../../../src/analyze/diagnosis/finding.ts';
 import type { Situation } from '../../../src/analyze/diagnosis/situation.ts';
 import {
@@ -67,10 +66,6 @@ export const namesOf = (disturbances: readonly Disturbance[]): readonly string[]
     ...new Set([...all.map(([first]) => first), ...all.flat()].map(({ party }) => party.name)),
   ];
 };
-
-/** The same for a situation, with the product's weights. */
-export const rankingOf = (situation: Situation): readonly string[] =>
-  namesOf(disturbancesOf(situation));
 
 /** True when the loop may act on it. */
 export const isActedOn = isSure;

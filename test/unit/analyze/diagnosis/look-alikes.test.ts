@@ -58,6 +58,16 @@ describe('a release', () => {
   });
 });
 
+it('names a callee that is only called since the fault began', async () => {
+  const shop = new Scripted({ web: 1 });
+  await shop.run(90, shop.service('web'));
+  await shop.run(
+    50,
+    shop.service('web', (request) => request.call('fallback.example.com', refusing)),
+  );
+  expect([...shop.named]).toEqual(['fallback.example.com Upstream']);
+});
+
 describe('nobody is named', () => {
   it('for calls that only one replica of a caller cannot make', async () => {
     const { shop } = await webAndCart();
