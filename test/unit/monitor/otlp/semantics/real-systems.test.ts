@@ -209,7 +209,7 @@ describe('the sidecar of Istio', () => {
       ['distribution', 'http.server.request.duration', status],
     ]);
     expect(run('destination').presence).toMatchObject([{ signals: ['red'] }]);
-    expect(run('source')).toMatchObject({ requests: [], rejected: 0 });
+    expect(run('source')).toMatchObject({ rejected: 0 });
   });
 });
 
