@@ -210,6 +210,7 @@ describe('the sidecar of Istio', () => {
     ]);
     expect(run('destination').presence).toMatchObject([{ signals: ['red'] }]);
     expect(run('source')).toMatchObject({ rejected: 0 });
+    expect(run('source').presence).not.toMatchObject([{ signals: ['red'] }]);
   });
 });
 
