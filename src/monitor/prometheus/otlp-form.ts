@@ -26,8 +26,16 @@ const keyValues = (attributes: Labels) =>
     .filter(([, value]) => value !== '')
     .map(([key, stringValue]) => ({ key, value: { stringValue } }));
 
+const STATUS = 'http.response.status_code';
+
+/** ingress-nginx writes `5xx` with `--report-status-classes`. */
+const attributeOf = (name: string, value = ''): string =>
+  name === STATUS ? value.replace(/xx$/, '00') : value;
+
 const attributesOf = (source: Source, { labels }: Series): Labels =>
-  Object.fromEntries(Object.entries(source.labels).map(([label, to]) => [to, labels[label] ?? '']));
+  Object.fromEntries(
+    Object.entries(source.labels).map(([label, to]) => [to, attributeOf(to, labels[label])]),
+  );
 
 const pointOf = ({ fromMs, timeMs }: Scrape, attributes: Labels, rest: object) => ({
   ...(fromMs < timeMs && { startTimeUnixNano: nano(fromMs) }),
@@ -63,7 +71,8 @@ const durationPoints = (scrape: Scrape, series: Series, attributes: Labels): obj
       ? []
       : [pointOf(scrape, own, { count, ...timed, ...bucketsOf(series, count) })];
   };
-  const failure = { ...attributes, 'http.response.status_code': '', 'error.type': '_OTHER' };
+  // Of points with the same attributes only the first would count.
+  const failure = { ...attributes, [STATUS]: '', 'error.type': attributes[STATUS] || '_OTHER' };
   return [...point(all - failed, attributes), ...point(failed, failure)];
 };
 

@@ -52,6 +52,8 @@ const NGINX = {
     ['namespace', 'exported_service'],
     ['namespace', 'service'],
   ),
+  // A canary's requests name the main Service, and those that match no Ingress the controller's own.
+  where: 'canary=~"-?",ingress!=""',
   labels: { status: STATUS },
 } as const;
 const NGINX_SERIES = histogram('nginx_ingress_controller_request_duration_seconds');
@@ -61,6 +63,19 @@ const OPENTELEMETRY = {
   exporter: 'Beyla or an OpenTelemetry SDK',
   subject: [...ATTRIBUTED, ...SCRAPED],
 } as const;
+
+const http = (id: string, name: string): Source => ({
+  ...{ ...OPENTELEMETRY, id, metric: HTTP, unit: 's' },
+  series: histogram(name),
+  where: `http_route!~"${SCRAPES}"`,
+  labels: {
+    http_request_method: METHOD,
+    http_route: ROUTE,
+    http_response_status_code: STATUS,
+    error_type: 'error.type',
+  },
+  history: { failed: ['http_response_status_code=~"5.."'], work: `http_route!~"${PROBES}"` },
+});
 
 const rpc = (id: string, name: string, unit: 's' | 'ms'): Source => ({
   ...{ ...OPENTELEMETRY, id, unit, metric: 'rpc.server.call.duration', series: histogram(name) },
@@ -158,8 +173,10 @@ export const SOURCES: readonly Source[] = [
     subject: SCRAPED,
     series: {
       ...histogram('response_latency_ms'),
+      // A request that got no response has no status code, and is not in the histogram.
+      count: 'response_total',
       // gRPC fails inside an HTTP 200.
-      marked: 'response_total{classification="failure",status_code="200"}',
+      marked: 'response_total{classification="failure",status_code=~"(200)?"}',
     },
     where: 'direction="inbound",authz_name!="probe",target_port!="4191",srv_port!="4191"',
     labels: { status_code: STATUS },
@@ -188,17 +205,27 @@ export const SOURCES: readonly Source[] = [
     labels: { method: METHOD, uri: ROUTE, status: STATUS },
     history: { failed: ['status=~"5.."'], work: `uri!~"${PROBES}"` },
   },
+  http('http', 'http_server_request_duration_seconds'),
+  // These two have their own exporter, so that they are not added to the same requests under the name above.
   {
-    ...{ ...OPENTELEMETRY, id: 'http', metric: HTTP, unit: 's' },
-    series: histogram('http_server_request_duration_seconds'),
-    where: `http_route!~"${SCRAPES}"`,
+    ...http('http-unitless', 'http_server_request_duration'),
+    exporter: 'an OpenTelemetry SDK (no unit suffix)',
+  },
+  {
+    ...{ ...OPENTELEMETRY, id: 'http-milliseconds', metric: HTTP, unit: 'ms' },
+    exporter: 'an OpenTelemetry SDK (old HTTP names)',
+    series: histogram('http_server_duration_milliseconds'),
+    where: `http_route!~"${SCRAPES}",http_target!~"${SCRAPES}"`,
     labels: {
-      http_request_method: METHOD,
+      http_method: METHOD,
       http_route: ROUTE,
-      http_response_status_code: STATUS,
-      error_type: 'error.type',
+      http_target: 'http.target',
+      http_status_code: STATUS,
     },
-    history: { failed: ['http_response_status_code=~"5.."'], work: `http_route!~"${PROBES}"` },
+    history: {
+      failed: ['http_status_code=~"5.."'],
+      work: `http_route!~"${PROBES}",http_target!~"${PROBES}"`,
+    },
   },
   rpc('rpc', 'rpc_server_call_duration_seconds', 's'),
   rpc('rpc-seconds', 'rpc_server_duration_seconds', 's'),

@@ -43,16 +43,16 @@ const istio = (labels: Labels) =>
     { response_code: '200' },
     { response_code: '200', grpc_response_status: '14' },
   );
-const nginx = (service: string): Series[] =>
+const nginx = (service: string, bad = '502', canary = ''): Series[] =>
   tenth(
     'nginx_ingress_controller_request_duration_seconds',
     {
       ...{ ...scraped('nginx', 'ingress-nginx'), service: 'nginx-metrics' },
-      ...{ exported_namespace: 'shop', exported_service: service },
+      ...{ exported_namespace: 'shop', exported_service: service, ingress: service, canary },
       ...{ controller_namespace: 'ingress-nginx', controller_pod: 'nginx-0' },
     },
     { status: '200' },
-    { status: '502' },
+    { status: bad },
   );
 const linkerd = (labels: Labels): Series[] => [
   ...histogram('response_latency_ms', { ...labels, status_code: '200' }, growing(10)),
@@ -68,6 +68,8 @@ const spans = (name: string, metric: string): Series[] =>
   );
 const grpc = (name: string, metric: string): Series[] =>
   tenth(metric, attributed(name), { rpc_grpc_status_code: '0' }, { rpc_grpc_status_code: '13' });
+
+const RESET = { ...scraped('reset'), direction: 'inbound' };
 
 /** Each workload serves the same, and reports it in another way. */
 const SERVING: Readonly<Record<string, readonly Series[]>> = {
@@ -104,7 +106,30 @@ const SERVING: Readonly<Record<string, readonly Series[]>> = {
   'grpc-call': grpc('grpc-call', 'rpc_server_call_duration_seconds'),
   spans: spans('spans', 'traces_span_metrics_duration_milliseconds'),
   'spans-s': spans('spans-s', 'traces_span_metrics_duration_seconds'),
-  behind: nginx('behind'),
+  node: tenth(
+    'http_server_request_duration',
+    scraped('node'),
+    { http_response_status_code: '200' },
+    { http_response_status_code: '500' },
+  ),
+  python: tenth(
+    'http_server_duration_milliseconds',
+    scraped('python'),
+    { http_status_code: '200' },
+    { http_status_code: '500' },
+  ),
+  // Half of the failures got no response.
+  reset: [
+    ...histogram('response_latency_ms', { ...RESET, status_code: '200' }, growing(9.5)),
+    series('response_total', { ...RESET, status_code: '200', classification: 'success' }, NINE),
+    series(
+      'response_total',
+      { ...RESET, status_code: '200', classification: 'failure' },
+      growing(0.5),
+    ),
+    series('response_total', { ...RESET, classification: 'failure' }, growing(0.5)),
+  ],
+  behind: [...nginx('behind', '5xx'), ...nginx('behind', '500', 'shop-canary-80')],
   'seen-by-all': [
     ...micrometer(scraped('seen-by-all')),
     ...istio({ ...scraped('seen-by-all'), reporter: 'destination' }),
@@ -148,6 +173,7 @@ const OTHERS: readonly Series[] = [
     series('traces_service_graph_request_failed_total', labels, ONE),
   ]),
   ...nginx('mixed'),
+  ...nginx(''),
   ...micrometer(attributed('victim', 'mallory')),
   ...micrometer({ ...scraped('stateful'), cluster: 'a"b\\' }),
   ...micrometer({ ...scraped('stateful'), cluster: 'other' }),
