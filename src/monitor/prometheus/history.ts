@@ -13,8 +13,8 @@ const [MINUTE_MS, DAY_MS] = [60_000, 86_400_000];
 /** Baselines look back this far, and Prometheus keeps 15 days by default. */
 const DAYS = 14;
 const STEP_MS = 5 * MINUTE_MS;
-/** A rate needs two samples, and a scrape may be a minute apart. */
-const LEAST_WINDOW_MS = 150_000;
+/** A rate needs two samples, and a scrape may be a minute apart. Whole minutes: VictoriaMetrics does not extrapolate. */
+const LEAST_WINDOW_MS = 180_000;
 /** Kubernetes leaves vowels out of the parts that it adds to a name, so `web` does not match the pods of `web-api`. */
 const GENERATED = '[bcdfghjklmnpqrstvwxz2456789]';
 const POD_SUFFIX: Readonly<Record<string, string>> = {
@@ -41,10 +41,12 @@ const rates = (source: Requests, { workload, matchLabels }: Subject, stepMs: num
     ...equalTo({ [namespace]: workload.namespace, ...matchLabels }),
     kind === 'pod' ? `${name}=~${pods}` : `${name}=${quoted(workload.name)}`,
   ]);
+  // VictoriaMetrics' `rate` counts a pod in full that ran for a part of the window, which doubles the load in a rollout.
+  const seconds = windowMsOf(stepMs) / 1_000;
   return (selector: Selector, ...more: readonly string[]): string =>
     places
       .map((own) => select(selector, [source.where, source.history.work, ...own, ...more]))
-      .map((series) => `rate(${series}[${windowMsOf(stepMs) / 1_000}s])`)
+      .map((series) => `increase(${series}[${seconds}s])/${seconds}`)
       .join(' or ');
 };
 
