@@ -26,7 +26,12 @@ const [MINUTE_MS, DAY_MS] = [60_000, 86_400_000];
 const SINCE = { leastMs: 5 * MINUTE_MS, mostMs: 92 * DAY_MS } as const;
 /** Nobody else waits for these queries, and they read more than the operator's. */
 const TIMEOUT_MS = 120_000;
-const KINDS = ['Deployment', 'StatefulSet', 'DaemonSet', 'Rollout'];
+const KINDS = Object.entries({
+  Deployment: /^deploy(ments?)?$/i,
+  StatefulSet: /^(sts|statefulsets?)$/i,
+  DaemonSet: /^(ds|daemonsets?)$/i,
+  Rollout: /^ro(llouts?)?$/i,
+});
 
 const wrong = (message: string): Failure => new Failure(EXIT.usage, message);
 
@@ -36,11 +41,16 @@ const parsed = <T>(flag: string, schema: z.ZodType<T>, said: unknown): T => {
   throw wrong(`--${flag} ${result.error.issues[0]?.message}`);
 };
 
-const timeOf = ({ options: { since = '7d', until }, now }: Asked) => {
-  const toMs = until === undefined ? now : Date.parse(String(until));
+const timeOf = ({ options: { since = '7d', until = 'now' }, now }: Asked) => {
+  const toMs = until === 'now' ? now : Date.parse(String(until));
   if (!(toMs <= now)) throw wrong('--until must be a past time such as 2026-03-01T12:00:00Z');
   try {
-    const ms = durationMs(String(since).replace(/^(\d+)d/, (_, days) => `${24 * days}h`));
+    const ms = durationMs(
+      String(since).replace(
+        /([\d.]+)([dw])/g,
+        (_, amount, unit) => `${(unit === 'w' ? 168 : 24) * amount}h`,
+      ),
+    );
     if (ms >= SINCE.leastMs && ms <= SINCE.mostMs) return { fromMs: toMs - ms, toMs };
   } catch {
     // Reported below, like one that is too long.
@@ -115,8 +125,8 @@ export const withPastTelemetry = async <T>(
 
 const workloadOf = ({ options, namespace }: Asked) => {
   const [, said = 'deployment', name] =
-    /^(?:(\w+)\/)?([^/]+)$/.exec(String(options['workload'] ?? '')) ?? [];
-  const kind = KINDS.find((each) => each.toLowerCase() === said.toLowerCase());
+    /^(?:(\w+)(?:\.[\w.]+)?\/)?([^/]+)$/.exec(String(options['workload'] ?? '')) ?? [];
+  const kind = KINDS.find(([, names]) => names.test(said))?.[0];
   if (kind !== undefined && name !== undefined && namespace !== undefined)
     return { namespace, kind, name };
   throw wrong('--prometheus needs -n and --workload, such as -n shop --workload deployment/web');

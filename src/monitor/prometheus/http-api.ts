@@ -88,6 +88,8 @@ const failureOf = (error: unknown, timeoutMs: number): ApiFailure => {
   const { name, message, cause } = error as Error;
   if (name === 'TimeoutError') return new ApiFailure(`no response within ${timeoutMs / 1_000} s`);
   const { message: why, code } = Object(cause) as NodeJS.ErrnoException;
+  if (code === 'ERR_SSL_WRONG_VERSION_NUMBER')
+    return new ApiFailure('the server does not use TLS: try http://');
   return new ApiFailure(why || code || message);
 };
 
@@ -126,6 +128,10 @@ export class HttpApi {
       const text = await readBody(response.body);
       if (response.ok) return JSON.parse(text);
       const said = text.replace(/\s+/g, ' ').trim().slice(0, MAX_ERROR_CHARACTERS);
+      if (response.status === 404)
+        throw new ApiFailure(
+          `HTTP 404 ${said}: the URL must be the part before ${path.split('?')[0]}`,
+        );
       // Prometheus and Mimir answer 422 when a query exceeds their limits.
       throw new ApiFailure(`HTTP ${response.status} ${said}`.trim(), response.status === 422);
     } catch (error) {

@@ -16,6 +16,7 @@ const isApiUrl = (text: string): boolean => {
 /** The base URL of an API, or empty. */
 export const apiUrl = z
   .string()
+  .trim()
   .refine(
     (text) => text === '' || isApiUrl(text),
     'must be a URL such as http://prometheus.monitoring:9090, without credentials or a query',
@@ -26,11 +27,18 @@ export const headerValue = z
   .string()
   .regex(/^[\x21-\x7e]*$/, 'must be printable ASCII without spaces');
 
-/** `name=value`, separated by commas. */
+const LABEL = /^([a-zA-Z_]\w*)=(?:"(.*)"|(?![~"])(.*))$/;
+
+/** `name=value`, separated by commas; also with PromQL's quotes and braces. */
 export const labelValues = z.string().transform((text, context) => {
   const pairs =
-    text === '' ? [] : text.split(',').map((each) => /^([a-zA-Z_]\w*)=(.*)$/.exec(each));
+    text === ''
+      ? []
+      : text
+          .replace(/^\{(.*)\}$/, '$1')
+          .split(',')
+          .map((each) => LABEL.exec(each.trim()));
   if (pairs.includes(null))
     context.addIssue({ code: 'custom', message: 'must be labels such as cluster=prod,region=eu' });
-  return Object.fromEntries(pairs.map((pair) => [pair?.[1] ?? '', pair?.[2] ?? '']));
+  return Object.fromEntries(pairs.map((pair) => [pair?.[1] ?? '', pair?.[2] ?? pair?.[3] ?? '']));
 });

@@ -96,6 +96,7 @@ describe('backtest --prometheus', () => {
     [['-n', 'empty'], 'empty'],
     [[], '-n'],
     [['-n', 'shop', '--since', 'last week'], '--since'],
+    [['-n', 'shop', '--prometheus-match-labels', 'a=~b'], '--prometheus-match-labels'],
     [['-n', 'shop', '--otlp', '.'], '--otlp'],
     [['-n', 'shop', '--prometheus-match-labels', 'a"=b'], '--prometheus-match-labels'],
     [['-n', 'shop', '--prometheus-match-labels', 'cluster=other'], 'shop'],
@@ -128,6 +129,19 @@ describe('simulate --prometheus', () => {
     const { column, contestants } = JSON.parse(out);
     expect(column).toBe('web by Micrometer');
     expect(contestants).toHaveLength(3);
+  });
+
+  it('takes the spellings of kubectl and PromQL', async () => {
+    const flags =
+      '-n shop --workload deploy.apps/web --pod-rate 10 --since 1w --prometheus-match-labels';
+    const { out, complaint } = await run(
+      'simulate',
+      ...flags.split(' '),
+      '{status="500", namespace="shop"}',
+      '--svg',
+      join(folder, 'out.svg'),
+    );
+    expect(out, complaint).not.toBe('');
   });
 
   it('says when there are none', async () => {
