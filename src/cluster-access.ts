@@ -35,6 +35,7 @@ import { LeaderEvents } from './manager/leader-events.ts';
 import { createClaimStore } from './manager/shards/claim-store.ts';
 import { namespaceToOwn, shardLeadership } from './manager/shards/fence.ts';
 import { ShardOwnership } from './manager/shards/ownership.ts';
+import { waitForPredecessors } from './manager/shards/predecessors.ts';
 import { SCALERS } from './objects/replica-owner.ts';
 import { bulkOf, trimmed } from './objects/trimmed.ts';
 import { observeRequest } from './observers.ts';
@@ -107,7 +108,7 @@ const createElection = (
   options: ClusterAccessOptions,
   transport: Transport,
   origin: LeaseOptions['origin'],
-  highestEpoch: () => Promise<number | null>,
+  highestEpoch: (signal: AbortSignal) => Promise<number | null>,
 ): LeaseElection => {
   const { config, identity, clock, log, term } = options;
   return new LeaseElection({
@@ -125,8 +126,8 @@ const createElection = (
     },
     origin,
     isAlone: config.podName === '',
-    highestRecordedEpoch: async () => {
-      const epoch = await highestEpoch();
+    highestRecordedEpoch: async (signal) => {
+      const epoch = await highestEpoch(signal);
       if (epoch === null)
         throw new Error('cannot become the leader: the recorded epochs cannot be read');
       return epoch;
@@ -229,10 +230,12 @@ export const createClusterAccess = (options: ClusterAccessOptions): ClusterAcces
   const origin = () => leaseOrigin({ transport, namespace, name: leaseName, runsInPod });
   // Nothing is done in a forbidden namespace. If it comes back with a higher epoch, its adoption ends the term.
   const readable = scopedLists(tracedPort(port, tracer), config.watchNamespaces, 'skip');
-  const election = createElection(options, transport, origin, () =>
+  const predecessors = waitForPredecessors({ cluster: port, clock, log }, config);
+  const election = createElection(options, transport, origin, async (signal) => {
+    await predecessors(signal);
     // A shard chooses an epoch for each namespace instead.
-    config.shard === '' ? highestRecordEpoch({ cluster: readable, clock }) : Promise.resolve(0),
-  );
+    return config.shard === '' ? highestRecordEpoch({ cluster: readable, clock }) : 0;
+  });
   const watches = new Watches({
     ...{ transport, clock, log },
     namespaces: config.watchNamespaces,
