@@ -50,6 +50,26 @@ describe('the chart with shards', () => {
       (rule) => at(rule, 'alert') === 'HomeostatShardNoLeader',
     );
     expect(watched.map((rule) => textAt(rule, 'labels', 'shard'))).toEqual(['a', '7']);
+    const tested = JSON.stringify(named('Pod', 'homeostat-test-otlp')).match(/(?<=http:..)[\w-]+/g);
+    expect(tested).toEqual(['homeostat-shard-a', 'homeostat-shard-7', 'homeostat']);
+  });
+
+  it('takes numbers as names, which `--set` makes of digits', async () => {
+    const common = ['--set', 'crds.enabled=false,metrics.prometheusRule.enabled=true'];
+    const [numbers, texts] = await Promise.all(
+      ['--set', '--set-string'].map((flag) => template([...common, flag, 'shards.names={0,1}'])),
+    );
+    expect(numbers).toMatchObject({ code: 0, stdout: texts?.stdout });
+  });
+
+  it('is turned off by `--set shards.names={}`, which is a list of one empty name', async () => {
+    const { code, stdout } = await template(['--set', 'crds.enabled=false,shards.names={}']);
+    expect([code, stdout.includes('shard')]).toEqual([0, false]);
+  });
+
+  it.each(['["a","a-metrics"]', '[1,"1"]'])('refuses %s, whose Services collide', async (names) => {
+    const { code, stderr } = await template(['--set-json', `shards.names=${names}`]);
+    expect([code === 0, stderr.includes('two Services')]).toEqual([false, true]);
   });
 
   it.each(['watchNamespaces={shop}', 'otlp.auth.existingSecret=senders'])(

@@ -18,6 +18,8 @@
 {{- $_ = unset $defaults.metrics.dashboard "labels" -}}
 {{- include "homeostat.dropNulls" $values -}}
 {{- include "homeostat.fill" (list $values $defaults) -}}
+{{- /* `--set` makes numbers of `{0,1}`, and one empty name of `{}`. */ -}}
+{{- $_ = set $values.shards "names" ($values.shards.names | toStrings | compact) -}}
 {{- end -}}
 
 {{- /* Adds to the first map the keys that only the second has. Sprig's `merge` would also replace `false` and 0. */ -}}

@@ -25,7 +25,14 @@ app.kubernetes.io/instance: {{ .Release.Name }}
 {{- if and .Values.shards.names .Values.watchNamespaces -}}
 {{- fail "shards.names cannot be combined with watchNamespaces: shards choose their namespaces by label" -}}
 {{- end -}}
+{{- $taken := dict -}}
 {{- range .Values.shards.names -}}
+{{- range list . (printf "%s-metrics" .) -}}
+{{- if hasKey $taken . -}}
+{{- fail (printf "shards.names would give two Services the name %s-shard-%s: rename a shard" (include "homeostat.installation" $) .) -}}
+{{- end -}}
+{{- $_ := set $taken . true -}}
+{{- end -}}
 {{- $service := printf "%s-shard-%s-metrics" (include "homeostat.installation" $) . -}}
 {{- if gt (len $service) 63 -}}
 {{- fail (printf "shards.names has %s, but the Service name %s has more than 63 characters: shorten the shard's or the release's name" . $service) -}}

@@ -137,6 +137,12 @@ spec:
   policyTypes: [Ingress]
   ingress:
     - ports: [{ protocol: TCP, port: 4317 }, { protocol: TCP, port: 4318 }]
-      from: {{- toYaml .Values.networkPolicy.otlpFrom | nindent 8 }}
+      from:
+        {{- toYaml .Values.networkPolicy.otlpFrom | nindent 8 }}
+        # The pod of `helm test`.
+        - podSelector:
+            matchLabels:
+              app.kubernetes.io/name: homeostat-test
+              app.kubernetes.io/instance: {{ .Release.Name }}
 {{- end }}
 {{- end }}

@@ -2,11 +2,17 @@
 {{- /*
   `helm test`: telemetry is accepted by the Service's name, over HTTP as a client would send it. With a
   list of senders the pod is a stranger, and is told so; with client certificates it cannot connect.
+  With shards it sends to each, and to the Collector, which hides their errors.
 */ -}}
 {{- if not .Values.otlp.tls.clientCASecret -}}
 {{- $name := include "homeostat.name" . -}}
 {{- $isTls := not (empty .Values.otlp.tls.existingSecret) -}}
 {{- $expected := ternary 401 200 (not (empty .Values.otlp.auth.existingSecret)) -}}
+{{- $services := list -}}
+{{- range include "homeostat.shards" . | fromJsonArray -}}
+{{- $services = append $services (include "homeostat.name" (set (omit $ "Shard") "Shard" .)) -}}
+{{- end -}}
+{{- if include "homeostat.hasCollector" . }}{{ $services = append $services $name }}{{ end -}}
 apiVersion: v1
 kind: Pod
 metadata:
@@ -28,21 +34,25 @@ spec:
       command: [/usr/local/bin/node, -e]
       args:
         - |
-          const url = '{{ ternary "https" "http" $isTls }}://{{ $name }}{{ with .Values.shards.names }}-shard-{{ first . }}{{ end }}.{{ .Release.Namespace }}:4318/v1/metrics';
+          const urls = [
+            {{- range $services }}
+            '{{ ternary "https" "http" $isTls }}://{{ . }}.{{ $.Release.Namespace }}:4318/v1/metrics',
+            {{- end }}
+          ];
           const gauge = { dataPoints: [{ asDouble: 1, timeUnixNano: String(Date.now()) + '000000' }] };
           const metrics = [{ name: 'homeostat.helm_test', gauge }];
           const body = JSON.stringify({ resourceMetrics: [{ scopeMetrics: [{ metrics }] }] });
           const headers = { 'content-type': 'application/json' };
-          const send = async () => {
+          const send = async (url) => {
             const signal = AbortSignal.timeout(5000);
             const reply = await fetch(url, { method: 'POST', headers, body, signal });
             if (reply.status !== {{ $expected }}) throw new Error(`${reply.status} ${await reply.text()}`);
           };
-          const again = (triesLeft) => send().catch((error) => {
-            if (triesLeft === 0) throw error;
-            return new Promise((resolve) => setTimeout(resolve, 2000)).then(() => again(triesLeft - 1));
+          const again = (url, triesLeft) => send(url).catch((error) => {
+            if (triesLeft === 0) throw new Error(`cannot send to ${url}`, { cause: error });
+            return new Promise((resolve) => setTimeout(resolve, 2000)).then(() => again(url, triesLeft - 1));
           });
-          again(30).then(() => console.log(`{{ ternary "strangers are refused" "telemetry was accepted" (eq $expected 401) }} at ${url}`));
+          for (const url of urls) again(url, 30).then(() => console.log(`{{ ternary "strangers are refused" "telemetry was accepted" (eq $expected 401) }} at ${url}`));
       {{- if $isTls }}
       # This tests that the port responds, not that this pod trusts its CA.
       env: [{ name: NODE_TLS_REJECT_UNAUTHORIZED, value: "0" }]
