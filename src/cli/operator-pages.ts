@@ -11,7 +11,7 @@ import { BUILT_IN, type KubeObject, objectPath } from '../kube/resource.ts';
 import { textAt } from '../objects/raw-json.ts';
 import { type Cluster, whoAmI } from './cluster.ts';
 import { mergePages } from './merge-pages.ts';
-import { queryListenerOf, settingOf } from './operator-pod.ts';
+import { isReady, queryListenerOf, settingOf } from './operator-pod.ts';
 import { installationOfPod, readClaims, shardNamesOf } from './shards.ts';
 
 /** Where the chart installs the operator. */
@@ -210,8 +210,9 @@ export const askOperator = async (
 };
 
 /**
- * Asks one replica of each shard, since all have the same telemetry: the pod named `leader` if it runs. The console calls this every
- * few seconds, so the port-forward comes first: where a NetworkPolicy blocks the proxy, that fails only by timing out.
+ * Asks one replica of each shard, since all have the same telemetry: the pod named `leader` if it runs, else a Ready one.
+ * The console calls this every few seconds, so the port-forward comes first:
+ * where a NetworkPolicy blocks the proxy, that fails only by timing out.
  */
 export const askEachShard = (
   cluster: Cluster,
@@ -219,14 +220,29 @@ export const askEachShard = (
   { path, leader }: { readonly path: string; readonly leader: string },
 ): Promise<readonly PodReply[]> =>
   ask(cluster, place, { path, ways: [throughPortForward, throughProxy] }, (running) =>
-    [...running.filter(({ metadata }) => metadata.name === leader), ...running].slice(0, 1),
+    [
+      ...running.filter(({ metadata }) => metadata.name === leader),
+      ...running.filter(isReady),
+      ...running,
+    ].slice(0, 1),
   );
 
-/** The same, with the answers of all shards merged into one. */
+/**
+ * The same, with the answers of all shards merged into one.
+ * @param leaderless shards whose answers are left out, because nobody keeps their Incidents up to date
+ */
 export const askOneReplica = async (
-  ...query: Parameters<typeof askEachShard>
+  cluster: Cluster,
+  place: string,
+  query: Parameters<typeof askEachShard>[2],
+  leaderless: readonly string[] = [],
 ): Promise<PodReply> => {
-  const replies = await askEachShard(...query);
+  const replies = (await askEachShard(cluster, place, query)).map(
+    (reply): PodReply =>
+      'page' in reply && leaderless.includes(reply.shard ?? '')
+        ? { problem: `shard ${reply.shard}: it has no leader` }
+        : reply,
+  );
   if (replies.length <= 1) return replies[0] ?? {};
   const pages = replies.flatMap((reply) => ('page' in reply ? [reply.page] : []));
   const failed = replies.filter(({ problem }) => problem !== undefined);

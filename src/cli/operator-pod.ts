@@ -24,6 +24,18 @@ export const settingOf = (pod: unknown, name: string): string => {
   return textAt(entry, 'value');
 };
 
+/** Returns the pod with the current settings. Older ones remain during an upgrade, and for long after an eviction. */
+export const newestOf = (pods: readonly unknown[]): unknown => {
+  const created = (pod: unknown): string => textAt(pod, 'metadata', 'creationTimestamp');
+  return pods.toSorted((a, b) => created(b).localeCompare(created(a)))[0];
+};
+
+/** Returns whether a pod is Ready. One that crashes in a loop is `Running` too. */
+export const isReady = (pod: unknown): boolean =>
+  listAt(pod, 'status', 'conditions').some(
+    (each) => textAt(each, 'type') === 'Ready' && textAt(each, 'status') === 'True',
+  );
+
 /** Where a pod serves the query routes. */
 export interface QueryListener {
   readonly port: number;

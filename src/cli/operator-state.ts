@@ -4,10 +4,11 @@ import { shardObjectName } from '../domain/shards.ts';
 import { systemClock } from '../instrumentation/system-clock.ts';
 import { EPOCH_ANNOTATION, readLease } from '../kube/lease/lease-record.ts';
 import { BUILT_IN, type KubeObject } from '../kube/resource.ts';
-import { listAt, textAt, timeAt } from '../objects/raw-json.ts';
+import { timeAt } from '../objects/raw-json.ts';
 import type { Cluster } from './cluster.ts';
 import { OWN_PODS } from './operator-pages.ts';
-import { shardNamesOf } from './shards.ts';
+import { isReady, newestOf } from './operator-pod.ts';
+import { installationOfPod, shardNamesOf } from './shards.ts';
 
 /** What is known of the operator. */
 export interface OperatorState {
@@ -41,16 +42,16 @@ export const operatorState = async (
     cluster.list({ type: BUILT_IN.pods, namespace, labelSelector: OWN_PODS }),
   ]);
   const used = leases.items.filter(({ metadata }) => metadata.annotations?.[EPOCH_ANNOTATION]);
-  const shards = shardNamesOf(pods.items).map((name) => {
-    const suffix = shardObjectName('', name);
-    return { name, ...leadershipOf(used.find(({ metadata }) => metadata.name.endsWith(suffix))) };
-  });
+  const installation = installationOfPod(newestOf(pods.items));
+  const leaseNamed = (name: string) => used.find(({ metadata }) => metadata.name === name);
+  const shards = shardNamesOf(pods.items).map((name) => ({
+    name,
+    ...leadershipOf(leaseNamed(shardObjectName(installation, name))),
+  }));
   const { leader, renewedMsAgo } =
-    shards.find((each) => each.leader === '') ?? shards[0] ?? leadershipOf(used[0]);
-  const isReady = (pod: unknown): boolean =>
-    listAt(pod, 'status', 'conditions').some(
-      (each) => textAt(each, 'type') === 'Ready' && textAt(each, 'status') === 'True',
-    );
+    shards.find((each) => each.leader === '') ??
+    shards[0] ??
+    leadershipOf(leaseNamed(installation) ?? used[0]);
   return {
     leader,
     renewedMsAgo,
@@ -61,12 +62,17 @@ export const operatorState = async (
   };
 };
 
-const leadersText = ({ leader, shards }: OperatorState): string => {
+/** Returns the shards that are known to have no leader. */
+export const leaderlessShards = ({ shards = [], missing }: OperatorState): readonly string[] =>
+  missing === '' ? shards.filter(({ leader }) => leader === '').map(({ name }) => name) : [];
+
+const leadersText = (state: OperatorState): string => {
+  const { leader, shards } = state;
   if (shards === undefined)
     return leader === ''
       ? 'no leader, so nothing is healed'
       : `${leader.split('_')[0]} is the leader`;
-  const without = shards.filter((each) => each.leader === '').map(({ name }) => name);
+  const without = leaderlessShards(state);
   return without.length === 0
     ? `each of ${shards.length} shards has a leader`
     : `no leader in shard ${without.join(', ')}, so nothing is healed there`;

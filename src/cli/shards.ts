@@ -4,16 +4,15 @@ import { type Claim, claimsName, installationName, parseClaims } from '../domain
 import { BUILT_IN } from '../kube/resource.ts';
 import { textsAt } from '../objects/raw-json.ts';
 import type { Cluster } from './cluster.ts';
-import { settingOf } from './operator-pod.ts';
+import { newestOf, settingOf } from './operator-pod.ts';
 
 /** Returns the name of the installation that a pod of the operator belongs to; empty: the pod does not say. */
 export const installationOfPod = (pod: unknown): string =>
   installationName(settingOf(pod, 'lease-name'), settingOf(pod, 'shard'));
 
 /** Returns the names of all shards, also of those that have no pod; empty: there are no shards. */
-export const shardNamesOf = (pods: readonly unknown[]): readonly string[] => [
-  ...new Set(pods.flatMap((pod) => settingOf(pod, 'shards').split(',')).filter(Boolean)),
-];
+export const shardNamesOf = (pods: readonly unknown[]): readonly string[] =>
+  settingOf(newestOf(pods), 'shards').split(',').filter(Boolean);
 
 /** Reads which shard has claimed each namespace. @param pods of the operator @throws ApiError */
 export const readClaims = async (
@@ -21,7 +20,7 @@ export const readClaims = async (
   namespace: string,
   pods: readonly unknown[],
 ): Promise<ReadonlyMap<string, Claim>> => {
-  const installation = installationOfPod(pods.find((pod) => settingOf(pod, 'shard') !== ''));
+  const installation = installationOfPod(newestOf(pods));
   const object = await cluster.get(BUILT_IN.configMaps, {
     namespace,
     name: claimsName(installation),

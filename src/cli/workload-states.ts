@@ -29,6 +29,8 @@ interface Known {
   /** Namespace of the operator, and the holder of its Lease; empty: there is none, or that is not known. */
   readonly place: string;
   readonly leader: string;
+  /** The shards without a leader. */
+  readonly leaderless?: readonly string[];
   readonly nowMs: UnixMs;
 }
 
@@ -43,7 +45,7 @@ export const readStates = async (cluster: Cluster, known: Known): Promise<States
   const [holdList, invariants, { page, problem = '', grant }] = await Promise.all([
     cluster.list({ type: KINDS.holds, ...scope }),
     cluster.list({ type: KINDS.invariants, ...scope }),
-    leader === '' ? noLeader : askOneReplica(cluster, place, query),
+    leader === '' ? noLeader : askOneReplica(cluster, place, query, known.leaderless),
   ]);
   const incidents = known.incidents.items.flatMap((each) => PARSERS.incidents(each));
   const holds = holdList.items.flatMap((each) => PARSERS.holds(each));

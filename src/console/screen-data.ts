@@ -41,7 +41,9 @@ export class ScreenData {
 
   /** Whether the objects read so far are complete and up to date, and an operator writes them. */
   async isCurrent(): Promise<boolean> {
-    return !this.#hasUnreadable && (await this.reader.problems()).length === 0;
+    return (
+      !this.#hasUnreadable && (await this.reader.problems()).every(({ isPartial }) => isPartial)
+    );
   }
 
   incidents() {
@@ -108,9 +110,9 @@ export class ScreenData {
     const coverage = await this.reader.coverage();
     if (coverage.value?.gap) this.note(coverage.value.gap);
     if (coverage.value?.omitted) this.noteTruncated('workloads', coverage.value.omitted);
-    return mapPart(coverage, ({ rows, omitted }) => ({
+    return mapPart(coverage, ({ rows, ...rest }) => ({
       rows: rows.filter(({ workload }) => this.#isShown(workload.namespace)),
-      omitted,
+      ...rest,
     }));
   }
 

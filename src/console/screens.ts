@@ -294,7 +294,7 @@ const workload: Screen<'workload'> = async (data, id) => {
     workload: id,
     row: covered
       ? { value: workloadRow(covered, infer) }
-      : { missing: coverage.missing ?? noPods.missing },
+      : { missing: coverage.missing ?? coverage.value?.gap ?? noPods.missing },
     timeline: mapPart(why, ({ facts }) => timelineOf(facts)),
     memory: plots(
       memoryPlots,

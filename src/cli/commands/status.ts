@@ -8,7 +8,12 @@ import { expectNamespace } from '../cluster.ts';
 import { EXIT } from '../exit.ts';
 import { KINDS } from '../kinds.ts';
 import { DEFAULT_PLACE } from '../operator-pages.ts';
-import { type OperatorState, operatorSentence, operatorState } from '../operator-state.ts';
+import {
+  leaderlessShards,
+  type OperatorState,
+  operatorSentence,
+  operatorState,
+} from '../operator-state.ts';
 import type { Page, Span } from '../page.ts';
 import { pendingIn } from '../pending.ts';
 import type { Subcommand } from '../subcommand.ts';
@@ -99,6 +104,7 @@ export const status: Subcommand = {
       incidents,
       place,
       leader: operator.shards?.find((each) => each.leader !== '')?.leader ?? operator.leader,
+      leaderless: leaderlessShards(operator),
       nowMs: asked.now,
     });
     const needsPerson =

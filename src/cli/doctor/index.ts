@@ -2,6 +2,7 @@
 import { approvals } from './approvals.ts';
 import type { Check } from './check.ts';
 import { clocks } from './clocks.ts';
+import { collector } from './collector.ts';
 import { concurrency } from './concurrency.ts';
 import { etcdTokens } from './etcd-tokens.ts';
 import { kinds } from './kinds.ts';
@@ -20,6 +21,7 @@ export const checks: readonly Check[] = [
   kinds,
   leader,
   shards,
+  collector,
   rights,
   approvals,
   metricsServer,

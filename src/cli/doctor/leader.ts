@@ -1,18 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
-import { BUILT_IN } from '../../kube/resource.ts';
+import { SHARD_LABEL } from '../../domain/shards.ts';
+import { BUILT_IN, type KubeObject } from '../../kube/resource.ts';
+import { at } from '../../objects/raw-json.ts';
 import { DEFAULT_NAME, OWN_PODS } from '../operator-pages.ts';
-import { operatorSentence, operatorState } from '../operator-state.ts';
+import { leaderlessShards, operatorSentence, operatorState } from '../operator-state.ts';
 import type { Check, Patient } from './check.ts';
 
-/** What helps when no pod of the operator is there: one of its Deployment, or its installation. */
-const startingIt = async ({ cluster, operator }: Patient): Promise<string> => {
+const deploymentsOf = async ({ cluster, operator }: Patient): Promise<readonly KubeObject[]> => {
   const query = { namespace: operator, labelSelector: OWN_PODS };
-  const { items } = await cluster.list({ type: BUILT_IN.deployments, ...query });
-  const [deployment] = items;
-  return deployment === undefined
-    ? `helm install ${DEFAULT_NAME} charts/homeostat -n ${operator} --create-namespace --set queries.restricted=true`
-    : `kubectl scale deployment ${deployment.metadata.name} -n ${operator} --replicas=2`;
+  return (await cluster.list({ type: BUILT_IN.deployments, ...query })).items;
 };
+
+const scaling = (deployments: readonly KubeObject[], namespace: string): string =>
+  `kubectl scale deployment ${deployments.map(({ metadata }) => metadata.name).join(' ')} -n ${namespace} --replicas=2`;
 
 /** Looks whether the operator is there and somebody leads. */
 export const leader: Check = async (patient) => {
@@ -22,9 +22,20 @@ export const leader: Check = async (patient) => {
   if (state.missing !== '') return [{ state: 'unknown', says }];
   if (state.leader !== '') return [{ state: 'fine', says }];
   if (state.replicas === 0) {
-    const mend = [await startingIt(patient)];
+    const all = await deploymentsOf(patient);
+    const install = `helm install ${DEFAULT_NAME} charts/homeostat -n ${operator} --create-namespace --set queries.restricted=true`;
+    const mend = [all.length === 0 ? install : scaling(all, operator)];
     return [{ state: 'problem', says: `no operator pod is running in ${operator}`, mend }];
   }
-  const logs = `kubectl logs -n ${operator} -l ${OWN_PODS} --tail=20`;
-  return [{ state: 'problem', says, mend: [`kubectl get pods -n ${operator}`, logs] }];
+  const stopped = (await deploymentsOf(patient)).filter(
+    (each) => at(each, 'spec', 'replicas') === 0,
+  );
+  const shards = leaderlessShards(state).join();
+  const selector = shards === '' ? OWN_PODS : `'${OWN_PODS},${SHARD_LABEL} in (${shards})'`;
+  const mend = [
+    ...(stopped.length > 0 ? [scaling(stopped, operator)] : []),
+    `kubectl get pods -n ${operator}`,
+    `kubectl logs -n ${operator} -l ${selector} --tail=20`,
+  ];
+  return [{ state: 'problem', says, mend }];
 };

@@ -21,7 +21,12 @@ import { at } from '../../objects/raw-json.ts';
 import { type Cluster, isAllowed, whoAmI } from '../cluster.ts';
 import { gatherWhy } from '../gather-why.ts';
 import { askOneReplica } from '../operator-pages.ts';
-import { type OperatorState, operatorSentence, operatorState } from '../operator-state.ts';
+import {
+  leaderlessShards,
+  type OperatorState,
+  operatorSentence,
+  operatorState,
+} from '../operator-state.ts';
 import { LISTED, workloadNotFound, workloadTypeOf } from './kinds.ts';
 import type { Recent } from './recent.ts';
 import { type Caller, explainFailure, grantCommand } from './remedies.ts';
@@ -74,8 +79,12 @@ export class LiveReader implements Reader {
     const operator = await this.#operator();
     if (operator.value?.leader !== '' || operator.value.missing !== '') return missingIn(operator);
     if (operator.value.shards !== undefined) {
-      const message = `Statuses may be out of date: ${operatorSentence(operator.value, operatorNamespace)}.`;
-      return [{ what: 'a shard', reason: 'NoOperator', message, command: `${program} doctor` }];
+      const message = `There is no leader in shard ${leaderlessShards(operator.value).join(', ')}, so nothing is detected or healed in its namespaces, and their statuses are out of date.`;
+      // A URL does not say which shard responds.
+      const isPartial = this.#parts.operatorUrl === null;
+      return [
+        { what: 'a shard', reason: 'NoOperator', isPartial, message, command: `${program} doctor` },
+      ];
     }
     const message = `No operator is the leader in namespace ${operatorNamespace}, so nothing is detected or healed, and statuses are out of date. If it runs in another namespace, name that with --operator.`;
     return [{ what: 'the operator', reason: 'NoOperator', message, command: `${program} doctor` }];
@@ -96,7 +105,9 @@ export class LiveReader implements Reader {
   async coverage(): ReturnType<Reader['coverage']> {
     type Page = { workloads: WatchedCoverage[]; omitted: number } & WithGap;
     const path = `/telemetry/coverage?limit=${MAX_ROWS}`;
-    const page = await this.#query<Page>('the health of workloads', path, 'workloads');
+    const { value: state } = await this.#operator();
+    const leaderless = state && leaderlessShards(state);
+    const page = await this.#query<Page>('the health of workloads', path, 'workloads', leaderless);
     return mapPart(page, ({ workloads, ...rest }) => ({ rows: workloads, ...rest }));
   }
 
@@ -215,12 +226,17 @@ export class LiveReader implements Reader {
   }
 
   /** Queries the operator. @param list a field that the response must have */
-  async #query<T>(what: string, path: string, list: string): Promise<Part<T>> {
+  async #query<T>(
+    what: string,
+    path: string,
+    list: string,
+    leaderless?: readonly string[],
+  ): Promise<Part<T>> {
     const { cluster, settings, operatorUrl } = this.#parts;
     const [leader = ''] = (await this.#operator()).value?.leader.split('_') ?? [];
     const place = operatorUrl ?? settings.operatorNamespace;
     const reply = await this.#read(path, what, () =>
-      askOneReplica(cluster, place, { path, leader }),
+      askOneReplica(cluster, place, { path, leader }, leaderless),
     );
     if (reply.missing) return reply;
     const { page, problem = 'its response is not what this version expects', grant } = reply.value;

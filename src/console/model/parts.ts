@@ -24,6 +24,8 @@ export interface Missing {
   readonly message: string;
   /** A shell command that fixes it or finds the cause; `null`: there is none. */
   readonly command: string | null;
+  /** It concerns only some shards, whose workloads are not listed. Those that are listed are up to date. */
+  readonly isPartial?: boolean;
 }
 
 /** A part of a view: its data, or why there is none. An empty list is data; it never stands in for an unknown. */

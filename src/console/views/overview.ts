@@ -3,7 +3,7 @@ import type { WatchedCoverage } from '../../domain/coverage.ts';
 import type { KubeObject } from '../../kube/resource.ts';
 import type { ApprovalRow } from '../model/approvals.ts';
 import type { OverviewView, WorkloadRow } from '../model/overview.ts';
-import type { Badge, IncidentRow, Part, Rows, ViewBase } from '../model/parts.ts';
+import type { Badge, IncidentRow, Missing, Part, Rows, ViewBase } from '../model/parts.ts';
 import { byUrgency, incidentRow, newestFirst } from './incident-row.ts';
 import { type AnyIncident, isFailure, isUnresolved } from './objects.ts';
 import { counted, firstRows, mapPart } from './parts.ts';
@@ -24,7 +24,7 @@ const LIMITS = {
 export interface OverviewFacts extends ViewBase, Pick<OverviewView, 'pause' | 'otherPauses'> {
   readonly incidents: Part<readonly AnyIncident[]>;
   readonly waiting: Part<readonly ApprovalRow[]>;
-  readonly coverage: Part<Rows<WatchedCoverage>>;
+  readonly coverage: Part<Rows<WatchedCoverage> & { readonly gap?: Missing }>;
   readonly policies: readonly KubeObject[];
   readonly fleet: FleetFacts;
   readonly search: string;
@@ -51,7 +51,12 @@ const headlineOf = (
   const isCritical = broken.some(({ state }) => state.health === 'critical');
   if (news.length > 0)
     return { health: isCritical ? 'critical' : 'warning', text: news.join(', ') };
-  if (!fleet.isCertain || waiting.missing || ranked.value === undefined)
+  if (
+    !fleet.isCertain ||
+    facts.coverage.value?.gap ||
+    waiting.missing ||
+    ranked.value === undefined
+  )
     return { health: 'unknown', text: 'The state is unknown, because data is missing' };
   const unhealthy = ranked.value.filter(({ row }) => isUnhealthy(row)).length;
   if (unhealthy > 0)

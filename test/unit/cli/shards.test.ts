@@ -1,23 +1,34 @@
 // SPDX-License-Identifier: Apache-2.0
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, onTestFinished } from 'vitest';
 import { Cluster } from '../../../src/cli/cluster.ts';
+import { collector } from '../../../src/cli/doctor/collector.ts';
 import { installationOf } from '../../../src/cli/doctor/installation.ts';
+import { leader as leaderCheck } from '../../../src/cli/doctor/leader.ts';
 import { shards } from '../../../src/cli/doctor/shards.ts';
 import { grantsOf, resourceNames } from '../../../src/cli/manifests/rights.ts';
 import { mergePages } from '../../../src/cli/merge-pages.ts';
 import { askOneReplica, askOperator } from '../../../src/cli/operator-pages.ts';
 import { operatorState } from '../../../src/cli/operator-state.ts';
+import { liveBackend } from '../../../src/cli/ui/live.ts';
+import { readView } from '../../../src/console/screens.ts';
 import { SHARD_LABEL } from '../../../src/domain/shards.ts';
+import { ApiError } from '../../../src/kube/api-error.ts';
 import type { ForwardedRequest } from '../../../src/kube/transport/port-forward.ts';
-import { type Canned, CannedTransport } from './canned-cluster.ts';
+import { SETTINGS } from '../../fixtures/console/fixed-reader.ts';
+import { type Canned, CannedTransport, say } from './canned-cluster.ts';
 
 const OPERATOR = 'homeostat-system';
 
-const replica = (shard: string, name: string): readonly Canned[] => {
-  const lease = `blue-shard-${shard}`;
-  const flags = { 'lease-name': lease, shard, shards: 'a,b,c', 'query-address': '127.0.0.1:8081' };
+const replica = (
+  shard: string,
+  name: string,
+  { all = 'a,b,c', year = 2026, status = {} } = {},
+): readonly Canned[] => {
+  const lease = shard === '' ? 'blue' : `blue-shard-${shard}`;
+  const flags = { 'lease-name': lease, shard, shards: all, 'query-address': '127.0.0.1:8081' };
   const args = Object.entries(flags).map(([flag, value]) => `--${flag}=${value}`);
-  const pod = { spec: { containers: [{ args }] }, status: { phase: 'Running' } };
+  const pod = { spec: { containers: [{ args }] }, status: { phase: 'Running', ...status } };
+  const creationTimestamp = `${year}-01-01T00:00:00Z`;
   const annotations = { 'homeostat.dev/epoch': '1' };
   const spec = {
     holderIdentity: name,
@@ -25,7 +36,7 @@ const replica = (shard: string, name: string): readonly Canned[] => {
     renewTime: new Date().toISOString(),
   };
   return [
-    { in: 'pods', object: { metadata: { name, namespace: OPERATOR }, ...pod } },
+    { in: 'pods', object: { metadata: { name, namespace: OPERATOR, creationTimestamp }, ...pod } },
     { in: 'leases', object: { metadata: { name: lease, namespace: OPERATOR, annotations }, spec } },
   ];
 };
@@ -78,6 +89,43 @@ describe('the plugin with shards', () => {
     });
   });
 
+  it('asks a replica that is Ready, not one that crashes or starts', async () => {
+    const status = { conditions: [{ type: 'Ready', status: 'True' }] };
+    const own = clusterOf({ shop: 'b Owned 1' }, ...replica('b', 'b-3', { status }));
+    const query = { path: '/series?namespace=shop', leader: 'a-1' };
+    expect((await askOneReplica(own, OPERATOR, query)).page).toMatchObject({ workloads: ['b-3'] });
+  });
+
+  it('takes the shards and their order from the newest pod', async () => {
+    const own = clusterOf({}, ...replica('b', 'b-3', { all: 'b,a', year: 2027 }));
+    expect((await operatorState(own, OPERATOR)).shards).toMatchObject([
+      { name: 'b' },
+      { name: 'a' },
+    ]);
+  });
+
+  it('does not take the Lease of a shard whose name ends alike', async () => {
+    const own = clusterOf({}, ...replica('x-shard-c', 'x-1'));
+    expect((await operatorState(own, OPERATOR)).leader).toBe('');
+  });
+
+  it('does not take the leftover Lease of a shard once shards are off', async () => {
+    const own = clusterOf({}, ...replica('', 'whole-1', { all: '', year: 2027 }));
+    expect((await operatorState(own, OPERATOR)).leader).toBe('whole-1');
+  });
+
+  it.each([
+    [{ desiredNumberScheduled: 3, numberReady: 3 }, ['fine']],
+    [{ desiredNumberScheduled: 3, numberReady: 2 }, ['problem']],
+    [{}, ['problem']],
+    [null, []],
+  ])('doctor checks a Collector with the status %j', async (status, states) => {
+    const object = { metadata: { name: 'blue-collector', namespace: OPERATOR }, status };
+    const own = clusterOf({}, ...(status === null ? [] : [{ in: 'daemonsets', object }]));
+    const findings = await collector({ cluster: own, operator: OPERATOR, program: 'homeostat' });
+    expect(findings.map(({ state }) => state)).toEqual(states);
+  });
+
   it('reports no leader unless every shard has one', async () => {
     const state = await operatorState(cluster, OPERATOR);
     expect([state.leader, state.shards?.map(({ leader }) => leader)]).toEqual([
@@ -112,6 +160,68 @@ describe('the plugin with shards', () => {
     const expected = ['blue-shard-a', 'blue-shard-c', 'blue-shards', `${OPERATOR}-blue-approvals`];
     expect(names).toEqual(expect.arrayContaining(expected));
     expect(names).not.toContain('blue');
+  });
+});
+
+describe('a shard without a leader', () => {
+  const signal = { state: 'Present', pods: 1, newestMs: 1 };
+  const id = (namespace = '') => ({ namespace, kind: 'Deployment', name: 'web' });
+  const healthy = (namespace = '') => ({
+    ...{ workload: { ...id(namespace), uid: namespace }, pods: 1 },
+    signals: { traces: signal, red: signal, resources: signal, logs: signal },
+    triggers: { total: 1, evaluated: 1 },
+  });
+  // Shard `b` has a pod that responds but holds no Lease, and `c` is scaled to zero.
+  const stopped = {
+    metadata: { name: 'blue-shard-c', namespace: OPERATOR },
+    spec: { replicas: 0 },
+  };
+  const objects = [
+    ...replica('a', 'a-1'),
+    ...replica('b', 'b-1').slice(0, 1),
+    { in: 'deployments', object: stopped },
+  ];
+  const transport = Object.assign(new CannedTransport(objects), {
+    watch: () =>
+      Promise.reject(new ApiError({ code: 403, reason: '', message: 'no', sent: 'yes' })),
+    forward: async ({ path }: ForwardedRequest) => ({
+      status: 200,
+      body: JSON.stringify({ workloads: [healthy(path.split('/').at(-2))], omitted: 0 }),
+    }),
+  });
+  const cluster = new Cluster(transport, { namespace: 'shop', server: '' });
+
+  it('has no Healthy workload in `status`', async () => {
+    expect(JSON.parse((await say(transport, ['status', '-A', '-o', 'json'])).out)).toMatchObject({
+      workloads: [{ namespace: 'a-1', state: 'Healthy' }],
+      workloadsMissing: expect.stringMatching(/shard b.*shard c/),
+    });
+  });
+
+  it('makes only its own workloads and the headline of the console unknown', async () => {
+    const backend = liveBackend(cluster, { ...SETTINGS, operatorUrl: null });
+    onTestFinished(() => backend.close());
+    const source = { reader: backend.reader({}), settings: backend.settings };
+    expect((await readView('workload', id('a-1'), source)).row.value?.state).toBe('Healthy');
+    expect((await readView('workload', id('b-1'), source)).row.missing?.reason).toBe('NoOperator');
+    expect((await readView('overview', {}, source)).headline.health).toBe('unknown');
+  });
+
+  it('gets commands from `doctor` that concern that shard', async () => {
+    const [finding] = await leaderCheck({ cluster, operator: OPERATOR, program: 'homeostat' });
+    expect(finding?.mend).toEqual([
+      `kubectl scale deployment blue-shard-c -n ${OPERATOR} --replicas=2`,
+      `kubectl get pods -n ${OPERATOR}`,
+      expect.stringContaining(`${SHARD_LABEL} in (b,c)`),
+    ]);
+  });
+
+  it('is started with all others if `doctor` finds no pod at all', async () => {
+    const other = { ...stopped, metadata: { name: 'blue-shard-a', namespace: OPERATOR } };
+    const empty = new CannedTransport(
+      [other, stopped].map((object) => ({ in: 'deployments', object })),
+    );
+    expect((await say(empty, ['doctor'])).out).toContain('deployment blue-shard-a blue-shard-c -n');
   });
 });
 
