@@ -25,9 +25,11 @@ const shortened = <T extends { readonly message?: string | undefined }>(rows: re
 /** A namespace that has left must find its storm when its next owner begins, so the storm stays for its cooldown. */
 const stormsOfLeft = (input: ClusterStatusInput, { name, all }: ShardIdentity) => {
   const { policy, namespaceStatuses, nowMs } = input;
-  const { shards, storms = [] } = policy.status ?? {};
+  const { shards = [], storms = [] } = policy.status ?? {};
   const isFirst = name === all[0];
-  const inherited = (shards ?? [{ name: '', storms }])
+  // Until the first shard reports, `storms` is as an operator without shards left it.
+  const unsharded = shards.some((entry) => entry.name === name) ? [] : [{ name: '', storms }];
+  const inherited = [...unsharded, ...shards]
     .filter((entry) => entry.name === name || (isFirst && !all.includes(entry.name)))
     .flatMap((entry) => entry.storms ?? []);
   const here = new Set(namespaceStatuses.map(({ namespace }) => namespace));

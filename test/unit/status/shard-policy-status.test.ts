@@ -59,6 +59,14 @@ describe('shardPolicyStatus', () => {
     expect(ready(written(written({}, 'b', { bank: FINE }), 'a', {}))).toBe('True');
   });
 
+  it.each([
+    ['a', 'b'],
+    ['b', 'a'],
+  ])('keeps a storm from before there were shards if %s reports before %s', (one, other) => {
+    const before = { storms: [{ namespace: 'bank', since: TIME }] };
+    expect(stormIn(written(written(before, one, {}), other, {}))).toMatchObject({ since: TIME });
+  });
+
   it('keeps the storm of a namespace for its next owner, also when the shard is removed', () => {
     const storming = written({}, 'b', { bank: { ...FINE, storm: { since: TIME } } });
     expect(stormIn(storming)).toEqual({ since: TIME });
