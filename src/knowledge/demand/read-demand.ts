@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
  * What is demanded of a workload, from the ledger of requests. A forecast cannot wait until the sources have been
- * compared, so it takes the newest that each has, and the higher counts.
+ * compared, so it takes the newest that each has, and the higher counts, unless sampling explains the difference.
  */
 import type { UnixMs } from '../../domain/clock.ts';
 import { type Fact, known, unknown } from '../../domain/fact.ts';
@@ -30,12 +30,18 @@ const HELD = { goals: 20, alwaysMs: 60_000, ifFewMs: 10_000, fewShare: 0.1 } as 
 /** A goal of this many seconds is one for streamed responses, such as a language model's. */
 const STREAMED_GOAL_SECONDS = 5;
 
+/** Sampled spans overrule a metric when they exceed it by this many standard deviations of their sampling. */
+const SAMPLING_DEVIATIONS = 4;
+
 const POD_WENT = 'a pod was removed after these requests were counted';
 const SAMPLED =
   'its spans are sampled, and `http.server.request.duration` is not received from its pods';
 const TOO_LATE = 'its spans arrive more than two minutes late';
 
-type Figure = Omit<DemandFigure, 'troubledCallee'>;
+interface Figure extends Omit<DemandFigure, 'troubledCallee'> {
+  /** The requests for each one that was seen; above 1: spans say that they were sampled. */
+  readonly weight: number;
+}
 
 /** The newest time that one book has fully reported. */
 interface Reading {
@@ -69,6 +75,7 @@ const rates = (readings: readonly Reading[], { goal }: DemandQuestion) => {
   const meanMs = usual.meanMs ?? usual.estimateMs(0.5);
   return {
     perSecond: perSecond * (1 - all.shareAbove(alwaysMs)),
+    weight: sum.samples > 0 ? Math.max(1, sum.requests / sum.samples) : 1,
     meanSeconds: meanMs === null ? null : meanMs / 1_000,
     errorShare: sum.requests > 0 ? Math.min(1, sum.errors / sum.requests) : 0,
     isSlow: work.shareAbove(1_000 * goal.seconds) > 1 - goal.percentile,
@@ -194,8 +201,11 @@ const byMetrics = ({ speakers, present, gone }: Pods, question: DemandQuestion):
 
 const higher = (spans: Figure | null, metrics: Figure | null): Figure | null => {
   if (spans === null || metrics === null) return spans ?? metrics;
+  // Keeping each of n requests with probability 1/w estimates n with a variance of n(w - 1).
+  const deviation = Math.sqrt((metrics.perSecond * (spans.weight - 1) * 1_000) / DEMAND_STEP_MS);
+  const noise = metrics.doubt === null ? SAMPLING_DEVIATIONS * deviation : 0;
   // One clock for both, or a change of the source would look like a gap.
-  if (metrics.perSecond >= spans.perSecond) return { ...metrics, atMs: spans.atMs };
+  if (metrics.perSecond + noise >= spans.perSecond) return { ...metrics, atMs: spans.atMs };
   const isConfirmed = metrics.doubt === null && metrics.perSecond > spans.perSecond / 2;
   const errorShare = Math.max(spans.errorShare, metrics.errorShare);
   return { ...spans, errorShare, doubt: isConfirmed ? null : spans.doubt };
@@ -223,8 +233,9 @@ export const readDemand = (
     [...accounts].filter(({ goneMs }) => goneMs !== null),
   );
   const pods = { speakers: store.speakers(podUids, nowMs), present, gone };
-  const figure = higher(bySpans(pods, question), byMetrics(pods, question));
-  if (figure === null) return unknown(whyUnknown(present, nowMs));
+  const found = higher(bySpans(pods, question), byMetrics(pods, question));
+  if (found === null) return unknown(whyUnknown(present, nowMs));
+  const { weight: _, ...figure } = found;
   const callee =
     figure.isSlow || figure.errorShare > 0 ? troubledCallee(store, traces, question) : undefined;
   const workload = present[0]?.facts.ref.workload;
