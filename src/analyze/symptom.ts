@@ -132,7 +132,7 @@ const recalledFinding = (fault: RecordedFault, own: Finding, workload: string) =
     isRecalled: true,
     classification: fault.classification,
     sinceMs: fault.sinceMs,
-    summary: `what was found before the operator restarted has not been seen to end: ${fault.summary.replace(`${workload}: `, '')}`,
+    summary: `what was found before this replica took over has not been seen to end: ${fault.summary.replace(`${workload}: `, '')}`,
   }) as const;
 
 const savedSchema = z.object({ learned: z.unknown().optional(), fault: faultSchema.optional() });

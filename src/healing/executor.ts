@@ -29,6 +29,7 @@ import { type Adoption, adoptOpenRecords } from './protocol/adopt.ts';
 import { type DriverPorts, driveRecord } from './protocol/driver.ts';
 import { planOfRecord, triggerOf } from './protocol/plan-of-record.ts';
 import { recoverPod } from './recover.ts';
+import { isLeakUnseen } from './unseen-leak.ts';
 
 const unknownVerdict = (missing: string): Verdict => ({ kind: 'Unknown', missing });
 
@@ -226,7 +227,9 @@ export class Executor {
     // A later leader may see the signal as cleared only because it has too little data yet.
     const hasSeenFiring =
       record.spec.fencing.epoch === this.#ports.leadership.epoch(record.metadata.namespace);
-    if ((hasSeenFiring || isAwaitingApproval(record)) && newest !== null && hasCleared(newest)) {
+    const knowsEnough =
+      hasSeenFiring || (isAwaitingApproval(record) && !isLeakUnseen(record.spec.cause, newest));
+    if (knowsEnough && newest !== null && hasCleared(newest)) {
       const message = `the action is no longer needed: ${newest.summary}`;
       return { kind: 'Refuse', reason: 'SignalCleared', message };
     }

@@ -32,7 +32,7 @@ import { isLeakUnseen } from './unseen-leak.ts';
 const SIGNAL_CLEARED = 'SignalCleared';
 
 const UNSEEN =
-  'the container has been watched for less time than the leak took to show, and its memory does not show that the leak has stopped';
+  'the container has not been watched for long enough to confirm the leak again, and its memory does not show that the leak has stopped';
 
 /** Everything that an incident's status is computed from. */
 export interface IncidentInput {
@@ -117,7 +117,7 @@ const outcomeOf = (input: IncidentInput): LeakOutcome => {
   }
   const { evidence, incident } = input;
   const staysResolved = incident.status?.state === 'Resolved' && evidence?.firing !== true;
-  const isUnseen = isLeakUnseen(incident.status, evidence);
+  const isUnseen = isLeakUnseen(incident.status?.evidence?.[0], evidence);
   if (staysResolved || (evidence !== null && hasCleared(evidence) && !isUnseen)) {
     return {
       state: 'Resolved',
@@ -202,7 +202,8 @@ export const incidentReport = (input: IncidentInput): IncidentReport => {
   const state = openState(before, outcome);
   const isSame = before?.state === state && before.reason === reason;
   // The recorded leak is what later evidence is compared with, so it stays until then.
-  const shown = state !== 'Resolved' && isLeakUnseen(before, evidence) ? null : evidence;
+  const shown =
+    state !== 'Resolved' && isLeakUnseen(before?.evidence?.[0], evidence) ? null : evidence;
   return {
     state,
     reason,

@@ -149,6 +149,29 @@ describe('an action in mode Approve', () => {
     expect(world.foreignWrites()).toEqual([]);
   });
 
+  it.each([0.15, 0.3, 0.6, 1.2])(
+    'keeps waiting while the next leader learns again that the pod leaks %d MiB a second',
+    async (speed) => {
+      const triggers = [{ name: 'leak', memoryLeak: { horizon: '20m', resolution: '2s' } }];
+      world = new LoopWorld({ isKilledAtLimit: false, policy: { mode: 'Approve', triggers } });
+      installAdmission(world.server);
+      world.leak(world.web.pods()[0] as ModelObject, speed);
+      expect(await world.clock.until(() => phase() === 'AwaitingApproval', 20 * MINUTE)).toBe(true);
+      await world.restart();
+      const hasEnded = () =>
+        phase() !== 'AwaitingApproval' || world.all('incidents')[0]?.status.state !== 'Open';
+      expect(await world.clock.until(hasEnded, 6 * MINUTE), last().status.message).toBe(false);
+    },
+  );
+
+  it('ends when the leak is over under the next leader', async () => {
+    await asked();
+    await world.restart();
+    world.leak(world.web.pods()[0] as ModelObject, 0);
+    expect(await until('Blocked')).toBe(true);
+    expect(last().status).toMatchObject({ reason: 'SignalCleared' });
+  });
+
   it('outlives its operator, and hears what was said while nobody led', async () => {
     const record = await asked();
     const next = world.restart();
