@@ -34,7 +34,8 @@ const skip = await reasonToSkipRealNode();
 if (skip !== undefined) console.warn(skip);
 
 const [SHOP, HOME] = ['shop', 'homeostat-system'];
-const REPLICAS = { leaky: 2, surging: 1, released: 2, paged: 2 } as const;
+/** Replicas that a server-side apply sets are not Homeostat's to change, so the scaled workload leaves them out. */
+const REPLICAS = { leaky: 2, surging: undefined, released: 2, paged: 2 } as const;
 type Name = keyof typeof REPLICAS;
 
 const policy = (name: Name, spec: object) => ({
@@ -203,6 +204,8 @@ describe.skipIf(skip !== undefined)('with Prometheus and Alertmanager, and no OT
     expect(at(await deployment('surging'), 'spec', 'replicas')).toBeLessThan(3);
     // Together twice what one pod can serve: it refuses the rest.
     const surge = await load('surging', 17, POD.serviceMs);
+    const [hold] = listAt(await read('/apis/homeostat.dev/v1alpha1', 'replicaholds'), 'items');
+    expect(at(hold, 'status', 'phase'), textAt(hold, 'status', 'message')).not.toBe('Advising');
     await cluster.waitFor('the surge is served', async () => {
       const ready = Number(at(await deployment('surging'), 'status', 'readyReplicas'));
       return ready >= 3 && surge.slice(-200).filter(Boolean).length >= 190;

@@ -16,7 +16,7 @@ export const scrapedImage = async (): Promise<string> =>
   });
 
 /** A Deployment of the program and its Service, both of one name. */
-export const scrapedObjects = (namespace: string, name: string, replicas: number) => {
+export const scrapedObjects = (namespace: string, name: string, replicas?: number) => {
   const [metadata, labels] = [{ namespace, name }, { app: name }];
   const container = {
     ...{ name: 'web', image: IMAGE, imagePullPolicy: 'Never' },
