@@ -8,7 +8,7 @@ import type {
   WorkloadHistory,
 } from '../domain/polled.ts';
 import type { ApiAddress } from '../monitor/prometheus/http-api.ts';
-import type { SeriesFilter } from '../monitor/prometheus/source-reader.ts';
+import type { SeriesFilter } from '../monitor/prometheus/source.ts';
 
 /** What a polling worker is started with. */
 export interface PollingWorkerData {

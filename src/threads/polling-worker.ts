@@ -52,9 +52,13 @@ const archive = prometheus && new HttpApi(prometheus, HISTORY_TIMEOUT_MS);
 
 const sendHistory = async (api: HttpApi, request: HistoryRequest): Promise<void> => {
   const { namespace, name, uid } = request.workload;
-  const matchLabels = prometheus?.matchLabels ?? {};
+  const { matchLabels = {}, trustedNamespaces = [] } = prometheus ?? {};
   try {
-    const history = await readHistory(api, request, { matchLabels, nowMs: systemClock.wallMs() });
+    const history = await readHistory(api, request, {
+      matchLabels,
+      trustedNamespaces,
+      nowMs: systemClock.wallMs(),
+    });
     report({ kind: 'history', workloadUid: uid, history });
   } catch (error) {
     if (!(error instanceof ApiFailure)) throw error;

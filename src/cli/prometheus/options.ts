@@ -18,4 +18,8 @@ export const PROMETHEUS_OPTIONS = [
     '--prometheus-match-labels <labels>',
     'labels that every series must have, such as cluster=prod',
   ],
+  [
+    '--prometheus-trusted-namespaces <names>',
+    "namespaces whose exporters may speak for others, separated by commas; the chart's by default",
+  ],
 ] as const;

@@ -16,8 +16,10 @@ import {
   apiUrl,
   headerValue,
   labelValues,
+  namespaceNames,
   TRUSTED_NAMESPACES,
 } from '../../monitor/prometheus/settings.ts';
+import type { SeriesFilter } from '../../monitor/prometheus/source.ts';
 import { SOURCES } from '../../monitor/prometheus/sources.ts';
 import { EXIT, Failure } from '../exit.ts';
 import type { Asked } from '../subcommand.ts';
@@ -61,18 +63,20 @@ const timeOf = ({ options: { since = '7d', until = 'now' }, now }: Asked) => {
 /** Runs some work against the API that the flags name. */
 const withApi = async <T>(
   { options }: Asked,
-  work: (api: HttpApi, matchLabels: Readonly<Record<string, string>>) => Promise<T>,
+  work: (api: HttpApi, filter: SeriesFilter) => Promise<T>,
 ): Promise<T> => {
   const url = parsed('prometheus', apiUrl, options['prometheus']);
   const tenant = parsed('prometheus-tenant', headerValue, options['prometheusTenant']);
   const [, header = 'X-Scope-OrgID', name = ''] = /^(?:([\w-]+)=)?(.*)$/.exec(tenant) ?? [];
   const labels = parsed('prometheus-match-labels', labelValues, options['prometheusMatchLabels']);
+  const trusted = options['prometheusTrustedNamespaces'] ?? TRUSTED_NAMESPACES.join();
+  const trustedNamespaces = parsed('prometheus-trusted-namespaces', namespaceNames, trusted);
   const access = String(options['prometheusAccess'] ?? '');
   if (access !== '' && !(await stat(access).catch(() => null))?.isDirectory())
     throw wrong(`--prometheus-access must be a directory, and ${access} is none`);
   const api = new HttpApi({ url, access, headers: name ? { [header]: name } : {} }, TIMEOUT_MS);
   try {
-    return await work(api, labels);
+    return await work(api, { matchLabels: labels, trustedNamespaces });
   } catch (error) {
     if (error instanceof ApiFailure) throw wrong(`cannot read from ${url}: ${error.message}`);
     throw error;
@@ -85,14 +89,13 @@ const withApi = async <T>(
 const record = (asked: Asked, namespaces: readonly string[], folder: string): Promise<string[]> => {
   const time = timeOf(asked);
   const range = { ...time, stepMs: time.toMs - time.fromMs > DAY_MS ? MINUTE_MS : MINUTE_MS / 4 };
-  return withApi(asked, async (api, matchLabels) => {
-    const filter = { namespaces, matchLabels, trustedNamespaces: TRUSTED_NAMESPACES };
+  return withApi(asked, async (api, filter) => {
     const files: string[] = [];
     for (const source of SOURCES) {
       const file = join(folder, `${source.id}.jsonl.gz`);
       let requests = 0;
       const lines = async function* () {
-        for await (const request of pastRequests(api, source, filter, range)) {
+        for await (const request of pastRequests(api, source, { namespaces, ...filter }, range)) {
           requests += 1;
           asked.progress(`reading ${source.id} from Prometheus: ${requests} steps`);
           yield `${request}\n`;
@@ -135,19 +138,19 @@ const workloadOf = ({ options, namespace }: Asked) => {
 /** Returns the demand of `--workload` as a CSV file, from the first exporter that has it. @throws Failure */
 export const pastDemand = (asked: Asked): Promise<Uint8Array> => {
   const [workload, range] = [workloadOf(asked), { ...timeOf(asked), stepMs: MINUTE_MS }];
-  return withApi(asked, async (api, matchLabels) => {
+  return withApi(asked, async (api, filter) => {
     for (const [exporter, sources] of Map.groupBy(REQUEST_SOURCES, (each) => each.exporter)) {
       asked.progress(`reading the requests that ${exporter} has counted`);
       const sum = new Map<number, number>();
       for (const source of sources)
-        for (const [ms, rate] of await readDemand(api, source, { workload, matchLabels }, range))
+        for (const [ms, rate] of await readDemand(api, source, { workload, ...filter }, range))
           sum.set(ms, (sum.get(ms) ?? 0) + rate);
       const rows = [...sum].map(([ms, rate]) => `${timeText(ms)},${rate.toFixed(4)}`);
       if (rows.length > 0)
         return Buffer.from([`time,${workload.name} by ${exporter}`, ...rows].join('\n'));
     }
     throw wrong(
-      `Prometheus has no requests of ${workload.kind} ${workload.namespace}/${workload.name} in that time: check --workload and --since`,
+      `Prometheus has no requests of ${workload.kind} ${workload.namespace}/${workload.name} in that time: check --workload, --since and --prometheus-trusted-namespaces`,
     );
   });
 };

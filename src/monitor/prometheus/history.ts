@@ -4,9 +4,18 @@ import type { UnixMs } from '../../domain/clock.ts';
 import type { WorkloadRef } from '../../domain/entity.ts';
 import type { Course, HistoryRequest, WorkloadHistory } from '../../domain/polled.ts';
 import type { JsonApi } from './http-api.ts';
-import { asPart, equalTo, literally, PART, quoted, select, withoutCopies } from './promql.ts';
+import {
+  asPart,
+  equalTo,
+  literally,
+  PART,
+  quoted,
+  scrapedIn,
+  select,
+  withoutCopies,
+} from './promql.ts';
 import { queryRange, type Range } from './query-api.ts';
-import type { Labels, Requests, Selector } from './source.ts';
+import type { Labels, Requests, Selector, SeriesFilter } from './source.ts';
 import { SOURCES } from './sources.ts';
 
 const [MINUTE_MS, DAY_MS] = [60_000, 86_400_000];
@@ -23,9 +32,8 @@ const POD_SUFFIX: Readonly<Record<string, string>> = {
 };
 
 /** Whose requests are read. */
-export interface Subject {
+export interface Subject extends SeriesFilter {
   readonly workload: Pick<WorkloadRef, 'namespace' | 'kind' | 'name'>;
-  readonly matchLabels: Labels;
 }
 
 /** The sources that count requests. */
@@ -34,11 +42,16 @@ export const REQUEST_SOURCES = SOURCES.filter((each) => each.kind === 'requests'
 const windowMsOf = (stepMs: number): number => Math.max(LEAST_WINDOW_MS, stepMs);
 
 /** The rates of some series of a workload. A Service is taken to have the workload's name. */
-const rates = (source: Requests, { workload, matchLabels }: Subject, stepMs: number) => {
+const rates = (
+  source: Requests,
+  { workload, matchLabels, trustedNamespaces }: Subject,
+  stepMs: number,
+) => {
   const suffix = POD_SUFFIX[workload.kind] ?? `${GENERATED}{1,10}-${GENERATED}{5}`;
   const pods = quoted(`${literally(workload.name)}-${suffix}`);
   const places = source.subject.map(({ kind, namespace = 'namespace', name }) => [
     ...equalTo({ [namespace]: workload.namespace, ...matchLabels }),
+    ...scrapedIn([workload.namespace, ...trustedNamespaces]),
     kind === 'pod' ? `${name}=~${pods}` : `${name}=${quoted(workload.name)}`,
   ]);
   // VictoriaMetrics' `rate` counts a pod in full that ran for a part of the window, which doubles the load in a rollout.
@@ -110,9 +123,9 @@ const NO_HISTORY: WorkloadHistory = {
 export const readHistory = async (
   api: JsonApi,
   { workload, exporter, hasDurations }: HistoryRequest,
-  { matchLabels, nowMs: toMs }: { readonly matchLabels: Labels; readonly nowMs: UnixMs },
+  { nowMs: toMs, ...filter }: SeriesFilter & { readonly nowMs: UnixMs },
 ): Promise<WorkloadHistory> => {
-  const subject = { workload, matchLabels };
+  const subject = { workload, ...filter };
   const found: (readonly [Requests, Course])[] = [];
   for (const source of REQUEST_SOURCES.filter((each) => each.exporter === exporter)) {
     const day = { fromMs: toMs - DAY_MS + MINUTE_MS, toMs, stepMs: MINUTE_MS };

@@ -5,8 +5,7 @@ import { otlpRequests, resourcesOf } from './otlp-form.ts';
 import { queryOf } from './promql.ts';
 import { queryRange, type Range, type Row } from './query-api.ts';
 import { Scrapes } from './scrapes.ts';
-import type { Source } from './source.ts';
-import type { SeriesFilter } from './source-reader.ts';
+import type { SeriesFilter, Source } from './source.ts';
 
 /** Steps of one query, until a response is too large. */
 const STEPS = 720;
@@ -18,7 +17,7 @@ export async function* pastRequests(
   { namespaces, ...filter }: SeriesFilter & { readonly namespaces: readonly string[] },
   { fromMs: startMs, toMs: endMs, stepMs }: Range,
 ): AsyncGenerator<string> {
-  const query = queryOf(source, namespaces, filter.matchLabels);
+  const query = queryOf(source, namespaces, filter);
   const scrapes = new Scrapes(source, filter.trustedNamespaces);
   let [fromMs, steps] = [startMs, STEPS];
   while (fromMs <= endMs) {

@@ -6,7 +6,8 @@ import { ApiFailure, type JsonApi } from './http-api.ts';
 import { otlpRequests, type Resource } from './otlp-form.ts';
 import { bucketsPart, PART, surveyOf } from './promql.ts';
 import { queryAt } from './query-api.ts';
-import { type SeriesFilter, SourceReader } from './source-reader.ts';
+import type { SeriesFilter } from './source.ts';
+import { SourceReader } from './source-reader.ts';
 import { SOURCES } from './sources.ts';
 
 /** Queries are evaluated this far back, so that a scrape has been stored whole, also through remote write. */

@@ -3,12 +3,15 @@
  * Writes the query of a source. It asks for totals as they were scraped, added up by Prometheus, and for the time of
  * that scrape. `rate` would extrapolate, miss the first requests of a new status code, and hide a silent target.
  */
-import type { Labels, Place, Selector, Source } from './source.ts';
+import type { Labels, Place, Selector, SeriesFilter, Source } from './source.ts';
 
 /** The label that says which of a source's series a row is. */
 export const PART = 'homeostat_part';
 /** The part whose value is the time of the scrape, in seconds. */
 export const TIME = 'time';
+/** The part whose rows name only an origin whose series were left out. */
+export const FOREIGN = 'foreign';
+const MAX_FOREIGN = 10;
 /** Rows of one response, at most. */
 export const MAX_ROWS = 30_000;
 /** The labels with which Prometheus itself says in which namespace it scraped a series. */
@@ -26,6 +29,13 @@ export const literally = (text: string): string => text.replace(/[\\.+*?()|[\]{}
 /** Writes matchers for labels with exactly these values. The names must be valid. */
 export const equalTo = (labels: Labels): readonly string[] =>
   Object.entries(labels).map(([name, value]) => `${name}=${quoted(value)}`);
+
+const absentOrAnyOf = (names: readonly string[]): string =>
+  quoted(['', ...names].map(literally).join('|'));
+
+/** Writes matchers for the series that were scraped in one of some namespaces, or in none. */
+export const scrapedIn = (namespaces: readonly string[]): readonly string[] =>
+  ORIGINS.map((label) => `${label}=~${absentOrAnyOf(namespaces)}`);
 
 /** Adds matchers to a selector. */
 export const select = (selector: Selector, matchers: readonly (string | undefined)[]): string => {
@@ -79,15 +89,22 @@ const inNamespaces = ({ subject }: Source, namespaces: readonly string[]): strin
 export const hasNameless = ({ subject }: Source): boolean =>
   subject.some(({ namespace }) => namespace === undefined);
 
-/** Writes the query of a source for some namespaces. @param matchLabels what every series must have */
+/** Writes the query of a source for some namespaces. What untrusted others say of them takes none of their rows. */
 export const queryOf = (
   source: Source,
   namespaces: readonly string[],
-  matchLabels: Labels,
+  { matchLabels, trustedNamespaces }: SeriesFilter,
 ): string => {
-  const all = (selector: Selector, wrap = (series: string) => series): string =>
+  const origins = [...namespaces, ...trustedNamespaces];
+  const all = (
+    selector: Selector,
+    wrap = (series: string) => series,
+    from = scrapedIn(origins),
+  ): string =>
     inNamespaces(source, namespaces)
-      .map((own) => wrap(select(selector, [source.where, ...own, ...equalTo(matchLabels)])))
+      .map((own) =>
+        wrap(select(selector, [source.where, ...own, ...from, ...equalTo(matchLabels)])),
+      )
       .join(' or ');
   const target = targetLabels(source);
   const by = (aggregation: string, labels: readonly string[], series: string): string => {
@@ -103,7 +120,11 @@ export const queryOf = (
   });
   const [first = ''] = Object.values(source.series);
   const times = all(first, (series) => `timestamp(${series})`);
-  return `topk(${MAX_ROWS + 1},${[...parts, asPart(TIME, by('max', target, times))].join(' or ')})`;
+  const foreign = ORIGINS.map((label) => {
+    const series = all(first, undefined, [`${label}!~${absentOrAnyOf(origins)}`]);
+    return asPart(FOREIGN, `topk(${MAX_FOREIGN},group by(${label})(${series}))`);
+  });
+  return `topk(${MAX_ROWS + 1},${[...parts, ...foreign, asPart(TIME, by('max', target, times))].join(' or ')})`;
 };
 
 /** The part of the survey that says that a source's histogram has buckets. */

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Follows the targets of one source from query to query, and finds what each new scrape adds. */
 import type { UnixMs } from '../../domain/clock.ts';
-import { ORIGINS, PART, seriesLabels, TIME, targetLabels } from './promql.ts';
+import { FOREIGN, ORIGINS, PART, seriesLabels, TIME, targetLabels } from './promql.ts';
 import type { Row } from './query-api.ts';
 import { type Labels, type Named, namedBy, type Source } from './source.ts';
 
@@ -84,6 +84,9 @@ export class Scrapes {
 
   /** Takes the rows of a query, and returns the scrapes that are new. */
   next(rows: readonly Row[], nowMs: UnixMs): readonly Scrape[] {
+    for (const { labels } of rows.filter((row) => row.labels[PART] === FOREIGN))
+      for (const origin of ORIGINS.flatMap((label) => labels[label] ?? []))
+        this.untrusted.add(origin);
     const targets = [...this.#targets(rows)].filter(
       ([, { timeMs }]) => nowMs - timeMs <= MAX_AGE_MS && timeMs <= nowMs,
     );

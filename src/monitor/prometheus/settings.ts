@@ -7,6 +7,15 @@ export const TRUSTED_NAMESPACES = [
   ...['kube-system', 'monitoring', 'observability', 'telemetry', 'ingress-nginx', 'beyla'],
 ] as const;
 
+/** Names of namespaces, separated by commas. */
+export const namespaceNames = z
+  .string()
+  .transform((text) => text.split(',').flatMap((name) => name.trim() || []))
+  .refine(
+    (all) => all.every((name) => /^[-a-z0-9]{1,63}$/.test(name)),
+    'must be a comma-separated list of namespaces',
+  );
+
 const isApiUrl = (text: string): boolean => {
   const url = URL.parse(text);
   if (url === null || !['http:', 'https:'].includes(url.protocol)) return false;

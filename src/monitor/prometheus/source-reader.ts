@@ -4,10 +4,10 @@ import type { UnixMs } from '../../domain/clock.ts';
 import type { SourceReading } from '../../domain/polled.ts';
 import { ApiFailure, halvesOf, type JsonApi, nullIfTooLarge } from './http-api.ts';
 import { type Resource, resourcesOf } from './otlp-form.ts';
-import { hasNameless, MAX_ROWS, queryOf } from './promql.ts';
+import { FOREIGN, hasNameless, MAX_ROWS, PART, queryOf } from './promql.ts';
 import { queryAt } from './query-api.ts';
 import { Scrapes } from './scrapes.ts';
-import { type Labels, namedBy, type Source } from './source.ts';
+import { namedBy, type SeriesFilter, type Source } from './source.ts';
 
 const NAMESPACES_PER_QUERY = 100;
 /** Rows of one source in all namespaces together. The smallest namespaces are read first. */
@@ -16,32 +16,24 @@ const MAX_SOURCE_ROWS = 150_000;
 const OVERSIZED_MS = 300_000;
 const MAX_NAMED = 10;
 
-/** Which series count. */
-export interface SeriesFilter {
-  /** What every series must have, such as the cluster's name. */
-  readonly matchLabels: Labels;
-  /** Namespaces whose exporters may speak for any other. */
-  readonly trustedNamespaces: readonly string[];
-}
-
 type Deliver = (resources: readonly Resource[]) => Promise<void>;
 
 /** See the top of this file. */
 export class SourceReader {
   readonly source: Source;
   readonly #api: JsonApi;
-  readonly #matchLabels: Labels;
+  readonly #filter: SeriesFilter;
   readonly #scrapes: Scrapes;
   /** Rows of each namespace in the last response that had it. */
   readonly #rows = new Map<string, number>();
   /** Until when a namespace is left out. */
   readonly #oversized = new Map<string, UnixMs>();
 
-  constructor(source: Source, api: JsonApi, { matchLabels, trustedNamespaces }: SeriesFilter) {
+  constructor(source: Source, api: JsonApi, filter: SeriesFilter) {
     this.source = source;
     this.#api = api;
-    this.#matchLabels = matchLabels;
-    this.#scrapes = new Scrapes(source, trustedNamespaces);
+    this.#filter = filter;
+    this.#scrapes = new Scrapes(source, filter.trustedNamespaces);
   }
 
   /** Reads what is new in some namespaces at a time. After a failure the rest is left for the next call. */
@@ -103,7 +95,7 @@ export class SourceReader {
 
   async #readGroup(namespaces: readonly string[], atMs: UnixMs, deliver: Deliver): Promise<number> {
     const { source } = this;
-    const query = queryOf(source, namespaces, this.#matchLabels);
+    const query = queryOf(source, namespaces, this.#filter);
     const all = await queryAt(this.#api, query, atMs);
     const byNamespace = Map.groupBy(
       all,
@@ -111,7 +103,9 @@ export class SourceReader {
     );
     for (const name of namespaces) this.#rows.set(name, byNamespace.get(name)?.length ?? 0);
     const rows = namespaces.flatMap((name) => byNamespace.get(name) ?? []);
-    await deliver(this.#scrapes.next(rows, atMs).flatMap((each) => resourcesOf(source, each)));
+    const foreign = all.filter(({ labels }) => labels[PART] === FOREIGN);
+    const scrapes = this.#scrapes.next([...rows, ...foreign], atMs);
+    await deliver(scrapes.flatMap((each) => resourcesOf(source, each)));
     return rows.length;
   }
 }

@@ -72,6 +72,14 @@ export type Source = Values | Share | Requests | Calls;
 /** The labels of one series. */
 export type Labels = Readonly<Record<string, string>>;
 
+/** Which series count. */
+export interface SeriesFilter {
+  /** What every series must have, such as the cluster's name. */
+  readonly matchLabels: Labels;
+  /** Namespaces whose exporters may speak for any other. */
+  readonly trustedNamespaces: readonly string[];
+}
+
 /** An object that labels name. */
 export interface Named {
   readonly kind: Place['kind'];

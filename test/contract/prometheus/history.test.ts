@@ -12,6 +12,7 @@ const DAY = 86_400;
 /** At midnight. The operator starts three days and an hour later. */
 const [FIRST_MS, START] = [19_700 * DAY * 1_000, 3 * DAY + 3_600];
 const PEAK = { from: 3_600 + 420, seconds: 1_800 };
+const FILTER = { matchLabels: {}, trustedNamespaces: [] };
 const NAME = 'http_server_requests_seconds';
 
 /** Ten requests a second, and a hundred in each day's peak. */
@@ -60,7 +61,7 @@ const start = async (hasHistory: boolean, each: (world: PolledWorld) => void = (
     const request = hasHistory ? engine.query({ kind: 'wanted-history', nowMs }).request : null;
     if (request === null) return;
     requests.push(request);
-    const history = await readHistory(api, request, { matchLabels: {}, nowMs });
+    const history = await readHistory(api, request, { ...FILTER, nowMs });
     engine.query({ kind: 'history', workloadUid: request.workload.uid, history, nowMs });
   });
 };
@@ -109,7 +110,7 @@ describe('with history', () => {
   it("rates and errors are those of the workload's own pods", async () => {
     const request = requests.find(({ workload }) => workload.name === 'web') as HistoryRequest;
     const nowMs = FIRST_MS + 1_000 * START;
-    const { perSecond, errorShare } = await readHistory(api, request, { matchLabels: {}, nowMs });
+    const { perSecond, errorShare } = await readHistory(api, request, { ...FILTER, nowMs });
     expect(perSecond.at(-1)?.[1]).toBeCloseTo(10.1);
     expect(Math.max(...perSecond.map(([, value]) => value))).toBeCloseTo(101);
     expect(errorShare.at(-1)?.[1]).toBeCloseTo(1 / 101, 4);
