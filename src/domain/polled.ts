@@ -11,6 +11,8 @@ export interface SourceReading {
   readonly problem: string | null;
   /** Some namespaces that are left out, because they have too many series. */
   readonly oversized: readonly string[];
+  /** Some namespaces that fit only without the buckets of their histograms. Older operators do not send it. */
+  readonly withoutBuckets?: readonly string[];
   /** Some namespaces whose series are left out, because they speak for another one. */
   readonly untrusted: readonly string[];
 }

@@ -72,8 +72,13 @@ const leftOut = ({ sources }: PrometheusStatus): readonly Finding[] => {
       ({ id, oversized }) =>
         `the ${id} series of ${listed(oversized)} are not read, because there are too many: drop labels with many values, such as paths with ids`,
     );
+  const reduced = sources.flatMap(({ id, withoutBuckets = [] }) =>
+    withoutBuckets.length === 0
+      ? []
+      : `the ${id} series of ${listed(withoutBuckets)} are read without buckets, because there are too many. Rates, errors and mean durations are known, but percentiles and latency triggers are not: export fewer buckets or routes`,
+  );
   const foreign = `series that are scraped in ${untrusted} speak for other namespaces and are ignored. If those exporters are yours, add their namespaces to the chart value prometheus.trustedNamespaces`;
-  return [...oversized, ...(untrusted === '' ? [] : [foreign])].map((says) => ({
+  return [...oversized, ...reduced, ...(untrusted === '' ? [] : [foreign])].map((says) => ({
     state: 'warning',
     says,
   }));

@@ -51,10 +51,16 @@ const partOf = ({ [PART]: part = '', le }: Labels): string | number =>
  * @returns `null`: one fell. That is a restart or an expired series, and in neither case is the growth known
  */
 const growthOf = ({ series }: Target, before: Totals): Series[] | null => {
+  // Buckets that were not read last time have no known growth, and those of the other series are no fair sample.
+  const areBucketsNew = [...series].some(
+    ([key, { values }]) => values.has(Infinity) && before.get(key)?.has(Infinity) === false,
+  );
   const grown = [...series].map(([key, { labels, values }]) => ({
     labels,
     values: new Map(
-      [...values].map(([part, value]) => [part, value - (before.get(key)?.get(part) ?? 0)]),
+      [...values]
+        .filter(([part]) => !areBucketsNew || typeof part === 'string')
+        .map(([part, value]) => [part, value - (before.get(key)?.get(part) ?? 0)]),
     ),
   }));
   const hasFallen = ({ values }: Series): boolean =>

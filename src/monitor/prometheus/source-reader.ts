@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Polls one source. A namespace with too many series becomes unknown, and costs the others nothing. */
+/** Polls one source. A namespace with too many series loses its buckets, or else becomes unknown, and costs the others nothing. */
 import type { UnixMs } from '../../domain/clock.ts';
 import type { SourceReading } from '../../domain/polled.ts';
 import { ApiFailure, halvesOf, type JsonApi, nullIfTooLarge } from './http-api.ts';
@@ -7,12 +7,12 @@ import { type Resource, resourcesOf } from './otlp-form.ts';
 import { FOREIGN, hasNameless, MAX_ROWS, PART, queryOf } from './promql.ts';
 import { queryAt } from './query-api.ts';
 import { Scrapes } from './scrapes.ts';
-import { namedBy, type SeriesFilter, type Source } from './source.ts';
+import { namedBy, type SeriesFilter, type Source, withoutBuckets } from './source.ts';
 
 const NAMESPACES_PER_QUERY = 100;
 /** Rows of one source in all namespaces together. The smallest namespaces are read first. */
 const MAX_SOURCE_ROWS = 150_000;
-/** A namespace with too many series is left out for this long. */
+/** A namespace with too many series is left out, or read without buckets, for this long. */
 const OVERSIZED_MS = 300_000;
 const MAX_NAMED = 10;
 
@@ -28,6 +28,8 @@ export class SourceReader {
   readonly #rows = new Map<string, number>();
   /** Until when a namespace is left out. */
   readonly #oversized = new Map<string, UnixMs>();
+  /** Until when a namespace is read without buckets. */
+  readonly #bucketless = new Map<string, UnixMs>();
 
   constructor(source: Source, api: JsonApi, filter: SeriesFilter) {
     this.source = source;
@@ -50,7 +52,7 @@ export class SourceReader {
         const rows = await rowsOf(group);
         if (rows !== null) series += rows;
         else if (group.length > 1) queue.unshift(...halvesOf(group));
-        else this.#leaveOut(group, atMs);
+        else queue.unshift(...this.#reduce(group, atMs));
       }
     } catch (error) {
       if (!(error instanceof ApiFailure)) throw error;
@@ -59,23 +61,26 @@ export class SourceReader {
     return {
       ...{ series, problem },
       oversized: [...this.#oversized.keys()].slice(0, MAX_NAMED),
+      withoutBuckets: [...this.#bucketless.keys()].slice(0, MAX_NAMED),
       untrusted: [...this.#scrapes.untrusted].slice(0, MAX_NAMED),
     };
   }
 
   #expire(namespaces: ReadonlySet<string>, atMs: UnixMs): void {
     for (const name of this.#rows.keys()) if (!namespaces.has(name)) this.#rows.delete(name);
-    for (const [name, untilMs] of this.#oversized)
-      if (atMs >= untilMs || !namespaces.has(name)) this.#oversized.delete(name);
+    for (const limited of [this.#oversized, this.#bucketless])
+      for (const [name, untilMs] of limited)
+        if (atMs >= untilMs || !namespaces.has(name)) limited.delete(name);
     this.#scrapes.expire(atMs);
     this.#scrapes.untrusted.clear();
   }
 
-  #leaveOut(namespaces: readonly string[], atMs: UnixMs): void {
-    for (const name of namespaces) {
-      this.#oversized.set(name, atMs + OVERSIZED_MS);
-      this.#rows.set(name, MAX_ROWS);
-    }
+  /** Gives up the buckets of a namespace that is too large, and then the rest. @returns the groups to try again */
+  #reduce([name = '']: readonly string[], atMs: UnixMs): string[][] {
+    const hadBuckets = !this.#bucketless.delete(name) && withoutBuckets(this.source) !== null;
+    (hadBuckets ? this.#bucketless : this.#oversized).set(name, atMs + OVERSIZED_MS);
+    this.#rows.set(name, MAX_ROWS);
+    return hadBuckets ? [[name]] : [];
   }
 
   /** Packs namespaces into queries that will probably fit. */
@@ -94,14 +99,17 @@ export class SourceReader {
   }
 
   async #readGroup(namespaces: readonly string[], atMs: UnixMs, deliver: Deliver): Promise<number> {
-    const { source } = this;
+    const isReduced = namespaces.some((name) => this.#bucketless.has(name));
+    const source = (isReduced && withoutBuckets(this.source)) || this.source;
     const query = queryOf(source, namespaces, this.#filter);
     const all = await queryAt(this.#api, query, atMs);
     const byNamespace = Map.groupBy(
       all,
       ({ labels }) => namedBy(source.subject, labels)?.namespace,
     );
-    for (const name of namespaces) this.#rows.set(name, byNamespace.get(name)?.length ?? 0);
+    // A reduced namespace keeps its full size, and so a query of its own.
+    if (!isReduced)
+      for (const name of namespaces) this.#rows.set(name, byNamespace.get(name)?.length ?? 0);
     const rows = namespaces.flatMap((name) => byNamespace.get(name) ?? []);
     const foreign = all.filter(({ labels }) => labels[PART] === FOREIGN);
     const scrapes = this.#scrapes.next([...rows, ...foreign], atMs);

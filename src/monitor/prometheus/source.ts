@@ -69,6 +69,13 @@ interface Calls extends Durations {
 /** One row of the table. */
 export type Source = Values | Share | Requests | Calls;
 
+/** Returns a source that leaves out the buckets of its histogram; `null`: it reads none. */
+export const withoutBuckets = (source: Source): Source | null => {
+  if (source.kind !== 'requests') return null;
+  const { bucket, ...series } = source.series;
+  return bucket === undefined ? null : { ...source, series };
+};
+
 /** The labels of one series. */
 export type Labels = Readonly<Record<string, string>>;
 

@@ -205,7 +205,8 @@ describe('the poller', () => {
       .run(200);
     expect([world.served('quiet/web')?.requests, world.served('loud/web')]).toEqual([1_200, null]);
     expect(world.poller.status().sources).toMatchObject([{ oversized: ['loud'], problem: null }]);
-    expect(refused).toBe(2);
+    // With the other namespace, alone, and without buckets.
+    expect(refused).toBe(3);
   });
 
   it('reads every source when Prometheus cannot say which it has', async () => {

@@ -45,9 +45,9 @@ describe('doctor with Prometheus', () => {
 
   it('names the namespaces that are left out', async () => {
     const findings = await withSources([
-      source('requests', { oversized: ['loud'], untrusted: ['edge'] }),
+      source('requests', { oversized: ['loud'], untrusted: ['edge'], withoutBuckets: ['spring'] }),
     ]);
-    for (const name of ['loud', 'edge'])
+    for (const name of ['loud', 'edge', 'spring'])
       expect(findings).toContainEqual({ state: 'warning', says: expect.stringContaining(name) });
   });
 
