@@ -25,6 +25,7 @@ export interface Report extends Outcome {
 /** What is played to whom. */
 export interface Question {
   readonly recording: Recording;
+  readonly isFromPrometheus?: boolean;
   readonly history: History;
   readonly policy: readonly Manifest[];
   readonly against: readonly Manifest[] | null;
@@ -68,7 +69,7 @@ export const differencesOf = (
 
 /** See the top of this file. */
 export const backtest = async (question: Question): Promise<Report> => {
-  const { recording, history, policy, against, progress } = question;
+  const { recording, history, policy, against, progress, isFromPrometheus } = question;
   const { fromMs, toMs, items } = recording;
   const own = new Replay(policy, history.changes, fromMs);
   if (question.tape) own.recordOn(question.tape);
@@ -86,7 +87,7 @@ export const backtest = async (question: Question): Promise<Report> => {
     await own.passUntil(Math.min(untilMs, toMs));
     await other?.passUntil(Math.min(untilMs, toMs));
   }
-  const [now, before] = [await own.finish(), await other?.finish()];
+  const [now, before] = [await own.finish(isFromPrometheus), await other?.finish(isFromPrometheus)];
   return {
     recording: { from: timeText(fromMs), to: timeText(toMs), ...items },
     ...now,

@@ -170,7 +170,7 @@ export class Replay {
   }
 
   /** Decides on the last requests, and ends. */
-  async finish(): Promise<Outcome> {
+  async finish(isFromPrometheus = false): Promise<Outcome> {
     await this.#round();
     this.#tape?.sample(this.engine, this.#clock.wallMs(), true);
     this.#over.abort();
@@ -179,7 +179,12 @@ export class Replay {
       this.#sight.fault(`The trigger ${trigger.trigger} failed`, message);
     }
     const { incidents, actions, blocked } = this.#journal;
-    return { incidents, actions, blocked, notes: this.#sight.notes(this.#hasPolicies) };
+    return {
+      incidents,
+      actions,
+      blocked,
+      notes: this.#sight.notes(this.#hasPolicies, isFromPrometheus),
+    };
   }
 
   async #round(): Promise<void> {

@@ -11,6 +11,13 @@ import { isTemporal } from '../safety/evaluate-invariants.ts';
 /** So many workloads are named in a note. */
 const MAX_NAMED = 5;
 
+/** The detectors' own advice is about what to send over OTLP. */
+const NOT_IN_PROMETHEUS = {
+  requests:
+    'Prometheus has no request metrics that this trigger can use, or they count too few requests',
+  statements: 'database statements are not read from Prometheus: replay a recording with --otlp',
+} as const;
+
 /** Without this note, a rule that could not be evaluated would look like one that held. */
 const unknownNote = ({ metadata: { namespace, name }, status }: InvariantSpec): string[] =>
   (status?.conditions ?? [])
@@ -58,19 +65,22 @@ export class Sight {
   }
 
   /** @param hasPolicies false: only InvariantSpecs were given */
-  notes(hasPolicies: boolean): readonly string[] {
+  notes(hasPolicies: boolean, isFromPrometheus: boolean): readonly string[] {
     const policies = this.#state.policies();
     return [
       ...(hasPolicies && policies.length === 0
         ? ['No namespace among the objects is selected']
         : []),
-      ...policies.flatMap((policy) => this.#notesOn(policy)),
+      ...policies.flatMap((policy) => this.#notesOn(policy, isFromPrometheus)),
       ...this.#state.invariants().filter(isTemporal).flatMap(unknownNote),
       ...[...this.#faults].map(([what, { first, times }]) => `${what} (${times} x): ${first}`),
     ];
   }
 
-  #notesOn({ metadata, spec, cluster }: HealingPolicy): readonly string[] {
+  #notesOn(
+    { metadata, spec, cluster }: HealingPolicy,
+    isFromPrometheus: boolean,
+  ): readonly string[] {
     const notes = spec.triggers.flatMap(({ name }) => {
       const key = `${metadata.uid}/${name}`;
       const workloads = [...(this.#blind.get(key) ?? [])].filter(
@@ -80,10 +90,13 @@ export class Sight {
         return cluster === undefined ? `trigger ${name} had nothing to evaluate` : [];
       }
       const blind = workloads.filter(([, last]) => last !== null);
-      const named = blind.slice(0, MAX_NAMED).map(([workload]) => workload);
-      const more = blind.length > MAX_NAMED ? ` and ${blind.length - MAX_NAMED} more` : '';
-      const why = blind[0]?.[1]?.summary;
-      return why ? `trigger ${name} could never evaluate ${named.join(', ')}${more}: ${why}` : [];
+      return [...Map.groupBy(blind, ([, last]) => last?.lacks)].flatMap(([lacks, alike]) => {
+        const named = alike.slice(0, MAX_NAMED).map(([workload]) => workload);
+        const more = alike.length > MAX_NAMED ? ` and ${alike.length - MAX_NAMED} more` : '';
+        const why =
+          (isFromPrometheus && lacks && NOT_IN_PROMETHEUS[lacks]) || alike[0]?.[1]?.summary;
+        return why ? `trigger ${name} could never evaluate ${named.join(', ')}${more}: ${why}` : [];
+      });
     });
     if (scalingStepOf(spec.actions)) notes.push('autoscale is not evaluated here: use `simulate`');
     if (spec.targets.some(({ quorum }) => quorum !== undefined)) {

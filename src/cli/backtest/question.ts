@@ -188,7 +188,10 @@ export const pastOf = async (asked: Asked): Promise<Pick<Question, 'recording' |
 };
 
 /** See the top of this file. @throws Failure that says which is wrong, and how */
-export const questionOf = async (asked: Asked): Promise<Question> => {
+export const questionOf = async (
+  asked: Asked,
+  notes: readonly string[] = [],
+): Promise<Question> => {
   const { options, progress } = asked;
   if (options['policy'] === undefined) throw wrong('--policy is required');
   const hasTelemetry = options['otlp'] !== undefined;
@@ -203,5 +206,9 @@ export const questionOf = async (asked: Asked): Promise<Question> => {
   const policy = await read(options['policy']);
   const against = options['against'] === undefined ? null : await read(options['against']);
   const recording = watch ?? assumed?.recording ?? (await recordingOf(files, asked));
-  return { recording, history: historyOf(lives, recording), policy, against, progress };
+  return {
+    recording: { ...recording, notes: [...notes, ...recording.notes] },
+    isFromPrometheus: options['prometheus'] !== undefined,
+    ...{ history: historyOf(lives, recording), policy, against, progress },
+  };
 };

@@ -4,7 +4,7 @@ import { PROMETHEUS_OPTIONS } from '../prometheus/options.ts';
 import type { Answer, Asked, Subcommand } from '../subcommand.ts';
 import { consoleOptionsOf, RECORDING_OPTIONS, wantsConsole } from '../ui/options.ts';
 
-const openConsole = async (asked: Asked): Promise<Answer> => {
+const openConsole = async (asked: Asked, notes: readonly string[]): Promise<Answer> => {
   const options = consoleOptionsOf(asked);
   if (asked.options['against'] !== undefined)
     throw new Failure(EXIT.usage, '--ui shows one version of a policy: omit --against');
@@ -12,7 +12,7 @@ const openConsole = async (asked: Asked): Promise<Answer> => {
     import('../backtest/question.ts'),
     import('../ui/recording.ts'),
   ]);
-  const replayed = await replayForConsole(await questionOf(asked), {
+  const replayed = await replayForConsole(await questionOf(asked, notes), {
     name: 'backtest',
     title: 'Backtest',
     description: `The recording, replayed against ${String(asked.options['policy'])}.`,
@@ -20,15 +20,15 @@ const openConsole = async (asked: Asked): Promise<Answer> => {
   return serveRecordings([replayed], asked.program, options);
 };
 
-const replay = async (asked: Asked): Promise<Answer> => {
-  if (wantsConsole(asked)) return openConsole(asked);
+const replay = async (asked: Asked, notes: readonly string[] = []): Promise<Answer> => {
+  if (wantsConsole(asked)) return openConsole(asked, notes);
   // Loaded only here: it is most of the operator.
   const [{ questionOf }, { backtest: played }, { printReport }] = await Promise.all([
     import('../backtest/question.ts'),
     import('../../backtest/backtest.ts'),
     import('../backtest/report.ts'),
   ]);
-  const data = await played(await questionOf(asked));
+  const data = await played(await questionOf(asked, notes));
   return { data, print: (page) => printReport(page, data) };
 };
 

@@ -11,7 +11,7 @@ import { timeText } from '../../domain/clock.ts';
 import { durationMs } from '../../domain/duration.ts';
 import { REQUEST_SOURCES, readDemand } from '../../monitor/prometheus/history.ts';
 import { ApiFailure, HttpApi } from '../../monitor/prometheus/http-api.ts';
-import { pastRequests } from '../../monitor/prometheus/past-scrapes.ts';
+import { type Omissions, pastRequests } from '../../monitor/prometheus/past-scrapes.ts';
 import {
   apiUrl,
   headerValue,
@@ -28,6 +28,7 @@ const [MINUTE_MS, DAY_MS] = [60_000, 86_400_000];
 const SINCE = { leastMs: 5 * MINUTE_MS, mostMs: 92 * DAY_MS } as const;
 /** Nobody else waits for these queries, and they read more than the operator's. */
 const TIMEOUT_MS = 120_000;
+const MAX_NAMED = 10;
 const KINDS = Object.entries({
   Deployment: /^deploy(ments?)?$/i,
   StatefulSet: /^(sts|statefulsets?)$/i,
@@ -85,17 +86,30 @@ const withApi = async <T>(
   }
 };
 
+const notesOn = ({ untrusted, bucketless }: Omissions): readonly string[] => {
+  const names = [...untrusted].sort().slice(0, MAX_NAMED).join(', ');
+  const foreign = `Series that are scraped in ${names} speak for other namespaces and are ignored. If those exporters are yours, list their namespaces in --prometheus-trusted-namespaces`;
+  const reduced = [...bucketless].map(
+    (id) =>
+      `The ${id} series are read without buckets from the time when there were too many, so percentiles are unknown. A single namespace (-n) may fit`,
+  );
+  return names === '' ? reduced : [foreign, ...reduced];
+};
+
 /** Writes one file of OTLP for each source that has anything. */
-const record = (asked: Asked, namespaces: readonly string[], folder: string): Promise<string[]> => {
+const record = (asked: Asked, namespaces: readonly string[], folder: string) => {
   const time = timeOf(asked);
   const range = { ...time, stepMs: time.toMs - time.fromMs > DAY_MS ? MINUTE_MS : MINUTE_MS / 4 };
   return withApi(asked, async (api, filter) => {
+    const omissions: Omissions = { untrusted: new Set(), bucketless: new Set() };
+    const reading = { namespaces, omissions, ...filter };
     const files: string[] = [];
     for (const source of SOURCES) {
       const file = join(folder, `${source.id}.jsonl.gz`);
+      asked.progress(`reading ${source.id} from Prometheus`);
       let requests = 0;
       const lines = async function* () {
-        for await (const request of pastRequests(api, source, { namespaces, ...filter }, range)) {
+        for await (const request of pastRequests(api, source, reading, range)) {
           requests += 1;
           asked.progress(`reading ${source.id} from Prometheus: ${requests} steps`);
           yield `${request}\n`;
@@ -104,7 +118,7 @@ const record = (asked: Asked, namespaces: readonly string[], folder: string): Pr
       await pipeline(lines, createGzip({ level: 1 }), createWriteStream(file));
       if (requests > 0) files.push(file);
     }
-    return files;
+    return { otlp: files, notes: notesOn(omissions) };
   });
 };
 
@@ -112,14 +126,18 @@ const record = (asked: Asked, namespaces: readonly string[], folder: string): Pr
 export const withPastTelemetry = async <T>(
   asked: Asked,
   namespaces: readonly string[],
-  work: (asked: Asked) => Promise<T>,
+  work: (asked: Asked, notes: readonly string[]) => Promise<T>,
 ): Promise<T> => {
   const folder = await mkdtemp(join(tmpdir(), 'homeostat-backtest-'));
   try {
-    const otlp = await record(asked, namespaces, folder);
-    if (otlp.length > 0) return await work({ ...asked, options: { ...asked.options, otlp } });
+    const { otlp, notes } = await record(asked, namespaces, folder);
+    if (otlp.length > 0)
+      return await work({ ...asked, options: { ...asked.options, otlp } }, notes);
     throw wrong(
-      `Prometheus has none of the metrics that Homeostat reads for ${namespaces.join(', ')} in that time: check -n and --since`,
+      [
+        `Prometheus has none of the metrics that Homeostat reads for ${namespaces.join(', ')} in that time: check -n and --since`,
+        ...notes,
+      ].join('. '),
     );
   } finally {
     await rm(folder, { recursive: true, force: true });
