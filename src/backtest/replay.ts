@@ -3,6 +3,7 @@
  * An operator in the past: the decoder, engine, loop and executor of the real one, in mode DryRun, on a virtual clock.
  * Nothing leaves the process.
  */
+import { isDeepStrictEqual } from 'node:util';
 import { DETECTORS } from '../analyze/detectors/index.ts';
 import { createEngine, engineSink } from '../analyze/engine.ts';
 import type { HealingPolicy } from '../api/healing-policy.ts';
@@ -92,6 +93,7 @@ export class Replay {
   readonly #loop: Loop;
   readonly #hasPolicies: boolean;
   #rounds = 0;
+  #wanted: unknown;
   #tape: Tape | undefined;
 
   constructor(manifests: readonly Manifest[], changes: readonly Change[], fromMs: UnixMs) {
@@ -196,7 +198,10 @@ export class Replay {
     // It may sleep on this clock.
     void this.#loop.round();
     await this.#clock.advance(ROUND_MS);
-    this.#ingest.want(this.engine.wantedAttributes());
+    const wanted = this.engine.wantedAttributes();
+    // Building the decoder's tables costs more than the rest of a round.
+    if (!isDeepStrictEqual(wanted, this.#wanted)) this.#ingest.want(wanted);
+    this.#wanted = wanted;
   }
 
   #cover(): void {
