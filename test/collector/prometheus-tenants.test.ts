@@ -1,17 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Namespaces in a real Prometheus that speak for another one, or have too many series. */
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
-import type { Report } from '../../../src/backtest/backtest.ts';
-import { Ingest } from '../../../src/monitor/otlp/ingest.ts';
-import { readHistory } from '../../../src/monitor/prometheus/history.ts';
-import { HttpApi } from '../../../src/monitor/prometheus/http-api.ts';
-import { growing, histogram, openMetrics, series } from '../../fixtures/prometheus/series.ts';
-import { IS_LONG } from '../../length.ts';
-import { type Prometheus, startPrometheus } from '../../rig/prometheus.ts';
-import { PolledWorld } from './polled-world.ts';
+import type { Report } from '../../src/backtest/backtest.ts';
+import { Ingest } from '../../src/monitor/otlp/ingest.ts';
+import { readHistory } from '../../src/monitor/prometheus/history.ts';
+import { HttpApi } from '../../src/monitor/prometheus/http-api.ts';
+import { PolledWorld } from '../contract/prometheus/polled-world.ts';
+import { growing, histogram, openMetrics, series } from '../fixtures/prometheus/series.ts';
+import { IS_LONG } from '../length.ts';
+import { type Prometheus, startPrometheus } from '../rig/prometheus.ts';
 
-// Responses of the real limit's size take seconds each.
-vi.mock('../../../src/monitor/prometheus/promql.ts', async (original) => ({
+// Responses of the real limit's size take seconds each. The mock needs a project whose files share no modules.
+vi.mock('../../src/monitor/prometheus/promql.ts', async (original) => ({
   ...(await original<object>()),
   MAX_ROWS: 100,
 }));
@@ -113,7 +113,7 @@ describe('a namespace with too many buckets', () => {
 if (IS_LONG)
   describe('backtest --prometheus', () => {
     const backtest = async (...args: string[]) => {
-      const { CannedTransport, say } = await import('../../unit/cli/canned-cluster.ts');
+      const { CannedTransport, say } = await import('../unit/cli/canned-cluster.ts');
       return say(new CannedTransport([]), [
         ...['backtest', '--policy', 'examples/policies/recommended.yaml', '-o', 'json'],
         ...['--prometheus', prometheus.url, '--since', '5m', '--until', '2026-03-01T00:05:00Z'],
