@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { vi } from 'vitest';
 import { DEADLINE } from '../patience.ts';
-import { debianSource } from './toolchain/debian.ts';
+import { debianProgram } from './toolchain/debian.ts';
 import { runOrThrow } from './toolchain/run-command.ts';
 
 /** What a Prometheus starts with. */
@@ -26,15 +26,10 @@ export interface Prometheus {
   stop(): Promise<void>;
 }
 
-const program = async (): Promise<string> => {
-  const source = debianSource('prometheus', 'prometheus');
-  if ((await source.find()) === undefined) await source.fetch(undefined);
-  return (await source.find()) ?? '';
-};
-
 /** Starts one, and resolves when it answers queries. */
 export const startPrometheus = async (options: PrometheusOptions): Promise<Prometheus> => {
-  const [file, cwd] = [await program(), await mkdtemp(join(tmpdir(), 'prometheus-'))];
+  const file = await debianProgram('prometheus', 'prometheus');
+  const cwd = await mkdtemp(join(tmpdir(), 'prometheus-'));
   await writeFile(join(cwd, 'config.yaml'), JSON.stringify(options.config ?? {}));
   await writeFile(join(cwd, 'rules.yaml'), JSON.stringify(options.rules ?? {}));
   if (options.history !== undefined) {

@@ -66,13 +66,24 @@ export const debianSource = (name: string, program: string): PackageSource => {
         // A new machine has no package lists.
         await download().catch(() => run('apt-get', '-q', 'update').then(download));
         await run('dpkg-deb', '--extract', ...(await readdir(cwd)), 'files');
-        await rm(entry, { recursive: true, force: true });
-        await rename(join(cwd, 'files'), entry);
+        await rename(join(cwd, 'files'), entry).catch(async () => {
+          // Another test has unpacked the package meanwhile, and may be running it.
+          if (await isRunnable(path)) return;
+          await rm(entry, { recursive: true, force: true });
+          await rename(join(cwd, 'files'), entry);
+        });
       } finally {
         await rm(cwd, { recursive: true, force: true });
       }
     },
   };
+};
+
+/** Returns the path of a program of a Debian package, which is unpacked into the cache on first use. */
+export const debianProgram = async (name: string, program: string): Promise<string> => {
+  const source = debianSource(name, program);
+  if ((await source.find()) === undefined) await source.fetch(undefined);
+  return (await source.find()) ?? '';
 };
 
 /**
