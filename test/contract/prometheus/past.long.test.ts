@@ -26,15 +26,22 @@ const POLICY = {
 };
 
 const objects = () => {
-  const { spec, metadata } = webDeployment('shop');
-  const made = { ...metadata, creationTimestamp: '2026-02-01T00:00:00Z', resourceVersion: '1' };
+  const web = webDeployment('shop');
+  const spec = { ...web.spec, replicas: 1 };
+  const made = {
+    ...{ ...web.metadata, creationTimestamp: '2026-02-01T00:00:00Z', resourceVersion: '1' },
+    ...{ generation: 1, annotations: { 'deployment.kubernetes.io/revision': '1' } },
+  };
+  const status = { observedGeneration: 1, replicas: 1, updatedReplicas: 1, availableReplicas: 1 };
+  const labels = { app: 'web', 'pod-template-hash': '7d9f8c6b5' };
+  const template = { ...spec.template, metadata: { labels } };
   const owner = { apiVersion: 'apps/v1', kind: 'Deployment', name: 'web', uid: 'web' };
   const ownerReferences = [{ ...owner, controller: true }];
   const items = [
-    { apiVersion: 'apps/v1', kind: 'Deployment', metadata: { ...made, uid: 'web' }, spec },
+    { apiVersion: 'apps/v1', kind: 'Deployment', metadata: { ...made, uid: 'web' }, spec, status },
     {
-      ...{ apiVersion: 'apps/v1', kind: 'ReplicaSet', spec },
-      metadata: { ...made, name: 'web-7d9f8c6b5', uid: 'set', ownerReferences },
+      ...{ apiVersion: 'apps/v1', kind: 'ReplicaSet', spec: { ...spec, template } },
+      metadata: { ...made, name: 'web-7d9f8c6b5', uid: 'set', labels, ownerReferences },
     },
   ];
   return { apiVersion: 'v1', items, kind: 'List' };
@@ -52,7 +59,7 @@ const backtest = (...args: string[]) =>
 
 beforeAll(async () => {
   const name = 'http_server_requests_seconds';
-  const memory = (at: number) => MIB * (60 + at / 40 + ((at / 30) % 3) / 4);
+  const memory = (at: number) => MIB * (60 + (at % 5_800) / 30 + ((at / 30) % 3) / 4);
   const all = [
     ...histogram(name, { ...POD, status: '200' }, growing(40)),
     ...histogram(name, { ...POD, status: '500' }, growing(20, FAULT)),
@@ -80,7 +87,7 @@ describe('backtest --prometheus', () => {
     expect(afterMs).toBeLessThan(120_000);
   });
 
-  it('finds a leak by the limit in the objects, in steps of a minute', async () => {
+  it('would restart the only replica before it reaches the limit in the objects', async () => {
     const { out, complaint } = await backtest(
       '--since',
       '2d',
@@ -88,8 +95,9 @@ describe('backtest --prometheus', () => {
       join(folder, 'objects.json'),
     );
     expect(out, complaint).not.toBe('');
-    const { incidents }: Report = JSON.parse(out);
+    const { incidents, actions }: Report = JSON.parse(out);
     expect(incidents.map(({ spec }) => spec.trigger)).toContain('leak');
+    expect(actions, out).toMatchObject([{ action: 'restart', target: `shop/pod/${POD.pod}` }]);
   });
 
   it.each([
