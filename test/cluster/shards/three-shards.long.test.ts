@@ -217,9 +217,13 @@ describe('three shards behind a Collector', () => {
       ['killed', ['a-1', 'a-2']],
       ['moved', ['b-1', 'c-1']],
     ] as const) {
-      await eventually(() => ourObjects(cluster, 'healingactions', name)).toMatchObject([
-        { status: { phase: 'Succeeded' } },
-      ]);
+      const statuses = async () =>
+        (await ourObjects(cluster, 'healingactions', name)).map(({ status }) => status);
+      await eventually(statuses).toContainEqual(
+        expect.objectContaining({ finishedAt: expect.any(String) }),
+      );
+      const ended = await statuses();
+      expect(ended, JSON.stringify(ended)).toMatchObject([{ phase: 'Succeeded' }]);
       await eventually(() => ourObjects(cluster, 'incidents', name)).toMatchObject([
         { status: { state: 'Resolved' } },
       ]);
