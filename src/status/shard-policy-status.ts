@@ -19,6 +19,9 @@ import { type ClusterStatusInput, clusterPolicyStatus } from './cluster-policy-s
 /** Messages in an entry are cut to this length, so that the entries of all shards fit into one object. */
 const MAX_MESSAGE = 256;
 
+const NO_OWNED_NAMESPACE =
+  'no shard owns a namespace that matches `spec.namespaceSelector`. A new or moving namespace gets its owner within a minute; otherwise check its labels, and run `kubectl homeostat doctor`';
+
 const shortened = <T extends { readonly message?: string | undefined }>(rows: readonly T[] = []) =>
   rows.map((row) => ({ ...row, message: (row.message ?? '').slice(0, MAX_MESSAGE) }));
 
@@ -107,7 +110,7 @@ const summary = (
     if (type === 'Ready')
       return (
         readyUnlessFine(current, all) ??
-        (status === 'True' && working.length > 0 ? { message } : {})
+        (status === 'True' ? { message: working.length > 0 ? message : NO_OWNED_NAMESPACE } : {})
       );
     if (type !== 'Overridden') return undefined;
     return working.map((entry) => conditionOf(entry, type)).find((each) => each?.status === 'True');

@@ -80,7 +80,7 @@ export const CONDITION_REASONS = {
     TooManyPolicies: '`Ready`, `Stalled`: the namespace has more policies than the limit allows.',
     NoLeader: '`Ready`: no replica of the operator is the leader.',
     NoNamespace:
-      '`Ready` is True: the policy is valid, but `spec.namespaceSelector` selects no namespace.',
+      '`Ready` is True: the policy is valid, but `spec.namespaceSelector` selects no namespace, or none that a shard owns yet.',
     Requested: '`Paused`: the policy is suspended or paused, or its namespace is frozen.',
     NotRequested: '`Paused`: nobody has paused the policy.',
     ManyUnhealthy: '`StormActive`: more pods are unhealthy than `safety.storm` allows.',
