@@ -7,7 +7,7 @@ import { finishInstallation } from './finish.ts';
 import { createLog } from './instrumentation/log.ts';
 import { systemClock } from './instrumentation/system-clock.ts';
 import { startOperator } from './operator.ts';
-import { saveMemoryWhileLarge } from './threads/thrift.ts';
+import { TIGHT_HEAP, tuneGarbageCollection } from './threads/gc-tuning.ts';
 import { VERSION } from './version.ts';
 
 const complain = (error: HomeostatError): number => {
@@ -21,8 +21,7 @@ const complain = (error: HomeostatError): number => {
 const run = async (argv: readonly string[]): Promise<number> => {
   // The flag of the command line is for this thread: those of telemetry have limits of their own.
   setFlagsFromString('--max-semi-space-size=0');
-  // V8 lets a heap grow to four times what lives in it before it collects, and nearly all here lives long.
-  setFlagsFromString('--heap-growing-percent=15');
+  setFlagsFromString(TIGHT_HEAP);
   const config = readProcessConfig(argv);
   const log = createLog(config.logLevel);
   const operator = await startOperator(config, await readProcessEndpoint(config), log);
@@ -49,7 +48,7 @@ const run = async (argv: readonly string[]): Promise<number> => {
     address: `otlp grpc ${ports.grpc}, otlp http ${ports.http}, health ${ports.health}${peer}`,
   });
   const ended = new AbortController();
-  void saveMemoryWhileLarge(
+  void tuneGarbageCollection(
     {
       clock: systemClock,
       residentBytes: process.memoryUsage.rss,
