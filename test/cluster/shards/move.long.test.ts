@@ -22,7 +22,7 @@ import {
 } from '../../rig/operator/objects.ts';
 import { resourceOf } from '../../rig/otlp-senders/scripted-requests.ts';
 import { runCommand } from '../../rig/toolchain/run-command.ts';
-import { ShardedInstallation } from './sharded-installation.ts';
+import { ShardedInstallation, VERIFY } from './sharded-installation.ts';
 
 const MIB = 2 ** 20;
 const NAMES = ['leaky', 'busy', 'slow'];
@@ -31,6 +31,7 @@ const POLICIES = [
   fastPolicy('leaky', {
     mode: 'Approve',
     triggers: [{ name: 'leak', memoryLeak: { horizon: '20m', resolution: '1s' } }],
+    verify: VERIFY,
   }),
   fastPolicy('busy', { triggers: undefined, actions: [{ name: 'scale', autoscale }] }),
   fastPolicy('slow', { mode: 'Observe', triggers: [{ name: 'slow', latency: {} }] }),

@@ -15,6 +15,12 @@ import { type OperatorProcess, startOperatorProcess } from '../../rig/operator/o
 /** Long enough that a slow machine costs nobody the Lease. */
 export const LEASE_MS = 30_000;
 
+/**
+ * The Collector adds attributes once it has seen a pod, which then looks like another sender and is heard only after a
+ * minute. The window must outlast that, as the default of ten minutes does.
+ */
+export const VERIFY = { initialDelay: '1s', window: '90s', interval: '1s', minSamples: 3 };
+
 /** See the top of this file. */
 export class ShardedInstallation {
   readonly #cluster: ControlPlane;

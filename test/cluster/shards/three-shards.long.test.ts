@@ -23,7 +23,7 @@ import {
 } from '../../rig/operator/objects.ts';
 import { resourceOf } from '../../rig/otlp-senders/scripted-requests.ts';
 import { receivedMs } from '../two-replicas/pair.ts';
-import { LEASE_MS, ShardedInstallation } from './sharded-installation.ts';
+import { LEASE_MS, ShardedInstallation, VERIFY } from './sharded-installation.ts';
 
 const MIB = 2 ** 20;
 const SHARDS = ['a', 'b', 'c'];
@@ -84,6 +84,7 @@ beforeAll(async () => {
       matchExpressions: [{ key: 'kubernetes.io/metadata.name', operator: 'In', values: NAMES }],
     },
     triggers: [{ name: 'leak', memoryLeak: { horizon: '10m', resolution: '1s' } }],
+    verify: VERIFY,
   });
   const policy = { apiVersion: 'homeostat.dev/v1alpha1', kind: 'ClusterHealingPolicy', spec };
   await apply(
