@@ -4,7 +4,6 @@
  * and never read back from it. The storm is the one exception, because no other object records when a storm ended.
  */
 
-import { autoscale } from '../api/autoscale.ts';
 import { type ConditionResult, conditionFor, withStalled } from '../api/conditions.ts';
 import type { ContainerDecision } from '../api/container-decision.ts';
 import {
@@ -16,7 +15,6 @@ import {
 } from '../api/healing-policy.ts';
 import { limitsFor } from '../api/limits.ts';
 import { CONCERNS } from '../api/policy-target.ts';
-import { GROUP_ACTIONS } from '../api/quorum.ts';
 import { TOO_MANY_POLICIES } from '../cache/policy-limits.ts';
 import type { UnixMs } from '../domain/clock.ts';
 import { timeText } from '../domain/clock.ts';
@@ -24,7 +22,7 @@ import { type SpanLimit, whyInapplicable } from '../domain/coverage.ts';
 import { durationMs } from '../domain/duration.ts';
 import { type ActionSummary, isStopgap } from '../domain/healing.ts';
 import type { Charge } from '../domain/scaling.ts';
-import { actions } from '../healing/actions/index.ts';
+import { unknownStep } from '../healing/unknown-step.ts';
 import type { triggerRows } from '../quorum/triggers.ts';
 import { type BreakerState, breakerState } from '../safety/breaker-state.ts';
 import { countedHolds, highestBudgetUsage } from '../safety/budget-usage.ts';
@@ -155,10 +153,7 @@ const readyCondition = (input: PolicyStatusInput, isPaused: boolean): ConditionR
   const { policy, effectiveMode, targets, denials } = input;
   if (input.overLimit !== undefined)
     return { type: 'Ready', holds: false, reason: TOO_MANY_POLICIES, message: input.overLimit };
-  const unknown = policy.spec.actions.find(
-    (step) =>
-      ![...actions, autoscale, ...GROUP_ACTIONS].some(({ id }) => id === actionOf(step).type),
-  );
+  const unknown = unknownStep(policy.spec);
   if (unknown !== undefined) {
     const message = `step ${unknown.name}: there is no action ${JSON.stringify(actionOf(unknown).type)}`;
     return { type: 'Ready', holds: false, reason: 'UnknownAction', message };

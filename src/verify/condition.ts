@@ -5,6 +5,7 @@ import { CONFIGURATION_RULES, type ObjectId, objectText, type Rule } from './fin
 import type { Circumstances } from './inventory.ts';
 import type { Manifest } from './manifest.ts';
 import { type Budget, checkManifests, type Report } from './report.ts';
+import { unknownStepIn } from './rules.ts';
 
 /** The type of the condition. */
 export const VERIFIED = 'Verified';
@@ -21,9 +22,14 @@ export type VerifyResponse = ReadonlyMap<string, ConditionResult>;
 /** The operator may not read LimitRanges, which could supply what these miss. */
 const UNCERTAIN: readonly Rule[] = ['NoMemoryLimit', 'AutoscalerWithoutRequests'];
 
-const conditionOf = (report: Report, policy: ObjectId, namespace: string): ConditionResult => {
+const conditionOf = (report: Report, policy: Manifest, namespace: string): ConditionResult => {
+  const step = unknownStepIn(policy);
+  if (step !== undefined) {
+    const message = `step ${step} has no action that this version knows: remove it, or upgrade Homeostat`;
+    return { type: VERIFIED, holds: null, reason: 'SearchIncomplete', message };
+  }
   const isOwn = ({ policies }: { readonly policies: readonly ObjectId[] }): boolean =>
-    policies.some((each) => objectText(each) === objectText(policy));
+    policies.some((each) => objectText(each) === objectText(policy.id));
   const [findings, workloads] = [report.findings.filter(isOwn), report.workloads.filter(isOwn)];
   const open = workloads.find(({ verdict }) => verdict === 'Inconclusive');
   const details = `run \`kubectl homeostat verify --cluster -n ${namespace}\``;
@@ -56,6 +62,6 @@ export const verifyNamespace = (
   return new Map(
     manifests
       .filter(({ id }) => id.kind.endsWith('HealingPolicy'))
-      .map(({ id }) => [objectText(id), conditionOf(report, id, namespace)]),
+      .map((policy) => [objectText(policy.id), conditionOf(report, policy, namespace)]),
   );
 };

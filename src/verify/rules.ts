@@ -8,6 +8,7 @@ import {
 import type { HealingPolicy } from '../api/healing-policy.ts';
 import type { InvariantSpec } from '../api/invariant-spec.ts';
 import { oncePer } from '../domain/once-per.ts';
+import { unknownStep } from '../healing/unknown-step.ts';
 import {
   parseClusterHealingPolicy,
   parseHealingPolicy,
@@ -38,6 +39,12 @@ const parser = <T>(parse: (raw: unknown) => T | null) =>
   });
 
 const [policyOf, clusterPolicyOf] = [parser(parseHealingPolicy), parser(parseClusterHealingPolicy)];
+
+/** Names the step for which a policy of either kind is left out. */
+export const unknownStepIn = (manifest: Manifest): string | undefined => {
+  const [parsed] = (manifest.id.kind === 'HealingPolicy' ? policyOf : clusterPolicyOf)(manifest);
+  return parsed && unknownStep(parsed.value.spec)?.name;
+};
 
 /** Parses an InvariantSpec; the list is empty if it is invalid. */
 export const invariantIn: (manifest: Manifest) => readonly Parsed<InvariantSpec>[] =
@@ -77,5 +84,5 @@ export const policiesIn = (
         (isOnly && !namesNamespaces(value)),
     )
     .map((each) => ({ ...each, value: policyIn(each.value, name, values) }));
-  return [...own, ...expanded];
+  return [...own, ...expanded].filter(({ value }) => unknownStep(value.spec) === undefined);
 };

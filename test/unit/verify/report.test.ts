@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { parse } from 'yaml';
+import { verifyNamespace } from '../../../src/verify/condition.ts';
 import { type Field, pathText } from '../../../src/verify/finding.ts';
 import { applyEdits } from '../../../src/verify/manifest.ts';
 import { checkManifests } from '../../../src/verify/report.ts';
@@ -305,6 +306,21 @@ describe('what is not explored', () => {
     expect(check(deployment({ replicas: 2 ** 31 - 1 }), policy(web)).verdict).toBe('Inconclusive');
     expect(check(web, policy(web), hpa(web, 1, 2 ** 31 - 1)).verdict).toBe('Holds');
   });
+
+  it.each([{ restart: null }, { hibernate: {} }])(
+    'leaves out a policy with the step %j',
+    (step) => {
+      const actions = [{ name: 'unknown', ...step }];
+      expect(check(web, policy(web, { actions }))).toEqual(check(web));
+      const manifests = manifestsOf([web, policy(web, { actions })]);
+      const budget = { maxStates: 1_000, isOverdue: () => false };
+      const conditions = verifyNamespace(
+        { ...CIRCUMSTANCES, namespace: 'shop', manifests },
+        budget,
+      );
+      expect([...conditions.values()]).toMatchObject([{ holds: null }]);
+    },
+  );
 
   it('counts the kinds that it skips', () => {
     const other = { ...web, apiVersion: 'example.com/v1' };
