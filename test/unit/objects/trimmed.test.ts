@@ -60,6 +60,9 @@ const statuses = fc.array(
   }),
   { maxLength: 2 },
 );
+/** The API server refuses an init container with the name of another container. */
+const ofInits = (rows: readonly { readonly name: string }[]) =>
+  rows.map((row) => ({ ...row, name: row.name && `init-${row.name}` }));
 const pod = fc.record({
   metadata: fc.record(
     {
@@ -77,7 +80,7 @@ const pod = fc.record({
       {
         ...{ nodeName: name, hostNetwork: fc.boolean(), serviceAccountName: name },
         terminationGracePeriodSeconds: fc.oneof(fc.nat(90), anything),
-        ...{ resources, containers, initContainers: containers },
+        ...{ resources, containers, initContainers: containers.map(ofInits) },
         volumes: fc.array(volume, { maxLength: 3 }),
       },
       { requiredKeys: [] },
@@ -96,7 +99,7 @@ const pod = fc.record({
             lastTransitionTime: time,
           }),
         ),
-        ...{ resources, containerStatuses: statuses, initContainerStatuses: statuses },
+        ...{ resources, containerStatuses: statuses, initContainerStatuses: statuses.map(ofInits) },
       },
       { requiredKeys: [] },
     ),
