@@ -7,10 +7,10 @@ import { EXPORT_MS } from '../bench/rca/stage.ts';
 import { ofLength } from '../length.ts';
 
 const FAULTS = ofLength<readonly Fault[]>(
-  ['errors', 'slow'],
+  ['errors', 'slow', 'replica'],
   ['errors', 'slow', 'down', 'frozen', 'rollout', 'query', 'replica', 'upstream'],
 );
-const SEEDS = ofLength([1], [1, 2, 3, 4]);
+const SEEDS = ofLength([1, 2], [1, 2, 3, 4]);
 
 const below = (service: Service): readonly Service[] => [
   service,

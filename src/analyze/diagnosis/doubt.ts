@@ -4,6 +4,7 @@
 import type { FaultKind, Party } from '../../domain/disturbance.ts';
 import { isBehind } from './blame.ts';
 import type { Candidate } from './candidates.ts';
+import { waitsOf } from './explained.ts';
 import { isCause, isEstablished, natureOf } from './finding.ts';
 
 /** Why a suspect is not named. */
@@ -106,6 +107,20 @@ const waits: DoubtCheck = ({ party, leading, situation: { waiting, changes } }) 
     ? { reason: 'its requests are stuck, and may only be waiting for a lock or a callee' }
     : null;
 
+/**
+ * A queue delays every request a little, and the slow calls behind it delay a few a lot. In sampled traces the queue is
+ * therefore certain first, so the calls count here before they are.
+ */
+const queued: DoubtCheck = (candidate) => {
+  const { waits, ofDelays } = waitsOf(candidate);
+  const isOnlyDelayed = candidate.leading.every(({ family }) => family === 'selfTime');
+  return isOnlyDelayed && waits.length > 0 && ofDelays === 1
+    ? {
+        reason: 'it loses more time in slow calls, so its requests may only be queuing behind them',
+      }
+    : null;
+};
+
 const harmless: DoubtCheck = ({ features }) =>
   features.explains > 0 ? null : { reason: 'no service is seen to be affected by it' };
 
@@ -131,6 +146,7 @@ export const DOUBTS: Readonly<Record<string, DoubtCheck>> = {
   unreachable,
   wrongAnswer,
   waits,
+  queued,
   harmless,
   early,
   restarted,

@@ -73,16 +73,19 @@ const failedCalls: Discount = (self) => {
     );
 };
 
+/** What a party reports of slow calls, and the share of its own delays that waits of this size explain. */
+export const waitsOf = (self: Troubled) => {
+  const waits = callsWith(self, 'waiting', only(self.findings, 'delay'));
+  const lost = totalImpact(waits);
+  return { waits, ofDelays: shareOf(2 * lost, lost + totalImpact(delaysOf(self))) };
+};
+
 /**
  * Waiting for a callee explains a delay of about its size, and warnings or a worse release that began with it.
  * It explains anything else if it is as long as a timeout.
  */
 const waiting: Discount = (self) => {
-  const waits = callsWith(self, 'waiting', only(self.findings, 'delay'));
-  const ofDelays = shareOf(
-    2 * totalImpact(waits),
-    totalImpact(waits) + totalImpact(delaysOf(self)),
-  );
+  const { waits, ofDelays } = waitsOf(self);
   return (finding) =>
     most(waits, (wait) => {
       if (finding.excessMs !== undefined) return certaintyOf(wait) * ofDelays;
