@@ -117,7 +117,8 @@ export const CONDITION_REASONS = {
       '`Verified`: the model checker has a warning; the message gives the first.',
     ConfigurationPreventsHealing:
       '`Verified`: a workload is configured so that a healing cannot work; the message gives the patch.',
-    SearchIncomplete: '`Verified`: the model checker reached a limit, so it is not known.',
+    SearchIncomplete:
+      '`Verified`: the model checker reached a limit, or does not know an action of the policy.',
     OwnPolicy: '`Overridden`: a HealingPolicy takes precedence for some workloads.',
     NoOwnPolicy: '`Overridden`: no HealingPolicy takes precedence.',
   },
