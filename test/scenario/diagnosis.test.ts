@@ -257,7 +257,11 @@ const playLive = async (wanted: Case): Promise<void> => {
   expectOneAtTheCause(all, wanted);
   expect(all[0]?.status?.state).toBe('Resolved');
   expect(actions.map(({ status }) => status?.phase)).toEqual(rolledBack.map(() => 'Succeeded'));
-  expect(await writtenIn(name)).toEqual(rolledBack.map((each) => `deployments/${each}`));
+  const writes = ['revert', 'handBack'];
+  for (const { spec } of actions) expect(spec.intents.map(({ verb }) => verb)).toEqual(writes);
+  expect(await writtenIn(name)).toEqual(
+    rolledBack.flatMap((each) => writes.map(() => `deployments/${each}`)),
+  );
   expect(notices()).toMatchObject([
     { news: 'Found', text: expect.stringContaining(`The cause is ${wanted.cause.name}`) },
   ]);
