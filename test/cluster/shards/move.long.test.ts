@@ -79,7 +79,9 @@ const lasting = async () => ({
   incidents: (await Promise.all(NAMES.map((name) => ourObjects(cluster, 'incidents', name))))
     .flat()
     .map((each) => [at(each, 'metadata', 'uid'), at(each, 'status', 'state') === 'Resolved']),
-  holds: (await cluster.kubectl(['get', 'replicaholds', '-A', '-o=jsonpath={..uid}'])).stdout,
+  holds: (
+    await cluster.kubectl(['get', 'replicaholds', '-A', '-o=jsonpath={.items[*].metadata.uid}'])
+  ).stdout,
   pods: (await podsOf(cluster, 'busy')).map(({ metadata }) => metadata.uid),
   notifications: NAMES.map((name) => notified(name).map(({ news }) => news)),
 });
