@@ -26,10 +26,12 @@ install: $(INSTALLED) ## Install the npm packages, the pinned Node 24 among them
 tools: $(INSTALLED) ## Install or build the programs that the tests run, once, into a cache
 	@node test/rig/toolchain/main.ts ensure
 
+# npm and some version managers export NODE as the path of Node.js.
+DEMO_NODE = $(if $(findstring /,$(NODE)),,$(NODE))
 .PHONY: demo
 demo: known-scenario $(INSTALLED) ## Watch a leak healed and a bad release rolled back (SCENARIO=name plays one, KEEP=1 keeps the cluster)
 	@node tools/node24.cjs && exec node demo/main.ts $(if $(LONG),--long) $(if $(SHORT),--short) \
-	  $(if $(NODE),--node="$$NODE") $(if $(SCENARIO),--scenario="$$SCENARIO") $(if $(KEEP),--keep="$$KEEP")
+	  $(if $(DEMO_NODE),--node="$$NODE") $(if $(SCENARIO),--scenario="$$SCENARIO") $(if $(KEEP),--keep="$$KEEP")
 
 # On a fresh clone, refuses a misspelled scenario before the packages are installed.
 SCENARIOS := $(sort $(basename $(notdir $(wildcard demo/scenarios/*))))
