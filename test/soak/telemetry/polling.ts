@@ -1,0 +1,57 @@
+// SPDX-License-Identifier: Apache-2.0
+/** What the polling worker and its host do in the operator, in process and on any clock. */
+import type { AnalysisEngine } from '../../../src/analyze/engine.ts';
+import type { Clock } from '../../../src/domain/clock.ts';
+import type { PrometheusStatus } from '../../../src/domain/polled.ts';
+import type { Ingest } from '../../../src/monitor/otlp/ingest.ts';
+import { readHistory } from '../../../src/monitor/prometheus/history.ts';
+import { ApiFailure, type JsonApi } from '../../../src/monitor/prometheus/http-api.ts';
+import { exportJobOf } from '../../../src/monitor/prometheus/otlp-form.ts';
+import { PrometheusPoller } from '../../../src/monitor/prometheus/poller.ts';
+import { TRUSTED_NAMESPACES } from '../../../src/monitor/prometheus/settings.ts';
+import type { SeriesFilter } from '../../../src/monitor/prometheus/source.ts';
+
+/** The parts of one run of the operator. What is optional has the default of its flag. */
+export interface PollingParts extends Partial<SeriesFilter> {
+  readonly prometheus: JsonApi;
+  readonly clock: Pick<Clock, 'wallMs'>;
+  readonly ingest: Pick<Ingest, 'accept'>;
+  readonly engine: AnalysisEngine;
+  /** In the operator: `namespacesToPoll` of its cluster state. */
+  readonly namespaces: () => readonly string[];
+  readonly intervalMs?: number;
+}
+
+/** The real poller. A restarted operator needs a new one. */
+export interface Polling {
+  /** Polls if the interval has passed; to be awaited about once a second. It never sleeps. */
+  round(): Promise<void>;
+  status(): PrometheusStatus;
+}
+
+/** Connects the poller to an engine. */
+export const connectPolling = (parts: PollingParts): Polling => {
+  const { prometheus, clock, ingest, engine, intervalMs = 15_000 } = parts;
+  const { matchLabels = {}, trustedNamespaces = TRUSTED_NAMESPACES } = parts;
+  const filter = { matchLabels, trustedNamespaces };
+  const poller = new PrometheusPoller(prometheus, filter, (request) =>
+    ingest.accept(exportJobOf(request, clock.wallMs())),
+  );
+  let dueMs = clock.wallMs();
+  const round = async (): Promise<void> => {
+    const nowMs = clock.wallMs();
+    if (nowMs >= dueMs) {
+      dueMs = nowMs + intervalMs;
+      await poller.poll([...new Set(parts.namespaces())].sort(), nowMs);
+    }
+    const { request } = engine.query({ kind: 'wanted-history', nowMs });
+    if (request === null) return;
+    try {
+      const history = await readHistory(prometheus, request, { ...filter, nowMs });
+      engine.query({ kind: 'history', workloadUid: request.workload.uid, history, nowMs });
+    } catch (error) {
+      if (!(error instanceof ApiFailure)) throw error;
+    }
+  };
+  return { round, status: () => poller.status() };
+};
