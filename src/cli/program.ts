@@ -39,7 +39,8 @@ interface Flags {
   readonly kubeconfig?: string;
 }
 
-const COMMON = [
+/** Flags of every subcommand. */
+export const COMMON = [
   new Option('-n, --namespace <name>', 'namespace; defaults to that of the current context'),
   new Option('-A, --all-namespaces', 'all namespaces'),
   new Option('-o, --output <form>', 'output format').choices(['json', 'yaml', 'wide', 'sarif']),

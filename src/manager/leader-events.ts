@@ -47,7 +47,8 @@ export const noLeaderMessage = ({ why }: LongVacancy): string =>
 
 type WithConditions = { readonly conditions?: readonly Condition[] | undefined };
 
-const withoutLeader = (
+/** Returns the status of a policy while no replica leads. */
+export const withoutLeader = (
   status: WithConditions,
   { message, generation, nowMs }: { message: string; generation: number; nowMs: number },
 ): WithConditions => {

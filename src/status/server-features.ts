@@ -33,7 +33,8 @@ const requirementsOf = ({ spec }: HealingPolicy) =>
     return action?.requires === undefined ? [] : [{ step: step.name, ...action.requires }];
   });
 
-const conditionOf = (
+/** Derives the condition from the resources that the steps need and those that are served. */
+export const conditionOf = (
   required: ReturnType<typeof requirementsOf>,
   served: Served,
 ): SupportCondition => {

@@ -22,7 +22,12 @@ export type VerifyResponse = ReadonlyMap<string, ConditionResult>;
 /** The operator may not read LimitRanges, which could supply what these miss. */
 const UNCERTAIN: readonly Rule[] = ['NoMemoryLimit', 'AutoscalerWithoutRequests'];
 
-const conditionOf = (report: Report, policy: Manifest, namespace: string): ConditionResult => {
+/** Derives the condition of one policy from the report on its namespace. */
+export const conditionOf = (
+  report: Report,
+  policy: Manifest,
+  namespace: string,
+): ConditionResult => {
   const step = unknownStepIn(policy);
   if (step !== undefined) {
     const message = `step ${step} has no action that this version knows: remove it, or upgrade Homeostat`;

@@ -33,7 +33,8 @@ const ANSWERS = [
   'unavailable',
 ] as const satisfies readonly ReceiverAnswer['kind'][];
 
-const counterNames = (): readonly string[] => [
+/** Values of the label `counter` of `homeostat_telemetry_count`. */
+export const counterNames = (): readonly string[] => [
   ...HOST,
   ...Object.keys(
     flatCounters({
@@ -51,7 +52,7 @@ const counterNames = (): readonly string[] => [
 ];
 
 /** Metrics as prom-client holds them; its types hide the names of labels. */
-interface HeldMetric {
+export interface HeldMetric {
   readonly name: string;
   readonly help: string;
   readonly labelNames: readonly string[];

@@ -87,6 +87,7 @@ beforeAll(async () => {
     applied.set(example, await read(fileOf(example)));
   }
   await install('cabea28');
+  await install('3cc8642');
   await applyCrds(CRDS);
 }, 20 * 60_000);
 afterAll(() => cluster?.stop());

@@ -83,7 +83,8 @@ const commandAnswers = async (scratch: string) => {
   return answers;
 };
 
-const telemetryAnswers = () => {
+/** The path and the body of routes below `/telemetry/`, after one failed request. */
+export const telemetryAnswers = (names: readonly string[]) => {
   const engine = createEngine({ detectors: [] });
   const workload = {
     apiVersion: 'apps/v1',
@@ -107,7 +108,7 @@ const telemetryAnswers = () => {
   engine.expire(NOW_MS + 10_000);
   const analysis = inProcessAnalysis(engine, { wallMs: () => NOW_MS });
   return Promise.all(
-    ['services', 'graph', 'coverage'].map(async (name) => {
+    names.map(async (name) => {
       const url = new URL(`http://localhost/telemetry/${name}`);
       const page = await serveTelemetry(analysis, url, NOW_MS + 10_000);
       return [url.pathname, page?.body ?? ''] as const;
@@ -140,7 +141,7 @@ export const jsonFields = async (): Promise<readonly string[]> => {
   const scratch = await mkdtemp(join(tmpdir(), 'homeostat-fields-'));
   const answers = [
     ...(await commandAnswers(scratch).finally(() => rm(scratch, { recursive: true }))),
-    ...(await telemetryAnswers()),
+    ...(await telemetryAnswers(['services', 'graph', 'coverage'])),
     historyAnswer(),
     await decisionsAnswer(),
   ];

@@ -12,6 +12,7 @@ import {
   parseHealingPolicy,
   parseInvariantSpec,
   parseQuorumGroup,
+  parseReleaseVerdict,
   parseReplicaHold,
 } from '../../../src/objects/parse-kinds.ts';
 import { healingPolicySpecSchema } from '../../../src/registered.ts';
@@ -25,6 +26,7 @@ const READERS: Readonly<Record<string, Reader>> = {
   HealingApproval: parseHealingApproval,
   InvariantSpec: parseInvariantSpec,
   QuorumGroup: parseQuorumGroup,
+  ReleaseVerdict: parseReleaseVerdict,
   ReplicaHold: parseReplicaHold,
   HealingPolicy: parseHealingPolicy,
   HealingAction: parseHealingAction,

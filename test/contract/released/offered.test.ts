@@ -72,7 +72,8 @@ describe.each(crds)('the CRD of %s, compared with %s', (name, release, before) =
   });
 });
 
-describe.each(RELEASES)('this version, compared with %s', (release) => {
+// Later releases are pinned in the lists that interfaces.test.ts reads.
+describe.each(['4ff5a61', 'cabea28'] as const)('this version, compared with %s', (release) => {
   const [file = ''] = releasedFiles(release, 'offered.json');
   const offered = JSON.parse(readFileSync(file, 'utf8')) as Offered;
 

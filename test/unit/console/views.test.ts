@@ -70,10 +70,11 @@ it.each(RELEASES)(
     const reader = fixedReader(objects);
     for (const name of ['session', 'overview', 'approvals', 'policies', 'quorum'] as const)
       expect((await view(name, reader)).missing, name).toEqual([]);
-    for (const { metadata } of objects.filter(({ kind }) => kind === 'Incident')) {
+    for (const { metadata, status } of objects.filter(({ kind }) => kind === 'Incident')) {
       const { value } = (await view('incident', reader, metadata)).incident;
       expect(value?.postMortem.markdown, metadata.name).toContain('## Timeline');
-      expect(value?.plots.missing).toBeDefined();
+      // Releases before 3cc8642 stored no plot.
+      if (status['plot'] === undefined) expect(value?.plots.missing).toBeDefined();
     }
   },
 );
