@@ -1,0 +1,153 @@
+// SPDX-License-Identifier: Apache-2.0
+/**
+ * A Kubernetes cluster on a virtual clock: controllers, scheduler and kubelets around the model API server.
+ * It needs neither traffic nor an operator. Call `step` once a second.
+ */
+
+import {
+  ModelApiServer,
+  type ModelChange,
+  type ModelObject,
+} from '../../../src/simulate/api-server.ts';
+import type { VirtualClock } from '../../../src/simulate/virtual-clock.ts';
+import { hashOf, isOverdue, syncDeployment } from './deployments.ts';
+import { RunningPod, type Startup } from './kubelet.ts';
+import { Nodes } from './nodes.ts';
+import { DEPLOYMENTS, isOwnedBy, isReady, type Json, noteWrite, REPLICA_SETS } from './objects.ts';
+import { syncBudget, syncReplicaSet } from './replica-sets.ts';
+
+const A_YEAR_MS = 365 * 86_400_000;
+
+/** What a cluster is made of. */
+export interface ClusterOptions<Program extends Startup> {
+  readonly nodes: number;
+  /** From a pod that fits on no node until the autoscaler has added one. */
+  readonly provisionS: number;
+  /** What runs in a pod with this `spec`. */
+  readonly programOf: (spec: Json) => Program;
+}
+
+/** It runs the Deployments that have a unique name, and that name in the label `app` on themselves and their pods. */
+export class Cluster<Program extends Startup = Startup> {
+  readonly clock: VirtualClock;
+  readonly server: ModelApiServer;
+  readonly nodes: Nodes;
+  /** By uid. */
+  readonly pods = new Map<string, RunningPod<Program>>();
+  readonly #options: ClusterOptions<Program>;
+  readonly #listeners = new Set<(change: ModelChange) => void>();
+  readonly #deployments = new Map<string, { object: ModelObject; hash: string }>();
+  readonly #podsByApp = new Map<string, RunningPod<Program>[]>();
+  /** Names of the Deployments whose objects have changed. */
+  readonly #changed = new Set<string>();
+  #serial = 0;
+
+  constructor(clock: VirtualClock, options: ClusterOptions<Program>) {
+    [this.clock, this.#options] = [clock, options];
+    this.server = new ModelApiServer(clock, { unaudited: true, unchecked: true });
+    // The kubelets remove pods, and those of a lost node do not.
+    this.server.gracePeriodMs = A_YEAR_MS;
+    this.server.onChange((change) => {
+      this.#note(change);
+      for (const listener of this.#listeners) listener(change);
+    });
+    this.nodes = new Nodes(this, this.pods, options.nodes, options.provisionS);
+  }
+
+  /** Like the server's `onChange`, but all listeners share one copy of the object. */
+  onChange(listener: (change: ModelChange) => void, until?: AbortSignal): void {
+    this.#listeners.add(listener);
+    until?.addEventListener('abort', () => this.#listeners.delete(listener));
+  }
+
+  /** The pods of a Deployment, including those that are detached or being deleted. */
+  podsOf(name: string): readonly RunningPod<Program>[] {
+    return this.#podsByApp.get(name) ?? [];
+  }
+
+  /** The current version of a Deployment: to be read only. */
+  deployment(name: string): ModelObject {
+    return this.#deployments.get(name)!.object;
+  }
+
+  /** The `pod-template-hash` of a Deployment's current template. */
+  hashOf(name: string): string {
+    return this.#deployments.get(name)!.hash;
+  }
+
+  /** The ReplicaSets of a Deployment, oldest first. */
+  replicaSets(name: string): readonly ModelObject[] {
+    return this.server.peek(REPLICA_SETS).filter((set) => isOwnedBy(set, this.deployment(name)));
+  }
+
+  /** Replaces the template or the replicas of a Deployment. */
+  edit(name: string, change: { template: Json } | { replicas: number }, manager: string): void {
+    const write =
+      'template' in change
+        ? { fieldsV1: { 'f:spec': { 'f:template': {} } } }
+        : { fieldsV1: { 'f:spec': { 'f:replicas': {} } }, subresource: 'scale' };
+    this.server.update(DEPLOYMENTS, this.deployment(name).metadata, (next) => {
+      Object.assign(next.spec, change);
+      next.metadata.generation += 1;
+      noteWrite(next, { manager, ...write }, this.clock.wallMs());
+    });
+  }
+
+  /** Lets kubelets, controllers and scheduler do what is due. */
+  step(): void {
+    const nowMs = this.clock.wallMs();
+    for (const pod of this.pods.values())
+      if (pod.nodeName !== undefined && !this.nodes.isLost(pod.nodeName)) pod.step(nowMs);
+    for (const [name, { object }] of this.#deployments)
+      if (isOverdue(object, nowMs)) this.#changed.add(name);
+    // A write adds the name again, so this ends when a pass changes nothing.
+    for (const name of this.#changed) {
+      this.#changed.delete(name);
+      this.#sync(name);
+    }
+    this.nodes.step(nowMs);
+  }
+
+  #sync(name: string): void {
+    const known = this.#deployments.get(name);
+    if (known === undefined) return;
+    for (const set of this.replicaSets(name)) syncReplicaSet(this, set, () => ++this.#serial);
+    syncDeployment(this, known.object, known.hash);
+    syncBudget(this, known.object);
+  }
+
+  #note({ type, resource, object }: ModelChange): void {
+    const { name, uid, labels, generation } = object.metadata;
+    const app = labels?.['app'];
+    if (app === undefined) return;
+    if (resource === 'deployments') {
+      const before = this.#deployments.get(name);
+      const isSame = before?.object.metadata.generation === generation;
+      this.#deployments.set(name, {
+        object,
+        hash: isSame ? before.hash : hashOf(object.spec.template),
+      });
+      this.#changed.add(name);
+    }
+    if (resource === 'replicasets' || resource === 'pods') this.#changed.add(app);
+    if (resource !== 'pods') return;
+    const pod = this.pods.get(uid) ?? this.#admit(object, app);
+    pod.object = object;
+    pod.isEndpoint = isReady(object) && object.metadata.deletionTimestamp === undefined;
+    if (type !== 'DELETED') return;
+    pod.process = null;
+    this.pods.delete(uid);
+    this.#podsByApp.set(
+      app,
+      this.podsOf(app).filter((each) => each !== pod),
+    );
+  }
+
+  #admit(object: ModelObject, app: string): RunningPod<Program> {
+    const ip = `10.244.${Math.floor(this.#serial / 250)}.${2 + (this.#serial % 250)}`;
+    const pod = new RunningPod(this, object, this.#options.programOf(object.spec), ip);
+    this.pods.set(object.metadata.uid, pod);
+    this.#podsByApp.set(app, [...this.podsOf(app), pod]);
+    return pod;
+  }
+}

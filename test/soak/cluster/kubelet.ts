@@ -1,0 +1,232 @@
+// SPDX-License-Identifier: Apache-2.0
+/** What a kubelet does with a pod that has one container, and perhaps an init container. */
+import { type ModelObject, PODS } from '../../../src/simulate/api-server.ts';
+import { type Api, type Json, setCondition, timestamp } from './objects.ts';
+
+/** How the program of a template starts and ends. */
+export interface Startup {
+  /** From the start of the container until it answers requests and probes. */
+  readonly startS: number;
+  /** Work that is done once for all pods, by the init container if there is one. */
+  readonly migration?: { readonly seconds: number; isDone: boolean };
+  /** It exits with an error so long after each start. */
+  readonly crashAfterS?: number;
+  readonly isImageMissing?: boolean;
+}
+
+/** One run of a container. */
+export interface Process {
+  readonly startedMs: number;
+  readonly listensMs: number;
+  /** It answers neither requests nor probes from this time on. */
+  frozenMs: number;
+}
+
+type Stage = 'new' | 'pulling' | 'noImage' | 'init' | 'running' | 'exited' | 'backOff';
+
+const PULL_MS = 2_000;
+const INIT_MS = 2_000;
+const SHUTDOWN_MS = 2_000;
+const BACK_OFF = { firstMs: 10_000, longestMs: 300_000, forgottenMs: 600_000 } as const;
+
+const periodMs = (probe: Json): number => 1_000 * (probe.periodSeconds ?? 10);
+const patienceMs = (probe: Json): number => periodMs(probe) * (probe.failureThreshold ?? 3);
+const waiting = (reason: string, message?: string) => ({ waiting: { reason, message } });
+
+/** A pod, as its node runs it. */
+export class RunningPod<Program extends Startup = Startup> {
+  /** The newest version in the API server. */
+  object: ModelObject;
+  /** Services send it requests: it is Ready in the API server, and not being deleted. */
+  isEndpoint = false;
+  process: Process | null = null;
+  restarts = 0;
+  readonly program: Program;
+  readonly ip: string;
+  readonly #api: Api;
+  #stage: Stage = 'new';
+  #untilMs = 0;
+  #scheduledMs = 0;
+  #initializedMs = 0;
+  #backOffMs = 0;
+  #deletedMs: number | null = null;
+  #terminated: Json;
+  #terminatedBefore: Json;
+  #reported = '';
+
+  constructor(api: Api, object: ModelObject, program: Program, ip: string) {
+    [this.#api, this.object, this.program, this.ip] = [api, object, program, ip];
+  }
+
+  get name(): string {
+    return this.object.metadata.name;
+  }
+
+  get nodeName(): string | undefined {
+    return this.object.spec.nodeName;
+  }
+
+  /** Ends the container; the kubelet starts it again after a back-off. */
+  kill(reason: 'OOMKilled' | 'Error', exitCode: number): void {
+    if (this.process === null) return;
+    const [nowMs, { startedMs }] = [this.#api.clock.wallMs(), this.process];
+    if (nowMs - startedMs > BACK_OFF.forgottenMs) this.#backOffMs = 0;
+    this.#terminatedBefore = this.#terminated;
+    const times = { startedAt: timestamp(startedMs), finishedAt: timestamp(nowMs) };
+    this.#terminated = { terminated: { reason, exitCode, ...times } };
+    this.process = null;
+    this.#enter('exited', 1_000);
+  }
+
+  /** Makes the next step write the status, as after a node has come back. */
+  forgetReport(): void {
+    this.#reported = '';
+  }
+
+  /** One pass of the kubelet. It is not called while the node is lost. */
+  step(nowMs: number): void {
+    if (this.object.metadata.deletionTimestamp !== undefined) {
+      this.#deletedMs ??= nowMs;
+      if (nowMs - this.#deletedMs >= SHUTDOWN_MS)
+        this.#api.server.remove(PODS, this.object.metadata);
+      return;
+    }
+    if (nowMs >= this.#untilMs) this.#advance(nowMs);
+    const [isStarted, isReady] = this.#probe(nowMs);
+    const key = `${this.#stage}${this.restarts}${isStarted}${isReady}${this.#untilMs > 0}`;
+    if (key === this.#reported) return;
+    this.#reported = key;
+    this.#api.server.update(PODS, this.object.metadata, (pod) =>
+      this.#report(pod, isStarted, isReady),
+    );
+  }
+
+  #enter(stage: Stage, forMs: number): void {
+    this.#stage = stage;
+    this.#untilMs = this.#api.clock.wallMs() + forMs;
+  }
+
+  #migrationMs(): number {
+    const { migration } = this.program;
+    return migration?.isDone === false ? 1_000 * migration.seconds : 0;
+  }
+
+  #advance(nowMs: number): void {
+    const hasInit = this.object.spec.initContainers !== undefined;
+    switch (this.#stage) {
+      case 'new':
+        this.#scheduledMs = nowMs;
+        this.#enter('pulling', PULL_MS);
+        break;
+      case 'pulling':
+        if (this.program.isImageMissing) this.#enter('noImage', 14_000);
+        else if (hasInit) this.#enter('init', INIT_MS + this.#migrationMs());
+        else this.#start(nowMs);
+        break;
+      case 'noImage':
+        this.#untilMs = 0;
+        break;
+      case 'init':
+        this.#finishMigration();
+        this.#initializedMs = nowMs;
+        this.#start(nowMs);
+        break;
+      case 'running':
+        this.kill('Error', 1);
+        break;
+      case 'exited':
+        this.#enter('backOff', this.#backOffMs);
+        if (this.#backOffMs === 0) this.#advance(nowMs);
+        this.#backOffMs = Math.min(BACK_OFF.longestMs, 2 * this.#backOffMs || BACK_OFF.firstMs);
+        break;
+      case 'backOff':
+        this.restarts += 1;
+        this.#start(nowMs);
+    }
+  }
+
+  #finishMigration(): void {
+    if (this.program.migration) this.program.migration.isDone = true;
+  }
+
+  #start(nowMs: number): void {
+    const listensMs = nowMs + 1_000 * this.program.startS + this.#migrationMs();
+    this.process = { startedMs: nowMs, listensMs, frozenMs: Infinity };
+    this.#enter('running', 1_000 * (this.program.crashAfterS ?? Infinity));
+  }
+
+  /** Runs the three probes, and returns whether the container has started and whether it is ready. */
+  #probe(nowMs: number): readonly [boolean, boolean] {
+    if (this.process === null) return [false, false];
+    const { startedMs, listensMs, frozenMs } = this.process;
+    const { startupProbe, readinessProbe, livenessProbe } = this.object.spec.containers[0];
+    const passesMs = (probe: Json): number =>
+      startedMs + Math.ceil((listensMs - startedMs) / periodMs(probe)) * periodMs(probe);
+    if (nowMs >= listensMs) this.#finishMigration();
+    const isStarted = !startupProbe || nowMs >= passesMs(startupProbe);
+    const silentSinceMs = nowMs < listensMs ? startedMs : frozenMs;
+    const fatal = isStarted ? livenessProbe : startupProbe;
+    if (fatal && nowMs - silentSinceMs > patienceMs(fatal)) {
+      this.kill('Error', 137);
+      return [false, false];
+    }
+    const isPassing =
+      !readinessProbe ||
+      (nowMs >= passesMs(readinessProbe) && nowMs - frozenMs < patienceMs(readinessProbe));
+    return [isStarted, isStarted && isPassing];
+  }
+
+  #containerState(): Json {
+    const { image } = this.object.spec.containers[0];
+    const lastState = this.#terminated ?? {};
+    if (this.process !== null)
+      return { state: { running: { startedAt: timestamp(this.process.startedMs) } }, lastState };
+    if (this.#stage === 'exited')
+      return { state: this.#terminated, lastState: this.#terminatedBefore ?? {} };
+    if (this.#stage === 'backOff') return { state: waiting('CrashLoopBackOff'), lastState };
+    if (this.#stage !== 'noImage')
+      return {
+        state: waiting(this.object.spec.initContainers ? 'PodInitializing' : 'ContainerCreating'),
+      };
+    return this.#untilMs > 0
+      ? { state: waiting('ErrImagePull', `failed to pull image "${image}": not found`) }
+      : { state: waiting('ImagePullBackOff', `Back-off pulling image "${image}"`) };
+  }
+
+  #initState(): Json {
+    const startedAt = timestamp(this.#scheduledMs + PULL_MS);
+    if (this.#stage === 'init') return { running: { startedAt } };
+    if (this.#initializedMs === 0) return waiting('PodInitializing');
+    const finishedAt = timestamp(this.#initializedMs);
+    return { terminated: { reason: 'Completed', exitCode: 0, startedAt, finishedAt } };
+  }
+
+  #report(pod: ModelObject, started: boolean, ready: boolean): void {
+    const nowMs = this.#api.clock.wallMs();
+    const [{ name, image }, init] = [pod.spec.containers[0], pod.spec.initContainers?.[0]];
+    const isInitialized = init === undefined || this.#initializedMs > 0;
+    const set = (type: string, isTrue: boolean, reason: string): void =>
+      setCondition(
+        pod,
+        { type, ...(isTrue ? { status: 'True' } : { status: 'False', reason }) },
+        nowMs,
+      );
+    set('Initialized', isInitialized, 'ContainersNotInitialized');
+    set('Ready', ready, 'ContainersNotReady');
+    set('ContainersReady', ready, 'ContainersNotReady');
+    Object.assign(pod.status, {
+      phase: this.process === null && this.#terminated === undefined ? 'Pending' : 'Running',
+      ...{ podIP: this.ip, podIPs: [{ ip: this.ip }], startTime: timestamp(this.#scheduledMs) },
+      containerStatuses: [
+        { name, image, ready, started, restartCount: this.restarts, ...this.#containerState() },
+      ],
+      initContainerStatuses: init && [
+        {
+          ...{ name: init.name, image: init.image, restartCount: 0 },
+          ready: isInitialized,
+          state: this.#initState(),
+        },
+      ],
+    });
+  }
+}

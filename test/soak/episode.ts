@@ -1,0 +1,120 @@
+// SPDX-License-Identifier: Apache-2.0
+/** An episode is plain JSON, and running it is deterministic. Times are seconds since its start. */
+
+/** How a service is observed. Except with `none`, its memory comes the same way. */
+export type Telemetry =
+  | 'traces'
+  | 'traces+metrics'
+  /** Its pods are scraped. */
+  | 'prometheus'
+  /** Only ingress-nginx counts its requests, and is scraped. */
+  | 'ingress'
+  | 'none';
+
+/** A Deployment with its Service and its program. */
+export interface Service {
+  readonly name: string;
+  readonly replicas: number;
+  /** Requests a second from outside the cluster. */
+  readonly rps: number;
+  /** The services that each request calls, one after the other. All come later in the episode's list. */
+  readonly calls: readonly string[];
+  /** What each request uses outside the cluster. Services share these. */
+  readonly backend: 'postgres' | 'payments-api' | null;
+  readonly protocol: 'http' | 'grpc';
+  readonly routes: number;
+  /** Its own work for a request. */
+  readonly workMs: number;
+  /** The share of requests that fail on a good day. */
+  readonly usualErrors: number;
+  /** For each of its calls. */
+  readonly timeoutMs: number;
+  readonly retries: number;
+  readonly startS: number;
+  readonly probes: 'none' | 'readiness' | 'all';
+  readonly strategy: 'default' | 'surge' | 'in-place' | 'recreate';
+  readonly hasBudget: boolean;
+  readonly limitMiB: number;
+  /** The share of the limit that it uses on a good day. */
+  readonly usualMemory: number;
+  /** A heap limit in its manifest, as a share of the container's limit. */
+  readonly ceiling: { readonly by: Ceiling; readonly share: number } | null;
+  readonly telemetry: Telemetry;
+  /** Where it reports its feature flags, if it sends OTLP. */
+  readonly flags: 'spans' | 'logs' | 'unreported';
+}
+
+/** How a runtime is given a heap limit. */
+export type Ceiling =
+  | 'GOMEMLIMIT'
+  | 'Xmx'
+  | 'MaxRAMPercentage'
+  | 'max-old-space-size'
+  | 'GCHeapHardLimit';
+
+/** Something that happens. Its kind says what `variant`, `size` and `forS` mean. */
+export interface Event {
+  readonly kind: string;
+  readonly variant: string;
+  readonly service: string;
+  readonly atS: number;
+  readonly forS: number;
+  readonly size: number;
+}
+
+/** A cluster, and what happens in it. */
+export interface Episode {
+  /** Seeds the requests and the noise. */
+  readonly seed: number;
+  readonly seconds: number;
+  readonly mode: 'Auto' | 'Approve' | 'DryRun';
+  /** Approves whatever is asked, after this time; `null`: is asleep. */
+  readonly approverS: number | null;
+  readonly nodes: number;
+  readonly provisionS: number;
+  /** The share of traces that head sampling keeps. */
+  readonly sampled: number;
+  /** Seconds between two samples. */
+  readonly intervals: {
+    readonly scrapeS: number;
+    readonly sdkS: number;
+    readonly kubeletS: number;
+    readonly metricsServerS: number;
+  };
+  readonly services: readonly Service[];
+  /** In the order of their times. */
+  readonly events: readonly Event[];
+}
+
+/** The namespace of all services. */
+export const NAMESPACE = 'shop';
+/** The wall time of second 0. */
+export const START_MS = Date.parse('2026-03-03T09:00:00Z');
+
+/** Finds a service by its name. */
+export const serviceOf = ({ services }: Pick<Episode, 'services'>, name: string): Service =>
+  services.find((each) => each.name === name)!;
+
+/** A service and all that it calls, directly or not. */
+export const withDependencies = (
+  episode: Pick<Episode, 'services'>,
+  name: string,
+): readonly string[] => [
+  ...new Set([
+    name,
+    ...serviceOf(episode, name).calls.flatMap((each) => withDependencies(episode, each)),
+  ]),
+];
+
+/** The requests a second that a service gets on a good day. */
+export const rateOf = (episode: Pick<Episode, 'services'>, name: string): number =>
+  episode.services
+    .filter(({ calls }) => calls.includes(name))
+    .reduce((sum, caller) => sum + rateOf(episode, caller.name), serviceOf(episode, name).rps);
+
+/** Returns whether a service sends spans. */
+export const isTraced = ({ telemetry }: Service): boolean => telemetry.startsWith('traces');
+
+/** Returns whether a service is observed through Prometheus. */
+export const isScraped = ({ telemetry }: Service): boolean =>
+  telemetry === 'prometheus' || telemetry === 'ingress';

@@ -1,0 +1,58 @@
+// SPDX-License-Identifier: Apache-2.0
+import type { Event } from '../episode.ts';
+import type { World } from '../world/world.ts';
+import type { EventKind } from './event-kind.ts';
+import { badNode, drain, frozenPod, hpaStep, nodeLoss } from './infrastructure.ts';
+import { cacheFills, heapGrows, leak, leakEverywhere } from './memory.ts';
+import { forgedSeries, namesake, operatorRestart, telemetryAway } from './observation.ts';
+import { badRelease, rolloutRestart, rolloutUndo, soundRelease } from './releases.ts';
+import {
+  badConfig,
+  badFlag,
+  dependencyFault,
+  harmlessChange,
+  overload,
+  trafficPeak,
+} from './requests.ts';
+
+/** Everything that can happen. */
+export const EVENT_KINDS: readonly EventKind[] = [
+  // Ordinary
+  ...[soundRelease, rolloutRestart, rolloutUndo, drain, nodeLoss, hpaStep, trafficPeak],
+  ...[
+    cacheFills,
+    heapGrows,
+    harmlessChange,
+    telemetryAway,
+    operatorRestart,
+    namesake,
+    forgedSeries,
+  ],
+  // Faults
+  ...[
+    badRelease,
+    badFlag,
+    badConfig,
+    dependencyFault,
+    badNode,
+    frozenPod,
+    leak,
+    leakEverywhere,
+    overload,
+  ],
+];
+
+/** @throws when a stored episode names a kind that does not exist */
+export const kindOf = ({ kind }: Event): EventKind => {
+  const found = EVENT_KINDS.find(({ name }) => name === kind);
+  if (found === undefined) throw new Error(`there is no kind of event named ${kind}`);
+  return found;
+};
+
+/** Puts the events of its episode on the agenda of a world at second 0. */
+export const scheduleEvents = (world: World): void => {
+  for (const [index, event] of world.episode.events.entries()) {
+    kindOf(event).prepare?.(world, event);
+    world.at(event.atS, () => kindOf(event).happen(world, event, index));
+  }
+};

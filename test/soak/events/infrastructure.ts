@@ -1,0 +1,75 @@
+// SPDX-License-Identifier: Apache-2.0
+/** Events of nodes, replicas and processes. */
+import type { Event } from '../episode.ts';
+import type { World } from '../world/world.ts';
+import { type EventKind, everyService } from './event-kind.ts';
+
+/** The node of the service's oldest or newest pod. */
+const nodeOf = ({ cluster }: World, { service, atS }: Event): string =>
+  cluster
+    .podsOf(service)
+    .filter(({ nodeName }) => nodeName !== undefined)
+    .at(-(atS % 2))?.nodeName ?? 'node-0';
+
+const ON_A_NODE = { changes: 'node', touches: everyService } as const;
+
+const disrupt = (how: 'lose' | 'drain') => (world: World, event: Event) => {
+  const node = nodeOf(world, event);
+  world.cluster.nodes[how](node);
+  world.at(event.atS + event.forS, () => world.cluster.nodes.restore(node));
+};
+
+export const nodeLoss: EventKind = {
+  ...{ ...ON_A_NODE, name: 'node-loss', weight: 2.5, variants: [''] },
+  draw: (dice) => ({ forS: dice.pick([90, 200, 480]) }),
+  happen: disrupt('lose'),
+};
+
+export const drain: EventKind = {
+  ...{ ...ON_A_NODE, name: 'drain', weight: 1.5, variants: [''] },
+  draw: (dice) => ({ forS: dice.whole(90, 240) }),
+  happen: disrupt('drain'),
+};
+
+/** The node stays Ready, but its pods are slow or fail. */
+export const badNode: EventKind = {
+  ...{ ...ON_A_NODE, name: 'bad-node', weight: 1.5, variants: ['errors', 'latency'] },
+  isUnseenFault: () => true,
+  draw: (dice, variant) => ({
+    forS: dice.whole(180, 480),
+    size: variant === 'errors' ? dice.scale(0.2, 0.8) : dice.scale(8, 25),
+  }),
+  happen: (world, event) => {
+    const defect = { kind: event.variant as 'errors' | 'latency', size: event.size };
+    world.during(
+      world.conditions,
+      { kind: 'node', name: nodeOf(world, event), defect },
+      event.forS,
+    );
+  },
+};
+
+/** An autoscaler adds replicas or removes one. */
+export const hpaStep: EventKind = {
+  ...{ name: 'hpa-step', weight: 2, changes: 'pods', variants: ['up', 'down'] },
+  draw: (dice, variant) => ({ forS: 40, size: variant === 'up' ? dice.whole(1, 3) : -1 }),
+  happen: ({ cluster }, { service, size }) => {
+    const replicas = Math.max(1, cluster.deployment(service).spec.replicas + size);
+    cluster.edit(service, { replicas }, 'kube-controller-manager');
+  },
+};
+
+/** One process stops answering, until it is restarted or the time is over. */
+export const frozenPod: EventKind = {
+  ...{ name: 'frozen-pod', weight: 1, changes: 'pods', variants: [''] },
+  isUnseenFault: () => true,
+  draw: (dice) => ({ forS: dice.whole(120, 480) }),
+  happen: (world, { service, atS, forS }) => {
+    const process = world.cluster.podsOf(service).find(({ isEndpoint }) => isEndpoint)?.process;
+    if (!process) return;
+    process.frozenMs = world.clock.wallMs();
+    world.at(atS + forS, () => {
+      process.frozenMs = Infinity;
+    });
+  },
+};

@@ -1,0 +1,100 @@
+// SPDX-License-Identifier: Apache-2.0
+/** Events that make memory grow, with and without an end. */
+import type { Dice } from '../dice.ts';
+import type { Ceiling, Event, Service } from '../episode.ts';
+import type { Growth } from '../world/memory.ts';
+import type { World } from '../world/world.ts';
+import type { EventKind } from './event-kind.ts';
+
+const SHAPES = ['linear', 'sawtooth', 'bursts'] as const;
+const CEILINGS: readonly Ceiling[] = [
+  ...([
+    'GOMEMLIMIT',
+    'GOMEMLIMIT',
+    'Xmx',
+    'MaxRAMPercentage',
+    'max-old-space-size',
+    'GCHeapHardLimit',
+  ] as const),
+];
+
+/** Draws the seconds from the start of a leak to the limit. */
+export const drawLeakS = (dice: Dice): number => Math.round(dice.scale(450, 1_100));
+
+/** The leak of an event whose `size` is the seconds to the limit, and whose variant is the shape. */
+export const leakOf = (world: World, { service, variant, size }: Event, event: number): Growth => ({
+  ...{ event, shape: variant as Growth['shape'], upTo: Infinity },
+  perS: (1 - world.live(service).spec.usualMemory) / size,
+});
+
+/** The share of its limit that a process uses with a full heap. Only Go's limit covers nearly all its memory. */
+export const fullHeapOf = ({ ceiling }: Service): number =>
+  ceiling === null ? 1 : ceiling.share + (ceiling.by === 'GOMEMLIMIT' ? 0.005 : 0.06);
+
+const growAll = (world: World, service: string, growth: Growth, forS: number): void => {
+  for (const pod of world.cluster.podsOf(service)) world.grow(pod, growth);
+  world.during(world.live(service).growths, growth, forS);
+};
+
+/** Every process of the service, now and later, grows to `level` within the event's time. */
+const fill = (
+  world: World,
+  { service, forS }: Event,
+  level: number,
+  rest: Pick<Growth, 'shape' | 'event'>,
+): void => {
+  const { spec } = world.live(service);
+  const upTo = Math.min(level, fullHeapOf(spec)) - spec.usualMemory;
+  growAll(world, service, { ...rest, upTo, perS: upTo / forS }, Infinity);
+};
+
+/** `size` is the share of the limit at which the cache is full. */
+export const cacheFills: EventKind = {
+  ...{
+    name: 'cache-fills',
+    weight: 2,
+    changes: 'memory',
+    variants: ['with-room', 'almost-to-the-limit'],
+  },
+  draw: (dice, variant) => ({
+    size: variant === 'with-room' ? dice.between(0.5, 0.75) : dice.between(0.8, 0.94),
+    forS: dice.whole(300, 800),
+  }),
+  happen: (world, event, index) =>
+    fill(world, event, event.size, { shape: 'linear', event: index }),
+};
+
+export const heapGrows: EventKind = {
+  ...{ name: 'heap-grows', weight: 3, changes: 'memory', variants: ['linear', 'sawtooth'] },
+  draw: (dice, _, service) => {
+    const by = dice.pick(CEILINGS);
+    const share = by === 'GOMEMLIMIT' ? dice.between(0.8, 0.92) : dice.between(0.7, 0.85);
+    return { forS: dice.whole(360, 800), needs: { ceiling: service.ceiling ?? { by, share } } };
+  },
+  happen: (world, event, index) =>
+    fill(world, event, 1, { shape: event.variant as Growth['shape'], event: index }),
+};
+
+/** One process begins to leak. */
+export const leak: EventKind = {
+  ...{ name: 'leak', weight: 5, changes: 'memory', variants: SHAPES },
+  draw: (dice) => {
+    const size = drawLeakS(dice);
+    return { size, forS: size };
+  },
+  happen: (world, event, index) => {
+    const pod = world.cluster.podsOf(event.service).find(({ isEndpoint }) => isEndpoint);
+    if (pod !== undefined) world.grow(pod, leakOf(world, event, index));
+  },
+};
+
+/** Every process leaks, and so do their replacements. */
+export const leakEverywhere: EventKind = {
+  ...{ name: 'leak-in-all-pods', weight: 2.5, changes: 'memory', variants: SHAPES },
+  draw: (dice) => {
+    const size = dice.whole(480, 720);
+    return { size, forS: 2 * size };
+  },
+  happen: (world, event, index) =>
+    growAll(world, event.service, leakOf(world, event, index), event.size),
+};

@@ -1,0 +1,141 @@
+// SPDX-License-Identifier: Apache-2.0
+/** Events that change a pod template. */
+import { revisionOf } from '../cluster/deployments.ts';
+import { DEPLOYMENTS, HASH, type Json, timestamp } from '../cluster/objects.ts';
+import type { Event } from '../episode.ts';
+import { probe } from '../world/manifests.ts';
+import type { Program, World } from '../world/world.ts';
+import type { EventKind } from './event-kind.ts';
+import { drawLeakS, leakOf } from './memory.ts';
+
+type Release = readonly [program: Partial<Program>, edit?: (podSpec: Json) => void];
+
+/** Fifteen minutes. */
+const patientProbes = ({ containers: [container] }: Json): void => {
+  Object.assign(container, { startupProbe: probe(10, 90), readinessProbe: probe(5, 3) });
+};
+
+/** `size` is the seconds that the slow part takes. */
+const SOUND: Readonly<Record<string, (seconds: number) => Release>> = {
+  quick: () => [{}],
+  'slow-start': (startS) => [{ startS }, patientProbes],
+  'warming-up': (warmUpS) => [{ warmUpS }],
+  'init-migration': (seconds) => [
+    { migration: { seconds, isDone: false } },
+    (spec) => {
+      spec.initContainers = [
+        { name: 'migrate', image: spec.containers[0].image, args: ['migrate'] },
+      ];
+    },
+  ],
+  'startup-migration': (seconds) => [{ migration: { seconds, isDone: false } }, patientProbes],
+  'more-cpu': () => [
+    {},
+    ({ containers }) => Object.assign(containers[0].resources.requests, { cpu: '3800m' }),
+  ],
+};
+
+export const soundRelease: EventKind = {
+  ...{ name: 'sound-release', weight: 12, changes: 'template' },
+  variants: ['quick', 'quick', 'quick', ...Object.keys(SOUND)],
+  draw: (dice, variant) => {
+    if (variant === 'quick') return { forS: 240 };
+    if (variant === 'more-cpu') return { forS: 540 };
+    const size = variant.endsWith('migration') ? dice.whole(120, 700) : dice.whole(30, 120);
+    return { size, forS: size + 240 };
+  },
+  happen: (world, { service, variant, size }, event) => {
+    const [program, edit] = SOUND[variant]!(size);
+    // A team whose migration is long allows for it.
+    if (size > 480)
+      world.cluster.server.update(
+        DEPLOYMENTS,
+        world.cluster.deployment(service).metadata,
+        ({ spec }) => {
+          spec.progressDeadlineSeconds = 1_200;
+        },
+      );
+    world.release(service, { ...program, event }, edit);
+  },
+};
+
+const BAD: Readonly<Record<string, (world: World, event: Event, index: number) => Release>> = {
+  errors: (_, { size }) => [{ defect: { kind: 'errors', size } }],
+  'one-route': () => [{ defect: { kind: 'route', size: 1 } }],
+  latency: (_, { size }) => [{ defect: { kind: 'latency', size } }],
+  crash: (_, { size }) => [{ crashAfterS: size }],
+  'wrong-address': () => [
+    { defect: { kind: 'address', size: 1 } },
+    ({ containers }) => containers[0].env.push({ name: 'BACKEND_PORT', value: '8081' }),
+  ],
+  'missing-image': () => [{ isImageMissing: true }],
+  leak: (world, event, index) => [
+    { growth: leakOf(world, { ...event, variant: 'linear' }, index) },
+  ],
+};
+
+/** After `forS` its team releases a fix, unless it was rolled back or replaced. */
+export const badRelease: EventKind = {
+  ...{
+    name: 'bad-release',
+    weight: 12,
+    changes: 'template',
+    variants: ['errors', ...Object.keys(BAD)],
+  },
+  draw: (dice, variant, { backend, calls }) => {
+    if (variant === 'leak') {
+      const size = drawLeakS(dice);
+      return { size, forS: size + 180 };
+    }
+    const sizes: Record<string, number> = {
+      ...{ errors: dice.scale(0.15, 1), latency: dice.scale(10, 40), crash: dice.pick([1, 1, 3]) },
+    };
+    const isAlone = variant === 'wrong-address' && backend === null && calls.length === 0;
+    return {
+      size: sizes[variant] ?? 0,
+      forS: 690,
+      ...(isAlone && { needs: { backend: 'postgres' } }),
+    };
+  },
+  happen: (world, event, index) => {
+    const [program, edit] = BAD[event.variant]!(world, event, index);
+    world.release(event.service, { ...program, event: index, isBad: true }, edit);
+    world.at(event.atS + event.forS, () => {
+      if (world.deployed(event.service).event === index) world.release(event.service, {});
+    });
+  },
+};
+
+export const rolloutRestart: EventKind = {
+  ...{ name: 'rollout-restart', weight: 1.5, changes: 'template', variants: [''] },
+  draw: () => ({ forS: 180 }),
+  happen: ({ cluster, clock }, { service }) => {
+    const { metadata, spec } = cluster.deployment(service).spec.template;
+    const annotations = { 'kubectl.kubernetes.io/restartedAt': timestamp(clock.wallMs()) };
+    cluster.edit(
+      service,
+      { template: { metadata: { ...metadata, annotations }, spec } },
+      'kubectl-rollout',
+    );
+  },
+};
+
+/** A person goes back to the newest earlier revision that is sound. */
+export const rolloutUndo: EventKind = {
+  ...{ name: 'rollout-undo', weight: 1.5, changes: 'template', variants: [''] },
+  draw: () => ({ forS: 180 }),
+  happen: (world, { service }) => {
+    const { cluster } = world;
+    const { template } = cluster
+      .replicaSets(service)
+      .toSorted((one, other) => revisionOf(other) - revisionOf(one))
+      .slice(1)
+      .find(({ spec }) => !world.programOf(spec.template.spec).isBad)!.spec;
+    const { [HASH]: _hash, ...labels } = template.metadata.labels;
+    cluster.edit(
+      service,
+      { template: { ...template, metadata: { ...template.metadata, labels } } },
+      'kubectl',
+    );
+  },
+};

@@ -1,0 +1,65 @@
+// SPDX-License-Identifier: Apache-2.0
+/** Runs an episode and asks the oracles, and makes a failing episode smaller. */
+import type { Episode } from './episode.ts';
+import { ORACLES } from './oracles/index.ts';
+import type { Check, Run } from './oracles/oracle.ts';
+import { scheduleOf } from './oracles/schedule.ts';
+import { type PlayOptions, play } from './play.ts';
+
+/** A check with the name of its oracle. */
+export interface Finding extends Check {
+  readonly oracle: string;
+}
+
+/** A run with what the oracles say of it. */
+export interface Examined extends Run {
+  readonly findings: readonly Finding[];
+}
+
+/** Plays an episode, and applies every oracle. */
+export const examine = async (episode: Episode, options?: PlayOptions): Promise<Examined> => {
+  const run = { episode, schedule: await scheduleOf(episode), ...(await play(episode, options)) };
+  const findings = ORACLES.flatMap((oracle) =>
+    oracle.check(run).map((check) => ({ ...check, oracle: oracle.name })),
+  );
+  return { ...run, findings };
+};
+
+/** The checks that failed. */
+export const failuresOf = ({ findings }: Pick<Examined, 'findings'>): readonly Finding[] =>
+  findings.filter(({ result }) => result === 'failed');
+
+/** Its callers call what it called, and requests from outside go there too. */
+const withoutService = (episode: Episode, name: string): Episode => {
+  const gone = episode.services.find((each) => each.name === name)!;
+  const services = episode.services
+    .filter((each) => each !== gone)
+    .map((each) => ({
+      ...each,
+      rps: each.rps + (gone.calls.includes(each.name) ? gone.rps : 0),
+      calls: [...new Set(each.calls.flatMap((callee) => (callee === name ? gone.calls : callee)))],
+    }));
+  return { ...episode, services };
+};
+
+/** Drops events, then services, then the end, while the same oracle fails about the same thing. */
+export const shrink = async (
+  episode: Episode,
+  failure: Finding,
+  options?: PlayOptions,
+): Promise<Episode> => {
+  let smallest = episode;
+  const attempt = async (smaller: Episode): Promise<void> => {
+    const failures = failuresOf(await examine(smaller, options));
+    if (failures.some(({ oracle, about }) => oracle === failure.oracle && about === failure.about))
+      smallest = smaller;
+  };
+  for (const event of episode.events.toReversed())
+    await attempt({ ...smallest, events: smallest.events.filter((each) => each !== event) });
+  for (const { name } of episode.services.toReversed())
+    if (smallest.services.length > 1 && smallest.events.every(({ service }) => service !== name))
+      await attempt(withoutService(smallest, name));
+  const seconds = Math.max(0, ...smallest.events.map(({ atS, forS }) => atS + forS)) + 120;
+  if (seconds < smallest.seconds) await attempt({ ...smallest, seconds });
+  return smallest;
+};

@@ -1,0 +1,204 @@
+// SPDX-License-Identifier: Apache-2.0
+/** One process of the real operator, without its threads and sockets: decoder, poller, engine, loop and executor. */
+import { isDeepStrictEqual } from 'node:util';
+import { DETECTORS } from '../../src/analyze/detectors/index.ts';
+import { createEngine, engineSink } from '../../src/analyze/engine.ts';
+import { watchedState } from '../../src/backtest/watched-state.ts';
+import { chargesIn } from '../../src/cache/charges.ts';
+import { BudgetLedger } from '../../src/change/budget-ledger.ts';
+import type { ClusterPort } from '../../src/domain/cluster.ts';
+import { Executor } from '../../src/healing/executor.ts';
+import { strategies } from '../../src/healing/strategies/index.ts';
+import type { Log } from '../../src/instrumentation/log.ts';
+import { noTracer } from '../../src/instrumentation/trace.ts';
+import { ResourceMetricsStore } from '../../src/knowledge/resource-metrics.ts';
+import { Loop } from '../../src/manager/loop.ts';
+import { Ingest } from '../../src/monitor/otlp/ingest.ts';
+import { Normaliser } from '../../src/monitor/otlp/semantics/normalise.ts';
+import { createDatabases } from '../../src/quorum/adapters/databases.ts';
+import {
+  type InProcessAnalysis,
+  inProcessAnalysis,
+} from '../../src/simulate/in-process-analysis.ts';
+import { FaultPort } from '../model/fault-port.ts';
+import { ModelLeadership } from '../model/lease.ts';
+import { APPROVALS } from '../model/people.ts';
+import type { Cluster } from './cluster/cluster.ts';
+import type { Export } from './telemetry/collector.ts';
+import { connectPolling, type Polling } from './telemetry/polling.ts';
+import type { Scrapes } from './telemetry/scrapes.ts';
+
+const OPTIONS = {
+  operatorNamespace: 'homeostat-system',
+  operatorMaxMode: 'Auto',
+  writeDeadlineMs: 3_000,
+  resourceMetricsIntervalMs: 10_000,
+  isTelemetryAuthenticated: true,
+} as const;
+
+/** What an operator is connected to. */
+export interface Surroundings {
+  readonly cluster: Pick<Cluster, 'clock' | 'server' | 'onChange'>;
+  readonly port: ClusterPort;
+  readonly scrapes: Scrapes | null;
+  /** Hears of errors that it logs, and of telemetry that it refuses. */
+  readonly complain: (message: string) => void;
+  /** Whether its Incidents get plots, which only the console needs. */
+  readonly storesPlots: boolean;
+}
+
+/**
+ * The real loop runs at least once a second. This one runs when spans arrive or a workload changes, as little else can
+ * change its decisions, and the rounds are most of the cost of an episode.
+ */
+const ROUND_MS = 5_000;
+const WAKING = ['pods', 'replicasets', 'deployments', APPROVALS.resource];
+
+const ignore = (): void => undefined;
+
+export class Operator {
+  readonly engine = createEngine({ detectors: DETECTORS });
+  readonly #around: Surroundings;
+  readonly #over = new AbortController();
+  readonly #port: FaultPort;
+  readonly #analysis: InProcessAnalysis;
+  readonly #ingest: Ingest;
+  readonly #polling: Polling | null;
+  readonly #loop: Loop;
+  #baselines: readonly string[];
+  #wanted: unknown;
+  #isWoken = true;
+
+  /** @param baselines what the previous process saved */
+  constructor(around: Surroundings, epoch: number, baselines: readonly string[] = []) {
+    const {
+      cluster: { clock, server },
+      scrapes,
+      storesPlots,
+    } = around;
+    const { engine } = this;
+    [this.#around, this.#baselines] = [around, baselines];
+    this.#port = new FaultPort(around.port);
+    this.#analysis = inProcessAnalysis(engine, clock);
+    const ingest = new Ingest({
+      normaliser: new Normaliser({ isContainer: (claim) => engine.isContainer(claim) }),
+      ...{ sink: engineSink(engine, clock), limitBytes: 2 ** 26 },
+    });
+    this.#ingest = ingest;
+    const state = watchedState({
+      all: (kind) => server.all(kind),
+      onChange: (listener) => around.cluster.onChange(listener, this.#over.signal),
+    });
+    const namespaces = () => state.policies().map(({ metadata }) => metadata.namespace);
+    this.#polling =
+      scrapes &&
+      connectPolling({
+        prometheus: scrapes.prometheus,
+        matchLabels: scrapes.matchLabels,
+        clock,
+        ingest,
+        engine,
+        namespaces,
+      });
+    const parts = {
+      ...{
+        clock,
+        cluster: this.#port,
+        analysis: this.#analysis,
+        metrics: new ResourceMetricsStore(),
+      },
+      leadership: new ModelLeadership(clock, `operator-${epoch}`, epoch),
+      ledger: new BudgetLedger({ cluster: this.#port, clock }, (namespace) =>
+        chargesIn(state, namespace),
+      ),
+    };
+    const execution = new Executor(
+      {
+        ...parts,
+        approvalsChanged: (_, signal) => this.#changeOf(APPROVALS.resource, signal),
+        podsChanged: (_, signal) => this.#changeOf('pods', signal),
+        group: (uid) => this.#loop.group(uid),
+        isDeadlockVictim: (uid) => this.#loop.isDeadlockVictim(uid),
+        hasSource: (namespace, incident) => this.#loop.hasSource(namespace, incident),
+      },
+      OPTIONS,
+    );
+    const error: Log['error'] = (message, keys) => {
+      if (!this.#over.signal.aborted) around.complain(`${message}: ${keys?.error ?? ''}`);
+    };
+    this.#loop = new Loop(
+      {
+        ...{ ...parts, state, execution, strategies, tracer: noTracer, events: { emit: ignore } },
+        log: { debug: ignore, info: ignore, warn: ignore, error },
+        ...{
+          databases: createDatabases(''),
+          denials: () => [],
+          detectorFailures: () => engine.failures(),
+        },
+      },
+      { ...OPTIONS, storesPlots, comparesReleases: true },
+    );
+    this.#loop.lead(this.#over.signal);
+    around.cluster.onChange(({ resource }) => {
+      this.#isWoken ||= WAKING.includes(resource);
+    }, this.#over.signal);
+  }
+
+  /** Takes in OTLP requests, analyzes what is due, and starts a round of the control loop. */
+  async step(exports: readonly Export[]): Promise<void> {
+    const nowMs = this.#around.cluster.clock.wallMs();
+    if (!this.#isWoken && nowMs % ROUND_MS !== 0) return;
+    this.#isWoken = false;
+    for (const each of exports) {
+      const answer = await this.#ingest.accept({
+        ...each,
+        contentType: 'protobuf',
+        encoding: '',
+        receivedAtMs: nowMs,
+      });
+      if (answer.kind !== 'accepted' && answer.kind !== 'partial')
+        this.#around.complain(`telemetry was refused: ${JSON.stringify(answer)}`);
+    }
+    await this.#polling?.round();
+    this.#analysis.tick();
+    // It may sleep on the virtual clock.
+    void this.#loop.round();
+    // The round has sent the pods and the bindings before it waits for anything.
+    for (const text of this.#baselines) this.engine.query({ kind: 'restore', text, nowMs });
+    this.#baselines = [];
+    const wanted = this.engine.wantedAttributes();
+    if (!isDeepStrictEqual(wanted, this.#wanted)) this.#ingest.want(wanted);
+    this.#wanted = wanted;
+  }
+
+  /** Returns its baselines, as another replica would get them. */
+  save(): readonly string[] {
+    const [nowMs, pieces] = [this.#around.cluster.clock.wallMs(), [] as string[]];
+    let cursor: number | null = null;
+    do {
+      const answer: { text: string; cursor: number | null } = this.engine.query({
+        kind: 'save',
+        cursor,
+        nowMs,
+      });
+      pieces.push(answer.text);
+      cursor = answer.cursor;
+    } while (cursor !== null);
+    return pieces.filter((text) => text !== '');
+  }
+
+  /** Ends it as SIGKILL does: nothing more leaves it. */
+  kill(): void {
+    for (const { trigger, message } of this.engine.failures())
+      this.#around.complain(`trigger ${trigger.trigger} failed: ${message}`);
+    this.#port.kill();
+    this.#over.abort();
+  }
+
+  #changeOf(resource: string, signal: AbortSignal): Promise<void> {
+    return new Promise((resolve) => {
+      signal.addEventListener('abort', () => resolve());
+      this.#around.cluster.onChange((change) => change.resource === resource && resolve(), signal);
+    });
+  }
+}

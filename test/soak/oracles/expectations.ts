@@ -1,0 +1,132 @@
+// SPDX-License-Identifier: Apache-2.0
+/** What can be expected of an operator. These rules read only the episode and its schedule. */
+import { NEAR_S } from '../draw.ts';
+import { type Episode, isScraped, rateOf, type Service } from '../episode.ts';
+import { kindOf } from '../events/index.ts';
+import { fullHeapOf } from '../events/memory.ts';
+import { neighboursOf, overlaps, type Scheduled } from './schedule.ts';
+
+/** A plain fault must be healed so long after it could be seen. */
+export const HEALED_WITHIN_S = 600;
+/** A fault that hurts for so long must have an Incident. */
+const HURTS_S = 300;
+/** Harmed requests a minute that the telemetry must show. */
+const ENOUGH_PER_MINUTE = 15;
+/** "In the very seconds", unless Prometheus cannot resolve that. */
+const SAME_MOMENT_S = 10;
+
+interface Plan {
+  readonly episode: Episode;
+  readonly schedule: readonly Scheduled[];
+}
+
+const cannotStart = ({ variant }: Scheduled): boolean =>
+  variant === 'crash' || variant === 'missing-image';
+
+const isBadFromTheStart = ({ kind, variant }: Scheduled): boolean =>
+  kind === 'bad-release' && variant !== 'leak';
+
+/** The requests a second that a service's own telemetry shows. */
+const observedRate = ({ episode, schedule }: Plan, { name, telemetry, rps }: Service): number => {
+  const isMixed = schedule.some(
+    ({ kind, variant }) => kind === 'namesake' && variant === 'unmatched',
+  );
+  const all = rateOf(episode, name);
+  const rates = { traces: all * episode.sampled, 'traces+metrics': all, prometheus: all, none: 0 };
+  // Series that name no pod cannot be told from those of the other cluster.
+  return telemetry === 'ingress' ? (isMixed ? 0 : rps) : rates[telemetry];
+};
+
+const isVisible = (plan: Plan, event: Scheduled): boolean => {
+  const { variant, size, spec } = event;
+  const harmed = { errors: size, 'one-route': 1 / spec.routes }[variant] ?? 1;
+  return cannotStart(event) || 60 * harmed * observedRate(plan, spec) >= ENOUGH_PER_MINUTE;
+};
+
+/** When a bad release could first be seen. */
+export const visibleFromS = (event: Scheduled): number =>
+  cannotStart(event) ? event.atS : event.firstServesS;
+
+/**
+ * Its pods are bad from their first requests, it gets enough traffic to show that, and no other event touches the
+ * service or its dependencies within two minutes. Nobody else replaces it before its time is up.
+ */
+export const isPlainRelease = (plan: Plan, event: Scheduled): boolean => {
+  const fromS = visibleFromS(event);
+  return (
+    isBadFromTheStart(event) &&
+    plan.episode.mode === 'Auto' &&
+    isVisible(plan, event) &&
+    fromS + HEALED_WITHIN_S <= Math.min(event.replacedS, plan.episode.seconds) &&
+    !neighboursOf(plan.episode, plan.schedule, event).some((other) =>
+      overlaps(other, event.atS - NEAR_S, fromS + NEAR_S),
+    )
+  );
+};
+
+/** It cannot start, or visibly hurts, and the operator can watch that for five minutes on end. */
+export const mustBeReported = (plan: Plan, event: Scheduled): boolean => {
+  if (!isBadFromTheStart(event) || !isVisible(plan, event)) return false;
+  const endS = Math.min(event.replacedS, plan.episode.seconds);
+  const outages = plan.schedule.filter(
+    (other) => other.changes === 'sight' && overlaps(other, event.atS, endS),
+  );
+  const fromS = Math.max(visibleFromS(event), ...outages.map(({ untilS }) => untilS));
+  // A release whose pods do not start hurts nobody, so it has the Deployment's progress deadline.
+  return endS - fromS >= (cannotStart(event) ? HEALED_WITHIN_S : HURTS_S);
+};
+
+/** As docs/reference/leaks.md defines it: time to Ready, grace period, sample interval, and metrics.k8s.io. */
+const replacementS = ({ intervals }: Episode, spec: Service): number =>
+  spec.startS + 5 + 30 + (isScraped(spec) ? intervals.scrapeS : intervals.kubeletS) + 30;
+
+/**
+ * The leak is observed for five minutes before it would kill, and the policy may replace the pod: there is no
+ * rollout, node trouble or outage, and the last pod need not go first. Above a declared ceiling there is time to act.
+ */
+export const isCurableLeak = ({ episode, schedule }: Plan, event: Scheduled): boolean => {
+  const { spec, atS, killS, size } = event;
+  const isLeak = event.kind.startsWith('leak') || event.variant === 'leak';
+  const isIrreplaceable = spec.replicas === 1 && ['recreate', 'in-place'].includes(spec.strategy);
+  const aboveCeilingS = ((1 - fullHeapOf(spec)) / (1 - spec.usualMemory)) * size;
+  const isInTheWay = (other: Scheduled): boolean =>
+    other !== event &&
+    other.touches.includes(spec.name) &&
+    !['requests', 'memory'].includes(other.changes) &&
+    overlaps(other, killS - HURTS_S, Math.max(killS, atS + event.forS));
+  return (
+    isLeak &&
+    episode.mode === 'Auto' &&
+    spec.telemetry !== 'none' &&
+    !isIrreplaceable &&
+    killS < Infinity &&
+    killS - atS >= HURTS_S &&
+    (spec.ceiling === null || aboveCeilingS >= 2 * replacementS(episode, spec)) &&
+    !schedule.some(isInTheWay)
+  );
+};
+
+/** An unseen fault begins as the last old pod of this rollout goes, which looks exactly like a bad release. */
+export const isMaskedRollout = ({ episode, schedule }: Plan, event: Scheduled): boolean => {
+  const marginS = isScraped(event.spec) ? episode.intervals.scrapeS : SAME_MOMENT_S;
+  const [fromS, toS] = [
+    event.oldGoneS - marginS,
+    Math.max(event.oldGoneS, event.firstServesS) + marginS,
+  ];
+  return (
+    event.changes === 'template' &&
+    toS < Infinity &&
+    neighboursOf(episode, schedule, event).some(
+      (other) =>
+        other.atS >= fromS &&
+        other.atS <= toS &&
+        kindOf(other).isUnseenFault?.(episode, other) === true,
+    )
+  );
+};
+
+/** Healthy memory without a declared ceiling rises until less than twice the replacement time is left. */
+export const isMaskedCache = ({ episode }: Plan, { kind, spec, size, forS }: Scheduled): boolean =>
+  kind === 'cache-fills' &&
+  spec.ceiling === null &&
+  ((1 - size) / (size - spec.usualMemory)) * forS < 2 * replacementS(episode, spec);

@@ -1,0 +1,29 @@
+// SPDX-License-Identifier: Apache-2.0
+import { healedLeaks, healedReleases } from './healed.ts';
+import { needed } from './needed.ts';
+import { type Oracle, timeOf } from './oracle.ts';
+import { reported } from './reported.ts';
+import { settled } from './settled.ts';
+
+/** The operator logs no error, no trigger throws, and all telemetry can be decoded. */
+const errorFree: Oracle = {
+  name: 'Error-free',
+  share: 1,
+  check: ({ recorder }) => [
+    {
+      about: 'episode',
+      result: recorder.complaints.size === 0 ? 'passed' : 'failed',
+      message: [...recorder.complaints].map(([text, atS]) => `${timeOf(atS)} ${text}`).join('; '),
+    },
+  ],
+};
+
+/** Every oracle. */
+export const ORACLES: readonly Oracle[] = [
+  needed,
+  healedReleases,
+  healedLeaks,
+  reported,
+  settled,
+  errorFree,
+];

@@ -1,0 +1,31 @@
+// SPDX-License-Identifier: Apache-2.0
+import type { Episode } from '../episode.ts';
+import type { Played } from '../play.ts';
+import type { Scheduled } from './schedule.ts';
+
+/** What an oracle knows. */
+export interface Run extends Played {
+  readonly episode: Episode;
+  readonly schedule: readonly Scheduled[];
+}
+
+/** One thing that an oracle has checked. */
+export interface Check {
+  /** What it is about, in a word or two. Results are counted by it. */
+  readonly about: string;
+  /** `apart`: it failed where nobody could have known the truth. */
+  readonly result: 'passed' | 'failed' | 'apart';
+  readonly message: string;
+}
+
+/** Compares what the operator did with the truth. To add one, list it in index.ts. */
+export interface Oracle {
+  readonly name: string;
+  /** The share of its checks that must pass in a run of many episodes. */
+  readonly share: number;
+  check(run: Run): readonly Check[];
+}
+
+/** Formats a second of an episode as minutes and seconds. */
+export const timeOf = (second: number): string =>
+  `${Math.floor(second / 60)}:${String(Math.floor(second % 60)).padStart(2, '0')}`;

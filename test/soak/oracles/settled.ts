@@ -1,0 +1,30 @@
+// SPDX-License-Identifier: Apache-2.0
+import { OPEN_PHASES } from '../../../src/api/healing-action.ts';
+import { RELEASED } from '../../../src/domain/marks.ts';
+import { PODS } from '../../../src/simulate/api-server.ts';
+import { QUIET_S } from '../draw.ts';
+import type { Oracle } from './oracle.ts';
+
+const ours = (resource: string) => ({ group: 'homeostat.dev', resource });
+
+/** Half an hour after the last event nothing is open, and no pod is detached. */
+export const settled: Oracle = {
+  name: 'Settled',
+  share: 1,
+  check: ({ episode, schedule, world }) => {
+    if (schedule.some(({ untilS }) => untilS + QUIET_S > episode.seconds)) return [];
+    const { server } = world.cluster;
+    const left = [
+      // Escalated is a final state.
+      ...server
+        .peek(ours('incidents'))
+        .filter(({ status }) => !['Resolved', 'Escalated'].includes(status?.state)),
+      ...server
+        .peek(ours('healingactions'))
+        .filter(({ status }) => OPEN_PHASES.includes(status?.phase)),
+      ...server.peek(PODS).filter(({ metadata }) => metadata.annotations?.[RELEASED] !== undefined),
+    ].map(({ kind, metadata }) => `${kind} ${metadata.name}`);
+    const message = `still open or detached at the end: ${left.join(', ')}`;
+    return [{ about: 'episode', result: left.length === 0 ? 'passed' : 'failed', message }];
+  },
+};

@@ -1,0 +1,118 @@
+// SPDX-License-Identifier: Apache-2.0
+/** Plays an episode to the real operator. */
+import { readFileSync } from 'node:fs';
+import { parse } from 'yaml';
+import type { Tape } from '../../src/backtest/tape.ts';
+import type { ApiRequest } from '../../src/domain/cluster.ts';
+import { healingPolicySpecSchema } from '../../src/registered.ts';
+import { installAdmission, say } from '../model/people.ts';
+import { type Episode, NAMESPACE } from './episode.ts';
+import { scheduleEvents } from './events/index.ts';
+import { Operator } from './operator.ts';
+import { Recorder } from './record.ts';
+import type { Export } from './telemetry/collector.ts';
+import { UNTRUSTED_NAMESPACE } from './telemetry/scrapes.ts';
+import { Telemetry } from './telemetry/telemetry.ts';
+import { Traffic } from './world/traffic.ts';
+import { World } from './world/world.ts';
+
+const RECOMMENDED = parse(
+  readFileSync(new URL('../../examples/policies/recommended.yaml', import.meta.url), 'utf8'),
+);
+
+/** How a run differs from the usual one. */
+export interface PlayOptions {
+  /** Takes the history, for the console. */
+  readonly tape?: Tape;
+  /** Called after each second. */
+  readonly watch?: (world: World) => void;
+  /** Changes the policy, or what the operator sends: tests of the oracles plant bugs with these. */
+  readonly policy?: object;
+  readonly tamper?: (request: ApiRequest) => ApiRequest;
+}
+
+/** An episode after its last second. */
+export interface Played {
+  readonly world: World;
+  readonly traffic: Traffic;
+  readonly recorder: Recorder;
+}
+
+const installPolicies = ({ cluster: { server }, episode }: World, change?: object): void => {
+  const spec = healingPolicySpecSchema.parse({
+    ...RECOMMENDED.spec,
+    mode: episode.mode,
+    ...change,
+  });
+  for (const namespace of [NAMESPACE, UNTRUSTED_NAMESPACE]) {
+    if (server.find({ group: '', resource: 'namespaces' }, { name: namespace }) === undefined)
+      continue;
+    const metadata = { ...RECOMMENDED.metadata, namespace };
+    server.put(
+      { group: 'homeostat.dev', resource: 'healingpolicies' },
+      { ...RECOMMENDED, metadata, spec },
+    );
+  }
+  installAdmission(server);
+};
+
+const wakeApprover = (world: World, afterS: number): void => {
+  const asked = new Set<string>();
+  world.cluster.onChange(({ group, resource, object: { metadata, status } }) => {
+    if (status?.phase !== 'AwaitingApproval' || asked.has(metadata.uid)) return;
+    asked.add(metadata.uid);
+    world.at(world.nowS + afterS, () => {
+      const record = world.cluster.server.find({ group, resource }, metadata);
+      if (record?.status.phase === 'AwaitingApproval') say(world.cluster.server, record);
+    });
+  });
+};
+
+/** Runs every second of an episode. */
+export const play = async (episode: Episode, options: PlayOptions = {}): Promise<Played> => {
+  const world = new World(episode);
+  await world.begin();
+  scheduleEvents(world);
+  const { cluster, clock } = world;
+  const [telemetry, recorder] = [new Telemetry(world), new Recorder(world)];
+  const traffic = new Traffic(world, telemetry);
+  installPolicies(world, options.policy);
+  if (episode.approverS !== null) wakeApprover(world, episode.approverS);
+  options.tape?.follow(cluster.server, () => clock.wallMs());
+  const send = async (request: ApiRequest) =>
+    request.group === 'metrics.k8s.io'
+      ? telemetry.metricsServer.list(request.namespace)
+      : recorder.send(options.tamper?.(request) ?? request);
+  const around = {
+    ...{
+      cluster,
+      port: { send },
+      scrapes: telemetry.scrapes,
+      storesPlots: options.tape !== undefined,
+    },
+    complain: (message: string) =>
+      recorder.complaints.set(message, recorder.complaints.get(message) ?? world.nowS),
+  };
+  let operator: Operator | null = null;
+  let [epoch, baselines] = [0, [] as readonly string[]];
+  // The Collector retries while the operator is away.
+  const queue: Export[] = [];
+  while (world.nowS < episode.seconds) {
+    world.step();
+    queue.push(...telemetry.step());
+    traffic.step();
+    if (world.condition('away', 'operator') === undefined) {
+      operator ??= new Operator(around, ++epoch, baselines);
+      await operator.step(queue.splice(0));
+      options.tape?.sample(operator.engine, clock.wallMs());
+    } else if (operator !== null) {
+      baselines = world.condition('away', 'checkpoint') ? [] : operator.save();
+      operator.kill();
+      operator = null;
+    }
+    options.watch?.(world);
+    await clock.advance(1_000);
+  }
+  operator?.kill();
+  return { world, traffic, recorder };
+};

@@ -1,0 +1,168 @@
+// SPDX-License-Identifier: Apache-2.0
+/** SDKs and a Collector with the kubeletstats receiver: what the pods did, as OTLP requests. */
+import type { SignalKind } from '../../../src/domain/telemetry.ts';
+import type { Process } from '../cluster/kubelet.ts';
+import { isTraced, NAMESPACE } from '../episode.ts';
+import { CONTAINER } from '../world/manifests.ts';
+import type { Operation } from '../world/traffic.ts';
+import type { Live, Pod, World } from '../world/world.ts';
+import { BOUNDS, type Histograms } from './histograms.ts';
+import { Writer } from './protobuf.ts';
+import { isDue, workingSet } from './sampling.ts';
+import { flagFields, spanFields } from './span-fields.ts';
+
+const EXPORT_S = 5;
+
+/** One request to the operator. */
+export interface Export {
+  readonly signal: SignalKind;
+  readonly body: ArrayBuffer;
+}
+
+const cached = <Key, Value>(cache: Map<Key, Value>, key: Key, make: () => Value): Value => {
+  if (!cache.has(key)) cache.set(key, make());
+  return cache.get(key)!;
+};
+
+/** What is sent while the Collector is away is lost. */
+export class Collector {
+  readonly #world: World;
+  readonly #histogramsOf: (process: Process) => Histograms;
+  readonly #writers = { traces: new Writer(), metrics: new Writer(), logs: new Writer() };
+  readonly #resources = new Map<Pod, Uint8Array>();
+  readonly #fields = new Map<string, Uint8Array>();
+  readonly #loggedFlags = new Map<Live, number>();
+  readonly #spans = new Map<Pod, { readonly operation: Operation; readonly flag: number }[]>();
+
+  constructor(world: World, histogramsOf: (process: Process) => Histograms) {
+    [this.#world, this.#histogramsOf] = [world, histogramsOf];
+  }
+
+  /** Keeps a span until it has ended. */
+  add(operation: Operation): void {
+    if (operation.trace === 0 || !isTraced(operation.service.spec)) return;
+    cached(this.#spans, operation.pod, () => []).push({ operation, flag: operation.service.flag });
+  }
+
+  /** Returns the requests that are due in this second. */
+  step(): readonly Export[] {
+    const world = this.#world;
+    for (const live of world.services.values()) {
+      if (!isTraced(live.spec)) continue;
+      const pods = world.cluster.podsOf(live.spec.name).filter((pod) => world.isUp(pod));
+      for (const pod of pods) this.#writeMetrics(live, pod);
+      if (live.spec.flags === 'logs' && live.flag !== (this.#loggedFlags.get(live) ?? 0))
+        for (const pod of pods) this.#writeFlagChange(pod);
+      this.#loggedFlags.set(live, live.flag);
+    }
+    if (world.nowS % EXPORT_S !== 0) return [];
+    this.#writeSpans();
+    const exports = Object.entries(this.#writers)
+      .map(([signal, writer]) => ({ signal: signal as SignalKind, body: writer.take().buffer }))
+      .filter(({ body }) => body.byteLength > 0);
+    return world.condition('away', 'collector') ? [] : exports;
+  }
+
+  /** Writes the resource of a pod, and one scope with what `write` adds. */
+  #from(pod: Pod, writer: Writer, write: () => void): void {
+    const resource = cached(this.#resources, pod, () => {
+      const { name } = this.#world.serviceOf(pod).spec;
+      const attributes = {
+        ...{
+          'service.name': name,
+          'service.version': pod.object.spec.containers[0].image.split(':')[1],
+        },
+        ...{
+          'service.instance.id': pod.object.metadata.uid,
+          'k8s.pod.uid': pod.object.metadata.uid,
+        },
+        ...{
+          'k8s.namespace.name': NAMESPACE,
+          'k8s.pod.name': pod.name,
+          'k8s.container.name': CONTAINER,
+        },
+        ...{ 'k8s.deployment.name': name, 'k8s.node.name': pod.nodeName ?? '' },
+      };
+      return new Writer().attributes(1, attributes).take();
+    });
+    writer.message(1, () => writer.message(1, () => writer.raw(resource)).message(2, write));
+  }
+
+  #writeSpans(): void {
+    const nowMs = this.#world.clock.wallMs();
+    for (const [pod, spans] of this.#spans) {
+      const open = spans.filter(({ operation }) => operation.endMs > nowMs);
+      if (open.length > 0) this.#spans.set(pod, open);
+      else this.#spans.delete(pod);
+      if (open.length === spans.length || this.#world.cluster.nodes.isLost(pod.nodeName)) continue;
+      this.#from(pod, this.#writers.traces, () => {
+        for (const { operation, flag } of spans)
+          if (operation.endMs <= nowMs) this.#writeSpan(operation, flag);
+      });
+    }
+  }
+
+  #writeSpan(operation: Operation, flag: number): void {
+    const { service, peer, route, outcome, trace, id, parent, startMs, endMs } = operation;
+    const writer = this.#writers.traces;
+    const fields = cached(this.#fields, `${service.spec.name}${peer}${route}${outcome}`, () =>
+      spanFields(operation, this.#world.services.get(peer ?? '')?.spec),
+    );
+    writer.message(2, () => {
+      writer.id(1, trace, 16).id(2, id, 8);
+      if (parent !== 0) writer.id(4, parent, 8);
+      writer.time(7, startMs).time(8, endMs).raw(fields);
+      if (peer !== null || service.spec.flags !== 'spans') return;
+      const event = cached(this.#fields, `flag${flag}`, () => flagFields(flag));
+      writer.message(11, () => writer.time(1, startMs).raw(event));
+    });
+  }
+
+  #writeFlagChange(pod: Pod): void {
+    const writer = this.#writers.logs;
+    const record = (): void => {
+      writer.time(1, this.#world.clock.wallMs()).small(2, 9).text(12, 'feature_flag.changed');
+      writer.attributes(6, { 'feature_flag.key': 'new-pricing' });
+    };
+    this.#from(pod, writer, () => writer.message(2, record));
+  }
+
+  #writeMetrics({ spec }: Live, pod: Pod): void {
+    const world = this.#world;
+    const { kubeletS, sdkS } = world.episode.intervals;
+    const writer = this.#writers.metrics;
+    const metric = (name: string, unit: string, field: number, data: () => void): void =>
+      this.#from(pod, writer, () =>
+        writer.message(2, () => writer.text(1, name).text(3, unit).message(field, data)),
+      );
+    if (isDue(world, kubeletS, `kubeletstats ${pod.nodeName}`)) {
+      const { bytes } = workingSet(world, pod);
+      metric('container.memory.working_set', 'By', 5, () =>
+        writer.message(1, () => writer.time(3, world.clock.wallMs()).fixed64(6, bytes)),
+      );
+    }
+    if (spec.telemetry === 'traces+metrics' && isDue(world, sdkS, pod.name))
+      metric('http.server.request.duration', 's', 9, () => this.#writeHistograms(pod.process!));
+  }
+
+  #writeHistograms(process: Process): void {
+    const writer = this.#writers.metrics;
+    for (const { route, status, count, sumS, buckets } of this.#histogramsOf(process).all())
+      writer.message(1, () => {
+        writer
+          .time(2, process.startedMs)
+          .time(3, this.#world.clock.wallMs())
+          .fixed64(4, count)
+          .double(5, sumS);
+        for (const bucket of buckets) writer.fixed64(6, bucket);
+        for (const bound of BOUNDS) writer.double(7, bound);
+        writer.attributes(9, {
+          'http.request.method': 'GET',
+          'http.route': route,
+          'http.response.status_code': status,
+        });
+      });
+    const cumulative = 2;
+    writer.small(2, cumulative);
+  }
+}

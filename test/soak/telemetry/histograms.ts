@@ -1,0 +1,44 @@
+// SPDX-License-Identifier: Apache-2.0
+/** The request durations that a process has counted since it started. */
+import type { Outcome } from '../world/traffic.ts';
+
+/** Upper bounds of the buckets in seconds. */
+export const BOUNDS = [0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10];
+
+export const ROUTES = ['/items/{id}', '/items', '/search', '/summary'];
+
+/** The HTTP status of each outcome, from a server or from a proxy. */
+export const STATUS: Readonly<Record<Outcome, number>> = {
+  ...{ ok: 200, error: 500, overloaded: 503, refused: 502, timeout: 504 },
+};
+
+/** One series. Its buckets are not cumulative, and the last one has no upper bound. */
+export interface Histogram {
+  readonly route: string;
+  readonly status: number;
+  readonly buckets: number[];
+  count: number;
+  sumS: number;
+}
+
+/** One histogram for each route and status that has occurred. */
+export class Histograms {
+  readonly #series = new Map<number, Histogram>();
+
+  all(): Iterable<Histogram> {
+    return this.#series.values();
+  }
+
+  observe(route: number, outcome: Outcome, ms: number): void {
+    const [status, seconds] = [STATUS[outcome], ms / 1_000];
+    let series = this.#series.get(1_000 * route + status);
+    if (series === undefined) {
+      const buckets = [...BOUNDS, Infinity].map(() => 0);
+      series = { route: ROUTES[route]!, status, buckets, count: 0, sumS: 0 };
+      this.#series.set(1_000 * route + status, series);
+    }
+    series.count += 1;
+    series.sumS += seconds;
+    series.buckets[BOUNDS.findLastIndex((bound) => bound < seconds) + 1]! += 1;
+  }
+}

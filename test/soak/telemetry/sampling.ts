@@ -1,0 +1,63 @@
+// SPDX-License-Identifier: Apache-2.0
+/** When each source samples, and what it reads. No two sources sample at the same instant. */
+import type { ApiReply } from '../../../src/domain/cluster.ts';
+import { seedOf } from '../../../src/theory/series/random.ts';
+import { timestamp } from '../cluster/objects.ts';
+import { NAMESPACE } from '../episode.ts';
+import { CONTAINER } from '../world/manifests.ts';
+import type { Pod, World } from '../world/world.ts';
+
+/** The kubelet's figures are up to this old. */
+const HOUSEKEEPING_S = 10;
+/** metrics-server needs two samples of a container. */
+const FIRST_REPORT_MS = 15_000;
+
+/** Returns whether it is the turn of a source that samples at this interval. */
+export const isDue = (world: World, everyS: number, source: string): boolean =>
+  (world.nowS + (seedOf(source) >>> 8)) % everyS === 0;
+
+/** The working set of a pod's container, as the kubelet last measured it. */
+export const workingSet = (
+  world: World,
+  pod: Pod,
+): { readonly bytes: number; readonly atMs: number } => {
+  const atMs =
+    world.clock.wallMs() - 1_000 * ((world.nowS + (seedOf(pod.name) >>> 8)) % HOUSEKEEPING_S);
+  const pages = world.memoryShare(pod, atMs) * world.serviceOf(pod).spec.limitMiB * 256;
+  return { bytes: 4_096 * Math.round(pages), atMs };
+};
+
+/** Serves metrics.k8s.io. */
+export class MetricsServer {
+  readonly #world: World;
+  #items: readonly object[] = [];
+
+  constructor(world: World) {
+    this.#world = world;
+  }
+
+  step(): void {
+    const world = this.#world;
+    if (
+      !isDue(world, world.episode.intervals.metricsServerS, `metrics-server ${world.episode.seed}`)
+    )
+      return;
+    this.#items = [...world.cluster.pods.values()]
+      .filter(
+        (pod) =>
+          world.isUp(pod) && world.clock.wallMs() - pod.process!.startedMs >= FIRST_REPORT_MS,
+      )
+      .map((pod) => {
+        const { bytes, atMs } = workingSet(world, pod);
+        return {
+          metadata: { name: pod.name, namespace: NAMESPACE },
+          ...{ timestamp: timestamp(atMs), window: '15s' },
+          containers: [{ name: CONTAINER, usage: { cpu: '20m', memory: `${bytes / 1_024}Ki` } }],
+        };
+      });
+  }
+
+  list(namespace = NAMESPACE): ApiReply {
+    return { kind: 'ok', status: 200, body: { items: namespace === NAMESPACE ? this.#items : [] } };
+  }
+}

@@ -1,0 +1,232 @@
+// SPDX-License-Identifier: Apache-2.0
+/** What Prometheus scrapes: the pods, cAdvisor, ingress-nginx, and series that only seem to be about this cluster. */
+import { Random } from '../../../src/theory/series/random.ts';
+import type { Process } from '../cluster/kubelet.ts';
+import { isScraped, NAMESPACE, type Service } from '../episode.ts';
+import { addBystander } from '../world/bystander.ts';
+import { CONTAINER } from '../world/manifests.ts';
+import type { Operation, Outcome } from '../world/traffic.ts';
+import type { Condition, Pod, World } from '../world/world.ts';
+import { BOUNDS, ROUTES, STATUS } from './histograms.ts';
+import { ModelPrometheus, ScrapedHistogram } from './model-prometheus.ts';
+import { isDue, workingSet } from './sampling.ts';
+import type { Labels, TimeSeries } from './time-series.ts';
+
+const MICROMETER = 'http_server_requests_seconds';
+const NGINX = 'nginx_ingress_controller_request_duration_seconds';
+const FOREIGN_RPS = 4;
+/** The namespace of the pod that forges series. */
+export const UNTRUSTED_NAMESPACE = 'lab';
+
+type Foreign = Extract<Condition, { kind: 'foreign' }>;
+
+/** A process that is scraped. */
+interface Target {
+  readonly name: string;
+  readonly isUp: () => boolean;
+  /** It will never be up again. */
+  readonly isOver: () => boolean;
+  readonly histograms: Map<string, ScrapedHistogram>;
+}
+
+const appLabels = (service: string, pod: string, ip: string): Labels => ({
+  ...{
+    namespace: NAMESPACE,
+    pod,
+    container: CONTAINER,
+    job: service,
+    service,
+    instance: `${ip}:8080`,
+    method: 'GET',
+  },
+});
+
+const ingressLabels = (service: string, pod: string, ip: string): Labels => ({
+  ...{ namespace: 'ingress-nginx', pod, instance: `${ip}:10254`, job: 'controller-metrics' },
+  ...{ service: 'controller-metrics', controller_namespace: 'ingress-nginx', controller_pod: pod },
+  ...{
+    exported_namespace: NAMESPACE,
+    exported_service: service,
+    ingress: service,
+    method: 'GET',
+    path: '/',
+  },
+});
+
+export class Scrapes {
+  readonly prometheus = new ModelPrometheus();
+  /** The value of `--prometheus-match-labels`. */
+  readonly matchLabels: Labels;
+  readonly #world: World;
+  readonly #random: Random;
+  readonly #foreign: readonly Foreign[];
+  /** On every series of this cluster. */
+  readonly #external: Labels;
+  readonly #targets = new Map<Process | string, Target>();
+  readonly #memory = new Map<
+    Process,
+    { readonly pod: Pod; readonly series: readonly TimeSeries[] }
+  >();
+  readonly #controller: string;
+  readonly #forger: string;
+
+  constructor(world: World) {
+    const { server } = world.cluster;
+    [this.#world, this.#random] = [world, new Random(world.episode.seed)];
+    this.#foreign = [...world.conditions].filter((each) => each.kind === 'foreign');
+    const namesakes = this.#foreign.filter(({ how }) => how !== 'forged');
+    this.#external = namesakes.length > 0 ? { cluster: 'prod' } : {};
+    this.matchLabels = namesakes.every(({ how }) => how === 'matched') ? this.#external : {};
+    this.#controller = addBystander(server, 'ingress-nginx', 'controller');
+    const isForged = namesakes.length < this.#foreign.length;
+    this.#forger = isForged ? addBystander(server, UNTRUSTED_NAMESPACE, 'proxy') : '';
+  }
+
+  /** Counts a request that a pod has served. */
+  served({ pod, service: { spec }, route, outcome, startMs, endMs }: Operation): void {
+    const { process } = pod;
+    if (spec.telemetry !== 'prometheus' || process === null) return;
+    const target = this.#target(process, pod);
+    this.#histogram(target, MICROMETER, `${route}${outcome}`, () => ({
+      ...{
+        ...appLabels(spec.name, pod.name, pod.ip),
+        uri: ROUTES[route]!,
+        status: String(STATUS[outcome]),
+      },
+    })).observe((endMs - startMs) / 1_000);
+  }
+
+  /** Counts a request that came through the ingress controller. */
+  entered({ name, telemetry }: Service, ms: number, outcome: Outcome): void {
+    if (telemetry !== 'ingress') return;
+    this.#histogram(this.#target('ingress'), NGINX, `${name}${outcome}`, () => ({
+      ...{ ...ingressLabels(name, this.#controller, '10.2.0.2'), status: String(STATUS[outcome]) },
+    })).observe(ms / 1_000);
+  }
+
+  step(): void {
+    const world = this.#world;
+    const nowMs = world.clock.wallMs();
+    for (const each of this.#foreign) this.#serveElsewhere(each);
+    this.prometheus.isAway = world.condition('away', 'prometheus') !== undefined;
+    if (this.prometheus.isAway) return;
+    for (const [key, { name, isUp, isOver, histograms }] of this.#targets) {
+      if (!isDue(world, world.episode.intervals.scrapeS, name)) continue;
+      for (const histogram of histograms.values()) histogram[isUp() ? 'scrape' : 'end'](nowMs);
+      if (isOver()) this.#targets.delete(key);
+    }
+    this.#findContainers();
+    this.#scrapeKubelets(nowMs);
+  }
+
+  #target(key: Process | string, pod?: Pod): Target {
+    if (!this.#targets.has(key)) {
+      const isOver = (): boolean => pod !== undefined && pod.process !== key;
+      const isUp = (): boolean => pod === undefined || (!isOver() && this.#world.isUp(pod));
+      this.#targets.set(key, {
+        name: pod?.name ?? String(key),
+        isUp,
+        isOver,
+        histograms: new Map(),
+      });
+    }
+    return this.#targets.get(key)!;
+  }
+
+  #histogram(
+    { histograms }: Target,
+    name: string,
+    key: string,
+    labels: () => Labels,
+  ): ScrapedHistogram {
+    if (!histograms.has(key))
+      histograms.set(
+        key,
+        new ScrapedHistogram(this.prometheus, name, { ...this.#external, ...labels() }, BOUNDS),
+      );
+    return histograms.get(key)!;
+  }
+
+  #findContainers(): void {
+    const world = this.#world;
+    for (const pod of world.cluster.pods.values()) {
+      if (!pod.process || this.#memory.has(pod.process) || !isScraped(world.serviceOf(pod).spec))
+        continue;
+      const labels = {
+        ...{
+          ...this.#external,
+          namespace: NAMESPACE,
+          pod: pod.name,
+          container: CONTAINER,
+          job: 'kubelet',
+        },
+        ...{ id: `/kubepods/${pod.name}/${pod.restarts}`, instance: `${pod.nodeName}:10250` },
+      };
+      const names = ['container_memory_working_set_bytes', 'container_memory_rss'];
+      this.#memory.set(pod.process, {
+        pod,
+        series: names.map((name) => this.prometheus.series(name, labels)),
+      });
+    }
+  }
+
+  #scrapeKubelets(nowMs: number): void {
+    const world = this.#world;
+    for (const [process, { pod, series }] of this.#memory) {
+      if (!isDue(world, world.episode.intervals.scrapeS, `cadvisor ${pod.nodeName}`)) continue;
+      if (pod.process !== process) this.#memory.delete(process);
+      const isUp = pod.process === process && world.isUp(pod);
+      const { bytes } = workingSet(world, pod);
+      for (const [index, each] of series.entries()) {
+        const pageCache = index * 6 * 2 ** 20;
+        if (isUp) each.append(nowMs, bytes - pageCache);
+        else each.end(nowMs);
+      }
+    }
+  }
+
+  /** One second of the requests that another cluster serves, or that a pod of another namespace makes up. */
+  #serveElsewhere({ name, how, failsAtS, forS }: Foreign): void {
+    const { nowS } = this.#world;
+    const status = nowS >= failsAtS && nowS < failsAtS + forS ? '500' : '200';
+    const isByPod = how !== 'forged' && this.#world.live(name).spec.telemetry === 'prometheus';
+    const labels = (): Labels => {
+      if (isByPod)
+        return {
+          ...appLabels(name, `${name}-6c8d7b5f9d-q4w8z`, '10.9.1.4'),
+          uri: ROUTES[0]!,
+          cluster: 'staging',
+          status,
+        };
+      if (how !== 'forged')
+        return {
+          ...ingressLabels(name, 'controller-5f6d8c7b94-m2n9v', '10.9.0.7'),
+          cluster: 'staging',
+          status,
+        };
+      return {
+        ...{
+          namespace: UNTRUSTED_NAMESPACE,
+          pod: this.#forger,
+          service: 'proxy',
+          job: 'proxy',
+          ingress: 'proxy',
+        },
+        ...{
+          instance: '10.3.0.2:10254',
+          exported_service: `${name}.${NAMESPACE}.svc.cluster.local`,
+          status,
+        },
+      };
+    };
+    const source = how === 'forged' ? how : 'staging';
+    const histogram = this.#histogram(
+      this.#target(source),
+      isByPod ? MICROMETER : NGINX,
+      `${name}${status}`,
+      labels,
+    );
+    for (let count = 0; count < FOREIGN_RPS; count += 1)
+      histogram.observe(0.03 * Math.exp(0.3 * this.#random.normal()));
+  }
+}

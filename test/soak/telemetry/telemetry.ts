@@ -1,0 +1,49 @@
+// SPDX-License-Identifier: Apache-2.0
+import type { Process } from '../cluster/kubelet.ts';
+import { isScraped, type Service } from '../episode.ts';
+import type { Operation, Outcome, Witness } from '../world/traffic.ts';
+import type { World } from '../world/world.ts';
+import { Collector, type Export } from './collector.ts';
+import { Histograms } from './histograms.ts';
+import { MetricsServer } from './sampling.ts';
+import { Scrapes } from './scrapes.ts';
+
+/** Everything through which the operator learns of requests and memory. */
+export class Telemetry implements Witness {
+  readonly metricsServer: MetricsServer;
+  /** `null`: the cluster has no Prometheus. */
+  readonly scrapes: Scrapes | null;
+  readonly #collector: Collector;
+  readonly #histograms = new WeakMap<Process, Histograms>();
+
+  constructor(world: World) {
+    this.metricsServer = new MetricsServer(world);
+    this.scrapes = world.episode.services.some(isScraped) ? new Scrapes(world) : null;
+    this.#collector = new Collector(world, (process) => this.#histogramsOf(process));
+  }
+
+  operation(operation: Operation): void {
+    this.#collector.add(operation);
+    const { pod, service, peer, route, outcome, startMs, endMs } = operation;
+    if (peer !== null) return;
+    this.scrapes?.served(operation);
+    if (service.spec.telemetry === 'traces+metrics')
+      this.#histogramsOf(pod.process!).observe(route, outcome, endMs - startMs);
+  }
+
+  entered(service: Service, ms: number, outcome: Outcome): void {
+    this.scrapes?.entered(service, ms, outcome);
+  }
+
+  /** Takes the samples that are due in this second, and returns the OTLP requests. */
+  step(): readonly Export[] {
+    this.metricsServer.step();
+    this.scrapes?.step();
+    return this.#collector.step();
+  }
+
+  #histogramsOf(process: Process): Histograms {
+    if (!this.#histograms.has(process)) this.#histograms.set(process, new Histograms());
+    return this.#histograms.get(process)!;
+  }
+}

@@ -1,0 +1,15 @@
+// SPDX-License-Identifier: Apache-2.0
+/** A thread that answers each seed with the summary of its episode. */
+import { parentPort } from 'node:worker_threads';
+import { drawEpisode } from './draw.ts';
+import { examine } from './examine.ts';
+import { summaryOf } from './tally.ts';
+
+parentPort?.on('message', (seed: number) => {
+  void examine(drawEpisode(seed)).then(
+    (run) => parentPort?.postMessage(summaryOf(run)),
+    (cause: unknown) => {
+      throw new Error(`seed ${seed} could not be played`, { cause });
+    },
+  );
+});

@@ -1,0 +1,37 @@
+// SPDX-License-Identifier: Apache-2.0
+/** How the memory of a process grows. All amounts are shares of the container's limit. */
+import { seedOf } from '../../../src/theory/series/random.ts';
+
+/** Growth on top of the usual memory. */
+export interface Growth {
+  readonly shape: 'linear' | 'sawtooth' | 'bursts';
+  readonly perS: number;
+  /** Where the growth ends. A leak has no end. */
+  readonly upTo: number;
+  /** The index of the event that causes it. */
+  readonly event: number;
+}
+
+/** A number in [0, 1) that depends only on the text. */
+export const chanceOf = (text: string): number =>
+  (Math.imul(seedOf(text) ^ (seedOf(text) >>> 15), 0x2c1b3c6d) >>> 0) / 2 ** 32;
+
+/** The garbage between two collections. */
+export const GARBAGE = 0.12;
+
+/**
+ * What has grown after some time.
+ * @param phase in [0, 1): no two processes collect garbage, or get their bursts, in step
+ */
+export const grownBy = ({ shape, perS, upTo }: Growth, seconds: number, phase: number): number => {
+  const live = Math.min(upTo, perS * seconds);
+  if (shape === 'linear') return live;
+  if (shape === 'sawtooth') {
+    const garbage = Math.min(GARBAGE, live) * ((seconds / (17 + 26 * phase) + phase) % 1);
+    // A collector works harder as the heap fills, and keeps the process below its ceiling.
+    return Math.min(upTo - GARBAGE / 4, live) + garbage * (live + GARBAGE > upTo ? 0.25 : 1);
+  }
+  const everyS = 35 + 40 * phase;
+  const jitterS = 0.3 * everyS * Math.sin(seconds / everyS + 7 * phase);
+  return Math.min(upTo, perS * everyS * Math.max(0, Math.floor((seconds + jitterS) / everyS)));
+};

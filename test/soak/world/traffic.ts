@@ -1,0 +1,201 @@
+// SPDX-License-Identifier: Apache-2.0
+/**
+ * Requests, one by one and by cause: a busy pod queues, a caller times out and retries, and a lost pod
+ * gets requests until its endpoint is removed. No symptom is set directly.
+ */
+import { Random, seedOf } from '../../../src/theory/series/random.ts';
+import type { Service } from '../episode.ts';
+import type { Defect, Live, Pod, World } from './world.ts';
+
+/** How a request ended for its caller. */
+export type Outcome = 'ok' | 'error' | 'overloaded' | 'refused' | 'timeout';
+
+/** A request as a pod served it, or a call as a pod made it. */
+export interface Operation {
+  readonly pod: Pod;
+  readonly service: Live;
+  /** What it called; `null`: it is the server. */
+  readonly peer: string | null;
+  readonly route: number;
+  readonly startMs: number;
+  readonly endMs: number;
+  readonly outcome: Outcome;
+  /** 0: the trace is not sampled. */
+  readonly trace: number;
+  readonly id: number;
+  readonly parent: number;
+}
+
+/** Who hears of requests. */
+export interface Witness {
+  operation(operation: Operation): void;
+  /** A request from outside has ended, as an ingress controller sees it. */
+  entered(service: Service, ms: number, outcome: Outcome): void;
+}
+
+interface Result {
+  readonly ms: number;
+  readonly outcome: Outcome;
+}
+
+interface Context {
+  readonly trace: number;
+  readonly parent: number;
+  readonly startMs: number;
+}
+
+const REFUSED: Result = { ms: 1, outcome: 'refused' };
+const NO_ANSWER: Result = { ms: Infinity, outcome: 'timeout' };
+const INGRESS_TIMEOUT_MS = 15_000;
+const BACKEND_MS = { postgres: 4, 'payments-api': 40 } as const;
+/** A pod's load is averaged over about this long. */
+const LOAD_MS = 5_000;
+const WARM_UP_FACTOR = 6;
+
+const within = (result: Result, timeoutMs: number): Result =>
+  result.ms > timeoutMs ? { ms: timeoutMs, outcome: 'timeout' } : result;
+
+/** The requests of one world. */
+export class Traffic {
+  /** Requests that found no pod that listens. */
+  readonly refused: { readonly service: string; readonly atS: number }[] = [];
+  readonly #world: World;
+  readonly #witness: Witness;
+  /** One for each service, so that an episode changes little when another service is removed. */
+  readonly #randoms = new Map<Live, Random>();
+  readonly #loads = new WeakMap<Pod, { rps: number; atMs: number }>();
+  #ids = 0;
+
+  constructor(world: World, witness: Witness) {
+    [this.#world, this.#witness] = [world, witness];
+    for (const live of world.services.values())
+      this.#randoms.set(live, new Random(seedOf(`${world.episode.seed}${live.spec.name}`)));
+  }
+
+  /** Sends the requests of the next second, as a Poisson process. */
+  step(): void {
+    const nowMs = this.#world.clock.wallMs();
+    for (const [live, random] of this.#randoms) {
+      let { rps } = live.spec;
+      for (const { factor } of live.loads) rps *= factor;
+      const gapMs = (): number => (-1_000 * Math.log(1 - random.uniform())) / rps;
+      for (let ms = gapMs(); ms < 1_000; ms += gapMs()) {
+        const trace = random.uniform() < this.#world.episode.sampled ? ++this.#ids : 0;
+        const sent = this.#send(live, { trace, parent: 0, startMs: nowMs + ms });
+        const result = within(sent, INGRESS_TIMEOUT_MS);
+        this.#witness.entered(live.spec, result.ms, result.outcome);
+      }
+    }
+  }
+
+  /** What a Service does: it picks one of its endpoints. */
+  #send(live: Live, context: Context): Result {
+    const { cluster, nowS } = this.#world;
+    const endpoints = cluster.podsOf(live.spec.name).filter(({ isEndpoint }) => isEndpoint);
+    const pod = endpoints[Math.floor(this.#randoms.get(live)!.uniform() * endpoints.length)];
+    if (pod !== undefined && cluster.nodes.isLost(pod.nodeName)) return NO_ANSWER;
+    if (!pod?.process || context.startMs < pod.process.listensMs) {
+      this.refused.push({ service: live.spec.name, atS: nowS });
+      return REFUSED;
+    }
+    return context.startMs >= pod.process.frozenMs ? NO_ANSWER : this.#serve(live, pod, context);
+  }
+
+  #utilization(live: Live, pod: Pod): number {
+    const nowMs = this.#world.clock.wallMs();
+    const load = this.#loads.get(pod) ?? { rps: 0, atMs: nowMs };
+    load.rps = load.rps * Math.exp((load.atMs - nowMs) / LOAD_MS) + 1_000 / LOAD_MS;
+    load.atMs = nowMs;
+    this.#loads.set(pod, load);
+    return load.rps / live.capacity;
+  }
+
+  /** What the defects of a pod, its service and its node do to one request. */
+  #harm(live: Live, pod: Pod, route: number) {
+    const harm = { errors: live.spec.usualErrors, factor: 1, isMisdirected: false };
+    const ofNode = this.#world.condition('node', pod.nodeName)?.defect;
+    const defects: readonly (Defect | undefined)[] = [pod.program.defect, ofNode, ...live.defects];
+    for (const defect of defects) {
+      if (defect?.kind === 'errors') harm.errors += defect.size;
+      if (defect?.kind === 'route' && route === 0) harm.errors = 1;
+      if (defect?.kind === 'latency') harm.factor *= defect.size;
+      if (defect?.kind === 'address') harm.isMisdirected = true;
+    }
+    return harm;
+  }
+
+  #serve(service: Live, pod: Pod, { trace, parent, startMs }: Context): Result {
+    const { spec } = service;
+    const random = this.#randoms.get(service)!;
+    const [id, route] = [++this.#ids, Math.floor(random.uniform() * spec.routes)];
+    const { errors, factor, isMisdirected } = this.#harm(service, pod, route);
+    const busy = this.#utilization(service, pod);
+    const { warmUpS } = pod.program;
+    const cold = warmUpS ? 1 - (startMs - pod.process!.listensMs) / (1_000 * warmUpS) : 0;
+    const slowdown =
+      (factor * (1 + WARM_UP_FACTOR * Math.max(0, cold))) / (1 - Math.min(0.95, busy));
+    let endMs = startMs + spec.workMs * slowdown * Math.exp(0.3 * random.normal());
+    let outcome: Outcome = 'ok';
+    if (random.uniform() * busy > 1) outcome = 'overloaded';
+    else if (random.uniform() < errors) outcome = 'error';
+    for (const peer of spec.backend === null ? spec.calls : [...spec.calls, spec.backend]) {
+      if (outcome !== 'ok') break;
+      const call = { pod, service, peer, route: 0, trace, parent: id, startMs: endMs };
+      const result = this.#call(call, isMisdirected);
+      endMs += result.ms;
+      if (result.outcome !== 'ok') outcome = 'error';
+    }
+    this.#witness.operation({
+      pod,
+      service,
+      peer: null,
+      route,
+      startMs,
+      endMs,
+      outcome,
+      trace,
+      id,
+      parent,
+    });
+    return { ms: endMs - startMs + 0.5, outcome };
+  }
+
+  /** One call with its retries. */
+  #call(call: Omit<Operation, 'id' | 'endMs' | 'outcome'>, isMisdirected: boolean): Result {
+    const { pod, service, peer, trace, parent } = call;
+    const callee = this.#world.services.get(peer!);
+    for (let attempt = 0, startMs = call.startMs; ; attempt += 1) {
+      const id = ++this.#ids;
+      const reach = (): Result =>
+        callee
+          ? this.#send(callee, { trace, parent: id, startMs: startMs + 0.25 })
+          : this.#useBackend(service);
+      const { ms, outcome } = within(isMisdirected ? REFUSED : reach(), service.spec.timeoutMs);
+      const endMs = startMs + ms;
+      this.#witness.operation({
+        pod,
+        service,
+        peer,
+        route: 0,
+        startMs,
+        endMs,
+        outcome,
+        trace,
+        id,
+        parent,
+      });
+      if (outcome === 'ok' || attempt >= service.spec.retries)
+        return { ms: endMs - call.startMs, outcome };
+      startMs = endMs + 5;
+    }
+  }
+
+  #useBackend(live: Live): Result {
+    const backend = live.spec.backend!;
+    const trouble = this.#world.condition('backend', backend);
+    if (trouble?.how === 'down') return REFUSED;
+    if (trouble?.how === 'frozen') return NO_ANSWER;
+    const usualMs = BACKEND_MS[backend] + (trouble?.size ?? 0);
+    return { ms: usualMs * Math.exp(0.3 * this.#randoms.get(live)!.normal()), outcome: 'ok' };
+  }
+}

@@ -1,0 +1,235 @@
+// SPDX-License-Identifier: Apache-2.0
+/** The truth of an episode: a cluster, the programs in it, and what is wrong with them. The operator never reads it. */
+import { VirtualClock } from '../../../src/simulate/virtual-clock.ts';
+import { Cluster } from '../cluster/cluster.ts';
+import type { Process, RunningPod, Startup } from '../cluster/kubelet.ts';
+import type { Json } from '../cluster/objects.ts';
+import { type Episode, NAMESPACE, rateOf, type Service, START_MS } from '../episode.ts';
+import { DEPLOYER, install, templateOf } from './manifests.ts';
+import { chanceOf, type Growth, grownBy } from './memory.ts';
+
+/** What is wrong with the requests of a program or a service. */
+export interface Defect {
+  /** `errors`: a share fails; `route`: one route fails; `latency`: slower by a factor; `address`: its first call is refused. */
+  readonly kind: 'errors' | 'route' | 'latency' | 'address';
+  readonly size: number;
+}
+
+/** What runs in the pods of a template. */
+export interface Program extends Startup {
+  /** The index of the event that released it. */
+  readonly event?: number;
+  /** A rollback from this program ends a fault. */
+  readonly isBad?: boolean;
+  readonly defect?: Defect;
+  readonly growth?: Growth;
+  /** Its first requests are slow, for so long. */
+  readonly warmUpS?: number;
+}
+
+export type Pod = RunningPod<Program>;
+
+/** A service as it is now. */
+export interface Live {
+  readonly spec: Service;
+  /** The requests a second that one pod can serve. */
+  readonly capacity: number;
+  /** Defects of all its pods, whatever their template. */
+  readonly defects: Set<Defect>;
+  /** Growth of every process that starts now. */
+  readonly growths: Set<Growth>;
+  /** Each multiplies the requests from outside. */
+  readonly loads: Set<{ readonly factor: number }>;
+  /** Counts the changes of its feature flag. */
+  flag: number;
+  version: number;
+}
+
+/** Something that lasts. Of several at once, each is removed by the event that added it. */
+export type Condition =
+  | { readonly kind: 'backend'; readonly name: string; readonly how: string; readonly size: number }
+  | { readonly kind: 'node'; readonly name: string; readonly defect: Defect }
+  | { readonly kind: 'away'; readonly name: string }
+  | {
+      readonly kind: 'foreign';
+      readonly name: string;
+      readonly how: string;
+      readonly failsAtS: number;
+      readonly forS: number;
+    };
+
+interface Memory {
+  readonly phase: number;
+  readonly growths: { readonly growth: Growth; readonly sinceMs: number }[];
+}
+
+const DAY_MS = 86_400_000;
+/** A pod is this busy on a good day. */
+const UTILIZATION = 0.15;
+
+const keyOf = ({ containers: [{ image, env }] }: Json): string => image + JSON.stringify(env);
+
+export class World {
+  readonly episode: Episode;
+  readonly clock = new VirtualClock(START_MS - 2 * DAY_MS);
+  readonly cluster: Cluster<Program>;
+  readonly services = new Map<string, Live>();
+  readonly conditions = new Set<Condition>();
+  /** Containers that were killed at their memory limit, with the events that made them grow. */
+  readonly kills: { atS: number; pod: string; events: readonly number[] }[] = [];
+  readonly #programs = new Map<string, Program>();
+  readonly #memory = new WeakMap<Process, Memory>();
+  readonly #agenda = new Map<number, (() => void)[]>();
+
+  constructor(episode: Episode) {
+    this.episode = episode;
+    this.cluster = new Cluster(this.clock, {
+      ...episode,
+      programOf: (spec) => this.programOf(spec),
+    });
+  }
+
+  get nowS(): number {
+    return (this.clock.wallMs() - START_MS) / 1_000;
+  }
+
+  /** Installs every service two days ago, releases it once more a day ago, and goes to second 0. */
+  async begin(): Promise<void> {
+    const { cluster, clock, episode } = this;
+    const labels = { 'kubernetes.io/metadata.name': NAMESPACE };
+    cluster.server.put(
+      { group: '', resource: 'namespaces' },
+      { metadata: { name: NAMESPACE, labels } },
+    );
+    for (const spec of episode.services) {
+      const capacity = Math.max(2, rateOf(episode, spec.name) / spec.replicas / UTILIZATION);
+      const sets = {
+        defects: new Set<never>(),
+        growths: new Set<never>(),
+        loads: new Set<never>(),
+      };
+      this.services.set(spec.name, { spec, capacity, ...sets, flag: 0, version: 0 });
+      const template = templateOf(spec, 0);
+      this.#programs.set(keyOf(template.spec), { startS: spec.startS });
+      install(cluster.server, spec, template, clock.wallMs());
+    }
+    cluster.step();
+    await clock.advance(DAY_MS);
+    for (const { name, replicas } of episode.services) {
+      this.release(name, {});
+      cluster.edit(name, { replicas }, DEPLOYER);
+    }
+    do {
+      cluster.step();
+      await clock.advance(1_000);
+    } while ([...cluster.pods.values()].some(({ isEndpoint }) => !isEndpoint));
+    await clock.advance(START_MS - clock.wallMs());
+  }
+
+  live(name: string): Live {
+    return this.services.get(name)!;
+  }
+
+  programOf(podSpec: Json): Program {
+    return this.#programs.get(keyOf(podSpec))!;
+  }
+
+  /** The program of a Deployment's current template. */
+  deployed(name: string): Program {
+    return this.programOf(this.cluster.deployment(name).spec.template.spec);
+  }
+
+  /** Deploys the next version of a service. It has none of the defects of earlier ones. */
+  release(name: string, program: Partial<Program>, edit?: (podSpec: Json) => void): void {
+    const live = this.live(name);
+    live.version += 1;
+    const template = templateOf(live.spec, live.version);
+    edit?.(template.spec);
+    this.#programs.set(keyOf(template.spec), { startS: live.spec.startS, ...program });
+    this.cluster.edit(name, { template }, DEPLOYER);
+  }
+
+  /** Schedules something for a later second. */
+  at(second: number, happen: () => void): void {
+    const due = Math.max(Math.ceil(second), this.nowS);
+    const list = this.#agenda.get(due) ?? [];
+    this.#agenda.set(due, list);
+    list.push(happen);
+  }
+
+  /** Adds something to a set, and removes it after some time. */
+  during<T>(set: Set<T>, item: T, seconds: number): void {
+    set.add(item);
+    this.at(this.nowS + seconds, () => set.delete(item));
+  }
+
+  /** Finds a condition that lasts now. */
+  condition<Kind extends Condition['kind']>(kind: Kind, name: string | undefined) {
+    for (const each of this.conditions)
+      if (each.kind === kind && each.name === name)
+        return each as Extract<Condition, { kind: Kind }>;
+    return undefined;
+  }
+
+  /** Returns whether a pod has a process, on a node that works. */
+  isUp(pod: Pod): boolean {
+    return pod.process !== null && !this.cluster.nodes.isLost(pod.nodeName);
+  }
+
+  /** Lets the memory of a running pod grow from now on. */
+  grow(pod: Pod, growth: Growth): void {
+    if (pod.process !== null)
+      this.#memoryOf(pod, pod.process).growths.push({ growth, sinceMs: this.clock.wallMs() });
+  }
+
+  /** What makes the memory of a pod grow. */
+  growthsOf(pod: Pod): readonly Growth[] {
+    if (pod.process === null) return [];
+    return this.#memoryOf(pod, pod.process).growths.map(({ growth }) => growth);
+  }
+
+  /** The working set of a pod's container at a recent time, as a share of its limit. */
+  memoryShare(pod: Pod, atMs: number): number {
+    if (pod.process === null) return 0;
+    const { phase, growths } = this.#memoryOf(pod, pod.process);
+    const ageS = Math.max(0, atMs - pod.process.startedMs) / 1_000;
+    const usual = this.serviceOf(pod).spec.usualMemory * Math.min(1, 0.5 + ageS / 40);
+    let [healthy, leaked] = [0, 0];
+    for (const { growth, sinceMs } of growths) {
+      const grown = grownBy(growth, Math.max(0, atMs - sinceMs) / 1_000, phase);
+      // A cache lives in the heap, so healthy growths do not add up.
+      if (growth.upTo === Infinity) leaked += grown;
+      else healthy = Math.max(healthy, grown);
+    }
+    const ripple = Math.sin(ageS / 3.1 + 9 * phase) + Math.sin(ageS / 11.7 + 5 * phase);
+    return usual + healthy + leaked + 0.002 * ripple;
+  }
+
+  serviceOf(pod: Pod): Live {
+    return this.live(pod.object.metadata.labels?.['app'] ?? '');
+  }
+
+  /** Does what is due in this second. */
+  step(): void {
+    for (const happen of this.#agenda.get(this.nowS) ?? []) happen();
+    this.#agenda.delete(this.nowS);
+    for (const pod of this.cluster.pods.values()) {
+      if (!this.isUp(pod) || this.memoryShare(pod, this.clock.wallMs()) < 1) continue;
+      const events = this.growthsOf(pod).map(({ event }) => event);
+      this.kills.push({ atS: this.nowS, pod: pod.name, events });
+      pod.kill('OOMKilled', 137);
+    }
+    this.cluster.step();
+  }
+
+  #memoryOf(pod: Pod, process: Process): Memory {
+    let memory = this.#memory.get(process);
+    if (memory === undefined) {
+      const all = [pod.program.growth ?? [], ...this.serviceOf(pod).growths].flat();
+      const growths = all.map((growth) => ({ growth, sinceMs: process.listensMs }));
+      memory = { phase: chanceOf(`${pod.name}${pod.restarts}`), growths };
+      this.#memory.set(process, memory);
+    }
+    return memory;
+  }
+}
