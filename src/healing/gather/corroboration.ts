@@ -3,12 +3,9 @@ import type { UnixMs } from '../../domain/clock.ts';
 import { type Fact, known, unknown } from '../../domain/fact.ts';
 import type { CorroborationSeries, Plan, PodFacts } from '../../domain/healing.ts';
 import type { GaugeQuantity } from '../../domain/telemetry.ts';
+import { MIN_POINTS, requiredSpanMs } from '../../safety/memory-agreement.ts';
 import type { ExecutionPorts } from '../executor-ports.ts';
 
-/** The fewest samples that can show growth. */
-const MIN_POINTS = 3;
-/** The fraction of the fitted window that the independent series must cover. */
-const MIN_SPAN = 0.5;
 /** The most points in one query to the analysis. */
 const MAX_POINTS = 720;
 
@@ -54,7 +51,7 @@ export const gatherCorroboration = async (
   const newest = samples.at(-1)?.timeMs ?? 0;
   const spanMs = newest - (samples[0]?.timeMs ?? newest);
   const windowMs = evidence.window.toMs - evidence.window.fromMs;
-  const isTooShort = samples.length < MIN_POINTS || spanMs < MIN_SPAN * windowMs;
+  const isTooShort = samples.length < MIN_POINTS || spanMs < requiredSpanMs(evidence);
   if (isTooShort && oomKilledAtMs === null) {
     return unknown(
       `metrics.k8s.io has ${samples.length} samples over ${Math.round(spanMs / 1000)} s of a window of ${Math.round(windowMs / 1000)} s`,

@@ -6,6 +6,7 @@ import { known } from '../../../../src/domain/fact.ts';
 import type { CorroborationSeries } from '../../../../src/domain/healing.ts';
 import { RESOURCE_METRICS } from '../../../../src/domain/telemetry.ts';
 import { corroborated } from '../../../../src/safety/guards/corroborated.ts';
+import { Random } from '../../../../src/theory/series/random.ts';
 import { HOUR, having, MINUTE, NOW, points, SECOND, valid } from '../valid-input.ts';
 import { itJudges } from './expect-verdict.ts';
 
@@ -112,24 +113,30 @@ describe('corroborated', () => {
         says: ['NotCorroborated', '1 of 1'],
       },
       {
-        when: 'one figure is 20 % above telemetry',
+        when: 'one early sample is far from telemetry',
         input: each(({ telemetryBytes }, i) =>
-          i === 300 ? { independentBytes: telemetryBytes! * 1.2 } : {},
+          i === 30 ? { independentBytes: telemetryBytes! * 1.5 } : {},
         ),
         says: 'Pass',
       },
       {
-        when: 'one figure is more than 20 % above telemetry',
-        input: each(({ telemetryBytes }, i) =>
-          i === 300 ? { independentBytes: telemetryBytes! * 1.202 } : {},
-        ),
+        when: 'telemetry is 19 % above the pod throughout',
+        input: each(({ independentBytes }) => ({ telemetryBytes: independentBytes * 1.19 })),
+        says: 'Pass',
+      },
+      {
+        when: 'telemetry is 21 % above the pod throughout',
+        input: each(({ independentBytes }) => ({ telemetryBytes: independentBytes * 1.21 })),
         says: ['NotCorroborated', 'apart'],
       },
       {
-        when: 'one figure is more than 20 % below telemetry',
-        input: each(({ telemetryBytes }, i) =>
-          i === 300 ? { independentBytes: telemetryBytes! * 0.798 } : {},
-        ),
+        when: 'telemetry is 25 % below the pod throughout',
+        input: each(({ independentBytes }) => ({ telemetryBytes: independentBytes * 0.75 })),
+        says: ['NotCorroborated', 'apart'],
+      },
+      {
+        when: 'a true history of a process ends with two forged samples',
+        input: ofProcess((_, i) => (i >= points.length - 2 ? { telemetryBytes: 500 * MIB } : {})),
         says: ['NotCorroborated', 'apart'],
       },
       {
@@ -146,7 +153,7 @@ describe('corroborated', () => {
           telemetryBytes: (40 + 20 * Math.floor((i + 2) / 60)) * MIB,
           independentBytes: (40 + 20 * Math.floor(i / 60)) * MIB,
         })),
-        says: ['NotCorroborated', 'apart'],
+        says: 'Pass',
       },
       {
         when: 'a figure is no number',
@@ -280,6 +287,45 @@ describe('corroborated', () => {
         },
       ),
     );
+  });
+
+  /** Samples a curve every 15 s for so many minutes, and telemetry at other instants. */
+  const sampled = (minutes: number, truth: Curve, reported: Curve) => {
+    const window = { fromMs: NOW - minutes * MINUTE, toMs: NOW };
+    const input = series({
+      points: Array.from({ length: 4 * minutes + 1 }, (_, i) => ({
+        timeMs: window.fromMs + 15 * SECOND * i,
+        independentBytes: MIB * truth(15 * i),
+        telemetryBytes: MIB * reported(15 * i),
+      })),
+    });
+    const { plan } = valid;
+    const diagnosis = { ...plan.diagnosis, evidence: { ...plan.diagnosis.evidence, window } };
+    return corroborated.check({ ...input, plan: { ...plan, diagnosis } }).kind;
+  };
+  type Curve = (second: number) => number;
+  /** A collection may come at any moment, so each source sees its own amount of garbage. */
+  const garbageOf = (seed: number): (() => number) => {
+    const random = new Random(seed);
+    return () => random.uniform();
+  };
+
+  it('passes a leak under garbage that doubles the heap, whatever each source happens to see', () => {
+    const refused = Array.from({ length: 300 }, (_, seed) => {
+      const [garbage, minutes] = [garbageOf(seed), 4 + (seed % 20)];
+      const heap: Curve = (second) => (15 + (100 * second) / (60 * minutes)) * (1 + garbage());
+      return sampled(minutes, heap, heap);
+    }).filter((kind) => kind !== 'Pass');
+    // The guard is asked again with every new sample.
+    expect(refused.length).toBeLessThanOrEqual(3);
+  });
+
+  it('refuses a forged leak of a pod that only collects garbage, however noisy the forgery is', () => {
+    for (let seed = 0; seed < 300; seed += 1) {
+      const [garbage, minutes, noise] = [garbageOf(seed), 4 + (seed % 20), 20 * (seed % 4)];
+      const forged: Curve = (second) => 40 + (200 * second) / (60 * minutes) - noise * garbage();
+      expect(sampled(minutes, () => 150 + 60 * garbage(), forged)).toBe('Refuse');
+    }
   });
 
   it('passes every true growth that the kubelet measures within 5 %', () => {
