@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 import type { UnixMs } from './clock.ts';
+import type { HeapCeiling } from './heap-ceiling.ts';
 
 /** A pod as one life of a name: the uid tells a replacement from its predecessor. */
 export interface PodRef {
@@ -53,6 +54,8 @@ export interface ContainerFacts {
   readonly templateHash: string;
   /** Memory limit in bytes as it is in force now; `null`: none is set, so no time to OOM exists. */
   readonly memoryLimitBytes: number | null;
+  /** Missing: its manifest declares none below the limit. */
+  readonly heapCeiling?: HeapCeiling;
   /** CPU limit as it is in force now, the container's or else the pod's; missing: none is set. */
   readonly cpuLimitCores?: number;
   readonly restartCount: number;

@@ -4,6 +4,7 @@ import type { UnixMs } from './clock.ts';
 import type { Suspect } from './disturbance.ts';
 import type { ContainerRef, WorkloadRef } from './entity.ts';
 import type { Evidence } from './evidence.ts';
+import type { HeapCeiling } from './heap-ceiling.ts';
 import type { Selector } from './label-selector.ts';
 import type { Served } from './service-graph.ts';
 
@@ -143,6 +144,7 @@ export interface PodFacts {
     readonly restartCount: number;
     readonly startedAtMs: UnixMs | null;
     readonly memoryLimitBytes: number | null;
+    readonly heapCeiling?: HeapCeiling;
     readonly cpuLimitCores?: number;
     readonly lastTermination: { readonly reason: string; readonly finishedAtMs: UnixMs } | null;
   }[];

@@ -13,19 +13,23 @@ export const podLevels = (
   sources: readonly ViewSource[],
   { quantity, nowMs }: { readonly quantity: string; readonly nowMs: UnixMs },
 ): readonly PodLevel[] => {
-  const pods = new Map<string, string>();
+  const pods = new Map<string, Pick<PodLevel, 'podUid' | 'container'>>();
   for (const { facts } of sources) {
     if (facts.podLeaving === true) continue;
     const { pod, container } = facts.ref;
-    for (const entity of [podEntity(pod.uid), containerEntity(pod.uid, container)]) {
-      if (store.record(entity)?.quantities.has(quantity)) pods.set(entity, pod.uid);
+    const owners = [
+      [podEntity(pod.uid), { podUid: pod.uid }],
+      [containerEntity(pod.uid, container), { podUid: pod.uid, container }],
+    ] as const;
+    for (const [entity, owner] of owners) {
+      if (store.record(entity)?.quantities.has(quantity)) pods.set(entity, owner);
     }
   }
-  return [...pods].flatMap(([entity, podUid]) =>
+  return [...pods].flatMap(([entity, owner]) =>
     view
       .levels({ entity, quantity }, nowMs)
       .flatMap((level) =>
-        level.known ? [{ ...level, podUid, attributes: new Map(level.attributes) }] : [],
+        level.known ? [{ ...level, ...owner, attributes: new Map(level.attributes) }] : [],
       ),
   );
 };

@@ -47,6 +47,8 @@ export interface ContainerView {
 /** The newest value of one series of a pod. */
 export interface PodLevel {
   readonly podUid: string;
+  /** Missing: the series names only the pod. */
+  readonly container?: string;
   readonly attributes: ReadonlyMap<string, string>;
   readonly timeMs: UnixMs;
   readonly value: number;

@@ -17,6 +17,7 @@ const containerFacts = ({ pod, owner }: KnownPod): readonly ContainerFacts[] =>
     },
     templateHash: pod.facts.templateHash,
     memoryLimitBytes: container.memoryLimitBytes,
+    ...(container.heapCeiling !== undefined && { heapCeiling: container.heapCeiling }),
     ...(container.cpuLimitCores !== undefined && { cpuLimitCores: container.cpuLimitCores }),
     restartCount: container.restartCount,
     startedAtMs: container.startedAtMs,

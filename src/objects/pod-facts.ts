@@ -9,7 +9,9 @@ import type {
   UpdateFacts,
   WorkloadFacts,
 } from '../domain/healing.ts';
+import type { HeapCeiling } from '../domain/heap-ceiling.ts';
 import { parseQuantity } from '../domain/quantity-text.ts';
+import { heapCeilingOf } from './heap-ceiling.ts';
 import { placementOf } from './placement.ts';
 import { podCondition, podTrouble } from './pod-trouble.ts';
 import { at, countAt, listAt, textAt, textsAt, timeAt } from './raw-json.ts';
@@ -88,6 +90,14 @@ export const failingInits = (raw: unknown) =>
     'initContainerStatuses',
   ).filter(({ status }) => isFailingInit(status));
 
+/** Reads the heap ceiling of one of a pod's containers, as a member of its facts or of its trimmed form. */
+export const ceilingIn = (raw: unknown, container: unknown): { heapCeiling?: HeapCeiling } => {
+  const spec = at(raw, 'spec');
+  const limitBytes = limitOf('memory', container, null) ?? limitOf('memory', spec, null);
+  const heapCeiling = heapCeilingOf(container, spec, limitBytes);
+  return heapCeiling === null ? {} : { heapCeiling };
+};
+
 const containers = (raw: unknown): PodFacts['containers'] => {
   // The limit of the pod kills as well, whatever its containers may have.
   const limit = (resource: 'memory' | 'cpu', spec: unknown, status: unknown): number | null =>
@@ -103,6 +113,7 @@ const containers = (raw: unknown): PodFacts['containers'] => {
       memoryLimitBytes: inits.some((each) => each.spec === spec)
         ? null
         : limit('memory', spec, status),
+      ...ceilingIn(raw, spec),
       ...cpuOf(limit('cpu', spec, status)),
       lastTermination: lastTermination(status),
     }));

@@ -9,6 +9,7 @@ import { areTooLong, MAX_TESTS_LENGTH } from '../api/invariant-spec.ts';
 import type { Unread } from '../domain/unread.ts';
 import { nodeTermsOf, ownTolerations } from './placement.ts';
 import {
+  ceilingIn,
   failingInits,
   isResizeObstacle,
   isSharedVolume,
@@ -83,11 +84,12 @@ const httpProbesOf = (container: unknown): Fields =>
     }),
   );
 
-const trimmedContainer = (container: unknown): Fields => {
+const trimmedContainer = (raw: object, container: unknown): Fields => {
   const ports = listAt(container, 'ports').filter((port) => at(port, 'hostPort') !== undefined);
   return {
     ...pick(container, 'name', 'restartPolicy'),
     ...limitsOf(container),
+    ...ceilingIn(raw, container),
     ...httpProbesOf(container),
     ...(ports.length === 0 ? {} : { ports: ports.map((port) => pick(port, 'hostPort')) }),
   };
@@ -164,8 +166,8 @@ const trimmedPod = (raw: object): Fields => {
       ...pick(spec, 'nodeName', 'hostNetwork', 'terminationGracePeriodSeconds'),
       ...trimmedPlacement(raw),
       ...limitsOf(spec),
-      containers: listAt(spec, 'containers').map(trimmedContainer),
-      ...(inits.length > 0 && { initContainers: inits.map(trimmedContainer) }),
+      containers: listAt(spec, 'containers').map((each) => trimmedContainer(raw, each)),
+      ...(inits.length > 0 && { initContainers: inits.map((each) => trimmedContainer(raw, each)) }),
       ...(volumes.length === 0 ? {} : { volumes }),
     },
     status: trimmedStatus(raw, new Set(inits.map((each) => textAt(each, 'name')))),
@@ -213,9 +215,9 @@ const members = (...names: readonly string[]): Unread =>
 
 const META = members('managedFields');
 
-/** The bulk of a container. */
+/** The bulk of a container. Its command line and `env` are parsed for the heap ceiling, and then dropped. */
 const CONTAINER = members(
-  ...['image', 'command', 'args', 'env', 'envFrom', 'volumeMounts', 'securityContext'],
+  ...['image', 'envFrom', 'volumeMounts', 'securityContext'],
   ...['lifecycle', 'terminationMessagePath', 'terminationMessagePolicy'],
 );
 

@@ -20,6 +20,8 @@ const isDue = (
   { records = [], blockers }: StrategyInput,
 ): boolean => {
   const { target, incident, diagnosis } = plan;
+  // A higher limit does not enlarge a heap that has its own ceiling.
+  if (diagnosis.evidence.measures['fullHeapBytes'] !== undefined) return false;
   const blocker = blockers?.get(incident);
   if (BLOCKS_BOTH.has(blocker?.reason ?? '')) return false;
   const own = records.filter(

@@ -19,6 +19,7 @@ const PAUSE = 0.4;
 const KEPT_UP = 0.4;
 /** Memory never falls back by more than this share of its fastest stretch, or the pauses may be noise. */
 const SETBACK = 0.12;
+const SHORT_PAUSE_MS = 20_000;
 /** The bursts have ended when there has been none for so many times the longest pause. */
 const OVERDUE = 3;
 
@@ -33,6 +34,8 @@ export interface Bursts {
   readonly untilMs: UnixMs;
   /** The most that was added within the time that a replacement needs, see `neededMs`. */
   readonly fastestBytes: number;
+  /** The growth since the second began; 0 with only one. */
+  readonly repeatedBytes: number;
   readonly meanBytesPerMs: number;
   readonly points: number;
 }
@@ -94,14 +97,24 @@ const startsOf = (history: History, spanMs: number, leastBytes: number): number[
   return starts;
 };
 
+/** The run in which bursts are sought. */
+interface Search extends Readonly<Record<'bornMs' | 'limitBytes' | 'neededMs', number>> {
+  /** Its template has leaked before, so short pauses count, and a burst need only exceed what garbage collection frees. */
+  readonly isExpected?: boolean;
+}
+
 /** Finds the bursts in which a container's memory keeps growing; `null`: it does not grow that way. */
 export const findBursts = (
   windows: readonly BucketSeries[],
-  { bornMs, limitBytes, neededMs }: Readonly<Record<'bornMs' | 'limitBytes' | 'neededMs', number>>,
+  { bornMs, limitBytes, neededMs, isExpected = false }: Search,
 ): Bursts | null => {
   const history = historyOf(windows, bornMs);
   const { x, highest, kept } = history;
-  const starts = startsOf(history, neededMs / 2, LEAST_SHARE * limitBytes);
+  const setbacks = highest.map((high, i) => high - at(kept, i));
+  const leastBytes = LEAST_SHARE * limitBytes;
+  const starts = isExpected
+    ? startsOf(history, SHORT_PAUSE_MS, leastBytes + Math.max(0, ...setbacks))
+    : startsOf(history, neededMs / 2, leastBytes);
   if (starts.length === 0) return null;
   const [first, last] = [at(starts, 0), x.length - 1];
   const grown = (from: number, to: number): number => at(kept, to) - at(kept, from);
@@ -110,8 +123,7 @@ export const findBursts = (
   const middle = at(starts, starts.length >> 1);
   const gains = endsOf(history, neededMs).map((end, i) => at(kept, end) - at(highest, i));
   const fastestBytes = Math.max(...gains.slice(first));
-  const setbacks = highest.slice(first).map((high, i) => high - at(kept, first + i));
-  if (!(Math.max(...setbacks) < SETBACK * fastestBytes)) return null;
+  if (!(isExpected || Math.max(...setbacks.slice(first)) < SETBACK * fastestBytes)) return null;
   const pausesMs = starts.map((start, i) => at(x, start) - at(x, starts[i - 1] ?? 0));
   return {
     count: starts.length,
@@ -119,6 +131,7 @@ export const findBursts = (
     fromMs: at(x, first),
     untilMs: at(x, at(starts, starts.length - 1)) + OVERDUE * Math.max(...pausesMs),
     fastestBytes,
+    repeatedBytes: grown(starts[1] ?? last, last),
     meanBytesPerMs: grown(first, last) / (at(x, last) - at(x, first)),
     points: x.length - first,
   };

@@ -12,6 +12,7 @@ import type { Evidence } from '../../../domain/evidence.ts';
 import type { KnowledgeView } from '../../../knowledge/view.ts';
 import { type BoundDetector, defineDetector } from '../../detector.ts';
 import { chooseMemorySource } from '../../memory-source.ts';
+import { Ceilings } from './ceilings.ts';
 import { Ladder } from './ladder.ts';
 import { Level, type Setting } from './level.ts';
 import { LEFT_OUT, memoryLeakParams, releasedMemoryLeakParams, timesOf } from './params.ts';
@@ -66,9 +67,9 @@ export const memoryLeak = defineDetector({
     const general = { trigger, detector: 'MemoryLeak', minSlopeBytesPerHour };
     const { resolution, horizon } = timesOf(params);
     if (resolution === undefined) {
-      return new Ladder(general, horizon === undefined ? null : durationMs(horizon));
+      return new Ceilings(new Ladder(general, horizon === undefined ? null : durationMs(horizon)));
     }
     const setting = { ...general, resolutionMs: durationMs(resolution), leastPoints: LEAST_POINTS };
-    return new FixedResolution(setting, durationMs(horizon ?? LEFT_OUT.horizon));
+    return new Ceilings(new FixedResolution(setting, durationMs(horizon ?? LEFT_OUT.horizon)));
   },
 });

@@ -78,6 +78,9 @@ export const likeness = (
   const { slope, r2 } = fitLine(x, y);
   const ratio = slope / lesson.bytesPerMs;
   if (!(ratio >= SLOWEST && ratio <= FASTEST && r2 >= STRAIGHT)) return null;
+  // A warm-up is fast too, but slows down.
+  const [half, last] = [x.length >> 1, x.length - 1];
+  if (at(y, last) - at(y, half) < SLOWEST * slope * (at(x, last) - at(x, half))) return null;
   return {
     bytesPerMs: slope,
     fromMs: at(x, 0),

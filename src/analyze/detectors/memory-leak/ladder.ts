@@ -32,6 +32,7 @@ import { evidenceOfPace, PACE_POINTS } from './pace.ts';
 import { growsOnlyAsPageCache } from './page-cache.ts';
 import { risingPeaks } from './rising-peaks.ts';
 import { soonestEndMs } from './soonest-end.ts';
+import { TemplateHistory } from './template-history.ts';
 import {
   asLateAsSafe,
   GLANCE_MS,
@@ -74,6 +75,9 @@ const SWEEP_MS = 600_000;
 /** What memory did in this time is its present rise, not an earlier high. */
 const PRESENT_MS = 600_000;
 
+/** Each run that leaks passes on this fraction of its predecessors' fastest burst, so that an outlier fades. */
+const FADING = 0.9;
+
 /** What is remembered of one life of a container. */
 interface Watched {
   readonly facts: ContainerFacts;
@@ -104,6 +108,10 @@ const isDue = ({ resolutionMs }: Rung, last: Look | null, subject: Subject): boo
   const bytes = subject.source?.gauge.newestValue ?? Number.NaN;
   return subject.nowMs - last.atMs >= pauseBuckets(last, resolutionMs, bytes) * resolutionMs;
 };
+
+/** Returns whether the last report on a run called for its replacement. */
+const wasDue = ({ told }: Watched): boolean =>
+  told?.evidence.firing === true && untilActMs(told, told.atMs) <= 0;
 
 /** True when a coarse view has a verdict. */
 const hasLongView = ({ coarse }: Watched): boolean => coarse.some((look) => !isUnknown(look));
@@ -141,6 +149,8 @@ export class Ladder implements BoundDetector {
   readonly #leastBytesPerMs: number;
   readonly #watched = new Map<string, Watched>();
   readonly #former = new FormerLives();
+  /** The fastest burst of the runs that leaked. */
+  readonly #leaked = new TemplateHistory<number>();
   #sweptMs = 0;
 
   /** `horizonMs`: the time to act within that a person has set; `null`: as late as is safe. */
@@ -173,7 +183,11 @@ export class Ladder implements BoundDetector {
     });
     if (this.#watched.size > keys.size || Math.abs(nowMs - this.#sweptMs) >= SWEEP_MS) {
       this.#sweptMs = nowMs;
-      for (const key of this.#watched.keys()) if (!keys.has(key)) this.#watched.delete(key);
+      for (const [key, watched] of this.#watched) {
+        if (keys.has(key)) continue;
+        this.#watched.delete(key);
+        if (wasDue(watched)) this.#noteLeak(watched, nowMs);
+      }
       for (const level of [this.#fine, ...this.#coarse]) level.keepOnly(keys);
     }
     return evidence;
@@ -187,6 +201,7 @@ export class Ladder implements BoundDetector {
     const killed = facts.lastTermination?.reason === 'OOMKilled' ? facts.lastTermination : null;
     if (present !== undefined && !isSameLife && killed !== null) {
       this.#former.learn(facts, present.growth.bytesPerMs, killed.finishedAtMs);
+      this.#noteLeak(present, killed.finishedAtMs);
     }
     const watched = {
       ...{ facts, fine: null, coarse: COARSE.map(() => null), pace: null, burst: null, told: null },
@@ -195,6 +210,11 @@ export class Ladder implements BoundDetector {
     };
     this.#watched.set(key, watched);
     return watched;
+  }
+
+  #noteLeak({ facts, bursts }: Watched, atMs: UnixMs): void {
+    const bytes = Math.max(bursts.fastestBytes, FADING * (this.#leaked.of(facts) ?? 0));
+    this.#leaked.note(facts, bytes, atMs);
   }
 
   /** Analyses what is due. */
@@ -233,6 +253,7 @@ export class Ladder implements BoundDetector {
       ? watched.bursts.check(known.evidence, subject, {
           isProven,
           leastBytesPerMs: this.#leastBytesPerMs,
+          previousBytes: this.#leaked.of(fine.facts),
         })
       : null;
     watched.burst = evidence === null ? null : { atMs: nowMs, evidence };

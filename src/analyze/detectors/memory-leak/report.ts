@@ -10,7 +10,9 @@ import type { Assessment } from './assess.ts';
 
 const MIB = 1_048_576;
 
-const mib = (bytes: number): string => `${(bytes / MIB).toFixed(bytes < 10 * MIB ? 2 : 0)} MiB`;
+/** Formats bytes for a message. */
+export const mib = (bytes: number): string =>
+  `${(bytes / MIB).toFixed(bytes < 10 * MIB ? 2 : 0)} MiB`;
 
 /** What the figures of one container are made of, besides the assessment. */
 export interface ReportContext {
