@@ -2,13 +2,12 @@
 /** Turns a seed into an episode. */
 import { Dice } from './dice.ts';
 import type { Episode, Event, Service, Telemetry } from './episode.ts';
-import type { EventKind } from './events/event-kind.ts';
 import { EVENT_KINDS } from './events/index.ts';
 
 const NAMES = ['web', 'cart', 'catalog', 'orders', 'stock', 'pricing', 'users', 'mail'];
 /** The operator learns its baselines before the first event. */
-const FIRST_EVENT_S = 360;
-const SPREAD_S = 720;
+const FIRST_EVENT_S = 330;
+const SPREAD_S = 600;
 /** Events this close are a coincidence, which is what misleads an operator. */
 export const NEAR_S = 120;
 /** After the events of a few episodes, this long passes in peace. */
@@ -25,8 +24,14 @@ const STYLES: readonly (readonly Telemetry[])[] = [
 
 const nameOf = (index: number): string => NAMES[index] ?? `service-${index}`;
 
-const drawService = (dice: Dice, index: number, style: readonly Telemetry[]): Service => {
-  const rps = index === 0 ? dice.scale(1, 8) : dice.chance(0.2) ? dice.scale(0.1, 3) : 0;
+const drawService = (
+  dice: Dice,
+  index: number,
+  style: readonly Telemetry[],
+  entryRps: number,
+): Service => {
+  const rps = index === 0 ? entryRps : dice.chance(0.2) ? dice.scale(0.1, 1) : 0;
+  const probes = dice.pick(['none', 'readiness', 'readiness', 'readiness', 'all', 'all', 'all']);
   const drawn = dice.pick(style);
   const telemetry = drawn === 'ingress' && index > 0 ? 'prometheus' : drawn;
   return {
@@ -37,8 +42,8 @@ const drawService = (dice: Dice, index: number, style: readonly Telemetry[]): Se
     ...{ routes: dice.whole(1, 4), workMs: dice.scale(5, 50) },
     usualErrors: dice.pick([0, 0, 0, 0.001, 0.004]),
     ...{ timeoutMs: dice.pick([1_000, 2_000, 5_000]), retries: dice.pick([0, 0, 1, 2]) },
-    startS: dice.pick([2, 4, 8, 15, 25]),
-    probes: dice.pick(['none', 'readiness', 'readiness', 'readiness', 'all', 'all', 'all']),
+    probes,
+    startS: dice.pick(probes === 'none' ? [2, 4, 8] : [2, 4, 8, 15, 25]),
     strategy: dice.chance(0.6) ? 'default' : dice.pick(['surge', 'surge', 'in-place', 'recreate']),
     hasBudget: dice.chance(0.3),
     ...{ limitMiB: dice.pick([256, 512, 1_024]), usualMemory: dice.between(0.15, 0.4) },
@@ -48,10 +53,15 @@ const drawService = (dice: Dice, index: number, style: readonly Telemetry[]): Se
 };
 
 /** Each service but the first has a caller, and some have two. */
-const drawServices = (dice: Dice): Service[] => {
-  const count = dice.chance(0.02) ? dice.whole(10, 30) : dice.pick([3, 3, 3, 4, 4, 5, 6]);
+const drawServices = (dice: Dice, sampled: number): Service[] => {
+  const count = dice.chance(0.01) ? dice.whole(10, 30) : dice.pick([3, 3, 3, 3, 3, 4, 4, 5, 6]);
   const style = dice.pick(STYLES);
-  const services = Array.from({ length: count }, (_, index) => drawService(dice, index, style));
+  // Spans are most of the cost of an episode, so it is the sampled and the scraped clusters that are busy.
+  const isCheap = sampled < 1 || !style.some((each) => each.startsWith('traces'));
+  const rps = isCheap ? dice.scale(1.5, 12) : dice.scale(0.8, dice.chance(0.05) ? 20 : 3);
+  const services = Array.from({ length: count }, (_, index) =>
+    drawService(dice, index, style, rps),
+  );
   for (let index = 1; index < count; index += 1) {
     const callers = Array.from({ length: dice.chance(0.15) ? 2 : 1 }, () =>
       dice.whole(0, index - 1),
@@ -79,12 +89,15 @@ const drawPlace = (dice: Dice, services: readonly Service[], events: readonly Ev
 /** An event may change the manifest or the telemetry of its service, so that it can happen there. */
 const drawEvents = (dice: Dice, services: Service[]): Event[] => {
   // Swarm testing: with half of the kinds switched off, the others meet more often.
-  const chosen = EVENT_KINDS.filter(() => dice.chance(0.5));
-  const kinds: readonly EventKind[] = chosen.length > 0 ? chosen : EVENT_KINDS;
+  const chosen = EVENT_KINDS.flatMap((kind) =>
+    kind.variants.map((variant) => ({ kind, variant })),
+  ).filter(() => dice.chance(0.5));
   const events: Event[] = [];
-  for (let left = dice.whole(2, 7); left > 0; left -= 1) {
-    const kind = dice.weighted(kinds, ({ weight }) => weight);
-    const variant = dice.pick(kind.variants);
+  for (let left = dice.pick([1, 1, 1, 2, 2, 2, 3, 5, 7, 8, 9, 9]); left > 0; left -= 1) {
+    const { kind, variant } = dice.weighted(chosen, ({ kind: { name, weight, variants } }) => {
+      const isRepeated = events.some((each) => each.kind === name);
+      return (weight / variants.length) * (isRepeated ? 0.3 : 1);
+    });
     const place = drawPlace(dice, services, events);
     const { forS = 0, size = 0, needs } = kind.draw(dice, variant, place.service);
     services[services.indexOf(place.service)] = { ...place.service, ...needs };
@@ -98,18 +111,19 @@ const drawEvents = (dice: Dice, services: Service[]): Event[] => {
 /** The same seed always gives the same episode, as long as no kind of event is added. */
 export const drawEpisode = (seed: number): Episode => {
   const dice = new Dice(seed);
-  const services = drawServices(dice);
+  const sampled = dice.pick([1, 1, 1, 0.25, 0.1]);
+  const services = drawServices(dice, sampled);
   const events = drawEvents(dice, services);
   const lastS = Math.max(...events.map(({ atS, forS }) => atS + Math.max(forS, 180)));
   const pods = services.reduce((sum, { replicas }) => sum + replicas, 0);
   return {
     seed,
-    seconds: lastS + (dice.chance(0.05) ? QUIET_S + 600 : 120),
+    seconds: lastS + (dice.chance(0.04) ? QUIET_S + 600 : 120),
     mode: dice.chance(0.88) ? 'Auto' : dice.pick(['Approve', 'Approve', 'DryRun']),
     approverS: dice.pick([20, 300, null, null]),
     nodes: Math.max(dice.whole(3, 5), Math.ceil(pods / 12)),
     provisionS: dice.whole(90, 420),
-    sampled: dice.pick([1, 1, 1, 0.25, 0.1]),
+    sampled,
     intervals: {
       ...{ scrapeS: dice.pick([15, 30, 30, 60]), sdkS: dice.pick([15, 30, 60]) },
       ...{ kubeletS: dice.pick([10, 20, 30]), metricsServerS: dice.pick([15, 15, 60]) },

@@ -6,19 +6,24 @@ import type { Tape } from '../../src/backtest/tape.ts';
 import type { ApiRequest } from '../../src/domain/cluster.ts';
 import { healingPolicySpecSchema } from '../../src/registered.ts';
 import { installAdmission, say } from '../model/people.ts';
-import { type Episode, NAMESPACE } from './episode.ts';
-import { scheduleEvents } from './events/index.ts';
+import { QUIET_S } from './draw.ts';
+import { type Episode, type Event, NAMESPACE, START_MS } from './episode.ts';
+import { kindOf, scheduleEvents } from './events/index.ts';
 import { Operator } from './operator.ts';
 import { Recorder } from './record.ts';
 import type { Export } from './telemetry/collector.ts';
 import { UNTRUSTED_NAMESPACE } from './telemetry/scrapes.ts';
 import { Telemetry } from './telemetry/telemetry.ts';
 import { Traffic } from './world/traffic.ts';
-import { World } from './world/world.ts';
+import { type Pod, World } from './world/world.ts';
 
 const RECOMMENDED = parse(
   readFileSync(new URL('../../examples/policies/recommended.yaml', import.meta.url), 'utf8'),
 );
+
+const INCIDENTS = { group: 'homeostat.dev', resource: 'incidents' } as const;
+/** Longer than the slowest telemetry takes to open an Incident. */
+const CALM_S = 150;
 
 /** How a run differs from the usual one. */
 export interface PlayOptions {
@@ -68,7 +73,25 @@ const wakeApprover = (world: World, afterS: number): void => {
   });
 };
 
-/** Runs every second of an episode. */
+/** Every event has had its time or was cured, and neither the controllers nor the operator have anything to do. */
+const isCalm = (world: World): boolean => {
+  const { episode, nowS, cluster } = world;
+  const isOver = (event: Event): boolean =>
+    nowS >
+    event.atS + (kindOf(event).changes === 'template' || event.kind === 'leak' ? 0 : event.forS);
+  const isWell = (pod: Pod): boolean =>
+    pod.isEndpoint &&
+    !pod.program.isBad &&
+    nowS > (pod.program.warmUpS ?? 0) + ((pod.process?.listensMs ?? Infinity) - START_MS) / 1_000 &&
+    world.growthsOf(pod).every(({ upTo }) => upTo < Infinity);
+  return (
+    episode.events.every(isOver) &&
+    [...cluster.pods.values()].every(isWell) &&
+    cluster.server.peek(INCIDENTS).every(({ status }) => status?.state === 'Resolved')
+  );
+};
+
+/** Runs an episode. One that has no quiet half hour ends early, when all has been calm for a while. */
 export const play = async (episode: Episode, options: PlayOptions = {}): Promise<Played> => {
   const world = new World(episode);
   await world.begin();
@@ -97,7 +120,8 @@ export const play = async (episode: Episode, options: PlayOptions = {}): Promise
   let [epoch, baselines] = [0, [] as readonly string[]];
   // The Collector retries while the operator is away.
   const queue: Export[] = [];
-  while (world.nowS < episode.seconds) {
+  const mayEndEarly = episode.events.some(({ atS }) => atS + QUIET_S > episode.seconds);
+  for (let calmS = 0; world.nowS < episode.seconds && calmS < CALM_S; ) {
     world.step();
     queue.push(...telemetry.step());
     traffic.step();
@@ -111,6 +135,7 @@ export const play = async (episode: Episode, options: PlayOptions = {}): Promise
       operator = null;
     }
     options.watch?.(world);
+    calmS = mayEndEarly && isCalm(world) ? calmS + 1 : 0;
     await clock.advance(1_000);
   }
   operator?.kill();

@@ -25,7 +25,7 @@ export const summaryOf = (run: Examined): Summary => {
     ({ object }) => object.status?.phase === 'AwaitingApproval',
   );
   return {
-    ...{ seed: episode.seed, seconds: episode.seconds, events: schedule.map(labelOf) },
+    ...{ seed: episode.seed, seconds: run.world.nowS, events: schedule.map(labelOf) },
     pairs: schedule.flatMap((one, index) =>
       schedule
         .slice(index + 1)

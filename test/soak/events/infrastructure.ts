@@ -33,7 +33,7 @@ export const drain: EventKind = {
 
 /** The node stays Ready, but its pods are slow or fail. */
 export const badNode: EventKind = {
-  ...{ ...ON_A_NODE, name: 'bad-node', weight: 1.5, variants: ['errors', 'latency'] },
+  ...{ ...ON_A_NODE, name: 'bad-node', weight: 2, variants: ['errors', 'latency'] },
   isUnseenFault: () => true,
   draw: (dice, variant) => ({
     forS: dice.whole(180, 480),

@@ -8,7 +8,7 @@ import { type EventKind, everyService } from './event-kind.ts';
 const TAKEOVER_S = 18;
 
 export const telemetryAway: EventKind = {
-  ...{ name: 'telemetry-away', weight: 1.6, changes: 'sight', touches: everyService },
+  ...{ name: 'telemetry-away', weight: 2.2, changes: 'sight', touches: everyService },
   variants: ['collector', 'prometheus'],
   draw: (dice) => ({ forS: dice.whole(30, 240) }),
   happen: (world, { variant, forS }) =>
@@ -16,7 +16,7 @@ export const telemetryAway: EventKind = {
 };
 
 export const operatorRestart: EventKind = {
-  ...{ name: 'operator-restart', weight: 1.6, changes: 'sight', touches: everyService },
+  ...{ name: 'operator-restart', weight: 2.2, changes: 'sight', touches: everyService },
   variants: ['with-baselines', 'without-baselines'],
   draw: () => ({ forS: TAKEOVER_S }),
   happen: (world, { variant, forS }) => {

@@ -101,7 +101,7 @@ export const badFlag: EventKind = {
 };
 
 export const badConfig: EventKind = {
-  ...{ name: 'bad-config-map', weight: 1.5, changes: 'requests', variants: ['errors', 'address'] },
+  ...{ name: 'bad-config-map', weight: 2.2, changes: 'requests', variants: ['errors', 'address'] },
   ...{ draw: drawDefect, happen: harmBy(editConfig, CONFIG_DELAY_S) },
 };
 

@@ -49,7 +49,7 @@ export const visibleFromS = (event: Scheduled): number =>
 
 /**
  * Its pods are bad from their first requests, it gets enough traffic to show that, and no other event touches the
- * service or its dependencies within two minutes. Nobody else replaces it before its time is up.
+ * service or its dependencies within two minutes. Nobody else replaces it within five minutes.
  */
 export const isPlainRelease = (plan: Plan, event: Scheduled): boolean => {
   const fromS = visibleFromS(event);
@@ -57,7 +57,7 @@ export const isPlainRelease = (plan: Plan, event: Scheduled): boolean => {
     isBadFromTheStart(event) &&
     plan.episode.mode === 'Auto' &&
     isVisible(plan, event) &&
-    fromS + HEALED_WITHIN_S <= Math.min(event.replacedS, plan.episode.seconds) &&
+    fromS + HURTS_S <= Math.min(event.replacedS, plan.episode.seconds) &&
     !neighboursOf(plan.episode, plan.schedule, event).some((other) =>
       overlaps(other, event.atS - NEAR_S, fromS + NEAR_S),
     )
