@@ -74,16 +74,23 @@ const drawServices = (dice: Dice, sampled: number): Service[] => {
 
 /** Half of the events come within two minutes of another, on the same service or a neighbour. */
 const drawPlace = (dice: Dice, services: readonly Service[], events: readonly Event[]) => {
-  if (events.length === 0 || dice.chance(0.5))
-    return { atS: FIRST_EVENT_S + dice.whole(0, SPREAD_S), service: dice.pick(services) };
-  const other = dice.pick(events);
+  if (events.length === 0 || dice.chance(0.33))
+    return {
+      atS: FIRST_EVENT_S + dice.whole(0, SPREAD_S),
+      service: dice.pick(services),
+      isNear: false,
+    };
+  // A sound release is what a coincidence gets blamed on.
+  const other = dice.weighted(events, ({ kind }) =>
+    kind === 'sound-release' ? 12 : kind === 'bad-release' ? 0.5 : 1,
+  );
   const same = services.find(({ name }) => name === other.service)!;
   const neighbours = services.filter(
     ({ name, calls }) => same.calls.includes(name) || calls.includes(same.name),
   );
   const offsetS = dice.pick([-1, 1, 1]) * Math.round(NEAR_S * dice.between(0.1, 1) ** 1.5);
   const atS = Math.max(FIRST_EVENT_S, other.atS + offsetS);
-  return { atS, service: dice.chance(0.7) ? same : dice.pick(neighbours) };
+  return { atS, service: dice.chance(0.7) ? same : dice.pick(neighbours), isNear: true };
 };
 
 /** An event may change the manifest or the telemetry of its service, so that it can happen there. */
@@ -93,12 +100,15 @@ const drawEvents = (dice: Dice, services: Service[]): Event[] => {
     kind.variants.map((variant) => ({ kind, variant })),
   ).filter(() => dice.chance(0.5));
   const events: Event[] = [];
-  for (let left = dice.pick([1, 1, 1, 2, 2, 2, 3, 5, 7, 8, 9, 9]); left > 0; left -= 1) {
-    const { kind, variant } = dice.weighted(chosen, ({ kind: { name, weight, variants } }) => {
-      const isRepeated = events.some((each) => each.kind === name);
-      return (weight / variants.length) * (isRepeated ? 0.3 : 1);
-    });
+  for (let left = dice.pick([1, 1, 1, 1, 1, 2, 2, 3, 6, 8, 9, 10, 10]); left > 0; left -= 1) {
     const place = drawPlace(dice, services, events);
+    const { kind, variant } = dice.weighted(
+      chosen,
+      ({ kind: { name, weight, nearWeight = weight, variants } }) => {
+        const isRepeated = events.some((each) => each.kind === name);
+        return ((place.isNear ? nearWeight : weight) / variants.length) * (isRepeated ? 0.3 : 1);
+      },
+    );
     const { forS = 0, size = 0, needs } = kind.draw(dice, variant, place.service);
     services[services.indexOf(place.service)] = { ...place.service, ...needs };
     let { atS } = place;

@@ -17,6 +17,7 @@ const flags = benchFlags({
   seed: { type: 'string', about: 'replays one episode in detail' },
   episode: { type: 'string', about: 'replays the episode in this JSON file in detail' },
   shrink: { type: 'boolean', default: false, about: 'shrinks that one episode first, if it fails' },
+  ui: { type: 'boolean', default: false, about: 'then shows that one episode in the console' },
   from: { type: 'string', default: '1', about: 'the first seed of a run of many' },
   episodes: { type: 'string', default: '200', about: 'how many to run' },
   quick: { type: 'boolean', default: false, about: `runs ${QUICK_EPISODES}` },
@@ -47,9 +48,15 @@ const replay = async (given: Episode): Promise<boolean> => {
   const [failure] = flags.shrink ? failuresOf(await examine(given)) : [];
   const episode = failure ? await shrink(given, failure) : given;
   const pods: Line[] = [];
-  const run = await examine(episode, { watch: podWatcher(pods) });
+  const ui = flags.ui ? await import('./console.ts') : undefined;
+  const tape = ui?.tapeFor(episode);
+  const run = await examine(episode, { watch: podWatcher(pods), ...(tape && { tape }) });
   console.log(storyOf(run, pods));
   save(episode);
+  if (ui && tape) {
+    const { url } = await ui.showInConsole(run, tape);
+    console.log(`\nThe console is at ${url}\nPress Ctrl+C to stop.`);
+  }
   return failuresOf(run).length === 0;
 };
 
@@ -102,4 +109,8 @@ const chosen = (): Episode | null => {
 };
 
 const one = chosen();
+if (one === null && (flags.ui || flags.shrink)) {
+  console.error('--ui and --shrink need one episode: add --seed or --episode');
+  process.exit(2);
+}
 process.exitCode = (await (one === null ? soak() : replay(one))) ? 0 : 1;

@@ -31,8 +31,7 @@ export interface PlayOptions {
   readonly tape?: Tape;
   /** Called after each second. */
   readonly watch?: (world: World) => void;
-  /** Changes the policy, or what the operator sends: tests of the oracles plant bugs with these. */
-  readonly policy?: object;
+  /** Changes what the operator sends: the tests of the oracles plant bugs with it. */
   readonly tamper?: (request: ApiRequest) => ApiRequest;
 }
 
@@ -43,11 +42,10 @@ export interface Played {
   readonly recorder: Recorder;
 }
 
-const installPolicies = ({ cluster: { server }, episode }: World, change?: object): void => {
+const installPolicies = ({ cluster: { server }, episode }: World): void => {
   const spec = healingPolicySpecSchema.parse({
     ...RECOMMENDED.spec,
     mode: episode.mode,
-    ...change,
   });
   for (const namespace of [NAMESPACE, UNTRUSTED_NAMESPACE]) {
     if (server.find({ group: '', resource: 'namespaces' }, { name: namespace }) === undefined)
@@ -99,7 +97,7 @@ export const play = async (episode: Episode, options: PlayOptions = {}): Promise
   const { cluster, clock } = world;
   const [telemetry, recorder] = [new Telemetry(world), new Recorder(world)];
   const traffic = new Traffic(world, telemetry);
-  installPolicies(world, options.policy);
+  installPolicies(world);
   if (episode.approverS !== null) wakeApprover(world, episode.approverS);
   options.tape?.follow(cluster.server, () => clock.wallMs());
   const send = async (request: ApiRequest) =>

@@ -9,6 +9,8 @@ export interface EventKind {
   readonly variants: readonly string[];
   /** How often it is drawn, relative to the others. */
   readonly weight: number;
+  /** The same beside another event; missing: `weight`. */
+  readonly nearWeight?: number;
   /**
    * What it disturbs: the `template` or only the `pods` of its service, `requests` or `memory`, a
    * `node`, or the `sight` of the operator.

@@ -20,7 +20,7 @@ const disrupt = (how: 'lose' | 'drain') => (world: World, event: Event) => {
 };
 
 export const nodeLoss: EventKind = {
-  ...{ ...ON_A_NODE, name: 'node-loss', weight: 2.5, variants: [''] },
+  ...{ ...ON_A_NODE, name: 'node-loss', weight: 3.5, variants: [''] },
   draw: (dice) => ({ forS: dice.pick([90, 200, 480]) }),
   happen: disrupt('lose'),
 };

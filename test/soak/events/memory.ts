@@ -77,7 +77,7 @@ export const heapGrows: EventKind = {
 
 /** One process begins to leak. */
 export const leak: EventKind = {
-  ...{ name: 'leak', weight: 9, changes: 'memory', variants: SHAPES },
+  ...{ name: 'leak', weight: 22, nearWeight: 3, changes: 'memory', variants: SHAPES },
   draw: (dice) => {
     const size = drawLeakS(dice);
     return { size, forS: size };
@@ -90,7 +90,7 @@ export const leak: EventKind = {
 
 /** Every process leaks, and so do their replacements. */
 export const leakEverywhere: EventKind = {
-  ...{ name: 'leak-in-all-pods', weight: 3.6, changes: 'memory', variants: SHAPES },
+  ...{ name: 'leak-in-all-pods', weight: 8, nearWeight: 1.5, changes: 'memory', variants: SHAPES },
   draw: (dice) => {
     const size = dice.whole(480, 720);
     return { size, forS: 2 * size };

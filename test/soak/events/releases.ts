@@ -36,7 +36,7 @@ const SOUND: Readonly<Record<string, (seconds: number) => Release>> = {
 };
 
 export const soundRelease: EventKind = {
-  ...{ name: 'sound-release', weight: 14, changes: 'template' },
+  ...{ name: 'sound-release', weight: 60, nearWeight: 6, changes: 'template' },
   variants: ['quick', 'quick', 'quick', ...Object.keys(SOUND)],
   draw: (dice, variant) => {
     if (variant === 'quick') return { forS: 240 };
@@ -78,7 +78,8 @@ const BAD: Readonly<Record<string, (world: World, event: Event, index: number) =
 export const badRelease: EventKind = {
   ...{
     name: 'bad-release',
-    weight: 32,
+    weight: 110,
+    nearWeight: 10,
     changes: 'template',
     variants: ['errors', ...Object.keys(BAD)],
   },

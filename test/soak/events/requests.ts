@@ -89,7 +89,7 @@ const harmBy = (change: typeof flipFlag, delayS: number) => (world: World, event
 export const badFlag: EventKind = {
   ...{
     name: 'bad-flag',
-    weight: 4,
+    weight: 7,
     changes: 'requests',
     variants: ['errors', 'address', 'latency'],
   },

@@ -109,10 +109,10 @@ export const isCurableLeak = ({ episode, schedule }: Plan, event: Scheduled): bo
 /** An unseen fault begins as the last old pod of this rollout goes, which looks exactly like a bad release. */
 export const isMaskedRollout = ({ episode, schedule }: Plan, event: Scheduled): boolean => {
   const marginS = isScraped(event.spec) ? episode.intervals.scrapeS : SAME_MOMENT_S;
-  const [fromS, toS] = [
-    event.oldGoneS - marginS,
-    Math.max(event.oldGoneS, event.firstServesS) + marginS,
-  ];
+  const fromS = event.oldGoneS - marginS;
+  // New pods that have already served well speak for the release.
+  const toS =
+    Math.min(Math.max(event.oldGoneS, event.firstServesS), event.firstServesS + marginS) + marginS;
   return (
     event.changes === 'template' &&
     toS < Infinity &&

@@ -1,0 +1,130 @@
+// SPDX-License-Identifier: Apache-2.0
+/** Each oracle of the soak passes the operator as it is, and catches a bug that is planted in its requests. */
+import { describe, expect, it } from 'vitest';
+import type { ApiRequest } from '../../../src/domain/cluster.ts';
+import { QUIET_S } from '../../soak/draw.ts';
+import type { Episode, Event, Service } from '../../soak/episode.ts';
+import { examine, failuresOf, shrink } from '../../soak/examine.ts';
+import { isMaskedRollout, isPlainRelease } from '../../soak/oracles/expectations.ts';
+import { ORACLES } from '../../soak/oracles/index.ts';
+import { scheduleOf } from '../../soak/oracles/schedule.ts';
+import { storyOf } from '../../soak/story.ts';
+
+const WEB: Service = {
+  ...{ name: 'web', replicas: 2, rps: 2, calls: [], backend: null, protocol: 'http', routes: 1 },
+  ...{ workMs: 20, usualErrors: 0, timeoutMs: 1_000, retries: 0, startS: 4, probes: 'readiness' },
+  ...{ strategy: 'default', hasBudget: false, limitMiB: 256, usualMemory: 0.3, ceiling: null },
+  ...{ telemetry: 'traces', flags: 'unreported' },
+};
+
+const event = (kind: string, variant: string, atS: number, more?: Partial<Event>): Event => ({
+  ...{ kind, variant, service: 'web', atS, forS: 690, size: 0.6, ...more },
+});
+
+const episodeOf = (seconds: number, ...events: Event[]): Episode => ({
+  ...{ seed: 1, seconds, mode: 'Auto', approverS: null, nodes: 3, provisionS: 120, sampled: 1 },
+  intervals: { scrapeS: 30, sdkS: 30, kubeletS: 10, metricsServerS: 15 },
+  ...{ services: [WEB], events },
+});
+
+const RELEASE = event('bad-release', 'errors', 240);
+const BAD_RELEASE = episodeOf(570, RELEASE);
+const LEAK = episodeOf(560, event('leak', 'linear', 60, { size: 480, forS: 480 }));
+const BAD_FLAG = episodeOf(360 + QUIET_S, event('bad-flag', 'errors', 240, { forS: 120 }));
+
+type Bug = (request: ApiRequest) => ApiRequest;
+
+const loses =
+  (isLost: (request: ApiRequest) => boolean): Bug =>
+  (request) =>
+    isLost(request) ? { ...request, dryRun: true } : request;
+
+const restartsInstead: Bug = (request) =>
+  request.resource === 'deployments' && request.verb === 'patch'
+    ? {
+        ...request,
+        patchType: 'merge',
+        body: { spec: { template: { metadata: { annotations: { again: '1' } } } } },
+      }
+    : request;
+
+const throwsAtIncidents: Bug = (request) => {
+  if (request.resource === 'incidents' && request.verb === 'create') throw new TypeError('planted');
+  return request;
+};
+
+const PLANTED: Record<string, readonly [Episode, Bug]> = {
+  Needed: [BAD_RELEASE, restartsInstead],
+  'Healed releases': [BAD_RELEASE, loses(({ resource }) => resource === 'deployments')],
+  'Healed leaks': [LEAK, loses(({ resource }) => resource === 'pods')],
+  Reported: [BAD_RELEASE, loses(({ resource }) => resource === 'incidents')],
+  Settled: [BAD_FLAG, loses(({ body }) => JSON.stringify(body ?? '').includes('"Resolved"'))],
+  'Error-free': [BAD_RELEASE, throwsAtIncidents],
+};
+
+describe('the oracles of the soak', () => {
+  const sound = new Map<Episode, ReturnType<typeof examine>>();
+
+  it.each(ORACLES.map(({ name }) => name))('%s catches a planted bug', async (name) => {
+    const [episode, tamper] = PLANTED[name]!;
+    sound.set(episode, sound.get(episode) ?? examine(episode));
+    const resultsOf = async (run: ReturnType<typeof examine>) =>
+      (await run).findings.filter(({ oracle }) => oracle === name).map(({ result }) => result);
+    expect(await resultsOf(sound.get(episode)!)).toEqual(['passed']);
+    expect(await resultsOf(examine(episode, { tamper }))).toContain('failed');
+  });
+
+  it('shrinks a failing episode to what it needs', async () => {
+    const options = { tamper: restartsInstead };
+    const services = [WEB, { ...WEB, name: 'cart', rps: 0.1 }];
+    const episode = {
+      ...episodeOf(
+        360,
+        event('hpa-step', 'up', 60, { service: 'cart', size: 1, forS: 40 }),
+        RELEASE,
+      ),
+      services,
+    };
+    const failure = failuresOf(await examine(episode, options)).find(
+      ({ oracle }) => oracle === 'Needed',
+    )!;
+    expect(await shrink(episode, failure, options)).toMatchObject({
+      services: [WEB],
+      events: [RELEASE],
+    });
+  });
+
+  it('plays an episode the same way each time', async () => {
+    const [one, other] = [await examine(BAD_RELEASE), await examine(BAD_RELEASE)];
+    expect(storyOf(one, [])).toBe(storyOf(other, []));
+    expect(one.recorder.actions).toEqual(other.recorder.actions);
+  });
+});
+
+describe('what the soak expects', () => {
+  const applies = async (rule: typeof isPlainRelease, episode: Episode): Promise<boolean> => {
+    const schedule = await scheduleOf(episode);
+    return rule({ episode, schedule }, schedule[0]!);
+  };
+
+  it('calls a bad release plain only if it is alone, and has enough traffic', async () => {
+    const withFlagAt = (atS: number) =>
+      episodeOf(900, RELEASE, event('harmless-change', 'flag', atS, { forS: 0 }));
+    expect(await applies(isPlainRelease, withFlagAt(400))).toBe(true);
+    expect(await applies(isPlainRelease, withFlagAt(340))).toBe(false);
+    expect(await applies(isPlainRelease, { ...withFlagAt(400), sampled: 0.1 })).toBe(false);
+  });
+
+  it('counts a rollout apart only if an unseen fault begins as its last old pod goes', async () => {
+    const release = event('sound-release', 'quick', 240);
+    const { oldGoneS } = (await scheduleOf(episodeOf(400, release)))[0]!;
+    const withFlagAt = (atS: number) => episodeOf(400, release, event('bad-flag', 'errors', atS));
+    expect(await applies(isMaskedRollout, withFlagAt(oldGoneS + 2))).toBe(true);
+    expect(await applies(isMaskedRollout, withFlagAt(oldGoneS + 30))).toBe(false);
+    const reported = {
+      ...withFlagAt(oldGoneS + 2),
+      services: [{ ...WEB, flags: 'spans' as const }],
+    };
+    expect(await applies(isMaskedRollout, reported)).toBe(false);
+  });
+});
