@@ -36,8 +36,10 @@ export type RequestHead = Omit<
 /** Finds the workload behind the peer of a span. */
 export type CalleeOf = (peer: number) => WorkloadRef | null;
 
+/** All namespaces share these, so nothing in one may depend on more than the text of the statement. */
 interface Statement {
-  readonly form: StatementForm;
+  /** `null`: the text is neither SQL nor a Redis command. */
+  readonly form: StatementForm | null;
   readonly literals: ReadonlyMap<string, number>;
   /** Columns, each with the position of the parameter that it is compared with. */
   readonly parameters: readonly (readonly [string, number])[];
@@ -262,7 +264,7 @@ export class SpanReader {
       const values = [...(parsed?.values ?? [])];
       const literals = values.filter(([, { type }]) => type === 'literal');
       return {
-        form: parsed?.form ?? this.name(row).form,
+        form: parsed?.form ?? null,
         literals:
           literals.length === 0
             ? NO_KEYS

@@ -216,7 +216,7 @@ export class FlowKnowledge {
     const text = spans.statementText?.(row) ?? '';
     if (text === '') return undefined;
     const name = spans.operationText(row);
-    const key = this.#hash(name + text);
+    const key = this.#hash(`${name.length} ${name}${text}`);
     return this.#statements.get(key, () => ({ text: fingerprint(text, name) })).text;
   }
 

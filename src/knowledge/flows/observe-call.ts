@@ -65,7 +65,8 @@ export const observeCall = (
   if (answer !== null && answer !== step) {
     const gapMs = Math.max(0, step.durationMs - answer.durationMs);
     operation.observe({ measure: 'gap', callee: to }, gapMs, { ...witness, podUid: answer.podUid });
-  } else if (callee?.isDatabase) {
+  } else if (callee?.isDatabase && answer === null) {
+    // Only the caller's own span names a statement: that of the callee may be another tenant's.
     const measure = CONNECT.test(step.name) ? 'connect' : 'query';
     operation.observe({ measure, callee, step: step.name }, step.durationMs, witness);
     // A new statement has no past but that of the others.
