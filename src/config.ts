@@ -8,6 +8,7 @@ import { parseArgs } from 'node:util';
 import { z } from 'zod';
 import { MODES } from './api/healing-policy.ts';
 import { durationMs } from './domain/duration.ts';
+import { redact, secretsOfUrl } from './domain/redact.ts';
 import { MAX_SHARDS, shardObjectName } from './domain/shards.ts';
 import { HomeostatError } from './errors.ts';
 import { LOG_LEVELS } from './instrumentation/log.ts';
@@ -402,7 +403,7 @@ const readFlags = (
   try {
     return parseArgs({ args: [...argv], options, strict: true, allowPositionals: false }).values;
   } catch (error) {
-    throw invalid(`${(error as Error).message}\nknown settings:\n${settingsTable()}`);
+    throw invalid(`${redact((error as Error).message)}\nknown settings:\n${settingsTable()}`);
   }
 };
 
@@ -474,7 +475,9 @@ export const readConfig = (
     const parsed = SETTINGS[name].schema.safeParse(text);
     if (!parsed.success) {
       const why = parsed.error.issues.map((issue) => issue.message).join('; ');
-      problems.push(`${row(name)}\n  got ${JSON.stringify(text)}: ${why}`);
+      // The tenant header may be one that authenticates.
+      const secrets = name === 'prometheusTenant' ? [text] : secretsOfUrl(text);
+      problems.push(`${row(name)}\n  got ${JSON.stringify(redact(text, secrets))}: ${why}`);
     }
     return [name, parsed.data];
   });

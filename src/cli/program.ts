@@ -2,6 +2,7 @@
 /** The command line: flags, help, form of the output and exit codes, the same for every subcommand. */
 import { Command, CommanderError, Option } from 'commander';
 import { stringify } from 'yaml';
+import { redact } from '../domain/redact.ts';
 import { HomeostatError } from '../errors.ts';
 import { ApiError } from '../kube/api-error.ts';
 import { BUILT_IN } from '../kube/resource.ts';
@@ -170,7 +171,7 @@ export const runCommandLine = async (surroundings: Surroundings): Promise<ExitCo
     // Help and the version are no mistake; what is one was told already.
     if (error instanceof CommanderError) return error.exitCode === 0 ? EXIT.fine : EXIT.usage;
     const { code: failed, message } = failureOf(error, (await cluster())?.server ?? '');
-    complain(`${called}: ${visible(message)}\n`);
+    complain(`${called}: ${visible(redact(message))}\n`);
     return failed;
   } finally {
     await (await cluster())?.transport.close();

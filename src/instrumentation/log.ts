@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 import winston from 'winston';
+import { redact } from '../domain/redact.ts';
 
 /**
  * The one vocabulary of log keys. The same key always means the same thing; a message is constant,
@@ -37,11 +38,18 @@ export const LOG_LEVELS = ['error', 'warn', 'info', 'debug'] as const;
 /** One of {@link LOG_LEVELS}. */
 export type LogLevel = (typeof LOG_LEVELS)[number];
 
+/** Errors of libraries quote URLs, with their passwords. */
+const redactUrls = winston.format((entry) => {
+  for (const [key, value] of Object.entries(entry))
+    if (typeof value === 'string' && value.includes('@')) entry[key] = redact(value);
+  return entry;
+});
+
 /** Builds the log of a process: JSON lines on standard error, so that standard output stays free for data. */
 export const createLog = (level: LogLevel): Log => {
   const logger = winston.createLogger({
     level,
-    format: winston.format.combine(winston.format.timestamp(), winston.format.json()),
+    format: winston.format.combine(redactUrls(), winston.format.timestamp(), winston.format.json()),
     transports: [new winston.transports.Console({ stderrLevels: [...LOG_LEVELS] })],
   });
   return {

@@ -91,6 +91,10 @@ export const createTracer = async (endpoint: string, identity: string): Promise<
   return {
     start: (name, attributes = {}) => wrap(tracer.startSpan(name, { attributes, root: true })),
     current: () => present.getStore() ?? noSpan,
-    stop: () => provider.shutdown(),
+    // The Collector's error may quote headers that the exporter has read from OTEL_EXPORTER_OTLP_HEADERS.
+    stop: () =>
+      provider.shutdown().catch(() => {
+        throw new Error('the last traces could not be exported: check `--trace-endpoint`');
+      }),
   };
 };

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+import { redactFields, secretsOfHeader } from '../domain/redact.ts';
 
 /** One entry of `status.details.causes`: which field, and why. */
 export interface ApiErrorCause {
@@ -112,6 +113,17 @@ function causesOf(details: Record<string, unknown>): ApiErrorCause[] {
     field: text(cause['field']),
   }));
 }
+
+/** Removes the credentials of a request from the `Status` in its response: a proxy in between may quote them. */
+export const redactStatus = (
+  status: unknown,
+  { authorization = [] }: Readonly<Record<string, string | string[]>>,
+): unknown =>
+  redactFields(
+    status,
+    /^(?:message|reason)$/,
+    [authorization].flat().flatMap((each) => secretsOfHeader(each)),
+  );
 
 /**
  * Reads a `Status` object, or whatever a proxy in between sent instead of one.

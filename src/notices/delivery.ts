@@ -2,6 +2,7 @@
 import { API_VERSION } from '../api/scalars.ts';
 import type { MonoMs } from '../domain/clock.ts';
 import { NamespaceQueue } from '../domain/namespace-queue.ts';
+import { redact, secretsOfHeader } from '../domain/redact.ts';
 import { isSameStatus } from '../kube/write-status.ts';
 import { notificationOf, subjectOf } from './content.ts';
 import {
@@ -15,7 +16,7 @@ import {
 } from './due.ts';
 import { formats } from './formats/index.ts';
 import type { Notifier } from './mail-room.ts';
-import type { NotificationFormat, PostReply } from './notification.ts';
+import type { NotificationFormat, Post, PostReply } from './notification.ts';
 import type { NotificationPorts } from './ports.ts';
 import {
   causeNamespaceOf,
@@ -35,12 +36,22 @@ const namespaceOf = ({ incidents }: Problem): string => incidents[0].metadata.na
 const labelsOf = ({ incidents }: Problem): string => JSON.stringify(subjectOf(incidents[0]));
 
 /** A receiver may refuse with status 200. */
-const readReply = (format: NotificationFormat, reply: PostReply): PostReply & SendOutcome => {
+const readReply = (
+  format: NotificationFormat,
+  post: Post,
+  reply: PostReply,
+): PostReply & SendOutcome => {
   if (reply.kind === 'failed') return reply;
   try {
     return { ...reply, thread: format.threadOf?.(reply.body) ?? '' };
   } catch (error) {
-    return { kind: 'failed', message: (error as Error).message, retryAfterMs: null };
+    // The end of a webhook's URL is its secret.
+    const secrets = [...secretsOfHeader(post.authorization), post.url.split('/').at(-1) ?? ''];
+    return {
+      kind: 'failed',
+      message: redact((error as Error).message, secrets),
+      retryAfterMs: null,
+    };
   }
 };
 
@@ -214,7 +225,7 @@ export class Delivery {
       episode.lastSent?.thread ?? '',
       clock.wallMs(),
     );
-    const reply = readReply(format, await this.#notifier.post(post));
+    const reply = readReply(format, post, await this.#notifier.post(post));
     this.#throttle.note(namespaceOf(problem), reply);
     const failure = reply.kind === 'failed' && !isRenewal ? episode.lastSent?.failure : undefined;
     const isGivenUp = failure !== undefined && isPastDeadline(failure, clock.wallMs());

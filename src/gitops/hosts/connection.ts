@@ -1,11 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 /** JSON over HTTP to one repository of a Git host: bounded in time and size, and silent for a while after a failure. */
 import type { Clock, MonoMs } from '../../domain/clock.ts';
+import { redactFields } from '../../domain/redact.ts';
 import { GitHostError } from '../git-host.ts';
 
 const TIMEOUT_MS = 10_000;
 const MAX_RESPONSE_BYTES = 4 * 2 ** 20;
 const PAUSE_MS = { first: 5_000, most: 300_000, requested: 3_600_000 } as const;
+
+/** Commit subjects and links are copied into the Incident. File contents must stay as they are: they are written back. */
+const SHOWN_FIELDS = /^(?:message|html_url|web_url)$/;
 
 const HINTS: Readonly<Record<number, string>> = {
   401: 'the token is invalid or has expired',
@@ -126,7 +130,7 @@ export class Connection {
       throw refusalOf(response, clock.wallMs());
     }
     const text = await readText(response);
-    // Commit subjects and links are copied into the Incident.
-    return JSON.parse(token === undefined ? text : text.replaceAll(token, 'REDACTED')) as unknown;
+    if (token === undefined) return JSON.parse(text) as unknown;
+    return redactFields(JSON.parse(text.replaceAll(token, 'REDACTED')), SHOWN_FIELDS, [token]);
   }
 }

@@ -9,7 +9,7 @@
 import { get, type IncomingMessage } from 'node:http';
 import { Duplex } from 'node:stream';
 import { type Dispatcher, WebSocket } from 'undici';
-import { ApiError, apiErrorFromStatus } from '../api-error.ts';
+import { ApiError, apiErrorFromStatus, redactStatus } from '../api-error.ts';
 import type { Connection } from './credentials.ts';
 import { abortReason } from './http-exchange.ts';
 
@@ -83,7 +83,10 @@ const handshakeOn = ({ dispatcher, headers }: Connection, tunnel: Duplex): Dispa
           if (refusal.body.length < MAX_REFUSAL_BYTES) refusal.body += chunk.toString();
         },
         onResponseEnd: (controller) =>
-          fail(controller, apiErrorFromStatus(statusIn(refusal.body), refusal.status)),
+          fail(
+            controller,
+            apiErrorFromStatus(redactStatus(statusIn(refusal.body), headers), refusal.status),
+          ),
         onResponseError: fail,
       },
     );

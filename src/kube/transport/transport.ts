@@ -12,7 +12,7 @@
 // after a 401 with credentials read anew.
 import type { Clock, UnixMs } from '../../domain/clock.ts';
 import type { Unread } from '../../domain/unread.ts';
-import { ApiError, apiErrorFromStatus, type Sent } from '../api-error.ts';
+import { ApiError, apiErrorFromStatus, redactStatus, type Sent } from '../api-error.ts';
 import { ConnectionSource, type Credentials, type Endpoint } from './credentials.ts';
 import { type Deadline, startDeadline } from './deadline.ts';
 import { abortReason, Exchange, type ExchangeRequest } from './http-exchange.ts';
@@ -325,11 +325,12 @@ class HttpTransport implements Transport, PortForwarding {
       const body = parseBody(bytes, request.unread);
       if (status >= 300) {
         const wait = retryAfterOf(fields['retry-after'], this.#clock.wallMs());
-        throw apiErrorFromStatus(body, status, wait);
+        throw apiErrorFromStatus(redactStatus(body, headers), status, wait);
       }
       if (body === undefined) throw this.#notJson(status);
       note(status, 'yes');
-      return { status, headers: fields, body };
+      const isStatus = Object(body).kind === 'Status';
+      return { status, headers: fields, body: isStatus ? redactStatus(body, headers) : body };
     } catch (error) {
       if (error instanceof ApiError) note(error.code, error.sent, error);
       throw error;

@@ -2,7 +2,7 @@
 import type { Dispatcher } from 'undici';
 import type { Clock, UnixMs } from '../../domain/clock.ts';
 import type { Unread } from '../../domain/unread.ts';
-import { ApiError, apiErrorFromStatus, type LocalReason } from '../api-error.ts';
+import { ApiError, apiErrorFromStatus, type LocalReason, redactStatus } from '../api-error.ts';
 import { Exchange, type ExchangeRequest, type ExchangeSink } from './http-exchange.ts';
 import { LineReader } from './line-reader.ts';
 import { JsonReader } from './read-json.ts';
@@ -54,6 +54,7 @@ class HttpWatchStream implements WatchStream, ExchangeSink {
   readonly #retryAfterOf: WatchOpening['retryAfterOf'];
   readonly #opened: (error: ApiError | null) => void;
   #exchange: Exchange | null = null;
+  #headers: ExchangeRequest['headers'] = {};
   #lines: Buffer[] = [];
   #next = 0;
   #end: { readonly error: ApiError | null } | null = null;
@@ -69,6 +70,7 @@ class HttpWatchStream implements WatchStream, ExchangeSink {
   }
 
   start(request: ExchangeRequest, dispatcher: Dispatcher): void {
+    this.#headers = request.headers;
     this.#exchange = new Exchange(request, this);
     this.#exchange.start(dispatcher);
   }
@@ -87,7 +89,10 @@ class HttpWatchStream implements WatchStream, ExchangeSink {
       for (;;) {
         const line = await this.#take();
         if (line === null) return;
-        yield parseEvent(line, this.#json);
+        const event = parseEvent(line, this.#json);
+        yield event.type === 'ERROR'
+          ? { ...event, object: redactStatus(event.object, this.#headers) }
+          : event;
       }
     } finally {
       this.close();
@@ -126,7 +131,9 @@ class HttpWatchStream implements WatchStream, ExchangeSink {
     if (this.#refusal !== null) {
       const { status, waitMs, body } = this.#refusal;
       const text = Buffer.concat(body).toString('utf8');
-      this.#opened(apiErrorFromStatus(parseStatus(text), status, waitMs));
+      this.#opened(
+        apiErrorFromStatus(redactStatus(parseStatus(text), this.#headers), status, waitMs),
+      );
       return;
     }
     const cut = this.#reader.hasPartialLine;

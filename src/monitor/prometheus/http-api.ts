@@ -3,6 +3,7 @@
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { Agent, fetch } from 'undici';
+import { redact, secretsOfHeader } from '../../domain/redact.ts';
 
 /** Longest wait for a whole response. */
 const TIMEOUT_MS = 10_000;
@@ -81,7 +82,7 @@ const readBody = async (body: AsyncIterable<Uint8Array> | null): Promise<string>
   return Buffer.concat(chunks).toString();
 };
 
-const failureOf = (error: unknown, timeoutMs: number): ApiFailure => {
+const failureOf = (error: unknown, timeoutMs: number, secrets: readonly string[]): ApiFailure => {
   if (error instanceof ApiFailure) return error;
   if (error instanceof SyntaxError)
     return new ApiFailure('the response is not JSON: check the URL');
@@ -90,7 +91,20 @@ const failureOf = (error: unknown, timeoutMs: number): ApiFailure => {
   const { message: why, code } = Object(cause) as NodeJS.ErrnoException;
   if (code === 'ERR_SSL_WRONG_VERSION_NUMBER')
     return new ApiFailure('the server does not use TLS: try http://');
-  return new ApiFailure(why || code || message);
+  return new ApiFailure(redact(why || code || message, secrets));
+};
+
+/** Prometheus 2 puts its remarks on an expression among the warnings. */
+export const REMARK = /^PromQL (?:info|warning):/;
+
+/** Other warnings are the only text of a successful response that errors quote. */
+const parseBody = (text: string, secrets: readonly string[]): unknown => {
+  const body = JSON.parse(text);
+  if (Array.isArray(body?.warnings))
+    body.warnings = body.warnings.map((each: unknown) =>
+      typeof each !== 'string' || REMARK.test(each) ? each : redact(each, secrets),
+    );
+  return body;
 };
 
 /** One API. Its files are read for each request, so a Secret can be rotated. */
@@ -112,22 +126,25 @@ export class HttpApi {
     const { url, access: folder, headers } = this.#address;
     // Prometheus then stops a query that nobody waits for any more.
     const timeout = String(this.#timeoutMs / 1_000);
+    let secrets: readonly string[] = [];
     try {
       const access = await readAccess(folder);
+      const credentials = { ...headers, ...authorization(access) };
+      secrets = Object.values(credentials).flatMap((value) => secretsOfHeader(value));
       const response = await fetch(`${url.replace(/\/+$/, '')}${path}`, {
         ...(form !== undefined && {
           method: 'POST',
           body: new URLSearchParams({ ...form, timeout }),
         }),
-        headers: { accept: 'application/json', ...headers, ...authorization(access) },
+        headers: { accept: 'application/json', ...credentials },
         // A redirect would send the credentials to an address that no administrator gave.
         redirect: 'manual',
         dispatcher: this.#agent(access),
         signal: AbortSignal.timeout(this.#timeoutMs),
       });
       const text = await readBody(response.body);
-      if (response.ok) return JSON.parse(text);
-      const said = text.replace(/\s+/g, ' ').trim().slice(0, MAX_ERROR_CHARACTERS);
+      if (response.ok) return parseBody(text, secrets);
+      const said = redact(text, secrets).replace(/\s+/g, ' ').trim().slice(0, MAX_ERROR_CHARACTERS);
       if (response.status === 404)
         throw new ApiFailure(
           `HTTP 404 ${said}: the URL must be the part before ${path.split('?')[0]}`,
@@ -135,7 +152,7 @@ export class HttpApi {
       // Prometheus and Mimir answer 422 when a query exceeds their limits.
       throw new ApiFailure(`HTTP ${response.status} ${said}`.trim(), response.status === 422);
     } catch (error) {
-      throw failureOf(error, this.#timeoutMs);
+      throw failureOf(error, this.#timeoutMs, secrets);
     }
   }
 

@@ -2,7 +2,7 @@
 /** Prometheus' query API. A response that may be incomplete is a failure: a missing series would look like no load. */
 import { z } from 'zod';
 import type { UnixMs } from '../../domain/clock.ts';
-import { ApiFailure, type JsonApi } from './http-api.ts';
+import { ApiFailure, type JsonApi, REMARK } from './http-api.ts';
 import { MAX_ROWS } from './promql.ts';
 import type { Labels } from './source.ts';
 
@@ -39,8 +39,6 @@ const responseSchema = z.object({
 
 /** Thanos and VictoriaMetrics then fail instead of leaving a store out. Others ignore these. */
 const WHOLE = { partial_response: 'false', deny_partial_response: '1' } as const;
-/** Prometheus 2 puts its remarks on an expression among the warnings. */
-const REMARK = /^PromQL (?:info|warning):/;
 
 const seconds = (ms: number): string => (ms / 1_000).toFixed(3);
 

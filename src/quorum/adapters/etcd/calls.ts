@@ -77,6 +77,7 @@ export const LINEARIZABLE_READ: EtcdCall<CommitProof> = {
 export const authenticate = (name: string, password: string): EtcdCall<string> => ({
   path: '/v3/auth/authenticate',
   body: { name, password },
+  password,
   answer: z.object({ token: z.string().regex(/^[!-~]{1,8192}$/) }).transform(({ token }) => token),
 });
 

@@ -5,6 +5,7 @@ import { Agent, type IncomingMessage, request } from 'node:http';
 import { Agent as TlsAgent } from 'node:https';
 import { z } from 'zod';
 import type { Answer, GroupAccess, MemberAddress } from '../../../domain/quorum.ts';
+import { redact } from '../../../domain/redact.ts';
 
 const MAX_ANSWER_BYTES = 256 * 1024;
 const MAX_REASON_LENGTH = 200;
@@ -15,7 +16,12 @@ export interface EtcdCall<T> {
   readonly body: object;
   readonly answer: z.ZodType<T>;
   readonly token?: string;
+  /** The password in the body, which no reason may quote. */
+  readonly password?: string;
 }
+
+/** It quotes nothing, and redacting it would reveal a password that contains one of its words. */
+const LOGIN_FAILED = 'etcdserver: authentication failed, invalid user ID or password';
 
 const errorBody = z.object({ message: z.string() });
 
@@ -48,7 +54,9 @@ const answerOf = async <T>(response: IncomingMessage, call: EtcdCall<T>): Promis
     // Reasons are shown to users, so the response of a server that is not etcd is not quoted.
     const words = errorBody.safeParse(jsonOf(text)).data?.message ?? text;
     const isEtcd = /^(etcdserver: |auth: |CommonName of client )/.test(words);
-    return failed(isEtcd ? words : `${call.path} returned status ${response.statusCode}`);
+    if (!isEtcd) return failed(`${call.path} returned status ${response.statusCode}`);
+    const { token = '', password = '' } = call;
+    return failed(words === LOGIN_FAILED ? words : redact(words, [token, password]));
   }
   const parsed = call.answer.safeParse(jsonOf(text));
   return parsed.success
