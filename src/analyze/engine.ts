@@ -92,6 +92,8 @@ export interface EngineCounters extends StoreCounters {
   readonly evidence: number;
   /** Messages and lag metrics that found no room among the queues of their namespace. */
   readonly queueOverflows: number;
+  /** Resources that were ignored because they may be of another cluster. */
+  readonly otherCluster: number;
   readonly traces: TraceCounters;
   readonly flows: ReturnType<FlowKnowledge['counters']>;
 }
@@ -155,7 +157,7 @@ export class AnalysisEngine {
 
   /** Takes a batch in; every row is accepted or counted as dropped for one reason. */
   ingest(offered: Batch, nowMs: UnixMs): IngestResult {
-    const batch = this.#polled.admit(offered, nowMs);
+    const batch = this.#polled.admit(this.#store.clusters.admit(offered, nowMs), nowMs);
     this.#coverage.listen(nowMs);
     for (const { claim, signals } of batch.presence ?? []) {
       const podUid = this.#store.podUid(claim);
@@ -363,6 +365,7 @@ export class AnalysisEngine {
       kind,
       workloads: this.#coverage.workloads(nowMs, this.#traces.backends()),
       spanLimit: this.#spanLimits.exceeded(nowMs),
+      otherClusters: this.#store.clusters.found(nowMs),
     }),
     'watched-coverage': ({ kind, nowMs }) => {
       const rows = this.#coverage.workloads(nowMs, this.#traces.backends());
@@ -459,6 +462,7 @@ export class AnalysisEngine {
       rounds: this.#due.begun,
       evidence: this.#evidence,
       queueOverflows: this.#store.queues.dropped,
+      otherCluster: this.#store.clusters.ignored,
       traces: this.#traces.counters(),
       flows: this.#flows.counters(),
     };

@@ -11,7 +11,7 @@ import type { Heard, Recording } from './recording.ts';
 const AGE_MS = 7 * 86_400_000;
 const NAME = /^[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?$/;
 /** What a ReplicaSet or a StatefulSet appends to the name of the workload. */
-const POD_SUFFIX = /(-[bcdfghjklmnpqrstvwxz2-9]{5,10})?-[a-z0-9]+$/;
+export const POD_SUFFIX = /(-[bcdfghjklmnpqrstvwxz2-9]{5,10})?-[a-z0-9]+$/;
 
 const workloadOf = ({ service = '', name }: Heard): string =>
   NAME.test(service) ? service : name.replace(POD_SUFFIX, '');

@@ -91,7 +91,7 @@ export const backtest = async (question: Question): Promise<Report> => {
   return {
     recording: { from: timeText(fromMs), to: timeText(toMs), ...items },
     ...now,
-    notes: [...recording.notes, ...history.notes, ...now.notes],
+    notes: [...new Set([...recording.notes, ...history.notes, ...now.notes])],
     ...(before && {
       against: { ...before, differences: differencesOf(now.actions, before.actions) },
     }),

@@ -75,7 +75,11 @@ export const earlierPods = (life: Life): readonly Version[] => {
     .map((atMs) => ({ atMs, object: atMs >= lostMs ? first.object : podAt(life, readyMs, atMs) }));
 };
 
-const isNamedAfter = ({ namespace, name }: Heard, { kind, metadata }: ModelObject): boolean => {
+/** Returns whether an object gives such names to its pods. */
+export const isNamedAfter = (
+  { namespace, name }: Heard,
+  { kind, metadata }: ModelObject,
+): boolean => {
   if (metadata.namespace !== namespace) return false;
   if (kind === 'StatefulSet') return name.replace(/-\d+$/, '') === metadata.name;
   return kind === 'ReplicaSet' && name.slice(0, -5) === `${metadata.name}-`.slice(0, MAX_PREFIX);

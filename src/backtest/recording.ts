@@ -7,6 +7,8 @@
  */
 
 import type { UnixMs } from '../domain/clock.ts';
+import { CLUSTER_LABELS, type ClusterLabels, differingLabel } from '../domain/cluster-labels.ts';
+import type { IdentityClaim } from '../domain/identity-claim.ts';
 import type { SignalKind } from '../domain/telemetry.ts';
 import { Columns } from '../monitor/otlp/decode/columns.ts';
 import { decodeRequest } from '../monitor/otlp/decode/decode.ts';
@@ -15,6 +17,13 @@ import { readSource } from '../monitor/otlp/semantics/identity-claim.ts';
 import type { ExportJob } from '../monitor/otlp/server/port-messages.ts';
 import { MAX_REQUEST_BYTES, type Stored, storedRequests } from './exporter-file.ts';
 import type { Life } from './lives.ts';
+
+/** Where some telemetry of a pod comes from. */
+export interface HeardOrigin {
+  /** Of series from Prometheus; empty for OTLP. */
+  readonly exporter: string;
+  readonly labels: ClusterLabels;
+}
 
 /** A pod that telemetry names. */
 export interface Heard {
@@ -29,6 +38,7 @@ export interface Heard {
   /** The first service, and the containers, that its telemetry names. */
   service?: string;
   containers?: string[];
+  origins?: HeardOrigin[];
 }
 
 type Form = Pick<ExportJob, 'signal' | 'contentType'>;
@@ -62,6 +72,17 @@ const FORMS = [
 const BINARY_FORMS = FORMS.map(({ signal }): Form => ({ signal, contentType: 'protobuf' }));
 
 const MAX_CONTAINERS = 16;
+const MAX_ORIGINS = 16;
+
+const noteOrigin = (pod: Heard, { polled: exporter = '', cluster }: IdentityClaim): void => {
+  // Over OTLP, only some senders of a pod may name its cluster.
+  if (exporter === '' && cluster === undefined) return;
+  const [{ origins = [] }, labels = {}] = [pod, cluster];
+  const isKnown = origins.some(
+    (each) => each.exporter === exporter && !differingLabel(each.labels, labels, CLUSTER_LABELS),
+  );
+  if (!isKnown && origins.length < MAX_ORIGINS) pod.origins = [...origins, { exporter, labels }];
+};
 
 /** Requests on either side by which a wrong clock is known, and by how much it must differ from them. */
 const [NEIGHBOURS, SKEW_MS] = [7, 60_000];
@@ -154,13 +175,14 @@ class Survey {
     this.items[signal] += columns.items;
     const speaking = new Set<Heard>();
     for (let row = 0; row < columns.resources.rows; row += 1) {
+      const { claim } = readSource(columns, row);
       const {
         namespace = '',
         podName: name = '',
         podUid: uid = '',
         serviceName,
         container,
-      } = readSource(columns, row).claim;
+      } = claim;
       if (name === '' && uid === '') continue;
       const key = `${namespace}/${name}/${uid}`;
       const first = { namespace, name, uid, firstMs: atMs, lastMs: atMs, requests: 0 };
@@ -169,6 +191,7 @@ class Survey {
       if (serviceName !== undefined) pod.service ??= serviceName;
       if (container !== undefined && !pod.containers?.includes(container))
         pod.containers = [...(pod.containers ?? []), container].slice(0, MAX_CONTAINERS);
+      noteOrigin(pod, claim);
       speaking.add(pod);
     }
     for (const pod of speaking) {

@@ -205,9 +205,9 @@ export class Replay {
   }
 
   #cover(): void {
-    this.#sight.cover(
-      this.engine.query({ kind: 'coverage', nowMs: this.#clock.wallMs() }).workloads,
-    );
+    const coverage = this.engine.query({ kind: 'coverage', nowMs: this.#clock.wallMs() });
+    this.#sight.cover(coverage.workloads);
+    this.#sight.noteIgnored(coverage.otherClusters ?? []);
   }
 
   #decide(action: Action, input: GuardInput): Hindsight['refusal'] {

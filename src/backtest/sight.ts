@@ -1,12 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 /** "It would not have acted" is good news only of a policy that could see. This tells where it could not. */
+
 import { scalingStepOf } from '../api/autoscale.ts';
 import type { HealingPolicy } from '../api/healing-policy.ts';
 import type { InvariantSpec } from '../api/invariant-spec.ts';
 import type { ClusterState } from '../cache/cluster-state.ts';
+import type { OtherCluster } from '../domain/cluster-labels.ts';
 import { type WorkloadCoverage, whyInapplicable } from '../domain/coverage.ts';
 import type { Evidence } from '../domain/evidence.ts';
 import { isTemporal } from '../safety/evaluate-invariants.ts';
+import { otherClusterNote } from './other-clusters.ts';
 
 /** So many workloads are named in a note. */
 const MAX_NAMED = 5;
@@ -31,6 +34,8 @@ export class Sight {
   readonly #blind = new Map<string, Map<string, Evidence | null>>();
   /** Triggers with the workloads that they do not apply to. */
   readonly #inapplicable = new Set<string>();
+  /** By source and namespace. */
+  readonly #ignored = new Map<string, OtherCluster>();
   readonly #faults = new Map<string, { readonly first: string; readonly times: number }>();
 
   constructor(state: ClusterState) {
@@ -53,6 +58,11 @@ export class Sight {
     this.#faults.set(what, { first, times: times + 1 });
   }
 
+  /** Notes where telemetry that may be of another cluster is ignored. */
+  noteIgnored(all: readonly OtherCluster[]): void {
+    for (const each of all) this.#ignored.set(`${each.source} ${each.namespace}`, each);
+  }
+
   /** Notes which triggers do not apply to a workload. What shows it may go with the workload's pods. */
   cover(workloads: readonly WorkloadCoverage[]): void {
     const coverage = new Map(workloads.map((each) => [each.workload.uid, each]));
@@ -71,6 +81,7 @@ export class Sight {
       ...(hasPolicies && policies.length === 0
         ? ['No namespace among the objects is selected']
         : []),
+      ...[...this.#ignored.values()].map(otherClusterNote),
       ...policies.flatMap((policy) => this.#notesOn(policy, isFromPrometheus)),
       ...this.#state.invariants().filter(isTemporal).flatMap(unknownNote),
       ...[...this.#faults].map(([what, { first, times }]) => `${what} (${times} x): ${first}`),

@@ -5,6 +5,7 @@
  */
 
 import type { UnixMs } from './clock.ts';
+import type { OtherCluster } from './cluster-labels.ts';
 import type { ConcurrencyCoverage } from './concurrency-coverage.ts';
 import type { SpanLimit, WatchedCoverage, WorkloadCoverage } from './coverage.ts';
 import type { Disturbance, Edit } from './disturbance.ts';
@@ -106,6 +107,8 @@ interface Queries {
       readonly workloads: readonly WorkloadCoverage[];
       /** The limit that all spans together have exceeded lately; missing or `null`: none. */
       readonly spanLimit?: SpanLimit | null;
+      /** Where telemetry was ignored lately; missing: nowhere. */
+      readonly otherClusters?: readonly OtherCluster[];
     };
   };
   /** The same, with the triggers that watch each. */

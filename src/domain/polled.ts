@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /** What the operator reads from Prometheus and Alertmanager, and how that goes. */
+
 import type { UnixMs } from './clock.ts';
+import type { ClusterLabels } from './cluster-labels.ts';
 import type { WorkloadRef } from './entity.ts';
 
 /** The result of the last poll of one source. */
@@ -86,4 +88,6 @@ export interface HistoryRequest {
   readonly exporter: string;
   /** Its durations are those that they get, too. */
   readonly hasDurations: boolean;
+  /** The labels that its series have now; missing: none. */
+  readonly cluster?: ClusterLabels;
 }

@@ -56,6 +56,9 @@ class UseCounts {
   }
 }
 
+/** Uids and names of deleted pods that are remembered: their last telemetry comes after the deletion. */
+const MAX_DELETED = 4_096;
+
 const refused = (reason: DropReason): Identity => ({ kind: 'refused', reason });
 
 const isSaid = (text: string | undefined): text is string => text !== undefined && text !== '';
@@ -67,6 +70,9 @@ export class PodDirectory {
   readonly #byUid = new Map<string, Pod>();
   readonly #byName = new Map<string, Pod>();
   readonly #nodes = new UseCounts();
+  readonly #namespaces = new UseCounts();
+  /** Oldest first. */
+  readonly #deleted = new Set<string>();
   /** Uids of the pods of each workload. */
   readonly #workloads = new Map<string, Set<string>>();
 
@@ -136,6 +142,22 @@ export class PodDirectory {
     return this.#nodes.has(name);
   }
 
+  /** True when the namespace is watched, and has a pod. */
+  hasPodsIn(namespace: string): boolean {
+    return this.#namespaces.has(namespace);
+  }
+
+  /** True when the pod has this address. */
+  hasIp(podUid: string, ip: string): boolean {
+    return this.#byUid.get(podUid)?.ips.includes(ip) === true;
+  }
+
+  /** True when the API server has the pod that a claim names, or had it lately. */
+  hasHad({ podUid, namespace = '', podName = '' }: IdentityClaim): boolean {
+    const key = isSaid(podUid) ? podUid : nameKey(namespace, podName);
+    return this.#byUid.has(key) || this.#byName.has(key) || this.#deleted.has(key);
+  }
+
   /** True when some pod belongs to the workload. */
   hasWorkload(workload: WorkloadName): boolean {
     return this.#workloads.has(workloadKey(workload));
@@ -190,6 +212,7 @@ export class PodDirectory {
   #count(pod: Pod | undefined, by: 1 | -1): void {
     if (pod === undefined) return;
     this.#nodes.add(pod.nodeName, by);
+    this.#namespaces.add(pod.namespace, by);
     if (pod.workload === '') return;
     const pods = this.#workloads.get(pod.workload) ?? new Set();
     if (by === 1) pods.add(pod.uid);
@@ -226,5 +249,13 @@ export class PodDirectory {
     this.#byUid.delete(pod.uid);
     const key = nameKey(pod.namespace, pod.name);
     if (this.#byName.get(key)?.uid === pod.uid) this.#byName.delete(key);
+    for (const each of [pod.uid, key]) {
+      this.#deleted.delete(each);
+      this.#deleted.add(each);
+    }
+    for (const oldest of this.#deleted) {
+      if (this.#deleted.size <= MAX_DELETED) break;
+      this.#deleted.delete(oldest);
+    }
   }
 }

@@ -17,6 +17,7 @@ import {
   RESOURCE_METRICS,
   type ResourceReading,
 } from '../domain/telemetry.ts';
+import { ClusterFilter } from './clusters/cluster-filter.ts';
 import { ConcurrencyBook, type ConcurrencyOptions } from './concurrency/concurrency-book.ts';
 import { ReplicaLags } from './concurrency/replica-lags.ts';
 import { addDrops, type DropCounts, type DropReason } from './drop-reason.ts';
@@ -115,6 +116,7 @@ export class KnowledgeStore {
   readonly metrics: MetricView;
   readonly logs = new LogPatterns();
   readonly contested = new ContestedFields();
+  readonly clusters = new ClusterFilter(this.#pods);
   readonly polled = new PolledBook();
   readonly workloads = new WorkloadBook();
   readonly requests = new RequestLedger(this.#pods, {
@@ -242,6 +244,11 @@ export class KnowledgeStore {
   /** Finds the pod that a claim speaks for; `null`: the claim does not stand. */
   podUid(claim: IdentityClaim): string | null {
     return this.#pods.podUid(claim);
+  }
+
+  /** True when the API server has the pod that a claim names, or had it lately. */
+  hasHad(claim: IdentityClaim): boolean {
+    return this.#pods.hasHad(claim);
   }
 
   /** Returns facts of a container, or `null` when the API server has no such one. */

@@ -11,6 +11,7 @@ import type { HealingPolicyStatus, Mode } from '../api/healing-policy.ts';
 import type { Condition } from '../api/scalars.ts';
 import type { UnixMs } from '../domain/clock.ts';
 import { timeText } from '../domain/clock.ts';
+import { TELEMETRY_IGNORED } from '../domain/cluster-labels.ts';
 import { durationMs } from '../domain/duration.ts';
 import { VERIFIED } from '../verify/condition.ts';
 import { SPAN_RATE_EXCEEDED } from './span-rate.ts';
@@ -42,6 +43,7 @@ const PROBLEM_WHEN_TRUE: ReadonlySet<string> = new Set([
   'Conflicted',
   'HealingRefused',
   SPAN_RATE_EXCEEDED,
+  TELEMETRY_IGNORED,
 ]);
 
 /** How many namespaces a message names. The rest are only counted. */

@@ -332,6 +332,7 @@ export class PolicyStatuses {
       denials: [...denials(namespace), ...missing],
       coverage: this.#coverage.newest,
       spanLimit: this.#coverage.spanLimit,
+      otherClusters: this.#coverage.otherClusters,
       telemetry: coverageStatus(
         targets.workloads.map(({ ref }) => ref),
         this.#coverage.newest,

@@ -18,6 +18,7 @@ import { CONCERNS } from '../api/policy-target.ts';
 import { TOO_MANY_POLICIES } from '../cache/policy-limits.ts';
 import type { UnixMs } from '../domain/clock.ts';
 import { timeText } from '../domain/clock.ts';
+import type { OtherCluster } from '../domain/cluster-labels.ts';
 import { type SpanLimit, whyInapplicable } from '../domain/coverage.ts';
 import { durationMs } from '../domain/duration.ts';
 import { type ActionSummary, isStopgap } from '../domain/healing.ts';
@@ -30,6 +31,7 @@ import { isStorm, nextStorm, type Storm } from '../safety/storm-state.ts';
 import { windowBlockOf } from '../safety/window-state.ts';
 import { scalingCondition, scalingProblems } from '../scaling/condition.ts';
 import type { ScaledWorkload } from '../scaling/controller.ts';
+import { otherClusterConditions } from './other-clusters.ts';
 import { spanRateConditions } from './span-rate.ts';
 import type { Coverage, coverageStatus } from './telemetry-coverage.ts';
 
@@ -74,6 +76,7 @@ export interface PolicyStatusInput {
   readonly telemetry: ReturnType<typeof coverageStatus>;
   readonly coverage?: Coverage;
   readonly spanLimit?: SpanLimit | null;
+  readonly otherClusters?: readonly OtherCluster[];
   readonly nowMs: UnixMs;
 }
 
@@ -250,6 +253,7 @@ const conditionsOf = (input: PolicyStatusInput): readonly ConditionResult[] => {
     ...(input.groups === undefined ? [] : [input.groups]),
     { type: 'TelemetryCovered', ...input.telemetry },
     ...spanRateConditions(input.spanLimit ?? null, input.telemetry.rows),
+    ...otherClusterConditions(input.otherClusters ?? [], policy.metadata.namespace),
     ...(input.verified === undefined ? [] : [input.verified]),
   ];
 };

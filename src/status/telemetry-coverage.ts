@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Polls the analysis worker for the signals that each workload sends, and summarizes them for policy statuses. */
+import { isDeepStrictEqual } from 'node:util';
 import type { HealingPolicyStatus } from '../api/healing-policy.ts';
 import type { MonoMs } from '../domain/clock.ts';
+import type { OtherCluster } from '../domain/cluster-labels.ts';
 import {
   COVERAGE_SIGNALS,
   COVERAGE_STATES,
@@ -33,6 +35,7 @@ export class CoveragePoll {
   #dueAtMs: MonoMs = Number.NEGATIVE_INFINITY;
   #newest: Coverage = null;
   #spanLimit: SpanLimit | null = null;
+  #otherClusters: readonly OtherCluster[] = [];
   #version = 0;
 
   constructor(ports: StatusPorts) {
@@ -49,7 +52,12 @@ export class CoveragePoll {
     return this.#spanLimit;
   }
 
-  /** A number that changes whenever that or the state of any signal does. */
+  /** Where telemetry that may be of another cluster was ignored lately. */
+  get otherClusters(): readonly OtherCluster[] {
+    return this.#otherClusters;
+  }
+
+  /** A number that changes whenever one of those or the state of any signal does. */
   get version(): number {
     return this.#version;
   }
@@ -65,11 +73,15 @@ export class CoveragePoll {
   async #poll(): Promise<void> {
     const { analysis, clock, observer } = this.#ports;
     try {
-      const { workloads, spanLimit } = await analysis.query({
+      const { workloads, spanLimit, otherClusters } = await analysis.query({
         kind: 'coverage',
         nowMs: clock.wallMs(),
       });
-      this.#store(new Map(workloads.map((each) => [each.workload.uid, each])), spanLimit);
+      this.#store(
+        new Map(workloads.map((each) => [each.workload.uid, each])),
+        spanLimit,
+        otherClusters,
+      );
       observer?.coverage?.(countStates(workloads));
     } catch {
       // The previous worker's response may no longer be true.
@@ -77,10 +89,17 @@ export class CoveragePoll {
     }
   }
 
-  #store(coverage: Coverage, spanLimit: SpanLimit | null = null): void {
-    if (spanLimit !== this.#spanLimit || !hasSameStates(this.#newest, coverage)) this.#version += 1;
+  #store(
+    coverage: Coverage,
+    spanLimit: SpanLimit | null = null,
+    otherClusters: readonly OtherCluster[] = [],
+  ): void {
+    const isSame =
+      spanLimit === this.#spanLimit && isDeepStrictEqual(otherClusters, this.#otherClusters);
+    if (!isSame || !hasSameStates(this.#newest, coverage)) this.#version += 1;
     this.#newest = coverage;
     this.#spanLimit = spanLimit;
+    this.#otherClusters = otherClusters;
   }
 }
 

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Reads the files of a backtest: first those in which a mistake is found at once. */
+
 import { readdir, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
@@ -11,6 +12,7 @@ import { assumedObjects } from '../../backtest/assumed-objects.ts';
 import type { Question } from '../../backtest/backtest.ts';
 import { historyOf } from '../../backtest/history.ts';
 import { type Life, livesOf } from '../../backtest/lives.ts';
+import { withoutOtherClusters } from '../../backtest/other-clusters.ts';
 import { recordingOfWatch, surveyRecording } from '../../backtest/recording.ts';
 import type { Manifest } from '../../backtest/replay.ts';
 import { unpack } from '../../backtest/unpack.ts';
@@ -123,19 +125,26 @@ const namespacesOf = (lives: readonly Life[], hasTelemetry: boolean): readonly s
   return [...new Set(workloads.map(({ metadata }) => metadata.namespace ?? ''))];
 };
 
-const recordingOf = async (files: readonly string[], { progress }: Asked) => {
+const recordingOf = async (
+  files: readonly string[],
+  { progress }: Asked,
+  lives: readonly Life[],
+) => {
   const recording = await surveyRecording(files, progress);
-  if (recording.files.length > 0) return recording;
+  if (recording.files.length > 0) return withoutOtherClusters(recording, lives);
   const why = recording.notes[0] ?? 'it is empty';
   throw wrong(`--otlp has no output of the Collector's file exporter: ${why}`);
 };
 
 const withoutObjects = async (files: readonly string[], asked: Asked) => {
-  const recording = await recordingOf(files, asked);
+  const recording = await recordingOf(files, asked, []);
   const lives = assumedObjects(recording);
   if (lives.length === 0)
     throw wrong(
-      '--objects is required, because no telemetry has k8s.pod.name and k8s.namespace.name',
+      [
+        '--objects is required, because no telemetry that counts has k8s.pod.name and k8s.namespace.name',
+        ...recording.notes,
+      ].join('. '),
     );
   const note =
     'Without --objects, each service is taken to be a Deployment whose pods are Ready while they send telemetry';
@@ -180,10 +189,10 @@ export const namespacesToRead = async (asked: Asked): Promise<readonly string[]>
 /** Reads `--otlp` and `--objects` alone. @throws Failure that says which is wrong, and how */
 export const pastOf = async (asked: Asked): Promise<Pick<Question, 'recording' | 'history'>> => {
   const files = await filesBelow(asked.options['otlp'], TELEMETRY_FILE);
-  const { lives, recording } =
-    asked.options['objects'] === undefined
-      ? await withoutObjects(files, asked)
-      : { lives: await listedLives(asked), recording: await recordingOf(files, asked) };
+  const assumed =
+    asked.options['objects'] === undefined ? await withoutObjects(files, asked) : null;
+  const lives = assumed?.lives ?? (await listedLives(asked));
+  const recording = assumed?.recording ?? (await recordingOf(files, asked, lives));
   return { recording, history: historyOf(lives, recording) };
 };
 
@@ -205,7 +214,7 @@ export const questionOf = async (
     manifestsOf(String(path), namespacesOf(lives, hasTelemetry), asked);
   const policy = await read(options['policy']);
   const against = options['against'] === undefined ? null : await read(options['against']);
-  const recording = watch ?? assumed?.recording ?? (await recordingOf(files, asked));
+  const recording = watch ?? assumed?.recording ?? (await recordingOf(files, asked, lives));
   return {
     recording: { ...recording, notes: [...notes, ...recording.notes] },
     isFromPrometheus: options['prometheus'] !== undefined,

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Whether the workloads that policies watch send what is needed to judge them, as the statuses of the policies say. */
 
+import { TELEMETRY_IGNORED } from '../../domain/cluster-labels.ts';
 import { BUILT_IN, type KubeObject } from '../../kube/resource.ts';
 import { at, listAt, textAt } from '../../objects/raw-json.ts';
 import type { Cluster } from '../cluster.ts';
@@ -104,12 +105,24 @@ const ofPolicies = async (
     : [{ state: 'fine', says: `memory metrics are received from ${heard} workloads` }];
 };
 
+/** The policies of a namespace all have the same message. */
+const ofIgnored = (policies: readonly KubeObject[]): readonly Finding[] => {
+  const messages = policies.flatMap((policy) => {
+    const { namespace } = policy.metadata;
+    return listAt(policy, 'status', 'conditions')
+      .filter((each) => textAt(each, 'type') === TELEMETRY_IGNORED)
+      .map((each) => `${namespace ? `${namespace}: ` : ''}${textAt(each, 'message')}`);
+  });
+  return [...new Set(messages)].slice(0, MAX_NAMED).map((says) => ({ state: 'warning', says }));
+};
+
 /** Looks from whom the figures of memory are missing: nothing else is needed to find leaks. */
 export const telemetry: Check = async (patient) => {
   const policies = await patient.cluster.list({ type: KINDS.policies });
   if (policies.missing !== '') return [{ state: 'unknown', says: policies.missing }];
   const wide = await patient.cluster.list({ type: KINDS.clusterPolicies });
   const findings: readonly Finding[] = [
+    ...ofIgnored([...policies.items, ...wide.items]),
     ...(await ofPolicies(policies.items, patient)),
     ...(await ofClusterPolicies(wide.items, patient)),
     ...(wide.missing === '' ? [] : [{ state: 'unknown', says: wide.missing } as const]),

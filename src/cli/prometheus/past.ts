@@ -9,7 +9,7 @@ import { createGzip } from 'node:zlib';
 import type { z } from 'zod';
 import { timeText } from '../../domain/clock.ts';
 import { durationMs } from '../../domain/duration.ts';
-import { REQUEST_SOURCES, readDemand } from '../../monitor/prometheus/history.ts';
+import { REQUEST_SOURCES, readClusterLabel, readDemand } from '../../monitor/prometheus/history.ts';
 import { ApiFailure, HttpApi } from '../../monitor/prometheus/http-api.ts';
 import { type Omissions, pastRequests } from '../../monitor/prometheus/past-scrapes.ts';
 import {
@@ -153,6 +153,17 @@ const workloadOf = ({ options, namespace }: Asked) => {
   throw wrong('--prometheus needs -n and --workload, such as -n shop --workload deployment/web');
 };
 
+/** Without the objects of a cluster, nothing says which of several is meant. */
+const demandOf: typeof readDemand = async (api, source, subject, range) => {
+  const demand = await readDemand(api, source, subject, range);
+  const label = demand.length > 0 && (await readClusterLabel(api, source, subject, range));
+  if (!label) return demand;
+  const { namespace, name } = subject.workload;
+  throw wrong(
+    `the requests of ${namespace}/${name} have several values of the label ${label}, so they may be of several clusters: choose one with --prometheus-match-labels ${label}=VALUE`,
+  );
+};
+
 /** Returns the demand of `--workload` as a CSV file, from the first exporter that has it. @throws Failure */
 export const pastDemand = (asked: Asked): Promise<Uint8Array> => {
   const [workload, range] = [workloadOf(asked), { ...timeOf(asked), stepMs: MINUTE_MS }];
@@ -161,7 +172,7 @@ export const pastDemand = (asked: Asked): Promise<Uint8Array> => {
       asked.progress(`reading the requests that ${exporter} has counted`);
       const sum = new Map<number, number>();
       for (const source of sources)
-        for (const [ms, rate] of await readDemand(api, source, { workload, ...filter }, range))
+        for (const [ms, rate] of await demandOf(api, source, { workload, ...filter }, range))
           sum.set(ms, (sum.get(ms) ?? 0) + rate);
       const rows = [...sum].map(([ms, rate]) => `${timeText(ms)},${rate.toFixed(4)}`);
       if (rows.length > 0)

@@ -108,6 +108,8 @@ export const CONDITION_REASONS = {
       '`SpanRateExceeded`: the diagnosis follows only some traces; see the [limits](../performance.md#span-rates).',
     PairingFull:
       '`SpanRateExceeded`: spans cannot wait for their counterparts, so the service graph misses calls.',
+    OtherCluster:
+      '`TelemetryIgnored`: telemetry may be from [another cluster](../howto/use-prometheus.md#several-clusters); the message names the label to match.',
     NotKnownYet: '`TelemetryCovered` and others: the operator has not run long enough to know.',
     Supported: '`ActionsSupported`: the cluster supports every step.',
     KubernetesTooOld: '`ActionsSupported`: a step needs a newer version of Kubernetes.',

@@ -23,7 +23,7 @@ export const WORKLOAD_KINDS = ['Deployment', 'StatefulSet', 'DaemonSet', 'Rollou
 export const IDLE_MS = 3_600_000;
 
 /** What the API server says of pods. */
-export type Pods = Pick<PodDirectory, 'podUid' | 'podsOf' | 'containersOf'>;
+export type Pods = Pick<PodDirectory, 'podUid' | 'hasHad' | 'podsOf' | 'containersOf'>;
 
 /** One object for each party, as long as it is known. */
 export interface KnownParty extends Party, Said {
@@ -112,7 +112,10 @@ export class Parties {
     const node = { kind: 'service', namespace, name, system: '', ...said } as const;
     if (workload === null && name === '') return null;
     // The last spans of a pod come when it is gone. The name of a service alone may be that of another team's.
-    const party = this.#find(node, workload ?? this.#speakerOf(node, homeOf(claim)), nowMs);
+    // A pod that this cluster never had is that of a namesake in another.
+    const isForeign = podUid === null && claim.podName !== undefined && !this.#pods.hasHad(claim);
+    const runBy = workload ?? (isForeign ? null : this.#speakerOf(node, homeOf(claim)));
+    const party = this.#find(node, runBy, nowMs);
     if (party === null) return null;
     if (workload !== null && name !== '' && party.names.size < MAX_NAMES) {
       const key = this.#keys.get(claim) ?? keyOf(node);

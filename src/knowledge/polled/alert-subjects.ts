@@ -35,6 +35,5 @@ export const placeAlert = (
   // The alert of a pod that is gone fires on for minutes, and says nothing of its successor.
   if (podName !== undefined) return placed(workloadOf(podUid ?? ''));
   if (service === undefined) return { ...placed(null), namesObject: false };
-  const isName = /^[a-z0-9-]+$/.test(service);
-  return placed((isName ? traces.workloadOfService(namespace, service) : null)?.uid ?? null);
+  return placed(traces.workloadOfService(namespace, service)?.uid ?? null);
 };

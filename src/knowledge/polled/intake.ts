@@ -40,7 +40,14 @@ export class PolledIntake {
       const { store } = this.#knowledge;
       const accountsOf = (workload: WorkloadRef) =>
         store.podsOf(workload).flatMap((uid) => store.requests.find(uid) ?? []);
-      return { kind, request: store.polled.histories.next(accountsOf, nowMs) };
+      const request = store.polled.histories.next(accountsOf, nowMs);
+      if (request === null) return { kind, request };
+      const { workload, exporter } = request;
+      const cluster = store
+        .podsOf(workload)
+        .map((uid) => store.clusters.labelsOf(workload.namespace, exporter, uid))
+        .find(Boolean);
+      return { kind, request: { ...request, ...(cluster && { cluster }) } };
     },
     history: ({ kind, workloadUid, history, nowMs }) => {
       this.#knowledge.store.polled.histories.take(workloadUid, history, nowMs);
@@ -48,8 +55,13 @@ export class PolledIntake {
     },
     alerts: ({ kind, reading, nowMs }) => {
       const knowledge = this.#knowledge;
-      knowledge.store.polled.noteAlerts(
-        reading,
+      const { clusters, polled } = knowledge.store;
+      const own = [...reading.byNamespace].map(
+        ([name, all]) =>
+          [name, all.filter(({ labels }) => clusters.admitsAlert(name, labels, nowMs))] as const,
+      );
+      polled.noteAlerts(
+        { ...reading, byNamespace: new Map(own) },
         (alert, name) => placeAlert(alert, name, knowledge),
         nowMs,
       );

@@ -115,6 +115,11 @@ export class ClusterAddresses {
     return owner ?? this.#workloadOf(service);
   }
 
+  /** Finds the workload behind a Service. The name is no DNS name, which could lead into another namespace. */
+  workloadOfService(namespace: string, name: string): WorkloadRef | null {
+    return this.#workloadOf(this.#services.get(serviceKey({ namespace, name })));
+  }
+
   /** The pods of a StatefulSet keep their names, so the name of one that is gone still means it. */
   #ownerOfPod(service: Service, podName: string): WorkloadRef | null {
     const pods = this.pods.selected(service.facts.namespace, service.facts.selector);

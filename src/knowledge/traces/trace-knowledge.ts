@@ -309,7 +309,7 @@ export class TraceKnowledge {
 
   /** Gives the only workload behind a Kubernetes Service; `null`: there is none, or several. */
   workloadOfService(namespace: string, name: string): WorkloadRef | null {
-    return this.#cluster.workloadNamed(`${name}.${namespace}.svc`, '');
+    return this.#cluster.workloadOfService(namespace, name);
   }
 
   /** Gives the uids of the workloads that were lately called as databases, caches or brokers. */

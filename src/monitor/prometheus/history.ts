@@ -1,10 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Reads the past of one workload's requests. Its earlier pods are found by their names. */
+
 import type { UnixMs } from '../../domain/clock.ts';
+import { CLUSTER_NAMES, differingLabel, ENVIRONMENTS } from '../../domain/cluster-labels.ts';
 import type { WorkloadRef } from '../../domain/entity.ts';
 import type { Course, HistoryRequest, WorkloadHistory } from '../../domain/polled.ts';
 import type { JsonApi } from './http-api.ts';
 import {
+  APART,
   asPart,
   equalTo,
   literally,
@@ -24,6 +27,7 @@ const DAYS = 14;
 const STEP_MS = 5 * MINUTE_MS;
 /** A rate needs two samples, and a scrape may be a minute apart. Whole minutes: VictoriaMetrics does not extrapolate. */
 const LEAST_WINDOW_MS = 180_000;
+const CLUSTER_SAMPLES = 100;
 /** Kubernetes leaves vowels out of the parts that it adds to a name, so `web` does not match the pods of `web-api`. */
 const GENERATED = '[bcdfghjklmnpqrstvwxz2456789]';
 const POD_SUFFIX: Readonly<Record<string, string>> = {
@@ -115,6 +119,28 @@ export const readDemand = async (
   return (await readCourses(api, { requests }, range, false))('requests');
 };
 
+/** Finds a label that shows that several clusters had a workload of this name at once. @throws ApiFailure */
+export const readClusterLabel = async (
+  api: JsonApi,
+  source: Requests,
+  subject: Subject,
+  { fromMs, toMs }: Range,
+): Promise<string | undefined> => {
+  const stepMs = Math.ceil((toMs - fromMs) / CLUSTER_SAMPLES);
+  const query = `group by(job,${APART})(${rates(source, subject, 0)(source.series.count)})`;
+  const rows = await queryRange(api, query, { fromMs, toMs, stepMs });
+  const differences = rows.flatMap((a, at) => {
+    const timesMs = new Set(a.values.map(([ms]) => ms));
+    return rows.slice(at + 1).flatMap((b) => {
+      // Two jobs of one cluster may copy different labels of a pod, and a changed label overlaps for one window.
+      const among = a.labels['job'] === b.labels['job'] ? APART : CLUSTER_NAMES;
+      const togetherMs = stepMs * (b.values.filter(([ms]) => timesMs.has(ms)).length - 1);
+      return togetherMs > LEAST_WINDOW_MS ? differingLabel(a.labels, b.labels, among) : [];
+    });
+  });
+  return APART.find((label) => differences.includes(label));
+};
+
 const NO_HISTORY: WorkloadHistory = {
   ...{ perSecond: [], errorShare: [], p50Ms: [], p95Ms: [], lastDay: [] },
 };
@@ -122,10 +148,13 @@ const NO_HISTORY: WorkloadHistory = {
 /** Reads up to two weeks, from the exporter that counts the workload's requests now. @throws ApiFailure */
 export const readHistory = async (
   api: JsonApi,
-  { workload, exporter, hasDurations }: HistoryRequest,
+  { workload, exporter, hasDurations, cluster = {} }: HistoryRequest,
   { nowMs: toMs, ...filter }: SeriesFilter & { readonly nowMs: UnixMs },
 ): Promise<WorkloadHistory> => {
-  const subject = { workload, ...filter };
+  // Earlier pods cannot be looked up, so they count if they had the labels of the present ones.
+  const same = [...CLUSTER_NAMES, ...ENVIRONMENTS].map((label) => [label, cluster[label] ?? '']);
+  const matchLabels = { ...Object.fromEntries(same), ...filter.matchLabels };
+  const subject = { workload, ...filter, matchLabels };
   const found: (readonly [Requests, Course])[] = [];
   for (const source of REQUEST_SOURCES.filter((each) => each.exporter === exporter)) {
     const day = { fromMs: toMs - DAY_MS + MINUTE_MS, toMs, stepMs: MINUTE_MS };

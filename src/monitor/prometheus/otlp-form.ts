@@ -1,7 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Writes scrapes as OTLP requests, so that they pass the same checks as what is sent. */
 import type { UnixMs } from '../../domain/clock.ts';
-import { POLLED_ATTRIBUTE } from '../../domain/identity-claim.ts';
+import {
+  LABEL_ATTRIBUTE,
+  POLLED_ATTRIBUTE,
+  REPORTER_ATTRIBUTE,
+} from '../../domain/identity-claim.ts';
 import { CALL_METRIC } from '../../domain/metrics.ts';
 import type { ExportJob } from '../otlp/server/port-messages.ts';
 import type { Scrape, Series } from './scrapes.ts';
@@ -88,6 +92,12 @@ const resourceOf = (source: Source, scrape: Scrape, named: Named, metrics: objec
     [named.kind === 'pod' ? 'k8s.pod.name' : 'service.name']: named.name,
     'k8s.container.name': 'container' in source.labels ? (scrape.labels['container'] ?? '') : '',
     'service.instance.id': scrape.labels['instance'] ?? '',
+    ...(scrape.reporter && {
+      [REPORTER_ATTRIBUTE]: `${scrape.reporter.namespace}/${scrape.reporter.name}`,
+    }),
+    ...Object.fromEntries(
+      Object.entries(scrape.cluster).map(([label, value]) => [LABEL_ATTRIBUTE + label, value]),
+    ),
   },
   metrics,
 });

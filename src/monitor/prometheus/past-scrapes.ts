@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Reads a time that is over as the poller would have: the same queries, evaluated at each step. */
+
 import { ApiFailure, type JsonApi } from './http-api.ts';
+import { joined } from './join.ts';
 import { otlpRequests, resourcesOf } from './otlp-form.ts';
 import { queryOf } from './promql.ts';
 import { queryRange, type Range, type Row } from './query-api.ts';
@@ -49,7 +51,8 @@ export async function* pastRequests(
       values.map(([atMs, value]): Row & { atMs: number } => ({ labels, value, atMs })),
     );
     for (const [atMs, own] of [...Map.groupBy(rows, (row) => row.atMs)].sort(([a], [b]) => a - b)) {
-      yield* otlpRequests(scrapes.next(own, atMs).flatMap((each) => resourcesOf(source, each)));
+      const news = scrapes.next(joined(source, own), atMs);
+      yield* otlpRequests(news.flatMap((each) => resourcesOf(source, each)));
       scrapes.expire(atMs);
     }
     fromMs = toMs + stepMs;

@@ -3,12 +3,15 @@
  * Writes the query of a source. It asks for totals as they were scraped, added up by Prometheus, and for the time of
  * that scrape. `rate` would extrapolate, miss the first requests of a new status code, and hide a silent target.
  */
+import { CLUSTER_NAMES, ENVIRONMENTS, LOCATIONS, SCRAPER } from '../../domain/cluster-labels.ts';
 import type { Labels, Place, Selector, SeriesFilter, Source } from './source.ts';
 
 /** The label that says which of a source's series a row is. */
 export const PART = 'homeostat_part';
 /** The part whose value is the time of the scrape, in seconds. */
 export const TIME = 'time';
+/** The part whose rows name the pods of other rows. */
+export const INFO = 'info';
 /** The part whose rows name only an origin whose series were left out. */
 export const FOREIGN = 'foreign';
 const MAX_FOREIGN = 10;
@@ -16,6 +19,9 @@ const MAX_FOREIGN = 10;
 export const MAX_ROWS = 30_000;
 /** The labels with which Prometheus itself says in which namespace it scraped a series. */
 export const ORIGINS = ['namespace', 'kubernetes_namespace'] as const;
+
+/** Series that differ in these may be of different clusters, and are never added up. */
+export const APART = [...CLUSTER_NAMES, ...ENVIRONMENTS, ...LOCATIONS];
 
 /** Series that differ in these alone are copies: of one target behind two Services, or of two Prometheus replicas. */
 const COPIES = ['service', 'endpoint', 'container', 'prometheus', 'prometheus_replica', 'replica'];
@@ -59,10 +65,11 @@ export const isScrapedTogether = ({ kind }: Source): boolean =>
 /** The labels that tell apart what has its own scrape time. */
 export const targetLabels = (source: Source): readonly string[] =>
   unique([
-    ...labelsOf(source.subject),
+    ...labelsOf([...source.subject, ...(source.reporter ?? [])]),
     ...(isScrapedTogether(source) ? [] : Object.keys(source.labels)),
     ...ORIGINS,
     ...['job', 'instance'],
+    ...APART,
   ]);
 
 /** The labels that tell the series of one target apart. */
@@ -96,35 +103,34 @@ export const queryOf = (
   { matchLabels, trustedNamespaces }: SeriesFilter,
 ): string => {
   const origins = [...namespaces, ...trustedNamespaces];
-  const all = (
-    selector: Selector,
-    wrap = (series: string) => series,
-    from = scrapedIn(origins),
-  ): string =>
+  // A join loses the origin, so a series that may have set `namespace` itself is not read.
+  const scraped = [
+    ...scrapedIn(origins),
+    ...('join' in source ? [`${ORIGINS[1]}=~${absentOrAnyOf(trustedNamespaces)}`] : []),
+  ];
+  const all = (selector: Selector, wrap = (series: string) => series, from = scraped): string =>
     inNamespaces(source, namespaces)
       .map((own) =>
         wrap(select(selector, [source.where, ...own, ...from, ...equalTo(matchLabels)])),
       )
       .join(' or ');
   const target = targetLabels(source);
-  const by = (aggregation: string, labels: readonly string[], series: string): string => {
-    if (!('join' in source) || source.join === undefined)
-      return `${aggregation} by(${labels})(${series})`;
-    const { info, on } = source.join;
-    return `max by(${on})(${series}) * on(${on}) group_right() group by(${on},pod)(${all(info)})`;
-  };
+  const join = 'join' in source ? source.join : undefined;
+  const by = (aggregation: string, labels: readonly string[], series: string): string =>
+    `${aggregation} by(${join ? [...join.on, ...APART] : labels})(${series})`;
   const parts = Object.entries(source.series).map(([part, selector]) => {
     const labels = unique([...target, ...seriesLabels(source), 'le']);
     if (source.kind === 'levels') return asPart(part, by('max', labels, all(selector)));
     return asPart(part, by('sum', labels, withoutCopies(source, all(selector))));
   });
+  if (join) parts.push(asPart(INFO, `group by(${join.on},${APART},pod)(${all(join.info)})`));
   const [first = ''] = Object.values(source.series);
   const times = all(first, (series) => `timestamp(${series})`);
   const foreign = ORIGINS.map((label) => {
     const series = all(first, undefined, [`${label}!~${absentOrAnyOf(origins)}`]);
     return asPart(FOREIGN, `topk(${MAX_FOREIGN},group by(${label})(${series}))`);
   });
-  return `topk(${MAX_ROWS + 1},${[...parts, ...foreign, asPart(TIME, by('max', target, times))].join(' or ')})`;
+  return `topk(${MAX_ROWS + 1},${[...parts, ...foreign, asPart(TIME, by('max', [...target, SCRAPER], times))].join(' or ')})`;
 };
 
 /** The part of the survey that says that a source's histogram has buckets. */

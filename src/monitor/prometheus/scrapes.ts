@@ -1,7 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Follows the targets of one source from query to query, and finds what each new scrape adds. */
+import { isIP } from 'node:net';
+import { isDeepStrictEqual } from 'node:util';
 import type { UnixMs } from '../../domain/clock.ts';
-import { FOREIGN, ORIGINS, PART, seriesLabels, TIME, targetLabels } from './promql.ts';
+import { ADDRESS, type ClusterLabels, SCRAPER } from '../../domain/cluster-labels.ts';
+import { APART, FOREIGN, ORIGINS, PART, seriesLabels, TIME, targetLabels } from './promql.ts';
 import type { Row } from './query-api.ts';
 import { type Labels, type Named, namedBy, type Source } from './source.ts';
 
@@ -21,6 +24,9 @@ export interface Series {
 export interface Scrape {
   readonly subject: Named;
   readonly labels: Labels;
+  readonly cluster: ClusterLabels;
+  /** The pod that counted for the subject; missing: not said, or not to be believed. */
+  readonly reporter: Named | undefined;
   /** The scrape before; the same as `timeMs` for levels. */
   readonly fromMs: UnixMs;
   readonly timeMs: UnixMs;
@@ -30,6 +36,8 @@ export interface Scrape {
 interface Target {
   readonly subject: Named;
   readonly labels: Labels;
+  /** The first by name of the servers that scrape it. */
+  scraper?: string | undefined;
   timeMs: UnixMs;
   readonly series: Map<string, { labels: Labels; values: Map<string | number, number> }>;
 }
@@ -41,6 +49,30 @@ const keyOf = (names: readonly string[], labels: Labels): string =>
 
 /** The kubelet's job may scrape memory twice: with the control group, which sorts first, and without. */
 const jobOf = ({ id, job = '' }: Labels): string => `${id === undefined} ${job}`;
+
+const hostOf = ({ instance = '' }: Labels): string => instance.replace(/^\[|\]?(:\d+)?$/g, '');
+
+const clusterOf = ({ labels, scraper }: Target): ClusterLabels =>
+  Object.fromEntries([
+    ...APART.filter((label) => labels[label]).map((label) => [label, labels[label]]),
+    ...(scraper ? [[SCRAPER, scraper]] : []),
+  ]);
+
+/** Two jobs that scrape one object count the same things, if they are in one cluster or have one address. */
+const ofFirstJobs = (targets: readonly Target[]): ReadonlySet<Target> => {
+  const keyed = targets.map((target) => ({
+    target,
+    job: jobOf(target.labels),
+    keys: [clusterOf(target), hostOf(target.labels)].map((each) =>
+      JSON.stringify([target.subject, each]),
+    ),
+  }));
+  const first = new Map<string, string>();
+  for (const { job, keys } of keyed)
+    for (const key of keys) if (job <= (first.get(key) ?? job)) first.set(key, job);
+  const kept = keyed.filter(({ job, keys }) => keys.every((key) => first.get(key) === job));
+  return new Set(kept.map(({ target }) => target));
+};
 
 /** Prometheus 3 writes `1.0` where Prometheus 2 writes `1`. */
 const partOf = ({ [PART]: part = '', le }: Labels): string | number =>
@@ -96,15 +128,15 @@ export class Scrapes {
     const targets = [...this.#targets(rows)].filter(
       ([, { timeMs }]) => nowMs - timeMs <= MAX_AGE_MS && timeMs <= nowMs,
     );
-    // Two jobs that scrape one object count the same things.
-    const jobs = new Map<string, string>();
-    for (const [, { subject, labels }] of targets) {
-      const [key, job] = [JSON.stringify(subject), jobOf(labels)];
-      if (job <= (jobs.get(key) ?? job)) jobs.set(key, job);
-    }
-    return targets
-      .flatMap(([key, target]) => this.#advance(key, target) ?? [])
-      .filter(({ subject, labels }) => jobs.get(JSON.stringify(subject)) === jobOf(labels));
+    const read = ofFirstJobs(targets.map(([, target]) => target));
+    const bySubject = Map.groupBy(read, ({ subject }) => JSON.stringify(subject));
+    return targets.flatMap(([key, target]) => {
+      const isNew = !this.#last.has(key);
+      const news = this.#advance(key, target);
+      if (!read.has(target)) return [];
+      if (news !== null) return { ...this.#describe(target), ...news };
+      return isNew ? this.#announce(target, bySubject.get(JSON.stringify(target.subject))) : [];
+    });
   }
 
   /** Forgets the targets that have gone. */
@@ -113,18 +145,47 @@ export class Scrapes {
       if (Math.abs(nowMs - timeMs) > FORGOTTEN_MS) this.#last.delete(key);
   }
 
-  #advance(key: string, target: Target): Scrape | null {
+  /**
+   * The first scrape of a counter adds nothing. Beside a target that may be of another cluster it is still passed on,
+   * so that the analysis knows of both before it counts the requests of either.
+   */
+  #announce(target: Target, ofSubject: readonly Target[] = []): Scrape[] {
+    const own = this.#describe(target);
+    const differs = (other: Target) =>
+      !isDeepStrictEqual(this.#describe(other).cluster, own.cluster);
+    if (this.#source.kind !== 'requests' || !ofSubject.some(differs)) return [];
+    const series = [...target.series.values()].map(({ labels }) => ({ labels, values: new Map() }));
+    return [{ ...own, fromMs: own.timeMs, series }];
+  }
+
+  #describe(target: Target): Omit<Scrape, 'fromMs' | 'series'> {
     const { subject, labels, timeMs } = target;
+    const host = hostOf(labels);
+    // Several agents may report on one pod, but it has one address and one kubelet.
+    const hasAddress =
+      subject.kind === 'pod' && labels['k8s_pod_name'] === undefined && isIP(host) !== 0;
+    const reporter = namedBy(this.#source.reporter ?? [], labels);
+    const mayReport =
+      reporter?.namespace === subject.namespace || this.#isTrusted(reporter?.namespace);
+    return {
+      ...{ subject, labels, timeMs },
+      cluster: { ...clusterOf(target), ...(hasAddress && { [ADDRESS]: host }) },
+      reporter: mayReport ? reporter : undefined,
+    };
+  }
+
+  #advance(key: string, target: Target): Pick<Scrape, 'fromMs' | 'series'> | null {
+    const { timeMs } = target;
     const last = this.#last.get(key);
     if (last !== undefined && timeMs <= last.timeMs) return null;
     if (this.#source.kind === 'levels') {
       this.#last.set(key, { timeMs, totals: new Map() });
-      return { subject, labels, fromMs: timeMs, timeMs, series: [...target.series.values()] };
+      return { fromMs: timeMs, series: [...target.series.values()] };
     }
     const isKnown = last !== undefined && timeMs - last.timeMs <= FORGOTTEN_MS;
     const series = isKnown ? growthOf(target, last.totals) : null;
     this.#last.set(key, { timeMs, totals: totalsOf(target, series ? last?.totals : undefined) });
-    return last && series ? { subject, labels, fromMs: last.timeMs, timeMs, series } : null;
+    return last && series ? { fromMs: last.timeMs, series } : null;
   }
 
   #targets(rows: readonly Row[]): ReadonlyMap<string, Target> {
@@ -135,10 +196,11 @@ export class Scrapes {
       const subject = namedBy(source.subject, labels);
       if (subject === undefined || !this.#maySpeak(labels, subject)) continue;
       const key = keyOf(ofTarget, labels);
-      const target = targets.get(key) ?? { subject, labels, timeMs: 0, series: new Map() };
+      const target: Target = targets.get(key) ?? { subject, labels, timeMs: 0, series: new Map() };
       targets.set(key, target);
       if (labels[PART] === TIME) {
-        target.timeMs = Math.round(1_000 * value);
+        target.timeMs = Math.max(target.timeMs, Math.round(1_000 * value));
+        [target.scraper] = [target.scraper, labels[SCRAPER]].sort();
         continue;
       }
       const seriesKey = keyOf(ofSeries, labels);

@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Polls one source. A namespace with too many series loses its buckets, or else becomes unknown, and costs the others nothing. */
+
 import type { UnixMs } from '../../domain/clock.ts';
 import type { SourceReading } from '../../domain/polled.ts';
 import { ApiFailure, halvesOf, type JsonApi, nullIfTooLarge } from './http-api.ts';
+import { joined } from './join.ts';
 import { type Resource, resourcesOf } from './otlp-form.ts';
 import { FOREIGN, hasNameless, MAX_ROWS, PART, queryOf } from './promql.ts';
 import { queryAt } from './query-api.ts';
@@ -102,7 +104,7 @@ export class SourceReader {
     const isReduced = namespaces.some((name) => this.#bucketless.has(name));
     const source = (isReduced && withoutBuckets(this.source)) || this.source;
     const query = queryOf(source, namespaces, this.#filter);
-    const all = await queryAt(this.#api, query, atMs);
+    const all = joined(source, await queryAt(this.#api, query, atMs));
     const byNamespace = Map.groupBy(
       all,
       ({ labels }) => namedBy(source.subject, labels)?.namespace,

@@ -19,6 +19,8 @@ interface Common {
   readonly exporter: string;
   /** The object that a series is about: the first of these whose labels it has. */
   readonly subject: readonly Place[];
+  /** The pod that counts for the subject. Its name shows which cluster a Service is in. */
+  readonly reporter?: readonly Place[];
   /** Matchers for all its series. */
   readonly where?: string;
   /** The labels that are kept, each with the attribute that it becomes. Series are added up over all others. */

@@ -41,7 +41,9 @@ const ISTIO = {
 } as const;
 const ISTIO_SERIES = histogram('istio_request_duration_milliseconds');
 
+const CONTROLLER = places('pod', ['controller_namespace', 'controller_pod']);
 const NGINX = {
+  reporter: CONTROLLER,
   exporter: 'ingress-nginx',
   unit: 's',
   // Prometheus renames the labels that the controller's own namespace and Service take.
@@ -249,6 +251,6 @@ export const SOURCES: readonly Source[] = [
   {
     ...{ ...NGINX, id: 'ingress-nginx-calls', kind: 'calls', isIncoming: true },
     series: { count: NGINX_SERIES.count, sum: NGINX_SERIES.sum },
-    peer: places('pod', ['controller_namespace', 'controller_pod']),
+    peer: CONTROLLER,
   },
 ];

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /** The status of a policy and the guards read the same marks: what the guards refuse on, it tells. */
+
 import { afterEach, describe, expect, it, onTestFinished, vi } from 'vitest';
+import { ClusterFilter } from '../../../src/knowledge/clusters/cluster-filter.ts';
 import { CoverageBook } from '../../../src/knowledge/coverage.ts';
 import { SpanLimits } from '../../../src/knowledge/traces/span-limits.ts';
 import type { ModelObject } from '../../../src/simulate/api-server.ts';
@@ -177,6 +179,22 @@ describe('the status of a policy', () => {
       reason: 'Gaps',
       message: 'Deployment/web: no traces, no red, no logs',
     });
+  });
+
+  it('has the condition TelemetryIgnored only while that of its own namespace is', async () => {
+    const found = vi.spyOn(ClusterFilter.prototype, 'found');
+    onTestFinished(() => found.mockRestore());
+    world = new LoopWorld();
+    const conditionWith = async (namespace: string) => {
+      found.mockReturnValue([{ namespace, source: 'prometheus', label: 'env', own: 'prod' }]);
+      await world.clock.advance(45_000);
+      return condition('TelemetryIgnored');
+    };
+    expect(await conditionWith(NAMESPACE)).toMatchObject({
+      ...{ status: 'True', reason: 'OtherCluster' },
+      message: expect.stringMatching(/prometheus\.matchLabels.*env=prod/),
+    });
+    expect(await conditionWith('lab')).toBeUndefined();
   });
 
   it('has the condition SpanRateExceeded only while spans arrive too fast', async () => {

@@ -139,6 +139,7 @@ export const SERVING: Readonly<Record<string, readonly Series[]>> = {
 
 const CONTAINER = { ...scraped('spring'), container: 'app', id: '/kubepods/1', job: 'kubelet' };
 const CLAIM = { namespace: 'shop', persistentvolumeclaim: 'data' };
+const LOGS = { ...CLAIM, persistentvolumeclaim: 'logs' };
 const GRAPH = { client: 'spans', server: 'grpc', namespace: 'monitoring' };
 const IN_SHOP = { ...GRAPH, client_k8s_namespace_name: 'shop', server_k8s_namespace_name: 'shop' };
 const NAMELESS = { ...GRAPH, client: 'user', server: 'front' };
@@ -161,6 +162,20 @@ const OTHERS: readonly Series[] = [
   series(
     'kube_pod_spec_volumes_persistentvolumeclaims_info',
     { ...CLAIM, pod: 'spring-0' },
+    () => 1,
+  ),
+  // The claim of another cluster, and one whose two exporters differ in their labels.
+  series('kubelet_volume_stats_available_bytes', { ...CLAIM, cluster: 'other' }, () => 90 * MIB),
+  series('kubelet_volume_stats_available_bytes', LOGS, () => MIB),
+  series('kubelet_volume_stats_capacity_bytes', LOGS, () => 100 * MIB),
+  series(
+    'kube_pod_spec_volumes_persistentvolumeclaims_info',
+    { ...CLAIM, pod: 'spring-7', cluster: 'other' },
+    () => 1,
+  ),
+  series(
+    'kube_pod_spec_volumes_persistentvolumeclaims_info',
+    { ...LOGS, pod: 'node-0', env: 'infra' },
     () => 1,
   ),
   ...[IN_SHOP, NAMELESS].flatMap((labels) => [
@@ -219,6 +234,7 @@ export const pollEverySource = (api: JsonApi): Promise<PolledWorld> => {
   world.watch(
     ['MemoryLeak', 'shop/spring'],
     ['VolumeFilling', 'shop/spring'],
+    ['VolumeFilling', 'shop/node'],
     ...['silent', 'breaking', 'caller'].map((name) => ['ErrorRate', `shop/${name}`] as const),
   );
   return world.run(320);

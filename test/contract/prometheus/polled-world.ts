@@ -34,10 +34,10 @@ export class PolledWorld {
     });
   }
 
-  /** Adds a Deployment with one pod for each template, and a Service of the same name. */
-  deploy(uid: string, templates: readonly string[] = ['v1']): this {
+  /** Adds a workload with one pod for each template, at 10.1.0.0 and so on, and a Service of the same name. */
+  deploy(uid: string, templates: readonly string[] = ['v1'], kind = 'Deployment'): this {
     const [namespace = '', name = ''] = uid.split('/');
-    const workload = { apiVersion: 'apps/v1', kind: 'Deployment', namespace, name, uid };
+    const workload = { apiVersion: 'apps/v1', kind, namespace, name, uid };
     const deltas = templates.map((templateHash, at) => {
       const pod = { namespace, name: `${name}-${at}`, uid: `${namespace}.${name}-${at}` };
       const facts: ContainerFacts = {
@@ -45,7 +45,14 @@ export class PolledWorld {
         ...{ restartCount: 0, lastTermination: null, podReady: true },
         ...{ startedAtMs: 1, podCreatedAtMs: 1 },
       };
-      return { kind: 'upsert', podUid: pod.uid, containers: [facts], labels: { name } } as const;
+      const placement = { nodeName: '', ips: [`10.1.0.${at}`] };
+      return {
+        kind: 'upsert',
+        podUid: pod.uid,
+        containers: [facts],
+        labels: { name },
+        placement,
+      } as const;
     });
     const service = { namespace, name, ips: [], selector: { name } };
     this.engine.apply(deltas, [{ kind: 'upsert', service }]);

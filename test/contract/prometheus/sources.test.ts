@@ -97,8 +97,8 @@ describe('calls', () => {
     const found = disturbances.map(({ suspects: [first], victims }) =>
       [first, ...victims].map(({ party }) => party.name),
     );
-    // The other one is the full volume.
-    expect(found.sort()).toEqual([['breaking', 'caller'], ['spring']]);
+    // The others are the full volumes.
+    expect(found.sort()).toEqual([['breaking', 'caller'], ['node'], ['spring']]);
   });
 
   it('keep autoscaling from a caller whose callee is in trouble', () => {
@@ -139,7 +139,8 @@ describe('containers and volumes', () => {
   });
 
   it('find a full volume by the pod that mounts it', () => {
-    expect(world.newest('VolumeFilling', 'shop/spring')).toMatchObject({ classification: 'full' });
+    for (const uid of ['shop/spring', 'shop/node'])
+      expect(world.newest('VolumeFilling', uid)).toMatchObject({ classification: 'full' });
   });
 
   it('give way to OTLP, and do not contradict it', async () => {

@@ -109,6 +109,13 @@ describe('doctor', () => {
       expect(out).not.toContain('no telemetry is expected');
     },
   );
+
+  it('repeats why telemetry is ignored', async () => {
+    const conditions = [{ type: 'TelemetryIgnored', status: 'True', message: 'match cluster=a' }];
+    const object = { metadata: { name: 'all', namespace: 'shop' }, status: { conditions } };
+    const transport = new CannedTransport([{ in: 'healingpolicies', object }]);
+    expect((await say(transport, ['doctor'])).out).toContain('shop: match cluster=a');
+  });
 });
 
 const ROW: ConcurrencyCoverage = {

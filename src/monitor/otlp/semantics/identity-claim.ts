@@ -1,7 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
+
 import { hash } from 'node:crypto';
 import type { UnixMs } from '../../../domain/clock.ts';
-import { type IdentityClaim, POLLED_ATTRIBUTE } from '../../../domain/identity-claim.ts';
+import { ADDRESS, CLUSTER_ATTRIBUTES, CLUSTER_LABELS } from '../../../domain/cluster-labels.ts';
+import {
+  type IdentityClaim,
+  LABEL_ATTRIBUTE,
+  POLLED_ATTRIBUTE,
+  REPORTER_ATTRIBUTE,
+} from '../../../domain/identity-claim.ts';
 import type { MetricSeries } from '../../../domain/metrics.ts';
 import { type AttributeTable, type Columns, VALUE } from '../decode/columns.ts';
 import { AttributeKey } from './attribute-key.ts';
@@ -55,21 +62,28 @@ export const isNameless = ({ isIdentified, claim, names }: Source): boolean =>
   claim.nodeName === undefined &&
   names.size === 0;
 
-const CLAIM_KEYS: Readonly<Record<string, Exclude<keyof IdentityClaim, 'speaksFor'>>> = {
-  'k8s.pod.uid': 'podUid',
-  'k8s.pod.name': 'podName',
-  'k8s.namespace.name': 'namespace',
-  'k8s.container.name': 'container',
-  'service.name': 'serviceName',
-  'service.namespace': 'serviceNamespace',
-  'k8s.node.name': 'nodeName',
-  [POLLED_ATTRIBUTE]: 'polled',
-};
+const CLAIM_KEYS: Readonly<Record<string, Exclude<keyof IdentityClaim, 'speaksFor' | 'cluster'>>> =
+  {
+    'k8s.pod.uid': 'podUid',
+    'k8s.pod.name': 'podName',
+    'k8s.namespace.name': 'namespace',
+    'k8s.container.name': 'container',
+    'service.name': 'serviceName',
+    'service.namespace': 'serviceNamespace',
+    'k8s.node.name': 'nodeName',
+    [POLLED_ATTRIBUTE]: 'polled',
+    [REPORTER_ATTRIBUTE]: 'reporter',
+  };
+const CLUSTER_KEYS: ReadonlyMap<string, string> = new Map([
+  ...[...CLUSTER_LABELS, ADDRESS].map((label) => [LABEL_ATTRIBUTE + label, label] as const),
+  ...CLUSTER_ATTRIBUTES.map((key) => [key, key] as const),
+]);
 /** Texts that users choose, in any script. */
 const FREE_FIELDS: ReadonlySet<keyof IdentityClaim> = new Set([
   'serviceName',
   'serviceNamespace',
   'polled',
+  'reporter',
 ]);
 
 /** Attributes that name the workload a resource is, by its kind. */
@@ -154,6 +168,8 @@ const readAttributes = (columns: Columns, first: number, count: number): ReadAtt
     if (key === undefined || value === undefined) continue;
     if (key === 'service.instance.id') found.instance = value;
     if (NAMES.has(key)) found.names.set(key, value);
+    const label = CLUSTER_KEYS.get(key);
+    if (label !== undefined) found.claim.cluster = { ...found.claim.cluster, [label]: value };
     const field = Object.hasOwn(CLAIM_KEYS, key) ? CLAIM_KEYS[key] : undefined;
     if (field === undefined) continue;
     found.claim[field] = FREE_FIELDS.has(field) || NAME.test(value) ? value : NO_NAME;
@@ -193,6 +209,8 @@ export const readSource = (
   if (claim.podName !== undefined && claim.namespace !== undefined) podKeys.push(podKeyOf(claim));
   // The node and the namespace of a service come with some signals only: the process is the same.
   const { nodeName: _, serviceNamespace: __, ...process } = claim;
+  // So may the cluster, which a uid makes needless.
+  if (claim.podUid !== undefined) delete process.cluster;
   lastId += 1;
   return {
     id: lastId,

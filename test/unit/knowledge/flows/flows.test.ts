@@ -52,6 +52,19 @@ describe('the knowledge of flows', () => {
     expect(of('gone', 'test')).toBe(of('test', 'test'));
   });
 
+  it('takes a pod for one of a workload only if this cluster has had it', () => {
+    const own = new KnowledgeStore();
+    own.applyObjects(['a', 'b'].map((uid) => podDelta({ uid, workload: 'web' })));
+    own.applyObjects([{ kind: 'delete', podUid: 'b' }]);
+    const parties = new Parties(own);
+    const workloads = ['web-a', 'web-b', 'web-c'].map(
+      (podName) =>
+        parties.ofClaim({ podName, namespace: 'prod', serviceName: 'web' }, 0)?.party.workload
+          ?.name,
+    );
+    expect(workloads).toEqual(['web', 'web', undefined]);
+  });
+
   it('watches the calls to namesakes in two namespaces apart', () => {
     const [parties, operation] = [new Parties(store), new Signals().operation(anyone(), 'GET', 0)!];
     for (const podUid of ['prod', 'test'])

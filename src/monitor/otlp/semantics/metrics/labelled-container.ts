@@ -33,7 +33,7 @@ export const labelledContainer = (
   const [namespace = '', podName = '', container = ''] = LABELS.map((key) => attributes.get(key));
   const isNamed = [namespace, podName, container].every(isKubernetesName);
   if (!isNamed || container === SANDBOX) return undefined;
-  const { speaksFor, polled } = source.claim;
+  const { speaksFor, polled, cluster } = source.claim;
   if (speaksFor !== undefined && !speaksFor.includes(namespace)) return undefined;
   const claim = {
     namespace,
@@ -41,6 +41,7 @@ export const labelledContainer = (
     container,
     ...(speaksFor !== undefined && { speaksFor }),
     ...(polled !== undefined && { polled }),
+    ...(cluster !== undefined && { cluster }),
   };
   const rest = new Map(attributes);
   for (const label of [...LABELS, ...RUNTIME_LABELS]) rest.delete(label);
