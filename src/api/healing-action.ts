@@ -182,6 +182,13 @@ const specFields = {
     .max(512)
     .optional()
     .describe('Why the action cannot be undone.'),
+  undoCommand: z
+    .string()
+    .max(1024)
+    .optional()
+    .describe(
+      'A command with which a user can undo the action: for a rollback, it brings the release back.',
+    ),
   suspension: suspensionSchema.optional(),
   fallback: z
     .string()

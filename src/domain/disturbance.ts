@@ -55,6 +55,23 @@ export interface Edit {
   readonly atMs: UnixMs;
 }
 
+/** What speaks for and against a release as the cause of a fault. Its texts are about the release's own namespace. */
+export interface ReleaseEvidence {
+  /** Hash of its pod template. */
+  readonly template: string;
+  /**
+   * - `Contrast`: its pods have the fault in a way that the previous ones do not.
+   * - `NotReady`: none of its pods has been Ready. Whether the template explains that is decided from the manifests.
+   * - `Pending`: the telemetry that will decide is due within a minute or two.
+   * - `None`: only the time points to it.
+   */
+  readonly kind: 'Contrast' | 'NotReady' | 'Pending' | 'None';
+  /** What was observed, as a clause. */
+  readonly text: string;
+  /** Other changes that could explain the fault as well, each as a clause. */
+  readonly alternatives: readonly string[];
+}
+
 /** One candidate for the cause. */
 export interface Suspect {
   readonly party: Party;
@@ -65,6 +82,8 @@ export interface Suspect {
   readonly probability: number;
   /** The strongest first. */
   readonly signs: readonly Sign[];
+  /** Present while its last release may be the cause. */
+  readonly release?: ReleaseEvidence;
 }
 
 /** Somebody whose trouble the first suspect explains. Its text says what it suffers, in a clause with figures. */
@@ -128,8 +147,9 @@ const withheld = ({ namespace }: Quote): string =>
  * from another namespace. Whatever is written into an object, an Event or a notification must pass through this.
  */
 export const visibleIn = (namespace: string, found: Disturbance): Disturbance => {
-  const visible = (suspect: Suspect): Suspect => ({
+  const visible = ({ release, ...suspect }: Suspect): Suspect => ({
     ...suspect,
+    ...(release && suspect.party.workload?.namespace === namespace && { release }),
     signs: suspect.signs.map((sign) =>
       sign.namespace === namespace
         ? sign

@@ -42,6 +42,8 @@ export interface PodTrouble {
   readonly text: string;
   /** Since when the pod has not been Ready. */
   readonly sinceMs: UnixMs;
+  /** While it is `Starting`: the time that its probes allow from the start of its containers; missing: none. */
+  readonly startupMs?: number;
 }
 
 /**

@@ -18,7 +18,7 @@ export interface Diagnosis {
   readonly subject: ContainerRef;
   readonly evidence: Evidence;
   /** Of a symptom whose cause lies in the same workload: how that has failed. */
-  readonly fault?: Pick<Suspect, 'kind' | 'podUid'>;
+  readonly fault?: Pick<Suspect, 'kind' | 'podUid' | 'release'>;
 }
 
 /** The step of a policy's ladder that a plan stands for. */

@@ -240,9 +240,14 @@ export interface LogLine {
   /** Columns with its trace and span at `row`; `null`: it names none. */
   readonly ids: Pick<SpanRows, 'traceId' | 'spanId'> | null;
   readonly row: number;
-  readonly change: ToldChange | undefined;
   /** The beginning of its body, decoded when it is asked for; empty: that is no text. */
   text(): string;
+}
+
+/** A change of a flag or of configuration, from a log event or a span event. */
+export interface ReportedChange extends ToldChange {
+  readonly claim: IdentityClaim;
+  readonly timeMs: UnixMs;
 }
 
 /**
@@ -261,6 +266,7 @@ export interface Batch {
   readonly spans?: SpanRows;
   /** The records of a logs request that have not come before. */
   readonly lines?: readonly LogLine[];
+  readonly changes?: readonly ReportedChange[];
   /** Which senders sent what, one row for each resource that sent anything usable. */
   readonly presence?: readonly Presence[];
   /** Data points, spans or log records in the request. */

@@ -32,3 +32,6 @@ export const typeOf = (kind: string) => {
   const { group, version } = collectionOf(kind);
   return { apiVersion: `${group}/${version}`, kind };
 };
+
+/** The default of a Deployment's `progressDeadlineSeconds`, which is also used for kinds that have no such field. */
+export const PROGRESS_DEADLINE_MS = 600_000;

@@ -21,6 +21,7 @@ import type { Suspension } from '../api/suspension.ts';
 import type { AnalysisAnswer, AnalysisQuery } from '../domain/analysis.ts';
 import type { UnixMs } from '../domain/clock.ts';
 import type { ApiRequest } from '../domain/cluster.ts';
+import type { ReleaseEvidence } from '../domain/disturbance.ts';
 import type { Evidence } from '../domain/evidence.ts';
 import type { Fact } from '../domain/fact.ts';
 import type {
@@ -72,6 +73,8 @@ export interface ActionFacts<Params = unknown> {
   readonly sinceMs?: UnixMs;
   /** The finding that the action responds to. */
   readonly evidence?: Pick<Evidence, 'deadlock' | 'measures'>;
+  /** What the diagnosis has for and against the workload's last release; missing: that is no suspect. */
+  readonly release?: ReleaseEvidence | undefined;
   /** True if the receiver accepts telemetry only from authenticated senders. */
   readonly isTelemetryAuthenticated?: boolean;
   /** Where Argo CD runs, and the Applications that may be suspended, as `NAMESPACE/NAME`. */
@@ -260,6 +263,8 @@ export interface Action<Id extends string = string, Params = unknown>
   readonly undo: {
     /** Why the effect, or its last part, cannot be undone. */
     readonly reason: string;
+    /** A command with which a user can undo it. */
+    command?(facts: ActionFacts<Params>): string | undefined;
     /** The undo writes, computed before anything is sent. Each has the `seq` of the write that it reverses. */
     intents?(facts: ActionFacts<Params>): readonly Intent[];
   };

@@ -2,7 +2,7 @@
 /** Reads from a raw Pod why it is not Ready, in the words of Kubernetes. */
 import type { PodTrouble } from '../domain/entity.ts';
 import type { PodFacts } from '../domain/healing.ts';
-import { at, listAt, textAt, timeAt } from './raw-json.ts';
+import { at, countAt, listAt, textAt, timeAt } from './raw-json.ts';
 
 /** Characters that are kept of a message of the scheduler or the kubelet. */
 export const MAX_POD_MESSAGE = 200;
@@ -55,6 +55,17 @@ const containerTrouble = (raw: unknown, { containers }: PodFacts): string | null
   return `container ${crashed.name} has terminated (${crashed.lastTermination?.reason ?? 'Error'})`;
 };
 
+/** The fields of a probe that {@link startupMsOf} reads. */
+export const PROBE_TIMING = ['initialDelaySeconds', 'periodSeconds', 'failureThreshold'] as const;
+
+/** Returns how long the probes of a container let it take to start. The defaults are those of Kubernetes. */
+export const startupMsOf = (container: unknown): number => {
+  const probe = at(container, 'startupProbe');
+  const attempts = countAt(probe, 3, 'failureThreshold') * countAt(probe, 10, 'periodSeconds');
+  const startup = probe === undefined ? 0 : countAt(probe, 0, 'initialDelaySeconds') + attempts;
+  return 1_000 * Math.max(startup, countAt(container, 0, 'readinessProbe', 'initialDelaySeconds'));
+};
+
 /**
  * Says why a pod is not Ready; `null`: it is Ready, has ended, or is being deleted on a node that works.
  * @param isStarting it has never been Ready, and nothing in it has crashed
@@ -75,7 +86,11 @@ export const podTrouble = (raw: unknown, pod: PodFacts, isStarting: boolean): Po
   const phase = pod.phase === 'Pending' ? 'Pending' : 'not Ready';
   const container = containerTrouble(raw, pod);
   if (container !== null) return { state: 'Waiting', text: `${phase}: ${container}`, sinceMs };
-  if (isStarting) return { state: 'Starting', text: 'starting and not Ready yet', sinceMs };
+  if (isStarting) {
+    const startupMs = Math.max(0, ...listAt(raw, 'spec', 'containers').map(startupMsOf));
+    const text = 'starting and not Ready yet';
+    return { state: 'Starting', text, sinceMs, ...(startupMs > 0 && { startupMs }) };
+  }
   const isGated = textAt(ready, 'reason') === 'ReadinessGatesNotReady';
   return { state: 'NotReady', text: isGated ? `${phase}: ReadinessGatesNotReady` : phase, sinceMs };
 };

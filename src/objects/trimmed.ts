@@ -16,7 +16,7 @@ import {
   isSidecar,
   PROBE_FIELDS,
 } from './pod-facts.ts';
-import { isStuck, MAX_POD_MESSAGE, podCondition } from './pod-trouble.ts';
+import { isStuck, MAX_POD_MESSAGE, PROBE_TIMING, podCondition } from './pod-trouble.ts';
 import { at, listAt, textAt } from './raw-json.ts';
 import { writtenFieldsOf } from './written-fields.ts';
 
@@ -74,13 +74,22 @@ const reasonOf = (source: unknown): Fields => {
   return { ...pick(source, 'reason'), ...(message !== '' && { message }) };
 };
 
-const httpProbesOf = (container: unknown): Fields =>
+/** The path and period of each HTTP probe, and what gives a container time to start. */
+const probesOf = (container: unknown): Fields =>
   Object.fromEntries(
     PROBE_FIELDS.flatMap((field) => {
-      const httpGet = at(container, field, 'httpGet');
-      if (httpGet === undefined) return [];
-      const period = pick(at(container, field), 'periodSeconds');
-      return [[field, { httpGet: pick(httpGet, 'path'), ...period }]];
+      const probe = at(container, field);
+      const httpGet = at(probe, 'httpGet');
+      const kept = {
+        ...(httpGet !== undefined && {
+          httpGet: pick(httpGet, 'path'),
+          ...pick(probe, 'periodSeconds'),
+        }),
+        ...(field === 'startupProbe' && pick(probe, ...PROBE_TIMING)),
+        ...(field === 'readinessProbe' && pick(probe, 'initialDelaySeconds')),
+      };
+      const isKept = field === 'startupProbe' ? probe !== undefined : Object.keys(kept).length > 0;
+      return isKept ? [[field, kept]] : [];
     }),
   );
 
@@ -90,7 +99,7 @@ const trimmedContainer = (raw: object, container: unknown): Fields => {
     ...pick(container, 'name', 'restartPolicy'),
     ...limitsOf(container),
     ...ceilingIn(raw, container),
-    ...httpProbesOf(container),
+    ...probesOf(container),
     ...(ports.length === 0 ? {} : { ports: ports.map((port) => pick(port, 'hostPort')) }),
   };
 };

@@ -18,21 +18,22 @@ const OF_A_PROCESS: ReadonlySet<FaultKind> = new Set([
 ] as const);
 
 /** Returns whether an action on a pod, or on its workload, can end a fault of that workload. */
-export const cures = (action: string, { kind, podUid }: Fault, targetUid: string): boolean =>
+export const cures = (action: string, fault: Fault, targetUid: string): boolean =>
   action === 'rollback'
-    ? kind === 'Rollout'
-    : action === 'restart' && OF_A_PROCESS.has(kind) && podUid === targetUid;
+    ? fault.kind === 'Rollout' || fault.release !== undefined
+    : action === 'restart' && OF_A_PROCESS.has(fault.kind) && fault.podUid === targetUid;
 
 /**
  * Attributes a fault to the pod of a workload with a single replica. An exhausted pool is the exception: only
  * other replicas that do get connections can show that the database is not the cause.
  */
 export const located = (
-  { kind, podUid }: Fault,
+  { kind, podUid, release }: Fault,
   pods: readonly { readonly uid: string }[],
 ): Fault => {
-  if (pods.length !== 1) return { kind, podUid };
-  return { kind, podUid: kind === 'PoolExhausted' ? null : (podUid ?? pods[0]?.uid ?? null) };
+  const fault = { kind, podUid, ...(release && { release }) };
+  if (pods.length !== 1) return fault;
+  return { ...fault, podUid: kind === 'PoolExhausted' ? null : (podUid ?? pods[0]?.uid ?? null) };
 };
 
 /**

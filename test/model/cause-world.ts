@@ -19,7 +19,7 @@ import { healingPolicySpecSchema } from '../../src/registered.ts';
 import { ModelApiServer } from '../../src/simulate/api-server.ts';
 import { VirtualClock } from '../../src/simulate/virtual-clock.ts';
 import { answerBy } from './answer-by.ts';
-import { disturbanceAt, errorsIn } from './disturbances.ts';
+import { contrastAgainst, disturbanceAt, errorsIn } from './disturbances.ts';
 import type { FaultPlan } from './fault-port.ts';
 import { OperatorLife } from './operator-life.ts';
 import { approvalsChangedOn, installAdmission } from './people.ts';
@@ -112,7 +112,10 @@ export class CauseWorld {
       name,
       workload: this.workloads.has(name) ? this.subject(name).workload : null,
     }));
-    this.disturbances = [disturbanceAt(parties, cause, this.clock.wallMs())];
+    const { kind = 'Rollout' } = cause;
+    const template = this.workloads.get(chain[0] ?? '')?.template;
+    const evidence = kind === 'Rollout' && template && { release: contrastAgainst(template) };
+    this.disturbances = [disturbanceAt(parties, { ...evidence, ...cause }, this.clock.wallMs())];
   }
 
   recover(): void {

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import type { Disturbance, Party, Suspect } from '../../src/domain/disturbance.ts';
+import type { Disturbance, Party, ReleaseEvidence, Suspect } from '../../src/domain/disturbance.ts';
 import type { ContainerRef } from '../../src/domain/entity.ts';
 import type { Evidence, TriggerRef } from '../../src/domain/evidence.ts';
 
@@ -54,4 +54,10 @@ export const errorsIn = (
   window: { fromMs: nowMs - 30_000, toMs: nowMs },
   ...{ newestSampleMs: nowMs, sampleIntervalMs: 1_000, samples: 300 },
   summary: `${subject.workload?.name}: ${sinceMs === null ? 'no' : '40 % of'} requests fail`,
+});
+
+/** Evidence on which a release is rolled back without approval. */
+export const contrastAgainst = (template: string): ReleaseEvidence => ({
+  ...{ template, kind: 'Contrast', alternatives: [] },
+  text: "40 % of the new pods' requests fail, against 0 % of the previous pods' at the same time",
 });

@@ -7,7 +7,7 @@ import { GITOPS_KINDS } from '../../src/gitops/application.ts';
 import { at } from '../../src/objects/raw-json.ts';
 import type { ModelObject } from '../../src/simulate/api-server.ts';
 import { CauseWorld, CHAIN } from './cause-world.ts';
-import { disturbanceAt } from './disturbances.ts';
+import { contrastAgainst, disturbanceAt } from './disturbances.ts';
 
 /** The image tags that a commit has, by workload. */
 type Tags = Readonly<Record<string, string>>;
@@ -142,7 +142,11 @@ export class GitOpsWorld extends CauseWorld {
       this.disturbances = failing.map(
         (name) =>
           this.disturbances.find(({ suspects }) => suspects[0].party.name === name) ??
-          disturbanceAt([{ name, workload: this.subject(name).workload }], {}, this.clock.wallMs()),
+          disturbanceAt(
+            [{ name, workload: this.subject(name).workload }],
+            { release: contrastAgainst(BAD) },
+            this.clock.wallMs(),
+          ),
       );
       await super.pass(1);
     }

@@ -16,6 +16,7 @@ import { parseHealingAction } from '../../src/objects/parse-kinds.ts';
 import { ModelApiServer, type ModelObject, PODS } from '../../src/simulate/api-server.ts';
 import { VirtualClock } from '../../src/simulate/virtual-clock.ts';
 import { answerBy } from './answer-by.ts';
+import { contrastAgainst, disturbanceAt } from './disturbances.ts';
 import { approveAll, installAdmission } from './people.ts';
 import { CONTAINER, ModelWorkload, type WorkloadOptions } from './workload.ts';
 
@@ -180,7 +181,12 @@ export class Shop {
   /** The analysis side: knows the memory of every pod, and calls the first one leaking. */
   readonly analysis: Pick<Analysis, 'query'> = {
     query: answerBy({
-      disturbances: ({ kind }) => ({ kind, disturbances: [] }),
+      disturbances: ({ kind }) => {
+        if (this.action.id !== 'rollback') return { kind, disturbances: [] };
+        const web = { name: 'web', workload: this.plan().target.workload };
+        const cause = { release: contrastAgainst(this.web.template) };
+        return { kind, disturbances: [disturbanceAt([web], cause)] };
+      },
       evidence: ({ kind, podUid }) => {
         const isThere = this.#memoryAt(podUid, this.clock.wallMs()) !== null;
         const isTarget = podUid === this.target.metadata.uid;

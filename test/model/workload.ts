@@ -113,6 +113,11 @@ export class ModelWorkload {
     this.#writeStatus();
   }
 
+  /** The hash of its newest template. */
+  get template(): string {
+    return this.#newest.hash;
+  }
+
   /** Begins a rollout: all new pods at once, and each old one goes when a new one is Ready. */
   rollOut(hash = '77aa01'): void {
     this.#addSet(hash);

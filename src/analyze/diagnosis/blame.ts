@@ -18,12 +18,16 @@ const SERVED_MS = 20_000;
 /** The trouble follows the new pods if the old ones are free of it, and the new ones were never well. */
 const followsNewPods = (
   findings: readonly Finding[],
-  { spared = [], servingMs }: Change,
+  { spared = [], servingMs, isCleared }: Change,
   goodStart: number,
 ): boolean => {
   const pods = findings.flatMap(({ podUids }) => podUids);
   if (pods.filter((uid) => spared.includes(uid)).length > pods.length / 5) return false;
   if (findings.some(({ family }) => ACCUMULATING.includes(family))) return true;
+  if (isCleared === true) return false;
+  // A release that has not served yet can only harm by the pods that it took away.
+  if (servingMs === undefined && spared.length > 0)
+    return findings.some((each) => natureOf(each) === 'release');
   // What callers and the API server report says nothing of how the party's own requests went.
   const isFromOutside = (each: Finding): boolean =>
     each.call?.callee === each.at || natureOf(each) === 'state';

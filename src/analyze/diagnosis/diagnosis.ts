@@ -3,6 +3,7 @@ import type { UnixMs } from '../../domain/clock.ts';
 import type { Disturbance } from '../../domain/disturbance.ts';
 import type { Evidence } from '../../domain/evidence.ts';
 import { disturbancesOf } from './disturbances.ts';
+import { RememberedAlternatives } from './release/remembered.ts';
 import type { Situation } from './situation.ts';
 
 /** Signals move in slots of 5 s. */
@@ -12,6 +13,7 @@ const MANY = { findings: 2_000, keptMs: 20_000 };
 
 /** Keeps the newest diagnosis for a moment, as long as the same evidence fires. */
 export class NewestDiagnosis {
+  readonly #alternatives = new RememberedAlternatives();
   #madeMs: UnixMs = Number.NEGATIVE_INFINITY;
   #firing: readonly Evidence[] = [];
   #findings = 0;
@@ -31,7 +33,7 @@ export class NewestDiagnosis {
     if (Math.abs(nowMs - this.#madeMs) >= keptMs) {
       const situation = read();
       this.#findings = situation.findings.length;
-      this.#disturbances = disturbancesOf(situation);
+      this.#disturbances = disturbancesOf(situation).map((each) => this.#alternatives.addTo(each));
       this.#madeMs = nowMs;
       this.#firing = firing;
     }

@@ -91,7 +91,10 @@ export const kindOf = (
   const changes = changesBehind(leading, situation.changes.get(party)).filter((each) =>
     mayCause(each, shown),
   );
+  const isCleared = situation.changes.get(party)?.some((each) => each.isCleared) === true;
   const isRegression =
-    findings.some(({ family }) => family === 'regression') && !FROM_OUTSIDE.includes(shown);
+    findings.some(({ family }) => family === 'regression') &&
+    !isCleared &&
+    !FROM_OUTSIDE.includes(shown);
   return { kind: changes[0]?.kind ?? (isRegression ? 'Rollout' : shown), surge, changes };
 };

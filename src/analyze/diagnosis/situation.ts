@@ -12,6 +12,8 @@ import type { KnowledgeStore } from '../../knowledge/store.ts';
 import { ESTABLISHED } from '../../theory/inference/shift.ts';
 import { type Family, type Finding, strengthOf } from './finding.ts';
 import { podFindings } from './pod-findings.ts';
+import { isCleared } from './release/evidence.ts';
+import { type ReleaseFacts, releaseFactsOf } from './release/facts.ts';
 import { logFindings, signalFinding } from './signal-findings.ts';
 import { mayOnlyWait } from './waiting.ts';
 
@@ -46,6 +48,8 @@ export interface Situation {
   /** When the process of a party last sent telemetry. */
   readonly aliveMs: ReadonlyMap<Party, UnixMs>;
   readonly changes: ReadonlyMap<Party, readonly Change[]>;
+  /** The last release of each party that has had one. */
+  readonly releases?: ReadonlyMap<Party, ReleaseFacts>;
   /** The parties that may only be waiting in a deadlock. */
   readonly waiting?: ReadonlySet<Party>;
   /** When signals were restored, while they may not all have shown their changes again. */
@@ -92,25 +96,20 @@ const firingFindings = (firing: readonly Evidence[], { flows }: Sources): readon
 const containersOf = ({ workload }: Party, store: KnowledgeStore): readonly ContainerFacts[] =>
   workload === null ? [] : store.podsOf(workload).flatMap((uid) => store.containersOf(uid));
 
-/** A return to a former template is a cure, and no suspect. */
-const rolloutsOf = (party: Party, { store, flows }: Sources): readonly Change[] => {
-  const rollout = store.workloads.rolloutOf(party.workload?.uid ?? '');
-  if (rollout === null || rollout.isReturn) return [];
-  const { template, sinceMs: atMs } = rollout;
-  const spared = containersOf(party, store)
-    .filter(({ templateHash }) => templateHash !== template)
-    .map(({ ref }) => ref.pod.uid);
-  const serving = party.workload && flows.parties.ofWorkload(party.workload)?.serving;
+const rolloutsOf = (release: ReleaseFacts | undefined): readonly Change[] => {
+  if (release === undefined) return [];
+  const { template, sinceMs: atMs } = release.rollout;
+  const servingMs = release.history.arrivals.get(template)?.firstReadyMs;
   return [
     {
       kind: 'Rollout',
       atMs,
-      ...(serving?.rollout === rollout && {
-        servingMs: serving.sinceMs,
-        lagMs: serving.sinceMs - atMs,
-      }),
+      ...(servingMs !== undefined && { servingMs, lagMs: servingMs - atMs }),
       text: `the rollout of a new release (pod template ${template}) began`,
-      spared,
+      spared: release.containers
+        .filter(({ templateHash }) => templateHash !== template)
+        .map(({ ref }) => ref.pod.uid),
+      isCleared: isCleared(release),
     },
   ];
 };
@@ -164,8 +163,16 @@ export const situationOf = (
         nowMs,
       ),
     );
+  const releases = new Map(
+    parties.flatMap((party) => {
+      const facts =
+        party.workload && releaseFactsOf(party.workload, { ...sources, calls, firing }, nowMs);
+      return facts === null ? [] : [[party, facts] as const];
+    }),
+  );
   return {
     nowMs,
+    releases,
     ...(flows.resumption.isSettling(nowMs) && { restoredMs: flows.resumption.restoredMs }),
     findings: [...seen, ...ofPods],
     calls,
@@ -177,7 +184,7 @@ export const situationOf = (
         party,
         [
           ...flows.changes.of(party),
-          ...rolloutsOf(party, sources),
+          ...rolloutsOf(releases.get(party)),
           ...flows.edits.of(party.workload?.uid ?? ''),
         ],
       ]),

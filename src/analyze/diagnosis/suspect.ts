@@ -3,6 +3,7 @@
 import type { Party, Sign, Suspect } from '../../domain/disturbance.ts';
 import { type Finding, impactOf, isEstablished, strengthOf } from './finding.ts';
 import { kindOf } from './kind.ts';
+import { releaseEvidence } from './release/evidence.ts';
 import type { Surroundings } from './troubled.ts';
 
 const MAX_SIGNS = 4;
@@ -47,7 +48,7 @@ export const plain = ({ name, workload, namespace }: Party): Party => ({
 
 /** Describes a candidate. */
 export const suspectOf = (candidate: Surroundings): Omit<Suspect, 'probability'> => {
-  const { party, findings, leading, onsetMs } = candidate;
+  const { party, findings, leading, onsetMs, situation } = candidate;
   const { kind, surge, changes } = kindOf(candidate);
   const [change, ...earlier] = changes;
   // A release often brings its configuration along, and a person should hear of both.
@@ -73,7 +74,10 @@ export const suspectOf = (candidate: Surroundings): Omit<Suspect, 'probability'>
   const signs = [...new Set([...(surge === undefined ? [] : [surge]), ...first, ...rest])].map(
     signOf,
   );
+  const isReleased = kind === 'Rollout' || changes.some((each) => each.kind === 'Rollout');
+  const release = isReleased ? situation.releases?.get(party) : undefined;
   return {
+    ...(release && { release: releaseEvidence(release, leading, situation.findings) }),
     party: plain(party),
     podUid: onlyPod(leading),
     kind,

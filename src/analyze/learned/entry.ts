@@ -52,7 +52,7 @@ const flows = z.object({
     })
     .optional(),
   changes: list(z.object({ kind: z.enum(['Configuration', 'Scaling']), atMs: timeMs, text }), 64),
-  ...{ basis: text.optional(), servingMs: timeMs.optional() },
+  basis: text.optional(),
 });
 
 const templates = z.object({

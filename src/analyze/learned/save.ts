@@ -67,7 +67,7 @@ const workloadLine = (learners: Learners, workload: Workload): string => {
   if (party === undefined && detectors.length === 0) return '';
   // A rollout must not be blamed for a fault that begins later, by a process that has not seen its good start.
   const templates = hasFault(learners, workload) ? store.workloads.saveTemplates(uid) : undefined;
-  const ofFlows = party && saveFlows(flows, party, templates?.rollout ?? null);
+  const ofFlows = party && saveFlows(flows, party);
   return lineOf({ kind: 'workload', uid, templates, flows: ofFlows, detectors });
 };
 

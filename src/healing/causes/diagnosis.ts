@@ -24,8 +24,9 @@ import { type FaultCase, symptomsIn } from './cases.ts';
  * - `open`: if it is better.
  * - `acting`: always, because an action has just been recorded on it.
  * - `settled`: no, the Incident keeps the diagnosis that led to the action.
+ * - `refuted`: a rollback did not help, so a diagnosis that blames the release is replaced by any other.
  */
-export type Stage = 'early' | 'open' | 'acting' | 'settled';
+export type Stage = 'early' | 'open' | 'acting' | 'settled' | 'refuted';
 
 /** Signs end with a full stop, and the summaries of triggers do not. */
 const clause = (text: string): string => text.replace(/\.$/, '').slice(0, MAX.text);
@@ -141,7 +142,7 @@ const isBetter = (now: IncidentDiagnosis, before: IncidentDiagnosis, stage: Stag
 };
 
 const replaces = (now: IncidentDiagnosis, before: IncidentDiagnosis, stage: Stage): boolean => {
-  if (stage === 'acting') return true;
+  if (stage === 'acting' || (stage === 'refuted' && before.cause?.kind === 'Rollout')) return true;
   // No action follows from a doubt: the write that went with the action was lost.
   if (stage === 'settled') return before.doubt !== undefined && now.doubt === undefined;
   return isBetter(now, before, stage);

@@ -22,7 +22,7 @@ import { relearned } from '../../domain/relearned.ts';
 import { updateConcurrency } from '../../incidents/concurrency.ts';
 import { withoutSubject } from '../../incidents/diagnosis-text.ts';
 import { evidenceRow } from '../../incidents/evidence.ts';
-import { type IncidentReport, MAX_MESSAGE } from '../../incidents/status.ts';
+import type { IncidentReport } from '../../incidents/status.ts';
 import { withoutNumbers } from '../../kube/write-status.ts';
 import {
   actedOn,
@@ -37,6 +37,7 @@ import type { AdviceFacts } from './advice.ts';
 import { type FaultCase, isFinding, symptomsIn, workloadUidOf } from './cases.ts';
 import { doubtAbout, type Stage, updateDiagnosis } from './diagnosis.ts';
 import { causeOfFinding, whyNoRemedy } from './findings.ts';
+import { needlessRollback, withMistake } from './needless-rollback.ts';
 
 /** Everything that the status is computed from. */
 export interface FaultCaseInput extends Pick<AdviceFacts, 'podsOf'> {
@@ -222,8 +223,9 @@ const causeOf = ({ cause, doubt, evidence }: IncidentDiagnosis) => {
 /** For so long after an Incident is opened, evidence that arrives late is added to its diagnosis. */
 const EARLY_MS = 180_000;
 
-const stageOf = ({ incident, actions, ladder, refusal, nowMs }: FaultCaseInput): Stage => {
+const stageOf = ({ incident, found, actions, ladder, refusal, nowMs }: FaultCaseInput): Stage => {
   if (ladder === 'step' && refusal === null) return 'acting';
+  if (needlessRollback(actions, found) !== undefined) return 'refuted';
   const hasLedToAction = actions.some(
     (each) => isOpen(each) || phaseOf(each) === 'Simulated' || each.status?.actedAt !== undefined,
   );
@@ -245,7 +247,7 @@ export const caseReport = (input: FaultCaseInput): IncidentReport => {
   const symptoms = found && symptomsIn(namespace, found);
   const findings = symptoms?.flatMap(({ concurrency = [] }) => concurrency) ?? [];
   const outcome = outcomeOf(input, diagnosis);
-  const message = outcome.message.slice(0, MAX_MESSAGE);
+  const message = withMistake(outcome.message, needlessRollback(actions, found));
   const isUnchanged =
     before.reason === outcome.reason &&
     !actions.some((each) => isOpen(each) || isSuspending(each)) &&

@@ -6,6 +6,7 @@ import { durationMs } from '../../domain/duration.ts';
 import { beganAtMs } from '../../domain/evidence.ts';
 import { type Fact, known, unknown } from '../../domain/fact.ts';
 import type { Plan, Surroundings } from '../../domain/healing.ts';
+import { changesWorkload } from '../../domain/healing.ts';
 import {
   bothFacts,
   type ReadPorts,
@@ -44,7 +45,8 @@ const paramsOf = (
     : unknown(`parameters of ${plan.step.action} that this version understands`);
 };
 
-interface CommonReads extends Pick<GatheredFacts, 'policy' | 'target' | 'workload' | 'peers'> {
+interface CommonReads
+  extends Pick<GatheredFacts, 'policy' | 'target' | 'workload' | 'peers' | 'disturbance'> {
   readonly records: Fact<readonly HealingAction[]>;
   readonly surroundings: Fact<Surroundings>;
   readonly rawTarget: unknown;
@@ -103,12 +105,22 @@ export const withOwnReads = async (
   return withDependencies(ports, action, all);
 };
 
+const releaseOf = (
+  { target }: Plan,
+  found: GatheredFacts['disturbance'],
+): ActionFacts['release'] => {
+  const cause = found.kind === 'known' ? found.value?.suspects[0] : undefined;
+  return cause?.party.workload?.uid === target.workload.uid ? cause.release : undefined;
+};
+
 /** Combines the reads into the action's input, which is unknown if a required read is. */
 export const gatherActionFacts = (request: GatherRequest, read: CommonReads): Fact<ActionFacts> => {
   const { policy, target, workload, peers, records, surroundings, nowMs } = read;
   const about = `what ${request.plan.step.action} would do`;
   if (request.action === undefined) return unknown(`${about}: there is no such action`);
-  for (const fact of [target, workload, peers, policy, records]) {
+  // Without the diagnosis a rollback would ask for approval, though its evidence may be conclusive.
+  const ofRollback = [read.disturbance].filter(() => changesWorkload(request.plan.step.action));
+  for (const fact of [target, workload, peers, policy, records, ...ofRollback]) {
     if (fact.kind === 'unknown') return fact;
   }
   if (target.kind === 'unknown' || workload.kind === 'unknown') return unknown(about);
@@ -133,6 +145,7 @@ export const gatherActionFacts = (request: GatherRequest, read: CommonReads): Fa
       container: request.plan.target.container,
       sinceMs: beganAtMs(request.plan.diagnosis.evidence),
       evidence: request.plan.diagnosis.evidence,
+      release: releaseOf(request.plan, read.disturbance),
       needsApproval: request.plan.needsApproval === true,
       history: records.value.filter(({ spec }) => spec.workload.uid === ref.uid).map(summarise),
       record: recordOf(request, policy.value, { records: records.value, nowMs }),

@@ -180,9 +180,11 @@ const limitsOf = (
 const undoOf = (
   { undo }: Action,
   facts: ActionFacts,
-): Pick<HealingActionSpec, 'undo' | 'undoUnavailableReason'> => {
+): Pick<HealingActionSpec, 'undo' | 'undoUnavailableReason' | 'undoCommand'> => {
   const intents = undo.intents?.(facts) ?? [];
-  return intents.length === 0 ? { undoUnavailableReason: undo.reason } : { undo: [...intents] };
+  if (intents.length > 0) return { undo: [...intents] };
+  const undoCommand = undo.command?.(facts);
+  return { undoUnavailableReason: undo.reason, ...(undoCommand !== undefined && { undoCommand }) };
 };
 
 /** Truncates to the schema's limits; the guard has evaluated all invariants regardless. */

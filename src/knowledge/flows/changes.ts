@@ -17,10 +17,12 @@ export interface Change {
   readonly lagMs?: number;
   /** A clause. */
   readonly text: string;
-  /** When its first pod began to serve requests; missing: none has. */
+  /** When its first pod was Ready; missing: none has been. */
   readonly servingMs?: UnixMs;
   /** Pods that it has not reached. */
   readonly spared?: readonly string[];
+  /** Its pods first served well, or the previous ones have the same fault. */
+  readonly isCleared?: boolean;
 }
 
 interface Book {

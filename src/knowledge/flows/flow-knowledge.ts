@@ -137,6 +137,10 @@ export class FlowKnowledge {
     this.#nowMs = nowMs;
     this.#origins.clear();
     if (batch.spans !== undefined) this.resumption.hear(nowMs);
+    for (const { claim, timeMs, ...change } of batch.changes ?? []) {
+      const party = this.#originOf(claim)?.party;
+      if (party !== undefined) this.changes.tell(party, change, Math.min(timeMs, nowMs));
+    }
     for (const line of batch.lines ?? []) this.#takeLine(line);
     if (this.#hasCalls) for (const point of batch.metrics ?? []) this.#takePoint(point);
   }
@@ -278,7 +282,6 @@ export class FlowKnowledge {
     const { level, ids, row } = line;
     const timeMs = Math.min(line.timeMs, this.#nowMs);
     this.logs.hearLine(party, timeMs);
-    if (line.change !== undefined) this.changes.tell(party, line.change, timeMs);
     const trace = ids === null ? null : this.#open.admit(ids.traceId, row, this.#nowMs);
     if (trace === null && (level === 'info' || !this.#mayRead(party))) return;
     const text = line.text();
@@ -315,8 +318,6 @@ export class FlowKnowledge {
       const timeMs = Math.min(startMs + durationMs, trace.touchedMs);
       this.logs.hear(place, timeMs);
       if (kind === 'probe') continue;
-      if (release?.isNew && kind === 'work' && place.serving?.rollout !== release.rollout)
-        place.serving = { rollout: release.rollout, sinceMs: timeMs };
       const operation = this.signals.operation(place, name, this.#nowMs);
       if (operation === null) continue;
       const witness = { timeMs, podUid, release, traceId: trace.id };

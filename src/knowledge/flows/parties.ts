@@ -11,7 +11,6 @@ import { type IdentityClaim, saidByOf } from '../../domain/identity-claim.ts';
 import type { GraphNode, Said } from '../../domain/service-graph.ts';
 import type { PodDirectory } from '../pod-directory.ts';
 import { FairRoom } from '../traces/fair-room.ts';
-import type { Rollout } from '../workloads/templates.ts';
 
 const MAX_PARTIES = 2_048;
 /** Names of services by which one workload is found. */
@@ -34,8 +33,6 @@ export interface KnownParty extends Party, Said {
   seenMs: UnixMs;
   /** When its own process last sent something; a frozen one does not. */
   aliveMs: UnixMs;
-  /** When a pod of a rollout first served a request. */
-  serving?: { readonly rollout: Rollout; readonly sinceMs: UnixMs };
   readonly names: Set<string>;
 }
 

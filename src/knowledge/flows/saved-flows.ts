@@ -17,16 +17,10 @@ export interface SavedFlows {
   readonly changes: readonly Pick<Change, 'kind' | 'atMs' | 'text'>[];
   /** How its load was counted. */
   readonly basis?: string | undefined;
-  /** When a pod of its newest rollout first served a request. */
-  readonly servingMs?: UnixMs | undefined;
 }
 
-/** @param rollout the newest of the party's workload */
-export const saveFlows = (
-  flows: FlowKnowledge,
-  party: KnownParty,
-  rollout: Rollout | null,
-): SavedFlows => {
+/** Returns what was learned of a party, as plain data. */
+export const saveFlows = (flows: FlowKnowledge, party: KnownParty): SavedFlows => {
   const numbers = new Map([[party, 0]]);
   const numberOf = (each: KnownParty): number => {
     if (!numbers.has(each)) numbers.set(each, numbers.size);
@@ -39,7 +33,6 @@ export const saveFlows = (
     logs: flows.logs.save(party),
     changes: flows.changes.of(party),
     basis: flows.loads.get(party)?.basis,
-    servingMs: party.serving?.rollout === rollout ? party.serving.sinceMs : undefined,
   };
 };
 
@@ -63,7 +56,5 @@ export const restoreFlows = (
   if (saved.logs !== undefined) flows.logs.restore(party, saved.logs);
   flows.changes.restore(party, saved.changes);
   if (saved.basis !== undefined) flows.loads.set(party, { basis: saved.basis, fromMs: 0 });
-  if (rollout !== null && saved.servingMs !== undefined)
-    party.serving = { rollout, sinceMs: saved.servingMs };
   if (party.isTraced) flows.resumption.begin(nowMs);
 };

@@ -71,12 +71,14 @@ export class Slice {
 /** The newest slices of one source. */
 export class Slices {
   readonly #members: { readonly size: number };
+  readonly #onClose: ((slice: Slice) => void) | undefined;
   #closed: readonly Slice[] = [];
   #open: Slice | null = null;
 
   /** @param members the pods that may tell */
-  constructor(members: { readonly size: number }) {
+  constructor(members: { readonly size: number }, onClose?: (slice: Slice) => void) {
     this.#members = members;
+    this.#onClose = onClose;
   }
 
   /** The slice that takes what is told now. */
@@ -100,5 +102,6 @@ export class Slices {
     if (Math.abs(nowMs - open.openedMs) < lengthMs) return;
     this.#closed = [...this.#closed.slice(1 - KEPT), open];
     this.#open = null;
+    this.#onClose?.(open);
   }
 }

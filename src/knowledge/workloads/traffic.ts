@@ -7,8 +7,10 @@ import { type Measured, outcomeOf } from '../requests/definition.ts';
 import type { Export } from '../requests/sources.ts';
 import { hex } from '../traces/histogram-pool.ts';
 import { fingerprint } from './fingerprint.ts';
+import { RolloutRequests } from './rollout-requests.ts';
 import { type Slice, Slices } from './slices.ts';
 import type { Call } from './tally.ts';
+import type { Templates } from './templates.ts';
 import { WarmUps } from './warm-ups.ts';
 
 /** What is told later, or of a longer time, says nothing of now. */
@@ -67,11 +69,14 @@ export class Traffic {
   readonly #served: Slices;
   readonly #statements: Readonly<Record<'spans' | 'metrics', Slices>>;
   readonly warmUps: WarmUps;
+  readonly aroundRollout = new RolloutRequests();
 
   /** @param members its pods, by uid */
-  constructor(members: ReadonlyMap<string, unknown>, nowMs: UnixMs) {
+  constructor(members: ReadonlyMap<string, ContainerFacts>, templates: Templates, nowMs: UnixMs) {
     this.warmUps = new WarmUps(members, nowMs);
-    this.#served = new Slices(members);
+    this.#served = new Slices(members, (slice) =>
+      this.aroundRollout.add(slice, templates.rollout, members),
+    );
     this.#statements = { spans: new Slices(members), metrics: new Slices(members) };
   }
 

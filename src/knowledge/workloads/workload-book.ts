@@ -11,6 +11,8 @@ import { PEER_KIND, type SpanRows } from '../../domain/telemetry.ts';
 import { endMs } from '../traces/span-kinds.ts';
 import type { SpanReader } from '../traces/trace-knowledge.ts';
 import { fingerprint } from './fingerprint.ts';
+import { PodHistory } from './pod-history.ts';
+import type { RolloutRequests } from './rollout-requests.ts';
 import { type Rollout, type SavedTemplates, Templates } from './templates.ts';
 import { callOf, Traffic } from './traffic.ts';
 
@@ -27,6 +29,7 @@ interface Workload {
   /** One container of each pod, by the pod's uid. */
   readonly pods: Map<string, ContainerFacts>;
   readonly templates: Templates;
+  readonly history: PodHistory;
   readonly readMs: Map<Calls, UnixMs>;
   traffic: Traffic | null;
   emptyMs: UnixMs | null;
@@ -39,24 +42,35 @@ export class WorkloadBook {
   readonly #fingerprints = new Map<string, string>();
   #byNamespace: ReadonlyMap<string, readonly WorkloadRef[]> | null = null;
   #sweptMs: UnixMs = 0;
+  /** Changes of pods come without a time, and {@link expire} is called every second. */
+  #nowMs: UnixMs = 0;
 
   /** Applies changes of pods. */
   apply(deltas: readonly ObjectDelta[]): void {
     this.#byNamespace = null;
-    const touched = new Set<Workload | undefined>();
+    const touched = new Map<Workload, ObjectDelta[]>();
+    const touch = (workload: Workload, delta: ObjectDelta): void => {
+      const own = touched.get(workload) ?? [];
+      touched.set(workload, own);
+      own.push(delta);
+    };
     for (const delta of deltas) {
       const before = this.#byPod.get(delta.podUid);
       before?.pods.delete(delta.podUid);
       this.#byPod.delete(delta.podUid);
-      touched.add(before);
       const [first] = delta.kind === 'upsert' ? delta.containers : [];
-      if (first === undefined || first.ref.workload === null) continue;
-      const workload = this.#workload(first.ref.workload.uid);
+      const workload = first?.ref.workload && this.#workload(first.ref.workload.uid);
+      if (before !== undefined && before !== workload)
+        touch(before, { kind: 'delete', podUid: delta.podUid });
+      if (first === undefined || !workload) continue;
       workload.pods.set(delta.podUid, first);
       this.#byPod.set(delta.podUid, workload);
-      touched.add(workload);
+      touch(workload, delta);
     }
-    for (const each of touched) each?.templates.follow(each.pods.values());
+    for (const [{ templates, pods, history }, own] of touched) {
+      templates.follow(pods.values());
+      for (const delta of own) history.apply(delta, templates.rollout?.template, this.#nowMs);
+    }
   }
 
   /** Lists the workloads of a namespace that have pods. */
@@ -75,6 +89,16 @@ export class WorkloadBook {
     return this.#workloads.get(workloadUid)?.templates.rollout ?? null;
   }
 
+  /** `undefined`: the workload is not known. */
+  historyOf(workloadUid: string): PodHistory | undefined {
+    return this.#workloads.get(workloadUid)?.history;
+  }
+
+  /** `undefined`: no detector reads the workload's requests. */
+  aroundRolloutOf(workloadUid: string): RolloutRequests | undefined {
+    return this.#workloads.get(workloadUid)?.traffic?.aroundRollout;
+  }
+
   saveTemplates(workloadUid: string): SavedTemplates | undefined {
     return this.#workloads.get(workloadUid)?.templates.save();
   }
@@ -88,7 +112,7 @@ export class WorkloadBook {
   read(workloadUid: string, calls: Calls, nowMs: UnixMs): Traffic {
     const workload = this.#workload(workloadUid);
     workload.readMs.set(calls, nowMs);
-    workload.traffic ??= new Traffic(workload.pods, nowMs);
+    workload.traffic ??= new Traffic(workload.pods, workload.templates, nowMs);
     return workload.traffic;
   }
 
@@ -128,6 +152,7 @@ export class WorkloadBook {
 
   /** Forgets what nobody reads, and workloads that are gone. */
   expire(nowMs: UnixMs): void {
+    this.#nowMs = nowMs;
     if (Math.abs(nowMs - this.#sweptMs) < SWEEP_MS) return;
     this.#sweptMs = nowMs;
     for (const [uid, workload] of this.#workloads) {
@@ -143,6 +168,7 @@ export class WorkloadBook {
     const workload = this.#workloads.get(uid) ?? {
       pods: new Map(),
       templates: new Templates(),
+      history: new PodHistory(),
       readMs: new Map(),
       traffic: null,
       emptyMs: null,

@@ -222,7 +222,6 @@ export class Watched {
       lines: Object.entries(does.logs ?? {}).flatMap(([level, text]) =>
         [0, 1].map((row) => ({
           ...{ claim: { podUid }, timeMs, level: level as LogLevel, ids: null, row },
-          change: undefined,
           text: () => text,
         })),
       ),

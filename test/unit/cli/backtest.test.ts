@@ -154,7 +154,8 @@ describe('backtest', () => {
   it('checks what a rollback needs among the objects, and asks where that kind is not listed', async () => {
     const previous = replicaSet('a', -9_000);
     Object.assign(previous.spec.template.spec, { volumes: [{ configMap: { name: 'old' } }] });
-    const stuck = { ...pod('web-b-44444', 10), status: { phase: 'Pending' } };
+    const containerStatuses = [{ name: 'app', state: { waiting: { reason: 'ErrImagePull' } } }];
+    const stuck = { ...pod('web-b-44444', 10), status: { phase: 'Pending', containerStatuses } };
     const owned = [
       previous,
       replicaSet('b', 10, '2'),

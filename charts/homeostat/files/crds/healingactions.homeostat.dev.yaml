@@ -499,6 +499,10 @@ spec:
                   type: string
                   maxLength: 512
                   description: Why the action cannot be undone.
+                undoCommand:
+                  type: string
+                  maxLength: 1024
+                  description: "A command with which a user can undo the action: for a rollback, it brings the release back."
                 suspension:
                   type: object
                   properties:

@@ -34,11 +34,12 @@ export interface Fault {
 
 /**
  * - `release`: it follows the new pods.
+ * - `buildsUp`: it grows inside each of them.
  * - `shared`: the previous pods have it too.
  * - `later`: it began after the new pods had served well.
  * - `open`: the previous pods have yet to report on the same time.
  */
-export type Origin = 'release' | 'shared' | 'later' | 'open';
+export type Origin = 'release' | 'buildsUp' | 'shared' | 'later' | 'open';
 
 /** One slice in which the new template has requests. */
 interface Step extends Pick<Slice, 'fromMs' | 'lengthMs'> {
@@ -143,6 +144,6 @@ export class Course {
       return hasFormerPods && since.length === 0 ? 'open' : 'release';
     }
     const grows = fault.amount === 'totalMs' && [earlier, steps].every(hasGrownSteadily);
-    return grows || beginsAtOneAge(steps, fault) ? 'release' : 'later';
+    return grows || beginsAtOneAge(steps, fault) ? 'buildsUp' : 'later';
   }
 }

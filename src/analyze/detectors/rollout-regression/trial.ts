@@ -2,6 +2,7 @@
 import type { UnixMs } from '../../../domain/clock.ts';
 import { humanDuration } from '../../../domain/duration.ts';
 import type { ContainerFacts } from '../../../domain/entity.ts';
+import { PROGRESS_DEADLINE_MS } from '../../../domain/workload-kinds.ts';
 import type { Slice } from '../../../knowledge/workloads/slices.ts';
 import type { Tally } from '../../../knowledge/workloads/tally.ts';
 import type { Finding } from '../../symptom.ts';
@@ -20,6 +21,8 @@ const PULL_MS = 120_000;
 const PROOF_MS = 15_000;
 /** Requests so many times quicker than the slow ones do not have their fault, though they may be cold. */
 const TIMES_QUICKER = 3;
+
+const isOfRelease = (origin: Origin): boolean => origin === 'release' || origin === 'buildsUp';
 
 /** One template against the one that is its yardstick. */
 export class Trial {
@@ -120,17 +123,18 @@ export class Trial {
   /** Finds where the fault that an alarm shows comes from. After a return only its end matters. */
   #trace(excess: Excess, kind: Omit<Fault, 'sinceMs' | 'share'>): void {
     const { state, sinceMs, share } = excess;
+    if (this.#blamed.has(excess)) return;
     this.#origins.delete(excess);
-    if (state === 'fine' || this.#own === this.#former || this.#blamed.has(excess)) return;
+    if (state === 'fine' || this.#own === this.#former) return;
     const hasFormerPods = this.#former.containers.some(({ podReady }) => podReady);
     const origin = this.#course.originOf({ ...kind, sinceMs, share }, hasFormerPods);
     this.#origins.set(excess, origin);
-    if (origin === 'release' && state === 'firing') this.#blamed.add(excess);
+    if (isOfRelease(origin) && state === 'firing') this.#blamed.add(excess);
   }
 
   #found(excess: Excess): Excess['found'] {
     const origin = this.#origins.get(excess) ?? 'release';
-    if (origin === 'release') return excess.found;
+    if (isOfRelease(origin)) return excess.found;
     return { ...excess.found, state: origin === 'open' ? 'suspect' : 'fine' };
   }
 
@@ -160,13 +164,20 @@ export class Trial {
       classification: 'never-ready',
       summary: `none of its pods is Ready after ${humanDuration(waitedMs)}`,
       sinceMs: late.podCreatedAtMs,
-      measures: { waitedMs },
+      measures: {
+        waitedMs,
+        ...(this.#readyWithinMs !== null && { readyWithinMs: this.#readyWithinMs }),
+      },
+      // A pod that cannot start says more than one that is still waiting for its turn.
+      blame: ({ podTrouble }) => Number(podTrouble?.state === 'Waiting'),
     };
   }
 
   /** What its requests have against it. */
   faultOfRequests(): Finding | undefined {
     const [errors, before] = [this.#errors, this.#before];
+    const buildsUp = (excess: Excess) =>
+      this.#origins.get(excess) === 'buildsUp' && { buildsUp: 1 };
     return gravest<Finding>([
       {
         ...this.#found(errors),
@@ -176,13 +187,14 @@ export class Trial {
           errorShare: errors.share,
           formerErrorShare: before.errorShare,
           limitShare: this.#errorLimitAt(before.errorShare),
+          ...buildsUp(errors),
         },
       },
       ...this.#durations.map(({ excess, boundMs, limit }) => ({
         ...this.#found(excess),
         classification: 'slow',
         summary: `${percent(excess.share)} of its requests take over ${took(boundMs)}, against ${percent(before.shareAbove(boundMs))}`,
-        measures: { slowShare: excess.share, boundMs, limitShare: limit },
+        measures: { slowShare: excess.share, boundMs, limitShare: limit, ...buildsUp(excess) },
       })),
     ]);
   }
@@ -197,9 +209,19 @@ export class Trial {
     return !this.comparesRequests || this.#samples >= BLOCK.samples;
   }
 
-  #readyByMs({ podCreatedAtMs, startedAtMs }: ContainerFacts): UnixMs {
+  #readyByMs({ podCreatedAtMs, startedAtMs, podTrouble }: ContainerFacts): UnixMs {
     if (this.#readyWithinMs !== null) return podCreatedAtMs + this.#readyWithinMs;
     const wantedMs = Math.max(READY_MS.least, 3 * (this.#former.readyAfterMs ?? 0));
-    return (startedAtMs ?? podCreatedAtMs + PULL_MS) + Math.min(READY_MS.most, wantedMs);
+    const usualMs = (startedAtMs ?? podCreatedAtMs + PULL_MS) + Math.min(READY_MS.most, wantedMs);
+    const isHarmless =
+      (podTrouble?.state === 'Starting' || podTrouble?.state === 'Unschedulable') &&
+      this.#former.containers.some(({ podReady }) => podReady);
+    if (!isHarmless) return usualMs;
+    // It may be running a migration, or waiting for a node.
+    const allowedMs =
+      startedAtMs === null
+        ? podCreatedAtMs + PROGRESS_DEADLINE_MS
+        : startedAtMs + (podTrouble.startupMs ?? 0);
+    return Math.max(usualMs, allowedMs);
   }
 }

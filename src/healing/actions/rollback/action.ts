@@ -7,6 +7,7 @@ import { checkSymptom } from '../../symptom-check.ts';
 import { evict, evictedBy, eviction, guardedPatch, probeEviction } from '../../writes.ts';
 import { dependencies, unreadableDependencies } from './dependencies.ts';
 import { hasChange, type PatchOperation } from './difference.ts';
+import { doubtAboutRelease } from './evidence.ts';
 import { guards } from './guards.ts';
 import { handBack, handBackRequest, probeHandBack } from './hand-back.ts';
 import { preconditions, type RollbackParams, rollbackParams } from './preconditions.ts';
@@ -68,7 +69,10 @@ export const rollback: Action<'rollback', RollbackParams> = {
   ],
   reads,
   dependencies: (facts) => ({ ...dependencies(facts), ...suspensionReads(facts) }),
-  approvalReason: unreadableDependencies,
+  approvalReason: (facts) =>
+    [doubtAboutRelease(facts), unreadableDependencies(facts)]
+      .filter((each) => each !== null)
+      .join('; ') || null,
   guards,
   preconditions,
   predict,
@@ -105,5 +109,13 @@ export const rollback: Action<'rollback', RollbackParams> = {
   undo: {
     reason:
       'The operator never redeploys a suspect release. It stays in the rollout history of the workload.',
+    command: (facts) => {
+      const plan = planRollback(facts);
+      const { kind, namespace, name } = facts.workload.ref;
+      if (typeof plan === 'string') return undefined;
+      return kind === 'Rollout'
+        ? `kubectl argo rollouts retry rollout ${name} -n ${namespace}`
+        : `kubectl rollout undo ${kind.toLowerCase()}/${name} -n ${namespace} --to-revision=${plan.from.number}`;
+    },
   },
 };

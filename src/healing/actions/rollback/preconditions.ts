@@ -8,6 +8,7 @@ import { at, listAt, textAt, textsAt } from '../../../objects/raw-json.ts';
 import { gitToolOf } from '../../../objects/replica-owner.ts';
 import type { ActionFacts, Precondition } from '../../action.ts';
 import { missingDependencies } from './dependencies.ts';
+import { evidenceToCome } from './evidence.ts';
 import { couldBeCause } from './relevance.ts';
 import { planRollback, type RollbackPlan } from './revisions.ts';
 import {
@@ -257,6 +258,12 @@ export const preconditions: readonly Precondition<RollbackParams>[] = [
     title: 'Did the release change only the template, or does the rollback require approval?',
     reason: 'NoWayBack',
     objection: withPlan(risky),
+  },
+  {
+    title:
+      'Without approval: is the evidence complete, and has a new pod had the time that its manifest gives it?',
+    reason: 'NotCorroborated',
+    objection: (facts) => sentence(facts, evidenceToCome(facts)),
   },
   {
     title: 'Before a suspension: has the Incident recorded the revisions of the release?',

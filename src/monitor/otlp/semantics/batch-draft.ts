@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 import type { UnixMs } from '../../../domain/clock.ts';
 import type { MetricPoint } from '../../../domain/metrics.ts';
-import type { GaugePoint, LogLine } from '../../../domain/telemetry.ts';
+import type { GaugePoint, LogLine, ReportedChange } from '../../../domain/telemetry.ts';
 import type { Columns } from '../decode/columns.ts';
 import { compactKey, readSource, type Source, type SourceCache } from './identity-claim.ts';
 import { type Rejection, RejectionTally } from './rejections.ts';
@@ -17,6 +17,7 @@ export class BatchDraft {
   /** Points of canonical series. */
   readonly metrics: MetricPoint[] = [];
   readonly lines: LogLine[] = [];
+  readonly changes: ReportedChange[] = [];
   readonly tally = new RejectionTally();
   /** Old names that came, with the new ones. */
   readonly oldNames = new Map<string, string>();

@@ -60,6 +60,7 @@ const LEVELS: Readonly<Record<string, LogLevel>> = {
   FATAL: 'error',
 };
 
+const FLAG_EVENT = 'feature_flag.evaluation';
 /** The conventions have no event for a change of configuration: these are the names that people give it. */
 const CHANGE_EVENT =
   /(?:^|\.)(?:config|configuration|feature_flag)\.(?:changed?|updated?|reload(?:ed)?)$/;
@@ -164,13 +165,14 @@ const countLog = (
     attributeText(columns, columns.attributes, range, 'event.name');
   if (name !== undefined) bins.add(of('log.events', name), timeMs, undefined);
   const type = attributeText(columns, columns.attributes, range, 'exception.type');
+  const change = name && changeOf(columns, columns.attributes, range, name);
+  if (change) context.draft.changes.push({ ...change, claim: source.claim, timeMs });
   context.draft.lines.push({
     claim: source.claim,
     timeMs,
     level: LEVELS[severity] ?? 'info',
     ids: link === undefined ? null : logs,
     row,
-    change: name === undefined ? undefined : changeOf(columns, range, name),
     text: () => bodyOf(columns, row) || (type ?? ''),
   });
   if (type === undefined || !isFirst(context, link, type)) return;
@@ -186,14 +188,36 @@ const bodyOf = (columns: Columns, row: number): string => {
 
 const changeOf = (
   columns: Columns,
+  attributes: Columns['attributes'],
   range: { readonly first: number; readonly count: number },
   event: string,
 ): ToldChange | undefined => {
-  const said = (key: string) => attributeText(columns, columns.attributes, range, key);
+  const said = (key: string) => attributeText(columns, attributes, range, key);
   if (CHANGE_EVENT.test(event)) return { flag: said('feature_flag.key') };
-  if (event !== 'feature_flag.evaluation') return undefined;
+  if (event !== FLAG_EVENT) return undefined;
   const variant = said('feature_flag.result.variant');
   return variant === undefined ? undefined : { flag: said('feature_flag.key'), variant };
+};
+
+/** Reads the flag evaluations that OpenFeature's hooks add to spans. Every request may have some, so repeats are dropped. */
+export const normaliseSpanFlags = ({ draft }: Context): void => {
+  const { columns } = draft;
+  const { events, spans } = columns;
+  const seen = new Set<string>();
+  for (let row = 0; row < events.rows; row += 1) {
+    if (!isText(columns, events.nameOffset[row]!, events.nameLength[row]!, FLAG_EVENT)) continue;
+    const range = { first: events.firstAttribute[row]!, count: events.attributeCount[row]! };
+    const change = changeOf(columns, columns.detailAttributes, range, FLAG_EVENT);
+    const [scope, lo, hi] = [
+      spans.scope[events.span[row]!]!,
+      events.timeLo[row]!,
+      events.timeHi[row]!,
+    ];
+    const key = `${scope} ${change?.flag} ${change?.variant}`;
+    if (change === undefined || seen.has(key) || draft.refusedTime(lo, hi) !== undefined) continue;
+    seen.add(key);
+    draft.changes.push({ ...change, claim: draft.source(scope).claim, timeMs: nanoToMs(lo, hi) });
+  }
 };
 
 /** Counts the exceptions that spans tell of in events; the same one in a log record counts once. */

@@ -5,7 +5,7 @@ import type { Batch } from '../../../domain/telemetry.ts';
 import type { Columns } from '../decode/columns.ts';
 import { BatchDraft } from './batch-draft.ts';
 import { normaliseMetrics } from './metrics/normalise-metrics.ts';
-import { normaliseLogs, normaliseSpanExceptions } from './normalise-logs.ts';
+import { normaliseLogs, normaliseSpanExceptions, normaliseSpanFlags } from './normalise-logs.ts';
 import { createNormaliserCounters, type NormaliserCounters } from './normaliser-counters.ts';
 import { NormaliserState } from './normaliser-state.ts';
 import { presenceOf } from './presence.ts';
@@ -84,6 +84,7 @@ export class Normaliser {
     else {
       normaliseSpans({ ...context, spans: this.#spans });
       normaliseSpanExceptions(context);
+      normaliseSpanFlags(context);
     }
     const presence = presenceOf(draft, this.#spans);
     this.#count(draft);
@@ -94,6 +95,7 @@ export class Normaliser {
       ...(draft.rivals.length > 0 && { rivals: draft.rivals }),
       ...(columns.signal === 'traces' && { spans: this.#spans }),
       ...(draft.metrics.length > 0 && { metrics: draft.metrics }),
+      ...(draft.changes.length > 0 && { changes: draft.changes }),
       ...(draft.lines.length > 0 && { lines: draft.lines }),
       ...(presence.length > 0 && { presence }),
       items: columns.items,

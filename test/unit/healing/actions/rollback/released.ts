@@ -4,6 +4,7 @@ import {
   preconditions,
   type RollbackParams,
 } from '../../../../../src/healing/actions/rollback/preconditions.ts';
+import { contrastAgainst } from '../../../../model/disturbances.ts';
 import { actFacts } from '../../../safety/valid-input.ts';
 
 /** An image, how many minutes ago its ReplicaSet was made, and how many ago it was last scaled. */
@@ -55,6 +56,7 @@ export const released = ({
     ...actFacts,
     params: {},
     sinceMs: nowMs - 60_000,
+    release: contrastAgainst(releases.at(-1)?.[0] ?? ''),
     read: { revisions, workload: { metadata, spec: revisions.at(-1)?.spec } },
   };
 };

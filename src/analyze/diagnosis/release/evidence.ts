@@ -1,0 +1,90 @@
+// SPDX-License-Identifier: Apache-2.0
+/** The rule by which a release is blamed: a contrast that points at its template, and no other change that explains it. */
+import type { ReleaseEvidence } from '../../../domain/disturbance.ts';
+import { percent } from '../../symptoms/excess.ts';
+import type { Finding } from '../finding.ts';
+import { alternativesTo, type Inquiry } from './alternatives.ts';
+import { type Comparison, compare } from './comparison.ts';
+import type { ReleaseFacts } from './facts.ts';
+
+/** Kubernetes reports a lost node, and metrics the fault of a dependency, about this long after requests began to fail. */
+const ALTERNATIVES_MS = 60_000;
+/** After this time, missing telemetry is not waited for. */
+const PENDING_MS = 180_000;
+/** A fault of the first requests shows this soon in sampled traces. */
+const FIRST_TRACE_MS = 30_000;
+const MAX_ALTERNATIVES = 3;
+
+const KINDS: Readonly<Record<Comparison['kind'], ReleaseEvidence['kind']>> = {
+  sideBySide: 'Contrast',
+  fromStart: 'Contrast',
+  buildsUp: 'Contrast',
+  notReady: 'NotReady',
+  pending: 'Pending',
+  unclear: 'None',
+  shared: 'None',
+  later: 'None',
+};
+
+/** Returns whether the requests show that a fault is not the release's: its pods first served well, or the previous ones have it too. */
+export const isCleared = (facts: ReleaseFacts): boolean => {
+  const kind = compare(facts)?.kind;
+  return kind === 'later' || kind === 'shared';
+};
+
+/** One export of metrics cannot show when in its interval a fault began, but sampled traces and logs can. */
+const withOnset = (found: Comparison, leading: readonly Finding[]): Comparison => {
+  const wasThere = ({ onsetMs, isCounted, isFiring, family }: Finding): boolean =>
+    !isCounted &&
+    !isFiring &&
+    (family === 'selfTime') === (found.fault === 'latency') &&
+    Math.abs(onsetMs - found.fromMs) <= FIRST_TRACE_MS;
+  return found.kind === 'pending' && found.fault !== 'crashes' && leading.some(wasThere)
+    ? {
+        ...found,
+        kind: 'fromStart',
+        text: `the new pods have had the fault since their first requests: ${percent(found.share)} of them`,
+      }
+    : found;
+};
+
+/** Returns whether something outside may be at fault that Kubernetes or the metrics have not reported yet. */
+const mayBeUnreported = (inquiry: Inquiry, leading: readonly Finding[]): boolean => {
+  const { facts, comparison, neighbors } = inquiry;
+  if (comparison.kind !== 'fromStart' || facts.nowMs - comparison.fromMs >= ALTERNATIVES_MS)
+    return false;
+  // Calls to a lost node hang, whereas a pod that is down is reported at once.
+  const waitsForCalls =
+    comparison.slowMs !== undefined && leading.some(({ call }) => call !== undefined);
+  return waitsForCalls || neighbors.some(({ isCalled }) => isCalled === 'unknown');
+};
+
+/**
+ * Weighs a release as the cause of a fault.
+ * @param leading the findings that say most about the fault
+ * @param findings those of all workloads
+ */
+export const releaseEvidence = (
+  facts: ReleaseFacts,
+  leading: readonly Finding[],
+  findings: readonly Finding[],
+): ReleaseEvidence => {
+  const onsetMs = Math.min(...leading.map((each) => each.onsetMs));
+  const compared = compare(facts);
+  const comparison: Comparison =
+    compared === null
+      ? {
+          ...{ kind: 'pending', fault: 'errors', share: 0, fromMs: onsetMs, toMs: onsetMs },
+          text: "the new pods' own requests do not show the fault",
+        }
+      : withOnset(compared, leading);
+  const inquiry = { facts, comparison, neighbors: facts.neighbors(), findings };
+  const alternatives = alternativesTo(inquiry).slice(0, MAX_ALTERNATIVES);
+  const found = { template: facts.rollout.template, text: comparison.text, alternatives };
+  if (mayBeUnreported(inquiry, leading)) {
+    const text = `${found.text}, but a lost node or a failed dependency takes a minute to show`;
+    return { ...found, kind: 'Pending', text };
+  }
+  const isOverdue = comparison.kind === 'pending' && facts.nowMs - comparison.fromMs >= PENDING_MS;
+  return { ...found, kind: isOverdue ? 'None' : KINDS[comparison.kind] };
+};

@@ -1,0 +1,126 @@
+// SPDX-License-Identifier: Apache-2.0
+/** What has happened to the pods of a workload. The API server shows only their present state, and forgets deleted ones. */
+import type { UnixMs } from '../../domain/clock.ts';
+import type { ContainerFacts, ObjectDelta } from '../../domain/entity.ts';
+
+const KEPT = { runs: 24, losses: 8, templates: 4 } as const;
+/** The kubelet's waits between restarts. */
+const BACK_OFF_MS = { first: 10_000, most: 300_000 } as const;
+/** What is allowed for scheduling and pulling, where the start of a container was not seen. */
+const START_MS = 20_000;
+
+/** A run of a container that has ended. */
+export interface Run {
+  readonly podUid: string;
+  readonly template: string;
+  readonly endedMs: UnixMs;
+  readonly lengthMs: number;
+}
+
+/** A Ready pod that stopped serving, other than by a rollout. */
+export interface Loss {
+  readonly podUid: string;
+  readonly template: string;
+  readonly nodeName: string | null;
+  readonly atMs: UnixMs;
+  readonly how: 'NodeLost' | 'Removed' | 'NotReady';
+}
+
+/** When the pods of a template became Ready. */
+export interface Arrival {
+  readonly firstReadyMs: UnixMs;
+  /** The newest start of a container that became Ready. */
+  readonly lastStartedMs: UnixMs;
+}
+
+interface Pod {
+  readonly containers: readonly ContainerFacts[];
+  readonly nodeName: string | null;
+}
+
+/** For a container that has already ended when it is first seen: all the time that it was not waiting for a restart. */
+const unseenRunsMs = (
+  { restartCount, podCreatedAtMs }: ContainerFacts,
+  endedMs: UnixMs,
+): number => {
+  let waitedMs = START_MS;
+  for (let restart = 1; restart < Math.min(restartCount, 1_000); restart += 1)
+    waitedMs += Math.min(BACK_OFF_MS.most, BACK_OFF_MS.first * 2 ** (restart - 1));
+  return Math.max(0, endedMs - podCreatedAtMs - waitedMs);
+};
+
+const endedRun = (now: ContainerFacts, before: ContainerFacts | undefined): Run[] => {
+  const endedMs = now.lastTermination?.finishedAtMs;
+  if (endedMs === undefined || endedMs === before?.lastTermination?.finishedAtMs) return [];
+  // A run that was too short to be seen running counts as no time.
+  const lengthMs =
+    before === undefined ? unseenRunsMs(now, endedMs) : endedMs - (before.startedAtMs ?? endedMs);
+  const { ref, templateHash: template } = now;
+  return [{ podUid: ref.pod.uid, template, endedMs, lengthMs: Math.max(0, lengthMs) }];
+};
+
+const howLost = (now: ContainerFacts | undefined): Loss['how'] | null => {
+  if (now?.podTrouble?.state === 'NodeLost') return 'NodeLost';
+  if (now === undefined || now.podLeaving === true) return 'Removed';
+  return now.podReady ? null : 'NotReady';
+};
+
+/** Follows the pods of one workload. */
+export class PodHistory {
+  /** Oldest first. */
+  runs: readonly Run[] = [];
+  losses: readonly Loss[] = [];
+  /** When it last got a Ready pod after having none; 0: that was not seen. */
+  recoveredMs: UnixMs = 0;
+  readonly arrivals = new Map<string, Arrival>();
+  readonly #pods = new Map<string, Pod>();
+  #ready = 0;
+
+  /** `null`: the pod is not scheduled, or not known. */
+  nodeOf(podUid: string): string | null {
+    return this.#pods.get(podUid)?.nodeName ?? null;
+  }
+
+  /** @param current the template that the workload runs or rolls out; `undefined`: it has had only one */
+  apply(delta: ObjectDelta, current: string | undefined, nowMs: UnixMs): void {
+    const { podUid } = delta;
+    const before = this.#pods.get(podUid);
+    const wasDown = this.arrivals.size > 0 && this.#ready === 0;
+    const containers = delta.kind === 'upsert' ? delta.containers : [];
+    if (delta.kind === 'delete') this.#pods.delete(podUid);
+    else this.#pods.set(podUid, { containers, nodeName: delta.placement?.nodeName ?? null });
+    const [was, now] = [before?.containers[0], containers[0]];
+    this.#ready += Number(now?.podReady === true) - Number(was?.podReady === true);
+    if (wasDown && this.#ready > 0) this.recoveredMs = nowMs;
+    if (now?.podReady === true) this.#arrive(now, nowMs);
+    const ended = containers
+      .filter(({ podLeaving }) => podLeaving !== true)
+      .flatMap((each) =>
+        endedRun(
+          each,
+          before?.containers.find(({ ref }) => ref.container === each.ref.container),
+        ),
+      );
+    if (ended.length > 0) this.runs = [...this.runs, ...ended].slice(-KEPT.runs);
+    const how = howLost(now);
+    if (how === null || was?.podReady !== true || was.podLeaving === true) return;
+    const template = was.templateHash;
+    if (how === 'Removed' && template !== (current ?? template)) return;
+    const loss = { podUid, template, nodeName: before?.nodeName ?? null, atMs: nowMs, how };
+    this.losses = [...this.losses, loss].slice(-KEPT.losses);
+  }
+
+  #arrive(
+    { templateHash, podCreatedAtMs, readyAfterMs, startedAtMs }: ContainerFacts,
+    nowMs: UnixMs,
+  ): void {
+    const readyMs = readyAfterMs === undefined ? nowMs : podCreatedAtMs + readyAfterMs;
+    const known = this.arrivals.get(templateHash);
+    this.arrivals.set(templateHash, {
+      firstReadyMs: Math.min(readyMs, known?.firstReadyMs ?? Infinity),
+      lastStartedMs: Math.max(startedAtMs ?? 0, known?.lastStartedMs ?? 0),
+    });
+    const [oldest = ''] = this.arrivals.keys();
+    if (this.arrivals.size > KEPT.templates) this.arrivals.delete(oldest);
+  }
+}
