@@ -11,6 +11,12 @@ const MINUTE = 60_000;
 /** Tests start hundreds of processes and threads from source: Node compiles each file once for all. */
 const NODE_COMPILE_CACHE = join(import.meta.dirname, 'node_modules/.cache/node');
 
+/**
+ * Node loads everything but the test files itself, as it does in production. Vite would transform thousands of files
+ * for each kind of test, and turn each use of an import into a call. `vi.mock` does not reach what Node loads.
+ */
+const LOADED_BY_NODE = /(?<!\.test)\.ts$/;
+
 /** A long file also runs when the command line names it; then in its short form, if it has one. */
 const WITH_LONG_FILES = IS_LONG || process.argv.some((argument) => argument.includes('.long'));
 
@@ -21,6 +27,8 @@ interface Kind {
   readonly workers: number;
   /** False: files of a worker share its modules, which are then loaded once, and its control plane. */
   readonly isolate?: boolean;
+  /** True: Vite loads all modules, so that `vi.mock` works. */
+  readonly mocksModules?: boolean;
 }
 
 /** Files that a slow machine starves beside other clusters; each runs while no other cluster does. */
@@ -48,7 +56,7 @@ const kinds: readonly Kind[] = [
   { name: 'unit', minutes: 6, group: 0, workers: 3, isolate: false },
   { name: 'contract', minutes: 6, group: 0, workers: 3, isolate: false },
   { name: 'docs', minutes: 10, group: 1, workers: 3 },
-  { name: 'collector', minutes: 10, group: 1, workers: 3 },
+  { name: 'collector', minutes: 10, group: 1, workers: 3, mocksModules: true },
   { name: 'browser', minutes: 10, group: 1, workers: 3 },
   { name: 'chart', minutes: 20, group: 1, workers: 3 },
   { name: 'rig', minutes: 15, group: 1, workers: 3 },
@@ -63,7 +71,7 @@ export default defineConfig({
   test: {
     reporters: ['default', new CountReporter()],
     sequence: { sequencer: LongestFirst },
-    projects: kinds.map(({ name, minutes, group, workers, isolate = true }) => ({
+    projects: kinds.map(({ name, minutes, group, workers, isolate = true, mocksModules }) => ({
       test: {
         name,
         include: [...(ALONE[name] ?? [`test/${name}/**/*.test.ts`])],
@@ -77,6 +85,7 @@ export default defineConfig({
         maxWorkers: workers,
         pool: 'forks',
         isolate,
+        server: { deps: { external: mocksModules ? [] : [LOADED_BY_NODE] } },
         // Those that draw values are among these.
         setupFiles: isolate ? [] : ['test/seeded-properties.ts'],
         // Programs in Go live for seconds here, and would spend a tenth of them on their garbage.

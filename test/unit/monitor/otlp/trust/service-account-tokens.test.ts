@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-import { createHmac, hash } from 'node:crypto';
+import crypto, { createHmac, hash } from 'node:crypto';
+import { syncBuiltinESMExports } from 'node:module';
 import { beforeEach, describe, expect, it, vi } from 'vitest';
 import { KeyRing } from '../../../../../src/monitor/otlp/trust/key-ring.ts';
 import { ServiceAccountTokens } from '../../../../../src/monitor/otlp/trust/service-account-tokens.ts';
@@ -10,12 +11,6 @@ import {
   publish,
   type Signer,
 } from '../../../../fixtures/otlp/token-issuer.ts';
-
-// Only this function: other files share the worker, and with it the classes of Node.
-vi.mock('node:crypto', async (importOriginal) => {
-  const original = await importOriginal<typeof import('node:crypto')>();
-  return { ...original, verify: vi.fn(original.verify) };
-});
 
 const START = Date.parse('2026-03-01T12:00:00Z');
 const MINUTE = 60_000;
@@ -215,30 +210,36 @@ describe('ServiceAccountTokens while keys change', () => {
 });
 
 describe('ServiceAccountTokens in a hurry', () => {
-  const checks = async (): Promise<number> => {
-    const { verify } = await import('node:crypto');
-    return vi.mocked(verify).mock.calls.length;
-  };
+  beforeEach(() => {
+    const verify = vi.spyOn(crypto, 'verify');
+    // Named imports of a core module see a change only after this.
+    syncBuiltinESMExports();
+    return () => {
+      verify.mockRestore();
+      syncBuiltinESMExports();
+    };
+  });
+  const checks = (): number => vi.mocked(crypto.verify).mock.calls.length;
 
-  it('checks a signature once, also when the same keys come again', async () => {
+  it('checks a signature once, also when the same keys come again', () => {
     const token = rsa.sign(claims);
-    const before = await checks();
+    const before = checks();
     for (let each = 0; each < 5; each += 1) {
       expect(tokens.identify(token)).toEqual(WEB);
       keys.take(publish([rsa, ...others], START + each));
     }
-    expect((await checks()) - before).toBe(1);
+    expect(checks() - before).toBe(1);
   });
 
-  it('remembers a bounded number of tokens', async () => {
+  it('remembers a bounded number of tokens', () => {
     const signer = others[0] as Signer;
     const first = signer.sign({ ...claims, jti: 'first' });
     tokens.identify(first);
     for (let each = 0; each < 4_096; each += 1) {
       tokens.identify(signer.sign({ ...claims, jti: hash('sha256', String(each)) }));
     }
-    const before = await checks();
+    const before = checks();
     expect(tokens.identify(first)).toEqual(WEB);
-    expect((await checks()) - before).toBe(1);
+    expect(checks() - before).toBe(1);
   });
 });
