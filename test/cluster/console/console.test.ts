@@ -21,6 +21,7 @@ import { type ConsoleClient, consoleClient } from '../../rig/console-client.ts';
 import { directEnvironment } from '../../rig/control-plane/component.ts';
 import type { ControlPlane } from '../../rig/control-plane/control-plane.ts';
 import { type MetricsApi, registerMetricsApi } from '../../rig/control-plane/metrics-api.ts';
+import { LEAK } from '../../rig/leaky-shop/leak.ts';
 import { asking } from '../../rig/operator/asking.ts';
 import { type MemoryModel, modelMemory } from '../../rig/operator/modelled-memory.ts';
 import {
@@ -41,8 +42,6 @@ import { sharedControlPlane } from '../shared-control-plane.ts';
 
 const [SHOP, OWN] = ['console-shop', 'op-console'];
 const MIB = 2 ** 20;
-/** Reported after 40 s, which leaves a minute to approve before the limit is reached. */
-const GROWTH_PER_MS = (1.45 * MIB) / 1000;
 const PLACE = admissionPlace(OWN, OPERATOR);
 const RBAC = 'rbac.authorization.k8s.io';
 
@@ -138,7 +137,7 @@ beforeAll(async () => {
   const sinceMs = Date.now();
   const truth = ({ metadata }: SeenPod, nowMs: number): number =>
     metadata.uid === leaking.metadata.uid
-      ? 110 * MIB + (nowMs - sinceMs) * GROWTH_PER_MS
+      ? 110 * MIB + ((nowMs - sinceMs) / 1000) * LEAK.bytesPerSecond
       : 60 * MIB;
   memory = modelMemory(cluster, [{ namespace: SHOP, truth, port: () => operator.ports.http }]);
   metrics = await registerMetricsApi(cluster, memory.metrics);

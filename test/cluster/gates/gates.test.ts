@@ -7,6 +7,7 @@ import { afterAll, beforeAll, expect, it } from 'vitest';
 import { admissionPlace, admissionSpecs } from '../../../src/change/approval/admission-policy.ts';
 import type { ControlPlane } from '../../rig/control-plane/control-plane.ts';
 import { type MetricsApi, registerMetricsApi } from '../../rig/control-plane/metrics-api.ts';
+import { LEAK } from '../../rig/leaky-shop/leak.ts';
 import { NoticeReceiver } from '../../rig/notice-receiver.ts';
 import { type MemoryModel, modelMemory } from '../../rig/operator/modelled-memory.ts';
 import {
@@ -30,8 +31,6 @@ import { sharedControlPlane } from '../shared-control-plane.ts';
 const SHOP = 'guarded';
 const OWN = 'op-guarded';
 const MIB = 2 ** 20;
-/** Slow enough that people have time to answer: above its limit no container lives, and none is found there. */
-const GROWTH_PER_MS = (1.45 * MIB) / 1000;
 const PLACE = admissionPlace(OWN, OPERATOR);
 const ADMISSION = 'admissionregistration.k8s.io/v1';
 const RBAC = 'rbac.authorization.k8s.io/v1';
@@ -139,7 +138,8 @@ beforeAll(async () => {
     watchdog: cluster.watchdog,
   });
   const sinceMs = Date.now();
-  const leaked = (nowMs: number): number => 110 * MIB + (nowMs - sinceMs) * GROWTH_PER_MS;
+  const leaked = (nowMs: number): number =>
+    110 * MIB + ((nowMs - sinceMs) / 1000) * LEAK.bytesPerSecond;
   const truth = ({ metadata }: SeenPod, nowMs: number): number =>
     metadata.uid === leaking.metadata.uid ? leaked(nowMs) : 60 * MIB;
   memory = modelMemory(cluster, [{ namespace: SHOP, truth, port: () => operator.ports.http }]);
