@@ -253,11 +253,9 @@ describe('helm', () => {
   it('installs again over what it left', async () => {
     await installed('install');
     expect(await uidOf('healingpolicy', 'leaks')).not.toBe('');
-    await mustHelm(['uninstall', 'homeostat', '-n', NAMESPACE], cluster.kubeconfigPath);
   });
 
   it('refuses a second installation that would own the same definitions, unless told', async () => {
-    await installed('install');
     const second = ['install', 'homeostat-two', CHART, '-n', 'shop'];
     const { code, stderr } = await helm(second, cluster.kubeconfigPath);
     expect(code).not.toBe(0);

@@ -44,7 +44,7 @@ import {
 import { apply, namespaceObject, podsReady } from '../rig/operator/objects.ts';
 import { weighNodeGroup } from '../rig/real-node/cgroups.ts';
 import { reasonToSkipRealNode } from '../rig/real-node/requirements.ts';
-import { playResize, type Resized } from './resized.ts';
+import { playResize, type Resized, startResized } from './resized.ts';
 
 const skip = await reasonToSkipRealNode();
 if (skip !== undefined) console.warn(skip);
@@ -69,6 +69,8 @@ const LEAK = ofLength(
   `{ resolution: ${PACE.resolutionSeconds}s, horizon: ${PACE.lifeSeconds}s }`,
   '{}',
 );
+/** These programs have no warm-up, and the default of 30 s would be the last thing that the short form waits for. */
+const VERIFY = ofLength('verify: { initialDelay: 5s }', '');
 const SHORT = ['unfreed', 'sessions', 'goroutines', 'cycles'];
 const leaking = LEAKING.filter(({ name }) => IS_LONG || SHORT.includes(name));
 const healthy = HEALTHY.filter(({ name }) => IS_LONG || name !== 'names');
@@ -85,6 +87,7 @@ spec:
   triggers:
     - { name: leak, memoryLeak: ${LEAK} }
   actions: [{ name: restart, restart: {} }]
+  ${VERIFY}
 `;
 
 const ENDED: ReadonlySet<string | undefined> = new Set(TERMINAL_PHASES);
@@ -268,7 +271,7 @@ describe.skipIf(skip !== undefined)('ten lines for a namespace full of leaks', (
     });
     // Otherwise all its programs together get the processor time of one test beside them.
     await weighNodeGroup('homeostat-replacement', 20);
-    await open();
+    await Promise.all([open(), startResized(stage, PACE)]);
     podsBefore = await readPods();
     try {
       await drive();

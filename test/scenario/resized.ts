@@ -56,6 +56,13 @@ export interface Resized {
   readonly lostRequests: readonly string[];
 }
 
+/** Starts the program and applies its policy. It leaks only once it gets requests. */
+export const startResized = async ({ cluster }: Stage, pace: Pace): Promise<void> => {
+  await apply(cluster, [namespaceObject(NAMESPACE), ...programObjects(NAMESPACE, PROGRAM, pace)]);
+  await podsReady(cluster, [NAMESPACE], 1);
+  await apply(cluster, [policy(pace)]);
+};
+
 /** Plays it until the pod is replaced. */
 export const playResize = async ({ cluster }: Stage, pace: Pace): Promise<Resized> => {
   const list = async <T = ModelObject>(path: string): Promise<readonly T[]> =>
@@ -72,9 +79,6 @@ export const playResize = async ({ cluster }: Stage, pace: Pace): Promise<Resize
     const status = (await list(`${CORE}/pods`))[0]?.status.containerStatuses[0];
     return bytes > PROGRAM.limitMib * 2 ** 20 || status.restartCount > 0 ? status : undefined;
   };
-  await apply(cluster, [namespaceObject(NAMESPACE), ...programObjects(NAMESPACE, PROGRAM, pace)]);
-  await podsReady(cluster, [NAMESPACE], 1);
-  await apply(cluster, [policy(pace)]);
   const url = `http://${(await list(`${CORE}/services`))[0]?.spec.clusterIP}`;
   await cluster.waitFor('the Service answers', async () => (await fetch(url)).ok);
   const driver = new Driver(REQUESTS_PER_SECOND, () => url);

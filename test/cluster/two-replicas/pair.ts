@@ -39,12 +39,18 @@ export class Pair {
     return this.#standby;
   }
 
-  /** Starts what is missing: first the leader, then one that waits and watches. */
-  async fill(): Promise<void> {
+  /** Starts the leader if there is none, and returns it. */
+  async elect(): Promise<Replica> {
     if (this.#leader === null) {
       this.#leader = await this.#seat.start('leading');
       await this.leads(this.#leader);
     }
+    return this.#leader;
+  }
+
+  /** Starts what is missing: first the leader, then one that waits and watches. */
+  async fill(): Promise<void> {
+    await this.elect();
     if (this.#standby === null) {
       const standby = await this.#seat.start('leading');
       this.#standby = standby;

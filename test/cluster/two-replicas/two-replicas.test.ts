@@ -107,13 +107,13 @@ const stopAt = (seat: Seat, { operator }: Replica, { write, side }: Moment) => {
 
 /** Freezes the leader at a moment of a healing, thaws it once the other owns the records. */
 const freeze = async (seat: Seat, pair: Pair, stockroom: Stockroom, moment: Moment) => {
-  await pair.fill();
-  const { leader: old, standby: heir } = pair;
+  const [{ workload, leaking }, old] = await Promise.all([stockroom.take(), pair.elect()]);
   const leaseBefore = await seat.lease();
   expect(leaseBefore.holder).toBe(old.identity);
-  const { workload, leaking } = await stockroom.take();
   const stop = stopAt(seat, old, moment);
-  await stockroom.put(workload);
+  // The standby starts while the leader collects the samples that the detector needs.
+  await Promise.all([stockroom.put(workload), pair.fill()]);
+  const heir = pair.standby;
   const where = `${seat.namespace}: frozen ${moment.side} ${moment.write}`;
   await cluster.waitFor(where, stop.isStruck);
   stop.remove();

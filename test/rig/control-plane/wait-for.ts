@@ -8,14 +8,15 @@ export type Check<Value> = () => Promise<Value | undefined | false> | Value | un
 /**
  * Polls until `check` returns a value other than undefined and false, and returns it. An error of
  * the check counts as "not yet". Throws after `deadlineMs`, naming the description and the last
- * error. Polls after 20 ms, then less and less often, at most five times a second at the end.
+ * error. Polls after 20 ms, then less and less often: five times a second, and after ten seconds every
+ * 2 % of the time waited, but at least once a second. Polling would else take a tenth of a core for minutes.
  */
 export const waitFor = async <Value>(
   description: string,
   check: Check<Value>,
   deadlineMs = PATIENCE_MS,
 ): Promise<Value> => {
-  const end = performance.now() + deadlineMs;
+  const startedAt = performance.now();
   let pauseMs = 20;
   let lastError: unknown;
   for (;;) {
@@ -26,12 +27,13 @@ export const waitFor = async <Value>(
     } catch (error) {
       lastError = error;
     }
-    if (performance.now() > end) {
+    const waitedMs = performance.now() - startedAt;
+    if (waitedMs > deadlineMs) {
       throw new Error(`not within ${deadlineMs / 1000} s: ${description}${reasonOf(lastError)}`, {
         cause: lastError,
       });
     }
-    await sleep(pauseMs);
+    await sleep(Math.max(pauseMs, Math.min(1_000, waitedMs / 50)));
     pauseMs = Math.min(200, pauseMs * 1.3);
   }
 };

@@ -23,30 +23,33 @@ const resourceOf = ({ namespace, podName, podUid, container }: MemoryFigure) => 
   ],
 });
 
-/** Builds the request. */
-export const memoryRequest = (figures: readonly MemoryFigure[]): unknown => ({
-  resourceMetrics: figures.map((figure) => ({
-    resource: resourceOf(figure),
-    scopeMetrics: [
-      {
-        metrics: [
-          {
-            name: 'container.memory.working_set',
-            unit: 'By',
-            gauge: {
-              dataPoints: [
-                {
-                  asInt: String(Math.round(figure.bytes)),
-                  timeUnixNano: `${Math.round(figure.timeMs)}000000`,
-                },
-              ],
-            },
-          },
-        ],
-      },
-    ],
-  })),
+const pointOf = ({ bytes, timeMs }: MemoryFigure) => ({
+  asInt: String(Math.round(bytes)),
+  timeUnixNano: `${Math.round(timeMs)}000000`,
 });
+
+/** Builds the request, with one resource for each container: a history has hundreds of points. */
+const memoryRequest = (figures: readonly MemoryFigure[]): unknown => {
+  const byContainer = Map.groupBy(figures, (each) =>
+    [each.namespace, each.podName, each.podUid, each.container].join('/'),
+  );
+  return {
+    resourceMetrics: [...byContainer.values()].map((series) => ({
+      resource: resourceOf(series[0] as MemoryFigure),
+      scopeMetrics: [
+        {
+          metrics: [
+            {
+              name: 'container.memory.working_set',
+              unit: 'By',
+              gauge: { dataPoints: series.map(pointOf) },
+            },
+          ],
+        },
+      ],
+    })),
+  };
+};
 
 /** Sends figures to a receiver on this machine; resolves with the status, or with 0 when nobody answers. */
 export const sendMemory = async (
