@@ -72,9 +72,9 @@ class Pass {
   run(): void {
     const isRecreated = this.#deployment.spec.strategy?.type === 'Recreate';
     const revision = Math.max(0, ...this.#old.map(revisionOf)) + 1;
-    if (isRecreated && this.#hasOldPods()) for (const set of this.#old) this.#scale(set, 0);
+    if (this.#current && revisionOf(this.#current) < revision) this.#reuse(this.#current, revision);
+    else if (isRecreated && this.#hasOldPods()) for (const set of this.#old) this.#scale(set, 0);
     else if (this.#current === undefined) this.#create(revision);
-    else if (revisionOf(this.#current) < revision) this.#reuse(this.#current, revision);
     else if (!this.#scale(this.#current, this.#newReplicas())) this.#scaleDown(this.#current);
     this.#writeStatus();
   }
