@@ -44,7 +44,9 @@ const drawService = (
     ...{ timeoutMs: dice.pick([1_000, 2_000, 5_000]), retries: dice.pick([0, 0, 1, 2]) },
     probes,
     startS: dice.pick(probes === 'none' ? [2, 4, 8] : [2, 4, 8, 15, 25]),
-    strategy: dice.chance(0.6) ? 'default' : dice.pick(['surge', 'surge', 'in-place', 'recreate']),
+    strategy: dice.chance(0.6)
+      ? 'default'
+      : dice.pick([...Array(6).fill('surge'), 'in-place', 'recreate']),
     hasBudget: dice.chance(0.3),
     ...{ limitMiB: dice.pick([256, 512, 1_024]), usualMemory: dice.between(0.15, 0.4) },
     ceiling: null,
@@ -115,7 +117,10 @@ const drawEvents = (dice: Dice, services: Service[]): Event[] => {
     while (events.some((each) => each.atS === atS)) atS += 1;
     events.push({ kind: kind.name, variant, service: place.service.name, atS, forS, size });
   }
-  return events.sort((one, other) => one.atS - other.atS);
+  events.sort((one, other) => one.atS - other.atS);
+  // More peace before the first event would only cost time.
+  const idleS = 60 * Math.floor((events[0]!.atS - FIRST_EVENT_S) / 60);
+  return events.map((event) => ({ ...event, atS: event.atS - idleS }));
 };
 
 /** The same seed always gives the same episode, as long as no kind of event is added. */

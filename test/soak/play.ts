@@ -24,6 +24,8 @@ const RECOMMENDED = parse(
 const INCIDENTS = { group: 'homeostat.dev', resource: 'incidents' } as const;
 /** Longer than the slowest telemetry takes to open an Incident. */
 const CALM_S = 150;
+/** Before the first event the operator only learns, and gets its telemetry in larger batches. */
+const WARM_UP_STEP_S = 15;
 
 /** How a run differs from the usual one. */
 export interface PlayOptions {
@@ -71,8 +73,8 @@ const wakeApprover = (world: World, afterS: number): void => {
   });
 };
 
-/** Every event has had its time or was cured, and neither the controllers nor the operator have anything to do. */
-const isCalm = (world: World): boolean => {
+/** No quiet half hour is planned, every event has had its time or was cured, and the operator at most verifies an action. */
+const mayEnd = (world: World): boolean => {
   const { episode, nowS, cluster } = world;
   const isOver = (event: Event): boolean =>
     nowS >
@@ -83,13 +85,19 @@ const isCalm = (world: World): boolean => {
     nowS > (pod.program.warmUpS ?? 0) + ((pod.process?.listensMs ?? Infinity) - START_MS) / 1_000 &&
     world.growthsOf(pod).every(({ upTo }) => upTo < Infinity);
   return (
+    episode.events.some(({ atS }) => atS + QUIET_S > episode.seconds) &&
     episode.events.every(isOver) &&
     [...cluster.pods.values()].every(isWell) &&
-    cluster.server.peek(INCIDENTS).every(({ status }) => status?.state === 'Resolved')
+    cluster.server
+      .peek(INCIDENTS)
+      .every(({ status }) => status?.state === 'Resolved' || status?.reason === 'Verifying')
   );
 };
 
-/** Runs an episode. One that has no quiet half hour ends early, when all has been calm for a while. */
+const isOperatorDue = ({ episode, nowS }: World): boolean =>
+  nowS % WARM_UP_STEP_S === 0 || nowS >= (episode.events[0]?.atS ?? 0) - 2 * WARM_UP_STEP_S;
+
+/** Runs an episode. It ends early when all has been calm for a while. */
 export const play = async (episode: Episode, options: PlayOptions = {}): Promise<Played> => {
   const world = new World(episode);
   await world.begin();
@@ -118,14 +126,13 @@ export const play = async (episode: Episode, options: PlayOptions = {}): Promise
   let [epoch, baselines] = [0, [] as readonly string[]];
   // The Collector retries while the operator is away.
   const queue: Export[] = [];
-  const mayEndEarly = episode.events.some(({ atS }) => atS + QUIET_S > episode.seconds);
   for (let calmS = 0; world.nowS < episode.seconds && calmS < CALM_S; ) {
     world.step();
     queue.push(...telemetry.step());
     traffic.step();
     if (world.condition('away', 'operator') === undefined) {
       operator ??= new Operator(around, ++epoch, baselines);
-      await operator.step(queue.splice(0));
+      if (isOperatorDue(world)) await operator.step(queue.splice(0));
       options.tape?.sample(operator.engine, clock.wallMs());
     } else if (operator !== null) {
       baselines = world.condition('away', 'checkpoint') ? [] : operator.save();
@@ -133,7 +140,7 @@ export const play = async (episode: Episode, options: PlayOptions = {}): Promise
       operator = null;
     }
     options.watch?.(world);
-    calmS = mayEndEarly && isCalm(world) ? calmS + 1 : 0;
+    calmS = mayEnd(world) ? calmS + 1 : 0;
     await clock.advance(1_000);
   }
   operator?.kill();

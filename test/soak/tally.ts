@@ -102,6 +102,18 @@ const listOf = (counts: Record<string, number>, most = Infinity): string =>
     .map(([name, count]) => `${name} ${count}`)
     .join(', ');
 
+const aboutText = (
+  about: string,
+  { passed, failed, apart }: ReturnType<typeof resultsOf>,
+): string =>
+  [
+    about,
+    passed + failed > 0 ? `${passed}/${passed + failed}` : [],
+    apart > 0 ? `(${apart} apart)` : [],
+  ]
+    .flat()
+    .join(' ');
+
 /** Formats a tally for a terminal. */
 export const tallyText = (tally: ReturnType<typeof tallyOf>): string =>
   [
@@ -120,7 +132,7 @@ export const tallyText = (tally: ReturnType<typeof tallyOf>): string =>
         ...(Object.keys(about).length > 1
           ? [
               `         ${Object.entries(about)
-                .map(([what, each]) => `${what} ${each.passed}/${each.passed + each.failed}`)
+                .map(([what, each]) => aboutText(what, each))
                 .join(', ')}`,
             ]
           : []),

@@ -28,7 +28,7 @@ export const leakOf = (world: World, { service, variant, size }: Event, event: n
 });
 
 /** The share of its limit that a process uses with a full heap. Only Go's limit covers nearly all its memory. */
-export const fullHeapOf = ({ ceiling }: Service): number =>
+const fullHeapOf = ({ ceiling }: Service): number =>
   ceiling === null ? 1 : ceiling.share + (ceiling.by === 'GOMEMLIMIT' ? 0.005 : 0.06);
 
 const growAll = (world: World, service: string, growth: Growth, forS: number): void => {

@@ -3,7 +3,6 @@
 import { NEAR_S } from '../draw.ts';
 import { type Episode, isScraped, rateOf, type Service } from '../episode.ts';
 import { kindOf } from '../events/index.ts';
-import { fullHeapOf } from '../events/memory.ts';
 import { neighboursOf, overlaps, type Scheduled } from './schedule.ts';
 
 /** A plain fault must be healed so long after it could be seen. */
@@ -14,6 +13,9 @@ const HURTS_S = 300;
 const ENOUGH_PER_MINUTE = 15;
 /** "In the very seconds", unless Prometheus cannot resolve that. */
 const SAME_MOMENT_S = 10;
+
+/** The policy evicts at most one pod of a workload in this time. */
+const COOLDOWN_S = 600;
 
 interface Plan {
   readonly episode: Episode;
@@ -80,31 +82,66 @@ export const mustBeReported = (plan: Plan, event: Scheduled): boolean => {
 const replacementS = ({ intervals }: Episode, spec: Service): number =>
   spec.startS + 5 + 30 + (isScraped(spec) ? intervals.scrapeS : intervals.kubeletS) + 30;
 
-/**
- * The leak is observed for five minutes before it would kill, and the policy may replace the pod: there is no
- * rollout, node trouble or outage, and the last pod need not go first. Above a declared ceiling there is time to act.
- */
-export const isCurableLeak = ({ episode, schedule }: Plan, event: Scheduled): boolean => {
-  const { spec, atS, killS, size } = event;
-  const isLeak = event.kind.startsWith('leak') || event.variant === 'leak';
-  const isIrreplaceable = spec.replicas === 1 && ['recreate', 'in-place'].includes(spec.strategy);
-  const aboveCeilingS = ((1 - fullHeapOf(spec)) / (1 - spec.usualMemory)) * size;
+const isLeak = ({ kind, variant }: Scheduled): boolean =>
+  kind.startsWith('leak') || variant === 'leak';
+
+/** The leak is observed for five minutes before it would kill, and no rollout, node trouble or outage is in the way. */
+export const isPlainLeak = ({ episode, schedule }: Plan, event: Scheduled): boolean => {
+  const { spec, atS, forS, killS } = event;
   const isInTheWay = (other: Scheduled): boolean =>
     other !== event &&
     other.touches.includes(spec.name) &&
     !['requests', 'memory'].includes(other.changes) &&
-    overlaps(other, killS - HURTS_S, Math.max(killS, atS + event.forS));
+    overlaps(other, killS - HURTS_S, Math.max(killS, atS + forS));
   return (
-    isLeak &&
+    isLeak(event) &&
     episode.mode === 'Auto' &&
     spec.telemetry !== 'none' &&
-    !isIrreplaceable &&
     killS < Infinity &&
     killS - atS >= HURTS_S &&
-    (spec.ceiling === null || aboveCeilingS >= 2 * replacementS(episode, spec)) &&
     !schedule.some(isInTheWay)
   );
 };
+
+/** It cannot surge, and so has fewer Ready pods at some moment than the policy's `minHealthy` of 51 % allows. */
+const breaksMinHealthy = ({ strategy, replicas }: Service, isRollout: boolean): boolean =>
+  (strategy === 'recreate' && isRollout) || (!canSurge(strategy) && replicas < 3);
+
+const canSurge = (strategy: Service['strategy']): boolean =>
+  strategy === 'default' || strategy === 'surge';
+
+/** Says why the recommended policy cannot cure a plain fault; `null`: it can. */
+export const whyIncurable = ({ episode, schedule }: Plan, event: Scheduled): string | null => {
+  const { spec, kind, atS, killS } = event;
+  if (breaksMinHealthy(spec, !isLeak(event))) return 'refused by minHealthy';
+  if (!isLeak(event)) return null;
+  const isOneOfSeveral =
+    kind !== 'leak' ||
+    schedule.some(
+      (other) =>
+        other !== event &&
+        isLeak(other) &&
+        other.spec === spec &&
+        Math.abs(other.killS - killS) < COOLDOWN_S,
+    );
+  if (!canSurge(spec.strategy) && isOneOfSeveral) return 'refused by the cooldown';
+  if (spec.ceiling === null) return null;
+  // Only Go's ceiling covers the whole process. Other runtimes may need most of what is left beside the heap.
+  const beyondDoubt = (1 - spec.ceiling.share) * (spec.ceiling.by === 'GOMEMLIMIT' ? 1 : 0.2);
+  const leftS = (beyondDoubt / (1 - spec.usualMemory)) * (killS - atS);
+  return leftS < 2 * replacementS(episode, spec) ? 'hidden below a ceiling' : null;
+};
+
+/** A heap fills after an OOM kill that could not be prevented, and a previous kill is evidence of a leak. */
+export const followsKill = (plan: Plan, { spec }: Scheduled, atS: number): boolean =>
+  spec.ceiling !== null &&
+  plan.schedule.some(
+    (other) =>
+      isLeak(other) &&
+      other.spec === spec &&
+      other.killS <= atS &&
+      (!isPlainLeak(plan, other) || whyIncurable(plan, other) !== null),
+  );
 
 /** An unseen fault begins as the last old pod of this rollout goes, which looks exactly like a bad release. */
 export const isMaskedRollout = ({ episode, schedule }: Plan, event: Scheduled): boolean => {

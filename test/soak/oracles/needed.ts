@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 import type { Action } from '../record.ts';
-import { isMaskedCache, isMaskedRollout } from './expectations.ts';
+import { followsKill, isMaskedCache, isMaskedRollout } from './expectations.ts';
 import { type Oracle, type Run, timeOf } from './oracle.ts';
 
 /** From the start of a replacement until the old pod is gone, at most. */
@@ -15,6 +15,7 @@ const isApart = (run: Run, { type, service, atS, growths }: Action): boolean => 
         atS <= event.replacedS &&
         isMaskedRollout(run, event),
     );
+  if (growths.some((index) => followsKill(run, run.schedule[index]!, atS))) return true;
   const isDisturbed = run.schedule.some(
     (event) =>
       event.touches.includes(service) &&

@@ -13,7 +13,7 @@ export interface Run extends Played {
 export interface Check {
   /** What it is about, in a word or two. Results are counted by it. */
   readonly about: string;
-  /** `apart`: it failed where nobody could have known the truth. */
+  /** `apart`: nobody could have known the truth, or the policy forbids the cure. */
   readonly result: 'passed' | 'failed' | 'apart';
   readonly message: string;
 }
