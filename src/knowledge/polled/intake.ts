@@ -17,7 +17,7 @@ import { sharesOfPods } from './service-requests.ts';
 /** After this silence of OTLP, Prometheus takes over. */
 const SILENCE_MS = 180_000;
 /** Requests are not here: their ledger compares the sources. */
-const REPLACEABLE = /^(?:container\.(?:memory|cpu)|k8s\.pod\.volume)\./;
+const REPLACEABLE = /^(?:(?:jvm|v8js)\.memory|container\.(?:memory|cpu)|k8s\.pod\.volume)\./;
 
 const isPolled = ({ series }: MetricPoint): boolean => series.claim.polled !== undefined;
 

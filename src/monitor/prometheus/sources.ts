@@ -129,6 +129,14 @@ export const SOURCES: readonly Source[] = [
     },
   },
   {
+    ...{ id: 'jvm-heap', kind: 'levels', exporter: 'Micrometer', subject: SCRAPED, labels: {} },
+    series: { 'jvm.memory.used_after_last_gc': 'jvm_gc_live_data_size_bytes' },
+  },
+  {
+    ...{ id: 'node-heap', kind: 'levels', exporter: 'prom-client', subject: SCRAPED, labels: {} },
+    series: { 'v8js.memory.heap.used': 'nodejs_heap_size_used_bytes' },
+  },
+  {
     ...{ ...CADVISOR, id: 'cpu', kind: 'counters' },
     series: { 'container.cpu.time': 'container_cpu_usage_seconds_total' },
   },

@@ -153,6 +153,8 @@ const OTHERS: readonly Series[] = [
     { ...scraped('spring'), container: 'app', job: 'kubelet' },
     (at) => at / 2,
   ),
+  series('jvm_gc_live_data_size_bytes', scraped('spring'), () => 70 * MIB),
+  series('nodejs_heap_size_used_bytes', scraped('node'), () => 30 * MIB),
   series('container_memory_rss', CONTAINER, (at) => (90 + at) * MIB),
   series('container_cpu_usage_seconds_total', CONTAINER, (at) => at / 2),
   series('container_cpu_cfs_periods_total', CONTAINER, growing(10)),

@@ -126,6 +126,16 @@ describe('containers and volumes', () => {
     ]);
   });
 
+  it.each([
+    ['spring', 'jvm.memory.used_after_last_gc', 70],
+    ['node', 'v8js.memory.heap.used', 30],
+  ])('have the heap of %s', (name, quantity, mebibytes) => {
+    const entity = `container/shop.${name}-0/app`;
+    expect(world.engine.metrics.levels({ entity, quantity }, world.nowMs)).toMatchObject([
+      { value: mebibytes * MIB },
+    ]);
+  });
+
   it('have their CPU time and throttling', () => {
     const of = (quantity: string) => ({ entity: 'container/shop.spring-0/app', quantity });
     const { metrics } = world.engine;
