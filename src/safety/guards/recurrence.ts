@@ -95,10 +95,16 @@ export const recurrence: Guard<'recurrence'> = {
         isDisruptive(known.predicted) || changesWorkload(plan.step.action),
       );
       const limits = { maxInARow, window: safety.recurrence.window };
-      const found = excess(ancestor, nowMs - known.target.createdAtMs, limits);
+      const lifeMs = nowMs - known.target.createdAtMs;
+      const found = excess(ancestor, lifeMs, limits);
       if (found === null) return PASS;
       const message = `container ${plan.target.container} of ${workloadText(plan.target.workload)} came back with ${plan.diagnosis.cause} ${found}`;
-      return { kind: 'Refuse', reason: 'Recurrence', message };
+      // An escalation is final, so a leaking pod that will be old enough before its OOM kill only waits.
+      const againInMs = MIN_LIFE * replacementMs(ancestor) - lifeMs;
+      const leftMs = plan.diagnosis.evidence.measures['ttoMedianTimeToOomMs'] ?? 0;
+      return maxInARow === null && againInMs < leftMs
+        ? { kind: 'Refuse', reason: 'Cooldown', message, againInMs }
+        : { kind: 'Refuse', reason: 'Recurrence', message };
     });
   },
 };

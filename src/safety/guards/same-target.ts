@@ -83,7 +83,13 @@ const containerIsNotTheOneSeen = (plan: Plan, live: Live): string | null => {
   if (seen !== undefined && seen !== container.restartCount) {
     return `${name} has restarted since the evidence (${container.restartCount} restarts now, ${seen} then)`;
   }
-  if (evidence.symptom === undefined && container.startedAtMs > evidence.window.fromMs) {
+  // Evidence may begin with the OOM kill of the previous run.
+  const end = container.lastTermination;
+  const beganMs = end?.reason === 'OOMKilled' ? end.finishedAtMs : container.startedAtMs;
+  if (
+    evidence.symptom === undefined &&
+    Math.min(beganMs, container.startedAtMs) > evidence.window.fromMs
+  ) {
     return `${name} started after the beginning of the evidence window`;
   }
   return null;

@@ -57,6 +57,8 @@ export interface Assessment {
   readonly byLoad: boolean;
   /** The floor now by the trend, at mean load, bytes. */
   readonly floorBytes: number;
+  /** The lowest floor since the trend began, bytes. */
+  readonly lowestBytes: number;
   /** Limit minus floor minus usual peak, bytes; negative when already above. */
   readonly headroomBytes: number;
   /** The highest that memory has been lately, bytes. */
@@ -243,6 +245,7 @@ export const assess = (floor: Floor, options: AssessOptions): Assessment | null 
   return {
     ...{ classification, risk, trend, trendStart, trendAge, age },
     ...{ floorBytes, headroomBytes, highBytes, reserveBytes, time },
+    lowestBytes: Math.min(...floor.y.subarray(regime.from)),
     byLoad: isByLoad(axis),
   };
 };

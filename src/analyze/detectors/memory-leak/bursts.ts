@@ -19,6 +19,8 @@ const PAUSE = 0.4;
 const KEPT_UP = 0.4;
 /** Memory never falls back by more than this share of its fastest stretch, or the pauses may be noise. */
 const SETBACK = 0.12;
+/** Growth is even if its fastest stretch is less than this many times its mean. */
+const EVEN = 1.25;
 const SHORT_PAUSE_MS = 20_000;
 /** The bursts have ended when there has been none for so many times the longest pause. */
 const OVERDUE = 3;
@@ -124,6 +126,11 @@ export const findBursts = (
   const gains = endsOf(history, neededMs).map((end, i) => at(kept, end) - at(highest, i));
   const fastestBytes = Math.max(...gains.slice(first));
   if (!(isExpected || Math.max(...setbacks.slice(first)) < SETBACK * fastestBytes)) return null;
+  const lastedMs = at(x, last) - at(x, first);
+  const meanBytesPerMs = grown(first, last) / lastedMs;
+  // Stale samples make short pauses in even growth too, which the trend predicts better.
+  if (isExpected && lastedMs > 2 * neededMs && fastestBytes < EVEN * meanBytesPerMs * neededMs)
+    return null;
   const pausesMs = starts.map((start, i) => at(x, start) - at(x, starts[i - 1] ?? 0));
   return {
     count: starts.length,
@@ -132,7 +139,7 @@ export const findBursts = (
     untilMs: at(x, at(starts, starts.length - 1)) + OVERDUE * Math.max(...pausesMs),
     fastestBytes,
     repeatedBytes: grown(starts[1] ?? last, last),
-    meanBytesPerMs: grown(first, last) / (at(x, last) - at(x, first)),
+    meanBytesPerMs,
     points: x.length - first,
   };
 };

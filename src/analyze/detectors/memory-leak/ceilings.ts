@@ -3,7 +3,7 @@
  * A runtime may fill the heap that its manifest gives it, so growth towards a declared ceiling is no leak, unless:
  *
  * - memory has grown past the ceiling and the runtime's overhead;
- * - a container of the same template ran out of memory; or
+ * - the container ran out of memory before, or its template did so repeatedly, and it grows as fast again; or
  * - the heap after collection is about to fill the ceiling.
  *
  * This wraps the analysis of the trend, and changes nothing for a container without a ceiling.
@@ -34,6 +34,8 @@ const NEW_HIGH = 0.02;
 const CRASH = { level: 0.9, lastPart: 0.2, minRunMs: 180_000 };
 /** A run that survives this many times the memory of a crash shows that memory was not its cause. */
 const OUTGROWN = 1.05;
+/** A run that grows at less than this fraction of the rate of a killed one is not repeating it. */
+const SAME_RATE = 0.7;
 
 /** One run of a container with a ceiling. */
 interface Run {
@@ -47,6 +49,8 @@ interface Run {
   pastAtMs: UnixMs;
   /** The newest result of the trend analysis. */
   trend: Evidence | null;
+  /** The rate of the last growth that the trend analysis took for a leak; 0 without any. */
+  bytesPerSecond: number;
   wasHeapReported: boolean;
 }
 
@@ -161,18 +165,19 @@ const withFacts = (
 export class Ceilings implements BoundDetector {
   readonly resolutionMs: number;
   readonly windowBuckets: number;
-  readonly furtherWindows: readonly WindowSpec[];
+  readonly furtherWindows?: readonly WindowSpec[];
   readonly analysisIntervalMs: number;
   readonly #trend: BoundDetector;
   readonly #runs = new Map<string, Run>();
-  readonly #kills = new TemplateHistory<true>();
+  /** The OOM kills in a row, each within a day of the previous one, and how fast the last run grew; 0: not known. */
+  readonly #kills = new TemplateHistory<{ count: number; bytesPerSecond: number }>();
   /** The memory at which a container crashed with a full heap. */
   readonly #crashes = new TemplateHistory<number>();
 
   constructor(trend: BoundDetector) {
     this.resolutionMs = trend.resolutionMs;
     this.windowBuckets = trend.windowBuckets;
-    this.furtherWindows = trend.furtherWindows ?? [];
+    if (trend.furtherWindows !== undefined) this.furtherWindows = trend.furtherWindows;
     this.analysisIntervalMs = trend.analysisIntervalMs;
     this.#trend = trend;
   }
@@ -221,15 +226,27 @@ export class Ceilings implements BoundDetector {
       const limits = { limitBytes: facts.memoryLimitBytes ?? 0, fullHeapBytes: run.ceiling.bytes };
       return { ...evidence, summary, measures: { ...evidence.measures, ...limits } };
     }
-    const isLeak = nowMs - run.pastAtMs < PAST_MS || this.#kills.of(facts) !== null;
+    run.bytesPerSecond = evidence.measures['slopeBytesPerSecond'] ?? 0;
+    const isLeak = nowMs - run.pastAtMs < PAST_MS || this.#repeatsKill(facts, run);
     return isLeak ? evidence : excused(evidence, run);
+  }
+
+  /** One kill may be an accident, which must not get every pod of the template replaced whenever its heap fills. */
+  #repeatsKill(facts: ContainerFacts, run: Run): boolean {
+    const { count = 0, bytesPerSecond = 0 } = this.#kills.of(facts) ?? {};
+    const wasKilled = count > 1 || facts.lastTermination?.reason === 'OOMKilled';
+    return wasKilled && run.bytesPerSecond >= SAME_RATE * bytesPerSecond;
   }
 
   #runOf({ facts }: ContainerView, nowMs: UnixMs): Run {
     const known = this.#runs.get(keyOf(facts.ref));
     const end = facts.lastTermination;
-    if (end?.reason === 'OOMKilled') this.#kills.note(facts, true, end.finishedAtMs);
     if (known?.facts.restartCount === facts.restartCount) return known;
+    if (end?.reason === 'OOMKilled') {
+      const count = (this.#kills.of(facts)?.count ?? 0) + 1;
+      const bytesPerSecond = known?.bytesPerSecond ?? 0;
+      this.#kills.note(facts, { count, bytesPerSecond }, end.finishedAtMs);
+    }
     if (known !== undefined && diedOfFullHeap(known, end))
       this.#crashes.note(facts, known.high.bytes, nowMs);
     const ceiling = facts.heapCeiling as HeapCeiling;
@@ -238,6 +255,7 @@ export class Ceilings implements BoundDetector {
       ...{ facts, ceiling, runtime, firstSeenMs: nowMs, trend: null, wasHeapReported: false },
       heap: new LiveHeap(ceiling.bytes, runtime.includesGarbage === true),
       high: { bytes: 0, atMs: nowMs },
+      bytesPerSecond: 0,
       pastAtMs: Number.NEGATIVE_INFINITY,
     };
     this.#runs.set(keyOf(facts.ref), run);

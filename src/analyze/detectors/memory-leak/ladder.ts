@@ -32,11 +32,13 @@ import { evidenceOfPace, PACE_POINTS } from './pace.ts';
 import { growsOnlyAsPageCache } from './page-cache.ts';
 import { risingPeaks } from './rising-peaks.ts';
 import { soonestEndMs } from './soonest-end.ts';
+import { sustainedRise } from './sustained-rise.ts';
 import { TemplateHistory } from './template-history.ts';
 import {
   asLateAsSafe,
   GLANCE_MS,
   leadMs,
+  longestLeadMs,
   neededMs,
   usualReplacementMs,
   within,
@@ -222,7 +224,11 @@ export class Ladder implements BoundDetector {
     const { nowMs, fine, source, coarse, neededMs: needed } = subject;
     const urgency =
       this.#horizonMs === null
-        ? asLateAsSafe(needed, fine.facts.memoryLimitBytes ?? 0)
+        ? asLateAsSafe(
+            needed,
+            fine.facts.memoryLimitBytes ?? 0,
+            longestLeadMs(needed, source?.gauge.sampleIntervalMs ?? 0),
+          )
         : within(this.#horizonMs, needed);
     if (!isHeard(subject)) {
       // What was found earlier says nothing of now. It is kept for when the figures are back.
@@ -294,6 +300,7 @@ export class Ladder implements BoundDetector {
     const found =
       lastChance(source.gauge, fine.facts, occasion) ??
       straightRun(source.gauge, fine.facts, occasion) ??
+      sustainedRise(source.gauge, fine.facts, occasion) ??
       risingPeaks(source.gauge, fine.facts, occasion);
     if (found === null || found.bytesPerMs < this.#leastBytesPerMs) return null;
     if (

@@ -74,13 +74,16 @@ export const choose = (looks: readonly Look[], nowMs: UnixMs): Look | undefined 
  * Takes back that a look fires when memory is lower than the floor that it has found: it has fallen since, or the load
  * has, at which it would be as high.
  */
-export const unlessFallen = (look: Look, { newestValue }: GaugeView): Look => {
-  const { evidence } = look;
+export const unlessFallen = (look: Look, { newestValue, newestSampleMs }: GaugeView): Look => {
+  const { evidence, atMs } = look;
   if (!evidence.firing) return look;
   const [floor, limit] = [figure(evidence, 'floorBytes'), figure(evidence, 'limitBytes')];
   // What peaks above its floor also dips below it after each collection, by less: the floor is a low quantile.
   const peak = limit - floor - figure(evidence, 'headroomBytes');
-  if (newestValue >= floor - Math.max(FALLEN_SHARE * limit, peak / 2)) return look;
+  // The floor was extrapolated to the time of the analysis, and a sample from Prometheus can be over a minute older.
+  const sinceBytes =
+    (Math.max(0, atMs - newestSampleMs) / 1_000) * (figure(evidence, 'slopeBytesPerSecond') || 0);
+  if (newestValue + sinceBytes >= floor - Math.max(FALLEN_SHARE * limit, peak / 2)) return look;
   return { ...look, evidence: { ...evidence, firing: false } };
 };
 

@@ -40,6 +40,7 @@ export const trendMeasures = (
     slopeHighBytesPerSecond: (trend.slope + reach) * perSecond,
     z: trend.z,
     floorBytes: found.floorBytes,
+    lowestFloorBytes: found.lowestBytes,
     headroomBytes: found.headroomBytes,
     ttoMedianTimeToOomMs: ms(time.median),
     lower80TimeToOomMs: ms(time.lower80),

@@ -50,23 +50,44 @@ export const leadMs = (neededMs: number, ageMs: number): number => {
 };
 
 /**
+ * Returns the longest lead for steady growth. The countdown runs on between samples, so with more than this a cache that
+ * has just become full would be replaced although twice the replacement time was left.
+ */
+export const longestLeadMs = (neededMs: number, sampleIntervalMs: number): number =>
+  neededMs - (sampleIntervalMs || 0) - 2 * GLANCE_MS;
+
+/**
  * Acts when the time that is probably left is what a replacement needs, twice, and at the latest when one time in ten
  * it would come too late. The second half of the needed time is there for surprises, so that only slow leaks want more
  * for unseen peaks; who acts earlier replaces pods whose growth would have ended by itself.
  */
-export const asLateAsSafe = (neededMs: number, limitBytes: number): Urgency => ({
+export const asLateAsSafe = (
+  neededMs: number,
+  limitBytes: number,
+  mostLeadMs = neededMs,
+): Urgency => ({
   leastMs: neededMs,
   anyGrowthMs: 2 * neededMs,
   horizonMs: (
-    { reserveBytes, highBytes, floorBytes, age, trend: { slope }, time: { median, lower80 } },
+    {
+      reserveBytes,
+      highBytes,
+      floorBytes,
+      age,
+      byLoad,
+      trend: { slope },
+      time: { median, lower80 },
+    },
     resolutionMs,
   ) => {
     const replacementMs = neededMs / 2;
     if (!Number.isFinite(median)) return replacementMs;
     const timeOf = (bytes: number): number => (slope > 0 ? (resolutionMs * bytes) / slope : 0);
     const unseenBytes = Math.max(SPARE_SHARE * limitBytes, UNSEEN_SHARE * (highBytes - floorBytes));
+    // Growth that depends on the load can speed up, so it keeps the whole lead. The rise within a bucket counts as a peak.
+    const longestMs = byLoad ? neededMs : mostLeadMs - (resolutionMs - GLANCE_MS) / 2;
     const spareMs = Math.max(
-      leadMs(neededMs, age * resolutionMs),
+      Math.min(longestMs, leadMs(neededMs, age * resolutionMs)),
       replacementMs + timeOf(unseenBytes),
     );
     const wantedMs = spareMs + timeOf(reserveBytes) + GLANCE_MS;

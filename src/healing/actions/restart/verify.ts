@@ -91,7 +91,11 @@ const headroom = (facts: ReplacementFacts): Headroom | null => {
   const [limit, floor] = [value('limitBytes'), value('floorBytes')];
   const bytesPerMs = value('slopeBytesPerSecond') / 1000;
   const peak = Math.max(0, limit - floor - value('headroomBytes'));
-  const began = Math.max(0, floor - Math.max(0, bytesPerMs) * value('trendAgeMs'));
+  // A leak can be younger than the fitted window, and its line then starts below any memory that the pod had.
+  const began = Math.max(
+    measure(spec, 'lowestFloorBytes') ?? 0,
+    floor - Math.max(0, bytesPerMs) * value('trendAgeMs'),
+  );
   const limitNow = container(facts)?.memoryLimitBytes ?? limit;
   const sinceMs = Math.max(facts.actedAtMs, container(facts)?.startedAtMs ?? 0);
   const sampledMs = Math.max(0, (samples?.newestMs ?? Number.NaN) - sinceMs);

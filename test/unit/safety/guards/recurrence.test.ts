@@ -39,6 +39,16 @@ describe('recurrence', () => {
     expect(recurrence.check(input)).toEqual({ kind: 'Pass' });
   });
 
+  it('lets a leaking pod wait if it gets old enough before its OOM kill, and escalates if not', () => {
+    const leaving = (ttoMedianTimeToOomMs: number) => {
+      const evidence = { ...plan.diagnosis.evidence, measures: { ttoMedianTimeToOomMs } };
+      const diagnosis = { ...plan.diagnosis, evidence };
+      return recurrence.check({ ...harmless(126_000), plan: { ...plan, diagnosis } });
+    };
+    expect(leaving(MINUTE + 1)).toMatchObject({ reason: 'Cooldown', againInMs: MINUTE });
+    expect(leaving(MINUTE)).toMatchObject({ reason: 'Recurrence' });
+  });
+
   itJudges(
     recurrence,
     ['policy', 'target', 'records', 'predicted'],

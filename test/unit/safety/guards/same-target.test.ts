@@ -140,6 +140,22 @@ describe('sameTarget', () => {
         says: ['TargetChanged', 'started after the beginning'],
       },
       {
+        when: 'the window begins with the OOM kill of its previous run',
+        input: ofContainer({
+          startedAtMs: NOW - 2 * HOUR + 1_000,
+          lastTermination: { reason: 'OOMKilled', finishedAtMs: NOW - 2 * HOUR },
+        }),
+        says: 'Pass',
+      },
+      {
+        when: 'the window includes samples of a run that was OOM-killed',
+        input: ofContainer({
+          startedAtMs: NOW - HOUR,
+          lastTermination: { reason: 'OOMKilled', finishedAtMs: NOW - HOUR - 1_000 },
+        }),
+        says: ['TargetChanged', 'started after the beginning'],
+      },
+      {
         when: 'the trigger was removed from the policy',
         input: having({
           policy: policy({ triggers: [{ name: 'other', memoryLeak: {} }] }),

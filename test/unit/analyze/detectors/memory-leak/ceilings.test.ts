@@ -61,12 +61,20 @@ describe('a declared heap ceiling', () => {
     expect(timesLeft({ ...leaking(minutes), ...GO })[0]).toBeGreaterThanOrEqual(IN_TIME_MS);
   });
 
-  it('does not protect a template that was OOM-killed, but still protects the next one', () => {
-    const fast = { ...leaking(6), ...declaring('GOMEMLIMIT', 0.95) };
-    const fixed = { ...filling(0.95), facts: { ...fast.facts, templateHash: 'fixed' } };
-    const [first, restarted, replacement, next] = timesLeft(fast, fast, fast, fixed);
-    expect([first, next]).toEqual([null, null]);
-    expect(Math.min(restarted ?? 0, replacement ?? 0)).toBeGreaterThanOrEqual(IN_TIME_MS);
+  const TIGHT = declaring('GOMEMLIMIT', 0.95);
+
+  it('does not protect a container that was OOM-killed, nor a template that was twice', () => {
+    const fast = { ...leaking(6), ...TIGHT };
+    const fixed = { ...filling(0.95), facts: { ...TIGHT.facts, templateHash: 'fixed' } };
+    const replaced = timesLeft(fast, fast, fast, fast, fast, fixed).map(
+      (ms) => (ms ?? 0) >= IN_TIME_MS,
+    );
+    expect(replaced).toEqual([false, true, false, true, true, false]);
+  });
+
+  it('still protects a killed container that now grows much more slowly', () => {
+    const sound = { ...filling(0.95, 15), ...TIGHT };
+    expect(timesLeft({ ...leaking(6), ...TIGHT }, sound)).toEqual([null, null]);
   });
 
   it('is where the next run is expected to end, after a run crashed while growing there', () => {

@@ -133,3 +133,15 @@ describe('pauseBuckets', () => {
     expect(pauseBuckets(look, 60_000, bytes)).toBe(pause);
   });
 });
+
+it('unlessFallen does not take the age of the newest sample for a fall', () => {
+  const look = lookOf('leak', true, { atMs: NOW_MS, leftMs: 1_000, horizonMs: 2_000 });
+  const gauge = gaugeOf(
+    { timeMs: [0], value: [0] },
+    { resolutionMs: 1, nowMs: 1, windowBuckets: 1 },
+  );
+  const firesAfter = (ageMs: number) =>
+    unlessFallen(look, { ...gauge, newestValue: 440, newestSampleMs: NOW_MS - ageMs }).evidence
+      .firing;
+  expect([firesAfter(0), firesAfter(60_000)]).toEqual([false, true]);
+});

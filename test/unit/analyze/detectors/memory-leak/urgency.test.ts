@@ -22,7 +22,7 @@ const found = (bucketsLeft: number, slope = 1e6, reserveBytes = 0): Assessment =
     age: 1_000,
     byLoad: false,
   },
-  ...{ floorBytes: 0, headroomBytes: LIMIT, highBytes: 0, reserveBytes },
+  ...{ floorBytes: 0, headroomBytes: LIMIT, lowestBytes: 0, highBytes: 0, reserveBytes },
   trend: { slope } as Assessment['trend'],
   time: {
     ...{ median: bucketsLeft, lower80: bucketsLeft / 1.5, upper80: bucketsLeft * 1.5 },

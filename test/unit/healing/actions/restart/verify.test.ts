@@ -58,6 +58,14 @@ describe('evaluateReplacement', () => {
     expect(judge({ watchedMs: 0 })).toBe('Succeeded(Effective)');
   });
 
+  it('expects no less memory of the replacement than the previous pod ever had', () => {
+    const [high, trendAgeMs] = [samples({ floorBytes: 400 }), '3600000'];
+    expect(judge({ ...high, spec: withMeasures({ trendAgeMs }) })).toBe('Failed(Ineffective)');
+    expect(judge({ ...high, spec: withMeasures({ trendAgeMs, lowestFloorBytes: '400' }) })).toBe(
+      'Succeeded(Effective)',
+    );
+  });
+
   it('goes on before the end of the window', () => {
     expect(judge({ elapsedMs: 19_999 })).toBe('continue');
   });
