@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** What is said of a candidate: its kind of fault, its pod, and the evidence. */
 import type { Party, Sign, Suspect } from '../../domain/disturbance.ts';
+import { changesBehind } from './blame.ts';
 import { type Finding, impactOf, isEstablished, strengthOf } from './finding.ts';
 import { kindOf } from './kind.ts';
 import { releaseEvidence } from './release/evidence.ts';
@@ -46,10 +47,27 @@ export const plain = ({ name, workload, namespace }: Party): Party => ({
   ...(namespace !== undefined && { namespace }),
 });
 
+/** A release remains a suspect beside the flag or the surge after which the fault is named. */
+const suspectedRelease = (
+  { party, leading, situation }: Surroundings,
+  { kind, surge }: ReturnType<typeof kindOf>,
+): Suspect['release'] => {
+  const facts = situation.releases?.get(party);
+  const isBehind =
+    (kind === 'Configuration' || kind === 'Surge') &&
+    changesBehind(leading, situation.changes.get(party)).some((each) => each.kind === 'Rollout');
+  if (facts === undefined || (kind !== 'Rollout' && !isBehind)) return undefined;
+  const evidence = releaseEvidence(facts, leading, situation.findings);
+  return surge === undefined || evidence.alternatives.length > 0
+    ? evidence
+    : { ...evidence, alternatives: [surge.text] };
+};
+
 /** Describes a candidate. */
 export const suspectOf = (candidate: Surroundings): Omit<Suspect, 'probability'> => {
-  const { party, findings, leading, onsetMs, situation } = candidate;
-  const { kind, surge, changes } = kindOf(candidate);
+  const { party, findings, leading, onsetMs } = candidate;
+  const fault = kindOf(candidate);
+  const { kind, surge, changes } = fault;
   const [change, ...earlier] = changes;
   // A release often brings its configuration along, and a person should hear of both.
   const changed = [change, earlier.find((each) => each.kind !== change?.kind)]
@@ -74,10 +92,9 @@ export const suspectOf = (candidate: Surroundings): Omit<Suspect, 'probability'>
   const signs = [...new Set([...(surge === undefined ? [] : [surge]), ...first, ...rest])].map(
     signOf,
   );
-  const isReleased = kind === 'Rollout' || changes.some((each) => each.kind === 'Rollout');
-  const release = isReleased ? situation.releases?.get(party) : undefined;
+  const release = suspectedRelease(candidate, fault);
   return {
-    ...(release && { release: releaseEvidence(release, leading, situation.findings) }),
+    ...(release && { release }),
     party: plain(party),
     podUid: onlyPod(leading),
     kind,

@@ -95,6 +95,23 @@ describe('a rollback in mode Auto', () => {
   });
 });
 
+describe('a rollback that did not help', () => {
+  it('is admitted, with a new diagnosis and the command that brings the release back', async () => {
+    const world = await afterBadRelease();
+    await world.pass(10);
+    world.blame({ kind: 'Code', probability: 0.91 }, ['stock']);
+    await world.pass(150);
+    const { spec, status: done } = world.state.actions()[0]!;
+    expect([done?.reason, spec.undoCommand]).toEqual([
+      'Ineffective',
+      'kubectl rollout undo deployment/stock -n shop --to-revision=2',
+    ]);
+    const { status } = world.state.incidents()[0]!;
+    expect([status?.state, status?.cause?.type]).toEqual(['Escalated', 'Code']);
+    expect(status?.message).toContain(spec.undoCommand);
+  });
+});
+
 describe('after its first write', () => {
   const SETS = { group: 'apps', resource: 'statefulsets' };
   const place = { namespace, name: 'db' };

@@ -43,6 +43,19 @@ describe('RolloutRegression', () => {
     expect(web.run(5).evidence).toMatchObject(blamed('never-ready'));
   });
 
+  it.each([
+    ['its startup probe', { state: 'Starting', startupMs: 900_000 }, {}, 900],
+    ['its init containers', { state: 'Starting' }, { startedAtMs: null }, 600],
+    ['a node', { state: 'Unschedulable' }, { startedAtMs: null }, 600],
+  ] as const)('waits for %s only while previous pods serve', (_, trouble, facts, seconds) => {
+    const podTrouble = { ...trouble, text: '', sinceMs: 0 };
+    const starting = () => settled().put('c', { ...V2, ...facts, podReady: false, podTrouble });
+    const web = starting();
+    expect(web.run(seconds, { perSecond: 0 }).hasFired).toBe(false);
+    expect(web.run(5).evidence).toMatchObject(blamed('never-ready'));
+    expect(starting().remove('a', 'b').run(185).hasFired).toBe(true);
+  });
+
   it.each([{ errorShare: 0.6 }, { ms: 900 }])(
     'does not blame it for %o of both templates, or from before',
     (fault) => {

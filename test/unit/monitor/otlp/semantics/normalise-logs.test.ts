@@ -141,6 +141,18 @@ describe('Normaliser, logs', () => {
     expect(countIn(['traces', 'logs', 'logs'])).toEqual([expected, 1]);
   });
 
+  it('reads each variant of a flag once from the events of spans', () => {
+    const events = ['off', 'off', 'on'].map((variant) => ({
+      ...{ timeUnixNano: nano(NOW), name: 'feature_flag.evaluation' },
+      attributes: [attribute('feature_flag.key', 'cache'), attribute('feature_flag.result.variant', variant)],
+    }));
+    const request = tracesRequest([serverSpan(NOW, { ...IDS, events })]);
+    expect(feed(new Normaliser(), 'traces', request).changes).toMatchObject([
+      { flag: 'cache', variant: 'off', timeMs: NOW },
+      { flag: 'cache', variant: 'on', timeMs: NOW },
+    ]);
+  });
+
   it('needs no attributes but those that the receiver decodes', () => {
     const columns = new Columns();
     const more = attribute('exception.stacktrace', 'at main');

@@ -1,0 +1,95 @@
+// SPDX-License-Identifier: Apache-2.0
+// The evidence against a release, from requests and pod changes through the real engine.
+import { describe, expect, it } from 'vitest';
+import type { Batch } from '../../../../src/domain/telemetry.ts';
+import { type Behaviour, Watched } from '../watched.ts';
+
+const V2 = { templateHash: 'v2' };
+const FAILS = { errorShare: 0.5 };
+const whenNew = (does: Behaviour) => (pod: { templateHash: string }) =>
+  pod.templateHash === 'v2' ? does : {};
+
+const settled = (...detectors: readonly string[]) =>
+  new Watched(['ErrorRate', 'Latency', 'CrashLoop', ...detectors]).run(150);
+const replaced = (web = settled('RolloutRegression')) =>
+  web.put('c', V2).put('d', V2).remove('a', 'b');
+
+const verdictOn = ({ engine, nowMs }: Watched): string => {
+  const [found] = engine.query({ kind: 'disturbances', nowMs }).disturbances;
+  const { release } = found!.suspects[0];
+  if (release === undefined) return 'cleared';
+  return release.alternatives.length > 0 ? 'contested' : release.kind;
+};
+
+const flip = (web: Watched): Watched => {
+  const batch: Batch = {
+    ...{ signal: 'logs', receivedAtMs: web.nowMs, gauges: [], items: 1, rejected: 0 },
+    rejectionMessage: '',
+    changes: [{ claim: { podUid: 'c' }, timeMs: web.nowMs, flag: 'checkout' }],
+  };
+  web.engine.ingest(batch, web.nowMs);
+  return web;
+};
+
+describe.each([FAILS, { ms: 900 }])('a release with %o', (fault) => {
+  it('is blamed from its first requests, also without the trigger for rollouts', () => {
+    expect(verdictOn(replaced().run(60, fault))).toBe('Contrast');
+    expect(verdictOn(replaced(settled()).run(60, fault))).toBe('Contrast');
+  });
+
+  it('is blamed beside previous pods, though it began well', () => {
+    const web = settled('RolloutRegression').put('c', V2).run(45);
+    expect(verdictOn(web.run(60, whenNew(fault)))).toBe('Contrast');
+  });
+
+  it('is cleared by a good start', () => {
+    expect(verdictOn(replaced().run(45).run(60, fault))).toBe('cleared');
+  });
+
+  it('is not blamed if its first requests were not seen', () => {
+    expect(verdictOn(replaced().run(60, { isLost: true }).run(60, fault))).toBe('None');
+  });
+
+  it('is not blamed if one of its pods is fine', () => {
+    const web = replaced().run(90, ({ ref }) => (ref.pod.uid === 'c' ? fault : {}));
+    expect(verdictOn(web)).toBe('None');
+  });
+
+  it('competes with a flag', () => {
+    expect(verdictOn(flip(replaced()).run(60, fault))).toBe('contested');
+  });
+
+  it('competes with a ConfigMap that was edited since the previous pods started', () => {
+    const web = replaced().run(60, fault);
+    const edits = [{ name: 'settings', manager: 'kubectl', atMs: web.nowMs - 3_600_000 }];
+    web.engine.query({ kind: 'edited', workload: web.pods.get('c')!.ref.workload!, edits });
+    expect(verdictOn(web)).toBe('contested');
+  });
+
+  it('competes with an eviction', () => {
+    expect(verdictOn(replaced().run(5, fault).remove('d').run(60, fault))).toBe('contested');
+  });
+
+  it('competes with a jump in load, also when that has become the usual one', () => {
+    const busy = { ...fault, perSecond: 20 };
+    const web = replaced().run(60, busy);
+    expect([verdictOn(web), verdictOn(web.run(300, busy))]).toEqual(['contested', 'contested']);
+  });
+});
+
+describe('a release whose pods crash', () => {
+  const single = () => settled('RolloutRegression').put('c', V2).remove('a', 'b');
+
+  it('is blamed if every run is about as long', () => {
+    expect(verdictOn(single().run(40).crash('c', 3, 40))).toBe('Contrast');
+  });
+
+  it('is not blamed if only the first run was long', () => {
+    expect(verdictOn(single().run(60).crash('c', 3))).toBe('None');
+  });
+
+  it('is not blamed if the previous pods crashed too', () => {
+    const web = settled('RolloutRegression').crash('a').put('c', V2).remove('a', 'b');
+    expect(verdictOn(web.run(5).crash('c', 3))).toBe('None');
+  });
+});
