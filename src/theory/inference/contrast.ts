@@ -7,8 +7,8 @@ import { evidenceOfChange, isRaised, type Tally } from './shift.ts';
 
 /** Evidence in nats. Chance gives `hint` about once in fifty rollouts, and `proof` once in a thousand. */
 const EVIDENCE = { hint: 3.5, proof: 7 } as const;
-/** The fault must have been there this soon after the first request. */
-const FIRST_MS = 20_000;
+/** The fault must have been there this soon after the first request, or in the first third of a longer report. */
+const FIRST_MS = 12_000;
 /** A fault that has not shown for this long has ended. */
 const RECENT_MS = 90_000;
 /** Fewer requests than this may have failed by accident. */
@@ -89,7 +89,7 @@ const startOf = (served: readonly Period[], began: Period): Contrast['kind'] => 
   );
   const filled = Math.min(1, shareOf(began.own) / (later.count > 0 ? shareOf(later) : 1));
   const goodMs = began.fromMs - (served[0]?.fromMs ?? 0) + (1 - filled) * lengthMs;
-  if (goodMs <= FIRST_MS) return 'fromStart';
+  if (goodMs <= Math.max(FIRST_MS, lengthMs / 3)) return 'fromStart';
   return later.count > 0 ? 'unclear' : 'pending';
 };
 

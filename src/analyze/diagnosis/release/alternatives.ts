@@ -13,13 +13,13 @@ import {
   TIMEOUT_MS,
 } from '../finding.ts';
 import { SLACK_MS } from '../troubled.ts';
-import type { Comparison } from './comparison.ts';
+import { type Comparison, servesWell } from './comparison.ts';
 import type { Neighbor, ReleaseFacts, WorkloadState } from './facts.ts';
 
 /** A change may take this long to show, and is seen up to `after` later: a lost node only after its grace period. */
 const NEAR_MS = { before: 90_000, after: 15_000, nodeLost: 60_000 } as const;
-/** A load is higher if it is this many times the earlier one, by so many standard deviations. */
-const JUMP = { times: 1.5, deviations: 4 } as const;
+/** A load is higher if it is this many times the earlier one, by so many standard deviations. A caller makes up to `attempts`. */
+const JUMP = { times: 1.5, deviations: 3.5, attempts: 3 } as const;
 /** Steps of 5 s over which a load is measured. */
 const LOAD_STEPS = { before: 12, now: 6 } as const;
 
@@ -123,19 +123,18 @@ const ownCapacity: Check = ({ facts, comparison }) =>
 const sumOf = (steps: readonly CountedStep[], field: 'requests' | 'samples'): number =>
   steps.reduce((sum, each) => sum + each[field], 0);
 
-/** Callers retry what fails, so more requests are more load only if more of them succeed too. */
-const load: Check = ({ facts, comparison: { fault, kind, share } }) => {
+/** Callers retry what fails, so failed requests count only where the workload is slow too, as in an overload. */
+const load: Check = ({ facts, comparison: { fault, kind, share, slowMs } }) => {
   if (fault === 'readiness' || (fault === 'crashes' && kind === 'fromStart')) return [];
   const steps = facts.load();
   if (steps.length < LOAD_STEPS.before + LOAD_STEPS.now) return [];
   const [before, now] = [steps.slice(0, LOAD_STEPS.before), steps.slice(-LOAD_STEPS.now)];
   const times = sumOf(now, 'requests') / now.length / (sumOf(before, 'requests') / before.length);
   const deviation = Math.sqrt(1 / sumOf(before, 'samples') + 1 / sumOf(now, 'samples'));
-  const succeeding = fault === 'errors' ? 1 - share : 1;
-  const hasJumped =
-    times >= JUMP.times &&
-    Math.log(times) >= JUMP.deviations * deviation &&
-    times * succeeding > 1.1;
+  const counted =
+    fault === 'errors' ? Math.max(1 - share, slowMs === undefined ? 0 : 1 / JUMP.attempts) : 1;
+  const rise = times * counted;
+  const hasJumped = rise >= JUMP.times && Math.log(rise) >= JUMP.deviations * deviation;
   return hasJumped ? [`it gets ${Number(times.toPrecision(2))} times as many requests`] : [];
 };
 
@@ -168,7 +167,7 @@ const wasReleased = (
 
 /**
  * Without traces any workload of the namespace may be a dependency, or a caller that fails because of the release. So
- * only what the API server or its own evidence shows against it counts, and its changes only if it has a fault.
+ * only what the API server or its own evidence shows against it counts, and its release unless that serves well.
  */
 const ofDependency = (
   other: Neighbor,
@@ -186,18 +185,17 @@ const ofDependency = (
       (each) =>
         each.call?.caller.workload?.uid !== facts.workload.uid && canExplain(comparison, each),
     );
-  const changes = [
-    ...(wasReleased(other, comparison) ? [`${name} was released at the same time`] : []),
-    ...settings
-      .filter((each) => isChangedNear(comparison, each))
-      .map(({ text }) => `at ${name}, ${text}`),
-  ];
+  const isSuspect = isKnown || faults.length > 0;
+  const isReleased = wasReleased(other, comparison) && (isSuspect || !servesWell(other));
   return [
     ...(wasDown ? [`${name} had no Ready pod`] : []),
     ...lossesNear(other, comparison)
       .filter(({ how }) => isKnown || how !== 'Removed')
       .map((loss) => lossText(loss, name)),
-    ...(isKnown || faults.length > 0 ? changes : []),
+    ...(isReleased ? [`${name} was released at the same time`] : []),
+    ...settings
+      .filter((each) => isSuspect && isChangedNear(comparison, each))
+      .map(({ text }) => `at ${name}, ${text}`),
     ...(faults.some((each) => isKnown || isCause(each)) ? [`${name} has a fault too`] : []),
   ];
 };
@@ -213,10 +211,26 @@ const dependencies: Check = (inquiry) =>
       return `its dependency ${name} in namespace ${namespace} has changed or has a fault`;
     });
 
+/** A database or an API outside the cluster that fails another caller too. */
+const outside: Check = ({ facts: { workload }, comparison, findings }) => {
+  const ofCalls = findings.filter(
+    (each) =>
+      each.call?.callee.workload === null &&
+      each.namespace === workload.namespace &&
+      canExplain(comparison, each),
+  );
+  const { true: own = [], false: others = [] } = Object.groupBy(ofCalls, ({ call }) =>
+    String(call?.caller.workload?.uid === workload.uid),
+  );
+  return others
+    .filter((each) => own.some(({ call }) => call?.callee === each.call?.callee))
+    .map(({ call }) => `${call?.callee.name} fails ${call?.caller.name} too`);
+};
+
 /** What reaches only the new pods. */
 const OF_NEW_PODS: readonly Check[] = [ownSettings, ownNodes];
 /** What reaches the previous pods as well, so that their health rules it out. */
-const OF_ALL_PODS: readonly Check[] = [ownCapacity, load, dependencies];
+const OF_ALL_PODS: readonly Check[] = [ownCapacity, load, dependencies, outside];
 
 /** Lists the changes that explain the fault as well as the release does. */
 export const alternativesTo = (inquiry: Inquiry): readonly string[] => {

@@ -3,6 +3,7 @@
 import type { UnixMs } from '../../../domain/clock.ts';
 import { humanDuration } from '../../../domain/duration.ts';
 import type { ContainerFacts } from '../../../domain/entity.ts';
+import { WARM_UP } from '../../../domain/warm-up.ts';
 import type { FaultSeries } from '../../../knowledge/workloads/rollout-requests.ts';
 import type { PodShare } from '../../../knowledge/workloads/slices.ts';
 import { type Contrast, contrastOf } from '../../../theory/inference/contrast.ts';
@@ -12,12 +13,14 @@ import type { ReleaseFacts } from './facts.ts';
 
 /** Crashes that are further apart are unrelated. */
 const CRASHES_MS = 900_000;
+/** After a longer run, a crash is as likely to come from a change in traffic or data. */
+const FIRST_RUN_MS = 300_000;
 /** Two runs are alike if one is at most twice as long as the other, and this much. */
 const RUN_SLACK_MS = 10_000;
 /** The first requests of a pod are reported within this time after it is Ready, or else within two of its exports. */
-const FIRST_REPORT_MS = 30_000;
+const FIRST_REPORT_MS = 20_000;
 /** Faulty requests that a pod must have been expected to have, before their absence means anything. */
-const EXPECTED = 6;
+export const EXPECTED = 6;
 
 /** How a fault relates to the pods of a release. */
 export interface Comparison {
@@ -80,7 +83,7 @@ const ofCrashes = (facts: ReleaseFacts): Comparison | null => {
       'unclear',
       `new pods crash, but ${survivor.ref.pod.name} of the same release does not`,
     );
-  if (first.lengthMs > longestMs)
+  if (first.lengthMs > Math.min(longestMs, FIRST_RUN_MS))
     return found('unclear', `new pods crash, but first ran for ${seconds(first.lengthMs)}`);
   return history.arrivals.has(rollout.template)
     ? found('buildsUp', `each run of the new pods ends within ${seconds(longestMs)}, unlike before`)
@@ -134,19 +137,45 @@ const wasStartSeen = ({ history, rollout }: ReleaseFacts, { periods }: FaultSeri
   return fromMs - readyMs <= Math.max(FIRST_REPORT_MS, 2 * (toMs - fromMs));
 };
 
-/** Errors come first. Of the bounds of latency, the highest counts that half of the slow requests exceed. */
+/** Errors come first. Of the bounds of latency the highest counts that half of the slow requests exceed, so not a cold start. */
 const clearestFault = (all: readonly FaultSeries[]) => {
   const [errors, ...durations] = all.map((series) => ({
     series,
     contrast: contrastOf(series.periods, series.usual),
   }));
-  const most = Math.max(0, ...durations.map(({ contrast }) => contrast?.faulty.odd ?? 0));
-  const slow = durations.find(({ contrast }) => (contrast?.faulty.odd ?? -1) >= most / 2);
-  return { ...(errors?.contrast ? errors : slow), slowMs: slow?.series.slowerThanMs ?? undefined };
+  const shares = durations.map(({ contrast }) => (contrast ? shareOf(contrast.faulty) : -1));
+  const slow = durations.find((_, at) => (shares[at] ?? -1) >= Math.max(0, ...shares) / 2);
+  return {
+    ...(errors?.contrast ? errors : slow),
+    slowMs: slow?.series.slowerThanMs ?? undefined,
+    wasSlowAtOnce: durations.some(({ contrast }) => contrast?.kind === 'fromStart'),
+  };
+};
+
+const isWarmingUp = ({ requests, history, rollout, nowMs }: ReleaseFacts): boolean => {
+  const allowedMs = WARM_UP.timesSlower * (requests?.usual.meanMs ?? 0);
+  return (
+    nowMs - (history.arrivals.get(rollout.template)?.firstReadyMs ?? 0) < WARM_UP.ms &&
+    [...(requests?.pods.values() ?? [])].every(({ calls, totalMs }) => totalMs <= calls * allowedMs)
+  );
+};
+
+/** Checks a contrast for what else would give it: a cold start, one bad pod, or a good start that was not seen. */
+const confirmed = (facts: ReleaseFacts, found: Comparison, series: FaultSeries): Comparison => {
+  const but = (kind: Comparison['kind'], why: string): Comparison => ({
+    ...{ ...found, kind, text: `${found.text}, but ${why}` },
+  });
+  if (found.fault === 'latency' && isWarmingUp(facts))
+    return but('pending', 'they may be warming up');
+  const spared = sparedPod(facts, series, found.share);
+  if (spared !== undefined) return but('unclear', `not in its pod ${spared}`);
+  return found.kind === 'sideBySide' || wasStartSeen(facts, series)
+    ? found
+    : but('unclear', 'their very first requests were not observed');
 };
 
 const ofRequests = (facts: ReleaseFacts): Comparison | null => {
-  const { series, contrast, slowMs } = clearestFault(facts.requests?.series() ?? []);
+  const { series, contrast, slowMs, wasSlowAtOnce } = clearestFault(facts.requests?.series() ?? []);
   if (series === undefined || !contrast) return null;
   const { kind, fromMs, toMs } = contrast;
   const share = shareOf(contrast.faulty);
@@ -163,14 +192,17 @@ const ofRequests = (facts: ReleaseFacts): Comparison | null => {
   if (kind === 'shared') return found;
   if (facts.buildsUp)
     return { ...found, kind: 'buildsUp', text: `the ${fault} of each new pod rose with its age` };
-  if (kind !== 'fromStart' && kind !== 'sideBySide') return found;
-  const spared = sparedPod(facts, series, share);
-  if (spared !== undefined)
-    return { ...found, kind: 'unclear', text: `${found.text}, but not in its pod ${spared}` };
-  return kind === 'sideBySide' || wasStartSeen(facts, series)
-    ? found
-    : { ...found, kind: 'unclear', text: describe(series, { ...contrast, kind: 'unclear' }) };
+  // Pods that were a little slow from the start have not served well.
+  if (kind === 'later' && fault === 'latency' && wasSlowAtOnce)
+    return { ...found, kind: 'unclear' };
+  return kind === 'fromStart' || kind === 'sideBySide' ? confirmed(facts, found, series) : found;
 };
+
+/** Returns whether the pods of a workload's last rollout have been seen to serve without a fault. */
+export const servesWell = ({ requests }: Pick<ReleaseFacts, 'requests'>): boolean =>
+  requests !== null &&
+  requests.pods.size > 0 &&
+  requests.series().every(({ periods, usual }) => contrastOf(periods, usual) === null);
 
 /** Returns `null` if the new pods run, and their own requests show no fault. */
 export const compare = (facts: ReleaseFacts): Comparison | null =>

@@ -4,7 +4,7 @@ import type { ReleaseEvidence } from '../../../domain/disturbance.ts';
 import { percent } from '../../symptoms/excess.ts';
 import type { Finding } from '../finding.ts';
 import { alternativesTo, type Inquiry } from './alternatives.ts';
-import { type Comparison, compare } from './comparison.ts';
+import { type Comparison, compare, EXPECTED } from './comparison.ts';
 import type { ReleaseFacts } from './facts.ts';
 
 /** Kubernetes reports a lost node, and metrics the fault of a dependency, about this long after requests began to fail. */
@@ -59,6 +59,27 @@ const mayBeUnreported = (inquiry: Inquiry, leading: readonly Finding[]): boolean
   return waitsForCalls || neighbors.some(({ isCalled }) => isCalled === 'unknown');
 };
 
+/** While the new pods serve on one node only, that node may be at fault. A pod that is starting on another will show. */
+const awaitsSecondNode = ({ facts, comparison }: Inquiry): boolean => {
+  const { containers, rollout, history, nowMs } = facts;
+  const own = containers.filter(({ templateHash }) => templateHash === rollout.template);
+  const nodesOf = (pods: typeof own) =>
+    new Set(pods.flatMap(({ ref }) => history.nodeOf(ref.pod.uid) ?? []));
+  const served = own.filter(
+    ({ ref }) => (facts.requests?.pods.get(ref.pod.uid)?.calls ?? 0) * comparison.share >= EXPECTED,
+  );
+  const coming = own.filter(
+    ({ podReady, podTrouble }) => podReady || podTrouble?.state === 'Starting',
+  );
+  return (
+    KINDS[comparison.kind] === 'Contrast' &&
+    comparison.fault !== 'crashes' &&
+    nowMs - comparison.fromMs < PENDING_MS &&
+    nodesOf(served).size < 2 &&
+    nodesOf(coming).size > 1
+  );
+};
+
 /**
  * Weighs a release as the cause of a fault.
  * @param leading the findings that say most about the fault
@@ -85,6 +106,8 @@ export const releaseEvidence = (
     const text = `${found.text}, but a lost node or a failed dependency takes a minute to show`;
     return { ...found, kind: 'Pending', text };
   }
+  if (awaitsSecondNode(inquiry))
+    return { ...found, kind: 'Pending', text: `${found.text}, but so far on one node only` };
   const isOverdue = comparison.kind === 'pending' && facts.nowMs - comparison.fromMs >= PENDING_MS;
   return { ...found, kind: isOverdue ? 'None' : KINDS[comparison.kind] };
 };

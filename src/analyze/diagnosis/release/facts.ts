@@ -20,6 +20,8 @@ export interface WorkloadState {
   readonly containers: readonly ContainerFacts[];
   readonly history: Omit<PodHistory, 'apply'>;
   readonly rollout: Rollout | null;
+  /** Around that rollout; `null`: they were not seen. */
+  readonly requests: ReturnType<RolloutRequests['of']>;
   /** Changes of its flags and ConfigMaps. */
   readonly settings: readonly Change[];
 }
@@ -34,7 +36,6 @@ export interface Neighbor extends WorkloadState {
 export interface ReleaseFacts extends WorkloadState {
   readonly nowMs: UnixMs;
   readonly rollout: Rollout;
-  readonly requests: ReturnType<RolloutRequests['of']>;
   /** The `rolloutRegression` trigger has found a fault that grows inside each new pod. */
   readonly buildsUp: boolean;
   /** These are read only for the few releases that are suspects. */
@@ -51,6 +52,7 @@ interface Sources {
 
 const stateOf = (workload: WorkloadRef, { store, flows }: Sources): WorkloadState => {
   const party = flows.parties.ofWorkload(workload);
+  const rollout = store.workloads.rolloutOf(workload.uid);
   return {
     workload,
     containers: store
@@ -58,7 +60,8 @@ const stateOf = (workload: WorkloadRef, { store, flows }: Sources): WorkloadStat
       .flatMap((uid) => store.containersOf(uid))
       .filter(({ podLeaving }) => podLeaving !== true),
     history: store.workloads.historyOf(workload.uid) ?? new PodHistory(),
-    rollout: store.workloads.rolloutOf(workload.uid),
+    rollout,
+    requests: (rollout && store.workloads.aroundRolloutOf(workload.uid)?.of(rollout)) ?? null,
     settings: [...(party ? flows.changes.of(party) : []), ...flows.edits.of(workload.uid)].filter(
       ({ kind }) => kind === 'Configuration',
     ),
@@ -95,7 +98,6 @@ export const releaseFactsOf = (
   if (rollout === null || rollout.isReturn) return null;
   return {
     ...{ ...stateOf(workload, sources), rollout, nowMs },
-    requests: store.workloads.aroundRolloutOf(workload.uid)?.of(rollout) ?? null,
     buildsUp: firing.some(
       ({ subject, measures }) =>
         subject.workload?.uid === workload.uid && measures['buildsUp'] === 1,

@@ -69,7 +69,9 @@ describe.each([0.2, 0.5, 1])('a fault of a share of %f of the requests', (share)
   );
 
   it('points at them later too, while the previous pods are free of it', () => {
-    expect(kindsOf({ own: from(45, share), previousUntil: 120 })['sideBySide']).toBeGreaterThanOrEqual(195);
+    expect(
+      kindsOf({ own: from(45, share), previousUntil: 120 })['sideBySide'],
+    ).toBeGreaterThanOrEqual(195);
   });
 
   it.each([5, 30, 60])(
