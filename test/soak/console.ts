@@ -50,7 +50,7 @@ export const showInConsole = async (run: Examined, tape: Tape) => {
   const names = {
     name: 'soak',
     title: `Seed ${episode.seed}`,
-    description: 'An episode of the soak.',
+    description: `What really happens: ${truth.join('; ')}.`,
   };
   const info = { ...names, fromMs, toMs, events: marksOf(run) };
   const recording = { from: timeText(fromMs), to: timeText(toMs), traces: 0, metrics: 0, logs: 0 };
@@ -60,9 +60,7 @@ export const showInConsole = async (run: Examined, tape: Tape) => {
     traceUrl: null,
   });
   // A backtest's note says that no action was taken, which is not so here.
-  const notes = [
-    `A simulation that starts at ${timeText(fromMs)}. In minutes since then: ${truth.join('; ')}.`,
-  ];
+  const notes = ['This is a simulation, and its actions were carried out.'];
   const backend: Backend = {
     ...replay,
     reader: (asked) => ({

@@ -95,7 +95,10 @@ describe('the oracles of the soak', () => {
   });
 
   it('plays an episode the same way each time', async () => {
-    const [one, other] = [await examine(BAD_RELEASE), await examine(BAD_RELEASE)];
+    const [one, other] = [
+      await (sound.get(BAD_RELEASE) ?? examine(BAD_RELEASE)),
+      await examine(BAD_RELEASE),
+    ];
     expect(storyOf(one, [])).toBe(storyOf(other, []));
     expect(one.recorder.actions).toEqual(other.recorder.actions);
   });

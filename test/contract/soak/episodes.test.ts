@@ -1,0 +1,41 @@
+// SPDX-License-Identifier: Apache-2.0
+/** The soak on fixed seeds, and on the shrunk episodes that once found a bug. */
+import { readdirSync, readFileSync } from 'node:fs';
+import { describe, expect, it } from 'vitest';
+import { drawEpisode } from '../../soak/draw.ts';
+import { EVENT_KINDS } from '../../soak/events/index.ts';
+import { examine, failuresOf } from '../../soak/examine.ts';
+import { ORACLES } from '../../soak/oracles/index.ts';
+import { labelOf, storyOf } from '../../soak/story.ts';
+
+const STORIES = new URL('../../soak/stories/', import.meta.url);
+const seeds = (count: number): number[] => Array.from({ length: count }, (_, index) => index + 1);
+/** An episode takes a few seconds. */
+const FIXED_SEEDS = [3, 4, 5];
+const ABSOLUTE = ORACLES.filter(({ share }) => share === 1).map(({ name }) => name);
+
+describe('the soak', () => {
+  it('draws every kind of event at least 30 times in 1,000 episodes', () => {
+    const drawn = Map.groupBy(
+      seeds(1_000).flatMap((seed) => drawEpisode(seed).events),
+      labelOf,
+    );
+    const all = EVENT_KINDS.flatMap(({ name: kind, variants }) =>
+      variants.map((variant) => labelOf({ kind, variant })),
+    );
+    expect(all.filter((label) => (drawn.get(label)?.length ?? 0) < 30)).toEqual([]);
+  });
+
+  it.each(FIXED_SEEDS)('passes seed %i', async (seed) => {
+    const run = await examine(drawEpisode(seed));
+    expect(
+      failuresOf(run).filter(({ oracle }) => ABSOLUTE.includes(oracle)),
+      storyOf(run),
+    ).toEqual([]);
+  });
+
+  it.each(readdirSync(STORIES))('passes %s', async (file) => {
+    const run = await examine(JSON.parse(readFileSync(new URL(file, STORIES), 'utf8')));
+    expect(failuresOf(run), storyOf(run)).toEqual([]);
+  });
+});
