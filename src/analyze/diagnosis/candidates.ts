@@ -13,7 +13,8 @@ import {
   SCOPES,
   strongest,
 } from './finding.ts';
-import { linksOf, reachedFrom, waysFrom } from './propagation.ts';
+import { linksOf, waysFrom } from './propagation.ts';
+import { reachedFrom } from './reachable.ts';
 import type { Situation } from './situation.ts';
 import { SLACK_MS, type Troubled } from './troubled.ts';
 

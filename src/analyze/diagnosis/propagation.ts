@@ -56,17 +56,6 @@ export const linksOf = ({ calls, findings }: Situation): Links => {
   return links;
 };
 
-/** Gives all that can be reached from a party, without itself, the nearest first. Circles do no harm. */
-export const reachedFrom = (
-  start: Party,
-  next: (party: Party) => Iterable<Party> | undefined,
-): ReadonlySet<Party> => {
-  const reached = new Set([start]);
-  for (const party of reached) for (const each of next(party) ?? []) reached.add(each);
-  reached.delete(start);
-  return reached;
-};
-
 /** Gives the callers that a fault can reach, however far up, each by its surest way. A caller comes after its callee. */
 export const waysFrom = (cause: Party, links: Links): ReadonlyMap<Party, Way> => {
   const ways = new Map<Party, Way>([[cause, { certainty: 1, through: cause }]]);

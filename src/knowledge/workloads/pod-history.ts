@@ -38,25 +38,30 @@ interface Pod {
   readonly nodeName: string | null;
 }
 
-/** For a container that has already ended when it is first seen: all the time that it was not waiting for a restart. */
-const unseenRunsMs = (
-  { restartCount, podCreatedAtMs }: ContainerFacts,
-  endedMs: UnixMs,
-): number => {
-  let waitedMs = START_MS;
-  for (let restart = 1; restart < Math.min(restartCount, 1_000); restart += 1)
-    waitedMs += Math.min(BACK_OFF_MS.most, BACK_OFF_MS.first * 2 ** (restart - 1));
-  return Math.max(0, endedMs - podCreatedAtMs - waitedMs);
+/** The least time that the kubelet has waited between some runs. */
+const backOffMs = (runs: number): number => {
+  let waitedMs = 0;
+  for (let run = 1; run < Math.min(runs, 1_000); run += 1)
+    waitedMs += Math.min(BACK_OFF_MS.most, BACK_OFF_MS.first * 2 ** (run - 1));
+  return waitedMs;
 };
 
+/** Runs that were not seen one by one count as one. A run that was too short to be seen running counts as no time. */
 const endedRun = (now: ContainerFacts, before: ContainerFacts | undefined): Run[] => {
   const endedMs = now.lastTermination?.finishedAtMs;
   if (endedMs === undefined || endedMs === before?.lastTermination?.finishedAtMs) return [];
-  // A run that was too short to be seen running counts as no time.
-  const lengthMs =
-    before === undefined ? unseenRunsMs(now, endedMs) : endedMs - (before.startedAtMs ?? endedMs);
+  const startedMs =
+    before === undefined ? now.podCreatedAtMs + START_MS : (before.startedAtMs ?? endedMs);
+  const waitedMs = backOffMs(now.restartCount - (before?.restartCount ?? 0));
   const { ref, templateHash: template } = now;
-  return [{ podUid: ref.pod.uid, template, endedMs, lengthMs: Math.max(0, lengthMs) }];
+  return [
+    {
+      podUid: ref.pod.uid,
+      template,
+      endedMs,
+      lengthMs: Math.max(0, endedMs - startedMs - waitedMs),
+    },
+  ];
 };
 
 const howLost = (now: ContainerFacts | undefined): Loss['how'] | null => {

@@ -282,11 +282,12 @@ it.concurrent('recreates the first pod of a StatefulSet from the template, thoug
     'the bad rollout has finished',
     async () => (await field(object, '.status.currentRevision')) !== goodRevision,
   );
+  const finishedAt = new Date().toISOString();
   const crashing = {
     ...{ name: 'web', image: 'web:bad', imageID: '', ready: false, restartCount: 3 },
     state: { waiting: { reason: 'CrashLoopBackOff' } },
     lastState: {
-      terminated: { exitCode: 1, reason: 'Error', finishedAt: new Date().toISOString() },
+      terminated: { exitCode: 1, reason: 'Error', finishedAt },
     },
   };
   const status = {
@@ -294,6 +295,10 @@ it.concurrent('recreates the first pod of a StatefulSet from the template, thoug
     containerStatuses: [crashing],
   };
   await patch('pod/ordered-0', { status }, '--subresource=status');
+  // The other pods have crashed too, and are Ready again for the moment.
+  const running = { ...crashing, ready: true, state: { running: { startedAt: finishedAt } } };
+  for (const pod of ['pod/ordered-1', 'pod/ordered-2'])
+    await patch(pod, { status: { containerStatuses: [running] } }, '--subresource=status');
   await incidentOf('ordered', 'Effective');
   // On a simulated node a pod of the bad revision would get Ready, and be replaced last instead of first.
   const born = JSON.parse(await kubectl('get', 'pods', '-l=app=ordered', '-o=json')).items.map(

@@ -8,16 +8,16 @@ import {
   type Finding,
   isCause,
   isEstablished,
+  LIVED_WITH_MS,
   natureOf,
   TELLING_PART,
   TIMEOUT_MS,
 } from '../finding.ts';
-import { SLACK_MS } from '../troubled.ts';
 import { type Comparison, servesWell } from './comparison.ts';
 import type { Neighbor, ReleaseFacts, WorkloadState } from './facts.ts';
 
-/** A change may take this long to show, and is seen up to `after` later: a lost node only after its grace period. */
-const NEAR_MS = { before: 90_000, after: 15_000, nodeLost: 60_000 } as const;
+/** A change counts from `before` the fault to `after` it, or to `reported` if only probes or metrics show it. */
+const NEAR_MS = { before: 90_000, after: 15_000, reported: 60_000 } as const;
 /** A load is higher if it is this many times the earlier one, by so many standard deviations. A caller makes up to `attempts`. */
 const JUMP = { times: 1.5, deviations: 3.5, attempts: 3 } as const;
 /** Steps of 5 s over which a load is measured. */
@@ -45,7 +45,7 @@ const isChangedNear = (comparison: Comparison, { atMs, lagMs = 0 }: Change): boo
 
 const lossesNear = ({ history }: WorkloadState, comparison: Comparison): readonly Loss[] =>
   history.losses.filter(({ atMs, how }) =>
-    isNear(comparison, atMs, how === 'Removed' ? NEAR_MS.after : NEAR_MS.nodeLost),
+    isNear(comparison, atMs, how === 'Removed' ? NEAR_MS.after : NEAR_MS.reported),
   );
 
 /** Pods keep the ConfigMaps that they read at their start, so an edit since the previous pods started is new too. */
@@ -141,7 +141,7 @@ const load: Check = ({ facts, comparison: { fault, kind, share, slowMs } }) => {
 /** A failure of a dependency can explain any fault; a delay only one of its own size, or a timeout. */
 const canExplain = ({ fault, toMs, slowMs = 0 }: Comparison, finding: Finding): boolean => {
   const { family, excessMs, onsetMs } = finding;
-  if (onsetMs > toMs + SLACK_MS) return false;
+  if (onsetMs > toMs + NEAR_MS.reported) return false;
   if (excessMs !== undefined)
     return excessMs >= (fault === 'latency' ? TELLING_PART * slowMs : TIMEOUT_MS);
   const isSlow = family === 'slow' && fault === 'latency';
@@ -165,19 +165,27 @@ const wasReleased = (
   return firstMs <= comparison.toMs + NEAR_MS.after && lastMs >= comparison.fromMs - NEAR_MS.before;
 };
 
+/** One that has long been down, or never ran, is no news. */
+const wasDown = ({ containers, history }: Neighbor, { fromMs, toMs }: Comparison): boolean =>
+  (containers.every(({ podReady }) => !podReady) || history.recoveredMs > fromMs) &&
+  history.losses.some(
+    ({ atMs }) => atMs > fromMs - LIVED_WITH_MS && atMs <= toMs + NEAR_MS.reported,
+  );
+
 /**
  * Without traces any workload of the namespace may be a dependency, or a caller that fails because of the release. So
- * only what the API server or its own evidence shows against it counts, and its release unless that serves well.
+ * only what the API server or its own evidence shows against it counts, and its release unless that serves well. It keeps
+ * other pods from running only if it is down.
  */
 const ofDependency = (
   other: Neighbor,
   { facts, comparison, findings }: Inquiry,
 ): readonly string[] => {
-  const { workload, containers, settings, history } = other;
-  const wasDown =
-    containers.every(({ podReady }) => !podReady) || history.recoveredMs > comparison.fromMs;
+  const { workload, settings } = other;
   const isKnown = other.isCalled === true;
   const name = isKnown ? `its dependency ${workload.name}` : workload.name;
+  if (wasDown(other, comparison)) return [`${name} had no Ready pod`];
+  if (!isKnown && (comparison.fault === 'crashes' || comparison.fault === 'readiness')) return [];
   // What the released workload reports about its own calls is the fault that is to be explained.
   const faults = findings
     .filter((each) => each.at.workload?.uid === workload.uid && isEstablished(each))
@@ -188,7 +196,6 @@ const ofDependency = (
   const isSuspect = isKnown || faults.length > 0;
   const isReleased = wasReleased(other, comparison) && (isSuspect || !servesWell(other));
   return [
-    ...(wasDown ? [`${name} had no Ready pod`] : []),
     ...lossesNear(other, comparison)
       .filter(({ how }) => isKnown || how !== 'Removed')
       .map((loss) => lossText(loss, name)),

@@ -11,7 +11,10 @@ import type { KnowledgeStore } from '../../../knowledge/store.ts';
 import { PodHistory } from '../../../knowledge/workloads/pod-history.ts';
 import type { RolloutRequests } from '../../../knowledge/workloads/rollout-requests.ts';
 import type { Rollout } from '../../../knowledge/workloads/templates.ts';
-import { reachedFrom } from '../propagation.ts';
+import { reachedFrom } from '../reachable.ts';
+
+/** Their pods end by design, and nothing calls them. */
+const BATCH_KINDS = ['Job', 'CronJob'];
 
 /** One workload. */
 export interface WorkloadState {
@@ -77,7 +80,7 @@ const neighborsOf = (workload: WorkloadRef, sources: Sources): readonly Neighbor
   // A callee that has lost all its pods is no longer listed in its namespace.
   const all = [...store.workloads.inNamespace(workload.namespace), ...callees];
   return [...new Map(all.map((each) => [each.uid, each])).values()]
-    .filter(({ uid }) => uid !== workload.uid)
+    .filter(({ uid, kind }) => uid !== workload.uid && !BATCH_KINDS.includes(kind))
     .map((other) => {
       const isCaller = (): boolean =>
         reach(flows.parties.ofWorkload(other)).some((each) => each === party);

@@ -38,6 +38,13 @@ const hasChanged = (
   return fields.some((field) => difference(at(now, field), at(before, field)).length > 0);
 };
 
+/** Returns whether the release changed which nodes its pods may run on. */
+const hasMoved = ({ from, to }: RollbackPlan): boolean =>
+  ['nodeSelector', 'affinity', 'tolerations'].some(
+    (field) =>
+      difference(at(from.template, 'spec', field), at(to.template, 'spec', field)).length > 0,
+  );
+
 const newReferences = ({ from, to }: RollbackPlan) => {
   const previous = new Set(referencesOf(to.template).map(referenceKey));
   return referencesOf(from.template).filter((each) => !previous.has(referenceKey(each)));
@@ -67,8 +74,11 @@ const progressOf = (plan: RollbackPlan, { rawTarget: pod, target, evidence }: Ac
   const deadlineMs =
     1_000 * countAt(plan.raw, PROGRESS_DEADLINE_MS / 1_000, 'spec', 'progressDeadlineSeconds');
   const untilMs = target.createdAtMs + (evidence?.measures['readyWithinMs'] ?? deadlineMs);
-  if (textAt(podCondition(pod, 'PodScheduled'), 'status') === 'False')
-    return { doing: 'is waiting for a node', untilMs, isInnocent: true };
+  const scheduled = podCondition(pod, 'PodScheduled');
+  if (textAt(scheduled, 'status') === 'False') {
+    const isMisplaced = hasMoved(plan) && !textAt(scheduled, 'message').includes('Insufficient');
+    return { doing: 'is waiting for a node', untilMs, isInnocent: !isMisplaced };
+  }
   const running = containersOf(pod).flatMap((spec) => {
     const status = ['initContainerStatuses', 'containerStatuses']
       .flatMap((field) => listAt(pod, 'status', field))

@@ -132,6 +132,11 @@ describe('a release of which no pod has been Ready', () => {
     ['its startup probe has run out', { ...PROBED, minutes: 16 }, 'acts'],
     ['it waits for a node', { ...UNSCHEDULED, minutes: 9 }, 'waits'],
     ['no node has come', { ...UNSCHEDULED, minutes: 11 }, 'asks'],
+    [
+      'no node has its new label',
+      { ...UNSCHEDULED, spec: { nodeSelector: { a: 'b' } }, minutes: 11 },
+      'acts',
+    ],
     ['it runs', { status: running, minutes: 9 }, 'waits'],
     ['it runs past the deadline', { status: running, minutes: 11 }, 'acts'],
     ['its dependency is down', { status: running, minutes: 11, alternatives: ['down'] }, 'asks'],

@@ -1,0 +1,13 @@
+// SPDX-License-Identifier: Apache-2.0
+import type { Party } from '../../domain/disturbance.ts';
+
+/** Gives all that can be reached from a party, without itself, the nearest first. Circles do no harm. */
+export const reachedFrom = (
+  start: Party,
+  next: (party: Party) => Iterable<Party> | undefined,
+): ReadonlySet<Party> => {
+  const reached = new Set([start]);
+  for (const party of reached) for (const each of next(party) ?? []) reached.add(each);
+  reached.delete(start);
+  return reached;
+};
