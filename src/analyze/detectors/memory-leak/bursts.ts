@@ -113,9 +113,11 @@ export const findBursts = (
   const history = historyOf(windows, bornMs);
   const { x, highest, kept } = history;
   const setbacks = highest.map((high, i) => high - at(kept, i));
+  // No pause is shorter than the time between two samples, or even growth would be one burst after another.
+  const shortPauseMs = Math.max(SHORT_PAUSE_MS, (x.at(-1) ?? 0) - (x.at(-2) ?? 0));
   const leastBytes = LEAST_SHARE * limitBytes;
   const starts = isExpected
-    ? startsOf(history, SHORT_PAUSE_MS, leastBytes + Math.max(0, ...setbacks))
+    ? startsOf(history, shortPauseMs, leastBytes + Math.max(0, ...setbacks))
     : startsOf(history, neededMs / 2, leastBytes);
   if (starts.length === 0) return null;
   const [first, last] = [at(starts, 0), x.length - 1];

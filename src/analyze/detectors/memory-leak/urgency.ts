@@ -35,6 +35,9 @@ const UNSEEN_SHARE = 0.3;
 /** What a look has found is counted down this often, whatever its resolution. */
 export const GLANCE_MS = 10_000;
 
+/** Growth is even if the soonest likely end is at least this fraction of the expected one. */
+const PREDICTABLE = 0.75;
+
 /** A life of so many needed times has started up. */
 const SETTLED = 4;
 /** Part of the time for surprises that the youngest life gets. */
@@ -84,8 +87,9 @@ export const asLateAsSafe = (
     if (!Number.isFinite(median)) return replacementMs;
     const timeOf = (bytes: number): number => (slope > 0 ? (resolutionMs * bytes) / slope : 0);
     const unseenBytes = Math.max(SPARE_SHARE * limitBytes, UNSEEN_SHARE * (highBytes - floorBytes));
-    // Growth that depends on the load can speed up, so it keeps the whole lead. The rise within a bucket counts as a peak.
-    const longestMs = byLoad ? neededMs : mostLeadMs - (resolutionMs - GLANCE_MS) / 2;
+    // Uneven growth can speed up, so it keeps the whole lead. The rise within a bucket counts as a peak.
+    const isUneven = byLoad || lower80 < PREDICTABLE * median;
+    const longestMs = isUneven ? neededMs : mostLeadMs - (resolutionMs - GLANCE_MS) / 2;
     const spareMs = Math.max(
       Math.min(longestMs, leadMs(neededMs, age * resolutionMs)),
       replacementMs + timeOf(unseenBytes),

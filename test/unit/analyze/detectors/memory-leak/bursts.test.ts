@@ -37,6 +37,18 @@ describe('findBursts', () => {
     );
   });
 
+  it.each([10_000, 30_000, 60_000])(
+    'finds none in even growth sampled every %i ms, even if expected',
+    (everyMs) => {
+      const timeMs = Array.from({ length: 7 }, (_, i) => i * everyMs);
+      const samples = { timeMs, value: timeMs.map((_, i) => 200 + 55 * i) };
+      const window = { resolutionMs: STEP_MS, windowBuckets: 120, nowMs: 7 * everyMs };
+      expect(
+        findBursts([gaugeOf(samples, window).buckets], { ...ABOUT, isExpected: true }),
+      ).toBeNull();
+    },
+  );
+
   it('notes bursts that shrink, as those of an allocator that keeps its highest demand', () => {
     expect(burstsIn(jumping([200, 120, 60, 30]))?.keepsUp).toBe(false);
     expect(burstsIn(jumping([60, 120, 80, 100]))?.keepsUp).toBe(true);
