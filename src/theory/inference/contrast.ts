@@ -96,6 +96,17 @@ const startOf = (served: readonly Period[], began: Period): Contrast['kind'] => 
 const isAbove = (usual: Tally, tally: Tally): boolean =>
   tally.odd >= LEAST_ODD && isRaised(tally, usual) && excess(usual, tally, 2) >= EVIDENCE.proof;
 
+/** The newest requests are free of the fault, and too many, or over too long a time, for that to be chance. */
+const hasEnded = (served: readonly Period[], during: readonly Period[]): boolean => {
+  const lastMs = during.at(-1)?.toMs ?? 0;
+  const since = served.filter(({ toMs }) => toMs > lastMs);
+  const quietMs = (since.at(-1)?.toMs ?? lastMs) - lastMs;
+  return (
+    quietMs > RECENT_MS ||
+    excess(total(since, 'own'), total(during, 'own'), 2) >= 2 * EVIDENCE.proof
+  );
+};
+
 /**
  * Returns what the requests say about the origin of a fault; `null`: the new pods do not have it now.
  * @param periods oldest first, beginning before the first request of a new pod
@@ -107,8 +118,7 @@ export const contrastOf = (periods: readonly Period[], usual: Tally): Contrast |
   const onset = change.evidence >= EVIDENCE.hint ? change.at : 0;
   const during = served.slice(onset).filter(({ own }) => shareOf(own) > shareOf(usual));
   const [faulty, began] = [total(served.slice(onset), 'own'), during[0]];
-  const quietMs = (served.at(-1)?.toMs ?? 0) - (during.at(-1)?.toMs ?? 0);
-  if (began === undefined || !isAbove(usual, faulty) || quietMs > RECENT_MS) return null;
+  if (began === undefined || !isAbove(usual, faulty) || hasEnded(served, during)) return null;
   const found = (kind: Contrast['kind'], compared: Tally): Contrast => ({
     ...{ kind, faulty, compared, fromMs: began.fromMs, toMs: began.toMs },
   });

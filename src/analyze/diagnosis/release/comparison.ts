@@ -148,6 +148,9 @@ const clearestFault = (all: readonly FaultSeries[]) => {
   return {
     ...(errors?.contrast ? errors : slow),
     slowMs: slow?.series.slowerThanMs ?? undefined,
+    isStrained: durations.some(
+      ({ contrast }) => contrast?.kind === 'shared' && shareOf(contrast.compared) > 1 / 2,
+    ),
     wasSlowAtOnce: durations.some(({ contrast }) => contrast?.kind === 'fromStart'),
   };
 };
@@ -175,7 +178,9 @@ const confirmed = (facts: ReleaseFacts, found: Comparison, series: FaultSeries):
 };
 
 const ofRequests = (facts: ReleaseFacts): Comparison | null => {
-  const { series, contrast, slowMs, wasSlowAtOnce } = clearestFault(facts.requests?.series() ?? []);
+  const { series, contrast, slowMs, isStrained, wasSlowAtOnce } = clearestFault(
+    facts.requests?.series() ?? [],
+  );
   if (series === undefined || !contrast) return null;
   const { kind, fromMs, toMs } = contrast;
   const share = shareOf(contrast.faulty);
@@ -195,7 +200,11 @@ const ofRequests = (facts: ReleaseFacts): Comparison | null => {
   // Pods that were a little slow from the start have not served well.
   if (kind === 'later' && fault === 'latency' && wasSlowAtOnce)
     return { ...found, kind: 'unclear' };
-  return kind === 'fromStart' || kind === 'sideBySide' ? confirmed(facts, found, series) : found;
+  if (kind !== 'fromStart' && kind !== 'sideBySide') return found;
+  // A cold pod gives way first under a fault that all pods have.
+  return isStrained
+    ? { ...found, kind: 'unclear', text: `${found.text}, but the previous pods were slow too` }
+    : confirmed(facts, found, series);
 };
 
 /** Returns whether the pods of a workload's last rollout have been seen to serve without a fault. */

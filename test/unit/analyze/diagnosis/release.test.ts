@@ -77,6 +77,14 @@ describe.each([FAILS, { ms: 900 }])('a release with %o', (fault) => {
   });
 });
 
+describe('a release that fails beside previous pods', () => {
+  it('is not blamed if those have become slow', () => {
+    const web = settled('RolloutRegression').run(20, { ms: 300 }).put('c', V2);
+    web.run(60, (pod) => ({ ms: 300, ...whenNew(FAILS)(pod) }));
+    expect(verdictOn(web)).toBe('None');
+  });
+});
+
 describe('a release whose pods crash', () => {
   const single = () => settled('RolloutRegression').put('c', V2).remove('a', 'b');
 
