@@ -48,6 +48,18 @@ const lossesNear = ({ history }: WorkloadState, comparison: Comparison): readonl
     isNear(comparison, atMs, how === 'Removed' ? NEAR_MS.after : NEAR_MS.reported),
   );
 
+/** A failure of a dependency can explain any fault; a delay only one of its own size, or a timeout. */
+const canExplain = ({ fault, toMs, slowMs = 0 }: Comparison, finding: Finding): boolean => {
+  const { family, excessMs, onsetMs } = finding;
+  if (onsetMs > toMs + NEAR_MS.reported) return false;
+  if (excessMs !== undefined)
+    return excessMs >= (fault === 'latency' ? TELLING_PART * slowMs : TIMEOUT_MS);
+  const isSlow = family === 'slow' && fault === 'latency';
+  return (
+    isSlow || family === 'failing' || ['failure', 'state', 'release'].includes(natureOf(finding))
+  );
+};
+
 /** Pods keep the ConfigMaps that they read at their start, so an edit since the previous pods started is new too. */
 const ownSettings: Check = ({ facts: { settings, history, rollout }, comparison }) => {
   const startedMs = history.arrivals.get(rollout.former)?.lastStartedMs ?? Infinity;
@@ -77,20 +89,30 @@ const ownNodes: Check = ({ facts, comparison, neighbors, findings }) => {
     ),
   );
   if (isLost) return [`its node ${node} was lost`];
-  // A fault of all its pods says nothing about a node.
+  const nodesOf = ({ history: own }: WorkloadState, uids: readonly string[]) =>
+    new Set(uids.flatMap((uid) => own.nodeOf(uid) ?? []));
+  const servingOn = (state: WorkloadState) =>
+    nodesOf(
+      state,
+      state.containers.filter(({ podReady }) => podReady).map(({ ref }) => ref.pod.uid),
+    );
+  // Where everything runs on one node, every fault is on it.
+  if ([facts, ...local].every((each) => [...servingOn(each)].every((name) => name === node)))
+    return [];
   const troubled = local.find((other) => {
-    const nodesOf = (uids: readonly string[]) =>
-      new Set(uids.flatMap((uid) => other.history.nodeOf(uid) ?? []));
-    const own = findings.filter(
-      (each) => each.at.workload?.uid === other.workload.uid && isEstablished(each),
-    );
-    const faulty = nodesOf(
-      own.filter((each) => isCause(each) || each.isCounted).flatMap(({ podUids }) => podUids),
-    );
-    const serving = nodesOf(
-      other.containers.filter(({ podReady }) => podReady).map(({ ref }) => ref.pod.uid),
-    );
-    const isOwn = own.some(({ family }) => family === 'ownErrors' || family === 'selfTime');
+    const own = findings
+      .filter((each) => each.at.workload?.uid === other.workload.uid && isEstablished(each))
+      .filter((each) => (isCause(each) || each.isCounted) && canExplain(comparison, each));
+    const [faulty, serving] = [
+      nodesOf(
+        other,
+        own.flatMap(({ podUids }) => podUids),
+      ),
+      servingOn(other),
+    ];
+    // A caller may fail because of the release, but then on all its nodes.
+    const isOwn =
+      !other.isCaller && own.some(({ family }) => family === 'ownErrors' || family === 'selfTime');
     return (
       faulty.size === 1 && faulty.has(node) && serving.has(node) && (serving.size > 1 || isOwn)
     );
@@ -136,18 +158,6 @@ const load: Check = ({ facts, comparison: { fault, kind, share, slowMs } }) => {
   const rise = times * counted;
   const hasJumped = rise >= JUMP.times && Math.log(rise) >= JUMP.deviations * deviation;
   return hasJumped ? [`it gets ${Number(times.toPrecision(2))} times as many requests`] : [];
-};
-
-/** A failure of a dependency can explain any fault; a delay only one of its own size, or a timeout. */
-const canExplain = ({ fault, toMs, slowMs = 0 }: Comparison, finding: Finding): boolean => {
-  const { family, excessMs, onsetMs } = finding;
-  if (onsetMs > toMs + NEAR_MS.reported) return false;
-  if (excessMs !== undefined)
-    return excessMs >= (fault === 'latency' ? TELLING_PART * slowMs : TIMEOUT_MS);
-  const isSlow = family === 'slow' && fault === 'latency';
-  return (
-    isSlow || family === 'failing' || ['failure', 'state', 'release'].includes(natureOf(finding))
-  );
 };
 
 /** Its new pods began to take requests, or took more and more of them, when the fault began. */

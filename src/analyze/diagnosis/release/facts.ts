@@ -33,6 +33,8 @@ export interface WorkloadState {
 export interface Neighbor extends WorkloadState {
   /** `unknown`: no traces show whom the released workload calls. */
   readonly isCalled: boolean | 'unknown';
+  /** It is known to call the released workload. */
+  readonly isCaller: boolean;
 }
 
 /** A release, and everything that is needed to decide whether it caused a fault. */
@@ -82,11 +84,10 @@ const neighborsOf = (workload: WorkloadRef, sources: Sources): readonly Neighbor
   return [...new Map(all.map((each) => [each.uid, each])).values()]
     .filter(({ uid, kind }) => uid !== workload.uid && !BATCH_KINDS.includes(kind))
     .map((other) => {
-      const isCaller = (): boolean =>
-        reach(flows.parties.ofWorkload(other)).some((each) => each === party);
+      const isCaller = reach(flows.parties.ofWorkload(other)).some((each) => each === party);
       const isKnown = callees.some(({ uid }) => uid === other.uid);
-      const isCalled = isKnown || (party?.isTraced === true || isCaller() ? false : 'unknown');
-      return { ...stateOf(other, sources), isCalled };
+      const isCalled = isKnown || (party?.isTraced === true || isCaller ? false : 'unknown');
+      return { ...stateOf(other, sources), isCalled, isCaller };
     });
 };
 
