@@ -13,6 +13,8 @@ const ALTERNATIVES_MS = 60_000;
 const PENDING_MS = 180_000;
 /** A fault of the first requests shows this soon in sampled traces. */
 const FIRST_TRACE_MS = 30_000;
+/** A share that counts as all, since the first calls may be from before the fault. */
+const ALL_CALLS = 0.75;
 const MAX_ALTERNATIVES = 3;
 
 const KINDS: Readonly<Record<Comparison['kind'], ReleaseEvidence['kind']>> = {
@@ -48,14 +50,17 @@ const withOnset = (found: Comparison, leading: readonly Finding[]): Comparison =
     : found;
 };
 
+/** A database that answers some statements is there. */
+const isUnanswered = ({ family, share = 1 }: Finding): boolean =>
+  family === 'silence' || family === 'unreachable' || (family === 'refused' && share > ALL_CALLS);
+
 /** Returns whether something outside may be at fault that Kubernetes or the metrics have not reported yet. */
 const mayBeUnreported = (inquiry: Inquiry, leading: readonly Finding[]): boolean => {
   const { facts, comparison, neighbors } = inquiry;
   if (comparison.kind !== 'fromStart' || facts.nowMs - comparison.fromMs >= ALTERNATIVES_MS)
     return false;
   // Calls to a lost node hang, whereas a pod that is down is reported at once.
-  const waitsForCalls =
-    comparison.slowMs !== undefined && leading.some(({ call }) => call !== undefined);
+  const waitsForCalls = comparison.slowMs !== undefined && leading.some(isUnanswered);
   return waitsForCalls || neighbors.some(({ isCalled }) => isCalled === 'unknown');
 };
 
