@@ -72,6 +72,8 @@ export default defineConfig({
     reporters: ['default', new CountReporter()],
     sequence: { sequencer: LongestFirst },
     projects: kinds.map(({ name, minutes, group, workers, isolate = true, mocksModules }) => ({
+      // Projects that share a Vite server also share its decision to leave a module to Node. A plugin prevents sharing.
+      plugins: mocksModules ? [{ name: 'own-server' }] : [],
       test: {
         name,
         include: [...(ALONE[name] ?? [`test/${name}/**/*.test.ts`])],
