@@ -13,6 +13,7 @@ import type { BoundDetector } from '../../detector.ts';
 import { chooseMemorySource, isFresh, type MemorySource } from '../../memory-source.ts';
 import { BurstWatch } from './burst-watch.ts';
 import { BROKEN_SHARE, usualHigh } from './earlier-highs.ts';
+import { FirstStarts } from './first-starts.ts';
 import { evidenceOf, FormerLives, Growth, likeness } from './former-lives.ts';
 import { lastChance, straightRun } from './last-chance.ts';
 import { type Case, isContested, Level, MINIMUM_AGE_BUCKETS, type Setting } from './level.ts';
@@ -153,6 +154,7 @@ export class Ladder implements BoundDetector {
   readonly #former = new FormerLives();
   /** The fastest burst of the runs that leaked. */
   readonly #leaked = new TemplateHistory<number>();
+  readonly #firstStarts = new FirstStarts();
   #sweptMs = 0;
 
   /** `horizonMs`: the time to act within that a person has set; `null`: as late as is safe. */
@@ -166,7 +168,9 @@ export class Ladder implements BoundDetector {
   detect(view: KnowledgeView, nowMs: UnixMs): readonly Evidence[] {
     const coarse = COARSE.map(({ resolutionMs }) => view.at(resolutionMs).containers());
     const containers = view.containers();
-    const replacementMs = usualReplacementMs(containers.map(({ facts }) => facts));
+    const replacementMs = usualReplacementMs(
+      this.#firstStarts.of(containers.map(({ facts }) => facts)),
+    );
     const keys = new Set<string>();
     const evidence = containers.flatMap((fine, index) => {
       const { pod, container } = fine.facts.ref;

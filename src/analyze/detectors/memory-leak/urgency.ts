@@ -112,6 +112,8 @@ const READY_AFTER_MS = 30_000;
 const GRACE_MS = 30_000;
 /** A pod that took longer was hindered, or has lost its readiness meanwhile. */
 const MOST_READY_AFTER_MS = 600_000;
+/** No start takes this long: such a pod has been Ready before, and says nothing of the time that a new one needs. */
+const NO_START_MS = 3_600_000;
 
 type Replica = Partial<
   Pick<
@@ -143,7 +145,7 @@ export const usualReplacementMs = (replicas: readonly Replica[]): number => {
   const readyMs =
     firstMs < MOST_READY_AFTER_MS ? firstMs : least(replicas.map(readyAgainMs), firstMs);
   return (
-    Math.min(readyMs, MOST_READY_AFTER_MS) +
+    (readyMs < NO_START_MS ? Math.min(readyMs, MOST_READY_AFTER_MS) : READY_AFTER_MS) +
     least(
       replicas.map(({ graceMs }) => graceMs),
       GRACE_MS,

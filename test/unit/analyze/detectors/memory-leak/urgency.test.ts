@@ -119,7 +119,8 @@ describe('the time that a replacement needs', () => {
   it('is a minute while no replica has told, and never takes an odd one at its word', () => {
     expect(usualReplacementMs([{}])).toBe(60_000);
     expect(usualReplacementMs([{ readyAfterMs: 5_000 }, {}])).toBe(35_000);
-    expect(usualReplacementMs([{ readyAfterMs: 86_400_000, graceMs: 0 }])).toBe(600_000);
+    expect(usualReplacementMs([{ readyAfterMs: 1_800_000, graceMs: 0 }])).toBe(600_000);
+    expect(usualReplacementMs([{ readyAfterMs: 86_400_000, graceMs: 0 }])).toBe(30_000);
   });
 
   it('leaves out the former lives of a pod that has restarted, and prefers one that has not', () => {
