@@ -123,11 +123,13 @@ const neverRolledOut = ({ from, to, revisions }: RollbackPlan, facts: Facts): st
 
 const mistimed = (
   { from }: RollbackPlan,
-  { sinceMs = Number.NaN, params: { within = WITHIN } }: Facts,
+  { sinceMs = Number.NaN, release, params: { within = WITHIN } }: Facts,
 ): string | null => {
   const afterMs = sinceMs - from.createdAtMs;
+  // An onset in metrics is the start of an export, and a contrast shows that the previous pods were well during that.
+  const slackMs = release?.kind === 'Contrast' ? 2 * ONSET_SLACK_MS : ONSET_SLACK_MS;
   // Written so that NaN is refused.
-  if (!(afterMs >= -ONSET_SLACK_MS))
+  if (!(afterMs >= -slackMs))
     return `was already failing before the rollout of revision ${from.number}`;
   return afterMs <= durationMs(within)
     ? null

@@ -39,6 +39,14 @@ describe('the evidence against a release', () => {
     expect(rollback.approvalReason?.(facts)).toMatch(/\bfor\b.*\bagainst\b/);
   });
 
+  it('outweighs an onset that is one export of metrics before the rollout', () => {
+    const facts = { ...released(), sinceMs: released().nowMs - 210_000 };
+    const refused = [facts, withEvidence({ kind: 'None' }, facts)].map(
+      (each) => objectionTo(each) !== '',
+    );
+    expect(refused).toEqual([false, true]);
+  });
+
   it('is not waited for if a user decides anyway', () => {
     expect(objectionTo({ ...withEvidence({ kind: 'Pending' }), needsApproval: true })).toBe('');
   });
