@@ -344,6 +344,11 @@ export const healingActionStatusSchema = transitionRuled(
       })
       .optional()
       .describe('The approval request and its decision, in Approve mode.'),
+    decideBy: timeSchema
+      .optional()
+      .describe(
+        'While approval is awaited: the latest time at which an approval is expected to prevent the failure, such as the next OOM kill. It follows the estimate. A later approval still counts until `approval.deadline`.',
+      ),
     admittedAt: timeSchema.optional().describe('When the guards passed.'),
     /** First moment at which the effect was known to be done. */
     actedAt: timeSchema.optional().describe('When the change was first known to be applied.'),

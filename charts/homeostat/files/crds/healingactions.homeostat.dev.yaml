@@ -998,6 +998,12 @@ spec:
                   required:
                     - deadline
                   description: The approval request and its decision, in Approve mode.
+                decideBy:
+                  type: string
+                  maxLength: 40
+                  pattern: ^[0-9]{4}-(0[1-9]|1[0-2])-(0[1-9]|[12][0-9]|3[01])T([01][0-9]|2[0-3]):[0-5][0-9]:[0-5][0-9](\.[0-9]{1,9})?Z$
+                  format: date-time
+                  description: "While approval is awaited: the latest time at which an approval is expected to prevent the failure, such as the next OOM kill. It follows the estimate. A later approval still counts until `approval.deadline`."
                 admittedAt:
                   type: string
                   maxLength: 40
