@@ -36,6 +36,17 @@ export const INCIDENT_STATES = ['Open', 'Mitigating', 'Resolved', 'Flapping', 'E
 /** One of {@link INCIDENT_STATES}. */
 export type IncidentState = (typeof INCIDENT_STATES)[number];
 
+/** How a Resolved Incident ended. */
+export const INCIDENT_OUTCOMES = [
+  'Healed',
+  'FixedBySomeone',
+  'GoneByItself',
+  'NoLongerObserved',
+  'Merged',
+] as const;
+/** One of {@link INCIDENT_OUTCOMES}. */
+export type IncidentOutcome = (typeof INCIDENT_OUTCOMES)[number];
+
 /** Reason of an Incident that was resolved because its policy, trigger or workload is gone. */
 export const NOT_WATCHED = 'NotWatched';
 
@@ -178,6 +189,26 @@ const toldSchema = z.object({
 /** What one receiver of notices was told of a problem. */
 export type Told = z.output<typeof toldSchema>;
 
+const counter = (description: string) => z.int32().min(0).describe(description);
+
+const occurrencesSchema = z.object({
+  count: counter(
+    'How often the problem has occurred: container runs that leaked, or periods with symptoms.',
+  ),
+  pods: counter('Pods in which the problem has shown.'),
+  oomKills: counter('Containers that were OOM-killed.'),
+  crashes: counter('Containers that ended for another reason and were restarted.'),
+  replacements: counter('Pods that Homeostat has replaced.'),
+  replacementsAfterKill: counter(
+    'Of these, the pods whose container was OOM-killed before the replacement was done.',
+  ),
+  lastKilledAt: timeSchema.optional().describe('When a container was last OOM-killed.'),
+  lastSeenAt: timeSchema.describe('When the problem was last observed.'),
+});
+
+/** `Incident.status.occurrences`. */
+export type Occurrences = z.output<typeof occurrencesSchema>;
+
 /** Schema of `Incident.status`. */
 export const incidentStatusSchema = z.object({
   state: z
@@ -190,6 +221,20 @@ export const incidentStatusSchema = z.object({
     .optional()
     .describe('Machine-readable reason: what blocked an action, or its outcome.'),
   message: z.string().max(2048).optional().describe('Human-readable explanation.'),
+  outcome: z
+    .enum(INCIDENT_OUTCOMES)
+    .optional()
+    .describe(
+      'Set while Resolved: how the problem ended. Healed: by Homeostat. NoLongerObserved: it is not known to be over. Merged: see `foldedInto`.',
+    ),
+  occurrences: occurrencesSchema.optional().describe('What has happened since `openedAt`.'),
+  current: z
+    .object({ ...life, restartCount: counter('Restart count of the container.') })
+    .optional()
+    .describe('Where the problem shows now. `spec.subject` keeps where it first showed.'),
+  needsCodeFixSince: timeSchema
+    .optional()
+    .describe('When the problem first returned after Homeostat had cured it.'),
   previousRefusal: z
     .object({
       reason: reasonSchema<IncidentReason>().describe('Machine-readable reason of the refusal.'),

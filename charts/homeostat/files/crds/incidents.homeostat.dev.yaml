@@ -254,6 +254,112 @@ spec:
                   type: string
                   maxLength: 2048
                   description: Human-readable explanation.
+                outcome:
+                  type: string
+                  enum:
+                    - Healed
+                    - FixedBySomeone
+                    - GoneByItself
+                    - NoLongerObserved
+                    - Merged
+                  description: "Set while Resolved: how the problem ended. Healed: by Homeostat. NoLongerObserved: it is not known to be over. Merged: see `foldedInto`."
+                occurrences:
+                  type: object
+                  properties:
+                    count:
+                      type: integer
+                      format: int32
+                      minimum: 0
+                      description: "How often the problem has occurred: container runs that leaked, or periods with symptoms."
+                    pods:
+                      type: integer
+                      format: int32
+                      minimum: 0
+                      description: Pods in which the problem has shown.
+                    oomKills:
+                      type: integer
+                      format: int32
+                      minimum: 0
+                      description: Containers that were OOM-killed.
+                    crashes:
+                      type: integer
+                      format: int32
+                      minimum: 0
+                      description: Containers that ended for another reason and were restarted.
+                    replacements:
+                      type: integer
+                      format: int32
+                      minimum: 0
+                      description: Pods that Homeostat has replaced.
+                    replacementsAfterKill:
+                      type: integer
+                      format: int32
+                      minimum: 0
+                      description: Of these, the pods whose container was OOM-killed before the replacement was done.
+                    lastKilledAt:
+                      type: string
+                      maxLength: 40
+                      pattern: ^[0-9]{4}-(0[1-9]|1[0-2])-(0[1-9]|[12][0-9]|3[01])T([01][0-9]|2[0-3]):[0-5][0-9]:[0-5][0-9](\.[0-9]{1,9})?Z$
+                      format: date-time
+                      description: When a container was last OOM-killed.
+                    lastSeenAt:
+                      type: string
+                      maxLength: 40
+                      pattern: ^[0-9]{4}-(0[1-9]|1[0-2])-(0[1-9]|[12][0-9]|3[01])T([01][0-9]|2[0-3]):[0-5][0-9]:[0-5][0-9](\.[0-9]{1,9})?Z$
+                      format: date-time
+                      description: When the problem was last observed.
+                  required:
+                    - count
+                    - pods
+                    - oomKills
+                    - crashes
+                    - replacements
+                    - replacementsAfterKill
+                    - lastSeenAt
+                  description: What has happened since `openedAt`.
+                current:
+                  type: object
+                  properties:
+                    pod:
+                      type: object
+                      properties:
+                        name:
+                          type: string
+                          minLength: 1
+                          maxLength: 253
+                          pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
+                          description: Name of the pod.
+                        uid:
+                          type: string
+                          minLength: 1
+                          maxLength: 128
+                          description: UID of the pod.
+                      required:
+                        - name
+                        - uid
+                      description: The pod.
+                    container:
+                      type: string
+                      minLength: 1
+                      maxLength: 63
+                      pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
+                      description: The container.
+                    restartCount:
+                      type: integer
+                      format: int32
+                      minimum: 0
+                      description: Restart count of the container.
+                  required:
+                    - pod
+                    - container
+                    - restartCount
+                  description: Where the problem shows now. `spec.subject` keeps where it first showed.
+                needsCodeFixSince:
+                  type: string
+                  maxLength: 40
+                  pattern: ^[0-9]{4}-(0[1-9]|1[0-2])-(0[1-9]|[12][0-9]|3[01])T([01][0-9]|2[0-3]):[0-5][0-9]:[0-5][0-9](\.[0-9]{1,9})?Z$
+                  format: date-time
+                  description: When the problem first returned after Homeostat had cured it.
                 previousRefusal:
                   type: object
                   properties:
