@@ -8,7 +8,7 @@ import {
   shortCommit,
 } from '../gitops/source-text.ts';
 import { edgeText, findingHeadline, isCycle, mainPathOf } from '../incidents/concurrency-text.ts';
-import { suspectsOf } from '../incidents/diagnosis-text.ts';
+import { suspectsOf } from '../incidents/text/diagnosis.ts';
 import type { Notification } from './notification.ts';
 
 const HEADINGS: Readonly<Record<News, string>> = {

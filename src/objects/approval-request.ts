@@ -28,7 +28,10 @@ export interface ApprovalRequest {
   readonly what: string;
   /** Empty for a HealingAction: nobody knows its uid before it asks. */
   readonly since: string;
+  /** When it expires. */
   readonly deadline: string;
+  /** Until when an approval is expected to prevent the failure; missing: only the expiry counts. */
+  readonly decideBy?: string;
   /** Then only an approval that names `id` counts. */
   readonly deletesData: boolean;
 }
@@ -61,6 +64,7 @@ const deletesClaims = (repair: unknown): boolean =>
 export const requestOf = (kind: RequestKind, record: unknown): ApprovalRequest => {
   const meta = (field: string): string => textAt(record, 'metadata', field);
   const asked = (field: string): string => textAt(record, 'status', 'approval', field);
+  const decideBy = textAt(record, 'status', 'decideBy');
   return {
     ...{ kind, name: meta('name'), namespace: meta('namespace'), uid: meta('uid') },
     id: hashName('request', [meta('uid'), asked('terms'), asked('since')]).slice(-ID_LENGTH),
@@ -70,6 +74,7 @@ export const requestOf = (kind: RequestKind, record: unknown): ApprovalRequest =
         : asked('what') || `the request of ${kind}/${meta('name')}`,
     since: asked('since'),
     deadline: asked('deadline'),
+    ...(decideBy !== '' && { decideBy }),
     deletesData: deletesClaims(at(record, 'status', 'repair')),
   };
 };

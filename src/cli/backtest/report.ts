@@ -11,7 +11,7 @@ import {
   suspectsOf,
   suspectText,
   withoutSubject,
-} from '../../incidents/diagnosis-text.ts';
+} from '../../incidents/text/diagnosis.ts';
 import { printFindings } from '../findings.ts';
 import type { Page, Span } from '../page.ts';
 

@@ -7,7 +7,7 @@ import type { Activity } from '../../console/timeline/activity.ts';
 import { branchesOf } from '../../console/views/chain.ts';
 import type { UnixMs } from '../../domain/clock.ts';
 import { repeats } from '../../incidents/concurrency-text.ts';
-import { adviceLines, suspectsOf, suspectText } from '../../incidents/diagnosis-text.ts';
+import { adviceLines, suspectsOf, suspectText } from '../../incidents/text/diagnosis.ts';
 import type { KubeObject } from '../../kube/resource.ts';
 import { textAt } from '../../objects/raw-json.ts';
 import { printFindings } from '../findings.ts';

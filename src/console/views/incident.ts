@@ -6,7 +6,7 @@ import type { WorkloadRef } from '../../domain/entity.ts';
 import { ACTION_PHASES } from '../../domain/reasons/status.ts';
 import type { Series } from '../../domain/series.ts';
 import { repeats } from '../../incidents/concurrency-text.ts';
-import { adviceLines } from '../../incidents/diagnosis-text.ts';
+import { adviceLines } from '../../incidents/text/diagnosis.ts';
 import { requestOf } from '../../objects/approval-request.ts';
 import { phaseOf } from '../../objects/healing-action.ts';
 import { onsetOf } from '../../objects/plot-query.ts';

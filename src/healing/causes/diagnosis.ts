@@ -13,7 +13,7 @@ import {
   visibleIn,
 } from '../../domain/disturbance.ts';
 import { beganAtMs, type Evidence } from '../../domain/evidence.ts';
-import { withoutSubject } from '../../incidents/diagnosis-text.ts';
+import { withoutSubject } from '../../incidents/text/diagnosis.ts';
 import { withoutNumbers } from '../../kube/write-status.ts';
 import { type AdviceFacts, adviceFor } from './advice.ts';
 import { type FaultCase, symptomsIn } from './cases.ts';

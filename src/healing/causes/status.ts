@@ -20,9 +20,9 @@ import { type Evidence, hasCleared } from '../../domain/evidence.ts';
 import type { IncidentReason } from '../../domain/reasons/status.ts';
 import { relearned } from '../../domain/relearned.ts';
 import { updateConcurrency } from '../../incidents/concurrency.ts';
-import { withoutSubject } from '../../incidents/diagnosis-text.ts';
 import { evidenceRow } from '../../incidents/evidence.ts';
 import type { IncidentReport } from '../../incidents/status.ts';
+import { withoutSubject } from '../../incidents/text/diagnosis.ts';
 import { withoutNumbers } from '../../kube/write-status.ts';
 import {
   actedOn,

@@ -10,7 +10,7 @@ import type { ApprovalDecision } from '../../change/approval/decision.ts';
 import { type ApprovalState, approvalState } from '../../change/approval/state.ts';
 import { durationMs } from '../../domain/duration.ts';
 import type { BlockReason, Verdict } from '../../domain/verdict.ts';
-import { kubectlCommand, requestOf } from '../../objects/approval-request.ts';
+import { pluginCommand, requestOf } from '../../objects/approval-request.ts';
 import { actedOn, actionIdOf } from '../../objects/healing-action.ts';
 import { block } from './effect.ts';
 import {
@@ -53,7 +53,7 @@ const deadlineOf = (record: HealingAction): string =>
   iso(Date.parse(record.metadata.creationTimestamp) + timeoutMs(record));
 
 const approvalPrompt = (record: HealingAction): string =>
-  `${record.spec.approvalReason?.concat('; ') ?? ''}to approve ${actionIdOf(record)} of ${actedOn(record).name} until ${deadlineOf(record)}: ${kubectlCommand(requestOf('healingaction', record))}`;
+  `${record.spec.approvalReason?.concat('; ') ?? ''}to approve ${actionIdOf(record)} of ${actedOn(record).name}: ${pluginCommand(requestOf('healingaction', record))}`;
 
 const leftMs = (state: ProtocolState, now: ClockReading): number =>
   timeoutMs(state.record) - since(state, state.record.metadata.creationTimestamp, now);

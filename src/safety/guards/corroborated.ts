@@ -29,7 +29,7 @@ const checkSingleSource = ({ live, target }: Plan): Verdict =>
  * Only telemetry counts errors, so the second source is the pod's readiness, or an approver. A rollback asks the
  * API server by itself whether there was a rollout.
  */
-const checkSymptom = ({ plan, target }: GuardInput): Verdict =>
+const checkSymptom = ({ plan, target, peers }: GuardInput): Verdict =>
   withFacts({ target }, (known) => {
     if (
       changesWorkload(plan.step.action) ||
@@ -37,7 +37,12 @@ const checkSymptom = ({ plan, target }: GuardInput): Verdict =>
       known.target?.ready === false
     )
       return PASS;
-    const message = `${podText(plan.target.pod)} is Ready and only telemetry reports a problem; set \`mode: Approve\` to decide yourself`;
+    // Only healthy replicas of the same code and configuration show that the fault would end with the process.
+    const advice =
+      peers.kind === 'known' && peers.value.length > 1
+        ? 'the other replicas do not have it, so a restart may help: set `mode: Approve` to decide yourself'
+        : 'nothing shows that a restart would help';
+    const message = `${podText(plan.target.pod)} is Ready and only telemetry reports a problem; ${advice}`;
     return { kind: 'Refuse', reason: 'NotCorroborated', message };
   });
 

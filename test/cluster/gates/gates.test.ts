@@ -263,17 +263,18 @@ const told = () =>
 
 it('runs when a person with the right types what the notice says, and is not approved twice', async () => {
   const alice = await cluster.kubeconfigFor({ user: 'alice' });
-  const command = await cluster.waitFor(
+  const withPlugin = await cluster.waitFor(
     'the message says what to type',
-    async () => /echo '.*$/.exec((await record()).status?.message ?? '')?.[0],
+    async () => /kubectl homeostat approve .*$/.exec((await record()).status?.message ?? '')?.[0],
   );
   const selected = ['--field-selector', 'status.phase=AwaitingApproval', '-o', 'wide'];
   const shown = await cluster.kubectl(['get', 'healingactions', '-n', SHOP, ...selected]);
-  expect(shown.stdout).toContain(command);
+  expect(shown.stdout).toContain(withPlugin);
   const asked = await cluster.waitFor('people are asked', () =>
     told().find(({ news }) => news === 'Asked'),
   );
-  expect(asked.questions[0].approve).toContain(command);
+  const [first, command] = asked.questions[0].approve;
+  expect(first).toBe(withPlugin);
   const binaries = await ensureBinaries(['kubectl']);
   const path = `${dirname(binaries.kubectl)}:${process.env['PATH']}`;
   const env = { KUBECONFIG: alice, PATH: path, HOME: cluster.dir };

@@ -39,8 +39,7 @@ describe('an action in mode Approve', () => {
     await world.clock.advance(3 * MINUTE);
     expect(records()).toHaveLength(1);
     expect(world.foreignWrites()).toEqual([]);
-    expect(last().status.message).toContain(record.metadata.uid);
-    expect(last().status.message).toContain('kubectl create -f -');
+    expect(last().status.message).toContain(`approve healingaction/${record.metadata.name} -n `);
     const [incident] = world.all('incidents');
     expect(incident?.status).toMatchObject({ state: 'Open', reason: 'AwaitingApproval' });
     expect(incident?.status.message).toBe(last().status.message);

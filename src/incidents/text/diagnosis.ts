@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Parts of a diagnosis as text, the same in the CLI and in notifications. */
-import type { IncidentDiagnosis } from '../api/incident-diagnosis.ts';
+import type { IncidentDiagnosis } from '../../api/incident-diagnosis.ts';
 
 /** Names a suspect with its kind of fault and its probability. */
 export const suspectText = ({ name, kind, percent }: IncidentDiagnosis['others'][number]): string =>
