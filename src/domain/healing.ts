@@ -18,7 +18,10 @@ export interface Diagnosis {
   readonly subject: ContainerRef;
   readonly evidence: Evidence;
   /** Of a symptom whose cause lies in the same workload: how that has failed. */
-  readonly fault?: Pick<Suspect, 'kind' | 'podUid' | 'release'>;
+  readonly fault?: Pick<Suspect, 'kind' | 'podUid' | 'release'> & {
+    /** A container of that pod has ended since the fault began, so the kubelet has already tried a restart. */
+    readonly hasOutlivedProcess?: true;
+  };
 }
 
 /** The step of a policy's ladder that a plan stands for. */

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Which action can cure which fault. No action fixes a query, a network or an external service. */
 import { isBlocker } from '../domain/deadlock.ts';
-import type { FaultKind } from '../domain/disturbance.ts';
-import type { Diagnosis, Plan } from '../domain/healing.ts';
+import type { Disturbance, FaultKind } from '../domain/disturbance.ts';
+import type { Diagnosis, Plan, PodFacts } from '../domain/healing.ts';
 
 type Fault = NonNullable<Diagnosis['fault']>;
 
@@ -21,19 +21,35 @@ const OF_A_PROCESS: ReadonlySet<FaultKind> = new Set([
 export const cures = (action: string, fault: Fault, targetUid: string): boolean =>
   action === 'rollback'
     ? fault.kind === 'Rollout' || fault.release !== undefined
-    : action === 'restart' && OF_A_PROCESS.has(fault.kind) && fault.podUid === targetUid;
+    : action === 'restart' &&
+      OF_A_PROCESS.has(fault.kind) &&
+      fault.podUid === targetUid &&
+      !fault.hasOutlivedProcess;
+
+/** The onset of a fault is estimated from telemetry, which shows the end of a container this much later. */
+const ONSET_LAG_MS = 60_000;
 
 /**
- * Attributes a fault to the pod of a workload with a single replica. An exhausted pool is the exception: only
- * other replicas that do get connections can show that the database is not the cause.
+ * Returns the fault of the first suspect, and attributes it to the pod of a workload with a single replica. An exhausted
+ * pool is the exception: only other replicas that do get connections can show that the database is not the cause.
  */
 export const located = (
-  { kind, podUid, release }: Fault,
-  pods: readonly { readonly uid: string }[],
+  { onsetMs, suspects: [{ kind, release, ...cause }] }: Disturbance,
+  pods: readonly Pick<PodFacts, 'uid' | 'containers'>[],
 ): Fault => {
-  const fault = { kind, podUid, ...(release && { release }) };
-  if (pods.length !== 1) return fault;
-  return { ...fault, podUid: kind === 'PoolExhausted' ? null : (podUid ?? pods[0]?.uid ?? null) };
+  const [only] = pods.length === 1 ? pods : [];
+  const podUid = only && kind === 'PoolExhausted' ? null : (cause.podUid ?? only?.uid ?? null);
+  const hasOutlivedProcess = pods
+    .find(({ uid }) => uid === podUid)
+    ?.containers.some(
+      ({ lastTermination: end }) => end !== null && end.finishedAtMs >= onsetMs - ONSET_LAG_MS,
+    );
+  return {
+    kind,
+    podUid,
+    ...(release && { release }),
+    ...(hasOutlivedProcess && { hasOutlivedProcess }),
+  };
 };
 
 /**

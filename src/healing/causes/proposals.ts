@@ -121,7 +121,7 @@ export class Proposals {
     const plain = symptoms.map((evidence) => diagnosisOf(incident.metadata.name, evidence));
     if (disturbance === null) return plain;
     const fault = located(
-      visibleIn(namespace, disturbance).suspects[0],
+      visibleIn(namespace, disturbance),
       state.podsOf(workloadUidOf(found)).map(({ facts }) => facts),
     );
     // The detector reports the pod with the strongest symptom, but the diagnosis knows which replica is at fault.

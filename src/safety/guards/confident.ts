@@ -28,7 +28,7 @@ export const confident: Guard<'confident'> = {
       if (found === null || !isRootOf(found, target.workload.uid) || !isSure(found))
         return refuse(`it is not certain that the root cause is in ${name}`);
       const [cause] = found.suspects;
-      return cures(step.action, located(cause, pods), target.pod.uid)
+      return cures(step.action, located(found, pods), target.pod.uid)
         ? PASS
         : refuse(
             `the fault of ${name} is ${cause.kind} now, which this ${step.action} does not fix`,

@@ -36,6 +36,20 @@ it.each([
 });
 
 it.each([
+  [-3_600_000, 'Pass'],
+  [-20_000, 'Refuse'],
+  [20_000, 'Refuse'],
+])('confident, of a restart when the container ended %i ms after the onset', (afterMs, kind) => {
+  const found = disturbanceAt([web], { podUid, kind: 'Rollout' });
+  const lastTermination = { reason: 'OOMKilled', finishedAtMs: found.onsetMs + afterMs };
+  const containers = pod.containers.map((each) => ({ ...each, lastTermination }));
+  const peers = known([{ ...pod, containers }], 0, '');
+  expect(confident.check({ ...valid, plan, disturbance: known(found, 0, ''), peers }).kind).toBe(
+    kind,
+  );
+});
+
+it.each([
   ['Deadlock', 'Threads', 'restart', 'Pass'],
   ['Deadlock', 'Threads', 'rollback', 'Refuse'],
   ['Deadlock', 'Database', 'rollback', 'Pass'],
