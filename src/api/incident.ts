@@ -209,6 +209,21 @@ const occurrencesSchema = z.object({
 /** `Incident.status.occurrences`. */
 export type Occurrences = z.output<typeof occurrencesSchema>;
 
+/** The most characters of the title, and of each line of the summary. */
+export const SUMMARY_LIMITS = { title: 400, line: 2048 } as const;
+/** How many kills an Incident lists. */
+export const MAX_KILL_TIMES = 32;
+
+const summaryLine = (description: string) =>
+  z.string().max(SUMMARY_LIMITS.line).describe(description);
+
+const summarySchema = z.object({
+  cause: summaryLine('What is wrong, and where.'),
+  impact: summaryLine('What the problem has done so far, and what is expected next.'),
+  response: summaryLine('What was done, why nothing is done, or how the problem ended.'),
+  todo: summaryLine('What a user should do.'),
+});
+
 /** Schema of `Incident.status`. */
 export const incidentStatusSchema = z.object({
   state: z
@@ -221,6 +236,19 @@ export const incidentStatusSchema = z.object({
     .optional()
     .describe('Machine-readable reason: what blocked an action, or its outcome.'),
   message: z.string().max(2048).optional().describe('Human-readable explanation.'),
+  title: z
+    .string()
+    .max(SUMMARY_LIMITS.title)
+    .optional()
+    .describe('The problem, named by its cause.'),
+  summary: summarySchema
+    .optional()
+    .describe(
+      'The Incident in four lines. The wording may change: programs read the other fields.',
+    ),
+  killTimes: atomicList(timeSchema, { max: MAX_KILL_TIMES })
+    .optional()
+    .describe('The latest values of `occurrences.lastKilledAt`, oldest first.'),
   outcome: z
     .enum(INCIDENT_OUTCOMES)
     .optional()

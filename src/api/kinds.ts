@@ -291,7 +291,7 @@ const incident: Kind = {
       name: 'State',
       type: 'string',
       jsonPath: '.status.state',
-      description: 'Whether the approval took effect.',
+      description: 'Whether the problem is open, being fixed, escalated or resolved.',
     },
     { name: 'Reason', type: 'string', jsonPath: '.status.reason', description: 'Why.' },
     {
@@ -299,6 +299,13 @@ const incident: Kind = {
       type: 'string',
       jsonPath: '.status.message',
       description: 'Human-readable explanation.',
+      priority: 1,
+    },
+    {
+      name: 'Impact',
+      type: 'string',
+      jsonPath: '.status.summary.impact',
+      description: 'What the problem has done so far.',
       priority: 1,
     },
     AGE,

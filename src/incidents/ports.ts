@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 import type { IncidentState } from '../api/incident.ts';
+import type { ClusterState } from '../cache/cluster-state.ts';
 import type { Clock } from '../domain/clock.ts';
 import type { ClusterPort, EventSink } from '../domain/cluster.ts';
 import type { Log } from '../instrumentation/log.ts';
@@ -14,6 +15,7 @@ export interface IncidentObserver {
 export interface IncidentPorts {
   readonly clock: Pick<Clock, 'wallMs' | 'monoMs'>;
   readonly cluster: ClusterPort;
+  readonly state: Pick<ClusterState, 'actions'>;
   readonly events: EventSink;
   readonly log: Log;
   readonly observer?: IncidentObserver;

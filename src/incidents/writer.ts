@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
  * The only code that creates an Incident or changes its status. Controllers say what they found; the writer adds the
- * times, skips writes that change nothing, and emits the Event, the log line and the metric.
+ * times and the text, skips writes that change nothing, and emits the Event, the log line and the metric.
  */
 import type { Incident, IncidentStatus, Told, Violation } from '../api/incident.ts';
 import type { IncidentPlot } from '../api/incident-plot.ts';
@@ -15,6 +15,8 @@ import { eventFor } from './events.ts';
 import { type Detection, newIncident } from './new-incident.ts';
 import type { IncidentPorts } from './ports.ts';
 import { type IncidentReport, nextStatus } from './status.ts';
+import { factsOf } from './text/facts.ts';
+import { withText } from './text/stored.ts';
 
 const INCIDENTS = { group: GROUP, version: VERSION, resource: 'incidents' } as const;
 
@@ -75,8 +77,15 @@ export class IncidentWriter {
     return this.#retryAtMs.has(namespace);
   }
 
-  async #write(incident: Incident | Violation, status: IncidentStatus): Promise<void> {
-    const { cluster, events, log, observer } = this.#ports;
+  async #write(incident: Incident | Violation, next: IncidentStatus): Promise<void> {
+    const { cluster, clock, events, log, observer, state } = this.#ports;
+    // A CRD that was not upgraded drops the text, so its absence is no reason to write.
+    if (incident.status?.summary === undefined && isSameStatus(incident.status, next)) return;
+    const facts = factsOf(
+      { ...incident, status: next },
+      state.actions(incident.metadata.namespace),
+    );
+    const status = withText(facts, clock.wallMs());
     if (isSameStatus(incident.status, status)) return;
     const reply = await writeStatus(cluster, INCIDENTS.resource, incident, status);
     if (reply.kind !== 'ok') return;

@@ -1,10 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Builds the content of a notification. Pure. */
 
+import type { HealingAction } from '../api/healing-action.ts';
+import type { IncidentStatus } from '../api/incident.ts';
 import type { IncidentSource } from '../api/incident-source.ts';
+import type { UnixMs } from '../domain/clock.ts';
 import { publicChangeText } from '../gitops/source-text.ts';
+import { factsOf, type IncidentFacts } from '../incidents/text/facts.ts';
+import { furtherEvidence, summaryOf } from '../incidents/text/summary.ts';
 import type { DueMessage } from './due.ts';
-import type { Notification, NotifiedSource } from './notification.ts';
+import type { ApprovalPrompt, Notification, NotifiedSource } from './notification.ts';
 import { promptOf } from './pending-requests.ts';
 import { causeNamespaceOf, type TrackedIncident } from './problems.ts';
 
@@ -36,51 +41,78 @@ const notified = ({
   changes: changes.map(publicChangeText),
 });
 
-const detailsOf = (tracked: TrackedIncident, { covers, coversWorkload }: Route) => {
-  const { reason = '', message = '', cause, diagnosis, concurrency, source } = tracked.status;
-  if (!covers(causeNamespaceOf(tracked) ?? tracked.metadata.namespace))
-    return { summary: 'The root cause is in another namespace.', doing: reason };
+/** Returns the status without anything of the namespaces that a receiver does not cover. */
+const visibleStatus = (
+  tracked: TrackedIncident,
+  { covers, coversWorkload }: Route,
+): IncidentStatus => {
+  const { status, metadata } = tracked;
+  const { state, reason, openedAt, closedAt, outcome, diagnosis } = status;
+  if (!covers(causeNamespaceOf(tracked) ?? metadata.namespace)) {
+    const cause = { type: 'Elsewhere', summary: 'The root cause is in another namespace.' };
+    return { state, reason, openedAt, closedAt, outcome, cause };
+  }
+  if (diagnosis === undefined) return status;
+  const chain = diagnosis.chain.filter(({ workloadUid }) => coversWorkload(workloadUid));
+  const symptoms = diagnosis.symptoms.filter(({ workload }) =>
+    covers(workload.split('/')[0] ?? ''),
+  );
+  return { ...status, diagnosis: { ...diagnosis, chain, symptoms } };
+};
+
+const detailsOf = (facts: IncidentFacts, questions: readonly ApprovalPrompt[], nowMs: UnixMs) => {
+  const { reason, message, outcome, diagnosis, concurrency, source } = facts.status;
+  const { title, cause, commands, ...lines } = summaryOf(facts, { nowMs, medium: 'message' });
   return {
-    summary: cause?.summary ?? '',
-    ...(diagnosis && {
-      diagnosis: {
-        ...diagnosis,
-        chain: diagnosis.chain.filter(({ workloadUid }) => coversWorkload(workloadUid)),
-        symptoms: diagnosis.symptoms.filter(({ workload }) => covers(workload.split('/')[0] ?? '')),
-      },
-    }),
+    headline: title,
+    summary: cause,
+    ...lines,
+    commands: commands.filter((each) => !questions.some(({ approve }) => approve.includes(each))),
+    evidence: furtherEvidence(facts, { cause, ...lines }).flatMap(({ text }) => text || []),
+    ...(outcome && { outcome }),
+    ...(diagnosis && { diagnosis }),
     ...(concurrency && { concurrency }),
     ...(source && { source: notified(source) }),
-    doing: [reason, message].filter((text) => text !== '').join(': '),
+    doing: [reason, message].filter(Boolean).join(': '),
   };
 };
+
+const podsOf = ({ spec, status }: TrackedIncident): readonly string[] =>
+  !('since' in spec) && 'pod' in spec.subject
+    ? [(status.current ?? spec.subject).pod.name]
+    : (status.quorum?.about ?? []);
+
+/** What a notification is written from, besides its Incidents. */
+interface Context {
+  readonly cluster: string;
+  readonly route: Route;
+  /** Those of the problem's namespace. */
+  readonly actions: readonly HealingAction[];
+  readonly nowMs: UnixMs;
+}
 
 /** Builds the notification for a message. */
 export const notificationOf = (
   { problem, episode, news, alerts }: DueMessage,
-  cluster: string,
-  route: Route,
+  { cluster, route, actions, nowMs }: Context,
 ): Notification => {
   const { incidents, sinceMs, endMs, isBack } = episode;
   const last =
     incidents.findLast(({ status }) => status.state === news) ??
+    incidents.findLast(({ status }) => status.state !== 'Resolved') ??
     (incidents.at(-1) as TrackedIncident);
-  const pods = incidents.flatMap((each) =>
-    !('since' in each.spec) && 'pod' in each.spec.subject
-      ? [each.spec.subject.pod.name]
-      : (each.status.quorum?.about ?? []),
-  );
   const questions = news === 'Resolved' ? [] : problem.waiting.map(promptOf);
+  const facts = factsOf({ ...last, status: visibleStatus(last, route) }, actions);
   return {
     id: problem.id,
     news,
     cluster,
     isBack,
     ...subjectOf(last),
-    ...detailsOf(last, route),
+    ...detailsOf(facts, questions, nowMs),
     // The message of an Incident that awaits approval only repeats the command in `questions`.
     ...(news === 'Asked' && questions.length > 0 && { doing: '' }),
-    pods: [...new Set(pods)],
+    pods: [...new Set(incidents.flatMap(podsOf))],
     incidents: incidents.map((each) => each.metadata.name),
     startedAtMs: sinceMs,
     endedAtMs: Number.isFinite(endMs) ? endMs : null,

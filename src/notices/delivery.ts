@@ -4,7 +4,7 @@ import type { MonoMs } from '../domain/clock.ts';
 import { NamespaceQueue } from '../domain/namespace-queue.ts';
 import { redact, secretsOfHeader } from '../domain/redact.ts';
 import { isSameStatus } from '../kube/write-status.ts';
-import { notificationOf, subjectOf } from './content.ts';
+import { notificationOf, type Route, subjectOf } from './content.ts';
 import {
   type DueMessage,
   dueAlerts,
@@ -212,12 +212,18 @@ export class Delivery {
     if (alerts !== undefined && isEmpty(alerts)) return { kind: 'taken', thread: '' };
     const [format, receiver] = [this.#format, this.#receiver];
     this.#triedAtMs.set(problem.id, clock.monoMs());
-    const notification = notificationOf(message, this.#file.cluster, {
+    const route: Route = {
       covers: this.#covers,
       coversWorkload: (uid) =>
         receiver.namespaces?.some((each) =>
           state.workloads(each).some(({ ref }) => ref.uid === uid),
         ) ?? true,
+    };
+    const notification = notificationOf(message, {
+      cluster: this.#file.cluster,
+      route,
+      actions: state.actions(namespaceOf(problem)),
+      nowMs: clock.wallMs(),
     });
     const post = format.post(
       notification,

@@ -6,7 +6,7 @@
  * A format is pure. It must escape all text that comes from users, such as names, messages and detector summaries.
  */
 
-import type { AlertKind, News } from '../api/incident.ts';
+import type { AlertKind, IncidentOutcome, News } from '../api/incident.ts';
 import type { StoredFinding } from '../api/incident-concurrency.ts';
 import type { IncidentDiagnosis } from '../api/incident-diagnosis.ts';
 import type { IncidentSource } from '../api/incident-source.ts';
@@ -17,7 +17,10 @@ export interface ApprovalPrompt {
   readonly action: string;
   /** What it would do, such as `restart of pod web-1`. */
   readonly what: string;
+  /** When the request expires. */
   readonly until: string;
+  /** Until when an approval is expected to prevent the failure, if that is known. */
+  readonly decideBy?: string;
   /** Alternative commands. The first needs the kubectl plugin. */
   readonly approve: readonly string[];
   readonly reject: readonly string[];
@@ -41,15 +44,26 @@ export interface Notification {
   /** Kind and name of the object that detected the problem, such as `HealingPolicy leaks`. */
   readonly foundBy: string;
   readonly cause: string;
-  /** What was observed. */
+  /** The problem, named by its cause. */
+  readonly headline: string;
+  /** The four lines: what is wrong, what it has done, what was done about it, and what to do. */
   readonly summary: string;
+  readonly impact: string;
+  readonly response: string;
+  readonly todo: string;
+  /** Commands that belong to `todo`, except those in `questions`. */
+  readonly commands: readonly string[];
+  /** Evidence that the four lines do not have. */
+  readonly evidence: readonly string[];
+  /** How a resolved problem ended. */
+  readonly outcome?: IncidentOutcome;
   /** The root cause and the affected workloads. */
   readonly diagnosis?: IncidentDiagnosis;
   /** Deadlocks, livelocks, races and stale reads. */
   readonly concurrency?: readonly StoredFinding[];
   /** Set for a bad release from Flux or Argo CD. */
   readonly source?: NotifiedSource;
-  /** The action in progress, or why none is taken. */
+  /** The reason and the message of the Incident. */
   readonly doing: string;
   readonly pods: readonly string[];
   readonly incidents: readonly string[];

@@ -66,7 +66,7 @@ export const pendingRequests = (state: ClusterState): PendingLookup => {
 
 /** Formats an approval request for a notification. */
 export const promptOf = ({ request }: PendingApproval): ApprovalPrompt => {
-  const { kind, name, what, deadline } = request;
+  const { kind, name, what, deadline, decideBy } = request;
   const commands = (decision: Decision) => [
     pluginCommand(request, decision),
     kubectlCommand(request, decision),
@@ -75,6 +75,7 @@ export const promptOf = ({ request }: PendingApproval): ApprovalPrompt => {
     action: kind === 'healingaction' ? name : `${kind}/${name}`,
     what,
     until: deadline,
+    ...(decideBy !== undefined && { decideBy }),
     approve: commands('Approve'),
     reject: commands('Reject'),
   };

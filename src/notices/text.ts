@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: Apache-2.0
-import type { News } from '../api/incident.ts';
 import type { StoredFinding } from '../api/incident-concurrency.ts';
 import {
   applicationText,
@@ -9,34 +8,43 @@ import {
 } from '../gitops/source-text.ts';
 import { edgeText, findingHeadline, isCycle, mainPathOf } from '../incidents/concurrency-text.ts';
 import { suspectsOf } from '../incidents/text/diagnosis.ts';
+import { stateText } from '../incidents/text/response.ts';
+import { labeledLines } from '../incidents/text/summary.ts';
 import type { Notification } from './notification.ts';
 
-const HEADINGS: Readonly<Record<News, string>> = {
+const HEADINGS = {
   Found: '',
   Asked: 'Your approval is needed: ',
   Escalated: 'Manual intervention needed: ',
+  Killed: 'Container terminated: ',
+  Recurring: 'The code needs a fix: ',
   Resolved: 'Resolved: ',
-};
+} as const;
 
-/** Pieces of evidence in a notification, that of the summary included. */
-const MAX_EVIDENCE = 3;
+/** Pieces of evidence after the four lines. */
+const MAX_EVIDENCE = 2;
 /** Edges of a wait-for graph without a cycle. */
 const MAX_EDGES = 4;
 
-/** Names the problem in one line. */
-export const titleOf = ({ news, cluster, cause, workload, namespace }: Notification): string =>
-  `${cluster === '' ? '' : `[${cluster}] `}${HEADINGS[news]}${cause} in ${workload.kind} ${namespace}/${workload.name}`;
+/** A problem that is out of sight, or part of another, is not known to be over. */
+const headingOf = ({ news, outcome }: Notification): string =>
+  news === 'Resolved' && (outcome === 'NoLongerObserved' || outcome === 'Merged')
+    ? `${stateText({ state: news, outcome })}: `
+    : HEADINGS[news];
 
-const diagnosisLines = ({ diagnosis, news }: Notification): readonly string[] => {
-  if (diagnosis === undefined || news === 'Resolved') return [];
-  const victims = diagnosis.chain.map(({ name }) => name).join(', ');
-  // The summary has the first suspect and its strongest evidence.
-  const others = diagnosis.doubt === undefined ? [] : suspectsOf(diagnosis).slice(1);
+/** Names the problem in one line. */
+export const titleOf = (notification: Notification): string => {
+  const { cluster, headline, workload, namespace } = notification;
+  return `${cluster === '' ? '' : `[${cluster}] `}${headingOf(notification)}${headline} (${workload.kind} ${namespace}/${workload.name})`;
+};
+
+const evidenceLines = ({ evidence, diagnosis, news }: Notification): readonly string[] => {
+  if (news === 'Resolved') return [];
+  // The cause names the first suspect.
+  const others = diagnosis?.doubt === undefined ? [] : suspectsOf(diagnosis).slice(1);
   return [
-    ...diagnosis.evidence.slice(1, MAX_EVIDENCE).map(({ text }) => `Evidence: ${text}`),
+    ...evidence.slice(0, MAX_EVIDENCE).map((text) => `Evidence: ${text}`),
     ...others.map((text) => `Other suspect: ${text}`),
-    victims && `Affected: ${victims}.`,
-    `To do: ${diagnosis.advice}`,
   ];
 };
 
@@ -61,7 +69,7 @@ const orderLines = ({ interleaving }: StoredFinding): readonly string[] => {
 };
 
 /** Receivers use proportional fonts, so the drawings of the first finding become sentences. */
-export const findingLines = ({ concurrency = [], news }: Notification): readonly string[] => {
+const findingLines = ({ concurrency = [], news }: Notification): readonly string[] => {
   const [first, ...others] = concurrency;
   if (first === undefined || news === 'Resolved') return [];
   return [
@@ -69,13 +77,12 @@ export const findingLines = ({ concurrency = [], news }: Notification): readonly
     waitLine(first),
     ...orderLines(first),
     first.caveat === undefined ? '' : `Caveat: ${first.caveat}`,
-    ...first.remedies.slice(0, 1).map((remedy) => `Remedy: ${remedy}`),
     others.length === 0 ? '' : `Also found: ${others.map(findingHeadline).join('; ')}`,
   ];
 };
 
-/** Describes a release in Git. These lines quote names that users have chosen. */
-export const releaseLines = ({ source, news }: Notification): readonly string[] => {
+/** Describes a release in Git. */
+const releaseLines = ({ source, news }: Notification): readonly string[] => {
   if (source === undefined || news === 'Resolved') return [];
   const { goodRevision = '', badRevision, missing, pullRequest, changes } = source;
   const revisions = badRevision
@@ -88,34 +95,47 @@ export const releaseLines = ({ source, news }: Notification): readonly string[] 
   ];
 };
 
-const revertLines = ({ source, news, incidents, namespace }: Notification): readonly string[] => {
+const revertLines = ({ source, news }: Notification): readonly string[] => {
   if (source === undefined || news === 'Resolved') return [];
-  const { revert = `kubectl homeostat fix incident/${incidents.at(-1)} -n ${namespace}` } = source;
   const { url, state = '' } = source.pullRequest ?? {};
-  return [`To revert: ${revert}`, url ? `Pull request (${state.toLowerCase()}): ${url}` : ''];
+  return [
+    source.revert === undefined ? '' : `To revert: ${source.revert}`,
+    url ? `Pull request (${state.toLowerCase()}): ${url}` : '',
+  ];
 };
 
-/** Describes the problem, the response and the affected pods. Each format adds the commands itself. */
-export const linesOf = (notification: Notification): readonly string[] => {
-  const { news, summary, doing, pods, foundBy, isBack, incidents, namespace } = notification;
-  const details = [
-    ...findingLines(notification),
-    ...diagnosisLines(notification),
-    ...releaseLines(notification),
-    ...revertLines(notification),
-  ];
-  const named = pods.slice(0, 5).join(', ');
+/** One line of a notification. */
+export interface Line {
+  readonly text: string;
+  /** It may quote telemetry or names that users chose, so anything in it that looks like a command is untrusted. */
+  readonly isQuoting: boolean;
+}
+
+const own = (text: string): Line => ({ text, isQuoting: false });
+const quoting = (text: string): Line => ({ text, isQuoting: true });
+
+const footerOf = ({ pods, foundBy }: Notification): string => {
   const more = pods.length > 5 ? ` and ${pods.length - 5} more` : '';
+  const named = pods.length === 0 ? '' : `Pods: ${pods.slice(0, 5).join(', ')}${more}. `;
+  return `${named}Detected by ${foundBy}.`;
+};
+
+/** The four lines, then the details. Each format adds the commands of approval requests itself. */
+export const linesOf = (notification: Notification): readonly Line[] => {
+  const { news, summary, commands, isBack, incidents, namespace } = notification;
   return [
-    summary,
-    doing,
-    ...details,
-    details.length === 0
-      ? ''
-      : `More: kubectl homeostat explain incident/${incidents.at(-1)} -n ${namespace}`,
-    isBack && news === 'Found'
-      ? 'The problem has recurred, so its cause is still there. You will be notified again when it has not recurred for 12 hours, or when it needs your attention.'
-      : '',
-    `${pods.length === 0 ? '' : `Pods: ${named}${more}. `}Detected by ${foundBy}.`,
-  ].filter((line) => line !== '');
+    ...labeledLines({ ...notification, cause: summary }).map(([label, text]) =>
+      (label === 'Done' ? own : quoting)(`${label}: ${text}`),
+    ),
+    ...commands.map((command) => own(`Run: ${command}`)),
+    ...[findingLines, evidenceLines, releaseLines].flatMap((of) => of(notification)).map(quoting),
+    ...revertLines(notification).map(own),
+    own(
+      isBack && news === 'Found'
+        ? 'The problem has recurred. You will be notified again when it has not recurred for 12 hours, or when it needs your attention.'
+        : '',
+    ),
+    own(footerOf(notification)),
+    own(`More: kubectl homeostat explain incident/${incidents.at(-1)} -n ${namespace}`),
+  ].filter(({ text }) => text !== '');
 };

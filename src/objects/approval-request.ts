@@ -87,7 +87,7 @@ export const isPendingRequest = (record: unknown): boolean =>
 
 /** The arguments of the plugin that decide exactly this request. */
 export const decisionArguments = (
-  { kind, name, namespace, id }: ApprovalRequest,
+  { kind, name, namespace, id }: Pick<ApprovalRequest, 'kind' | 'name' | 'namespace' | 'id'>,
   decision: Decision = 'Approve',
 ): string => `${decision.toLowerCase()} ${kind}/${name} -n ${namespace} --request ${id}`;
 

@@ -32,12 +32,14 @@ const line = (text: string): string => cutToBytes(escapeText(text), MAX_LINE_BYT
 const annotationsOf = (notification: Notification, kind: AlertKind) => {
   const commands = notification.questions.flatMap(({ what, approve, reject }) => [
     `# ${line(what)}`,
-    ...approve,
-    ...reject,
+    ...approve.slice(0, 1),
+    ...reject.slice(0, 1),
   ]);
   return {
     summary: line(titleOf({ ...notification, news: kind })),
-    description: linesOf(notification).map(line).join('\n'),
+    description: linesOf(notification)
+      .map(({ text }) => line(text))
+      .join('\n'),
     ...(kind === 'Asked' && commands.length > 0 && { commands: commands.join('\n') }),
   };
 };

@@ -4,13 +4,13 @@
  * `chat.postMessage` also returns the id of the message, so that later updates can go into its thread.
  */
 import type { Notification, NotificationFormat } from '../notification.ts';
-import { findingLines, linesOf, releaseLines, titleOf } from '../text.ts';
+import { type Line, linesOf, titleOf } from '../text.ts';
 import { codeBlock, inert, link, withCommands } from './slack-text.ts';
 
 /** Slack may split a longer text into several messages, even within a command. */
 const MAX_TEXT = 4_000;
 /** The part of it that the description of the problem may use. The rest is for commands. */
-const MAX_LINES = { alone: 3_000, withQuestions: 1_200 } as const;
+const MAX_LINES = { alone: 3_000, withQuestions: 2_000 } as const;
 const MAX_TITLE = 600;
 const MAX_WHAT = 600;
 /** Slack allows one message a second in a channel. */
@@ -19,15 +19,9 @@ const GAP_MS = 1_000;
 /** Gives each line an equal share of the space, and passes what short lines leave on to the longer ones. */
 const fittedLines = (notification: Notification, room: number): readonly string[] => {
   const lines = linesOf(notification);
-  // These quote telemetry, so anything that looks like a command there is untrusted.
-  const quoting = new Set([
-    notification.summary,
-    ...findingLines(notification),
-    ...releaseLines(notification),
-  ]);
   const url = notification.source?.pullRequest?.url;
-  const write = (line: string, max: number): string => {
-    if (quoting.has(line)) return inert(line, max);
+  const write = ({ text: line, isQuoting }: Line, max: number): string => {
+    if (isQuoting) return inert(line, max);
     return url !== undefined && line.endsWith(`: ${url}`) && line.length + 2 <= max
       ? `${inert(line.slice(0, -url.length), max - url.length - 2)}${link(url)}`
       : withCommands(line, max);
@@ -36,14 +30,14 @@ const fittedLines = (notification: Notification, room: number): readonly string[
   const shortestFirst = [...fitted.entries()].toSorted(([, a], [, b]) => a.length - b.length);
   let left = room;
   for (const [done, [index]] of shortestFirst.entries()) {
-    const line = write(lines[index] ?? '', Math.floor(left / (lines.length - done)));
+    const line = write(lines[index] as Line, Math.floor(left / (lines.length - done)));
     fitted[index] = line;
     left -= line.length;
   }
   return fitted;
 };
 
-/** A request appears with its whole commands or is only counted. Commands for plain kubectl are dropped first. */
+/** A request appears with its whole commands or is only counted. */
 const questionsOf = ({ questions, namespace }: Notification, room: number): readonly string[] => {
   const rest = (count: number): string =>
     `${count} more: \`kubectl homeostat status -n ${namespace}\``;
@@ -54,19 +48,15 @@ const questionsOf = ({ questions, namespace }: Notification, room: number): read
     return true;
   };
   const shown = questions
-    .map(({ what, until, approve, reject }) => ({
-      text: [
-        inert(`To approve or reject until ${until}: ${what}`, MAX_WHAT),
+    .map(({ what, approve, reject }) =>
+      [
+        inert(`To approve or reject: ${what}`, MAX_WHAT),
         codeBlock([...approve.slice(0, 1), ...reject.slice(0, 1)]),
       ].join('\n'),
-      others: [...approve.slice(1), ...reject.slice(1)],
-    }))
-    .filter(({ text }) => fits(text));
+    )
+    .filter(fits);
   return [
-    ...shown.flatMap(({ text, others }) => {
-      const more = `The same without the plugin:\n${codeBlock(others)}`;
-      return others.length > 0 && fits(more) ? [text, more] : [text];
-    }),
+    ...shown,
     ...(shown.length < questions.length ? [rest(questions.length - shown.length)] : []),
   ];
 };

@@ -18,7 +18,9 @@ export const webhook: NotificationFormat = {
         startedAt: timeOf(startedAtMs),
         ...(endedAtMs === null ? {} : { endedAt: timeOf(endedAtMs) }),
         title: titleOf(notification),
-        text: linesOf(notification).join('\n'),
+        text: linesOf(notification)
+          .map(({ text }) => text)
+          .join('\n'),
       },
     };
   },

@@ -67,7 +67,7 @@ describe('what people hear of a night', () => {
     const [found, answer] = receiver.received.map(({ body }) => body);
     expect(answer.id).toBe(found.id);
     expect([found.status, answer.status]).toEqual(['firing', 'resolved']);
-    expect(found.title).toBe('MemoryLeak in Deployment shop/web');
+    expect(found.title).toBe('Memory leak in web (Deployment shop/web)');
     expect(new Set(answer.pods)).toEqual(new Set(leaking.map(({ metadata }) => metadata.name)));
   });
 
@@ -83,7 +83,7 @@ describe('what people hear of a night', () => {
     expect(question.approve[0]).toBe(`kubectl homeostat approve ${target}`);
     expect(question.reject[0]).toBe(`kubectl homeostat reject ${target}`);
     expect(question.approve[1]).toContain(uid);
-    expect(record.status.message).toContain(question.approve[1]);
+    expect(record.status.message).toContain(question.approve[0]);
     say(world.server, record);
     await pass(5 * MINUTE, () => heard().length > 1);
     expect(heard()).toEqual(['Asked', 'Resolved']);

@@ -28,6 +28,7 @@ const setUp = () => {
         return Promise.resolve(server.reply);
       },
     },
+    state: { actions: () => [] },
     events: { emit: ({ reason }) => seen.events.push(reason) },
     log: { info: () => undefined, warn: () => undefined } as unknown as IncidentPorts['log'],
     observer: { incident: (state) => seen.states.push(state) },
@@ -36,7 +37,7 @@ const setUp = () => {
     await clock.advance(1_000);
     const incident = {
       metadata: { generation: 1 },
-      spec: { subject: { pod: {} } },
+      spec: { subject: { pod: {}, workload: {} }, detector: 'MemoryLeak' },
       status: seen.status,
     };
     await writer.report(incident as Incident, said);
@@ -55,7 +56,7 @@ it('writes, emits and counts each change once', async () => {
   const escalated = await report({ state: 'Escalated', reason: 'Recurrence' });
   const { closedAt } = escalated ?? {};
   expect(closedAt).toBeDefined();
-  expect(await report({ state: 'Resolved', reason: 'NotWatched' })).toEqual({
+  expect(await report({ state: 'Resolved', reason: 'NotWatched' })).toMatchObject({
     state: 'Resolved',
     reason: 'NotWatched',
     previousRefusal: { reason: 'Recurrence', message: '' },

@@ -27,6 +27,8 @@ const notice: Notification = {
     summary: 'app grows',
     doing: 'Cooldown',
   },
+  ...{ headline: 'Memory leak in web', impact: 'None.', response: 'Nothing.', todo: 'Wait.' },
+  ...{ commands: [], evidence: [] },
   ...{ pods: ['web-1'], incidents: ['memory-leak-1'], startedAtMs: NOW - 60_000, endedAtMs: null },
   questions: [],
 };
@@ -67,7 +69,9 @@ describe('slack', () => {
     const [, line] = text.split('\n');
     expect(line).not.toMatch(/[<>]|@(?=here)|:tada:|\]\(|https:\/\/|\*bold\*|`code`/);
     const shown = line.replaceAll('\u200b', '').replaceAll('&lt;', '<').replaceAll('&gt;', '>');
-    expect(shown.replaceAll('&amp;', '&')).toBe(summary.replace('\n', String.raw`\u{a}`));
+    expect(shown.replaceAll('&amp;', '&')).toBe(
+      `Cause: ${summary.replace('\n', String.raw`\u{a}`)}`,
+    );
   });
 
   it('never lets a text begin anything, whatever stands in it', () => {
@@ -75,7 +79,7 @@ describe('slack', () => {
       fc.property(
         fc.string({ unit: fc.constantFrom(...'<>&!@*_~`:/[]()ab\n\u202e') }),
         (summary) => {
-          const line = bodyOf('slack', { summary, doing: 'end' }).text.split('\n')[1];
+          const line = bodyOf('slack', { summary }).text.split('\n')[1];
           if (summary !== '') expect(line).not.toMatch(/[<>\u202e]|[*_~`@\]](?!\u200b)|:\/\//);
         },
       ),
@@ -85,8 +89,7 @@ describe('slack', () => {
   it('holds the commands of a question in a block that can be copied', () => {
     const { text } = bodyOf('slack', { news: 'Asked', questions: [question] });
     expect(text).toContain(`\`\`\`\n${question.approve[0]}\n${question.reject[0]}\n\`\`\``);
-    expect(text).toContain(question.approve[1]);
-    expect(text).toContain(question.reject[1]);
+    expect(text).not.toContain('kubectl create');
   });
 
   it.each([
@@ -97,8 +100,9 @@ describe('slack', () => {
     const [command] = /(?:kubectl|etcdctl) [^`]+/.exec(doing) ?? [];
     const long = `${'*'.repeat(2_000)}: ${doing}`;
     for (const each of [doing, long])
-      expect(bodyOf('slack', { doing: each }).text).toContain(`\`${command}\``);
-    expect(bodyOf('slack', { summary: doing, doing: '' }).text).not.toContain(`\`${command}\``);
+      expect(bodyOf('slack', { response: each }).text).toContain(`\`${command}\``);
+    const quoting = { summary: doing, impact: doing, todo: doing, evidence: [doing] };
+    expect(bodyOf('slack', quoting).text).not.toContain(`\`${command}\``);
   });
 
   it('keeps any text inert and within the limit, and cuts no command', () => {
@@ -109,7 +113,7 @@ describe('slack', () => {
     fc.assert(
       fc.property(text, text, fc.nat(16), (summary, doing, count) => {
         const questions = Array.from({ length: count }, () => ({ ...question, what: doing }));
-        const sent: string = bodyOf('slack', { summary, doing, questions }).text;
+        const sent: string = bodyOf('slack', { summary, response: doing, questions }).text;
         expect(sent.length).toBeLessThanOrEqual(4_000);
         expect(sent.isWellFormed()).toBe(true);
         expect(sent).not.toMatch(/[<>]|&(?!amp;|lt;|gt;)|(?<!\w)@here|:\/\/|\]\(/);
@@ -153,7 +157,7 @@ describe('alertmanager', () => {
   it('keeps a text of users on its line, and short', () => {
     const [{ annotations }] = bodyOf('alertmanager', { summary: 'a\n'.repeat(1_000) });
     const lines = annotations.description.split('\n');
-    expect([lines.length, Buffer.byteLength(lines[0]) <= 1_024]).toEqual([3, true]);
+    expect([lines.length, Buffer.byteLength(lines[0]) <= 1_024]).toEqual([6, true]);
   });
 
   it('speaks to the API and not to the page', () => {
@@ -170,8 +174,16 @@ describe('webhook', () => {
       ...{ foundBy: 'HealingPolicy leaks', cause: 'MemoryLeak', summary: 'app grows' },
       ...{ doing: 'Cooldown', pods: ['web-1'], incidents: ['memory-leak-1'], questions: [] },
       ...{ startedAt: '2026-06-01T02:59:00.000Z', endedAt: '2026-06-01T03:00:00.000Z' },
-      title: '[prod] Resolved: MemoryLeak in Deployment shop/web',
-      text: 'app grows\nCooldown\nPods: web-1. Detected by HealingPolicy leaks.',
+      ...{ headline: 'Memory leak in web', impact: 'None.', response: 'Nothing.', todo: 'Wait.' },
+      ...{ commands: [], evidence: [] },
+      title: '[prod] Resolved: Memory leak in web (Deployment shop/web)',
+      text: expect.stringMatching(
+        /^Cause: app grows\nImpact: None.\nDone: Nothing.\nTo do: Wait.\n/,
+      ),
     });
+  });
+
+  it.each(['NoLongerObserved', 'Merged'] as const)('does not call %s resolved', (outcome) => {
+    expect(bodyOf('webhook', { news: 'Resolved', outcome }).title).not.toContain('Resolved');
   });
 });

@@ -39,7 +39,7 @@ spec:
         - name: State
           type: string
           jsonPath: .status.state
-          description: Whether the approval took effect.
+          description: Whether the problem is open, being fixed, escalated or resolved.
         - name: Reason
           type: string
           jsonPath: .status.reason
@@ -48,6 +48,11 @@ spec:
           type: string
           jsonPath: .status.message
           description: Human-readable explanation.
+          priority: 1
+        - name: Impact
+          type: string
+          jsonPath: .status.summary.impact
+          description: What the problem has done so far.
           priority: 1
         - name: Age
           type: date
@@ -254,6 +259,45 @@ spec:
                   type: string
                   maxLength: 2048
                   description: Human-readable explanation.
+                title:
+                  type: string
+                  maxLength: 400
+                  description: The problem, named by its cause.
+                summary:
+                  type: object
+                  properties:
+                    cause:
+                      type: string
+                      maxLength: 2048
+                      description: What is wrong, and where.
+                    impact:
+                      type: string
+                      maxLength: 2048
+                      description: What the problem has done so far, and what is expected next.
+                    response:
+                      type: string
+                      maxLength: 2048
+                      description: What was done, why nothing is done, or how the problem ended.
+                    todo:
+                      type: string
+                      maxLength: 2048
+                      description: What a user should do.
+                  required:
+                    - cause
+                    - impact
+                    - response
+                    - todo
+                  description: "The Incident in four lines. The wording may change: programs read the other fields."
+                killTimes:
+                  type: array
+                  items:
+                    type: string
+                    maxLength: 40
+                    pattern: ^[0-9]{4}-(0[1-9]|1[0-2])-(0[1-9]|[12][0-9]|3[01])T([01][0-9]|2[0-3]):[0-5][0-9]:[0-5][0-9](\.[0-9]{1,9})?Z$
+                    format: date-time
+                  maxItems: 32
+                  x-kubernetes-list-type: atomic
+                  description: The latest values of `occurrences.lastKilledAt`, oldest first.
                 outcome:
                   type: string
                   enum:

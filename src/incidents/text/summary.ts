@@ -1,0 +1,87 @@
+// SPDX-License-Identifier: Apache-2.0
+/**
+ * What people read first about an Incident: a title and four lines. The status, the plugin, the console and the
+ * notifications all take them from here. Pure: they are written from the stored facts and the time of reading.
+ *
+ * ```
+ * Memory leak in web
+ * Cause   The memory of container app grows by 600 MiB an hour, with 210 MiB of 256 MiB used.
+ * Impact  OOM-killed 11 times since 02:10, last killed at 04:02. Pod web-1 is expected to run out of memory in ...
+ * Done    Waiting for approval of the restart of pod web-1.
+ * To do   Decide within about 3 minutes (by 04:09) to prevent the failure. The request expires at ...
+ * ```
+ */
+import { type IncidentFacts, isLeak } from './facts.ts';
+import { causeText, impactText } from './problem.ts';
+import { responseText } from './response.ts';
+import type { Reading } from './time.ts';
+import { titleOf } from './title.ts';
+import { PROGRAM, todoOf } from './todo.ts';
+import { covers } from './words.ts';
+
+/** An Incident in short. Any part of it may quote a workload, so it is text and never markup. */
+export interface Summary {
+  readonly title: string;
+  readonly cause: string;
+  readonly impact: string;
+  /** What was done, why nothing is done, or how the problem ended. */
+  readonly response: string;
+  readonly todo: string;
+  /** Shell commands that belong to `todo`. */
+  readonly commands: readonly string[];
+}
+
+/** Writes the summary. @param program how the reader calls the plugin */
+export const summaryOf = (facts: IncidentFacts, reading: Reading, program = PROGRAM): Summary => {
+  const cause = causeText(facts, reading);
+  return {
+    title: titleOf(facts),
+    cause,
+    impact: impactText(facts, cause, reading),
+    response: responseText(facts, reading),
+    ...todoOf(facts, reading, program),
+  };
+};
+
+/** The four lines, each with its label. */
+export const labeledLines = ({
+  cause,
+  impact,
+  response,
+  todo,
+}: Omit<Summary, 'title' | 'commands'>) =>
+  [
+    ['Cause', cause],
+    ['Impact', impact],
+    ['Done', response],
+    ['To do', todo],
+  ] as const;
+
+/** A piece of evidence. Its text is empty if only its traces are new. */
+export interface EvidenceText {
+  readonly text: string;
+  readonly traceIds: readonly string[];
+}
+
+/** Lists the evidence that a summary does not have, without any sentence or trace twice. */
+export const furtherEvidence = (
+  facts: Pick<IncidentFacts, 'spec' | 'status'>,
+  { cause, impact }: Pick<Summary, 'cause' | 'impact'>,
+): readonly EvidenceText[] => {
+  const { diagnosis, evidence = [], concurrency = [] } = facts.status;
+  const isForecast = (summary: string): boolean =>
+    isLeak(facts) ||
+    evidence.some((row) => 'fullInMs' in row.measures && covers(summary, row.summary));
+  const said = [cause, impact, ...concurrency.map(({ summary }) => summary)];
+  const traces = new Set<string>();
+  const all =
+    diagnosis?.evidence ?? evidence.map(({ summary }) => ({ text: summary, traceIds: [] }));
+  const own = `${facts.spec.subject.workload.name}: `;
+  return all.flatMap(({ text, traceIds }) => {
+    const fact = diagnosis === undefined && text.startsWith(own) ? text.slice(own.length) : text;
+    const isNew = !isForecast(text) && !said.some((each) => covers(each, fact));
+    said.push(text);
+    const ids = traceIds.filter((id) => !traces.has(id) && traces.add(id));
+    return isNew || ids.length > 0 ? { text: isNew ? text : '', traceIds: ids } : [];
+  });
+};
