@@ -88,8 +88,10 @@ const merged = (type: string, namespaceStatuses: readonly NamespaceStatus[]): Co
   // Most namespaces lack some signal and the message is truncated, so gaps that prevent healing come first.
   const bad = rows.filter(isBad).toSorted((a, b) => Number(b.isUrgent) - Number(a.isUrgent));
   const good = rows.filter((row) => !isBad(row) && row.status !== 'Unknown');
-  // A policy is verified only once it is in every namespace.
-  const open = type === VERIFIED ? rows.filter(({ status }) => status === 'Unknown') : [];
+  // A policy is verified only once it is in every namespace in which it selects something.
+  const open = rows.filter(
+    ({ status, reason }) => type === VERIFIED && status === 'Unknown' && reason !== 'NoTargets',
+  );
   const active = good.filter(({ reason }) => reason !== 'Paused');
   const shown = (type === 'Ready' ? [active, good, bad, rows] : [bad, open, good, rows]).find(
     (each) => each.length > 0,

@@ -36,7 +36,8 @@ export const conditionOf = (
   const isOwn = ({ policies }: { readonly policies: readonly ObjectId[] }): boolean =>
     policies.some((each) => objectText(each) === objectText(policy.id));
   const [findings, workloads] = [report.findings.filter(isOwn), report.workloads.filter(isOwn)];
-  const open = workloads.find(({ verdict }) => verdict === 'Inconclusive');
+  const given = workloads.filter(({ isAssumed }) => !isAssumed);
+  const open = given.find(({ verdict }) => verdict === 'Inconclusive');
   const details = `run \`kubectl homeostat verify --cluster -n ${namespace}\``;
   const [first, ...others] = findings.filter(
     ({ level, rule }) => level === 'warning' && !UNCERTAIN.includes(rule),
@@ -53,8 +54,27 @@ export const conditionOf = (
     const message = `${objectText(open.workload)}: ${open.bounds}; ${details}`;
     return { type: VERIFIED, holds: null, reason: 'SearchIncomplete', message };
   }
+  if (given.length === 0) {
+    const message = 'the policy selects no workload, so none was checked';
+    return { type: VERIFIED, holds: null, reason: 'NoTargets', message };
+  }
+  // An InvariantSpec that selects nothing may have been meant for any workload of the namespace.
+  const gap = report.unchecked.find(
+    ({ object }) => object.kind === 'InvariantSpec' || objectText(object) === objectText(policy.id),
+  );
+  if (gap !== undefined) {
+    const message = `${objectText(gap.object)} was not checked: ${gap.message}; ${details}`;
+    return { type: VERIFIED, holds: null, reason: 'SelectsNothing', message };
+  }
+  const unexplored = new Set(
+    given.flatMap((each) => each.notExplored).map(({ object }) => object.name),
+  );
+  const except =
+    unexplored.size === 0
+      ? ''
+      : `, which does not cover InvariantSpec ${[...unexplored].join(', ')}`;
   const notes = findings.length === 0 ? '' : `; for ${findings.length} other findings, ${details}`;
-  const message = `no violation within the bounds of the model${notes}`;
+  const message = `no violation within the bounds of the model${except}${notes}`;
   return { type: VERIFIED, holds: true, reason: 'HoldsWithinBounds', message };
 };
 

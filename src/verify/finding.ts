@@ -75,6 +75,12 @@ export interface Finding extends Field {
   readonly fix?: Fix;
 }
 
+/** A part of the input that was not checked, and why. */
+export interface Unchecked extends Field {
+  readonly cause: 'SelectsNothing' | 'Unreadable';
+  readonly message: string;
+}
+
 /** `Holds` is only ever meant within the bounds of the search. */
 export type Verdict = 'Holds' | 'Violated' | 'Inconclusive';
 

@@ -47,6 +47,8 @@ export interface Circumstances {
   /** Decides which exceptions of InvariantSpecs have expired. */
   readonly nowMs: UnixMs;
   readonly operatorNamespace: string;
+  /** True if the input is one namespace of a cluster, whose ClusterHealingPolicies may be for the others. */
+  readonly isPartial?: boolean;
 }
 
 /** Reads the labels of a workload's pods. */

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Explores one workload, and checks every property on the result. */
 import { explore, type Limits } from '../theory/checking/search.ts';
-import type { Circumstances, Inventory } from './inventory.ts';
+import { objectText } from './finding.ts';
+import { type Circumstances, type Inventory, manifestsOf } from './inventory.ts';
 import type { Invariants } from './model/invariants.ts';
 import { modelOf } from './model/model.ts';
 import { MAX_REPLICAS, worldOf } from './model/world.ts';
@@ -13,6 +14,7 @@ import {
 } from './properties/scaling.ts';
 import { problemsAreHealed, stepsCanFire } from './properties/steps.ts';
 import type { Explored, Property, Violation } from './properties/violation.ts';
+import { unreadableIn } from './unreadable.ts';
 
 const PROPERTIES: readonly Property[] = [
   invariantsHold,
@@ -27,7 +29,7 @@ const PROPERTIES: readonly Property[] = [
 /** The result for one workload. */
 export interface ModelCheck extends Pick<Invariants, 'notExplored'> {
   readonly violations: readonly Violation[];
-  /** False if a limit ended the search. Its violations are real all the same. */
+  /** False if a limit ended the search, or it could not begin. Its violations are real all the same. */
   readonly isComplete: boolean;
   readonly states: number;
   /** What the search covered, or why it ended early. */
@@ -56,6 +58,9 @@ export const modelCheck = (
 ): ModelCheck => {
   const nothing = { violations: [], notExplored: [], isComplete: false, states: 0 };
   if (limits.isOverdue?.() === true) return { ...nothing, bounds: OVERDUE };
+  const [unreadable] = manifestsOf(inventory).flatMap(unreadableIn);
+  if (unreadable !== undefined)
+    return { ...nothing, bounds: `a value of ${objectText(unreadable.object)} cannot be read` };
   const model = modelOf(worldOf(inventory, circumstances));
   if (model === null) return { ...nothing, bounds: `it has more than ${MAX_REPLICAS} replicas` };
   const explored = { model, graph: explore(model, limits) };

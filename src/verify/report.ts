@@ -1,12 +1,26 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Runs all checks on a set of objects. Pure: the command line and the operator's worker thread both call it. */
 import { configurationFindings } from './configuration/findings.ts';
-import { type Finding, type ObjectId, objectText, type Verdict } from './finding.ts';
-import { type Circumstances, type Inventory, inventoriesOf, isUsable } from './inventory.ts';
+import {
+  type Finding,
+  type ObjectId,
+  objectText,
+  type Unchecked,
+  type Verdict,
+} from './finding.ts';
+import {
+  type Circumstances,
+  type Inventory,
+  inventoriesOf,
+  isUsable,
+  manifestsOf,
+} from './inventory.ts';
 import type { Manifest } from './manifest.ts';
 import { modelCheck, OVERDUE } from './model-check.ts';
 import type { Violation } from './properties/violation.ts';
 import { type Checked, type Repair, Repairs } from './repair.ts';
+import { uncheckedIn } from './unchecked.ts';
+import { unreadableIn } from './unreadable.ts';
 
 /** Limits of a check. */
 export interface Budget {
@@ -21,8 +35,10 @@ export interface WorkloadResult {
   readonly workload: ObjectId;
   readonly policies: readonly ObjectId[];
   readonly verdict: Verdict;
-  /** True if the input only refers to the workload, so that its pods were not explored. */
+  /** True if the input only refers to the workload, so that its pods were not explored. Its verdict is never `Holds`. */
   readonly isAssumed: boolean;
+  /** True if the search reached a limit, or could not begin. */
+  readonly isCutShort: boolean;
   readonly states: number;
   /** What the search covered, or why it ended early. */
   readonly bounds: string;
@@ -35,21 +51,33 @@ export interface Report {
   readonly verdict: Verdict;
   readonly findings: readonly Finding[];
   readonly workloads: readonly WorkloadResult[];
+  /** What makes the verdict inconclusive, besides the searches that ended early. */
+  readonly unchecked: readonly Unchecked[];
+  /** Workloads of the input that nothing selects. The verdict says nothing about them. */
+  readonly unselected: readonly ObjectId[];
   /** How many objects of each kind no check reads: other kinds, and fragments such as Kustomize patches. */
   readonly skipped: Readonly<Record<string, number>>;
 }
 
+type Coverage = Pick<Report, 'workloads'> & { readonly unchecked: readonly unknown[] };
+
 /** A warning is certain even if a search was cut short. */
-const verdictOf = (findings: readonly Finding[], isComplete: boolean): Verdict => {
+const verdictOf = (findings: readonly Finding[], isWhole: boolean): Verdict => {
   if (findings.some(({ level }) => level === 'warning')) return 'Violated';
-  return isComplete ? 'Holds' : 'Inconclusive';
+  return isWhole ? 'Holds' : 'Inconclusive';
 };
 
+/** Returns whether some workload of the input was explored, each to its end, and nothing was left unchecked. */
+const isComplete = ({ workloads, unchecked }: Coverage): boolean =>
+  workloads.some(({ isAssumed }) => !isAssumed) &&
+  !workloads.some(({ isCutShort }) => isCutShort) &&
+  unchecked.length === 0;
+
 /** Returns the verdict of the searches alone, whatever the configuration. */
-export const modelVerdictOf = ({ workloads }: Pick<Report, 'workloads'>): Verdict =>
-  (['Violated', 'Inconclusive'] as const).find((one) =>
-    workloads.some(({ verdict }) => verdict === one),
-  ) ?? 'Holds';
+export const modelVerdictOf = (report: Coverage): Verdict => {
+  if (report.workloads.some(({ verdict }) => verdict === 'Violated')) return 'Violated';
+  return isComplete(report) ? 'Holds' : 'Inconclusive';
+};
 
 /** Without any of these, no property can be violated. */
 const hasRules = ({ policies, invariants, autoscalers, verticalAutoscalers }: Inventory): boolean =>
@@ -117,10 +145,11 @@ const checkModels = (
     const findings = violations.map((each) => findingOf(checked, each, repairs.of(checked, each)));
     // Whether such a violation is a warning is known only from its fix.
     const isUndecided = violations.some(({ level }) => level === 'size') && budget.isOverdue();
+    const isCutShort = !checked.isComplete || isUndecided;
     const result: WorkloadResult = {
       ...{ workload: inventory.workload.id, policies: idsOf(inventory) },
-      verdict: verdictOf(findings, checked.isComplete && !isUndecided),
-      ...{ isAssumed: inventory.isAssumed, states, notExplored },
+      verdict: verdictOf(findings, !isCutShort && !inventory.isAssumed),
+      ...{ isAssumed: inventory.isAssumed, isCutShort, states, notExplored },
       bounds: isUndecided ? OVERDUE : checked.bounds,
     };
     return { findings, result };
@@ -138,19 +167,30 @@ export const checkManifests = (
   budget: Budget,
   isWanted = hasRules,
 ): Report => {
-  const inventories = inventoriesOf(manifests, circumstances).filter(isWanted);
+  const all = inventoriesOf(manifests, circumstances);
+  const inventories = all.filter(isWanted);
+  const unreadableOf = (each: Inventory) => manifestsOf(each).flatMap(unreadableIn);
+  const readable = inventories.filter((each) => unreadableOf(each).length === 0);
+  const gaps = [
+    ...uncheckedIn(manifests, all, circumstances),
+    ...inventories.flatMap(unreadableOf),
+  ];
+  const unchecked = [...new Map(gaps.map((each) => [JSON.stringify(each), each])).values()];
   const { findings: modelled, workloads } = checkModels(inventories, circumstances, budget);
-  const findings = [...modelled, ...merged(configurationFindings(inventories, modelled))];
+  const findings = [...modelled, ...merged(configurationFindings(readable, modelled))];
   const others = manifests.filter((each) => !isUsable(each));
   const skipped = [...Map.groupBy(others, ({ id }) => id.kind)].map(([kind, { length }]) => [
     kind,
     length,
   ]);
-  const isComplete = workloads.every(({ verdict }) => verdict !== 'Inconclusive');
   return {
-    verdict: verdictOf(findings, isComplete),
+    verdict: verdictOf(findings, isComplete({ workloads, unchecked })),
     findings,
     workloads,
+    unchecked,
+    unselected: all
+      .filter((each) => !each.isAssumed && !isWanted(each))
+      .map(({ workload }) => workload.id),
     skipped: Object.fromEntries(skipped),
   };
 };

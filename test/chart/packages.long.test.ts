@@ -119,7 +119,7 @@ describe('outside the checkout', () => {
     expect({ code, stdout }).toEqual({
       code: 0,
       stdout: expect.stringMatching(
-        /^Model check: holds .+\n1 object in 1 file: no problems found\n$/m,
+        /^Model check: inconclusive.+\n1 object in 1 file: no problems found in the rules/m,
       ),
     });
     const demo = await runCommand(plugin, ['demo', 'leak'], { cwd: scratch, env });

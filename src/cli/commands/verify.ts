@@ -18,7 +18,7 @@ warns of broken invariants, lost quorums, oscillation and faults that cannot be 
 files, -n is the namespace of objects that name none.`,
   options: [
     ['--cluster', 'read the objects from the cluster instead of files'],
-    ['--strict', 'exit with 1 on a warning, and with 4 if a search is inconclusive'],
+    ['--strict', 'exit with 1 on a warning, and with 4 if the result is inconclusive'],
     ['--max-states <number>', 'states to explore for each workload; 200000 by default'],
     ['--timeout <duration>', 'time for the whole search; 2m by default'],
   ],

@@ -7,6 +7,7 @@ import {
   type Fix,
   objectText,
   pathText,
+  type Unchecked,
 } from '../../verify/finding.ts';
 import { isUsable } from '../../verify/inventory.ts';
 import type { Manifest } from '../../verify/manifest.ts';
@@ -25,13 +26,16 @@ export type LocatedFinding = Located<Omit<Finding, 'workloads' | 'policies' | 'f
 };
 
 /** What `verify -o json` prints. */
-export interface Result extends Omit<Report, 'findings'> {
+export interface Result extends Omit<Report, 'findings' | 'unchecked'> {
   readonly files: number;
   readonly objects: number;
   /** What the API server or the operator would reject. These always fail the command. */
   readonly faults: readonly Fault[];
   /** Kinds that `--cluster` was not allowed to list. */
   readonly unread: readonly string[];
+  readonly unchecked: readonly Located<Unchecked>[];
+  /** True if the input has rules and no workloads. That is inconclusive, but does not fail `--strict`. */
+  readonly isRulesAlone: boolean;
   /** Warnings and notes. */
   readonly findings: readonly LocatedFinding[];
 }
@@ -40,18 +44,18 @@ export interface Result extends Omit<Report, 'findings'> {
 export const byPlace = (a: Place, b: Place): number =>
   (a.file < b.file ? -1 : a.file > b.file ? 1 : 0) || a.line - b.line;
 
-/** Adds files and lines to findings, and sorts them: warnings first. */
+/** Adds files and lines, and sorts by them: warnings first. */
 export const locate = (
-  findings: readonly Finding[],
+  { findings, unchecked }: Report,
   sources: readonly (Manifest & Pick<Written, 'placeOf'>)[],
-): readonly LocatedFinding[] => {
-  const copies = Map.groupBy(sources.filter(isUsable), ({ id }) => objectText(id));
+): Pick<Result, 'findings' | 'unchecked'> => {
+  const copies = Map.groupBy([...sources.filter(isUsable), ...sources], ({ id }) => objectText(id));
   const located = <T extends Field>({ object: id, path, ...rest }: T): Located<T> => {
     const object = objectText(id);
     const place = copies.get(object)?.[0]?.placeOf(path) ?? { file: object, line: 0 };
     return { ...place, object, field: pathText(path), ...rest };
   };
-  return findings
+  const sorted = findings
     .map(({ workloads, policies, fix, ...finding }) => ({
       ...located(finding),
       workloads: workloads.map(objectText),
@@ -59,4 +63,17 @@ export const locate = (
       ...(fix && { fix: { ...fix, edits: fix.edits.map(located) } }),
     }))
     .toSorted((a, b) => Number(a.level === 'note') - Number(b.level === 'note') || byPlace(a, b));
+  return { findings: sorted, unchecked: unchecked.map(located).toSorted(byPlace) };
 };
+
+/** Why the input as a whole was not checked, one sentence each. */
+export const generalGaps = ({ workloads, unread, isRulesAlone }: Result): readonly string[] => [
+  ...(workloads.some(({ isAssumed }) => !isAssumed)
+    ? []
+    : [
+        isRulesAlone
+          ? 'No workload was explored, only the rules by themselves: add the workloads that they act on'
+          : 'No workload was explored: no policy, InvariantSpec or autoscaler selects one of the input',
+      ]),
+  ...(unread.length > 0 ? [`Not allowed to list, so not considered: ${unread.join(', ')}`] : []),
+];

@@ -6,6 +6,7 @@ import { systemClock } from '../../instrumentation/system-clock.ts';
 import { objectText } from '../../verify/finding.ts';
 import { manifestOf } from '../../verify/manifest.ts';
 import { type Budget, checkManifests } from '../../verify/report.ts';
+import { isRulesAlone } from '../../verify/unchecked.ts';
 import { EXIT, type ExitCode, Failure } from '../exit.ts';
 import { DEFAULT_PLACE } from '../operator-pages.ts';
 import type { Answer, Asked } from '../subcommand.ts';
@@ -36,10 +37,12 @@ const readInput = async ({ args, options, cluster, allNamespaces }: Asked) => {
     : readClusterObjects(await cluster(), allNamespaces);
 };
 
-const exitCodeOf = ({ faults, verdict }: Result, isStrict: boolean): ExitCode => {
+const exitCodeOf = (result: Result, isStrict: boolean): ExitCode => {
+  const { faults, verdict } = result;
   if (faults.length > 0) return EXIT.finding;
   if (!isStrict || verdict === 'Holds') return EXIT.fine;
-  return verdict === 'Violated' ? EXIT.finding : EXIT.inconclusive;
+  if (verdict === 'Violated') return EXIT.finding;
+  return result.isRulesAlone ? EXIT.fine : EXIT.inconclusive;
 };
 
 /** Answers the subcommand. */
@@ -49,20 +52,28 @@ export const runVerify = async (asked: Asked): Promise<Answer> => {
   const { files, objects, faults, unread } = await readInput(asked);
   const sources = objects.map((each) => ({ ...each, ...manifestOf(each.raw, asked.namespace) }));
   const circumstances = { nowMs: asked.now, operatorNamespace: DEFAULT_PLACE };
-  const { findings, ...report } = checkManifests(sources, circumstances, startBudget());
+  const isPartial = files === 0 && !asked.allNamespaces;
+  const report = checkManifests(sources, { ...circumstances, isPartial }, startBudget());
+  const allFaults = [...faults, ...verifyObjects(objects)].toSorted(byPlace);
+  const isWhole = allFaults.length === 0 && unread.length === 0;
   const result: Result = {
     files,
     objects: objects.length,
-    faults: [...faults, ...verifyObjects(objects)].toSorted(byPlace),
-    findings: locate(findings, sources),
+    faults: allFaults,
     ...report,
+    ...locate(report, sources),
+    verdict: report.verdict === 'Holds' && !isWhole ? 'Inconclusive' : report.verdict,
+    isRulesAlone:
+      isRulesAlone(sources) &&
+      unread.length === 0 &&
+      !report.workloads.some(({ isCutShort }) => isCutShort),
     unread,
   };
   const placeOf = (object: string) =>
     sources.find(({ id }) => objectText(id) === object)?.placeOf([]) ?? { file: object, line: 0 };
   return {
     data: result,
-    sarif: () => sarifOf(result, isStrict, placeOf),
+    sarif: () => sarifOf(result, isStrict, placeOf, sources[0]?.placeOf([]) ?? placeOf('')),
     code: exitCodeOf(result, isStrict),
     print: (page, isWide) => printResult(page, result, isWide),
   };

@@ -5,11 +5,12 @@ import { pathToFileURL } from 'node:url';
 import { objectText, RULES } from '../../verify/finding.ts';
 import { VERSION } from '../../version.ts';
 import type { Place } from './documents.ts';
-import type { LocatedFinding, Result } from './result.ts';
+import { generalGaps, type LocatedFinding, type Result } from './result.ts';
 
 const DESCRIPTIONS = {
   Invalid: 'The API server would reject the object, or it can have no effect.',
-  Inconclusive: 'The search ended at its limit, so nothing is known about the workload.',
+  Inconclusive:
+    'A search ended at its limit, a rule selects none of the workloads, or a value cannot be read.',
   ...RULES,
 };
 
@@ -41,13 +42,22 @@ const textOf = ({ message, counterexample, fix }: LocatedFinding): string => {
 /**
  * Converts the result.
  * @param placeOf finds a workload by its kind and name
+ * @param first where to report what concerns the whole input: code scanning rejects a result without a location
  */
 export const sarifOf = (
-  { faults, findings, workloads }: Result,
+  result: Result,
   isStrict: boolean,
   placeOf: (object: string) => Place,
+  first: Place,
 ): unknown => {
+  const { faults, findings, workloads, unchecked, isRulesAlone } = result;
   const warning = isStrict ? 'error' : 'warning';
+  const inconclusive = (text: string, at: Place & { readonly object: string }) => ({
+    ruleId: 'Inconclusive',
+    level: isRulesAlone ? 'note' : warning,
+    message: { text },
+    locations: [locationOf(at)],
+  });
   const results = [
     ...faults.map((fault) => ({
       ruleId: 'Invalid',
@@ -67,16 +77,15 @@ export const sarifOf = (
       })),
     })),
     ...workloads
-      .filter(({ verdict }) => verdict === 'Inconclusive')
+      .filter(({ isCutShort }) => isCutShort)
       .map(({ workload, bounds }) => {
         const object = objectText(workload);
-        return {
-          ruleId: 'Inconclusive',
-          level: warning,
-          message: { text: `${object}: ${bounds}` },
-          locations: [locationOf({ ...placeOf(object), object })],
-        };
+        return inconclusive(`${object}: ${bounds}`, { ...placeOf(object), object });
       }),
+    ...unchecked.map((each) =>
+      inconclusive(`${each.object} was not checked: ${each.message}`, each),
+    ),
+    ...generalGaps(result).map((text) => inconclusive(text, { ...first, object: '' })),
   ];
   const rules = Object.entries(DESCRIPTIONS).map(([id, text]) => ({
     id,

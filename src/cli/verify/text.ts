@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 /** The output of `verify` for a terminal. */
 import { objectText } from '../../verify/finding.ts';
+import { ANY_NAME } from '../../verify/inventory.ts';
+import { OVERDUE } from '../../verify/model-check.ts';
 import { modelVerdictOf, type WorkloadResult } from '../../verify/report.ts';
 import type { Page } from '../page.ts';
 import type { Place } from './documents.ts';
-import type { LocatedFinding, Result } from './result.ts';
+import { generalGaps, type LocatedFinding, type Result } from './result.ts';
 
 /** Longer lists are cut, except with `-o wide`. */
 const MAX_LISTED = 5;
@@ -46,25 +48,45 @@ const printFinding = (page: Page, finding: LocatedFinding, isWide: boolean): voi
 const namesOf = (results: readonly WorkloadResult[]): readonly string[] =>
   results.map(({ workload }) => objectText(workload));
 
+const printUnchecked = (page: Page, { unchecked, isRulesAlone }: Result, isWide: boolean): void => {
+  for (const [message, same] of Map.groupBy(unchecked, (each) => each.message)) {
+    const names = same.map(({ object, file, line }) =>
+      line === 0 ? object : `${object} (${file}:${line})`,
+    );
+    page.beside(0, [], { warn: `Not checked: ${listed(names, isWide)}: ${message}` });
+  }
+  if (!isRulesAlone && unchecked.some(({ cause }) => cause === 'SelectsNothing'))
+    page.beside(0, [], { faint: 'If they should match, check kinds, names, selectors and -n' });
+};
+
 /** Says what the verdict does not cover. */
-const printGaps = (page: Page, { workloads, skipped, unread }: Result, isWide: boolean): void => {
+const printGaps = (page: Page, result: Result, isWide: boolean): void => {
+  const { workloads, skipped, unselected } = result;
   const say = (text: string): void => page.beside(0, [], { faint: text });
-  const open = workloads.filter(({ verdict }) => verdict === 'Inconclusive');
+  const open = workloads.filter(({ isCutShort }) => isCutShort);
   for (const [bounds, same] of Map.groupBy(open, (each) => each.bounds))
-    page.beside(0, [], {
-      warn: `Inconclusive: ${listed(namesOf(same), isWide)}: ${bounds}. The limits are --max-states and --timeout`,
-    });
+    page.beside(0, [], { warn: `Inconclusive: ${listed(namesOf(same), isWide)}: ${bounds}` });
+  if (open.some(({ states, bounds }) => states > 0 || bounds === OVERDUE))
+    say('The limits are --max-states and --timeout');
+  for (const text of generalGaps(result)) page.beside(0, [], { warn: text });
+  if (unselected.length > 0)
+    say(
+      `Not explored, because nothing selects them: ${listed(unselected.map(objectText), isWide)}`,
+    );
   const rules = workloads.flatMap(({ notExplored }) => notExplored);
   for (const [reason, same] of Map.groupBy(rules, (each) => each.reason)) {
     const names = new Set(same.map(({ object }) => objectText(object)));
     say(`Not explored, ${reason}: ${listed([...names], isWide)}`);
   }
-  const assumed = [...new Set(namesOf(workloads.filter(({ isAssumed }) => isAssumed)))];
+  const assumed = [
+    ...new Set(
+      namesOf(
+        workloads.filter(({ isAssumed, workload }) => isAssumed && workload.name !== ANY_NAME),
+      ),
+    ),
+  ];
   if (assumed.length > 0)
-    say(
-      `Not in the input, so their pods were not explored: ${listed(assumed, isWide)}. If they should be, check names, selectors and -n (* is whatever a selector would match)`,
-    );
-  if (unread.length > 0) say(`Not allowed to list, so not considered: ${unread.join(', ')}`);
+    say(`Not in the input, so their pods were not explored: ${listed(assumed, isWide)}`);
   const kinds = Object.entries(skipped).map(([kind, count]) => `${count} ${kind}`);
   if (kinds.length > 0) say(`Skipped: ${listed(kinds, isWide)}`);
 };
@@ -75,10 +97,10 @@ const VERDICTS = {
   Inconclusive: { warn: 'inconclusive' },
 } as const;
 
-const printVerdict = (page: Page, { workloads }: Result, isWide: boolean): void => {
-  if (workloads.length === 0) return;
-  const verdict = modelVerdictOf({ workloads });
-  if (isWide) {
+const printVerdict = (page: Page, result: Result, isWide: boolean): void => {
+  const { workloads, unchecked, faults, unread } = result;
+  const verdict = modelVerdictOf({ workloads, unchecked: [...unchecked, ...faults, ...unread] });
+  if (isWide && workloads.length > 0) {
     const rows = workloads.map((each) => [
       objectText(each.workload),
       each.verdict,
@@ -88,33 +110,45 @@ const printVerdict = (page: Page, { workloads }: Result, isWide: boolean): void 
     page.table(['WORKLOAD', 'VERDICT', 'STATES', 'BOUNDS'], rows);
   }
   const states = workloads.reduce((sum, each) => sum + each.states, 0);
+  const explored = workloads.filter((each) => !each.isAssumed && each.states > 0).length;
+  const rules = new Set(
+    workloads.flatMap((each) => each.notExplored).map((x) => objectText(x.object)),
+  );
+  const except = rules.size === 0 ? '' : `, without ${many(rules.size, 'InvariantSpec')}`;
   page.line(
     'Model check: ',
     VERDICTS[verdict],
-    `: ${many(workloads.length, 'workload')}, ${many(states, 'state')}, one problem and one fault at a time`,
+    `: ${many(explored, 'workload')}, ${many(states, 'state')}, one problem and one fault at a time${except}`,
   );
 };
 
 /** Prints the problems, the findings, and a summary. */
 export const printResult = (page: Page, result: Result, isWide: boolean): void => {
-  const { files, objects, faults, findings, workloads } = result;
+  const { files, objects, faults, findings, workloads, unchecked, isRulesAlone } = result;
   for (const fault of faults) {
     page.line(...heading(fault, fault.object));
     page.beside(4, [], fault.message);
   }
   for (const finding of findings) printFinding(page, finding, isWide);
+  printUnchecked(page, result, isWide);
   printGaps(page, result, isWide);
   printVerdict(page, result, isWide);
   const notes = findings.filter(({ level }) => level === 'note').length;
-  const open = workloads.filter(({ verdict }) => verdict === 'Inconclusive').length;
+  const open = workloads.filter(({ isCutShort }) => isCutShort).length;
   const counted = (count: number, what: string) => (count === 0 ? [] : [many(count, what)]);
   const wrong = [
     ...counted(faults.length, 'problem'),
     ...counted(findings.length - notes, 'warning'),
     ...counted(open, 'inconclusive workload'),
+    ...(isRulesAlone
+      ? []
+      : counted(new Set(unchecked.map(({ object }) => object)).size, 'unchecked object')),
   ];
+  const clean = result.verdict === 'Holds' ? 'no problems found' : 'inconclusive';
   const summary = [
-    ...(wrong.length > 0 ? wrong : ['no problems found']),
+    ...(wrong.length > 0
+      ? wrong
+      : [isRulesAlone ? 'no problems found in the rules themselves' : clean]),
     ...counted(notes, 'note'),
   ];
   const source = files === 0 ? 'the cluster' : many(files, 'file');

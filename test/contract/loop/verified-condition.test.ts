@@ -67,6 +67,18 @@ describe('the condition Verified', () => {
     expect(conditionOf()).toMatchObject({ status: 'False' });
   });
 
+  it('is unknown while the policy or an invariant selects nothing', async () => {
+    const { world, put, conditionOf } = worldWith();
+    const typo = deployment({ name: 'webb' });
+    put(INVARIANTS, invariant(typo, { minReady: { replicas: 2 } }));
+    put(POLICIES, withMetadata(policy(typo), { namespace: 'empty' }));
+    await world.clock.advance(10_000);
+    expect([conditionOf(), conditionOf(POLICIES, 'empty')]).toMatchObject([
+      { status: 'Unknown', reason: 'SelectsNothing' },
+      { status: 'Unknown', reason: 'NoTargets' },
+    ]);
+  });
+
   it('stays as it is while a new leader has not checked', async () => {
     const { world, conditionOf } = worldWith();
     await world.clock.advance(10_000);

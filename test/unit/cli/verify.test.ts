@@ -5,7 +5,15 @@ import { join, relative } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { stringify } from 'yaml';
 import { PLANTED_FAULTS } from '../../fixtures/planted-faults.ts';
-import { type Raw, withMetadata } from '../../fixtures/verified-objects.ts';
+import {
+  deployment,
+  hpa,
+  invariant,
+  pdb,
+  policy as policyFor,
+  type Raw,
+  withMetadata,
+} from '../../fixtures/verified-objects.ts';
 import { CannedTransport, say } from './canned-cluster.ts';
 
 const here = import.meta.dirname;
@@ -124,11 +132,15 @@ describe('verify', () => {
     expect(faults[0]).toMatchObject({ file: `${faulty}/invariants.yaml`, line: 7 });
   });
 
-  it('finds nothing wrong with the examples, with objects of others, and of one policy alone', async () => {
-    for (const path of ['examples', 'manifests', 'examples/policies/memory-leak.yaml']) {
-      const { code, out } = await say(nobody, ['verify', join(root, path), '--strict']);
-      expect(out).toContain('no problems found');
-      expect(code).toBe(0);
+  it('finds nothing wrong with the examples, with objects of others, and of policies alone', async () => {
+    for (const [path, exit] of Object.entries({
+      examples: 4,
+      manifests: 4,
+      'examples/policies': 0,
+    })) {
+      const { code, out } = await say(nobody, ['verify', join(root, path), '--strict', '-ojson']);
+      expect(JSON.parse(out)).toMatchObject({ faults: [], findings: [], verdict: 'Inconclusive' });
+      expect(code).toBe(exit);
     }
   });
 
@@ -211,8 +223,83 @@ describe('verify, as a model checker', () => {
       .map((each) =>
         each.kind === 'HealingPolicy' ? each : withMetadata(each, { namespace: undefined }),
       );
-    expect(await verifyText(yamlOf(rendered), '--strict')).toMatchObject({ code: 0 });
+    expect(await verifyText(yamlOf(rendered), '--strict')).toMatchObject({ code: 4 });
     expect(await verifyText(yamlOf(rendered), '--strict', '-nshop')).toMatchObject({ code: 1 });
+  });
+
+  const web = deployment();
+  const healed = [web, policyFor(web)];
+  const typo = deployment({ name: 'webb' });
+  const withSpec = (object: Raw, spec: object): Raw => ({
+    ...object,
+    spec: { ...Object(object).spec, ...spec },
+  });
+  const target = (name: string) => ({ name, kind: 'Deployment', resourceName: name });
+  const forAll = {
+    ...withSpec(policyFor(typo), { namespaceSelector: {} }),
+    kind: 'ClusterHealingPolicy',
+    metadata: { name: 'all' },
+  };
+
+  it.each<[string, readonly Raw[], readonly string[]]>([
+    [
+      'an invariant of another name',
+      [...healed, invariant(typo, { minReady: { replicas: 2 } })],
+      ['spec.target'],
+    ],
+    ['a policy of another name', [web, hpa(web, 3, 5), policyFor(typo)], ['spec.targets']],
+    ['a cluster policy of another name', [...healed, forAll], ['spec.targets']],
+    [
+      'a second target',
+      [web, withSpec(policyFor(web), { targets: ['web', 'webb'].map(target) })],
+      ['spec.targets[1]'],
+    ],
+    ['an autoscaler of another name', [...healed, hpa(typo, 1, 5)], ['spec.scaleTargetRef']],
+    ['no rule', [web], []],
+    [
+      'a placeholder for the replicas',
+      [withSpec(web, { replicas: '$N' }), policyFor(web)],
+      ['spec.replicas'],
+    ],
+    ['one in a budget', [...healed, pdb({ minAvailable: '$N' })], ['spec.minAvailable']],
+    [
+      'one in its selector',
+      [
+        ...healed,
+        withSpec(pdb({ minAvailable: 1 }), { selector: { matchLabels: { app: '$APP' } } }),
+      ],
+      ['spec.selector.matchLabels'],
+    ],
+    [
+      'no maximum',
+      [...healed, withSpec(hpa(web, 3, 5), { maxReplicas: undefined })],
+      ['spec.maxReplicas'],
+    ],
+    ['a patch without its base', [...healed, { ...typo, spec: { replicas: 2 } }], ['spec']],
+  ])('is inconclusive in every format with %s', async (_, objects, fields) => {
+    const [plain, json, sarif] = await Promise.all(
+      [[], ['-ojson'], ['-osarif']].map((format) =>
+        verifyText(yamlOf(objects), '--strict', ...format),
+      ),
+    );
+    expect(plain).toMatchObject({ code: 4, out: expect.not.stringMatching(/holds|no problems/) });
+    expect(JSON.parse(json!.out)).toMatchObject({
+      verdict: 'Inconclusive',
+      unchecked: fields.map((field) => ({ field })),
+    });
+    expect(JSON.parse(sarif!.out).runs[0].results).toContainEqual(
+      expect.objectContaining({ ruleId: 'Inconclusive', level: 'error' }),
+    );
+  });
+
+  it('passes rules alone, and says that no workload was explored', async () => {
+    const rules = yamlOf([policyFor(web), invariant(web, { minReady: { replicas: 2 } })]);
+    const { code, out } = await verifyText(rules, '--strict', '-osarif');
+    expect([code, JSON.parse(out).runs[0].results]).toMatchObject([
+      0,
+      Array(3).fill({ ruleId: 'Inconclusive', level: 'note' }),
+    ]);
+    expect(await verifyText(rules, '--strict', '--timeout=0s')).toMatchObject({ code: 4 });
   });
 
   describe('with --cluster', () => {

@@ -263,7 +263,7 @@ describe('ordinary manifests', () => {
       return check(db, everywhere, { apiVersion: 'v1', kind: 'Namespace', metadata, spec: {} })
         .verdict;
     };
-    expect([verdictWith('yes'), verdictWith('no')]).toEqual(['Violated', 'Holds']);
+    expect([verdictWith('yes'), verdictWith('no')]).toEqual(['Violated', 'Inconclusive']);
   });
 });
 
@@ -311,7 +311,10 @@ describe('what is not explored', () => {
     'leaves out a policy with the step %j',
     (step) => {
       const actions = [{ name: 'unknown', ...step }];
-      expect(check(web, policy(web, { actions }))).toEqual(check(web));
+      expect(check(web, policy(web, { actions }))).toEqual({
+        ...check(web),
+        unchecked: [expect.objectContaining({ cause: 'Unreadable' })],
+      });
       const manifests = manifestsOf([web, policy(web, { actions })]);
       const budget = { maxStates: 1_000, isOverdue: () => false };
       const conditions = verifyNamespace(
