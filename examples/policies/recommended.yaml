@@ -1,5 +1,6 @@
 # The recommended policy: it watches every Deployment and StatefulSet of one namespace for the usual faults.
 # It changes nothing until you raise its mode. Apply it with: kubectl apply -n NAMESPACE -f recommended.yaml
+# The chart value recommendedPolicy.enabled=true installs it for all namespaces.
 # Setup: docs/howto/heal-the-cause.md
 apiVersion: homeostat.dev/v1alpha1
 kind: HealingPolicy
@@ -16,6 +17,7 @@ spec:
     - { name: queries, slowQuery: {} }
     - { name: crashes, crashLoop: {} }
     - { name: release, rolloutRegression: {} }
+    - { name: stuck, deadlock: {} }
     - { name: loops, livelock: {} }
     - { name: leak, memoryLeak: {} }
     # Add this if your Collector sends volume metrics (examples/collector/volumes.yaml):
@@ -23,5 +25,5 @@ spec:
     # race and staleRead only report: see data-consistency.yaml.
     # requestRate and newLogPattern are left out: they also fire when no request is harmed.
   actions:
-    - { name: back, rollback: {} } # needs the chart value rbac.rollback=true, even in DryRun
+    - { name: back, rollback: {} } # Approve and Auto need the chart value rbac.rollback=true
     - { name: restart, restart: {} }

@@ -82,6 +82,24 @@ describe('the chart', () => {
     expect(JSON.stringify(await objects(['--set', 'rbac.configMaps=true']))).toContain(rule);
   });
 
+  it('has the recommended policy of the examples, as a plain object, only when asked', async () => {
+    const example = join(CHART, '../../examples/policies/recommended.yaml');
+    const { spec } = parse(await readFile(example, 'utf8'));
+    const policies = async (values: string) =>
+      (await objects(['--set', `crds.enabled=false,${values}`]))
+        .filter(({ kind }) => kind.endsWith('HealingPolicy'))
+        .map(({ kind, metadata, spec: own }) => [kind, metadata.annotations, own]);
+    expect(await policies('recommendedPolicy.mode=Auto')).toEqual([]);
+    expect(await policies('recommendedPolicy.enabled=true')).toEqual([
+      ['ClusterHealingPolicy', undefined, { ...spec, mode: 'DryRun', namespaceSelector: {} }],
+    ]);
+    const values =
+      'recommendedPolicy.mode=Approve,recommendedPolicy.excludeNamespaces={b},watchNamespaces={a,b}';
+    expect(await policies(`recommendedPolicy.enabled=true,${values}`)).toEqual([
+      ['HealingPolicy', undefined, { ...spec, mode: 'Approve', priority: -1000 }],
+    ]);
+  });
+
   it('has nothing that helm lint complains of', async () => {
     const { code, stdout, stderr } = await helm(['lint', CHART, '--strict']);
     expect(code, stdout + stderr).toBe(0);

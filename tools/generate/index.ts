@@ -5,6 +5,7 @@ import { chartCrds } from './chart-crds.ts';
 import { chartDefaults } from './chart-defaults.ts';
 import { chartRbac } from './chart-rbac.ts';
 import { chartReadme } from './chart-readme.ts';
+import { chartRecommendedPolicy } from './chart-recommended-policy.ts';
 import { cliCollector } from './cli-collector.ts';
 import { crds } from './crds.ts';
 import type { Generator } from './generator.ts';
@@ -31,6 +32,7 @@ export const generators = [
   chartDefaults,
   chartRbac,
   chartReadme,
+  chartRecommendedPolicy,
   cliCollector,
   crds,
   kubernetesFields,

@@ -10,6 +10,10 @@ maxMode: Auto
 watchNamespaces: []
 logLevel: info
 traceEndpoint: ""
+recommendedPolicy:
+  enabled: false
+  mode: DryRun
+  excludeNamespaces: []
 shards:
   names: []
   collector:

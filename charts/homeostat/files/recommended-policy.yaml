@@ -1,0 +1,31 @@
+# Generated from examples/policies/recommended.yaml by `npm run gen`; do not edit.
+mode: DryRun
+targets:
+  - name: deployments
+    kind: Deployment
+    selector: {}
+  - name: statefulsets
+    kind: StatefulSet
+    selector: {}
+triggers:
+  - name: errors
+    errorRate: {}
+  - name: slow
+    latency: {}
+  - name: queries
+    slowQuery: {}
+  - name: crashes
+    crashLoop: {}
+  - name: release
+    rolloutRegression: {}
+  - name: stuck
+    deadlock: {}
+  - name: loops
+    livelock: {}
+  - name: leak
+    memoryLeak: {}
+actions:
+  - name: back
+    rollback: {}
+  - name: restart
+    restart: {}
