@@ -163,6 +163,7 @@ const createLoop = (
       log,
       tracer,
       denials: (namespace) => denials.list([namespace, config.namespace, '']),
+      isForActing: (denial) => denials.isForActing(denial),
       permissions: new RequestedPermissions(cluster, clock),
       features: new ServerFeatures(cluster, clock),
       verifier,

@@ -190,6 +190,13 @@ const specFields = {
       'A command with which a user can undo the action: for a rollback, it brings the release back.',
     ),
   suspension: suspensionSchema.optional(),
+  missingPermission: z
+    .string()
+    .max(1024)
+    .optional()
+    .describe(
+      'Only in mode DryRun: the permission that Approve and Auto will need. Without it, the API server could not check the requests.',
+    ),
   fallback: z
     .string()
     .max(1024)

@@ -41,6 +41,9 @@ export interface AdmissionContext {
 /** `isOutdated`: other HealingActions were recorded while it was evaluated, so new facts may give another result. */
 type Attempt = Submission & { readonly isOutdated?: boolean };
 
+/** `missingPermission`: it is simulated without a server-side dry run, which was denied with this message. */
+type Variant = GatheredPlan & { readonly missingPermission?: string };
+
 /** Computes the mode in force; `null` while the policy or its namespace is unknown. */
 export const modeInForce = (facts: GatheredFacts): Mode | null => {
   const { policy, namespace, operatorMaxMode } = facts;
@@ -126,7 +129,7 @@ const withFallback = (
 /** Builds the request that creates the HealingAction, or names what is missing for it. */
 const creationOf = (
   { ports: { leadership }, action, epoch }: AdmissionContext,
-  { facts, records, preview: { actFacts, fallbackReason } }: GatheredPlan,
+  { facts, records, preview: { actFacts, fallbackReason }, missingPermission }: Variant,
 ): ApiRequest | string => {
   const { policy, predicted, target, invariantInputs, records: summaries } = facts;
   if (epoch === null) return 'leadership: this replica is not the leader';
@@ -145,6 +148,7 @@ const creationOf = (
     facts,
     action,
     fallbackReason,
+    missingPermission,
     actFacts: actFacts.value,
     policy: policy.value,
     predicted: predicted.value,
@@ -160,7 +164,7 @@ const creationOf = (
 };
 
 /** Creates the HealingAction. A name that exists already is the same plan, so that object is adopted. */
-const create = async (context: AdmissionContext, gathered: GatheredPlan): Promise<Submission> => {
+const create = async (context: AdmissionContext, gathered: Variant): Promise<Submission> => {
   const { cluster, ports } = context;
   const { facts } = gathered;
   const creation = creationOf(context, gathered);
@@ -203,14 +207,14 @@ const dryRunAll = async (
 };
 
 /** Admits the plan with the chosen variant, and tries the next one if the API server denies it. */
-const admitVariant = async (
-  context: AdmissionContext,
-  gathered: GatheredPlan,
-): Promise<Attempt> => {
+const admitVariant = async (context: AdmissionContext, gathered: Variant): Promise<Attempt> => {
   const { action, cluster } = context;
   const ports = { ...context.ports, cluster };
   const outcome = await admit(ports, changeOf(ports, action, gathered.facts), {
-    dryRun: () => dryRunAll(action, gathered, ports),
+    dryRun:
+      gathered.missingPermission === undefined
+        ? () => dryRunAll(action, gathered, ports)
+        : { skipped: 'because a simulation needs no permission to act' },
     approve: 'afterRecord',
     record: async (records): Promise<Recording<Attempt>> => {
       if (isOutdated(gathered, records)) {
@@ -226,6 +230,8 @@ const admitVariant = async (
   const { step, refusal, dryRun } = outcome;
   const other = withFallback(gathered, action, dryRun);
   if (other !== null) return admitVariant(context, other);
+  if (dryRun?.kind === 'denied' && !gathered.facts.plan.live)
+    return admitVariant(context, { ...gathered, missingPermission: dryRun.message });
   const retryAfterMs = dryRun?.kind === 'pdbBlocked' ? dryRun.retryAfterMs : null;
   return { ...refused(gathered, refusal, retryAfterMs), isOutdated: step === 'reserve' };
 };

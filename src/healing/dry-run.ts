@@ -9,7 +9,7 @@ const withRemedy = (result: DryRunResult, { id, rbacOnRequest }: Action): DryRun
   result.kind === 'denied' && rbacOnRequest !== undefined
     ? {
         ...result,
-        message: `${result.message}; the chart grants that with \`--set rbac.${id}=true\``,
+        message: `${result.message}; the chart grants that with \`--reuse-values --set rbac.${id}=true\``,
       }
     : result;
 

@@ -19,6 +19,10 @@ export interface RbacCall {
 const describeDenial = ({ verb, resource, group }: RbacCall): string =>
   `may not ${verb} ${group === '' ? resource : `${resource}.${group}`}`;
 
+const READS: ReadonlySet<string> = new Set(['get', 'list', 'watch']);
+/** The operator writes these in every mode. */
+const BOOKKEEPING = /^(homeostat\.dev|(coordination|authorization|events)\.k8s\.io)$/;
+
 /**
  * Remembers which calls the API server forbids, so that a missing permission is reported by name. Its size is bounded
  * by the number of distinct calls.
@@ -28,6 +32,7 @@ export class Denials {
   readonly #onNew: (denial: string) => void;
   /** By message, then by namespace: a permission may be granted in one namespace and missing in another. */
   readonly #seen = new Map<string, Map<string, MonoMs>>();
+  readonly #changes = new Set<string>();
 
   /** @param onNew called once for each missing permission */
   constructor(clock: Clock, onNew: (denial: string) => void) {
@@ -41,8 +46,15 @@ export class Denials {
    */
   answered(call: RbacCall, status: number, message = ''): void {
     const denial = describeDenial(call);
-    if (refusalCause(status, message) === 'rights') this.#note(denial, call.namespace);
-    else if (status >= 200 && status < 300) this.#clear(denial, call.namespace);
+    if (status >= 200 && status < 300) this.#clear(denial, call.namespace);
+    if (refusalCause(status, message) !== 'rights') return;
+    this.#note(denial, call.namespace);
+    if (!READS.has(call.verb) && !BOOKKEEPING.test(call.group)) this.#changes.add(denial);
+  }
+
+  /** Returns whether a listed permission is needed only to change a user's objects. */
+  isForActing(denial: string): boolean {
+    return this.#changes.has(denial);
   }
 
   /**

@@ -294,7 +294,7 @@ export class PolicyStatuses {
     missing: readonly string[],
     support: SupportCondition | undefined,
   ): HealingPolicyStatus {
-    const { state, clock, denials } = this.#ports;
+    const { state, clock, denials, isForActing } = this.#ports;
     const records = state.actions(policy.metadata.namespace);
     const { total, healthy } = population(
       targets.workloads,
@@ -305,6 +305,9 @@ export class PolicyStatuses {
       records,
     );
     const { namespace, uid: policyUid } = policy.metadata;
+    const denied = Object.groupBy(denials(namespace), (each) =>
+      isForActing?.(each) ? 'toAct' : 'always',
+    );
     return policyStatus({
       policy,
       overLimit,
@@ -329,7 +332,8 @@ export class PolicyStatuses {
         .of(policy, targets.workloads)
         .filter(({ spec }) => spec.priority >= policy.spec.priority)
         .map(({ metadata }) => metadata.name),
-      denials: [...denials(namespace), ...missing],
+      denials: denied.always ?? [],
+      deniedToAct: [...(denied.toAct ?? []), ...missing],
       coverage: this.#coverage.newest,
       spanLimit: this.#coverage.spanLimit,
       otherClusters: this.#coverage.otherClusters,

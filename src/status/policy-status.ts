@@ -59,8 +59,10 @@ export interface PolicyStatusInput {
   readonly records: readonly ActionSummary[];
   /** Other policies of the same or a higher priority that target one of the workloads and may act. */
   readonly rivals: readonly string[];
-  /** One message for each call that the API server refused with 403. */
+  /** One message for each missing permission that every mode needs. */
   readonly denials: readonly string[];
+  /** The same for those that only Approve and Auto need. */
+  readonly deniedToAct?: readonly string[];
   /** The state of the workloads that the policy scales. */
   readonly scaled?: readonly ScaledWorkload[];
   /** The condition for its `quorum` targets; absent if it has none. */
@@ -151,9 +153,22 @@ const dataCondition = (input: PolicyStatusInput): ConditionResult => {
     : { type, holds: false, reason: 'Stale', message: withoutData[0]?.summary ?? '' };
 };
 
+/** The missing permissions that the policy needs in its present mode. */
+const denialsOf = ({ denials, deniedToAct = [], effectiveMode }: PolicyStatusInput) =>
+  isActingMode(effectiveMode) ? [...denials, ...deniedToAct] : denials;
+
+/** Tells ahead of time what a policy that does not act yet will need. Absent if that is nothing. */
+const permittedToAct = (input: PolicyStatusInput): readonly ConditionResult[] => {
+  const { deniedToAct = [], effectiveMode } = input;
+  if (isActingMode(effectiveMode) || deniedToAct.length === 0) return [];
+  const message = `Approve and Auto will need more permissions: the operator ${deniedToAct.join('; ')}`;
+  return [{ type: 'PermittedToAct', holds: false, reason: 'PermissionNeeded', message }];
+};
+
 /** Computes the Ready condition. An action that this version does not know is never carried out. */
 const readyCondition = (input: PolicyStatusInput, isPaused: boolean): ConditionResult => {
-  const { policy, effectiveMode, targets, denials } = input;
+  const { policy, effectiveMode, targets } = input;
+  const denials = denialsOf(input);
   if (input.overLimit !== undefined)
     return { type: 'Ready', holds: false, reason: TOO_MANY_POLICIES, message: input.overLimit };
   const unknown = unknownStep(policy.spec);
@@ -209,7 +224,8 @@ const conflictCondition = ({ policy, rivals, scaled = [] }: PolicyStatusInput): 
 };
 
 const conditionsOf = (input: PolicyStatusInput): readonly ConditionResult[] => {
-  const { policy, denials, targets, freezes } = input;
+  const { policy, targets, freezes } = input;
+  const denials = denialsOf(input);
   const { suspend, pauseRequests } = policy.spec;
   const pauses = [...(suspend ? ['`spec.suspend` is true'] : []), ...pauseRequests, ...freezes];
   const isPaused = pauses.length > 0;
@@ -247,6 +263,7 @@ const conditionsOf = (input: PolicyStatusInput): readonly ConditionResult[] => {
       reason: denials.length === 0 ? 'NothingDenied' : 'Forbidden',
       message: denials.join('; '),
     },
+    ...permittedToAct(input),
     ...(input.support === undefined ? [] : [input.support]),
     ...(CONCERNS.heals(policy) ? [refusalCondition(input), dataCondition(input)] : []),
     ...(CONCERNS.scales(policy) ? [scalingCondition(input.scaled ?? [])] : []),

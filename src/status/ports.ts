@@ -31,7 +31,8 @@ export interface StatusPorts extends ControllerPorts {
   readonly group: GroupLookup;
   /** One message for each call that was recently refused with 403, in a namespace or cluster-wide. */
   readonly denials: (namespace: string) => readonly string[];
-  /** Absent in models without RBAC. */
+  /** Whether such a call is needed only in Approve and Auto. Absent in models without RBAC, as is the next. */
+  readonly isForActing?: (denial: string) => boolean;
   readonly permissions?: RequestedPermissions;
   /** Absent in models without discovery. */
   readonly features?: ServerFeatures;

@@ -18,9 +18,9 @@ export class RequestedPermissions {
     this.#clock = clock;
   }
 
-  /** Lists the opt-in permissions that a policy needs and the operator lacks. */
+  /** Lists the opt-in permissions that a policy needs in order to act, and that the operator lacks. */
   async missingFor({ metadata: { namespace }, spec }: HealingPolicy): Promise<readonly string[]> {
-    if (spec.mode === 'Observe' || !spec.actions.some((step) => 'rollback' in step)) return [];
+    if (!spec.actions.some((step) => 'rollback' in step)) return [];
     for (const { kind, resourceName } of spec.targets.filter((each) => isHealable(each.kind))) {
       const { group, resource } = collectionOf(kind);
       const call = {
@@ -33,7 +33,7 @@ export class RequestedPermissions {
       };
       if (await this.#isDenied(call))
         return [
-          `may not patch ${resource}.${group}, which \`rollback\` needs: upgrade the chart with \`--set rbac.rollback=true\``,
+          `may not patch ${resource}.${group}, which \`rollback\` needs: upgrade the chart with \`--reuse-values --set rbac.rollback=true\``,
         ];
     }
     return [];

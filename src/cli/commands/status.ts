@@ -1,6 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { conditionOf, holders, modeOf, problemOf } from '../../console/views/policy-state.ts';
+import {
+  conditionOf,
+  holders,
+  modeOf,
+  neededToAct,
+  problemOf,
+} from '../../console/views/policy-state.ts';
 import { BUILT_IN, type KubeObject } from '../../kube/resource.ts';
 import { type ApprovalRequest, decisionArguments } from '../../objects/approval-request.ts';
 import { textAt } from '../../objects/raw-json.ts';
@@ -156,6 +162,8 @@ export const status: Subcommand = {
           ['NAMESPACE', 'NAME', 'MODE', 'LAST ACTION', 'STATE'],
           all.map(policyRow),
         );
+        for (const each of all.filter(neededToAct))
+          page.beside(2, [], { faint: `${each.metadata.name}: ${neededToAct(each)}` });
         if (all.length === 0 && policies.missing === '') {
           const { program, allNamespaces } = asked;
           page.line(

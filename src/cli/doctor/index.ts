@@ -14,6 +14,7 @@ import { queries } from './queries.ts';
 import { rights } from './rights.ts';
 import { shards } from './shards.ts';
 import { telemetry } from './telemetry.ts';
+import { traces } from './traces.ts';
 import { unfinished } from './unfinished.ts';
 
 /** Every check, in the order in which things must be mended. */
@@ -27,6 +28,7 @@ export const checks: readonly Check[] = [
   metricsServer,
   prometheus,
   telemetry,
+  traces,
   clocks,
   concurrency,
   unfinished,

@@ -1,9 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Asks the API server for each right of the operator's account whether it has it. */
-import { at } from '../../objects/raw-json.ts';
+import { conditionOf, neededToAct } from '../../console/views/policy-state.ts';
+import type { KubeObject } from '../../kube/resource.ts';
+import { at, textAt } from '../../objects/raw-json.ts';
 import type { Grant } from '../../rbac.ts';
+import { KINDS } from '../kinds.ts';
 import { grantsOf, type Installation, resourceNames } from '../manifests/rights.ts';
-import type { Check, Patient } from './check.ts';
+import type { Check, Finding, Patient } from './check.ts';
 import { applying, installationOf } from './installation.ts';
 
 /** Rights that fit into a sentence. */
@@ -35,6 +38,33 @@ const isAllowed = async (
   return at(review, 'status', 'allowed') === true;
 };
 
+const deniedNow = (policy: KubeObject): string => {
+  const condition = conditionOf(policy, 'RBACSatisfied');
+  return textAt(condition, 'status') === 'False'
+    ? `the operator lacks permissions: ${textAt(condition, 'message')}`
+    : '';
+};
+
+/** Some actions need permissions beyond the default ones. The statuses say which, so `status` and the console agree. */
+const ofPolicies = async ({ cluster }: Patient): Promise<readonly Finding[]> => {
+  const lists = await Promise.all(
+    [KINDS.clusterPolicies, KINDS.policies].map((type) => cluster.list({ type })),
+  );
+  const policies = lists.flatMap(({ items }) => items);
+  const findings = (state: Finding['state'], messageOf: (policy: KubeObject) => string) =>
+    [...Map.groupBy(policies.filter(messageOf), messageOf)]
+      .slice(0, MAX_NAMED)
+      .map(([message, same]) => {
+        const { namespace, name } = (same[0] as KubeObject).metadata;
+        const more = same.length > 1 ? ` and ${same.length - 1} more` : '';
+        return {
+          state,
+          says: `policy ${namespace ? `${namespace}/` : ''}${name}${more}: ${message}`,
+        };
+      });
+  return [...findings('problem', deniedNow), ...findings('warning', neededToAct)];
+};
+
 /** Looks which rights are missing. */
 export const rights: Check = async (patient) => {
   const installation = await installationOf(patient);
@@ -49,9 +79,10 @@ export const rights: Check = async (patient) => {
       return `${verb} ${grant.resources[0]}${group}${namespace === '' ? '' : ` in ${namespace}`}`;
     });
   if (missing.length === 0) {
-    return [
-      { state: 'fine', says: `the operator has all ${all.length} permissions that it needs` },
-    ];
+    const lacking = await ofPolicies(patient);
+    const which = lacking.length === 0 ? 'that it needs' : 'of a default installation';
+    const says = `the operator has all ${all.length} permissions ${which}`;
+    return [{ state: 'fine', says }, ...lacking];
   }
   const more =
     missing.length > MAX_NAMED ? `, and lacks ${missing.length - MAX_NAMED} more permissions` : '';

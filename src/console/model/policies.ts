@@ -54,6 +54,8 @@ export interface PolicyRow {
   readonly cases: Rows<PolicyCase>;
   /** Replica changes and leader transfers that it only simulated, newest first. */
   readonly simulated: Rows<{ readonly atMs: number; readonly text: string }>;
+  /** The permissions that Approve and Auto will need; missing: none. */
+  readonly neededToAct?: string;
   /** Switches it to the next mode; `null`: it is in Auto. */
   readonly promote: { readonly mode: string; readonly command: string } | null;
 }

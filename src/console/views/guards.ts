@@ -9,7 +9,7 @@ import type { IncidentStatus } from '../../api/incident.ts';
 import type { GuardReason } from '../../domain/reasons/actions.ts';
 import { isRefusalReason } from '../../domain/verdict.ts';
 import { actionIdOf, isOpen } from '../../objects/healing-action.ts';
-import type { GuardedAction } from '../../safety/guard-table.ts';
+import { DRY_RUN_GUARD, type GuardedAction } from '../../safety/guard-table.ts';
 import { type GuardId, guards } from '../../safety/guards/index.ts';
 import type { GuardRow, IncidentDetail } from '../model/incident.ts';
 
@@ -118,6 +118,12 @@ export const guardVerdicts = (facts: GuardFacts): IncidentDetail['guards'] => {
   if (last === undefined) return null;
   const action = actionIdOf(last);
   const blocked = last.status?.phase === 'Blocked' ? refusalIn(last.status) : null;
-  const passed = passedRows(facts, action);
+  const { missingPermission } = last.spec;
+  const passed = passedRows(facts, action).map(
+    (row): GuardRow =>
+      row.id === DRY_RUN_GUARD && missingPermission !== undefined
+        ? { ...row, verdict: 'notEvaluated', message: missingPermission }
+        : row,
+  );
   return { action, rows: blocked === null ? passed : refusedRows(passed, blocked) };
 };

@@ -16,7 +16,7 @@ import type { Ending, PolicyCase, PolicyRow } from '../model/policies.ts';
 import { incidentRow } from './incident-row.ts';
 import type { AnyIncident } from './objects.ts';
 import { counted, firstRows, msOf } from './parts.ts';
-import { modeOf, problemOf } from './policy-state.ts';
+import { modeOf, neededToAct, problemOf } from './policy-state.ts';
 
 const LIMITS = { cases: 20, simulated: 10 } as const;
 
@@ -141,9 +141,19 @@ const promotionOf = (policy: KubeObject): PolicyRow['promote'] => {
       ? `clusterhealingpolicy ${name}`
       : `healingpolicy ${name} -n ${namespace}`;
   const patch = JSON.stringify({ spec: { mode } });
-  return mode === undefined
-    ? null
-    : { mode, command: `kubectl patch ${object} --type=merge -p '${patch}'` };
+  if (mode === undefined) return null;
+  // The next upgrade of the chart would undo a patch of its policy, or conflict with it.
+  const { labels = {}, annotations = {} } = policy.metadata;
+  const [release, place] = ['name', 'namespace'].map(
+    (each) => annotations[`meta.helm.sh/release-${each}`],
+  );
+  const isOfChart =
+    labels['app.kubernetes.io/name'] === 'homeostat' &&
+    [release, place].every((each) => /^[a-z0-9.-]+$/.test(each ?? ''));
+  const command = isOfChart
+    ? `helm upgrade ${release} charts/homeostat -n ${place} --reuse-values --set recommendedPolicy.mode=${mode}`
+    : `kubectl patch ${object} --type=merge -p '${patch}'`;
+  return { mode, command };
 };
 
 const TRIGGER_HEALTH: Readonly<Record<string, Health>> = { Firing: 'critical', Inactive: 'ok' };
@@ -200,6 +210,7 @@ export const policyRow = (facts: PolicyFacts): PolicyRow => {
     blockedBy: blockedByOf(facts),
     cases: firstRows(cases, LIMITS.cases),
     simulated: simulatedOf(facts),
+    ...(neededToAct(policy) !== '' && { neededToAct: neededToAct(policy) }),
     promote: promotionOf(policy),
   };
 };

@@ -44,6 +44,10 @@ export const problemOf = (policy: KubeObject): string => {
     : `outside its maintenance windows until ${opensAt}`;
 };
 
+/** What a policy that does not act yet will need in order to act, in a sentence; empty: nothing. */
+export const neededToAct = (policy: KubeObject): string =>
+  textAt(conditionOf(policy, 'PermittedToAct'), 'message');
+
 /** The mode that a policy runs in, after any caps. */
 export const modeOf = (policy: KubeObject): string =>
   textAt(policy, 'status', 'effectiveMode') || textAt(policy, 'spec', 'mode');

@@ -67,7 +67,8 @@ export const RESULT_REASONS = {
   TooFewSamples: 'Fewer samples than `verify.minSamples` arrived, so the effect is not verified.',
   NotApproved:
     'The action has no approval. A HealingAction ends so when nobody approved it, or the guards did not pass, before the deadline.',
-  DryRunPassed: 'The server-side dry run was accepted. Nothing was changed.',
+  DryRunPassed:
+    'The guards passed, and so did the server-side dry run unless `spec.missingPermission` is set. Nothing was changed.',
 } as const;
 
 /** A key of {@link GUARD_REASONS}. */

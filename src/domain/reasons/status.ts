@@ -20,7 +20,7 @@ export const ACTION_PHASES = {
   Blocked: 'A guard refused after the HealingAction was created.',
   Rejected: 'An approver rejected the action. It is not requested again for this pod.',
   Expired: 'Nobody approved the action in time. It is requested again while it is needed.',
-  Simulated: 'Mode DryRun: the API server accepted a dry run. Nothing was changed.',
+  Simulated: 'Mode DryRun: the action would have been taken. Nothing was changed.',
 } as const;
 
 /** `status.state` of an Incident. */
@@ -92,13 +92,15 @@ export const CONDITION_REASONS = {
     SameWorkload: '`Conflicted`: another policy or autoscaler targets the same workload.',
     NoRival: '`Conflicted`: there is no conflict.',
     Forbidden: '`RBACSatisfied`: the operator lacks a permission; the message names it.',
-    NothingDenied: '`RBACSatisfied`: the API server has denied no request.',
+    NothingDenied: '`RBACSatisfied`: the operator lacks no permission that the present mode needs.',
+    PermissionNeeded:
+      '`PermittedToAct` is False: the policy works in Observe and DryRun, but Approve and Auto will need the permission that the message names.',
     NothingRefused: '`HealingRefused`: no guard refuses an action now.',
     Fresh: '`DataFresh`: every watched container has recent telemetry.',
     Stale: '`DataFresh`: a watched container has no recent telemetry.',
     NoData: '`DataFresh`: no telemetry of a selected container was evaluated yet.',
     DetectorFailed: '`DataFresh`: the detector of a trigger fails.',
-    NoTargets: '`DataFresh`, `Scaling`, `QuorumHealthy`: the policy selects nothing.',
+    NoTargets: '`DataFresh`, `Scaling`, `QuorumHealthy`, `Verified`: the policy selects nothing.',
     AtWork: '`Scaling`: every selected workload is being scaled.',
     MembersMismatch:
       '`QuorumHealthy`: every voter serves, but the pods of the StatefulSet are not the members of the database.',
@@ -121,6 +123,8 @@ export const CONDITION_REASONS = {
       '`Verified`: a workload is configured so that a healing cannot work; the message gives the patch.',
     SearchIncomplete:
       '`Verified`: the model checker reached a limit, or does not know an action of the policy.',
+    SelectsNothing:
+      '`Verified` is Unknown: a target of the policy, or an InvariantSpec of its namespace, matches no workload.',
     OwnPolicy: '`Overridden`: a HealingPolicy takes precedence for some workloads.',
     NoOwnPolicy: '`Overridden`: no HealingPolicy takes precedence.',
   },

@@ -122,7 +122,11 @@ const evaluateGuards = (state: ProtocolState, now: ClockReading): ProtocolTransi
 
 const planned = (state: ProtocolState, now: ClockReading): ProtocolTransition => {
   if (state.record.spec.mode === 'DryRun') {
-    const message = 'the dry run was accepted; nothing was changed';
+    const { missingPermission } = state.record.spec;
+    const message =
+      missingPermission === undefined
+        ? 'the dry run was accepted; nothing was changed'
+        : `the guards passed; nothing was changed. Approve and Auto will need a permission: ${missingPermission}`;
     return finish(state, { phase: 'Simulated', reason: 'DryRunPassed', message }, now);
   }
   if (state.record.spec.mode === 'Approve') return awaitApproval(state, now);

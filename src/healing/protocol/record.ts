@@ -142,6 +142,8 @@ export interface RecordParts {
   readonly actFacts: ActionFacts;
   /** Why the preferred variant is not used; `null` if it is used. */
   readonly fallbackReason: string | null;
+  /** Why the API server did not check a simulated action; missing: it did. */
+  readonly missingPermission?: string | undefined;
   readonly predicted: readonly PredictedState[];
   readonly attempt: number;
   readonly invariants: readonly RecordedInvariant[];
@@ -273,6 +275,9 @@ const specOf = (parts: RecordParts): HealingActionSpec | null => {
     ...(parts.fallbackReason === null
       ? {}
       : { fallback: parts.fallbackReason.slice(0, MAX_SUMMARY) }),
+    ...(parts.missingPermission !== undefined && {
+      missingPermission: parts.missingPermission.slice(-MAX_SUMMARY),
+    }),
     predicted: {
       // The first state is the current one, not a prediction.
       readyReplicas: parts.predicted.slice(1, 1 + MAX_PREDICTED).map(readyReplicasIn),

@@ -45,6 +45,58 @@ describe('doctor', () => {
     expect(code).toBe(1);
   });
 
+  it('says who sends traces, if a trigger reads them, without calling that a problem', async () => {
+    const telemetry = ['Present', 'Stale', 'Absent'].map((traces) => ({
+      workload: `Deployment/${traces}`,
+      traces,
+    }));
+    const tracesWith = async (trigger: object) => {
+      const object = {
+        metadata: { name: 'p', namespace: 'shop' },
+        spec: { triggers: [trigger] },
+        status: { telemetry },
+      };
+      const { out } = await say(new CannedTransport([{ in: 'healingpolicies', object }]), [
+        'doctor',
+        '-ojson',
+      ]);
+      return (JSON.parse(out) as readonly Finding[]).flatMap(
+        ({ state, says }) =>
+          /traces .* shop\/(\w+)/
+            .exec(says)
+            ?.slice(1)
+            .map((name) => `${name} ${state}`) ?? [],
+      );
+    };
+    expect(await tracesWith({ latency: {} })).toEqual([
+      'Present fine',
+      'Stale warning',
+      'Absent warning',
+    ]);
+    expect(await tracesWith({ memoryLeak: {} })).toEqual([]);
+  });
+
+  it.each([
+    ['PermittedToAct', 'warning', 'active'],
+    ['RBACSatisfied', 'problem', 'lacks permissions'],
+  ])('agrees with `status` where %s is False', async (type, state, shown) => {
+    const message = 'set rbac.rollback';
+    const conditions = [
+      { type: 'Ready', status: 'True' },
+      { type, status: 'False', message },
+    ];
+    const object = { metadata: { name: 'all' }, status: { conditions } };
+    const pages = {
+      '/apis/authorization.k8s.io/v1/subjectaccessreviews': { status: { allowed: true } },
+    };
+    const transport = new CannedTransport([{ in: 'clusterhealingpolicies', object }], [], pages);
+    const found: readonly Finding[] = JSON.parse((await say(transport, ['doctor', '-ojson'])).out);
+    expect(found.filter(({ says }) => says.includes(message))).toMatchObject([{ state }]);
+    expect(found.filter(({ says }) => says.includes('that it needs'))).toEqual([]);
+    const { out } = await say(transport, ['status', '-A'], { columns: null });
+    expect(out).toMatch(new RegExp(`${shown}[^]*${message}`));
+  });
+
   it('knows its own remedy for approvals', async () => {
     const { out } = await say(new CannedTransport([]), ['manifests', 'approvals']);
     const applied = parseAllDocuments(out).map((each): Canned => {

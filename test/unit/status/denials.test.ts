@@ -18,6 +18,15 @@ const open = () => {
 };
 
 describe('Denials', () => {
+  it('knows which of them only acting needs', () => {
+    const { denials } = open();
+    for (const call of [evict, write, { ...evict, verb: 'list', resource: 'pods' }])
+      denials.answered(call, 403);
+    expect(denials.list().filter((each) => denials.isForActing(each))).toEqual([
+      'may not create pods/eviction',
+    ]);
+  });
+
   it('tells a missing right once and lists it until the call succeeds', () => {
     const { told, denials } = open();
     denials.answered(evict, 403);

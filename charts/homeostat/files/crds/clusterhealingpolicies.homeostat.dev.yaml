@@ -584,7 +584,7 @@ spec:
                           pullRequest:
                             type: boolean
                             description: Opens a pull request that reverts the release, if the administrator has listed its repository for this namespace. Defaults to false.
-                        description: Returns to the template before a rollout that is the cause; aborts the update of an Argo Rollout. Needs the chart value `rbac.rollback`.
+                        description: Returns to the template before a rollout that is the cause; aborts the update of an Argo Rollout. In Approve and Auto it needs the chart value `rbac.rollback`.
                       autoscale:
                         type: object
                         properties:

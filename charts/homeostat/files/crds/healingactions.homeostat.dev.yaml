@@ -564,6 +564,10 @@ spec:
                     - badTemplate
                     - escalateAfter
                   description: Reconciliation that is suspended for the rollback, until Git no longer has the bad template.
+                missingPermission:
+                  type: string
+                  maxLength: 1024
+                  description: "Only in mode DryRun: the permission that Approve and Auto will need. Without it, the API server could not check the requests."
                 fallback:
                   type: string
                   maxLength: 1024
@@ -812,7 +816,7 @@ spec:
                         pullRequest:
                           type: boolean
                           description: Opens a pull request that reverts the release, if the administrator has listed its repository for this namespace. Defaults to false.
-                      description: Returns to the template before a rollout that is the cause; aborts the update of an Argo Rollout. Needs the chart value `rbac.rollback`.
+                      description: Returns to the template before a rollout that is the cause; aborts the update of an Argo Rollout. In Approve and Auto it needs the chart value `rbac.rollback`.
                   x-kubernetes-validations:
                     - rule: "[has(self.resize), has(self.restart), has(self.rollback)].filter(isSet, isSet).size() == 1"
                       message: "must have exactly one action: `resize`, `restart` or `rollback`; without settings write `resize: {}`"

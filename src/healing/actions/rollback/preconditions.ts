@@ -52,7 +52,7 @@ export const rollbackParams = z
       ),
   })
   .describe(
-    'Returns to the template before a rollout that is the cause; aborts the update of an Argo Rollout. Needs the chart value `rbac.rollback`.',
+    'Returns to the template before a rollout that is the cause; aborts the update of an Argo Rollout. In Approve and Auto it needs the chart value `rbac.rollback`.',
   );
 
 /** `rollback` in a step. */

@@ -69,10 +69,19 @@ const group = (finding: object, record: object = {}) => ({
   view: { course: { finding } },
   record: { failure: null, ...record },
 });
-const verified = (findings: readonly object[], workloads: readonly object[] = []) => {
+const verified = (
+  findings: readonly object[],
+  workloads: readonly object[] = [],
+  unchecked: readonly object[] = [],
+) => {
   const id = { kind: 'HealingPolicy', namespace: 'shop', name: 'web' };
-  const own = (each: object) => ({ policies: [id], level: 'warning', workload: id, ...each });
-  const report = { findings: findings.map(own), workloads: workloads.map(own) };
+  const common = { policies: [id], level: 'warning', workload: id, object: id, notExplored: [] };
+  const own = (each: object) => ({ ...common, ...each });
+  const report = {
+    findings: findings.map(own),
+    workloads: workloads.map(own),
+    unchecked: unchecked.map(own),
+  };
   return { verified: verifiedOf(partial(report), partial({ id, raw: base }), 'shop') };
 };
 
@@ -84,6 +93,7 @@ const policyInputs = (): readonly object[] => [
   { overLimit: 'too many' },
   withSpec({ actions: [{ name: 'step', action: { type: 'NoSuchAction' } }] }),
   { denials: ['pods'] },
+  ...['DryRun', 'Auto'].map((effectiveMode) => ({ deniedToAct: ['patch'], effectiveMode })),
   { rivals: ['other'] },
   { targets: { pods: 0, healthy: 0 } },
   ...[0, 10].map((starting) => ({ targets: { pods: 10, healthy: 0 }, starting })),
@@ -108,6 +118,8 @@ const policyInputs = (): readonly object[] => [
   ),
   { verified: new Verifications(partial({}), partial({}), '').conditionFor(base) },
   verified([]),
+  verified([], [{ verdict: 'Holds' }]),
+  verified([], [{ verdict: 'Holds' }], [{}]),
   verified([], [{ verdict: 'Inconclusive' }]),
   verified([{ rule: 'NoReadinessProbe' }]),
   verified([{ rule: 'Violation' }]),

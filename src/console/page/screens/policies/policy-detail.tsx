@@ -76,6 +76,7 @@ export const PolicyDetail = ({ policy }: { policy: PolicyRow }) => (
             If you agree with what it proposed, switch it to {policy.promote.mode}:
           </p>
           <Command text={policy.promote.command} />
+          {policy.neededToAct && <p class="muted">{policy.neededToAct}</p>}
         </footer>
       )}
     </section>

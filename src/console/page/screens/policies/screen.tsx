@@ -14,7 +14,14 @@ import { PolicyDetail, policyName } from './policy-detail.tsx';
 const keyOf = ({ namespace, name }: PolicyRow): string => `${namespace ?? ''}/${name}`;
 
 const columnsOf = (selected: PolicyRow): readonly Column<PolicyRow>[] => [
-  { title: 'State', kind: 'narrow', cell: ({ state }) => <Status {...state} /> },
+  {
+    title: 'State',
+    kind: 'narrow',
+    // The reason can be a long sentence, which the details show.
+    cell: ({ state }) => (
+      <Status {...state} {...(state.health !== 'ok' && { text: 'Not active' })} />
+    ),
+  },
   {
     title: 'Policy',
     cell: (policy) => (
