@@ -11,6 +11,8 @@ export interface Refusal {
   readonly message: string;
   /** The pod of a quorum leader: the refusal ends when another member leads. */
   readonly leaderToMove?: string | undefined;
+  /** When it ends at the latest if nothing else changes, in RFC 3339; missing: that is not known. */
+  readonly until?: string | undefined;
 }
 
 /** What was seen of one container under one trigger, and what was decided about it. */

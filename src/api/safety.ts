@@ -34,8 +34,14 @@ export type Budget = z.output<typeof budgetSchema>;
 const stormSchema = z.object({
   unhealthyAbove: countOrPercentSchema
     .default('40%')
-    .describe('A storm is in progress while more than this many target pods are unhealthy.'),
-  cooldown: durationSchema.default('5m').describe('How long actions stay blocked after a storm.'),
+    .describe(
+      'A storm is in progress while more than this many target pods have become unhealthy in the last 10 minutes, or on a lost node in the last hour. OOM-killed pods do not count, and a percentage needs at least two pods.',
+    ),
+  cooldown: durationSchema
+    .default('5m')
+    .describe(
+      'How long actions stay blocked after a storm. Rollbacks, restarts for a deadlock, and actions on a leak that keep every ready replica do not wait for it.',
+    ),
 });
 
 const cooldownSchema = z.object({
@@ -58,7 +64,7 @@ const breakerSchema = z.object({
     .max(100)
     .default(3)
     .describe(
-      'Number of failed or inconclusive actions in the window that opens the breaker. After the first failure, actions that are not yet verified also count toward this number.',
+      'Number of failed or inconclusive actions in the window that opens the breaker. After a failure, actions that are not yet verified also count toward this number, until a later one has succeeded.',
     ),
   window: durationFrom('1s').default('4h').describe('Window in which failures are counted.'),
   openFor: durationFrom('1s')
@@ -75,7 +81,7 @@ const recurrenceSchema = z.object({
     .max(100)
     .optional()
     .describe(
-      'Maximum consecutive restarts of a container and its replacements for one cause before the Incident is escalated. Defaults to 3 if a restart removes a ready replica. Otherwise, by default, restarts continue while each pod runs at least ten times as long as it took to replace.',
+      'Maximum consecutive restarts of a container and its replacements for one cause before the Incident is escalated. Defaults to 3 if a restart removes a ready replica. Otherwise, by default, restarts continue while each pod runs at least ten times as long as it took to replace, or three times if it leaks.',
     ),
   window: durationFrom('1s').default('6h').describe('How far back restarts count.'),
 });
@@ -101,7 +107,7 @@ export const safetySchema = ruled(
     storm: stormSchema
       .prefault({})
       .describe(
-        'Blocks actions while many pods are unhealthy, which suggests that the cause is elsewhere.',
+        'Blocks actions while many pods newly fail together, which suggests that the cause is elsewhere.',
       ),
     budgets: listBy('name', budgetSchema, { min: 1, max: 20 })
       .optional()
@@ -112,7 +118,7 @@ export const safetySchema = ruled(
     breaker: breakerSchema
       .prefault({})
       .describe(
-        'Circuit breaker that stops actions when they do not help: for the whole policy if they remove a ready replica, otherwise for the one workload.',
+        'Circuit breaker that stops actions when they do not help: for the whole policy if they remove a ready replica, otherwise for that kind of action on the one workload.',
       ),
     recurrence: recurrenceSchema
       .prefault({})

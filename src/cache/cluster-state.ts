@@ -17,7 +17,7 @@ import { HOLDS, type ReplicaHold } from '../api/replica-hold.ts';
 import type { ObjectMeta } from '../api/scalars.ts';
 import type { UnixMs } from '../domain/clock.ts';
 import type { ServiceFacts } from '../domain/entity.ts';
-import type { PodFacts, WorkloadFacts } from '../domain/healing.ts';
+import type { WorkloadFacts } from '../domain/healing.ts';
 import type { FieldRevert } from '../domain/livelock.ts';
 import type { ReleaseId } from '../domain/release.ts';
 import { ROLLOUTS } from '../domain/workload-kinds.ts';
@@ -179,5 +179,5 @@ export interface Neighbours {
   /** What happened before this moment is in it. */
   readonly observedAtMs: UnixMs;
   /** The pods that a workload owns. */
-  podsOf(workloadUid: string): readonly PodFacts[];
+  podsOf(workloadUid: string): readonly ObservedPod[];
 }

@@ -44,6 +44,8 @@ export interface PodTrouble {
   readonly sinceMs: UnixMs;
   /** While it is `Starting`: the time that its probes allow from the start of its containers; missing: none. */
   readonly startupMs?: number;
+  /** In a crash loop: the kubelet's present delay before the next start. */
+  readonly backoffMs?: number;
 }
 
 /**

@@ -59,6 +59,10 @@ export interface Plan {
   readonly together?: readonly Plan[];
 }
 
+/** Returns whether a plan is for the memory leak of one container. */
+export const isLeakPlan = ({ diagnosis }: Pick<Plan, 'diagnosis'>): boolean =>
+  diagnosis.cause === 'MemoryLeak' && diagnosis.evidence.symptom === undefined;
+
 /** The mode that a plan is made for, as its record says it. */
 export const modeOfPlan = ({
   live,

@@ -1,18 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 import type { HealingAction } from '../api/healing-action.ts';
+import type { UnixMs } from '../domain/clock.ts';
+import type { PodTrouble } from '../domain/entity.ts';
 import type { PodFacts, WorkloadFacts } from '../domain/healing.ts';
 import { RELEASED } from '../domain/marks.ts';
 import { isStopgapRecord, phaseOf } from '../objects/healing-action.ts';
-
-/** How many replicas a policy's targets should have, and how many serve. */
-export interface Population {
-  readonly total: number;
-  readonly healthy: number;
-}
+import type { FailedReplica, Population } from '../safety/storm-state.ts';
+import { failedReplicas } from './failed-replicas.ts';
 
 /** A pod with the uid of the workload that owns it in the end; `null`: none. */
 export interface OwnedFacts {
   readonly facts: PodFacts;
+  readonly trouble?: PodTrouble;
   readonly workloadUid: string | null;
 }
 
@@ -44,16 +43,17 @@ export const population = (
   workloads: readonly WorkloadFacts[],
   pods: readonly OwnedFacts[],
   records: readonly HealingAction[],
+  nowMs: UnixMs,
 ): Population => {
-  const living = Map.groupBy(
-    pods.filter(({ facts }) => isLiving(facts)),
-    ({ workloadUid }) => workloadUid,
-  );
+  const byWorkload = Map.groupBy(pods, ({ workloadUid }) => workloadUid);
   const disrupting = Map.groupBy(records.filter(isDisrupting), ({ spec }) => spec.workload.uid);
   let total = 0;
   let healthy = 0;
-  for (const { ref, desiredReplicas } of workloads) {
-    const own = living.get(ref.uid) ?? [];
+  const failed: (readonly FailedReplica[])[] = [];
+  for (const workload of workloads) {
+    const { ref, desiredReplicas } = workload;
+    const all = byWorkload.get(ref.uid) ?? [];
+    const own = all.filter(({ facts }) => isLiving(facts));
     const kept = own.filter((pod) => !isReleased(pod)).length;
     const wanted = Math.max(desiredReplicas, kept);
     const ready = own.filter(({ facts }) => facts.ready).length;
@@ -61,8 +61,10 @@ export const population = (
     const isThere = ({ spec, status }: HealingAction): boolean =>
       status?.phase === 'Admitted' && own.some(({ facts }) => facts.uid === spec.target.uid);
     const taken = disrupting.get(ref.uid)?.filter((record) => !isThere(record)).length ?? 0;
+    const unhealthy = Math.max(0, wanted - ready - taken);
     total += wanted;
-    healthy += Math.min(wanted, ready + taken);
+    healthy += wanted - unhealthy;
+    failed.push(failedReplicas(workload, all, { unhealthy, nowMs }));
   }
-  return { total, healthy };
+  return { total, healthy, failed: failed.flat() };
 };

@@ -46,7 +46,7 @@ export const readPods = async (
   return bothFacts(pods, replicaSets, (items, sets) => {
     const owners = replicaSetOwners(sets);
     const owned = observedPods(items).map((pod) => {
-      return { pod, facts: pod.facts, workloadUid: workloadUidOf(pod, owners) };
+      return { ...pod, pod, workloadUid: workloadUidOf(pod, owners) };
     });
     return { pods: owned, replicaSets: sets };
   });

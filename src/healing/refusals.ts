@@ -36,8 +36,8 @@ export class Refusals {
   of(incident: string): Refusal | null {
     const refusal = this.#byIncident.get(incident);
     if (refusal === undefined) return null;
-    const { reason, message, leaderToMove } = refusal;
-    return { reason, message, ...(leaderToMove && { leaderToMove }) };
+    const { reason, message, leaderToMove, until } = refusal;
+    return { reason, message, ...(leaderToMove && { leaderToMove }), ...(until && { until }) };
   }
 
   /** Returns the last refusal for display, including that of the stopgap if it differs. */

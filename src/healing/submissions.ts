@@ -3,6 +3,7 @@
 import type { Refusal } from '../api/container-decision.ts';
 import type { HealingAction } from '../api/healing-action.ts';
 import type { HealingPolicy } from '../api/healing-policy.ts';
+import { timeText } from '../domain/clock.ts';
 import { changesWorkload, type Plan } from '../domain/healing.ts';
 import type { BlockReason } from '../domain/verdict.ts';
 import type { ActionRunner } from './action-runner.ts';
@@ -170,7 +171,7 @@ export const refusalOf = (
     case 'inDoubt':
       return { reason: 'FactMissing', message: submission.message, wait };
     case 'refused': {
-      const { verdict, retryAfterMs } = submission;
+      const { verdict, retryAfterMs, facts } = submission;
       if (verdict.kind === 'Unknown') {
         return { reason: 'FactMissing', message: verdict.missing, wait: { ...wait, retryAfterMs } };
       }
@@ -179,6 +180,7 @@ export const refusalOf = (
         reason,
         message,
         ...(leaderToMove && { leaderToMove }),
+        ...(againInMs !== null && { until: timeText(facts.nowMs + againInMs) }),
         wait: { retryAfterMs, againInMs },
       };
     }

@@ -55,6 +55,17 @@ const containerTrouble = (raw: unknown, { containers }: PodFacts): string | null
   return `container ${crashed.name} has terminated (${crashed.lastTermination?.reason ?? 'Error'})`;
 };
 
+/** Reads the longest delay from messages such as "back-off 1m20s restarting failed container"; 0: there is none. */
+const backoffMsOf = (raw: unknown): number =>
+  Math.max(
+    0,
+    ...listAt(raw, 'status', 'containerStatuses').map((status) => {
+      const message = textAt(status, 'state', 'waiting', 'message');
+      const [, minutes = 0, seconds = 0] = /^back-off (?:(\d+)m)?(\d+)s /.exec(message) ?? [];
+      return 1_000 * (60 * Number(minutes) + Number(seconds));
+    }),
+  );
+
 /** The fields of a probe that {@link startupMsOf} reads. */
 export const PROBE_TIMING = ['initialDelaySeconds', 'periodSeconds', 'failureThreshold'] as const;
 
@@ -85,7 +96,10 @@ export const podTrouble = (raw: unknown, pod: PodFacts, isStarting: boolean): Po
   }
   const phase = pod.phase === 'Pending' ? 'Pending' : 'not Ready';
   const container = containerTrouble(raw, pod);
-  if (container !== null) return { state: 'Waiting', text: `${phase}: ${container}`, sinceMs };
+  if (container !== null) {
+    const [text, backoffMs] = [`${phase}: ${container}`, backoffMsOf(raw)];
+    return { state: 'Waiting', text, sinceMs, ...(backoffMs > 0 && { backoffMs }) };
+  }
   if (isStarting) {
     const startupMs = Math.max(0, ...listAt(raw, 'spec', 'containers').map(startupMsOf));
     const text = 'starting and not Ready yet';

@@ -38,7 +38,8 @@ export interface BreakerState {
   readonly unproven: number;
   /**
    * No more may begin before one of those has its outcome: HalfOpen lets one through, and after a
-   * failure no more are in progress than would open the breaker. So a burst of actions cannot outrun the breaker.
+   * failure no more are in progress than would open the breaker, until one that began later has succeeded. So a burst
+   * of actions cannot outrun the breaker.
    */
   readonly awaiting: boolean;
 }
@@ -47,11 +48,15 @@ type Outcome = { readonly atMs: UnixMs; readonly actedAtMs: UnixMs; readonly fai
 
 const FAILING: ReadonlySet<string> = new Set(['Failed', 'Inconclusive']);
 
+/** A scale-down deletes the newest pod, and a rollout every pod. If the action cost nothing, that is no warning. */
+const wasInterrupted = ({ reason, disrupts }: ActionSummary): boolean =>
+  reason === 'ReplacementLost' && !disrupts;
+
 /** Inconclusive counts as failure; Blocked, Simulated and Undone say nothing about whether acting helps. */
 const outcomesOf = (records: readonly ActionSummary[]): readonly Outcome[] =>
   records
     .flatMap((record): Outcome[] => {
-      const failed = FAILING.has(record.phase);
+      const failed = FAILING.has(record.phase) && !wasInterrupted(record);
       if (record.finishedAtMs === null || !(failed || record.phase === 'Succeeded')) return [];
       const actedAtMs = record.actedAtMs ?? record.createdAtMs;
       return [{ atMs: record.finishedAtMs, actedAtMs, failed }];
@@ -96,12 +101,16 @@ export const breakerState = (
   limits: BreakerLimits,
   nowMs: UnixMs,
 ): BreakerState => {
-  const replay = replayed(outcomesOf(records), limits, nowMs);
+  const outcomes = outcomesOf(records);
+  const replay = replayed(outcomes, limits, nowMs);
   const failures = replay.failedAtMs.filter((at) => nowMs - at < limits.windowMs).length;
   const unproven = records.filter((record) => record.open).length;
   const counts = { failures, unproven };
   if (replay.trippedAtMs === null) {
-    const awaiting = failures > 0 && unproven > 0 && failures + unproven >= limits.failures;
+    const failedAtMs = replay.failedAtMs.at(-1) ?? 0;
+    const hasHelpedSince = outcomes.some((each) => !each.failed && each.actedAtMs >= failedAtMs);
+    const awaiting =
+      failures > 0 && !hasHelpedSince && unproven > 0 && failures + unproven >= limits.failures;
     return { state: 'Closed', ...counts, reopensAtMs: null, awaiting };
   }
   const reopensAtMs = replay.trippedAtMs + limits.openForMs;

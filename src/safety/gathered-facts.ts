@@ -6,7 +6,6 @@
 
 import type { BoundObjects, BoundTelemetry } from '../api/binding.ts';
 import type { InvariantSpec } from '../api/invariant-spec.ts';
-import type { UnixMs } from '../domain/clock.ts';
 import type { Disturbance } from '../domain/disturbance.ts';
 import type { Fact } from '../domain/fact.ts';
 import type { GroupStanding } from '../domain/group-standing.ts';
@@ -23,6 +22,7 @@ import type { Livelock } from '../domain/livelock.ts';
 import type { RequestMinute } from '../domain/measured.ts';
 import type { BlockReason } from '../domain/verdict.ts';
 import type { ChangeFacts } from './change-facts.ts';
+import type { Population } from './storm-state.ts';
 
 /** The first of an action's own checks that did not pass. */
 export interface Objection {
@@ -64,9 +64,7 @@ export interface GatheredFacts extends Omit<ChangeFacts, 'dryRun'> {
   /** All pods of the workload, the target among them. */
   readonly peers: Fact<readonly PodFacts[]>;
   /** All pods of all workloads that the policy targets; for a rollback or a deadlock, without those that it is to cure. */
-  readonly population: Fact<{ readonly total: number; readonly healthy: number }>;
-  /** End of the last storm of this policy, from its status; `null`: none is remembered. */
-  readonly stormEndedAtMs: Fact<UnixMs | null>;
+  readonly population: Fact<Population>;
   readonly corroboration: Fact<CorroborationSeries>;
   /** The disturbance that the plan's problem belongs to, by the newest diagnosis; a known `null`: none. */
   readonly disturbance: Fact<Disturbance | null>;

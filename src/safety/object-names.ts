@@ -15,3 +15,12 @@ export const policyText = ({ metadata: { namespace, name }, cluster }: HealingPo
   cluster === undefined
     ? `HealingPolicy ${namespace}/${name}`
     : `ClusterHealingPolicy ${name} in namespace ${namespace}`;
+
+const MAX_NAMED = 5;
+
+/** Lists the first few distinct names, in a stable order. */
+export const nameList = (names: readonly string[]): string => {
+  const sorted = [...new Set(names)].toSorted();
+  const more = sorted.length > MAX_NAMED ? ` and ${sorted.length - MAX_NAMED} more` : '';
+  return `${sorted.slice(0, MAX_NAMED).join(', ')}${more}`;
+};

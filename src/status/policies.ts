@@ -29,7 +29,6 @@ import { effectiveMode } from '../safety/effective-mode.ts';
 import { scalingCondition } from '../scaling/condition.ts';
 import type { ScalingController } from '../scaling/controller.ts';
 import { clusterPolicyStatus, type NamespaceStatus } from './cluster-policy-status.ts';
-import { startingReplicas } from './first-start.ts';
 import { OthersChanges } from './others-changes.ts';
 import { policyStatus } from './policy-status.ts';
 import { PolicyStatusWriter, refreshMs } from './policy-status-writer.ts';
@@ -296,13 +295,14 @@ export class PolicyStatuses {
   ): HealingPolicyStatus {
     const { state, clock, denials, isForActing } = this.#ports;
     const records = state.actions(policy.metadata.namespace);
-    const { total, healthy } = population(
+    const { total, healthy, failed } = population(
       targets.workloads,
       targets.pods.map(({ pod, workload }) => ({
-        facts: pod.facts,
+        ...pod,
         workloadUid: workload.ref.uid,
       })),
       records,
+      clock.wallMs(),
     );
     const { namespace, uid: policyUid } = policy.metadata;
     const denied = Object.groupBy(denials(namespace), (each) =>
@@ -324,7 +324,7 @@ export class PolicyStatuses {
         healthy,
         protected: targets.workloads.filter((each) => protectingMark(each) !== null).length,
       },
-      starting: startingReplicas(targets, clock.wallMs()),
+      failed,
       decisions: this.#decisions.query({ namespace, policyUid }),
       failures: this.#failuresOf(policyUid),
       records: summariesOf(records),

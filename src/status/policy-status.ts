@@ -27,7 +27,7 @@ import { unknownStep } from '../healing/unknown-step.ts';
 import type { triggerRows } from '../quorum/triggers.ts';
 import { type BreakerState, breakerState } from '../safety/breaker-state.ts';
 import { countedHolds, highestBudgetUsage } from '../safety/budget-usage.ts';
-import { isStorm, nextStorm, type Storm } from '../safety/storm-state.ts';
+import { activeStorm, nextStorm, type Population } from '../safety/storm-state.ts';
 import { windowBlockOf } from '../safety/window-state.ts';
 import { scalingCondition, scalingProblems } from '../scaling/condition.ts';
 import type { ScaledWorkload } from '../scaling/controller.ts';
@@ -49,8 +49,7 @@ export interface PolicyStatusInput {
     readonly healthy: number;
     readonly protected: number;
   };
-  /** How many of the unhealthy pods belong to a workload that is starting for the first time. */
-  readonly starting: number;
+  readonly failed: Population['failed'];
   /** The evidence and the decision for every container and trigger. */
   readonly decisions: readonly ContainerDecision[];
   /** Why a trigger's detector fails, by trigger name. */
@@ -82,22 +81,34 @@ export interface PolicyStatusInput {
   readonly nowMs: UnixMs;
 }
 
-const storedStorm = ({ policy }: PolicyStatusInput): Storm | null => {
-  const { since, until } = policy.status?.storm ?? {};
-  if (since === undefined) return null;
-  return { sinceMs: Date.parse(since), endedAtMs: until === undefined ? null : Date.parse(until) };
-};
-
-const stormNow = (input: PolicyStatusInput): boolean =>
-  isStorm(
-    { total: input.targets.pods, healthy: input.targets.healthy },
-    input.policy.spec.safety.storm.unhealthyAbove,
-  );
+const populationOf = ({ targets, failed }: PolicyStatusInput): Population => ({
+  total: targets.pods,
+  healthy: targets.healthy,
+  failed,
+});
 
 /** A first start blocks actions like a storm, but needs no cooldown afterwards, so it is not stored. */
 const isOnlyStart = (input: PolicyStatusInput): boolean => {
-  const started = { ...input.targets, pods: input.targets.pods - input.starting };
-  return stormNow(input) && !stormNow({ ...input, targets: started });
+  const { policy, nowMs } = input;
+  const all = populationOf(input);
+  const failed = all.failed.filter(({ isFirstStart }) => !isFirstStart);
+  const started = { ...all, total: all.total - all.failed.length + failed.length, failed };
+  return activeStorm(policy, all, nowMs) !== null && activeStorm(policy, started, nowMs) === null;
+};
+
+const stormCondition = (input: PolicyStatusInput): ConditionResult => {
+  const { policy, targets, failed, nowMs } = input;
+  const type = 'StormActive';
+  const storm = activeStorm(policy, populationOf(input), nowMs);
+  if (storm === null) {
+    const message = `${targets.pods - targets.healthy} of ${targets.pods} pods are unhealthy`;
+    return { type, holds: false, reason: 'Calm', message };
+  }
+  if (!isOnlyStart(input))
+    return { type, holds: true, reason: 'ManyUnhealthy', message: storm.message };
+  const starting = failed.filter(({ isFirstStart }) => isFirstStart).length;
+  const message = `${starting} of ${targets.pods} pods are starting for the first time`;
+  return { type, holds: true, reason: 'Starting', message };
 };
 
 /** From the most to the least permissive. */
@@ -107,13 +118,15 @@ const BREAKER_STATES = ['Closed', 'HalfOpen', 'Open'] as const;
 const counted = ({ records, effectiveMode }: PolicyStatusInput): readonly ActionSummary[] =>
   records.filter(({ live, action }) => live === isActingMode(effectiveMode) && !isStopgap(action));
 
-/** Returns the most open breaker. Disruptive actions share one, and other actions have one for each workload. */
+/** Returns the most open breaker. Disruptive actions share one, and each other kind has one for each workload. */
 const breakerNow = (input: PolicyStatusInput): BreakerState => {
   const { policy, nowMs } = input;
   const { failures, window, openFor } = policy.spec.safety.breaker;
   const limits = { failures, windowMs: durationMs(window), openForMs: durationMs(openFor) };
   const own = counted(input).filter((each) => each.policyUid === policy.metadata.uid);
-  const groups = Map.groupBy(own, ({ disrupts, workloadUid }) => (disrupts ? '' : workloadUid));
+  const groups = Map.groupBy(own, ({ disrupts, workloadUid, action }) =>
+    disrupts ? '' : `${workloadUid}/${action}`,
+  );
   const rank = ({ state, failures: count }: BreakerState): number =>
     BREAKER_STATES.indexOf(state) * 1_000 + count;
   return [...groups.values()]
@@ -224,14 +237,12 @@ const conflictCondition = ({ policy, rivals, scaled = [] }: PolicyStatusInput): 
 };
 
 const conditionsOf = (input: PolicyStatusInput): readonly ConditionResult[] => {
-  const { policy, targets, freezes } = input;
+  const { policy, freezes } = input;
   const denials = denialsOf(input);
   const { suspend, pauseRequests } = policy.spec;
   const pauses = [...(suspend ? ['`spec.suspend` is true'] : []), ...pauseRequests, ...freezes];
   const isPaused = pauses.length > 0;
   const breaker = breakerNow(input);
-  const storm = stormNow(input);
-  const unhealthy = `${targets.pods - targets.healthy} of ${targets.pods} pods are unhealthy`;
   return [
     readyCondition(input, isPaused),
     {
@@ -240,16 +251,7 @@ const conditionsOf = (input: PolicyStatusInput): readonly ConditionResult[] => {
       reason: isPaused ? 'Requested' : 'NotRequested',
       message: pauses.join(', '),
     },
-    {
-      type: 'StormActive',
-      holds: storm,
-      reason: storm ? 'ManyUnhealthy' : 'Calm',
-      message: unhealthy,
-      ...(isOnlyStart(input) && {
-        reason: 'Starting',
-        message: `${input.starting} of ${targets.pods} pods are starting for the first time`,
-      }),
-    },
+    stormCondition(input),
     {
       type: 'BreakerOpen',
       holds: breaker.state === 'Open',
@@ -348,7 +350,7 @@ const windowsStatus = ({ policy: { spec }, nowMs }: PolicyStatusInput) => {
 export const policyStatus = (input: PolicyStatusInput): HealingPolicyStatus => {
   const { policy, effectiveMode, nowMs } = input;
   const breaker = breakerNow(input);
-  const storm = nextStorm(storedStorm(input), isOnlyStart(input) ? null : stormNow(input), nowMs);
+  const storm = nextStorm(policy, isOnlyStart(input) ? null : populationOf(input), nowMs);
   // By default, budgets count the disruptive actions.
   const { budgets } = limitsFor(policy.spec.safety, true);
   const holds = countedHolds(policy.spec.safety, isActingMode(effectiveMode), input.holds);

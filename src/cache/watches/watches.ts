@@ -277,7 +277,7 @@ export class Watches {
     if (ageMs === null) return null;
     return {
       observedAtMs: this.#options.clock.wallMs() - ageMs,
-      podsOf: (uid) => this.#index.podsOf(uid).map(({ facts }) => facts),
+      podsOf: (uid) => this.#index.podsOf(uid),
     };
   }
 

@@ -22,7 +22,7 @@ export const GUARD_REASONS = {
   Inhibited: 'The root cause is in another workload, which the message names.',
   NotConfident: 'The root cause is not certain enough, or this action does not fix it.',
   StormActive:
-    'Many target pods are unhealthy or recently were, or several quorum groups are partitioned.',
+    'Many target pods have newly become unhealthy, or several quorum groups are partitioned.',
   MinHealthy:
     'Too few replicas would stay ready. For a quorum group: it is not Healthy, would lose its majority, or must transfer leadership first.',
   BreakerOpen: 'The circuit breaker is open, because recent actions of this policy did not help.',

@@ -83,9 +83,10 @@ export const CONDITION_REASONS = {
       '`Ready` is True: the policy is valid, but `spec.namespaceSelector` selects no namespace, or none that a shard owns yet.',
     Requested: '`Paused`: the policy is suspended or paused, or its namespace is frozen.',
     NotRequested: '`Paused`: nobody has paused the policy.',
-    ManyUnhealthy: '`StormActive`: more pods are unhealthy than `safety.storm` allows.',
+    ManyUnhealthy:
+      '`StormActive`: more pods have newly become unhealthy than `safety.storm` allows.',
     Starting: '`StormActive`: many pods are starting for the first time.',
-    Calm: '`StormActive`: few or no pods are unhealthy.',
+    Calm: '`StormActive`: few or no pods have newly become unhealthy.',
     Closed: '`BreakerOpen`: the circuit breaker allows actions.',
     HalfOpen: '`BreakerOpen`: the circuit breaker allows one trial action.',
     Open: '`BreakerOpen`: the circuit breaker refuses actions.',

@@ -167,7 +167,8 @@ const withSymptom = (
   if (ladder === 'observed') return open('Observed', 'mode Observe: nothing is done');
   if (ladder === 'step') {
     if (refusal === null) return open('Detected', 'a step is about to be taken');
-    return { state: refusal.reason === 'Recurrence' ? 'Escalated' : 'Open', ...refusal };
+    const { until: _, ...why } = refusal;
+    return { state: why.reason === 'Recurrence' ? 'Escalated' : 'Open', ...why };
   }
   const last = actions.at(-1);
   if (last?.status === undefined) return whyNoStep(found, shown);

@@ -53,8 +53,9 @@ export const gatherCorroboration = async (
   const windowMs = evidence.window.toMs - evidence.window.fromMs;
   const isTooShort = samples.length < MIN_POINTS || spanMs < requiredSpanMs(evidence);
   if (isTooShort && oomKilledAtMs === null) {
+    const hint = samples.length === 0 ? '; if that lasts, check that metrics-server runs' : '';
     return unknown(
-      `metrics.k8s.io has ${samples.length} samples over ${Math.round(spanMs / 1000)} s of a window of ${Math.round(windowMs / 1000)} s`,
+      `metrics.k8s.io has ${samples.length} samples over ${Math.round(spanMs / 1000)} s of a window of ${Math.round(windowMs / 1000)} s${hint}`,
     );
   }
   const timesMs = samples.map(({ timeMs }) => timeMs);

@@ -108,7 +108,7 @@ const gatherSelected = async (
   const neighbours = (await ports.neighbours?.(namespace)) ?? null;
   if (neighbours === null) return mapFact(await readPods(ports, namespace), ({ pods }) => pods);
   const around = others.flatMap((workloadUid) =>
-    neighbours.podsOf(workloadUid).map((facts) => ({ facts, workloadUid })),
+    neighbours.podsOf(workloadUid).map((pod) => ({ ...pod, workloadUid })),
   );
   const seen = known(around, neighbours.observedAtMs, `watch pods in ${namespace}`);
   return bothFacts(owned, seen, (own, all) => [...own, ...all]);
@@ -151,6 +151,7 @@ const gatherPopulation = async (
       all.filter((one) => !isFixedByPlan(plan, reads.disturbance, one)),
       each,
       recorded,
+      ports.clock.wallMs(),
     ),
   );
 };
@@ -180,13 +181,6 @@ const gatherRivals = async (
       priority,
     }));
   });
-
-/** Reads the end of the last storm from the policy's status; an ongoing storm ends now at the earliest. */
-const stormEnd = (policy: HealingPolicy, nowMs: number): number | null => {
-  const storm = policy.status?.storm;
-  if (storm?.until !== undefined) return Date.parse(storm.until);
-  return storm?.since === undefined ? null : nowMs;
-};
 
 /**
  * The walk from the pod nearly always ends at the plan's workload. Reading that and its pods meanwhile halves the round
@@ -323,7 +317,6 @@ const gatherOne = async (
       nowMs,
       'lease',
     ),
-    stormEndedAtMs: mapFact(read.policy, (value) => stormEnd(value, nowMs)),
     records: mapFact(records, (all) => all.map(summarise)),
     charges: ports.ledger.charges(plan.target.pod.namespace),
     ...(ports.isDeadlockVictim?.(plan.target.workload.uid) && { isDeadlockVictim: true }),

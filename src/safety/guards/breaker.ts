@@ -1,20 +1,26 @@
 // SPDX-License-Identifier: Apache-2.0
-import { durationMs, humanDuration } from '../../domain/duration.ts';
+import { timeText } from '../../domain/clock.ts';
+import { durationMs } from '../../domain/duration.ts';
 import { isDisruptive } from '../../domain/healing.ts';
 import { PASS, type Verdict } from '../../domain/verdict.ts';
 import { breakerState } from '../breaker-state.ts';
 import { countedRecords } from '../counted-records.ts';
 import type { Guard, GuardInput } from '../guard.ts';
-import { policyText, workloadText } from '../object-names.ts';
+import { nameList, policyText, workloadText } from '../object-names.ts';
 import { withFacts } from '../required-facts.ts';
 
 const factsOf = ({ policy, records, predicted }: GuardInput) => ({ policy, records, predicted });
 
-const refuse = (message: string): Verdict => ({ kind: 'Refuse', reason: 'BreakerOpen', message });
+const refuse = (message: string, againInMs?: number): Verdict => ({
+  kind: 'Refuse',
+  reason: 'BreakerOpen',
+  message,
+  againInMs,
+});
 
 /**
  * Refuses after too many actions of the policy that did not help. One that takes no ready replica away is held
- * back by those on its own workload only: what did not help there does no harm elsewhere.
+ * back only by those of its kind on its own workload: what did not help there does no harm elsewhere.
  */
 export const breaker: Guard<'breaker'> = {
   id: 'breaker',
@@ -23,27 +29,31 @@ export const breaker: Guard<'breaker'> = {
     withFacts(factsOf(input), ({ policy, records, predicted }) => {
       const { failures, window, openFor } = policy.spec.safety.breaker;
       const { workload } = input.plan.target;
+      const { action } = input.plan.step;
       const disrupts = isDisruptive(predicted);
       const own = countedRecords(input, records).filter(
         (record) =>
           record.policyUid === policy.metadata.uid &&
-          (disrupts ? record.disrupts : record.workloadUid === workload.uid),
+          (disrupts
+            ? record.disrupts
+            : record.workloadUid === workload.uid && record.action === action),
       );
       const name = policyText(policy);
-      const subject = disrupts ? name : `${name} on ${workloadText(workload)}`;
+      const subject = disrupts ? name : `${name} (${action} of ${workloadText(workload)})`;
       const limits = { failures, windowMs: durationMs(window), openForMs: durationMs(openFor) };
       const breaker = breakerState(own, limits, input.nowMs);
       if (breaker.reopensAtMs !== null) {
-        const leftMs = breaker.reopensAtMs - input.nowMs;
         return refuse(
-          `${breaker.failures} actions of ${subject} failed or were inconclusive within ${window}, \`spec.safety.breaker.failures\` is ${failures}; a trial action is allowed in ${humanDuration(leftMs)}`,
+          `${breaker.failures} actions of ${subject} failed or were inconclusive within ${window}, \`spec.safety.breaker.failures\` is ${failures}; a trial action is allowed at ${timeText(breaker.reopensAtMs)}`,
+          breaker.reopensAtMs - input.nowMs,
         );
       }
       if (!breaker.awaiting) return PASS;
+      const waiting = `waiting for HealingAction ${nameList(own.filter(({ open }) => open).map((record) => record.name))}`;
       return refuse(
         breaker.state === 'HalfOpen'
-          ? 'the circuit breaker is half open, and its trial action is not verified yet'
-          : `${breaker.failures} actions of ${subject} failed or were inconclusive within ${window} and ${breaker.unproven} are not verified yet, \`spec.safety.breaker.failures\` is ${failures}`,
+          ? `the circuit breaker is half open, and its trial action is not verified yet: ${waiting}`
+          : `${breaker.failures} actions of ${subject} failed or were inconclusive within ${window} and ${breaker.unproven} are not verified yet, \`spec.safety.breaker.failures\` is ${failures}: ${waiting}`,
       );
     }),
 };

@@ -4,7 +4,7 @@ import { isDisruptive } from '../../domain/healing.ts';
 import { countedHolds, exhaustedBudget } from '../budget-usage.ts';
 import { countedRecords, isDisturbing } from '../counted-records.ts';
 import type { Guard, GuardInput } from '../guard.ts';
-import { policyText } from '../object-names.ts';
+import { nameList, policyText } from '../object-names.ts';
 import { withFacts } from '../required-facts.ts';
 
 const factsOf = ({ policy, records, predicted }: GuardInput) => ({ policy, records, predicted });
@@ -23,7 +23,7 @@ export const budget: Guard<'budget'> = {
           record.policyUid === policyUid && isDisturbing(record) && maxConcurrent.counts(record),
       );
       if (running.length >= maxConcurrent.value) {
-        const message = `${running.length} actions of ${policyText(policy)} are in progress, \`spec.safety.maxConcurrent\` is ${maxConcurrent.value}`;
+        const message = `${running.length} actions of ${policyText(policy)} are in progress, \`spec.safety.maxConcurrent\` is ${maxConcurrent.value}: waiting for HealingAction ${nameList(running.map(({ name }) => name))}`;
         return { kind: 'Refuse', reason: 'BudgetExhausted', message };
       }
       const holds = countedHolds(policy.spec.safety, input.plan.live, input.charges);

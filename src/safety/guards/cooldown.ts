@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { limitsFor } from '../../api/limits.ts';
-import type { UnixMs } from '../../domain/clock.ts';
-import { durationMs, humanDuration } from '../../domain/duration.ts';
+import { timeText, type UnixMs } from '../../domain/clock.ts';
+import { durationMs } from '../../domain/duration.ts';
 import { type ActionSummary, isDisruptive } from '../../domain/healing.ts';
 import { PASS, type Verdict } from '../../domain/verdict.ts';
 import { chargedAtMs, countedRecords, isDisturbing, isPending } from '../counted-records.ts';
@@ -44,9 +44,10 @@ export const cooldown: Guard<'cooldown'> = {
         ({ workloadUid }) => workloadUid === plan.target.workload.uid,
       );
       // Whatever the cooldown: two that are admitted together would each count on the other's replica.
-      if (onWorkload.some(isDisturbing)) {
+      const running = onWorkload.find(isDisturbing);
+      if (running !== undefined) {
         return refuse(
-          `an action on ${workload} is in progress, and only one at a time is allowed on a workload`,
+          `an action on ${workload} is in progress, and only one at a time is allowed on a workload: waiting for HealingAction ${running.name}`,
         );
       }
       const rows = [
@@ -71,12 +72,13 @@ export const cooldown: Guard<'cooldown'> = {
         const counted = row.records.filter(counts);
         const agoMs = sinceLastMs(counted, nowMs);
         if (agoMs < durationMs(value)) {
-          const when = counted.some(isPending)
-            ? 'is about to be taken'
-            : `was ${humanDuration(Math.max(0, agoMs))} ago`;
+          const limit = `\`spec.safety.cooldown.${row.field}\` is ${value}`;
+          const leftMs = durationMs(value) - agoMs;
           return refuse(
-            `${row.what} ${when}, \`spec.safety.cooldown.${row.field}\` is ${value}`,
-            durationMs(value) - agoMs,
+            counted.some(isPending)
+              ? `${row.what} is about to be taken, ${limit}`
+              : `${limit}, which after ${row.what} lasts until ${timeText(nowMs + leftMs)}`,
+            leftMs,
           );
         }
       }

@@ -4,7 +4,7 @@ import { type Plan, type PredictedState, readyReplicasIn } from '../../domain/he
 import { PASS } from '../../domain/verdict.ts';
 import type { Guard } from '../guard.ts';
 import { healthyFloor } from '../healthy-floor.ts';
-import { workloadText } from '../object-names.ts';
+import { nameList, workloadText } from '../object-names.ts';
 import { withFacts } from '../required-facts.ts';
 
 /** A lock holder or a pod of a call cycle may pass its probe, but it serves nobody and cannot be replaced first. */
@@ -15,6 +15,14 @@ const servingIn = (state: PredictedState, { diagnosis }: Plan): number => {
   return readyReplicasIn({ ...state, pods });
 };
 
+/** Says what ends the refusal: nothing does by itself if every pod is Ready. */
+const remedyFor = ({ pods }: PredictedState): string => {
+  const unready = pods.filter(({ ready, deleting }) => !ready && !deleting).map(({ name }) => name);
+  return unready.length === 0
+    ? 'add a replica or lower that value'
+    : `these pods are not Ready: ${nameList(unready)}`;
+};
+
 /**
  * Refuses when the action would make it worse: a state that it passes through has too few ready
  * replicas, and fewer than now. Where there are too few already, a pod that does not serve may go.
@@ -23,7 +31,7 @@ export const minHealthy: Guard<'minHealthy'> = {
   id: 'minHealthy',
   title:
     'Do at least `minHealthy` replicas, or as many as now, stay ready throughout the action, not counting a lock holder or the pods of a call cycle?',
-  check: ({ plan, policy, predicted }) =>
+  check: ({ plan, policy, predicted, objection }) =>
     withFacts({ policy, predicted }, (known) => {
       const name = workloadText(plan.target.workload);
       const [present, ...later] = known.predicted;
@@ -37,7 +45,10 @@ export const minHealthy: Guard<'minHealthy'> = {
         const floor = healthyFloor(limit, desiredReplicas);
         // Written so that NaN is refused.
         if (!(ready >= floor) && ready < servingIn(present, plan)) {
-          const message = `${name} would drop to ${ready} of ${desiredReplicas} replicas ready, \`spec.safety.minHealthy\` ${limit} requires ${floor}`;
+          // During a rollout the surplus pods are taken for the replacement, and the rollout is what to wait for.
+          if (objection.kind === 'known' && objection.value?.reason === 'TargetBusy')
+            return { kind: 'Refuse', ...objection.value };
+          const message = `${name} would drop to ${ready} of ${desiredReplicas} replicas ready, \`spec.safety.minHealthy\` ${limit} requires ${floor}: ${remedyFor(present)}`;
           return { kind: 'Refuse', reason: 'MinHealthy', message };
         }
       }

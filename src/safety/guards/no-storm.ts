@@ -1,14 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import type { HealingPolicy } from '../../api/healing-policy.ts';
+import { timeText, type UnixMs } from '../../domain/clock.ts';
 import { isLasting } from '../../domain/deadlock.ts';
-import { durationMs, humanDuration } from '../../domain/duration.ts';
+import { durationMs } from '../../domain/duration.ts';
 import { changesWorkload } from '../../domain/healing.ts';
 import { PASS, type Verdict } from '../../domain/verdict.ts';
 import type { Guard } from '../guard.ts';
+import { isHarmlessLeakCure } from '../harmless-cure.ts';
 import { withFacts } from '../required-facts.ts';
-import { isStorm, type Population } from '../storm-state.ts';
-
-const refuse = (message: string): Verdict => ({ kind: 'Refuse', reason: 'StormActive', message });
+import { activeStorm, type Population, stormCooldownEndMs } from '../storm-state.ts';
 
 /** The target is one of the population, so an empty one was not read properly. */
 const isPlausible = ({ total, healthy }: Population): boolean =>
@@ -18,13 +19,39 @@ const isPlausible = ({ total, healthy }: Population): boolean =>
   healthy >= 0 &&
   healthy <= total;
 
-/** Refuses while so many pods are unhealthy that healing one by one would add to the trouble. */
+const verdictOn = (
+  policy: HealingPolicy,
+  population: Population,
+  { hasCooldown, nowMs }: { readonly hasCooldown: boolean; readonly nowMs: UnixMs },
+): Verdict => {
+  const refuse = (why: string, untilMs: UnixMs): Verdict => ({
+    kind: 'Refuse',
+    reason: 'StormActive',
+    message: `${why} until ${timeText(untilMs)}`,
+    againInMs: untilMs - nowMs,
+  });
+  const { cooldown } = policy.spec.safety.storm;
+  const storm = activeStorm(policy, population, nowMs);
+  if (storm !== null) {
+    const untilMs = storm.endsAtMs + (hasCooldown ? durationMs(cooldown) : 0);
+    return refuse(`${storm.message}; the action waits for them, at most`, untilMs);
+  }
+  const cooledMs = hasCooldown ? stormCooldownEndMs(policy, nowMs) : null;
+  if (cooledMs === null) return PASS;
+  return refuse(
+    `many pods were unhealthy a short time ago, and \`spec.safety.storm.cooldown\` is ${cooldown}: the action waits`,
+    cooledMs,
+  );
+};
+
+/** Refuses while so many pods newly fail that healing one by one would add to the trouble. */
 export const noStorm: Guard<'noStorm'> = {
   id: 'noStorm',
   title:
-    'Is the number of unhealthy pods within the storm threshold, and has the cooldown after the last storm passed?',
-  check: ({ nowMs, plan, policy, population, stormEndedAtMs }) =>
-    withFacts({ policy, population, stormEndedAtMs }, (known) => {
+    'Is the number of newly unhealthy pods within the storm threshold, and has the cooldown after the last storm passed?',
+  check: (input) => {
+    const { nowMs, plan, policy, population } = input;
+    return withFacts({ policy, population }, (known) => {
       const { total, healthy } = known.population;
       // Its population is without those that it is to cure, and the storm that is remembered may be theirs.
       const isCure =
@@ -33,17 +60,8 @@ export const noStorm: Guard<'noStorm'> = {
       if (!isPlausible(known.population)) {
         return { kind: 'Unknown', missing: `health of the policy's pods (${healthy} of ${total})` };
       }
-      const { unhealthyAbove, cooldown } = known.policy.spec.safety.storm;
-      if (isStorm(known.population, unhealthyAbove)) {
-        return refuse(
-          `${total - healthy} of ${total} pods of the policy's targets are unhealthy, \`spec.safety.storm.unhealthyAbove\` is ${unhealthyAbove}`,
-        );
-      }
-      if (isCure || known.stormEndedAtMs === null) return PASS;
-      const calmMs = nowMs - known.stormEndedAtMs;
-      if (calmMs >= durationMs(cooldown)) return PASS;
-      return refuse(
-        `the last storm ended ${humanDuration(Math.max(0, calmMs))} ago, \`spec.safety.storm.cooldown\` is ${cooldown}`,
-      );
-    }),
+      const hasCooldown = !isCure && !isHarmlessLeakCure(input);
+      return verdictOn(known.policy, known.population, { hasCooldown, nowMs });
+    });
+  },
 };

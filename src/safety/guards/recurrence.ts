@@ -3,7 +3,13 @@
 import { limitsFor } from '../../api/limits.ts';
 import { DEADLOCK } from '../../domain/deadlock.ts';
 import { durationMs, humanDuration } from '../../domain/duration.ts';
-import { type ActionSummary, changesWorkload, isDisruptive } from '../../domain/healing.ts';
+import {
+  type ActionSummary,
+  changesWorkload,
+  isDisruptive,
+  isLeakPlan,
+  type Plan,
+} from '../../domain/healing.ts';
 import { PASS } from '../../domain/verdict.ts';
 import { countedRecords, stopgapOn } from '../counted-records.ts';
 import type { Guard, GuardInput } from '../guard.ts';
@@ -11,8 +17,11 @@ import { planAncestor } from '../lineage.ts';
 import { podText, workloadText } from '../object-names.ts';
 import { withFacts } from '../required-facts.ts';
 
-/** A replacement is worthwhile if the pod lasts this many times as long as replacing it takes. */
-const MIN_LIFE = 10;
+/**
+ * A replacement is worthwhile if the pod lasts this many times as long as replacing it takes. A leaking pod that is not
+ * replaced is killed instead, and starts just as slowly, so it only has to last long enough to be observed in between.
+ */
+const minLifeOf = (plan: Plan): number => (isLeakPlan(plan) ? 3 : 10);
 
 /** How long the replacement took, in ms; infinite if it was never seen Ready. */
 const replacementMs = ({ actedAtMs, replacedAtMs }: ActionSummary): number =>
@@ -24,19 +33,19 @@ const replacementMs = ({ actedAtMs, replacedAtMs }: ActionSummary): number =>
 const excess = (
   ancestor: ActionSummary,
   lifeMs: number,
-  limits: { readonly maxInARow: number | null; readonly window: string },
+  limits: { readonly maxInARow: number | null; readonly window: string; readonly minLife: number },
 ): string | null => {
   const generation = ancestor.lineageGeneration + 1;
-  const { maxInARow, window } = limits;
+  const { maxInARow, window, minLife } = limits;
   if (maxInARow !== null) {
     return generation > maxInARow
       ? `after ${generation - 1} replacements within ${window}: this would be number ${generation} in a row, \`spec.safety.recurrence.max\` is ${maxInARow}`
       : null;
   }
   const neededMs = replacementMs(ancestor);
-  return lifeMs >= MIN_LIFE * neededMs
+  return lifeMs >= minLife * neededMs
     ? null
-    : `after ${humanDuration(lifeMs)}, and its last replacement took ${Number.isFinite(neededMs) ? humanDuration(neededMs) : 'an unknown time'}: replacing a pod helps only if it lasts at least ${MIN_LIFE} times as long`;
+    : `after ${humanDuration(lifeMs)}, and its last replacement took ${Number.isFinite(neededMs) ? humanDuration(neededMs) : 'an unknown time'}: replacing a pod helps only if it lasts at least ${minLife} times as long`;
 };
 
 /**
@@ -94,13 +103,13 @@ export const recurrence: Guard<'recurrence'> = {
         safety,
         isDisruptive(known.predicted) || changesWorkload(plan.step.action),
       );
-      const limits = { maxInARow, window: safety.recurrence.window };
+      const limits = { maxInARow, window: safety.recurrence.window, minLife: minLifeOf(plan) };
       const lifeMs = nowMs - known.target.createdAtMs;
       const found = excess(ancestor, lifeMs, limits);
       if (found === null) return PASS;
       const message = `container ${plan.target.container} of ${workloadText(plan.target.workload)} came back with ${plan.diagnosis.cause} ${found}`;
       // An escalation is final, so a leaking pod that will be old enough before its OOM kill only waits.
-      const againInMs = MIN_LIFE * replacementMs(ancestor) - lifeMs;
+      const againInMs = limits.minLife * replacementMs(ancestor) - lifeMs;
       const leftMs = plan.diagnosis.evidence.measures['ttoMedianTimeToOomMs'] ?? 0;
       return maxInARow === null && againInMs < leftMs
         ? { kind: 'Refuse', reason: 'Cooldown', message, againInMs }

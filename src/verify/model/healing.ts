@@ -19,10 +19,13 @@ import { actionFor, NOT_MODELLED, type Snapshots } from './snapshots.ts';
 import { type Actor, cachedBy, type Problem, podsKey, type State, type Step } from './state.ts';
 import type { World } from './world.ts';
 
-/** The model takes these to pass: the operator leads, nobody has paused it, and the evidence is right. */
+/**
+ * The model takes these to pass: the operator leads, nobody has paused it, and the evidence is right. A storm ends
+ * even if no pod recovers, so it only delays an action.
+ */
 const ASSUMED: ReadonlySet<GuardId> = new Set([
   ...(['leader', 'notPaused', 'notRejected', 'sameTarget', 'fresh', 'warmedUp'] as const),
-  ...(['corroborated', 'notInhibited', 'confident'] as const),
+  ...(['corroborated', 'notInhibited', 'confident', 'noStorm'] as const),
 ]);
 
 const EXPLORED = guards.map(({ id }) => id).filter((id) => !ASSUMED.has(id));
@@ -78,15 +81,12 @@ const admit = (
   const facts = actFacts.kind === 'known' ? actFacts.value : input;
   const states = predicted.kind === 'known' ? predicted.value : [];
   const rivals = healingRivals(world, policy);
-  // A rollback leaves its own workload out of the storm.
-  const total = action.id === 'rollback' ? 0 : state.replicas;
   const guardInput: GuardInput = {
     ...snapshots.changeFacts(state, policy, { step: plan.step.name, rivals }),
     ...{ plan, predicted, objection, recordName: null },
     target: snapshots.seen(facts.target),
     peers: snapshots.seen(facts.peers),
-    population: snapshots.seen({ total, healthy: Math.min(total, facts.workload.readyReplicas) }),
-    stormEndedAtMs: snapshots.seen(null),
+    population: NOT_MODELLED,
     corroboration: NOT_MODELLED,
     disturbance: snapshots.seen(null),
     livelocks: snapshots.seen([]),

@@ -20,6 +20,7 @@ import { fieldRows } from '../../../tools/generate/schema-rows.ts';
 import { objectionTo, released } from '../../unit/healing/actions/rollback/released.ts';
 import {
   actFacts,
+  afterStorm,
   container,
   HOUR,
   having,
@@ -28,9 +29,11 @@ import {
   plan,
   pod,
   policy,
+  population,
   recordAged,
   SECOND,
   type SpecPatch,
+  valid,
   workload,
 } from '../../unit/safety/valid-input.ts';
 import {
@@ -277,10 +280,10 @@ const ROWS: readonly Row[] = [
   ),
   safety('minHealthy', '51%', 3, guardsSay),
   safety('storm.unhealthyAbove', '40%', '60%', (each) =>
-    guardsSay(each, having({ population: { total: 10, healthy: 5 } })),
+    guardsSay(each, having({ population: population(5, 10) })),
   ),
   safety('storm.cooldown', '5m', '3m', (each) =>
-    guardsSay(each, having({ stormEndedAtMs: NOW - 4 * MINUTE })),
+    guardsSay(afterStorm(each, 5 * MINUTE, 4 * MINUTE), valid),
   ),
   budget('name', {}, { name: 'two' }, (each) =>
     // A name is for people: the status says which budget is used how far.

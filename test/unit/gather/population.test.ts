@@ -2,7 +2,19 @@
 import { describe, expect, it } from 'vitest';
 import type { HealingAction } from '../../../src/api/healing-action.ts';
 import type { PodFacts, WorkloadFacts } from '../../../src/domain/healing.ts';
-import { population } from '../../../src/gather/population.ts';
+import { population as gathered } from '../../../src/gather/population.ts';
+import { type ObservedPod, observedPod } from '../../../src/objects/pod-facts.ts';
+import { activeStorm } from '../../../src/safety/storm-state.ts';
+import { HOUR, MINUTE, NOW, policy, SECOND } from '../safety/valid-input.ts';
+
+const population = (
+  ...[workloads, pods, records]: Parameters<typeof gathered> extends [...infer Rest, number]
+    ? Rest
+    : never
+) => {
+  const { total, healthy } = gathered(workloads, pods, records, NOW);
+  return { total, healthy };
+};
 
 const workload = (desiredReplicas: number) =>
   ({ ref: { uid: 'w' }, desiredReplicas }) as unknown as WorkloadFacts;
@@ -102,5 +114,83 @@ describe('population', () => {
       total: 1,
       healthy: 1,
     });
+  });
+});
+
+describe('two of four workloads', () => {
+  const ago = (ms: number): string => new Date(NOW - ms).toISOString();
+  const unready = (ms: number, reason = 'ContainersNotReady') => ({
+    type: 'Ready',
+    status: 'False',
+    reason,
+    lastTransitionTime: ago(ms),
+  });
+  const crashed = (reason: string, restartCount: number, endedMs = SECOND, delay = '5m0s') => ({
+    conditions: [unready(SECOND)],
+    containerStatuses: [
+      {
+        name: 'app',
+        restartCount,
+        state: { waiting: { reason: 'CrashLoopBackOff', message: `back-off ${delay} restarting` } },
+        lastState: { terminated: { reason, finishedAt: ago(endedMs) } },
+      },
+    ],
+  });
+  const pending = (ms: number) => ({
+    phase: 'Pending',
+    conditions: [{ type: 'PodScheduled', status: 'False' }],
+    ageMs: ms,
+  });
+  const lost = (ms: number) => ({
+    conditions: [unready(ms, ''), { type: 'ContainersReady', status: 'True' }],
+  });
+  const ready = { conditions: [{ type: 'Ready', status: 'True' }] };
+  const podOf = ({ ageMs = 5 * HOUR, isDeleting = false, ...status }) =>
+    observedPod({
+      metadata: {
+        ...{
+          namespace: 'shop',
+          name: 'a',
+          uid: 'a',
+          resourceVersion: '1',
+          creationTimestamp: ago(ageMs),
+        },
+        ...(isDeleting && { deletionTimestamp: ago(0) }),
+      },
+      spec: { nodeName: 'n', containers: [{ name: 'app' }] },
+      status: { phase: 'Running', ...status },
+    }) as ObservedPod;
+  const evicted = (ms: number) => ({ ...lost(ms), isDeleting: true });
+
+  it.each<[string, boolean, readonly object[], number?]>([
+    ['have just lost their readiness', true, [{ conditions: [unready(MINUTE)] }]],
+    ['have begun to crash', true, [crashed('Error', 3)]],
+    ['have crashed for hours, and were just Ready for a moment', false, [crashed('Error', 30)]],
+    ['have begun to crash, and did so often last week', true, [crashed('Error', 30, 0, '1m20s')]],
+    ['were just OOM-killed', false, [crashed('OOMKilled', 1)]],
+    ['fail now, and were OOM-killed often an hour ago', true, [crashed('OOMKilled', 30, HOUR)]],
+    ['have just become Pending', true, [pending(MINUTE)]],
+    ['have been Pending for hours', false, [pending(2 * HOUR)]],
+    ['are new, and have never worked', false, [pending(MINUTE)], MINUTE],
+    ['are new, and lose their node', true, [lost(SECOND)], MINUTE],
+    ['have no pod', true, []],
+    ['lost their node, and find no other', true, [evicted(HOUR / 2), pending(25 * MINUTE)]],
+    ['lost their node hours ago', false, [evicted(2 * HOUR)]],
+    ['lost their node, and run elsewhere', false, [evicted(6 * MINUTE), ready]],
+    [
+      'fail now, beside a pod that was lost long ago',
+      true,
+      [evicted(2 * HOUR), crashed('Error', 1)],
+    ],
+  ])('%s: storm %s', (_, isStorm, statuses, ageMs = 5 * HOUR) => {
+    const workloads = ['a', 'b', 'c', 'd'].map((uid) => ({
+      ...workload(1),
+      ref: { uid } as WorkloadFacts['ref'],
+      createdAtMs: NOW - ageMs,
+    }));
+    const pods = workloads.flatMap(({ ref }, i) =>
+      (i < 2 ? statuses : [ready]).map((status) => ({ ...podOf(status), workloadUid: ref.uid })),
+    );
+    expect(activeStorm(policy(), gathered(workloads, pods, [], NOW), NOW) !== null).toBe(isStorm);
   });
 });

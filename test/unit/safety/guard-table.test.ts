@@ -21,6 +21,7 @@ import {
   pod,
   points,
   policy,
+  population,
   recordAged,
   states,
   valid,
@@ -102,7 +103,7 @@ const REFUSED: readonly (readonly [string, GuardInput])[] = [
       },
     },
   ],
-  ['noStorm', having({ population: { total: 9, healthy: 3 } })],
+  ['noStorm', having({ population: population(3, 9) })],
   ['minHealthy', having({ predicted: states([3, 1, 3]) })],
   [
     'breaker',

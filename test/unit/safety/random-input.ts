@@ -177,8 +177,18 @@ const VALUES: Readonly<Record<(typeof FACTS)[number], fc.Arbitrary<unknown>>> = 
     { freq: 8 },
   ),
   peers: fc.array(randomPod, { maxLength: 3 }),
-  population: fc.record({ total: number, healthy: number }),
-  stormEndedAtMs: nullableTime,
+  population: fc.record({
+    total: number,
+    healthy: number,
+    failed: fc.array(
+      fc.record({
+        text: fc.constant('pod a'),
+        sinceMs: nullableTime,
+        isNodeLost: fc.boolean(),
+        isFirstStart: fc.boolean(),
+      }),
+    ),
+  }),
   records: fc.array(randomRecord, { maxLength: 6 }),
   corroboration: fc.record({
     quantity: fc.constantFrom('container.memory.working_set', 'container.memory.rss'),

@@ -17,6 +17,7 @@ import type { ActionFacts } from '../../../src/healing/action.ts';
 import { healingPolicySpecSchema } from '../../../src/registered.ts';
 import type { Objection } from '../../../src/safety/gathered-facts.ts';
 import type { GuardInput } from '../../../src/safety/guard.ts';
+import type { Population } from '../../../src/safety/storm-state.ts';
 
 export const SECOND = 1_000;
 export const MINUTE = 60 * SECOND;
@@ -202,6 +203,31 @@ export const states = (ready: readonly number[], desiredReplicas = 3): readonly 
     desiredReplicas,
   }));
 
+/** A population whose unhealthy pods have been so for a time. */
+export const population = (
+  healthy: number,
+  total: number,
+  ageMs = 0,
+  isNodeLost = false,
+): Population => ({
+  ...{ healthy, total },
+  failed: Array.from({ length: total - healthy }, (_, i) => ({
+    ...{ text: `pod sick-${i}`, sinceMs: NOW - ageMs },
+    ...{ isNodeLost, isFirstStart: false },
+  })),
+});
+
+/** A policy whose status remembers a storm, by the time since its begin and its end. */
+export const afterStorm = (
+  base: HealingPolicy,
+  beganMs: number,
+  endedMs?: number,
+): HealingPolicy => {
+  const ago = (ms: number): string => new Date(NOW - ms).toISOString();
+  const storm = { since: ago(beganMs), ...(endedMs !== undefined && { until: ago(endedMs) }) };
+  return { ...base, status: { storm } };
+};
+
 /** The complete valid input. */
 export const valid: GuardInput = {
   nowMs: NOW,
@@ -216,8 +242,7 @@ export const valid: GuardInput = {
   target: fact<PodFacts | null>(pod),
   workload: fact<WorkloadFacts | null>(workload),
   peers: fact([pod]),
-  population: fact({ total: 3, healthy: 3 }),
-  stormEndedAtMs: fact<number | null>(null),
+  population: fact<Population>({ total: 3, healthy: 3, failed: [] }),
   records: fact([record]),
   corroboration: fact({ quantity: 'container.memory.working_set', points, oomKilledAtMs: null }),
   rivals: fact([]),
@@ -246,7 +271,6 @@ export const FACTS = [
   'workload',
   'peers',
   'population',
-  'stormEndedAtMs',
   'records',
   'corroboration',
   'rivals',

@@ -940,7 +940,7 @@ spec:
                             - rule: "type(self) == int ? int(self) >= 0 : string(self).matches(r'^((100|[0-9]{1,2})%|[0-9]+)$')"
                               message: must be a count such as 2 or a percentage from 0% to 100%, such as "40%"
                           default: 40%
-                          description: A storm is in progress while more than this many target pods are unhealthy.
+                          description: A storm is in progress while more than this many target pods have become unhealthy in the last 10 minutes, or on a lost node in the last hour. OOM-killed pods do not count, and a percentage needs at least two pods.
                         cooldown:
                           type: string
                           maxLength: 32
@@ -949,11 +949,11 @@ spec:
                             - rule: self.matches(r'^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$') && duration(self) >= duration('0s') && duration(self) <= duration('8760h')
                               message: must be a duration from 0s to 8760h, such as 90s or 1h30m
                           default: 5m
-                          description: How long actions stay blocked after a storm.
+                          description: How long actions stay blocked after a storm. Rollbacks, restarts for a deadlock, and actions on a leak that keep every ready replica do not wait for it.
                       default:
                         unhealthyAbove: 40%
                         cooldown: 5m
-                      description: Blocks actions while many pods are unhealthy, which suggests that the cause is elsewhere.
+                      description: Blocks actions while many pods newly fail together, which suggests that the cause is elsewhere.
                     budgets:
                       type: array
                       items:
@@ -1027,7 +1027,7 @@ spec:
                           minimum: 1
                           maximum: 100
                           default: 3
-                          description: Number of failed or inconclusive actions in the window that opens the breaker. After the first failure, actions that are not yet verified also count toward this number.
+                          description: Number of failed or inconclusive actions in the window that opens the breaker. After a failure, actions that are not yet verified also count toward this number, until a later one has succeeded.
                         window:
                           type: string
                           maxLength: 32
@@ -1050,7 +1050,7 @@ spec:
                         failures: 3
                         window: 4h
                         openFor: 1h
-                      description: "Circuit breaker that stops actions when they do not help: for the whole policy if they remove a ready replica, otherwise for the one workload."
+                      description: "Circuit breaker that stops actions when they do not help: for the whole policy if they remove a ready replica, otherwise for that kind of action on the one workload."
                     recurrence:
                       type: object
                       properties:
@@ -1059,7 +1059,7 @@ spec:
                           format: int32
                           minimum: 1
                           maximum: 100
-                          description: Maximum consecutive restarts of a container and its replacements for one cause before the Incident is escalated. Defaults to 3 if a restart removes a ready replica. Otherwise, by default, restarts continue while each pod runs at least ten times as long as it took to replace.
+                          description: Maximum consecutive restarts of a container and its replacements for one cause before the Incident is escalated. Defaults to 3 if a restart removes a ready replica. Otherwise, by default, restarts continue while each pod runs at least ten times as long as it took to replace, or three times if it leaks.
                         window:
                           type: string
                           maxLength: 32

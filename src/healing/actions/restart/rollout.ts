@@ -28,7 +28,7 @@ export const blockingRollout = ({
       const { desiredReplicas, presentReplicas, updatedReplicas } = workload;
       const wanted = Math.max(0, desiredReplicas - update.partition);
       if (!(updatedReplicas >= wanted)) {
-        return `${name} is in the middle of a rollout: ${updatedReplicas} of ${wanted} replicas are of the newest revision`;
+        return `${name} is in the middle of a rollout: ${updatedReplicas} of ${wanted} replicas are of the newest revision; no pod is replaced until it is finished or undone`;
       }
       return presentReplicas <= desiredReplicas
         ? null

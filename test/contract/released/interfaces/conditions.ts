@@ -26,6 +26,7 @@ import {
   MINUTE,
   NOW,
   policy,
+  population,
   recordAged,
   WORKLOAD,
   workload,
@@ -96,7 +97,10 @@ const policyInputs = (): readonly object[] => [
   ...['DryRun', 'Auto'].map((effectiveMode) => ({ deniedToAct: ['patch'], effectiveMode })),
   { rivals: ['other'] },
   { targets: { pods: 0, healthy: 0 } },
-  ...[0, 10].map((starting) => ({ targets: { pods: 10, healthy: 0 }, starting })),
+  ...[false, true].map((isFirstStart) => ({
+    targets: { pods: 10, healthy: 0 },
+    failed: population(0, 10).failed.map((each) => ({ ...each, isFirstStart })),
+  })),
   ...[1, 15, 31, 61, 121].map((minutes) => failures(minutes * MINUTE)),
   { failures: new Map([['leak', 'it throws']]) },
   decision({ classification: 'unknown' }),
@@ -128,7 +132,7 @@ const policyInputs = (): readonly object[] => [
 const policies = (): readonly Written[] => {
   const common = { policy: base, effectiveMode: 'Auto', nowMs: NOW } as const;
   const quiet = {
-    ...{ ...common, targets: { workloads: 1, pods: 3, healthy: 3 }, starting: 0 },
+    ...{ ...common, targets: { workloads: 1, pods: 3, healthy: 3 }, failed: [] },
     ...{ freezes: [], decisions: [], records: [], rivals: [], denials: [], failures: new Map() },
     telemetry: covered('Unknown'),
   };

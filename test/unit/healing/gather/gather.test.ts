@@ -56,10 +56,9 @@ describe('gather', () => {
       readyReplicas: 3,
     });
     expect(valueOfFact(facts, 'peers')).toHaveLength(3);
-    expect(valueOfFact(facts, 'population')).toEqual({ total: 3, healthy: 3 });
+    expect(valueOfFact(facts, 'population')).toMatchObject({ total: 3, healthy: 3 });
     expect(valueOfFact(facts, 'records')).toEqual([]);
     expect(valueOfFact(facts, 'rivals')).toEqual([]);
-    expect(valueOfFact(facts, 'stormEndedAtMs')).toBeNull();
     const predicted = valueOfFact(facts, 'predicted') as readonly PredictedState[];
     expect(predicted.map(readyReplicasIn)).toEqual([3, 3, 4, 3]);
     expect(valueOfFact(facts, 'objection')).toBeNull();
@@ -91,7 +90,7 @@ describe('gather', () => {
     [
       'the policy',
       { verb: 'get', resource: 'healingpolicies' },
-      ['policy', 'population', 'stormEndedAtMs', 'predicted', 'approvalReason', 'objection'],
+      ['policy', 'population', 'predicted', 'approvalReason', 'objection'],
     ],
     [
       'the namespaces',
@@ -168,7 +167,7 @@ describe('gather', () => {
       name: 'api',
       replicas: 2,
     });
-    expect(valueOfFact(await read(world), 'population')).toEqual({ total: 3, healthy: 3 });
+    expect(valueOfFact(await read(world), 'population')).toMatchObject({ total: 3, healthy: 3 });
     world.server.update(POLICIES, { namespace: 'shop', name: 'web-leaks' }, (policy) => {
       policy.spec.targets.push({
         name: 'api',
@@ -178,11 +177,11 @@ describe('gather', () => {
       });
     });
     api.setReady('api-0', false);
-    expect(valueOfFact(await read(world), 'population')).toEqual({ total: 5, healthy: 4 });
+    expect(valueOfFact(await read(world), 'population')).toMatchObject({ total: 5, healthy: 4 });
     world.server.update(PODS, { namespace: 'shop', name: 'api-1' }, (pod) => {
       pod.status.phase = 'Failed';
     });
-    expect(valueOfFact(await read(world), 'population')).toEqual({ total: 5, healthy: 3 });
+    expect(valueOfFact(await read(world), 'population')).toMatchObject({ total: 5, healthy: 3 });
   });
 
   it('asks for the pods of other workloads only when the policy selects them', async () => {
@@ -231,15 +230,15 @@ describe('gather', () => {
     const seen = {
       observedAtMs,
       podsOf: (uid: string) => {
-        const pods = state.podsOf(uid).map(({ facts }) => facts);
+        const pods = state.podsOf(uid);
         // What the watches say of the target's own workload is not asked for.
-        return pods.some(({ name }) => name === 'api-0') ? pods.slice(1) : [];
+        return pods.some(({ facts }) => facts.name === 'api-0') ? pods.slice(1) : [];
       },
     };
     const proven = await read(world, { ports: { neighbours: async () => seen } });
     expect(proven.population).toMatchObject({ value: { total: 5, healthy: 4 }, observedAtMs });
     const unproven = await read(world, { ports: { neighbours: async () => null } });
-    expect(valueOfFact(unproven, 'population')).toEqual({ total: 5, healthy: 5 });
+    expect(valueOfFact(unproven, 'population')).toMatchObject({ total: 5, healthy: 5 });
   });
 
   it('finds rivals that may act on the workload, and only those', async () => {
@@ -271,22 +270,6 @@ describe('gather', () => {
     world.server.remove(POLICIES, place);
     world.server.put(POLICIES, { metadata: place, spec });
     expect((await read(world)).policy.kind).toBe('unknown');
-  });
-
-  it('takes a storm that has not ended for one that ends now', async () => {
-    const world = await open();
-    const storm = { since: '2026-03-01T11:00:00Z' };
-    const write = (value: object) =>
-      world.server.update(POLICIES, { namespace: 'shop', name: 'web-leaks' }, (policy) => {
-        policy.status = { storm: value };
-      });
-    write(storm);
-    const facts = await read(world);
-    expect(valueOfFact(facts, 'stormEndedAtMs')).toBe(facts.nowMs);
-    write({ ...storm, until: '2026-03-01T11:30:00Z' });
-    expect(valueOfFact(await read(world), 'stormEndedAtMs')).toBe(
-      Date.parse('2026-03-01T11:30:00Z'),
-    );
   });
 
   it('does not know the records when one of them cannot be read by this version', async () => {

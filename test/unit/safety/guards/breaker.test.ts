@@ -26,7 +26,7 @@ describe('breaker', () => {
       {
         when: 'three actions failed',
         input: following(...three()),
-        says: ['BreakerOpen', 'shop/leaks', '3 actions', '4h', 'in 50m'],
+        says: ['BreakerOpen', 'shop/leaks', '3 actions', '4h', 'at 2026-06-01T12:50'],
       },
       {
         when: 'three failed elsewhere, and this one takes no ready replica away',
@@ -36,7 +36,22 @@ describe('breaker', () => {
       {
         when: 'three failed on its own workload',
         input: harmless(...three({ disrupts: false })),
-        says: ['BreakerOpen', 'shop/leaks on Deployment shop/web'],
+        says: ['BreakerOpen', 'shop/leaks', 'Deployment shop/web'],
+      },
+      {
+        when: 'three of another kind failed on its own workload',
+        input: harmless(...three({ disrupts: false, action: 'rollback' })),
+        says: 'Pass',
+      },
+      {
+        when: 'somebody deleted three replacements that had cost no ready replica',
+        input: harmless(...three({ disrupts: false, reason: 'ReplacementLost' })),
+        says: 'Pass',
+      },
+      {
+        when: 'three replacements were lost that had each cost a ready replica',
+        input: following(...three({ reason: 'ReplacementLost' })),
+        says: ['BreakerOpen'],
       },
       {
         when: 'three that took no ready replica away failed, and this one takes one',
@@ -79,6 +94,16 @@ describe('breaker', () => {
         says: ['BreakerOpen', '1 actions', '2 are not verified', 'failures'],
       },
       {
+        when: 'one failed, a later one helped, and two are not proven',
+        input: following(
+          failed(HOUR),
+          recordAged(10 * MINUTE, { phase: 'Succeeded' }),
+          verifying(2 * MINUTE),
+          verifying(3 * MINUTE),
+        ),
+        says: 'Pass',
+      },
+      {
         when: 'one failed, and one more is not proven',
         input: following(failed(MINUTE), verifying(2 * MINUTE)),
         says: 'Pass',
@@ -107,7 +132,7 @@ describe('breaker', () => {
           failed(3.8 * HOUR),
           failed(30 * MINUTE),
         ),
-        says: ['BreakerOpen', 'in 30m'],
+        says: ['BreakerOpen', 'at 2026-06-01T12:30'],
       },
       {
         when: 'live records failed and the plan is simulated',

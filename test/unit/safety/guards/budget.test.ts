@@ -34,7 +34,13 @@ describe('budget', () => {
       {
         when: 'five of five are used',
         input: following(many(5)),
-        says: ['BudgetExhausted', 'budget default', '5 of 5', '1h', 'available again in 55m'],
+        says: [
+          'BudgetExhausted',
+          'budget default',
+          '5 of 5',
+          '1h',
+          `available again at ${new Date(NOW + 55 * MINUTE).toISOString()}`,
+        ],
       },
       {
         when: 'the oldest has just left the window',

@@ -30,7 +30,7 @@ describe('cooldown', () => {
       {
         when: 'another policy acted on the workload',
         input: following(recordAged(9 * MINUTE, { policyUid: 'policy-2' })),
-        says: ['Cooldown', 'was 9m ago', 'perTarget'],
+        says: ['Cooldown', 'until 2026-06-01T12:01:00', 'perTarget'],
       },
       {
         when: 'another action was taken on the workload',
@@ -102,7 +102,7 @@ describe('cooldown', () => {
       {
         when: 'the effect on another workload is being verified, soon after it',
         input: following(recordAged(4 * MINUTE, { ...elsewhere, phase: 'Verifying', open: true })),
-        says: ['Cooldown', 'was 4m ago', 'perAction'],
+        says: ['Cooldown', 'until 2026-06-01T12:01:00', 'perAction'],
       },
       {
         when: 'the open record is this one',

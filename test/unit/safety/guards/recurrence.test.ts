@@ -43,10 +43,18 @@ describe('recurrence', () => {
     const leaving = (ttoMedianTimeToOomMs: number) => {
       const evidence = { ...plan.diagnosis.evidence, measures: { ttoMedianTimeToOomMs } };
       const diagnosis = { ...plan.diagnosis, evidence };
-      return recurrence.check({ ...harmless(126_000), plan: { ...plan, diagnosis } });
+      return recurrence.check({ ...harmless(7 * MINUTE), plan: { ...plan, diagnosis } });
     };
     expect(leaving(MINUTE + 1)).toMatchObject({ reason: 'Cooldown', againInMs: MINUTE });
     expect(leaving(MINUTE)).toMatchObject({ reason: 'Recurrence' });
+  });
+
+  it('asks for ten times as long if the pod is replaced for a symptom', () => {
+    const symptom = {} as NonNullable<typeof plan.diagnosis.evidence.symptom>;
+    const diagnosis = { ...plan.diagnosis, evidence: { ...plan.diagnosis.evidence, symptom } };
+    const taking = (ms: number) =>
+      recurrence.check({ ...harmless(ms), plan: { ...plan, diagnosis } });
+    expect([taking(2 * MINUTE).kind, taking(2 * MINUTE + 1).kind]).toEqual(['Pass', 'Refuse']);
   });
 
   itJudges(
@@ -121,14 +129,14 @@ describe('recurrence', () => {
         says: 'Pass',
       },
       {
-        when: 'no ready replica is missed and a life lasts ten times as long as its replacement took',
-        input: harmless(2 * MINUTE),
+        when: 'no ready replica is missed and a leaking pod lasts three times as long as its replacement took',
+        input: harmless(400_000),
         says: 'Pass',
       },
       {
         when: 'it lasts less than that',
-        input: harmless(2 * MINUTE + 1),
-        says: ['Recurrence', 'after 20m', 'took 2m', '10 times'],
+        input: harmless(400_001),
+        says: ['Recurrence', 'after 20m', '3 times'],
       },
       {
         when: 'nobody saw the last replacement Ready',
