@@ -343,6 +343,11 @@ export const healingActionStatusSchema = transitionRuled(
           .max(2048)
           .optional()
           .describe('What blocks the action, besides the missing decision.'),
+        blockedUntil: timeSchema
+          .optional()
+          .describe(
+            'When the guard that an approved action waits for stops refusing, if that is known.',
+          ),
         leaderToMove: objectNameSchema
           .optional()
           .describe(

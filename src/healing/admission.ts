@@ -246,7 +246,9 @@ const attempt = async (
   const gathered = await gather(request, ports, options);
   const mode = lowestMode(gathered.facts);
   if (mode === 'Observe') return { kind: 'observed', facts: gathered.facts };
-  const inMode = { live: submitted.live && isActingMode(mode), needsApproval: mode === 'Approve' };
+  // A plan that was made early, for an approver, is not carried out because the mode has just become Auto.
+  const needsApproval = mode === 'Approve' || (mode === 'Auto' && submitted.needsApproval === true);
+  const inMode = { live: submitted.live && isActingMode(mode), needsApproval };
   const plan = { ...submitted, ...inMode };
   const together = gathered.facts.together?.map((own) => ({
     ...own,

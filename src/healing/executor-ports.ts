@@ -6,7 +6,7 @@ import type { Mode } from '../api/healing-policy.ts';
 import type { Neighbours } from '../cache/cluster-state.ts';
 import type { BudgetLedger } from '../change/budget-ledger.ts';
 import type { Analysis } from '../domain/analysis.ts';
-import type { Clock } from '../domain/clock.ts';
+import type { Clock, UnixMs } from '../domain/clock.ts';
 import type { ApiReply, ClusterPort, Leadership } from '../domain/cluster.ts';
 import type { GroupLookup } from '../domain/group-standing.ts';
 import type { Verdict } from '../domain/verdict.ts';
@@ -109,6 +109,8 @@ export interface GuardDecision {
   readonly verdict: Verdict;
   /** The version of the first request's object that was evaluated; `null` if it was not read. */
   readonly target: ObjectPreconditions | null;
+  /** The last moment at which an approval prevents the failure; missing or `null`: there is no estimate. */
+  readonly decideByMs?: UnixMs | null;
   /** Response to the status write that admits the record, if one was sent. */
   readonly admission?: ApiReply;
 }

@@ -8,11 +8,12 @@ import { fencedPort } from '../change/fence.ts';
 import { reserveAndRecord } from '../change/pipeline.ts';
 import type { ApiReply, ClusterPort } from '../domain/cluster.ts';
 import { type Evidence, hasCleared } from '../domain/evidence.ts';
-import type { Plan } from '../domain/healing.ts';
+import { isLeakPlan, type Plan } from '../domain/healing.ts';
 import { PASS, type Verdict } from '../domain/verdict.ts';
 import { requestOf } from '../objects/approval-request.ts';
 import { actionIdOf, isAwaitingApproval, otherPartsOf } from '../objects/healing-action.ts';
 import type { ObservedPod } from '../objects/pod-facts.ts';
+import type { GatheredFacts } from '../safety/gathered-facts.ts';
 import { verdictOf } from '../safety/guard-table.ts';
 import type { Action } from './action.ts';
 import { actions as registered } from './actions/index.ts';
@@ -25,11 +26,11 @@ import type {
   Submission,
 } from './executor-ports.ts';
 import { type GatheredPlan, gather } from './gather/gather.ts';
+import { decideByMs, isLeakOver } from './leak-request.ts';
 import { type Adoption, adoptOpenRecords } from './protocol/adopt.ts';
 import { type DriverPorts, driveRecord } from './protocol/driver.ts';
 import { planOfRecord, triggerOf } from './protocol/plan-of-record.ts';
 import { recoverPod } from './recover.ts';
-import { isLeakUnseen } from './unseen-leak.ts';
 
 const unknownVerdict = (missing: string): Verdict => ({ kind: 'Unknown', missing });
 
@@ -40,6 +41,28 @@ const ifFiring = (evidence: Evidence | null | undefined): Evidence | null =>
 const needsTelemetry = (verdict: Verdict): boolean =>
   verdict.kind === 'Refuse' &&
   ['StaleData', 'NotCorroborated', 'NotConfident'].includes(verdict.reason);
+
+const signalCleared = ({ summary }: Evidence): Verdict => ({
+  kind: 'Refuse',
+  reason: 'SignalCleared',
+  message: `the action is no longer needed: ${summary}`,
+});
+
+/** A request about a leak waits for its evidence to fire again, unless the leak is over. */
+const whileLeakIsUnconfirmed = (
+  record: HealingAction,
+  { target }: GatheredFacts,
+  newest: Evidence | null,
+): Verdict => {
+  if (target.kind === 'unknown') return unknownVerdict(target.missing);
+  const { name, container } = record.spec.target;
+  const run = target.value?.containers.find((each) => each.name === container);
+  if (newest !== null && isLeakOver(record, newest, run?.startedAtMs ?? null))
+    return signalCleared(newest);
+  return unknownVerdict(
+    `telemetry does not show the leak of pod ${name} at the moment, which is usual after an OOM kill; the ${actionIdOf(record)} follows when it does`,
+  );
+};
 
 /** Runs plans and drives their records; one per process. */
 export class Executor {
@@ -213,26 +236,24 @@ export class Executor {
     const { evaluate, facts } = changeOf(this.#ports, action, gathered.facts);
     const refusal = evaluate(facts);
     const [first] = actFacts.kind === 'known' ? action.intents(actFacts.value) : [];
-    const verdict = this.#withEvidence(
-      record,
-      refusal === null ? PASS : verdictOf(refusal),
-      newest,
-    );
-    return { verdict, target: first?.preconditions ?? null, gathered };
+    const ofGuards = refusal === null ? PASS : verdictOf(refusal);
+    const decided = { target: first?.preconditions ?? null, gathered };
+    const isFinal = ofGuards.kind === 'Refuse' && !needsTelemetry(ofGuards);
+    if (newest?.firing === true || isFinal)
+      return { ...decided, verdict: ofGuards, decideByMs: decideByMs(record, newest) };
+    const verdict =
+      isAwaitingApproval(record) && isLeakPlan(plan)
+        ? whileLeakIsUnconfirmed(record, gathered.facts, newest)
+        : this.#withoutFiring(record, ofGuards, newest);
+    return { ...decided, verdict };
   }
 
-  #withEvidence(record: HealingAction, verdict: Verdict, newest: Evidence | null): Verdict {
-    if (newest?.firing === true || (verdict.kind === 'Refuse' && !needsTelemetry(verdict)))
-      return verdict;
+  #withoutFiring(record: HealingAction, verdict: Verdict, newest: Evidence | null): Verdict {
     // A later leader may see the signal as cleared only because it has too little data yet.
     const hasSeenFiring =
       record.spec.fencing.epoch === this.#ports.leadership.epoch(record.metadata.namespace);
-    const knowsEnough =
-      hasSeenFiring || (isAwaitingApproval(record) && !isLeakUnseen(record.spec.cause, newest));
-    if (knowsEnough && newest !== null && hasCleared(newest)) {
-      const message = `the action is no longer needed: ${newest.summary}`;
-      return { kind: 'Refuse', reason: 'SignalCleared', message };
-    }
+    const knowsEnough = hasSeenFiring || isAwaitingApproval(record);
+    if (knowsEnough && newest !== null && hasCleared(newest)) return signalCleared(newest);
     return verdict.kind === 'Unknown'
       ? verdict
       : unknownVerdict(`firing evidence about ${record.spec.target.name}: telemetry has none now`);

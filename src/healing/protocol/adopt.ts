@@ -57,8 +57,8 @@ const isAdopted = ({ spec, status }: HealingAction, self: Adopter): boolean => {
 };
 
 const fenceWrite = (record: HealingAction, self: Adopter) => {
-  const { nextAttemptAt, reason, message } = record.status ?? {};
-  const kept = Object.entries({ nextAttemptAt, reason, message }).filter(
+  const { nextAttemptAt, decideBy, reason, message } = record.status ?? {};
+  const kept = Object.entries({ nextAttemptAt, decideBy, reason, message }).filter(
     ([, value]) => value !== undefined,
   );
   return statusPatch(record, self, { phase: phaseOf(record), ...Object.fromEntries(kept) });

@@ -8,10 +8,12 @@
 import type { HealingAction } from '../../api/healing-action.ts';
 import type { ApprovalDecision } from '../../change/approval/decision.ts';
 import { type ApprovalState, approvalState } from '../../change/approval/state.ts';
+import type { UnixMs } from '../../domain/clock.ts';
 import { durationMs } from '../../domain/duration.ts';
 import type { BlockReason, Verdict } from '../../domain/verdict.ts';
 import { pluginCommand, requestOf } from '../../objects/approval-request.ts';
 import { actedOn, actionIdOf } from '../../objects/healing-action.ts';
+import type { GuardDecision } from '../executor-ports.ts';
 import { block } from './effect.ts';
 import {
   type ClockReading,
@@ -46,6 +48,25 @@ const TRANSIENT_REASONS: ReadonlySet<BlockReason> = new Set<BlockReason>([
   'PDBBlocked',
   'FactMissing',
 ]);
+
+/** A leak outlasts these too, and ending its request would only make another. */
+const TRANSIENT_FOR_LEAKS: ReadonlySet<BlockReason> = new Set<BlockReason>([
+  'Inhibited',
+  'InvariantViolated',
+  'InvariantUnknown',
+]);
+
+/** A stored time is corrected when it is off by this share of the time left, and not more often than this. */
+const CORRECTION = { share: 0.1, leastMs: 15_000, everyMs: 30_000 } as const;
+
+const isTransient = ({ spec }: HealingAction, reason: BlockReason): boolean =>
+  TRANSIENT_REASONS.has(reason) ||
+  (spec.cause.type === 'MemoryLeak' && TRANSIENT_FOR_LEAKS.has(reason));
+
+/** By when to decide, or until when the approved action is blocked. */
+type WaitTimes = Readonly<Record<'decideByMs' | 'blockedUntilMs', UnixMs | null>>;
+
+type WaitInput = GuardDecision & { readonly answer: ApprovalDecision };
 
 const timeoutMs = ({ spec }: HealingAction): number => durationMs(spec.limits.approval ?? '0s');
 
@@ -134,14 +155,68 @@ const messageFor = (record: HealingAction, answer: ApprovalDecision, verdict: Ve
 const isAlreadyReported = (record: HealingAction, message: string): boolean =>
   record.status?.message?.replaceAll(/\d+/g, '') === message.replaceAll(/\d+/g, '');
 
+const isOff = (stored: string | undefined, ms: UnixMs | null, now: ClockReading): boolean => {
+  if (stored === undefined || ms === null) return (stored === undefined) !== (ms === null);
+  const toleranceMs = Math.max(CORRECTION.leastMs, CORRECTION.share * (ms - now.wallMs));
+  return Math.abs(Date.parse(stored) - ms) > toleranceMs;
+};
+
+const timesOf = (
+  { record }: ProtocolState,
+  { answer, verdict, decideByMs = null }: WaitInput,
+  now: ClockReading,
+): WaitTimes => {
+  if (answer.kind === 'approved') {
+    const againInMs = verdict.kind === 'Refuse' ? verdict.againInMs : undefined;
+    return {
+      decideByMs: null,
+      blockedUntilMs: againInMs === undefined ? null : now.wallMs + againInMs,
+    };
+  }
+  const isBeforeExpiry = decideByMs !== null && decideByMs < Date.parse(deadlineOf(record));
+  return { decideByMs: isBeforeExpiry ? decideByMs : null, blockedUntilMs: null };
+};
+
+const needsCorrection = (
+  { record: { status }, waitReportedAtMs }: ProtocolState,
+  { decideByMs, blockedUntilMs }: WaitTimes,
+  now: ClockReading,
+): boolean =>
+  (waitReportedAtMs === null || now.monoMs - waitReportedAtMs >= CORRECTION.everyMs) &&
+  (isOff(status?.decideBy, decideByMs, now) ||
+    isOff(status?.approval?.blockedUntil, blockedUntilMs, now));
+
+const reportWait = (
+  state: ProtocolState,
+  report: WaitTimes & {
+    readonly message: string;
+    readonly problem: string;
+    readonly leaderToMove: string | undefined;
+  },
+  now: ClockReading,
+): ProtocolTransition => {
+  const { message, problem, leaderToMove, decideByMs, blockedUntilMs } = report;
+  const approval = {
+    deadline: deadlineOf(state.record),
+    ...(problem !== '' && { problem: problem.slice(0, 2048) }),
+    ...(leaderToMove && { leaderToMove }),
+    ...(blockedUntilMs !== null && { blockedUntil: iso(blockedUntilMs) }),
+  };
+  return writeStatus({ ...state, waitReportedAtMs: now.monoMs }, now, {
+    ...{ phase: 'AwaitingApproval', approval, message },
+    ...(decideByMs !== null && { decideBy: iso(decideByMs) }),
+  });
+};
+
 /** Keeps waiting and reports why, or ends the record if the refusal is permanent. */
 export const keepAwaiting = (
   state: ProtocolState,
-  { answer, verdict }: { readonly answer: ApprovalDecision; readonly verdict: Verdict },
+  input: WaitInput,
   now: ClockReading,
 ): ProtocolTransition => {
   const { record } = state;
-  if (verdict.kind === 'Refuse' && !TRANSIENT_REASONS.has(verdict.reason))
+  const { answer, verdict } = input;
+  if (verdict.kind === 'Refuse' && !isTransient(record, verdict.reason))
     return block(state, verdict, now);
   const message = messageFor(record, answer, verdict);
   const next = { ...state, missing: answer.kind === 'approved' ? message : null };
@@ -150,14 +225,10 @@ export const keepAwaiting = (
   // Once for each message: a CRD that was not upgraded drops the field.
   const isLeaderNew =
     leaderToMove !== record.status?.approval?.leaderToMove && state.missing !== message;
-  if (!isAlreadyReported(record, message) || isLeaderNew) {
+  const times = timesOf(state, input, now);
+  if (!isAlreadyReported(record, message) || isLeaderNew || needsCorrection(state, times, now)) {
     const problem = answer.kind === 'nothing' ? answer.problem : message;
-    const approval = {
-      deadline: deadlineOf(record),
-      ...(problem !== '' && { problem: problem.slice(0, 2048) }),
-      ...(leaderToMove && { leaderToMove }),
-    };
-    return writeStatus(next, now, { phase: 'AwaitingApproval', approval, message });
+    return reportWait(next, { ...times, message, problem, leaderToMove }, now);
   }
   const isAsking = answer.kind === 'nothing' && answer.canBeApproved;
   const everyMs = isAsking ? POLL_EVERY_MS : RETRY_EVERY_MS;

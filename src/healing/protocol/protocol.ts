@@ -87,6 +87,7 @@ export const begin = (
     pass: null,
     announced: null,
     approvalsReadAtMs: null,
+    waitReportedAtMs: null,
     failures: 0,
     writeFailures: 0,
     missing: null,
@@ -241,8 +242,8 @@ const onApprovalDecision = (
   decision: GuardDecision,
   { answer, now }: { readonly answer: ApprovalDecision; readonly now: ClockReading },
 ): ProtocolTransition => {
-  const { verdict, target, admission } = decision;
-  if (admission === undefined) return keepAwaiting(state, { answer, verdict }, now);
+  const { target, admission } = decision;
+  if (admission === undefined) return keepAwaiting(state, { ...decision, answer }, now);
   const isSame = target?.uid === dueIntent(state.record)?.intent.preconditions.uid;
   // Without a pass, the guards run once more and report what has changed.
   const pass = target !== null && isSame ? { ...target, atMs: now.monoMs } : null;

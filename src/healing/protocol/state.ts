@@ -112,6 +112,8 @@ export interface ProtocolState {
   readonly announced: string | null;
   /** When the approvals were last read; `null` if never. */
   readonly approvalsReadAtMs: MonoMs | null;
+  /** When this process last reported on the wait for approval; `null` if never. */
+  readonly waitReportedAtMs: MonoMs | null;
   /** Failed reads and undecided decisions in a row. */
   readonly failures: number;
   /** Failed writes of the record in a row. */
@@ -229,8 +231,9 @@ export const readRecord = (state: ProtocolState): ProtocolTransition => {
 
 /**
  * Builds the status patch of a record. It is guarded by the resourceVersion, so a concurrent writer wins. Each
- * patch has the writer's epoch and the conditions of the new phase. It clears `nextAttemptAt` unless it sets it,
- * and likewise reason and message in the forward phases. `extraIntent` stays while its outcome is unknown.
+ * patch has the writer's epoch and the conditions of the new phase. It clears `nextAttemptAt` and `decideBy` unless
+ * it sets them, and likewise reason and message in the forward phases. `extraIntent` stays while its outcome is
+ * unknown.
  */
 export const statusPatch = (
   record: HealingAction,
@@ -239,6 +242,7 @@ export const statusPatch = (
 ): ApiRequest => {
   const {
     nextAttemptAt: _past,
+    decideBy: _estimate,
     conditions: _old,
     extraIntent,
     ...before
@@ -269,7 +273,7 @@ export const statusPatch = (
         ...past,
         ...status,
         ...(change.approval && {
-          approval: { problem: null, leaderToMove: null, ...change.approval },
+          approval: { problem: null, leaderToMove: null, blockedUntil: null, ...change.approval },
         }),
         conditions: conditionsFor({ ...record, status }),
       },

@@ -4,11 +4,12 @@ import { ownPolicyOf, selectingTarget } from '../../api/policy-target.ts';
 import { DEADLOCK } from '../../domain/deadlock.ts';
 import {
   changesWorkload,
+  isLeakPlan,
   type Plan,
   type PodFacts,
   type WorkloadFacts,
 } from '../../domain/healing.ts';
-import { PASS } from '../../domain/verdict.ts';
+import { PASS, type Verdict } from '../../domain/verdict.ts';
 import type { Guard } from '../guard.ts';
 import { podText, policyText, workloadText } from '../object-names.ts';
 import { withFacts } from '../required-facts.ts';
@@ -97,30 +98,33 @@ const containerIsNotTheOneSeen = (plan: Plan, live: Live): string | null => {
 
 const OF_WORKLOAD = [workloadWasReplaced, isNoLongerSelected, isNoLongerRequested] as const;
 
-const OF_POD = [
-  podWasReplaced,
-  podIsDeleting,
-  podDoesNotRun,
-  ...OF_WORKLOAD,
-  containerIsNotTheOneSeen,
-] as const;
+const OF_POD = [podWasReplaced, podIsDeleting, podDoesNotRun, ...OF_WORKLOAD] as const;
+
+const verdictOn = (plan: Plan, live: Live, isRecorded: boolean): Verdict => {
+  const isOfWorkload = changesWorkload(plan.step.action);
+  for (const check of isOfWorkload ? OF_WORKLOAD : OF_POD) {
+    const message = check(plan, live);
+    if (message !== null) return { kind: 'Refuse', reason: 'TargetChanged', message };
+  }
+  const message = isOfWorkload ? null : containerIsNotTheOneSeen(plan, live);
+  if (message === null) return PASS;
+  // The approver is asked about the pod, whose leak outlives a container run. Only the evidence is outdated.
+  const isRequest = isRecorded && plan.needsApproval === true && isLeakPlan(plan);
+  return { kind: 'Refuse', reason: isRequest ? 'StaleData' : 'TargetChanged', message };
+};
 
 /** Refuses when what would be acted on is no longer what the evidence is about. */
 export const sameTarget: Guard<'sameTarget'> = {
   id: 'sameTarget',
   title:
     'Is the target still the one that the evidence is about, and does the policy still ask for this action?',
-  check: ({ plan, target, workload, policy }) =>
+  check: ({ plan, target, workload, policy, recordName }) =>
     withFacts({ target, workload, policy }, (known) => {
       if (known.target === null) {
         const message = `${podText(plan.target.pod)} is gone`;
         return { kind: 'Refuse', reason: 'TargetChanged', message };
       }
       const live = { pod: known.target, workload: known.workload, policy: known.policy };
-      for (const check of changesWorkload(plan.step.action) ? OF_WORKLOAD : OF_POD) {
-        const message = check(plan, live);
-        if (message !== null) return { kind: 'Refuse', reason: 'TargetChanged', message };
-      }
-      return PASS;
+      return verdictOn(plan, live, recordName !== null);
     }),
 };

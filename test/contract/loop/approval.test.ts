@@ -163,6 +163,72 @@ describe('an action in mode Approve', () => {
     },
   );
 
+  it('is asked for early, outlives the kill, and runs when the leak shows again', async () => {
+    const triggers = [{ name: 'leak', memoryLeak: {} }];
+    world = new LoopWorld({
+      replicas: 1,
+      sampleMs: 5_000,
+      roundMs: 5_000,
+      policy: { mode: 'Approve', triggers },
+    });
+    installAdmission(world.server);
+    const pod = world.web.pods()[0] as ModelObject;
+    const speed = 0.1;
+    const killMs = world.clock.wallMs() + (196 / speed) * SECOND;
+    world.leak(pod, speed);
+    expect(await world.clock.until(() => phase() === 'AwaitingApproval', 30 * MINUTE)).toBe(true);
+    const record = last();
+    const spareMs = () => killMs - Date.parse(last().status.decideBy);
+    expect(killMs - world.clock.wallMs()).toBeGreaterThan(7 * MINUTE);
+    expect(spareMs()).toBeGreaterThan(MINUTE);
+    await world.clock.advance(killMs - world.clock.wallMs() - MINUTE / 2);
+    expect(spareMs()).toBeGreaterThan(MINUTE);
+    expect(spareMs()).toBeLessThan(2 * MINUTE);
+
+    world.web.oomKill(pod);
+    world.leak(pod, speed);
+    await world.clock.advance(5 * MINUTE);
+    expect(last().status.decideBy).toBeUndefined();
+    say(world.server, record);
+    await world.clock.advance(MINUTE);
+    expect([phase(), world.foreignWrites()]).toEqual(['AwaitingApproval', []]);
+    expect(await world.clock.until(() => world.evicted().length > 0, 20 * MINUTE)).toBe(true);
+    const writes = world.server.audit.filter(
+      ({ request }) => request.name === record.metadata.name && request.verb === 'patch',
+    );
+    expect(writes.length).toBeLessThan(20);
+  });
+
+  it('ends when the run after a kill outlives the leak', async () => {
+    await asked({ sampleMs: 1_000, roundMs: 2_000 });
+    const pod = world.web.pods()[0] as ModelObject;
+    world.web.oomKill(pod);
+    world.leak(pod, 0);
+    await world.clock.advance(3 * MINUTE);
+    expect(phase()).toBe('AwaitingApproval');
+    expect(await until('Blocked')).toBe(true);
+    expect(last().status).toMatchObject({ reason: 'SignalCleared' });
+  });
+
+  it('keeps every ready replica of a workload that has grown during the wait', async () => {
+    const record = await asked({ replicas: 1, readyDelayMs: 8_000 });
+    world.web.scale(3);
+    await world.clock.advance(30 * SECOND);
+    say(world.server, record);
+    expect(await world.clock.until(() => world.evicted().length > 0, MINUTE)).toBe(true);
+    const ready = world.web
+      .pods()
+      .filter(
+        ({ metadata, status }) =>
+          metadata.name !== record.spec.target.name &&
+          status.conditions.some(
+            (each: { type: string; status: string }) =>
+              each.type === 'Ready' && each.status === 'True',
+          ),
+      );
+    expect(ready).toHaveLength(3);
+  });
+
   it('ends when the leak is over under the next leader', async () => {
     await asked();
     await world.restart();
@@ -182,7 +248,7 @@ describe('an action in mode Approve', () => {
   });
 
   it('keeps no other pod from being asked about, and takes its turn when both are approved', async () => {
-    const first = await asked();
+    const first = await asked({ policy: { safety: { cooldown: { perTarget: '90s' } } } });
     const [, other] = world.web.pods();
     world.leak(other as ModelObject);
     expect(await world.clock.until(() => records().length === 2, 5 * MINUTE)).toBe(true);
@@ -196,6 +262,9 @@ describe('an action in mode Approve', () => {
     const isInTurn = () =>
       records().some(({ status }) => /^approved by alice, waiting: /.test(status.message ?? ''));
     expect(await world.clock.until(isInTurn, MINUTE)).toBe(true);
+    const isTimed = () =>
+      records().some(({ status }) => status.approval.blockedUntil !== undefined);
+    expect(await world.clock.until(isTimed, MINUTE)).toBe(true);
     const isDone = () => records().every(({ status }) => status.phase === 'Succeeded');
     expect(await world.clock.until(isDone, 10 * MINUTE)).toBe(true);
     expect(new Set(world.evicted()).size).toBe(2);

@@ -993,6 +993,12 @@ spec:
                       type: string
                       maxLength: 2048
                       description: What blocks the action, besides the missing decision.
+                    blockedUntil:
+                      type: string
+                      maxLength: 40
+                      pattern: ^[0-9]{4}-(0[1-9]|1[0-2])-(0[1-9]|[12][0-9]|3[01])T([01][0-9]|2[0-3]):[0-5][0-9]:[0-5][0-9](\.[0-9]{1,9})?Z$
+                      format: date-time
+                      description: When the guard that an approved action waits for stops refusing, if that is known.
                     leaderToMove:
                       type: string
                       minLength: 1

@@ -141,7 +141,12 @@ const heapEvidence = (
     newestSampleMs: gauge.newestSampleMs,
     // The working set stops growing before the heap is full, so metrics.k8s.io is compared over the whole run.
     window: { fromMs: firstSeenMs, toMs: nowMs },
-    measures: { ...evidence.measures, headroomBytes, fullHeapBytes: ceiling.bytes },
+    measures: {
+      ...evidence.measures,
+      headroomBytes,
+      fullHeapBytes: ceiling.bytes,
+      replacementMs: withinMs / 2,
+    },
   };
 };
 

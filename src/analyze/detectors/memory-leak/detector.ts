@@ -16,7 +16,7 @@ import { Ceilings } from './ceilings.ts';
 import { Ladder } from './ladder.ts';
 import { Level, type Setting } from './level.ts';
 import { LEFT_OUT, memoryLeakParams, releasedMemoryLeakParams, timesOf } from './params.ts';
-import { within } from './urgency.ts';
+import { neededMs, usualReplacementMs, within, withReplacementTime } from './urgency.ts';
 
 /** One day of five-minute buckets. */
 const WINDOW_BUCKETS = 288;
@@ -43,9 +43,11 @@ class FixedResolution implements BoundDetector {
   detect(view: KnowledgeView, nowMs: UnixMs): readonly Evidence[] {
     const urgency = within(this.#horizonMs, LAST_BUCKETS * this.resolutionMs);
     const containers = view.containers();
+    const replacementMs = usualReplacementMs(containers.map(({ facts }) => facts));
     const evidence = containers.map((container) => {
       const source = chooseMemorySource(container, nowMs);
-      return this.#level.judge({ container, source, nowMs, urgency });
+      const found = this.#level.judge({ container, source, nowMs, urgency });
+      return withReplacementTime(found, neededMs(replacementMs, found.sampleIntervalMs));
     });
     const keys = containers.map(({ facts: { ref } }) => containerKey(ref.pod.uid, ref.container));
     this.#level.keepOnly(new Set(keys));

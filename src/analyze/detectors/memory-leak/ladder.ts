@@ -43,6 +43,7 @@ import {
   neededMs,
   usualReplacementMs,
   within,
+  withReplacementTime,
 } from './urgency.ts';
 
 /** A window, and the fewest points of it that tell anything. */
@@ -360,6 +361,6 @@ export class Ladder implements BoundDetector {
     if (canWait) return [];
     const evidence = source === null ? look.evidence : asOfNow(look, source.gauge, nowMs);
     watched.told = { atMs: nowMs, evidence };
-    return [evidence];
+    return [withReplacementTime(evidence, subject.neededMs)];
   }
 }

@@ -4,6 +4,7 @@
  * the last safe one, and the nearer it comes, the fewer looks must agree.
  */
 import type { ContainerFacts } from '../../../domain/entity.ts';
+import type { Evidence } from '../../../domain/evidence.ts';
 import { CONFIRMATIONS } from '../../confirmations.ts';
 import type { Assessment } from './assess.ts';
 
@@ -157,3 +158,9 @@ export const usualReplacementMs = (replicas: readonly Replica[]): number => {
 export const neededMs = (replacementMs: number, sampleIntervalMs: number): number =>
   2 *
   (replacementMs + SECOND_SOURCE_MS + (Number.isFinite(sampleIntervalMs) ? sampleIntervalMs : 0));
+
+/** Adds to firing evidence how long a replacement takes, which an approver has less to decide. */
+export const withReplacementTime = (evidence: Evidence, needed: number): Evidence =>
+  evidence.firing
+    ? { ...evidence, measures: { ...evidence.measures, replacementMs: needed / 2 } }
+    : evidence;

@@ -104,14 +104,29 @@ const nextOfCycle = ({ record: { spec, status }, done, nowMs }: SettleInput): Se
       }
     : { kind: 'settled' };
 
+/**
+ * How many pods must serve before the released one goes. The workload may have changed during a wait for approval,
+ * so the recorded number says nothing then: its replacement must be among those that serve.
+ */
+const servedBefore = ({ record, pods }: SettleInput): number => {
+  const { mode, predicted, target } = record.spec;
+  if (mode !== 'Approve') return predicted.readyReplicas.at(-1) ?? predicted.desiredReplicas;
+  if (notReadyReason(findReplacement(record, pods)) !== null) return Number.POSITIVE_INFINITY;
+  return pods.filter(({ facts }) => facts.uid !== target.uid && facts.ready && !facts.deleting)
+    .length;
+};
+
 /** A restart has settled when the replacement is Ready; a released pod, when enough other pods serve. */
 export const settleRestart = (observation: SettleInput): SettleResult => {
   const { record, pods, done, nowMs } = observation;
-  const { target, intents, predicted, together, cause } = record.spec;
+  const { target, intents, together, cause } = record.spec;
   if (done < intents.length) {
     if (together !== undefined) return nextOfCycle(observation);
-    const servedBefore = predicted.readyReplicas.at(-1) ?? predicted.desiredReplicas;
-    return settleRelease({ uid: target.uid, servedBefore }, observation, nowMs);
+    return settleRelease(
+      { uid: target.uid, servedBefore: servedBefore(observation) },
+      observation,
+      nowMs,
+    );
   }
   // A stuck process often ignores SIGTERM, and keeps its locks until the kubelet kills it.
   if (cause.type === DEADLOCK && pods.some(({ facts }) => facts.uid === target.uid))
