@@ -27,8 +27,13 @@ export const measured = (
     // Programs say nothing for hours: while anything else comes from them, no log is no log.
     const { signals } = LOG_COUNTS[quantity];
     const podUids = asked.map(({ podUid }) => podUid);
+    const heardMs = coverage.heardTime(podUids, toMs)?.fromMs ?? toMs;
     return coverage.isSending(podUids, signals, toMs)
-      ? known(countLogs(metrics, asked, { quantity, attributes }, window), toMs, 'telemetry')
+      ? known(
+          countLogs(metrics, asked, { quantity, attributes }, { ...window, heardMs }),
+          toMs,
+          'telemetry',
+        )
       : unknown(`no ${signals.join(' or ')} are received`);
   };
   const all = figures(speakers);

@@ -2,7 +2,9 @@
 import type { UnixMs } from '../domain/clock.ts';
 import { REQUEST_STEP_MS, type Series, timesOf } from '../domain/series.ts';
 import type { Slice } from '../knowledge/workloads/slices.ts';
+import type { Tally } from '../knowledge/workloads/tally.ts';
 import { SliceReader } from './symptoms/slice-reader.ts';
+import { P95 } from './symptoms/statistics.ts';
 
 /** Steps that are kept: 30 minutes. */
 const KEPT = 180;
@@ -10,6 +12,12 @@ const KEPT = 180;
 /** Sums of the requests that ended in one step. Each quantity has the number of requests that report it. */
 const SUMS = { calls: 0, withStatus: 1, errors: 2, timed: 3, latencyMs: 4 } as const;
 const WIDTH = Object.keys(SUMS).length;
+
+const sumsOf = (requests: Tally): readonly number[] => {
+  const { calls, errors, tellsErrors, isTimed } = requests;
+  const p95Ms = isTimed ? P95.shownMs(requests) : null;
+  return [calls, tellsErrors ? calls : 0, errors, p95Ms === null ? 0 : calls, calls * (p95Ms ?? 0)];
+};
 
 /** Rate, errors and latency of one workload over the last half hour, in 5 KiB. */
 export class RequestHistory {
@@ -28,9 +36,7 @@ export class RequestHistory {
       if (!(fromMs <= toMs && toMs - fromMs < KEPT * REQUEST_STEP_MS)) continue;
       this.#completeFromMs = Math.min(this.#completeFromMs, fromMs);
       this.#completeUntilMs = toMs - lengthMs;
-      const timed = whole.isTimed ? whole.calls : 0;
-      const withStatus = whole.tellsErrors ? whole.calls : 0;
-      const sums = [whole.calls, withStatus, whole.errors, timed, timed * whole.quantileMs(0.95)];
+      const sums = sumsOf(whole);
       for (
         let step = Math.floor(fromMs / REQUEST_STEP_MS);
         step * REQUEST_STEP_MS <= toMs;

@@ -37,8 +37,11 @@ const template = (description: string) => z.string().max(320).describe(descripti
 const requestsSchema = z.object({
   requests: z.int().min(0).describe('Recent requests that the other values are computed from.'),
   errorPercent: measure('Percentage of requests that failed.'),
-  p50Ms: measure('Median duration in milliseconds.'),
-  p95Ms: measure('95th percentile of the duration in milliseconds.'),
+  p50Ms: measure(
+    'Median duration in milliseconds. Missing if the histogram has no buckets, or too wide ones.',
+  ),
+  p95Ms: measure('95th percentile of the duration in milliseconds. Missing like `p50Ms`.'),
+  meanMs: measure('Mean duration in milliseconds.'),
 });
 
 const releaseSchema = z.object({

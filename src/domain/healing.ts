@@ -6,7 +6,7 @@ import type { ContainerRef, WorkloadRef } from './entity.ts';
 import type { Evidence } from './evidence.ts';
 import type { HeapCeiling } from './heap-ceiling.ts';
 import type { Selector } from './label-selector.ts';
-import type { Served } from './service-graph.ts';
+import type { ServedRequests } from './measured.ts';
 
 /**
  * What is believed to be wrong, and why: one piece of evidence, with the incident that it belongs to.
@@ -112,9 +112,6 @@ export interface NodeFacts {
     readonly effect: string;
   }[];
 }
-
-/** Requests that were served, and how. */
-export type ServedRequests = Pick<Served, 'requests' | 'errors' | 'duration'>;
 
 /** What a workload served in the last minutes. */
 export interface RequestFacts {

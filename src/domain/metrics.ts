@@ -65,6 +65,7 @@ export interface Distribution {
   readonly count: number;
   /** `null`: not known. */
   readonly sum: number | null;
+  /** No value lies beyond them. */
   readonly min: number | null;
   readonly max: number | null;
   /** `null`: only the count is known. */

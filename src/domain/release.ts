@@ -31,6 +31,7 @@ export interface RequestSummary {
   readonly errorPercent?: number | undefined;
   readonly p50Ms?: number | undefined;
   readonly p95Ms?: number | undefined;
+  readonly meanMs?: number | undefined;
 }
 
 /** A verdict with its evidence. */
@@ -79,6 +80,7 @@ const CHANGES = [
   ['errors', 'errorPercent', '%'],
   ['p50', 'p50Ms', ' ms'],
   ['p95', 'p95Ms', ' ms'],
+  ['mean', 'meanMs', ' ms'],
   ['requests', 'requests', ''],
 ] as const;
 
@@ -87,6 +89,13 @@ export const beforeAndAfter = ({ before, after }: ReleaseResult): string =>
   CHANGES.flatMap(([name, field, unit]) => {
     const values = [before?.[field], after?.[field]];
     if (values.every((each) => each === undefined)) return [];
+    // The mean only stands in for percentiles that are not known.
+    const sides = [before, after].flatMap((side) => side ?? []);
+    if (
+      field === 'meanMs' &&
+      sides.every(({ p50Ms, p95Ms }) => p50Ms !== undefined && p95Ms !== undefined)
+    )
+      return [];
     const texts = values.map((each) => (each === undefined ? 'unknown' : `${each}${unit}`));
     return `${name} ${texts.join(' -> ')}`;
   }).join(', ');

@@ -4,6 +4,7 @@
  * Times in ms, durations in ms; a duration that is not known is `null`, never 0. Requests are adjusted
  * counts: a span that was sampled at one in four stands for four.
  */
+import type { Bounds, Percentiles } from './bounds.ts';
 
 /** What a node of the graph is. */
 export const NODE_KINDS = [
@@ -56,11 +57,12 @@ export const CONNECTION_TYPES = ['request', 'messaging', 'database', 'virtual'] 
 /** One of {@link CONNECTION_TYPES}. */
 export type ConnectionType = (typeof CONNECTION_TYPES)[number];
 
-/** Quantiles of durations in ms; `null`: none is known. The relative error is at most 6 %. */
-export interface DurationQuantiles {
-  readonly p50: number | null;
-  readonly p95: number | null;
-  readonly p99: number | null;
+/** Durations in ms; `null`: not known. Percentiles of spans are off by at most 6 %; those of a histogram lie within their bucket. */
+export interface DurationQuantiles extends Percentiles<number | null> {
+  /** Missing or `null`: not known. */
+  readonly mean?: number | null;
+  /** Only of histograms: where the true percentiles lie, also those that are not known. */
+  readonly bounds?: Percentiles<Bounds>;
 }
 
 /** A service and one of its versions. */
@@ -105,6 +107,9 @@ export interface Served {
   readonly duration: DurationQuantiles;
 }
 
+/** Some requests, added up. */
+export type RequestTotals = Omit<Served, 'service'>;
+
 /** As the service's own metrics count them: every request, also where spans are sampled. */
 export interface MetricRedRow extends Served {
   /** Over the time that is known: idle times count, those in which nothing was heard do not. */
@@ -133,7 +138,7 @@ export type ServiceRedRow =
   | (SpanRedRow & { readonly countedBy: 'spans' });
 
 /** The requests of a workload as triggers, invariants and autoscaling count them. */
-export interface WorkloadRedRow extends Omit<Served, 'service'> {
+export interface WorkloadRedRow extends RequestTotals {
   readonly workload: { readonly kind: string; readonly namespace: string; readonly name: string };
 }
 

@@ -19,7 +19,7 @@ import {
 import { bytesInside, bytesOf, FAULT_BYTES } from './bytes.ts';
 import { celCall, failureOf, overloadsOf } from './functions.ts';
 import { ELEMENT_BYTES, type Meter } from './meter.ts';
-import { bothFailures, Failure, fault, type Outcome, orElse } from './outcome.ts';
+import { Between, bothFailures, Failure, fault, type Outcome, orElse } from './outcome.ts';
 import type { Privacy } from './privacy.ts';
 import { extentOfValue, stepsInside } from './steps.ts';
 import {
@@ -167,6 +167,41 @@ const applied = ({ meter }: Run, name: string, args: CelValue[], target?: CelVal
   return listOf([...outcome], meter);
 };
 
+const ORDERINGS: ReadonlySet<string> = new Set(['_<_', '_<=_', '_>_', '_>=_']);
+
+/**
+ * `<` and its like have a result for a value of which only bounds are known, if both bounds give the same.
+ * @param isField for each side: it reads a field directly. Any other passes on the failure of an operand, whose bounds are not its own
+ */
+const ordering = (
+  name: string,
+  sides: readonly Part[],
+  isField: readonly boolean[],
+  hide: Hide,
+): Part => {
+  return (run, locals) => {
+    const ends: (readonly Outcome[])[] = [];
+    let unknown: Failure | undefined;
+    for (const [at, side] of sides.entries()) {
+      const value = side(run, locals);
+      if (!(value instanceof Failure)) ends.push([value]);
+      else if (value instanceof Between && isField[at] === true) {
+        unknown ??= value;
+        ends.push(value.ends);
+      } else return value;
+    }
+    const [left = [], right = []] = ends;
+    const compared = (a: Outcome, b: Outcome): Outcome =>
+      a instanceof Failure
+        ? a
+        : b instanceof Failure
+          ? b
+          : hide(attempt(() => applied(run, name, [a, b])));
+    const [first = null, ...others] = left.flatMap((a) => right.map((b) => compared(a, b)));
+    return unknown === undefined || others.every((each) => each === first) ? first : unknown;
+  };
+};
+
 type Fold = (run: Run, elements: readonly Outcome[], scope: (value: Outcome) => Local) => Outcome;
 
 /** `all` and `exists`: one element can decide, whatever is missing of the others. */
@@ -307,6 +342,10 @@ class Builder {
       return each(this.#all(args), hide, (values, run) => applied(run, dotted, values));
     }
     const parts = this.#all([target, ...args]);
+    if (ORDERINGS.has(name)) {
+      const isField = args.map(({ exprKind }) => exprKind.case === 'selectExpr');
+      return ordering(name, parts, isField, hide);
+    }
     switch (name) {
       case '_&&_':
         return logic(parts, false);

@@ -8,9 +8,12 @@ import type { CelValue } from '@bufbuild/cel';
 export class Missing {
   /** What is missing and why, as a person would say it. */
   readonly what: string;
+  /** The least and the most that the value can be. They may decide a comparison. */
+  readonly ends: readonly unknown[];
 
-  constructor(what: string) {
+  constructor(what: string, ends: readonly unknown[] = []) {
     this.what = what;
+    this.ends = ends;
   }
 }
 
@@ -26,6 +29,16 @@ export class Failure {
   constructor(missing: readonly string[], fault?: string) {
     this.missing = missing;
     this.fault = fault;
+  }
+}
+
+/** A missing value whose bounds are known. */
+export class Between extends Failure {
+  readonly ends: readonly Outcome[];
+
+  constructor(what: string, ends: readonly Outcome[]) {
+    super([what]);
+    this.ends = ends;
   }
 }
 

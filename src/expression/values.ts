@@ -9,7 +9,7 @@ import { type CelValue, celList, celMap, celUint } from '@bufbuild/cel';
 import { bytesOf, FAULT_BYTES, TIME_BYTES } from './bytes.ts';
 import { celCall } from './functions.ts';
 import { ELEMENT_BYTES, type Meter } from './meter.ts';
-import { Failure, fault, Missing, type Outcome, valueOrThrow } from './outcome.ts';
+import { Between, Failure, fault, Missing, type Outcome, valueOrThrow } from './outcome.ts';
 import { JSON_LIMITS, JSON_VALUE, nameOf, type Schema } from './schema.ts';
 
 type Json = Readonly<Record<string, unknown>>;
@@ -332,7 +332,10 @@ const LIKE: Readonly<Partial<Record<Schema['kind'], string>>> = {
  * @param path what messages call it
  */
 export const toValue = (raw: unknown, schema: Schema, path: string, source: Source): Outcome => {
-  if (raw instanceof Missing) return new Failure([raw.what]);
+  if (raw instanceof Missing) {
+    const ends = raw.ends.map((end) => toValue(end, schema, path, source));
+    return ends.length > 0 ? new Between(raw.what, ends) : new Failure([raw.what]);
+  }
   const value = convert(raw, schema, path, source);
   return value === undefined
     ? fault(

@@ -15,7 +15,7 @@ const INTERVALS = 3;
 /** A longer pause is an interruption and no rhythm. */
 const LONGEST_INTERVAL_MS = 600_000;
 /** So long a pod must have been listened to before silence means absence. */
-const LISTEN_MS = 180_000;
+export const LISTEN_MS = 180_000;
 /** Weight of the newest pause in the rhythm. */
 const WEIGHT = 0.25;
 
@@ -25,6 +25,12 @@ interface Heard {
   readonly intervalMs: number;
 }
 
+/** A time in which telemetry came without interruption. */
+export interface HeardTime {
+  readonly fromMs: UnixMs;
+  readonly untilMs: UnixMs;
+}
+
 interface Pod {
   workload: WorkloadRef | null;
   /** Since when it was listened to. */
@@ -32,6 +38,8 @@ interface Pod {
   readonly heard: Map<CoverageSignal, Heard>;
   /** When its memory or CPU last came over OTLP. */
   sentMs?: UnixMs;
+  /** The newest, of all signals together. */
+  time?: HeardTime;
 }
 
 /**
@@ -71,6 +79,11 @@ export class CoverageBook {
   note(podUid: string, signal: CoverageSignal, nowMs: UnixMs, isPolled = false): void {
     const pod = this.#pods.get(podUid);
     if (pod === undefined) return;
+    if (signal !== 'resources' || !isPolled) {
+      const { fromMs = nowMs, untilMs = nowMs } = pod.time ?? {};
+      const goesOn = nowMs - untilMs <= LATELY_MS || this.isHeard([podUid], nowMs);
+      pod.time = { fromMs: goesOn ? Math.min(fromMs, nowMs) : nowMs, untilMs: nowMs };
+    }
     if (signal === 'resources' && !isPolled) pod.sentMs = nowMs;
     const before = pod.heard.get(signal);
     if (before === undefined) pod.heard.set(signal, { newestMs: nowMs, intervalMs: 0 });
@@ -88,6 +101,18 @@ export class CoverageBook {
         isLately(signal === 'resources' ? { ...each, newestMs } : each, nowMs),
       );
     });
+  }
+
+  /** Returns the time in which the pods that still send were heard; `null`: none does. */
+  heardTime(podUids: readonly string[], nowMs: UnixMs): HeardTime | null {
+    const times = podUids
+      .filter((uid) => this.isHeard([uid], nowMs))
+      .flatMap((uid) => this.#pods.get(uid)?.time ?? []);
+    if (times.length === 0) return null;
+    return {
+      fromMs: Math.min(...times.map(({ fromMs }) => fromMs)),
+      untilMs: Math.min(nowMs, Math.max(...times.map(({ untilMs }) => untilMs))),
+    };
   }
 
   /** Tells whether these pods ever sent one of some signals, and still send something: then its silence is none of it. */

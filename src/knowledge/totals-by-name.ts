@@ -4,12 +4,16 @@
  * these are added up from the series of spans and metrics, without what the ledger leaves out.
  */
 import type { AnalysisQuery } from '../domain/analysis.ts';
-import type { ServedRequests } from '../domain/healing.ts';
-import type { MetricRedRow, ServiceRedRow, WorkloadRedRow } from '../domain/service-graph.ts';
+import type {
+  MetricRedRow,
+  RequestTotals,
+  ServiceRedRow,
+  WorkloadRedRow,
+} from '../domain/service-graph.ts';
 import { type EntityKey, type ServiceName, serviceEntity } from './metrics/entity.ts';
 import type { Speaker } from './metrics/measure.ts';
 import type { Window } from './metrics/metric-view.ts';
-import { durationOf, redByMetrics, redOfEntities } from './metrics/service-red.ts';
+import { redByMetrics, redOfEntities } from './metrics/service-red.ts';
 import type { Account } from './requests/account.ts';
 import { servedBy } from './requests/read-ledger.ts';
 import type { KnowledgeStore } from './store.ts';
@@ -74,12 +78,15 @@ interface RouteQuestion {
   readonly window: Window;
 }
 
-/** Adds up the requests to a route; `null`: there were none. `unknown`: spans cannot be told apart that finely. */
+/**
+ * Adds up the requests to a route; metrics also give their rate. `null`: there were none. `unknown`: spans cannot be
+ * told apart that finely.
+ */
 export const totalsOfRoute = (
   store: KnowledgeStore,
   traces: TraceKnowledge,
   { pods, isWhole, route, window }: RouteQuestion,
-): ServedRequests | 'unknown' | null => {
+): (RequestTotals & { readonly perSecond?: number }) | 'unknown' | null => {
   const requestsOf = (entity: EntityKey): number => {
     const own = redOfEntities(store, [entity], window, route);
     return own.known ? own.requests : -1;
@@ -90,7 +97,8 @@ export const totalsOfRoute = (
   );
   const red = redOfEntities(store, counting, window, route);
   if (red.known && (red.requests > 0 || !isWhole)) {
-    return { requests: red.requests, errors: red.errors, duration: durationOf(red) };
+    const { requests, errors, duration, perSecond } = red;
+    return { requests, errors, duration, perSecond };
   }
   const service = isWhole ? serviceOf(traces, pods) : null;
   if (service === null) {
@@ -114,7 +122,7 @@ export const sentBySpans = (
   speakers: readonly Speaker[],
   { fromMs, toMs }: Window,
   to: string,
-): ServedRequests | null => {
+): RequestTotals | null => {
   const from = serviceOf(traces, speakers);
   return from === null ? null : readSent(traces, { sinceMs: fromMs, untilMs: toMs }, { from, to });
 };

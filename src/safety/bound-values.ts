@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** The type and the value of each binding of a CEL rule. */
 import { type Binding, bindingKey, isTelemetry } from '../api/binding.ts';
+import { boundsText } from '../domain/bounds.ts';
 import { type Figures, requestFigures, SERVED_MS } from '../domain/measured.ts';
 import { isLogCount, LOG_COUNTS, SEVERITIES } from '../domain/metrics.ts';
 import { kubernetesKind } from '../expression/kubernetes-kinds.ts';
@@ -23,8 +24,8 @@ const figures = (name: string, kinds: Readonly<Record<string, 'double' | 'durati
 };
 
 const COUNTED = { count: 'double', perSecond: 'double' } as const;
-const TIMES = { p50: 'duration', p95: 'duration', p99: 'duration' } as const;
-const AMOUNTS = { p50: 'double', p95: 'double', p99: 'double' } as const;
+const TIMES = { mean: 'duration', p50: 'duration', p95: 'duration', p99: 'duration' } as const;
+const AMOUNTS = { mean: 'double', p50: 'double', p95: 'double', p99: 'double' } as const;
 const LEVEL = { min: 'double', avg: 'double', max: 'double', sum: 'double' } as const;
 
 const served = figures('requests', { ...COUNTED, errorRate: 'double', ...TIMES });
@@ -87,16 +88,38 @@ export const boundType = ({ kind, resourceName, metric, requests }: Binding): Ty
   };
 };
 
-/** Converts metric values for an expression; a value that is not reported is missing. */
+/** Stands for an open end: CEL's durations are finite. */
+const LARGEST = { duration: 1e9, double: Number.MAX_VALUE } as const;
+
+const fieldValue = (name: string, field: string, value: Figures[string], isTime: boolean) => {
+  const of = `\`${field}\` of \`${name}\``;
+  const raw = (amount: number) =>
+    isTime ? `${Math.min(amount, LARGEST.duration).toFixed(6)}s` : Math.min(amount, LARGEST.double);
+  if (typeof value === 'number' && !Number.isNaN(value)) return raw(value);
+  if (value === null || typeof value === 'number') {
+    const isRate = field === 'perSecond';
+    return new Missing(
+      isRate ? `too little of the window was observed for ${of}` : `no telemetry reports ${of}`,
+    );
+  }
+  const why =
+    field === 'count'
+      ? 'a part of the window was not observed'
+      : 'the buckets of its histogram are too wide or missing';
+  const bounds = boundsText(
+    value,
+    (amount) => `${Number(amount.toPrecision(3))}${isTime ? 's' : ''}`,
+  );
+  return new Missing(`${of} is ${bounds}, because ${why}`, [raw(value.low), raw(value.high)]);
+};
+
+/** Converts metric values for an expression; a value that is not known is missing. */
 const metricValues = (name: string, given: Figures, { fields }: Structure): unknown =>
   Object.fromEntries(
-    Object.entries(fields).map(([field, { kind }]) => {
-      const value = given[field];
-      if (value === null || value === undefined || Number.isNaN(value)) {
-        return [field, new Missing(`no telemetry reports \`${field}\` of \`${name}\``)];
-      }
-      return [field, kind === 'duration' ? `${value.toFixed(6)}s` : value];
-    }),
+    Object.entries(fields).map(([field, { kind }]) => [
+      field,
+      fieldValue(name, field, given[field] ?? null, kind === 'duration'),
+    ]),
   );
 
 /** Only the predicted pods describe the workload after an action, so a binding to it is missing then. */

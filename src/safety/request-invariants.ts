@@ -5,7 +5,8 @@
  * trouble already. Unless the problem is that of the very pod which the action replaces: without it all is well.
  */
 
-import { readyReplicasIn, type ServedRequests } from '../domain/healing.ts';
+import { readyReplicasIn } from '../domain/healing.ts';
+import type { ServedRequests } from '../domain/measured.ts';
 import type { InvariantFacts } from './gathered-facts.ts';
 import type { InvariantResult, InvariantState } from './invariant.ts';
 

@@ -7,7 +7,7 @@ import {
   VERDICTS,
 } from '../../src/api/release-verdict.ts';
 import { POLICIES, ReleaseWorld } from '../model/release-world.ts';
-import { type Behaviour, BY_METRICS } from '../unit/analyze/watched.ts';
+import { type Behaviour, BY_METRICS, COARSE } from '../unit/analyze/watched.ts';
 import { CannedTransport, say } from '../unit/cli/canned-cluster.ts';
 
 const FAILS = { errorShare: 0.2 };
@@ -30,6 +30,20 @@ const released = async (v2: Behaviour, ...before: Parameters<typeof settled>) =>
 };
 
 const reasonsOf = ({ events }: ReleaseWorld) => events.map(({ reason }) => reason);
+
+describe.each(COARSE)('a release whose histograms have %s', (_, setting) => {
+  it.each([
+    [1_500, 1, 'Slow'],
+    [20, 0, 'NoWorse'],
+  ])('is compared by its mean of %d ms', async (ms, code, reason) => {
+    const usual = { ms: 20, sigma: 0, perSecond: 1 };
+    const world = await released({ ...usual, ms }, setting, usual);
+    const { release, ...result } = await world.gate();
+    expect(result).toMatchObject({ code, reason });
+    expect(release).toMatchObject({ before: { meanMs: 20 }, after: { meanMs: ms } });
+    expect([release?.after?.p50Ms, release?.after?.p95Ms]).toEqual([undefined, undefined]);
+  });
+});
 
 describe('a release', () => {
   it.each(['Deployment', 'StatefulSet'] as const)(

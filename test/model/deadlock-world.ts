@@ -27,7 +27,13 @@ export class DeadlockWorld extends CauseWorld {
     const world = new DeadlockWorld({ ...POLICY, ...policy });
     world.isTelemetryAuthenticated = isAuthenticated;
     world.finding = (name) => world.#finding(name);
-    world.served = { requests: 100, errors: 0, duration: { p50: 5, p95: 9, p99: 9 } };
+    world.served = {
+      requests: 100,
+      errors: 0,
+      duration: { p50: 5, p95: 9, p99: 9 },
+      observedMs: 100_000,
+      perSecond: 1,
+    };
     world.restart();
     await world.clock.advance(120_000);
     return world;

@@ -19,6 +19,7 @@ export const baselineSchema = z.object({
 export const tallySchema = z.object({
   ...{ samples: amount, calls: amount, errors: amount, tellsErrors: z.boolean() },
   durations: z.array(z.tuple([z.int().min(0).max(65_535), amount])).max(4_096),
+  meanMs: amount.optional(),
 });
 
 /** See `RecordedFault`. */

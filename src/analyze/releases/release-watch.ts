@@ -40,6 +40,7 @@ const summaryOf = (requests: Tally | undefined): RequestSummary | undefined =>
         errorPercent: rounded(requests.tellsErrors ? 100 * requests.errorShare : null),
         p50Ms: rounded(requests.estimateMs(0.5)),
         p95Ms: rounded(requests.estimateMs(0.95)),
+        meanMs: rounded(requests.meanMs),
       };
 
 /** One release while it is compared, and afterwards. */

@@ -30,7 +30,12 @@ const FAULTS: Readonly<Record<string, ReleaseReason>> = {
 export interface ComparisonState {
   readonly finding: Finding;
   /** `undefined`: no previous release was seen. */
-  readonly trial: Pick<Trial, 'comparesRequests' | 'hasOtherFault' | 'isWithinLimits'> | undefined;
+  readonly trial:
+    | Pick<
+        Trial,
+        'before' | 'comparesRequests' | 'comparesDurations' | 'hasOtherFault' | 'isWithinLimits'
+      >
+    | undefined;
   /** The recent requests of the release. */
   readonly after: Tally;
   /** False: its request telemetry has stopped, or never began. */
@@ -45,6 +50,23 @@ type Obstacle = Omit<Verdict, 'verdict'>;
 
 const isFailing = ({ errorShare, samples }: Tally): boolean =>
   errorShare > FAILING.share && errorShare * samples >= FAILING.errors;
+
+/** Says what was compared, and what was not; `null`: nothing was. */
+const noWorseText = ({ trial, after }: ComparisonState): string | null => {
+  const by = trial?.comparesDurations ?? null;
+  const latency = by === 'means' ? 'mean latency' : 'latency';
+  if (!(trial?.before.tellsErrors === true && after.tellsErrors))
+    return (
+      by &&
+      `${latency} is no worse than before; errors were not compared, because its metrics have no status`
+    );
+  if (by !== null) return `errors and ${latency} are no worse than before`;
+  const why =
+    after.meanMs === null || trial.before.meanMs === null
+      ? 'no durations are reported'
+      : 'too many requests failed before';
+  return `errors are no worse than before; latency was not compared, because ${why}`;
+};
 
 const obstacleOf = (state: ComparisonState): Obstacle | null => {
   const { finding, trial, after, isServing } = state;
@@ -66,6 +88,10 @@ const obstacleOf = (state: ComparisonState): Obstacle | null => {
   }
   if (!isServing)
     return { reason: 'NotEnoughTraffic', message: 'its request telemetry has stopped' };
+  if (noWorseText(state) === null) {
+    const message = 'its request metrics have neither a status nor durations to compare';
+    return { reason: 'NoBaseline', message };
+  }
   if (finding.state !== 'fine') return { reason: 'Unclear', message: finding.summary };
   const isWarm = (state.ranMs ?? 0) >= Math.max(WARM_MS, state.withinMs);
   return isWarm || trial.isWithinLimits(after)
@@ -96,7 +122,8 @@ export const verdictOf = (state: ComparisonState): Verdict => {
     const isDoubt = obstacle.reason === 'Unclear' || obstacle.reason === 'OtherFault';
     return { verdict: 'Pending', ...obstacle, ...(isDoubt && { reason: 'Comparing' }) };
   }
-  return ranMs >= Math.min(OBSERVED_MS, withinMs)
-    ? { verdict: 'Good', reason: 'NoWorse', message: 'errors and latency are no worse than before' }
+  const message = noWorseText(state);
+  return message !== null && ranMs >= Math.min(OBSERVED_MS, withinMs)
+    ? { verdict: 'Good', reason: 'NoWorse', message }
     : { verdict: 'Pending', reason: 'Comparing', message: 'no worse than before so far' };
 };

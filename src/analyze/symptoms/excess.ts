@@ -4,6 +4,7 @@ import type { PodShare, Slice } from '../../knowledge/workloads/slices.ts';
 import type { Tally } from '../../knowledge/workloads/tally.ts';
 import { ShareAlarm } from '../../theory/series/alarm.ts';
 import type { Finding } from '../symptom.ts';
+import { P95, type Statistic } from './statistics.ts';
 
 const TRACES = 3;
 /** No test can tell a higher share from all. */
@@ -11,12 +12,6 @@ const HIGHEST_LIMIT = 0.95;
 
 /** What counts as worse where a policy does not say. */
 export const WORSE = { errorPercent: 2, timesSlower: 2, slowerMs: 50 } as const;
-
-/** Quantiles that are watched, each with the share of calls that may lie far above it: the tail, and the bulk. */
-export const QUANTILES = [
-  { quantile: 0.95, limit: 0.1 },
-  { quantile: 0.5, limit: 0.75 },
-] as const;
 
 /** Writes a share for people. */
 export const percent = (share: number): string => `${Number((100 * share).toPrecision(2))} %`;
@@ -50,13 +45,22 @@ export class Excess extends ShareAlarm {
 
   /** Tests whether more than a share of them take longer than a time. */
   ofDurations(slice: Slice, calls: Tally, boundMs: number, limit: number): void {
-    this.ofSlowShare(slice, calls, calls.shareAbove(boundMs), limit);
+    this.ofSlowShare(slice, calls, { by: P95, share: calls.shareAbove(boundMs), limit });
   }
 
   /** The same for a share of slow calls that the caller has counted. */
-  ofSlowShare(slice: Slice, calls: Tally, share: number, limit: number): void {
-    if (!calls.isTimed) return;
-    this.#test(slice, share, calls.samples, limit);
+  ofSlowShare(
+    slice: Slice,
+    calls: Tally,
+    {
+      by,
+      share,
+      limit,
+    }: { readonly by: Statistic; readonly share: number; readonly limit: number },
+  ): void {
+    const samples = by.samples(calls);
+    if (samples === 0) return;
+    this.#test(slice, share, samples, limit);
     if (share > limit) this.#note(slice, calls.slowestTrace, 'totalMs');
   }
 

@@ -6,6 +6,7 @@ import type { Tally } from '../../knowledge/workloads/tally.ts';
 import { ShareAlarm } from '../../theory/series/alarm.ts';
 import type { Recheck, WorkloadView } from '../symptom.ts';
 import { SliceReader } from './slice-reader.ts';
+import { MEAN, P95, type Statistic } from './statistics.ts';
 
 /** Two exports of metrics, at the default interval of the SDKs. */
 export const TWO_EXPORTS_MS = 120_000;
@@ -30,6 +31,8 @@ export interface RecordedShare {
   readonly limit: number;
   /** Calls are bad if they take longer; missing: if they fail. */
   readonly boundMs?: number | undefined;
+  /** By default single calls are compared with the bound. */
+  readonly statistic?: Statistic;
   /** By default the requests that the workload served. */
   readonly slices?: (view: WorkloadView, nowMs: UnixMs) => readonly Slice[];
   /** By default all calls of a slice. */
@@ -38,16 +41,18 @@ export interface RecordedShare {
 
 /** The test that ends an alarm, against the recorded limit instead of a learned one. */
 export const shareFalls = (recorded: RecordedShare): Recheck | null => {
-  const { limit, boundMs, share = limit } = recorded;
+  const { limit, boundMs, statistic = P95, share = statistic === MEAN ? 1 : limit } = recorded;
   const { slices = (view, nowMs) => view.served(nowMs), calls = ({ whole }) => whole } = recorded;
   if (!(limit > 0 && limit < 1)) return null;
   const [reader, alarm] = [new SliceReader(), ShareAlarm.raisedAt(Math.min(1, Math.max(0, share)))];
   return ({ view }, nowMs) => {
     for (const slice of reader.next(slices(view, nowMs), nowMs)) {
       const own = calls(slice, view);
-      if (!(boundMs === undefined ? own?.tellsErrors : own?.isTimed) || own === undefined) continue;
-      const bad = boundMs === undefined ? own.errorShare : own.shareAbove(boundMs);
-      alarm.observe(bad, own.samples, limit, slice);
+      if (own === undefined) continue;
+      if (boundMs === undefined) {
+        if (own.tellsErrors) alarm.observe(own.errorShare, own.samples, limit, slice);
+      } else if (statistic.samples(own) > 0)
+        alarm.observe(statistic.shareAbove(own, boundMs), statistic.samples(own), limit, slice);
     }
     return alarm.state !== 'firing';
   };

@@ -1,30 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 /** What the warm-up allowance covers of a detector's finding. */
 import type { UnixMs } from '../../domain/clock.ts';
-import { WARM_UP, WARMING_UP } from '../../domain/warm-up.ts';
-import type { Tally } from '../../knowledge/workloads/tally.ts';
+import { WARMING_UP } from '../../domain/warm-up.ts';
 import type { Finding, WorkloadView } from '../symptom.ts';
 
 /** An alarm ends some batches after its cause. */
 const CLEARING_MS = 45_000;
 /** However many new pods keep coming. */
 const LONGEST_MS = 300_000;
-
-/**
- * Returns the share of requests that are slower than a bound, without those that the allowance covers.
- * @param warming those of the requests that pods served while they warmed up
- */
-export const slowBeyondWarmUp = (
-  requests: Tally,
-  warming: Tally | undefined,
-  { usualMs, boundMs }: { readonly usualMs: number; readonly boundMs: number },
-): number => {
-  const share = requests.shareAbove(boundMs);
-  if (warming === undefined || share === 0) return share;
-  const allowedMs = Math.max(boundMs, WARM_UP.timesSlower * usualMs);
-  const covered = warming.calls * (warming.shareAbove(boundMs) - warming.shareAbove(allowedMs));
-  return Math.max(0, share - covered / requests.calls);
-};
 
 /** Marks a finding that began while pods warmed up, for detectors that cannot tell warm pods from cold ones. */
 export const withWarmUp = (finding: Finding, view: WorkloadView, nowMs: UnixMs): Finding => {

@@ -3,7 +3,8 @@
 export const RELEASE_REASONS = {
   Starting: 'Pending: no pod of the release has been Ready for 15 s yet.',
   Comparing: 'Pending: the release serves requests, and has not been observed for long enough.',
-  NoWorse: 'Good: errors and latency are no worse than before.',
+  NoWorse:
+    'Good: errors and latency are no worse than before. The message says if only one of them could be compared.',
   Errors: 'Bad: more of its requests fail than before.',
   Slow: 'Bad: its requests are slower than before.',
   Crashes: 'Bad: its containers keep crashing.',

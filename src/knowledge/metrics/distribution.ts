@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Distributions: merging, differences of cumulative ones, and quantiles that say how wrong they may be. */
+/** Distributions: merging, differences of cumulative ones, and their buckets. */
 import type {
   Distribution,
   ExplicitBuckets,
@@ -8,6 +8,7 @@ import type {
 } from '../../domain/metrics.ts';
 import { mergeExplicit, subtractExplicit } from './explicit-buckets.ts';
 import { boundAt, mergeExponential, subtractExponential } from './exponential-buckets.ts';
+import type { Mass } from './percentile.ts';
 
 const both = (
   left: number | null,
@@ -71,13 +72,6 @@ export const subtract = (now: Distribution, before: Distribution): Distribution 
   };
 };
 
-/** Some values, all in (low, high]. */
-interface Mass {
-  readonly low: number;
-  readonly high: number;
-  readonly count: number;
-}
-
 const explicitMasses = ({ bounds, counts }: ExplicitBuckets): Mass[] =>
   Array.from(counts, (count, index) => ({
     // Every canonical quantity that is distributed is an amount: no value lies below zero.
@@ -112,7 +106,11 @@ const exponentialMasses = (buckets: ExponentialBuckets): Mass[] => {
 };
 
 /** The buckets that hold anything, of whichever kind. */
-export const masses = ({ buckets, min, max }: Distribution): Mass[] => {
+export const masses = ({
+  buckets,
+  min,
+  max,
+}: Pick<Distribution, 'buckets' | 'min' | 'max'>): Mass[] => {
   if (buckets === null) return [];
   const all = buckets.kind === 'explicit' ? explicitMasses(buckets) : exponentialMasses(buckets);
   return all
@@ -122,90 +120,4 @@ export const masses = ({ buckets, min, max }: Distribution): Mass[] => {
       high: Math.max(Math.min(high, max ?? high), low),
       count,
     }));
-};
-
-/** A quantile: the true one is in [low, high]; `value` is the best guess. */
-export interface QuantileEstimate {
-  readonly value: number;
-  readonly low: number;
-  readonly high: number;
-  /** Values that it is a quantile of. */
-  readonly count: number;
-}
-
-/** Adds up the masses of equal buckets, as the same series has in each time. */
-const joined = (all: readonly Mass[]): readonly Mass[] => {
-  const found: Mass[] = [];
-  for (const mass of [...all].sort((a, b) => a.low - b.low || a.high - b.high)) {
-    const last = found.at(-1);
-    if (last === undefined || last.low !== mass.low || last.high !== mass.high) found.push(mass);
-    else found[found.length - 1] = { ...last, count: last.count + mass.count };
-  }
-  return found;
-};
-
-/** The value at a rank when every value lay at one end of its bucket. */
-const atRank = (all: readonly Mass[], rank: number, end: 'low' | 'high'): number => {
-  const sorted = [...all].sort((a, b) => a[end] - b[end]);
-  let before = 0;
-  for (const mass of sorted) {
-    before += mass.count;
-    if (before >= rank) return mass[end];
-  }
-  return sorted.at(-1)![end];
-};
-
-/**
- * Estimates a quantile (0..1) of several distributions together: the smallest value that at least
- * that share of the values does not exceed. `null` when there is none, or when the buckets of some
- * are not known. The bounds are those of order statistics: with every value at the lower end of its
- * bucket, and with every value at the upper end.
- */
-export const quantileOf = (
-  distributions: readonly Distribution[],
-  quantile: number,
-): QuantileEstimate | null => {
-  const parts: Mass[] = [];
-  for (const each of distributions) {
-    if (each.count > 0 && each.buckets === null) return null;
-    for (const mass of masses(each)) parts.push(mass);
-  }
-  const all = joined(parts);
-  const count = all.reduce((sum, mass) => sum + mass.count, 0);
-  if (count === 0) return null;
-  const rank = Math.max(1, Math.ceil(quantile * count));
-  const low = atRank(all, rank, 'low');
-  const high = atRank(all, rank, 'high');
-  const value = Math.min(high, Math.max(low, spreadAt(all, rank)));
-  return { value, low, high, count };
-};
-
-/** How many values do not exceed `value` if those of each bucket are spread evenly over it. */
-const countUpTo = (all: readonly Mass[], value: number): number => {
-  let total = 0;
-  for (const { low, high, count } of all) {
-    // Where a bucket has no end, its values count at the end that it has.
-    if (value >= high || (high === Infinity && value >= low)) total += count;
-    else if (value > low && low !== -Infinity) total += (count * (value - low)) / (high - low);
-  }
-  return total;
-};
-
-/** The value at a rank if those of each bucket are spread evenly over it: a guess inside of buckets. */
-const spreadAt = (all: readonly Mass[], rank: number): number => {
-  const ends = Float64Array.from(all.flatMap(({ low, high }) => [low, high]))
-    .filter(Number.isFinite)
-    .sort();
-  // All values lie beyond what a number can say.
-  if (ends.length === 0) return Infinity;
-  let [from, to] = [0, ends.length - 1];
-  while (from < to) {
-    const middle = Math.floor((from + to) / 2);
-    if (countUpTo(all, ends[middle]!) >= rank) to = middle;
-    else from = middle + 1;
-  }
-  const [lower, upper] = [ends[to - 1] ?? ends[0]!, ends[to]!];
-  const below = countUpTo(all, lower);
-  const above = countUpTo(all, upper);
-  return above > below ? lower + ((upper - lower) * (rank - below)) / (above - below) : upper;
 };

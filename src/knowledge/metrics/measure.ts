@@ -3,11 +3,12 @@
  * A few figures of what one metric says of some pods together. They are known only while nobody is missing: a
  * highest value without that of the pod which fell silent would be wrong just when it matters.
  */
+import type { UnixMs } from '../../domain/clock.ts';
 import { type Fact, known, unknown } from '../../domain/fact.ts';
-import type { Figures } from '../../domain/measured.ts';
+import { countFigure, type Figures, isLongEnough, rateOf } from '../../domain/measured.ts';
 import type { Distribution } from '../../domain/metrics.ts';
-import { quantileOf } from './distribution.ts';
 import type { EntityKey } from './entity.ts';
+import { Histogram } from './histogram.ts';
 import type { MetricView, Selector, Window } from './metric-view.ts';
 
 /** A pod that is asked. */
@@ -34,11 +35,12 @@ interface Counts {
   readonly kind: 'counts';
   readonly count: number;
   readonly perSecond: number;
+  readonly coveredMs: number;
   readonly parts: readonly Distribution[];
 }
 
-/** `absent`: nothing ever came; `silent`: nothing comes any more. */
-type Said = Levels | Counts | { readonly kind: 'absent' | 'silent' | 'contested' };
+/** `absent`: nothing ever came; `begun`: only the first total of a counter; `silent`: nothing comes any more. */
+type Said = Levels | Counts | { readonly kind: 'absent' | 'begun' | 'silent' | 'contested' };
 
 const levelsOf = (readings: ReturnType<MetricView['levelsOver']>): Said => {
   if (readings.some(({ last }) => !last.known && last.reason === 'contested')) {
@@ -58,16 +60,16 @@ const countsOf = (
   window: Window,
 ): Said => {
   const { quantity } = metric;
-  let isSilent = false;
+  let [isSilent, hasBegun] = [false, false];
   const told = entities.flatMap((entity) => {
     // By all its series: what never happened has none of its own, and is 0.
     const rate = view.rate({ entity, quantity }, window);
     if (rate.known) return [{ entity, coveredMs: rate.coveredMs }];
-    // A gap here is a counter that has only begun.
+    hasBegun ||= rate.reason === 'gap';
     isSilent ||= rate.reason !== 'absent' && rate.reason !== 'gap';
     return [];
   });
-  if (told.length === 0) return { kind: isSilent ? 'silent' : 'absent' };
+  if (told.length === 0) return { kind: isSilent ? 'silent' : hasBegun ? 'begun' : 'absent' };
   const sums = told.map(({ entity, coveredMs }) => {
     const counts = view.counts({ ...metric, entity }, window);
     const count = counts.reduce((sum, each) => sum + each.count, 0);
@@ -77,6 +79,7 @@ const countsOf = (
     kind: 'counts',
     count: sums.reduce((sum, each) => sum + each.count, 0),
     perSecond: sums.reduce((sum, each) => sum + each.perSecond, 0),
+    coveredMs: Math.max(...told.map(({ coveredMs }) => coveredMs)),
     parts: told.flatMap(({ entity }) => view.distributions({ ...metric, entity }, window)),
   };
 };
@@ -99,15 +102,25 @@ const figuresOfLevels = (said: readonly Levels[]): Figures => {
   return { min, avg: total / count, max, sum };
 };
 
-/** Gives the figures of what was counted; without anything no quantile is above 0. */
-const figuresOfCounts = (said: readonly Counts[]): Figures => {
+/**
+ * Gives the figures of what was counted; without anything no percentile is above 0.
+ * @param isPartial the counter of a pod has only begun
+ */
+const figuresOfCounts = (said: readonly Counts[], window: Window, isPartial: boolean): Figures => {
+  const windowMs = window.toMs - window.fromMs;
+  const observedMs = isPartial ? 0 : Math.max(...said.map(({ coveredMs }) => coveredMs));
   const count = said.reduce((sum, each) => sum + each.count, 0);
-  const parts = said.flatMap((each) => each.parts);
-  const quantile = (share: number) => (count === 0 ? 0 : (quantileOf(parts, share)?.value ?? null));
+  const perSecond = said.reduce((sum, each) => sum + each.perSecond, 0);
+  const histogram = Histogram.of(said.flatMap((each) => each.parts));
+  const percentile = (share: number) => {
+    const found = histogram.percentile(share);
+    return count === 0 ? 0 : found && (found.value ?? { low: found.low, high: found.high });
+  };
   return {
-    count,
-    perSecond: said.reduce((sum, each) => sum + each.perSecond, 0),
-    ...{ p50: quantile(0.5), p95: quantile(0.95), p99: quantile(0.99) },
+    count: countFigure(count, observedMs, windowMs),
+    perSecond: isLongEnough(observedMs, windowMs) ? perSecond : null,
+    mean: count === 0 ? 0 : histogram.mean,
+    ...{ p50: percentile(0.5), p95: percentile(0.95), p99: percentile(0.99) },
   };
 };
 
@@ -133,25 +146,39 @@ export const measure = (
     return unknown(`\`${metric.quantity}\` is not received from any sender`);
   const missing = answers.filter(
     ({ speaker: { isReady, isYoung }, said: { kind } }) =>
-      isReady && (kind === 'silent' || (kind === 'absent' && levels.length > 0 && !isYoung)),
+      isReady &&
+      (kind === 'silent' ||
+        ((kind === 'absent' || kind === 'begun') && levels.length > 0 && !isYoung)),
   );
   if (missing.length > 0) {
     return unknown(`\`${metric.quantity}\` is not received from ${missing.length} ${of}`);
   }
-  const figures = levels.length > 0 ? figuresOfLevels(levels) : figuresOfCounts(counts);
+  const isPartial = answers.some(({ speaker, said }) => speaker.isReady && said.kind === 'begun');
+  const figures =
+    levels.length > 0 ? figuresOfLevels(levels) : figuresOfCounts(counts, window, isPartial);
   return known(figures, window.toMs, 'telemetry');
 };
 
-/** Adds up what was counted in the logs of some pods in a window. */
+/** Adds up what was counted in the logs of some pods in a window. @param heardMs since when they are heard */
 export const countLogs = (
   view: MetricView,
   speakers: readonly Speaker[],
   metric: Metric,
-  window: Window,
+  { heardMs, ...window }: Window & { readonly heardMs: UnixMs },
 ): Figures => {
-  const counts = speakers.flatMap(({ entities }) =>
-    entities.flatMap((entity) => view.counts({ ...metric, entity }, window)),
+  const countIn = (within: Window): number =>
+    speakers
+      .flatMap(({ entities }) =>
+        entities.flatMap((entity) => view.counts({ ...metric, entity }, within)),
+      )
+      .reduce((sum, each) => sum + each.count, 0);
+  const { fromMs, toMs } = window;
+  const count = countIn(window);
+  const observed = heardMs > fromMs ? countIn({ fromMs: heardMs, toMs }) : count;
+  const { observedMs, perSecond } = rateOf(
+    observed,
+    toMs - Math.max(fromMs, heardMs),
+    toMs - fromMs,
   );
-  const count = counts.reduce((sum, each) => sum + each.count, 0);
-  return { count, perSecond: count / ((window.toMs - window.fromMs) / 1_000) };
+  return { count: countFigure(count, observedMs, toMs - fromMs), perSecond };
 };

@@ -5,10 +5,11 @@
  */
 import type { UnixMs } from '../../domain/clock.ts';
 import type { Distribution, Exemplar } from '../../domain/metrics.ts';
-import { type QuantileEstimate, quantileOf } from './distribution.ts';
 import type { EntityKey } from './entity.ts';
+import { Histogram } from './histogram.ts';
 import { allSeries, type MetricStore } from './metric-store.ts';
 import type { TimedValue } from './number-ring.ts';
+import type { Percentile } from './percentile.ts';
 import type { Increment, StoredSeries } from './stored-series.ts';
 
 /**
@@ -179,12 +180,13 @@ export class MetricView {
    * Returns a quantile (0..1) of what was measured in a window, over all series that fit. It says
    * between which bounds the true one lies: the width of a bucket.
    */
-  quantile(selector: Selector, quantile: number, window: Window): Reading<QuantileEstimate> {
+  quantile(selector: Selector, quantile: number, window: Window): Reading<Percentile> {
     const matching = this.#matching(selector);
     const reason = reasonOf(matching, window.toMs);
     if (reason !== null) return unknown(reason);
     const parts = matching.flatMap((series) => partsIn(series, window));
-    const estimate = quantileOf(parts, quantile);
+    const hasBuckets = parts.every(({ count, buckets }) => count === 0 || buckets !== null);
+    const estimate = hasBuckets ? Histogram.of(parts).percentile(quantile) : null;
     if (estimate !== null) return { known: true, ...estimate };
     const sent = sentQuantile(matching, quantile, window);
     if (sent !== null) return sent;
@@ -288,14 +290,14 @@ const sentQuantile = (
   matching: readonly StoredSeries[],
   quantile: number,
   { fromMs, toMs }: Window,
-): Reading<QuantileEstimate> | null => {
+): Reading<Percentile> | null => {
   const sent = matching.filter(({ quantiles }) => quantiles !== undefined);
   const only = sent[0]?.quantiles;
   if (sent.length !== 1 || only === undefined) return null;
   if (only.timeMs <= fromMs || only.timeMs > toMs) return null;
   const found = only.quantiles.find(([each]) => each === quantile);
   if (found === undefined) return null;
-  return { known: true, value: found[1], low: found[1], high: found[1], count: 0 };
+  return { known: true, value: found[1], low: found[1], high: found[1] };
 };
 
 const whyNoQuantile = (parts: readonly Distribution[]): UnknownReason => {

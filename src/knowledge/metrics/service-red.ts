@@ -8,7 +8,6 @@ import type { Distribution } from '../../domain/metrics.ts';
 import type { DurationQuantiles, MetricRedRow } from '../../domain/service-graph.ts';
 import { REQUEST_METRICS } from '../requests/definition.ts';
 import type { RequestLedger } from '../requests/ledger.ts';
-import { type QuantileEstimate, quantileOf } from './distribution.ts';
 import {
   type EntityKey,
   podUidOfEntity,
@@ -16,6 +15,7 @@ import {
   serviceEntity,
   serviceOfEntity,
 } from './entity.ts';
+import { Histogram } from './histogram.ts';
 import type { MetricView, Reading, Selector, UnknownReason, Window } from './metric-view.ts';
 
 const SERVED = [...REQUEST_METRICS];
@@ -32,9 +32,7 @@ export interface ServiceRed {
   readonly perSecond: number;
   /** `null`: nothing in its metrics tells of failures. */
   readonly errors: number | null;
-  readonly p50: QuantileEstimate | null;
-  readonly p95: QuantileEstimate | null;
-  readonly p99: QuantileEstimate | null;
+  readonly duration: DurationQuantiles;
   /** Entities (containers, instances) that report, and those of them that are silent now. */
   readonly entities: number;
   readonly silent: number;
@@ -83,25 +81,13 @@ export const redOfEntities = (
     requests: sum.requests,
     perSecond: sum.perSecond,
     errors: sum.tellsErrors ? sum.errors : null,
-    p50: quantileOf(sum.parts, 0.5),
-    p95: quantileOf(sum.parts, 0.95),
-    p99: quantileOf(sum.parts, 0.99),
+    duration: Histogram.of(sum.parts).durations(),
     entities,
     silent: entities - sum.reporting,
   };
 };
 
 const MS_PER_SECOND = 1_000;
-
-const inMs = (estimate: QuantileEstimate | null): number | null =>
-  estimate === null ? null : estimate.value * MS_PER_SECOND;
-
-/** Gives quantiles in ms. */
-export const durationOf = ({ p50, p95, p99 }: ServiceRed): DurationQuantiles => ({
-  p50: inMs(p50),
-  p95: inMs(p95),
-  p99: inMs(p99),
-});
 
 /** Finds the service whose spans come from a pod; `null`: none, or several. */
 export type SpokenFor = (podUid: string) => ServiceName | null;
@@ -123,8 +109,7 @@ export const redByMetrics = (
     if (range.service !== null && range.service !== service.name) continue;
     const red = redOfEntities(sources, reporting, window);
     if (!red.known) continue;
-    const { requests, perSecond, errors, entities, silent } = red;
-    const duration = durationOf(red);
+    const { requests, perSecond, errors, duration, entities, silent } = red;
     rows.push({ service, requests, perSecond, errors, duration, reporters: entities, silent });
   }
   return rows.sort((a, b) => b.requests - a.requests).slice(0, range.limit);

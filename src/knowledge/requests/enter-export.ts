@@ -63,8 +63,8 @@ const addUp = (
     const kind = kindOfPoint(read, account.group.routes.of(read.route), book.onlyProbed);
     const { distribution } = read.point;
     if (kind === 'probe' || distribution.count === 0) continue;
-    const untimed = { ...distribution, sum: null, buckets: null };
-    sum.tally.addMeasured(kind === 'work' ? distribution : untimed, hasFailed(read, kind));
+    if (kind === 'work') sum.tally.addMeasured(distribution, hasFailed(read, kind));
+    else sum.tally.addCounted(distribution.count, hasFailed(read, kind));
     (kind === 'work' ? durations.work : durations.streams).addMeasured(distribution, null);
     if (kind === 'stream') sum.streams += distribution.count;
     if (read.mayBeProbes) sum.maybeProbes += distribution.count;

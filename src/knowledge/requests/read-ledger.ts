@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Adds up what the books of some pods say. */
 import type { UnixMs } from '../../domain/clock.ts';
-import type { ServedRequests } from '../../domain/healing.ts';
+import type { RequestTotals } from '../../domain/service-graph.ts';
 import { SLICE_MS } from '../workloads/slices.ts';
 import { Tally } from '../workloads/tally.ts';
 import type { Account, Group } from './account.ts';
-import { type Book, noCounts } from './book.ts';
+import { type Book, type Counts, noCounts } from './book.ts';
 import type { Basis } from './precedent.ts';
 import type { Sources } from './sources.ts';
 
@@ -27,7 +27,8 @@ export interface CountedStep {
 
 /** How the requests of one pod, or its messages, are counted. */
 interface Counter {
-  /** The time up to which it has reported. */
+  /** The time from which, and up to which, it has reported. */
+  readonly firstMs: UnixMs;
   readonly untilMs: UnixMs;
   /** Returns the book that counts a step; `null`: the pod served then, and no book has all its requests. */
   bookAt(fromMs: UnixMs): Book | null;
@@ -51,13 +52,41 @@ const counterOf = (account: Account, sources: Sources, basis: Basis, nowMs: Unix
     return wasSkipped && toMs > account.facts.podCreatedAtMs ? null : spans;
   };
   return {
+    firstMs: Math.min(spans.firstMs, lastMetric?.firstMs ?? spans.firstMs),
     untilMs: isRunning && !book.isEmpty ? reportedMs : nowMs,
     bookAt: (fromMs) => {
-      if (isSampled || book === metric) return byMetric(fromMs);
+      if (isSampled || book === metric || spans.isEmpty) return byMetric(fromMs);
       // When spans end, only a metric can say whether the requests did.
       return (fromMs > book.lastMs && fromMs + SLICE_MS <= completeMs ? metric : null) ?? book;
     },
   };
+};
+
+/** Returns how each of some pods is counted. */
+export const countersOf = (accounts: Iterable<Account>, nowMs: UnixMs): readonly Counter[] =>
+  [...accounts].flatMap((account) =>
+    [...account.sources].map(([family, each]) =>
+      counterOf(account, each, account.group.precedents[family].basis(nowMs), nowMs),
+    ),
+  );
+
+/** The time up to which all have reported. */
+export const reportedUntilMs = (counters: readonly Counter[], nowMs: UnixMs): UnixMs =>
+  counters.reduce((ms, each) => Math.min(ms, each.untilMs), nowMs);
+
+/** Adds up one step. It is not complete if the requests of too many pods are missing. */
+export const countStep = (
+  counters: readonly Counter[],
+  fromMs: UnixMs,
+): Counts & { readonly isComplete: boolean } => {
+  const sum = noCounts();
+  let [counted, uncounted] = [0, 0];
+  for (const counter of counters) {
+    const [book, before] = [counter.bookAt(fromMs), sum.reports];
+    if (book === null) uncounted += 1;
+    else if (book.sum(fromMs, fromMs + SLICE_MS, sum).reports > before) counted += 1;
+  }
+  return Object.assign(sum, { isComplete: uncounted <= UNCOUNTED_SHARE * (counted + uncounted) });
 };
 
 /**
@@ -66,24 +95,15 @@ const counterOf = (account: Account, sources: Sources, basis: Basis, nowMs: Unix
  */
 export const countedSteps = (group: Group, nowMs: UnixMs): readonly CountedStep[] => {
   const { requests, messages } = group.precedents;
-  const bases = { requests: requests.basis(nowMs), messages: messages.basis(nowMs) };
-  const basis = `${bases.requests}/${bases.messages}`;
-  const counters = [...group.accounts].flatMap((account) =>
-    [...account.sources].map(([family, each]) => counterOf(account, each, bases[family], nowMs)),
-  );
-  const untilMs = counters.reduce((ms, each) => Math.min(ms, each.untilMs), nowMs);
+  const basis = `${requests.basis(nowMs)}/${messages.basis(nowMs)}`;
+  const counters = countersOf(group.accounts, nowMs);
+  const untilMs = reportedUntilMs(counters, nowMs);
   const steps: CountedStep[] = [];
   const firstMs = Math.ceil((nowMs - COUNTED_MS + 1) / SLICE_MS) * SLICE_MS;
   for (let fromMs = firstMs; fromMs + SLICE_MS <= untilMs; fromMs += SLICE_MS) {
-    const sum = noCounts();
-    let [counted, uncounted] = [0, 0];
-    for (const counter of counters) {
-      const [book, before] = [counter.bookAt(fromMs), sum.reports];
-      if (book === null) uncounted += 1;
-      else if (book.sum(fromMs, fromMs + SLICE_MS, sum).reports > before) counted += 1;
-    }
-    if (counted > 0 && uncounted <= UNCOUNTED_SHARE * (counted + uncounted))
-      steps.push({ fromMs, requests: sum.requests, samples: sum.samples, basis });
+    const step = countStep(counters, fromMs);
+    if (step.reports > 0 && step.isComplete)
+      steps.push({ fromMs, requests: step.requests, samples: step.samples, basis });
   }
   return steps;
 };
@@ -102,7 +122,7 @@ export const measuredPerSecond = ({ accounts }: Group, nowMs: UnixMs): number =>
 export const servedBy = (
   accounts: readonly Account[],
   { fromMs, toMs }: { readonly fromMs: UnixMs; readonly toMs: UnixMs },
-): ServedRequests | null => {
+): RequestTotals | null => {
   const books = accounts.flatMap(({ sources }) =>
     [...sources.values()].map((each) => each.counting(toMs)),
   );
@@ -117,6 +137,6 @@ export const servedBy = (
   return {
     requests,
     errors: hasStatus ? Math.min(requests, Math.round(sum.errors)) : null,
-    duration: { p50: work.estimateMs(0.5), p95: work.estimateMs(0.95), p99: work.estimateMs(0.99) },
+    duration: work.durations(),
   };
 };

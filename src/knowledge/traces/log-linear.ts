@@ -65,3 +65,15 @@ export const quantileNs = (weights: Float64Array, quantile: number): number | nu
   const high = lowerBoundNs(last + 1);
   return (2 * low * high) / (low + high);
 };
+
+/** The mean of such a histogram, with each duration in the middle of its bucket; `null` when it is empty. */
+export const meanNs = (weights: Float64Array): number | null => {
+  let [total, sum] = [0, 0];
+  for (let bucket = 0; bucket < BUCKETS; bucket += 1) {
+    const weight = weights[bucket]!;
+    if (weight <= 0) continue;
+    total += weight;
+    sum += (weight * (lowerBoundNs(bucket) + lowerBoundNs(bucket + 1))) / 2;
+  }
+  return total > 0 ? sum / total : null;
+};

@@ -1,20 +1,20 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Answers questions about RED and the service graph; everything that is given back is bounded. */
 import type { TraceRange } from '../../domain/analysis.ts';
-import type { ServedRequests } from '../../domain/healing.ts';
 import type {
   DurationQuantiles,
   GraphEdge,
   GraphNode,
   PairingRow,
   RedRow,
+  RequestTotals,
   ServiceGraph,
   ServiceId,
   SpanRedRow,
 } from '../../domain/service-graph.ts';
 import { EDGE_HISTOGRAM, EDGE_SUM } from './edge-store.ts';
 import type { HistogramPool, PageExemplars } from './histogram-pool.ts';
-import { BUCKETS, quantileNs } from './log-linear.ts';
+import { BUCKETS, meanNs, quantileNs } from './log-linear.ts';
 import { LEFT_OUT, RED_SUM } from './red-store.ts';
 import { OVERFLOW_SERVICE } from './service-table.ts';
 import { isCallee } from './span-kinds.ts';
@@ -168,7 +168,7 @@ export const readSent = (
   traces: TraceKnowledge,
   { sinceMs, untilMs }: Pick<TraceRange, 'sinceMs' | 'untilMs'>,
   { from, to }: { readonly from: Omit<ServiceId, 'version'>; readonly to: string },
-): ServedRequests => {
+): RequestTotals => {
   const range: Range = [bucketNumber(sinceMs), bucketNumber(untilMs)];
   const { buckets } = traces.edges;
   const series = edgesFrom(traces, from)
@@ -277,7 +277,13 @@ const quantilesIn = (weights: Float64Array): DurationQuantiles => {
     const ns = quantileNs(weights, quantile);
     return ns === null ? null : ns / NS_PER_MS;
   };
-  return { p50: ms(0.5), p95: ms(0.95), p99: ms(0.99) };
+  const mean = meanNs(weights);
+  return {
+    p50: ms(0.5),
+    p95: ms(0.95),
+    p99: ms(0.99),
+    ...(mean !== null && { mean: mean / NS_PER_MS }),
+  };
 };
 
 const redRow = (traces: TraceKnowledge, series: number, range: Range): RedRow => {

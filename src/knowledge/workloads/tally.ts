@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 import type { Distribution } from '../../domain/metrics.ts';
+import type { DurationQuantiles } from '../../domain/service-graph.ts';
 import { masses } from '../metrics/distribution.ts';
+import { Histogram } from '../metrics/histogram.ts';
+import type { Mass } from '../metrics/percentile.ts';
 import { bucketOf, lowerBoundNs } from '../traces/log-linear.ts';
 
 const NS_PER_MS = 1e6;
@@ -22,11 +25,14 @@ export interface Call {
 /** The counts of a tally, as plain data. */
 export interface SavedTally extends Pick<Tally, 'samples' | 'calls' | 'errors' | 'tellsErrors'> {
   readonly durations: readonly (readonly [range: number, count: number])[];
+  /** Only of durations from histograms. */
+  readonly meanMs?: number | undefined;
 }
 
 /**
- * Calls, added up. A metric tells only between which bounds a duration lies: quantiles take the upper one and
- * shares the lower one, so that coarse buckets never make anything look slower than it was before.
+ * Calls, added up. A histogram shows only between which bounds a duration lies. For tests, {@link quantileMs} takes the
+ * upper one and {@link shareAbove} the lower one, so that coarse buckets never make anything look slower than it was
+ * before. What is shown to people comes from {@link estimateMs} and {@link durations}.
  */
 export class Tally {
   /** Calls that were seen: what certainty comes from. */
@@ -46,6 +52,8 @@ export class Tally {
   /** Ranges of durations in ascending order, and the calls in each. The ledger holds many, so this is no Map. */
   readonly #ranges: number[] = [];
   readonly #counts: number[] = [];
+  /** All durations with the exact bounds of their buckets; `null`: all are from spans. */
+  #histogram: Histogram | null = null;
 
   /** Adds some tallies up in a new one. */
   static of(tallies: Iterable<Tally>): Tally {
@@ -54,26 +62,40 @@ export class Tally {
     return sum;
   }
 
-  /** Has no mean and no traces. */
-  static from({ durations, ...counts }: SavedTally): Tally {
-    const tally = Object.assign(new Tally(), counts);
+  /** Has no traces. Of histograms it has the mean, and no percentiles to show. */
+  static from({ durations, meanMs, ...counts }: SavedTally): Tally {
+    const tally = new Tally();
+    const [count, sum] = [counts.calls, (counts.calls * (meanMs ?? 0)) / 1_000];
+    if (meanMs !== undefined)
+      tally.addMeasured({ count, sum, min: null, max: null, buckets: null }, null);
     for (const [range, count] of durations) tally.#time(range, count);
-    return tally;
+    return Object.assign(tally, counts);
   }
 
   save(): SavedTally {
     const { samples, calls, errors, tellsErrors } = this;
     const durations = this.#ranges.map((range, at) => [range, this.#counts[at] ?? 0] as const);
-    return { samples, calls, errors, tellsErrors, durations };
+    const meanMs = this.isMeasured ? this.meanMs : null;
+    return { samples, calls, errors, tellsErrors, durations, ...(meanMs !== null && { meanMs }) };
   }
 
   get errorShare(): number {
     return this.calls > 0 ? Math.min(1, this.errors / this.calls) : 0;
   }
 
-  /** False: no duration is known. */
+  /** False: no duration is known, except perhaps their mean. */
   get isTimed(): boolean {
     return this.#timed > 0;
+  }
+
+  /** Some durations come from a histogram. */
+  get isMeasured(): boolean {
+    return this.#histogram !== null;
+  }
+
+  /** Its histograms have no buckets, or too wide ones for a median. */
+  get isCoarse(): boolean {
+    return this.isMeasured && this.estimateMs(0.5) === null;
   }
 
   get sumMs(): number {
@@ -87,7 +109,9 @@ export class Tally {
 
   /** Adds only a duration. */
   addDuration(durationNs: number, weight: number): void {
-    this.#time(bucketOf(durationNs) * (RANGE + 1), weight);
+    const range = bucketOf(durationNs) * (RANGE + 1);
+    this.#time(range, weight);
+    this.#histogram?.addMasses([massOf(range, weight)], (weight * durationNs) / NS_PER_SECOND);
     this.#summed += weight;
     this.#sumMs += (weight * Math.max(0, durationNs)) / NS_PER_MS;
   }
@@ -108,12 +132,20 @@ export class Tally {
     this.slowestTrace = call.traceId();
   }
 
-  /** Adds durations in seconds. @param isError `null`: their series does not tell */
-  addMeasured(distribution: Distribution, isError: boolean | null): void {
-    this.samples += distribution.count;
-    this.calls += distribution.count;
+  /** Adds calls whose durations do not count. @param isError `null`: their series does not say */
+  addCounted(count: number, isError: boolean | null): void {
+    this.samples += count;
+    this.calls += count;
     this.tellsErrors ||= isError !== null;
-    if (isError === true) this.errors += distribution.count;
+    if (isError === true) this.errors += count;
+  }
+
+  /** Adds calls with their durations in seconds. */
+  addMeasured(distribution: Distribution, isError: boolean | null): void {
+    if (distribution.count === 0) return;
+    this.addCounted(distribution.count, isError);
+    this.#histogram ??= this.#ofSpans();
+    this.#histogram.add(distribution);
     if (distribution.sum !== null) {
       this.#summed += distribution.count;
       this.#sumMs += 1_000 * distribution.sum;
@@ -129,6 +161,8 @@ export class Tally {
     this.errors += other.errors;
     this.tellsErrors ||= other.tellsErrors;
     this.failedTrace = other.failedTrace ?? this.failedTrace;
+    if (other.#histogram !== null) this.#histogram ??= this.#ofSpans();
+    this.#histogram?.merge(other.#histogram ?? other.#ofSpans());
     this.#summed += other.#summed;
     this.#sumMs += other.#sumMs;
     for (const [at, range] of other.#ranges.entries()) this.#time(range, other.#counts[at] ?? 0);
@@ -147,15 +181,26 @@ export class Tally {
     return 0;
   }
 
-  /** The best guess of a quantile, interpolated within its range; `null` without durations. */
+  /** A percentile; `null`: there are no durations, or their buckets are too wide. */
   estimateMs(share: number): number | null {
+    if (this.#histogram !== null) {
+      const seconds = this.#histogram.percentile(share)?.value ?? null;
+      return seconds === null ? null : 1_000 * seconds;
+    }
     let left = share * this.#timed;
     for (const [at, range] of this.#ranges.entries()) {
-      const count = this.#counts[at] ?? 0;
-      if (left <= count) return within(range, left / count);
-      left -= count;
+      left -= this.#counts[at] ?? 0;
+      if (left <= 0) return middleMs(range);
     }
     return null;
+  }
+
+  durations(): DurationQuantiles {
+    if (this.#histogram !== null) return this.#histogram.durations();
+    const [p50 = null, p95 = null, p99 = null] = [0.5, 0.95, 0.99].map((share) =>
+      this.estimateMs(share),
+    );
+    return { p50, p95, p99, ...(this.meanMs !== null && { mean: this.meanMs }) };
   }
 
   /** The share of the calls that took longer, to within an eighth of that time. */
@@ -177,9 +222,16 @@ export class Tally {
       if (range % RANGE >= bound) continue;
       rest.#time(range, count);
       rest.#summed += count;
-      rest.#sumMs += count * within(range, 0.5);
+      rest.#sumMs += count * middleMs(range);
     }
     return rest;
+  }
+
+  #ofSpans(): Histogram {
+    const histogram = new Histogram();
+    const all = this.#ranges.map((range, at) => massOf(range, this.#counts[at] ?? 0));
+    histogram.addMasses(all, this.#summed > 0 ? this.#sumMs / 1_000 : null);
+    return histogram;
   }
 
   #time(range: number, count: number): void {
@@ -200,14 +252,19 @@ export class Tally {
   }
 }
 
-const middleMs = (bucket: number): number =>
-  (lowerBoundNs(bucket) + lowerBoundNs(bucket + 1)) / (2 * NS_PER_MS);
+const massOf = (range: number, count: number): Mass => ({
+  low: lowerBoundNs(range % RANGE) / NS_PER_SECOND,
+  high: lowerBoundNs(Math.floor(range / RANGE) + 1) / NS_PER_SECOND,
+  count,
+});
 
-const within = (range: number, share: number): number =>
-  (1 - share) * middleMs(range % RANGE) + share * middleMs(Math.floor(range / RANGE));
+const middleMs = (range: number): number => {
+  const { low, high } = massOf(range, 0);
+  return 500 * (low + high);
+};
 
 /** The last bucket of a histogram has no upper bound, but the sum says where its values lie on average. */
-const closedMasses = (distribution: Distribution): ReturnType<typeof masses> => {
+const closedMasses = (distribution: Distribution): Mass[] => {
   const all = masses(distribution);
   const [last, { sum }] = [all.at(-1), distribution];
   if (last?.high !== Number.POSITIVE_INFINITY || sum === null) return all;

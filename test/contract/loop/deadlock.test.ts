@@ -229,7 +229,13 @@ describe('when all replicas are stuck', () => {
   it.each([
     [
       'fails its requests',
-      { requests: 100, errors: 60, duration: { p50: 5, p95: 9, p99: 9 } },
+      {
+        requests: 100,
+        errors: 60,
+        duration: { p50: 5, p95: 9, p99: 9 },
+        observedMs: 100_000,
+        perSecond: 1,
+      },
       'Ineffective',
     ],
     ['serves nothing', null, 'TooFewSamples'],

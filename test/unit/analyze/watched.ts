@@ -64,6 +64,10 @@ export interface Setting {
   readonly seed?: number;
   /** Missing: it sends no histogram. */
   readonly metricsEveryMs?: number;
+  /** Of its histograms, in seconds; `null`: they have no buckets. */
+  readonly bounds?: Float64Array | null;
+  /** Its batches say who was heard, as the receiver's do. */
+  readonly notesPresence?: boolean;
   readonly keepsSpan?: (span: TestSpan) => boolean;
 }
 
@@ -227,7 +231,11 @@ export class Watched {
       ),
       metrics: [...levels, ...this.#histograms(podUid, place, spans)],
     };
-    this.engine.ingest(batch, timeMs);
+    const isHeard =
+      this.#setting.notesPresence &&
+      (batch.metrics?.length || spans.some(this.#setting.keepsSpan ?? (() => true)));
+    const presence = [{ claim: { podUid }, signals: ['red'] as const }];
+    this.engine.ingest(isHeard ? { ...batch, presence } : batch, timeMs);
   }
 
   #requests(podUid: string, does: Behaviour): TestSpan[] {
@@ -278,10 +286,12 @@ export class Watched {
     if (!isDue) return [];
     const point = (series: MetricSeries, of: readonly TestSpan[]): MetricPoint => {
       const seconds = of.map(({ durationMs = 0 }) => durationMs / 1_000);
-      const counts = new Float64Array(BOUNDS.length + 1);
-      for (const each of seconds) counts[BOUNDS.findLastIndex((bound) => bound < each) + 1]! += 1;
+      const { bounds = BOUNDS } = this.#setting;
+      const counts = new Float64Array((bounds?.length ?? 0) + 1);
+      for (const each of seconds)
+        counts[(bounds?.findLastIndex((bound) => bound < each) ?? -1) + 1]! += 1;
       const sum = seconds.reduce((total, each) => total + each, 0);
-      const buckets = { kind: 'explicit', bounds: BOUNDS, counts } as const;
+      const buckets = bounds && ({ kind: 'explicit', bounds, counts } as const);
       return {
         ...{ kind: 'distribution', series, fromMs: this.nowMs - everyMs, timeMs: this.nowMs },
         distribution: { count: of.length, sum, min: null, max: null, buckets },
@@ -309,6 +319,12 @@ export class Watched {
 
 /** Tells by a histogram alone, as often as SDKs do by default. */
 export const BY_METRICS: Setting = { metricsEveryMs: 60_000, keepsSpan: () => false };
+
+/** Histograms that support no percentile. The default buckets of the SDKs are meant for milliseconds. */
+export const COARSE: readonly (readonly [string, Setting])[] = [
+  ['no buckets', { ...BY_METRICS, bounds: null }],
+  ['the default buckets', { ...BY_METRICS, bounds: Float64Array.of(0, 5, 10, 25, 50, 75, 100) }],
+];
 
 /** A pod with a volume of which a share is used. */
 export const volumeAt = (share: number, attributes: Behaviour['attributes'] = {}): Behaviour => ({

@@ -43,7 +43,8 @@ describe('readTelemetry', () => {
   it('asks for requests of another workload, in another window', async () => {
     const binding = { kind: 'Deployment', resourceName: 'bank' } as const;
     const requests = { route: '/', window: '1m' };
-    const { fact, asked } = await read({ ...binding, requests }, { all: served(30), others: null });
+    const all = { ...served(30), observedMs: 60_000, perSecond: 0.5 };
+    const { fact, asked } = await read({ ...binding, requests }, { all, others: null });
     expect(fact).toMatchObject({ value: { all: { count: 30, perSecond: 0.5 }, others: null } });
     expect(asked).toMatchObject([
       {

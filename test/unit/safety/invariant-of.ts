@@ -3,7 +3,8 @@
 
 import { type InvariantSpec, invariantSpecSchema } from '../../../src/api/invariant-spec.ts';
 import { known, unknown } from '../../../src/domain/fact.ts';
-import type { NodeFacts, PodFacts, ServedRequests } from '../../../src/domain/healing.ts';
+import type { NodeFacts, PodFacts } from '../../../src/domain/healing.ts';
+import type { ServedRequests } from '../../../src/domain/measured.ts';
 import { evaluateInvariant } from '../../../src/safety/evaluate-invariants.ts';
 import type { InvariantFacts } from '../../../src/safety/gathered-facts.ts';
 import type { InvariantResult, InvariantState } from '../../../src/safety/invariant.ts';
@@ -59,7 +60,13 @@ export const served = (
   requests: number,
   errors: number | null = 0,
   p99: number | null = null,
-): ServedRequests => ({ requests, errors, duration: { p50: null, p95: null, p99 } });
+): ServedRequests => ({
+  requests,
+  errors,
+  duration: { p50: null, p95: null, p99 },
+  observedMs: 300_000,
+  perSecond: requests / 300,
+});
 
 /** What an invariant says of one state. */
 export const say = (

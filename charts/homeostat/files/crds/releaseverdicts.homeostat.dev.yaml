@@ -151,11 +151,15 @@ spec:
                           p50Ms:
                             type: number
                             minimum: 0
-                            description: Median duration in milliseconds.
+                            description: Median duration in milliseconds. Missing if the histogram has no buckets, or too wide ones.
                           p95Ms:
                             type: number
                             minimum: 0
-                            description: 95th percentile of the duration in milliseconds.
+                            description: 95th percentile of the duration in milliseconds. Missing like `p50Ms`.
+                          meanMs:
+                            type: number
+                            minimum: 0
+                            description: Mean duration in milliseconds.
                         required:
                           - requests
                         description: Requests of the baseline.
@@ -174,11 +178,15 @@ spec:
                           p50Ms:
                             type: number
                             minimum: 0
-                            description: Median duration in milliseconds.
+                            description: Median duration in milliseconds. Missing if the histogram has no buckets, or too wide ones.
                           p95Ms:
                             type: number
                             minimum: 0
-                            description: 95th percentile of the duration in milliseconds.
+                            description: 95th percentile of the duration in milliseconds. Missing like `p50Ms`.
+                          meanMs:
+                            type: number
+                            minimum: 0
+                            description: Mean duration in milliseconds.
                         required:
                           - requests
                         description: Requests of this release.

@@ -17,11 +17,12 @@ import {
   type WorkloadView,
 } from '../../symptom.ts';
 import { Blocks } from '../../symptoms/blocks.ts';
-import { Excess, gravest, percent, QUANTILES, took, WORSE } from '../../symptoms/excess.ts';
+import { Excess, gravest, WORSE } from '../../symptoms/excess.ts';
 import { Backfill } from '../../symptoms/history.ts';
 import { shareFalls } from '../../symptoms/rechecks.ts';
 import { NO_REQUESTS, SliceReader } from '../../symptoms/slice-reader.ts';
-import { slowBeyondWarmUp } from '../../symptoms/warm-up.ts';
+import { MEAN, STATISTICS, type Yardstick } from '../../symptoms/statistics.ts';
+import { DurationTest } from './duration-test.ts';
 import { FirstRequests } from './first-requests.ts';
 import { consumesAgain, WaitingMessages } from './waiting-messages.ts';
 
@@ -30,29 +31,19 @@ const FAILING_SHARE = 0.12;
 /** With few requests an alarm ends long after the warm-up that raised it; but not later than this. */
 const CLEARING_MS = 600_000;
 
-/** A quantile of the durations, and what is usual for it. */
-interface Quantile {
-  readonly quantile: number;
-  readonly baseline: SeasonalBaseline;
-}
-
-const savedSchema = z.array(baselineSchema).length(1 + QUANTILES.length);
+/** That of errors, then one for each statistic. Earlier versions saved none for the mean. */
+const savedSchema = z
+  .array(baselineSchema)
+  .min(STATISTICS.length)
+  .max(1 + STATISTICS.length);
 
 class LatencyWatch implements Watch {
   readonly #reader = new SliceReader();
   readonly #blocks = new Blocks();
   readonly #first = new FirstRequests();
-  readonly #tests = QUANTILES.map((each) => ({
-    ...each,
-    baseline: new SeasonalBaseline(),
-    excess: new Excess(),
-    /** The same test without the requests that the warm-up allowance covers. */
-    beyondWarmUp: new Excess(),
-    /** The quantile in the newest slice that was too slow. */
-    slowMs: 0,
-    /** The quantile in the newest block. */
-    newestMs: Number.POSITIVE_INFINITY,
-  }));
+  readonly #all = STATISTICS.map((each) => new DurationTest(each));
+  /** Its histograms have been too coarse for percentiles. */
+  #isByMeans = false;
   readonly #errors = new Excess();
   readonly #usualErrors = new SeasonalBaseline();
   readonly #backfill = new Backfill();
@@ -63,8 +54,12 @@ class LatencyWatch implements Watch {
     this.#boundMs = (usualMs) => Math.max(factor * usualMs, usualMs + increaseMs);
   }
 
+  get #tests(): readonly DurationTest[] {
+    return this.#all.filter(({ statistic }) => statistic !== MEAN || this.#isByMeans);
+  }
+
   get #baselines(): readonly SeasonalBaseline[] {
-    return [this.#usualErrors, ...this.#tests.map(({ baseline }) => baseline)];
+    return [this.#usualErrors, ...this.#all.map(({ baseline }) => baseline)];
   }
 
   save(): unknown {
@@ -77,14 +72,15 @@ class LatencyWatch implements Watch {
   }
 
   recheck({ measures, key }: RecordedFault): Recheck | null {
-    const test = QUANTILES.find(({ quantile }) => `p${100 * quantile}BoundMs` in measures);
-    if (test === undefined) return 'waitMs' in measures ? consumesAgain(key) : null;
-    return shareFalls({ ...test, share: measures['slowShare'], boundMs: measures['boundMs'] });
+    const statistic = STATISTICS.find(({ name }) => `${name}BoundMs` in measures);
+    if (statistic === undefined) return 'waitMs' in measures ? consumesAgain(key) : null;
+    const { slowShare: share, boundMs } = measures;
+    return shareFalls({ statistic, limit: statistic.limit, share, boundMs });
   }
 
   look(view: WorkloadView, nowMs: UnixMs): Finding {
-    const durations = this.#tests.map(
-      ({ baseline, quantile }) => [baseline, quantile === 0.5 ? 'p50Ms' : 'p95Ms'] as const,
+    const durations = this.#all.flatMap(({ baseline, statistic: { name } }) =>
+      name === 'mean' ? [] : [[baseline, `${name}Ms`] as const],
     );
     this.#backfill.offer(view, nowMs, [this.#usualErrors, 'errorShare'], ...durations);
     const ofRequests = this.#ofRequests(view, nowMs);
@@ -98,39 +94,29 @@ class LatencyWatch implements Watch {
 
   #ofRequests(view: WorkloadView, nowMs: UnixMs): Finding {
     const slices = view.served(nowMs);
-    const timed = slices.filter(({ whole }) => whole.isTimed);
+    const timed = slices.filter(({ whole }) => whole.isTimed || whole.meanMs !== null);
     for (const slice of this.#reader.next(timed, nowMs)) this.#take(slice);
     const seen = this.#reader.seen(nowMs);
     if (seen === null) {
       const isMute = timed.length === 0 && slices.some(({ parts }) => parts.size > 0);
-      return isMute ? { state: 'unknown', summary: 'its histograms have no buckets' } : NO_REQUESTS;
+      return isMute
+        ? { state: 'unknown', summary: 'its histograms have neither buckets nor a sum' }
+        : NO_REQUESTS;
     }
-    const worst = gravest(this.#tests.map(({ excess }) => excess));
-    const test = this.#tests.find(({ excess }) => worst === undefined || excess === worst);
-    const usualMs = test && this.#usualMs(test);
-    if (test === undefined || usualMs === undefined) {
+    // Where buckets are too wide, the mean says more than a percentile that also fires.
+    const tests = this.#isByMeans ? this.#tests.toReversed() : this.#tests;
+    const worst = gravest(tests.map(({ excess }) => excess));
+    const test = tests.find(({ excess }) => worst === undefined || excess === worst);
+    const yardstick = test && this.#yardstick(test);
+    if (test === undefined || yardstick === undefined) {
       return { state: 'unknown', summary: 'its baseline latency is still being learned', seen };
     }
-    const measures = { usualMs, boundMs: this.#boundMs(usualMs) };
-    const name = `p${100 * test.quantile}`;
-    if (worst === undefined) {
-      return {
-        state: 'fine',
-        summary: `${name} is near its usual ${took(usualMs)}`,
-        seen,
-        measures: { ...measures, ...this.#levels() },
-      };
-    }
+    const { summary, measures } = test.describe(yardstick);
+    if (worst === undefined)
+      return { state: 'fine', summary, seen, measures: { ...measures, ...this.#levels() } };
     return {
-      ...worst.found,
-      classification: 'slow',
-      summary: `${name} is ${took(test.slowMs)}, usually ${took(usualMs)}; ${percent(worst.share)} of requests take over ${took(measures.boundMs)}`,
-      seen,
-      measures: {
-        ...{ ...measures, latencyMs: test.slowMs, slowShare: worst.share },
-        [`${name}BoundMs`]: measures.boundMs,
-        ...(this.#isWarmingUp(view, nowMs) && WARMING_UP),
-      },
+      ...{ ...worst.found, classification: 'slow', summary, seen },
+      measures: { ...measures, ...(this.#isWarmingUp(view, nowMs) && WARMING_UP) },
     };
   }
 
@@ -141,15 +127,19 @@ class LatencyWatch implements Watch {
     );
   }
 
-  #usualMs({ baseline, quantile }: Quantile): number | undefined {
-    return baseline.usual?.high ?? this.#first.requests?.quantileMs(quantile);
+  #yardstick({ baseline, statistic }: DurationTest): Yardstick | undefined {
+    const first = this.#first.requests;
+    const firstMs =
+      first !== null && statistic.samples(first) > 0 ? statistic.levelMs(first) : undefined;
+    const usualMs = baseline.usual?.high ?? firstMs;
+    return usualMs === undefined ? undefined : { usualMs, boundMs: this.#boundMs(usualMs) };
   }
 
   #levels(): Record<string, number> {
     return Object.fromEntries(
       this.#tests.map((test) => [
-        `p${100 * test.quantile}LevelMs`,
-        Math.min(this.#usualMs(test) ?? 0, test.newestMs),
+        `${test.statistic.name}LevelMs`,
+        Math.min(this.#yardstick(test)?.usualMs ?? 0, test.newestMs),
       ]),
     );
   }
@@ -159,18 +149,14 @@ class LatencyWatch implements Watch {
     const warming = Tally.of(slice.warming.values());
     const usualErrors = this.#usualErrors.usual?.high ?? 0;
     this.#errors.ofErrors(slice, whole, Math.max(FAILING_SHARE, 2 * usualErrors));
-    for (const test of this.#tests) {
-      const { baseline, excess, beyondWarmUp, quantile } = test;
-      const usualMs = this.#usualMs(test);
-      if (usualMs === undefined) continue;
-      const boundMs = this.#boundMs(usualMs);
-      const limit = test.limit + (baseline.usual === null ? this.#first.margin : 0);
-      excess.ofDurations(slice, whole, boundMs, limit);
-      const share = slowBeyondWarmUp(whole, warming, { usualMs, boundMs });
-      beyondWarmUp.ofSlowShare(slice, whole, share, limit);
-      if (whole.shareAbove(boundMs) > limit) test.slowMs = whole.quantileMs(quantile);
+    this.#isByMeans ||= whole.isCoarse;
+    const tests = this.#tests.filter(({ statistic }) => statistic.samples(whole) > 0);
+    for (const test of tests) {
+      const yardstick = this.#yardstick(test);
+      const margin = test.baseline.usual === null ? this.#first.margin : 0;
+      if (yardstick !== undefined) test.take(slice, warming, yardstick, margin);
     }
-    if (this.#tests.some(({ baseline }) => baseline.usual === null)) {
+    if (tests.some(({ baseline }) => baseline.usual === null)) {
       this.#first.add(
         slice,
         this.#tests.map(({ excess }) => excess),
@@ -181,10 +167,7 @@ class LatencyWatch implements Watch {
     // Failing is quick: after an outage, real work must not look slow.
     if (block === null || block.tally.errorShare > 0.5) return;
     this.#usualErrors.add(slice.toMs, block.tally.errorShare, block.isOrdinary);
-    for (const test of this.#tests) {
-      test.newestMs = block.tally.quantileMs(test.quantile);
-      test.baseline.add(slice.toMs, test.newestMs, block.isOrdinary);
-    }
+    for (const test of this.#all) test.learn(slice.toMs, block.tally, block.isOrdinary);
   }
 }
 

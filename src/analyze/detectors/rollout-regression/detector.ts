@@ -204,7 +204,8 @@ export class RolloutWatch implements Watch {
       };
     }
     const verdict = template === former ? 'is back and works' : `is no worse than ${former}`;
-    const reserve = trial.comparesRequests ? '' : '; no requests were compared';
+    const timed = trial.comparesDurations === null ? '; latency was not compared' : '';
+    const reserve = trial.comparesRequests ? timed : '; no requests were compared';
     return { state: 'fine', summary: `template ${template} ${verdict}${reserve}` };
   }
 }

@@ -2,8 +2,9 @@
 import type { RecordedFault } from '../../../domain/open-fault.ts';
 import type { Recheck, WorkloadView } from '../../symptom.ts';
 import { hasOutlived } from '../../symptoms/crashes.ts';
-import { QUANTILES, WORSE } from '../../symptoms/excess.ts';
+import { WORSE } from '../../symptoms/excess.ts';
 import { shareFalls } from '../../symptoms/rechecks.ts';
+import { MEAN, P95 } from '../../symptoms/statistics.ts';
 
 /**
  * A new process has not seen the previous template at work, and compares nothing. So the recorded template is checked
@@ -24,9 +25,10 @@ export const recheckOf = (fault: RecordedFault): Recheck | null => {
   const { boundMs, errorShare, slowShare, formerErrorShare = 0 } = measures;
   // Earlier versions recorded no limit.
   const usualLimit =
-    boundMs === undefined ? 2 * formerErrorShare + WORSE.errorPercent / 100 : QUANTILES[0].limit;
+    boundMs === undefined ? 2 * formerErrorShare + WORSE.errorPercent / 100 : P95.limit;
   return shareFalls({
     ...{ boundMs, share: errorShare ?? slowShare, limit: measures['limitShare'] ?? usualLimit },
+    statistic: 'meanMs' in measures ? MEAN : P95,
     // The pods of the previous template must not dilute a canary.
     calls: ({ parts, whole }, view) =>
       key !== undefined && podsOf(view).length > 0 ? parts.get(key) : whole,

@@ -8,8 +8,8 @@ import type { Tally } from '../../../knowledge/workloads/tally.ts';
 import type { Finding } from '../../symptom.ts';
 import { BLOCK } from '../../symptoms/blocks.ts';
 import { crashText, hasRun } from '../../symptoms/crashes.ts';
-import { Excess, gravest, percent, QUANTILES, took, WORSE } from '../../symptoms/excess.ts';
-import { slowBeyondWarmUp } from '../../symptoms/warm-up.ts';
+import { Excess, gravest, percent, took, WORSE } from '../../symptoms/excess.ts';
+import { MEAN, STATISTICS } from '../../symptoms/statistics.ts';
 import type { Conduct } from './conduct.ts';
 import { Course, type Fault, type Origin } from './course.ts';
 
@@ -30,8 +30,8 @@ export class Trial {
   readonly #former: Conduct;
   readonly #readyWithinMs: number | null;
   readonly #errors = new Excess();
-  readonly #durations = QUANTILES.map((each) => ({
-    ...each,
+  readonly #durations = STATISTICS.map((statistic) => ({
+    statistic,
     excess: new Excess(),
     boundMs: 0,
     slowMs: 0,
@@ -45,6 +45,8 @@ export class Trial {
   #before: Tally;
   #samples = 0;
   #wasReady = false;
+  /** The histograms of one of the two were too coarse for percentiles. */
+  #isByMeans = false;
 
   constructor(own: Conduct, former: Conduct, readyWithinMs: number | null) {
     this.#own = own;
@@ -63,12 +65,20 @@ export class Trial {
     return this.#before;
   }
 
+  /** How the durations were compared; `null`: not at all. */
+  get comparesDurations(): 'percentiles' | 'means' | null {
+    const compared = this.#durations.filter(({ boundMs }) => boundMs > 0);
+    if (compared.some(({ statistic }) => statistic === MEAN)) return 'means';
+    return compared.length > 0 && !this.#isByMeans ? 'percentiles' : null;
+  }
+
   /** Returns whether requests are within the limits of all tests, without any allowance for warming up. */
   isWithinLimits(requests: Tally): boolean {
     return (
       requests.errorShare <= this.#errorLimitAt(this.#before.errorShare) &&
       this.#durations.every(
-        ({ boundMs, limit }) => boundMs === 0 || requests.shareAbove(boundMs) <= limit,
+        ({ statistic, boundMs }) =>
+          boundMs === 0 || statistic.shareAbove(requests, boundMs) <= statistic.limit,
       )
     );
   }
@@ -102,20 +112,37 @@ export class Trial {
     const limit = this.#errorLimitAt(before.errorShare);
     this.#trace(this.#errors, { limit, amount: 'errors', shareOf: (each) => each.errorShare });
     // Failing is quick: the template that mends it is not slow.
-    if (!before.isTimed || before.errorShare > 0.25) return;
+    if (before.errorShare > 0.25) return;
+    this.#testDurations(slice, template, requests, yardsticks);
+  }
+
+  #testDurations(
+    slice: Slice,
+    template: string,
+    requests: Tally,
+    yardsticks: (excess: Excess) => readonly Tally[],
+  ): void {
+    const before = this.#before;
+    this.#isByMeans ||= before.isCoarse || requests.isCoarse;
     for (const test of this.#durations) {
-      const { excess, quantile, limit } = test;
-      const usualMs = Math.max(...yardsticks(excess).map((each) => each.quantileMs(quantile)));
+      const { excess, statistic } = test;
+      const { limit } = statistic;
+      if (statistic === MEAN && !this.#isByMeans) continue;
+      if (statistic.samples(before) === 0 || statistic.samples(requests) === 0) continue;
+      const usualMs = Math.max(...yardsticks(excess).map(statistic.levelMs));
       const boundMs = Math.max(WORSE.timesSlower * usualMs, usualMs + WORSE.slowerMs);
-      const share = slowBeyondWarmUp(requests, slice.warming.get(template), { usualMs, boundMs });
-      excess.ofSlowShare(slice, requests, share, limit);
+      const warming = slice.warming.get(template);
+      const share = statistic.beyondWarmUp(requests, warming, { usualMs, boundMs });
+      excess.ofSlowShare(slice, requests, { by: statistic, share, limit });
       test.boundMs = boundMs;
-      if (share > limit) test.slowMs = requests.quantileMs(1 - share / 2);
+      if (share > limit)
+        test.slowMs =
+          statistic === MEAN ? MEAN.levelMs(requests) : requests.quantileMs(1 - share / 2);
       const aboveMs = Math.max(boundMs, test.slowMs / TIMES_QUICKER);
       this.#trace(excess, {
         limit,
         amount: 'totalMs',
-        shareOf: (each) => each.shareAbove(aboveMs),
+        shareOf: (each) => statistic.shareAbove(each, aboveMs),
       });
     }
   }
@@ -190,11 +217,17 @@ export class Trial {
           ...buildsUp(errors),
         },
       },
-      ...this.#durations.map(({ excess, boundMs, limit }) => ({
+      ...this.#durations.map(({ excess, statistic, boundMs, slowMs }) => ({
         ...this.#found(excess),
         classification: 'slow',
-        summary: `${percent(excess.share)} of its requests take over ${took(boundMs)}, against ${percent(before.shareAbove(boundMs))}`,
-        measures: { slowShare: excess.share, boundMs, limitShare: limit, ...buildsUp(excess) },
+        summary:
+          statistic === MEAN
+            ? `its requests take ${took(slowMs)} on average, against ${took(MEAN.levelMs(before))}`
+            : `${percent(excess.share)} of its requests take over ${took(boundMs)}, against ${percent(before.shareAbove(boundMs))}`,
+        measures: {
+          ...{ boundMs, limitShare: statistic.limit, ...buildsUp(excess) },
+          ...(statistic === MEAN ? { meanMs: slowMs } : { slowShare: excess.share }),
+        },
       })),
     ]);
   }

@@ -6,12 +6,16 @@ import type {
   ExplicitBuckets,
   ExponentialBuckets,
 } from '../../../../src/domain/metrics.ts';
-import { merge, quantileOf, subtract } from '../../../../src/knowledge/metrics/distribution.ts';
+import { merge, subtract } from '../../../../src/knowledge/metrics/distribution.ts';
 import {
   boundAt,
   compact,
   MAX_BUCKETS,
 } from '../../../../src/knowledge/metrics/exponential-buckets.ts';
+import { Histogram } from '../../../../src/knowledge/metrics/histogram.ts';
+
+const quantileOf = (parts: readonly Distribution[], share: number) =>
+  Histogram.of(parts).percentile(share);
 
 /** Counts raw values into given bounds, by the definition of the data model. */
 const explicit = (values: readonly number[], bounds: readonly number[]): Distribution => {
@@ -232,49 +236,55 @@ describe('quantiles', () => {
         const parts = [explicit(a, at), distributionOf(exponential(b, s), b.length)];
         const found = quantileOf(parts, q)!;
         const truth = exact([...a, ...b], q);
-        expect(found.count).toBe(a.length + b.length);
         expect(found.low).toBeLessThanOrEqual(truth);
         expect(found.high).toBeGreaterThanOrEqual(truth);
-        expect(found.value).toBeGreaterThanOrEqual(found.low);
-        expect(found.value).toBeLessThanOrEqual(found.high);
       }),
       { seed: 16 },
     );
   });
 
-  it('are guessed the same however the values are split, and never fall with a higher share', () => {
+  it('lie within what sum and count allow, and have a value only near the true one', () => {
     fc.assert(
-      fc.property(fc.array(some, { minLength: 1, maxLength: 6 }), bounds, (groups, at) => {
-        const parts = groups.map((raw) => explicit(raw, at));
-        const whole = [explicit(groups.flat(), at)];
-        const guesses = [0.1, 0.5, 0.9, 0.95, 0.99, 1].map((q) => quantileOf(parts, q)!.value);
-        const expected = [0.1, 0.5, 0.9, 0.95, 0.99, 1].map((q) => quantileOf(whole, q)!.value);
-        guesses.forEach((guess, index) => {
-          expect(guess).toBeCloseTo(expected[index]!, 9);
-          expect(guess).toBeGreaterThanOrEqual(guesses[index - 1] ?? 0);
-        });
-      }),
-      { seed: 17 },
+      fc.property(
+        fc.array(some, { minLength: 1, maxLength: 4 }),
+        fc.option(bounds),
+        share,
+        (groups, at, q) => {
+          const parts = groups.map((raw) =>
+            at === null ? { ...explicit(raw, []), buckets: null } : explicit(raw, at),
+          );
+          const all = groups.flat();
+          const [{ low, high, value: guess }, truth] = [quantileOf(parts, q)!, exact(all, q)];
+          const sum = all.reduce((total, each) => total + each, 0);
+          expect(low).toBeLessThanOrEqual(truth);
+          expect(high).toBeGreaterThanOrEqual(truth);
+          expect(high).toBeLessThanOrEqual((1.001 * sum) / Math.max(1, (1 - q) * all.length));
+          if (guess === null) return;
+          expect(guess).toBeLessThanOrEqual(Math.max(3.01 * truth, truth + 0.0051));
+          expect(truth).toBeLessThanOrEqual(Math.max(3.01 * guess, guess + 0.0051));
+        },
+      ),
+      { seed: 17, numRuns: 300 },
     );
-    // Ten values in (1, 5] of each of four minutes: the median lies in the middle.
-    const minute = explicit(new Array<number>(10).fill(2), [1, 5]);
-    expect(quantileOf([minute, minute, minute, minute], 0.5)?.value).toBeCloseTo(3, 9);
+    // Ten values in (1, 3] of each of four minutes: the median lies in the middle.
+    const minute = explicit(new Array<number>(10).fill(2), [1, 3]);
+    expect(quantileOf([minute, minute, minute, minute], 0.5)?.value).toBeCloseTo(2, 9);
   });
 
   it('are no wider than the bucket', () => {
-    const raw = [0.2, 0.3, 0.4, 2, 3];
-    expect(quantileOf([explicit(raw, [0.1, 1, 5])], 0.5)).toMatchObject({ low: 0.1, high: 1 });
-    expect(quantileOf([explicit(raw, [0.1, 1, 5])], 0.99)).toMatchObject({ low: 1, high: 5 });
-    const narrowed = { ...explicit(raw, [0.1, 1]), min: 0.2, max: 3 };
+    const of = (at: readonly number[]) => ({ ...explicit([0.2, 0.3, 0.4, 2, 3], at), sum: null });
+    expect(quantileOf([of([0.1, 1, 5])], 0.5)).toEqual({ low: 0.1, high: 1, value: null });
+    expect(quantileOf([of([0.1, 1, 5])], 0.99)).toMatchObject({ low: 1, high: 5 });
+    const narrowed = { ...of([0.1, 1]), min: 0.2, max: 3 };
     expect(quantileOf([narrowed], 0.99)).toMatchObject({ low: 1, high: 3 });
-    expect(quantileOf([explicit(raw, [0.1, 1])], 0.99)).toMatchObject({ low: 1, high: Infinity });
+    expect(quantileOf([of([0.1, 1])], 0.99)).toMatchObject({ low: 1, high: Infinity });
   });
 
-  it('are unknown without a value, or when the buckets of a part are', () => {
+  it('are unknown without a value, or when most values have no bucket', () => {
     const bare: Distribution = { count: 3, sum: null, min: null, max: null, buckets: null };
     expect(quantileOf([], 0.5)).toBeNull();
     expect(quantileOf([explicit([], [1])], 0.5)).toBeNull();
-    expect(quantileOf([explicit([1], [1]), bare], 0.5)).toBeNull();
+    expect(quantileOf([explicit([1], [1]), bare], 0.5)?.value).toBeNull();
   });
 });
 

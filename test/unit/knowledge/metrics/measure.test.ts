@@ -33,7 +33,7 @@ const increments = (
 ): readonly MetricPoint[] => [
   {
     ...{ kind: 'increment', series: of(podUid, quantity, attributes), value },
-    ...{ fromMs: NOW - 10 * SECOND, timeMs: NOW },
+    ...{ fromMs: NOW - 300 * SECOND, timeMs: NOW },
   },
 ];
 
@@ -44,11 +44,13 @@ const ask = (
     pods = TWO,
     attributes = {},
     workload,
+    heardSeconds = 300,
     ...batch
   }: Partial<Batch> & {
     readonly pods?: Pods;
     readonly attributes?: Readonly<Record<string, string>>;
     readonly workload?: string;
+    readonly heardSeconds?: number;
   } = {},
 ) => {
   const engine = createEngine({ detectors: [] });
@@ -58,6 +60,11 @@ const ask = (
     engine.apply([{ kind: 'upsert', podUid, containers: [{ ...web, ref: { ...web.ref, pod } }] }]);
   }
   const common = { receivedAtMs: NOW, gauges: [], items: 1, rejected: 0 };
+  for (let ago = heardSeconds; ago > 0; ago -= 30)
+    engine.ingest(
+      { ...common, signal: 'metrics', rejectionMessage: '', ...batch },
+      NOW - ago * SECOND,
+    );
   engine.ingest({ ...common, signal: 'metrics', rejectionMessage: '', metrics, ...batch }, NOW);
   return engine.query({
     ...{ kind: 'measured', metric, attributes, besides: 'uid-1' },
@@ -121,7 +128,7 @@ describe('what a metric says of pods', () => {
     ];
     const by = (direction: string) =>
       ask('container.network.io', metrics, { attributes: { 'network.io.direction': direction } });
-    expect(by('receive').all).toMatchObject({ value: { count: 600, perSecond: 60 } });
+    expect(by('receive').all).toMatchObject({ value: { count: 600, perSecond: 2 } });
     expect(by('x').all).toMatchObject({ value: { count: 0, perSecond: 0 } });
     expect(ask('container.network.io', metrics).all).toMatchObject({ value: { count: 650 } });
     expect(ask('container.disk.io', metrics).all).toMatchObject({
@@ -134,14 +141,16 @@ describe('what a metric says of pods', () => {
     const buckets = { kind: 'explicit', bounds, counts: Float64Array.of(0, 10, 0) } as const;
     const distribution = { count: 10, sum: null, min: null, max: null, buckets };
     const quantity = 'http.client.request.duration';
-    const time = { fromMs: NOW - 10 * SECOND, timeMs: NOW };
+    const time = { fromMs: NOW - 300 * SECOND, timeMs: NOW };
     const point = { kind: 'distribution', series: of('uid-1', quantity), ...time } as const;
     const { all } = ask(quantity, [{ ...point, distribution }]);
     expect(all).toMatchObject({ value: { count: 10, p99: expect.closeTo(0.2, 1) } });
     const { all: uncounted } = ask(quantity, [
       { ...point, distribution: { ...distribution, buckets: null } },
     ]);
-    expect(uncounted).toMatchObject({ value: { count: 10, p99: null } });
+    expect(uncounted).toMatchObject({
+      value: { count: 10, mean: null, p99: { low: 0, high: Infinity } },
+    });
   });
 });
 
@@ -156,6 +165,11 @@ describe('what logs say of pods', () => {
     const { all, others } = ask('log.records', errors, { ...heard('logs'), attributes });
     expect(all).toMatchObject({ value: { count: 3, perSecond: 0.01 } });
     expect(others).toMatchObject({ value: { count: 0 } });
+  });
+
+  it('is no rate, and only a lower bound of their number, soon after the first', () => {
+    const { all } = ask('log.records', errors, { ...heard('logs'), heardSeconds: 30 });
+    expect(all).toMatchObject({ value: { count: { low: 3, high: Infinity }, perSecond: null } });
   });
 
   it('is unknown where nobody sends any', () => {

@@ -285,7 +285,7 @@ describe('distributions', () => {
     expect(store.metrics.quantile(http, 0.5, window)).toMatchObject({
       low: 0,
       high: 0.1,
-      count: 100,
+      value: null,
     });
     expect(store.metrics.quantile(http, 0.99, window)).toMatchObject({ low: 0.1, high: 1 });
     const bare = { ...distribution([]), count: 3, buckets: null };
@@ -321,15 +321,14 @@ describe('distributions', () => {
       errors: 10,
       entities: 2,
       silent: 0,
-      p50: { low: 0, high: 0.1 },
-      p99: { low: 1, high: Infinity },
+      duration: { p50: null, bounds: { p50: { low: 0, high: 100 }, p99: { low: 1_000 } } },
     });
     const range = { sinceMs: window.fromMs, untilMs: window.toMs, limit: 5, service: null };
     expect(redByMetrics(store, range)).toMatchObject([
       {
         service: { namespace: '', name: 'shop' },
         ...{ requests: 200, errors: 10, reporters: 2, silent: 0 },
-        duration: { p50: expect.closeTo(50, -2) },
+        duration: { p50: null },
       },
     ]);
     expect(redByMetrics(store, { ...range, service: 'other' })).toEqual([]);

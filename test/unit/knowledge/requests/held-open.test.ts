@@ -20,7 +20,8 @@ describe('requests that are held open', () => {
     byMetric.run(190, (isDue) => isDue && byMetric.export('a', ...counted));
     for (const shop of [bySpans, byMetric]) {
       expect(shop.detected(NOW_MS + 10_000).shareAbove(1_000)).toBe(0);
-      expect(shop.served()?.duration.p99).toBeLessThan(30);
+      const { p99, bounds } = shop.served()?.duration ?? {};
+      expect(p99 ?? bounds?.p99.high).toBeLessThan(30);
       expect(shop.demand()).toMatchObject({
         perSecond: expect.closeTo(10),
         meanSeconds: expect.closeTo(0.02),

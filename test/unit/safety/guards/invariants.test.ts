@@ -3,12 +3,8 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { type Binding, bindingKey } from '../../../../src/api/binding.ts';
 import { type Fact, known, unknown } from '../../../../src/domain/fact.ts';
-import type {
-  NodeFacts,
-  PodFacts,
-  PredictedState,
-  ServedRequests,
-} from '../../../../src/domain/healing.ts';
+import type { NodeFacts, PodFacts, PredictedState } from '../../../../src/domain/healing.ts';
+import type { ServedRequests } from '../../../../src/domain/measured.ts';
 import type { GuardInput } from '../../../../src/safety/guard.ts';
 import { invariants } from '../../../../src/safety/guards/invariants.ts';
 import { factsOf, invariantOf, node, podsOn, served } from '../invariant-of.ts';

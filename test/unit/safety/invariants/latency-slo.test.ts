@@ -28,6 +28,24 @@ describe('LatencySLO', () => {
     expect(of(limits, duration)).toMatchObject({ verdict, values });
   });
 
+  it.each([
+    [0, 40, 'True'],
+    [0, 300, 'True'],
+    [0, 5_000, 'Unknown'],
+    [5_000, Infinity, 'False'],
+  ])(
+    'of a p99 between %d and %d ms is %s, and so is the same rule in CEL',
+    (low, high, verdict) => {
+      const bounds = { p50: { low, high }, p95: { low, high }, p99: { low, high } };
+      expect(of({ p99: '300ms' }, { bounds }).verdict).toBe(verdict);
+      const all = { ...served(100), duration: { ...served(100).duration, bounds } };
+      const facts = { requests: known({ all, others: null }, NOW, 'test') };
+      const rule = (expression: string) => say({ cel: { expression } }, {}, facts).verdict;
+      expect(rule("requests.p99 <= duration('300ms')")).toBe(verdict);
+      expect(rule("requests.p99 + duration('1s') <= duration('300ms')")).toBe('Unknown');
+    },
+  );
+
   it('holds while nobody asks for anything', () => {
     expect(of({ p99: '300ms' }, {}, 0)).toMatchObject({ verdict: 'True', values: 'no requests' });
   });

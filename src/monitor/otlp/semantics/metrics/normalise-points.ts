@@ -318,7 +318,7 @@ const emitDistribution = (context: Context, found: Found, now: Distribution): vo
   if (step === undefined) return;
   const last = step === 'difference' ? before?.distribution : undefined;
   const grown = last ? differenceOf(now, last) : now;
-  const distribution = isDelta ? grown : { ...grown, min: null, max: null };
+  const distribution = withinExtremes(grown, now);
   const fromMs = fromOf(step, times, before);
   if (REQUEST_METRICS.has(known.series.quantity)) context.counters.requestIncrements += 1;
   draft.metrics.push({
@@ -330,6 +330,14 @@ const emitDistribution = (context: Context, found: Found, now: Distribution): vo
     ...(isDelta && { isDelta }),
     ...exemplarsOf(context, found),
   });
+};
+
+/** The extremes since the start of a series also bound its newest values, unless their mean contradicts them. */
+const withinExtremes = (grown: Distribution, { min, max }: Distribution): Distribution => {
+  const mean = (grown.sum ?? Number.NaN) / grown.count;
+  const slack = 1e-6 * Math.abs(mean);
+  const isWrong = mean + slack < (min ?? mean) || mean - slack > (max ?? mean);
+  return { ...grown, min: isWrong ? null : min, max: isWrong ? null : max };
 };
 
 /** What was measured since the point before; after a reset all of it. */
