@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * Incident: one finding about one container's life, with its evidence and what was decided. Its name
- * is a hash of (policy uid, detector, workload uid, container, pod uid, restart count), so a crash
- * never makes two. Or a violation: a workload for which an InvariantSpec does not hold.
+ * Incident: one problem of a workload, with its evidence, what was decided, and how it ended. Further pods, container
+ * runs and recurrences join it and are counted. Or a violation: a workload for which an InvariantSpec does not hold.
  */
 
 import { z } from 'zod';
@@ -11,6 +10,7 @@ import type { IncidentReason } from '../domain/reasons/status.ts';
 import { workloadRefSchema } from './healing-action.ts';
 import { incidentConcurrencySchema } from './incident-concurrency.ts';
 import { incidentDiagnosisSchema } from './incident-diagnosis.ts';
+import { occurrencesSchema } from './incident-occurrences.ts';
 import { incidentPlotSchema } from './incident-plot.ts';
 import { incidentSourceSchema } from './incident-source.ts';
 import { incidentTimelineSchema } from './incident-timeline.ts';
@@ -29,8 +29,8 @@ import {
 } from './scalars.ts';
 
 /**
- * States of an incident. Escalated is final while its policy, trigger and workload exist, Resolved is final unless its signal merely went away: if that
- * comes back in the same life of the container the incident is Flapping, which is open again.
+ * States of an Incident. Only Resolved says that the problem is over. If it returns, the Incident is Flapping, which is
+ * open again.
  */
 export const INCIDENT_STATES = ['Open', 'Mitigating', 'Resolved', 'Flapping', 'Escalated'] as const;
 /** One of {@link INCIDENT_STATES}. */
@@ -46,6 +46,9 @@ export const INCIDENT_OUTCOMES = [
 ] as const;
 /** One of {@link INCIDENT_OUTCOMES}. */
 export type IncidentOutcome = (typeof INCIDENT_OUTCOMES)[number];
+
+/** The length of `status.actions`. */
+export const MAX_ACTIONS = 16;
 
 /** Reason of an Incident that was resolved because its policy, trigger or workload is gone. */
 export const NOT_WATCHED = 'NotWatched';
@@ -74,10 +77,7 @@ const life = {
     })
     .describe('The pod.'),
   container: nameSchema.describe('The container.'),
-  restartCount: z
-    .int32()
-    .min(0)
-    .describe('Restart count of the container: each container run gets its own Incident.'),
+  restartCount: z.int32().min(0).describe('Restart count of the container.'),
 };
 
 const invariantRef = z
@@ -87,7 +87,7 @@ const invariantRef = z
   })
   .describe('The violated InvariantSpec. If set, there is no policy.');
 
-/** Schema of what an incident of a policy is about: one life of one container. */
+/** Schema of what an incident of a policy is about: a workload, and where its problem first showed. */
 export const incidentSpecSchema = z.object({
   ...finding,
   subject: z.object({ workload, ...life }),
@@ -114,7 +114,7 @@ export const anyIncidentSpecSchema = immutable(
       groupRef: groupIncidentSpecSchema.shape.groupRef.optional(),
       holdRef: holdIncidentSpecSchema.shape.holdRef.optional(),
       subject: subject.describe(
-        'What the Incident is about: one run of one container, or a workload.',
+        'The workload, and the container run in which its problem first showed.',
       ),
     }),
     {
@@ -140,6 +140,12 @@ export type IncidentSpec = z.output<typeof incidentSpecSchema>;
 export const NEWS = ['Found', 'Asked', 'Escalated', 'Resolved'] as const;
 /** One of {@link NEWS}. */
 export type News = (typeof NEWS)[number];
+
+/**
+ * What a person hears of a problem that goes on. Killed: a leaking container was OOM-killed or crashed. Recurring: the
+ * problem has returned after a cure, so the code needs a fix.
+ */
+export type Update = 'Killed' | 'Recurring';
 
 /** The alerts that a problem can have, named after the news that starts each. */
 export const ALERTS = ['Found', 'Asked', 'Escalated'] as const;
@@ -171,6 +177,14 @@ const toldSchema = z.object({
     .optional()
     .describe('Alertmanager only: resolved alerts, which are resent for five minutes.'),
   thread: z.string().max(64).optional().describe("The receiver's ID for the first message."),
+  kills: z
+    .int32()
+    .min(0)
+    .optional()
+    .describe('OOM kills and crashes that the receiver has been told of.'),
+  needsCodeFixSince: timeSchema
+    .optional()
+    .describe('Set once the receiver has been told that the code needs a fix.'),
   isBack: z
     .boolean()
     .optional()
@@ -188,26 +202,6 @@ const toldSchema = z.object({
 
 /** What one receiver of notices was told of a problem. */
 export type Told = z.output<typeof toldSchema>;
-
-const counter = (description: string) => z.int32().min(0).describe(description);
-
-const occurrencesSchema = z.object({
-  count: counter(
-    'How often the problem has occurred: container runs that leaked, or periods with symptoms.',
-  ),
-  pods: counter('Pods in which the problem has shown.'),
-  oomKills: counter('Containers that were OOM-killed.'),
-  crashes: counter('Containers that ended for another reason and were restarted.'),
-  replacements: counter('Pods that Homeostat has replaced.'),
-  replacementsAfterKill: counter(
-    'Of these, the pods whose container was OOM-killed before the replacement was done.',
-  ),
-  lastKilledAt: timeSchema.optional().describe('When a container was last OOM-killed.'),
-  lastSeenAt: timeSchema.describe('When the problem was last observed.'),
-});
-
-/** `Incident.status.occurrences`. */
-export type Occurrences = z.output<typeof occurrencesSchema>;
 
 /** The most characters of the title, and of each line of the summary. */
 export const SUMMARY_LIMITS = { title: 400, line: 2048 } as const;
@@ -257,12 +251,15 @@ export const incidentStatusSchema = z.object({
     ),
   occurrences: occurrencesSchema.optional().describe('What has happened since `openedAt`.'),
   current: z
-    .object({ ...life, restartCount: counter('Restart count of the container.') })
+    .object(life)
     .optional()
     .describe('Where the problem shows now. `spec.subject` keeps where it first showed.'),
   needsCodeFixSince: timeSchema
     .optional()
     .describe('When the problem first returned after Homeostat had cured it.'),
+  blockedUntil: timeSchema
+    .optional()
+    .describe('When the refusal in `reason` ends at the latest, if that is known.'),
   previousRefusal: z
     .object({
       reason: reasonSchema<IncidentReason>().describe('Machine-readable reason of the refusal.'),
@@ -276,7 +273,9 @@ export const incidentStatusSchema = z.object({
       'The pod that leads a quorum group and cannot be restarted until leadership is transferred.',
     ),
   openedAt: timeSchema.describe('When the problem was detected.'),
-  closedAt: timeSchema.optional().describe('When the Incident was resolved or escalated.'),
+  closedAt: timeSchema
+    .optional()
+    .describe('When the Incident was resolved or escalated. An escalated problem is not over.'),
   cause: z
     .object({
       type: z.string().max(63).describe('The suspected cause.'),
@@ -318,9 +317,9 @@ export const incidentStatusSchema = z.object({
   )
     .optional()
     .describe('The newest evidence.'),
-  actions: atomicList(objectNameSchema, { max: 16 })
+  actions: atomicList(objectNameSchema, { max: MAX_ACTIONS })
     .optional()
-    .describe('HealingActions created for this Incident.'),
+    .describe('The newest HealingActions created for this Incident.'),
   quorum: incidentQuorumSchema.optional(),
   source: incidentSourceSchema.optional(),
   plot: incidentPlotSchema.optional(),

@@ -4,7 +4,7 @@ import type { Incident } from '../api/incident.ts';
 import type { IncidentDiagnosis } from '../api/incident-diagnosis.ts';
 import type { Clock } from '../domain/clock.ts';
 import { timeText } from '../domain/clock.ts';
-import type { Plan } from '../domain/healing.ts';
+import { isStopgap, type Plan } from '../domain/healing.ts';
 import type { Submission } from '../healing/executor-ports.ts';
 import { refusalKey } from '../healing/refusals.ts';
 import { refusalOf } from '../healing/submissions.ts';
@@ -104,6 +104,7 @@ export class Journal {
     };
     if (submission.kind === 'recorded') {
       this.#answered.add(refusalKey(plan));
+      if (!isStopgap(step.action)) this.#answered.add(incident);
       const { approvalReason } = submission.record.spec;
       const stored = this.#open.get(incident)?.status?.diagnosis;
       const isDiagnosed = diagnosis.fault !== undefined;

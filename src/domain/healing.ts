@@ -12,7 +12,7 @@ import type { ServedRequests } from './measured.ts';
  * What is believed to be wrong, and why: one piece of evidence, with the incident that it belongs to.
  */
 export interface Diagnosis {
-  /** Name of the incident: see `incidentName`. */
+  /** Name of the Incident. */
   readonly incident: string;
   readonly cause: string;
   readonly subject: ContainerRef;
@@ -23,6 +23,14 @@ export interface Diagnosis {
     readonly hasOutlivedProcess?: true;
   };
 }
+
+/** Wraps the evidence of an Incident; the detector's name is the cause. */
+export const diagnosisOf = (incident: string, evidence: Evidence): Diagnosis => ({
+  incident,
+  cause: evidence.detector,
+  subject: evidence.subject,
+  evidence,
+});
 
 /** The step of a policy's ladder that a plan stands for. */
 export interface PlanStep {

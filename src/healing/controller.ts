@@ -1,20 +1,25 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * Turns firing evidence into HealingActions: diagnoses it, makes sure that the Incident exists, collects the plans of
+ * Turns firing evidence into HealingActions: makes sure that the Incident exists, collects the plans of
  * the strategies and submits them. A refused plan is reported once and proposed again later.
  */
 
-import { diagnose } from '../analyze/diagnose.ts';
 import type { HealingAction } from '../api/healing-action.ts';
 import { actionOf, type HealingPolicy } from '../api/healing-policy.ts';
-import type { Incident } from '../api/incident.ts';
 import { policyUidOf } from '../api/policy-ref.ts';
 import type { WatchedPolicy } from '../cache/targets.ts';
 import { modeOf } from '../change/watched-facts.ts';
-import { type Diagnosis, isStopgap, type Plan } from '../domain/healing.ts';
+import type { Evidence } from '../domain/evidence.ts';
+import {
+  type Diagnosis,
+  diagnosisOf,
+  isStopgap,
+  type Plan,
+  type PodFacts,
+} from '../domain/healing.ts';
 import { oncePer } from '../domain/once-per.ts';
 import { stackOf } from '../domain/tasks.ts';
-import { isFinal } from '../incidents/status.ts';
+import { isUnresolved } from '../incidents/status.ts';
 import { IncidentWriter } from '../incidents/writer.ts';
 import { Controller } from '../kube/queue/controller.ts';
 import {
@@ -24,11 +29,18 @@ import {
   summarise,
 } from '../objects/healing-action.ts';
 import type { ActionRunner } from './action-runner.ts';
-import { fixesInProgress } from './decisions.ts';
+import { fixesInProgress, fixKey } from './decisions.ts';
 import type { EvidenceStore } from './evidence-store.ts';
+import {
+  leakIncidents,
+  leakKey,
+  nextName,
+  ongoingOf,
+  recurringOf,
+} from './leak-incident/identity.ts';
 import { hasTriggerFor } from './leaks.ts';
 import type { HealingOptions, HealingPorts } from './ports.ts';
-import { type Refusals, refusalKey, stopgapKey } from './refusals.ts';
+import { type Refusals, refusalKey, runKey, stopgapKey } from './refusals.ts';
 import { Submissions } from './submissions.ts';
 
 /** Refusals that do not apply to the other pods of the workload. */
@@ -69,12 +81,11 @@ export interface HealingParts {
   readonly runner: ActionRunner;
 }
 
-/** The diagnosis of one container run, identified by the restart count that the API server reports. */
-interface RunDiagnosis {
-  readonly diagnosis: Diagnosis;
+/** One container run that leaks, identified by the restart count that the API server reports. */
+interface LeakingRun {
+  readonly evidence: Evidence;
+  readonly pod: PodFacts;
   readonly restartCount: number;
-  /** Its pod is being deleted. */
-  readonly isTerminating: boolean;
 }
 
 const hasStopgap = oncePer(({ spec }: HealingPolicy): boolean =>
@@ -98,11 +109,6 @@ const atApprovalLimit = (records: Iterable<HealingAction>): readonly string[] =>
     .map(([uid]) => uid);
 };
 
-const byName = oncePer(
-  (incidents: readonly Incident[]): ReadonlyMap<string, Incident> =>
-    new Map(incidents.map((each) => [each.metadata.name, each])),
-);
-
 /** Turns evidence into Incidents and HealingActions. Runs only on the leader. */
 export class HealingController {
   readonly #ports: HealingPorts;
@@ -113,10 +119,10 @@ export class HealingController {
   readonly #controller: Controller;
   /** Queued and running policies by `namespace/uid`, as of the newest round. */
   readonly #due = new Map<string, QueuedPolicy>();
-  /** Caches the diagnoses of each policy for one version of its evidence. */
-  readonly #diagnosed = new WeakMap<
+  /** Caches the leaking runs of each policy for one version of its evidence. */
+  readonly #leaking = new WeakMap<
     WatchedPolicy,
-    { version: number; runs: readonly RunDiagnosis[] }
+    { version: number; runs: readonly LeakingRun[] }
   >();
 
   constructor(ports: HealingPorts, options: HealingOptions, parts: HealingParts) {
@@ -178,9 +184,10 @@ export class HealingController {
     if (hasStopgap(watched.policy)) return true;
     const { state } = this.#ports;
     const inProgress = fixesInProgress(state.actions(namespace));
-    const known = byName(state.incidents(namespace));
+    const known = leakIncidents(state.incidents(namespace));
     return this.#runs(watched).some(
-      ({ diagnosis: { incident } }) => !inProgress.has(incident) || !known.has(incident),
+      ({ evidence }) =>
+        !inProgress.has(fixKey(evidence)) || !known.get(leakKey(evidence))?.some(isUnresolved),
     );
   }
 
@@ -219,16 +226,16 @@ export class HealingController {
     this.#ports.log.error('a healing pass failed', { entity, error: stackOf(error) });
   }
 
-  #runs(watched: WatchedPolicy): readonly RunDiagnosis[] {
+  #runs(watched: WatchedPolicy): readonly LeakingRun[] {
     const version = this.#parts.evidenceStore.versionOf(watched.policy.metadata.uid);
-    const before = this.#diagnosed.get(watched);
+    const before = this.#leaking.get(watched);
     if (before?.version === version) return before.runs;
-    const runs = this.#diagnose(watched);
-    this.#diagnosed.set(watched, { version, runs });
+    const runs = this.#findRuns(watched);
+    this.#leaking.set(watched, { version, runs });
     return runs;
   }
 
-  #diagnose({ policy, targets }: WatchedPolicy): readonly RunDiagnosis[] {
+  #findRuns({ policy, targets }: WatchedPolicy): readonly LeakingRun[] {
     const firing = this.#parts.evidenceStore
       .firing(policy.metadata.uid)
       .filter((evidence) => evidence.symptom === undefined && hasTriggerFor(policy, evidence));
@@ -237,35 +244,37 @@ export class HealingController {
     const pods = new Map(subjects.map(({ pod }) => [pod.facts.uid, pod.facts]));
     return firing.flatMap((evidence) => {
       const { pod, container, workload } = evidence.subject;
-      const facts = pods.get(pod.uid)?.containers.find(({ name }) => name === container);
-      const restartCount = facts?.restartCount;
-      // There is no diagnosis until the API server reports the same container run.
+      const facts = pods.get(pod.uid);
+      const restartCount = facts?.containers.find(({ name }) => name === container)?.restartCount;
+      if (facts === undefined || restartCount === undefined || workload === null) return [];
+      // Evidence counts only once the API server reports the same container run.
       const isThisRun = (evidence.measures['restartCount'] ?? restartCount) === restartCount;
-      return facts === undefined || workload === null || !isThisRun
-        ? []
-        : [
-            {
-              diagnosis: diagnose(evidence, facts.restartCount),
-              restartCount: facts.restartCount,
-              isTerminating: pods.get(pod.uid)?.deleting === true,
-            },
-          ];
+      return isThisRun ? [{ evidence, pod: facts, restartCount }] : [];
     });
   }
 
   async #healPolicy(watched: WatchedPolicy, signal: AbortSignal): Promise<void> {
     const { policy } = watched;
-    const runs = this.#runs(watched);
-    if (runs.length === 0) return;
-    const withIncident: Diagnosis[] = [];
-    for (const run of runs) {
-      if (await this.#ensureIncident(policy, run)) withIncident.push(run.diagnosis);
+    const inProgress = fixesInProgress(this.#ports.state.actions(policy.metadata.namespace));
+    // A pod that is being replaced by Homeostat still makes the others wait.
+    const runs = this.#runs(watched).filter(
+      ({ pod, evidence }) => !pod.deleting || inProgress.has(fixKey(evidence)),
+    );
+    const diagnoses: Diagnosis[] = [];
+    for (const own of Map.groupBy(runs, ({ evidence }) => leakKey(evidence)).values()) {
+      const incident = await this.#ensureIncident(policy, own);
+      if (incident !== null)
+        diagnoses.push(...own.map(({ evidence }) => diagnosisOf(incident, evidence)));
     }
-    const fixes = this.#propose(policy, withIncident).filter(({ step }) => !isStopgap(step.action));
+    if (diagnoses.length === 0) return;
+    const fixes = this.#propose(policy, diagnoses).filter(({ step }) => !isStopgap(step.action));
     const begun = await this.#submitDue(policy, fixes, signal);
     if (!hasStopgap(policy)) return;
+    const leaving = new Set(runs.filter(({ pod }) => pod.deleting).map(({ pod }) => pod.uid));
     // The watch does not show the HealingActions that were just created yet.
-    const left = runs.filter(({ diagnosis }) => !begun.has(diagnosis.subject.workload?.uid ?? ''));
+    const left = diagnoses.filter(
+      ({ subject }) => !begun.has(subject.workload?.uid ?? '') && !leaving.has(subject.pod.uid),
+    );
     await this.#gainTime(policy, left, signal);
   }
 
@@ -278,29 +287,25 @@ export class HealingController {
       .map(summarise);
     const { refusals } = this.#parts;
     const blockers = new Map(
-      diagnoses.map(({ incident }) => [incident, refusals.blocker(incident, clock.monoMs())]),
+      diagnoses.map(({ evidence }) => [
+        evidence,
+        refusals.blocker(runKey(evidence), clock.monoMs()),
+      ]),
     );
     const mode = modeOf(this.#ports, this.#options, policy);
     const input = { nowMs: clock.wallMs(), policy, mode, diagnoses, records, blockers };
     return strategies.flatMap((strategy) => strategy.plan(input));
   }
 
-  /**
-   * Submits stopgaps after the guards have evaluated the fixes. Escalated Incidents get them too, because manual
-   * intervention also takes time.
-   */
-  async #gainTime(policy: HealingPolicy, runs: readonly RunDiagnosis[], signal: AbortSignal) {
+  /** Submits stopgaps after the guards have evaluated the fixes. */
+  async #gainTime(policy: HealingPolicy, diagnoses: readonly Diagnosis[], signal: AbortSignal) {
     const { clock, state } = this.#ports;
     const { refusals } = this.#parts;
     const { namespace, generation } = policy.metadata;
-    const known = byName(state.incidents(namespace));
-    const diagnoses = runs
-      .filter(({ diagnosis, isTerminating }) => !isTerminating && known.has(diagnosis.incident))
-      .map(({ diagnosis }) => diagnosis);
     const plans = this.#propose(policy, diagnoses).filter(({ step }) => isStopgap(step.action));
-    const due = new Set(plans.map(({ incident }) => incident));
-    for (const { incident } of diagnoses)
-      if (!due.has(incident)) refusals.clear(stopgapKey(incident));
+    const due = new Set(plans.map(refusalKey));
+    for (const key of diagnoses.map(({ evidence }) => stopgapKey(runKey(evidence))))
+      if (!due.has(key)) refusals.clear(key);
     const busyWorkloads = new Set(
       atApprovalLimit(state.actions(namespace).filter(isStopgapRecord)),
     );
@@ -322,13 +327,16 @@ export class HealingController {
    */
   async #submitDue(policy: HealingPolicy, plans: readonly Plan[], signal: AbortSignal) {
     const { refusals } = this.#parts;
-    const inProgress = fixesInProgress(this.#ports.state.actions(policy.metadata.namespace));
-    const isDue = ({ incident }: Plan): boolean =>
-      !inProgress.has(incident) &&
-      !refusals.isBackingOff(incident, policy.metadata.generation, this.#ports.clock.monoMs());
+    const { namespace, generation } = policy.metadata;
+    const inProgress = fixesInProgress(this.#ports.state.actions(namespace));
+    const recordOf = ({ diagnosis }: Plan) => inProgress.get(fixKey(diagnosis.evidence));
+    const isDue = (plan: Plan): boolean =>
+      recordOf(plan) === undefined &&
+      !refusals.isBackingOff(refusalKey(plan), generation, this.#ports.clock.monoMs());
     // A more urgent plan that waits for capacity is submitted first, so that a later one cannot take it.
-    const isWaiting = ({ incident }: Plan): boolean =>
-      !inProgress.has(incident) && WAITS_FOR_CAPACITY.has(refusals.of(incident)?.reason ?? '');
+    const isWaiting = (plan: Plan): boolean =>
+      recordOf(plan) === undefined &&
+      WAITS_FOR_CAPACITY.has(refusals.of(refusalKey(plan))?.reason ?? '');
     const busyWorkloads = new Set(atApprovalLimit(inProgress.values()));
     const begun = new Set<string>();
     for (const plan of plans.slice(0, plans.findLastIndex(isDue) + 1)) {
@@ -337,7 +345,7 @@ export class HealingController {
       if (busyWorkloads.has(uid)) continue;
       const isItsTurn = isDue(plan) || isWaiting(plan);
       if (isItsTurn && (await this.#submissions.submit(policy, plan, signal))) begun.add(uid);
-      if (this.#blocksWorkload(plan, inProgress.get(plan.incident))) busyWorkloads.add(uid);
+      if (this.#blocksWorkload(plan, recordOf(plan))) busyWorkloads.add(uid);
     }
     return begun;
   }
@@ -349,22 +357,31 @@ export class HealingController {
    */
   #blocksWorkload(plan: Plan, record: HealingAction | undefined): boolean {
     if (record !== undefined) return !isAwaitingApproval(record) && phaseOf(record) !== 'Verifying';
-    const refusal = this.#parts.refusals.of(plan.incident);
+    const refusal = this.#parts.refusals.of(refusalKey(plan));
     return refusal === null || !ABOUT_ONE_TARGET.has(refusal.reason);
   }
 
-  /** Returns false if the Incident is closed or could not be created. Nothing is planned for it then. */
-  async #ensureIncident(policy: HealingPolicy, run: RunDiagnosis): Promise<boolean> {
-    const { diagnosis } = run;
-    const { state } = this.#ports;
+  /** Returns the name of the Incident that the runs of one leak belong to; `null` if it could not be created. */
+  async #ensureIncident(
+    policy: HealingPolicy,
+    runs: readonly LeakingRun[],
+  ): Promise<string | null> {
+    const { state, clock } = this.#ports;
     const { namespace } = policy.metadata;
-    const found = byName(state.incidents(namespace)).get(diagnosis.incident);
-    if (found !== undefined) return !isFinal(found.status);
-    return this.#incidents.open({
+    const [{ evidence, restartCount }] = runs as [LeakingRun];
+    const earlier = leakIncidents(state.incidents(namespace)).get(leakKey(evidence)) ?? [];
+    const templates = runs.map(({ pod }) => pod.templateHash);
+    const found =
+      ongoingOf(earlier, state.actions(namespace)) ??
+      recurringOf(earlier, templates, clock.wallMs());
+    if (found !== undefined) return found.metadata.name;
+    const diagnosis = diagnosisOf(nextName(evidence, earlier), evidence);
+    const isOpened = await this.#incidents.open({
       kind: 'trigger',
       policy,
       diagnosis,
-      restartCount: run.restartCount,
+      restartCount,
     });
+    return isOpened ? diagnosis.incident : null;
   }
 }

@@ -10,39 +10,39 @@ import type { Evidence } from '../domain/evidence.ts';
 import { oncePer } from '../domain/once-per.ts';
 import { isOpen, isStopgapRecord } from '../objects/healing-action.ts';
 import type { EvidenceStore } from './evidence-store.ts';
-import type { Refusals } from './refusals.ts';
+import { leakIncidents, leakKey, ongoingOf } from './leak-incident/identity.ts';
+import { type Refusals, runKey } from './refusals.ts';
 
 /** Provides the decisions about symptoms. */
 interface SymptomDecisions {
   decisionOn(evidence: Evidence, inProgress: ReadonlyMap<string, HealingAction>): ContainerDecision;
 }
 
-/** Indexes the open HealingActions, except stopgaps, by Incident. */
-export const fixesInProgress = oncePer(
-  (records: readonly HealingAction[]): ReadonlyMap<string, HealingAction> => {
-    const open = records.filter((record) => isOpen(record) && !isStopgapRecord(record));
-    return new Map(open.map((record) => [record.spec.incidentRef.name, record]));
-  },
-);
+const targetKey = (policyUid: string, podUid: string, container: string): string =>
+  `${policyUid}/${containerKey(podUid, container)}`;
 
-const subjectKey = (policyUid: string, trigger: string, container: string): string =>
-  JSON.stringify([policyUid, trigger, container]);
+/** Returns the key of a leaking container in {@link fixesInProgress}. A request outlasts the container's restarts. */
+export const fixKey = ({ trigger, subject }: Evidence): string =>
+  targetKey(trigger.policyUid, subject.pod.uid, subject.container);
 
-const keyOfEvidence = ({ trigger, subject }: Evidence): string =>
-  subjectKey(trigger.policyUid, trigger.trigger, containerKey(subject.pod.uid, subject.container));
-
-const keyOfIncident = (incident: Incident): string => {
-  const { trigger, subject } = incident.spec;
-  return subjectKey(
-    policyUidOf(incident),
-    trigger,
-    containerKey(subject.pod.uid, subject.container),
-  );
+const keyOf = (record: HealingAction): string => {
+  const { cause, incidentRef, target } = record.spec;
+  return cause.since === undefined
+    ? targetKey(policyUidOf(record), target.uid, target.container)
+    : incidentRef.name;
 };
 
+const isOpenFix = (record: HealingAction): boolean => isOpen(record) && !isStopgapRecord(record);
+
+/** Indexes the open HealingActions, except stopgaps, by {@link fixKey} for a leak, else by the name of their Incident. */
+export const fixesInProgress = oncePer(
+  (records: readonly HealingAction[]): ReadonlyMap<string, HealingAction> =>
+    new Map(records.filter(isOpenFix).map((record) => [keyOf(record), record])),
+);
+
 /**
- * Answers "what was observed, and why was it acted on or not?". Incident statuses, policy statuses and the decisions
- * endpoint all read from here, so they cannot contradict each other.
+ * Answers "what was observed, and why was it acted on or not?". Policy statuses and the decisions endpoint both
+ * read from here, so they cannot contradict each other.
  */
 export class Decisions {
   readonly #state: ClusterState;
@@ -62,21 +62,6 @@ export class Decisions {
     this.#evidenceStore = known.evidenceStore;
     this.#causes = known.causes;
     this.#refusals = known.refusals;
-  }
-
-  /** Returns what is known about the subject of an Incident, even if its pod is gone. */
-  about(incident: Incident): Pick<ContainerDecision, 'refusal'> & {
-    readonly evidence: Evidence | null;
-  } {
-    const { metadata, spec } = incident;
-    const key = containerKey(spec.subject.pod.uid, spec.subject.container);
-    // Refusals are keyed by name, which a copy of the Incident in another namespace shares.
-    const pod = this.#state.pod(spec.subject.pod.uid);
-    const isCopy = pod !== undefined && pod.facts.namespace !== metadata.namespace;
-    return {
-      evidence: this.#evidenceStore.about(incident, key),
-      refusal: isCopy ? null : this.#refusals.forDisplay(metadata.name),
-    };
   }
 
   /** A number that changes whenever the evidence of a policy does. */
@@ -99,28 +84,27 @@ export class Decisions {
           (workload === undefined || subject.workload?.name === workload),
       );
     if (found.length === 0) return [];
-    const own = this.#state
-      .incidents(namespace)
-      .filter((each) => policyUid === undefined || policyUidOf(each) === policyUid);
-    const incidents = Map.groupBy(own, keyOfIncident);
     const inProgress = fixesInProgress(this.#state.actions(namespace));
     return found.map((evidence) => {
       if (evidence.symptom !== undefined) return this.#causes.decisionOn(evidence, inProgress);
-      const candidates = incidents.size === 0 ? [] : (incidents.get(keyOfEvidence(evidence)) ?? []);
-      const { restartCount } = evidence.measures;
-      const isThisRun = ({ spec }: Incident): boolean =>
-        restartCount === undefined || spec.subject.restartCount === restartCount;
-      const incident =
-        candidates
-          .toSorted((a, b) => a.spec.subject.restartCount - b.spec.subject.restartCount)
-          .findLast(isThisRun) ?? null;
-      const name = incident?.metadata.name ?? '';
       return {
         evidence,
-        incident,
-        refusal: evidence.firing ? this.#refusals.forDisplay(name) : null,
-        action: inProgress.get(name) ?? null,
+        incident: this.#incidentOf(evidence),
+        refusal: evidence.firing ? this.#refusals.forDisplay(runKey(evidence)) : null,
+        action: inProgress.get(fixKey(evidence)) ?? null,
       };
     });
+  }
+
+  /** Returns the Incident of a leak that fires in a container, or has shown there. */
+  #incidentOf(evidence: Evidence): Incident | null {
+    const { namespace, uid } = evidence.subject.pod;
+    const all = leakIncidents(this.#state.incidents(namespace)).get(leakKey(evidence)) ?? [];
+    const hasShown = ({ status }: Incident): boolean =>
+      status?.occurrences?.containers?.some(
+        ({ podUid, run }) => podUid === uid && run !== undefined,
+      ) === true;
+    const ongoing = evidence.firing ? ongoingOf(all, this.#state.actions(namespace)) : undefined;
+    return ongoing ?? all.findLast(hasShown) ?? null;
   }
 }

@@ -90,11 +90,14 @@ export class EvidenceStore {
     return this.#byPolicy.get(policyUid)?.version ?? 0;
   }
 
+  /** Newest evidence of a trigger about one subject; `null`: none. */
+  get(policyUid: string, trigger: string, key: string): Evidence | null {
+    return this.#byPolicy.get(policyUid)?.rows.get(`${trigger}/${key}`) ?? null;
+  }
+
   /** Newest evidence of an Incident's trigger about one subject in its namespace; `null`: none. */
   about(incident: Incident, key: string): Evidence | null {
-    const found = this.#byPolicy
-      .get(policyUidOf(incident))
-      ?.rows.get(`${incident.spec.trigger}/${key}`);
+    const found = this.get(policyUidOf(incident), incident.spec.trigger, key);
     return found?.subject.pod.namespace === incident.metadata.namespace ? found : null;
   }
 

@@ -31,7 +31,7 @@ const isLeakOf = (policy: HealingPolicy, { cause, evidence }: Diagnosis): boolea
   hasTriggerFor(policy, evidence);
 
 const byUrgency = (a: Leak, b: Leak): number =>
-  a.timeToOomMs - b.timeToOomMs || (a.plan.incident < b.plan.incident ? -1 : 1);
+  a.timeToOomMs - b.timeToOomMs || (a.plan.target.pod.uid < b.plan.target.pod.uid ? -1 : 1);
 
 /**
  * Lists the leaks, most urgent first, for the first step whose action fits. Empty without such a step, or in mode

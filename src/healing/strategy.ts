@@ -8,10 +8,11 @@
 
 import type { HealingPolicy, Mode } from '../api/healing-policy.ts';
 import type { UnixMs } from '../domain/clock.ts';
+import type { Evidence } from '../domain/evidence.ts';
 import type { ActionSummary, Diagnosis, Plan } from '../domain/healing.ts';
 import type { IncidentReason } from '../domain/reasons/status.ts';
 
-/** The last refusal of an Incident's fix. */
+/** The last refusal of the fix for a container run. */
 export interface Blocker {
   readonly reason: IncidentReason;
   /** Remaining duration in ms; Infinity if unknown. */
@@ -28,8 +29,8 @@ export interface StrategyInput {
   readonly diagnoses: readonly Diagnosis[];
   /** HealingActions of their workloads. Defaults to none. */
   readonly records?: readonly ActionSummary[];
-  /** By Incident. Defaults to none. */
-  readonly blockers?: ReadonlyMap<string, Blocker | null>;
+  /** By the evidence of the diagnosis. Defaults to none. */
+  readonly blockers?: ReadonlyMap<Evidence, Blocker | null>;
 }
 
 /** One strategy, as registered. */

@@ -7,13 +7,14 @@ import { measuresOf } from './evidence.ts';
 
 const faultsOf = oncePer(({ metadata, spec, status }: Incident): readonly OpenFault[] => {
   const { since, subject } = spec;
-  if (since === undefined || status?.closedAt !== undefined) return [];
+  if (since === undefined || status?.state === 'Resolved') return [];
+  const { count = 1, lastOccurredAt = since } = status?.occurrences ?? {};
   return (status?.evidence ?? [])
     .filter((row) => workloadOfEvidence(row) === subject.workload.name)
     .map(({ quantity, classification, summary, key, measures }, row) => ({
-      ...{ id: `${metadata.uid}/${row}`, namespace: metadata.namespace },
+      ...{ id: `${metadata.uid}/${count}/${row}`, namespace: metadata.namespace },
       ...{ workloadUid: subject.workload.uid, quantity, classification, summary, key },
-      sinceMs: Date.parse(since),
+      sinceMs: Date.parse(count > 1 ? lastOccurredAt : since),
       measures: measuresOf(measures),
     }));
 });

@@ -36,7 +36,7 @@ interface Collected {
 }
 
 const closedMsOf = ({ status }: Incident): UnixMs =>
-  status?.closedAt === undefined ? Number.POSITIVE_INFINITY : Date.parse(status.closedAt);
+  status?.state === 'Resolved' ? Date.parse(status.closedAt ?? '') : Number.POSITIVE_INFINITY;
 
 /** Collects and stores the plots, as a background task of the leader. */
 export class IncidentPlots {
@@ -95,7 +95,7 @@ export class IncidentPlots {
     const series = fillFrom(linesAbout(incident, answer.series), collected.series);
     if (series.lines.length === 0) return;
     collected.series = series;
-    const isPodGone = state.pod(spec.subject.pod.uid) === undefined;
+    const isPodGone = state.pod((status?.current ?? spec.subject).pod.uid) === undefined;
     const stage = [status?.state, actions.length, isPodGone, nowMs >= endMs].join();
     const { written } = collected;
     // A long plot gains little from one more step.

@@ -130,8 +130,7 @@ export const expire = (input: ExpiryInput): ExpiredObjects => {
   // An Incident is kept while an active HealingAction refers to it.
   const inUse = new Set(records.filter(isActive).map(({ spec }) => spec.incidentRef.name));
   const closed = incidents.filter(
-    ({ metadata, status }) =>
-      (status?.state === 'Resolved' || status?.state === 'Escalated') && !inUse.has(metadata.name),
+    ({ metadata, status }) => status?.state === 'Resolved' && !inUse.has(metadata.name),
   );
   return {
     records: expiredOf(ended.map(agedRecord), byUid, bounds),

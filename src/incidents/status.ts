@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /** The rules that the status of every Incident follows, whoever reports on it. */
-import type { Incident, IncidentStatus } from '../api/incident.ts';
+import type { Refusal } from '../api/container-decision.ts';
+import type { HealingAction } from '../api/healing-action.ts';
+import { type Incident, type IncidentStatus, MAX_ACTIONS, NOT_WATCHED } from '../api/incident.ts';
 import { timeText, type UnixMs } from '../domain/clock.ts';
 import { isRefusalReason } from '../domain/verdict.ts';
 
@@ -29,10 +31,27 @@ export type IncidentReport = Pick<IncidentStatus, 'state' | 'reason'> &
     >
   >;
 
-/** Returns whether healing is over for an Incident. One whose signal merely went away can open again. */
-export const isFinal = (status: Pick<IncidentStatus, 'state' | 'reason'> | undefined): boolean =>
-  status?.state === 'Escalated' ||
-  (status?.state === 'Resolved' && status.reason !== 'SignalCleared');
+/** Returns whether the problem of an Incident goes on. That of an Escalated one does, although it has `closedAt`. */
+export const isUnresolved = ({ status }: Optional<Pick<Incident, 'status'>>): boolean =>
+  status?.state !== 'Resolved';
+
+/** Builds the report that closes an Incident because another one covers its problem. */
+export const mergedInto = ({ namespace, name }: Incident['metadata']): IncidentReport => ({
+  state: 'Resolved',
+  reason: 'Merged',
+  outcome: 'Merged',
+  foldedInto: `${namespace}/${name}`,
+  message: `the problem is part of Incident ${name}: kubectl homeostat explain incident/${name} -n ${namespace}`,
+});
+
+/** Builds the fields that report a refusal. */
+export const refused = ({ until, ...refusal }: Refusal) => ({ ...refusal, blockedUntil: until });
+
+/** Builds `status.actions`. */
+export const actionNames = (actions: readonly HealingAction[]): Pick<IncidentReport, 'actions'> =>
+  actions.length === 0
+    ? {}
+    : { actions: actions.slice(-MAX_ACTIONS).map(({ metadata }) => metadata.name) };
 
 const closedAtOf = (
   before: IncidentStatus | undefined,
@@ -40,9 +59,15 @@ const closedAtOf = (
   nowMs: UnixMs,
 ): string | undefined => {
   if (state !== 'Resolved' && state !== 'Escalated') return undefined;
-  const isSameEnd =
-    before?.state === 'Escalated' || (before?.state === state && before.reason === reason);
+  const isSameEnd = before?.state === state && (state === 'Escalated' || before.reason === reason);
   return (isSameEnd ? before.closedAt : undefined) ?? timeText(nowMs);
+};
+
+const outcomeOf = ({ state, reason, outcome }: IncidentReport): IncidentStatus['outcome'] => {
+  if (state !== 'Resolved') return undefined;
+  return reason === 'SubjectGone' || reason === NOT_WATCHED
+    ? (outcome ?? 'NoLongerObserved')
+    : outcome;
 };
 
 /** Computes the status that follows from a report. */
@@ -57,6 +82,8 @@ export const nextStatus = (
     message: merged.message?.slice(0, MAX_MESSAGE),
     // It makes the quorum controller transfer leadership, so it must not outlast the refusal that set it.
     leaderToMove: report.leaderToMove,
+    blockedUntil: report.blockedUntil,
+    outcome: outcomeOf(report),
     previousRefusal:
       isRefusalReason(before?.reason) && !isRefusalReason(merged.reason)
         ? { reason: before.reason, message: before.message ?? '' }

@@ -107,6 +107,8 @@ const EMPTY_ENTRY = {
   asked: null,
   thread: null,
   isBack: null,
+  kills: null,
+  needsCodeFixSince: null,
   failure: null,
   firing: null,
   resolved: null,

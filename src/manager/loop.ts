@@ -21,7 +21,7 @@ import { RootCauseController } from '../healing/causes/causes.ts';
 import { HealingController } from '../healing/controller.ts';
 import { Decisions } from '../healing/decisions.ts';
 import { EvidenceStore } from '../healing/evidence-store.ts';
-import { incidentTasks } from '../healing/incidents.ts';
+import { leakIncidentTasks } from '../healing/leak-incident/tasks.ts';
 import { OrphanedPods } from '../healing/orphaned-pods.ts';
 import { Refusals } from '../healing/refusals.ts';
 import { ResourceMetricsPoll } from '../healing/resource-metrics-poll.ts';
@@ -113,11 +113,7 @@ export class Loop {
       ports.verifier && new Verifications(ports, ports.verifier, options.operatorNamespace);
     this.#releases = options.comparesReleases === true ? new ReleaseVerdicts(ports) : undefined;
     this.#background = this.#createBackgroundTasks();
-    this.#notices = new NotificationController(ports, (incident) =>
-      incident.spec.since === undefined
-        ? this.#decisions.about(incident).evidence
-        : this.#evidenceStore.about(incident, incident.spec.subject.workload.uid),
-    );
+    this.#notices = new NotificationController(ports);
     ports.analysis.onEvidence((evidence) => {
       this.#evidenceStore.add(evidence);
       if (evidence.some(({ firing }) => firing)) this.#healMeanwhile();
@@ -255,7 +251,12 @@ export class Loop {
     const plots = this.#options.storesPlots === true ? new IncidentPlots(ports) : null;
     const sources = new SourceController(ports, this.#options);
     return new BackgroundTasks(ports, [
-      () => incidentTasks(ports, { decisions, refusals: this.#refusals }),
+      (watched) =>
+        leakIncidentTasks(
+          ports,
+          { evidenceStore: this.#evidenceStore, refusals: this.#refusals },
+          watched,
+        ),
       (watched) => groups.incidentTasks(watched),
       () => holdIncidents.tasks(),
       () => unwatchedTasks(ports),

@@ -3,16 +3,10 @@
  * Which alerts of a problem fire at a receiver that keeps alerts, such as Alertmanager. Each follows its own condition,
  * so none is resolved because another begins. Only one that is recorded as firing is ever resolved. Pure.
  */
-import { ALERTS, type AlertKind, type News, type Told } from '../api/incident.ts';
+import { ALERTS, type AlertKind, type News, type Told, type Update } from '../api/incident.ts';
 import type { UnixMs } from '../domain/clock.ts';
 import { timeText } from '../domain/clock.ts';
-import {
-  closedMs,
-  type Episode,
-  isEscalated,
-  isRequestOnly,
-  RECURRENCE_WINDOW_MS,
-} from './problems.ts';
+import { type Episode, isEscalated, isRequestOnly, RECURRENCE_WINDOW_MS } from './problems.ts';
 
 /** Alertmanager stores nothing, and asks its clients to repeat a resolved alert for this long. */
 export const REPEAT_RESOLVED_MS = 5 * 60_000;
@@ -25,15 +19,14 @@ const PREVIOUS_REQUEST_MS = 10 * 60_000;
 export type Alerts = { readonly [Field in 'firing' | 'resolved']: NonNullable<Told[Field]> };
 
 /** Reads the recorded alerts. The previous release recorded only the last update, and had that one alert firing. */
-export const alertsOf = (lastSent: Told | null, { incidents }: Episode, nowMs: UnixMs): Alerts => {
+export const alertsOf = (lastSent: Told | null, nowMs: UnixMs): Alerts => {
   const resolved = (lastSent?.resolved ?? []).filter(
     ({ time }) => nowMs - Date.parse(time) < REPEAT_RESOLVED_MS,
   );
   if (lastSent?.firing !== undefined) return { firing: lastSent.firing, resolved };
   if (lastSent?.news === undefined || lastSent.news === 'Resolved') return { firing: [], resolved };
   if (lastSent.news !== 'Escalated') return { firing: [lastSent.news], resolved };
-  if (incidents.every((each) => nowMs - closedMs(each) > PREVIOUS_ESCALATION_MS))
-    return { firing: [], resolved };
+  if (nowMs - Date.parse(lastSent.time) > PREVIOUS_ESCALATION_MS) return { firing: [], resolved };
   const isAsking =
     lastSent.asked !== undefined && nowMs - Date.parse(lastSent.time) < PREVIOUS_REQUEST_MS;
   return { firing: isAsking ? ['Asked', 'Escalated'] : ['Escalated'], resolved };
@@ -42,7 +35,7 @@ export const alertsOf = (lastSent: Told | null, { incidents }: Episode, nowMs: U
 /** What decides the next alerts. */
 interface AlertInput {
   readonly episode: Episode;
-  readonly news: News;
+  readonly news: News | Update;
   readonly isAsking: boolean;
   /** Whether the alert fires for another problem with the same labels. The receiver sees those as one alert. */
   readonly isShared: (alert: AlertKind) => boolean;

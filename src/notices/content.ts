@@ -79,7 +79,7 @@ const detailsOf = (facts: IncidentFacts, questions: readonly ApprovalPrompt[], n
 
 const podsOf = ({ spec, status }: TrackedIncident): readonly string[] =>
   !('since' in spec) && 'pod' in spec.subject
-    ? [(status.current ?? spec.subject).pod.name]
+    ? (status.occurrences?.podNames ?? [spec.subject.pod.name])
     : (status.quorum?.about ?? []);
 
 /** What a notification is written from, besides its Incidents. */

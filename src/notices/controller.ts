@@ -2,7 +2,7 @@
 import type { MonoMs } from '../domain/clock.ts';
 import { REPEAT_RESOLVED_MS } from './alerts.ts';
 import { Delivery } from './delivery.ts';
-import { type EvidenceLookup, IncidentTracker } from './incident-tracker.ts';
+import { IncidentTracker } from './incident-tracker.ts';
 import type { Notifier } from './mail-room.ts';
 import { pendingRequests } from './pending-requests.ts';
 import type { NotificationPorts } from './ports.ts';
@@ -32,9 +32,9 @@ export class NotificationController {
   #dueAtMs: MonoMs = Number.NEGATIVE_INFINITY;
   #pass: Promise<void> | null = null;
 
-  constructor(ports: NotificationPorts, evidenceOf: EvidenceLookup = () => null) {
+  constructor(ports: NotificationPorts) {
     this.#ports = ports;
-    this.#tracker = new IncidentTracker(ports, evidenceOf);
+    this.#tracker = new IncidentTracker(ports);
     this.#sentLog = new SentLog(ports);
   }
 

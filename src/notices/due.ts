@@ -1,11 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Decides which message about a problem is due for a receiver, and what is recorded afterwards. Pure. */
-import type { AlertKind, News, Told } from '../api/incident.ts';
+import type { AlertKind, News, Told, Update } from '../api/incident.ts';
 import type { UnixMs } from '../domain/clock.ts';
 import { timeText } from '../domain/clock.ts';
 import { isSameStatus } from '../kube/write-status.ts';
 import { type Alerts, alertsOf, nextAlerts } from './alerts.ts';
-import { type Episode, episodeOf, newsOf, type Problem, type Timing } from './problems.ts';
+import {
+  type Episode,
+  episodeOf,
+  killsIn,
+  needsCodeFixSince,
+  newsOf,
+  type Problem,
+  type Timing,
+} from './problems.ts';
 
 /** A message that cannot be delivered for this long is dropped. */
 const GIVE_UP_MS = 24 * 3_600_000;
@@ -14,7 +22,7 @@ const GIVE_UP_MS = 24 * 3_600_000;
 export interface DueMessage {
   readonly problem: Problem;
   readonly episode: Episode;
-  readonly news: News;
+  readonly news: News | Update;
   /** Only for a receiver that keeps alerts. */
   readonly alerts?: Alerts;
   /** The receiver already has this content, so nothing is recorded. */
@@ -65,7 +73,7 @@ export const dueAlerts = (
       ? endedEpisode(problem, lastSent)
       : episodeOf(problem, lastSent, timing));
   if (episode === null) return null;
-  const before = alertsOf(lastSent, episode, nowMs);
+  const before = alertsOf(lastSent, nowMs);
   // An alert that the previous release let expire fires again only if something changes.
   if (fresh === null && lastSent?.firing === undefined && before.firing.length === 0) return null;
   const isAsking = problem.waiting.length > 0 || (wasAsking && before.firing.includes('Asked'));
@@ -87,18 +95,25 @@ export type SendOutcome =
   | { readonly kind: 'taken'; readonly thread: string }
   | { readonly kind: 'failed'; readonly message: string };
 
+/** An update leaves the problem at its stage, and an approval request does not end an escalation. */
+const recordedNews = (news: News | Update, before: News | undefined): News => {
+  if (news === 'Killed' || news === 'Recurring') return before ?? 'Found';
+  return news === 'Asked' && before === 'Escalated' ? before : news;
+};
+
 /** Computes the state to record after a message. A dropped message counts as sent. */
 export const stateAfter = (
   { problem, episode, news, alerts }: DueMessage,
   outcome: SendOutcome,
   nowMs: UnixMs,
 ): Told => {
-  const { lastSent, sinceMs, isBack } = episode;
+  const { lastSent, sinceMs, isBack, toldOfCodeFix } = episode;
   const now = timeText(nowMs);
   const before = {
     time: now,
     since: timeText(sinceMs),
     ...(isBack ? { isBack } : {}),
+    ...(toldOfCodeFix && { needsCodeFixSince: toldOfCodeFix }),
     ...lastSent,
   };
   const failure =
@@ -108,12 +123,14 @@ export const stateAfter = (
   if (failure !== undefined && !isPastDeadline(failure, nowMs)) return { ...before, failure };
   const { failure: _, ...rest } = before;
   const thread = lastSent?.thread ?? (outcome.kind === 'taken' ? outcome.thread : '');
+  const kills = killsIn(episode);
   const asked = problem.waiting.map(({ key }) => key).slice(-16);
   return {
     ...rest,
     time: now,
-    // An approval request does not end an escalation.
-    news: news === 'Asked' && lastSent?.news === 'Escalated' ? 'Escalated' : news,
+    news: recordedNews(news, lastSent?.news),
+    ...(kills > 0 && { kills }),
+    ...(news === 'Recurring' && { needsCodeFixSince: needsCodeFixSince(episode) ?? now }),
     ...alerts,
     ...(asked.length === 0 ? {} : { asked }),
     ...(thread === '' ? {} : { thread }),

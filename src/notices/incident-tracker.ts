@@ -2,17 +2,12 @@
 import type { Incident, Violation } from '../api/incident.ts';
 import type { UnixMs } from '../domain/clock.ts';
 import { timeText } from '../domain/clock.ts';
-import { type Evidence, hasCleared } from '../domain/evidence.ts';
 import { policyUidsOf } from '../incidents/unwatched.ts';
 import type { NotificationPorts } from './ports.ts';
-import { isEscalated, type TrackedIncident } from './problems.ts';
-
-/** Returns the newest evidence about the subject of an Incident; `null`: there is none. */
-export type EvidenceLookup = (incident: Incident) => Evidence | null;
+import { closedMs, type TrackedIncident } from './problems.ts';
 
 const hasStatus = (each: Incident | Violation): each is TrackedIncident =>
   each.status !== undefined;
-const hasPod = (each: Incident | Violation): each is Incident => 'pod' in each.spec.subject;
 
 /**
  * Tracks the Incidents for notifications. Deleting an Incident also deletes the record of what was sent, so it is kept
@@ -20,7 +15,6 @@ const hasPod = (each: Incident | Violation): each is Incident => 'pod' in each.s
  */
 export class IncidentTracker {
   readonly #ports: Pick<NotificationPorts, 'state' | 'clock' | 'shard'>;
-  readonly #evidenceOf: EvidenceLookup;
   #live: ReadonlyMap<string, TrackedIncident> = new Map();
   #policies: ReadonlySet<string> = new Set();
   readonly #deleted = new Map<
@@ -28,12 +22,8 @@ export class IncidentTracker {
     { readonly tracked: TrackedIncident; readonly atMs: UnixMs }
   >();
 
-  constructor(
-    ports: Pick<NotificationPorts, 'state' | 'clock' | 'shard'>,
-    evidenceOf: EvidenceLookup,
-  ) {
+  constructor(ports: Pick<NotificationPorts, 'state' | 'clock' | 'shard'>) {
     this.#ports = ports;
-    this.#evidenceOf = evidenceOf;
   }
 
   /** Reads the watch caches. @param isNeeded whether to keep an Incident that was deleted `ageMs` ago */
@@ -51,8 +41,7 @@ export class IncidentTracker {
         !policies.has(policyUid) &&
         (this.#live.get(each.metadata.uid)?.isPolicyDeleted === true ||
           this.#policies.has(policyUid));
-      const ongoingUntilMs = this.#ongoingUntilMs(each, nowMs);
-      live.set(each.metadata.uid, { ...each, isPolicyDeleted, ongoingUntilMs });
+      live.set(each.metadata.uid, { ...each, isPolicyDeleted });
       this.#deleted.delete(each.metadata.uid);
     }
     for (const [uid, tracked] of this.#live) {
@@ -60,7 +49,8 @@ export class IncidentTracker {
       const status = {
         ...tracked.status,
         ...({ state: 'Resolved', reason: 'Deleted', message: 'the Incident was deleted' } as const),
-        closedAt: tracked.status.closedAt ?? timeText(nowMs),
+        outcome: tracked.status.outcome ?? 'NoLongerObserved',
+        closedAt: timeText(Math.min(nowMs, closedMs(tracked))),
       };
       this.#deleted.set(uid, { tracked: { ...tracked, status, isDeleted: true }, atMs: nowMs });
     }
@@ -72,19 +62,5 @@ export class IncidentTracker {
       if (hasMoved || !isNeeded(tracked, nowMs - atMs)) this.#deleted.delete(uid);
     }
     return [...[...this.#deleted.values()].map(({ tracked }) => tracked), ...live.values()];
-  }
-
-  /** Without evidence, for example after a restart, the problem cannot be assumed to be over. */
-  #ongoingUntilMs(tracked: TrackedIncident, nowMs: UnixMs): UnixMs {
-    if (!isEscalated(tracked) || !hasPod(tracked)) return 0;
-    // The symptom is over, but the suspension needs a user until it has ended.
-    if (tracked.status.reason === 'SuspensionOverdue') return Number.POSITIVE_INFINITY;
-    const { since, subject } = tracked.spec;
-    const evidence = this.#evidenceOf(tracked);
-    const isOver =
-      (since === undefined && this.#ports.state.pod(subject.pod.uid) === undefined) ||
-      (evidence !== null && hasCleared(evidence));
-    if (!isOver) return Number.POSITIVE_INFINITY;
-    return Math.min(this.#live.get(tracked.metadata.uid)?.ongoingUntilMs ?? 0, nowMs);
   }
 }

@@ -6,7 +6,7 @@
  * A format is pure. It must escape all text that comes from users, such as names, messages and detector summaries.
  */
 
-import type { AlertKind, IncidentOutcome, News } from '../api/incident.ts';
+import type { AlertKind, IncidentOutcome, News, Update } from '../api/incident.ts';
 import type { StoredFinding } from '../api/incident-concurrency.ts';
 import type { IncidentDiagnosis } from '../api/incident-diagnosis.ts';
 import type { IncidentSource } from '../api/incident-source.ts';
@@ -36,7 +36,7 @@ export interface NotifiedSource extends Omit<IncidentSource, 'changes' | 'patch'
 export interface Notification {
   /** The same in all notifications about one problem. */
   readonly id: string;
-  readonly news: News;
+  readonly news: News | Update;
   /** Name of the cluster; empty if none is configured. */
   readonly cluster: string;
   readonly namespace: string;

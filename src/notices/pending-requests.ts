@@ -38,10 +38,15 @@ const lasting = (kind: RequestKind, record: object | undefined): readonly Pendin
 
 /** Indexes the pending requests. They are read from the requesting objects, because the copy in an Incident may lag. */
 export const pendingRequests = (state: ClusterState): PendingLookup => {
-  const actions = Map.groupBy(
-    state.actions().filter(isAwaitingApproval),
-    ({ metadata, spec }) => `${metadata.namespace}/${spec.incidentRef.name}`,
+  const mergedInto = new Map(
+    [...byName(state.incidents().filter(({ status }) => status?.reason === 'Merged'))].map(
+      ([key, { status }]) => [key, status?.foldedInto],
+    ),
   );
+  const actions = Map.groupBy(state.actions().filter(isAwaitingApproval), ({ metadata, spec }) => {
+    const key = `${metadata.namespace}/${spec.incidentRef.name}`;
+    return mergedInto.get(key) ?? key;
+  });
   const groups = byName(
     state.groups().filter(({ status }) => status?.phase === 'AwaitingApproval'),
   );

@@ -10,10 +10,11 @@
  *                `------+-----a user is needed----> Escalated
  * ```
  *
+ * While a problem lasts there are two updates: Killed, ever more rarely, and Recurring, once.
+ *
  * A leak recurs for as long as its cause is in the program. It is announced a second time, and then not again until
- * it has been absent for {@link RECURRENCE_WINDOW_MS}, to avoid ten messages in one night. Anything else, such as a
- * lost
- * quorum, is announced and resolved each time.
+ * it is fixed or has been absent for {@link RECURRENCE_WINDOW_MS}, to avoid ten messages in one night. Anything else,
+ * such as a lost quorum, is announced and resolved each time.
  */
 
 import {
@@ -22,10 +23,12 @@ import {
   NOT_WATCHED,
   REQUEST_CAUSES,
   type Told,
+  type Update,
   type Violation,
 } from '../api/incident.ts';
 import type { UnixMs } from '../domain/clock.ts';
 import { hashName } from '../domain/hash-name.ts';
+import { occurredAtMs } from '../incidents/occurrences.ts';
 import type { PendingApproval, PendingLookup } from './pending-requests.ts';
 
 /** Batches Incidents that open together. By then it is often known whether an approval is needed. */
@@ -34,6 +37,8 @@ const BATCH_MS = 30_000;
 const BATCH_REQUESTS_MS = 5_000;
 /** A leak that recurs within this time is the same problem. */
 export const RECURRENCE_WINDOW_MS = 12 * 3_600_000;
+/** The first kill is announced at once. Further ones wait this long after the last message, by whether their number has doubled. */
+const KILLS_MS = { doubled: 3_600_000, other: 24 * 3_600_000 } as const;
 /** A problem that ended longer ago is not announced, for example to a new receiver. */
 const HISTORY_MS = 15 * 60_000;
 /** A deleted Incident is created again within this time if its cause is still there, and so is an expired request. */
@@ -45,8 +50,6 @@ export type TrackedIncident = (Incident | Violation) & {
   /** It exists only in this process's memory. */
   readonly isDeleted?: boolean;
   readonly isPolicyDeleted?: boolean;
-  /** For an Escalated Incident, whose status no longer changes: until when the problem was not known to be over. */
-  readonly ongoingUntilMs?: UnixMs;
 };
 
 /** Incidents that belong together, the oldest first, and their pending requests. */
@@ -71,13 +74,17 @@ export interface Episode {
   readonly incidents: readonly TrackedIncident[];
   /** What the receiver was already sent about it, if anything. */
   readonly lastSent: Told | null;
+  /** The `needsCodeFixSince` that the receiver knows of, from this episode or an earlier one. */
+  readonly toldOfCodeFix?: string | undefined;
 }
 
 const openedMs = ({ status }: TrackedIncident): UnixMs => Date.parse(status.openedAt);
 
-/** Returns when an Incident was closed, or Infinity if it is open. */
+/** Returns when an Incident was resolved, or Infinity while its problem lasts. */
 export const closedMs = ({ status }: TrackedIncident): UnixMs =>
-  status.closedAt === undefined ? Number.POSITIVE_INFINITY : Date.parse(status.closedAt);
+  status.state === 'Resolved' && status.closedAt !== undefined
+    ? Date.parse(status.closedAt)
+    : Number.POSITIVE_INFINITY;
 
 /** Returns whether an Incident needs manual intervention. */
 export const isEscalated = ({ status }: TrackedIncident): boolean => status.state === 'Escalated';
@@ -142,20 +149,52 @@ export const episodeOf = (
   const lastSent = resolvedMs === null ? before : null;
   const newMs = Math.max(resolvedMs ?? Number.NEGATIVE_INFINITY, nowMs - quietMs - HISTORY_MS);
   const fromMs = lastSent === null ? newMs : Date.parse(lastSent.since) - 1;
-  const present = incidents.filter((each) => closedMs(each) > fromMs);
+  // An earlier release announced the end of an Escalated Incident without resolving it.
+  const isToldOf = ({ spec, status }: TrackedIncident): boolean =>
+    'pod' in spec.subject &&
+    status.closedAt !== undefined &&
+    Date.parse(status.occurrences?.lastSeenAt ?? status.openedAt) < (resolvedMs ?? 0);
+  const recent = incidents.filter((each) => closedMs(each) > fromMs && !isToldOf(each));
+  const unmerged = recent.filter(({ status }) => status.outcome !== 'Merged');
+  const present = unmerged.length > 0 ? unmerged : recent;
   if (present.length === 0) return null;
+  const beganMs = (each: TrackedIncident): UnixMs =>
+    resolvedMs === null || openedMs(each) > resolvedMs || each.status.occurrences === undefined
+      ? openedMs(each)
+      : Math.max(resolvedMs, occurredAtMs(each));
   const sinceMs =
-    lastSent === null ? Math.min(...present.map(openedMs)) : Date.parse(lastSent.since);
+    lastSent === null ? Math.min(...present.map(beganMs)) : Date.parse(lastSent.since);
   const isBack =
     lastSent === null
       ? resolvedMs !== null &&
         sinceMs - resolvedMs < RECURRENCE_WINDOW_MS &&
         present.some(isAboutContainer)
       : lastSent.isBack === true;
-  const endMs = Math.max(
-    ...present.map((each) => Math.max(closedMs(each), each.ongoingUntilMs ?? 0)),
-  );
-  return { sinceMs, endMs, isBack, incidents: present, lastSent };
+  const endMs = Math.max(...present.map(closedMs));
+  const { needsCodeFixSince: toldOfCodeFix } = before ?? {};
+  return { sinceMs, endMs, isBack, incidents: present, lastSent, toldOfCodeFix };
+};
+
+/** Counts the OOM kills and crashes of the leaking containers in an episode. */
+export const killsIn = ({ incidents }: Episode): number =>
+  incidents
+    .filter(isAboutContainer)
+    .flatMap(({ status }) => status.occurrences ?? [])
+    .reduce((sum, { oomKills, crashes }) => sum + oomKills + crashes, 0);
+
+/** Returns since when the problem of an episode is known to need a fix in the code, if it is. */
+export const needsCodeFixSince = ({ incidents }: Episode): string | undefined =>
+  incidents.findLast(({ status }) => status.needsCodeFixSince)?.status.needsCodeFixSince;
+
+/** Returns the update that is due about a problem that goes on. */
+const updateOf = (episode: Episode, nowMs: UnixMs): Update | null => {
+  const { lastSent, toldOfCodeFix } = episode;
+  if ((needsCodeFixSince(episode) ?? toldOfCodeFix) !== toldOfCodeFix) return 'Recurring';
+  if (lastSent?.news === undefined) return null;
+  const [kills, told] = [killsIn(episode), lastSent.kills ?? 0];
+  const waitMs = kills >= 2 * told ? KILLS_MS.doubled : KILLS_MS.other;
+  const isDue = told === 0 || nowMs - Date.parse(lastSent.time) >= waitMs;
+  return kills > told && isDue ? 'Killed' : null;
 };
 
 /** A deleted pod has a successor, which may leak too. A deleted workload or policy has none. */
@@ -168,10 +207,8 @@ const cannotComeBack = (tracked: TrackedIncident): boolean =>
 const settlingMs = ({ incidents, isBack }: Episode, quietMs: number): number => {
   const last = incidents.reduce((a, b) => (closedMs(b) >= closedMs(a) ? b : a));
   if (cannotComeBack(last) || last.isPolicyDeleted || isRequestOnly(last)) return REPLACED_MS;
-  // A leak that restarts no longer fix reappears only hours after each new container starts.
-  const isRecurring =
-    isBack || incidents.some((each) => isEscalated(each) && isAboutContainer(each));
-  return isRecurring ? RECURRENCE_WINDOW_MS : quietMs;
+  // A leak that nobody has fixed may reappear only hours after a new container starts.
+  return isBack && last.status.outcome !== 'FixedBySomeone' ? RECURRENCE_WINDOW_MS : quietMs;
 };
 
 /** Returns the kind of update to send now, or `null` if nothing has changed. */
@@ -179,7 +216,7 @@ export const newsOf = (
   { waiting }: Problem,
   episode: Episode,
   { nowMs, quietMs }: Timing,
-): News | null => {
+): News | Update | null => {
   const { incidents, lastSent, sinceMs, endMs } = episode;
   const before = lastSent?.news;
   if (incidents.some(isEscalated) && before !== 'Escalated') return 'Escalated';
@@ -191,6 +228,9 @@ export const newsOf = (
   const isWorthNoMessage = (each: TrackedIncident) =>
     each.isDeleted === true || isRequestOnly(each);
   if (before === undefined && incidents.every(isWorthNoMessage)) return null;
-  if (endMs > nowMs) return before === undefined && nowMs - sinceMs >= BATCH_MS ? 'Found' : null;
+  if (endMs > nowMs) {
+    if (before !== undefined) return updateOf(episode, nowMs);
+    return nowMs - sinceMs >= BATCH_MS ? (updateOf(episode, nowMs) ?? 'Found') : null;
+  }
   return nowMs - endMs >= settlingMs(episode, quietMs) ? 'Resolved' : null;
 };

@@ -57,10 +57,14 @@ export const plotQuery = (
   const isMemory = isAboutMemory(incident);
   const fromMs =
     earlier?.fromMs ?? onsetOf(incident) - (isMemory ? BEFORE_MS / 10 : beforeMsOf(incident));
-  const replacements = actions.flatMap(({ status }) => status?.replacement?.uid ?? []);
+  const later = new Set([
+    ...actions.flatMap(({ status }) => status?.replacement?.uid ?? []),
+    incident.status?.current?.pod.uid ?? pod.uid,
+  ]);
+  later.delete(pod.uid);
   return {
     workload: { namespace: incident.metadata.namespace, kind: workload.kind, name: workload.name },
-    podUids: isMemory ? [pod.uid, ...replacements.slice(1 - PLOT_LIMITS.lines)] : [],
+    podUids: isMemory ? [pod.uid, ...[...later].slice(1 - PLOT_LIMITS.lines)] : [],
     ...gridOver(Math.min(fromMs, untilMs), untilMs, {
       minStepMs: isMemory ? 1_000 : REQUEST_STEP_MS,
       maxPoints: PLOT_LIMITS.points,

@@ -102,6 +102,8 @@ export class LoopWorld {
   readonly server = new ModelApiServer(this.clock);
   readonly events: Parameters<EventSink['emit']>[0][] = [];
   readonly workloads: readonly ModelWorkload[];
+  /** MiB a second that each container run of a pod leaks from its start. */
+  programLeak = (_podUid: string): number => 0;
   /** Pods that leak, by uid: since when, and how many MiB a second. */
   readonly #leaking = new Map<string, { readonly sinceMs: number; readonly speed: number }>();
   readonly #options: LoopWorldOptions;
@@ -134,7 +136,8 @@ export class LoopWorld {
             ...(options.readyDelayMs === undefined ? {} : { readyDelayMs: options.readyDelayMs }),
             memoryLimit: '256Mi',
             memoryLimitBytes: LIMIT_BYTES,
-            memoryBytes: ({ uid }) => this.#memory(uid),
+            memoryBytes: ({ uid, ageMs }) =>
+              this.#memory(uid) + (ageMs / 1_000) * this.programLeak(uid) * MIB,
           }),
       );
     this.#operator = this.#begin(options.faults);

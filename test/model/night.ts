@@ -2,7 +2,6 @@
 /** Notifications follow from Incidents alone: here those, the receivers and whole nights are made up. */
 import { watchedState } from '../../src/backtest/watched-state.ts';
 import type { ApiRequest } from '../../src/domain/cluster.ts';
-import type { Evidence } from '../../src/domain/evidence.ts';
 import { noTracer } from '../../src/instrumentation/trace.ts';
 import type { LoopPorts } from '../../src/manager/ports.ts';
 import { NotificationController } from '../../src/notices/controller.ts';
@@ -52,8 +51,6 @@ export class Night {
   answerMs = 0;
   /** A namespace in which the API server takes no status. */
   unwritable = '';
-  /** What the analysis says of every subject. */
-  evidence: Evidence | null = null;
   /** The namespaces that a shard owns; `null`: there are no shards. Set it before an operator starts. */
   owned: Set<string> | null = null;
   #standby: Operator | null = null;
@@ -130,7 +127,7 @@ export class Night {
       },
     } as unknown as LoopPorts;
     return {
-      notices: new NotificationController(ports, () => this.evidence),
+      notices: new NotificationController(ports),
       life,
       isLeading: false,
     };

@@ -27,9 +27,10 @@ export const ACTION_PHASES = {
 export const INCIDENT_STATE_MEANINGS = {
   Open: 'A problem was detected and no action is in progress. The reason says why.',
   Mitigating: 'An action is in progress. The reason is its phase, or `AwaitingRevert`.',
-  Resolved: 'The action helped, the problem went away, or its subject is gone.',
-  Flapping: 'The problem came back after it had gone away.',
-  Escalated: 'The operator can do nothing more. A user has to act.',
+  Resolved: 'The problem is over, or no longer observed. `status.outcome` says how it ended.',
+  Flapping: 'The problem came back after it had gone away or was cured. Otherwise like Open.',
+  Escalated:
+    'The operator cannot fix the problem, and a user has to act. It is resolved when the problem ends.',
 } as const;
 
 /** Reasons that only Incidents have. */
@@ -38,6 +39,9 @@ export const INCIDENT_REASONS = {
   Observed: 'The mode is Observe, so no action is taken.',
   NoData: 'No telemetry arrives that would show whether the problem is over.',
   NoRemedy: 'The root cause is known, but no action of the policy fixes it.',
+  RecoveryUnconfirmed:
+    'The problem does not show now, but no container has run long enough since the last kill or replacement to prove that it is over.',
+  Merged: 'The problem is part of the Incident in `status.foldedInto`, which goes on.',
   TimeGained: 'The container was resized, and still leaks.',
   AwaitingRevert:
     'The workload is rolled back, and Argo CD or Flux is suspended until Git no longer has the bad template.',

@@ -6,9 +6,21 @@ import { isConcurrencyDetector } from '../../domain/deadlock.ts';
 import { type Disturbance, disturbanceOf, isRootOf, isSure } from '../../domain/disturbance.ts';
 import type { WorkloadRef } from '../../domain/entity.ts';
 import { beganAtMs, type Evidence, subjectKey } from '../../domain/evidence.ts';
+import { occurredAtMs, openedAtMs } from '../../incidents/occurrences.ts';
+import { isUnresolved } from '../../incidents/status.ts';
 
 /** Affected workloads recover a little later than the root cause does. */
 export const RECOVERY_LAG_MS = 120_000;
+/** A crash loop is reported until a container has run for ten minutes, after a back-off of up to five. */
+const KILL_AFTERMATH_MS = 900_000;
+/** What the root cause analysis makes of a workload whose containers are killed. A leak often comes with a release. */
+const OF_KILLS: ReadonlySet<string> = new Set([
+  'Crash',
+  'Memory',
+  'Rollout',
+  'Silent',
+  'Unavailable',
+]);
 
 /** One fault and the symptoms that it causes, across all policies. */
 export interface FaultCase {
@@ -44,9 +56,6 @@ export const isAtCause = (found: FaultCase): boolean =>
 export const symptomsIn = (namespace: string, { symptoms }: FaultCase): readonly Evidence[] =>
   symptoms.filter(({ subject }) => subject.pod.namespace === namespace);
 
-/** Returns whether an Incident is still being updated. */
-export const isUnclosed = ({ status }: Incident): boolean => status?.closedAt === undefined;
-
 /** False if the case only remains attached to the Incident of its root cause, or has joined that of a leak. */
 export const ownsIncident = (found: FaultCase): boolean =>
   found.incident?.spec.since !== undefined &&
@@ -75,12 +84,41 @@ const grouped = (
     return { disturbance, symptoms: symptoms as [Evidence, ...Evidence[]] };
   });
 
+/** Returns whether the symptoms of a case follow from the leak of an Incident: from full memory, or from its kills. */
+const isCausedBy = (
+  leak: Incident,
+  { disturbance, symptoms }: Omit<FaultCase, 'incident'>,
+  nowMs: UnixMs,
+): boolean => {
+  if (leak.spec.since !== undefined || !isUnresolved(leak)) return false;
+  const { kind = '' } = disturbance?.suspects[0] ?? {};
+  const isRoot = disturbance !== null && isRootOf(disturbance, leak.spec.subject.workload.uid);
+  if (isRoot && kind === 'Memory') return true;
+  const killedMs = Date.parse(leak.status?.occurrences?.lastKilledAt ?? '');
+  const followsKill =
+    nowMs - killedMs < KILL_AFTERMATH_MS && beganAtMs(symptoms[0]) < killedMs + RECOVERY_LAG_MS;
+  return (
+    followsKill && (disturbance === null || !isSure(disturbance) || (isRoot && OF_KILLS.has(kind)))
+  );
+};
+
+/** A fast leak is killed a few times before it is established, so its crash loop may have got an Incident first. */
+const isAboutKills = ({ spec, status }: Incident): boolean =>
+  status?.actions === undefined &&
+  (spec.detector === 'CrashLoop' ||
+    ['Crash', 'Memory'].includes(status?.diagnosis?.cause?.kind ?? ''));
+
+interface CaseContext {
+  readonly incidents: readonly Incident[];
+  readonly mayRollBack: (found: Omit<FaultCase, 'incident'>) => boolean;
+  readonly nowMs: UnixMs;
+}
+
 /** Groups symptoms into cases, and finds the existing Incident of each. */
 export const casesOf = (
   firing: readonly Evidence[],
   disturbances: readonly Disturbance[],
-  incidents: readonly Incident[],
-  nowMs: UnixMs,
+  { incidents, mayRollBack, nowMs }: CaseContext,
 ): readonly FaultCase[] => {
   // The key includes the namespace: an Incident that was copied to another one keeps the uid of the original workload.
   const byWorkload = Map.groupBy(
@@ -92,40 +130,43 @@ export const casesOf = (
   const firingByWorkload = Map.groupBy(firing, subjectKey);
   const healed = incidents.filter(
     (each) =>
-      nowMs - closedAtMs(each) < RECOVERY_LAG_MS &&
+      (isUnresolved(each) || nowMs - closedAtMs(each) < RECOVERY_LAG_MS) &&
       each.status?.reason !== 'NoData' &&
       !firingByWorkload.has(each.spec.subject.workload.uid),
   );
   return grouped(firing, disturbances).map((found) => {
     const { disturbance, symptoms } = found;
     const workloadUid = workloadUidOf(found);
-    const cause = disturbance?.suspects[0];
-    const leaks = cause?.kind === 'Memory' ? about(cause.party.workload) : [];
-    // An escalated Incident covers the problem for as long as it lasts.
     const lasting = about(symptoms[0].subject.workload).filter(
-      (each) =>
-        each.spec.since !== undefined &&
-        (isUnclosed(each) ||
-          (each.status?.state === 'Escalated' && beganAtMs(symptoms[0]) <= closedAtMs(each))),
+      (each) => each.spec.since !== undefined && isUnresolved(each),
     );
     // An older problem of the same workload keeps its own Incident, and does not hide a new one.
     const otherSymptoms = (firingByWorkload.get(workloadUid) ?? []).filter(
       (each) => !symptoms.includes(each),
     );
+    const own = lasting.find(
+      ({ spec }) =>
+        !otherSymptoms.some(
+          ({ trigger }) =>
+            trigger.trigger === spec.trigger && trigger.policyName === spec.policyRef.name,
+        ),
+    );
+    const leak = [
+      ...about(disturbance?.suspects[0].party.workload),
+      ...about(symptoms[0].subject.workload),
+    ].find((each) => isCausedBy(each, found, nowMs));
+    // A release that leaks may be rolled back for its symptoms, but not for its leak.
+    const keepsOwn = (own !== undefined && !isAboutKills(own)) || mayRollBack(found);
     const incident =
-      lasting.find(
-        ({ spec }) =>
-          !otherSymptoms.some(
-            ({ trigger }) =>
-              trigger.trigger === spec.trigger && trigger.policyName === spec.policyRef.name,
-          ),
-      ) ??
-      leaks.find((each) => each.spec.since === undefined && isUnclosed(each)) ??
+      (keepsOwn ? own : (leak ?? own)) ??
       healed.find(
         (each) =>
           each.status?.diagnosis?.chain.some((row) => row.workloadUid === workloadUid) === true &&
           beganAtMs(symptoms[0]) <
-            Math.min(closedAtMs(each), Date.parse(each.status.openedAt) + RECOVERY_LAG_MS),
+            Math.min(
+              closedAtMs(each),
+              (each.spec.since ? occurredAtMs(each) : openedAtMs(each)) + RECOVERY_LAG_MS,
+            ),
       );
     return { ...found, incident: incident ?? null };
   });

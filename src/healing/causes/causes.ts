@@ -2,35 +2,40 @@
 
 import type { ContainerDecision } from '../../api/container-decision.ts';
 import type { HealingAction } from '../../api/healing-action.ts';
+import { actionOf } from '../../api/healing-policy.ts';
 import type { Incident } from '../../api/incident.ts';
 import { policyUidOf } from '../../api/policy-ref.ts';
 import type { WatchedPolicy } from '../../cache/targets.ts';
 import type { MonoMs } from '../../domain/clock.ts';
 import { isConcurrencyDetector } from '../../domain/deadlock.ts';
+import { isRootOf, isSure } from '../../domain/disturbance.ts';
 import { beganAtMs, type Evidence, subjectKey } from '../../domain/evidence.ts';
 import { hashName } from '../../domain/hash-name.ts';
+import { diagnosisOf } from '../../domain/healing.ts';
 import type { NamespaceQueue } from '../../domain/namespace-queue.ts';
 import { namespaceQueue, serveTasks, type Task } from '../../domain/tasks.ts';
+import { actionNames, isUnresolved } from '../../incidents/status.ts';
 import { IncidentWriter } from '../../incidents/writer.ts';
 import type { HealingParts } from '../controller.ts';
-import { actionsByIncident } from '../incidents.ts';
 import { hasTriggerFor } from '../leaks.ts';
 import type { HealingOptions, HealingPorts } from '../ports.ts';
 import { Submissions } from '../submissions.ts';
+import { actionsByIncident, actionsOn, containersOf } from '../workload-history.ts';
 import {
   casesOf,
   type FaultCase,
   isAtCause,
-  isUnclosed,
   ownsIncident,
+  symptomsIn,
   workloadUidOf,
 } from './cases.ts';
 import { concurrencyCases } from './concurrency-cases.ts';
 import { ConfigMapEdits } from './configmap-edits.ts';
 import { updateDiagnosis, updateGroupDiagnosis } from './diagnosis.ts';
 import { withGroup } from './groups.ts';
-import { diagnosisOf, type Policies, Proposals } from './proposals.ts';
+import { type Policies, Proposals } from './proposals.ts';
 import { RecentDeadlocks } from './recent-deadlocks.ts';
+import { ofOccurrence, recurringOf, reopened, supersedesEscalation } from './recurrence.ts';
 import { caseReport, inhibitedBy } from './status.ts';
 
 const INTERVAL_MS = 1_000;
@@ -50,6 +55,22 @@ const isWatched = ({ metadata, spec }: Incident, by: WatchedPolicy | undefined):
   by.policy.spec.triggers.some(({ name }) => name === spec.trigger) &&
   by.targets.workloads.some(
     ({ ref, desiredReplicas }) => ref.uid === spec.subject.workload.uid && desiredReplicas > 0,
+  );
+
+/** Returns whether a release is the confirmed cause of a case, and a policy with a symptom there has a `rollback` step. */
+const mayRollBack = (
+  { disturbance, symptoms }: Omit<FaultCase, 'incident'>,
+  policies: Policies,
+): boolean =>
+  disturbance !== null &&
+  isSure(disturbance) &&
+  (disturbance.suspects[0].kind === 'Rollout' || disturbance.suspects[0].release !== undefined) &&
+  symptoms.some(
+    (each) =>
+      isRootOf(disturbance, subjectKey(each)) &&
+      policies
+        .get(each.trigger.policyUid)
+        ?.policy.spec.actions.some((step) => actionOf(step).type === 'rollback'),
   );
 
 /**
@@ -146,14 +167,14 @@ export class RootCauseController {
           .firing(policy.metadata.uid)
           .filter((each) => each.symptom !== undefined && hasTriggerFor(policy, each)),
       );
-    const cases = await this.#casesOf(firing);
-    const unclosed = state.incidents().filter(isUnclosed);
+    const policies = new Map(watched.map((each) => [each.policy.metadata.uid, each]));
+    const cases = await this.#casesOf(firing, policies);
+    const unresolved = state.incidents().filter(isUnresolved);
     this.#cases = new Map(
       cases.flatMap((found) => found.symptoms.map((each) => [symptomKey(each), found] as const)),
     );
-    const due = this.#dueToOpen(cases, unclosed);
-    if (cases.length + unclosed.length === 0) return;
-    const policies = new Map(watched.map((each) => [each.policy.metadata.uid, each]));
+    const due = this.#dueToOpen(cases, unresolved);
+    if (cases.length + unresolved.length === 0) return;
     const byIncident = Map.groupBy(cases, ({ incident }) => incident?.metadata.uid);
     const opening = due.map(
       (symptom): Task => ({
@@ -161,7 +182,7 @@ export class RootCauseController {
         run: () => this.#open(symptom, policies),
       }),
     );
-    const updating = unclosed.map((incident): Task => {
+    const updating = unresolved.map((incident): Task => {
       const { namespace, uid } = incident.metadata;
       const own = byIncident.get(uid) ?? [];
       const run = () =>
@@ -174,7 +195,7 @@ export class RootCauseController {
     void serveTasks(this.#queue, [...this.#addToGroups(cases), ...opening, ...updating], signal);
   }
 
-  async #casesOf(firing: readonly Evidence[]): Promise<readonly FaultCase[]> {
+  async #casesOf(firing: readonly Evidence[], policies: Policies): Promise<readonly FaultCase[]> {
     const { state, analysis, clock } = this.#ports;
     const nowMs = clock.wallMs();
     const { true: findings = [], false: symptoms = [] } = Object.groupBy(firing, ({ detector }) =>
@@ -190,7 +211,11 @@ export class RootCauseController {
     const disturbances = newest.map((each) => this.#edits.withDoubt(each));
     const groups = state.violations();
     const incidents = state.incidents().filter(({ spec }) => !isConcurrencyDetector(spec.detector));
-    const others = casesOf(symptoms, disturbances, incidents, nowMs);
+    const others = casesOf(symptoms, disturbances, {
+      incidents,
+      nowMs,
+      mayRollBack: (found) => mayRollBack(found, policies),
+    });
     return [
       ...own,
       ...others.map((found) => this.#deadlocks.attach(withGroup(found, groups, nowMs))),
@@ -208,7 +233,7 @@ export class RootCauseController {
   }
 
   /** Returns the symptoms for which an Incident should be opened now. */
-  #dueToOpen(cases: readonly FaultCase[], unclosed: readonly Incident[]): readonly Evidence[] {
+  #dueToOpen(cases: readonly FaultCase[], unresolved: readonly Incident[]): readonly Evidence[] {
     const nowMs = this.#ports.clock.monoMs();
     const without = cases.filter(
       ({ incident, group, deadlock }) => incident === null && (group ?? deadlock) === undefined,
@@ -220,7 +245,7 @@ export class RootCauseController {
       ),
     );
     const reported = new Set(
-      unclosed
+      unresolved
         .filter(({ spec }) => spec.since !== undefined)
         .map(({ spec }) => spec.subject.workload.uid),
     );
@@ -241,15 +266,29 @@ export class RootCauseController {
     });
   }
 
-  /** The name is derived from the onset, so a retry cannot create a duplicate. */
+  #templateOf({ subject }: Evidence): string {
+    return this.#ports.state.pod(subject.pod.uid)?.facts.templateHash ?? '';
+  }
+
+  #reopen(incident: Incident, found: FaultCase): Promise<void> {
+    const symptoms = symptomsIn(incident.metadata.namespace, found);
+    const template = this.#templateOf(symptoms[0] ?? found.symptoms[0]);
+    const nowMs = this.#ports.clock.wallMs();
+    return this.#incidents.report(incident, reopened(incident, symptoms, template, nowMs));
+  }
+
+  /** Reopens the Incident of a recurring fault, or creates one. Its name is derived from the onset, so a retry cannot create a duplicate. */
   async #open(first: Evidence, policies: Policies): Promise<void> {
-    const { state } = this.#ports;
+    const { state, clock } = this.#ports;
     const policy = policies.get(first.trigger.policyUid)?.policy;
     if (policy === undefined) return;
     const { pod, workload, container } = first.subject;
     const closed = state
       .incidents(pod.namespace)
-      .filter((each) => each.spec.subject.workload.uid === workload?.uid && !isUnclosed(each));
+      .filter((each) => each.spec.subject.workload.uid === workload?.uid && !isUnresolved(each));
+    const found = this.#cases.get(symptomKey(first));
+    const recurring = found && recurringOf(closed, found, this.#templateOf(first), clock.wallMs());
+    if (found && recurring) return this.#reopen(recurring, found);
     const name = hashName(workload?.name ?? pod.name, [
       subjectKey(first),
       beganAtMs(first),
@@ -291,18 +330,22 @@ export class RootCauseController {
       spec,
     } = incident;
     const own = cases.find(ownsIncident);
+    if (own && incident.status?.occurrences && supersedesEscalation(incident, own))
+      return this.#reopen(incident, own);
     const watcher = policies.get(policyUidOf(incident));
     const newest = evidenceStore.about(incident, spec.subject.workload.uid);
     // An Incident may record several symptoms, and lasts as long as any of them.
     const recalled = evidenceStore.recalled(incident, watcher?.policy.spec.triggers ?? []);
     const evidence = newest?.firing === true ? newest : (recalled ?? newest);
-    const actions = (actionsByIncident(state.actions(namespace)).get(name) ?? []).toSorted((a, b) =>
+    const all = (actionsByIncident(state.actions(namespace)).get(name) ?? []).toSorted((a, b) =>
       a.metadata.creationTimestamp.localeCompare(b.metadata.creationTimestamp),
     );
+    const actions = ofOccurrence(incident, all);
     const offer = own && this.#proposals.offerFor(own, policies, actions);
     const [plan, ...later] = offer?.plans ?? [];
     if (
       offer !== undefined &&
+      incident.status?.state !== 'Escalated' &&
       plan !== undefined &&
       !refusals.isBackingOff(name, offer.policy.metadata.generation, clock.monoMs())
     ) {
@@ -313,12 +356,20 @@ export class RootCauseController {
       evidence,
       actions,
       podsOf: ({ uid }) => state.podsOf(uid),
+      containers: containersOf(state, incident),
+      historyOf: (uid) => ({
+        pods: state
+          .podsOf(uid)
+          .map(({ facts }) => facts)
+          .filter((pod) => pod.namespace === namespace && !pod.deleting),
+        actions: actionsOn(state, namespace, uid),
+      }),
       refusal: refusals.of(name),
       nowMs: clock.wallMs(),
       found: own ?? (evidence && this.#cases.get(symptomKey(evidence))) ?? null,
       isWatched: isWatched(incident, watcher),
       ladder: offer === undefined ? 'observed' : plan === undefined ? 'none' : 'step',
     });
-    await this.#incidents.report(incident, report);
+    await this.#incidents.report(incident, { ...report, ...actionNames(all) });
   }
 }

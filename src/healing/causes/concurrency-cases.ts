@@ -2,8 +2,9 @@
 /** Matches concurrency findings to their Incidents: one for each detector and workload at fault, or call cycle. Pure. */
 import type { Incident } from '../../api/incident.ts';
 import { blockingWorkloads } from '../../domain/deadlock.ts';
-import { beganAtMs, type Evidence, subjectKey } from '../../domain/evidence.ts';
-import { closedAtMs, type FaultCase, isUnclosed } from './cases.ts';
+import { type Evidence, subjectKey } from '../../domain/evidence.ts';
+import { isUnresolved } from '../../incidents/status.ts';
+import type { FaultCase } from './cases.ts';
 
 /** The workloads in which the fault is. They differ from the subject if that only waits. */
 const causesOf = (evidence: Evidence): readonly string[] => {
@@ -17,14 +18,6 @@ const keyOf = (evidence: Evidence): string =>
 const onlyWaits = (evidence: Evidence): boolean =>
   !causesOf(evidence).includes(subjectKey(evidence));
 
-/** An escalated Incident covers the problem for as long as it lasts, unless that turns out to be a call cycle. */
-const covers = (incident: Incident, evidence: Evidence): boolean => {
-  const { status } = incident;
-  if (isUnclosed(incident)) return true;
-  if (evidence.deadlock?.kind === 'Cycle' && status?.cause?.type !== 'CallCycle') return false;
-  return status?.state === 'Escalated' && beganAtMs(evidence) <= closedAtMs(incident);
-};
-
 /** Groups firing findings into cases. The blocker comes first, and of a call cycle the side that has the Incident. */
 export const concurrencyCases = (
   firing: readonly Evidence[],
@@ -37,7 +30,7 @@ export const concurrencyCases = (
   const incidentOf = (evidence: Evidence): Incident | null =>
     bySubject
       .get(`${evidence.subject.pod.namespace}/${evidence.detector}/${subjectKey(evidence)}`)
-      ?.find((each) => covers(each, evidence)) ?? null;
+      ?.find(isUnresolved) ?? null;
   return [...Map.groupBy(firing, keyOf).values()].map((own) => {
     const symptoms = own.toSorted(
       (a, b) =>

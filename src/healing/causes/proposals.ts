@@ -7,7 +7,7 @@ import { modeOf } from '../../change/watched-facts.ts';
 import { blockingWorkloads, type Deadlock, MAX_TOGETHER } from '../../domain/deadlock.ts';
 import { visibleIn } from '../../domain/disturbance.ts';
 import { type Evidence, subjectKey } from '../../domain/evidence.ts';
-import type { Diagnosis, Plan } from '../../domain/healing.ts';
+import { type Diagnosis, diagnosisOf, type Plan } from '../../domain/healing.ts';
 import { isOpen, summarise } from '../../objects/healing-action.ts';
 import { located } from '../../safety/cures.ts';
 import type { HealingOptions, HealingPorts } from '../ports.ts';
@@ -21,14 +21,6 @@ interface Offer {
   readonly policy: HealingPolicy;
   readonly plans: readonly Plan[];
 }
-
-/** Wraps the evidence of an Incident; the detector's name is the cause. */
-export const diagnosisOf = (incident: string, evidence: Evidence): Diagnosis => ({
-  incident,
-  cause: evidence.detector,
-  subject: evidence.subject,
-  evidence,
-});
 
 /** Joins the plans for the pods of a call cycle into one; none unless every stuck pod has its plan. */
 const joined = ({ blockers }: Deadlock, plans: readonly Plan[]): readonly Plan[] => {

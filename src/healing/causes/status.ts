@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * Computes the status of an Incident about a workload. It is closed only once: a later problem gets a new Incident.
+ * Computes the status of an Incident about the symptoms of a workload.
  *
  * ```
- *   Open --a step is taken--> Mitigating --the symptoms are over--> Resolved
- *    ^ |                        |   `--they go on, and no step is left--> Escalated
+ *   Open --a step is taken--> Mitigating --the symptoms are over--> Resolved --they return--> Flapping (open again)
+ *    ^ |                        |   `--they go on, and no step is left--> Escalated --they are over--> Resolved
  *    `-+-----the next step------'
  *      `--the symptoms are over--> Resolved
  * ```
@@ -21,21 +21,22 @@ import type { IncidentReason } from '../../domain/reasons/status.ts';
 import { relearned } from '../../domain/relearned.ts';
 import { updateConcurrency } from '../../incidents/concurrency.ts';
 import { evidenceRow } from '../../incidents/evidence.ts';
-import type { IncidentReport } from '../../incidents/status.ts';
+import {
+  areCountsDue,
+  countOccurrences,
+  hasActed,
+  occurredAtMs,
+  type PodContainer,
+} from '../../incidents/occurrences.ts';
+import { type IncidentReport, mergedInto, refused } from '../../incidents/status.ts';
 import { withoutSubject } from '../../incidents/text/diagnosis.ts';
 import { withoutNumbers } from '../../kube/write-status.ts';
-import {
-  actedOn,
-  actionIdOf,
-  isAwaitingApproval,
-  isOpen,
-  isSuspending,
-  phaseOf,
-} from '../../objects/healing-action.ts';
+import { isAwaitingApproval, isOpen, isSuspending, phaseOf } from '../../objects/healing-action.ts';
 import { workloadOfEvidence } from '../../objects/released-text.ts';
 import type { AdviceFacts } from './advice.ts';
 import { type FaultCase, isFinding, symptomsIn, workloadUidOf } from './cases.ts';
 import { doubtAbout, type Stage, updateDiagnosis } from './diagnosis.ts';
+import { describeAction, endingOf, type HistoryLookup } from './ending.ts';
 import { causeOfFinding, whyNoRemedy } from './findings.ts';
 import { needlessRollback, withMistake } from './needless-rollback.ts';
 
@@ -48,7 +49,10 @@ export interface FaultCaseInput extends Pick<AdviceFacts, 'podsOf'> {
   readonly evidence: Evidence | null;
   /** False if the workload, policy or trigger no longer exists. */
   readonly isWatched: boolean;
-  /** Its HealingActions, oldest first. */
+  /** The containers of its workload. */
+  readonly containers: readonly PodContainer[];
+  readonly historyOf: HistoryLookup;
+  /** The HealingActions of its newest occurrence, oldest first. */
   readonly actions: readonly HealingAction[];
   /** Whether a step remains to be tried; `observed` if no policy may act. */
   readonly ladder: 'step' | 'none' | 'observed';
@@ -56,18 +60,18 @@ export interface FaultCaseInput extends Pick<AdviceFacts, 'podsOf'> {
   readonly nowMs: UnixMs;
 }
 
-interface IncidentOutcome extends Refusal {
+interface Standing extends Refusal {
   readonly state: IncidentState;
-  readonly foldedInto?: string;
+  readonly foldedInto?: string | undefined;
+  readonly blockedUntil?: string | undefined;
+  readonly outcome?: IncidentStatus['outcome'];
 }
 
-const open = (reason: IncidentReason, message: string): IncidentOutcome => ({
+const open = (reason: IncidentReason, message: string): Standing => ({
   state: 'Open',
   reason,
   message,
 });
-const describeAction = (record: HealingAction): string =>
-  `${actionIdOf(record)} of ${actedOn(record).kind} ${actedOn(record).name}`;
 
 /** Builds the refusal for an affected workload, which points to the Incident of the root cause. */
 export const inhibitedBy = ({
@@ -95,7 +99,7 @@ const stillSlow = (
   return relearned(first.measures, now);
 };
 
-const withoutSymptom = (input: FaultCaseInput): IncidentOutcome => {
+const withoutSymptom = (input: FaultCaseInput): Standing => {
   const { evidence, isWatched, actions } = input;
   const suspending = actions.find(isSuspending);
   if (suspending !== undefined) {
@@ -116,21 +120,21 @@ const withoutSymptom = (input: FaultCaseInput): IncidentOutcome => {
   if (!hasCleared(evidence)) return open('Detected', evidence.summary);
   const lasting = stillSlow(input, evidence);
   if (lasting !== null) return open('Detected', lasting);
-  const fix = actions.findLast((each) => phaseOf(each) === 'Succeeded');
-  return fix === undefined
-    ? { state: 'Resolved', reason: 'SignalCleared', message: evidence.summary }
-    : {
-        state: 'Resolved',
-        reason: 'Effective',
-        message: `the ${describeAction(fix)} helped: ${evidence.summary}`,
-      };
+  const { incident, historyOf } = input;
+  const state = 'Resolved';
+  const { outcome, cause } = endingOf(incident, historyOf);
+  // How the fault ended is told by the Incident of its root cause.
+  if (incident.status?.foldedInto !== undefined && !actions.some(hasActed))
+    return { state, reason: 'SignalCleared', outcome: 'Merged', message: evidence.summary };
+  const message = [cause, evidence.summary].filter(Boolean).join(': ');
+  return { state, reason: outcome === 'Healed' ? 'Effective' : 'SignalCleared', outcome, message };
 };
 
 /** The evidence of a fault fades as it ends. An Incident that keeps its diagnosis keeps its reason too. */
 const inDoubt = (
   { incident, disturbance }: FaultCase,
   shown: IncidentDiagnosis | null,
-): IncidentOutcome => {
+): Standing => {
   const { reason, message = '', foldedInto } = incident?.status ?? {};
   if (reason === 'NoRemedy' || (reason === 'Inhibited' && foldedInto === undefined))
     return open(reason, message);
@@ -142,7 +146,7 @@ const inDoubt = (
   );
 };
 
-const whyNoStep = (found: FaultCase, shown: IncidentDiagnosis | null): IncidentOutcome => {
+const whyNoStep = (found: FaultCase, shown: IncidentDiagnosis | null): Standing => {
   if (isFinding(found)) return open('NoRemedy', whyNoRemedy(found.symptoms[0]));
   const { disturbance } = found;
   if (disturbance === null || !isSure(disturbance)) return inDoubt(found, shown);
@@ -163,12 +167,11 @@ const withSymptom = (
   { actions, ladder, refusal }: FaultCaseInput,
   found: FaultCase,
   shown: IncidentDiagnosis | null,
-): IncidentOutcome => {
+): Standing => {
   if (ladder === 'observed') return open('Observed', 'mode Observe: nothing is done');
   if (ladder === 'step') {
     if (refusal === null) return open('Detected', 'a step is about to be taken');
-    const { until: _, ...why } = refusal;
-    return { state: why.reason === 'Recurrence' ? 'Escalated' : 'Open', ...why };
+    return { state: refusal.reason === 'Recurrence' ? 'Escalated' : 'Open', ...refused(refusal) };
   }
   const last = actions.at(-1);
   if (last?.status === undefined) return whyNoStep(found, shown);
@@ -187,7 +190,7 @@ const withSymptom = (
 };
 
 /** @param shown the diagnosis in the Incident, which the message must agree with */
-const outcomeOf = (input: FaultCaseInput, shown: IncidentDiagnosis | null): IncidentOutcome => {
+const standingOf = (input: FaultCaseInput, shown: IncidentDiagnosis | null): Standing => {
   const { incident, found, actions } = input;
   const record = actions.find(isOpen);
   if (record !== undefined) {
@@ -195,6 +198,7 @@ const outcomeOf = (input: FaultCaseInput, shown: IncidentDiagnosis | null): Inci
     return isAwaitingApproval(record)
       ? {
           ...open(reason, record.status?.message ?? ''),
+          blockedUntil: record.status?.approval?.blockedUntil,
           leaderToMove: record.status?.approval?.leaderToMove,
         }
       : { state: 'Mitigating', reason, message: `the ${describeAction(record)} is in progress` };
@@ -231,12 +235,52 @@ const stageOf = ({ incident, found, actions, ladder, refusal, nowMs }: FaultCase
     (each) => isOpen(each) || phaseOf(each) === 'Simulated' || each.status?.actedAt !== undefined,
   );
   if (hasLedToAction) return 'settled';
-  return nowMs - Date.parse(incident.status?.openedAt ?? '') < EARLY_MS ? 'early' : 'open';
+  return incident.status && nowMs - occurredAtMs(incident) < EARLY_MS ? 'early' : 'open';
 };
 
-/** Computes the report on an Incident that is not closed. */
-export const caseReport = (input: FaultCaseInput): IncidentReport => {
-  const { incident, found, actions, podsOf } = input;
+/** An escalation lasts until the fault is over. That of an overdue suspension is ended by the suspension controller. */
+const withHistory = (standing: Standing, before: Partial<IncidentStatus>): Standing => {
+  const { state, reason = standing.reason, message = '', occurrences } = before;
+  if (state === 'Escalated' && (standing.state !== 'Resolved' || reason === 'SuspensionOverdue'))
+    return { state, reason, message };
+  const hasReturned = (occurrences?.count ?? 1) > 1;
+  return standing.state === 'Open' && hasReturned ? { ...standing, state: 'Flapping' } : standing;
+};
+
+/** `lastSeenAt` alone is worth a write this often. */
+const SEEN_MS = 300_000;
+
+const countsOf = (input: FaultCaseInput, isWrittenAnyway: boolean) => {
+  const { incident, found, containers, historyOf, nowMs } = input;
+  const showing = (found?.symptoms ?? []).flatMap(({ subject }) =>
+    containers.filter(
+      ({ pod, container }) => pod.uid === subject.pod.uid && container.name === subject.container,
+    ),
+  );
+  const { actions } = historyOf(incident.spec.subject.workload.uid);
+  const counts = countOccurrences({ incident, containers, showing, actions, nowMs });
+  const before = incident.status?.occurrences;
+  const isDue =
+    isWrittenAnyway ||
+    areCountsDue(before, counts.occurrences, nowMs) ||
+    Date.parse(counts.occurrences.lastSeenAt) - Date.parse(before?.lastSeenAt ?? '') >= SEEN_MS;
+  return isDue ? counts : {};
+};
+
+/** A message in which only the numbers change is not worth a write. */
+const messageOf = (standing: Standing, { incident, found, actions }: FaultCaseInput): string => {
+  const { state, reason, message: stored = '' } = incident.status ?? {};
+  if (state === 'Escalated' && standing.state === state) return stored;
+  const message = withMistake(standing.message, needlessRollback(actions, found));
+  const isUnchanged =
+    reason === standing.reason &&
+    !actions.some((each) => isOpen(each) || isSuspending(each)) &&
+    withoutNumbers(stored) === withoutNumbers(message);
+  return isUnchanged ? stored : message;
+};
+
+const ownReport = (input: FaultCaseInput): IncidentReport => {
+  const { incident, found, podsOf } = input;
   const before: Partial<IncidentStatus> = incident.status ?? {};
   const { namespace } = incident.metadata;
   const stage = stageOf(input);
@@ -247,20 +291,25 @@ export const caseReport = (input: FaultCaseInput): IncidentReport => {
       : null;
   const symptoms = found && symptomsIn(namespace, found);
   const findings = symptoms?.flatMap(({ concurrency = [] }) => concurrency) ?? [];
-  const outcome = outcomeOf(input, diagnosis);
-  const message = withMistake(outcome.message, needlessRollback(actions, found));
-  const isUnchanged =
-    before.reason === outcome.reason &&
-    !actions.some((each) => isOpen(each) || isSuspending(each)) &&
-    withoutNumbers(before.message ?? '') === withoutNumbers(message);
+  const standing = withHistory(standingOf(input, diagnosis), before);
   return {
     evidence: before.evidence ?? symptoms?.slice(0, 4).map(evidenceRow),
     concurrency: updateConcurrency(namespace, before.concurrency, findings, stage === 'settled'),
     foldedInto: found === null ? before.foldedInto : undefined,
-    ...outcome,
-    message: isUnchanged ? before.message : message,
+    ...standing,
+    message: messageOf(standing, input),
     ...(diagnosis && { diagnosis, cause: causeOf(diagnosis) }),
     ...(finding && { cause: causeOfFinding(finding, before.cause) }),
-    ...(actions.length > 0 && { actions: actions.slice(-16).map(({ metadata }) => metadata.name) }),
+    ...countsOf(input, before.reason !== standing.reason),
   };
+};
+
+/** Computes the report on an Incident that is not Resolved. One whose symptoms follow from a leak joins its Incident. */
+export const caseReport = (input: FaultCaseInput): IncidentReport => {
+  const { incident, found, actions } = input;
+  const covering = found?.incident;
+  const isOfLeak =
+    covering?.metadata.namespace === incident.metadata.namespace &&
+    covering.spec.since === undefined;
+  return isOfLeak && !actions.some(isOpen) ? mergedInto(covering.metadata) : ownReport(input);
 };

@@ -19,8 +19,8 @@ import { advancePullRequest, branchFor } from '../../gitops/pull-request.ts';
 import { pullRequestText, revertCommand } from '../../gitops/source-text.ts';
 import { recordSource } from '../../incidents/writer.ts';
 import { isSameStatus } from '../../kube/write-status.ts';
-import { actionsByIncident } from '../incidents.ts';
 import type { HealingOptions } from '../ports.ts';
+import { actionsByIncident } from '../workload-history.ts';
 import { findRelease } from './find-release.ts';
 import {
   asksForPullRequest,

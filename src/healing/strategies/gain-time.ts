@@ -19,10 +19,10 @@ const isDue = (
   { plan, timeToOomMs, horizonMs }: Leak,
   { records = [], blockers }: StrategyInput,
 ): boolean => {
-  const { target, incident, diagnosis } = plan;
+  const { target, diagnosis } = plan;
   // A higher limit does not enlarge a heap that has its own ceiling.
   if (diagnosis.evidence.measures['fullHeapBytes'] !== undefined) return false;
-  const blocker = blockers?.get(incident);
+  const blocker = blockers?.get(diagnosis.evidence);
   if (BLOCKS_BOTH.has(blocker?.reason ?? '')) return false;
   const own = records.filter(
     ({ live, workloadUid }) => live === plan.live && workloadUid === target.workload.uid,

@@ -92,7 +92,12 @@ export class SuspensionController {
       await this.#incidents.report(incident, { ...report, message: error ?? message });
     }
     if (state === 'Resumed' && isOurs)
-      await this.#incidents.report(incident, { state: 'Resolved', reason: 'Resumed', message });
+      await this.#incidents.report(incident, {
+        state: 'Resolved',
+        reason: 'Resumed',
+        outcome: 'Healed',
+        message,
+      });
   }
 
   async #askGit(record: HealingAction): Promise<BadTemplateAnswer> {

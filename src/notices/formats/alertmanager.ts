@@ -6,7 +6,9 @@
  *
  * Sources: prometheus/alertmanager, api/v2/openapi.yaml (`postableAlert`) and docs/alerts_api.md.
  */
+
 import type { AlertKind } from '../../api/incident.ts';
+import { ALERTS } from '../../api/incident.ts';
 import { cutToBytes, escapeText } from '../../kube/events/event-text.ts';
 import type { Notification, NotificationFormat } from '../notification.ts';
 import { linesOf, titleOf } from '../text.ts';
@@ -49,7 +51,8 @@ export const alertmanager: NotificationFormat = {
   renewEveryMs: RENEW_MS,
   post: (notification, { url, authorization }, _, nowMs) => {
     const { news, cluster, namespace, workload, cause, foundBy } = notification;
-    const { alerts = news === 'Resolved' ? [] : [{ kind: news, endedAtMs: null }] } = notification;
+    const own = ALERTS.find((each) => each === news) ?? 'Found';
+    const { alerts = news === 'Resolved' ? [] : [{ kind: own, endedAtMs: null }] } = notification;
     return {
       url: `${url.replace(/\/+$/, '')}/api/v2/alerts`,
       authorization,

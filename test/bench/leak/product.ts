@@ -9,11 +9,11 @@ import {
   neededMs,
   usualReplacementMs,
 } from '../../../src/analyze/detectors/memory-leak/urgency.ts';
-import { diagnose } from '../../../src/analyze/diagnose.ts';
 import { createEngine } from '../../../src/analyze/engine.ts';
 import type { HealingPolicy } from '../../../src/api/healing-policy.ts';
 import type { ContainerFacts } from '../../../src/domain/entity.ts';
 import type { Evidence } from '../../../src/domain/evidence.ts';
+import { diagnosisOf } from '../../../src/domain/healing.ts';
 import { healLeaking } from '../../../src/healing/strategies/heal-leaking.ts';
 import { healingPolicySpecSchema } from '../../../src/registered.ts';
 import { requestPoint } from '../../fixtures/otlp/new-requests.ts';
@@ -105,7 +105,7 @@ export const playCourse = (course: Course, policy = SHORTEST): Outcome => {
     const nowMs = EPOCH_MS + ageMs;
     for (const evidence of engine.tick(nowMs)) {
       if (!evidence.firing) continue;
-      const diagnoses = [diagnose(evidence, 0)];
+      const diagnoses = [diagnosisOf('leak', evidence)];
       if (healLeaking.plan({ nowMs, policy, mode: 'Auto', diagnoses }).length > 0) {
         return { plannedMs: ageMs, neededMs: needed, evidence };
       }

@@ -60,7 +60,10 @@ describe('a call cycle', () => {
     world.unlock();
     world.lock('Threads', world.pods('cart'));
     await world.pass(10);
-    expect(world.incidents()).toEqual(['stock Escalated Ineffective', 'cart Escalated Recurrence']);
+    expect(world.incidents()).toEqual([
+      'stock Resolved SignalCleared',
+      'cart Escalated Recurrence',
+    ]);
     expect(world.evicted()).toEqual(stuck);
   });
 

@@ -211,7 +211,7 @@ describe('when all replicas are stuck', () => {
     expect(world.incidents()).toEqual(['stock Resolved Effective']);
   });
 
-  it('none follows if the new pod gets stuck too, not under a new Incident either', async () => {
+  it('none follows if the new pod gets stuck too, not when the deadlock recurs either', async () => {
     const { world, stuck } = await afterFirstRestart();
     world.lock('Pool', world.pods('stock').slice(1));
     await world.pass(45);
@@ -219,10 +219,7 @@ describe('when all replicas are stuck', () => {
     world.unlock();
     world.lock('Pool', first(world));
     await world.pass(8);
-    expect(world.incidents()).toEqual([
-      'stock Escalated Ineffective',
-      'stock Escalated Recurrence',
-    ]);
+    expect(world.incidents()).toEqual(['stock Escalated Recurrence']);
     expect(world.evicted()).toEqual(stuck.slice(0, 1));
   });
 

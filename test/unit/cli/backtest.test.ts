@@ -73,7 +73,7 @@ const report = async (flags: object = {}): Promise<Report> => {
 describe('backtest', () => {
   it('counts each action once, and names the guard that blocked and those that could not judge', async () => {
     const { code, out } = await ask();
-    expect(out).toContain('this policy would have acted 2 times: 2 incidents');
+    expect(out).toContain('this policy would have acted 2 times: 1 incident');
     expect(out.match(/(?<=restart +shop\/pod\/)\S+/g)).toEqual([FIRST, SECOND]);
     expect(out).toMatch(
       /blocked +restart of shop\/pod\/web-a-22222 by the guard cooldown for \d+s/,
@@ -137,7 +137,7 @@ describe('backtest', () => {
   it('tells that a version no longer asks, and how much the other saw', async () => {
     const asking = file(policy({ mode: 'Approve' }));
     const { out } = await ask({ against: asking });
-    expect(out).toContain('The other version would have acted 2 times: 2 incidents');
+    expect(out).toContain('The other version would have acted 2 times: 1 incident');
     expect(out.match(/(?<=unasked +restart of shop\/pod\/)\S+/g)).toEqual([FIRST, SECOND]);
   });
 

@@ -140,10 +140,11 @@ describe('expire', () => {
     expect(names({ records: [open, record()] }).records).toEqual([]);
   });
 
-  it('lets closed incidents go, but no open one and none that an open record speaks of', () => {
+  it('lets resolved incidents go, but no ongoing one and none that an open record speaks of', () => {
     const incidents = [
       incident('open', 'Open', 200 * HOUR),
-      incident('old', 'Escalated', 200 * HOUR),
+      incident('escalated', 'Escalated', 200 * HOUR),
+      incident('old', 'Resolved', 200 * HOUR),
       incident('young', 'Resolved', HOUR),
       incident('incident-1', 'Resolved', 200 * HOUR),
     ];

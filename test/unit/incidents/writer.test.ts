@@ -61,7 +61,8 @@ it('writes, emits and counts each change once', async () => {
     reason: 'NotWatched',
     previousRefusal: { reason: 'Recurrence', message: '' },
     openedAt: first?.openedAt,
-    closedAt,
+    closedAt: expect.not.stringMatching(closedAt ?? ''),
+    outcome: 'NoLongerObserved',
     observedGeneration: 1,
   });
   expect(seen).toMatchObject({

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Who is submitted in a round, and who waits for whom.
 import { describe, expect, it } from 'vitest';
-import { diagnose } from '../../../src/analyze/diagnose.ts';
 import type { WatchedPolicy } from '../../../src/cache/targets.ts';
 import type { Evidence } from '../../../src/domain/evidence.ts';
 import type { Plan } from '../../../src/domain/healing.ts';
@@ -117,15 +116,12 @@ const healing = (leaks: readonly string[]) => {
     expect(await clock.until(() => isOver, 60_000)).toBe(true);
     return [...asked];
   };
-  const incidentOf = (pod: string) => {
-    const leak = leaks.find((each) => partsOf(each).pod === pod) ?? '';
-    return diagnose(evidenceOf(leak), 0).incident;
-  };
   const record = (pod: string, phase: string, createdAt = '2026-01-01T00:00:00Z') =>
     records.push({
       metadata: { creationTimestamp: createdAt },
       spec: {
-        incidentRef: { name: incidentOf(pod) },
+        cause: {},
+        target: { uid: pod, container: 'app' },
         workload: { uid: 'another' },
         action: { restart: {} },
         policyRef: { uid: partsOf(leaks.find((each) => each.endsWith(pod)) ?? '').policy },

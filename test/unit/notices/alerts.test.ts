@@ -143,7 +143,7 @@ it('resolves the alert of each cause when a trigger keeps its name and gets anot
 it.each([
   ['Found', 'Open', 0, [PROBLEM], [`-${PROBLEM}`]],
   ['Asked', 'Open', 0, [APPROVAL], [`+${PROBLEM}`, `-${APPROVAL}`, `-${PROBLEM}`]],
-  ['Escalated', 'Escalated', 0, [PERSON], [`+${PROBLEM}`, `-${PROBLEM}`, `-${PERSON}`]],
+  ['Escalated', 'Escalated', 0, [PERSON], [`+${PROBLEM}`, `-${PERSON}`, `-${PROBLEM}`]],
   ['Escalated', 'Escalated', 14, [], []],
 ])(
   'carries on from the previous release: %s, %s %i h ago',

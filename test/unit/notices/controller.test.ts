@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 import fc from 'fast-check';
 import { afterEach, describe, expect, it } from 'vitest';
-import type { Evidence } from '../../../src/domain/evidence.ts';
 import type { Post } from '../../../src/notices/notification.ts';
 import { parseReceivers } from '../../../src/notices/receivers.ts';
 import { ofLength } from '../../length.ts';
@@ -85,7 +84,7 @@ describe('Notices', () => {
     );
   });
 
-  it('says that a person is needed, at once, and resolves that when nothing has followed for half a day', async () => {
+  it('says that a person is needed, at once, and resolves that only when the problem has ended', async () => {
     night = new Night();
     night.open('a');
     await night.clock.advance(MINUTE);
@@ -95,8 +94,9 @@ describe('Notices', () => {
     night.lead();
     night.open('b');
     night.close('b', 'Escalated');
-    await night.clock.advance(11.9 * HOUR);
+    await night.clock.advance(13 * HOUR);
     expect(night.news()).toEqual(['Found', 'Escalated']);
+    night.closeAll();
     await night.clock.advance(0.2 * HOUR);
     expect(night.news()).toEqual(['Found', 'Escalated', 'Resolved']);
     night.open('c');
@@ -218,25 +218,42 @@ describe('Notices', () => {
     night.close('a', 'Escalated');
     await night.clock.advance(MINUTE);
     night.server.remove(POLICIES, POLICY);
-    await night.clock.advance(20 * SECOND);
+    night.close('a');
+    await night.clock.advance(30 * SECOND);
     expect(night.news()).toEqual(['Escalated', 'Resolved']);
   });
 
-  it('resolves an escalated symptom when its evidence has cleared, and never without evidence', async () => {
+  it('tells of kills ever more rarely, and once that the code needs a fix, whoever leads', async () => {
     night = new Night(MINUTE);
-    night.say('a', { state: 'Open' }, 'web', {
-      since: new Date(night.clock.wallMs()).toISOString(),
-    });
+    const now = () => new Date(night.clock.wallMs()).toISOString();
+    const needsCodeFixSince = now();
+    const counts = { count: 1, pods: 1, crashes: 0, replacements: 0, replacementsAfterKill: 0 };
+    const leak = (oomKills: number) => {
+      const occurrences = { ...counts, oomKills, lastSeenAt: now(), lastOccurredAt: now() };
+      night.say('a', { state: 'Open', occurrences, ...(oomKills > 20 && { needsCodeFixSince }) });
+    };
+    for (let kills = 0; kills < 50; kills += 1) {
+      leak(kills);
+      if (kills % 7 === 0) night.lead();
+      await night.clock.advance(10 * MINUTE);
+    }
+    night.close('a');
+    await night.clock.advance(20 * MINUTE);
+    leak(50);
+    await night.clock.advance(20 * MINUTE);
+    expect(night.news().join()).toBe('Found,Killed,Killed,Killed,Recurring,Killed,Resolved,Found');
+  });
+
+  it('does not repeat an escalation whose end an earlier release has announced', async () => {
+    night = new Night(MINUTE);
     night.close('a', 'Escalated');
-    await night.clock.advance(13 * HOUR);
-    night.evidence = { firing: false, classification: 'normal', measures: {} } as Evidence;
-    await night.clock.advance(9 * MINUTE);
-    expect(night.news()).toEqual(['Escalated']);
-    await night.clock.advance(3 * MINUTE);
-    night.evidence = null;
-    night.lead();
+    const since = new Date(night.clock.wallMs()).toISOString();
+    const time = new Date(night.clock.wallMs() + 1).toISOString();
+    night.say('a', { closedAt: since, notices: { all: { news: 'Resolved', since, time } } });
     await night.clock.advance(5 * MINUTE);
-    expect(night.news()).toEqual(['Escalated', 'Resolved']);
+    night.close('a');
+    await night.clock.advance(20 * MINUTE);
+    expect(night.news()).toEqual([]);
   });
 
   describe('between namespaces', () => {

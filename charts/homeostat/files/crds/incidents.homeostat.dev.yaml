@@ -227,10 +227,10 @@ spec:
                       type: integer
                       format: int32
                       minimum: 0
-                      description: "Restart count of the container: each container run gets its own Incident."
+                      description: Restart count of the container.
                   required:
                     - workload
-                  description: "What the Incident is about: one run of one container, or a workload."
+                  description: The workload, and the container run in which its problem first showed.
               required:
                 - subject
               x-kubernetes-validations:
@@ -329,7 +329,7 @@ spec:
                       type: integer
                       format: int32
                       minimum: 0
-                      description: Containers that ended for another reason and were restarted.
+                      description: Containers that terminated for another reason.
                     replacements:
                       type: integer
                       format: int32
@@ -351,7 +351,72 @@ spec:
                       maxLength: 40
                       pattern: ^[0-9]{4}-(0[1-9]|1[0-2])-(0[1-9]|[12][0-9]|3[01])T([01][0-9]|2[0-3]):[0-5][0-9]:[0-5][0-9](\.[0-9]{1,9})?Z$
                       format: date-time
-                      description: When the problem was last observed.
+                      description: When the problem was last observed, to within five minutes.
+                    lastOccurredAt:
+                      type: string
+                      maxLength: 40
+                      pattern: ^[0-9]{4}-(0[1-9]|1[0-2])-(0[1-9]|[12][0-9]|3[01])T([01][0-9]|2[0-3]):[0-5][0-9]:[0-5][0-9](\.[0-9]{1,9})?Z$
+                      format: date-time
+                      description: When `count` was last raised.
+                    podNames:
+                      type: array
+                      items:
+                        type: string
+                        minLength: 1
+                        maxLength: 253
+                        pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
+                      maxItems: 10
+                      x-kubernetes-list-type: atomic
+                      description: The newest pods in which the problem has shown.
+                    template:
+                      type: string
+                      maxLength: 128
+                      description: Hash of the pod template with the problem. A recurrence with it reopens the Incident.
+                    removedBy:
+                      type: string
+                      enum:
+                        - Homeostat
+                        - Other
+                      description: Who removed the last pod with the problem that is gone.
+                    containers:
+                      type: array
+                      items:
+                        type: object
+                        properties:
+                          podUid:
+                            type: string
+                            minLength: 1
+                            maxLength: 128
+                            description: UID of the pod.
+                          name:
+                            type: string
+                            minLength: 1
+                            maxLength: 63
+                            pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
+                            description: Name of the container.
+                          ends:
+                            type: integer
+                            format: int32
+                            minimum: 0
+                            description: Its terminations that are counted, or that came before the Incident.
+                          run:
+                            type: integer
+                            format: int32
+                            minimum: 0
+                            description: Restart count of its last run in which the problem showed.
+                          wasKilled:
+                            type: boolean
+                            description: One of the counted terminations was an OOM kill.
+                          isReplaced:
+                            type: boolean
+                            description: Its replacement is counted.
+                        required:
+                          - podUid
+                          - name
+                          - ends
+                      maxItems: 256
+                      x-kubernetes-list-type: atomic
+                      description: "Bookkeeping: how far each existing container is counted."
                   required:
                     - count
                     - pods
@@ -404,6 +469,12 @@ spec:
                   pattern: ^[0-9]{4}-(0[1-9]|1[0-2])-(0[1-9]|[12][0-9]|3[01])T([01][0-9]|2[0-3]):[0-5][0-9]:[0-5][0-9](\.[0-9]{1,9})?Z$
                   format: date-time
                   description: When the problem first returned after Homeostat had cured it.
+                blockedUntil:
+                  type: string
+                  maxLength: 40
+                  pattern: ^[0-9]{4}-(0[1-9]|1[0-2])-(0[1-9]|[12][0-9]|3[01])T([01][0-9]|2[0-3]):[0-5][0-9]:[0-5][0-9](\.[0-9]{1,9})?Z$
+                  format: date-time
+                  description: When the refusal in `reason` ends at the latest, if that is known.
                 previousRefusal:
                   type: object
                   properties:
@@ -436,7 +507,7 @@ spec:
                   maxLength: 40
                   pattern: ^[0-9]{4}-(0[1-9]|1[0-2])-(0[1-9]|[12][0-9]|3[01])T([01][0-9]|2[0-3]):[0-5][0-9]:[0-5][0-9](\.[0-9]{1,9})?Z$
                   format: date-time
-                  description: When the Incident was resolved or escalated.
+                  description: When the Incident was resolved or escalated. An escalated problem is not over.
                 cause:
                   type: object
                   properties:
@@ -844,7 +915,7 @@ spec:
                     pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
                   maxItems: 16
                   x-kubernetes-list-type: atomic
-                  description: HealingActions created for this Incident.
+                  description: The newest HealingActions created for this Incident.
                 quorum:
                   type: object
                   properties:
@@ -1334,6 +1405,17 @@ spec:
                         type: string
                         maxLength: 64
                         description: The receiver's ID for the first message.
+                      kills:
+                        type: integer
+                        format: int32
+                        minimum: 0
+                        description: OOM kills and crashes that the receiver has been told of.
+                      needsCodeFixSince:
+                        type: string
+                        maxLength: 40
+                        pattern: ^[0-9]{4}-(0[1-9]|1[0-2])-(0[1-9]|[12][0-9]|3[01])T([01][0-9]|2[0-3]):[0-5][0-9]:[0-5][0-9](\.[0-9]{1,9})?Z$
+                        format: date-time
+                        description: Set once the receiver has been told that the code needs a fix.
                       isBack:
                         type: boolean
                         description: The problem recurred soon after it was resolved, so the resolution is sent only once it stays away.

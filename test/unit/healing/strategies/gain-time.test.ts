@@ -23,7 +23,7 @@ const proposed = (minutes: number, input: Partial<StrategyInput>) => {
 };
 
 const refused = (reason: BlockReason, minutes = Number.POSITIVE_INFINITY) => ({
-  blockers: new Map([[plan.incident, { reason, leftMs: minutes * MINUTE }]]),
+  blockers: Object.assign(new Map(), { get: () => ({ reason, leftMs: minutes * MINUTE }) }),
 });
 const recorded = (patch: Partial<ActionSummary>) => ({
   records: [{ ...record, targetUid: plan.target.pod.uid, ...patch }],

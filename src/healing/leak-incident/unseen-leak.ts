@@ -4,9 +4,9 @@
  * it has watched the container for as long as the recorded trend was and sees no leak, or when memory contradicts
  * that trend.
  */
-import { LEAK_CLASSES } from '../analyze/detectors/memory-leak/assess.ts';
-import type { Evidence } from '../domain/evidence.ts';
-import { measuresOf } from '../incidents/evidence.ts';
+import { LEAK_CLASSES } from '../../analyze/detectors/memory-leak/assess.ts';
+import type { Evidence } from '../../domain/evidence.ts';
+import { measuresOf } from '../../incidents/evidence.ts';
 
 /** A smaller change of the memory baseline, as a share of the limit, may be noise. */
 const MEASURABLE_SHARE = 0.05;
