@@ -31,7 +31,7 @@ export class RequestedPermissions {
         name: resourceName,
         ...(kind === 'Rollout' && { subresource: 'status' }),
       };
-      if (await this.#isDenied(call))
+      if (await this.#isDenied(call, spec.mode))
         return [
           `may not patch ${resource}.${group}, which \`rollback\` needs: upgrade the chart with \`--reuse-values --set rbac.rollback=true\``,
         ];
@@ -39,14 +39,15 @@ export class RequestedPermissions {
     return [];
   }
 
-  async #isDenied(resourceAttributes: object): Promise<boolean> {
+  /** Asks again in a new mode: the upgrade that raises the mode usually grants the permission too. */
+  async #isDenied(resourceAttributes: object, mode: string): Promise<boolean> {
     const nowMs = this.#clock.monoMs();
     // The oldest come first.
     for (const [each, { atMs }] of this.#answers) {
       if (nowMs - atMs <= TTL_MS) break;
       this.#answers.delete(each);
     }
-    const key = JSON.stringify(resourceAttributes);
+    const key = JSON.stringify([resourceAttributes, mode]);
     const known = this.#answers.get(key);
     if (known !== undefined) return known.isDenied;
     const reply = await this.#cluster.send({

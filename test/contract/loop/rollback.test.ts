@@ -95,6 +95,32 @@ describe('a rollback in mode Auto', () => {
   });
 });
 
+describe('a rollback without the permission', () => {
+  it.each([
+    ['DryRun', 'User "homeostat" cannot patch', ['Simulated']],
+    ['DryRun', 'a webhook denied the request', []],
+    ['Approve', 'User "homeostat" cannot patch', []],
+    ['Auto', 'User "homeostat" cannot patch', []],
+  ])('in mode %s, after "%s", has the records %j', async (mode, answer, phases) => {
+    const world = await afterBadRelease();
+    const { server } = world;
+    world.addPolicy('errors', { mode, actions: [{ name: 'back', rollback: {} }] });
+    const handle = server.handle.bind(server);
+    server.handle = (user, request) =>
+      request.resource === 'deployments' && request.verb === 'patch'
+        ? refuse(403, 'Forbidden', answer)
+        : handle(user, request);
+    await world.pass(8);
+    expect(world.state.actions()).toMatchObject(
+      phases.map((phase) => ({
+        spec: { missingPermission: expect.stringContaining('rbac.rollback=true') },
+        status: { phase },
+      })),
+    );
+    expect(reasonOf(world) === 'RBACDenied').toBe(mode !== 'DryRun');
+  });
+});
+
 describe('a rollback that did not help', () => {
   it('is admitted, with a new diagnosis and the command that brings the release back', async () => {
     const world = await afterBadRelease();

@@ -356,6 +356,19 @@ describe('approvals', () => {
   });
 });
 
+it('raises the mode of the policy of the chart through Helm, and says what that will need', async () => {
+  const metadata = {
+    ...inShop('homeostat-recommended'),
+    labels: { 'app.kubernetes.io/name': 'homeostat' },
+    annotations: { 'meta.helm.sh/release-name': 'h', 'meta.helm.sh/release-namespace': 'ops' },
+  };
+  const status = { conditions: [{ type: 'PermittedToAct', status: 'False', message: 'patch' }] };
+  const policy = { kind: 'HealingPolicy', metadata, spec: { mode: 'DryRun' }, status };
+  const { policies } = await view('policies', fixedReader([policy]));
+  const command = expect.stringMatching(/^helm upgrade h .* -n ops .*\.mode=Approve$/);
+  expect(policies.value?.rows).toMatchObject([{ neededToAct: 'patch', promote: { command } }]);
+});
+
 it('counts what a policy would have done, what blocked it, and how that ended', async () => {
   const closed = { state: 'Resolved', closedAt: OPENED };
   const previousRefusal = { reason: 'OutsideWindow', message: 'closed' };
