@@ -40,6 +40,8 @@ export interface Service {
   /** A heap limit in its manifest, as a share of the container's limit. */
   readonly ceiling: { readonly by: Ceiling; readonly share: number } | null;
   readonly telemetry: Telemetry;
+  /** Its SDK counts seconds in the buckets that are meant for milliseconds. */
+  readonly hasDefaultBuckets?: boolean;
   /** Where it reports its feature flags, if it sends OTLP. */
   readonly flags: 'spans' | 'logs' | 'unreported';
 }

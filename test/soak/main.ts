@@ -6,6 +6,7 @@ import { join } from 'node:path';
 import { Worker } from 'node:worker_threads';
 import { benchFlags } from '../bench/bench-flags.ts';
 import { drawEpisode } from './draw.ts';
+import { drawDay } from './draw-day.ts';
 import type { Episode } from './episode.ts';
 import { examine, failuresOf, shrink } from './examine.ts';
 import { type Line, podWatcher, storyOf } from './story.ts';
@@ -18,6 +19,7 @@ const flags = benchFlags({
   episode: { type: 'string', about: 'replays the episode in this JSON file in detail' },
   shrink: { type: 'boolean', default: false, about: 'shrinks that one episode first, if it fails' },
   ui: { type: 'boolean', default: false, about: 'then shows that one episode in the console' },
+  days: { type: 'boolean', default: false, about: 'seeds give episodes of 3 to 24 hours' },
   from: { type: 'string', default: '1', about: 'the first seed of a run of many' },
   episodes: { type: 'string', default: '200', about: 'how many to run' },
   quick: { type: 'boolean', default: false, about: `runs ${QUICK_EPISODES}` },
@@ -27,6 +29,8 @@ const flags = benchFlags({
   save: { type: 'string', about: 'writes each printed episode as JSON into this folder' },
   json: { type: 'string', about: 'writes the counts and every finding to this file' },
 });
+
+const draw = flags.days ? drawDay : drawEpisode;
 
 const numberOf = (
   name: 'seed' | 'from' | 'episodes' | 'jobs' | 'stories',
@@ -65,13 +69,14 @@ const runAll = async (from: number, count: number, jobs: number): Promise<Summar
   let next = from;
   const work = async (): Promise<void> => {
     const worker = new Worker(new URL('./worker.ts', import.meta.url), {
+      workerData: { isLong: flags.days },
       resourceLimits: { maxYoungGenerationSizeMb: 192 },
     });
     while (next < from + count) {
       worker.postMessage(next++);
       summaries.push((await once(worker, 'message'))[0]);
       const failed = summaries.filter((each) => failuresOf(each).length > 0).length;
-      if (summaries.length % 20 === 0)
+      if (flags.days || summaries.length % 20 === 0)
         console.error(`${summaries.length} of ${count} episodes, ${failed} with a failed check`);
     }
     await worker.terminate();
@@ -93,9 +98,7 @@ const soak = async (): Promise<boolean> => {
       const failure = failuresOf(summaries.find((each) => each.seed === seed)!).find(
         ({ oracle }) => oracle === name,
       )!;
-      const episode = flags['no-shrink']
-        ? drawEpisode(seed)
-        : await shrink(drawEpisode(seed), failure);
+      const episode = flags['no-shrink'] ? draw(seed) : await shrink(draw(seed), failure);
       console.log(`\n${storyOf(await examine(episode))}`);
       save(episode);
     }
@@ -105,7 +108,7 @@ const soak = async (): Promise<boolean> => {
 
 const chosen = (): Episode | null => {
   if (flags.episode !== undefined) return JSON.parse(readFileSync(flags.episode, 'utf8'));
-  return flags.seed === undefined ? null : drawEpisode(numberOf('seed', 0));
+  return flags.seed === undefined ? null : draw(numberOf('seed', 0));
 };
 
 const one = chosen();

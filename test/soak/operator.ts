@@ -15,6 +15,7 @@ import { ResourceMetricsStore } from '../../src/knowledge/resource-metrics.ts';
 import { Loop } from '../../src/manager/loop.ts';
 import { Ingest } from '../../src/monitor/otlp/ingest.ts';
 import { Normaliser } from '../../src/monitor/otlp/semantics/normalise.ts';
+import type { Notifier } from '../../src/notices/mail-room.ts';
 import { createDatabases } from '../../src/quorum/adapters/databases.ts';
 import {
   type InProcessAnalysis,
@@ -41,6 +42,7 @@ export interface Surroundings {
   readonly cluster: Pick<Cluster, 'clock' | 'server' | 'onChange'>;
   readonly port: ClusterPort;
   readonly scrapes: Scrapes | null;
+  readonly notifier: Notifier;
   /** Hears of errors that it logs, and of telemetry that it refuses. */
   readonly complain: (message: string) => void;
   /** Whether its Incidents get plots, which only the console needs. */
@@ -132,6 +134,7 @@ export class Operator {
         log: { debug: ignore, info: ignore, warn: ignore, error },
         ...{
           databases: createDatabases(''),
+          notifier: around.notifier,
           denials: () => [],
           detectorFailures: () => engine.failures(),
         },

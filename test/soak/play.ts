@@ -10,10 +10,12 @@ import { QUIET_S } from './draw.ts';
 import { type Episode, type Event, NAMESPACE, START_MS } from './episode.ts';
 import { kindOf, scheduleEvents } from './events/index.ts';
 import { Operator } from './operator.ts';
+import { Readings } from './readings.ts';
 import { Recorder } from './record.ts';
 import type { Export } from './telemetry/collector.ts';
 import { UNTRUSTED_NAMESPACE } from './telemetry/scrapes.ts';
 import { Telemetry } from './telemetry/telemetry.ts';
+import { Faults } from './world/faults.ts';
 import { Traffic } from './world/traffic.ts';
 import { type Pod, World } from './world/world.ts';
 
@@ -42,6 +44,8 @@ export interface Played {
   readonly world: World;
   readonly traffic: Traffic;
   readonly recorder: Recorder;
+  readonly faults: Faults;
+  readonly readings: Readings;
 }
 
 const installPolicies = ({ cluster: { server }, episode }: World): void => {
@@ -104,7 +108,14 @@ export const play = async (episode: Episode, options: PlayOptions = {}): Promise
   scheduleEvents(world);
   const { cluster, clock } = world;
   const [telemetry, recorder] = [new Telemetry(world), new Recorder(world)];
-  const traffic = new Traffic(world, telemetry);
+  const [faults, readings] = [new Faults(world), new Readings(world)];
+  const traffic = new Traffic(world, {
+    entered: (...request) => telemetry.entered(...request),
+    operation: (operation) => {
+      telemetry.operation(operation);
+      readings.add(operation);
+    },
+  });
   installPolicies(world);
   if (episode.approverS !== null) wakeApprover(world, episode.approverS);
   options.tape?.follow(cluster.server, () => clock.wallMs());
@@ -116,6 +127,7 @@ export const play = async (episode: Episode, options: PlayOptions = {}): Promise
     ...{
       cluster,
       port: { send },
+      notifier: recorder.notifier,
       scrapes: telemetry.scrapes,
       storesPlots: options.tape !== undefined,
     },
@@ -128,11 +140,13 @@ export const play = async (episode: Episode, options: PlayOptions = {}): Promise
   const queue: Export[] = [];
   for (let calmS = 0; world.nowS < episode.seconds && calmS < CALM_S; ) {
     world.step();
+    faults.step();
     queue.push(...telemetry.step());
     traffic.step();
     if (world.condition('away', 'operator') === undefined) {
       operator ??= new Operator(around, ++epoch, baselines);
       if (isOperatorDue(world)) await operator.step(queue.splice(0));
+      readings.step(operator.engine);
       options.tape?.sample(operator.engine, clock.wallMs());
     } else if (operator !== null) {
       baselines = world.condition('away', 'checkpoint') ? [] : operator.save();
@@ -144,5 +158,5 @@ export const play = async (episode: Episode, options: PlayOptions = {}): Promise
     await clock.advance(1_000);
   }
   operator?.kill();
-  return { world, traffic, recorder };
+  return { world, traffic, recorder, faults, readings };
 };

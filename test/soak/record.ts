@@ -3,11 +3,25 @@
 import type { HealingAction } from '../../src/api/healing-action.ts';
 import type { Incident } from '../../src/api/incident.ts';
 import type { ApiRequest } from '../../src/domain/cluster.ts';
+import type { Notifier } from '../../src/notices/mail-room.ts';
+import { parseReceivers } from '../../src/notices/receivers.ts';
 import type { ModelChange } from '../../src/simulate/api-server.ts';
 import { APPROVALS } from '../model/people.ts';
 import type { Program, World } from './world/world.ts';
 
 const ACTIONS = { group: 'homeostat.dev', resource: 'healingactions' } as const;
+
+const RECEIVERS = parseReceivers(
+  'receivers: [{ name: all, webhook: { url: "http://chat.test" } }]',
+);
+
+/** A notification, as a webhook got it. */
+export interface Message {
+  readonly atS: number;
+  readonly workload: string;
+  readonly title: string;
+  readonly text: string;
+}
 
 /** An action that changed something in the cluster. */
 export interface Action {
@@ -36,6 +50,17 @@ export class Recorder {
   readonly actions: Action[] = [];
   readonly incidents: Version<Incident>[] = [];
   readonly records: Version<HealingAction>[] = [];
+  readonly messages: Message[] = [];
+  readonly notifier: Notifier = {
+    receivers: async () => RECEIVERS,
+    post: async ({ body }) => {
+      const { workload, title, text } = body as Omit<Message, 'workload'> & {
+        workload: { name: string };
+      };
+      this.messages.push({ atS: this.#world.nowS, workload: workload.name, title, text });
+      return { kind: 'taken', body: '' };
+    },
+  };
   /** Errors that the operator logged, each with its first time. */
   readonly complaints = new Map<string, number>();
   readonly #world: World;

@@ -51,14 +51,14 @@ const incidentLines = ({ recorder }: Examined): Line[] =>
     const { cause, doubt } = status?.diagnosis ?? {};
     const reason = status?.state === 'Mitigating' ? '' : status?.reason;
     return [status?.state, reason, cause?.name, cause?.kind, doubt === undefined];
-  }).map(({ atS, object: { spec, status } }) => {
+  }).map(({ atS, object: { metadata, spec, status } }) => {
     const { cause, doubt, evidence = [], others = [] } = status?.diagnosis ?? {};
     const blame =
       cause &&
       `; cause ${cause.name}, ${cause.kind}, ${cause.percent} %${doubt ? ', in doubt' : ''}`;
     return {
       atS,
-      text: `Incident ${spec.subject.workload.name}/${spec.detector}: ${status?.state} ${status?.reason ?? ''}${blame ?? ''}`,
+      text: `Incident ${metadata.name} (${spec.subject.workload.name}/${spec.detector}): ${[status?.state, status?.reason, status?.outcome].filter(Boolean).join(' ')}${blame ?? ''}`,
       details: [
         ...[status?.message, status?.cause?.summary, doubt && `doubt: ${doubt}`],
         ...evidence.map(({ text }) => `evidence: ${text}`),
@@ -114,7 +114,7 @@ export const podWatcher = (lines: Line[]): ((world: World) => void) => {
 
 /** @param pods lines of `podWatcher`; with them the story also has the operator's messages */
 export const storyOf = (run: Examined, pods?: readonly Line[]): string => {
-  const { episode, schedule, world, findings } = run;
+  const { episode, schedule, world, recorder, findings } = run;
   const { seed, seconds, mode, approverS, sampled, intervals } = episode;
   const printed = new Set<string | undefined>([undefined, '']);
   const isNew = (detail: string | undefined): boolean =>
@@ -127,6 +127,11 @@ export const storyOf = (run: Examined, pods?: readonly Line[]): string => {
       return { atS, text: `** ${text}${size === 0 ? '' : `, size ${size}`}${end}` };
     }),
     ...world.kills.map(({ atS, pod }) => ({ atS, text: `** ${pod} is OOM-killed` })),
+    ...recorder.messages.map(({ atS, title, text }) => ({
+      atS,
+      text: `Message: ${title}`,
+      details: text.split('\n'),
+    })),
     ...[...(pods ?? []), ...incidentLines(run), ...actionLines(run)],
   ];
   return [

@@ -126,7 +126,7 @@ export const tallyText = (tally: ReturnType<typeof tallyOf>): string =>
       ({ name, share, passed, failed, apart, isMet, about, failedSeeds }) => [
         `${isMet ? 'ok    ' : 'FAILED'} ${name}: ${passed} of ${passed + failed}` +
           (share < 1 && passed > 0
-            ? `, ${((100 * passed) / (passed + failed)).toFixed(1)} % (${100 * share} % needed)`
+            ? `, ${((100 * passed) / (passed + failed)).toFixed(1)} % (${Math.round(100 * share)} % needed)`
             : '') +
           (apart > 0 ? `, and ${apart} counted apart` : ''),
         ...(Object.keys(about).length > 1

@@ -1,12 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Each oracle of the soak passes the operator as it is, and catches a bug that is planted in its requests. */
+/** Each oracle of the soak passes the operator as it is, and catches a bug that is planted in its requests or in what it wrote. */
 import { describe, expect, it } from 'vitest';
+import type { IncidentStatus } from '../../../src/api/incident.ts';
 import type { ApiRequest } from '../../../src/domain/cluster.ts';
 import { QUIET_S } from '../../soak/draw.ts';
 import type { Episode, Event, Service } from '../../soak/episode.ts';
 import { examine, failuresOf, shrink } from '../../soak/examine.ts';
 import { isMaskedRollout, isPlainRelease } from '../../soak/oracles/expectations.ts';
 import { ORACLES } from '../../soak/oracles/index.ts';
+import type { Run } from '../../soak/oracles/oracle.ts';
 import { scheduleOf } from '../../soak/oracles/schedule.ts';
 import { storyOf } from '../../soak/story.ts';
 
@@ -62,10 +64,69 @@ const PLANTED: Record<string, readonly [Episode, Bug]> = {
   'Error-free': [BAD_RELEASE, throwsAtIncidents],
 };
 
+/** Nobody approves, so the leak kills twice before its team releases a fix. */
+const NIGHT: Episode = {
+  ...episodeOf(3_300, event('leak-for-hours', 'linear', 330, { size: 900, forS: 2_100 })),
+  ...{ mode: 'Approve', services: [{ ...WEB, replicas: 1, rps: 0.5 }] },
+};
+
+const recording = (run: Run, more: Partial<Run['recorder']>): Run => ({
+  ...run,
+  recorder: { ...run.recorder, ...more } as Run['recorder'],
+});
+
+const writes =
+  (change: (status: IncidentStatus) => Partial<IncidentStatus>) =>
+  (run: Run): Run =>
+    recording(run, {
+      incidents: run.recorder.incidents.map(({ atS, object }) => ({
+        atS,
+        object: { ...object, status: { ...object.status!, ...change(object.status!) } },
+      })),
+    });
+
+/** These oracles read only what the operator wrote, so one run serves them all. */
+const MISWRITTEN: Record<string, (run: Run) => Run> = {
+  'One Incident': (run) =>
+    recording(run, {
+      incidents: run.recorder.incidents.map(({ atS, object }) => {
+        const uid = `after ${object.status?.occurrences?.oomKills} kills`;
+        return { atS, object: { ...object, metadata: { ...object.metadata, uid } } };
+      }),
+    }),
+  'Few messages': (run) =>
+    recording(run, { messages: run.recorder.messages.flatMap((each) => [each, each, each]) }),
+  'Truly resolved': writes(({ occurrences }) =>
+    occurrences?.oomKills ? { state: 'Resolved' } : {},
+  ),
+  Attributed: writes(({ outcome }) => (outcome ? { outcome: 'Healed' } : {})),
+  Current: writes(({ occurrences }) => ({ occurrences: { ...occurrences!, oomKills: 1 } })),
+  'Asked in time': (run) =>
+    recording(run, {
+      records: run.recorder.records.map((each) => ({ ...each, atS: each.atS + 600 })),
+    }),
+  'True numbers': (run) => {
+    const all = run.readings.all.map((each) => ({ ...each, figures: { p95: 4.8 } }));
+    return { ...run, readings: { all } as unknown as Run['readings'] };
+  },
+  'No false storm': writes(() => ({ reason: 'StormActive' })),
+};
+
 describe('the oracles of the soak', () => {
   const sound = new Map<Episode, ReturnType<typeof examine>>();
 
-  it.each(ORACLES.map(({ name }) => name))('%s catches a planted bug', async (name) => {
+  it.each(ORACLES.filter(({ name }) => !(name in PLANTED)))(
+    '$name catches a wrong record',
+    async ({ name, check }) => {
+      sound.set(NIGHT, sound.get(NIGHT) ?? examine(NIGHT));
+      const run = await sound.get(NIGHT)!;
+      const resultsOf = (each: Run) => new Set(check(each).map(({ result }) => result));
+      expect(resultsOf(run), storyOf(run)).toEqual(new Set(['passed']));
+      expect(resultsOf(MISWRITTEN[name]!(run))).toContain('failed');
+    },
+  );
+
+  it.each(Object.keys(PLANTED))('%s catches a planted bug', async (name) => {
     const [episode, tamper] = PLANTED[name]!;
     sound.set(episode, sound.get(episode) ?? examine(episode));
     const resultsOf = async (run: ReturnType<typeof examine>) =>

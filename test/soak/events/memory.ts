@@ -6,7 +6,7 @@ import type { Growth } from '../world/memory.ts';
 import type { World } from '../world/world.ts';
 import type { EventKind } from './event-kind.ts';
 
-const SHAPES = ['linear', 'sawtooth', 'bursts'] as const;
+export const SHAPES = ['linear', 'sawtooth', 'bursts'] as const;
 const CEILINGS: readonly Ceiling[] = [
   ...([
     'GOMEMLIMIT',
@@ -31,7 +31,8 @@ export const leakOf = (world: World, { service, variant, size }: Event, event: n
 const fullHeapOf = ({ ceiling }: Service): number =>
   ceiling === null ? 1 : ceiling.share + (ceiling.by === 'GOMEMLIMIT' ? 0.005 : 0.06);
 
-const growAll = (world: World, service: string, growth: Growth, forS: number): void => {
+/** Every process of the service grows from now on, and so does each that starts within `forS`. */
+export const growAll = (world: World, service: string, growth: Growth, forS: number): void => {
   for (const pod of world.cluster.podsOf(service)) world.grow(pod, growth);
   world.during(world.live(service).growths, growth, forS);
 };

@@ -85,17 +85,22 @@ const replacementS = ({ intervals }: Episode, spec: Service): number =>
 const isLeak = ({ kind, variant }: Scheduled): boolean =>
   kind.startsWith('leak') || variant === 'leak';
 
-/** The leak is observed for five minutes before it would kill, and no rollout, node trouble or outage is in the way. */
-export const isPlainLeak = ({ episode, schedule }: Plan, event: Scheduled): boolean => {
-  const { spec, atS, forS, killS } = event;
+/** The leak is observed for five minutes before it would kill, and no rollout, node trouble or outage is in the way until `untilS`. */
+export const isPlainLeakIn = (
+  mode: Episode['mode'],
+  { episode, schedule }: Plan,
+  event: Scheduled,
+  untilS = Math.max(event.killS, event.atS + event.forS),
+): boolean => {
+  const { spec, atS, killS } = event;
   const isInTheWay = (other: Scheduled): boolean =>
     other !== event &&
     other.touches.includes(spec.name) &&
     !['requests', 'memory'].includes(other.changes) &&
-    overlaps(other, killS - HURTS_S, Math.max(killS, atS + forS));
+    overlaps(other, killS - HURTS_S, untilS);
   return (
     isLeak(event) &&
-    episode.mode === 'Auto' &&
+    episode.mode === mode &&
     spec.telemetry !== 'none' &&
     killS < Infinity &&
     killS - atS >= HURTS_S &&
@@ -140,7 +145,7 @@ export const followsKill = (plan: Plan, { spec }: Scheduled, atS: number): boole
       isLeak(other) &&
       other.spec === spec &&
       other.killS <= atS &&
-      (!isPlainLeak(plan, other) || whyIncurable(plan, other) !== null),
+      (!isPlainLeakIn('Auto', plan, other) || whyIncurable(plan, other) !== null),
   );
 
 /** An unseen fault begins as the last old pod of this rollout goes, which looks exactly like a bad release. */

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 import {
   HEALED_WITHIN_S,
-  isPlainLeak,
+  isPlainLeakIn,
   isPlainRelease,
   visibleFromS,
   whyIncurable,
@@ -12,7 +12,7 @@ import type { Scheduled } from './schedule.ts';
 /** A fault that the policy cannot cure is counted apart, whatever became of it. */
 const checkEach = (
   run: Run,
-  isPlain: typeof isPlainLeak,
+  isPlain: typeof isPlainRelease,
   check: (event: Scheduled) => Check,
 ): readonly Check[] =>
   run.schedule
@@ -43,6 +43,8 @@ export const healedReleases: Oracle = {
       };
     }),
 };
+
+const isPlainLeak: typeof isPlainRelease = (plan, event) => isPlainLeakIn('Auto', plan, event);
 
 /** No container of a plain leak is killed. */
 export const healedLeaks: Oracle = {

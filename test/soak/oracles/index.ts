@@ -1,9 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
+import { askedInTime, current } from './current.ts';
+import { attributed, trulyResolved } from './ended.ts';
+import { grouped, quiet } from './grouped.ts';
 import { healedLeaks, healedReleases } from './healed.ts';
 import { needed } from './needed.ts';
 import { type Oracle, timeOf } from './oracle.ts';
 import { reported } from './reported.ts';
 import { settled } from './settled.ts';
+import { supported } from './supported.ts';
+import { unblocked } from './unblocked.ts';
 
 /** The operator logs no error, no trigger throws, and all telemetry can be decoded. */
 const errorFree: Oracle = {
@@ -24,6 +29,7 @@ export const ORACLES: readonly Oracle[] = [
   healedReleases,
   healedLeaks,
   reported,
+  ...[grouped, quiet, trulyResolved, attributed, current, askedInTime, supported, unblocked],
   settled,
   errorFree,
 ];

@@ -15,10 +15,7 @@ export const settled: Oracle = {
     if (schedule.some(({ untilS }) => untilS + QUIET_S > episode.seconds)) return [];
     const { server } = world.cluster;
     const left = [
-      // Escalated is a final state.
-      ...server
-        .peek(ours('incidents'))
-        .filter(({ status }) => !['Resolved', 'Escalated'].includes(status?.state)),
+      ...server.peek(ours('incidents')).filter(({ status }) => status?.state !== 'Resolved'),
       ...server
         .peek(ours('healingactions'))
         .filter(({ status }) => OPEN_PHASES.includes(status?.phase)),

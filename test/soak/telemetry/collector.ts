@@ -1,12 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 /** SDKs and a Collector with the kubeletstats receiver: what the pods did, as OTLP requests. */
 import type { SignalKind } from '../../../src/domain/telemetry.ts';
-import type { Process } from '../cluster/kubelet.ts';
 import { isTraced, NAMESPACE } from '../episode.ts';
 import { CONTAINER } from '../world/manifests.ts';
 import type { Operation } from '../world/traffic.ts';
 import type { Live, Pod, World } from '../world/world.ts';
-import { BOUNDS, type Histograms } from './histograms.ts';
+import type { Histograms } from './histograms.ts';
 import { Writer } from './protobuf.ts';
 import { isDue, workingSet } from './sampling.ts';
 import { flagFields, spanFields } from './span-fields.ts';
@@ -27,14 +26,14 @@ const cached = <Key, Value>(cache: Map<Key, Value>, key: Key, make: () => Value)
 /** What is sent while the Collector is away is lost. */
 export class Collector {
   readonly #world: World;
-  readonly #histogramsOf: (process: Process) => Histograms;
+  readonly #histogramsOf: (pod: Pod) => Histograms;
   readonly #writers = { traces: new Writer(), metrics: new Writer(), logs: new Writer() };
   readonly #resources = new Map<Pod, Uint8Array>();
   readonly #fields = new Map<string, Uint8Array>();
   readonly #loggedFlags = new Map<Live, number>();
   readonly #spans = new Map<Pod, { readonly operation: Operation; readonly flag: number }[]>();
 
-  constructor(world: World, histogramsOf: (process: Process) => Histograms) {
+  constructor(world: World, histogramsOf: (pod: Pod) => Histograms) {
     [this.#world, this.#histogramsOf] = [world, histogramsOf];
   }
 
@@ -142,20 +141,21 @@ export class Collector {
       );
     }
     if (spec.telemetry === 'traces+metrics' && isDue(world, sdkS, pod.name))
-      metric('http.server.request.duration', 's', 9, () => this.#writeHistograms(pod.process!));
+      metric('http.server.request.duration', 's', 9, () => this.#writeHistograms(pod));
   }
 
-  #writeHistograms(process: Process): void {
+  #writeHistograms(pod: Pod): void {
+    const histograms = this.#histogramsOf(pod);
     const writer = this.#writers.metrics;
-    for (const { route, status, count, sumS, buckets } of this.#histogramsOf(process).all())
+    for (const { route, status, count, sumS, buckets } of histograms.all())
       writer.message(1, () => {
         writer
-          .time(2, process.startedMs)
+          .time(2, pod.process!.startedMs)
           .time(3, this.#world.clock.wallMs())
           .fixed64(4, count)
           .double(5, sumS);
         for (const bucket of buckets) writer.fixed64(6, bucket);
-        for (const bound of BOUNDS) writer.double(7, bound);
+        for (const bound of histograms.bounds) writer.double(7, bound);
         writer.attributes(9, {
           'http.request.method': 'GET',
           'http.route': route,

@@ -2,9 +2,9 @@
 import type { Process } from '../cluster/kubelet.ts';
 import { isScraped, type Service } from '../episode.ts';
 import type { Operation, Outcome, Witness } from '../world/traffic.ts';
-import type { World } from '../world/world.ts';
+import type { Pod, World } from '../world/world.ts';
 import { Collector, type Export } from './collector.ts';
-import { Histograms } from './histograms.ts';
+import { BOUNDS, DEFAULT_BOUNDS, Histograms } from './histograms.ts';
 import { MetricsServer } from './sampling.ts';
 import { Scrapes } from './scrapes.ts';
 
@@ -13,13 +13,15 @@ export class Telemetry implements Witness {
   readonly metricsServer: MetricsServer;
   /** `null`: the cluster has no Prometheus. */
   readonly scrapes: Scrapes | null;
+  readonly #world: World;
   readonly #collector: Collector;
   readonly #histograms = new WeakMap<Process, Histograms>();
 
   constructor(world: World) {
+    this.#world = world;
     this.metricsServer = new MetricsServer(world);
     this.scrapes = world.episode.services.some(isScraped) ? new Scrapes(world) : null;
-    this.#collector = new Collector(world, (process) => this.#histogramsOf(process));
+    this.#collector = new Collector(world, (pod) => this.#histogramsOf(pod));
   }
 
   operation(operation: Operation): void {
@@ -28,7 +30,7 @@ export class Telemetry implements Witness {
     if (peer !== null) return;
     this.scrapes?.served(operation);
     if (service.spec.telemetry === 'traces+metrics')
-      this.#histogramsOf(pod.process!).observe(route, outcome, endMs - startMs);
+      this.#histogramsOf(pod).observe(route, outcome, endMs - startMs);
   }
 
   entered(service: Service, ms: number, outcome: Outcome): void {
@@ -42,8 +44,10 @@ export class Telemetry implements Witness {
     return this.#collector.step();
   }
 
-  #histogramsOf(process: Process): Histograms {
-    if (!this.#histograms.has(process)) this.#histograms.set(process, new Histograms());
+  #histogramsOf(pod: Pod): Histograms {
+    const process = pod.process!;
+    const bounds = this.#world.serviceOf(pod).spec.hasDefaultBuckets ? DEFAULT_BOUNDS : BOUNDS;
+    if (!this.#histograms.has(process)) this.#histograms.set(process, new Histograms(bounds));
     return this.#histograms.get(process)!;
   }
 }

@@ -38,6 +38,8 @@ export interface Live {
   readonly defects: Set<Defect>;
   /** Growth of every process that starts now. */
   readonly growths: Set<Growth>;
+  /** Every process exits so long after its start, whatever its template. */
+  readonly crashes: Set<{ readonly afterS: number }>;
   /** Each multiplies the requests from outside. */
   readonly loads: Set<{ readonly factor: number }>;
   /** Counts the changes of its feature flag. */
@@ -106,6 +108,7 @@ export class World {
       const sets = {
         defects: new Set<never>(),
         growths: new Set<never>(),
+        crashes: new Set<never>(),
         loads: new Set<never>(),
       };
       this.services.set(spec.name, { spec, capacity, ...sets, flag: 0, version: 0 });
@@ -214,6 +217,9 @@ export class World {
     for (const happen of this.#agenda.get(this.nowS) ?? []) happen();
     this.#agenda.delete(this.nowS);
     for (const pod of this.cluster.pods.values()) {
+      for (const { afterS } of this.serviceOf(pod).crashes)
+        if (this.isUp(pod) && this.clock.wallMs() - pod.process!.startedMs >= 1_000 * afterS)
+          pod.kill('Error', 1);
       if (!this.isUp(pod) || this.memoryShare(pod, this.clock.wallMs()) < 1) continue;
       const events = this.growthsOf(pod).map(({ event }) => event);
       this.kills.push({ atS: this.nowS, pod: pod.name, events });

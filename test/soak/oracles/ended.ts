@@ -1,0 +1,138 @@
+// SPDX-License-Identifier: Apache-2.0
+/** An Incident ends when its problem has ended, and says truly who ended it. */
+import type { Incident } from '../../../src/api/incident.ts';
+import { withDependencies } from '../episode.ts';
+import type { Version } from '../record.ts';
+import { type Check, type Oracle, type Run, timeOf } from './oracle.ts';
+import {
+  type History,
+  historiesOf,
+  type Problem,
+  resolutionsOf,
+  soleProblemOf,
+} from './problems.ts';
+
+/** A container that has leaked for so long can be seen to leak. */
+const VISIBLE_S = 300;
+/** So soon after a kill nothing is known about the next container. */
+const JUST_KILLED_S = 60;
+/** From a change of the template until the last old pod is gone. */
+const ROLLOUT_S = 300;
+
+/** Faults that hurt for as long as they last, whichever pods there are. */
+const STEADY = new Set([
+  ...['bad-release', 'bad-flag', 'bad-config-map', 'dependency', 'crash-for-hours'],
+]);
+
+type Rule = (run: Run, history: History, resolution: Version<Incident>) => string | null;
+
+const actionsOn = ({ recorder }: Run, services: readonly string[], fromS: number, toS: number) =>
+  recorder.actions.filter(
+    ({ service, atS }) => services.includes(service) && atS >= fromS && atS <= toS,
+  );
+
+/** Nobody can know that the first replacements of a workload's pods will leak too. */
+const whyStillLeaking: Rule = (run, { service, candidates, openedS }, { atS }) => {
+  const events = candidates.filter(({ isLeak }) => isLeak).map(({ event }) => event.index);
+  const isOwn = (event: number): boolean => events.includes(event);
+  const leaking = run.faults.leaks.filter(
+    ({ event, fromS, untilS }) => isOwn(event) && fromS <= atS && atS < untilS,
+  );
+  const known = leaking.find(({ fromS }) => atS - fromS >= VISIBLE_S);
+  if (known !== undefined) return `${known.pod} has been leaking since ${timeOf(known.fromS)}`;
+  const actions = actionsOn(run, [service], openedS, atS);
+  const kill = run.world.kills.findLast(
+    (each) => each.events.some(isOwn) && each.atS >= openedS && each.atS <= atS,
+  );
+  const lasts = candidates.some(({ isLeak, untilS }) => isLeak && untilS > atS + VISIBLE_S);
+  const isUntreated = kill !== undefined && actions.every((each) => each.atS < kill.atS - 60);
+  const isReplaced = kill !== undefined && candidates.some(({ event }) => event.replacedS <= atS);
+  if (isUntreated && (lasts || (atS - kill.atS < JUST_KILLED_S && !isReplaced)))
+    return `${kill.pod} was OOM-killed at ${timeOf(kill.atS)}, and nothing was done since`;
+  const { replicas } = run.world.live(service).spec;
+  return lasts && actions.length > replicas
+    ? 'the leak has returned after every replacement'
+    : null;
+};
+
+const whyStillHurting: Rule = (_, history, { atS }) => {
+  const problem = soleProblemOf(history);
+  const isPresent =
+    problem !== undefined &&
+    !problem.isLeak &&
+    STEADY.has(problem.event.kind) &&
+    atS < problem.untilS;
+  return isPresent ? `the ${problem.event.kind} lasts until ${timeOf(problem.untilS)}` : null;
+};
+
+const wasCuredByOperator = (run: Run, { event, untilS }: Problem, atS: number): boolean =>
+  untilS <= atS &&
+  run.recorder.actions.some(
+    (action) =>
+      action.ends.includes(event.index) &&
+      untilS - action.atS <= ROLLOUT_S &&
+      // Its team's fix may have come in the same minutes.
+      (event.kind === 'leak' || untilS < Math.min(event.replacedS, event.atS + event.forS)),
+  );
+
+/** Its team released a fix, and the pods that had the fault went with that release. */
+const wasFixedByRelease = (run: Run, { event, untilS }: Problem, atS: number): boolean =>
+  (event.kind === 'bad-release' || event.kind === 'leak-for-hours') &&
+  untilS >= event.atS + event.forS &&
+  untilS <= atS &&
+  actionsOn(run, [event.service], untilS - ROLLOUT_S, atS).length === 0;
+
+/** Kinds of event that end without a change of any object. */
+const PASSING = new Set(['dependency', 'overload', 'traffic-peak', 'bad-node']);
+
+const whyMisattributed: Rule = (run, history, { atS, object: { status, spec } }) => {
+  const { outcome, reason } = status!;
+  const problem = soleProblemOf(history);
+  const reach = withDependencies(run.episode, history.service);
+  const ours = actionsOn(run, reach, problem?.fromS ?? 0, atS);
+  if (reason === 'SubjectGone' && ours.some(({ pod }) => pod === spec.subject.pod.name) && !outcome)
+    return 'Homeostat replaced its pod';
+  if (outcome === undefined) return 'it has no outcome';
+  if (outcome === 'Healed') return ours.length === 0 ? 'Homeostat did nothing' : null;
+  if (problem === undefined || outcome === 'NoLongerObserved') return null;
+  if (wasCuredByOperator(run, problem, atS)) return 'Homeostat ended the fault';
+  if (outcome === 'GoneByItself')
+    return wasFixedByRelease(run, problem, atS) ? 'a release ended the fault' : null;
+  const isAlone = run.schedule.every(
+    (other) => other === problem.event || other.untilS < problem.fromS || other.atS > atS,
+  );
+  return isAlone && PASSING.has(problem.event.kind) ? 'nobody changed anything' : null;
+};
+
+const checkResolutions = (run: Run, ruleOf: (history: History) => Rule): readonly Check[] =>
+  historiesOf(run).flatMap((history) =>
+    resolutionsOf(history).map((resolution): Check => {
+      const why = ruleOf(history)(run, history, resolution);
+      const { outcome, reason } = resolution.object.status!;
+      return {
+        about: outcome ?? reason ?? '',
+        result: why === null ? 'passed' : 'failed',
+        message: `the Incident ${history.name} is Resolved (${outcome ?? reason}) at ${timeOf(resolution.atS)}, but ${why}`,
+      };
+    }),
+  );
+
+/** No Incident is Resolved while its problem lasts. One that says that it is no longer observed claims no recovery. */
+export const trulyResolved: Oracle = {
+  name: 'Truly resolved',
+  share: 1,
+  check: (run) =>
+    checkResolutions(run, ({ isLeak }) => (_, history, resolution) => {
+      const isBlind = resolution.object.status?.outcome === 'NoLongerObserved';
+      return isBlind
+        ? null
+        : (isLeak ? whyStillLeaking : whyStillHurting)(run, history, resolution);
+    }),
+};
+
+/** The outcome of an Incident names who really ended the problem. */
+export const attributed: Oracle = {
+  name: 'Attributed',
+  share: 1,
+  check: (run) => checkResolutions(run, () => whyMisattributed),
+};

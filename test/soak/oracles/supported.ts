@@ -1,0 +1,63 @@
+// SPDX-License-Identifier: Apache-2.0
+import { rateOf, serviceOf, withDependencies } from '../episode.ts';
+import type { Reading } from '../readings.ts';
+import { type Check, type Oracle, type Run, timeOf } from './oracle.ts';
+import { overlaps } from './schedule.ts';
+
+/** The window of a reading, and the time that an export or a scrape may be late. */
+const WINDOW_S = 300 + 120;
+/** With fewer requests in the telemetry, chance alone can be off by more than the factors below. */
+const ENOUGH = 100;
+/** The widest bucket of a well-chosen histogram spans a factor of 2.5. */
+const FACTORS = { p50: 3, p95: 3, perSecond: 1.6 } as const;
+
+/** Only outages of the telemetry and restarts of the operator may fall into the window, so the truth is steady. */
+const isSteady = ({ episode, schedule }: Run, { service, atS }: Reading): boolean => {
+  const spec = serviceOf(episode, service);
+  const share = spec.telemetry === 'traces' ? episode.sampled : 1;
+  const related = episode.services
+    .map(({ name }) => withDependencies(episode, name))
+    .filter((reach) => reach.includes(service))
+    .flat();
+  return (
+    spec.telemetry !== 'ingress' &&
+    300 * share * rateOf(episode, service) >= ENOUGH &&
+    !schedule.some(
+      (event) =>
+        event.changes !== 'sight' &&
+        event.touches.some((name) => related.includes(name)) &&
+        overlaps(event, atS - WINDOW_S - (event.changes === 'memory' ? Infinity : 0), atS),
+    )
+  );
+};
+
+const checkReading = (run: Run, { service, atS, figures, durations }: Reading): Check[] => {
+  const quantile = (share: number): number => durations[Math.floor(share * durations.length)]!;
+  const truth = {
+    p50: quantile(0.5),
+    p95: quantile(0.95),
+    perSecond: rateOf(run.episode, service),
+  };
+  return (['p50', 'p95', 'perSecond'] as const).flatMap((about): Check[] => {
+    const value = figures[about] ?? null;
+    if (value === null) return [];
+    const isClose = Math.abs(Math.log(value / truth[about])) <= Math.log(FACTORS[about]);
+    const message = `at ${timeOf(atS)} ${about} of ${service} reads ${value.toPrecision(2)}, and is ${truth[about].toPrecision(2)}`;
+    return [{ about, result: isClose ? 'passed' : 'failed', message }];
+  });
+};
+
+/** A percentile or a rate is close to the truth, or unknown. One check stands for all readings of a service. */
+export const supported: Oracle = {
+  name: 'True numbers',
+  share: 0.99,
+  check: (run) =>
+    [...Map.groupBy(run.readings.all, ({ service }) => service).values()].flatMap((readings) => {
+      const checks = readings
+        .filter((each) => each.durations.length > 0 && isSteady(run, each))
+        .flatMap((each) => checkReading(run, each));
+      return [...Map.groupBy(checks, ({ about }) => about).values()].map(
+        (all) => all.find(({ result }) => result === 'failed') ?? all[0]!,
+      );
+    }),
+};
