@@ -70,7 +70,9 @@ const endsOf = ({ pod, container }: PodContainer): number => {
   const { restartCount, startedAtMs, lastTermination } = container;
   const isShuttingDown = pod.deleting || pod.phase === 'Failed' || pod.phase === 'Succeeded';
   const isWaiting = startedAtMs === null && lastTermination !== null;
-  return restartCount + Number(isWaiting && !isShuttingDown);
+  return (
+    restartCount + Number(isWaiting && (!isShuttingDown || lastTermination.reason === 'OOMKilled'))
+  );
 };
 
 /** Returns how many terminations of a container that has no entry yet came before the Incident. */

@@ -89,8 +89,7 @@ const takeCensus = (hour: number): Census => {
   const sinceMs = crowd.clock.wallMs() - WINDOW_MS - LATE_MS;
   const recent = (times: readonly number[]): number => times.filter((ms) => ms > sinceMs).length;
   const isTerminal = ({ status }: ModelObject): boolean => TERMINAL.includes(status?.phase);
-  const isClosed = ({ status }: ModelObject): boolean =>
-    ['Resolved', 'Escalated'].includes(status?.state);
+  const isClosed = ({ status }: ModelObject): boolean => status?.state === 'Resolved';
   const isGood = ({ status }: ModelObject): boolean => status?.phase === 'Succeeded';
   const limit = LIMITS.successful + LIMITS.failed;
   // What is open does not expire, however old; what ended inside the window may have begun before it.
@@ -169,7 +168,6 @@ describe(`over ${SIZE}`, () => {
       'healingactions Succeeded Effective',
       'healingactions Failed Ineffective',
       'incidents Resolved Effective',
-      'incidents Escalated',
     ]) {
       expect(deleted).toContain(outcome);
     }

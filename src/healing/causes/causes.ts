@@ -29,6 +29,7 @@ import {
   symptomsIn,
   workloadUidOf,
 } from './cases.ts';
+import { isUnexplained, withCoincidence } from './coincidence.ts';
 import { concurrencyCases } from './concurrency-cases.ts';
 import { ConfigMapEdits } from './configmap-edits.ts';
 import { updateDiagnosis, updateGroupDiagnosis } from './diagnosis.ts';
@@ -218,7 +219,9 @@ export class RootCauseController {
     });
     return [
       ...own,
-      ...others.map((found) => this.#deadlocks.attach(withGroup(found, groups, nowMs))),
+      ...others.map((found) =>
+        this.#deadlocks.attach(withGroup(withCoincidence(found, incidents, nowMs), groups, nowMs)),
+      ),
     ];
   }
 
@@ -249,7 +252,21 @@ export class RootCauseController {
         .filter(({ spec }) => spec.since !== undefined)
         .map(({ spec }) => spec.subject.workload.uid),
     );
-    return without.flatMap((found) => {
+    // The unexplained cases of a namespace open one after the other, and last, because each may join an earlier one.
+    const inTurn = [
+      ...Map.groupBy(without, ({ symptoms }) => symptoms[0].subject.pod.namespace).values(),
+    ].flatMap((own) => {
+      const explained = own.filter((found) => !isUnexplained(found));
+      const isOverdue = (found: FaultCase) => nowMs - sinceMs(found.symptoms[0]) >= OVERDUE_MS;
+      const next = own
+        .filter(isUnexplained)
+        .sort((a, b) => sinceMs(a.symptoms[0]) - sinceMs(b.symptoms[0]));
+      return [
+        ...explained,
+        ...next.filter((found, at) => at + explained.length === 0 || isOverdue(found)),
+      ];
+    });
+    return inTurn.flatMap((found) => {
       const { symptoms } = found;
       const waitedMs =
         nowMs - symptoms.reduce((first, each) => Math.min(first, sinceMs(each)), nowMs);
@@ -310,7 +327,13 @@ export class RootCauseController {
   /** The healing controller handles the leak. This only adds the affected workloads to its Incident. */
   async #addToLeak(incident: Incident, cases: readonly FaultCase[]): Promise<void> {
     const { status, metadata } = incident;
-    const [found] = cases;
+    const { uid } = incident.spec.subject.workload;
+    const found = cases.find(
+      ({ disturbance }) =>
+        disturbance !== null &&
+        isRootOf(disturbance, uid) &&
+        (isSure(disturbance) || disturbance.suspects[0].kind === 'Memory'),
+    );
     if (status === undefined || found === undefined) return;
     await this.#incidents.amend(incident, {
       diagnosis: updateDiagnosis(metadata.namespace, found, status.diagnosis, { stage: 'settled' }),
@@ -356,6 +379,7 @@ export class RootCauseController {
       evidence,
       actions,
       podsOf: ({ uid }) => state.podsOf(uid),
+      coinciding: cases.filter((each) => !ownsIncident(each) && isUnexplained(each)),
       containers: containersOf(state, incident),
       historyOf: (uid) => ({
         pods: state

@@ -35,6 +35,7 @@ import { isAwaitingApproval, isOpen, isSuspending, phaseOf } from '../../objects
 import { workloadOfEvidence } from '../../objects/released-text.ts';
 import type { AdviceFacts } from './advice.ts';
 import { type FaultCase, isFinding, symptomsIn, workloadUidOf } from './cases.ts';
+import { listingCoincidences } from './coincidence.ts';
 import { doubtAbout, type Stage, updateDiagnosis } from './diagnosis.ts';
 import { describeAction, endingOf, type HistoryLookup } from './ending.ts';
 import { causeOfFinding, whyNoRemedy } from './findings.ts';
@@ -49,6 +50,8 @@ export interface FaultCaseInput extends Pick<AdviceFacts, 'podsOf'> {
   readonly evidence: Evidence | null;
   /** False if the workload, policy or trigger no longer exists. */
   readonly isWatched: boolean;
+  /** Unexplained cases of other workloads that began at the same time. */
+  readonly coinciding: readonly FaultCase[];
   /** The containers of its workload. */
   readonly containers: readonly PodContainer[];
   readonly historyOf: HistoryLookup;
@@ -289,6 +292,7 @@ const ownReport = (input: FaultCaseInput): IncidentReport => {
     found && !finding
       ? updateDiagnosis(namespace, found, before.diagnosis, { stage, podsOf })
       : null;
+  const known = diagnosis ?? before.diagnosis;
   const symptoms = found && symptomsIn(namespace, found);
   const findings = symptoms?.flatMap(({ concurrency = [] }) => concurrency) ?? [];
   const standing = withHistory(standingOf(input, diagnosis), before);
@@ -298,7 +302,14 @@ const ownReport = (input: FaultCaseInput): IncidentReport => {
     foldedInto: found === null ? before.foldedInto : undefined,
     ...standing,
     message: messageOf(standing, input),
-    ...(diagnosis && { diagnosis, cause: causeOf(diagnosis) }),
+    ...(diagnosis && { cause: causeOf(diagnosis) }),
+    diagnosis:
+      known &&
+      listingCoincidences(
+        known,
+        known.cause?.name ?? incident.spec.subject.workload.name,
+        input.coinciding,
+      ),
     ...(finding && { cause: causeOfFinding(finding, before.cause) }),
     ...countsOf(input, before.reason !== standing.reason),
   };

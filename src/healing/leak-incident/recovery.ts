@@ -34,9 +34,14 @@ export const fillingMs = (row: RecordedLeak): number => {
 export const probationMs = (status: IncidentStatus): number =>
   MARGIN * Math.max(fillingMs(status.evidence?.[0]), Math.min(MAX_PERIOD_MS, periodMs(status)));
 
-/** Returns whether a run surely grows about as fast as the recorded leak, whatever the detector calls that. */
+/** Returns whether the detector calls a run's growth a leak, which it does before it fires. */
+export const isLeakClass = (evidence: Evidence | null): boolean =>
+  (LEAK_CLASSES as ReadonlySet<string>).has(evidence?.classification ?? '');
+
+/** Returns whether a run surely grows about as fast as the recorded leak, or leaks at a comparable rate. */
 export const growsLike = (row: RecordedLeak, now: Evidence | null): boolean =>
-  (now?.measures['slopeLowBytesPerSecond'] ?? 0) >= slopeOf(row) / 2;
+  now !== null &&
+  (now.measures['slopeLowBytesPerSecond'] ?? 0) >= slopeOf(row) / (isLeakClass(now) ? 8 : 2);
 
 /** Returns whether a run, which started at `startedMs`, does not have the recorded leak. */
 export const isFreeOf = (
@@ -57,7 +62,7 @@ export const isFreeOf = (
     slopeHighBytesPerSecond < slopeOf(row) / 2 &&
     (hasGivenBack || ageMs >= Math.min(trendAgeMs, VISIBLE_SHARE * fillingMs(row)));
   const hasOutlived =
-    !(LEAK_CLASSES as ReadonlySet<string>).has(now.classification) &&
+    !isLeakClass(now) &&
     nowMs - Math.max(startedMs, Date.parse(row.observedAt)) >= MARGIN * fillingMs(row);
   return isFlat || hasOutlived;
 };

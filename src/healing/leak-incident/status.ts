@@ -118,6 +118,8 @@ const lastTried = ({ actions, status }: Leak): HealingAction | undefined =>
     (record) =>
       isLiveFix(record) &&
       (phaseOf(record) === 'Succeeded' || UNSUCCESSFUL.has(phaseOf(record))) &&
+      // A rollout, or the next restart, took the replacement away: its successor will show how the leak goes on.
+      record.status?.reason !== 'ReplacementLost' &&
       (record.status?.finishedAt ?? '') >= (status.occurrences.lastOccurredAt ?? ''),
   );
 
