@@ -41,13 +41,14 @@ const checkReading = (run: Run, { service, atS, figures, durations }: Reading): 
   return (['p50', 'p95', 'perSecond'] as const).flatMap((about): Check[] => {
     const value = figures[about] ?? null;
     if (value === null) return [];
-    const isClose = Math.abs(Math.log(value / truth[about])) <= Math.log(FACTORS[about]);
-    const message = `at ${timeOf(atS)} ${about} of ${service} reads ${value.toPrecision(2)}, and is ${truth[about].toPrecision(2)}`;
+    const { low, high } = typeof value === 'number' ? { low: value, high: value } : value;
+    const isClose = low / FACTORS[about] <= truth[about] && truth[about] <= high * FACTORS[about];
+    const message = `at ${timeOf(atS)} ${about} of ${service} reads ${[...new Set([low, high])].map((each) => each.toPrecision(2)).join(' to ')}, and is ${truth[about].toPrecision(2)}`;
     return [{ about, result: isClose ? 'passed' : 'failed', message }];
   });
 };
 
-/** A percentile or a rate is close to the truth, or unknown. One check stands for all readings of a service. */
+/** A percentile or a rate, or its range, is close to the truth, or unknown. One check stands for all readings of a service. */
 export const supported: Oracle = {
   name: 'True numbers',
   share: 0.99,
