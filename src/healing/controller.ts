@@ -370,10 +370,9 @@ export class HealingController {
     const { namespace } = policy.metadata;
     const [{ evidence, restartCount }] = runs as [LeakingRun];
     const earlier = leakIncidents(state.incidents(namespace)).get(leakKey(evidence)) ?? [];
-    const templates = runs.map(({ pod }) => pod.templateHash);
+    const pods = runs.map(({ pod }) => pod);
     const found =
-      ongoingOf(earlier, state.actions(namespace)) ??
-      recurringOf(earlier, templates, clock.wallMs());
+      ongoingOf(earlier, state.actions(namespace)) ?? recurringOf(earlier, pods, clock.wallMs());
     if (found !== undefined) return found.metadata.name;
     const diagnosis = diagnosisOf(nextName(evidence, earlier), evidence);
     const isOpened = await this.#incidents.open({

@@ -13,16 +13,15 @@ export const periodMs = ({ openedAt, occurrences }: IncidentStatus): number => {
 };
 
 /**
- * Returns whether a Resolved Incident opens again when its problem shows in a pod with this template.
+ * Returns whether a Resolved Incident is recent enough to open again.
  * @param buildUpMs how long the problem needs to show in a new container
  */
-export const isRecurrence = (
-  { status }: Incident,
-  template: string,
-  nowMs: UnixMs,
-  buildUpMs = 0,
-): boolean => {
-  if (status?.occurrences?.template !== template || status.reason === NOT_WATCHED) return false;
+export const isRecent = ({ status }: Incident, nowMs: UnixMs, buildUpMs = 0): boolean => {
+  if (status === undefined || status.reason === NOT_WATCHED) return false;
   const quietMs = Math.max(QUIET.leastMs, QUIET.periods * Math.max(periodMs(status), buildUpMs));
   return nowMs - Date.parse(status.closedAt ?? '') < quietMs;
 };
+
+/** Returns whether a Resolved Incident opens again when its problem shows in a pod with this template. */
+export const isRecurrence = (incident: Incident, template: string, nowMs: UnixMs): boolean =>
+  incident.status?.occurrences?.template === template && isRecent(incident, nowMs);

@@ -10,7 +10,7 @@ import type { Evidence } from '../../domain/evidence.ts';
 import { hashName } from '../../domain/hash-name.ts';
 import { oncePer } from '../../domain/once-per.ts';
 import { openedAtMs } from '../../incidents/occurrences.ts';
-import { isRecurrence } from '../../incidents/recurrence.ts';
+import { isRecent } from '../../incidents/recurrence.ts';
 import { isUnresolved } from '../../incidents/status.ts';
 import { isOpen } from '../../objects/healing-action.ts';
 import { fillingMs } from './recovery.ts';
@@ -54,19 +54,22 @@ export const ongoingOf = (
   );
 };
 
-/** Returns the Resolved Incident that a leak in pods with these templates opens again. */
+/**
+ * Returns the Resolved Incident that a leak in these pods opens again: one about the same template. Earlier releases
+ * stored no template, and resolved an Incident whenever the evidence paused; theirs must be about the same pod.
+ */
 export const recurringOf = (
   incidents: readonly Incident[],
-  templates: readonly string[],
+  pods: readonly { readonly uid: string; readonly templateHash: string }[],
   nowMs: UnixMs,
 ): Incident | undefined =>
-  incidents.findLast(
-    (each) =>
-      each.status?.outcome !== 'Merged' &&
-      templates.some((template) =>
-        isRecurrence(each, template, nowMs, fillingMs(each.status?.evidence?.[0])),
-      ),
-  );
+  incidents.findLast((each) => {
+    const { outcome, occurrences, evidence } = each.status ?? {};
+    const isSame = pods.some(({ uid, templateHash }) =>
+      occurrences ? occurrences.template === templateHash : each.spec.subject.pod.uid === uid,
+    );
+    return isSame && outcome !== 'Merged' && isRecent(each, nowMs, fillingMs(evidence?.[0]));
+  });
 
 /** Names the next Incident of a leak after its earlier ones, so that a retry or a new leader cannot open a second. */
 export const nextName = (evidence: Evidence, earlier: readonly Incident[]): string =>

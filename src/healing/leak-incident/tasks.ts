@@ -56,8 +56,8 @@ class LeakUpdate {
     const ongoing = ongoingOf(incidents, actions);
     const runs = this.#runsOf(ongoing ?? incidents[0]);
     const leaking = runs.filter(({ pod, evidence }) => evidence?.firing === true && !pod.deleting);
-    const templates = leaking.map(({ pod }) => pod.templateHash);
-    const incident = ongoing ?? recurringOf(incidents, templates, nowMs);
+    const pods = leaking.map(({ pod }) => pod);
+    const incident = ongoing ?? recurringOf(incidents, pods, nowMs);
     if (incident === undefined) return;
     const desiredReplicas = this.#desiredReplicas(incident, runs);
     const report = leakReport({ incident, runs, actions, desiredReplicas, nowMs });

@@ -101,6 +101,19 @@ describe('a leak in the program', () => {
     expect(await resolved()).toMatchObject({ outcome: 'FixedBySomeone', reason: 'SubjectGone' });
   });
 
+  it('reopens the Incident that an earlier release resolved while its pod went on leaking', async () => {
+    open('Approve');
+    await until(() => status()?.reason === 'AwaitingApproval');
+    const [first] = structuredClone(world.all('incidents')) as [ModelObject];
+    const { openedAt } = first.status;
+    const stored = { state: 'Resolved', reason: 'SignalCleared', openedAt, closedAt: openedAt };
+    world.operator.kill();
+    world.server.put(INCIDENTS, { ...first, status: stored });
+    await world.restart();
+    await until(() => world.all('incidents').some((each) => each.status?.occurrences));
+    expect(world.all('incidents')).toMatchObject([{ status: { reason: 'AwaitingApproval' } }]);
+  });
+
   it('merges the Incidents that an earlier release opened for each pod, and keeps their requests', async () => {
     open('Approve', 2);
     await until(() => world.all('healingactions').length === 2 && status() !== undefined);
