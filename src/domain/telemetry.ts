@@ -88,6 +88,8 @@ export const SPAN_TRAIT = {
   abandoned: 16,
   /** A client span that failed without a response. */
   unanswered: 32,
+  /** A client span that did not fail, but got an error code: HTTP 404, gRPC NOT_FOUND. */
+  rejected: 64,
 } as const;
 
 /** Who sent spans: one for each resource of a request. */
@@ -166,7 +168,7 @@ export interface SpanRows {
   statementText?(row: number): string;
   /** Returns whether a row's request went to this URL path, whatever its query. */
   hasPath?(row: number, path: string): boolean;
-  /** Why a row failed, in its own words with values masked: `HTTP 500, KeyError`. Slow: for failed spans only. */
+  /** Why a row failed, in its own words with values masked: `HTTP 500, KeyError`. Slow: for failed and rejected spans only. */
   errorText?(row: number): string;
   /** The exception and status message of a row, values and all: to be matched, never kept. */
   exceptionText?(row: number): string;

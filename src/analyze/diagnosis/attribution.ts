@@ -14,6 +14,7 @@ import {
   TELLING_PART,
 } from './finding.ts';
 import type { Situation } from './situation.ts';
+import { isTogether } from './troubled.ts';
 
 /** Rewrites the findings of a situation. */
 export type Rule = (findings: readonly Finding[], situation: Situation) => readonly Finding[];
@@ -105,6 +106,23 @@ const changedCaller = toCaller((ofCall, { caller, callee }, { changes }) => {
   );
 });
 
+/**
+ * A callee that fails may answer with any code, such as 404 for every error of its database. A caller that then fails
+ * has no error of its own, unless its change may have made it ask for the wrong thing.
+ */
+const rejectedCalls: Rule = (findings, { changes }) => {
+  const at = byParty(findings);
+  return findings.map((each) => {
+    const isLetDown =
+      each.rejectedBy !== undefined &&
+      at
+        .get(each.rejectedBy)
+        ?.some((other) => other.family === 'failing' && isTogether(other, each)) &&
+      !isBehind([each], changes.get(each.at));
+    return isLetDown ? { ...each, family: 'failing' } : each;
+  });
+};
+
 /** The `slowQuery` trigger fires on the caller, but traces show at which end the statement is slow. */
 const firingQueries: Rule = (findings) =>
   findings.flatMap((each): readonly Finding[] => {
@@ -174,6 +192,7 @@ const logReactions: Rule = (findings, { calls }) => {
 export const RULES: Readonly<Record<string, Rule>> = {
   commonEnd,
   changedCaller,
+  rejectedCalls,
   firingQueries,
   changedMix,
   lastCalls,

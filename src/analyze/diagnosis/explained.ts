@@ -19,22 +19,19 @@ import {
   TIMEOUT_MS,
   totalImpact,
 } from './finding.ts';
-import { isAfter, type Surroundings, type Troubled } from './troubled.ts';
+import { isAfter, isTogether, type Surroundings, type Troubled } from './troubled.ts';
 
 /** For one party, gives the share of each of its findings that something else explains, from 0 to 1. */
 export type Discount = (self: Surroundings) => (finding: Finding) => number;
 
-/** A part of a whole, which may be nothing. */
-const shareOf = (part: number, whole: number): number => (part >= whole ? 1 : part / whole);
+/** How much of a whole a part covers; all of it if the whole is nothing. */
+const coveredPart = (part: number, whole: number): number => (part >= whole ? 1 : part / whole);
 
 const most = <T>(all: readonly T[], measure: (each: T) => number): number =>
   all.reduce((found, each) => Math.max(found, measure(each)), 0);
 
 const isRecent = (cause: Finding, effect: Finding): boolean =>
   effect.onsetMs - cause.onsetMs < LIVED_WITH_MS;
-
-const isTogether = (one: Finding, other: Finding): boolean =>
-  isAfter(one, other) && isAfter(other, one);
 
 /** How well something accounts for a request that was given up. A delay must be long for that. */
 const fitsTimeout = ({ excessMs = TIMEOUT_MS }: Finding): number =>
@@ -62,7 +59,7 @@ const delaysOf = ({ findings }: Troubled): readonly Finding[] =>
 const failedCalls: Discount = (self) => {
   const failures = only(self.findings, 'failure');
   const failed = callsWith(self, 'failedCalls', failures);
-  const ofFailures = shareOf(totalImpact(failed), TELLING_PART * totalImpact(failures));
+  const ofFailures = coveredPart(totalImpact(failed), TELLING_PART * totalImpact(failures));
   return (finding) =>
     most(
       failed.filter((each) => isRecent(each, finding)),
@@ -77,7 +74,7 @@ const failedCalls: Discount = (self) => {
 export const waitsOf = (self: Troubled) => {
   const waits = callsWith(self, 'waiting', only(self.findings, 'delay'));
   const lost = totalImpact(waits);
-  return { waits, ofDelays: shareOf(2 * lost, lost + totalImpact(delaysOf(self))) };
+  return { waits, ofDelays: coveredPart(2 * lost, lost + totalImpact(delaysOf(self))) };
 };
 
 /**
@@ -141,7 +138,7 @@ const minor: Discount = (self) => {
       suffered,
       most(self.rivals, (each) => totalImpact(own(each))),
     );
-    return Math.min(1, -Math.log10(shareOf(totalImpact(own(self)), largest)) / 2);
+    return Math.min(1, -Math.log10(coveredPart(totalImpact(own(self)), largest)) / 2);
   };
   return (finding) => {
     if (finding.perSecond === undefined) return 0;

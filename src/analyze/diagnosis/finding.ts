@@ -89,6 +89,8 @@ export interface Finding extends Sign {
   readonly excessMs?: number;
   /** The two ends of the call that it is about. `at` is one of them. */
   readonly call?: { readonly caller: Party; readonly callee: Party };
+  /** The callee that answered the failed requests with an error code that is no failure, such as 404. */
+  readonly rejectedBy?: Party;
   /** Evidence that it does not follow the newest pods of the party that reported it, in nats. */
   readonly goodStart?: number;
   /** It comes from a request metric, not from traces. */

@@ -32,6 +32,16 @@ const isAccountedFor = (own: readonly Finding[]): boolean => {
   return !mayFail && traced.some(isSymptom);
 };
 
+/** The callees whose calls are seen to pass trouble on. An error code does only if the attribution has cleared the caller. */
+const troubledCallees = (
+  ofCalls: readonly Finding[] = [],
+  own: readonly Finding[] = [],
+): ReadonlySet<Party> =>
+  new Set([
+    ...ofCalls.flatMap(({ family, call }) => (family === 'form' ? [] : (call?.callee ?? []))),
+    ...own.flatMap(({ family, rejectedBy }) => (family === 'failing' ? (rejectedBy ?? []) : [])),
+  ]);
+
 /** Gives the links of a situation whose findings are attributed. */
 export const linksOf = ({ calls, findings }: Situation): Links => {
   const at = Map.groupBy(findings, (each) => each.at);
@@ -39,11 +49,7 @@ export const linksOf = ({ calls, findings }: Situation): Links => {
   const links = new Map<Party, Map<Party, number>>();
   for (const [caller, callees] of calls) {
     const otherwise = isAccountedFor(at.get(caller) ?? []) ? 0 : UNKNOWN;
-    const seen = new Set(
-      ofCaller
-        .get(caller)
-        ?.flatMap((each) => (each.family === 'form' ? [] : (each.call?.callee ?? []))),
-    );
+    const seen = troubledCallees(ofCaller.get(caller), at.get(caller));
     for (const callee of callees) {
       // The attempts to reach a callee that is down may have no spans.
       const unseen = only(at.get(callee) ?? [], 'state').length > 0 ? UNKNOWN : otherwise;

@@ -26,7 +26,7 @@ const ms = (s: ShiftedSignal): string =>
 const often = ({ share, usualShare }: ShiftedSignal): string =>
   `${percent(share)} of the time instead of ${percent(usualShare)}`;
 const calls = ({ party, callee }: ShiftedSignal): string =>
-  `calls from ${party.name} to ${callee?.name ?? 'an unknown service'}`;
+  `calls from ${party.name}${callee === undefined ? '' : ` to ${callee.name}`}`;
 
 /** The most frequent error text or statement among the observations. */
 const detailOf = ({ witnesses }: ShiftedSignal): string | undefined =>
@@ -42,6 +42,23 @@ const failing = (s: ShiftedSignal): string => {
   return `${error === undefined ? '' : `with "${error}" `}${often(s)}`;
 };
 
+/** The error code that most of the failed requests got from a call. */
+const rejectedOf = ({ measure, witnesses }: ShiftedSignal): Witness['rejected'] => {
+  const all = measure === 'ownErrors' ? witnesses.flatMap(({ rejected }) => rejected ?? []) : [];
+  return [...Map.groupBy(all, ({ by }) => by).values()].find(
+    ({ length }) => 2 * length > witnesses.length,
+  )?.[0];
+};
+
+const ownErrors = (s: ShiftedSignal): string => {
+  const [fails, rejected] = [`${s.operation} fails ${failing(s)}`, rejectedOf(s)];
+  if (rejected !== undefined)
+    return `${fails}, after ${rejected.by?.name ?? 'a call'} answered "${rejected.code}"`;
+  return s.witnesses.some((each) => each.rejected)
+    ? fails
+    : `${fails}, though none of its calls does`;
+};
+
 type Reading = readonly [Family, (signal: ShiftedSignal) => string];
 
 const READINGS: Readonly<Record<Measure, Reading>> = {
@@ -50,10 +67,7 @@ const READINGS: Readonly<Record<Measure, Reading>> = {
   meanLatency: ['slow', (s) => `${s.step || 'a request'} takes ${ms(s)}`],
   countedErrors: ['failing', (s) => `requests fail ${often(s)}`],
   self: ['selfTime', (s) => `its own work in ${s.operation} takes ${ms(s)}`],
-  ownErrors: [
-    'ownErrors',
-    (s) => `${s.operation} fails ${failing(s)}, though none of its calls does`,
-  ],
+  ownErrors: ['ownErrors', ownErrors],
   wait: ['waiting', (s) => `${s.operation} waits for ${s.callee?.name} for ${ms(s)}`],
   failedCalls: ['failedCalls', (s) => `${calls(s)} fail ${failing(s)}`],
   meanWait: ['waiting', (s) => `${calls(s)} take ${ms(s)}`],
@@ -113,7 +127,9 @@ const familyOf = ({ measure, callee }: ShiftedSignal): Family => {
 export const signalFinding = (signal: ShiftedSignal): Finding => {
   const { measure, party, callee, evidence, among, onsetMs, witnesses, size } = signal;
   const { share, usualShare, isFading, goodStart } = signal;
+  const rejectedBy = rejectedOf(signal)?.by;
   return {
+    ...(rejectedBy && { rejectedBy }),
     ...{ evidence, among, onsetMs, size, share, usualShare, isFading, goodStart },
     at: OF_CALLEE.includes(measure) ? (callee ?? party) : party,
     family: familyOf(signal),

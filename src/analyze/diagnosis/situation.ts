@@ -129,6 +129,28 @@ const isUndone = (
   return witnesses.every(({ release }) => release?.rollout !== rollout || !release.isNew);
 };
 
+/** Pods are counted only now and then, and pooled connections outlive them. */
+const SCALED_MS = 90_000;
+
+/**
+ * Returns the callees that a finding shows to fail. A connection that fails often has no span: then it may be to any
+ * callee that was scaled at that time.
+ */
+const failedCallees = (
+  { family, at, call, onsetMs, isCounted }: Finding,
+  calls: Situation['calls'],
+  flows: FlowKnowledge,
+): readonly Party[] => {
+  if (family === 'silence' || family === 'refused') return [at];
+  if (family === 'failedCalls' && isCounted) return call === undefined ? [] : [call.callee];
+  if (family !== 'unreachable') return [];
+  return [...(calls.get(at) ?? [])].filter((callee) =>
+    flows.changes
+      .of(callee)
+      .some(({ kind, atMs }) => kind === 'Scaling' && Math.abs(atMs - onsetMs) <= SCALED_MS),
+  );
+};
+
 /** Reads the situation. */
 export const situationOf = (
   sources: Sources,
@@ -149,17 +171,20 @@ export const situationOf = (
   const troubled = new Set(seen.flatMap(({ at, call }) => [at, call?.caller ?? at]));
   // A callee that is down sends nothing, and the traces of its callers come later than their triggers fire.
   const parties = [...new Set([...troubled].flatMap((each) => [each, ...(calls.get(each) ?? [])]))];
-  const unanswered = Map.groupBy(
-    seen.filter(({ family }) => family === 'silence' || family === 'refused'),
-    ({ at }) => at,
+  const failures = Map.groupBy(
+    seen.flatMap((each) =>
+      failedCallees(each, calls, flows).map((callee) => ({ ...each, callee })),
+    ),
+    ({ callee }) => callee,
   );
+  for (const each of failures.values()) each.sort((a, b) => a.onsetMs - b.onsetMs);
   const ofPods = parties
     .filter(({ workload }) => workload !== null)
     .flatMap((party) =>
       podFindings(
         party,
         containersOf(party, store),
-        unanswered.get(party)?.[0]?.onsetMs ?? null,
+        failures.get(party)?.[0]?.onsetMs ?? null,
         nowMs,
       ),
     );

@@ -2,12 +2,27 @@
 /** What is said of a candidate: its kind of fault, its pod, and the evidence. */
 import type { Party, Sign, Suspect } from '../../domain/disturbance.ts';
 import { changesBehind } from './blame.ts';
-import { type Finding, impactOf, isEstablished, strengthOf } from './finding.ts';
+import {
+  type Family,
+  type Finding,
+  impactOf,
+  isEstablished,
+  type Nature,
+  natureOf,
+  strengthOf,
+} from './finding.ts';
 import { kindOf } from './kind.ts';
 import { releaseEvidence } from './release/evidence.ts';
 import type { Surroundings } from './troubled.ts';
 
 const MAX_SIGNS = 4;
+/** Symptoms that only say again what evidence of this nature does. */
+const RESTATES: Partial<Record<Family, Nature>> = {
+  failing: 'failure',
+  failedCalls: 'failure',
+  slow: 'delay',
+};
+
 /** One finding of each family, the clearest first. One from traces names the route, which a trigger's does not. */
 export const clearest = (findings: readonly Finding[]): readonly Finding[] => {
   const detail = ({ isFiring, isCounted }: Finding): number => Number(!isFiring && !isCounted);
@@ -88,7 +103,12 @@ export const suspectOf = (candidate: Surroundings): Omit<Suspect, 'probability'>
   );
   const rest = clearest(
     findings.filter((each) => isEstablished(each) || each.family === 'throttled'),
-  ).filter(({ family, call }) => !families.includes(family) && call === undefined);
+  ).filter(
+    ({ family, call }) =>
+      !families.includes(family) &&
+      call === undefined &&
+      !first.some((each) => natureOf(each) === RESTATES[family]),
+  );
   const signs = [...new Set([...(surge === undefined ? [] : [surge]), ...first, ...rest])].map(
     signOf,
   );

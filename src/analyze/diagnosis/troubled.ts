@@ -36,6 +36,10 @@ export const isAfter = (
   cause: Pick<Finding, 'onsetMs'>,
 ): boolean => effect.onsetMs >= cause.onsetMs - SLACK_MS;
 
+/** True for two findings that are in no order. */
+export const isTogether = (one: Finding, other: Finding): boolean =>
+  isAfter(one, other) && isAfter(other, one);
+
 /** True for what the users of a party notice, or what a trigger reports. A longer wait may be too small a part of a request. */
 export const isHarm = (finding: Finding): boolean =>
   finding.isFiring === true || (isSymptom(finding) && finding.family !== 'waiting');

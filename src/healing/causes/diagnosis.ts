@@ -68,14 +68,19 @@ const buildDiagnosis = (
   const isFirst = ({ detector }: Evidence): number =>
     Number(cause?.kind === 'SlowQuery' && detector === 'SlowQuery');
   const own = cause?.signs.slice(0, MAX.signs - 1) ?? [];
-  // The database and its client report the same statement.
-  const isRepeated = ({ detector, subject, summary }: Evidence): boolean =>
-    detector === 'SlowQuery' &&
-    own.some((sign) =>
-      factOf(sign).endsWith(
-        factOf({ text: withoutSubject(subject.workload?.name ?? '', summary) }),
-      ),
-    );
+  const isRepeated = ({ detector, subject, summary }: Evidence): boolean => {
+    // The comparison of a release has the same share of errors.
+    if (detector === 'ErrorRate')
+      return visible.some(
+        (each) =>
+          each.detector === 'RolloutRegression' &&
+          each.classification === 'errors' &&
+          each.subject.workload?.uid === subject.workload?.uid,
+      );
+    // The database and its client report the same statement.
+    const fact = factOf({ text: withoutSubject(subject.workload?.name ?? '', summary) });
+    return detector === 'SlowQuery' && own.some((sign) => factOf(sign).endsWith(fact));
+  };
   const signs = [
     ...own,
     ...visible
@@ -101,7 +106,11 @@ const buildDiagnosis = (
       through: through.slice(0, MAX.name),
       suffers: text.slice(0, MAX.text),
     })),
-    evidence: uniqueBy(signs, ({ text }) => clause(text), MAX.signs).map(({ text, traceIds }) => ({
+    evidence: uniqueBy(
+      signs,
+      (sign) => `${sign.text.split(':', 1)} ${factOf(sign)}`,
+      MAX.signs,
+    ).map(({ text, traceIds }) => ({
       text: clause(text),
       traceIds: traceIds.slice(0, MAX.traces),
     })),

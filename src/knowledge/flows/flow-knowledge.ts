@@ -15,6 +15,7 @@ import {
   type LogLine,
   PEER_KIND,
   SPAN_STATUS,
+  SPAN_TRAIT,
   type SpanRows,
 } from '../../domain/telemetry.ts';
 import { type Visit, visitsOf } from '../../theory/flow/path.ts';
@@ -167,6 +168,8 @@ export class FlowKnowledge {
       durationMs: Math.max(0, spans.durationNs[row] ?? 0) / 1e6,
       isFailed: spans.status[row] === SPAN_STATUS.error,
       detail: this.#detailOf(spans, row),
+      rejection:
+        (spans.traits[row] ?? 0) & SPAN_TRAIT.rejected ? spans.errorText?.(row) : undefined,
       peer,
     });
   }

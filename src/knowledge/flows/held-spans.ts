@@ -18,6 +18,8 @@ export interface FlowSpan extends Step {
   readonly isFailed: boolean;
   /** The words of its error, or its statement if that was slow; without values. */
   readonly detail?: string | undefined;
+  /** The error code that a call got without failing, such as `HTTP 404`. */
+  readonly rejection?: string | undefined;
   /** What it says of its other end, as the knowledge of traces numbers it. */
   readonly peer: number;
 }
@@ -27,7 +29,7 @@ export const NO_ROW = -1;
 
 const NUMBER = { id: 0, parentId: 1, startMs: 2, durationMs: 3, peer: 4, previous: 5 } as const;
 const NUMBERS = 6;
-const VALUES = 8;
+const VALUES = 9;
 
 /** Holds lists of spans. A list is named by its newest row. */
 export class HeldSpans {
@@ -54,6 +56,7 @@ export class HeldSpans {
     values[next++] = span.role;
     values[next++] = span.name;
     values[next++] = span.isFailed;
+    values[next++] = span.rejection;
     values[next] = span.detail;
     return row;
   }
@@ -78,6 +81,7 @@ export class HeldSpans {
         role: values[next++],
         name: values[next++],
         isFailed: values[next++],
+        rejection: values[next++],
         detail: values[next],
       } as FlowSpan);
     }

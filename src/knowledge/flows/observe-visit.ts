@@ -7,6 +7,7 @@ import type { FlowSpan } from './held-spans.ts';
 import { calleeOf, hasFailed, isTimed, observeCall } from './observe-call.ts';
 import type { KnownParty } from './parties.ts';
 import { type Placed, PRESUMED, type Scene } from './scene.ts';
+import type { Witness } from './signals.ts';
 
 /**
  * How runtimes and drivers say that they could not reach or lost the other end. Many have no span for a connection that
@@ -20,7 +21,16 @@ const LOGGED: readonly Taken[] = [{ startMs: 0, durationMs: 0 }];
 const errorOf = ({ entry, work }: Visit<FlowSpan>): string | undefined => {
   const inner = work.findLast(({ isFailed }) => isFailed)?.detail;
   if (inner === undefined || entry.detail === undefined) return entry.detail ?? inner;
-  return entry.detail.includes(inner) ? entry.detail : `${entry.detail}, ${inner}`;
+  const outer = entry.detail;
+  // Both often have the status code.
+  return [outer, ...inner.split(', ').filter((part) => !outer.includes(part))].join(', ');
+};
+
+const rejectedOf = (calls: readonly Placed[]): Witness['rejected'] => {
+  const last = calls.findLast(
+    ({ step, inner }) => (step.rejection ?? inner.rejection) !== undefined,
+  );
+  return last && { by: last.callee, code: last.step.rejection ?? last.inner.rejection ?? '' };
 };
 
 const observeLastCall = (calls: readonly Placed[], { operation, witness }: Scene): void => {
@@ -93,7 +103,9 @@ export const observeVisit = (visit: Visit<FlowSpan>, scene: Scene): void => {
     const { step, inner, answer } = call;
     return { step, inner, answer, callee: calleeOf(call, scene) };
   });
-  const ofError = entry.isFailed ? { ...witness, detail: errorOf(visit) } : witness;
+  const ofError = entry.isFailed
+    ? { ...witness, detail: errorOf(visit), rejected: rejectedOf(calls) }
+    : witness;
   const isLost = !calls.some(hasFailed) && OF_CONNECTION.test(ofError.detail ?? '');
   const isLetDown = isLost || calls.some(hasFailed);
   operation.observe({ measure: 'errors', before: PRESUMED }, entry.isFailed, ofError);

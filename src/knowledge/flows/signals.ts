@@ -107,6 +107,8 @@ export interface Witness {
   readonly traceId: readonly number[] | null;
   /** The words of its error, or its statement if that was slow; without values. */
   readonly detail?: string | undefined;
+  /** The last call of a failed request that got an error code without failing. */
+  readonly rejected?: { readonly by: KnownParty | null; readonly code: string } | undefined;
   /** The requests that it is the mean of. */
   readonly requests?: number;
   readonly release?: Release | undefined;

@@ -153,14 +153,14 @@ const yesterdayOf = (day: DemandState['day'], at: number, settings: DemandSettin
   return most - now;
 };
 
-const shareOf = ({ came, announced }: Trust): number => clamp(came / announced, 0, 1.2);
+const fulfilment = ({ came, announced }: Trust): number => clamp(came / announced, 0, 1.2);
 
 const expectedRise = (
   { trend, yesterday }: Announced,
   trust: DemandState['trust'],
 ): readonly [rise: number, voice: keyof Announced] => {
-  const byTrend = shareOf(trust.trend) * trend;
-  const byYesterday = shareOf(trust.yesterday) * yesterday;
+  const byTrend = fulfilment(trust.trend) * trend;
+  const byYesterday = fulfilment(trust.yesterday) * yesterday;
   return byYesterday > byTrend ? [byYesterday, 'yesterday'] : [byTrend, 'trend'];
 };
 

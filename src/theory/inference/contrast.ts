@@ -45,7 +45,8 @@ const total = (periods: readonly Period[], whose: 'own' | 'previous'): Tally => 
   odd: periods.reduce((sum, each) => sum + each[whose].odd, 0),
 });
 
-const shareOf = ({ count, odd }: Tally): number => (count > 0 ? odd / count : 0);
+/** The share of the observations that are odd; 0 without any. */
+export const shareOf = ({ count, odd }: Tally): number => (count > 0 ? odd / count : 0);
 
 /** Evidence that the second share is above the first; 0 unless it is `times` as high. */
 const excess = (low: Tally, high: Tally, times: number): number =>

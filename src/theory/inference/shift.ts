@@ -105,7 +105,7 @@ export const hasCeased = (
 ): boolean =>
   nowMs - toMs > STALE.ms + (STALE.distances * (toMs - fromMs)) / Math.max(1, times - 1);
 
-const shareOf = ({ count, odd }: Tally): number => (odd + 0.5) / (count + 1);
+const smoothedShare = ({ count, odd }: Tally): number => (odd + 0.5) / (count + 1);
 
 const logLikelihood = ({ count, odd }: Tally, share = odd / count): number =>
   (odd > 0 ? odd * Math.log(share) : 0) + (count > odd ? (count - odd) * Math.log(1 - share) : 0);
@@ -257,7 +257,7 @@ export class ShiftWatch<Witness> {
         hasPaused(slots, value, this.#nature.slotEvidence !== undefined) ||
         slots
           .slice(-CALM.slots)
-          .some((_, at, last) => this.#isCalm(sum(last.slice(at)), shareOf({ count, odd }))),
+          .some((_, at, last) => this.#isCalm(sum(last.slice(at)), smoothedShare({ count, odd }))),
       size: this.#sizeOf(slots),
       perSecond: (1_000 * odd) / this.#spanMs(slots),
       share: odd / count,
@@ -276,7 +276,7 @@ export class ShiftWatch<Witness> {
   }
 
   #isCalm(since: Tally, share: number): boolean {
-    const evidence = logLikelihood(since, shareOf(this.#usual)) - logLikelihood(since, share);
+    const evidence = logLikelihood(since, smoothedShare(this.#usual)) - logLikelihood(since, share);
     return evidence >= CALM.evidence && !isRaised(since, this.#usual);
   }
 
@@ -320,7 +320,7 @@ export class ShiftWatch<Witness> {
     const onsetMs = slots[from]?.firstOddMs;
     if (evidence >= ESTABLISHED && onsetMs !== undefined) {
       this.#learn(from);
-      this.#held = { onsetMs: this.#earlier?.onsetMs ?? onsetMs, share: shareOf(sum(slots)) };
+      this.#held = { onsetMs: this.#earlier?.onsetMs ?? onsetMs, share: smoothedShare(sum(slots)) };
       this.#earlier = null;
     } else this.#learn(evidence === 0 ? slots.length : Math.max(from, slots.length - MAX_SLOTS));
   }

@@ -6,8 +6,7 @@ import type { ContainerFacts } from '../../../domain/entity.ts';
 import { WARM_UP } from '../../../domain/warm-up.ts';
 import type { FaultSeries } from '../../../knowledge/workloads/rollout-requests.ts';
 import type { PodShare } from '../../../knowledge/workloads/slices.ts';
-import { type Contrast, contrastOf } from '../../../theory/inference/contrast.ts';
-import type { Tally } from '../../../theory/inference/shift.ts';
+import { type Contrast, contrastOf, shareOf } from '../../../theory/inference/contrast.ts';
 import { percent, took } from '../../symptoms/excess.ts';
 import type { ReleaseFacts } from './facts.ts';
 
@@ -98,8 +97,6 @@ const ofReadiness = ({ history, rollout }: ReleaseFacts): Comparison | null =>
         ...{ fromMs: rollout.sinceMs, toMs: rollout.sinceMs },
         text: 'no pod of the release has been Ready',
       };
-
-const shareOf = ({ count, odd }: Tally): number => (count > 0 ? odd / count : 0);
 
 /** Finds a new pod that has served enough to show the fault, and does not. Then the template is not the whole cause. */
 const sparedPod = (facts: ReleaseFacts, { slowerThanMs }: FaultSeries, share: number) => {

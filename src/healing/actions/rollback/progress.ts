@@ -16,7 +16,7 @@ import { settleSuspension } from './suspend.ts';
 
 const serves = ({ ready, deleting }: PodFacts): boolean => ready && !deleting;
 
-const shareOf = (text: string, whole: number): number =>
+const podsIn = (text: string, whole: number): number =>
   text.endsWith('%') ? (whole * Number.parseFloat(text)) / 100 : Number(text);
 
 /** How many replicas the update strategy allows to be unavailable. */
@@ -24,7 +24,7 @@ const unavailable = ({ ref, rollout, desiredReplicas }: WorkloadFacts, raw: unkn
   if (ref.kind === 'StatefulSet') {
     if (at(raw, 'spec', 'updateStrategy', 'type') === 'Recreate') return desiredReplicas;
     return Math.ceil(
-      shareOf(
+      podsIn(
         String(at(raw, 'spec', 'updateStrategy', 'rollingUpdate', 'maxUnavailable') ?? 1),
         desiredReplicas,
       ),
@@ -34,11 +34,11 @@ const unavailable = ({ ref, rollout, desiredReplicas }: WorkloadFacts, raw: unkn
     const canary = at(raw, 'spec', 'strategy', 'canary');
     return canary === undefined
       ? 0
-      : Math.floor(shareOf(String(at(canary, 'maxUnavailable') ?? '25%'), desiredReplicas));
+      : Math.floor(podsIn(String(at(canary, 'maxUnavailable') ?? '25%'), desiredReplicas));
   }
   if (rollout.strategy === 'Recreate') return desiredReplicas;
-  const least = shareOf(rollout.maxSurge, desiredReplicas) === 0 ? 1 : 0;
-  return Math.max(least, Math.floor(shareOf(rollout.maxUnavailable, desiredReplicas)));
+  const least = podsIn(rollout.maxSurge, desiredReplicas) === 0 ? 1 : 0;
+  return Math.max(least, Math.floor(podsIn(rollout.maxUnavailable, desiredReplicas)));
 };
 
 /** Predicts the current state, the worst state that the strategy allows, and the final state. */

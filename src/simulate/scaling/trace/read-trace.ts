@@ -45,7 +45,7 @@ const LEAST_ROWS = 3;
 const namesTime = (header: string): boolean => /time|date|stamp|^second|^ts$/i.test(header);
 
 const isFigure = (cell: string): boolean => Number.isFinite(readFigure(cell, { point: '.' }));
-const shareOf = (cells: readonly string[], holds: (cell: string) => boolean): number => {
+const shareOfCells = (cells: readonly string[], holds: (cell: string) => boolean): number => {
   const filled = cells.filter((cell) => cell !== '');
   return filled.length === 0 ? 0 : filled.filter(holds).length / filled.length;
 };
@@ -106,7 +106,7 @@ const nameOf = ({ header, index }: Column): string => header || `column ${index 
 
 const timeColumn = (columns: readonly Column[]): Column | undefined => {
   const found = columns.filter(({ cells }) => timesIn(cells) > 0.9 * cells.length);
-  const dated = found.find(({ cells }) => shareOf(cells, isFigure) < 0.5);
+  const dated = found.find(({ cells }) => shareOfCells(cells, isFigure) < 0.5);
   const named = found.find(({ header }) => namesTime(header));
   return dated ?? named ?? found.find(({ cells }) => isRising(readTimes(cells)));
 };
@@ -122,7 +122,7 @@ const figureColumn = (
   wanted: string | undefined,
 ): Column => {
   const found = columns.filter(
-    (column) => column !== time && shareOf(column.cells, isFigure) > 0.5,
+    (column) => column !== time && shareOfCells(column.cells, isFigure) > 0.5,
   );
   const names = found.map(nameOf).join(', ');
   if (wanted !== undefined) {

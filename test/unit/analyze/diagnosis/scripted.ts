@@ -9,6 +9,8 @@ import { EXPORT_MS, line, type Sender, Stage, span } from '../../../bench/rca/st
 export interface Outcome {
   readonly endMs: number;
   readonly error?: string | undefined;
+  /** The HTTP status that the caller gets. */
+  readonly code?: string | undefined;
 }
 
 /** The other end of a call. */
@@ -73,7 +75,8 @@ export class Scripted {
       const call = (attributes: Record<string, string>, callee: Callee) => {
         const callId = this.#id();
         const outcome = callee(callId, nowMs + 1);
-        this.#emit(sender, [id, callId], nowMs, outcome, attributes);
+        const status = outcome.code !== undefined && { 'http.response.status_code': outcome.code };
+        this.#emit(sender, [id, callId], nowMs, outcome, { ...attributes, ...status });
         nowMs = outcome.endMs;
         return outcome.error;
       };

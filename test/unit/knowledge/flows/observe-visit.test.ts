@@ -37,6 +37,27 @@ it.each([
   expect([...compare.mock.calls[0]![0].keys()]).toEqual(expected);
 });
 
+it('quotes a status code once if two spans of a request have it', () => {
+  const entry = { ...spanOf(1, 'shop', 'web', 'GET /'), isFailed: true, detail: 'HTTP 500' };
+  const inner = {
+    ...entry,
+    id: 2,
+    parentId: 1,
+    role: 'works',
+    detail: 'HTTP 500, KeyError',
+  } as const;
+  const operation = new Operation(() => true);
+  const observe = vi.spyOn(operation, 'observe');
+  const witness = { timeMs: 0, podUid: null, traceId: null };
+  observeVisit(visitsOf<FlowSpan>([entry, inner])[0]!, {
+    operation,
+    witness,
+    lines: new Map(),
+    peerOf: () => null,
+  });
+  expect(observe.mock.calls[0]?.[2].detail).toBe('HTTP 500, KeyError');
+});
+
 describe('a request that fails', () => {
   const [web, cache, database] = ['web', 'cache', 'database'].map(
     (name) => ({ name, workload: { namespace: 'shop' } }) as KnownParty,

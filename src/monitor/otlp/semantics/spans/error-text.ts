@@ -5,12 +5,12 @@
  */
 import { wordsOf } from '../../../../knowledge/logs/template.ts';
 import { type AttributeTable, type Columns, VALUE } from '../../decode/columns.ts';
+import { knownErrorOf } from './known-errors.ts';
 
 const MAX_CHARS = 120;
 const MAX_MESSAGE_BYTES = 1_024;
-/** Libraries wrap these in long texts, at whose end or in whose quotes they would be lost. */
-const NETWORK_FAULT =
-  /connection (?:refused|reset|aborted|timed out)|(?:read|connect|operation) timed out|no route to host|network is unreachable|no such host|name or service not known|temporary failure in name resolution|broken pipe|certificate (?:has expired|verify failed)/i;
+/** Say nothing about an error. The last two are Go's types of all plain errors. */
+const NO_TYPES = ['', 'none', 'None', '_OTHER', 'errorString', 'wrapError'];
 /** A class, with or without its package, or a constant such as ECONNREFUSED. */
 const TYPE = /^\*?(?:[\w$/-]+(?:\.|::|\\))*([a-z_][\w$]{0,63})$/i;
 /** What log templates do not mask: a quote that was cut off, backticks, and a value after a key in brackets. */
@@ -53,11 +53,11 @@ export const exceptionTextOf = (columns: Columns, span: number): string => {
 };
 
 const mask = (message: string): string => {
-  const known = NETWORK_FAULT.exec(message)?.[0].toLowerCase();
+  const known = knownErrorOf(message);
   if (known !== undefined) return known;
   const words = wordsOf(message.replace(QUOTED, ' * ').replace(/[^\P{C}\n]/gu, ' '))
     .map((word) => (NAME_OR_ID.test(word) ? '*' : word))
-    .filter((word, at, all) => word !== '*' || all[at - 1] !== '*');
+    .filter((word, at, all) => word !== '*' || (at > 0 && all[at - 1] !== '*'));
   return words.some((word) => /\p{L}/u.test(word)) ? words.join(' ') : '';
 };
 
@@ -77,7 +77,7 @@ export const errorTextOf = (columns: Columns, span: number, code: string): strin
   const types = ['error.type', 'exception'].map((key) => textOf(columns, attributes, range, key));
   const type = [exception.type, ...types]
     .map((each) => (each.length > 256 ? '' : (TYPE.exec(each)?.[1] ?? '')))
-    .find((each) => !['', 'none', 'None', '_OTHER'].includes(each) && !code.endsWith(` ${each}`));
+    .find((each) => !NO_TYPES.includes(each) && !code.endsWith(` ${each}`));
   const length = Math.min(MAX_MESSAGE_BYTES, spans.statusMessageLength[span]!);
   const message = exception.message || columns.text(spans.statusMessageOffset[span]!, length);
   const words = masked(message.startsWith(`${type}:`) ? message.slice(`${type}:`.length) : message);

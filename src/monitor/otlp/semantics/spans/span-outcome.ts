@@ -35,6 +35,11 @@ const CODES = bits(
 const OPERATIONS = bits(SPAN_ROLE.operation, SPAN_ROLE.oldOperation, SPAN_ROLE.operationName);
 const NO_PROCESSING: ReadonlySet<string> = new Set(['receive', 'poll', 'settle']);
 
+const clientTraits = (isError: boolean, code: number, grpc: number): number => {
+  if (!isError) return code >= 400 ? SPAN_TRAIT.rejected : 0;
+  return code < 300 || GRPC_NO_RESPONSE.includes(grpc) ? SPAN_TRAIT.unanswered : 0;
+};
+
 /** Reads how the request of a span ended, and of what sort it was. The fields are those of the last span read. */
 export class SpanOutcomeReader {
   /** One of {@link SPAN_STATUS}. */
@@ -62,8 +67,7 @@ export class SpanOutcomeReader {
     if (kind === SPAN_KIND.client) {
       // An error beside a 2xx broke the body off.
       isError = code < 300 ? isFlagged : isFailedCall(code);
-      const isUnanswered = code < 300 || GRPC_NO_RESPONSE.includes(grpc);
-      if (isError && isUnanswered) this.traits = SPAN_TRAIT.unanswered;
+      this.traits = clientTraits(isError, code, grpc);
     } else {
       // Python's gRPC server writes OK before the handler runs, and leaves it there when the handler throws.
       isError = isServerError(code) || (isFlagged && (code === 0 || grpc === GRPC_OK));

@@ -125,7 +125,7 @@ describe('the text of an error', () => {
         'a.b.ConnectionError',
         `Pool(host='db'): gave up (Caused by E("[Errno 111] Connection refused"))`,
       ),
-      'ConnectionError: connection refused',
+      'ConnectionError: connection refused (db)',
     ],
     [
       {},
@@ -133,7 +133,23 @@ describe('the text of an error', () => {
       'The operation was aborted due to timeout',
     ],
     [{}, { status: { code: 2, message: 'no stock for item 17' } }, 'no stock for item *'],
-    [{}, thrown('ECONNREFUSED', 'connect ECONNREFUSED 10.0.0.7:80'), 'connect ECONNREFUSED *'],
+    [{}, thrown('ECONNREFUSED', 'connect ECONNREFUSED 10.0.0.7:80'), 'ECONNREFUSED (10.0.0.7:80)'],
+    ...[
+      ['dial tcp 10.0.0.7:5432: connect: connection refused', 'connection refused (10.0.0.7:5432)'],
+      ['dial tcp: lookup db.shop on 10.96.0.10:53: no such host', 'no such host (db.shop)'],
+      ['getaddrinfo ENOTFOUND cart', 'ENOTFOUND (cart)'],
+      ['Connection refused: cart/10.0.0.7:80', 'connection refused (10.0.0.7:80)'],
+      [
+        'pq: relation "shop.items" does not exist at position 4',
+        'relation shop.items does not exist',
+      ],
+      ["(1146) Table 'shop.item' doesn't exist", "Table shop.item doesn't exist"],
+      ["Unknown column 'total' in 'field list'", 'Unknown column total'],
+    ].map(([message, text = '']): [Attributes, Message, string] => [
+      {},
+      { status: { code: 2, message } },
+      text,
+    ]),
     [{}, FLAGGED, ''],
   ])('of %j is its own words', (of, more, text) => {
     expect(spanOf('client', of, more).errorText?.(0)).toBe(text);
@@ -150,6 +166,9 @@ describe('the text of an error', () => {
     'login with password: secret',
     'order secret-4711 at 10.1.2.3:5432',
     'failed\nsecret',
+    'user "secret" does not exist',
+    'connect to secret:1234@db failed: connection refused',
+    'GET https://secret.example/x: connection refused',
   ])('masks the values in %j', (message) => {
     expect(spanOf('client', {}, thrown('Error', message)).errorText?.(0)).not.toMatch(/secret|\d/);
   });
