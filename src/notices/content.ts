@@ -61,7 +61,7 @@ const visibleStatus = (
 };
 
 const detailsOf = (facts: IncidentFacts, questions: readonly ApprovalPrompt[], nowMs: UnixMs) => {
-  const { reason, message, outcome, diagnosis, concurrency, source } = facts.status;
+  const { reason, message, outcome, occurrences, diagnosis, concurrency, source } = facts.status;
   const { title, cause, commands, ...lines } = summaryOf(facts, { nowMs, medium: 'message' });
   return {
     headline: title,
@@ -70,6 +70,7 @@ const detailsOf = (facts: IncidentFacts, questions: readonly ApprovalPrompt[], n
     commands: commands.filter((each) => !questions.some(({ approve }) => approve.includes(each))),
     evidence: furtherEvidence(facts, { cause, ...lines }).flatMap(({ text }) => text || []),
     ...(outcome && { outcome }),
+    ...(occurrences && { oomKills: occurrences.oomKills, crashes: occurrences.crashes }),
     ...(diagnosis && { diagnosis }),
     ...(concurrency && { concurrency }),
     ...(source && { source: notified(source) }),
@@ -102,7 +103,10 @@ export const notificationOf = (
     incidents.findLast(({ status }) => status.state !== 'Resolved') ??
     (incidents.at(-1) as TrackedIncident);
   const questions = news === 'Resolved' ? [] : problem.waiting.map(promptOf);
-  const facts = factsOf({ ...last, status: visibleStatus(last, route) }, actions);
+  const { needsCodeFixSince, ...rest } = visibleStatus(last, route);
+  // One message says that the code needs a fix. An alert is a state, so it keeps saying it.
+  const status = news === 'Recurring' || alerts ? { ...rest, needsCodeFixSince } : rest;
+  const facts = factsOf({ ...last, status }, actions);
   return {
     id: problem.id,
     news,

@@ -55,6 +55,9 @@ export interface Notification {
   readonly commands: readonly string[];
   /** Evidence that the four lines do not have. */
   readonly evidence: readonly string[];
+  /** Counted since the Incident was opened. */
+  readonly oomKills?: number;
+  readonly crashes?: number;
   /** How a resolved problem ended. */
   readonly outcome?: IncidentOutcome;
   /** The root cause and the affected workloads. */

@@ -16,7 +16,7 @@ const HEADINGS = {
   Found: '',
   Asked: 'Your approval is needed: ',
   Escalated: 'Manual intervention needed: ',
-  Killed: 'Container terminated: ',
+  Killed: 'OOM-killed: ',
   Recurring: 'The code needs a fix: ',
   Resolved: 'Resolved: ',
 } as const;
@@ -27,10 +27,12 @@ const MAX_EVIDENCE = 2;
 const MAX_EDGES = 4;
 
 /** A problem that is out of sight, or part of another, is not known to be over. */
-const headingOf = ({ news, outcome }: Notification): string =>
-  news === 'Resolved' && (outcome === 'NoLongerObserved' || outcome === 'Merged')
+const headingOf = ({ news, outcome, oomKills }: Notification): string => {
+  if (news === 'Killed' && !oomKills) return 'Crashed: ';
+  return news === 'Resolved' && (outcome === 'NoLongerObserved' || outcome === 'Merged')
     ? `${stateText({ state: news, outcome })}: `
     : HEADINGS[news];
+};
 
 /** Names the problem in one line. */
 export const titleOf = (notification: Notification): string => {

@@ -25,6 +25,9 @@ const MIB = 1_048_576;
 
 const mib = (bytes: number): string => `${(bytes / MIB).toFixed(bytes < 10 * MIB ? 1 : 0)} MiB`;
 
+const rateText = (hourly: number): string =>
+  hourly < 1_024 * MIB ? `${mib(hourly)} an hour` : `${mib(hourly / 60)} a minute`;
+
 /** Reads an observation; `null` if nothing is running out in it. @param container whose memory it would be */
 export const exhaustionOf = (
   { measures, observedAt, key }: Observation,
@@ -41,7 +44,7 @@ export const exhaustionOf = (
   // Only a trend that was confirmed as a leak has confirmations.
   if (!(hourly > 0 && value('limitBytes') > 0) || value('confirmations') === 0) return null;
   return {
-    text: `the memory of container ${container} grows by ${mib(hourly)} an hour, with ${mib(value('floorBytes'))} of ${mib(value('limitBytes'))} used`,
+    text: `the memory of container ${container} grows by ${rateText(hourly)}, with ${mib(value('floorBytes'))} of ${mib(value('limitBytes'))} used`,
     end: 'run out of memory',
     observedMs,
     endMs: observedMs + value('ttoMedianTimeToOomMs'),

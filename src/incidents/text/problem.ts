@@ -45,7 +45,7 @@ const diagnosedCause = (
   const suspect = [`${name} (${kind}, ${percent} %)`, fact].filter(Boolean).join(': ');
   return doubt === undefined
     ? `${suspect}.`
-    : `Not confirmed, because ${doubt}. The first suspect is ${suspect}.`;
+    : `The first suspect is ${suspect}. Not confirmed, because ${doubt}.`;
 };
 
 /** Says what is wrong, and where. */
@@ -117,14 +117,14 @@ const recurrenceText = (facts: IncidentFacts): string => {
 };
 
 const symptomText = (facts: IncidentFacts, cause: string, reading: Reading): string => {
-  const { evidence: [first] = [], concurrency, occurrences } = facts.status;
+  const { evidence: [first] = [], concurrency } = facts.status;
   const isCounted = detectorOf(facts) === 'CrashLoop' && endingsText(facts, reading) !== '';
-  const isRepeated =
-    first === undefined ||
-    concurrency !== undefined ||
-    (occurrences !== undefined && isCounted) ||
-    covers(cause, first.summary);
-  return isRepeated ? '' : dated(first.summary, Date.parse(first.observedAt), facts, reading);
+  if (first === undefined || concurrency !== undefined || isCounted) return '';
+  const text = first.summary
+    .split('; ')
+    .filter((clause) => !covers(cause, clause))
+    .join('; ');
+  return text && dated(text, Date.parse(first.observedAt), facts, reading);
 };
 
 const unmeasuredText = (facts: IncidentFacts, reading: Reading): string => {
@@ -142,14 +142,15 @@ const unmeasuredText = (facts: IncidentFacts, reading: Reading): string => {
 export const impactText = (facts: IncidentFacts, cause: string, reading: Reading): string => {
   const running = exhaustionIn(facts);
   const isSpared = isLeak(facts) && facts.status.occurrences?.oomKills === 0;
-  return (
-    sentences(
-      running === null && !isLeak(facts) && symptomText(facts, cause, reading),
-      endingsText(facts, reading),
-      isSpared && (facts.status.state === 'Resolved' ? 'no OOM kill' : 'no OOM kill so far'),
-      running !== null && forecastText(facts, running, reading),
-      recurrenceText(facts),
-      affectedText(facts),
-    ) || sentence(unmeasuredText(facts, reading))
+  const measured = sentences(
+    running === null && !isLeak(facts) && symptomText(facts, cause, reading),
+    endingsText(facts, reading),
+    isSpared && (facts.status.state === 'Resolved' ? 'no OOM kill' : 'no OOM kill so far'),
+    running !== null && forecastText(facts, running, reading),
+  );
+  return sentences(
+    measured || unmeasuredText(facts, reading),
+    recurrenceText(facts),
+    affectedText(facts),
   );
 };

@@ -58,8 +58,10 @@ const SELF_EXPLAINING: readonly string[] = ['Inhibited', 'NotConfident', 'Reject
 
 /** The message of the Incident, without what its cause says already. */
 const reasonText = ({ status }: IncidentFacts): string => {
-  const { reason, message = '', cause, evidence = [], quorum, foldedInto } = status;
+  const { reason, message = '', cause, evidence = [], quorum, foldedInto, diagnosis } = status;
   if (foldedInto !== undefined) return 'nothing here: the Incident of the root cause handles it';
+  if (diagnosis?.doubt !== undefined && message.endsWith(diagnosis.doubt))
+    return 'no action is taken while the root cause is not confirmed';
   const known = [cause?.summary ?? '', ...evidence.map(({ summary }) => summary)];
   if (known.some((each) => covers(each, message))) return '';
   if (quorum !== undefined)
@@ -89,6 +91,11 @@ const presentText = (facts: IncidentFacts): string => {
   return isLeak(facts) && status.reason === 'Detected' ? '' : reasonText(facts);
 };
 
+const blockText = ({ status: { blockedUntil } }: IncidentFacts, reading: Reading): string => {
+  const untilMs = Date.parse(blockedUntil ?? '');
+  return untilMs > reading.nowMs ? `the block ends by ${clockText(untilMs, reading)}` : '';
+};
+
 const endText = ({ status }: IncidentFacts, reading: Reading): string => {
   const { closedAt, foldedInto } = status;
   // That message only repeats the command of the next line.
@@ -101,6 +108,6 @@ const endText = ({ status }: IncidentFacts, reading: Reading): string => {
 export const responseText = (facts: IncidentFacts, reading: Reading): string => {
   const changes = changesText(facts, reading);
   if (facts.status.state !== 'Resolved')
-    return sentences(changes, presentText(facts)) || 'Nothing yet.';
+    return sentences(changes, presentText(facts), blockText(facts, reading)) || 'Nothing yet.';
   return sentences(changes, endText(facts, reading));
 };

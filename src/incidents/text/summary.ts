@@ -57,7 +57,7 @@ export const labeledLines = ({
     ['To do', todo],
   ] as const;
 
-/** A piece of evidence. Its text is empty if only its traces are new. */
+/** A piece of evidence. One without text has the traces of what the summary says. */
 export interface EvidenceText {
   readonly text: string;
   readonly traceIds: readonly string[];
@@ -73,15 +73,21 @@ export const furtherEvidence = (
     isLeak(facts) ||
     evidence.some((row) => 'fullInMs' in row.measures && covers(summary, row.summary));
   const said = [cause, impact, ...concurrency.map(({ summary }) => summary)];
+  const isSaid = (clause: string): boolean => said.some((each) => covers(each, clause));
   const traces = new Set<string>();
   const all =
     diagnosis?.evidence ?? evidence.map(({ summary }) => ({ text: summary, traceIds: [] }));
   const own = `${facts.spec.subject.workload.name}: `;
-  return all.flatMap(({ text, traceIds }) => {
+  const rows = all.map(({ text, traceIds }) => {
     const fact = diagnosis === undefined && text.startsWith(own) ? text.slice(own.length) : text;
-    const isNew = !isForecast(text) && !said.some((each) => covers(each, fact));
+    const isNew = !isForecast(text) && !fact.split('; ').every(isSaid);
     said.push(text);
     const ids = traceIds.filter((id) => !traces.has(id) && traces.add(id));
-    return isNew || ids.length > 0 ? { text: isNew ? text : '', traceIds: ids } : [];
+    return { text: isNew ? text : '', traceIds: ids };
   });
+  const traceIds = rows.flatMap((row) => (row.text === '' ? row.traceIds : []));
+  return [
+    ...(traceIds.length === 0 ? [] : [{ text: '', traceIds }]),
+    ...rows.filter(({ text }) => text !== ''),
+  ];
 };

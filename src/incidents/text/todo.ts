@@ -6,7 +6,7 @@ import { decisionText, dueMs } from './action.ts';
 import { adviceLines } from './diagnosis.ts';
 import { type IncidentFacts, isLeak } from './facts.ts';
 import type { Reading } from './time.ts';
-import { sentences } from './words.ts';
+import { covers, sentences } from './words.ts';
 
 /** How the plugin is called, unless a reader knows better. */
 export const PROGRAM = 'kubectl homeostat';
@@ -68,7 +68,13 @@ const causeStep = ({ metadata, status }: IncidentFacts, program: string): Step |
       text: 'revert the release in Git',
       commands: [`${program} fix incident/${metadata.name} -n ${metadata.namespace}`],
     };
-  return advice === undefined ? null : diagnosis ? stepOf(advice) : { text: advice };
+  if (advice === undefined) return null;
+  if (diagnosis === undefined) return { text: advice };
+  // Advice about a pod starts with its state, which the cause may have already.
+  const strongest = diagnosis.evidence[0]?.text ?? '';
+  return stepOf(
+    advice.replace(/its (pod [^;]+); /, (whole, state) => (covers(strongest, state) ? '' : whole)),
+  );
 };
 
 const groupStep = ({ metadata, spec }: IncidentFacts, program: string): Step | null => {

@@ -26,7 +26,7 @@ export const sentences = (...clauses: readonly (string | false | undefined)[]): 
 const wordsOf = (text: string): readonly string[] =>
   text
     .toLowerCase()
-    .split(/[\s,;:"()]+|\.(?= |$)/)
+    .split(/[\s,;:"`()]+|\.(?= |$)/)
     .filter((word) => !/^$|^\d[\d.]*[a-z]{0,2}$/.test(word));
 
 /** Returns whether `whole` has all words of `part`, in the same order. */
