@@ -1,16 +1,27 @@
 // SPDX-License-Identifier: Apache-2.0
 /** What Homeostat did, requested or refused, from the HealingActions and Incidents in the cluster. */
 import { changesWorkload, isStopgap } from '../../domain/healing.ts';
+import { urgencyText } from '../../incidents/text/action.ts';
+import { observedText } from '../../incidents/text/exhaustion.ts';
 import type { KubeObject } from '../../kube/resource.ts';
 import { decisionArguments, requestOf } from '../../objects/approval-request.ts';
-import { at, listAt, textAt, timeAt } from '../../objects/raw-json.ts';
+import { at, listAt, textAt, textsAt, timeAt } from '../../objects/raw-json.ts';
 import type { Activity, WhyFacts } from './activity.ts';
 
 const WHO = 'homeostat';
 
-/** Without the name of the container, which the sentence has already. */
+/** What was observed, without an estimate that has aged since, and without the subject, which the line has already. */
+const causeIn = (observation: unknown, container: string): string => {
+  const [observedAt, summary] = [textAt(observation, 'observedAt'), textAt(observation, 'summary')];
+  const measures = textsAt(observation, 'measures');
+  return observedText({ observedAt, summary, measures }, container).replace(/^\S+: /, '');
+};
+
 const causeOf = (record: KubeObject): string =>
-  textAt(record, 'spec', 'cause', 'summary').replace(/^\S+: /, '');
+  causeIn(at(record, 'spec', 'cause'), textAt(record, 'spec', 'target', 'container'));
+
+const despite = (did: string, cause: string): string =>
+  cause === '' ? did : `${did}, although ${cause}`;
 
 /** The action that a record carries out, by the name of its field. */
 export const actionOf = (record: KubeObject): string =>
@@ -39,11 +50,12 @@ const ended = (record: KubeObject, what: string): Description => {
         series: 'rehearsed',
       };
     case 'Rejected':
-      return { did: `no ${what}: ${message}`, mark: 'plain' };
+      return { did: despite(`no ${what}`, causeOf(record)), because: message, mark: 'plain' };
     case 'Blocked':
     case 'Expired':
       return {
-        did: `no ${what}: ${message}`,
+        did: despite(`no ${what}`, causeOf(record)),
+        because: message,
         mark: 'bad',
         series: textAt(record, 'status', 'reason'),
       };
@@ -52,18 +64,17 @@ const ended = (record: KubeObject, what: string): Description => {
   }
 };
 
-/** The command that the message of a record ends with is for shells without this program. */
-const asks = (record: KubeObject, what: string): Description => {
-  const deadline = textAt(record, 'status', 'approval', 'deadline');
+const asks = (record: KubeObject, what: string, nowMs: number): Description => {
+  const request = requestOf('healingaction', record);
   return {
-    did: `requests approval for a ${what}${deadline === '' ? '' : `, until ${deadline}`}`,
+    did: `requests approval for a ${what}: ${urgencyText(request, { nowMs, medium: 'screen' })}`,
     mark: 'asks',
-    answer: decisionArguments(requestOf('healingaction', record)),
+    answer: decisionArguments(request),
   };
 };
 
 /** Describes what became of one record. */
-export const activityOf = (record: KubeObject): Activity => {
+const activityOf = (record: KubeObject, nowMs: number): Activity => {
   const action = actionOf(record);
   const target = at(record, 'spec', changesWorkload(action) ? 'workload' : 'target');
   const names = [target, ...listAt(record, 'spec', 'together')].map((each) => textAt(each, 'name'));
@@ -78,7 +89,7 @@ export const activityOf = (record: KubeObject): Activity => {
     who: WHO,
     because: causeOf(record),
     see: `healingaction/${record.metadata.name}`,
-    ...(isWaiting ? asks(record, what) : ended(record, what)),
+    ...(isWaiting ? asks(record, what, nowMs) : ended(record, what)),
   };
 };
 
@@ -100,14 +111,14 @@ const fromIncident = (
   const isAnswered = answers.some((name) => !stopgaps.has(name));
   if (state === 'Resolved' || (isAnswered && state !== 'Escalated')) return [];
   const message = textAt(incident, 'status', 'message');
-  const pod = textAt(
-    incident,
-    'spec',
-    'subject',
-    at(incident, 'spec', 'since') === undefined ? 'pod' : 'workload',
-    'name',
-  );
-  const cause = textAt(incident, 'status', 'cause', 'summary').replace(/^\S+: /, '');
+  const subject = at(incident, 'spec', 'subject');
+  const pod =
+    at(incident, 'spec', 'since') === undefined
+      ? textAt(at(incident, 'status', 'current') ?? subject, 'pod', 'name')
+      : textAt(subject, 'workload', 'name');
+  const summary = textAt(incident, 'status', 'cause', 'summary');
+  const [evidence] = listAt(incident, 'status', 'evidence');
+  const cause = causeIn({ ...Object(evidence), summary }, textAt(subject, 'container'));
   const omits = answers.length === 0 ? 'takes no action on' : 'does not replace';
   const sees = seenIn(incident);
   const did =
@@ -115,13 +126,14 @@ const fromIncident = (
       ? `reports ${sees}`
       : state === 'Escalated'
         ? `needs manual intervention for ${pod}`
-        : `${omits} ${pod}${message === '' ? '' : `: ${message}`}`;
+        : despite(`${omits} ${pod}`, cause);
   return [
     {
       atMs: timeAt(incident, 'status', 'closedAt') ?? timeAt(incident, 'status', 'openedAt') ?? 0,
       who: WHO,
       did,
-      because: sees === '' && state !== 'Escalated' ? cause : message,
+      // While nothing is decided, the message only repeats the cause.
+      because: sees === '' && textAt(incident, 'status', 'reason') === 'Detected' ? '' : message,
       mark: 'bad',
       see: `incident/${incident.metadata.name}`,
     },
@@ -147,12 +159,17 @@ const asVictim = (incident: KubeObject, workload: KubeObject): readonly Activity
 };
 
 /** Describes what Homeostat did and would not do. */
-export const ownActivities = ({ actions, incidents, workload }: WhyFacts): readonly Activity[] => {
+export const ownActivities = ({
+  actions,
+  incidents,
+  workload,
+  nowMs,
+}: WhyFacts): readonly Activity[] => {
   const stopgaps = new Set(
     actions.filter((each) => isStopgap(actionOf(each))).map(({ metadata }) => metadata.name),
   );
   return [
-    ...actions.map(activityOf),
+    ...actions.map((each) => activityOf(each, nowMs)),
     ...incidents.flatMap((each) => asVictim(each, workload) ?? fromIncident(each, stopgaps)),
   ];
 };

@@ -4,6 +4,7 @@ import type { KubeObject } from '../../kube/resource.ts';
 import { listAt, textAt, textsAt, timeAt } from '../../objects/raw-json.ts';
 import type { Activity, WhyFacts } from './activity.ts';
 import { changedBy } from './managers.ts';
+import { stepsOf } from './replica-steps.ts';
 
 const REVISION = 'deployment.kubernetes.io/revision';
 const EARLIER_REVISIONS = 'deployment.kubernetes.io/revision-history';
@@ -13,7 +14,23 @@ const CAUSE = 'kubernetes.io/change-cause';
 const notesOf = (object: KubeObject): Readonly<Record<string, string>> =>
   textsAt(object, 'metadata', 'annotations');
 
-const revisionOf = (set: KubeObject): number => Number(notesOf(set)[REVISION] ?? 0);
+/** One version. A ReplicaSet has several if the workload came back to it. */
+interface Revision {
+  readonly number: number;
+  readonly set: KubeObject;
+  readonly isBack: boolean;
+}
+
+const revisionsOf = (set: KubeObject): readonly Revision[] => {
+  const { [EARLIER_REVISIONS]: earlier, [REVISION]: latest = '0' } = notesOf(set);
+  return [...(earlier?.split(',') ?? []), latest].map((text, index) => ({
+    number: Number(text),
+    set,
+    isBack: index > 0,
+  }));
+};
+
+const createdMs = (set: KubeObject): number => timeAt(set, 'metadata', 'creationTimestamp') ?? 0;
 
 const containersOf = (set: KubeObject): ReadonlyMap<string, string> =>
   new Map(
@@ -42,35 +59,61 @@ const difference = (set: KubeObject, before: KubeObject): string => {
     : 'a restart was requested, nothing else changed';
 };
 
-const activityOf = (
-  workload: KubeObject,
-  set: KubeObject,
-  before: KubeObject | undefined,
-): Activity => {
-  const isBack = notesOf(set)[EARLIER_REVISIONS] !== undefined;
-  const progress = listAt(workload, 'status', 'conditions').find(
-    (each) => textAt(each, 'type') === 'Progressing',
+/** Returns when Homeostat's rollback made a revision. A HealingAction names the one that it left only in its undo command. */
+const rolledBackAtMs = ({ number }: Revision, { actions, workload }: WhyFacts): number | null => {
+  const own = actions.findLast(
+    (each) =>
+      textAt(each, 'spec', 'workload', 'uid') === workload.metadata.uid &&
+      textAt(each, 'spec', 'undoCommand').endsWith(` --to-revision=${number - 1}`) &&
+      timeAt(each, 'status', 'actedAt') !== null,
   );
-  const createdMs = timeAt(set, 'metadata', 'creationTimestamp') ?? 0;
-  // A version that came back has the ReplicaSet of its first time.
-  const atMs = isBack ? (timeAt(progress, 'lastUpdateTime') ?? createdMs) : createdMs;
-  const revision = `revision ${revisionOf(set)}`;
-  const images = [...containersOf(set).values()].join(', ');
-  const cause = notesOf(set)[CAUSE] ?? '';
-  const what =
-    before === undefined ? `${images} (${revision})` : `${difference(set, before)} (${revision})`;
-  return {
-    atMs,
-    who: changedBy(workload, { field: 'template', atMs: createdMs, isLast: false }) || 'somebody',
-    did: `${isBack ? 'rolled back to an earlier version' : before === undefined ? 'rolled out' : 'rolled out a change'}: ${what}`,
-    because: cause,
-    mark: 'plain',
-    see: `replicaset/${set.metadata.name}`,
-  };
+  return timeAt(own, 'status', 'actedAt');
 };
 
-/** Lists each version that is kept, ten by default. */
-export const rollouts = ({ workload, replicaSets }: WhyFacts): readonly Activity[] => {
-  const sets = replicaSets.toSorted((a, b) => revisionOf(a) - revisionOf(b));
-  return sets.map((set, i) => activityOf(workload, set, sets[i - 1]));
+/** A ReplicaSet that comes back keeps its creation time. It grows then, and the Deployment reports progress. */
+const returnedAtMs = ({ set }: Revision, afterMs: number, isLatest: boolean, facts: WhyFacts) => {
+  const grown = stepsOf(facts.events).find(
+    ({ atMs, replicaSet, isGrowing }) =>
+      replicaSet === set.metadata.name && isGrowing && atMs > afterMs,
+  );
+  const progress = listAt(facts.workload, 'status', 'conditions').find(
+    (each) => textAt(each, 'type') === 'Progressing',
+  );
+  return grown?.atMs ?? (isLatest ? timeAt(progress, 'lastUpdateTime') : null);
+};
+
+const changeText = ({ number, set, isBack }: Revision, before: Revision | undefined): string => {
+  const images = [...containersOf(set).values()].join(', ');
+  const what = before === undefined ? images : difference(set, before.set);
+  const verb = before === undefined ? 'rolled out' : 'rolled out a change';
+  return `${isBack ? 'rolled back to an earlier version' : verb}: ${what} (revision ${number})`;
+};
+
+/** Lists each version that is kept, ten by default, unless its time is no longer known. */
+export const rollouts = (facts: WhyFacts): readonly Activity[] => {
+  const revisions = facts.replicaSets.flatMap(revisionsOf).sort((a, b) => a.number - b.number);
+  let lastMs = 0;
+  return revisions.flatMap((revision, index): readonly Activity[] => {
+    const { set, isBack } = revision;
+    const ownMs = rolledBackAtMs(revision, facts);
+    const isLatest = index === revisions.length - 1;
+    const atMs =
+      ownMs ?? (isBack ? returnedAtMs(revision, lastMs, isLatest, facts) : createdMs(set));
+    if (atMs === null) return [];
+    lastMs = atMs;
+    // The HealingAction has a line of its own.
+    if (ownMs !== null) return [];
+    // A return may be a rollback by Homeostat whose HealingAction was deleted.
+    const manager = changedBy(facts.workload, { field: 'template', atMs, isLast: false });
+    return [
+      {
+        atMs,
+        who: manager || (isBack ? 'unknown' : 'somebody'),
+        did: changeText(revision, revisions[index - 1]),
+        because: isBack ? '' : (notesOf(set)[CAUSE] ?? ''),
+        mark: 'plain',
+        see: `replicaset/${set.metadata.name}`,
+      },
+    ];
+  });
 };

@@ -4,35 +4,23 @@
  * is one activity. What the Deployment did during a rollout is no scaling.
  */
 import type { ToldEvent } from '../../domain/told-event.ts';
-import { textAt, timeAt } from '../../objects/raw-json.ts';
+import { countAt, textAt, timeAt } from '../../objects/raw-json.ts';
 import type { Activity, WhyFacts } from './activity.ts';
 import { changedBy } from './managers.ts';
+import { type Step, stepsOf } from './replica-steps.ts';
 
 /** The Deployment follows its autoscaler within moments; Events have whole seconds. */
 const SAME_MS = 30_000;
 
-interface Step {
-  readonly event: ToldEvent;
-  readonly replicaSet: string;
-  readonly from: number | null;
-  readonly to: number;
-}
-
-const number = (text: string | undefined): number | null =>
-  text === undefined ? null : Number(text);
-
-/** `Scaled up replica set web-5d from 1 to 3`, or `... to 3 from 1`, or without a `from`, by version. */
-const stepOf = (event: ToldEvent): readonly Step[] => {
-  const found = /replica set (\S+)(?: from (\d+))? to (\d+)(?: from (\d+))?/.exec(event.message);
-  if (event.reason !== 'ScalingReplicaSet' || found === null) return [];
-  const [, replicaSet = '', before, to, after] = found;
-  return [{ event, replicaSet, from: number(before ?? after), to: Number(to) }];
-};
+/** In a rolling update, one ReplicaSet is scaled in reply to another. */
+const REPLY_MS = 3_000;
+/** With the strategy Recreate, the new ReplicaSet waits until the old pods have terminated. */
+const RECREATE_MS = 300_000;
 
 const change = (from: number | null, to: number | string): string =>
   from === null ? `scaled to ${to}` : `scaled from ${from} to ${to}`;
 
-const isNear = (a: ToldEvent, b: ToldEvent): boolean => Math.abs(a.lastMs - b.lastMs) <= SAME_MS;
+const isNear = (step: Step, atMs: number): boolean => Math.abs(step.atMs - atMs) <= SAME_MS;
 
 const fromAutoscaler = (event: ToldEvent, steps: readonly Step[]): readonly Activity[] => {
   const common = { atMs: event.lastMs, times: event.count } as const;
@@ -40,7 +28,7 @@ const fromAutoscaler = (event: ToldEvent, steps: readonly Step[]): readonly Acti
   if (event.reason === 'SuccessfulRescale') {
     const [, size = '', reason = ''] =
       /New size: (\d+)(?:; reason: (.*))?/.exec(event.message) ?? [];
-    const step = steps.find((each) => each.to === Number(size) && isNear(each.event, event));
+    const step = steps.find((each) => each.to === Number(size) && isNear(each, event.lastMs));
     const did = change(step?.from ?? null, size);
     return [{ ...common, who: `HPA ${event.name}`, did, because: reason, mark: 'plain', see }];
   }
@@ -66,39 +54,47 @@ const fromAutoscaler = (event: ToldEvent, steps: readonly Step[]): readonly Acti
   ];
 };
 
+const isRecreation = (down: Step | undefined, up: Step | undefined): boolean =>
+  down?.to === 0 &&
+  up?.isGrowing === true &&
+  up.replicaSet !== down.replicaSet &&
+  up.atMs - down.atMs <= RECREATE_MS;
+
 /**
- * Returns whether a step belongs to a rollout: the newest ReplicaSet grows while an older one shrinks. Whoever changes
- * `replicas` lets the newest one shrink, or grow alone.
+ * Returns whether a step belongs to a rollout, which moves replicas between two ReplicaSets. Whoever changes `replicas`
+ * moves one alone. Their age says nothing, because a rollback returns to an old one.
  */
 const isRollout = (step: Step, steps: readonly Step[], { replicaSets }: WhyFacts): boolean => {
-  const bornMs = (name: string): number => {
-    const set = replicaSets.find(({ metadata }) => metadata.name === name);
-    const first = steps.find(({ replicaSet, from }) => replicaSet === name && from === 0);
-    return timeAt(set, 'metadata', 'creationTimestamp') ?? first?.event.firstMs ?? 0;
+  const { atMs, replicaSet } = step;
+  const setOf = (name: string) => replicaSets.find(({ metadata }) => metadata.name === name);
+  const bornMs = (name: string) => timeAt(setOf(name), 'metadata', 'creationTimestamp') ?? 0;
+  const isInUse = (name: string): boolean => {
+    const own = steps.filter((each) => each.replicaSet === name);
+    if (own.some((each) => Math.abs(each.atMs - atMs) <= REPLY_MS)) return true;
+    if (bornMs(name) > atMs) return false;
+    const [last, next] = [own.findLast((each) => each.atMs < atMs), own[0]];
+    if (last !== undefined) return last.to > 0;
+    if (next !== undefined) return !next.isGrowing || (next.from ?? 0) > 0;
+    return countAt(setOf(name), 0, 'spec', 'replicas') > 0;
   };
-  const isGrowing = (step.from ?? 0) < step.to;
-  const ownMs = bornMs(step.replicaSet);
-  const nowMs = step.event.lastMs;
-  const others = new Set(steps.map((each) => each.replicaSet));
-  others.delete(step.replicaSet);
-  const isOld = [...others].some((name) => bornMs(name) > ownMs && bornMs(name) <= nowMs);
-  if (!isGrowing || isOld) return isOld && !isGrowing;
-  const isBirth = step.from === 0 && nowMs - ownMs <= SAME_MS;
+  const others = new Set([
+    ...replicaSets.map(({ metadata }) => metadata.name),
+    ...steps.map((each) => each.replicaSet),
+  ]);
+  others.delete(replicaSet);
+  const index = steps.indexOf(step);
   return (
-    isBirth ||
-    steps.some(
-      (other) =>
-        other.replicaSet !== step.replicaSet &&
-        bornMs(other.replicaSet) < ownMs &&
-        other.event.lastMs >= nowMs,
-    )
+    (step.isGrowing && !step.from && isNear(step, bornMs(replicaSet))) ||
+    isRecreation(steps[index - 1], step) ||
+    isRecreation(step, steps[index + 1]) ||
+    [...others].some(isInUse)
   );
 };
 
 /** Lists who scaled the workload. */
 export const scalings = (facts: WhyFacts): readonly Activity[] => {
   const { events, workload, kind } = facts;
-  const steps = events.flatMap(stepOf);
+  const steps = stepsOf(events);
   const autoscaled = events.filter(({ reason }) =>
     /^(SuccessfulRescale|FailedRescale|KEDA|ScaledObject)/.test(reason),
   );
@@ -107,24 +103,23 @@ export const scalings = (facts: WhyFacts): readonly Activity[] => {
     .filter(({ how }) => how === 'Replicas');
   const byHand = steps.filter(
     (step) =>
-      !ours.some(
-        ({ time, to }) =>
-          to === step.to && Math.abs(Date.parse(time) - step.event.lastMs) <= SAME_MS,
-      ) &&
+      !ours.some(({ time, to }) => to === step.to && isNear(step, Date.parse(time))) &&
       !isRollout(step, steps, facts) &&
       !autoscaled.some(
-        (event) => isNear(event, step.event) && new RegExp(`\\b${step.to}\\b`).test(event.message),
+        ({ firstMs, lastMs, message }) =>
+          (isNear(step, firstMs) || isNear(step, lastMs)) &&
+          new RegExp(`\\b${step.to}\\b`).test(message),
       ),
   );
   return [
     ...autoscaled.flatMap((event) => fromAutoscaler(event, steps)),
     ...byHand.map(
-      ({ event, from, to }): Activity => ({
-        atMs: event.lastMs,
+      ({ atMs, from, to }): Activity => ({
+        atMs,
         who:
           changedBy(workload, {
-            ...{ field: 'replicas', atMs: event.lastMs },
-            isLast: steps.every((step) => step.event.lastMs <= event.lastMs),
+            ...{ field: 'replicas', atMs },
+            isLast: steps.every((step) => step.atMs <= atMs),
           }) || 'somebody',
         did: change(from, to),
         because: '',

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 import { describe, expect, it } from 'vitest';
 import type { WhyFacts } from '../../../src/console/timeline/activity.ts';
+import { rollouts } from '../../../src/console/timeline/rollouts.ts';
 import { scalings } from '../../../src/console/timeline/scalings.ts';
 import type { ToldEvent } from '../../../src/domain/told-event.ts';
 
@@ -38,9 +39,53 @@ const rollout = [
   ...[step(103, 'old', 2, 1), step(104, 'new', 2, 3), step(105, 'old', 1, 0)],
 ];
 
+describe('rollouts', () => {
+  const time = (second: number) => new Date(second * SECOND).toISOString();
+  const set = (name: string, second: number, revisions: readonly number[]) => ({
+    metadata: {
+      ...bornAt(name, second).metadata,
+      annotations: {
+        'deployment.kubernetes.io/revision': `${revisions.at(-1)}`,
+        ...(revisions.length > 1 && {
+          'deployment.kubernetes.io/revision-history': revisions.slice(0, -1).join(),
+        }),
+      },
+    },
+  });
+  const manager = { manager: 'helm', time: time(0), fieldsV1: { 'f:spec': { 'f:template': {} } } };
+  const rollback = {
+    metadata: { name: 'rollback' },
+    spec: { workload: { uid: 'u' }, undoCommand: 'kubectl rollout undo web --to-revision=2' },
+    status: { actedAt: time(400) },
+  };
+  const listed = (actions: readonly object[]) =>
+    rollouts({
+      workload: { metadata: { name: 'web', uid: 'u', managedFields: [manager] } },
+      replicaSets: [set('old', 0, [1, 3]), set('new', 100, [2, 4])],
+      events: [step(400, 'old', 0, 1), step(900, 'new', 0, 1)],
+      actions,
+    } as unknown as WhyFacts).map(({ atMs, who }) => `${atMs / SECOND} ${who}`);
+
+  it("attributes Homeostat's rollback to nobody else, even without its HealingAction", () => {
+    expect(listed([rollback])).toEqual(['0 helm', '100 somebody', '900 unknown']);
+    expect(listed([])).toEqual(['0 helm', '100 somebody', '400 unknown', '900 unknown']);
+  });
+});
+
 describe('scalings', () => {
   it('says nothing of a rollout', () => {
     expect(told(rollout)).toEqual([]);
+  });
+
+  it.each([
+    ['one replica', [step(400, 'old', 0, 1), step(420, 'new', 1, 0)]],
+    ['Recreate', [step(400, 'new', 1, 0), step(440, 'old', 0, 1)]],
+  ])('says nothing of a rollback to the older ReplicaSet: %s', (_, back) => {
+    const forth = [step(100, 'new', 0, 1), step(120, 'old', 1, 0)];
+    expect(told([...forth, ...back])).toEqual([]);
+    expect(told([...forth, ...back, step(900, 'old', 1, 0)])).toEqual([
+      'somebody scaled from 1 to 0',
+    ]);
   });
 
   it('tells a scaling right before a rollout, and one right after it', () => {

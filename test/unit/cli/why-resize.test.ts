@@ -15,9 +15,11 @@ it('tells a resize, and still why the pod is not replaced', () => {
   };
   const facts = { actions: [action], incidents: [incident] };
   expect(
-    ownActivities(facts as unknown as Parameters<typeof ownActivities>[0]).map(({ did }) => did),
+    ownActivities(facts as unknown as Parameters<typeof ownActivities>[0]).map(
+      ({ did, because }) => [did, because],
+    ),
   ).toEqual([
-    'resize of web-1. It helped: from 256Mi to 384Mi',
-    'does not replace web-1: window sale denies it',
+    ['resize of web-1. It helped: from 256Mi to 384Mi', ''],
+    ['does not replace web-1', 'window sale denies it'],
   ]);
 });
