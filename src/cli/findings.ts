@@ -2,20 +2,27 @@
 import type { StoredFinding } from '../api/incident-concurrency.ts';
 import { drawingsOf } from '../incidents/concurrency-drawing.ts';
 import { findingHeadline } from '../incidents/concurrency-text.ts';
+import { covers } from '../incidents/text/words.ts';
 import type { Page, Span } from './page.ts';
 
 /** Where the lines go: the column of their text, and how a label before it is written. */
 interface Layout {
   readonly margin: number;
   readonly headOf: (label: string) => readonly Span[];
+  /** Text above them, which is not repeated. */
+  readonly said?: string;
 }
 
-const printFinding = (page: Page, finding: StoredFinding, { margin, headOf }: Layout): void => {
+const printFinding = (
+  page: Page,
+  finding: StoredFinding,
+  { margin, headOf, said = '' }: Layout,
+): void => {
   const { summary, caveat, certainty } = finding;
   const style = certainty === 'Proven' ? 'bad' : 'warn';
   page.line();
   page.beside(margin, headOf('Finding'), { [style]: findingHeadline(finding) });
-  page.beside(margin, [], summary);
+  if (!said.toLowerCase().includes(summary.toLowerCase())) page.beside(margin, [], summary);
   if (caveat !== undefined) page.beside(margin, headOf('Caveat'), caveat);
   for (const lines of drawingsOf(finding)) {
     page.line();
@@ -32,7 +39,8 @@ export const printFindings = (
   // Races on several routes usually have the same remedies, which then follow the last of them.
   for (const alike of Map.groupBy(findings, ({ remedies }) => remedies.join()).values()) {
     for (const finding of alike) printFinding(page, finding, layout);
-    for (const [index, remedy] of alike[0]?.remedies.entries() ?? []) {
+    const remedies = alike[0]?.remedies.filter((each) => !covers(layout.said ?? '', each)) ?? [];
+    for (const [index, remedy] of remedies.entries()) {
       if (index === 0) page.line();
       page.beside(layout.margin, index === 0 ? layout.headOf('Remedies') : [], `- ${remedy}`);
     }

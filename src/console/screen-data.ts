@@ -102,7 +102,7 @@ export class ScreenData {
     if (actions.missing === undefined) this.note(...missingIn(holds, groups));
     const others = { holds: holds.value ?? [], groups: groups.value ?? [] };
     return mapPart(actions, (all) =>
-      pendingRequests({ actions: all, ...others }, this.settings.program),
+      pendingRequests({ actions: all, ...others }, this.settings.program, this.reader.nowMs),
     );
   }
 

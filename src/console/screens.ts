@@ -152,6 +152,7 @@ const overview: Screen<'overview'> = async (data, { search = '' }) => {
     ...(await data.base()),
     ...pauses,
     incidents,
+    actionsOf: actionsByIncident((await data.actions()).value ?? []),
     waiting: mapPart(pending, (all) => all.map(approvalRow)),
     coverage,
     policies: policies.value ?? [],
@@ -197,11 +198,12 @@ const incident: Screen<'incident'> = async (data, { namespace, name }) => {
   ]);
   const { spec } = found;
   const subject = 'groupRef' in spec ? spec.groupRef : 'holdRef' in spec ? spec.holdRef : null;
+  const asking = [subject, ...(actions.value ?? []).map(({ metadata }) => metadata)];
   const facts = {
     incident: found,
     actions,
     approvals: (pending.value ?? [])
-      .filter((each) => each.incident?.name === name || each.request.name === subject?.name)
+      .filter((each) => asking.some((object) => object?.name === each.request.name))
       .map(approvalRow),
     series,
     workloads: coverage?.value?.rows.map(({ workload }) => workload) ?? [],
@@ -288,6 +290,7 @@ const workload: Screen<'workload'> = async (data, id) => {
   };
   const covered = coverage.value?.rows.find((each) => isThis(each.workload));
   const infer = statesFrom(await data.fleet());
+  const actionsOf = actionsByIncident((await data.actions()).value ?? []);
   const noPods = noData('its health', 'The operator sees no pod of this workload.');
   return {
     ...(await data.base()),
@@ -317,7 +320,7 @@ const workload: Screen<'workload'> = async (data, id) => {
           isFailure(each) &&
           (isThis(each.spec.subject.workload) || diagnosisNames(each, covered?.workload.uid)),
       )
-      .map(incidentRow)
+      .map((each) => incidentRow(each, actionsOf(each), data.reader.nowMs))
       .sort(newestFirst)
       .slice(0, LIMITS.decided),
   };
@@ -338,6 +341,7 @@ const policies: Screen<'policies'> = async (data) => {
   );
   const incidentsOf = ({ metadata }: KubeObject) => byPolicy.get(metadata.uid ?? '') ?? [];
   const shared = {
+    nowMs: data.reader.nowMs,
     actionsOf: actionsByIncident(actions.value ?? []),
     holds: holds.value ?? [],
     groups: groups.value ?? [],

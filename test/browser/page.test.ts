@@ -164,10 +164,10 @@ describe('the address', () => {
       .and(page.locator('select'))
       .selectOption('shop');
     await page.waitForURL(`${server.origin}/#/?namespace=shop`);
-    await press(page.getByRole('link', { name: 'Errors in payments' }));
+    await press(page.getByRole('link', { name: 'Bad release of payments' }));
     await page.waitForURL(`${server.origin}/${SCREENS.incident}?namespace=shop`);
     await page.reload();
-    await page.locator('h1:focus', { hasText: 'Errors in payments' }).waitFor();
+    await page.locator('h1:focus', { hasText: 'Bad release of payments' }).waitFor();
     expect(await page.locator('.top-bar dd').allTextContents()).toEqual(['prod-eu-1', 'on-call']);
     server.state.reads.length = 0;
     await page.goBack();
@@ -329,7 +329,7 @@ describe('changes', () => {
       'Approve',
       'Reject',
     ]);
-    expect(await page.locator('article footer').textContent()).toContain(permission.message);
+    expect(await page.locator('article .decision').textContent()).toContain(permission.message);
 
     await open(SCREENS.overview, {
       ...FULL,

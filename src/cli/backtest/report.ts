@@ -12,6 +12,7 @@ import {
   suspectText,
   withoutSubject,
 } from '../../incidents/text/diagnosis.ts';
+import { covers } from '../../incidents/text/words.ts';
 import { printFindings } from '../findings.ts';
 import type { Page, Span } from '../page.ts';
 
@@ -41,7 +42,8 @@ const tally = ({ incidents, blocked }: Pick<Report, 'incidents' | 'blocked'>): s
 const listed = (head: string, texts: readonly string[]): readonly Detail[] =>
   texts.map((text, index) => [index === 0 ? head : '', text]);
 
-const diagnosisDetails = (diagnosis: IncidentDiagnosis): readonly Detail[] => {
+/** @param said the line above, which is not repeated */
+const diagnosisDetails = (diagnosis: IncidentDiagnosis, said = ''): readonly Detail[] => {
   const { cause, doubt, evidence, chain, advice } = diagnosis;
   const isConfirmed = cause !== undefined && doubt === undefined;
   // The line of a suspect quotes its strongest evidence.
@@ -51,7 +53,10 @@ const diagnosisDetails = (diagnosis: IncidentDiagnosis): readonly Detail[] => {
     ...listed('suspects', isConfirmed ? [] : suspectsOf(diagnosis)),
     ...listed(
       'evidence',
-      evidence.slice(quoted).map(({ text }) => `- ${text}`),
+      evidence
+        .slice(quoted)
+        .filter(({ text }) => !covers(said, text))
+        .map(({ text }) => `- ${text}`),
     ),
     ['affected', chain.map(({ name }) => name).join(', ')],
     ...listed('to do', adviceLines(advice)),
@@ -86,7 +91,7 @@ const episodeRows = (episode: Episode, { actions, blocked }: Report): readonly R
   // The diagnosis of an action is shown with the action.
   const isShown = actions.some((each) => isOwn(each) && each.diagnosis !== undefined);
   const details: readonly Detail[] = [
-    ...(diagnosis === undefined || isShown ? [] : diagnosisDetails(diagnosis)),
+    ...(diagnosis === undefined || isShown ? [] : diagnosisDetails(diagnosis, summary)),
     ['no action', isPlanned || status === undefined ? '' : why],
   ];
   const findings = status?.concurrency ?? [];

@@ -7,6 +7,7 @@ import {
   neededToAct,
   problemOf,
 } from '../../console/views/policy-state.ts';
+import { dueMs, urgencyText } from '../../incidents/text/action.ts';
 import { BUILT_IN, type KubeObject } from '../../kube/resource.ts';
 import { type ApprovalRequest, decisionArguments } from '../../objects/approval-request.ts';
 import { textAt } from '../../objects/raw-json.ts';
@@ -22,7 +23,7 @@ import {
 } from '../operator-state.ts';
 import type { Page, Span } from '../page.ts';
 import { pendingIn } from '../pending.ts';
-import type { Subcommand } from '../subcommand.ts';
+import type { Asked, Subcommand } from '../subcommand.ts';
 
 const policyRow = (policy: KubeObject): readonly Span[] => {
   const trouble = problemOf(policy);
@@ -35,17 +36,10 @@ const policyRow = (policy: KubeObject): readonly Span[] => {
   ];
 };
 
-const requestRow = (request: ApprovalRequest, program: string): readonly Span[] => [
-  request.deadline,
+const requestRow = (request: ApprovalRequest, { program, now }: Asked): readonly Span[] => [
+  urgencyText(request, { nowMs: now, medium: 'screen' }),
   `${program} ${decisionArguments(request)}`,
   request.what,
-];
-
-const incidentRow = (incident: KubeObject): readonly Span[] => [
-  incident.metadata.namespace ?? '',
-  textAt(incident, 'spec', 'subject', 'workload', 'name'),
-  textAt(incident, 'status', 'state'),
-  textAt(incident, 'status', 'message') || textAt(incident, 'status', 'cause', 'summary'),
 ];
 
 const printOperator = (page: Page, state: OperatorState, place: string, program: string): void => {
@@ -103,8 +97,12 @@ export const status: Subcommand = {
     if (!asked.allNamespaces && policies.items.length === 0) await expectNamespace(cluster);
     const all = [...clusterPolicies.items, ...policies.items];
     const missing = [policies, actions, incidents].map((each) => each.missing).filter(Boolean);
-    // Loaded only here: it needs the schemas of the kinds.
+    // Loaded only here: they need the schemas of the kinds.
     const { printStates, readStates } = await import('../workload-states.ts');
+    const { printOpenIncidents } = await import('../open-incidents.ts');
+    // Without them, the text still has what the Incidents have counted.
+    const history =
+      open.length === 0 ? actions : await cluster.list({ type: KINDS.actions, ...scope });
     const states = await readStates(cluster, {
       scope,
       incidents,
@@ -146,15 +144,10 @@ export const status: Subcommand = {
         printSection(
           page,
           'Waiting for approval',
-          ['UNTIL', 'TO APPROVE', 'WHAT'],
-          requests.map((each) => requestRow(each, asked.program)),
+          ['DEADLINE', 'TO APPROVE', 'WHAT'],
+          requests.toSorted((a, b) => dueMs(a) - dueMs(b)).map((each) => requestRow(each, asked)),
         );
-        printSection(
-          page,
-          'Open incidents',
-          ['NAMESPACE', 'WORKLOAD', 'STATE', 'WHY'],
-          open.map(incidentRow),
-        );
+        printOpenIncidents(page, { open, actions: history.items, isWide }, asked);
         printStates(page, states, isWide);
         printSection(
           page,

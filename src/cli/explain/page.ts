@@ -1,31 +1,21 @@
 // SPDX-License-Identifier: Apache-2.0
-/** An Incident as a person reads it in half a minute: what, since when, why, what was done, what to do. */
+/** An Incident as a person reads it in half a minute: four lines, then what happened when, and the evidence. */
 
-import type { IncidentStatus } from '../../api/incident.ts';
 import type { IncidentDiagnosis } from '../../api/incident-diagnosis.ts';
-import type { Activity } from '../../console/timeline/activity.ts';
 import { branchesOf } from '../../console/views/chain.ts';
 import type { UnixMs } from '../../domain/clock.ts';
-import { repeats } from '../../incidents/concurrency-text.ts';
-import { adviceLines, suspectsOf, suspectText } from '../../incidents/text/diagnosis.ts';
-import type { KubeObject } from '../../kube/resource.ts';
-import { textAt } from '../../objects/raw-json.ts';
+import { suspectsOf } from '../../incidents/text/diagnosis.ts';
+import type { IncidentFacts } from '../../incidents/text/facts.ts';
+import { stateText } from '../../incidents/text/response.ts';
+import { furtherEvidence, summaryOf } from '../../incidents/text/summary.ts';
+import { timelineOf } from '../../incidents/text/timeline.ts';
 import { printFindings } from '../findings.ts';
 import { printMatrix } from '../matrix.ts';
 import type { Page, Span } from '../page.ts';
+import { printSummary } from '../summary.ts';
 import { dayOf, timeOfDay } from '../when.ts';
 
 const MARGIN = 10;
-
-/** What the page is made of. */
-export interface Explained {
-  readonly incident: KubeObject;
-  readonly status: IncidentStatus;
-  /** Oldest first. */
-  readonly activities: readonly Activity[];
-  readonly program: string;
-  readonly now: UnixMs;
-}
 
 type Chain = IncidentDiagnosis['chain'];
 
@@ -42,94 +32,67 @@ const drawChain = (page: Page, root: string, chain: Chain): void => {
 };
 
 const section = (page: Page, title: string, texts: readonly Span[]): void => {
+  if (texts.length > 0) page.line();
   for (const [index, text] of texts.entries())
     page.beside(MARGIN, index === 0 ? [{ strong: title }] : [], text);
 };
 
-const printSuspects = (page: Page, diagnosis: IncidentDiagnosis): void => {
-  const { cause, doubt } = diagnosis;
-  const isNamed = cause !== undefined && doubt === undefined;
-  section(page, 'Cause', [
-    isNamed ? { bad: suspectText(cause) } : { warn: `not confirmed: ${doubt}` },
-  ]);
-  section(page, isNamed ? 'Others' : 'Suspects', suspectsOf(diagnosis).slice(isNamed ? 1 : 0));
-};
+const symptomLines = ({ symptoms }: IncidentDiagnosis): readonly string[] =>
+  [...Map.groupBy(symptoms, ({ workload }) => workload)].map(
+    ([workload, rows]) => `${workload}: ${rows.map(({ detector }) => detector).join(', ')}`,
+  );
 
-const printEffects = (
-  page: Page,
-  { cause, chain, evidence, symptoms }: IncidentDiagnosis,
-): void => {
-  if (cause !== undefined && chain.length > 0) drawChain(page, cause.name, chain);
+const printTimeline = (page: Page, facts: IncidentFacts, now: UnixMs): void => {
   page.line();
-  section(
-    page,
-    'Evidence',
-    evidence.flatMap(({ text, traceIds }) => [
-      `- ${text}`,
-      ...traceIds.slice(0, 1).map((id) => ({ faint: `trace ${id}` })),
-    ]),
-  );
-  const byWorkload = Map.groupBy(symptoms, ({ workload }) => workload);
-  section(
-    page,
-    'Symptoms',
-    [...byWorkload].map(
-      ([workload, rows]) => `${workload}: ${rows.map(({ detector }) => detector).join(', ')}`,
-    ),
-  );
-};
-
-const printCause = (page: Page, status: Explained['status']): void => {
-  const { diagnosis, cause, quorum, concurrency: findings = [] } = status;
-  if (diagnosis !== undefined && quorum === undefined) printSuspects(page, diagnosis);
-  else if (cause !== undefined && !findings.some((each) => repeats(cause.summary, each)))
-    section(page, 'Cause', [cause.summary]);
-  if (quorum !== undefined) printMatrix(page, quorum);
-  printFindings(page, findings, { margin: MARGIN, headOf: (strong) => [{ strong }] });
+  let day = '';
+  for (const { atMs, text } of timelineOf(facts)) {
+    const next = dayOf(atMs, now);
+    if (next !== day) page.beside(MARGIN, day === '' ? [{ strong: 'Timeline' }] : [], next);
+    day = next;
+    page.beside(MARGIN + '00:00:00 '.length, [' '.repeat(MARGIN), timeOfDay(atMs)], text);
+  }
 };
 
 /** Writes the page. */
 export const printIncident = (
   page: Page,
-  { incident, status, activities, program, now }: Explained,
+  facts: IncidentFacts,
+  { program, now }: { readonly program: string; readonly now: UnixMs },
 ): void => {
-  const { state, reason, message = '', diagnosis, cause, openedAt, closedAt } = status;
-  const [kind, name] = ['kind', 'name'].map((field) =>
-    textAt(incident, 'spec', 'subject', 'workload', field),
-  );
-  const when = (time: string): string =>
-    `${dayOf(Date.parse(time), now)} ${timeOfDay(Date.parse(time))}`;
-  const what = textAt(incident, 'spec', 'detector') || (cause?.type ?? 'Failure');
+  const { metadata, spec, status } = facts;
+  const { diagnosis, quorum, concurrency = [] } = status;
+  const { kind, name } = spec.subject.workload;
+  const summary = summaryOf(facts, { nowMs: now, medium: 'screen' }, program);
+  const isOver = status.state === 'Resolved' && status.outcome !== 'NoLongerObserved';
   page.line(
-    { strong: `${what} in ${kind} ${incident.metadata.namespace}/${name}: ` },
-    state === 'Resolved' ? { good: state } : { bad: state },
+    { strong: `${summary.title} (${kind} ${metadata.namespace}/${name}): ` },
+    isOver ? { good: stateText(status) } : { bad: stateText(status) },
   );
   page.line();
-  section(page, 'Since', [
-    `${when(diagnosis?.since ?? openedAt)}${closedAt === undefined ? '' : `; ${state.toLowerCase()}: ${when(closedAt)}`}`,
-  ]);
-  printCause(page, status);
-  if (diagnosis !== undefined) printEffects(page, diagnosis);
+  printSummary(page, summary, MARGIN);
+  if (quorum !== undefined) printMatrix(page, quorum);
+  printFindings(page, concurrency, {
+    margin: MARGIN,
+    headOf: (strong) => [{ strong }],
+    said: `${summary.cause} ${summary.todo}`,
+  });
+  if (diagnosis?.cause !== undefined && diagnosis.chain.length > 0)
+    drawChain(page, diagnosis.cause.name, diagnosis.chain);
   section(
     page,
-    'Timeline',
-    (status.timeline ?? []).map(({ time, values }) => `${timeOfDay(Date.parse(time))} ${values}`),
+    'Evidence',
+    furtherEvidence(facts, summary).flatMap(({ text, traceIds }) => [
+      ...(text === '' ? [] : [`- ${text}`]),
+      ...traceIds
+        .slice(0, 1)
+        .map((id) => ({
+          faint: `${text === '' ? '- an example of the failure: ' : ''}trace ${id}`,
+        })),
+    ]),
   );
-  page.line();
-  section(
-    page,
-    'Done',
-    activities.map(({ atMs, did }) => `${timeOfDay(atMs)} ${did}`),
-  );
-  const answers = activities.flatMap(({ answer }) =>
-    answer === undefined ? [] : [`${program} ${answer}`],
-  );
-  if (answers.length === 0) section(page, 'Now', [[reason, message].filter(Boolean).join(': ')]);
-  section(page, 'To do', [
-    ...answers,
-    ...(status.source === undefined
-      ? []
-      : [`${program} fix incident/${incident.metadata.name} -n ${incident.metadata.namespace}`]),
-    ...(diagnosis === undefined || reason === 'SignalCleared' ? [] : adviceLines(diagnosis.advice)),
-  ]);
+  if (diagnosis !== undefined) {
+    section(page, 'Others', quorum === undefined ? suspectsOf(diagnosis).slice(1) : []);
+    section(page, 'Symptoms', symptomLines(diagnosis));
+  }
+  printTimeline(page, facts, now);
 };

@@ -16,6 +16,8 @@ export interface ApprovalRow {
   readonly what: string;
   readonly why: string;
   readonly expiresMs: number | null;
+  /** The real deadline, such as `decide within about 4 minutes (by 02:14)`. */
+  readonly urgency: string;
   /** The page asks for a confirmation before it approves such a request. */
   readonly deletesData: boolean;
 }
@@ -56,7 +58,7 @@ export interface DecisionRow extends ObjectId {
 
 /** The screen of approval requests. */
 export interface ApprovalsView extends ViewBase {
-  /** The first to expire comes first. */
+  /** The most urgent comes first. */
   readonly pending: Part<Rows<ApprovalDetail>>;
   /** Newest first. */
   readonly decided: Part<Rows<DecisionRow>>;

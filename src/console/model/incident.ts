@@ -88,6 +88,7 @@ export interface IncidentDetail extends IncidentRow {
     readonly others: readonly Suspect[];
   } | null;
   readonly findings: readonly FindingView[];
+  /** What the cause and the impact do not say. A text is empty if only its traces are new. */
   readonly evidence: readonly {
     readonly text: string;
     readonly traces: readonly TraceLink[];
@@ -100,8 +101,10 @@ export interface IncidentDetail extends IncidentRow {
   readonly quorum: QuorumMatrix | null;
   /** `null` unless it is about a release from Flux or Argo CD. */
   readonly source: SourceView | null;
-  /** What to do manually. */
-  readonly advice: { readonly text: string; readonly command: string | null } | null;
+  /** What to do. */
+  readonly advice: { readonly text: string; readonly commands: readonly string[] };
+  /** Oldest first. */
+  readonly timeline: readonly { readonly atMs: number; readonly text: string }[];
   /** The Incident of which this one turned out to be a symptom. */
   readonly foldedInto: ObjectId | null;
   /** The post-mortem, for download. */

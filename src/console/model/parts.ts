@@ -81,12 +81,15 @@ export interface PauseState {
 /** One Incident in a list. */
 export interface IncidentRow extends ObjectId {
   readonly workload: WorkloadId;
-  /** Such as `Memory leak`. */
+  /** Such as `Memory leak in web`. */
   readonly title: string;
   /** The text is the Incident's state: Open, Mitigating, Resolved, Flapping or Escalated. */
   readonly state: Badge;
-  /** One sentence: the root cause, or what was observed. */
+  /** How it stands or ended, such as `Healed by Homeostat`. */
+  readonly standing: string;
+  /** The root cause, or what was observed. */
   readonly cause: string;
+  readonly impact: string;
   /** Machine-readable reason for the state; empty: none. */
   readonly reason: string;
   /** What was done, or why nothing is done. */

@@ -23,8 +23,10 @@ export interface PolicyRow {
   /** The effective mode, and the one in its spec, which a cap may have lowered. */
   readonly mode: string;
   readonly requestedMode: string;
-  /** Active, or what keeps it from working. */
+  /** Active, or Limited by `problem`. */
   readonly state: Badge;
+  /** What keeps it from working in full; empty: nothing. */
+  readonly problem: string;
   readonly pause: PauseState;
   readonly targets: { readonly workloads: number; readonly pods: number } | null;
   readonly triggers: readonly {

@@ -3,6 +3,9 @@ import type { HealingAction } from '../../api/healing-action.ts';
 import type { HealingApproval } from '../../api/healing-approval.ts';
 import type { QuorumGroup } from '../../api/quorum-group.ts';
 import type { ReplicaHold } from '../../api/replica-hold.ts';
+import { dueMs, urgencyText } from '../../incidents/text/action.ts';
+import { observedText } from '../../incidents/text/exhaustion.ts';
+import { sentence } from '../../incidents/text/words.ts';
 import {
   decisionArguments,
   isPendingRequest,
@@ -42,13 +45,27 @@ const predictionsOf = ({ spec: { predicted, limits } }: HealingAction): readonly
   );
 };
 
+/** What each request of an action does. */
+const STEPS: ReadonlyMap<string, string> = new Map([
+  [
+    'release',
+    'take the pod out of its ReplicaSet, so that a replacement starts while it still serves',
+  ],
+  ['evict', 'evict the old pod'],
+  ['resize', 'raise the memory limit in place'],
+  ['suspend', 'suspend Flux or Argo CD, so that it does not apply the bad release again'],
+  ['revert', 'restore the previous pod template'],
+  ['handBack', 'return the fields of the template to their previous manager'],
+  ['abort', 'abort the Rollout'],
+]);
+
 const ofAction = (action: HealingAction): Particulars => {
   const { metadata, spec, status } = action;
   return {
-    why: spec.cause.summary,
+    why: sentence(observedText(spec.cause, spec.target.container)),
     incident: { namespace: metadata.namespace, name: spec.incidentRef.name },
     steps: spec.intents.map(({ verb, path, body }) => ({
-      summary: verb,
+      summary: STEPS.get(verb) ?? verb,
       path,
       body: body === undefined ? null : indented(body),
     })),
@@ -97,7 +114,7 @@ const ofGroup = ({ status }: QuorumGroup): Particulars => {
   };
 };
 
-/** Lists the pending requests, the first to expire first. */
+/** Lists the pending requests, the most urgent first. */
 export const pendingRequests = (
   objects: {
     readonly actions: readonly HealingAction[];
@@ -105,40 +122,45 @@ export const pendingRequests = (
     readonly groups: readonly QuorumGroup[];
   },
   program: string,
+  nowMs: number,
 ): readonly PendingRequest[] => {
   const of = <T extends HealingAction | ReplicaHold | QuorumGroup>(
     kind: RequestKind,
     all: readonly T[],
     particulars: (object: T) => Particulars,
   ) =>
-    all.filter(isPendingRequest).map((object): PendingRequest => {
+    all.filter(isPendingRequest).map((object) => {
       const request = requestOf(kind, object);
       const { namespace, name, uid, id, what, since, deadline, deletesData } = request;
       const { workload } = object.spec;
       const own = particulars(object);
-      return {
+      const pending: PendingRequest = {
         request: { kind, namespace, name, uid, id },
         workload: { namespace, kind: workload.kind, name: workload.name },
         what,
         deletesData,
         requestedMs: Date.parse(since || object.metadata.creationTimestamp),
         expiresMs: msOf(deadline || undefined),
+        urgency: urgencyText(request, { nowMs, medium: 'screen' }),
         command: `${program} ${decisionArguments(request)}`,
         ...own,
         steps: own.steps.length > 0 ? own.steps : [textStep(what)],
       };
+      return { pending, atMs: dueMs(request) };
     });
   return [
     ...of('healingaction', objects.actions, ofAction),
     ...of('replicahold', objects.holds, ofHold),
     ...of('quorumgroup', objects.groups, ofGroup),
-  ].sort((a, b) => (a.expiresMs ?? 0) - (b.expiresMs ?? 0));
+  ]
+    .sort((a, b) => a.atMs - b.atMs)
+    .map(({ pending }) => pending);
 };
 
 /** Summarizes a request for a list. */
 export const approvalRow = (pending: PendingRequest): ApprovalRow => {
-  const { request, workload, what, why, expiresMs, deletesData } = pending;
-  return { request, workload, what, why, expiresMs, deletesData };
+  const { request, workload, what, why, expiresMs, urgency, deletesData } = pending;
+  return { request, workload, what, why, expiresMs, urgency, deletesData };
 };
 
 const RESULT_HEALTH = { Counted: 'ok', Ignored: 'warning', Pending: 'unknown' } as const;

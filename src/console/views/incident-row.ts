@@ -1,7 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
+
+import type { HealingAction } from '../../api/healing-action.ts';
 import type { IncidentState } from '../../api/incident.ts';
+import type { UnixMs } from '../../domain/clock.ts';
+import { detectorOf, factsOf } from '../../incidents/text/facts.ts';
+import { stateText } from '../../incidents/text/response.ts';
+import { summaryOf } from '../../incidents/text/summary.ts';
 import type { Health, IncidentRow } from '../model/parts.ts';
-import { type AnyIncident, detectorOf } from './objects.ts';
+import type { AnyIncident } from './objects.ts';
 import { msOf, worstFirst } from './parts.ts';
 
 const HEALTH: Readonly<Record<IncidentState, Health>> = {
@@ -12,30 +18,37 @@ const HEALTH: Readonly<Record<IncidentState, Health>> = {
   Resolved: 'neutral',
 };
 
-/** `MemoryLeak` becomes `Memory leak`. */
-export const titleOf = (detector: string): string =>
-  detector.replaceAll(/(?<=[a-z])[A-Z]/g, (letter) => ` ${letter.toLowerCase()}`);
-
-/** Summarizes an Incident for a list. */
-export const incidentRow = (incident: AnyIncident): IncidentRow => {
-  const { metadata, spec, status } = incident;
-  const { namespace, name } = metadata;
-  const { state = 'Open', reason = '', message = '' } = status ?? {};
-  const isHealed = state === 'Resolved' && reason === 'Effective';
+/** Rates an Incident. */
+export const incidentHealth = (incident: AnyIncident): Health => {
+  const { state = 'Open', reason, outcome } = incident.status ?? {};
+  if (outcome === 'NoLongerObserved') return 'unknown';
+  if (state === 'Resolved' && reason === 'Effective') return 'ok';
   // A race stays open until its code is fixed, and must not hide an outage.
-  const isRace = state === 'Open' && detectorOf(incident) === 'Race';
-  const health = isRace ? 'warning' : HEALTH[state];
+  return state === 'Open' && detectorOf(incident) === 'Race' ? 'warning' : HEALTH[state];
+};
+
+/** Summarizes an Incident for a list. @param actions at least its own */
+export const incidentRow = (
+  incident: AnyIncident,
+  actions: readonly HealingAction[],
+  nowMs: UnixMs,
+): IncidentRow => {
+  const facts = factsOf(incident, actions);
+  const {
+    metadata: { namespace, name },
+    spec,
+    status,
+  } = facts;
+  const { title, cause, impact, response } = summaryOf(facts, { nowMs, medium: 'screen' });
   return {
-    namespace,
-    name,
+    ...{ namespace, name, title, cause, impact },
     workload: { namespace, kind: spec.subject.workload.kind, name: spec.subject.workload.name },
-    title: titleOf(detectorOf(incident)),
-    state: { health: isHealed ? 'ok' : health, text: state },
-    cause: status?.cause?.summary ?? message,
-    reason,
-    message,
-    openedMs: Date.parse(status?.openedAt ?? metadata.creationTimestamp),
-    closedMs: msOf(status?.closedAt),
+    state: { health: incidentHealth(incident), text: status.state },
+    standing: stateText(status),
+    reason: status.reason ?? '',
+    message: response,
+    openedMs: Date.parse(status.openedAt),
+    closedMs: msOf(status.closedAt),
   };
 };
 

@@ -5,8 +5,9 @@ import type { UnixMs } from '../../domain/clock.ts';
 import type { WorkloadRef } from '../../domain/entity.ts';
 import { ACTION_PHASES } from '../../domain/reasons/status.ts';
 import type { Series } from '../../domain/series.ts';
-import { repeats } from '../../incidents/concurrency-text.ts';
-import { adviceLines } from '../../incidents/text/diagnosis.ts';
+import { factsOf } from '../../incidents/text/facts.ts';
+import { furtherEvidence, summaryOf } from '../../incidents/text/summary.ts';
+import { timelineOf } from '../../incidents/text/timeline.ts';
 import { requestOf } from '../../objects/approval-request.ts';
 import { phaseOf } from '../../objects/healing-action.ts';
 import { onsetOf } from '../../objects/plot-query.ts';
@@ -92,24 +93,6 @@ const diagnosisOf = (
   ),
 });
 
-const evidenceOf = ({ status }: AnyIncident, template: string | null): IncidentDetail['evidence'] =>
-  status?.diagnosis?.evidence.map(({ text, traceIds }) => ({
-    text,
-    traces: traceIds.map((id) => ({ id, url: traceUrlOf(template, id) })),
-  })) ?? (status?.evidence ?? []).map(({ summary }) => ({ text: summary, traces: [] }));
-
-const timelineOf = ({ status }: AnyIncident): IncidentDetail['evidence'] =>
-  (status?.timeline ?? []).map(({ time, values }) => ({
-    text: `${time.slice(0, 19).replace('T', ' ')} UTC: ${values}`,
-    traces: [],
-  }));
-
-const adviceOf = ({ status }: AnyIncident): IncidentDetail['advice'] => {
-  if (!status?.diagnosis?.advice || status.reason === 'SignalCleared') return null;
-  const [text = '', ...command] = adviceLines(status.diagnosis.advice);
-  return { text, command: command.join(' ') || null };
-};
-
 const noPlot = (reason: Missing['reason'], message: string, command: string | null) => ({
   missing: { what: 'the plot', reason, message, command },
 });
@@ -131,46 +114,61 @@ const plotsOf = (facts: IncidentFacts, settings: ConsoleSettings): IncidentDetai
 
 const subjectOf = (incident: AnyIncident, openedMs: UnixMs) => {
   if (!isOfTrigger(incident)) return { sinceMs: openedMs, pod: null, container: null };
-  const { pod, container } = incident.spec.subject;
-  return { sinceMs: onsetOf(incident), pod: pod.name, container };
+  const { spec, status } = incident;
+  const { pod, container } = status?.current ?? spec.subject;
+  // A fault in another service is not that of the pod in which it first showed.
+  const { cause } = status?.diagnosis ?? {};
+  const isOwn = cause === undefined || cause.workloadUid === spec.subject.workload.uid;
+  return {
+    sinceMs: onsetOf(incident),
+    pod: isOwn ? pod.name : null,
+    container: isOwn ? container : null,
+  };
 };
 
 /** Describes one Incident in full. */
 export const incidentDetail = (facts: IncidentFacts, settings: ConsoleSettings): IncidentDetail => {
   const actions = facts.actions.value ?? [];
-  const incident = isOfTrigger(facts.incident)
-    ? asActedOn(facts.incident, actions)
-    : facts.incident;
+  const { incident, nowMs } = facts;
+  const plotted = isOfTrigger(incident) ? asActedOn(incident, actions) : incident;
+  const textFacts = factsOf(incident, actions);
+  const summary = summaryOf(textFacts, { nowMs, medium: 'screen' }, settings.program);
+  const trace = (id: string) => ({ id, url: traceUrlOf(settings.traceUrl, id) });
   const { spec, status } = incident;
-  const row = incidentRow(incident);
+  const row = incidentRow(incident, actions, nowMs);
   const [namespace = '', name] = status?.foldedInto?.split('/') ?? [];
   const guardFacts = { status, actions, tables: settings.actions, skipped: facts.skippedGuards };
   const findings = status?.concurrency ?? [];
   const detail = {
     ...row,
-    // The same sentence, with the numbers of the drawing.
-    cause: findings[0] && repeats(row.cause, findings[0]) ? findings[0].summary : row.cause,
-    ...subjectOf(incident, row.openedMs),
+    ...subjectOf(plotted, row.openedMs),
     policy: 'policyRef' in spec ? spec.policyRef.name : null,
-    plots: plotsOf({ ...facts, incident }, settings),
+    plots: plotsOf({ ...facts, incident: plotted }, settings),
     diagnosis: status?.diagnosis ? diagnosisOf(status.diagnosis, facts.workloads) : null,
-    findings: findings.map((each) =>
-      findingView(each, (id) => ({ id, url: traceUrlOf(settings.traceUrl, id) })),
-    ),
-    evidence: [...evidenceOf(incident, settings.traceUrl), ...timelineOf(incident)].filter(
-      ({ text, traces }) => traces.length > 0 || !findings.some((each) => repeats(text, each)),
-    ),
+    findings: findings.map((each) => findingView(each, trace)),
+    evidence: furtherEvidence(textFacts, summary).map(({ text, traceIds }) => ({
+      text,
+      traces: traceIds.map(trace),
+    })),
     // Without its HealingActions, an earlier refusal would look like the last word.
     guards: isOfTrigger(incident) && facts.actions.value ? guardVerdicts(guardFacts) : null,
     actions: mapPart(facts.actions, (all) => all.map(actionRow)),
     approvals: facts.approvals,
     quorum: status?.quorum ? quorumMatrix(status.quorum) : null,
     source: status?.source ? sourceView(status.source) : null,
-    advice: adviceOf(incident),
+    advice: { text: summary.todo, commands: summary.commands },
+    timeline: timelineOf(textFacts),
     foldedInto: name === undefined ? null : { namespace, name },
   };
   return {
     ...detail,
-    postMortem: { fileName: `${row.name}.md`, markdown: postMortem(detail, findings) },
+    postMortem: {
+      fileName: `${row.name}.md`,
+      markdown: postMortem(
+        detail,
+        summaryOf(textFacts, { nowMs, medium: 'stored' }, settings.program),
+        findings,
+      ),
+    },
   };
 };

@@ -3,6 +3,7 @@
 import type { HealingAction } from '../../api/healing-action.ts';
 import { type Incident, REQUEST_CAUSES, type Violation } from '../../api/incident.ts';
 import { oncePer } from '../../domain/once-per.ts';
+import { detectorOf, factsOf } from '../../incidents/text/facts.ts';
 import type { KubeObject } from '../../kube/resource.ts';
 import { parseIncident, parseViolation } from '../../objects/parse-incident.ts';
 import {
@@ -35,10 +36,6 @@ export const PARSERS = {
 export const isOfTrigger = (incident: AnyIncident): incident is Incident =>
   'pod' in incident.spec.subject;
 
-/** The detector that opened an Incident, or its counterpart for an invariant. */
-export const detectorOf = ({ spec }: AnyIncident): string =>
-  'detector' in spec ? spec.detector : 'InvariantViolated';
-
 /** Some Incidents exist only to send an approval request to receivers. They report no failure. */
 export const isFailure = (incident: AnyIncident): boolean =>
   !Object.values<string>(REQUEST_CAUSES).includes(detectorOf(incident));
@@ -57,12 +54,16 @@ export const diagnosisNames = ({ status }: AnyIncident, uid: string | undefined)
 export const actionsByIncident = (
   actions: readonly HealingAction[],
 ): ((incident: AnyIncident) => readonly HealingAction[]) => {
-  const groups = Map.groupBy(
-    actions,
-    ({ metadata, spec }) => `${metadata.namespace}/${spec.incidentRef.name}`,
-  );
-  return ({ metadata }) =>
-    (groups.get(`${metadata.namespace}/${metadata.name}`) ?? []).toSorted((a, b) =>
-      a.metadata.creationTimestamp.localeCompare(b.metadata.creationTimestamp),
+  const keyOf = ({ metadata }: HealingAction, name = metadata.name) =>
+    `${metadata.namespace}/${name}`;
+  const groups = Map.groupBy(actions, (each) => keyOf(each, each.spec.incidentRef.name));
+  const byName = new Map(actions.map((each) => [keyOf(each), each]));
+  return (incident) => {
+    const { namespace, name } = incident.metadata;
+    const named = incident.status?.actions?.flatMap(
+      (each) => byName.get(`${namespace}/${each}`) ?? [],
     );
+    const all = new Set([...(groups.get(`${namespace}/${name}`) ?? []), ...(named ?? [])]);
+    return factsOf(incident, [...all]).actions;
+  };
 };

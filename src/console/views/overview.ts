@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+import type { HealingAction } from '../../api/healing-action.ts';
 import type { WatchedCoverage } from '../../domain/coverage.ts';
 import type { KubeObject } from '../../kube/resource.ts';
 import type { ApprovalRow } from '../model/approvals.ts';
@@ -23,6 +24,7 @@ const LIMITS = {
 /** What the overview is made of. */
 export interface OverviewFacts extends ViewBase, Pick<OverviewView, 'pause' | 'otherPauses'> {
   readonly incidents: Part<readonly AnyIncident[]>;
+  readonly actionsOf: (incident: AnyIncident) => readonly HealingAction[];
   readonly waiting: Part<readonly ApprovalRow[]>;
   readonly coverage: Part<Rows<WatchedCoverage> & { readonly gap?: Missing }>;
   readonly policies: readonly KubeObject[];
@@ -116,7 +118,9 @@ export const overviewView = (facts: OverviewFacts): OverviewView => {
   const { nowMs, missing, pause, otherPauses, incidents, waiting, policies } = facts;
   const rowsWhere = (isOpen: boolean) =>
     mapPart(incidents, (all) =>
-      all.filter((each) => isFailure(each) && isUnresolved(each) === isOpen).map(incidentRow),
+      all
+        .filter((each) => isFailure(each) && isUnresolved(each) === isOpen)
+        .map((each) => incidentRow(each, facts.actionsOf(each), nowMs)),
     );
   const broken = rowsWhere(true);
   const ranked = rankWorkloads(facts);

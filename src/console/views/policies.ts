@@ -32,6 +32,7 @@ export interface PolicyFacts {
   readonly groups: readonly QuorumGroup[];
   /** False if Incidents or HealingActions could not be read. */
   readonly isComplete: boolean;
+  readonly nowMs: number;
 }
 
 type Response = Pick<PolicyCase, 'response' | 'responseText' | 'respondedMs'>;
@@ -67,16 +68,20 @@ const responseOf = (incident: AnyIncident, actions: readonly HealingAction[]): R
 const RESOLVED: ReadonlyMap<string, readonly [Ending, string]> = new Map([
   ['Effective', ['healed', 'healed']],
   ['SignalCleared', ['clearedByItself', 'cleared without a fix by Homeostat']],
-  ['SubjectGone', ['podGone', 'its pod or workload was removed by someone else']],
+  ['SubjectGone', ['podGone', 'its pod or workload was removed']],
 ]);
 
-const endingOf = ({ state, reason, openedMs, closedMs }: IncidentRow) => {
+const endingOf = (
+  { state, standing, reason, openedMs, closedMs }: IncidentRow,
+  { status }: AnyIncident,
+) => {
   if (closedMs === null) return { ending: 'open', endingText: 'still open' } as const;
   const [ending, text] =
     state.text === 'Escalated'
       ? (['escalated', 'escalated'] as const)
       : (RESOLVED.get(reason) ?? ['other', `resolved (${reason})`]);
-  return { ending, endingText: `${text} after ${humanDuration(closedMs - openedMs)}` };
+  const shown = status?.outcome === undefined ? text : standing;
+  return { ending, endingText: `${shown} after ${humanDuration(closedMs - openedMs)}` };
 };
 
 const tally = <K extends string>(keys: readonly K[], found: readonly K[]): Record<K, number> =>
@@ -185,8 +190,8 @@ export const policyRow = (facts: PolicyFacts): PolicyRow => {
   const problem = problemOf(policy);
   const cases = incidents
     .map((each): PolicyCase => {
-      const incident = incidentRow(each);
-      return { incident, ...responseOf(each, actionsOf(each)), ...endingOf(incident) };
+      const incident = incidentRow(each, actionsOf(each), facts.nowMs);
+      return { incident, ...responseOf(each, actionsOf(each)), ...endingOf(incident, each) };
     })
     .sort((a, b) => b.incident.openedMs - a.incident.openedMs);
   return {
@@ -194,7 +199,10 @@ export const policyRow = (facts: PolicyFacts): PolicyRow => {
     name: policy.metadata.name,
     mode: modeOf(policy),
     requestedMode: textAt(policy, 'spec', 'mode'),
-    state: problem === '' ? { health: 'ok', text: 'Active' } : { health: 'warning', text: problem },
+    // Such a policy still detects, so it is not called inactive.
+    state:
+      problem === '' ? { health: 'ok', text: 'Active' } : { health: 'warning', text: 'Limited' },
+    problem,
     pause,
     ...statusOf(policy),
     actions: listAt(policy, 'spec', 'actions').map((step) => textAt(step, 'name')),

@@ -4,6 +4,8 @@ import type { StoredFinding } from '../../api/incident-concurrency.ts';
 import { humanDuration } from '../../domain/duration.ts';
 import { drawingsOf } from '../../incidents/concurrency-drawing.ts';
 import { findingHeadline } from '../../incidents/concurrency-text.ts';
+import { labeledLines, type Summary } from '../../incidents/text/summary.ts';
+import { covers } from '../../incidents/text/words.ts';
 import type { IncidentDetail, Suspect } from '../model/incident.ts';
 
 type Detail = Omit<IncidentDetail, 'postMortem'>;
@@ -28,45 +30,33 @@ const table = (head: readonly string[], rows: readonly (readonly string[])[]): s
 const suspectText = ({ name, kind, percent }: Suspect): string =>
   plain(`${name} (${kind}, ${percent} %)`);
 
-const summaryOf = (detail: Detail): readonly string[] => {
-  const { state, reason, message, sinceMs, openedMs, closedMs, policy } = detail;
+const summaryLines = (detail: Detail, summary: Summary): readonly string[] => {
+  const { standing, sinceMs, openedMs, closedMs, policy } = detail;
   return [
-    `- Cause: ${plain(detail.cause)}`,
-    `- State: ${plain([state.text, reason, message].filter(Boolean).join(': '))}`,
+    ...labeledLines(summary).map(([label, text]) => `- ${label}: ${plain(text)}`),
     `- Detected after: ${humanDuration(Math.max(0, openedMs - sinceMs))}`,
-    ...(closedMs === null ? [] : [`- ${state.text} after: ${humanDuration(closedMs - sinceMs)}`]),
+    closedMs === null
+      ? `- State: ${standing}`
+      : `- ${standing} after: ${humanDuration(closedMs - sinceMs)}`,
     `- Incident: ${plain(`${detail.namespace}/${detail.name}`)}`,
     ...(policy === null ? [] : [`- Policy: ${plain(policy)}`]),
   ];
 };
 
-const timelineOf = ({ sinceMs, openedMs, closedMs, state, actions }: Detail): string[] => {
-  const entries: (readonly [number | null, string])[] = [
-    [sinceMs, 'The failure began.'],
-    [openedMs, 'Homeostat detected it.'],
-    ...(actions.value ?? []).flatMap((action) => {
-      const approved = action.approver === null ? '' : `, decided by ${action.approver}`;
-      // A creation time has whole seconds, and could come before the detection.
-      return [
-        [
-          Math.max(openedMs, action.createdMs),
-          `Planned in mode ${action.mode}: ${action.what}${approved}.`,
-        ],
-        [action.actedMs, `Applied: ${action.what}.`],
-        [action.finishedMs, `${action.state.text}: ${action.outcome}`],
-      ] as const;
-    }),
-    [closedMs, `${state.text}.`],
-  ];
-  const known = entries.flatMap(([ms, text]) => (ms === null ? [] : [{ ms, text }]));
-  return [
-    ...table(
-      ['Time', 'Event'],
-      known.sort((a, b) => a.ms - b.ms).map(({ ms, text }) => [time(ms), text]),
-    ),
-    ...(actions.missing ? ['', `The actions are missing: ${plain(actions.missing.message)}`] : []),
-  ];
-};
+const timelineOf = ({ timeline, actions }: Detail): string[] => [
+  ...table(
+    ['Time', 'Event'],
+    timeline.map(({ atMs, text }) => [time(atMs), text]),
+  ),
+  ...(actions.missing ? ['', `The actions are missing: ${plain(actions.missing.message)}`] : []),
+];
+
+/** Only a guard that refused is part of what happened. */
+const refusalsOf = ({ guards }: Detail, { response }: Summary): readonly string[] =>
+  (guards?.rows ?? [])
+    .filter(({ verdict }) => verdict === 'refused' || verdict === 'unknown')
+    .filter(({ message }) => !covers(response, message.replace(/^\w+: /, '')))
+    .map(({ message }) => `- ${plain(message)}`);
 
 const rootCauseOf = ({ diagnosis }: Detail): readonly string[] => {
   if (diagnosis === null) return [];
@@ -84,7 +74,7 @@ const rootCauseOf = ({ diagnosis }: Detail): readonly string[] => {
 
 const evidenceOf = ({ evidence, plots }: Detail): readonly string[] => [
   ...evidence.flatMap(({ text, traces }) => [
-    `- Observed: ${plain(text)}`,
+    text === '' ? '- Examples of the failure' : `- Observed: ${plain(text)}`,
     ...traces.map(({ id, url }) =>
       url === null ? `  - trace ${plain(id)}` : `  - trace [${id}](<${new URL(url).href}>)`,
     ),
@@ -111,23 +101,26 @@ const findingSection = (finding: StoredFinding): readonly string[] =>
     ...finding.remedies.map((remedy) => `- Remedy: ${plain(remedy)}`),
   ]);
 
-/** Writes the document. */
-export const postMortem = (detail: Detail, findings: readonly StoredFinding[]): string => {
-  const { title, workload, guards, advice } = detail;
-  const verdicts = (guards?.rows ?? []).map((row) => [row.title, row.verdict, row.message]);
+/** Writes the document. @param summary with absolute times */
+export const postMortem = (
+  detail: Detail,
+  summary: Summary,
+  findings: readonly StoredFinding[],
+): string => {
+  const { title, workload } = detail;
   // An indented block, because nothing inside it can end it.
-  const command = advice?.command ? ['', `    ${advice.command.replaceAll(/\s+/g, ' ')}`] : [];
+  const commands = summary.commands.map((each) => `    ${each.replaceAll(/\s+/g, ' ')}`);
   return [
-    `# ${plain(`${title} in ${workload.kind} ${workload.namespace}/${workload.name}`)}`,
+    `# ${plain(`${title} (${workload.kind} ${workload.namespace}/${workload.name})`)}`,
     '',
-    ...section('Summary', summaryOf(detail)),
+    ...section('Summary', summaryLines(detail, summary)),
     ...section('Timeline', timelineOf(detail)),
+    ...section('What blocked an action', refusalsOf(detail, summary)),
     ...section('Root cause', rootCauseOf(detail)),
     ...section('Release in Git', sourceOf(detail)),
     ...findings.flatMap(findingSection),
     ...section('Evidence', evidenceOf(detail)),
-    ...section('Safety checks', table(['Guard', 'Verdict', 'Details'], verdicts)),
-    ...section('Suggested remediation', advice === null ? [] : [plain(advice.text), ...command]),
+    ...section('Suggested commands', commands),
     ...section('Follow-up', ['- [ ] What prevents this from happening again?']),
   ].join('\n');
 };

@@ -4,7 +4,7 @@ import type { GraphEdge, GraphNode, ServiceWorkload } from '../../domain/service
 import type { Health } from '../model/parts.ts';
 import type { MapEdge, MapNode, ServiceMap, Traffic } from '../model/service-map.ts';
 import type { GraphAnswer } from '../reader.ts';
-import { incidentRow } from './incident-row.ts';
+import { incidentHealth } from './incident-row.ts';
 import { type Involvement, involvementsOf } from './involvement.ts';
 import { type AnyIncident, isUnresolved } from './objects.ts';
 import { worstFirst } from './parts.ts';
@@ -93,7 +93,7 @@ const nameOf = ({ kind, name, system }: GraphNode): string =>
   name || system || (UNNAMED[kind] ?? 'unnamed');
 
 const healthIn = ({ incident, role, isSubject }: Involvement): Health =>
-  isSubject || role === 'rootCause' ? incidentRow(incident).state.health : 'warning';
+  isSubject || role === 'rootCause' ? incidentHealth(incident) : 'warning';
 
 /** Callers from outside receive no requests, so nothing is missing about them. */
 const nodeHealth = ({ kind }: GraphNode, traffic: Traffic, involvement?: Involvement): Health => {

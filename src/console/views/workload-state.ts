@@ -7,10 +7,11 @@ import type { ReplicaHold } from '../../api/replica-hold.ts';
 import type { UnixMs } from '../../domain/clock.ts';
 import type { TriggerFinding, WatchedCoverage } from '../../domain/coverage.ts';
 import { EXHAUSTION } from '../../domain/exhaustion.ts';
+import { detectorOf } from '../../incidents/text/facts.ts';
+import { inWords } from '../../incidents/text/words.ts';
 import { type StateName, WORKLOAD_STATES, type WorkloadState } from '../model/workload-state.ts';
-import { titleOf } from './incident-row.ts';
 import type { Involvement } from './involvement.ts';
-import { type AnyIncident, detectorOf } from './objects.ts';
+import type { AnyIncident } from './objects.ts';
 
 /** What is known of one workload. */
 export interface StateFacts {
@@ -89,7 +90,7 @@ const reasonOf = ({ incident, role, isSubject }: Involvement): string => {
     return cause !== undefined && doubt === undefined
       ? `Affected by ${cause.name}`
       : 'Affected, root cause not confirmed';
-  if (isSubject) return titleOf(status?.quorum?.verdict ?? detectorOf(incident));
+  if (isSubject) return inWords(status?.quorum?.verdict ?? detectorOf(incident));
   return `${role === 'suspect' ? 'Suspect in' : 'Root cause of'} the failure of ${subject}`;
 };
 
@@ -126,7 +127,7 @@ const ofTriggers = (facts: StateFacts): readonly WorkloadState[] => {
       ({ incident, isSubject }) => isSubject && detectorOf(incident) === detector,
     );
     const state = isMitigated || isReported ? 'AtRisk' : stateOfFinding(finding);
-    return claim(state, titleOf(detector), exhaustion(detector, exhaustedInMs));
+    return claim(state, inWords(detector), exhaustion(detector, exhaustedInMs));
   });
 };
 

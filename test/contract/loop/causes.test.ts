@@ -4,9 +4,9 @@ import { describe, expect, it } from 'vitest';
 import { printIncident } from '../../../src/cli/explain/page.ts';
 import { Page } from '../../../src/cli/page.ts';
 import type { WhyFacts } from '../../../src/console/timeline/activity.ts';
-import { activityOf, ownActivities } from '../../../src/console/timeline/own-activities.ts';
+import { ownActivities } from '../../../src/console/timeline/own-activities.ts';
 import type { Suspect } from '../../../src/domain/disturbance.ts';
-import type { KubeObject } from '../../../src/kube/resource.ts';
+import { factsOf } from '../../../src/incidents/text/facts.ts';
 import { problemsOf } from '../../../src/notices/problems.ts';
 import { CauseWorld, CHAIN } from '../../model/cause-world.ts';
 import { approveAll, say } from '../../model/people.ts';
@@ -59,39 +59,36 @@ describe('a cascade', () => {
 
     const page = new Page({ width: 100, isColoured: false });
     const incident = world.state.incidents()[0]!;
-    const activities = world.server
-      .all(ACTIONS)
-      .map((each) => activityOf(each as unknown as KubeObject));
-    printIncident(page, {
-      incident: incident as unknown as KubeObject,
-      status: incident.status!,
-      activities,
-      program: 'homeostat',
-      now: world.clock.wallMs(),
-    });
-    expect(page.toString().replaceAll(/\d\d:\d\d:\d\d/g, 'hh:mm:ss')).toMatchInlineSnapshot(`
-      "ErrorRate in Deployment shop/stock: Resolved
+    const facts = factsOf(incident, world.state.actions());
+    printIncident(page, facts, { program: 'homeostat', now: world.clock.wallMs() });
+    expect(page.toString().replaceAll(/\d\d(:\d\d)+/g, 'hh:mm')).toMatchInlineSnapshot(`
+      "Bad release of stock (Deployment shop/stock): Resolved
 
-      Since     Today hh:mm:ss; resolved: Today hh:mm:ss
-      Cause     stock (Rollout), 97 %
+      Cause     stock (Rollout, 97 %): its own errors began with a rollout.
+      Impact    stock: 40 % of requests fail (as of hh:mm). Also affected: cart, web.
+      Done      Homeostat rolled back Deployment stock at hh:mm. Resolved at hh:mm: the rollback of
+                Deployment stock helped: stock: no requests fail.
+      To do     stock: revert its last release at the source, or the next deploy will apply it again.
+                kubectl rollout history deployment/stock -n shop
 
       Chain     stock
                 └─► cart     40 % of requests fail
                     └─► web  40 % of requests fail
 
-      Evidence  - its own errors began with a rollout
-                trace 4bf92f3577b34da6a3ce929d0e0e4736
-                - stock: 40 % of requests fail
+      Evidence  - an example of the failure: trace 4bf92f3577b34da6a3ce929d0e0e4736
                 - cart: 40 % of requests fail
                 - web: 40 % of requests fail
+
       Symptoms  shop/stock: ErrorRate
                 shop/cart: ErrorRate
                 shop/web: ErrorRate
 
-      Done      hh:mm:ss rollback of stock. It helped: stock: no requests fail
-      Now       Effective: the rollback of Deployment stock helped: stock: no requests fail
-      To do     stock: revert its last release at the source, or the next deploy will apply it again:
-                kubectl rollout history deployment/stock -n shop
+      Timeline  Today
+                hh:mm The failure began.
+                hh:mm Homeostat detected the problem.
+                hh:mm Homeostat rolled back Deployment stock.
+                hh:mm The rollback of Deployment stock helped: stock: no requests fail.
+                hh:mm Resolved.
       "
     `);
   });

@@ -5,9 +5,10 @@ import { incidentStatusSchema } from '../../../src/api/incident.ts';
 import { printIncident } from '../../../src/cli/explain/page.ts';
 import { Page } from '../../../src/cli/page.ts';
 import { SPAN_KIND } from '../../../src/domain/telemetry.ts';
-import type { KubeObject } from '../../../src/kube/resource.ts';
+import { factsOf } from '../../../src/incidents/text/facts.ts';
 import { Ingest } from '../../../src/monitor/otlp/ingest.ts';
 import { Normaliser } from '../../../src/monitor/otlp/semantics/normalise.ts';
+import { parseViolation } from '../../../src/objects/parse-incident.ts';
 import { bodyOf, span } from '../../bench/rca/stage.ts';
 import { installAdmission } from '../../model/people.ts';
 import { calmWorld, ETCD } from '../../model/quorum-world.ts';
@@ -187,21 +188,18 @@ describe('a partition', () => {
   it('is explained with the matrix and with who suffers', async () => {
     const { etcd, server, clock, serve } = await withClient('etcd');
     etcd.cut([1]);
-    const [status] = await serve(70, true);
-    const incident = server.peek(INCIDENTS)[0] as unknown as KubeObject;
+    await serve(70, true);
+    const facts = factsOf(parseViolation(server.peek(INCIDENTS)[0])!, []);
     const page = new Page({ width: 100, isColoured: false });
-    printIncident(page, {
-      incident,
-      status: status!,
-      activities: [],
-      program: 'homeostat',
-      now: clock.wallMs(),
-    });
-    expect(page.toString().replaceAll(/\d\d:\d\d:\d\d/g, 'hh:mm:ss')).toMatchInlineSnapshot(`
-      "NetworkPartition in StatefulSet db/etcd: Open
+    printIncident(page, facts, { program: 'homeostat', now: clock.wallMs() });
+    expect(page.toString().replaceAll(/\d\d(:\d\d)+/g, 'hh:mm')).toMatchInlineSnapshot(`
+      "Network partition in etcd (StatefulSet db/etcd): Open
 
-      Since     Today hh:mm:ss
-      Cause     Isolated: partitioned from the majority, frozen or gone: etcd-1
+      Cause     Isolated: partitioned from the majority, frozen or gone: etcd-1.
+      Impact    Members involved: etcd-1. Also affected: web.
+      Done      Nothing yet.
+      To do     Check the members and the links between them.
+                homeostat quorum etcd -n db
 
       MEMBER            PROBE        etcd-0   etcd-1   etcd-2
       etcd-0 (leader)   Serving      -        CUT      up
@@ -215,11 +213,12 @@ describe('a partition', () => {
                 trace 00000000000000000001772366510000
                 - web: 100 % of requests fail; up to 2 % would be normal
                 trace 00000000000000000001772366500000
+
       Symptoms  db/web: ErrorRate
 
-      Now       Isolated: partitioned from the majority, frozen or gone: etcd-1
-      To do     No action is taken on its clients. Check the group:
-                kubectl describe quorumgroup/etcd -n db
+      Timeline  Today
+                hh:mm The failure began.
+                hh:mm Homeostat detected the problem.
       "
     `);
   });

@@ -5,7 +5,8 @@ import { afterEach, describe, expect, it } from 'vitest';
 import { printIncident } from '../../../src/cli/explain/page.ts';
 import { Page } from '../../../src/cli/page.ts';
 import { readView } from '../../../src/console/screens.ts';
-import type { KubeObject } from '../../../src/kube/resource.ts';
+import { factsOf } from '../../../src/incidents/text/facts.ts';
+import { parseViolation } from '../../../src/objects/parse-incident.ts';
 import { type ModelObject, PODS } from '../../../src/simulate/api-server.ts';
 import { fixedReader, SETTINGS } from '../../fixtures/console/fixed-reader.ts';
 import { LoopWorld, type LoopWorldOptions, NAMESPACE } from '../../model/loop-world.ts';
@@ -18,12 +19,11 @@ const READY = 'pods.filter(p, p.ready).size()';
 /** What `explain` and the console show of an Incident. */
 const screensOf = async (stored: ModelObject): Promise<readonly string[]> => {
   const page = new Page({ width: 400, isColoured: false });
-  const incident = stored as unknown as KubeObject;
-  printIncident(page, { incident, status: stored.status, activities: [], program: 'x', now: 0 });
+  printIncident(page, factsOf(parseViolation(stored)!, []), { program: 'x', now: 0 });
   const context = { reader: fixedReader([{ ...stored, kind: 'Incident' }]), settings: SETTINGS };
   const id = { namespace: NAMESPACE, name: stored.metadata.name };
   const view = await readView('incident', id, context);
-  return [page.toString(), JSON.stringify(view.incident.value?.evidence)];
+  return [page.toString(), JSON.stringify(view.incident.value?.timeline)];
 };
 
 describe('a temporal rule in the loop', () => {

@@ -314,7 +314,7 @@ describe('an Incident', () => {
       /^## Lost update \(suspected\).*\n\n.+\n\n {4}.*A: /m,
     );
     expect(found.evidence).toMatchObject([
-      { text, traces: [{ url: 'https://traces.example/abc123' }, { url: null }] },
+      { text: '', traces: [{ url: 'https://traces.example/abc123' }, { url: null }] },
     ]);
     expect(found.diagnosis?.chain).toMatchObject([
       { name: 'cart', depth: 1 },

@@ -5,9 +5,10 @@ import { MARKER_COLORS } from './colors.ts';
 import { AXIS_PX, placeLabels, RIGHT_PX, timeRange } from './geometry.ts';
 
 const ROW_PX = 20;
-const CHARACTER_PX = 6.6;
+/** Enough for the widest of the usual fonts, DejaVu Sans in bold. */
+const CHARACTER_PX = 8.2;
 /** The time and the padding. */
-const EXTRA_PX = 68;
+const EXTRA_PX = 76;
 const MAX_LABEL_PX = 320;
 
 /** Names each vertical line, above the plot. These are text rather than pixels, so they can be read and copied. */

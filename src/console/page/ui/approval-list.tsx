@@ -5,7 +5,6 @@ import { capitalized } from '../format.ts';
 import { Link, WorkloadLink } from './link.tsx';
 import { Prose } from './prose.tsx';
 import { Status } from './status.tsx';
-import { Time } from './time.tsx';
 
 /** Differs for any two requests, also for two of the same object. */
 export const requestKey = ({ uid, id }: RequestId): string => `${uid}/${id}`;
@@ -13,7 +12,7 @@ export const requestKey = ({ uid, id }: RequestId): string => `${uid}/${id}`;
 /** Pending requests, each with a link to the screen on which it is decided. */
 export const ApprovalList = ({ rows }: { rows: readonly ApprovalRow[] }) => (
   <ul class="rows">
-    {rows.map(({ request, what, why, workload, expiresMs, deletesData }) => (
+    {rows.map(({ request, what, why, workload, urgency, deletesData }) => (
       <li key={requestKey(request)}>
         <span class="state">
           <Status
@@ -28,11 +27,7 @@ export const ApprovalList = ({ rows }: { rows: readonly ApprovalRow[] }) => (
           </p>
         </div>
         <WorkloadLink workload={workload} />
-        {expiresMs !== null && (
-          <span class="muted">
-            expires <Time ms={expiresMs} />
-          </span>
-        )}
+        <strong>{capitalized(urgency)}</strong>
         <Link path={['approvals']} params={{ request: request.uid }} class="button primary">
           Review<span class="visually-hidden"> {what}</span>
         </Link>

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import type { IncidentRow, Rows } from '../../model/parts.ts';
-import { capitalized } from '../format.ts';
 import { incidentPath } from '../state/route.ts';
 import { Link, WorkloadLink } from './link.tsx';
 import { Prose } from './prose.tsx';
@@ -16,17 +15,24 @@ const COLUMNS: readonly Column<IncidentRow>[] = [
     cell: (row) => (
       <>
         <Link path={incidentPath(row)} class="strong">
-          {row.title} in {row.workload.name}
+          {row.title}
         </Link>
         <p class="clamped">
           <Prose text={row.cause} />
+        </p>
+        <p class="clamped muted">
+          <Prose text={row.impact} />
         </p>
       </>
     ),
   },
   {
     title: 'Response',
-    cell: ({ message, reason }) => <p class="clamped muted">{capitalized(message || reason)}</p>,
+    cell: ({ message }) => (
+      <p class="clamped muted">
+        <Prose text={message} />
+      </p>
+    ),
   },
   { title: 'Workload', cell: ({ workload }) => <WorkloadLink workload={workload} /> },
   { title: 'Opened', kind: 'number', cell: ({ openedMs }) => <Time ms={openedMs} /> },

@@ -1,17 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
-/**
- * A message of the operator, as text. One passage in backticks, such as a statement, is set as code. With more
- * backticks the message is shown as it is, because they may belong to the statement.
- */
-export const Prose = ({ text }: { text: string }) => {
-  const [, before, quoted, after] = /^([^`]*)`([^`]+)`([^`]*)$/.exec(text) ?? [];
-  return quoted === undefined ? (
-    text
-  ) : (
-    <>
-      {before}
-      <code>{quoted}</code>
-      {after}
-    </>
+
+/** A passage in backticks. */
+const QUOTED = /(?<=^|[\s(])`([^`]+)`(?=$|[\s.,;:)])/;
+/** MySQL quotes the names in a statement with backticks. */
+const NESTED = /`(?:SELECT|INSERT|UPDATE|DELETE)\b[^`]*[\s(]`\w/i;
+
+/** A message of the operator, as text, with its passages in backticks set as code unless they are nested. */
+export const Prose = ({ text }: { text: string }) =>
+  (NESTED.test(text) ? [text] : text.split(QUOTED)).map((part, index) =>
+    index % 2 === 0 ? part : <code key={index}>{part}</code>,
   );
-};

@@ -9,6 +9,7 @@ import { Callout } from '../../ui/callout.tsx';
 import { Facts } from '../../ui/card.tsx';
 import { Command } from '../../ui/command.tsx';
 import { type Change, useConfirm } from '../../ui/confirm.tsx';
+import { Disclosure } from '../../ui/disclosure.tsx';
 import { Link, WorkloadLink } from '../../ui/link.tsx';
 import { Prose } from '../../ui/prose.tsx';
 import { Status } from '../../ui/status.tsx';
@@ -43,7 +44,7 @@ const Decision = ({ detail }: { detail: ApprovalDetail }) => {
   const id = useId();
   const { permission } = detail;
   return (
-    <footer>
+    <div class="decision">
       {(['Approve', 'Reject'] as const).map((decision) => (
         <button
           key={decision}
@@ -71,7 +72,7 @@ const Decision = ({ detail }: { detail: ApprovalDetail }) => {
           )}
         </>
       )}
-    </footer>
+    </div>
   );
 };
 
@@ -81,26 +82,30 @@ const Steps = ({ steps }: Pick<ApprovalDetail, 'steps'>) => (
       <li key={index}>
         {capitalized(summary)}
         {(path ?? body) !== null && (
-          <div class="short">
-            <Scroller label={`Request of step ${index + 1}`}>
-              <pre>
-                {path !== null && (
-                  <strong>
-                    {path}
-                    {'\n'}
-                  </strong>
-                )}
-                {body}
-              </pre>
-            </Scroller>
-          </div>
+          <Disclosure summary="API request">
+            {() => (
+              <div class="short">
+                <Scroller label={`Request of step ${index + 1}`}>
+                  <pre>
+                    {path !== null && (
+                      <strong>
+                        {path}
+                        {'\n'}
+                      </strong>
+                    )}
+                    {body}
+                  </pre>
+                </Scroller>
+              </div>
+            )}
+          </Disclosure>
         )}
       </li>
     ))}
   </ol>
 );
 
-/** One pending request: exactly what will be sent, why, and what it is predicted to do. */
+/** One pending request: its deadline, why, exactly what will be sent, and what it is predicted to do. */
 export const RequestCard = ({ detail }: { detail: ApprovalDetail }) => {
   const { what, why, workload, incident, requestedMs, expiresMs, predictions, warnings } = detail;
   return (
@@ -110,6 +115,19 @@ export const RequestCard = ({ detail }: { detail: ApprovalDetail }) => {
         {detail.deletesData && <Status health="critical" text="Deletes data" />}
       </header>
       <div class="card-body">
+        <p class="cause">
+          <strong>{capitalized(detail.urgency)}.</strong> <Prose text={why} />
+        </p>
+        {warnings.length > 0 && (
+          <Callout health="warning" title="Before you approve">
+            {warnings.map((text) => (
+              <p key={text}>
+                <Prose text={text} />
+              </p>
+            ))}
+          </Callout>
+        )}
+        <Decision detail={detail} />
         <Facts
           facts={{
             Workload: <WorkloadLink workload={workload} />,
@@ -119,40 +137,23 @@ export const RequestCard = ({ detail }: { detail: ApprovalDetail }) => {
               </Link>
             ),
             Requested: requestedMs === null ? null : <Time ms={requestedMs} />,
-            Expires:
-              expiresMs === null ? null : (
-                <strong>
-                  <Time ms={expiresMs} />
-                </strong>
-              ),
+            Expires: expiresMs === null ? null : <Time ms={expiresMs} />,
           }}
         />
         <div class="columns even">
           <div class="stack tight">
-            <h3>Why</h3>
-            <p>
-              <Prose text={why} />
-            </p>
             <h3>Predicted effect</h3>
             {predictions.length === 0 && <p class="muted">No prediction is recorded.</p>}
             {predictions.map((text) => (
               <p key={text}>{text}</p>
             ))}
-            {warnings.length > 0 && (
-              <Callout health="warning" title="Before you approve">
-                {warnings.map((text) => (
-                  <p key={text}>{text}</p>
-                ))}
-              </Callout>
-            )}
           </div>
           <div class="stack tight">
-            <h3>What will be sent</h3>
+            <h3>What will be done</h3>
             <Steps steps={detail.steps} />
           </div>
         </div>
       </div>
-      <Decision detail={detail} />
     </article>
   );
 };

@@ -16,25 +16,19 @@ export const Trace = ({ id, url }: TraceLink) =>
     <code>{id}</code>
   );
 
-/** Findings about one request share their examples, which are listed with the first. */
-const withoutRepeatedTraces = (evidence: IncidentDetail['evidence']) =>
-  evidence.map(({ text, traces }, index) => {
-    const earlier = evidence.slice(0, index).flatMap((each) => each.traces.map(({ id }) => id));
-    return { text, traces: traces.filter(({ id }) => !earlier.includes(id)) };
-  });
-
 /** What was observed, with example traces. */
 export const Evidence = ({ evidence }: Pick<IncidentDetail, 'evidence'>) => (
   <Card title="Evidence">
-    {evidence.length === 0 && <p class="empty">The Incident records no evidence.</p>}
-    {withoutRepeatedTraces(evidence).map(({ text, traces }, index) => (
+    {evidence.map(({ text, traces }, index) => (
       <div key={index}>
-        <p>
-          <Prose text={text} />
-        </p>
+        {text && (
+          <p>
+            <Prose text={text} />
+          </p>
+        )}
         {traces.length > 0 && (
           <p class="traces">
-            <span class="muted">Traces</span>
+            <span class="muted">{text ? 'Traces' : 'Traces of the failure'}</span>
             {traces.map((trace) => (
               <Trace key={trace.id} {...trace} />
             ))}

@@ -65,7 +65,7 @@ export const Findings = ({ findings, cause }: Pick<IncidentDetail, 'findings' | 
   return (
     <Card title={`${shown.title}: ${shown.subject}`} aside={certainty}>
       {findings.length > 1 && <Choices label="Findings" param="finding" choices={choices} />}
-      {(findings.length > 1 || shown.summary !== cause) && (
+      {!cause.toLowerCase().includes(shown.summary.toLowerCase()) && (
         <p>
           <Prose text={capitalized(shown.summary)} />
         </p>

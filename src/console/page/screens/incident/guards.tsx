@@ -4,6 +4,7 @@ import type { Badge } from '../../../model/parts.ts';
 import { capitalized, counted } from '../../format.ts';
 import { Card } from '../../ui/card.tsx';
 import { Disclosure } from '../../ui/disclosure.tsx';
+import { Prose } from '../../ui/prose.tsx';
 import { Status } from '../../ui/status.tsx';
 
 const VERDICTS: Readonly<Record<GuardRow['verdict'], Badge>> = {
@@ -21,14 +22,18 @@ const GuardList = ({ rows }: { rows: readonly GuardRow[] }) => (
         <Status {...VERDICTS[verdict]} isPlain />
         <div title={id}>
           {title}
-          {message && <p class="muted">{message}</p>}
+          {message && (
+            <p class="muted">
+              <Prose text={message} />
+            </p>
+          )}
         </div>
       </li>
     ))}
   </ul>
 );
 
-/** The guards that block the action, and on request every guard's verdict. */
+/** What blocks the action, and on request every guard's verdict. */
 export const Guards = ({ guards }: { guards: NonNullable<IncidentDetail['guards']> }) => {
   const { action, rows } = guards;
   const blocking = rows.filter(({ verdict }) => verdict === 'refused' || verdict === 'unknown');
@@ -45,7 +50,11 @@ export const Guards = ({ guards }: { guards: NonNullable<IncidentDetail['guards'
           );
         })}
       </div>
-      {blocking.length > 0 && <GuardList rows={blocking} />}
+      {blocking.map(({ id, message }) => (
+        <p key={id}>
+          <Prose text={message} />
+        </p>
+      ))}
       <Disclosure summary={`All ${counted(rows.length, 'guard')} in evaluation order`}>
         {() => <GuardList rows={rows} />}
       </Disclosure>

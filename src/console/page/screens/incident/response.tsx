@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import type { ActionRow, IncidentDetail } from '../../../model/incident.ts';
-import { capitalized } from '../../format.ts';
-import { Callout } from '../../ui/callout.tsx';
+import { capitalized, clockText, dateTimeText } from '../../format.ts';
 import { Card } from '../../ui/card.tsx';
 import { WithPart } from '../../ui/missing.tsx';
 import { Prose } from '../../ui/prose.tsx';
@@ -15,7 +14,9 @@ const Action = ({ action }: { action: ActionRow }) => (
       <strong class="grow">{capitalized(action.what)}</strong>
       <Status {...action.state} />
     </div>
-    <p>{capitalized(action.outcome)}</p>
+    <p>
+      <Prose text={capitalized(action.outcome)} />
+    </p>
     <p class="muted small">
       <Time ms={action.actedMs ?? action.createdMs} /> · mode {action.mode}
       {action.approver !== null && ` · approved by ${action.approver}`} · {action.name}
@@ -23,37 +24,46 @@ const Action = ({ action }: { action: ActionRow }) => (
   </li>
 );
 
-/** What Homeostat did or why it does nothing, and what is left for the user. */
-export const Response = ({ incident }: { incident: IncidentDetail }) => {
-  const { message, reason, advice, actions } = incident;
-  const isRepeated = actions.value?.some(
-    ({ outcome }) => outcome !== '' && message.endsWith(outcome),
-  );
-  return (
-    <Card title="Response" aside={reason && <code class="muted">{reason}</code>}>
-      {message && !isRepeated && (
-        <p>
-          <Prose text={capitalized(message)} />
-        </p>
-      )}
-      <WithPart part={actions}>
-        {(rows) =>
-          rows.length === 0 ? (
-            <p class="empty">No action was started.</p>
-          ) : (
-            <ol class="steps">
-              {rows.map((action) => (
-                <Action key={action.name} action={action} />
-              ))}
-            </ol>
-          )
-        }
-      </WithPart>
-      {advice && (
-        <Callout health="neutral" title="What you can do" command={advice.command}>
-          <Prose text={advice.text} />
-        </Callout>
-      )}
-    </Card>
-  );
-};
+/** A problem that keeps returning has many; the timeline lists them all. */
+const MAX_ACTIONS = 3;
+
+/** The latest HealingActions. */
+export const Response = ({ incident: { reason, actions } }: { incident: IncidentDetail }) => (
+  <Card
+    title="Actions"
+    count={actions.value?.length}
+    aside={reason && <code class="muted">{reason}</code>}
+  >
+    <WithPart part={actions}>
+      {(rows) =>
+        rows.length === 0 ? (
+          <p class="empty">No action was started.</p>
+        ) : (
+          <ol class="steps">
+            {rows.slice(-MAX_ACTIONS).map((action) => (
+              <Action key={action.name} action={action} />
+            ))}
+          </ol>
+        )
+      }
+    </WithPart>
+  </Card>
+);
+
+/** What happened, oldest first. */
+export const Timeline = ({ timeline }: IncidentDetail) => (
+  <Card title="Timeline">
+    <ol class="events">
+      {timeline.map(({ atMs, text }, index) => (
+        <li key={index}>
+          <time class="muted" dateTime={new Date(atMs).toISOString()} title={dateTimeText(atMs)}>
+            {clockText(atMs)}
+          </time>
+          <p>
+            <Prose text={text} />
+          </p>
+        </li>
+      ))}
+    </ol>
+  </Card>
+);

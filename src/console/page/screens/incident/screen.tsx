@@ -12,7 +12,6 @@ import { Card, Facts } from '../../ui/card.tsx';
 import { Icon } from '../../ui/icon.tsx';
 import { Link, WorkloadLink } from '../../ui/link.tsx';
 import { WithPart } from '../../ui/missing.tsx';
-import { Prose } from '../../ui/prose.tsx';
 import { Screen } from '../../ui/screen.tsx';
 import { Status } from '../../ui/status.tsx';
 import { Time } from '../../ui/time.tsx';
@@ -21,8 +20,9 @@ import { Diagnosis } from './diagnosis.tsx';
 import { Evidence } from './evidence.tsx';
 import { Findings } from './findings.tsx';
 import { Guards } from './guards.tsx';
-import { Response } from './response.tsx';
+import { Response, Timeline } from './response.tsx';
 import { Source } from './source.tsx';
+import { Summary } from './summary.tsx';
 
 const download = ({ fileName, markdown }: IncidentDetail['postMortem']): void => {
   const link = document.createElement('a');
@@ -42,7 +42,7 @@ const factsOf = (incident: IncidentDetail) => ({
     incident.openedMs > incident.sinceMs
       ? exactDurationText(incident.openedMs - incident.sinceMs)
       : null,
-  'Closed after':
+  [incident.state.text === 'Escalated' ? 'Escalated after' : 'Closed after']:
     incident.closedMs === null ? null : exactDurationText(incident.closedMs - incident.sinceMs),
 });
 
@@ -67,12 +67,11 @@ const Proof = ({ plots, quorum, findings }: IncidentDetail) => {
 
 const Incident = ({ incident }: { incident: IncidentDetail }) => {
   const { approvals, foldedInto, diagnosis, guards } = incident;
+  const hasAnalysis = diagnosis !== null || incident.evidence.length > 0;
   const related = incident.plots.value?.slice(1) ?? [];
   return (
     <>
-      <p class="cause">
-        <Prose text={incident.cause} />
-      </p>
+      <Summary {...incident} />
       <Facts facts={factsOf(incident)} />
       {foldedInto && (
         <Callout health="neutral" title="This is a symptom of another Incident">
@@ -91,15 +90,14 @@ const Incident = ({ incident }: { incident: IncidentDetail }) => {
       <div class="columns">
         <div class="stack">
           {diagnosis && <Diagnosis diagnosis={diagnosis} />}
-          {(incident.evidence.length > 0 || incident.findings.length === 0) && (
-            <Evidence evidence={incident.evidence} />
-          )}
-          {guards && !diagnosis && <Guards guards={guards} />}
+          {incident.evidence.length > 0 && <Evidence evidence={incident.evidence} />}
+          {!hasAnalysis && <Timeline {...incident} />}
         </div>
         <div class="stack">
+          {hasAnalysis && <Timeline {...incident} />}
           <Response incident={incident} />
           {incident.source && <Source source={incident.source} />}
-          {guards && diagnosis && <Guards guards={guards} />}
+          {guards && <Guards guards={guards} />}
         </div>
       </div>
       {related.length > 0 && (
@@ -117,13 +115,13 @@ export const IncidentScreen = (id: ObjectId) => {
   const shown = loaded.view?.incident.value;
   return (
     <Screen
-      title={shown ? `${shown.title} in ${shown.workload.name}` : 'Incident'}
+      title={shown?.title ?? 'Incident'}
       parent={
         <>
           <Link path={[]}>Overview</Link> / {id.namespace} / {id.name}
         </>
       }
-      status={shown && <Status {...shown.state} />}
+      status={shown && <Status {...shown.state} text={shown.standing} />}
       actions={
         shown && (
           <button type="button" onClick={() => download(shown.postMortem)}>

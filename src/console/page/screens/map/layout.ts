@@ -6,7 +6,7 @@ import { Graph, layout } from '@dagrejs/dagre';
 /** The size of a node, in pixels. */
 export const NODE = { width: 164, height: 62 } as const;
 
-const LABEL = { width: 72, height: 30 } as const;
+const LABEL = { width: 100, height: 30 } as const;
 const GAP = 18;
 const MARGIN = 20;
 /** Only its shape matters: it decides in which direction calls run. */

@@ -68,7 +68,7 @@ const COLUMNS: readonly Column<PolicyCase>[] = [
     title: 'Incident',
     cell: ({ incident }) => (
       <Link path={incidentPath(incident)} class="strong">
-        {incident.title} in {incident.workload.name}
+        {incident.title}
       </Link>
     ),
   },

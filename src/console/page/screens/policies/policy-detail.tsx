@@ -2,9 +2,11 @@
 import type { PolicyRow } from '../../../model/policies.ts';
 import { capitalized, counted } from '../../format.ts';
 import { Meter } from '../../ui/bars.tsx';
+import { Callout } from '../../ui/callout.tsx';
 import { Card, Facts } from '../../ui/card.tsx';
 import { Command } from '../../ui/command.tsx';
 import { PauseCallout, PauseSwitch } from '../../ui/pause-switch.tsx';
+import { Prose } from '../../ui/prose.tsx';
 import { Status } from '../../ui/status.tsx';
 import { type Column, Table } from '../../ui/table.tsx';
 import { Time } from '../../ui/time.tsx';
@@ -27,7 +29,9 @@ const TRIGGERS: readonly Column<PolicyRow['triggers'][number]>[] = [
     cell: ({ state, message }) => (
       <>
         <Status {...state} isPlain />
-        <p class="muted">{message}</p>
+        <p class="muted">
+          <Prose text={message} />
+        </p>
       </>
     ),
   },
@@ -66,6 +70,11 @@ export const PolicyDetail = ({ policy }: { policy: PolicyRow }) => (
       </header>
       <div class="card-body">
         <PauseCallout pause={policy.pause} />
+        {policy.problem !== '' && policy.pause.by.length === 0 && (
+          <Callout health="warning" title="What limits this policy">
+            <Prose text={capitalized(policy.problem)} />
+          </Callout>
+        )}
         <p class="cause">{policy.summary}</p>
         <Facts facts={factsOf(policy)} />
         <Totals policy={policy} />

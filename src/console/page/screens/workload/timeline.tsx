@@ -7,6 +7,7 @@ import { incidentPath } from '../../state/route.ts';
 import { Card } from '../../ui/card.tsx';
 import { Choices, Link } from '../../ui/link.tsx';
 import { WithPart } from '../../ui/missing.tsx';
+import { Prose } from '../../ui/prose.tsx';
 import { type Column, Table } from '../../ui/table.tsx';
 import { NowContext, Time } from '../../ui/time.tsx';
 import { Lanes, type NumberedEntry } from './lanes.tsx';
@@ -17,16 +18,27 @@ const RANGES_MS = new Map([
   ['24h', 86_400_000],
 ]);
 
+/** Reads on from the column before it, which has the subject. */
 const Change = ({ what, times, sinceMs, because, incident }: TimelineEntry) => (
   <>
-    {incident ? <Link path={incidentPath(incident)}>{capitalized(what)}</Link> : capitalized(what)}
+    {incident ? (
+      <Link path={incidentPath(incident)}>
+        <Prose text={what} />
+      </Link>
+    ) : (
+      <Prose text={what} />
+    )}
     {times > 1 && (
       <span class="muted">
         {' '}
         ({times} times, first <Time ms={sinceMs} />)
       </span>
     )}
-    {because && <p class="muted">{capitalized(because)}</p>}
+    {because && (
+      <p class="muted">
+        because <Prose text={because} />
+      </p>
+    )}
   </>
 );
 
