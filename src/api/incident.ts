@@ -242,7 +242,7 @@ export const incidentStatusSchema = z.object({
     ),
   killTimes: atomicList(timeSchema, { max: MAX_KILL_TIMES })
     .optional()
-    .describe('The latest values of `occurrences.lastKilledAt`, oldest first.'),
+    .describe('The first and the latest values of `occurrences.lastKilledAt`, oldest first.'),
   outcome: z
     .enum(INCIDENT_OUTCOMES)
     .optional()

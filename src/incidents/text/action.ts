@@ -36,23 +36,27 @@ type Deadlines = Pick<ApprovalRequest, 'deadline' | 'decideBy'>;
 export const dueMs = ({ deadline, decideBy }: Deadlines): number =>
   Math.min(...[deadline, decideBy ?? deadline].map(Date.parse).filter(Number.isFinite), Infinity);
 
+/** A later expiry is no deadline: the failure goes on, or comes again, long before it. */
+const NEAR_EXPIRY_MS = 3_600_000;
+
 /** Says how long is left to decide, such as `decide within about 4 minutes (by 02:14)`. */
 export const urgencyText = (request: Deadlines, reading: Reading): string => {
   const atMs = dueMs(request);
-  if (atMs === Infinity) return 'approve or reject it';
-  return atMs > reading.nowMs
-    ? `decide ${deadlineText(atMs, reading)}`
-    : `decide now: it was due by ${clockText(atMs, reading)}`;
+  if (atMs <= reading.nowMs) return 'decide now';
+  const isReal = request.decideBy !== undefined || atMs - reading.nowMs <= NEAR_EXPIRY_MS;
+  return isReal ? `decide ${deadlineText(atMs, reading)}` : 'decide as soon as you can';
 };
 
-/** Gives the real deadline of a request, and then its expiry if that is later. */
+/** Gives the real deadline of a request, and then its expiry. */
 export const decisionText = (request: Deadlines, reading: Reading): string => {
   const [atMs, expiresMs] = [dueMs(request), Date.parse(request.deadline)];
   const urgency = urgencyText(request, reading);
-  if (atMs < expiresMs)
-    return sentences(
-      atMs > reading.nowMs ? `${urgency} to prevent the failure` : urgency,
-      `the request expires at ${clockText(expiresMs, reading)}`,
-    );
-  return sentences(expiresMs > reading.nowMs ? `${urgency}, when the request expires` : urgency);
+  const why =
+    atMs > reading.nowMs
+      ? ' to prevent the failure'
+      : ': it may be too late to prevent the next failure';
+  return sentences(
+    atMs < expiresMs ? `${urgency}${why}` : urgency,
+    expiresMs > reading.nowMs && `the request expires at ${clockText(expiresMs, reading)}`,
+  );
 };

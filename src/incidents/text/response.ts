@@ -25,13 +25,21 @@ export const stateText = ({ state, outcome }: Pick<IncidentStatus, 'state' | 'ou
 /** The last change of each kind. Replacements are counted by the Incident, because it outlasts their HealingActions. */
 const changesText = ({ status, actions }: IncidentFacts, reading: Reading): string => {
   const { replacements = 0, replacementsAfterKill: late = 0 } = status.occurrences ?? {};
-  const last = new Map(actions.filter(isApplied).map((each) => [actionIdOf(each), each]));
+  const isDone = (action: HealingAction): boolean =>
+    isApplied(action) &&
+    (!isOpen(action) || phaseOf(action) === 'Verifying') &&
+    // A restart that failed may have left its pod in place.
+    (actionIdOf(action) !== 'restart' || phaseOf(action) !== 'Failed' || replacements > 0);
+  const last = new Map(actions.filter(isDone).map((each) => [actionIdOf(each), each]));
   const at = (action: HealingAction): string =>
     clockText(Date.parse(action.status?.actedAt ?? ''), reading);
   const texts = new Map([...last].map(([id, each]) => [id, `${appliedText(each)} at ${at(each)}`]));
   const restart = last.get('restart');
   if (replacements > (restart === undefined ? 0 : 1 + (restart.spec.together?.length ?? 0))) {
-    const when = restart === undefined ? '' : `, the last at ${at(restart)}`;
+    const when =
+      restart === undefined || restart !== actions.findLast(isApplied)
+        ? ''
+        : `, the last at ${at(restart)}`;
     texts.set('restart', `replaced ${counted(replacements, 'pod')}${when}`);
   }
   if (texts.size === 0) return '';

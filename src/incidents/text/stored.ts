@@ -20,6 +20,7 @@ export const withText = (facts: IncidentFacts, nowMs: UnixMs): IncidentStatus =>
   });
   const line = (text: string): string => cut(text, SUMMARY_LIMITS.line);
   const { killTimes = [], occurrences: { lastKilledAt } = {} } = status;
+  const [first = '', ...later] = new Set([...killTimes, lastKilledAt ?? '']);
   return {
     ...status,
     // The detector's sentence counts down to a failure that is no longer expected.
@@ -33,7 +34,7 @@ export const withText = (facts: IncidentFacts, nowMs: UnixMs): IncidentStatus =>
       todo: line(commands[0] === undefined ? todo : `${todo} Run: ${commands[0]}`),
     },
     ...(lastKilledAt !== undefined && {
-      killTimes: [...new Set([...killTimes, lastKilledAt])].slice(-MAX_KILL_TIMES),
+      killTimes: [first, ...later.slice(1 - MAX_KILL_TIMES)],
     }),
   };
 };

@@ -7,7 +7,7 @@ import { phaseOf } from '../../objects/healing-action.ts';
 import { actionText, appliedText } from './action.ts';
 import type { IncidentFacts } from './facts.ts';
 import { stateText } from './response.ts';
-import { counted, sentence } from './words.ts';
+import { sentence, timesText } from './words.ts';
 
 /** One event. */
 export interface TimelineEntry {
@@ -40,19 +40,30 @@ const ofAction = (action: HealingAction, { status: incident }: IncidentFacts): C
   return [
     [approval && createdAt, `Homeostat requested approval of the ${what}`],
     [approval?.approver && admittedAt, `The ${what} was approved by ${approval?.approver}`],
-    [actedAt, `Homeostat ${appliedText(action)}`],
+    [actedAt, `Homeostat started the ${what}`],
     [finishedAt, `The ${what} ${ENDINGS[phase] ?? 'ended'}: ${message || ACTION_PHASES[phase]}`],
   ];
 };
 
+const KILL = 'A container was OOM-killed';
+
+/** The Incident keeps only some times, so the last kill has the count. */
 const ofKills = ({ status: { killTimes, occurrences } }: IncidentFacts): Candidate[] => {
   const { oomKills = 0, lastKilledAt } = occurrences ?? {};
-  const times = killTimes ?? (lastKilledAt === undefined ? [] : [lastKilledAt]);
-  const unlisted = oomKills - times.length;
-  return times.map((time, index) => [
-    time,
-    `A container was OOM-killed${index === 0 && unlisted > 0 ? ` (${counted(unlisted, 'other kill')} not listed)` : ''}`,
-  ]);
+  const total = oomKills > 1 ? ` (${timesText(oomKills)} in all)` : '';
+  const earlier = (killTimes ?? []).filter((time) => time !== lastKilledAt);
+  return [...earlier.map((time): Candidate => [time, KILL]), [lastKilledAt, `${KILL}${total}`]];
+};
+
+/** Of many kills with nothing between them, the first and the last are enough. */
+const shortened = (entries: readonly TimelineEntry[]): readonly TimelineEntry[] => {
+  const isKill = (index: number): boolean => entries[index]?.text.startsWith(KILL) === true;
+  const isInner = (index: number): boolean => [index - 1, index, index + 1].every(isKill);
+  return entries.flatMap(({ atMs, text }, index) => {
+    if (isInner(index)) return [];
+    const last = 'More OOM kills followed, the last at this time';
+    return { atMs, text: isInner(index - 1) ? text.replace(KILL, last) : text };
+  });
 };
 
 /** Lists the events, oldest first. */
@@ -68,10 +79,11 @@ export const timelineOf = (facts: IncidentFacts): readonly TimelineEntry[] => {
     [status.needsCodeFixSince, 'The problem came back after Homeostat had cured it'],
     [closedAt, stateText(status)],
   ];
-  return [
+  const entries = [
     ...timeline.map(({ time, values }) => ({ atMs: Date.parse(time), text: values })),
     ...candidates.flatMap(([time, text]) =>
       time ? { atMs: Date.parse(time), text: sentence(text) } : [],
     ),
-  ].sort((a, b) => a.atMs - b.atMs);
+  ];
+  return shortened(entries.sort((a, b) => a.atMs - b.atMs));
 };

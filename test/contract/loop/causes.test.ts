@@ -62,12 +62,12 @@ describe('a cascade', () => {
     const facts = factsOf(incident, world.state.actions());
     printIncident(page, facts, { program: 'homeostat', now: world.clock.wallMs() });
     expect(page.toString().replaceAll(/\d\d(:\d\d)+/g, 'hh:mm')).toMatchInlineSnapshot(`
-      "Bad release of stock (Deployment shop/stock): Resolved
+      "Bad release of stock (Deployment shop/stock): Healed by Homeostat
 
       Cause     stock (Rollout, 97 %): its own errors began with a rollout.
       Impact    stock: 40 % of requests fail (as of hh:mm). Also affected: cart, web.
-      Done      Homeostat rolled back Deployment stock at hh:mm. Resolved at hh:mm: the rollback of
-                Deployment stock helped: stock: no requests fail.
+      Done      Homeostat rolled back Deployment stock at hh:mm. Healed by Homeostat at hh:mm: the
+                rollback of Deployment stock helped: stock: no requests fail.
       To do     stock: revert its last release at the source, or the next deploy will apply it again.
                 kubectl rollout history deployment/stock -n shop
 
@@ -86,9 +86,9 @@ describe('a cascade', () => {
       Timeline  Today
                 hh:mm The failure began.
                 hh:mm Homeostat detected the problem.
-                hh:mm Homeostat rolled back Deployment stock.
+                hh:mm Homeostat started the rollback of Deployment stock.
                 hh:mm The rollback of Deployment stock helped: stock: no requests fail.
-                hh:mm Resolved.
+                hh:mm Healed by Homeostat.
       "
     `);
   });

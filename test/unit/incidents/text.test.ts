@@ -79,7 +79,7 @@ it('gives the count of kills, the outcome, and an estimate only while it holds',
 it.each([
   [at(104), /^Decide within about 4 minutes /],
   [at(99), /^Decide now/],
-  [undefined, /^Decide within about 22 hours /],
+  [undefined, /^Decide as soon as you can\. The request expires at 02:10 UTC on 2 Mar/],
 ])('gives the real deadline of a request: %s', (decideBy, text) => {
   const request = {
     metadata: { name: 'restart-1', namespace: 'shop', uid: 'u', creationTimestamp: at(0) },

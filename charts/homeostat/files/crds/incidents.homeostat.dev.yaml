@@ -297,7 +297,7 @@ spec:
                     format: date-time
                   maxItems: 32
                   x-kubernetes-list-type: atomic
-                  description: The latest values of `occurrences.lastKilledAt`, oldest first.
+                  description: The first and the latest values of `occurrences.lastKilledAt`, oldest first.
                 outcome:
                   type: string
                   enum:
