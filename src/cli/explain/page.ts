@@ -81,13 +81,11 @@ export const printIncident = (
   section(
     page,
     'Evidence',
-    furtherEvidence(facts, summary).flatMap(({ text, traceIds }) => [
+    furtherEvidence(facts, summary, true).flatMap(({ text, traceIds }) => [
       ...(text === '' ? [] : [`- ${text}`]),
-      ...traceIds
-        .slice(0, 1)
-        .map((id) => ({
-          faint: `${text === '' ? '- an example of the failure: ' : ''}trace ${id}`,
-        })),
+      ...traceIds.slice(0, 1).map((id) => ({
+        faint: `${text === '' ? '- an example of the failure: ' : ''}trace ${id}`,
+      })),
     ]),
   );
   if (diagnosis !== undefined) {

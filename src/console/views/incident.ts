@@ -146,7 +146,7 @@ export const incidentDetail = (facts: IncidentFacts, settings: ConsoleSettings):
     plots: plotsOf({ ...facts, incident: plotted }, settings),
     diagnosis: status?.diagnosis ? diagnosisOf(status.diagnosis, facts.workloads) : null,
     findings: findings.map((each) => findingView(each, trace)),
-    evidence: furtherEvidence(textFacts, summary).map(({ text, traceIds }) => ({
+    evidence: furtherEvidence(textFacts, summary, true).map(({ text, traceIds }) => ({
       text,
       traces: traceIds.map(trace),
     })),

@@ -44,7 +44,7 @@ export const exhaustionOf = (
   // Only a trend that was confirmed as a leak has confirmations.
   if (!(hourly > 0 && value('limitBytes') > 0) || value('confirmations') === 0) return null;
   return {
-    text: `the memory of container ${container} grows by ${rateText(hourly)}, with ${mib(value('floorBytes'))} of ${mib(value('limitBytes'))} used`,
+    text: `the memory of container ${container} grows by ${rateText(hourly)}, with ${mib(Math.min(value('floorBytes'), value('limitBytes')))} of ${mib(value('limitBytes'))} used`,
     end: 'run out of memory',
     observedMs,
     endMs: observedMs + value('ttoMedianTimeToOomMs'),

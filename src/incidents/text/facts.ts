@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 import type { HealingAction } from '../../api/healing-action.ts';
 import type { Incident, IncidentStatus, Violation } from '../../api/incident.ts';
+import { withoutSubject } from './diagnosis.ts';
 
 /** What the text about an Incident is written from. */
 export interface IncidentFacts {
@@ -43,3 +44,19 @@ export const isLeak = (facts: Pick<IncidentFacts, 'spec'>): boolean =>
 /** Returns the pod and container in which the problem shows now; `undefined` if it is not about pods. */
 export const placeOf = ({ spec: { subject }, status }: IncidentFacts) =>
   status.current ?? ('pod' in subject ? subject : undefined);
+
+/** Returns whether the root cause is in the workload of the Incident itself. */
+export const isOwnFault = ({ spec, status }: Pick<IncidentFacts, 'spec' | 'status'>): boolean =>
+  status.diagnosis?.cause?.workloadUid === spec.subject.workload.uid;
+
+/** Returns whether the cause is a crash loop that `occurrences` counts. The evidence has the count of its own time. */
+export const isCountedCrash = (facts: Pick<IncidentFacts, 'spec' | 'status'>): boolean =>
+  isOwnFault(facts) &&
+  detectorOf(facts) === 'CrashLoop' &&
+  facts.status.diagnosis?.cause?.kind === 'Crash';
+
+/** Drops the name before a sentence about the workload at fault, which the title and the cause have. */
+export const withoutOwnName = (
+  facts: Pick<IncidentFacts, 'spec' | 'status'>,
+  text: string,
+): string => (isOwnFault(facts) ? withoutSubject(facts.spec.subject.workload.name, text) : text);

@@ -4,7 +4,14 @@ import type { IncidentDiagnosis } from '../../api/incident-diagnosis.ts';
 import { isApplied } from './action.ts';
 import { withoutSubject } from './diagnosis.ts';
 import { type Exhaustion, exhaustionOf } from './exhaustion.ts';
-import { detectorOf, type IncidentFacts, isLeak, placeOf } from './facts.ts';
+import {
+  detectorOf,
+  type IncidentFacts,
+  isCountedCrash,
+  isLeak,
+  placeOf,
+  withoutOwnName,
+} from './facts.ts';
 import { clockText, estimateText, type Reading } from './time.ts';
 import { counted, covers, sentence, sentences, timesText } from './words.ts';
 
@@ -33,13 +40,8 @@ const diagnosedCause = (
   facts: IncidentFacts,
 ): string => {
   if (cause === undefined) return sentence(`not known: ${doubt}`);
-  const { name, kind, percent, workloadUid } = cause;
-  // The evidence has the count of its time, and the impact has today's.
-  const isCounted =
-    kind === 'Crash' &&
-    detectorOf(facts) === 'CrashLoop' &&
-    workloadUid === facts.spec.subject.workload.uid;
-  const fact = isCounted
+  const { name, kind, percent } = cause;
+  const fact = isCountedCrash(facts)
     ? `container ${placeOf(facts)?.container} keeps terminating`
     : withoutSubject(name, strongest?.text ?? '');
   const suspect = [`${name} (${kind}, ${percent} %)`, fact].filter(Boolean).join(': ');
@@ -120,7 +122,7 @@ const symptomText = (facts: IncidentFacts, cause: string, reading: Reading): str
   const { evidence: [first] = [], concurrency } = facts.status;
   const isCounted = detectorOf(facts) === 'CrashLoop' && endingsText(facts, reading) !== '';
   if (first === undefined || concurrency !== undefined || isCounted) return '';
-  const text = first.summary
+  const text = withoutOwnName(facts, first.summary)
     .split('; ')
     .filter((clause) => !covers(cause, clause))
     .join('; ');

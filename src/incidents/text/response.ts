@@ -115,7 +115,8 @@ const endText = ({ status }: IncidentFacts, reading: Reading): string => {
 /** Says what Homeostat has changed, and what it does now or how the problem ended. */
 export const responseText = (facts: IncidentFacts, reading: Reading): string => {
   const changes = changesText(facts, reading);
-  if (facts.status.state !== 'Resolved')
-    return sentences(changes, presentText(facts), blockText(facts, reading)) || 'Nothing yet.';
-  return sentences(changes, endText(facts, reading));
+  if (facts.status.state === 'Resolved') return sentences(changes, endText(facts, reading));
+  const present = presentText(facts);
+  const lead = changes === '' && present.startsWith('no action ') ? 'nothing: ' : '';
+  return sentences(changes, lead + present, blockText(facts, reading)) || 'Nothing yet.';
 };

@@ -11,7 +11,7 @@
  * To do   Decide within about 3 minutes (by 04:09) to prevent the failure. The request expires at ...
  * ```
  */
-import { type IncidentFacts, isLeak } from './facts.ts';
+import { type IncidentFacts, isCountedCrash, isLeak, withoutOwnName } from './facts.ts';
 import { causeText, impactText } from './problem.ts';
 import { responseText } from './response.ts';
 import type { Reading } from './time.ts';
@@ -63,16 +63,25 @@ export interface EvidenceText {
   readonly traceIds: readonly string[];
 }
 
-/** Lists the evidence that a summary does not have, without any sentence or trace twice. */
+/** Lists the evidence that a summary does not have, without any sentence or trace twice. @param hasChain the chain is shown too */
 export const furtherEvidence = (
   facts: Pick<IncidentFacts, 'spec' | 'status'>,
   { cause, impact }: Pick<Summary, 'cause' | 'impact'>,
+  hasChain = false,
 ): readonly EvidenceText[] => {
   const { diagnosis, evidence = [], concurrency = [] } = facts.status;
-  const isForecast = (summary: string): boolean =>
+  // The summary has newer values of these.
+  const isOutdated = (summary: string): boolean =>
     isLeak(facts) ||
+    (isCountedCrash(facts) && /\bcontainer \S+ of \S+ (?:has )?terminated\b/.test(summary)) ||
     evidence.some((row) => 'fullInMs' in row.measures && covers(summary, row.summary));
-  const said = [cause, impact, ...concurrency.map(({ summary }) => summary)];
+  const chain = hasChain ? (diagnosis?.chain ?? []) : [];
+  const said = [
+    `${facts.spec.subject.workload.name} ${impact}`,
+    cause,
+    ...concurrency.map(({ summary }) => summary),
+    ...chain.map(({ name, suffers }) => `${name} ${suffers}`),
+  ];
   const isSaid = (clause: string): boolean => said.some((each) => covers(each, clause));
   const traces = new Set<string>();
   const all =
@@ -80,10 +89,10 @@ export const furtherEvidence = (
   const own = `${facts.spec.subject.workload.name}: `;
   const rows = all.map(({ text, traceIds }) => {
     const fact = diagnosis === undefined && text.startsWith(own) ? text.slice(own.length) : text;
-    const isNew = !isForecast(text) && !fact.split('; ').every(isSaid);
+    const isNew = !isOutdated(text) && !fact.split('; ').every(isSaid);
     said.push(text);
     const ids = traceIds.filter((id) => !traces.has(id) && traces.add(id));
-    return { text: isNew ? text : '', traceIds: ids };
+    return { text: isNew ? withoutOwnName(facts, text) : '', traceIds: ids };
   });
   const traceIds = rows.flatMap((row) => (row.text === '' ? row.traceIds : []));
   return [

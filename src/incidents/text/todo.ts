@@ -4,7 +4,7 @@ import { decisionArguments, requestOf } from '../../objects/approval-request.ts'
 import { actionIdOf, isAwaitingApproval, phaseOf } from '../../objects/healing-action.ts';
 import { decisionText, dueMs } from './action.ts';
 import { adviceLines } from './diagnosis.ts';
-import { type IncidentFacts, isLeak } from './facts.ts';
+import { type IncidentFacts, isLeak, withoutOwnName } from './facts.ts';
 import type { Reading } from './time.ts';
 import { covers, sentences } from './words.ts';
 
@@ -60,7 +60,8 @@ const codeStep = (facts: IncidentFacts): Step | null => {
   return isLeak(facts) ? { text: 'look for the leak: a new pod only gains time' } : null;
 };
 
-const causeStep = ({ metadata, status }: IncidentFacts, program: string): Step | null => {
+const causeStep = (facts: IncidentFacts, program: string): Step | null => {
+  const { metadata, status } = facts;
   const { diagnosis, concurrency, source } = status;
   const advice = diagnosis?.advice ?? concurrency?.[0]?.remedies[0];
   if (source !== undefined)
@@ -73,7 +74,9 @@ const causeStep = ({ metadata, status }: IncidentFacts, program: string): Step |
   // Advice about a pod starts with its state, which the cause may have already.
   const strongest = diagnosis.evidence[0]?.text ?? '';
   return stepOf(
-    advice.replace(/its (pod [^;]+); /, (whole, state) => (covers(strongest, state) ? '' : whole)),
+    withoutOwnName(facts, advice).replace(/its (pod [^;]+); /, (whole, state) =>
+      covers(strongest, state) ? '' : whole,
+    ),
   );
 };
 

@@ -65,10 +65,10 @@ describe('a cascade', () => {
       "Bad release of stock (Deployment shop/stock): Healed by Homeostat
 
       Cause     stock (Rollout, 97 %): its own errors began with a rollout.
-      Impact    stock: 40 % of requests fail (as of hh:mm). Also affected: cart, web.
+      Impact    40 % of requests fail (as of hh:mm). Also affected: cart, web.
       Done      Homeostat rolled back Deployment stock at hh:mm. Healed by Homeostat at hh:mm: the
                 rollback of Deployment stock helped: stock: no requests fail.
-      To do     stock: revert its last release at the source, or the next deploy will apply it again.
+      To do     Revert its last release at the source, or the next deploy will apply it again.
                 kubectl rollout history deployment/stock -n shop
 
       Chain     stock
@@ -76,8 +76,6 @@ describe('a cascade', () => {
                     └─► web  40 % of requests fail
 
       Evidence  - an example of the failure: trace 4bf92f3577b34da6a3ce929d0e0e4736
-                - cart: 40 % of requests fail
-                - web: 40 % of requests fail
 
       Symptoms  shop/stock: ErrorRate
                 shop/cart: ErrorRate

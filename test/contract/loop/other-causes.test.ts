@@ -209,10 +209,9 @@ describe('a partition', () => {
       Chain     etcd
                 └─► web  100 % of requests fail; up to 2 % would be normal
 
-      Evidence  - etcd: calls from web to etcd in put fail 100 % of the time instead of 1 %
+      Evidence  - an example of the failure: trace 00000000000000000001772366500000
+                - etcd: calls from web to etcd in put fail 100 % of the time instead of 1 %
                 trace 00000000000000000001772366510000
-                - web: 100 % of requests fail; up to 2 % would be normal
-                trace 00000000000000000001772366500000
 
       Symptoms  db/web: ErrorRate
 

@@ -5,7 +5,7 @@ import { Prose } from '../../ui/prose.tsx';
 
 /** The four lines. A pending request has a button below them, so its command is left out. */
 export const Summary = ({ cause, impact, message, advice, approvals }: IncidentDetail) => (
-  <dl class="summary">
+  <dl class="four-lines">
     <dt>Cause</dt>
     <dd class="cause">
       <Prose text={cause} />
