@@ -34,7 +34,7 @@ export interface OverviewView extends ViewBase {
   readonly workloads: Part<Rows<WorkloadRow>>;
   /** Workloads by state, whatever the search. */
   readonly totals: Part<Readonly<Record<StateName | 'pods', number>>>;
-  /** Policies that are not active, and why. */
+  /** Policies that are limited, and why. */
   readonly policyProblems: readonly {
     readonly namespace: string | null;
     readonly name: string;

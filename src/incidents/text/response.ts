@@ -81,7 +81,7 @@ const reasonText = ({ status }: IncidentFacts): string => {
 
 const presentText = (facts: IncidentFacts): string => {
   const { spec, status, actions } = facts;
-  if ('invariantRef' in spec) return 'nothing: Homeostat reports a violation, and does not fix it';
+  if ('invariantRef' in spec) return 'Nothing: Homeostat reports a violation, and does not fix it';
   if (status.quorum?.question) return `waiting for approval of ${status.quorum.question.what}`;
   if ('holdRef' in spec) return 'waiting for approval of the settings';
   const running = actions.findLast((each) => isOpen(each) && !isAwaitingApproval(each));
@@ -117,6 +117,6 @@ export const responseText = (facts: IncidentFacts, reading: Reading): string => 
   const changes = changesText(facts, reading);
   if (facts.status.state === 'Resolved') return sentences(changes, endText(facts, reading));
   const present = presentText(facts);
-  const lead = changes === '' && present.startsWith('no action ') ? 'nothing: ' : '';
+  const lead = changes === '' && present.startsWith('no action ') ? 'Nothing: ' : '';
   return sentences(changes, lead + present, blockText(facts, reading)) || 'Nothing yet.';
 };

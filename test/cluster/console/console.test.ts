@@ -219,7 +219,7 @@ it('gives a user who may not approve the reason, and a command that grants the p
   expect(refusal).toMatchObject({ outcome: 'refused' });
   expect(await writers('healingapprovals')).toEqual(['bob 403']);
   expect(await bob.view('overview')).toMatchObject({
-    broken: { value: { rows: [{ title: 'Memory leak' }] } },
+    broken: { value: { rows: [{ title: 'Memory leak in web' }] } },
     workloads: { missing: { reason: 'Forbidden', command: expect.stringContaining('-query') } },
   });
   for (const command of textAt(row, 'permission', 'command').split(' && '))

@@ -11,6 +11,7 @@ import { IncidentTable } from '../../ui/incident-table.tsx';
 import { Link } from '../../ui/link.tsx';
 import { WithPart } from '../../ui/missing.tsx';
 import { PauseCallout, PauseSwitch } from '../../ui/pause-switch.tsx';
+import { Prose } from '../../ui/prose.tsx';
 import { FrameContext, Screen } from '../../ui/screen.tsx';
 import { Omitted } from '../../ui/table.tsx';
 import { NoWorkloads, WorkloadTable } from '../workload/workload-table.tsx';
@@ -23,13 +24,13 @@ const isEmpty = (part: Part<Rows<unknown>>): boolean => countOf(part) === 0;
 
 const PolicyProblems = ({ problems }: { problems: OverviewView['policyProblems'] }) =>
   problems.length > 0 ? (
-    <Callout health="warning" title="Some policies are not active">
+    <Callout health="warning" title="Some policies are limited">
       {problems.map(({ namespace, name, problem }) => (
         <p key={`${namespace}/${name}`}>
           <Link path={['policies']} params={{ policy: `${namespace ?? ''}/${name}` }}>
             {namespace === null ? name : `${namespace}/${name}`}
           </Link>
-          : {problem}
+          : <Prose text={problem} />
         </p>
       ))}
     </Callout>
