@@ -193,6 +193,7 @@ describe('an action in mode Approve', () => {
     await world.clock.advance(MINUTE);
     expect([phase(), world.foreignWrites()]).toEqual(['AwaitingApproval', []]);
     expect(await world.clock.until(() => world.evicted().length > 0, 20 * MINUTE)).toBe(true);
+    expect(records().map(({ metadata }) => metadata.uid)).toEqual([record.metadata.uid]);
     const writes = world.server.audit.filter(
       ({ request }) => request.name === record.metadata.name && request.verb === 'patch',
     );
