@@ -15,6 +15,7 @@ import { BurstWatch } from './burst-watch.ts';
 import { BROKEN_SHARE, usualHigh } from './earlier-highs.ts';
 import { FirstStarts } from './first-starts.ts';
 import { evidenceOf, FormerLives, Growth, likeness } from './former-lives.ts';
+import { hiddenPeaks } from './hidden-peaks.ts';
 import { lastChance, straightRun } from './last-chance.ts';
 import { type Case, isContested, Level, MINIMUM_AGE_BUCKETS, type Setting } from './level.ts';
 import {
@@ -306,7 +307,8 @@ export class Ladder implements BoundDetector {
       lastChance(source.gauge, fine.facts, occasion) ??
       straightRun(source.gauge, fine.facts, occasion) ??
       sustainedRise(source.gauge, fine.facts, occasion) ??
-      risingPeaks(source.gauge, fine.facts, occasion);
+      risingPeaks(source.gauge, fine.facts, occasion) ??
+      hiddenPeaks(source.gauge, fine.facts, occasion, this.#leaked.of(fine.facts) !== null);
     if (found === null || found.bytesPerMs < this.#leastBytesPerMs) return null;
     if (
       source.resident !== null &&
