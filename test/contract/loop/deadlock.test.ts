@@ -54,6 +54,9 @@ describe('the blocker of a deadlock', () => {
     world.lock('Threads', first(world));
     await world.pass(8);
     expect(world.incidents()).toEqual(['stock Open StormActive']);
+    const { message, blockedUntil } = world.state.incidents()[0]?.status ?? {};
+    expect(message).toContain(world.pods('web')[0]?.metadata.name);
+    expect(message).toContain(blockedUntil ?? 'an end');
   });
 
   it('is left alone if its threads wait for a fault elsewhere', async () => {

@@ -4,7 +4,7 @@ import type { Evidence } from '../../../../src/domain/evidence.ts';
 import type { Diagnosis } from '../../../../src/domain/healing.ts';
 import { healLeaking } from '../../../../src/healing/strategies/heal-leaking.ts';
 import { strategies } from '../../../../src/healing/strategies/index.ts';
-import { MINUTE, NOW, plan, policy, type SpecPatch } from '../../safety/valid-input.ts';
+import { MINUTE, NOW, plan, policy, recordAged, type SpecPatch } from '../../safety/valid-input.ts';
 
 const { diagnosis } = plan;
 
@@ -50,6 +50,22 @@ describe('healLeaking', () => {
         live: true,
       },
     ]);
+  });
+
+  it('asks an approver before the horizon, and after an expiry only once the request would last to the kill', () => {
+    const asks = (hours: number, records: readonly ReturnType<typeof recordAged>[] = []) =>
+      healLeaking
+        .plan({
+          nowMs: NOW,
+          policy: policy(),
+          mode: 'Approve',
+          diagnoses: [leak(60 * hours)],
+          records,
+        })
+        .map(({ needsApproval }) => needsApproval);
+    const expired = [recordAged(MINUTE, { phase: 'Expired', targetUid: 'pod-1' })];
+    expect([asks(25), asks(25, expired), asks(23, expired)]).toEqual([[true], [], [true]]);
+    expect(propose([leak(60)])).toEqual([]);
   });
 
   it('names the step as the policy does', () => {
