@@ -167,7 +167,9 @@ class LatencyWatch implements Watch {
     // Failing is quick: after an outage, real work must not look slow.
     if (block === null || block.tally.errorShare > 0.5) return;
     this.#usualErrors.add(slice.toMs, block.tally.errorShare, block.isOrdinary);
-    for (const test of this.#all) test.learn(slice.toMs, block.tally, block.isOrdinary);
+    // The mean of every histogram is learned: one may turn out to be coarse only when it is slow.
+    for (const test of block.tally.isMeasured ? this.#all : this.#tests)
+      test.learn(slice.toMs, block.tally, block.isOrdinary);
   }
 }
 

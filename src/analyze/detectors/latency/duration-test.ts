@@ -39,8 +39,7 @@ export class DurationTest {
 
   learn(timeMs: UnixMs, requests: Tally, isOrdinary: boolean): void {
     const { statistic } = this;
-    // The mean of every histogram is learned: one may turn out to be coarse only when it is slow.
-    if (statistic.samples(requests) === 0 || (statistic === MEAN && !requests.isMeasured)) return;
+    if (statistic.samples(requests) === 0) return;
     this.newestMs = statistic.levelMs(requests);
     if (isOrdinary) this.#noteUsual(requests);
     this.baseline.add(timeMs, this.newestMs, isOrdinary);

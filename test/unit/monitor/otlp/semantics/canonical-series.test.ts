@@ -254,8 +254,12 @@ describe('a histogram', () => {
             min: known ? Math.min(...values) : null,
             max: known ? Math.max(...values) : null,
           });
-          // Of a running total the extremes are those of all time.
-          expect(fromTotal).toEqual({ ...expected, min: null, max: null });
+          // Of a running total the extremes are those of all time, which bound the newest values too.
+          expect(fromTotal).toEqual({
+            ...expected,
+            min: all.length > 0 ? Math.min(...all) : null,
+            max: all.length > 0 ? Math.max(...all) : null,
+          });
         });
       }),
       { seed: 53, numRuns: ofLength(15, 100) },
