@@ -68,6 +68,8 @@ export interface ReleaseEvidence {
   readonly kind: 'Contrast' | 'NotReady' | 'Pending' | 'None';
   /** What was observed, as a clause. */
   readonly text: string;
+  /** Its pods are only slow, and so new that they may be warming up. */
+  readonly isCold?: true;
   /** Other changes that could explain the fault as well, each as a clause. */
   readonly alternatives: readonly string[];
 }

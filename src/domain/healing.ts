@@ -19,8 +19,8 @@ export interface Diagnosis {
   readonly evidence: Evidence;
   /** Of a symptom whose cause lies in the same workload: how that has failed. */
   readonly fault?: Pick<Suspect, 'kind' | 'podUid' | 'release'> & {
-    /** A container of that pod has ended since the fault began, so the kubelet has already tried a restart. */
-    readonly hasOutlivedProcess?: true;
+    /** That pod is still starting, or the kubelet has restarted it since the fault began. Another start adds nothing. */
+    readonly isProcessNew?: true;
   };
 }
 
@@ -145,6 +145,8 @@ export interface PodFacts {
   readonly createdAtMs: UnixMs;
   readonly deleting: boolean;
   readonly ready: boolean;
+  /** Missing: it is Ready, or does not say since when it is not. */
+  readonly notReadySinceMs?: UnixMs;
   readonly phase: string;
   readonly labels: Readonly<Record<string, string>>;
   readonly annotations: Readonly<Record<string, string>>;
@@ -170,6 +172,17 @@ export interface PodFacts {
   /** Missing: any node will do. */
   readonly placement?: Placement;
 }
+
+/** Returns whether a pod has not been Ready since its containers last started. */
+export const isNotReadyYet = ({
+  ready,
+  phase,
+  containers,
+  notReadySinceMs = Infinity,
+}: PodFacts): boolean =>
+  !ready &&
+  (phase === 'Pending' ||
+    containers.some(({ startedAtMs }) => startedAtMs !== null && startedAtMs >= notReadySinceMs));
 
 /** How a Deployment replaces its pods, as it stands in its spec. */
 export interface RolloutFacts {

@@ -9,6 +9,7 @@ import type {
   UpdateFacts,
   WorkloadFacts,
 } from '../domain/healing.ts';
+import { isNotReadyYet } from '../domain/healing.ts';
 import type { HeapCeiling } from '../domain/heap-ceiling.ts';
 import { parseQuantity } from '../domain/quantity-text.ts';
 import { heapCeilingOf } from './heap-ceiling.ts';
@@ -162,11 +163,14 @@ export const podFacts = (raw: unknown): PodFacts | null => {
   const labels = textsAt(raw, 'metadata', 'labels');
   const annotations = textsAt(raw, 'metadata', 'annotations');
   const nodeName = textAt(raw, 'spec', 'nodeName');
+  const ready = textAt(podCondition(raw, 'Ready'), 'status') === 'True';
+  const notReadySinceMs = ready ? null : timeAt(podCondition(raw, 'Ready'), 'lastTransitionTime');
   return {
     ...id,
     createdAtMs,
     deleting: at(raw, 'metadata', 'deletionTimestamp') !== undefined,
-    ready: textAt(podCondition(raw, 'Ready'), 'status') === 'True',
+    ready,
+    ...(notReadySinceMs !== null && { notReadySinceMs }),
     phase: textAt(raw, 'status', 'phase'),
     labels,
     annotations,
@@ -243,22 +247,16 @@ const ownAddresses = (raw: unknown): readonly string[] => {
   return [...new Set(all.filter((ip) => ip !== ''))];
 };
 
-const isStarting = (raw: unknown, pod: PodFacts): boolean => {
+const isStarting = (pod: PodFacts): boolean => {
   const hasCrashed = pod.containers.some(({ restartCount }) => restartCount > 0);
-  if (pod.ready || pod.deleting || hasCrashed) return false;
-  // One that was Ready has lost that after all of its containers began.
-  const sinceMs = timeAt(podCondition(raw, 'Ready'), 'lastTransitionTime') ?? Infinity;
-  return (
-    pod.phase === 'Pending' ||
-    pod.containers.some(({ startedAtMs }) => startedAtMs !== null && startedAtMs >= sinceMs)
-  );
+  return !pod.deleting && !hasCrashed && isNotReadyYet(pod);
 };
 
 /** Reads a raw Pod with its owner and the beginning of its readiness; `null` as {@link podFacts}. */
 export const observedPod = (raw: unknown): ObservedPod | null => {
   const facts = podFacts(raw);
   if (facts === null) return null;
-  const starting = isStarting(raw, facts);
+  const starting = isStarting(facts);
   const trouble = podTrouble(raw, facts, starting);
   return {
     facts,

@@ -2,7 +2,7 @@
 /** Which action can cure which fault. No action fixes a query, a network or an external service. */
 import { isBlocker } from '../domain/deadlock.ts';
 import type { Disturbance, FaultKind } from '../domain/disturbance.ts';
-import type { Diagnosis, Plan, PodFacts } from '../domain/healing.ts';
+import { type Diagnosis, isNotReadyYet, type Plan, type PodFacts } from '../domain/healing.ts';
 
 type Fault = NonNullable<Diagnosis['fault']>;
 
@@ -24,7 +24,7 @@ export const cures = (action: string, fault: Fault, targetUid: string): boolean 
     : action === 'restart' &&
       OF_A_PROCESS.has(fault.kind) &&
       fault.podUid === targetUid &&
-      !fault.hasOutlivedProcess;
+      !fault.isProcessNew;
 
 /** The onset of a fault is estimated from telemetry, which shows the end of a container this much later. */
 const ONSET_LAG_MS = 60_000;
@@ -35,21 +35,18 @@ const ONSET_LAG_MS = 60_000;
  */
 export const located = (
   { onsetMs, suspects: [{ kind, release, ...cause }] }: Disturbance,
-  pods: readonly Pick<PodFacts, 'uid' | 'containers'>[],
+  pods: readonly PodFacts[],
 ): Fault => {
   const [only] = pods.length === 1 ? pods : [];
   const podUid = only && kind === 'PoolExhausted' ? null : (cause.podUid ?? only?.uid ?? null);
-  const hasOutlivedProcess = pods
-    .find(({ uid }) => uid === podUid)
-    ?.containers.some(
-      ({ lastTermination: end }) => end !== null && end.finishedAtMs >= onsetMs - ONSET_LAG_MS,
-    );
-  return {
-    kind,
-    podUid,
-    ...(release && { release }),
-    ...(hasOutlivedProcess && { hasOutlivedProcess }),
-  };
+  const pod = pods.find(({ uid }) => uid === podUid);
+  const isProcessNew =
+    pod !== undefined &&
+    (isNotReadyYet(pod) ||
+      pod.containers.some(
+        ({ lastTermination: end }) => end !== null && end.finishedAtMs >= onsetMs - ONSET_LAG_MS,
+      ));
+  return { kind, podUid, ...(release && { release }), ...(isProcessNew && { isProcessNew }) };
 };
 
 /**

@@ -22,6 +22,8 @@ const SETBACK = 0.12;
 /** Growth is even if its fastest stretch is less than this many times its mean. */
 const EVEN = 1.25;
 const SHORT_PAUSE_MS = 20_000;
+/** The kubelet's figures and our buckets shift samples by up to this much. The trend has room for steps so small. */
+const STALE_MS = 30_000;
 /** The bursts have ended when there has been none for so many times the longest pause. */
 const OVERDUE = 3;
 
@@ -99,6 +101,12 @@ const startsOf = (history: History, spanMs: number, leastBytes: number): number[
   return starts;
 };
 
+/** By how much time the points from one on run ahead of, and lag behind, growth at an even rate. */
+const spreadMs = ({ x, kept }: History, from: number, bytesPerMs: number): number => {
+  const lagsMs = x.map((timeMs, i) => timeMs - at(kept, i) / bytesPerMs).slice(from);
+  return Math.max(...lagsMs) - Math.min(...lagsMs);
+};
+
 /** The run in which bursts are sought. */
 interface Search extends Readonly<Record<'bornMs' | 'limitBytes' | 'neededMs', number>> {
   /** Its template has leaked before, so short pauses count, and a burst need only exceed what garbage collection frees. */
@@ -131,8 +139,10 @@ export const findBursts = (
   const lastedMs = at(x, last) - at(x, first);
   const meanBytesPerMs = grown(first, last) / lastedMs;
   // Stale samples make short pauses in even growth too, which the trend predicts better.
-  if (isExpected && lastedMs > 2 * neededMs && fastestBytes < EVEN * meanBytesPerMs * neededMs)
-    return null;
+  const isEven =
+    (lastedMs > 2 * neededMs && fastestBytes < EVEN * meanBytesPerMs * neededMs) ||
+    (starts.length > 1 && spreadMs(history, first, meanBytesPerMs) <= STALE_MS);
+  if (isExpected && isEven) return null;
   const pausesMs = starts.map((start, i) => at(x, start) - at(x, starts[i - 1] ?? 0));
   return {
     count: starts.length,

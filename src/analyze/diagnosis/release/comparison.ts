@@ -152,10 +152,15 @@ const clearestFault = (all: readonly FaultSeries[]) => {
   };
 };
 
-const isWarmingUp = ({ requests, history, rollout, nowMs }: ReleaseFacts): boolean => {
+/** Returns whether the first pod of a release became Ready within the warm-up allowance. */
+export const isYoung = ({ history, rollout, nowMs }: ReleaseFacts): boolean =>
+  nowMs - (history.arrivals.get(rollout.template)?.firstReadyMs ?? 0) < WARM_UP.ms;
+
+const isWarmingUp = (facts: ReleaseFacts): boolean => {
+  const { requests } = facts;
   const allowedMs = WARM_UP.timesSlower * (requests?.usual.meanMs ?? 0);
   return (
-    nowMs - (history.arrivals.get(rollout.template)?.firstReadyMs ?? 0) < WARM_UP.ms &&
+    isYoung(facts) &&
     [...(requests?.pods.values() ?? [])].every(({ calls, totalMs }) => totalMs <= calls * allowedMs)
   );
 };

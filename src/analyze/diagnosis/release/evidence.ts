@@ -4,7 +4,7 @@ import type { ReleaseEvidence } from '../../../domain/disturbance.ts';
 import { percent } from '../../symptoms/excess.ts';
 import type { Finding } from '../finding.ts';
 import { alternativesTo, type Inquiry } from './alternatives.ts';
-import { type Comparison, compare, EXPECTED } from './comparison.ts';
+import { type Comparison, compare, EXPECTED, isYoung } from './comparison.ts';
 import type { ReleaseFacts } from './facts.ts';
 
 /** Kubernetes reports a lost node, and metrics the fault of a dependency, about this long after requests began to fail. */
@@ -106,7 +106,13 @@ export const releaseEvidence = (
       : withOnset(compared, leading);
   const inquiry = { facts, comparison, neighbors: facts.neighbors(), findings };
   const alternatives = alternativesTo(inquiry).slice(0, MAX_ALTERNATIVES);
-  const found = { template: facts.rollout.template, text: comparison.text, alternatives };
+  const isCold = comparison.fault === 'latency' && isYoung(facts);
+  const found = {
+    template: facts.rollout.template,
+    text: comparison.text,
+    alternatives,
+    ...(isCold && { isCold }),
+  };
   if (mayBeUnreported(inquiry, leading)) {
     const text = `${found.text}, but a lost node or a failed dependency takes a minute to show`;
     return { ...found, kind: 'Pending', text };

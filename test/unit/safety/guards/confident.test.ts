@@ -50,6 +50,16 @@ it.each([
 });
 
 it.each([
+  ['has lost its readiness', 30_000, 'Pass'],
+  ['is still starting', -2_000, 'Refuse'],
+])('confident, of a restart of a pod that %s', (_, afterStartMs, kind) => {
+  const disturbance = known(disturbanceAt([web], { podUid }), 0, '');
+  const notReadySinceMs = pod.containers[0]!.startedAtMs! + afterStartMs;
+  const peers = known([{ ...pod, ready: false, notReadySinceMs }], 0, '');
+  expect(confident.check({ ...valid, plan, disturbance, peers }).kind).toBe(kind);
+});
+
+it.each([
   ['Deadlock', 'Threads', 'restart', 'Pass'],
   ['Deadlock', 'Threads', 'rollback', 'Refuse'],
   ['Deadlock', 'Database', 'rollback', 'Pass'],
