@@ -11,17 +11,22 @@ const ENOUGH = 100;
 /** The widest bucket of a well-chosen histogram spans a factor of 2.5. */
 const FACTORS = { p50: 3, p95: 3, perSecond: 1.6 } as const;
 
+/** These spans do not say that they are sampled, so nobody can count the requests that they leave out. */
+const reportedRate = ({ episode }: Run, service: string): number =>
+  rateOf(episode, service) *
+  (serviceOf(episode, service).telemetry === 'traces' ? episode.sampled : 1);
+
 /** Only outages of the telemetry and restarts of the operator may fall into the window, so the truth is steady. */
-const isSteady = ({ episode, schedule }: Run, { service, atS }: Reading): boolean => {
+const isSteady = (run: Run, { service, atS }: Reading): boolean => {
+  const { episode, schedule } = run;
   const spec = serviceOf(episode, service);
-  const share = spec.telemetry === 'traces' ? episode.sampled : 1;
   const related = episode.services
     .map(({ name }) => withDependencies(episode, name))
     .filter((reach) => reach.includes(service))
     .flat();
   return (
     spec.telemetry !== 'ingress' &&
-    300 * share * rateOf(episode, service) >= ENOUGH &&
+    300 * reportedRate(run, service) >= ENOUGH &&
     !schedule.some(
       (event) =>
         event.changes !== 'sight' &&
@@ -36,7 +41,7 @@ const checkReading = (run: Run, { service, atS, figures, durations }: Reading): 
   const truth = {
     p50: quantile(0.5),
     p95: quantile(0.95),
-    perSecond: rateOf(run.episode, service),
+    perSecond: reportedRate(run, service),
   };
   return (['p50', 'p95', 'perSecond'] as const).flatMap((about): Check[] => {
     const value = figures[about] ?? null;
