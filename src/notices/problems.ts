@@ -201,7 +201,8 @@ const updateOf = (episode: Episode, nowMs: UnixMs): Update | null => {
 const cannotComeBack = (tracked: TrackedIncident): boolean =>
   tracked.isDeleted === true ||
   tracked.status.reason === NOT_WATCHED ||
-  (tracked.status.reason === 'SubjectGone' && !isAboutContainer(tracked));
+  (tracked.status.reason === 'SubjectGone' &&
+    (!isAboutContainer(tracked) || tracked.status.outcome === 'NoLongerObserved'));
 
 /** Returns how long a problem must stay absent before it is announced as resolved. */
 const settlingMs = ({ incidents, isBack }: Episode, quietMs: number): number => {

@@ -57,8 +57,6 @@ interface Member {
   podName: string;
   /** Pod that is said to leak; `null`: none. */
   leakingUid: string | null;
-  /** Rounds in which the end of a leak is still told. */
-  clearing: number;
   /** The replacement of a restart leaks on in the eyes of the verification. */
   isHopeless: boolean;
 }
@@ -149,7 +147,6 @@ export class Crowd {
     void this.clock.sleep((0.1 + this.#random() * 0.4) * 3_600_000).then(() => {
       if (member.leakingUid !== uid) return;
       member.leakingUid = null;
-      member.clearing = 3;
       // Some are rolled out anew, others live on.
       if (this.#random() < 0.6 && member.podUid === uid) {
         this.server.remove(PODS, { namespace: member.namespace, name: member.podName });
@@ -166,17 +163,11 @@ export class Crowd {
   }
 
   #tell(): void {
-    const evidence = this.#members
-      .filter(({ leakingUid, clearing }) => leakingUid !== null || clearing > 0)
-      .flatMap((member): Evidence[] => {
-        if (member.leakingUid !== null && member.leakingUid !== member.podUid) {
-          // Healed: the replacement does not leak.
-          member.leakingUid = null;
-          return [];
-        }
-        member.clearing = Math.max(0, member.clearing - 1);
-        return [this.#evidence(member, member.leakingUid !== null)];
-      });
+    const evidence = this.#members.map((member) => {
+      // Healed: the replacement does not leak.
+      if (member.leakingUid !== member.podUid) member.leakingUid = null;
+      return this.#evidence(member, member.leakingUid !== null);
+    });
     if (evidence.length > 0) this.#hear(evidence);
   }
 
@@ -292,7 +283,7 @@ export class Crowd {
       },
     );
     const member: Member = {
-      ...{ namespace, name, podUid: '', podName: '', leakingUid: null, clearing: 0 },
+      ...{ namespace, name, podUid: '', podName: '', leakingUid: null },
       isHopeless: false,
       workloadUid: workload.metadata.uid,
       replicaSetUid: replicaSet.metadata.uid,

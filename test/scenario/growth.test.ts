@@ -158,11 +158,12 @@ afterAll(() => crowd?.stop());
 const SIZE = `${HOURS} hours with ${NAMESPACES * WORKLOADS_EACH} workloads and ${TRIGGERS} triggers`;
 
 describe(`over ${SIZE}`, () => {
-  it('really made many times more records and incidents than are there, of every outcome', () => {
+  it('really made many times more records than are there, of every outcome', () => {
     expect(crowd.triggers).toBe(TRIGGERS);
     const [most] = censuses.toSorted((a, b) => b.records - a.records) as [Census];
     expect(created.healingactions.length).toBeGreaterThan(3 * most.records);
-    expect(created.incidents.length).toBeGreaterThan(3 * most.incidents);
+    // A leak that returns reopens its Incident.
+    expect(created.incidents.length).toBeLessThan(TRIGGERS / 5);
     const deleted = [...reasons.keys()].join(', ');
     for (const outcome of [
       'healingactions Succeeded Effective',

@@ -1,0 +1,82 @@
+// SPDX-License-Identifier: Apache-2.0
+// The Incident of a workload's symptoms: what joins it, and how it ends.
+import { expect, it } from 'vitest';
+import { CauseWorld, CHAIN } from '../../model/cause-world.ts';
+
+const incidents = ({ state }: CauseWorld) =>
+  state
+    .incidents()
+    .map(({ spec, status }) =>
+      [spec.subject.workload.name, status?.state, status?.outcome].filter(Boolean).join(' '),
+    );
+
+const failing = async (mode: string, kind: 'Rollout' | 'Code'): Promise<CauseWorld> => {
+  const world = new CauseWorld({ mode });
+  await world.clock.advance(120_000);
+  world.workloads.get('stock')!.rollOut();
+  await world.pass(20);
+  await world.clock.advance(kind === 'Code' ? 600_000 : 20_000);
+  world.fail(...CHAIN);
+  world.blame({ kind });
+  await world.pass(10);
+  return world;
+};
+
+it.each([
+  ['Healed', 'Auto', 'Rollout'],
+  ['FixedBySomeone', 'Observe', 'Rollout'],
+  ['GoneByItself', 'Observe', 'Code'],
+] as const)('ends as %s', async (outcome, mode, kind) => {
+  const world = await failing(mode, kind);
+  if (outcome === 'FixedBySomeone') world.workloads.get('stock')!.rollOut('f1xed');
+  await world.pass(outcome === 'Healed' ? 0 : 20);
+  world.recover();
+  await world.pass(60);
+  expect(incidents(world)).toEqual([`stock Resolved ${outcome}`]);
+});
+
+it('is reopened by a recurrence, also under another leader, unless that comes much later', async () => {
+  const world = await failing('Observe', 'Code');
+  const recur = async (afterMs: number): Promise<void> => {
+    world.recover();
+    await world.pass(3);
+    world.restart();
+    await world.clock.advance(afterMs);
+    world.fail(...CHAIN);
+    world.blame({ kind: 'Code' });
+    await world.pass(5);
+  };
+  await recur(3_600_000);
+  expect(incidents(world)).toEqual(['stock Flapping']);
+  expect(world.state.incidents()[0]?.status?.occurrences?.count).toBe(2);
+  await recur(7 * 3_600_000);
+  expect(incidents(world).sort()).toEqual(['stock Open', 'stock Resolved GoneByItself']);
+});
+
+it('stays escalated while the fault lasts, and ends with it', async () => {
+  const world = await failing('Auto', 'Rollout');
+  await world.pass(120);
+  expect(incidents(world)).toEqual(['stock Escalated']);
+  world.restart();
+  await world.pass(25);
+  expect(incidents(world)).toEqual(['stock Escalated']);
+  world.recover();
+  await world.pass(3);
+  expect(incidents(world)).toEqual(['stock Resolved GoneByItself']);
+});
+
+it('lists an unexplained symptom that began with it, until that outlasts it', async () => {
+  const world = new CauseWorld({ mode: 'Observe' });
+  await world.pass(2);
+  world.fail('stock', 'web');
+  world.blame({ kind: 'Code', probability: 0.13 }, ['web']);
+  const unexplained = world.disturbances;
+  world.blame({ kind: 'Crash' }, ['stock']);
+  world.disturbances = [...world.disturbances, ...unexplained];
+  await world.pass(45);
+  expect(incidents(world)).toEqual(['stock Open']);
+  expect(world.state.incidents()[0]?.status?.diagnosis?.chain).toMatchObject([{ name: 'web' }]);
+  world.fail('web');
+  await world.pass(150);
+  expect(incidents(world).sort()).toEqual(['stock Resolved GoneByItself', 'web Open']);
+});
