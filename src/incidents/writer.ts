@@ -23,6 +23,11 @@ const INCIDENTS = { group: GROUP, version: VERSION, resource: 'incidents' } as c
 /** Backoff for a namespace that refused an Incident, for example because of a quota. */
 const RETRY_MS = 60_000;
 
+/** A CRD that was not upgraded drops the counts, which must not be written again in every round. */
+const countsRetryAtMs = new WeakMap<ClusterPort, MonoMs>();
+
+const withoutCounts = ({ occurrences: _, current: __, ...status }: IncidentStatus) => status;
+
 /** Opens, updates and closes Incidents for one controller. */
 export class IncidentWriter {
   readonly #ports: IncidentPorts;
@@ -81,6 +86,8 @@ export class IncidentWriter {
     const { cluster, clock, events, log, observer, state } = this.#ports;
     // A CRD that was not upgraded drops the text, so its absence is no reason to write.
     if (incident.status?.summary === undefined && isSameStatus(incident.status, next)) return;
+    const isCountOnly = isSameStatus(incident.status, withoutCounts(next));
+    if (isCountOnly && clock.monoMs() < (countsRetryAtMs.get(cluster) ?? -Infinity)) return;
     const facts = factsOf(
       { ...incident, status: next },
       state.actions(incident.metadata.namespace),
@@ -89,6 +96,8 @@ export class IncidentWriter {
     if (isSameStatus(incident.status, status)) return;
     const reply = await writeStatus(cluster, INCIDENTS.resource, incident, status);
     if (reply.kind !== 'ok') return;
+    if (status.occurrences && at(reply.body, 'status', 'occurrences') === undefined)
+      countsRetryAtMs.set(cluster, clock.monoMs() + RETRY_MS);
     if (incident.status?.state !== status.state) observer?.incident?.(status.state);
     const event = eventFor(incident, status);
     if (event === null) return;

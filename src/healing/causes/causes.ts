@@ -334,9 +334,17 @@ export class RootCauseController {
         isRootOf(disturbance, uid) &&
         (isSure(disturbance) || disturbance.suspects[0].kind === 'Memory'),
     );
-    if (status === undefined || found === undefined) return;
+    if (status === undefined || !found?.disturbance) return;
+    // The kills look like crashes, but the leak causes them.
+    const cause = { ...found.disturbance.suspects[0], kind: 'Memory' } as const;
+    const ofLeak: FaultCase = {
+      ...found,
+      disturbance: { ...found.disturbance, suspects: [cause] },
+    };
     await this.#incidents.amend(incident, {
-      diagnosis: updateDiagnosis(metadata.namespace, found, status.diagnosis, { stage: 'settled' }),
+      diagnosis: updateDiagnosis(metadata.namespace, ofLeak, status.diagnosis, {
+        stage: 'settled',
+      }),
     });
   }
 

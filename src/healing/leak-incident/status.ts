@@ -67,6 +67,9 @@ const isFix = (record: HealingAction): boolean => !isStopgapRecord(record);
 const isLiveFix = (record: HealingAction): boolean =>
   isFix(record) && record.spec.mode !== 'DryRun';
 
+const isAboutToAsk = (record: HealingAction): boolean =>
+  record.spec.mode === 'Approve' && phaseOf(record) === 'Planned';
+
 const timeLeftMs = ({ evidence }: FiringRun): number =>
   evidence.measures['lower80TimeToOomMs'] ?? Number.MAX_VALUE;
 
@@ -79,7 +82,9 @@ const resultOf = (record: HealingAction): Omit<Standing, 'state'> => {
 
 /** Returns the state while a pod is being replaced, or its replacement waits for approval. */
 const inProgress = ({ actions, firing }: Leak): Standing | null => {
-  const open = actions.filter((record) => isLiveFix(record) && isOpen(record));
+  const open = actions.filter(
+    (record) => isLiveFix(record) && isOpen(record) && !isAboutToAsk(record),
+  );
   const acting = open.find((record) => !isAwaitingApproval(record));
   if (acting !== undefined) {
     const reason = phaseOf(acting);
@@ -192,11 +197,12 @@ const isCurrent = (before: IncidentStatus, message: string, { firing, nowMs }: L
   const [stored, present] = [before.message ?? '', message.slice(0, MAX_MESSAGE)];
   const isSameWording = withoutNumbers(stored) === withoutNumbers(present);
   if (firing.length === 0) return isSameWording;
-  const ageMs = nowMs - Date.parse(before.occurrences?.lastSeenAt ?? '');
+  const seenAt = before.occurrences?.lastSeenAt ?? before.evidence?.[0]?.observedAt;
+  const ageMs = nowMs - Date.parse(seenAt ?? '');
   const leftMs =
     Number(before.evidence?.[0]?.measures['ttoMedianTimeToOomMs']) || Number.POSITIVE_INFINITY;
   const numbersMs = Math.min(MAX_AGE_MS.numbers, ESTIMATE_SHARE * leftMs);
-  return ageMs < Math.max(MAX_AGE_MS.wording, isSameWording ? numbersMs : 0);
+  return ageMs < Math.max(MAX_AGE_MS.wording, isSameWording && before.occurrences ? numbersMs : 0);
 };
 
 const leakOf = ({ incident, runs, actions, desiredReplicas, nowMs }: LeakInput): Leak => {
@@ -263,7 +269,11 @@ export const leakReport = (input: LeakInput): IncidentReport | null => {
     before.leaderToMove === report.leaderToMove &&
     (report.actions === undefined || before.actions?.at(-1) === report.actions.at(-1)) &&
     (evidence === undefined || before.evidence !== undefined) &&
-    !areCountsDue(before.occurrences, occurrences, input.nowMs) &&
+    // The first counts of a leak that fires go with its next details.
+    !(
+      (before.occurrences ?? !evidence) &&
+      areCountsDue(before.occurrences, occurrences, input.nowMs)
+    ) &&
     isCurrent(before, standing.message, leak);
   return isSame ? null : report;
 };

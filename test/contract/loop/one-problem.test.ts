@@ -54,7 +54,7 @@ describe('a leak in the program', () => {
   });
 
   it('is not over after a kill, but when a later run has outlived it', async () => {
-    open('Observe');
+    open('Approve');
     await until(() => kills() === 1);
     const killedMs = world.clock.wallMs();
     world.programLeak = () => 0;
