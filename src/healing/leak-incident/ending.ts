@@ -9,7 +9,7 @@ import { humanDuration } from '../../domain/duration.ts';
 import type { Evidence } from '../../domain/evidence.ts';
 import { hasRolledBack, type PodContainer } from '../../incidents/occurrences.ts';
 import type { IncidentReport } from '../../incidents/status.ts';
-import { growsLike, isFreeOf, isLeakClass, probationMs } from './recovery.ts';
+import { growsLike, isFreeOf, mayGrowLike, probationMs } from './recovery.ts';
 import { isLeakUnseen } from './unseen-leak.ts';
 
 /** The present run of the leaking container in one pod. */
@@ -149,9 +149,10 @@ export const endingOf = (input: EndingInput): Standing => {
     .filter((run) => !leaked.includes(run) && run.pod.createdAtMs >= openedMs - 1_000)
     .sort((a, b) => ageMs(b, nowMs) - ageMs(a, nowMs));
   const growing = runs.filter(({ evidence }) => growsLike(row, evidence));
-  const mayWarmUp = (run: Run): boolean => successors.includes(run) && !isLeakClass(run.evidence);
+  const isInDoubt =
+    growing.length > 0 || successors.some(({ evidence }) => mayGrowLike(row, evidence));
   const isFirstCure = cure !== undefined && status.needsCodeFixSince === undefined;
-  if (isFirstCure && leaked.length === 0 && growing.every(mayWarmUp)) {
+  if (isFirstCure && leaked.length === 0 && !isInDoubt) {
     const message = cure.status?.message ?? '';
     return { state: 'Resolved', reason: 'Effective', outcome: 'Healed', message };
   }

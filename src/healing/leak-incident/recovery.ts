@@ -35,13 +35,17 @@ export const probationMs = (status: IncidentStatus): number =>
   MARGIN * Math.max(fillingMs(status.evidence?.[0]), Math.min(MAX_PERIOD_MS, periodMs(status)));
 
 /** Returns whether the detector calls a run's growth a leak, which it does before it fires. */
-export const isLeakClass = (evidence: Evidence | null): boolean =>
+const isLeakClass = (evidence: Evidence | null): boolean =>
   (LEAK_CLASSES as ReadonlySet<string>).has(evidence?.classification ?? '');
 
 /** Returns whether a run surely grows about as fast as the recorded leak, or leaks at a comparable rate. */
 export const growsLike = (row: RecordedLeak, now: Evidence | null): boolean =>
   now !== null &&
   (now.measures['slopeLowBytesPerSecond'] ?? 0) >= slopeOf(row) / (isLeakClass(now) ? 8 : 2);
+
+/** Returns whether the best estimate of a run's growth is that of the recorded leak, however uncertain it is. */
+export const mayGrowLike = (row: RecordedLeak, now: Evidence | null): boolean =>
+  (now?.measures['slopeBytesPerSecond'] ?? 0) >= slopeOf(row) / 2;
 
 /** Returns whether a run, which started at `startedMs`, does not have the recorded leak. */
 export const isFreeOf = (

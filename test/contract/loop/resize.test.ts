@@ -146,7 +146,7 @@ describe('a resize', () => {
     target = world.web.pods()[0] as ModelObject;
     world.leak(target);
     await world.clock.advance(190 * SECOND);
-    expect(world.all('incidents')[1]?.status.state).toBe('Escalated');
+    expect(world.all('incidents').map(({ status }) => status.state)).toEqual(['Escalated']);
     expect(container()).toMatchObject(ALIVE);
   });
 
