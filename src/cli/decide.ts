@@ -155,12 +155,15 @@ export const decide = async (asked: Asked, decision: Decision): Promise<Answer> 
   const result = textAt(answer, 'status', 'result');
   const said = `${approver} ${decision === 'Approve' ? 'approved' : 'rejected'} ${name}`;
   const waitsFor = result === '' ? await obstacle(cluster, request) : '';
-  const why = waitsFor === '' ? `run ${asked.program} doctor to see why` : waitsFor;
+  const why =
+    waitsFor === ''
+      ? `The operator has not processed it yet: run ${asked.program} doctor to see why`
+      : `The decision is stored, but has not taken effect yet: ${waitsFor}`;
   const shows = kind === 'quorumgroup' ? 'quorum' : 'why';
   const told: Readonly<Record<string, string>> = {
     Counted: `${said}. To follow its progress: ${asked.program} ${shows} ${textAt(record, 'spec', 'workload', 'name')} -n ${namespace}`,
     Ignored: `${said}, but it was ignored: ${textAt(answer, 'status', 'message')}`,
-    '': `${said}. The operator has not processed it yet: ${why}`,
+    '': `${said}. ${why}`,
   };
   return {
     data: answer ?? created,
