@@ -102,7 +102,12 @@ const ofPolicies = async (
   const heard = unique.filter(({ state }) => state === 'Present').length;
   return heard === 0
     ? [TOO_EARLY]
-    : [{ state: 'fine', says: `memory metrics are received from ${heard} workloads` }];
+    : [
+        {
+          state: 'fine',
+          says: `memory metrics are received from ${heard} workload${heard === 1 ? '' : 's'}`,
+        },
+      ];
 };
 
 /** The policies of a namespace all have the same message. */

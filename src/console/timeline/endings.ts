@@ -73,7 +73,7 @@ const fromStatus = (pod: KubeObject, status: unknown): readonly Activity[] => {
   return [
     {
       atMs,
-      who: isMemory ? 'kernel' : container,
+      who: isMemory ? 'kernel' : `container ${container}`,
       did: isMemory
         ? `killed ${container} in ${pod.metadata.name}`
         : `terminated in ${pod.metadata.name} with exit code ${code}`,

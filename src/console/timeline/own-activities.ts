@@ -116,9 +116,12 @@ const fromIncident = (
     at(incident, 'spec', 'since') === undefined
       ? textAt(at(incident, 'status', 'current') ?? subject, 'pod', 'name')
       : textAt(subject, 'workload', 'name');
-  const summary = textAt(incident, 'status', 'cause', 'summary');
   const [evidence] = listAt(incident, 'status', 'evidence');
+  const { summary } = Object(evidence ?? at(incident, 'status', 'cause'));
   const cause = causeIn({ ...Object(evidence), summary }, textAt(subject, 'container'));
+  // The evidence has the counts of its own time, and the impact has today's.
+  const impact = textAt(incident, 'status', 'summary', 'impact');
+  const withFacts = (did: string): string => (impact ? `${did}. ${impact}` : despite(did, cause));
   const omits = answers.length === 0 ? 'takes no action on' : 'does not replace';
   const sees = seenIn(incident);
   const did =
@@ -126,7 +129,7 @@ const fromIncident = (
       ? `reports ${sees}`
       : state === 'Escalated'
         ? `needs manual intervention for ${pod}`
-        : despite(`${omits} ${pod}`, cause);
+        : withFacts(`${omits} ${pod}`);
   return [
     {
       atMs: timeAt(incident, 'status', 'closedAt') ?? timeAt(incident, 'status', 'openedAt') ?? 0,
@@ -151,7 +154,7 @@ const asVictim = (incident: KubeObject, workload: KubeObject): readonly Activity
       atMs: timeAt(diagnosis, 'since') ?? 0,
       who: WHO,
       did: `takes no action because the root cause is elsewhere: ${textAt(row, 'suffers')}`,
-      because: textAt(incident, 'status', 'cause', 'summary'),
+      because: textAt(incident, 'status', 'cause', 'summary').replace(/^The /, 'the '),
       mark: 'bad',
       see: `incident/${incident.metadata.name}`,
     },

@@ -116,7 +116,7 @@ describe('a cascade', () => {
     expect(ownActivities(facts as unknown as WhyFacts)).toMatchObject([
       {
         did: 'takes no action because the root cause is elsewhere: 40 % of requests fail',
-        because: expect.stringContaining('The cause is stock'),
+        because: expect.stringContaining('the cause is stock'),
       },
     ]);
   });
