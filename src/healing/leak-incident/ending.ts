@@ -149,8 +149,11 @@ export const endingOf = (input: EndingInput): Standing => {
     .filter((run) => !leaked.includes(run) && run.pod.createdAtMs >= openedMs - 1_000)
     .sort((a, b) => ageMs(b, nowMs) - ageMs(a, nowMs));
   const growing = runs.filter(({ evidence }) => growsLike(row, evidence));
+  // During a rollout the replacements leave before they have shown anything.
   const isInDoubt =
-    growing.length > 0 || successors.some(({ evidence }) => mayGrowLike(row, evidence));
+    growing.length > 0 ||
+    new Set(runs.flatMap(({ pod }) => pod.templateHash || [])).size > 1 ||
+    successors.some(({ evidence }) => mayGrowLike(row, evidence));
   const isFirstCure = cure !== undefined && status.needsCodeFixSince === undefined;
   if (isFirstCure && leaked.length === 0 && !isInDoubt) {
     const message = cure.status?.message ?? '';
