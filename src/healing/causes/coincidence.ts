@@ -55,16 +55,20 @@ const onsetMs = (incident: Incident, nowMs: UnixMs): UnixMs => {
   return Date.parse(count > 1 ? (status?.diagnosis?.since ?? lastOccurredAt) : spec.since);
 };
 
-/** Attaches an unexplained case without an Incident to one of its namespace that began at the same time. */
+/** Attaches an unexplained case to an Incident of its namespace that began at the same time. */
 export const withCoincidence = (
   found: FaultCase,
   incidents: readonly Incident[],
   nowMs: UnixMs,
 ): FaultCase => {
-  if (found.incident !== null || !isUnexplained(found)) return found;
+  if (!isUnexplained(found) || found.incident?.status?.actions !== undefined) return found;
+  // A victim may show before its cause. Its own Incident yields only to a confirmed one.
+  const mayCover = ({ status }: Incident): boolean =>
+    found.incident === null || (status?.diagnosis !== undefined && !status.diagnosis.doubt);
   const [first] = found.symptoms;
   const incident = incidents.find(
     (each) =>
+      mayCover(each) &&
       each.metadata.namespace === first.subject.pod.namespace &&
       each.spec.subject.workload.uid !== workloadUidOf(found) &&
       Math.abs(onsetMs(each, nowMs) - beganAtMs(first)) <= SAME_TIME_MS,
