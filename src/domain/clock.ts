@@ -19,3 +19,8 @@ export interface Clock {
 
 /** Formats a moment as Kubernetes does. */
 export const timeText = (ms: UnixMs): string => new Date(ms).toISOString();
+
+const LAST_MS = Date.UTC(9_999, 11, 31);
+
+/** Formats the end of a wait, which a duration in a policy can put beyond any date. */
+export const endText = (ms: UnixMs): string => timeText(ms < LAST_MS ? Math.max(0, ms) : LAST_MS);

@@ -3,7 +3,7 @@
 import type { Refusal } from '../api/container-decision.ts';
 import type { HealingAction } from '../api/healing-action.ts';
 import type { HealingPolicy } from '../api/healing-policy.ts';
-import { timeText } from '../domain/clock.ts';
+import { endText } from '../domain/clock.ts';
 import { changesWorkload, type Plan } from '../domain/healing.ts';
 import type { BlockReason } from '../domain/verdict.ts';
 import type { ActionRunner } from './action-runner.ts';
@@ -180,7 +180,7 @@ export const refusalOf = (
         reason,
         message,
         ...(leaderToMove && { leaderToMove }),
-        ...(againInMs !== null && { until: timeText(facts.nowMs + againInMs) }),
+        ...(againInMs !== null && { until: endText(facts.nowMs + againInMs) }),
         wait: { retryAfterMs, againInMs },
       };
     }

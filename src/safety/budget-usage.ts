@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import type { Budget, Safety } from '../api/safety.ts';
-import { timeText, type UnixMs } from '../domain/clock.ts';
+import { endText, type UnixMs } from '../domain/clock.ts';
 import { durationMs } from '../domain/duration.ts';
 import type { ActionSummary } from '../domain/healing.ts';
 import type { Charge } from '../domain/scaling.ts';
@@ -82,7 +82,7 @@ export const exhaustedBudget = (
     const { used, max, resetsAtMs } = budgetUsage(budget, records, scope, nowMs);
     if (used < max) continue;
     const againInMs = resetsAtMs === null ? undefined : resetsAtMs - nowMs;
-    const resets = resetsAtMs === null ? '' : `; available again at ${timeText(resetsAtMs)}`;
+    const resets = resetsAtMs === null ? '' : `; available again at ${endText(resetsAtMs)}`;
     const message = `budget ${budget.name} (scope ${budget.scope}) has used ${used} of ${max} within ${budget.window}${resets}`;
     return { kind: 'Refuse', reason: 'BudgetExhausted', message, againInMs };
   }

@@ -55,8 +55,14 @@ const endingIn = (incident: Incident, uid: string, history: WorkloadHistory): En
   const template = isOwn && occurrences?.template;
   const isTemplateGone = Boolean(template) && pods.every((pod) => pod.templateHash !== template);
   const acted = actions.filter((each) => hasActed(each) && finishedMs(each) >= occurredMs);
+  // A pod that was replaced for its leak is no reason why an unexplained fault has ended.
+  const mayCure = (each: HealingAction): boolean =>
+    hasRolledBack(each) ||
+    diagnosis?.doubt === undefined ||
+    incident.status?.actions?.includes(each.metadata.name) === true;
   const cure = acted.findLast(
     (each) =>
+      mayCure(each) &&
       finishedMs(each) >= lastSeenMs - RECOVERY_LAG_MS &&
       each.status?.reason !== 'Ineffective' &&
       (phaseOf(each) !== 'Failed' || (hasRolledBack(each) && isTemplateGone)),

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 import type { FaultKind } from '../../domain/disturbance.ts';
 import { findingTitle } from '../concurrency-text.ts';
-import { detectorOf, type IncidentFacts } from './facts.ts';
+import { detectorOf, type IncidentFacts, isLeak } from './facts.ts';
 import { inWords } from './words.ts';
 
 /** Each is followed by the name of the service at fault. */
@@ -42,7 +42,8 @@ export const titleOf = (facts: Pick<IncidentFacts, 'spec' | 'status'>): string =
   const detector = detectorOf(facts);
   const [finding] = status.concurrency ?? [];
   const { cause, doubt } = status.diagnosis ?? {};
-  if (cause !== undefined && status.quorum === undefined) {
+  // The crashes that a leak causes are diagnosed too, but the leak says more.
+  if (cause !== undefined && status.quorum === undefined && !isLeak(facts)) {
     const fault = `${FAULTS.get(cause.kind) ?? `${inWords(cause.kind)} in`} ${cause.name}`;
     if (doubt === undefined) return fault;
     const isElsewhere = cause.workloadUid !== uid && cause.name !== name;

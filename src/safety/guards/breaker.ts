@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import { timeText } from '../../domain/clock.ts';
+import { endText } from '../../domain/clock.ts';
 import { durationMs } from '../../domain/duration.ts';
 import { isDisruptive } from '../../domain/healing.ts';
 import { PASS, type Verdict } from '../../domain/verdict.ts';
@@ -44,7 +44,7 @@ export const breaker: Guard<'breaker'> = {
       const breaker = breakerState(own, limits, input.nowMs);
       if (breaker.reopensAtMs !== null) {
         return refuse(
-          `${breaker.failures} actions of ${subject} failed or were inconclusive within ${window}, \`spec.safety.breaker.failures\` is ${failures}; a trial action is allowed at ${timeText(breaker.reopensAtMs)}`,
+          `${breaker.failures} actions of ${subject} failed or were inconclusive within ${window}, \`spec.safety.breaker.failures\` is ${failures}; a trial action is allowed at ${endText(breaker.reopensAtMs)}`,
           breaker.reopensAtMs - input.nowMs,
         );
       }

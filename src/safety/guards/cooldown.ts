@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { limitsFor } from '../../api/limits.ts';
-import { timeText, type UnixMs } from '../../domain/clock.ts';
+import { endText, type UnixMs } from '../../domain/clock.ts';
 import { durationMs } from '../../domain/duration.ts';
 import { type ActionSummary, isDisruptive } from '../../domain/healing.ts';
 import { PASS, type Verdict } from '../../domain/verdict.ts';
@@ -77,7 +77,7 @@ export const cooldown: Guard<'cooldown'> = {
           return refuse(
             counted.some(isPending)
               ? `${row.what} is about to be taken, ${limit}`
-              : `${limit}, which after ${row.what} lasts until ${timeText(nowMs + leftMs)}`,
+              : `${limit}, which after ${row.what} lasts until ${endText(nowMs + leftMs)}`,
             leftMs,
           );
         }

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import type { HealingPolicy } from '../../api/healing-policy.ts';
-import { timeText, type UnixMs } from '../../domain/clock.ts';
+import { endText, type UnixMs } from '../../domain/clock.ts';
 import { isLasting } from '../../domain/deadlock.ts';
 import { durationMs } from '../../domain/duration.ts';
 import { changesWorkload } from '../../domain/healing.ts';
@@ -27,7 +27,7 @@ const verdictOn = (
   const refuse = (why: string, untilMs: UnixMs): Verdict => ({
     kind: 'Refuse',
     reason: 'StormActive',
-    message: `${why} until ${timeText(untilMs)}`,
+    message: `${why} until ${endText(untilMs)}`,
     againInMs: untilMs - nowMs,
   });
   const { cooldown } = policy.spec.safety.storm;

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import { timeText } from '../../domain/clock.ts';
+import { endText } from '../../domain/clock.ts';
 import { blocksReplacement, DEADLOCK } from '../../domain/deadlock.ts';
 import { isRootOf, isSure, percentOf } from '../../domain/disturbance.ts';
 import { PASS } from '../../domain/verdict.ts';
@@ -15,7 +15,7 @@ const LEAK_WAITS_MS = 600_000;
 export const notInhibited: Guard<'notInhibited'> = {
   id: 'notInhibited',
   title:
-    'Is the workload free of a confidently diagnosed root cause elsewhere, and of a deadlock that explains its symptoms, or does the pod hold a lock or belong to a call cycle? A leak whose cure keeps every ready replica waits for ten minutes at most.',
+    'Is the workload free of a confidently diagnosed root cause elsewhere, and of a deadlock that explains its symptoms, or does the pod hold a lock or belong to a call cycle, or has a leak whose cure keeps every ready replica waited for ten minutes?',
   check: (input) =>
     withFacts({ disturbance: input.disturbance }, ({ disturbance: found }) => {
       const { plan, isDeadlockVictim, nowMs } = input;
@@ -34,7 +34,7 @@ export const notInhibited: Guard<'notInhibited'> = {
       if (!isHarmlessLeakCure(input)) return refusal;
       const untilMs = found.onsetMs + LEAK_WAITS_MS;
       if (nowMs >= untilMs) return PASS;
-      const limited = `${message}, at most until ${timeText(untilMs)}`;
+      const limited = `${message}, at most until ${endText(untilMs)}`;
       return { ...refusal, message: limited, againInMs: untilMs - nowMs };
     }),
 };

@@ -71,7 +71,7 @@ describe('/decisions', () => {
     expect(limited).toMatchObject({ leader: true, omitted: all.length - 1 });
     // The reason that the objects give is the same, and that of now.
     const told = (): string => world.all('healingpolicies')[0]?.status?.triggers[0].message;
-    const present = /Cooldown: the last restart .* was \d+s ago/;
+    const present = /Cooldown: .* after the last restart .* lasts until /;
     expect(await world.clock.until(() => present.test(told()), MINUTE)).toBe(true);
   });
 

@@ -2,7 +2,7 @@
 /** An Incident ends when its problem has ended, and says truly who ended it. */
 import type { Incident } from '../../../src/api/incident.ts';
 import { withDependencies } from '../episode.ts';
-import type { Version } from '../record.ts';
+import type { Action, Version } from '../record.ts';
 import { type Check, type Oracle, type Run, timeOf } from './oracle.ts';
 import {
   type History,
@@ -85,6 +85,13 @@ const wasFixedByRelease = (run: Run, { event, untilS }: Problem, atS: number): b
 /** Kinds of event that end without a change of any object. */
 const PASSING = new Set(['dependency', 'overload', 'traffic-peak', 'bad-node']);
 
+const whyNotHealed = (ours: readonly Action[], problem: Problem | undefined): string | null => {
+  if (ours.length === 0) return 'Homeostat did nothing';
+  const isForLeaks = ours.every(({ record }) => record.spec.cause.type === 'MemoryLeak');
+  const isUnrelated = isForLeaks && problem?.isLeak === false && STEADY.has(problem.event.kind);
+  return isUnrelated ? `a restart for a leak does not end a ${problem.event.kind}` : null;
+};
+
 const whyMisattributed: Rule = (run, history, { atS, object: { status, spec } }) => {
   const { outcome, reason } = status!;
   const problem = soleProblemOf(history);
@@ -93,7 +100,7 @@ const whyMisattributed: Rule = (run, history, { atS, object: { status, spec } })
   if (reason === 'SubjectGone' && ours.some(({ pod }) => pod === spec.subject.pod.name) && !outcome)
     return 'Homeostat replaced its pod';
   if (outcome === undefined) return 'it has no outcome';
-  if (outcome === 'Healed') return ours.length === 0 ? 'Homeostat did nothing' : null;
+  if (outcome === 'Healed') return whyNotHealed(ours, problem);
   if (problem === undefined || outcome === 'NoLongerObserved') return null;
   if (wasCuredByOperator(run, problem, atS)) return 'Homeostat ended the fault';
   if (outcome === 'GoneByItself')

@@ -79,6 +79,7 @@ export const storm = obstacle('StormActive', (trial) => {
 
 interface Earlier {
   readonly policyUid: string;
+  readonly cause?: { readonly type: string };
   readonly workload: { readonly kind: string; readonly name: string; readonly uid: string };
   /** Over the status of an action whose change was just sent. */
   readonly status?: object;
@@ -97,6 +98,7 @@ const addHealingAction = async (trial: Trial, earlier: Earlier, like = restart):
     spec: {
       ...record.spec,
       incidentRef: { name: 'earlier' },
+      cause: { ...record.spec.cause, ...earlier.cause },
       policyRef: { ...record.spec.policyRef, uid: earlier.policyUid },
       workload: { apiVersion: 'apps/v1', ...earlier.workload },
       target: {
@@ -135,5 +137,11 @@ export const breakerOpen = obstacle('BreakerOpen', (trial) => {
 
 export const restartRunning = obstacle(
   { usual: 'TargetBusy', restart: 'Cooldown', rollback: 'Cooldown' },
-  (trial) => addHealingAction(trial, { policyUid: 'another', workload: ownWorkload(trial) }),
+  // One for the same leak would show in the Incident instead of the refusal.
+  (trial) =>
+    addHealingAction(trial, {
+      policyUid: 'another',
+      workload: ownWorkload(trial),
+      cause: { type: 'ErrorRate' },
+    }),
 );

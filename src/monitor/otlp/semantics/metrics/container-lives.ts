@@ -2,7 +2,8 @@
 /**
  * Which of the lives of a container is the present one. After a restart cAdvisor goes on for minutes to tell of the
  * container that has ended, by the same names and often with the present time; only its control group differs, and its
- * memory never changes again. Told apart by that: a life that moves takes the place of one that stands still.
+ * memory never changes again. Told apart by that: a life that moves takes the place of one that stands still, or that
+ * is no longer reported.
  */
 import type { UnixMs } from '../../../../domain/clock.ts';
 
@@ -49,7 +50,8 @@ export const followLives = (
   const moves = last?.value !== heard.value;
   if (isPresent) return { lives: { present: heard, isStill: !moves, others }, isPresent };
   const rest = others.filter(({ life }) => life !== heard.life).slice(1 - MAX_OTHERS);
-  if (!moves || !isStill) {
+  const isGone = last !== undefined && last.timeMs > present.timeMs;
+  if (!moves || !(isStill || isGone)) {
     return { lives: { present, isStill, others: [...rest, heard] }, isPresent };
   }
   const lives = { present: heard, isStill: false, others: [...rest, present] };

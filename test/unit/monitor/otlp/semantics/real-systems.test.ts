@@ -106,6 +106,9 @@ describe('the kubelet', () => {
       // An idle life is still the present one.
       expect([say(4, { a: 101, b: 20 }), say(5, { a: 101, b: 20 })]).toEqual([[20], [20]]);
       expect(say(6, { a: 101, b: 20, c: 5 })).toContain(5);
+      // A container that is killed while it grows may vanish from the scrapes without ever standing still.
+      expect(say(7, { c: 9 })).toEqual([9]);
+      expect([say(8, { d: 3 }), say(9, { d: 4 }), say(10, { d: 6 })].slice(1)).toEqual([[4], [6]]);
     });
 
     it.each([
