@@ -158,7 +158,7 @@ export const decide = async (asked: Asked, decision: Decision): Promise<Answer> 
   const why =
     waitsFor === ''
       ? `The operator has not processed it yet: run ${asked.program} doctor to see why`
-      : `The decision is stored, but has not taken effect yet: ${waitsFor}`;
+      : `It has not taken effect yet: ${waitsFor}`;
   const shows = kind === 'quorumgroup' ? 'quorum' : 'why';
   const told: Readonly<Record<string, string>> = {
     Counted: `${said}. To follow its progress: ${asked.program} ${shows} ${textAt(record, 'spec', 'workload', 'name')} -n ${namespace}`,
