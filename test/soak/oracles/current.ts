@@ -17,7 +17,7 @@ const killsOf = ({ world }: Run, service: string) =>
 
 /** Reads the Incident shortly after each kill, as long as it is open. */
 const checkCounts = (run: Run, { name, service, openedS, versions }: History): readonly Check[] => {
-  const kills = killsOf(run, service).filter(({ atS }) => atS >= openedS);
+  const kills = killsOf(run, service).filter(({ atS, isReported }) => isReported && atS >= openedS);
   return kills.flatMap((kill, index): Check[] => {
     const readS = kill.atS + LAG_S;
     const statusAt = (second: number) =>

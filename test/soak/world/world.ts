@@ -78,7 +78,8 @@ export class World {
   readonly services = new Map<string, Live>();
   readonly conditions = new Set<Condition>();
   /** Containers that were killed at their memory limit, with the events that made them grow. */
-  readonly kills: { atS: number; pod: string; events: readonly number[] }[] = [];
+  readonly kills: { atS: number; pod: string; events: readonly number[]; isReported: boolean }[] =
+    [];
   readonly #programs = new Map<string, Program>();
   readonly #memory = new WeakMap<Process, Memory>();
   readonly #agenda = new Map<number, (() => void)[]>();
@@ -222,7 +223,9 @@ export class World {
           pod.kill('Error', 1);
       if (!this.isUp(pod) || this.memoryShare(pod, this.clock.wallMs()) < 1) continue;
       const events = this.growthsOf(pod).map(({ event }) => event);
-      this.kills.push({ atS: this.nowS, pod: pod.name, events });
+      // This kubelet writes no status for a pod that is being deleted.
+      const isReported = pod.object.metadata.deletionTimestamp === undefined;
+      this.kills.push({ atS: this.nowS, pod: pod.name, events, isReported });
       pod.kill('OOMKilled', 137);
     }
     this.cluster.step();
