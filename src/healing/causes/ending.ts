@@ -45,6 +45,21 @@ const suspectsOf = ({ spec, status }: Incident): ReadonlySet<string> => {
   return new Set(isExternal || cause.workloadUid === undefined ? [] : [cause.workloadUid]);
 };
 
+/** What the kills and the full memory of a leak are diagnosed as. */
+const OF_LEAKS: ReadonlySet<string | undefined> = new Set([
+  'Crash',
+  'Memory',
+  'Silent',
+  'Unavailable',
+]);
+
+/** A restart for a leak is no reason why an unrelated fault has ended. */
+const mayCure = (record: HealingAction, { spec, status }: Incident): boolean =>
+  hasRolledBack(record) ||
+  status?.actions?.includes(record.metadata.name) === true ||
+  spec.detector === 'CrashLoop' ||
+  OF_LEAKS.has(status?.diagnosis?.cause?.kind);
+
 /** Returns the change of one workload that ended the fault: one after which the symptoms did not go on. */
 const endingIn = (incident: Incident, uid: string, history: WorkloadHistory): Ending | null => {
   const { pods, actions } = history;
@@ -55,14 +70,9 @@ const endingIn = (incident: Incident, uid: string, history: WorkloadHistory): En
   const template = isOwn && occurrences?.template;
   const isTemplateGone = Boolean(template) && pods.every((pod) => pod.templateHash !== template);
   const acted = actions.filter((each) => hasActed(each) && finishedMs(each) >= occurredMs);
-  // A pod that was replaced for its leak is no reason why an unexplained fault has ended.
-  const mayCure = (each: HealingAction): boolean =>
-    hasRolledBack(each) ||
-    diagnosis?.doubt === undefined ||
-    incident.status?.actions?.includes(each.metadata.name) === true;
   const cure = acted.findLast(
     (each) =>
-      mayCure(each) &&
+      mayCure(each, incident) &&
       finishedMs(each) >= lastSeenMs - RECOVERY_LAG_MS &&
       each.status?.reason !== 'Ineffective' &&
       (phaseOf(each) !== 'Failed' || (hasRolledBack(each) && isTemplateGone)),

@@ -18,6 +18,8 @@ const VISIBLE_S = 300;
 const JUST_KILLED_S = 60;
 /** From a change of the template until the last old pod is gone. */
 const ROLLOUT_S = 300;
+/** From the start of a restart until its pod is gone, with the slowest start. */
+const RESTART_S = 150;
 
 /** Faults that hurt for as long as they last, whichever pods there are. */
 const STEADY = new Set([
@@ -70,7 +72,7 @@ const wasCuredByOperator = (run: Run, { event, untilS }: Problem, atS: number): 
   run.recorder.actions.some(
     (action) =>
       action.ends.includes(event.index) &&
-      untilS - action.atS <= ROLLOUT_S &&
+      untilS - action.atS <= (action.type === 'rollback' ? ROLLOUT_S : RESTART_S) &&
       // Its team's fix may have come in the same minutes.
       (event.kind === 'leak' || untilS < Math.min(event.replacedS, event.atS + event.forS)),
   );
@@ -94,7 +96,17 @@ const whyNotHealed = (ours: readonly Action[], problem: Problem | undefined): st
 
 const whyMisattributed: Rule = (run, history, { atS, object: { status, spec } }) => {
   const { outcome, reason } = status!;
-  const problem = soleProblemOf(history);
+  const sole = soleProblemOf(history);
+  // A second bad release joins the open Incident, whose outcome is then about that one.
+  const hasJoined = run.schedule.some(
+    (other) =>
+      other !== sole?.event &&
+      other.kind === 'bad-release' &&
+      other.service === history.service &&
+      other.atS > history.openedS &&
+      other.atS < atS,
+  );
+  const problem = hasJoined ? undefined : sole;
   const reach = withDependencies(run.episode, history.service);
   const ours = actionsOn(run, reach, problem?.fromS ?? 0, atS);
   if (reason === 'SubjectGone' && ours.some(({ pod }) => pod === spec.subject.pod.name) && !outcome)

@@ -64,6 +64,7 @@ const refused = (reason: BlockReason, againInMs?: number) =>
     kind: 'refused',
     verdict: { kind: 'Refuse', reason, message: reason, againInMs },
     retryAfterMs: null,
+    facts: { nowMs: 0 },
   }) as unknown as Submission;
 
 /** A loop's healing whose plans get these answers; without one a plan is refused for a cooldown. */

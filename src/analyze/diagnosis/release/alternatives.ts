@@ -182,15 +182,22 @@ const wasDown = ({ containers, history }: Neighbor, { fromMs, toMs }: Comparison
     ({ atMs }) => atMs > fromMs - LIVED_WITH_MS && atMs <= toMs + NEAR_MS.reported,
   );
 
+/** A caller cannot fail because of pods that do not serve yet. An onset in metrics is the start of an export. */
+const cameFirst = (
+  { onsetMs }: Finding,
+  { facts, comparison: { fromMs, toMs } }: Inquiry,
+): boolean =>
+  onsetMs >= fromMs - NEAR_MS.before &&
+  onsetMs + (toMs - fromMs) <=
+    (facts.history.arrivals.get(facts.rollout.template)?.firstReadyMs ?? 0);
+
 /**
  * Without traces any workload of the namespace may be a dependency, or a caller that fails because of the release. So
- * only what the API server or its own evidence shows against it counts, and its release unless that serves well. It keeps
+ * only what the API server or its own evidence shows against it counts, a fault that came before the new pods, and its release unless that serves well. It keeps
  * other pods from running only if it is down.
  */
-const ofDependency = (
-  other: Neighbor,
-  { facts, comparison, findings }: Inquiry,
-): readonly string[] => {
+const ofDependency = (other: Neighbor, inquiry: Inquiry): readonly string[] => {
+  const { facts, comparison, findings } = inquiry;
   const { workload, settings } = other;
   const isKnown = other.isCalled === true;
   const name = isKnown ? `its dependency ${workload.name}` : workload.name;
@@ -213,7 +220,9 @@ const ofDependency = (
     ...settings
       .filter((each) => isSuspect && isChangedNear(comparison, each))
       .map(({ text }) => `at ${name}, ${text}`),
-    ...(faults.some((each) => isKnown || isCause(each)) ? [`${name} has a fault too`] : []),
+    ...(faults.some((each) => isKnown || isCause(each) || cameFirst(each, inquiry))
+      ? [`${name} has a fault too`]
+      : []),
   ];
 };
 

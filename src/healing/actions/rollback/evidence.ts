@@ -20,7 +20,7 @@ const byEvidence = (facts: ActionFacts): Decision => {
         };
   const { kind, text, alternatives } = release;
   // A symptom of the previous pods fires for a while after they are gone, and does not allow for a warm-up.
-  if (release.isCold && (facts.evidence?.symptom?.sinceMs ?? Infinity) < plan.from.createdAtMs)
+  if (release.isCold && (facts.sinceMs ?? Infinity) < plan.from.createdAtMs)
     return { kind: 'wait', text: `${text}, but they may be warming up` };
   const own: Decision =
     kind === 'NotReady'
