@@ -223,6 +223,10 @@ describe('a histogram', () => {
   });
   const distributions = (points: readonly MetricPoint[]): Distribution[] =>
     points.filter((each) => each.kind === 'distribution').map(({ distribution }) => distribution);
+  const extremes = (values: readonly number[]) =>
+    values.length > 0
+      ? { min: Math.min(...values), max: Math.max(...values) }
+      : { min: null, max: null };
   // Sums of these are exact, whatever their order.
   const value = fc.integer({ min: 1, max: 4_000 }).map((n) => n / 256);
 
@@ -239,7 +243,6 @@ describe('a histogram', () => {
           const total = point(all, timed(at(index + 1)));
           const [fromDelta] = distributions(send(deltas, histogram(DELTA, delta)));
           const [fromTotal] = distributions(send(totals, histogram(CUMULATIVE, total)));
-          const known = values.length > 0;
           const expected = {
             count: values.length,
             sum: values.reduce((sum, each) => sum + each, 0),
@@ -249,17 +252,9 @@ describe('a histogram', () => {
               counts: Float64Array.from(count(values)),
             },
           };
-          expect(fromDelta).toEqual({
-            ...expected,
-            min: known ? Math.min(...values) : null,
-            max: known ? Math.max(...values) : null,
-          });
+          expect(fromDelta).toEqual({ ...expected, ...extremes(values) });
           // Of a running total the extremes are those of all time, which bound the newest values too.
-          expect(fromTotal).toEqual({
-            ...expected,
-            min: all.length > 0 ? Math.min(...all) : null,
-            max: all.length > 0 ? Math.max(...all) : null,
-          });
+          expect(fromTotal).toEqual({ ...expected, ...extremes(all) });
         });
       }),
       { seed: 53, numRuns: ofLength(15, 100) },
