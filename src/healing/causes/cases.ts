@@ -26,7 +26,7 @@ const OF_KILLS: ReadonlySet<string> = new Set([
 export interface FaultCase {
   /** `null` if the diagnosis does not explain the symptoms. */
   readonly disturbance: Disturbance | null;
-  /** Sorted by distance from the root cause. The Incident is about the workload of the first. */
+  /** The Incident is about the workload of the first. The others are sorted by distance from the root cause. */
   readonly symptoms: readonly [Evidence, ...Evidence[]];
   /** `null` until an Incident is opened. */
   readonly incident: Incident | null;
@@ -108,6 +108,28 @@ const isAboutKills = ({ spec, status }: Incident): boolean =>
   (spec.detector === 'CrashLoop' ||
     ['Crash', 'Memory'].includes(status?.diagnosis?.cause?.kind ?? ''));
 
+/**
+ * Where the root cause has no symptom, nothing can be done at any of its victims. So the first of them that has an
+ * Incident about this cause keeps it, even if a nearer one shows the fault later.
+ */
+const withOwnerFirst = (
+  found: Omit<FaultCase, 'incident'>,
+  about: (workload: WorkloadRef | null) => readonly Incident[],
+): Omit<FaultCase, 'incident'> => {
+  const { disturbance, symptoms } = found;
+  if (disturbance === null || isRootOf(disturbance, workloadUidOf(found))) return found;
+  const isAboutCause = (each: Incident): boolean =>
+    isUnresolved(each) &&
+    each.spec.since !== undefined &&
+    each.status?.foldedInto === undefined &&
+    each.metadata.namespace === symptoms[0].subject.pod.namespace &&
+    each.status?.diagnosis?.cause?.name === disturbance.suspects[0].party.name;
+  const owner = symptoms.find(({ subject }) => about(subject.workload).some(isAboutCause));
+  return owner === undefined
+    ? found
+    : { disturbance, symptoms: [owner, ...symptoms.filter((each) => each !== owner)] };
+};
+
 interface CaseContext {
   readonly incidents: readonly Incident[];
   readonly mayRollBack: (found: Omit<FaultCase, 'incident'>) => boolean;
@@ -134,7 +156,8 @@ export const casesOf = (
       each.status?.reason !== 'NoData' &&
       !firingByWorkload.has(each.spec.subject.workload.uid),
   );
-  return grouped(firing, disturbances).map((found) => {
+  return grouped(firing, disturbances).map((group) => {
+    const found = withOwnerFirst(group, about);
     const { disturbance, symptoms } = found;
     const workloadUid = workloadUidOf(found);
     const lasting = about(symptoms[0].subject.workload).filter(

@@ -80,3 +80,15 @@ it('lists an unexplained symptom that began with it, until that outlasts it', as
   await world.pass(150);
   expect(incidents(world).sort()).toEqual(['stock Resolved GoneByItself', 'web Open']);
 });
+
+it('stays the only one when a caller nearer to a cause without symptoms shows the fault later', async () => {
+  const [, near, far] = CHAIN;
+  const world = new CauseWorld({ mode: 'Observe' });
+  await world.pass(2);
+  for (const failing of [[far!], [far!, near!]]) {
+    world.fail(...failing);
+    world.blame({ kind: 'Scaling' });
+    await world.pass(40);
+  }
+  expect(incidents(world)).toEqual([`${far} Open`]);
+});
