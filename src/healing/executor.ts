@@ -60,7 +60,7 @@ const whileLeakIsUnconfirmed = (
   if (newest !== null && isLeakOver(record, newest, run?.startedAtMs ?? null))
     return signalCleared(newest);
   return unknownVerdict(
-    `telemetry does not show the leak of pod ${name} at the moment, which is usual after an OOM kill; the ${actionIdOf(record)} follows when it does`,
+    `telemetry does not show the leak of pod ${name} at the moment, as is usual for a few minutes after the container or the operator has restarted; the ${actionIdOf(record)} follows when it does`,
   );
 };
 

@@ -122,10 +122,10 @@ const symptomText = (facts: IncidentFacts, cause: string, reading: Reading): str
   const { evidence: [first] = [], concurrency } = facts.status;
   const isCounted = detectorOf(facts) === 'CrashLoop' && endingsText(facts, reading) !== '';
   if (first === undefined || concurrency !== undefined || isCounted) return '';
-  const text = withoutOwnName(facts, first.summary)
-    .split('; ')
-    .filter((clause) => !covers(cause, clause))
-    .join('; ');
+  const clauses = withoutOwnName(facts, first.summary).split('; ');
+  // Later clauses qualify the first, and make no sense without it.
+  if (covers(cause, clauses[0] ?? '')) return '';
+  const text = clauses.filter((clause) => !covers(cause, clause)).join('; ');
   return text && dated(text, Date.parse(first.observedAt), facts, reading);
 };
 

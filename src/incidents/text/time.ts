@@ -46,4 +46,4 @@ export const estimateText = (atMs: UnixMs, reading: Reading): string =>
 export const deadlineText = (atMs: UnixMs, reading: Reading): string =>
   reading.medium === 'stored'
     ? `by ${clockText(atMs, reading)}`
-    : `within ${spanText(atMs - reading.nowMs)} (by ${clockText(atMs, reading)})`;
+    : `within ${spanText(atMs - reading.nowMs).replace('less than ', '')} (by ${clockText(atMs, reading)})`;
