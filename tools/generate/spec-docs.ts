@@ -4,48 +4,80 @@ import type { Kind } from '../../src/api/kinds.ts';
 import { GROUP, VERSION } from '../../src/api/scalars.ts';
 import type { StructuralSchema } from '../../src/api/structural-schema.ts';
 import type { Generator } from './generator.ts';
-import { table } from './markdown.ts';
+import { code, table } from './markdown.ts';
 import { registeredKinds } from './registered.ts';
-import { fieldRows, ruleRows } from './schema-rows.ts';
+import { type FieldRow, fieldRows, type RuleRow, ruleRows } from './schema-rows.ts';
 
-const fieldTable = (schema: StructuralSchema, path: string): string =>
+/** The fields inside a condition or a selector's expression, which are the same in all of Kubernetes. */
+const STANDARD_FIELD = /\.(?:conditions|matchExpressions)\[\]\./;
+
+const ofBothParts = <Row>(
+  kind: Kind | undefined,
+  rowsOf: (schema: StructuralSchema, path: string) => readonly Row[],
+): readonly Row[] => {
+  if (kind === undefined) return [];
+  const [version] = customResourceDefinition(kind).spec.versions;
+  const { spec = {}, status = {} } = version?.schema.openAPIV3Schema.properties ?? {};
+  return [...rowsOf(spec, 'spec'), ...rowsOf(status, 'status')];
+};
+
+const fieldsOf = (kind: Kind | undefined): readonly FieldRow[] =>
+  ofBothParts(kind, fieldRows).filter(({ path }) => !STANDARD_FIELD.test(path));
+
+const rulesOf = (kind: Kind | undefined): readonly RuleRow[] =>
+  ofBothParts(kind, ruleRows).filter(({ path }) => path.startsWith('spec'));
+
+const without = <Row>(rows: readonly Row[], others: readonly Row[]): readonly Row[] => {
+  const known = new Set(others.map((row) => JSON.stringify(row)));
+  return rows.filter((row) => !known.has(JSON.stringify(row)));
+};
+
+const fieldTable = (rows: readonly FieldRow[], part: string): string =>
   table(
     ['Field', 'Type', 'Default', 'Meaning'],
-    fieldRows(schema, path).map((row) => [
-      `\`${row.path}\``,
-      row.type,
-      row.isRequired ? 'required' : row.default === undefined ? '' : `\`${row.default}\``,
-      row.meaning,
-    ]),
+    rows
+      .filter(({ path }) => path.startsWith(`${part}.`))
+      .map((row) => [
+        code(row.path),
+        row.type,
+        row.isRequired ? 'required' : code(row.default ?? ''),
+        row.meaning,
+      ]),
   );
 
-const ruleTable = (schema: StructuralSchema, path: string): string =>
-  table(
-    ['Field', 'Rule'],
-    ruleRows(schema, path).map((row) => [`\`${row.path}\``, row.message]),
+const differences = (kind: Kind, base: Kind): string => {
+  const own = new Set(fieldsOf(kind).map(({ path }) => path));
+  const missing = fieldsOf(base)
+    .map(({ path }) => path)
+    .filter((path) => !own.has(path));
+  const outermost = missing.filter(
+    (path) => !missing.includes(path.replace(/(\[\])?\.[^.]+$/, '')),
   );
+  return `It has the fields and rules of a [${base.kind}](${base.singular}.md), without ${outermost.map(code).join(', ')}. This page lists only those that are added or differ.`;
+};
 
-const UNKNOWN_FIELDS = `\`kubectl\` rejects a field that is not listed here, because it requests strict validation
-(\`--validate=strict\` is its default). A client that does not request it gets at most a warning, and
-the API server drops the field: what you read back is what is in effect.`;
+const UNKNOWN_FIELDS = `Conditions and label selectors have their usual Kubernetes fields. \`kubectl\` rejects any other field that is not
+listed; for a client without strict validation, the API server drops it.`;
 
-/** Writes the reference page of a kind. */
-export const specPage = (kind: Kind): string => {
-  const [version] = customResourceDefinition(kind).spec.versions;
-  const { spec, status } = version?.schema.openAPIV3Schema.properties ?? {};
+/** @param base a kind whose page already has most of the fields */
+const specPage = (kind: Kind, base: Kind | undefined): string => {
+  const fields = without(fieldsOf(kind), fieldsOf(base));
   const parts = [
     '<!-- Generated from src/api by `npm run gen`; do not edit. -->',
     `# ${kind.kind}`,
     kind.description,
     `API version \`${GROUP}/${VERSION}\`, ${kind.scope === 'Cluster' ? 'cluster-scoped' : 'namespaced'}. \`kubectl get ${kind.plural}\`, short \`${kind.shortName}\`; \`kubectl get homeostat\` lists all kinds of the group. The same descriptions: \`kubectl explain ${kind.singular}.spec\`.`,
-    UNKNOWN_FIELDS,
+    base === undefined ? UNKNOWN_FIELDS : differences(kind, base),
     '## Spec',
-    fieldTable(spec ?? {}, 'spec'),
+    fieldTable(fields, 'spec'),
     '## Rules',
     'The API server checks each rule when an object is written, and rejects a violation with this message.',
-    ruleTable(spec ?? {}, 'spec'),
+    table(
+      ['Field', 'Rule'],
+      without(rulesOf(kind), rulesOf(base)).map((row) => [code(row.path), row.message]),
+    ),
     '## Status',
-    fieldTable(status ?? {}, 'status'),
+    fieldTable(fields, 'status'),
     '## Columns',
     table(
       ['Column', 'From', 'Meaning'],
@@ -65,5 +97,10 @@ export const specDocs: Generator = {
   id: 'spec-docs',
   folder: `docs/spec/${VERSION}`,
   suffix: '.md',
-  files: () => new Map(registeredKinds().map((kind) => [`${kind.singular}.md`, specPage(kind)])),
+  files: () => {
+    const kinds = registeredKinds();
+    // ClusterHealingPolicy builds on HealingPolicy.
+    const baseOf = ({ kind }: Kind) => kinds.find((each) => `Cluster${each.kind}` === kind);
+    return new Map(kinds.map((kind) => [`${kind.singular}.md`, specPage(kind, baseOf(kind))]));
+  },
 };
