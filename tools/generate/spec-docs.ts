@@ -45,6 +45,15 @@ const fieldTable = (rows: readonly FieldRow[], part: string): string =>
       ]),
   );
 
+const ruleTable = (rows: readonly RuleRow[]): string =>
+  table(
+    ['Fields', 'Rule'],
+    [...Map.groupBy(rows, ({ message }) => message)].map(([message, same]) => [
+      same.map(({ path }) => code(path)).join(', '),
+      message,
+    ]),
+  );
+
 const differences = (kind: Kind, base: Kind): string => {
   const own = new Set(fieldsOf(kind).map(({ path }) => path));
   const missing = fieldsOf(base)
@@ -72,10 +81,7 @@ const specPage = (kind: Kind, base: Kind | undefined): string => {
     fieldTable(fields, 'spec'),
     '## Rules',
     'The API server checks each rule when an object is written, and rejects a violation with this message.',
-    table(
-      ['Field', 'Rule'],
-      without(rulesOf(kind), rulesOf(base)).map((row) => [code(row.path), row.message]),
-    ),
+    ruleTable(without(rulesOf(kind), rulesOf(base))),
     '## Status',
     fieldTable(fields, 'status'),
     '## Columns',
