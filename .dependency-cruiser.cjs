@@ -215,9 +215,9 @@ module.exports = {
     })),
   ],
   options: {
+    // It sees imports of types too. `tsPreCompilationDeps` would ask for a compiler API that TypeScript 7 lacks.
     parser: 'swc',
     doNotFollow: { path: 'node_modules' },
-    tsPreCompilationDeps: true,
     // Not in node_modules: a rule on a package would never see it.
     exclude: { path: '^(?!.*node_modules/).*(testdata|/dist/)' },
   },

@@ -10,7 +10,7 @@ INSTALLED := node_modules/.package-lock.json
 help: ## Print the targets
 	@printf 'Homeostat: a Kubernetes operator that keeps a cluster inside its invariants.\n\n'
 	@grep -hE '^[a-z-]+:.*## ' $(MAKEFILE_LIST) | sort | awk -F':.*## ' '{ printf "  make %-14s %s\n", $$1, $$2 }'
-	@printf '\nStart with `make demo` (the product at work) or `make test` (all tests).\n'
+	@printf '\nStart with `make demo` (the product at work) or `make test` (what a pull request must pass).\n'
 
 $(INSTALLED): package.json package-lock.json
 	@command -v npm >/dev/null || { echo 'npm is missing: install Node.js 20 or later with npm (the project brings its own Node 24)'; exit 1; }
@@ -23,8 +23,8 @@ $(INSTALLED): package.json package-lock.json
 install: $(INSTALLED) ## Install the npm packages, the pinned Node 24 among them
 
 .PHONY: tools
-tools: $(INSTALLED) ## Install or build the programs that the tests run, once, into a cache
-	@node test/rig/toolchain/main.ts ensure
+tools: $(INSTALLED) ## Install or build the programs that the tests run, once, into a cache (LONG=1: those of test-long)
+	@$(if $(LONG),HOMEOSTAT_TEST_LONG=1) node test/rig/toolchain/main.ts ensure $(if $(LONG),--gitops)
 
 # npm and some version managers export NODE as the path of Node.js.
 DEMO_NODE = $(if $(findstring /,$(NODE)),,$(NODE))
@@ -45,17 +45,34 @@ check: $(INSTALLED) ## Types, lint, import directions, unused code, generated fi
 	@npm run -s check
 
 .PHONY: test
-test: $(INSTALLED) ## Run every check and every test; ends with the counts
+test: $(INSTALLED) ## The checks, and the tests in their short form; leaves out every *.long.test.ts
 	@npm run -s check
 	@node test/rig/toolchain/main.ts ensure
 	@npm run -s test:all
 
 .PHONY: test-long
-test-long: export HOMEOSTAT_TEST_LONG := 1
-test-long: test ## All tests at full length: more seeds, more rounds, longer times
+test-long: known-part $(INSTALLED) ## All tests at full length, for hours (PART=name: one part, within 30 minutes)
+	@node tools/node24.cjs && exec node test/run-long.ts $${PART:-$(PARTS)}
+
+# Read without Node, so that a fresh clone refuses a misspelled part before the packages are installed.
+PARTS = $(shell sed -nE "s/^  '?([a-z0-9-]+)'?: \{.*/\1/p" test/long-parts.ts)
+.PHONY: known-part
+known-part:
+	@for name in '' $(PARTS); do [[ $$PART == "$$name" ]] && exit; done; \
+	  echo "Unknown PART \"$$PART\". Choose one of: $(subst $() ,$(COMMA) ,$(PARTS))." >&2; exit 2
+
+# A few hundred episodes measure a share only roughly, hence the deviations. Shrinking a whole day takes too long.
+.PHONY: soak
+soak: $(INSTALLED) ## Simulate 200 half hours and 12 days on new seeds (FROM=seed repeats a run)
+	@from=$${FROM:-$$((1000000 + (RANDOM << 15 | RANDOM)))}; status=0; \
+	  echo "To repeat this run: make soak FROM=$$from. One episode: npm run soak -- [--days] --seed N"; \
+	  soak() { npm run -s soak -- --from "$$from" --deviations 4 "$$@" || status=$$?; }; \
+	  soak --episodes "$${EPISODES:-200}" --save dist/soak; \
+	  soak --days --episodes "$${DAYS:-12}" --no-shrink --save dist/soak/days; \
+	  exit $$status
 
 .PHONY: test-fast
-test-fast: $(INSTALLED) ## Unit and contract tests: no cluster, seconds
+test-fast: $(INSTALLED) ## Unit and contract tests: no cluster, minutes
 	@npm test
 
 .PHONY: gen

@@ -5,7 +5,7 @@ on:
   push:
     tags: ["v[0-9]*"]
 
-# The job that runs the project's code and its dependencies can only read. The jobs that write check nothing out.
+# The jobs that run the project's code and its dependencies can only read. The jobs that write check nothing out.
 permissions: {}
 
 concurrency: release-${{ github.ref }}
@@ -15,7 +15,13 @@ defaults:
     shell: bash
 
 jobs:
+  tests:
+    uses: ./.github/workflows/nightly.yaml
+    permissions:
+      contents: read
+
   build:
+    needs: tests
     runs-on: ubuntu-24.04
     # The images take their libraries from Debian's packages.
     container: node:24-bookworm
@@ -76,7 +82,7 @@ jobs:
   publish:
     needs: [build, push-image]
     # Also when there is no registry, and push-image was skipped.
-    if: ${{ !cancelled() && !failure() }}
+    if: ${{ needs.build.result == 'success' && !cancelled() && !failure() }}
     runs-on: ubuntu-24.04
     timeout-minutes: 15
     permissions:

@@ -11,7 +11,6 @@ import { releaseChart } from '../../tools/release/chart.ts';
 import { licenseFiles, recordPackages, stampVersion } from '../../tools/release/release-bundle.ts';
 import { run } from '../../tools/release/run.ts';
 import { projectFiles, ROOT, textOf } from '../docs/markdown.ts';
-import { ensureBinaries } from '../rig/toolchain/ensure-binaries.ts';
 import { runCommand } from '../rig/toolchain/run-command.ts';
 import { mustHelm } from './helm.ts';
 
@@ -23,39 +22,6 @@ beforeAll(async () => {
   scratch = await mkdtemp(join(tmpdir(), 'homeostat-release-'));
 });
 afterAll(() => rm(scratch, { recursive: true, force: true }));
-
-describe('the release workflow', () => {
-  it('passes actionlint, and its scripts pass ShellCheck', async () => {
-    const { actionlint, shellcheck } = await ensureBinaries(['actionlint', 'shellcheck']);
-    const files = projectFiles(/^\.github\/workflows\//);
-    expect(files).toContain('.github/workflows/release.yaml');
-    const result = await runCommand(actionlint, ['-shellcheck', shellcheck, ...files], {
-      cwd: ROOT,
-    });
-    expect(result).toEqual({ code: 0, stdout: '', stderr: '' });
-  });
-
-  it('lets no job that has the source write, and pins every action to a commit', () => {
-    const workflow = parse(textOf('.github/workflows/release.yaml')) as {
-      permissions: object;
-      jobs: Record<string, { permissions: object; steps: { uses?: string }[] }>;
-    };
-    const jobs = Object.values(workflow.jobs).map(({ permissions, steps }) => ({
-      permissions,
-      actions: steps.flatMap(({ uses }) => uses?.replace(/@[0-9a-f]{40}$/, '@COMMIT') ?? []),
-    }));
-    expect(workflow.permissions).toEqual({});
-    expect(
-      jobs.flatMap(({ actions }) => actions).filter((each) => !each.endsWith('@COMMIT')),
-    ).toEqual([]);
-    const actions = ['actions/download-artifact@COMMIT'];
-    expect(jobs).toEqual([
-      { permissions: { contents: 'read' }, actions: expect.any(Array) },
-      { permissions: { packages: 'write' }, actions },
-      { permissions: { contents: 'write' }, actions },
-    ]);
-  });
-});
 
 describe('a release', () => {
   it('is refused by make for an invalid version, before any step', async () => {

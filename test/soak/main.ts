@@ -23,6 +23,11 @@ const flags = benchFlags({
   from: { type: 'string', default: '1', about: 'the first seed of a run of many' },
   episodes: { type: 'string', default: '200', about: 'how many to run' },
   quick: { type: 'boolean', default: false, about: `runs ${QUICK_EPISODES}` },
+  deviations: {
+    type: 'string',
+    default: '0',
+    about: 'standard deviations by which a share below 100 % may be missed',
+  },
   jobs: { type: 'string', default: '2', about: 'threads' },
   stories: { type: 'string', default: '3', about: 'failing seeds of each oracle to print' },
   'no-shrink': { type: 'boolean', default: false, about: 'prints them as they are' },
@@ -33,7 +38,7 @@ const flags = benchFlags({
 const draw = flags.days ? drawDay : drawEpisode;
 
 const numberOf = (
-  name: 'seed' | 'from' | 'episodes' | 'jobs' | 'stories',
+  name: 'seed' | 'from' | 'episodes' | 'jobs' | 'stories' | 'deviations',
   least: number,
 ): number => {
   const value = Number(flags[name]);
@@ -87,10 +92,11 @@ const runAll = async (from: number, count: number, jobs: number): Promise<Summar
 
 const soak = async (): Promise<boolean> => {
   const stories = numberOf('stories', 0);
+  const deviations = numberOf('deviations', 0);
   const count = flags.quick ? QUICK_EPISODES : numberOf('episodes', 1);
   const summaries = await runAll(numberOf('from', 0), count, numberOf('jobs', 1));
   const { user, system } = process.cpuUsage();
-  const tally = tallyOf(summaries, (user + system) / 1e6);
+  const tally = tallyOf(summaries, (user + system) / 1e6, deviations);
   if (flags.json !== undefined) writeFileSync(flags.json, JSON.stringify({ ...tally, summaries }));
   console.log(tallyText(tally));
   for (const { name, failedSeeds } of tally.oracles.filter(({ isMet }) => !isMet)) {

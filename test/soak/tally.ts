@@ -63,8 +63,8 @@ const resultsOf = (findings: readonly Finding[]) => ({
   ...countsOf(findings.map(({ result }) => result)),
 });
 
-/** The result of a run of many episodes. */
-export const tallyOf = (summaries: readonly Summary[], cpuSeconds: number) => {
+/** The result of a run of many episodes. A share may be missed by so many standard deviations; that of 1 has none. */
+export const tallyOf = (summaries: readonly Summary[], cpuSeconds: number, deviations = 0) => {
   const hours = summaries.reduce((sum, { seconds }) => sum + seconds, 0) / 3_600;
   const oracles = ORACLES.map(({ name, share }) => {
     const isOwn = ({ oracle }: Finding): boolean => oracle === name;
@@ -74,13 +74,12 @@ export const tallyOf = (summaries: readonly Summary[], cpuSeconds: number) => {
       summaries
         .filter(({ findings }) => findings.some((each) => isOwn(each) && each.result === result))
         .map(({ seed }) => seed);
+    const needed = share * (results.passed + results.failed);
     return {
-      ...{
-        name,
-        share,
-        ...results,
-        isMet: results.passed >= share * (results.passed + results.failed),
-      },
+      name,
+      share,
+      ...results,
+      isMet: results.passed >= needed - deviations * Math.sqrt(needed * (1 - share)),
       about: Object.fromEntries(
         [...Map.groupBy(own, ({ about }) => about)].map(([about, all]) => [about, resultsOf(all)]),
       ),

@@ -1,20 +1,20 @@
 // SPDX-License-Identifier: Apache-2.0
 // Command line of the toolchain. `make test` runs `ensure` first, so that no compiler takes the
 // processors from tests that depend on timing.
-import { IS_LONG } from '../../length.ts';
 import { nodeBinaries } from '../real-node/node-components.ts';
-import { canRunRealNode } from '../real-node/requirements.ts';
+import { canRunRealNode, isSkipForbidden } from '../real-node/requirements.ts';
 import { benchmarkBinaries } from './binaries.ts';
 import { cacheFolder } from './cache.ts';
 import { ensureChromium } from './chromium.ts';
 import { ensureDebianPackages } from './debian.ts';
 import { availabilityOf, type EnsureOptions, ensureBinaries } from './ensure-binaries.ts';
 import { ensureKwokStages, ensureRolloutKinds } from './module-yaml.ts';
-import { type BinaryName, binaryNames, longTestBinaries } from './programs.ts';
+import { type BinaryName, binaryNames, gitopsBinaries } from './programs.ts';
 import { inMinutes } from './progress.ts';
 import { ToolchainError } from './toolchain-error.ts';
 
 const usage = `usage: node test/rig/toolchain/main.ts ensure [PROGRAM...]   (by default what the tests need)
+       node test/rig/toolchain/main.ts ensure --gitops       (also Flux, Argo CD, KEDA and Gitea)
        node test/rig/toolchain/main.ts list`;
 
 const list = async (): Promise<void> => {
@@ -30,12 +30,14 @@ const ensure = async (names: readonly BinaryName[], options: EnsureOptions): Pro
 };
 
 /** What this machine cannot get is left out: the tests that need it say so themselves. */
-const ensureForTests = async (signal: AbortSignal): Promise<void> => {
+const ensureForTests = async (withGitops: boolean, signal: AbortSignal): Promise<void> => {
   const startedMs = performance.now();
-  const unused = new Set<BinaryName>([...benchmarkBinaries, ...(IS_LONG ? [] : longTestBinaries)]);
-  if ((await canRunRealNode()).ok) {
+  const unused = new Set<BinaryName>([...benchmarkBinaries, ...(withGitops ? [] : gitopsBinaries)]);
+  // Where a real node is required, these packages may be all that the machine lacks for one.
+  if (isSkipForbidden() || (await canRunRealNode()).ok) {
     await ensureDebianPackages(undefined, { onProgress: (line) => console.error(line), signal });
-  } else {
+  }
+  if (!(await canRunRealNode()).ok) {
     for (const name of [...nodeBinaries, 'leaking-programs'] as const) unused.add(name);
   }
   await ensureChromium({ onProgress: (line) => console.error(line), signal }).catch((error) => {
@@ -62,7 +64,9 @@ const main = async ([command, ...names]: readonly string[]): Promise<number> => 
   process.once('SIGINT', () => interrupt.abort(new ToolchainError('interrupted')));
   try {
     if (command === 'list') await list();
-    else if (command === 'ensure' && names.length === 0) await ensureForTests(signal);
+    else if (command === 'ensure' && names.length === 0) await ensureForTests(false, signal);
+    else if (command === 'ensure' && names.join() === '--gitops')
+      await ensureForTests(true, signal);
     else if (command === 'ensure' && names.every(isName)) await ensure(names, { signal });
     else {
       console.error(usage);

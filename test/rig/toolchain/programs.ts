@@ -18,7 +18,7 @@ export const binaryNames = Object.keys({
 }) as readonly BinaryName[];
 
 /** Lists the programs that only `make test-long` runs; `make test` neither builds nor installs them. */
-export const longTestBinaries: readonly BinaryName[] = [
+export const gitopsBinaries: readonly BinaryName[] = [
   ...(['source-controller', 'kustomize-controller', 'helm-controller'] as const),
   ...(['argo-cd', 'redis-server', 'keda', 'gitea'] as const),
 ];

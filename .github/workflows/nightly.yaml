@@ -1,0 +1,69 @@
+# Every test, each night and before each release.
+name: nightly
+
+on:
+  schedule:
+    - cron: "17 2 * * *"
+  workflow_dispatch:
+  workflow_call:
+
+permissions:
+  contents: read
+
+concurrency: nightly-${{ github.ref }}
+
+jobs:
+  # The long tests have the newest Kubernetes; this has the packaged one, and the static checks.
+  test:
+    uses: ./.github/workflows/make.yaml
+    with:
+      target: test
+      tools: short
+
+  soak:
+    uses: ./.github/workflows/make.yaml
+    with:
+      target: soak
+
+  # Fills the cache once for all parts.
+  tools:
+    uses: ./.github/workflows/make.yaml
+    with:
+      target: tools
+      tools: long
+
+  long:
+    needs: tools
+    strategy:
+      fail-fast: false
+      matrix:
+        # The parts of test/long-parts.ts.
+        part:
+          - analysis
+          - unit
+          - control-loop
+          - contract
+          - gitops
+          - kill-sweep
+          - cluster-faults
+          - shards
+          - cluster
+          - gitops-install
+          - upgrade
+          - packaging
+          - chart
+          - replacement
+          - leaks
+          - demo
+          - deadlocks
+          - partition
+          - quorum
+          - surge
+          - scenario
+          - rig
+          - rest
+    uses: ./.github/workflows/make.yaml
+    with:
+      target: test-long
+      part: ${{ matrix.part }}
+      tools: long

@@ -1,0 +1,43 @@
+// SPDX-License-Identifier: Apache-2.0
+// The parts of `make test-long`. Each takes at most 30 minutes on two cores, and is one job of
+// .github/workflows/nightly.yaml.
+import { projectFiles } from './docs/markdown.ts';
+
+interface Part {
+  /** Matches paths below `test/`. A file belongs to the first part that matches it. */
+  readonly files: RegExp;
+  /** What is built before the tests start, so that no compiler competes with them. `gitops` includes `cluster`. */
+  readonly tools?: 'cluster' | 'gitops';
+}
+
+export const PARTS: Readonly<Record<string, Part>> = {
+  analysis: { files: /^unit\/(analy[sz]|knowledge)/ },
+  unit: { files: /^unit\// },
+  'control-loop': { files: /^contract\/(loop|protocol|safety)\// },
+  contract: { files: /^contract\// },
+  gitops: { files: /^cluster\/gitops\//, tools: 'gitops' },
+  'kill-sweep': { files: /^cluster\/kill-sweep\//, tools: 'cluster' },
+  'cluster-faults': { files: /^cluster\/(bad-input|kube|rbac)\//, tools: 'cluster' },
+  shards: { files: /^cluster\/(shards|scale|two-replicas)\//, tools: 'cluster' },
+  cluster: { files: /^cluster\//, tools: 'cluster' },
+  'gitops-install': { files: /^chart\/(argocd|flux)/, tools: 'gitops' },
+  upgrade: { files: /^chart\/.*upgrade/, tools: 'cluster' },
+  packaging: { files: /^chart\/(release|packages|image)\./, tools: 'cluster' },
+  chart: { files: /^chart\//, tools: 'cluster' },
+  replacement: { files: /^scenario\/replacement\./, tools: 'cluster' },
+  leaks: { files: /^scenario\/(demo|left-alone)\./, tools: 'cluster' },
+  demo: { files: /^scenario\/(demo-scenarios|tutorial)\./, tools: 'cluster' },
+  deadlocks: { files: /^scenario\/deadlocks\./, tools: 'cluster' },
+  partition: { files: /^scenario\/partition/, tools: 'cluster' },
+  quorum: { files: /^scenario\/quorum/, tools: 'cluster' },
+  surge: { files: /^scenario\/(surge|prometheus)\./, tools: 'cluster' },
+  scenario: { files: /^scenario\//, tools: 'cluster' },
+  rig: { files: /^rig\//, tools: 'cluster' },
+  rest: { files: /./, tools: 'cluster' },
+};
+
+const partOf = (file: string): string | undefined =>
+  Object.entries(PARTS).find(([, { files }]) => files.test(file.slice('test/'.length)))?.[0];
+
+export const filesOf = (part: string): readonly string[] =>
+  projectFiles(/^test\/.*\.test\.ts$/).filter((file) => partOf(file) === part);
