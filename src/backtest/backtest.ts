@@ -67,7 +67,6 @@ export const differencesOf = (
   ].sort((a, b) => when(a) - when(b));
 };
 
-/** See the top of this file. */
 export const backtest = async (question: Question): Promise<Report> => {
   const { recording, history, policy, against, progress, isFromPrometheus } = question;
   const { fromMs, toMs, items } = recording;

@@ -48,7 +48,6 @@ const named = (
   { kind = 'Pod', name }: { kind?: string; name: string },
 ): string => `${namespace}/${kind.toLowerCase()}/${name}`;
 
-/** See the top of this file. */
 export class Journal {
   readonly incidents: Episode[] = [];
   readonly actions: Planned[] = [];

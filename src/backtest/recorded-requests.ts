@@ -11,7 +11,7 @@ const POLL_MS = 5_000;
 /** Observation must begin before a request does, and its spans are exported after it has ended. */
 const MARGIN_MS = 30_000;
 
-/** See the top of this file. @param period only requests that start in it are given */
+/** @param period only requests that start in it are given */
 export async function* recordedRequests(
   { recording, history }: { readonly recording: Recording; readonly history: History },
   workload: Pick<WorkloadRef, 'namespace' | 'kind' | 'name'>,

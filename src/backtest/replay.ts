@@ -79,7 +79,6 @@ const asIn = (policy: HealingPolicy | undefined, plan: Plan): Plan => ({
 
 const ignore = (): void => undefined;
 
-/** See the top of this file. */
 export class Replay {
   readonly engine = createEngine({ detectors: DETECTORS });
   readonly #over = new AbortController();

@@ -27,7 +27,6 @@ const unknownNote = ({ metadata: { namespace, name }, status }: InvariantSpec): 
     .filter((each) => each.type === 'Holds' && each.status === 'Unknown')
     .map(({ message }) => `InvariantSpec ${namespace}/${name} is Unknown at the end: ${message}`);
 
-/** See the top of this file. */
 export class Sight {
   readonly #state: ClusterState;
   /** By trigger and workload: the last evidence that knew nothing; `null`: some did, at some time. */

@@ -41,7 +41,6 @@ export interface CheckpointPorts extends TransferPorts {
   readonly onWritten: (written: { readonly bytes: number; readonly isComplete: boolean }) => void;
 }
 
-/** See the top of this file. */
 export class Checkpointer {
   readonly #ports: CheckpointPorts;
   readonly #intervalMs: number;

@@ -38,7 +38,6 @@ export interface ConfigMapOptions {
   readonly origin: () => Promise<LeaseOrigin>;
 }
 
-/** See the top of this file. */
 export const configMapStore = (options: ConfigMapOptions): CheckpointStore => {
   const { transport, namespace, leaseName, origin } = options;
   let installation: string | undefined;

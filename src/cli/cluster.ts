@@ -29,7 +29,6 @@ export interface Reading {
   readonly missing: string;
 }
 
-/** See the top of this file. */
 export class Cluster {
   readonly transport: Transport & PortForwarding;
   /** Namespace that is meant: `-n`, or that of the context. */

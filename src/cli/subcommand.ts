@@ -50,7 +50,6 @@ export interface Asked {
   cluster(): Promise<Cluster>;
 }
 
-/** See the top of this file. */
 export interface Subcommand {
   readonly name: string;
   /** Arguments as help shows them: `<needed>`, `[optional]`, `[any...]`. */

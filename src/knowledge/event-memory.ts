@@ -28,7 +28,6 @@ export interface EventQuery {
   readonly names: readonly string[];
 }
 
-/** See the top of this file. */
 export class EventMemory {
   readonly #namespaces = new Map<string, Share>();
   #size = 0;

@@ -28,7 +28,6 @@ const TEXTS: Partial<Record<DropReason, string | ((claim: IdentityClaim) => stri
   memory: 'are dropped: raise the memory for windows',
 };
 
-/** See the top of this file. */
 export class UnusedFigures {
   readonly #texts = new Map<string, string>();
 

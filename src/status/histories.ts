@@ -126,7 +126,7 @@ class History {
   }
 }
 
-/** See the top of this file. Histories that exist keep their memory; a new one that does not fit is Unknown. */
+/** Histories that exist keep their memory; a new one that does not fit is Unknown. */
 export class Histories {
   /** By uid of the InvariantSpec. */
   readonly #histories = new Map<string, History>();

@@ -70,7 +70,6 @@ const byPlace = oncePer(
     new Map(all.map((each) => [`${each.metadata.namespace}/${each.metadata.name}`, each])),
 );
 
-/** See the top of this file. */
 export class ReleaseVerdicts {
   readonly #ports: Ports;
   #dueAtMs: MonoMs = Number.NEGATIVE_INFINITY;

@@ -58,7 +58,6 @@ const unknownBecause = (reason: ConditionResult['reason'], message: string): Con
 
 const PENDING = unknownBecause('NotKnownYet', 'the policy has not been checked yet');
 
-/** See the top of this file. */
 export class Verifications {
   readonly #ports: Ports;
   readonly #verifier: Verifier;

@@ -49,7 +49,7 @@ const dataOf = (config: Config): PollingWorkerData => ({
         },
 });
 
-/** See the top of this file. Without an address it starts no thread. */
+/** Without an address it starts no thread. */
 export class PollingHost {
   readonly #parts: PollingParts;
   readonly #thread: SupervisedThread<PollingCommand, PollingReport> | null;

@@ -29,7 +29,6 @@ import { CONTAINER, ModelWorkload } from './workload.ts';
 export const CHAIN = ['stock', 'cart', 'web'] as const;
 const namespace = 'shop';
 
-/** See the top of this file. */
 export class CauseWorld {
   readonly clock = new VirtualClock();
   readonly server = new ModelApiServer(this.clock);

@@ -11,7 +11,6 @@ import { ACTIONS } from './shop.ts';
 
 const POLICY = { triggers: [{ name: 'deadlock', deadlock: {} }] };
 
-/** See the top of this file. */
 export class DeadlockWorld extends CauseWorld {
   /** What callers see while nothing is stuck. */
   calls: Evidence['measures'] = { callsFinished: 60, callsStuck: 0 };

@@ -41,7 +41,6 @@ export interface TestRepository {
 export const hashOf = (value: unknown): string =>
   createHash('sha1').update(JSON.stringify(value)).digest('hex');
 
-/** See the top of this file. */
 export class GitHistory {
   readonly commits = new Map<string, ModelCommit>();
   readonly branches = new Map<string, string>();

@@ -25,7 +25,6 @@ const namespace = 'shop';
 const URL = 'https://git.example.com/shop.git';
 const SKIP = 'kustomize.toolkit.fluxcd.io/reconcile';
 
-/** See the top of this file. */
 export class GitOpsWorld extends CauseWorld {
   readonly kind: 'Application' | 'Kustomization';
   readonly place: { readonly namespace: string; readonly name: string };

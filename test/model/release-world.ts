@@ -30,7 +30,7 @@ interface Options extends Setting {
   readonly trigger?: object;
 }
 
-/** See the top of this file. It begins with two pods of `v1`, a day old. */
+/** It begins with two pods of `v1`, a day old. */
 export class ReleaseWorld {
   readonly clock = new VirtualClock();
   readonly server = new ModelApiServer(this.clock);

@@ -41,7 +41,6 @@ interface Sources {
 
 const PLACE = { namespace: 'flux-system', name: 'shop' };
 
-/** See the top of this file. */
 export class SourceWorld extends CauseWorld {
   readonly repository: TestRepository;
   readonly events: Parameters<EventSink['emit']>[0][] = [];

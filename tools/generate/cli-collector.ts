@@ -23,7 +23,6 @@ ${indented(withoutHead('kubeletstats.yaml'))}`;
 
 const literal = (text: string): string => text.replaceAll(/[\\`]|\$\{/g, '\\$&');
 
-/** See the top of this file. */
 export const cliCollector: Generator = {
   id: 'cli-collector',
   folder: 'src/cli/manifests',

@@ -9,7 +9,6 @@ import type { Situation } from './situation.ts';
 /** Onsets that are closer are in no order: metrics and rare requests are seen late. */
 export const SLACK_MS = 90_000;
 
-/** See the top of this file. */
 export interface Troubled {
   readonly party: Party;
   readonly findings: readonly Finding[];

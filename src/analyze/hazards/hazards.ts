@@ -147,7 +147,7 @@ class Search {
   }
 }
 
-/** See the top of this file. @param sizes of the pools for which it is known */
+/** @param sizes of the pools for which it is known */
 export const searchHazards = (
   routes: readonly Route[],
   workload: string,

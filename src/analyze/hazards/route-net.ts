@@ -23,7 +23,7 @@ export interface RouteNet {
 
 const IDLE = 0;
 
-/** See the top of this file. @param requests how many may run at once */
+/** @param requests how many may run at once */
 export const routeNetOf = (
   routes: readonly Route[],
   requests: number,

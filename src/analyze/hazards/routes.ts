@@ -172,7 +172,7 @@ const acquiresAgain = ({ steps }: TracedRequest): boolean => {
   );
 };
 
-/** See the top of this file. @param hasWorkers the workload has a fixed number of workers, whatever its language */
+/** @param hasWorkers the workload has a fixed number of workers, whatever its language */
 export const learnRoutes = (
   {
     traces,

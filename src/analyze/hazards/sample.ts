@@ -5,7 +5,6 @@ import { type RecentRequests, shapeOf, type TracedRequest } from '../../domain/t
 /** More traces of one path through a route show nothing new. */
 const LIMITS = { tracesOfPath: 200, rows: 500_000 } as const;
 
-/** See the top of this file. */
 export class RequestSample {
   /** `Kind/name` */
   readonly workload: string;

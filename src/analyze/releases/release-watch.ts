@@ -72,7 +72,6 @@ const NOT_OBSERVED: ReleaseResult = {
 const oldest = (containers: readonly ContainerFacts[]): ContainerFacts | undefined =>
   containers.toSorted((a, b) => a.podCreatedAtMs - b.podCreatedAtMs)[0];
 
-/** See the top of this file. */
 export class ReleaseWatch {
   readonly #watch: RolloutWatch;
   #attempt: Attempt | null = null;

@@ -33,7 +33,6 @@ export interface CollectionWatchesOptions {
   readonly onRegression: () => void;
 }
 
-/** See the top of this file. */
 export class CollectionWatches {
   readonly gate: NamespaceGate | undefined;
   readonly required: ReadonlyMap<WatchedResource, Reflector>;

@@ -134,7 +134,7 @@ const formatOf = (text: string): HistoryEvents['format'] => {
   return isEdn ? 'edn' : 'log';
 };
 
-/** See the top of this file. @throws HistoryError */
+/** @throws HistoryError */
 export const eventsOf = (content: string): HistoryEvents => {
   const text = content.replaceAll(/\r\n?/g, '\n');
   const format = formatOf(text);

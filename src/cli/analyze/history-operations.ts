@@ -140,7 +140,7 @@ const encoderOf = (calls: readonly Call[], initial: Datum) => {
   };
 };
 
-/** See the top of this file. Calls that say nothing, such as a failed write, are left out. @throws HistoryError */
+/** Calls that say nothing, such as a failed write, are left out. @throws HistoryError */
 export const operationsOf = (
   events: readonly HistoryEvent[],
   { initial, isFailedCasMismatch }: Conventions,

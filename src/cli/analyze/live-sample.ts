@@ -27,7 +27,7 @@ const lengthOf = ({ options }: Asked): number => {
   throw new Failure(EXIT.usage, `--for must be a duration of up to 1h, such as 5m, not ${said}`);
 };
 
-/** See the top of this file. @throws Failure when the workload is not found, or the operator does not answer at first */
+/** @throws Failure when the workload is not found, or the operator does not answer at first */
 export const liveSample = async (asked: Asked): Promise<Sampled> => {
   const lengthMs = lengthOf(asked);
   const [said = ''] = asked.args;

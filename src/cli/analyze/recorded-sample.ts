@@ -47,7 +47,7 @@ const workloadIn = ({ changes }: History, { args: [said = ''], namespace }: Aske
   throw new Failure(EXIT.usage, `the recording ${why}. It has: ${choices.join(', ') || 'none'}`);
 };
 
-/** See the top of this file. @throws Failure when the flags or the files are wrong */
+/** @throws Failure when the flags or the files are wrong */
 export const recordedSample = async (asked: Asked): Promise<Sampled> => {
   const fromMs = timeOf(asked, 'from', 0);
   const toMs = timeOf(asked, 'to', Number.POSITIVE_INFINITY);

@@ -37,7 +37,7 @@ const connectionSizes = (
   });
 };
 
-/** See the top of this file. @throws Failure when the flags or the files are wrong, or the operator does not answer */
+/** @throws Failure when the flags or the files are wrong, or the operator does not answer */
 export const analyzeWorkload = async (asked: Asked): Promise<Answer> => {
   const { options } = asked;
   const budget = budgetOf(options['budget'], DEFAULT_MAX_MARKINGS);

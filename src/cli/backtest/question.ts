@@ -196,7 +196,7 @@ export const pastOf = async (asked: Asked): Promise<Pick<Question, 'recording' |
   return { recording, history: historyOf(lives, recording) };
 };
 
-/** See the top of this file. @throws Failure that says which is wrong, and how */
+/** @throws Failure that says which is wrong, and how */
 export const questionOf = async (
   asked: Asked,
   notes: readonly string[] = [],

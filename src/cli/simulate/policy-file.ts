@@ -10,7 +10,6 @@ import { healingPolicySpecSchema, registered } from '../../registered.ts';
 import { EXIT, Failure } from '../exit.ts';
 import { type Place, readManifests, type Written } from '../verify/documents.ts';
 
-/** See the top of this file. */
 export interface PolicyFile {
   readonly params: Autoscale;
   /** Those of the autoscaler; `null`: the file has none. */

@@ -33,7 +33,6 @@ const joined = ({ blockers }: Deadlock, plans: readonly Plan[]): readonly Plan[]
   return [{ ...first, live, together }];
 };
 
-/** See the top of this file. */
 export class Proposals {
   readonly #ports: HealingPorts;
   readonly #options: HealingOptions;

@@ -37,7 +37,6 @@ const isWritten = (record: HealingAction): boolean =>
 
 const objectIn = (fact: Fact<unknown>): unknown => (fact.kind === 'known' ? fact.value : undefined);
 
-/** See the top of this file. */
 export class SuspensionController {
   readonly #ports: HealingPorts;
   readonly #scope: SuspensionScope;

@@ -21,7 +21,6 @@ interface Period {
   calls: number;
 }
 
-/** See the top of this file. */
 export class ClockOffsets {
   readonly #periods = new Map<string, Period[]>();
 

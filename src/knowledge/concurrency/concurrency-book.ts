@@ -55,7 +55,6 @@ const requestKind = (spans: SpanRows, row: number): ObservedRequest['kind'] | nu
   return isFirst ? 'background' : null;
 };
 
-/** See the top of this file. */
 export class ConcurrencyBook {
   readonly clocks = new ClockOffsets();
   readonly #pods: Pick<PodDirectory, 'podUid' | 'containersOf'>;

@@ -99,7 +99,6 @@ const finderOf = (spans: readonly HeldSpan[]): ((id: number) => HeldSpan | undef
   return (id) => byId.get(id);
 };
 
-/** See the top of this file. */
 export class PodTrace {
   readonly podUid: string;
   /** When its newest span arrived. */

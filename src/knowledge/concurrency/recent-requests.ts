@@ -74,7 +74,6 @@ const nameOf = ({ kind, name }: Pick<WorkloadRef, 'kind' | 'name'>): string => `
 
 type Named = Pick<WorkloadRef, 'namespace' | 'kind' | 'name'>;
 
-/** See the top of this file. */
 export class RecentRequestsReader {
   readonly #store: KnowledgeStore;
   #askedMs: UnixMs | null = null;

@@ -45,7 +45,6 @@ const ROUNDING_MS: ReadonlyMap<string, number> = new Map([
 const MAX = { owners: 256, replicas: 32, samples: 32 } as const;
 const KEPT_MS = 600_000;
 
-/** See the top of this file. */
 export class ReplicaLags {
   readonly #pods: PodDirectory;
   /** By the namespaces that may read them, joined by commas; empty: all. */

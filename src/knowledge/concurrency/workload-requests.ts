@@ -50,7 +50,6 @@ const sizeOf = ({ steps }: ObservedRequest): number => UNITS.request + unitsOf(s
 /** Turns a hash into a number from 0 to 1. */
 const partOf = (lot: number): number => (lot >>> 0) / 2 ** 32;
 
-/** See the top of this file. */
 export class WorkloadRequests implements Observation {
   readonly sinceMs: UnixMs;
   droppedMs: UnixMs = 0;

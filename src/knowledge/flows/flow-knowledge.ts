@@ -88,7 +88,6 @@ export interface FlowOptions {
   readonly nodeOfPeer: (peer: number) => GraphNode | null;
 }
 
-/** See the top of this file. */
 export class FlowKnowledge {
   readonly parties: Parties;
   readonly signals = new Signals();

@@ -51,7 +51,6 @@ const mix = (hash: number, word = 0): number => {
   return mixed ^ (mixed >>> 15);
 };
 
-/** See the top of this file. */
 export class OpenTraces {
   readonly #seed: number;
   readonly #open = new Map<number, OpenTrace>();

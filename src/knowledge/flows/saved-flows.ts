@@ -8,7 +8,6 @@ import type { FlowKnowledge } from './flow-knowledge.ts';
 import type { KnownParty, SavedParty } from './parties.ts';
 import type { SavedOperation } from './signals.ts';
 
-/** See the top of this file. */
 export interface SavedFlows {
   /** The party itself, then its callees. */
   readonly parties: readonly SavedParty[];

@@ -286,7 +286,6 @@ interface Book {
   size: number;
 }
 
-/** See the top of this file. */
 export class Signals {
   readonly #books = new Map<KnownParty, Book>();
   readonly #room = new FairRoom(ROOM.all);

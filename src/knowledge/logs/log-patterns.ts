@@ -104,7 +104,6 @@ const runAfter = (before: Run, { slots }: LogBook, timeMs: UnixMs): Run => {
   return isResumed ? { ...run, onsetMs: before.onsetMs } : run;
 };
 
-/** See the top of this file. */
 export class LogPatterns {
   readonly books = new Map<KnownParty, LogBook>();
   /** Of workloads that have logged, by their uids. */

@@ -38,7 +38,7 @@ const exporterOf = (
   return null;
 };
 
-/** See the top of this file. Until the first call of {@link next} it holds nothing. */
+/** Until the first call of {@link next} it holds nothing. */
 export class Histories {
   readonly #wanted = new Map<
     string,

@@ -21,7 +21,7 @@ const REPLACEABLE = /^(?:(?:jvm|v8js)\.memory|container\.(?:memory|cpu)|k8s\.pod
 
 const isPolled = ({ series }: MetricPoint): boolean => series.claim.polled !== undefined;
 
-/** See the top of this file. It holds nothing until something was polled. */
+/** It holds nothing until something was polled. */
 export class PolledIntake {
   readonly #knowledge: Knowledge;
   readonly #calls: MeasuredCalls;

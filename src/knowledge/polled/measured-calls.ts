@@ -38,7 +38,6 @@ interface End {
 const hasFailed = (outcome: RequestOutcome, calls: Distribution): boolean =>
   outcome === 'failure' || (outcome === 'abandoned' && isGivenUp(calls));
 
-/** See the top of this file. */
 export class MeasuredCalls {
   readonly #knowledge: Knowledge;
   /** Who counts each edge, by the caller's namespace. */

@@ -86,7 +86,6 @@ export interface Source {
   usedMs: UnixMs;
 }
 
-/** See the top of this file. */
 export class NamespaceQueues {
   readonly queues = new Map<string, Queue>();
   readonly #sources = new Map<string, Source>();

@@ -89,7 +89,6 @@ const isConsumption = (
   );
 };
 
-/** See the top of this file. */
 export class QueueBook {
   /** Messages and points for which a namespace had no room. */
   dropped = 0;

@@ -37,7 +37,6 @@ export interface Message {
   traceId(): string;
 }
 
-/** See the top of this file. */
 export class Subscription {
   /** `null`: nothing was published since it last consumed. */
   waiting: Waiting | null = null;

@@ -43,7 +43,6 @@ interface Pods {
 
 const groupKey = ({ ref }: ContainerFacts): string => ref.workload?.uid ?? ref.pod.uid;
 
-/** See the top of this file. */
 export class RequestLedger {
   readonly #pods: Pods;
   readonly #readers: Readers;

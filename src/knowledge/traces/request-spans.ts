@@ -36,7 +36,6 @@ export interface CallListener {
   noteCall(caller: ContainerRef, callee: ContainerRef, gapMs: number): void;
 }
 
-/** See the top of this file. */
 export class RequestSpans {
   readonly #ring: SpanRing;
   readonly #red: RedStore;

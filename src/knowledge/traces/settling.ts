@@ -24,7 +24,6 @@ export interface SettlingParts {
   readonly pairing: Pairing;
 }
 
-/** See the top of this file. */
 export class Settling {
   readonly #parts: SettlingParts;
 

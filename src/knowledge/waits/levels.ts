@@ -26,7 +26,6 @@ export interface Excess {
 export const median = (values: readonly number[]): number | undefined =>
   values.toSorted((a, b) => a - b)[Math.floor((values.length - 1) / 2)];
 
-/** See the top of this file. */
 export class Levels {
   #samples: readonly Sample[] = [];
   readonly #stuck = new WeakSet<Sample>();

@@ -11,7 +11,6 @@ const PAUSE_MS = 10_000;
 /** A call that fails sooner was refused, and did not wait. */
 const TIMEOUT_MS = 500;
 
-/** See the top of this file. */
 export class Progress {
   readonly requests = new Recent(KEPT_MS);
   /** Requests that succeeded in their usual time. */

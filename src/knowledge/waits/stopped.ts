@@ -4,7 +4,6 @@ import type { UnixMs } from '../../domain/clock.ts';
 import type { ObservedRequest } from '../concurrency/observed.ts';
 import type { TakenStep, UsualStep, UsualSteps } from './usual-steps.ts';
 
-/** See the top of this file. */
 export interface StoppedRequest {
   readonly traceId: string;
   readonly last: UsualStep;

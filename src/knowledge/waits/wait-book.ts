@@ -48,7 +48,6 @@ const countCalls = (workloads: Waits['workloads'], nowMs: UnixMs): void => {
     workload.callers = byCallee.get(workload.uid) ?? new Map();
 };
 
-/** See the top of this file. */
 export class WaitBook {
   readonly #sources: WaitSources;
   readonly #followed = new Map<string, Followed>();

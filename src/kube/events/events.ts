@@ -78,7 +78,6 @@ type Job =
   | { readonly kind: 'refresh' }
   | { readonly kind: 'finish' };
 
-/** See the top of this file. */
 export class EventRecorder implements EventSink {
   readonly counters: EventCounters = { written: 0, droppedFull: 0, droppedSpam: 0, failed: 0 };
   readonly #options: EventRecorderOptions;

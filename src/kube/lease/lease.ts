@@ -67,7 +67,7 @@ interface Term {
 
 type Loss = 'overdue' | 'replaced' | 'deleted';
 
-/** See the top of this file. One election per process; `run` is called once. */
+/** One election per process; `run` is called once. */
 export class LeaseElection {
   readonly identity: string;
   readonly leaseName: string;

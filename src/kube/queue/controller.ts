@@ -93,7 +93,6 @@ type Ending =
   | { readonly kind: 'returned'; readonly result: ReconcileResult }
   | { readonly kind: 'threw'; readonly error: unknown };
 
-/** See the top of this file. */
 export class Controller {
   /** Keys to reconcile; handlers of reflectors add to it. */
   readonly queue: WorkQueue;

@@ -87,7 +87,6 @@ class ReadyKeys {
   }
 }
 
-/** See the top of this file. */
 export class WorkQueue {
   readonly #clock: Clock;
   readonly #ready = new ReadyKeys();

@@ -102,7 +102,6 @@ const placeAt = (bytes: Uint8Array, at: number, places: readonly Place[]): Place
   return undefined;
 };
 
-/** See the top of this file. */
 export class JsonReader {
   readonly #places: readonly Place[];
   #bytes: Buffer = NO_BYTES;

@@ -32,7 +32,6 @@ export interface FreshnessOptions {
   readonly horizon: VersionHorizon;
 }
 
-/** See the top of this file. */
 export class Freshness {
   readonly #options: FreshnessOptions;
   #provenAtMs: MonoMs = Number.NEGATIVE_INFINITY;

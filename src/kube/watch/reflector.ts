@@ -37,7 +37,6 @@ const START_AGAIN: NextStep = { ...RELIST, from: 'latest', pause: false };
 const versionOf = (event: ObjectEvent): string =>
   event.type === 'BOOKMARK' ? event.resourceVersion : (event.object.metadata.resourceVersion ?? '');
 
-/** See the top of this file. */
 export class Reflector<T extends KubeObject = KubeObject> {
   readonly #options: ReflectorOptions<T>;
   readonly #store: ObjectStore<T>;

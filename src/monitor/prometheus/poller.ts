@@ -16,7 +16,6 @@ const SETTLE_MS = 3_000;
 const SURVEY_MS = 60_000;
 const NOT_READ: SourceReading = { series: 0, problem: null, oversized: [], untrusted: [] };
 
-/** See the top of this file. */
 export class PrometheusPoller {
   readonly #api: JsonApi;
   readonly #filter: SeriesFilter;

@@ -106,7 +106,6 @@ const totalsOf = ({ series }: Target, before: Totals = new Map()): Totals => {
   return new Map([...missing, ...[...series].map(([key, { values }]) => [key, values] as const)]);
 };
 
-/** See the top of this file. */
 export class Scrapes {
   readonly #source: Source;
   readonly #trusted: readonly string[];

@@ -20,7 +20,6 @@ const MAX_NAMED = 10;
 
 type Deliver = (resources: readonly Resource[]) => Promise<void>;
 
-/** See the top of this file. */
 export class SourceReader {
   readonly source: Source;
   readonly #api: JsonApi;

@@ -55,7 +55,6 @@ const windowText = ({ minutes, requests, errors, seen, burn }: Window): string =
 const pairText = ({ rate, long, short }: Pair): string =>
   `the error budget burns at ${windowText(long)} and ${windowText(short)}, at most ${rate}x allowed`;
 
-/** See the top of this file. */
 export class BurnRateTracker implements Tracker {
   readonly bytes: number;
   readonly #budget: number;

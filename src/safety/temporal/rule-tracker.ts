@@ -30,7 +30,6 @@ const describe = (readings: readonly Reading[], values: Values, spend: Spend): s
     })
     .join('; ');
 
-/** See the top of this file. */
 export class RuleTracker implements Tracker {
   readonly bytes: number;
   readonly #rule: TemporalRule;

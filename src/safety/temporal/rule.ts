@@ -20,7 +20,6 @@ export interface Condition extends Expression {
   readonly offset: number;
 }
 
-/** See the top of this file. */
 export interface TemporalRule {
   readonly formula: Formula;
   /** In the order of the formula's indexes. */

@@ -47,7 +47,7 @@ const sourcesOf = <Op extends Operation>(history: readonly Op[], kept: readonly 
   return writes.filter((write) => sources.has(write));
 };
 
-/** See the top of this file. @param failsAt of the decision that the history is not linearizable */
+/** @param failsAt of the decision that the history is not linearizable */
 export const counterexampleOf = <Op extends Operation>(
   history: readonly Op[],
   failsAt: number,

@@ -41,7 +41,7 @@ const conflictAmong = (blocks: readonly Block[]): number | undefined => {
   return undefined;
 };
 
-/** See the top of this file. @returns undefined for a history of another form */
+/** @returns undefined for a history of another form */
 export const decideDistinctWrites = (history: readonly Operation[]): Decision | undefined => {
   const initial = blockOf({ kind: 'write', value: '', start: BEFORE_ALL, end: BEFORE_ALL });
   const blocks = new Map([['', initial]]);

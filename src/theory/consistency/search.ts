@@ -133,6 +133,6 @@ class Search {
   }
 }
 
-/** See the top of this file. A step is one operation looked at. Every observation must be required. */
+/** A step is one operation looked at. Every observation must be required. */
 export const searchOrder = (history: readonly Operation[], maxSteps: number): Decision =>
   new Search(history).run(maxSteps);

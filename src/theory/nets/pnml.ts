@@ -12,7 +12,6 @@ const label = (tag: string, value: string | number): string => {
   return `<${tag}><text>${text}</text></${tag}>`;
 };
 
-/** See the top of this file. */
 export const pnmlOf = ({ places, transitions }: Net, name: string): string => {
   const arc = (source: string, target: string, weight: number): string =>
     `<arc id="${source}-${target}" source="${source}" target="${target}">${label('inscription', weight)}</arc>`;

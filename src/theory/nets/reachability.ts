@@ -107,7 +107,6 @@ const explore = (net: Net, limits: Limits, take: 'shift' | 'pop'): Reachability 
   return { verdict: pending.length > 0 ? 'Inconclusive' : 'NoDeadlock', ...counts };
 };
 
-/** See the top of this file. */
 export const searchDeadlock = (net: Net, limits: Limits): Reachability => {
   if (limits.isExhaustive !== true) {
     const maxMarkings = Math.min(limits.maxMarkings, SMALL_NET_MARKINGS);

@@ -51,7 +51,6 @@ const packed = (values: readonly Truth[]): number =>
     0,
   );
 
-/** See the top of this file. */
 export class Monitor {
   readonly #formula: Formula;
   readonly #options: MonitorOptions;

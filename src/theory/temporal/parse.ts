@@ -221,7 +221,7 @@ class Parser {
   }
 }
 
-/** See the top of this file. Never throws. */
+/** Never throws. */
 export const parseFormula = (text: string): ParsedFormula => {
   const parser = new Parser(text);
   try {

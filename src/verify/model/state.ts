@@ -36,7 +36,6 @@ export interface Outage {
   readonly extent: number;
 }
 
-/** See the top of this file. */
 export interface State {
   /** The number of replicas that the load needs. */
   readonly load: number;

@@ -30,7 +30,6 @@ export const MAX_REPLICAS = 1_000;
 
 const DAY_MS = 86_400_000;
 
-/** See the top of this file. */
 export interface World extends Circumstances {
   readonly inventory: Inventory;
   /** Those that are not in mode Observe. One in mode DryRun is explored as if it acted. */

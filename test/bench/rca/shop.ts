@@ -88,7 +88,6 @@ const OF_ALL_PODS: readonly Fault[] = ['unschedulable', 'frozen'];
 const DAY_MS = 86_400_000;
 const START_MS = 1_800_000_000_000;
 
-/** See the top of this file. */
 export class Shop {
   readonly stage = new Stage(START_MS);
   readonly services: Service[] = [];

@@ -34,7 +34,6 @@ export interface ShopOptions {
 export const isChange = (event: AuditEvent): boolean =>
   isAccepted(event) && !event.requestURI.includes('dryRun');
 
-/** See the top of this file. */
 export class DeployedShop {
   readonly name: string;
   readonly kind: ShopOptions['kind'];

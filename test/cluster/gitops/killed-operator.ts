@@ -44,7 +44,7 @@ const stepOf = ({ verb, resource, query }: RequestInfo, text: string): string | 
   }
 };
 
-/** See the top of this file. A process that has ended is replaced at once. */
+/** A process that has ended is replaced at once. */
 export class KilledOperator {
   /** The steps after which it was killed, as `NAME: STEP`. */
   readonly kills: string[] = [];

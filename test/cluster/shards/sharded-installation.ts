@@ -21,7 +21,6 @@ export const LEASE_MS = 30_000;
  */
 export const VERIFY = { initialDelay: '1s', window: '90s', interval: '1s', minSamples: 3 };
 
-/** See the top of this file. */
 export class ShardedInstallation {
   readonly #cluster: ControlPlane;
   readonly #shards: readonly string[];

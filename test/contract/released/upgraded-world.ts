@@ -35,7 +35,6 @@ const ADMISSION = ['ValidatingAdmissionPolicy', 'ValidatingAdmissionPolicyBindin
 const imageOf = ({ spec }: ModelObject): string =>
   (spec.template?.spec ?? spec).containers[0].image;
 
-/** See the top of this file. */
 export class UpgradedWorld {
   readonly clock: VirtualClock;
   readonly server: ModelApiServer;

@@ -47,7 +47,6 @@ const overlapOf = (a: Update, b: Update, skewMs: SkewBound): Overlap | null => {
   return { first, second, isClear: hasRead(a, b) && hasRead(b, a) };
 };
 
-/** See the top of this file. */
 export class Overlaps {
   /** By row, the least recently updated first. */
   readonly #recent = new Map<string, readonly Update[]>();

@@ -71,7 +71,6 @@ const lagAround = ({ samples }: Replica, timeMs: UnixMs): number => {
   return Math.min(beforeMs, samples[before + 1]?.lagMs ?? Number.POSITIVE_INFINITY);
 };
 
-/** See the top of this file. */
 export class EarlyReads {
   /** By row, the least recently written first. */
   readonly #writes = new Map<string, readonly Access[]>();

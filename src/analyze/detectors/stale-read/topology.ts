@@ -69,7 +69,6 @@ const replicasOf = (
   return new Set(own.map(({ instance }) => instance)).size === 1 ? own : [];
 };
 
-/** See the top of this file. */
 export class Topology {
   readonly #uses = new Map<string, Use>();
 

@@ -56,7 +56,6 @@ interface Lane {
   inFlight: number;
 }
 
-/** See the top of this file. */
 export class PeerCopies {
   readonly #options: PeerCopiesOptions;
   readonly #copies = new Set<Copy>();

@@ -62,7 +62,6 @@ const acknowledges = ({ kind }: ReceiverAnswer): boolean =>
 const nameOf = ({ identity, host, port, key }: PeerEndpoint): string =>
   [identity, host, port, key].join(' ');
 
-/** See the top of this file. */
 export class PeerGroup {
   readonly #options: PeerGroupOptions;
   readonly #nowMs: () => MonoMs;

@@ -74,7 +74,6 @@ const failed = (reason: 'unreachable' | 'lost' | 'oversized'): SendResult => ({
 /** Answers are small. */
 const STREAM_WINDOW_BYTES = 2 ** 17;
 
-/** See the top of this file. */
 export class PeerLink {
   readonly peer: PeerEndpoint;
   readonly #options: PeerLinkOptions;

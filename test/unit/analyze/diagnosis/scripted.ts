@@ -30,7 +30,6 @@ export const refusing: Callee = (_, endMs) => ({ endMs, error: 'connection refus
 
 const DATABASE = { 'db.system.name': 'postgresql', 'db.namespace': 'orders' };
 
-/** See the top of this file. */
 export class Scripted {
   readonly stage = new Stage(1_800_000_000_000);
   readonly random = new Random(1);

@@ -174,7 +174,6 @@ export class Request {
   }
 }
 
-/** See the top of this file. */
 export class Pod {
   readonly world: World;
   readonly name: string;
