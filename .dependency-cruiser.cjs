@@ -4,6 +4,8 @@
 
 const PURE =
   '^src/(domain|theory|expression|objects|knowledge|analyze|safety|gather|cache|change|incidents|gitops|healing|scaling|quorum|status|verify)/';
+/** Hashes with `node:crypto`, which does no I/O. */
+const HASH_NAME = '/hash-name\\.ts$';
 /** Folders of plug-ins, each a file or a folder. None may import its sibling: only their index does. */
 const PLUGIN_FOLDERS = [
   'analyze/detectors',
@@ -141,7 +143,10 @@ module.exports = {
       name: 'pure',
       comment: 'the pure middle does no I/O: no Node core module but util and assert',
       severity: 'error',
-      from: { path: PURE, pathNot: '^src/(cache/watches|quorum/adapters|gitops/hosts)/' },
+      from: {
+        path: PURE,
+        pathNot: ['^src/(cache/watches|quorum/adapters|gitops/hosts)/', HASH_NAME],
+      },
       to: { dependencyTypes: ['core'], pathNot: '^(node:)?(util|assert)$' },
     },
     {
@@ -155,7 +160,7 @@ module.exports = {
       name: 'domain-imports-nothing',
       severity: 'error',
       from: { path: '^src/domain/' },
-      to: { pathNot: '^src/domain/' },
+      to: { pathNot: '^src/domain/|^(node:)?crypto$' },
     },
     {
       name: 'theory-knows-no-package',

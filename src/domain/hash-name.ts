@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import { sha256 } from './sha256.ts';
+import { hash } from 'node:crypto';
 
 /** RFC 4648 base32 in lower case: every character may stand anywhere in a DNS label. */
 const ALPHABET = 'abcdefghijklmnopqrstuvwxyz234567';
@@ -40,4 +40,4 @@ const labelPrefix = (text: string): string =>
  * one another.
  */
 export const hashName = (prefix: string, parts: readonly (string | number | boolean)[]): string =>
-  `${labelPrefix(prefix)}-${base32(sha256(JSON.stringify(parts)), HASH_LENGTH)}`;
+  `${labelPrefix(prefix)}-${base32(hash('sha256', JSON.stringify(parts), 'buffer'), HASH_LENGTH)}`;

@@ -9,7 +9,7 @@ import type { ConditionResult } from '../api/conditions.ts';
 import type { HealingPolicy } from '../api/healing-policy.ts';
 import type { WatchedPolicy } from '../cache/targets.ts';
 import type { MonoMs } from '../domain/clock.ts';
-import { sha256 } from '../domain/sha256.ts';
+import { hashName } from '../domain/hash-name.ts';
 import { stackOf } from '../domain/tasks.ts';
 import { at } from '../objects/raw-json.ts';
 import { VERIFIED } from '../verify/condition.ts';
@@ -176,7 +176,7 @@ export class Verifications {
     const specs = unwatched.value.map(({ id, raw }) => [
       ...[id, at(raw, 'spec'), at(raw, 'metadata', 'annotations')],
     ]);
-    const key = sha256(JSON.stringify([watchedKey, specs])).join();
+    const key = hashName('inputs', [JSON.stringify([watchedKey, specs])]);
     if (checked?.key === key && clock.monoMs() - checked.atMs < REFRESH_MS) {
       entry.checked = checked;
       return null;
