@@ -19,9 +19,9 @@ import {
 } from '../domain/healing.ts';
 import { oncePer } from '../domain/once-per.ts';
 import { stackOf } from '../domain/tasks.ts';
+import { WorkerPool } from '../domain/worker-pool.ts';
 import { isUnresolved } from '../incidents/status.ts';
 import { IncidentWriter } from '../incidents/writer.ts';
-import { Controller } from '../kube/queue/controller.ts';
 import {
   isAwaitingApproval,
   isStopgapRecord,
@@ -92,7 +92,7 @@ const hasStopgap = oncePer(({ spec }: HealingPolicy): boolean =>
   spec.actions.some((step) => isStopgap(actionOf(step).type)),
 );
 
-/** A policy in the work queue, with the promise that resolves once it is reconciled. */
+/** A policy that waits for a worker, with the promise that resolves once it is reconciled. */
 interface QueuedPolicy {
   readonly watched: WatchedPolicy;
   readonly signal: AbortSignal;
@@ -116,7 +116,7 @@ export class HealingController {
   readonly #parts: HealingParts;
   readonly #incidents: IncidentWriter;
   readonly #submissions: Submissions;
-  readonly #controller: Controller;
+  readonly #workers: WorkerPool;
   /** Queued and running policies by `namespace/uid`, as of the newest round. */
   readonly #due = new Map<string, QueuedPolicy>();
   /** Caches the leaking runs of each policy for one version of its evidence. */
@@ -131,14 +131,7 @@ export class HealingController {
     this.#parts = parts;
     this.#incidents = new IncidentWriter(ports);
     this.#submissions = new Submissions(ports, parts);
-    this.#controller = new Controller({
-      name: 'healing',
-      clock: ports.clock,
-      workers: WORKERS,
-      deadlineMs: DEADLINE_MS,
-      reconcile: (key) => this.#heal(key),
-    });
-    void this.#controller.start();
+    this.#workers = new WorkerPool(ports.clock, { workers: WORKERS, deadlineMs: DEADLINE_MS });
   }
 
   /**
@@ -164,10 +157,10 @@ export class HealingController {
       }
     });
     for (const each of this.#inTurn(affected)) {
-      // The work queue serves the namespaces of its keys in turn.
-      const key = `${each.policy.metadata.namespace}/${each.policy.metadata.uid}`;
+      const { namespace, uid } = each.policy.metadata;
+      const key = `${namespace}/${uid}`;
       const { promise: healed, resolve: end } = this.#due.get(key) ?? Promise.withResolvers<void>();
-      if (!this.#due.has(key)) this.#controller.queue.add(key);
+      if (!this.#due.has(key)) this.#workers.add(namespace, () => this.#heal(key));
       this.#due.set(key, { watched: each, signal, promise: healed, resolve: end });
     }
   }
@@ -208,7 +201,7 @@ export class HealingController {
     );
   }
 
-  async #heal(key: string): Promise<undefined> {
+  async #heal(key: string): Promise<void> {
     const due = this.#due.get(key);
     if (due === undefined) return;
     try {

@@ -146,6 +146,6 @@ export function objectPath(type: ResourceType, at: ObjectName, subresource?: str
   return subresource === undefined ? path : `${path}/${subresource}`;
 }
 
-/** Names an object in a cache and a work queue: `namespace/name`, or `name` when it has no namespace. */
+/** Names an object in a cache: `namespace/name`, or `name` when it has no namespace. */
 export const objectKey = (at: ObjectName): string =>
   at.namespace === undefined || at.namespace === '' ? at.name : `${at.namespace}/${at.name}`;
