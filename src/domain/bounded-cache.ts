@@ -1,16 +1,43 @@
 // SPDX-License-Identifier: Apache-2.0
 
+/** Deletes the entries that were inserted first, until at most `max` are left. */
+export const dropOldest = <Key>(entries: Map<Key, unknown> | Set<Key>, max: number): void => {
+  while (entries.size > max) entries.delete(entries.keys().next().value as Key);
+};
+
+/** Sets an entry and makes it the newest, in a map that keeps at most `max`. */
+export const setNewest = <Key, Value>(
+  map: Map<Key, Value>,
+  key: Key,
+  value: Value,
+  max: number,
+): void => {
+  map.delete(key);
+  map.set(key, value);
+  dropOldest(map, max);
+};
+
 /** Remembers results that are expensive to compute, up to a total weight; the oldest go first. */
 export class BoundedCache<Value extends object, Key = string> {
   readonly #maxWeight: number;
   readonly #weigh: (value: Value) => number;
+  readonly #keptShare: number;
   readonly #values = new Map<Key, Value>();
   #weight = 0;
 
-  /** @param weigh without it, `maxWeight` is the number of entries */
-  constructor(maxWeight: number, weigh: (value: Value) => number = () => 1) {
+  /**
+   * @param weigh without it, `maxWeight` is the number of entries
+   * @param keptShare of `maxWeight`, after an eviction. Freeing much at once is faster: finding the oldest entry of a Map
+   * gets slower with each one that is deleted.
+   */
+  constructor(maxWeight: number, weigh: (value: Value) => number = () => 1, keptShare = 0.75) {
     this.#maxWeight = maxWeight;
     this.#weigh = weigh;
+    this.#keptShare = keptShare;
+  }
+
+  peek(key: Key): Value | undefined {
+    return this.#values.get(key);
   }
 
   /** Returns the remembered value, or computes it. If `compute` throws, nothing is remembered. */
@@ -24,10 +51,9 @@ export class BoundedCache<Value extends object, Key = string> {
     return value;
   }
 
-  /** Frees a quarter at once: finding the oldest entry of a Map gets slower with each one that is deleted. */
   #evict(): void {
     for (const [key, value] of this.#values) {
-      if (this.#weight <= 0.75 * this.#maxWeight) return;
+      if (this.#weight <= this.#keptShare * this.#maxWeight) return;
       this.#values.delete(key);
       this.#weight -= this.#weigh(value);
     }

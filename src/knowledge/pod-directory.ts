@@ -3,6 +3,8 @@
  * Identity: which container a resource really is. Telemetry claims, the API server knows; a claim
  * that does not fit is refused and never guessed right.
  */
+
+import { dropOldest } from '../domain/bounded-cache.ts';
 import {
   type ContainerFacts,
   type ContainerRef,
@@ -253,9 +255,6 @@ export class PodDirectory {
       this.#deleted.delete(each);
       this.#deleted.add(each);
     }
-    for (const oldest of this.#deleted) {
-      if (this.#deleted.size <= MAX_DELETED) break;
-      this.#deleted.delete(oldest);
-    }
+    dropOldest(this.#deleted, MAX_DELETED);
   }
 }

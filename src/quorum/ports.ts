@@ -31,3 +31,6 @@ export interface QuorumPorts extends ControllerPorts, PipelinePorts {
   readonly group: GroupLookup;
   readonly observer?: QuorumObserver;
 }
+
+/** A change is proposed every second and can wait for days. Its live reads and its dry run are repeated only this often. */
+export const REPEAT_READ_MS = 10_000;

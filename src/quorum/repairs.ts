@@ -5,10 +5,10 @@ import { groupCharge, MAX_MOVES, type QuorumGroupStatus } from '../api/quorum-gr
 import type { Repair } from '../api/repair.ts';
 import { dryRun } from '../change/dry-run.ts';
 import { admit, type Change, send } from '../change/pipeline.ts';
-import { RecentRead } from '../change/recent.ts';
 import { ChangeReporter } from '../change/reporter.ts';
 import type { ApiRequest } from '../domain/cluster.ts';
 import { type Fact, unknown } from '../domain/fact.ts';
+import { ReadCache } from '../domain/read-cache.ts';
 import type { Why } from '../domain/reasons/controllers.ts';
 import type { RepairSite } from '../domain/repair-site.ts';
 import { gatherWatchedInvariantInputs } from '../gather/invariants.ts';
@@ -34,6 +34,7 @@ import { versionRefusal } from './decide/repair/versions.ts';
 import type { MemberClient } from './member-client.ts';
 import type { GroupObservation } from './move-leader.ts';
 import type { QuorumPorts } from './ports.ts';
+import { REPEAT_READ_MS } from './ports.ts';
 import type { GroupRecord } from './record.ts';
 import { requestRepairApproval } from './repair-approval.ts';
 
@@ -113,16 +114,16 @@ export class GroupRepairer {
   /** When the probes stopped confirming the pending request. */
   #unconfirmedMs: number | undefined;
   readonly #record: GroupRecord;
-  readonly #reads: RecentRead<Pick<RepairFacts, 'site' | 'invariantInputs'>>;
-  readonly #dryRuns: RecentRead<Fact<DryRunResult>>;
+  readonly #reads: ReadCache<Pick<RepairFacts, 'site' | 'invariantInputs'>>;
+  readonly #dryRuns: ReadCache<Fact<DryRunResult>>;
   readonly #reporter: ChangeReporter;
 
   constructor(ports: QuorumPorts, record: GroupRecord, members: MemberClient) {
     this.#ports = ports;
     this.#record = record;
     this.#members = members;
-    this.#reads = new RecentRead(ports.clock);
-    this.#dryRuns = new RecentRead(ports.clock);
+    this.#reads = new ReadCache(ports.clock, 1);
+    this.#dryRuns = new ReadCache(ports.clock, 1);
     this.#reporter = new ChangeReporter(ports.observer);
   }
 
@@ -243,7 +244,7 @@ export class GroupRepairer {
     const podUid = pods.find(({ name }) => name === proposal.member)?.uid ?? '';
     const readInvariantInputs = () =>
       gatherWatchedInvariantInputs(ports, { workload, pods, podUid });
-    const { site, invariantInputs } = await this.#reads.get(terms, async () => ({
+    const { site, invariantInputs } = await this.#reads.get(terms, REPEAT_READ_MS, async () => ({
       site: await this.#site(observation, proposal),
       invariantInputs: await readInvariantInputs(),
     }));
@@ -261,7 +262,7 @@ export class GroupRepairer {
         dryRun: async () =>
           typeof site === 'string'
             ? unknown(site)
-            : this.#dryRuns.get(terms, () =>
+            : this.#dryRuns.get(terms, REPEAT_READ_MS, () =>
                 dryRun(
                   ports,
                   repair.steps.flatMap((step) => requestsOf(workload.ref, repair, step, site)),

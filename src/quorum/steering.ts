@@ -10,11 +10,11 @@ import {
 import { requestApproval } from '../change/approval/request.ts';
 import { dryRun } from '../change/dry-run.ts';
 import { admit, type Change, send } from '../change/pipeline.ts';
-import { RecentRead } from '../change/recent.ts';
 import { ChangeReporter } from '../change/reporter.ts';
 import type { Fact } from '../domain/fact.ts';
 import type { PodFacts } from '../domain/healing.ts';
 import { SERVING, WITHDRAWN } from '../domain/marks.ts';
+import { ReadCache } from '../domain/read-cache.ts';
 import type { Why } from '../domain/reasons/controllers.ts';
 import { gatherWatchedInvariantInputs } from '../gather/invariants.ts';
 import type { DryRunResult } from '../safety/change-facts.ts';
@@ -24,6 +24,7 @@ import { cutOffMembersOf, proposeWithdrawal, reasonToReturn } from './decide/ste
 import type { GroupView } from './decide/view.ts';
 import type { GroupObservation } from './move-leader.ts';
 import type { QuorumPorts } from './ports.ts';
+import { REPEAT_READ_MS } from './ports.ts';
 import { blocked, type GroupRecord } from './record.ts';
 import { misuseOfLabel, readLabel, returning, withdrawing } from './serving-label.ts';
 
@@ -74,15 +75,15 @@ export class ClientSteering {
   readonly #record: GroupRecord;
   /** When each pod was last confirmed to be cut off, or first seen, by uid. */
   #provenMs = new Map<string, number>();
-  readonly #reads: RecentRead<SteerReads>;
-  readonly #dryRuns: RecentRead<Fact<DryRunResult>>;
+  readonly #reads: ReadCache<SteerReads>;
+  readonly #dryRuns: ReadCache<Fact<DryRunResult>>;
   readonly #reporter: ChangeReporter;
 
   constructor(ports: QuorumPorts, record: GroupRecord) {
     this.#ports = ports;
     this.#record = record;
-    this.#reads = new RecentRead(ports.clock);
-    this.#dryRuns = new RecentRead(ports.clock);
+    this.#reads = new ReadCache(ports.clock, 1);
+    this.#dryRuns = new ReadCache(ports.clock, 1);
     this.#reporter = new ChangeReporter(ports.observer);
   }
 
@@ -208,12 +209,16 @@ export class ClientSteering {
       });
     const change: Change<SteerFacts, Why> = {
       action: steerAction,
-      facts: { ...proposed, ...(await this.#reads.get(pod.uid, () => this.#read(proposed))) },
+      facts: {
+        ...proposed,
+        ...(await this.#reads.get(pod.uid, REPEAT_READ_MS, () => this.#read(proposed))),
+      },
       charge: maybeSent(entry) ? groupCharge(facts.workload.ref.uid, 'steered', entry) : null,
       reporter: this.#reporter,
     };
     const admitted = await admit(ports, change, {
-      dryRun: () => this.#dryRuns.get(pod.uid, () => dryRun(ports, [withdrawing(pod)])),
+      dryRun: () =>
+        this.#dryRuns.get(pod.uid, REPEAT_READ_MS, () => dryRun(ports, [withdrawing(pod)])),
       approve: async () => {
         const result = await requestApproval(ports, facts.snapshot, {
           kind: 'quorumgroup',

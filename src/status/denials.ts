@@ -1,4 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
+
+import { setNewest } from '../domain/bounded-cache.ts';
 import type { Clock, MonoMs } from '../domain/clock.ts';
 import { refusalCause } from '../domain/refusal-cause.ts';
 
@@ -77,10 +79,7 @@ export class Denials {
   #note(denial: string, namespace: string): void {
     const namespaces = this.#seen.get(denial) ?? new Map<string, MonoMs>();
     if (namespaces.size === 0) this.#onNew(denial);
-    namespaces.delete(namespace);
-    namespaces.set(namespace, this.#clock.monoMs());
-    const [oldest = ''] = namespaces.keys();
-    if (namespaces.size > MAX_NAMESPACES) namespaces.delete(oldest);
+    setNewest(namespaces, namespace, this.#clock.monoMs(), MAX_NAMESPACES);
     this.#seen.set(denial, namespaces);
   }
 

@@ -11,6 +11,7 @@ import { type Fact, known } from '../domain/fact.ts';
 import type { WorkloadFacts } from '../domain/healing.ts';
 import { Pacer } from '../domain/namespace-queue.ts';
 import { oncePer } from '../domain/once-per.ts';
+import { ReadCache } from '../domain/read-cache.ts';
 import type { Task } from '../domain/tasks.ts';
 import { readBound } from '../gather/bound-objects.ts';
 import { readTelemetry } from '../gather/bound-telemetry.ts';
@@ -22,7 +23,6 @@ import { StepBudget } from '../safety/step-budget.ts';
 import { Histories } from './histories.ts';
 import { invariantStatus, type WorkloadEvaluation } from './invariant-status.ts';
 import type { StatusPorts } from './ports.ts';
-import { ReadCache } from './read-cache.ts';
 import { ViolationIncidents } from './violations.ts';
 
 /** Time between two passes over the invariants of a namespace. It grows with the duration of a pass. */
@@ -85,11 +85,11 @@ export class InvariantStatuses {
   constructor(ports: StatusPorts) {
     this.#ports = ports;
     this.#violations = new ViolationIncidents(ports);
-    this.#nodes = new ReadCache(ports.clock, NODES_MS);
-    this.#requests = new ReadCache(ports.clock, REQUESTS_MS);
-    this.#minutes = new ReadCache(ports.clock, REQUESTS_MS);
-    this.#telemetry = new ReadCache(ports.clock, REQUESTS_MS);
-    this.#objects = new ReadCache(ports.clock, BOUND_MS);
+    this.#nodes = new ReadCache(ports.clock);
+    this.#requests = new ReadCache(ports.clock);
+    this.#minutes = new ReadCache(ports.clock);
+    this.#telemetry = new ReadCache(ports.clock);
+    this.#objects = new ReadCache(ports.clock);
   }
 
   /** Lists the tasks of each namespace: all its invariants when a pass is due, otherwise only new or edited ones. */
@@ -160,12 +160,12 @@ export class InvariantStatuses {
       exceptionFor(invariant.spec, workload, nowMs) !== undefined;
     const needed = neededFor([invariant]);
     const nodes = needed.has('nodes')
-      ? await this.#nodes.get('', () => readNodes(this.#ports))
+      ? await this.#nodes.get('', NODES_MS, () => readNodes(this.#ports))
       : NOT_ASKED;
     const bindings = boundBy([invariant]);
     const queryKey = JSON.stringify(bindings.filter(isTelemetry));
     const objects = await readBound(this.#ports, namespace, bindings, (key, read) =>
-      this.#objects.get(key, read),
+      this.#objects.get(key, BOUND_MS, read),
     );
     const budget = StepBudget.forStatus(about.length);
     const evaluations: WorkloadEvaluation[] = [];
@@ -181,12 +181,14 @@ export class InvariantStatuses {
       const pods = state.podsOf(uid).map(({ facts }) => facts);
       const podUids = pods.map((each) => each.uid);
       const requests = needed.has('requests')
-        ? await this.#requests.get(uid, () => readRequests(this.#ports, podUids))
+        ? await this.#requests.get(uid, REQUESTS_MS, () => readRequests(this.#ports, podUids))
         : NOT_ASKED;
       const requestMinutes = needed.has('requestMinutes')
-        ? await this.#minutes.get(uid, () => readRequestMinutes(this.#ports, uid, podUids))
+        ? await this.#minutes.get(uid, REQUESTS_MS, () =>
+            readRequestMinutes(this.#ports, uid, podUids),
+          )
         : undefined;
-      const telemetry = await this.#telemetry.get(`${uid} ${queryKey}`, () =>
+      const telemetry = await this.#telemetry.get(`${uid} ${queryKey}`, REQUESTS_MS, () =>
         readTelemetry(this.#ports, bindings, { namespace, podUids, besides: null }),
       );
       const now = { pods, desiredReplicas: workload.desiredReplicas, isPresent: true };

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Saves and restores what the engine has learned, in pieces that are small enough not to hold up ingestion. */
 import type { Answers } from '../../domain/analysis.ts';
+import { dropOldest } from '../../domain/bounded-cache.ts';
 import type { UnixMs } from '../../domain/clock.ts';
 import { containerKey } from '../../domain/entity.ts';
 import { restoreFlows } from '../../knowledge/flows/saved-flows.ts';
@@ -92,7 +93,7 @@ export const learnedAnswers = (learners: Learners): Answers<'save' | 'restore'> 
       if (isLast) return { kind, text, cursor: null };
       lastCursor += 1;
       passes.set(lastCursor, lines);
-      if (passes.size > MAX_PASSES) passes.delete(Math.min(...passes.keys()));
+      dropOldest(passes, MAX_PASSES);
       return { kind, text, cursor: lastCursor };
     },
     restore: ({ kind, text, nowMs }) => {

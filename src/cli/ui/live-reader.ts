@@ -14,6 +14,7 @@ import {
 import { mapPart, missingIn } from '../../console/views/parts.ts';
 import type { UnixMs } from '../../domain/clock.ts';
 import type { WatchedCoverage } from '../../domain/coverage.ts';
+import type { ReadCache } from '../../domain/read-cache.ts';
 import type { Series, SeriesQuery } from '../../domain/series.ts';
 import { systemClock } from '../../instrumentation/system-clock.ts';
 import { BUILT_IN, type KubeObject } from '../../kube/resource.ts';
@@ -28,7 +29,6 @@ import {
   operatorState,
 } from '../operator-state.ts';
 import { LISTED, workloadNotFound, workloadTypeOf } from './kinds.ts';
-import type { Recent } from './recent.ts';
 import { type Caller, explainFailure, grantCommand } from './remedies.ts';
 import type { WatchedLists } from './watched-lists.ts';
 
@@ -45,7 +45,7 @@ export interface LiveParts {
   /** Where the operator's query routes are, if not behind the API server. */
   readonly operatorUrl: string | null;
   readonly lists: WatchedLists;
-  readonly recent: Recent;
+  readonly recent: ReadCache;
 }
 
 /** The cluster at the time of one request. */
@@ -183,7 +183,7 @@ export class LiveReader implements Reader {
   /** Also the probe of the connection: watches do not say when the server is unreachable or a token has expired. */
   #user(): Promise<Part<string>> {
     const { cluster, recent } = this.#parts;
-    return recent.get('user', KEEP_MS.data, () =>
+    return recent.throttle('user', KEEP_MS.data, () =>
       whoAmI(cluster, { deadlineMs: PROBE_MS, retries: 0 }).then(
         (value): Part<string> => ({ value }),
         (error: unknown) => ({ missing: explainFailure(error, 'current data', this.#caller) }),
@@ -202,7 +202,7 @@ export class LiveReader implements Reader {
     if (missing?.reason === 'Unreachable' || missing?.reason === 'Unauthenticated')
       return { missing: { ...missing, what } };
     try {
-      return { value: await this.#parts.recent.get(key, keepMs, read) };
+      return { value: await this.#parts.recent.throttle(key, keepMs, read) };
     } catch (error) {
       return { missing: explainFailure(error, what, this.#caller, grant?.(user)) };
     }

@@ -1,14 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 import type { ConsoleSettings } from '../../console/reader.ts';
 import type { Backend } from '../../console/server.ts';
+import { ReadCache } from '../../domain/read-cache.ts';
 import { systemClock } from '../../instrumentation/system-clock.ts';
 import { guardedActions } from '../../registered.ts';
 import { VERSION } from '../../version.ts';
 import type { Cluster } from '../cluster.ts';
 import { LiveReader } from './live-reader.ts';
-import { Recent } from './recent.ts';
 import { WatchedLists } from './watched-lists.ts';
 import { liveWriters } from './writers.ts';
+
+/** Reads that all screens and tabs share. */
+const MAX_READS = 1_024;
 
 /** Starts to watch a cluster for the console, until it is closed. */
 export const liveBackend = (
@@ -18,7 +21,13 @@ export const liveBackend = (
   const { operatorUrl, ...chosen } = options;
   const settings = { ...chosen, version: VERSION, actions: guardedActions };
   const lists = new WatchedLists(cluster.transport, settings.scope);
-  const parts = { cluster, settings, operatorUrl, lists, recent: new Recent(systemClock) };
+  const parts = {
+    cluster,
+    settings,
+    operatorUrl,
+    lists,
+    recent: new ReadCache(systemClock, MAX_READS),
+  };
   return {
     settings,
     reader: () => new LiveReader(parts),

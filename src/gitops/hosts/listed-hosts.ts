@@ -4,6 +4,7 @@
  * address in the entry, and nowhere else.
  */
 import { readFile } from 'node:fs/promises';
+import { BoundedCache } from '../../domain/bounded-cache.ts';
 import type { GitHosts, GitRepository } from '../git-host.ts';
 import { projectOf, repositoryKey } from '../repository-url.ts';
 import { Connection, type ConnectionOptions } from './connection.ts';
@@ -39,39 +40,34 @@ const connect = (entry: RepositoryEntry, options: Options): GitRepository => {
   return { GitHub: github, GitLab: gitlab, Gitea: gitea }[provider](api, project);
 };
 
-/** Keeps what never changes, and drops the oldest first. */
-class Cache {
-  readonly #entries = new Map<string, { readonly value: unknown; readonly size: number }>();
-  #size = 0;
-
-  async get<T>(key: string, read: () => Promise<T>, isFinal: (value: T) => boolean): Promise<T> {
-    const found = this.#entries.get(key);
+const listed = (text: string, options: Options) => {
+  const cache = new BoundedCache<{ value: unknown; size: number }>(
+    MAX_CACHED,
+    ({ size }) => size,
+    1,
+  );
+  /** Keeps what never changes. */
+  const readOnce = async <T>(
+    key: string,
+    read: () => Promise<T>,
+    isFinal: (value: T) => boolean,
+  ) => {
+    const found = cache.peek(key);
     if (found !== undefined) return found.value as T;
     const value = await read();
-    if (!isFinal(value) || this.#entries.has(key)) return value;
-    const size = key.length + JSON.stringify(value).length;
-    this.#entries.set(key, { value, size });
-    this.#size += size;
-    for (const [oldest, entry] of this.#entries) {
-      if (this.#size <= MAX_CACHED) break;
-      this.#entries.delete(oldest);
-      this.#size -= entry.size;
-    }
+    if (isFinal(value))
+      cache.get(key, () => ({ value, size: key.length + JSON.stringify(value).length }));
     return value;
-  }
-}
-
-const listed = (text: string, options: Options) => {
-  const cache = new Cache();
+  };
   return parseRepositories(text).map((entry, index) => {
     const direct = connect(entry, options);
     const cached: Pick<GitRepository, 'commit' | 'file'> = {
-      commit: (sha) => cache.get(`${index} ${sha}`, () => direct.commit(sha), Boolean),
+      commit: (sha) => readOnce(`${index} ${sha}`, () => direct.commit(sha), Boolean),
       file: async (sha, path) => {
         // A chart version has an abbreviated commit, for which Gitea reports every file as absent.
         const whole = sha.length < 40 ? (await cached.commit(sha))?.sha : sha;
         if (whole === undefined) return 'unreadable';
-        return cache.get(
+        return readOnce(
           `${index} ${whole} ${path}`,
           () => direct.file(whole, path),
           () => true,

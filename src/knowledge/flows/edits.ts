@@ -1,4 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
+
+import { setNewest } from '../../domain/bounded-cache.ts';
 import type { Edit } from '../../domain/disturbance.ts';
 import type { Change } from './changes.ts';
 
@@ -28,12 +30,11 @@ export class KnownEdits {
         }),
       )
       .filter(({ atMs, text }) => !before.some((each) => each.atMs === atMs && each.text === text));
-    this.#all.delete(workloadUid);
-    this.#all.set(
+    setNewest(
+      this.#all,
       workloadUid,
       [...before, ...added].sort((a, b) => a.atMs - b.atMs).slice(-MAX_EDITS),
+      MAX_WORKLOADS,
     );
-    const [oldest = ''] = this.#all.keys();
-    if (this.#all.size > MAX_WORKLOADS) this.#all.delete(oldest);
   }
 }

@@ -3,6 +3,8 @@
  * The destinations of one namespace, and the workloads that consume them. A consumer is tied to a destination by its
  * name, or by a few remembered messages: a RabbitMQ exchange or an SNS topic is consumed under another name.
  */
+
+import { dropOldest } from '../../domain/bounded-cache.ts';
 import type { UnixMs } from '../../domain/clock.ts';
 import { GroupLag } from './group-lag.ts';
 import { isSameSlice, type Message, Subscription } from './subscription.ts';
@@ -140,7 +142,7 @@ export class NamespaceQueues {
     else if (source.ration.take(nowMs)) {
       const others = (this.#early.get(id) ?? []).slice(1 - QUEUE_LIMITS.consumers);
       this.#early.set(id, [...others, { source, isParent }]);
-      if (this.#early.size > QUEUE_LIMITS.early) this.#early.delete(first(this.#early.keys()));
+      dropOldest(this.#early, QUEUE_LIMITS.early);
     }
   }
 
@@ -243,5 +245,3 @@ export class NamespaceQueues {
     }
   }
 }
-
-const first = (ids: Iterator<number>): number => ids.next().value;

@@ -1,4 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
+
+import { setNewest } from '../../domain/bounded-cache.ts';
 import type { UnixMs } from '../../domain/clock.ts';
 import { Book } from './book.ts';
 import { SenderClock } from './sender-clock.ts';
@@ -76,10 +78,7 @@ export class MetricBook extends Book {
       this.intervalMs = Math.min(1.5 * this.intervalMs, timeMs - (process.previousMs ?? 0));
     }
     process.isDelta ||= isDelta;
-    this.#processes.delete(name);
-    this.#processes.set(name, process);
-    const [oldest = ''] = this.#processes.keys();
-    if (this.#processes.size > MAX_PROCESSES) this.#processes.delete(oldest);
+    setNewest(this.#processes, name, process, MAX_PROCESSES);
     this.heardMs = nowMs;
     if (!this.isPolled) this.clock.hear(timeMs, nowMs);
     return process.previousMs;

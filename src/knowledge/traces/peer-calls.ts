@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Calls between the members of a group, pod by pod: in the service graph they are all one node. */
+
+import { dropOldest } from '../../domain/bounded-cache.ts';
 import type { UnixMs } from '../../domain/clock.ts';
 import type { CalledPod, PeerCall } from '../../domain/group-standing.ts';
 import { SPAN_KIND, SPAN_STATUS, type SpanRows } from '../../domain/telemetry.ts';
@@ -33,7 +35,7 @@ const idAt = (ids: Uint32Array, row: number): string => `${ids[2 * row]} ${ids[2
 const take = ({ peers, sent, served }: Member, spans: SpanRows, row: number): void => {
   const isFailed = spans.status[row] === SPAN_STATUS.error;
   if (spans.kind[row] === SPAN_KIND.server) {
-    if (served.size >= MAX_SERVED) served.delete(served.keys().next().value ?? '');
+    dropOldest(served, MAX_SERVED - 1);
     served.set(idAt(spans.parentId, row), isFailed);
   }
   if (spans.kind[row] !== SPAN_KIND.client) return;

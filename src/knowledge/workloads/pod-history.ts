@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** What has happened to the pods of a workload. The API server shows only their present state, and forgets deleted ones. */
+
+import { dropOldest } from '../../domain/bounded-cache.ts';
 import type { UnixMs } from '../../domain/clock.ts';
 import type { ContainerFacts, ObjectDelta } from '../../domain/entity.ts';
 
@@ -125,7 +127,6 @@ export class PodHistory {
       firstReadyMs: Math.min(readyMs, known?.firstReadyMs ?? Infinity),
       lastStartedMs: Math.max(startedAtMs ?? 0, known?.lastStartedMs ?? 0),
     });
-    const [oldest = ''] = this.arrivals.keys();
-    if (this.arrivals.size > KEPT.templates) this.arrivals.delete(oldest);
+    dropOldest(this.arrivals, KEPT.templates);
   }
 }

@@ -9,6 +9,8 @@
 // series leaves the note out, so that Events that differ in their text only collapse as well.
 //
 // Source: client-go tools/events/event_broadcaster.go.
+
+import { dropOldest } from '../../domain/bounded-cache.ts';
 import type { Clock, MonoMs } from '../../domain/clock.ts';
 import type { EventSink } from '../../domain/cluster.ts';
 import { ApiError, isAlreadyExists, isNotFound } from '../api-error.ts';
@@ -203,14 +205,8 @@ export class EventRecorder implements EventSink {
     }
     const series = this.#startSeries(input, at);
     this.#series.set(key, series);
-    this.#evictOldest();
+    dropOldest(this.#series, MAX_SERIES);
     await this.#write(series);
-  }
-
-  #evictOldest(): void {
-    if (this.#series.size <= MAX_SERIES) return;
-    const [oldest] = this.#series.keys();
-    if (oldest !== undefined) this.#series.delete(oldest);
   }
 
   async #refresh(namespace: string): Promise<void> {

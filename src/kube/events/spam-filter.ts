@@ -1,4 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
+
+import { setNewest } from '../../domain/bounded-cache.ts';
 import type { Clock, MonoMs } from '../../domain/clock.ts';
 
 /** Events about one object that may be written at once, and the time in which one more becomes allowed. */
@@ -22,12 +24,7 @@ export class SpamFilter {
     const bucket = this.#buckets.get(key) ?? { tokens: BURST, at: now };
     bucket.tokens = Math.min(BURST, bucket.tokens + (now - bucket.at) / REFILL_MS);
     bucket.at = now;
-    this.#buckets.delete(key);
-    this.#buckets.set(key, bucket);
-    if (this.#buckets.size > MAX_OBJECTS) {
-      const [oldest] = this.#buckets.keys();
-      if (oldest !== undefined) this.#buckets.delete(oldest);
-    }
+    setNewest(this.#buckets, key, bucket, MAX_OBJECTS);
     if (bucket.tokens < 1) return false;
     bucket.tokens -= 1;
     return true;

@@ -2,6 +2,8 @@
 //
 // Store: what we last heard of one collection. It answers: which objects are there, as of when? It never
 // goes back in time: an older version of an object is dropped and counted, whoever brings it.
+
+import { setNewest } from '../../domain/bounded-cache.ts';
 import { sharingParts } from '../../domain/shared-parts.ts';
 import { type KubeObject, objectKey } from '../resource.ts';
 import { isOlder, newerResourceVersion } from '../resource-version.ts';
@@ -171,12 +173,7 @@ export class ObjectStore<T extends KubeObject = KubeObject> implements ObjectCac
 
   #bury(key: string, version: string): void {
     const known = this.#tombstones.get(key) ?? '';
-    this.#tombstones.delete(key);
-    this.#tombstones.set(key, newerResourceVersion(known, version));
-    if (this.#tombstones.size > MAX_TOMBSTONES) {
-      const [oldest] = this.#tombstones.keys();
-      if (oldest !== undefined) this.#tombstones.delete(oldest);
-    }
+    setNewest(this.#tombstones, key, newerResourceVersion(known, version), MAX_TOMBSTONES);
   }
 
   #replaceAt(key: string, current: T | undefined, next: T | undefined): void {

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { BoundedCache } from '../../../src/domain/bounded-cache.ts';
+import { BoundedCache, setNewest } from '../../../src/domain/bounded-cache.ts';
 
 it('a BoundedCache keeps everything that fits, and never more than its weight', () => {
   fc.assert(
@@ -12,6 +12,17 @@ it('a BoundedCache keeps everything that fits, and never more than its weight', 
       const sum = (all: readonly number[]): number => all.reduce((a, b) => a + b, 0);
       expect(sum(kept)).toBeLessThanOrEqual(100);
       if (sum(weights) <= 100) expect(kept).toEqual(weights);
+    }),
+  );
+});
+
+it('setNewest keeps the keys that were set last', () => {
+  fc.assert(
+    fc.property(fc.array(fc.nat(9)), fc.nat(6), (keys, max) => {
+      const map = new Map<number, number>();
+      for (const [index, key] of keys.entries()) setNewest(map, key, index, max);
+      const newest = [...new Set(keys.toReversed())].slice(0, max).toReversed();
+      expect([...map]).toEqual(newest.map((key) => [key, keys.lastIndexOf(key)]));
     }),
   );
 });

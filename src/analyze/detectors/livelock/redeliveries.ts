@@ -6,6 +6,8 @@
  * A consumer that starts over goes back to the offset at which it is stuck. So only offsets that follow a step back
  * are counted, and a partition needs a few counters however many messages it has.
  */
+
+import { setNewest } from '../../../domain/bounded-cache.ts';
 import type { UnixMs } from '../../../domain/clock.ts';
 import type { Message, ObservedRequest } from '../../../knowledge/concurrency/observed.ts';
 import type { Loop } from './loop.ts';
@@ -146,13 +148,12 @@ export class Redeliveries {
       const key = JSON.stringify([group || podUid, topic, message.partition]);
       const known = this.#partitions.get(key);
       if (known !== undefined) follow(known, offset, request);
-      this.#partitions.delete(key);
-      this.#partitions.set(
+      setNewest(
+        this.#partitions,
         key,
         known ?? { message, low: offset, high: offset, previous: offset, arrivedMs, repeated: [] },
+        MAX_PARTITIONS,
       );
-      const [oldest = ''] = this.#partitions.keys();
-      if (this.#partitions.size > MAX_PARTITIONS) this.#partitions.delete(oldest);
     }
   }
 

@@ -5,6 +5,8 @@
  * With conflict errors that is proven. Without them a loop over more items looks the same, so the route must be one that
  * seldom repeats, its requests must overlap, and they must differ in their attempts, as winners and losers do.
  */
+
+import { setNewest } from '../../../domain/bounded-cache.ts';
 import type { UnixMs } from '../../../domain/clock.ts';
 import type { RecordedFault } from '../../../domain/open-fault.ts';
 import type { ObservedRequest } from '../../../knowledge/concurrency/observed.ts';
@@ -221,10 +223,7 @@ export class RetryStorms {
       const route = this.#routes.get(name) ?? new Route();
       route.add(own, nowMs);
       if (route.seenMs !== nowMs) continue;
-      this.#routes.delete(name);
-      this.#routes.set(name, route);
-      const [oldest = ''] = this.#routes.keys();
-      if (this.#routes.size > MAX_ROUTES) this.#routes.delete(oldest);
+      setNewest(this.#routes, name, route, MAX_ROUTES);
     }
   }
 

@@ -1,4 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
+
+import { setNewest } from '../../../domain/bounded-cache.ts';
 import type { UnixMs } from '../../../domain/clock.ts';
 import type { ContainerFacts } from '../../../domain/entity.ts';
 
@@ -19,10 +21,7 @@ export class TemplateHistory<T> {
   note(facts: Subject, value: T, atMs: UnixMs): void {
     const key = keyOf(facts);
     if (atMs <= (this.#entries.get(key)?.atMs ?? Number.NEGATIVE_INFINITY)) return;
-    this.#entries.delete(key);
-    this.#entries.set(key, { value, atMs });
-    const [oldest = key] = this.#entries.keys();
-    if (this.#entries.size > MAX_ENTRIES) this.#entries.delete(oldest);
+    setNewest(this.#entries, key, { value, atMs }, MAX_ENTRIES);
   }
 
   /** Returns the event that is evidence about a run; `null` if there is none. */

@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Pairs the updates of one row that overlapped, and counts the pairs by route. */
+
+import { dropOldest } from '../../../domain/bounded-cache.ts';
 import type { UnixMs } from '../../../domain/clock.ts';
 import type { ObservedRequest } from '../../../knowledge/concurrency/observed.ts';
 import { isEarlier, type SkewBound } from '../../../theory/causality/causal-order.ts';
@@ -134,7 +136,6 @@ export class Overlaps {
   #markExempt(name: string): void {
     this.#exempt.delete(name);
     this.#exempt.add(name);
-    const [oldest = ''] = this.#exempt;
-    if (this.#exempt.size > MAX.exempt) this.#exempt.delete(oldest);
+    dropOldest(this.#exempt, MAX.exempt);
   }
 }

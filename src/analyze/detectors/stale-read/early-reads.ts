@@ -3,6 +3,8 @@
  * Finds reads that reached a replica before the write of the same row did. A read counts if it followed the write by
  * less than the lag both before and after it.
  */
+
+import { setNewest } from '../../../domain/bounded-cache.ts';
 import type { UnixMs } from '../../../domain/clock.ts';
 import type { DatabaseStep, ObservedRequest } from '../../../knowledge/concurrency/observed.ts';
 import type { Replica } from '../../../knowledge/concurrency/replica-lags.ts';
@@ -84,9 +86,7 @@ export class EarlyReads {
       ...(this.#writes.get(row) ?? []),
       { request: outline(request), step, row, at: momentOf(request, timeMs) },
     ];
-    this.#writes.delete(row);
-    this.#writes.set(row, writes.slice(-MAX.ofRow));
-    if (this.#writes.size > MAX.rows) this.#writes.delete(this.#writes.keys().next().value ?? '');
+    setNewest(this.#writes, row, writes.slice(-MAX.ofRow), MAX.rows);
   }
 
   /** Takes in a read from a replica. */

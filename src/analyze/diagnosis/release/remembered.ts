@@ -1,4 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
+
+import { setNewest } from '../../../domain/bounded-cache.ts';
 import type { Disturbance, Suspect } from '../../../domain/disturbance.ts';
 
 /** The releases that were suspects last. */
@@ -23,10 +25,7 @@ export class RememberedAlternatives {
     const alternatives =
       release.alternatives.length > 0 ? release.alternatives : this.#byRelease.get(key);
     if (alternatives === undefined) return suspect;
-    this.#byRelease.delete(key);
-    this.#byRelease.set(key, alternatives);
-    const [oldest = ''] = this.#byRelease.keys();
-    if (this.#byRelease.size > MAX_RELEASES) this.#byRelease.delete(oldest);
+    setNewest(this.#byRelease, key, alternatives, MAX_RELEASES);
     return { ...suspect, release: { ...release, alternatives } };
   }
 }

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 import { hash } from 'node:crypto';
+import { dropOldest } from '../../../domain/bounded-cache.ts';
 import type { UnixMs } from '../../../domain/clock.ts';
 import { CODE, type Refused, unauthenticated } from '../server/rpc-status.ts';
 import { isSignedWith, readJsonWebToken } from './json-web-token.ts';
@@ -63,8 +64,7 @@ export class ServiceAccountTokens {
     if (known !== undefined) return this.#untimely(known) ?? known.account;
     const claims = this.#verify(token);
     if ('reason' in claims) return claims;
-    const [oldest] = this.#verified.keys();
-    if (this.#verified.size >= MAX_VERIFIED) this.#verified.delete(oldest ?? '');
+    dropOldest(this.#verified, MAX_VERIFIED - 1);
     this.#verified.set(place, claims);
     return claims.account;
   }
