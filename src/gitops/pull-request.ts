@@ -5,6 +5,7 @@
  */
 import type { Incident } from '../api/incident.ts';
 import type { IncidentSource, PullRequestStatus } from '../api/incident-source.ts';
+import { backoffMs } from '../domain/backoff.ts';
 import { timeText, type UnixMs } from '../domain/clock.ts';
 import { hashName } from '../domain/hash-name.ts';
 import type { BadTemplateAnswer } from './bad-template.ts';
@@ -15,7 +16,7 @@ import { makesChanges, planRevert } from './revert.ts';
 
 /** About half an hour, unless the host asks for longer waits. */
 export const MAX_ATTEMPTS = 12;
-const RETRY_MS = { first: 5_000, most: 300_000 } as const;
+const BACKOFF = { firstMs: 5_000, maxMs: 300_000 };
 
 /** What one step works with. */
 export interface PullRequestStep {
@@ -112,8 +113,8 @@ const afterFailure = (
       attempts,
       message: `after ${attempts} attempts, ${message}`,
     };
-  const backoffMs = Math.min(RETRY_MS.most, RETRY_MS.first * 2 ** (attempts - 1));
-  return { ...status, attempts, message, retryAt: timeText(nowMs() + Math.max(backoffMs, waitMs)) };
+  const pauseMs = Math.max(backoffMs(BACKOFF, attempts), waitMs);
+  return { ...status, attempts, message, retryAt: timeText(nowMs() + pauseMs) };
 };
 
 /** Takes the next step for a pull request that is Pending or Open, and returns its new status. */

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import type { Refusal } from '../api/container-decision.ts';
+import { nextBackoffMs } from '../domain/backoff.ts';
 import type { MonoMs } from '../domain/clock.ts';
 import type { Evidence } from '../domain/evidence.ts';
 import { isStopgap, type Plan } from '../domain/healing.ts';
@@ -14,8 +15,7 @@ interface RefusalEntry extends Refusal {
   readonly endsAtMs: MonoMs;
 }
 
-const FIRST_DELAY_MS = 1_000;
-const MAX_DELAY_MS = 15_000;
+const BACKOFF = { firstMs: 1_000, maxMs: 15_000 };
 
 const OF_STOPGAP = '/stopgap';
 
@@ -84,7 +84,7 @@ export class Refusals {
   ): boolean {
     const before = this.#byKey.get(key);
     const isNew = before?.reason !== refusal.reason;
-    const delayMs = isNew ? FIRST_DELAY_MS : Math.min(MAX_DELAY_MS, before.delayMs * 2);
+    const delayMs = nextBackoffMs(BACKOFF, isNew ? 0 : before.delayMs);
     const waitMs = Math.min(delayMs, wait.againInMs ?? delayMs);
     const untilMs = nowMs + Math.max(waitMs, wait.retryAfterMs ?? 0);
     const endsAtMs = nowMs + (wait.againInMs ?? Number.POSITIVE_INFINITY);

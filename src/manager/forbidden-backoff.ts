@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
+
+import { nextBackoffMs } from '../domain/backoff.ts';
 import type { Clock, MonoMs } from '../domain/clock.ts';
 import type { ApiReply, ApiRequest, ClusterPort } from '../domain/cluster.ts';
 
-const FIRST_PAUSE_MS = 5_000;
-const MAX_PAUSE_MS = 60_000;
+const BACKOFF = { firstMs: 5_000, maxMs: 60_000 };
 
 interface Refused {
   readonly reply: ApiReply;
@@ -29,8 +30,7 @@ export const backOffForbidden = (cluster: ClusterPort, clock: Clock): ClusterPor
       if (before !== undefined && clock.monoMs() < before.untilMs) return before.reply;
       const reply = await cluster.send(request, signal);
       if (reply.kind === 'refused' && reply.status === 403) {
-        const pauseMs =
-          before === undefined ? FIRST_PAUSE_MS : Math.min(MAX_PAUSE_MS, before.pauseMs * 2);
+        const pauseMs = nextBackoffMs(BACKOFF, before?.pauseMs);
         refused.set(key, { reply, pauseMs, untilMs: clock.monoMs() + pauseMs });
       } else if (reply.kind === 'ok') refused.delete(key);
       return reply;

@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Reads the keys that check ServiceAccount tokens from the API server, and brings them to the receiver. */
+
+import { nextBackoffMs } from '../domain/backoff.ts';
 import type { Clock } from '../domain/clock.ts';
 import type { Log } from '../instrumentation/log.ts';
 import type { Transport } from '../kube/transport/transport.ts';
@@ -23,8 +25,7 @@ const MIN_PAUSE_MS = 10_000;
 /** After this a key that is no longer published is no longer good. */
 const REFRESH_MS = 10 * 60_000;
 /** Between two attempts when the API server does not answer; twice as long each time, up to a minute. */
-const FIRST_RETRY_MS = 1_000;
-const MAX_RETRY_MS = 60_000;
+const BACKOFF = { firstMs: 1_000, maxMs: 60_000 };
 
 /** Keeps the receiver's keys up to date. It reads nothing before the first request for keys. */
 export class IssuerKeyFeed {
@@ -56,7 +57,7 @@ export class IssuerKeyFeed {
     while (!signal.aborted) {
       this.#asked = new AbortController();
       const isRead = await this.#read(retryMs === 0);
-      retryMs = isRead ? 0 : Math.min(MAX_RETRY_MS, Math.max(FIRST_RETRY_MS, 2 * retryMs));
+      retryMs = isRead ? 0 : nextBackoffMs(BACKOFF, retryMs);
       await clock.sleep(isRead ? MIN_PAUSE_MS : retryMs, signal);
       if (isRead) await clock.sleep(REFRESH_MS, AbortSignal.any([signal, this.#asked.signal]));
     }

@@ -2,6 +2,7 @@
 /** Discovery between replicas, so that the receiver knows the leader and its peers. */
 
 import { logWatchNote } from '../cache/watches/watch-log.ts';
+import { nextBackoffMs } from '../domain/backoff.ts';
 import type { Clock } from '../domain/clock.ts';
 import type { Log } from '../instrumentation/log.ts';
 import type { LeaseElection } from '../kube/lease/lease.ts';
@@ -26,8 +27,7 @@ export interface PeerDirectoryOptions {
 
 /** The Lease is polled this often; changes of pods arrive by watch. */
 const POLL_MS = 250;
-const PUBLISH_MS = 1_000;
-const MAX_PUBLISH_MS = 30_000;
+const PUBLISH_PAUSE = { firstMs: 1_000, maxMs: 30_000 };
 
 /** Keeps what is read here: the namespace may hold pods of others. */
 const trim = (pod: KubeObject): KubeObject => {
@@ -138,18 +138,18 @@ export class PeerDirectory {
   async #publish(): Promise<void> {
     const { clock, log } = this.#options;
     const { signal } = this.#stopping;
-    let pauseMs = PUBLISH_MS;
+    let pauseMs = PUBLISH_PAUSE.firstMs;
     while (!signal.aborted) {
       if (!this.#isPublished()) {
         try {
           await this.#write(signal);
-          pauseMs = PUBLISH_MS;
+          pauseMs = PUBLISH_PAUSE.firstMs;
         } catch (error) {
           if (signal.aborted) return;
           log.warn('this replica could not publish its address to the other replicas', {
             error: String(error),
           });
-          pauseMs = Math.min(MAX_PUBLISH_MS, 2 * pauseMs);
+          pauseMs = nextBackoffMs(PUBLISH_PAUSE, pauseMs);
         }
       }
       await clock.sleep(pauseMs, signal);

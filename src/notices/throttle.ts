@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
+
+import { nextBackoffMs } from '../domain/backoff.ts';
 import type { Clock, MonoMs } from '../domain/clock.ts';
 import type { PostReply } from './notification.ts';
 
-const FIRST_BACKOFF_MS = 5_000;
-const MAX_BACKOFF_MS = 300_000;
+const BACKOFF = { firstMs: 5_000, maxMs: 300_000 };
 /** Caps the Retry-After of a receiver. */
 const MAX_RETRY_AFTER_MS = 3_600_000;
 
@@ -42,8 +43,7 @@ export class ReceiverThrottle {
       return;
     }
     const nowMs = this.#clock.monoMs();
-    const doubledMs = 2 * (this.#backoffs.get(namespace)?.ms ?? 0);
-    const ms = Math.min(MAX_BACKOFF_MS, Math.max(FIRST_BACKOFF_MS, doubledMs));
+    const ms = nextBackoffMs(BACKOFF, this.#backoffs.get(namespace)?.ms);
     this.#backoffs.set(namespace, { ms, untilMs: nowMs + ms });
     const askedMs = Math.min(MAX_RETRY_AFTER_MS, reply.retryAfterMs ?? 0);
     this.#pausedUntilMs = Math.max(this.#pausedUntilMs, nowMs + askedMs);

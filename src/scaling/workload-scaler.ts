@@ -6,6 +6,7 @@ import { requestApproval } from '../change/approval/request.ts';
 import { dryRun } from '../change/dry-run.ts';
 import { admit, type Change, type Refused, send } from '../change/pipeline.ts';
 import { ChangeReporter } from '../change/reporter.ts';
+import { nextBackoffMs } from '../domain/backoff.ts';
 import type { MonoMs } from '../domain/clock.ts';
 import type { ApiReply } from '../domain/cluster.ts';
 import type { Why } from '../domain/reasons/controllers.ts';
@@ -198,7 +199,9 @@ export class WorkloadScaler {
   #schedule({ watched }: ScalingClaim, isFound: boolean): void {
     // A watched workload sees a new sample at once, so it can wait longer. Others must poll often enough to miss none.
     const stepMs = DEMAND_STEP_MS * (watched === null ? 0.7 : 1.2);
-    this.#retryMs = isFound ? 0 : Math.min(MAX_RETRY_MS, 2 * this.#retryMs || stepMs);
+    this.#retryMs = isFound
+      ? 0
+      : nextBackoffMs({ firstMs: stepMs, maxMs: MAX_RETRY_MS }, this.#retryMs);
     this.#dueMs = this.#ports.clock.monoMs() + Math.max(stepMs, this.#retryMs);
   }
 

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 import type { Transferable, Worker } from 'node:worker_threads';
+import { backoffMs } from '../domain/backoff.ts';
 import type { Clock } from '../domain/clock.ts';
 
-const FIRST_BACKOFF_MS = 50;
-const MAX_BACKOFF_MS = 10_000;
+const BACKOFF = { firstMs: 50, maxMs: 10_000 };
 /** A thread that has lived this long has earned a prompt restart. */
 const STABLE_MS = 60_000;
 
@@ -81,8 +81,8 @@ export class SupervisedThread<Command, Report> {
     this.#options.onDeath(reason);
     const livedMs = this.#options.clock.monoMs() - this.#startedAtMs;
     this.#failures = livedMs >= STABLE_MS ? 1 : this.#failures + 1;
-    const backoffMs = Math.min(MAX_BACKOFF_MS, FIRST_BACKOFF_MS * 2 ** (this.#failures - 1));
-    void this.#options.clock.sleep(backoffMs, this.#stopping.signal).then(() => {
+    const pauseMs = backoffMs(BACKOFF, this.#failures);
+    void this.#options.clock.sleep(pauseMs, this.#stopping.signal).then(() => {
       if (!this.#stopping.signal.aborted) this.start();
     });
   }

@@ -7,6 +7,7 @@
 
 import { MessageChannel, Worker } from 'node:worker_threads';
 import { type Config, flagOf } from '../config.ts';
+import { backoffMs } from '../domain/backoff.ts';
 import type { Clock } from '../domain/clock.ts';
 import type { Log } from '../instrumentation/log.ts';
 import { DEFAULT_STORE_LIMITS, type StoreLimits } from '../knowledge/store.ts';
@@ -29,8 +30,7 @@ import { flatCounters } from './telemetry-counters.ts';
 import { ANALYSIS_HEAP_MIB, ANALYSIS_YOUNG_MIB, processMemoryBytes } from './telemetry-memory.ts';
 import { threadEntry } from './thread-entry.ts';
 
-const FIRST_BACKOFF_MS = 100;
-const MAX_BACKOFF_MS = 10_000;
+const BACKOFF = { firstMs: 100, maxMs: 10_000 };
 const MIB = 2 ** 20;
 const STOP_GRACE_MS = 5_000;
 /** The pod of a replica that is lost may be listed for minutes. */
@@ -239,11 +239,10 @@ class Telemetry implements TelemetryThreads {
   /** Starts another receiver until one runs. */
   async #replace(reason: string): Promise<void> {
     let why = reason;
-    for (let backoffMs = FIRST_BACKOFF_MS; !this.#stopping.signal.aborted; ) {
+    for (let failures = 1; !this.#stopping.signal.aborted; failures += 1) {
       this.#receiverDeaths += 1;
       this.#options.onIncident({ kind: 'receiver-died', reason: why });
-      await this.#options.clock.sleep(backoffMs, this.#stopping.signal);
-      backoffMs = Math.min(MAX_BACKOFF_MS, 2 * backoffMs);
+      await this.#options.clock.sleep(backoffMs(BACKOFF, failures), this.#stopping.signal);
       if (this.#stopping.signal.aborted) return;
       try {
         await this.#startReceiver();

@@ -1,12 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 /** JSON over HTTP to one repository of a Git host: bounded in time and size, and silent for a while after a failure. */
+
+import { backoffMs } from '../../domain/backoff.ts';
 import type { Clock, MonoMs } from '../../domain/clock.ts';
 import { redactFields } from '../../domain/redact.ts';
 import { GitHostError } from '../git-host.ts';
 
 const TIMEOUT_MS = 10_000;
 const MAX_RESPONSE_BYTES = 4 * 2 ** 20;
-const PAUSE_MS = { first: 5_000, most: 300_000, requested: 3_600_000 } as const;
+const BACKOFF = { firstMs: 5_000, maxMs: 300_000 };
+const MAX_RETRY_AFTER_MS = 3_600_000;
 
 /** Commit subjects and links are copied into the Incident. File contents must stay as they are: they are written back. */
 const SHOWN_FIELDS = /^(?:message|html_url|web_url)$/;
@@ -101,8 +104,8 @@ export class Connection {
       const failure = failureOf(error);
       const message = `the Git host ${failure.message}`;
       const waitMs = Math.max(
-        Math.min(PAUSE_MS.most, PAUSE_MS.first * 2 ** this.#failures++),
-        Math.min(PAUSE_MS.requested, failure.waitMs),
+        backoffMs(BACKOFF, ++this.#failures),
+        Math.min(MAX_RETRY_AFTER_MS, failure.waitMs),
       );
       this.#paused = { message, untilMs: clock.monoMs() + waitMs };
       throw new GitHostError(message, waitMs);

@@ -8,6 +8,7 @@
  */
 import type { HealingAction } from '../../api/healing-action.ts';
 import { isFailedTest } from '../../change/dry-run.ts';
+import { backoffMs } from '../../domain/backoff.ts';
 import type { ApiReply, ApiRequest } from '../../domain/cluster.ts';
 import { durationMs } from '../../domain/duration.ts';
 import { refusalCause, refusalText } from '../../domain/refusal-cause.ts';
@@ -42,8 +43,7 @@ const NOT_SENT = 0;
 /** `httpStatus` of a JSON patch whose `test` failed. */
 const FAILED_TEST = 422;
 /** Backoff between two attempts in ms, doubled each time up to the maximum. */
-const FIRST_BACKOFF_MS = 5_000;
-const MAX_BACKOFF_MS = 60_000;
+const BACKOFF = { firstMs: 5_000, maxMs: 60_000 };
 const BURST = { attempts: 10, pauseMs: 250 } as const;
 
 const causeOf = ({
@@ -83,9 +83,9 @@ const jitter = (text: string): number => {
   return 0.8 + (0.4 * hash) / 2 ** 32;
 };
 
-const backoffMs = (record: HealingAction): number => {
+const retryPauseMs = (record: HealingAction): number => {
   const attempts = attemptsOf(record).length;
-  const base = Math.min(MAX_BACKOFF_MS, FIRST_BACKOFF_MS * 2 ** Math.max(0, attempts - 1));
+  const base = backoffMs(BACKOFF, attempts);
   return Math.round(base * jitter(`${record.metadata.uid}/${attempts}`));
 };
 
@@ -249,7 +249,7 @@ const onRefusedEffect = (
     cause === 'twoBudgets' && !attemptsOf(state.record).some((step) => causeOf(step) === cause);
   const isTransient = httpStatus === 429 || httpStatus === 401 || cause === 'budget';
   if (isTransient || isForGuards || isCommitted(state)) {
-    const waitMs = Math.max(reply.retryAfterMs ?? 0, backoffMs(state.record));
+    const waitMs = Math.max(reply.retryAfterMs ?? 0, retryPauseMs(state.record));
     return retryWrite(state, now, { httpStatus, note, waitMs });
   }
   const failed = { phase: 'Failed', message, httpStatus } as const;
@@ -273,7 +273,7 @@ export const onEffect = (
       return startProbe(state, AFTER_UNKNOWN_OUTCOME);
     case 'notSent': {
       const note = truncate(`not sent: ${reply.message}`);
-      const waitMs = backoffMs(state.record);
+      const waitMs = retryPauseMs(state.record);
       return retryWrite(state, now, { httpStatus: NOT_SENT, note, waitMs });
     }
   }
@@ -313,7 +313,7 @@ const onNotDone = (
     return failWith(state, now, { phase: 'Blocked', reason: 'TargetChanged', message, httpStatus });
   }
   // The first unknown outcome is retried at once; repeated failures back off.
-  const waitMs = attempts > 1 || httpStatus !== null ? backoffMs(state.record) : 0;
+  const waitMs = attempts > 1 || httpStatus !== null ? retryPauseMs(state.record) : 0;
   const conflictMs = httpStatus === 409 ? afterConflictMs(state, attempts) : null;
   return retryWrite(state, now, { httpStatus, note, waitMs: conflictMs ?? waitMs });
 };

@@ -13,6 +13,7 @@ import {
 } from '../../api/healing-action.ts';
 import type { ApprovalDecision } from '../../change/approval/decision.ts';
 import type { AnalysisAnswer, AnalysisQuery } from '../../domain/analysis.ts';
+import { backoffMs } from '../../domain/backoff.ts';
 import type { MonoMs, UnixMs } from '../../domain/clock.ts';
 import type { ApiReply, ApiRequest } from '../../domain/cluster.ts';
 import type { Fact } from '../../domain/fact.ts';
@@ -190,7 +191,8 @@ export const waitFor = (state: ProtocolState, ms: number, wake: WakeOn): Protoco
 });
 
 /** How long to wait after so many failures in a row, in ms: 0.5 s, doubled up to 30 s. */
-const pauseMs = (failures: number): number => Math.min(30_000, 500 * 2 ** Math.min(failures, 6));
+const pauseMs = (failures: number): number =>
+  backoffMs({ firstMs: 500, maxMs: 30_000 }, failures + 1);
 
 /** Waits longer after each failure in a row. */
 export const retryLater = (state: ProtocolState): ProtocolTransition =>

@@ -1,13 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 /** What has happened to the pods of a workload. The API server shows only their present state, and forgets deleted ones. */
 
+import { backoffMs } from '../../domain/backoff.ts';
 import { dropOldest } from '../../domain/bounded-cache.ts';
 import type { UnixMs } from '../../domain/clock.ts';
 import type { ContainerFacts, ObjectDelta } from '../../domain/entity.ts';
 
 const KEPT = { runs: 24, losses: 8, templates: 4 } as const;
 /** The kubelet's waits between restarts. */
-const BACK_OFF_MS = { first: 10_000, most: 300_000 } as const;
+const BACKOFF = { firstMs: 10_000, maxMs: 300_000 };
 /** What is allowed for scheduling and pulling, where the start of a container was not seen. */
 const START_MS = 20_000;
 
@@ -43,8 +44,7 @@ interface Pod {
 /** The least time that the kubelet has waited between some runs. */
 const backOffMs = (runs: number): number => {
   let waitedMs = 0;
-  for (let run = 1; run < Math.min(runs, 1_000); run += 1)
-    waitedMs += Math.min(BACK_OFF_MS.most, BACK_OFF_MS.first * 2 ** (run - 1));
+  for (let run = 1; run < Math.min(runs, 1_000); run += 1) waitedMs += backoffMs(BACKOFF, run);
   return waitedMs;
 };
 

@@ -10,6 +10,8 @@
 // Every failure is an ApiError. `request` repeats a call when the server asks for that with Retry-After
 // (429 or 5xx, all verbs, at most 10 times, inside the deadline), a GET whose connection broke, and once
 // after a 401 with credentials read anew.
+
+import { backoffMs } from '../../domain/backoff.ts';
 import type { Clock, UnixMs } from '../../domain/clock.ts';
 import type { Unread } from '../../domain/unread.ts';
 import { ApiError, apiErrorFromStatus, redactStatus, type Sent } from '../api-error.ts';
@@ -122,8 +124,7 @@ export interface TransportOptions {
 const DEFAULT_DEADLINE_MS = 30_000;
 const MAX_RETRIES = 10;
 const MAX_RESPONSE_BYTES = 64 * 1024 * 1024;
-const BREAK_BACKOFF_MS = 50;
-const MAX_BREAK_BACKOFF_MS = 2_000;
+const BREAK_BACKOFF = { firstMs: 50, maxMs: 2_000 };
 const HEADERS_TIMEOUT_MS = 30_000;
 const BODY_TIMEOUT_MS = 30_000;
 
@@ -302,8 +303,7 @@ class HttpTransport implements Transport, PortForwarding {
     const busy = error.code === 429 || error.code >= 500;
     if (busy && error.retryAfterMs !== null) return error.retryAfterMs;
     if (request.method !== 'GET' || error.reason !== 'ConnectionLost') return null;
-    const base = Math.min(MAX_BREAK_BACKOFF_MS, BREAK_BACKOFF_MS * 2 ** (attempt - 1));
-    return base * (1 + (this.#options.random ?? Math.random)());
+    return backoffMs(BREAK_BACKOFF, attempt) * (1 + (this.#options.random ?? Math.random)());
   }
 
   #attempt(request: ApiRequest, attempt: number, signal: AbortSignal): Promise<ApiResponse> {

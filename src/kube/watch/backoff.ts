@@ -1,55 +1,31 @@
 // SPDX-License-Identifier: Apache-2.0
+import { nextBackoffMs } from '../../domain/backoff.ts';
 import type { Clock, MonoMs } from '../../domain/clock.ts';
 
-/** How a pause grows. */
-export interface BackoffOptions {
-  readonly baseMs: number;
-  readonly factor: number;
-  readonly capMs: number;
-  /** Adds up to this share of the pause at random. */
-  readonly jitter: number;
-  /** A time without failures after which the next pause is the base again. */
-  readonly resetAfterMs: number;
-}
+/** As in client-go's reflector (tools/cache/reflector.go). Jitter up to doubles each pause: 30 to 60 s at the cap. */
+const BACKOFF = { firstMs: 800, maxMs: 30_000 };
+/** After this time without failures, the next pause is the first again. */
+const RESET_AFTER_MS = 120_000;
 
-/** Constants of client-go's reflector (tools/cache/reflector.go): 30 to 60 s at the cap. */
-export const REFLECTOR_BACKOFF: BackoffOptions = {
-  baseMs: 800,
-  factor: 2,
-  capMs: 30_000,
-  jitter: 1,
-  resetAfterMs: 120_000,
-};
-
-/** Gives growing pauses between failures of one loop. */
-export class Backoff {
-  readonly #options: BackoffOptions;
+/** Gives growing pauses between the failures of one watch. */
+export class WatchBackoff {
   readonly #clock: Clock;
   readonly #random: () => number;
-  #nextMs: number;
+  #baseMs = 0;
   #lastAt: MonoMs = Number.NEGATIVE_INFINITY;
 
-  constructor(options: BackoffOptions, clock: Clock, random: () => number) {
-    this.#options = options;
+  constructor(clock: Clock, random: () => number) {
     this.#clock = clock;
     this.#random = random;
-    this.#nextMs = options.baseMs;
   }
 
-  /** Milliseconds to wait now; each call is one failure. */
-  pauseMs(): number {
-    const { baseMs, factor, capMs, jitter, resetAfterMs } = this.#options;
-    const now = this.#clock.monoMs();
-    if (now - this.#lastAt > resetAfterMs) this.#nextMs = baseMs;
-    const pause = this.#nextMs * (1 + this.#random() * jitter);
-    this.#nextMs = Math.min(capMs, this.#nextMs * factor);
-    // The pause itself is no healthy time.
-    this.#lastAt = now + pause;
-    return pause;
-  }
-
-  /** Waits for the next pause, at least `minimumMs`; ends early when `signal` aborts. */
+  /** Counts a failure and waits, at least `minimumMs`; ends early when `signal` aborts. */
   async wait(signal: AbortSignal, minimumMs = 0): Promise<void> {
-    await this.#clock.sleep(Math.max(this.pauseMs(), minimumMs), signal);
+    const now = this.#clock.monoMs();
+    this.#baseMs = nextBackoffMs(BACKOFF, now - this.#lastAt > RESET_AFTER_MS ? 0 : this.#baseMs);
+    const pauseMs = this.#baseMs * (1 + this.#random());
+    // The pause itself is no healthy time.
+    this.#lastAt = now + pauseMs;
+    await this.#clock.sleep(Math.max(pauseMs, minimumMs), signal);
   }
 }

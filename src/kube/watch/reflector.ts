@@ -12,7 +12,7 @@
 import { HomeostatError } from '../../errors.ts';
 import { ApiError } from '../api-error.ts';
 import { collectionPath, type KubeObject, objectKey } from '../resource.ts';
-import { Backoff, REFLECTOR_BACKOFF } from './backoff.ts';
+import { WatchBackoff } from './backoff.ts';
 import { ChangeFeed, type ChangeHandler } from './change-feed.ts';
 import { Freshness } from './freshness.ts';
 import { listPages, PAGE_SIZE, yieldTurn } from './list.ts';
@@ -45,7 +45,7 @@ export class Reflector<T extends KubeObject = KubeObject> {
   readonly #verifier: Verifier<T> | null;
   readonly #freshness: Freshness;
   readonly #stop = new AbortController();
-  readonly #backoff: Backoff;
+  readonly #backoff: WatchBackoff;
   readonly #synced = Promise.withResolvers<void>();
   /** Aborts when the current list and its watches must be given up for a new list. */
   #round = new AbortController();
@@ -63,7 +63,7 @@ export class Reflector<T extends KubeObject = KubeObject> {
     this.#feed = new ChangeFeed<T>((error, key) =>
       this.#note({ kind: 'handlerError', error, key }),
     );
-    this.#backoff = new Backoff(REFLECTOR_BACKOFF, options.clock, options.random);
+    this.#backoff = new WatchBackoff(options.clock, options.random);
     this.#listing = options.watchList === false ? 'pages' : 'stream';
     this.#verifier = this.#createVerifier();
     const { transport, clock } = options;

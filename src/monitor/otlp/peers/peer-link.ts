@@ -8,6 +8,7 @@ import {
   type OutgoingHttpHeaders,
 } from 'node:http2';
 import { connect as connectTls } from 'node:tls';
+import { backoffMs } from '../../../domain/backoff.ts';
 import type { ExportJob, ReceiverAnswer } from '../server/port-messages.ts';
 import type { CopyDrop, PeerCounters } from './peer-counters.ts';
 import { fingerprintOf, type PeerKeys, presharedKey } from './peer-keys.ts';
@@ -208,8 +209,8 @@ export class PeerLink {
   #lost(session: ClientHttp2Session): void {
     this.#forget(session);
     if (this.#isClosed) return;
-    const { backoffMs, maxBackoffMs } = this.#options.times;
-    const pauseMs = Math.min(maxBackoffMs, backoffMs * 2 ** this.#failures);
+    const { backoffMs: firstMs, maxBackoffMs: maxMs } = this.#options.times;
+    const pauseMs = backoffMs({ firstMs, maxMs }, this.#failures + 1);
     this.#failures = Math.min(this.#failures + 1, 16);
     this.#retry = setTimeout(() => this.#connect(), pauseMs);
   }
