@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
+
+import { counted } from '../domain/format.ts';
 import type { KubeObject } from '../kube/resource.ts';
 import type { Missing, Part, ViewBase } from './model/parts.ts';
 import type { ConsoleSettings, ListName, Reader } from './reader.ts';
 import { type PendingRequest, pendingRequests } from './views/approvals.ts';
 import { PARSERS } from './views/objects.ts';
-import { counted, mapPart, missingIn } from './views/parts.ts';
+import { mapPart, missingIn } from './views/parts.ts';
 import type { FleetFacts } from './views/workloads.ts';
 
 /** The data of one request for a view: parsed, limited to its namespace, with a note of each gap. */

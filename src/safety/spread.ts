@@ -4,6 +4,7 @@
  * spread is lost only where no node that fits it could keep it. How much room a node has is for the scheduler.
  */
 import type { Fact } from '../domain/fact.ts';
+import { counted } from '../domain/format.ts';
 import type { NodeFacts, NodeTerm, PodFacts, Toleration } from '../domain/healing.ts';
 import { selectorMatches } from '../domain/label-selector.ts';
 import type { InvariantResult, InvariantState } from './invariant.ts';
@@ -105,5 +106,5 @@ const valuesOf = (ready: number, domains: ReadonlySet<string>, word: string): st
   const names = [...domains].toSorted();
   const more = names.length > 3 ? ` and ${names.length - 3} more` : '';
   const where = names.length === 0 ? '' : ` in ${word} ${names.slice(0, 3).join(', ')}${more}`;
-  return `${ready} ready replica${ready === 1 ? '' : 's'}${where}`;
+  return `${counted(ready, 'ready replica')}${where}`;
 };

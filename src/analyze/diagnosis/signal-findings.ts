@@ -2,6 +2,7 @@
 /** Turns changed signals and new log templates into findings, with their text. */
 import type { UnixMs } from '../../domain/clock.ts';
 import type { Party } from '../../domain/disturbance.ts';
+import { significant, wholePercent } from '../../domain/format.ts';
 import {
   HABIT_MS,
   type Measure,
@@ -16,15 +17,12 @@ import type { Family, Finding } from './finding.ts';
 /** Programs have about so many times more kinds of warnings than of errors. */
 const WARNINGS = 10;
 
-const rounded = (value: number): number => Number(value.toPrecision(2));
-const percent = (share: number): string => `${Math.round(100 * share)} %`;
-
 const level = ({ value, usualValue }: ShiftedSignal, unit: string, per = 1): string =>
-  `${rounded(value / per)} ${unit} instead of ${rounded(usualValue / per)} ${unit}`;
+  `${significant(value / per, 2)} ${unit} instead of ${significant(usualValue / per, 2)} ${unit}`;
 const ms = (s: ShiftedSignal): string =>
-  `${level(s, 'ms')}${s.share < 0.9 ? `, ${percent(s.share)} of the time` : ''}`;
+  `${level(s, 'ms')}${s.share < 0.9 ? `, ${wholePercent(s.share)} of the time` : ''}`;
 const often = ({ share, usualShare }: ShiftedSignal): string =>
-  `${percent(share)} of the time instead of ${percent(usualShare)}`;
+  `${wholePercent(share)} of the time instead of ${wholePercent(usualShare)}`;
 const calls = ({ party, callee }: ShiftedSignal): string =>
   `calls from ${party.name}${callee === undefined ? '' : ` to ${callee.name}`}`;
 

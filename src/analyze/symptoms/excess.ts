@@ -13,13 +13,6 @@ const HIGHEST_LIMIT = 0.95;
 /** What counts as worse where a policy does not say. */
 export const WORSE = { errorPercent: 2, timesSlower: 2, slowerMs: 50 } as const;
 
-/** Writes a share for people. */
-export const percent = (share: number): string => `${Number((100 * share).toPrecision(2))} %`;
-
-/** Writes the duration of a call for people. */
-export const took = (ms: number): string =>
-  ms < 995 ? `${Number(ms.toPrecision(2))} ms` : `${Number((ms / 1_000).toPrecision(2))} s`;
-
 /** Finds the first that fires, else the first that is suspect. */
 export const gravest = <T extends Pick<Finding, 'state'>>(all: readonly T[]): T | undefined =>
   all.find(({ state }) => state === 'firing') ?? all.find(({ state }) => state === 'suspect');

@@ -7,7 +7,3 @@ export const budgetOf = (given: unknown, fallback: number): number => {
   if (Number.isSafeInteger(budget) && budget > 0) return budget;
   throw new Failure(EXIT.usage, `--budget must be a positive whole number, such as ${fallback}`);
 };
-
-/** Writes a number with its noun: `1 key`, `2,000 keys`. */
-export const counted = (count: number, noun: string): string =>
-  `${count.toLocaleString('en')} ${noun}${count === 1 ? '' : 's'}`;

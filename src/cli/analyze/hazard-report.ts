@@ -4,8 +4,8 @@ import type { Hazard, HazardSearch } from '../../analyze/hazards/hazards.ts';
 import type { Evidence } from '../../analyze/hazards/resource.ts';
 import type { LearnedRoutes } from '../../analyze/hazards/routes.ts';
 import type { RequestSample } from '../../analyze/hazards/sample.ts';
+import { countedWithCommas } from '../../domain/format.ts';
 import type { Page } from '../page.ts';
-import { counted } from './budget.ts';
 
 /** What `-o json` prints. */
 export interface HazardReport {
@@ -72,11 +72,11 @@ const gapsOf = ({ learned, search, budget, sample, gaps }: Findings): readonly s
     learned.requests === 0 &&
       'No healthy request was seen. The workload must serve requests and send their spans, with the resource attributes of its pods. SDKs export every few seconds, so a short period may have none.',
     !search.isComplete &&
-      `The budget of ${counted(budget, 'marking')} ended before the search did: raise --budget.`,
+      `The budget of ${countedWithCommas(budget, 'marking')} ended before the search did: raise --budget.`,
     sample.isFull &&
       'There were too many different requests to keep them all: choose a shorter period.',
     learned.oversized > 0 &&
-      `${counted(learned.oversized, 'request')} had too many calls or locks to follow.`,
+      `${countedWithCommas(learned.oversized, 'request')} had too many calls or locks to follow.`,
   ].filter((gap) => gap !== false);
 
 /** What the spans cannot show, and the settings that help. */
@@ -154,13 +154,13 @@ const printHazard = (page: Page, hazard: HazardReport['hazards'][number]): void 
 export const printHazardReport = (page: Page, report: HazardReport, isWide: boolean): void => {
   const { verdict, namespace, workload, requests, routes, hazards } = report;
   const head = {
-    Hazard: { bad: counted(hazards.length, 'hazard') },
+    Hazard: { bad: countedWithCommas(hazards.length, 'hazard') },
     NoHazard: { good: 'No hazard found' },
     Inconclusive: { warn: 'Inconclusive' },
   }[verdict];
   page.line(
     head,
-    ` for ${workload} in ${namespace}: ${counted(routes.length, 'route')} from ${counted(requests.healthy, 'healthy request')}`,
+    ` for ${workload} in ${namespace}: ${countedWithCommas(routes.length, 'route')} from ${countedWithCommas(requests.healthy, 'healthy request')}`,
   );
   const shown = isWide ? hazards : hazards.slice(0, MAX_SHOWN);
   for (const hazard of shown) printHazard(page, hazard);

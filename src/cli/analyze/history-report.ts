@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /** The verdict on a history, as data and as text. */
+
+import { countedWithCommas } from '../../domain/format.ts';
 import type { Linearizability } from '../../theory/consistency/linearizability.ts';
 import type { Page } from '../page.ts';
-import { counted } from './budget.ts';
 import type { RecordedOperation } from './history-operations.ts';
 
 /** One line of a counterexample. */
@@ -147,16 +148,19 @@ export const printHistoryReport = (page: Page, report: HistoryReport, isWide: bo
     Unknown: { warn: 'Unknown' },
   }[verdict];
   const unknown = unknownOutcomes > 0 ? `, ${unknownOutcomes} with an unknown outcome` : '';
-  page.line(head, `: ${counted(operations, 'operation')} on ${counted(keys, 'key')}${unknown}`);
+  page.line(
+    head,
+    `: ${countedWithCommas(operations, 'operation')} on ${countedWithCommas(keys, 'key')}${unknown}`,
+  );
   if (verdict === 'Unknown') {
     const which =
       undecidedKeys.length > 0
-        ? ` with ${counted(undecidedKeys.length, 'key')} undecided, such as ${undecidedKeys[0]}`
+        ? ` with ${countedWithCommas(undecidedKeys.length, 'key')} undecided, such as ${undecidedKeys[0]}`
         : '';
     page.beside(
       0,
       [],
-      `The budget of ${counted(budget, 'step')} ended${which}. This is not a pass: raise --budget, or record with fewer concurrent clients for each key.`,
+      `The budget of ${countedWithCommas(budget, 'step')} ended${which}. This is not a pass: raise --budget, or record with fewer concurrent clients for each key.`,
     );
   }
   if (report.counterexample !== null) printCounterexample(page, report.counterexample, isWide);

@@ -3,13 +3,13 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { RequestSample } from '../../analyze/hazards/sample.ts';
 import { durationMs } from '../../domain/duration.ts';
+import { countedWithCommas } from '../../domain/format.ts';
 import type { RecentRequests } from '../../domain/traced-requests.ts';
 import { at } from '../../objects/raw-json.ts';
 import { EXIT, Failure } from '../exit.ts';
 import { askOneReplica, DEFAULT_PLACE } from '../operator-pages.ts';
 import type { Asked } from '../subcommand.ts';
 import { findWorkload, inNamespaceOf } from '../workload.ts';
-import { counted } from './budget.ts';
 import type { Sampled } from './hazard-report.ts';
 
 /** The operator keeps a request for three times as long. */
@@ -53,7 +53,7 @@ export const liveSample = async (asked: Asked): Promise<Sampled> => {
   const endMs = performance.now() + lengthMs;
   for (let leftMs = lengthMs; leftMs > 0; leftMs = Math.floor(endMs - performance.now())) {
     asked.progress(
-      `observing ${sample.workload}: ${counted(sample.traces.length, 'trace')}, ${Math.ceil(leftMs / 1_000)} s left`,
+      `observing ${sample.workload}: ${countedWithCommas(sample.traces.length, 'trace')}, ${Math.ceil(leftMs / 1_000)} s left`,
     );
     await sleep(Math.min(POLL_MS, leftMs));
     const problem = await poll();
@@ -61,6 +61,9 @@ export const liveSample = async (asked: Asked): Promise<Sampled> => {
   }
   const gaps = problems
     .slice(-1)
-    .map((last) => `The operator did not answer ${counted(problems.length, 'time')}: ${last}`);
+    .map(
+      (last) =>
+        `The operator did not answer ${countedWithCommas(problems.length, 'time')}: ${last}`,
+    );
   return { namespace: workload.namespace, sample, gaps, notes: [] };
 };

@@ -5,6 +5,7 @@ import type { IncidentDiagnosis } from '../../api/incident-diagnosis.ts';
 import type { Difference, Report } from '../../backtest/backtest.ts';
 import type { Blocked, Episode, Planned } from '../../backtest/journal.ts';
 import { humanDuration } from '../../domain/duration.ts';
+import { countedWithCommas } from '../../domain/format.ts';
 import { repeats } from '../../incidents/concurrency-text.ts';
 import {
   adviceLines,
@@ -31,13 +32,11 @@ type Row = readonly [
 const moment = (time: string): string => time.slice(0, 19).replace('T', ' ');
 const between = (from: string, to: string): string =>
   humanDuration(Math.abs(Date.parse(to) - Date.parse(from)));
-const counted = (count: number, noun: string): string =>
-  `${count.toLocaleString('en')} ${noun}${count === 1 ? '' : 's'}`;
 const acted = ({ length }: readonly unknown[]): string =>
   ['would not have acted', 'would have acted once'][length] ?? `would have acted ${length} times`;
 
 const tally = ({ incidents, blocked }: Pick<Report, 'incidents' | 'blocked'>): string =>
-  `: ${counted(incidents.length, 'incident')}, ${counted(blocked.length, 'refusal')}.`;
+  `: ${countedWithCommas(incidents.length, 'incident')}, ${countedWithCommas(blocked.length, 'refusal')}.`;
 
 const listed = (head: string, texts: readonly string[]): readonly Detail[] =>
   texts.map((text, index) => [index === 0 ? head : '', text]);
@@ -153,7 +152,7 @@ export const printTimeline = (page: Page, report: Report): void => {
   const { from, to, traces, metrics, logs } = recording;
   page.line({ strong: `In ${between(from, to)} this policy ${acted(actions)}` }, tally(report));
   page.beside(0, [], {
-    faint: `From ${moment(from)} UTC: ${counted(traces, 'span')}, ${counted(metrics, 'data point')}, ${counted(logs, 'log record')}.`,
+    faint: `From ${moment(from)} UTC: ${countedWithCommas(traces, 'span')}, ${countedWithCommas(metrics, 'data point')}, ${countedWithCommas(logs, 'log record')}.`,
   });
   printRows(page, [
     ...incidents.flatMap((each) => episodeRows(each, report)),

@@ -2,6 +2,7 @@
 /** Whether the workloads that policies watch send what is needed to judge them, as the statuses of the policies say. */
 
 import { TELEMETRY_IGNORED } from '../../domain/cluster-labels.ts';
+import { counted } from '../../domain/format.ts';
 import { BUILT_IN, type KubeObject } from '../../kube/resource.ts';
 import { at, listAt, textAt } from '../../objects/raw-json.ts';
 import type { Cluster } from '../cluster.ts';
@@ -105,7 +106,7 @@ const ofPolicies = async (
     : [
         {
           state: 'fine',
-          says: `memory metrics are received from ${heard} workload${heard === 1 ? '' : 's'}`,
+          says: `memory metrics are received from ${counted(heard, 'workload')}`,
         },
       ];
 };

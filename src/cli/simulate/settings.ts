@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** What is simulated: flags first, then the file of the policy, then what is usual. */
 import { durationMs } from '../../domain/duration.ts';
+import { significant } from '../../domain/format.ts';
 import { boundsWithin, goalOf, rulesOf } from '../../scaling/decide/rules.ts';
 import type { SimulateOptions } from '../../simulate/autoscale.ts';
 import { EXIT, Failure } from '../exit.ts';
@@ -89,8 +90,6 @@ export const settingsOf = async (asked: Asked): Promise<Settings> => {
   };
 };
 
-const short = (value: number): number => Number(value.toPrecision(4));
-
 /** Says what the result rests on, with the flags that change it. */
 export const settingsText = ({
   replicas,
@@ -99,6 +98,6 @@ export const settingsText = ({
   startSeconds,
   goal,
 }: Settings): readonly string[] => [
-  `${replicas.min} to ${replicas.max} pods, Ready after ${startSeconds} s (--start); too slow: p${short(100 * goal.percentile)} above ${goal.seconds} s`,
-  `A request takes ${short(serviceSeconds)} s (--duration); a pod serves ${short(podRate)} per second (--pod-rate)`,
+  `${replicas.min} to ${replicas.max} pods, Ready after ${startSeconds} s (--start); too slow: p${significant(100 * goal.percentile, 4)} above ${goal.seconds} s`,
+  `A request takes ${significant(serviceSeconds, 4)} s (--duration); a pod serves ${significant(podRate, 4)} per second (--pod-rate)`,
 ];

@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** The output of `verify` for a terminal. */
+
+import { counted } from '../../domain/format.ts';
 import { objectText } from '../../verify/finding.ts';
 import { ANY_NAME } from '../../verify/inventory.ts';
 import { OVERDUE } from '../../verify/model-check.ts';
@@ -10,8 +12,6 @@ import { generalGaps, type LocatedFinding, type Result } from './result.ts';
 
 /** Longer lists are cut, except with `-o wide`. */
 const MAX_LISTED = 5;
-
-const many = (count: number, what: string): string => `${count} ${what}${count === 1 ? '' : 's'}`;
 
 const listed = (names: readonly string[], isWide: boolean): string =>
   isWide || names.length <= MAX_LISTED
@@ -114,11 +114,11 @@ const printVerdict = (page: Page, result: Result, isWide: boolean): void => {
   const rules = new Set(
     workloads.flatMap((each) => each.notExplored).map((x) => objectText(x.object)),
   );
-  const except = rules.size === 0 ? '' : `, without ${many(rules.size, 'InvariantSpec')}`;
+  const except = rules.size === 0 ? '' : `, without ${counted(rules.size, 'InvariantSpec')}`;
   page.line(
     'Model check: ',
     VERDICTS[verdict],
-    `: ${many(explored, 'workload')}, ${many(states, 'state')}, one problem and one fault at a time${except}`,
+    `: ${counted(explored, 'workload')}, ${counted(states, 'state')}, one problem and one fault at a time${except}`,
   );
 };
 
@@ -135,14 +135,14 @@ export const printResult = (page: Page, result: Result, isWide: boolean): void =
   printVerdict(page, result, isWide);
   const notes = findings.filter(({ level }) => level === 'note').length;
   const open = workloads.filter(({ isCutShort }) => isCutShort).length;
-  const counted = (count: number, what: string) => (count === 0 ? [] : [many(count, what)]);
+  const ifAny = (count: number, what: string) => (count === 0 ? [] : [counted(count, what)]);
   const wrong = [
     ...counted(faults.length, 'problem'),
     ...counted(findings.length - notes, 'warning'),
     ...counted(open, 'inconclusive workload'),
     ...(isRulesAlone
       ? []
-      : counted(new Set(unchecked.map(({ object }) => object)).size, 'unchecked object')),
+      : ifAny(new Set(unchecked.map(({ object }) => object)).size, 'unchecked object')),
   ];
   const clean = result.verdict === 'Holds' ? 'no problems found' : 'inconclusive';
   const summary = [
@@ -151,6 +151,6 @@ export const printResult = (page: Page, result: Result, isWide: boolean): void =
       : [isRulesAlone ? 'no problems found in the rules themselves' : clean]),
     ...counted(notes, 'note'),
   ];
-  const source = files === 0 ? 'the cluster' : many(files, 'file');
-  page.line(`${many(objects, 'object')} in ${source}: ${summary.join(', ')}`);
+  const source = files === 0 ? 'the cluster' : counted(files, 'file');
+  page.line(`${counted(objects, 'object')} in ${source}: ${summary.join(', ')}`);
 };

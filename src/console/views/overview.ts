@@ -1,13 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 import type { HealingAction } from '../../api/healing-action.ts';
 import type { WatchedCoverage } from '../../domain/coverage.ts';
+import { counted } from '../../domain/format.ts';
 import type { KubeObject } from '../../kube/resource.ts';
 import type { ApprovalRow } from '../model/approvals.ts';
 import type { OverviewView, WorkloadRow } from '../model/overview.ts';
 import type { Badge, IncidentRow, Missing, Part, Rows, ViewBase } from '../model/parts.ts';
 import { byUrgency, incidentRow, newestFirst } from './incident-row.ts';
 import { type AnyIncident, isFailure, isUnresolved } from './objects.ts';
-import { counted, firstRows, mapPart } from './parts.ts';
+import { firstRows, mapPart } from './parts.ts';
 import { problemOf } from './policy-state.ts';
 import { isSeenByClients, worstStateFirst } from './workload-state.ts';
 import { type FleetFacts, isWatched, lacksData, statesFrom, workloadRow } from './workloads.ts';

@@ -28,7 +28,3 @@ export const worstFirst = (a: Health, b: Health): number =>
 /** Reads an optional time of an object. */
 export const msOf = (time: string | undefined): number | null =>
   time === undefined ? null : Date.parse(time);
-
-/** Writes a number with its noun: `1 Incident`, `2 Incidents`. */
-export const counted = (count: number, noun: string): string =>
-  `${count} ${noun}${count === 1 ? '' : 's'}`;

@@ -2,6 +2,7 @@
 /** Turns series into plots. */
 import type { HealingAction } from '../../api/healing-action.ts';
 import type { UnixMs } from '../../domain/clock.ts';
+import { significant, wholeMib } from '../../domain/format.ts';
 import {
   gridOver,
   type Line,
@@ -16,7 +17,6 @@ import type { Plot, PlotUnit } from '../model/plot.ts';
 import { msOf } from './parts.ts';
 
 const MAX_PLOT_POINTS = 400;
-const MIB = 2 ** 20;
 
 /** What is drawn over the lines. */
 export type Annotations = Pick<Plot, 'markers' | 'windows'>;
@@ -38,14 +38,13 @@ export const DETECTOR_PLOTS: Partial<Record<LineQuantity, Pick<Plot, 'title' | '
   lag: { title: 'Replication lag', unit: 'milliseconds' },
 };
 
-const rounded = (value: number): number => Number(value.toPrecision(3));
-
 const WRITERS: Readonly<Record<PlotUnit, (value: number) => string>> = {
-  bytes: (value) => `${Math.round(value / MIB)} MiB`,
-  perSecond: (value) => `${rounded(value)}/s`,
-  ratio: (value) => `${rounded(100 * value)} %`,
-  milliseconds: (value) => (value < 1_000 ? `${rounded(value)} ms` : `${rounded(value / 1_000)} s`),
-  count: (value) => String(rounded(value)),
+  bytes: wholeMib,
+  perSecond: (value) => `${significant(value, 3)}/s`,
+  ratio: (value) => `${significant(100 * value, 3)} %`,
+  milliseconds: (value) =>
+    value < 1_000 ? `${significant(value, 3)} ms` : `${significant(value / 1_000, 3)} s`,
+  count: (value) => String(significant(value, 3)),
 };
 
 /** Writes a value with its unit. */

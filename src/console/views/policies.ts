@@ -5,6 +5,7 @@ import { MODES } from '../../api/healing-policy.ts';
 import type { QuorumGroup } from '../../api/quorum-group.ts';
 import { changeText, type ReplicaHold } from '../../api/replica-hold.ts';
 import { humanDuration } from '../../domain/duration.ts';
+import { counted } from '../../domain/format.ts';
 import { GUARD_REASONS } from '../../domain/reasons/actions.ts';
 import { isRefusalReason } from '../../domain/verdict.ts';
 import type { KubeObject } from '../../kube/resource.ts';
@@ -15,7 +16,7 @@ import type { Health, IncidentRow, PauseState } from '../model/parts.ts';
 import type { Ending, PolicyCase, PolicyRow } from '../model/policies.ts';
 import { incidentRow } from './incident-row.ts';
 import type { AnyIncident } from './objects.ts';
-import { counted, firstRows, msOf } from './parts.ts';
+import { firstRows, msOf } from './parts.ts';
 import { modeOf, neededToAct, problemOf } from './policy-state.ts';
 
 const LIMITS = { cases: 20, simulated: 10 } as const;

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Memory or a volume that is running out. The detector's own sentence counts down from when it was written, so this uses its values. */
 import type { UnixMs } from '../../domain/clock.ts';
+import { mib } from '../../domain/format.ts';
 
 /** A row of `Incident.status.evidence`, or `HealingAction.spec.cause`. */
 export interface Observation {
@@ -23,10 +24,8 @@ export interface Exhaustion {
 
 const MIB = 1_048_576;
 
-const mib = (bytes: number): string => `${(bytes / MIB).toFixed(bytes < 10 * MIB ? 1 : 0)} MiB`;
-
 const rateText = (hourly: number): string =>
-  hourly < 1_024 * MIB ? `${mib(hourly)} an hour` : `${mib(hourly / 60)} a minute`;
+  hourly < 1_024 * MIB ? `${mib(hourly, 1)} an hour` : `${mib(hourly / 60, 1)} a minute`;
 
 /** Reads an observation; `null` if nothing is running out in it. @param container whose memory it would be */
 export const exhaustionOf = (
@@ -44,7 +43,7 @@ export const exhaustionOf = (
   // Only a trend that was confirmed as a leak has confirmations.
   if (!(hourly > 0 && value('limitBytes') > 0) || value('confirmations') === 0) return null;
   return {
-    text: `the memory of container ${container} grows by ${rateText(hourly)}, with ${mib(Math.min(value('floorBytes'), value('limitBytes')))} of ${mib(value('limitBytes'))} used`,
+    text: `the memory of container ${container} grows by ${rateText(hourly)}, with ${mib(Math.min(value('floorBytes'), value('limitBytes')), 1)} of ${mib(value('limitBytes'), 1)} used`,
     end: 'run out of memory',
     observedMs,
     endMs: observedMs + value('ttoMedianTimeToOomMs'),

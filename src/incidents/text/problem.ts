@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** The first two lines about an Incident: its cause and its impact. */
 import type { IncidentDiagnosis } from '../../api/incident-diagnosis.ts';
+import { counted } from '../../domain/format.ts';
 import { isApplied } from './action.ts';
 import { withoutSubject } from './diagnosis.ts';
 import { type Exhaustion, exhaustionOf } from './exhaustion.ts';
@@ -13,7 +14,7 @@ import {
   withoutOwnName,
 } from './facts.ts';
 import { clockText, estimateText, type Reading } from './time.ts';
-import { counted, covers, sentence, sentences, timesText } from './words.ts';
+import { covers, sentence, sentences, timesText } from './words.ts';
 
 /** An older observation is shown with its time. */
 const CURRENT_MS = 10 * 60_000;

@@ -2,13 +2,14 @@
 /** The third line about an Incident: what was done, and why nothing more is. */
 import type { HealingAction } from '../../api/healing-action.ts';
 import type { IncidentOutcome, IncidentStatus } from '../../api/incident.ts';
+import { counted } from '../../domain/format.ts';
 import { isRefusalReason } from '../../domain/verdict.ts';
 import { actionIdOf, isAwaitingApproval, isOpen, phaseOf } from '../../objects/healing-action.ts';
 import { actionText, appliedText, isApplied } from './action.ts';
 import { withoutSubject } from './diagnosis.ts';
 import { type IncidentFacts, isLeak } from './facts.ts';
 import { clockText, type Reading } from './time.ts';
-import { counted, covers, sentences } from './words.ts';
+import { covers, sentences } from './words.ts';
 
 const OUTCOMES: Readonly<Record<IncidentOutcome, string>> = {
   Healed: 'Healed by Homeostat',

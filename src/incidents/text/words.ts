@@ -1,10 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Small pieces of grammar, and the comparison that keeps a text from saying something twice. */
 
-/** Such as `1 pod` or `3 pods`. */
-export const counted = (count: number, noun: string): string =>
-  `${count} ${noun}${count === 1 ? '' : 's'}`;
-
 /** Such as `once` or `11 times`. */
 export const timesText = (count: number): string => (count === 1 ? 'once' : `${count} times`);
 

@@ -9,6 +9,7 @@
 
 import type { AlertKind } from '../../api/incident.ts';
 import { ALERTS } from '../../api/incident.ts';
+import { timeText } from '../../domain/clock.ts';
 import { cutToBytes, escapeText } from '../../kube/events/event-text.ts';
 import type { Notification, NotificationFormat } from '../notification.ts';
 import { linesOf, titleOf } from '../text.ts';
@@ -28,7 +29,6 @@ const LABELS: Readonly<Record<AlertKind, object>> = {
   Escalated: { alertname: 'HomeostatPersonNeeded', severity: 'critical' },
 };
 
-const timeOf = (ms: number): string => new Date(ms).toISOString();
 const line = (text: string): string => cutToBytes(escapeText(text), MAX_LINE_BYTES);
 
 const annotationsOf = (notification: Notification, kind: AlertKind) => {
@@ -72,8 +72,8 @@ export const alertmanager: NotificationFormat = {
             found_by: foundBy,
           },
           annotations: annotationsOf(notification, kind),
-          startsAt: timeOf(Math.min(notification.startedAtMs, nowMs, endMs)),
-          endsAt: timeOf(endMs),
+          startsAt: timeText(Math.min(notification.startedAtMs, nowMs, endMs)),
+          endsAt: timeText(endMs),
         };
       }),
     };

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
+
+import { timeText } from '../../domain/clock.ts';
 import type { NotificationFormat } from '../notification.ts';
 import { linesOf, titleOf } from '../text.ts';
-
-const timeOf = (ms: number): string => new Date(ms).toISOString();
 
 /** Plain JSON. Receivers can group the notifications of one problem by `id`. */
 export const webhook: NotificationFormat = {
@@ -15,8 +15,8 @@ export const webhook: NotificationFormat = {
         version: '1',
         status: notification.news === 'Resolved' ? 'resolved' : 'firing',
         ...rest,
-        startedAt: timeOf(startedAtMs),
-        ...(endedAtMs === null ? {} : { endedAt: timeOf(endedAtMs) }),
+        startedAt: timeText(startedAtMs),
+        ...(endedAtMs === null ? {} : { endedAt: timeText(endedAtMs) }),
         title: titleOf(notification),
         text: linesOf(notification)
           .map(({ text }) => text)

@@ -2,6 +2,7 @@
 /** `temporal`: four forms in an operator's words, and a formula for the rest. All become one {@link TemporalRule}. */
 import { z } from 'zod';
 import { durationSchema } from '../../api/scalars.ts';
+import { counted } from '../../domain/format.ts';
 import {
   atMost,
   condition,
@@ -114,7 +115,7 @@ const atMostRule = (settings: Complete): TemporalRule | RuleFault => {
     const message = `\`atMost: ${times}\` needs too much memory, the limit is ${MAX_TIMES}: lower it, and shorten \`per\` by as much`;
     return { field: 'atMost', message };
   }
-  const limit = `${times} ${times === 1 ? 'time' : 'times'} in ${per}`;
+  const limit = `${counted(times, 'time')} in ${per}`;
   return {
     formula: atMost(times, condition(0), secondsOf(per)),
     conditions: conditionsOf(settings, 'times'),

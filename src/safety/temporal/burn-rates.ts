@@ -7,6 +7,7 @@
  * outage right after a restart is reported about as soon as at any other time, and a few errors are not.
  */
 import { durationText } from '../../domain/duration.ts';
+import { significant } from '../../domain/format.ts';
 import type { RequestMinute } from '../../domain/measured.ts';
 import type { InvariantResult, Sample, Tracker } from '../invariant.ts';
 import type { StepBudget } from '../step-budget.ts';
@@ -45,11 +46,9 @@ const isBurning = ({ rate, long, short }: Pair): boolean => long.burn > rate && 
 const isCalm = ({ rate, long, short }: Pair): boolean =>
   [long, short].some(({ seen, burn }) => seen === 1 && burn <= rate);
 
-const rounded = (value: number): number => Number(value.toPrecision(3));
-
 const windowText = ({ minutes, requests, errors, seen, burn }: Window): string => {
   const part = seen < 1 ? `, ${Math.floor(100 * seen)}% observed` : '';
-  return `${rounded(burn)}x over ${durationText(minutes * MINUTE_MS)} (${Math.round(errors)} of ${Math.round(requests)} requests failed${part})`;
+  return `${significant(burn, 3)}x over ${durationText(minutes * MINUTE_MS)} (${Math.round(errors)} of ${Math.round(requests)} requests failed${part})`;
 };
 
 const pairText = ({ rate, long, short }: Pair): string =>

@@ -3,6 +3,7 @@
 import { isActingMode } from '../../api/healing-policy.ts';
 import type { ReplicaChange, ReplicaHoldStatus } from '../../api/replica-hold.ts';
 import type { UnixMs } from '../../domain/clock.ts';
+import { significant } from '../../domain/format.ts';
 import type { Why } from '../../domain/reasons/controllers.ts';
 import { type DemandForecast, forecastDemand } from '../../theory/control/demand.ts';
 import {
@@ -54,15 +55,13 @@ const boundsOf = ({ owner, step: { params } }: ScalingFacts, { held }: ReplicaHo
   return boundsWithin(params, owner.bounds);
 };
 
-const rounded = (value: number): number => Number(value.toPrecision(3));
-
 const explain = (
   by: Decider,
   forecast: DemandForecast,
   asked: Asked,
   { min, max }: ScaleRules,
 ): Why => {
-  const [present, expected] = [rounded(forecast.present), rounded(forecast.expected)];
+  const [present, expected] = [significant(forecast.present, 3), significant(forecast.expected, 3)];
   const voice = forecast.voice === 'trend' ? 'by the trend' : 'as yesterday';
   const rise =
     expected > 1.05 * present && present > 0 ? `, and ${expected} expected ${voice},` : '';
@@ -155,10 +154,10 @@ export const propose = (
   }
   const shown = {
     source: measured.value.source,
-    present: rounded(demand.present),
-    expected: rounded(demand.expected),
-    upper: rounded(demand.upper),
-    serviceSeconds: rounded(serviceSeconds),
+    present: significant(demand.present, 3),
+    expected: significant(demand.expected, 3),
+    upper: significant(demand.upper, 3),
+    serviceSeconds: significant(serviceSeconds, 3),
     horizonSeconds: Math.round(settings.horizonSeconds),
   };
   const why = explain(by, demand, asked, rules);

@@ -1,14 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Model of the environment: it changes the load, causes one problem at a time, and one fault while that is being healed. */
+
+import { counted } from '../../domain/format.ts';
 import type { Snapshots } from './snapshots.ts';
-import {
-  type Actor,
-  type Outage,
-  type Problem,
-  replicasText,
-  type State,
-  type Step,
-} from './state.ts';
+import type { Actor, Outage, Problem, State, Step } from './state.ts';
 import { type World, ZONES } from './world.ts';
 
 const step = (to: State, event: () => string): Step => ({
@@ -29,7 +24,7 @@ export const loadActor =
         step({ ...state, load }, () =>
           load === 0
             ? 'the load falls to zero'
-            : `the load ${load > state.load ? 'rises' : 'falls'} to what needs ${replicasText(load)}`,
+            : `the load ${load > state.load ? 'rises' : 'falls'} to what needs ${counted(load, 'replica')}`,
         ),
       );
 

@@ -6,11 +6,13 @@
  * Source: kubernetes, pkg/controller/podautoscaler/horizontal.go. An HPA enforces its bounds before it reads a metric,
  * and reads none while another HPA selects the same pods (`validateAndParseSelector`).
  */
+
+import { counted } from '../../domain/format.ts';
 import type { ReplicaOwner } from '../../domain/scaling.ts';
 import { at, listAt, textAt } from '../../objects/raw-json.ts';
 import { SCALERS, scalerAsOwner } from '../../objects/replica-owner.ts';
 import type { Manifest } from '../manifest.ts';
-import { type Actor, replicasText, type State, type Step } from './state.ts';
+import type { Actor, State, Step } from './state.ts';
 import { MAX_REPLICAS, type World } from './world.ts';
 
 /** An HPA or a ScaledObject. */
@@ -118,7 +120,8 @@ const wishOf = (scaler: Autoscaler, state: State, isAmbiguous: boolean): Wish | 
 export const scalingStep = (world: World, state: State, actor: string, wish: Wish): Step[] => {
   const replicas = Math.min(wish.replicas, MAX_REPLICAS);
   if (replicas === state.replicas) return [];
-  const event = () => `scales from ${state.replicas} to ${replicasText(replicas)}: ${wish.why}`;
+  const event = () =>
+    `scales from ${state.replicas} to ${counted(replicas, 'replica')}: ${wish.why}`;
   return [{ to: scaled(world, state, replicas), label: { actor, event } }];
 };
 

@@ -99,6 +99,3 @@ export const cachedBy = <T>(key: (state: State) => string, compute: (state: Stat
     return results.get(id) as T;
   };
 };
-
-/** Writes `1 replica` or `3 replicas`. */
-export const replicasText = (count: number): string => `${count} replica${count === 1 ? '' : 's'}`;

@@ -4,13 +4,14 @@
  * who caused it, and what a fault would break even without an action counts against nobody.
  */
 import { durationMs } from '../../domain/duration.ts';
+import { counted } from '../../domain/format.ts';
 import type { InvariantResult } from '../../safety/invariant.ts';
 import { traceTo } from '../../theory/checking/search.ts';
 import { quorumOf } from '../../theory/quorum/classify.ts';
 import type { Field, Rule } from '../finding.ts';
 import { policyActor } from '../model/healing.ts';
 import type { Model } from '../model/model.ts';
-import { type Problem, replicasText, type State } from '../model/state.ts';
+import type { Problem, State } from '../model/state.ts';
 import {
   type Explored,
   type Property,
@@ -65,7 +66,7 @@ const blameSize = ({ rule, resultIn }: Requirement, state: State, model: Model):
       rule === 'QuorumLost'
         ? ['autoscalers', 'size']
         : [isTooMany ? 'maximum' : 'size', 'enforcement'],
-    subject: `${isScaled ? 'scaling to' : 'having'} ${replicasText(replicas)}`,
+    subject: `${isScaled ? 'scaling to' : 'having'} ${counted(replicas, 'replica')}`,
   };
 };
 

@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 /** What the properties find, before a fix has been searched for. */
+
+import { counted } from '../../domain/format.ts';
 import type { Graph, Trace } from '../../theory/checking/search.ts';
 import type { Counterexample, Finding, ObjectId } from '../finding.ts';
 import type { Model } from '../model/model.ts';
-import { type Label, replicasText, type State } from '../model/state.ts';
+import type { Label, State } from '../model/state.ts';
 
 /** A model with its reachable states. */
 export interface Explored {
@@ -64,7 +66,10 @@ export const storyOf = (
   ...endings: Counterexample['steps']
 ): Counterexample => ({
   steps: [
-    { actor: workloadText(model), event: `runs with ${replicasText(model.initial.replicas)}` },
+    {
+      actor: workloadText(model),
+      event: `runs with ${counted(model.initial.replicas, 'replica')}`,
+    },
     ...moves.map(({ label }) => ({ actor: label.actor, event: label.event() })),
     ...endings,
   ],

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 import { z } from 'zod';
 import type { UnixMs } from '../../../domain/clock.ts';
+import { percent } from '../../../domain/format.ts';
 import type { RecordedFault } from '../../../domain/open-fault.ts';
 import { SeasonalBaseline } from '../../../theory/series/seasonal-baseline.ts';
 import { baselineSchema } from '../../learned/schemas.ts';
@@ -12,7 +13,7 @@ import {
   type WorkloadView,
 } from '../../symptom.ts';
 import { Blocks } from '../../symptoms/blocks.ts';
-import { Excess, percent, WORSE } from '../../symptoms/excess.ts';
+import { Excess, WORSE } from '../../symptoms/excess.ts';
 import { Backfill } from '../../symptoms/history.ts';
 import { shareFalls } from '../../symptoms/rechecks.ts';
 import { NO_REQUESTS, SliceReader } from '../../symptoms/slice-reader.ts';

@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 import type { UnixMs } from '../../../domain/clock.ts';
+import { latencyText, percent } from '../../../domain/format.ts';
 import type { Slice } from '../../../knowledge/workloads/slices.ts';
 import type { Tally } from '../../../knowledge/workloads/tally.ts';
 import { SeasonalBaseline } from '../../../theory/series/seasonal-baseline.ts';
 import type { Finding } from '../../symptom.ts';
-import { Excess, percent, took } from '../../symptoms/excess.ts';
+import { Excess } from '../../symptoms/excess.ts';
 import { MEAN, type Statistic, type Yardstick } from '../../symptoms/statistics.ts';
 
 /** One statistic of a workload's durations, what is usual for it, and its alarms. */
@@ -49,7 +50,7 @@ export class DurationTest {
   describe({ usualMs, boundMs }: Yardstick): Required<Pick<Finding, 'summary' | 'measures'>> {
     const { statistic, excess } = this;
     const name = statistic === MEAN ? 'the mean duration' : statistic.name;
-    const usual = `${this.#isUsualWide ? 'at most ' : ''}${took(usualMs)}`;
+    const usual = `${this.#isUsualWide ? 'at most ' : ''}${latencyText(usualMs)}`;
     const levels = { ...(!this.#isUsualWide && { usualMs }), boundMs };
     if (excess.state === 'fine')
       return {
@@ -62,9 +63,9 @@ export class DurationTest {
       ...(latencyMs !== null && { latencyMs }),
       [`${statistic.name}BoundMs`]: boundMs,
     };
-    const level = `${name} is ${latencyMs === null ? '' : `${took(latencyMs)}, `}usually ${usual}`;
+    const level = `${name} is ${latencyMs === null ? '' : `${latencyText(latencyMs)}, `}usually ${usual}`;
     if (statistic === MEAN) return { summary: level, measures };
-    const slow = `${percent(excess.share)} of requests take over ${took(boundMs)}`;
+    const slow = `${percent(excess.share)} of requests take over ${latencyText(boundMs)}`;
     return {
       summary: latencyMs === null ? `${slow}; ${level}` : `${level}; ${slow}`,
       measures: { ...measures, slowShare: excess.share },

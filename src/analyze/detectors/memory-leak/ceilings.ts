@@ -12,6 +12,7 @@ import type { UnixMs } from '../../../domain/clock.ts';
 import { humanDuration } from '../../../domain/duration.ts';
 import { type ContainerFacts, containerKey } from '../../../domain/entity.ts';
 import type { Evidence } from '../../../domain/evidence.ts';
+import { mib } from '../../../domain/format.ts';
 import { HEAP_RUNTIMES, type HeapCeiling, type HeapRuntime } from '../../../domain/heap-ceiling.ts';
 import type { ContainerView, KnowledgeView, PodLevel } from '../../../knowledge/view.ts';
 import type { WindowSpec } from '../../../knowledge/windows/bucket-frame.ts';
@@ -20,7 +21,6 @@ import { chooseMemorySource, type MemorySource } from '../../memory-source.ts';
 import { LEAK_CLASSES } from './assess.ts';
 import { LiveHeap } from './live-heap.ts';
 import { evidenceOfPace } from './pace.ts';
-import { mib } from './report.ts';
 import { TemplateHistory } from './template-history.ts';
 import { neededMs, usualReplacementMs } from './urgency.ts';
 
@@ -79,7 +79,7 @@ const diedOfFullHeap = (run: Run, end: ContainerFacts['lastTermination']): boole
   run.high.bytes > CRASH.level * run.ceiling.bytes &&
   end.finishedAtMs - run.high.atMs < CRASH.lastPart * (end.finishedAtMs - run.firstSeenMs);
 
-const nameOf = ({ setting, bytes }: HeapCeiling): string => `${mib(bytes)} (${setting})`;
+const nameOf = ({ setting, bytes }: HeapCeiling): string => `${mib(bytes, 2)} (${setting})`;
 
 const excused = (evidence: Evidence, { ceiling }: Run): Evidence => ({
   ...evidence,
@@ -129,7 +129,7 @@ const heapEvidence = (
   const withinMs = neededMs(replacementMs, gauge.sampleIntervalMs);
   const pace = heap.fillsWithin(withinMs, nowMs);
   if (pace === null) return null;
-  const summary = `the heap after garbage collection has grown to ${mib(pace.floorBytes)} of its ceiling of ${nameOf(ceiling)}; out of memory in about ${humanDuration(pace.leftMs)}`;
+  const summary = `the heap after garbage collection has grown to ${mib(pace.floorBytes, 2)} of its ceiling of ${nameOf(ceiling)}; out of memory in about ${humanDuration(pace.leftMs)}`;
   const evidence = evidenceOfPace(
     trend,
     { ...pace, floorBytes: gauge.newestValue },

@@ -5,14 +5,9 @@
 import type { UnixMs } from '../../../domain/clock.ts';
 import { humanDuration } from '../../../domain/duration.ts';
 import type { ContainerFacts } from '../../../domain/entity.ts';
+import { mib } from '../../../domain/format.ts';
 import { studentTQuantile } from '../../../theory/series/distributions.ts';
 import type { Assessment } from './assess.ts';
-
-const MIB = 1_048_576;
-
-/** Formats bytes for a message. */
-export const mib = (bytes: number): string =>
-  `${(bytes / MIB).toFixed(bytes < 10 * MIB ? 2 : 0)} MiB`;
 
 /** What the figures of one container are made of, besides the assessment. */
 export interface ReportContext {
@@ -73,8 +68,8 @@ export const summarise = (found: Assessment, context: ReportContext): string => 
   const soonest = humanDuration(time.lower80 * context.resolutionMs);
   const middle = humanDuration(time.median * context.resolutionMs);
   const growth =
-    `${what} by ${mib(hourly)} an hour at ${mib(found.floorBytes)} of ` +
-    `${mib(context.limitBytes)}; out of memory in about ${middle}, unlikely before ${soonest}`;
+    `${what} by ${mib(hourly, 2)} an hour at ${mib(found.floorBytes, 2)} of ` +
+    `${mib(context.limitBytes, 2)}; out of memory in about ${middle}, unlikely before ${soonest}`;
   if (risk === 'none') return `${growth}; too early to distinguish from a warm-up`;
   return context.confirmations >= context.needed
     ? growth

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Describes the race of one route. */
 import type { ConcurrencyFinding } from '../../../domain/concurrency.ts';
+import { counted } from '../../../domain/format.ts';
 import type { DatabaseStep } from '../../../knowledge/concurrency/observed.ts';
 import { interleavingOf } from '../../symptoms/request-order.ts';
 import type { RouteRace } from './overlaps.ts';
@@ -63,7 +64,7 @@ export const findingOf = (
   return {
     kind: 'LostUpdate',
     subject: route,
-    summary: `${pairs} ${pairs === 1 ? 'pair' : 'pairs'} of concurrent requests to ${route} ${did}`,
+    summary: `${counted(pairs, 'pair')} of concurrent requests to ${route} ${did}`,
     certainty: doubts.length === 0 ? 'Proven' : 'Suspected',
     caveat: [...doubts, harm].join(' '),
     interleaving: interleavingOf(

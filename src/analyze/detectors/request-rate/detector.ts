@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 import { z } from 'zod';
 import type { UnixMs } from '../../../domain/clock.ts';
+import { significant } from '../../../domain/format.ts';
 import type { RecordedFault } from '../../../domain/open-fault.ts';
 import { WARM_UP } from '../../../domain/warm-up.ts';
 import type { CountedStep } from '../../../knowledge/requests/read-ledger.ts';
@@ -30,8 +31,6 @@ const LEAST_PER_SECOND = 1;
 const NEW_LEVEL_MS = 3_600_000;
 const SILENCE_MS = 30_000;
 const ALL_SCRAPED_MS = 60_000;
-
-const rate = (perSecond: number): number => Number(perSecond.toPrecision(2));
 
 /** Returns ln of how much likelier a count is with each fault than without. */
 const ratiosOf = (
@@ -92,7 +91,7 @@ class RateTest {
       };
     const perSecond = this.#perSecond;
     const told = {
-      summary: `${rate(perSecond)} requests per second, usually ${rate(usual.low)} to ${rate(usual.high)}`,
+      summary: `${significant(perSecond, 2)} requests per second, usually ${significant(usual.low, 2)} to ${significant(usual.high, 2)}`,
       seen,
       measures: { perSecond, usualLowPerSecond: usual.low, usualHighPerSecond: usual.high },
     };

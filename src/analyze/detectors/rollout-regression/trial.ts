@@ -2,13 +2,14 @@
 import type { UnixMs } from '../../../domain/clock.ts';
 import { humanDuration } from '../../../domain/duration.ts';
 import type { ContainerFacts } from '../../../domain/entity.ts';
+import { latencyText, percent } from '../../../domain/format.ts';
 import { PROGRESS_DEADLINE_MS } from '../../../domain/workload-kinds.ts';
 import type { Slice } from '../../../knowledge/workloads/slices.ts';
 import type { Tally } from '../../../knowledge/workloads/tally.ts';
 import type { Finding } from '../../symptom.ts';
 import { BLOCK } from '../../symptoms/blocks.ts';
 import { crashText, hasRun } from '../../symptoms/crashes.ts';
-import { Excess, gravest, percent, took, WORSE } from '../../symptoms/excess.ts';
+import { Excess, gravest, WORSE } from '../../symptoms/excess.ts';
 import { MEAN, STATISTICS } from '../../symptoms/statistics.ts';
 import type { Conduct } from './conduct.ts';
 import { Course, type Fault, type Origin } from './course.ts';
@@ -222,8 +223,8 @@ export class Trial {
         classification: 'slow',
         summary:
           statistic === MEAN
-            ? `its requests take ${took(slowMs)} on average, against ${took(MEAN.levelMs(before))}`
-            : `${percent(excess.share)} of its requests take over ${took(boundMs)}, against ${percent(before.shareAbove(boundMs))}`,
+            ? `its requests take ${latencyText(slowMs)} on average, against ${latencyText(MEAN.levelMs(before))}`
+            : `${percent(excess.share)} of its requests take over ${latencyText(boundMs)}, against ${percent(before.shareAbove(boundMs))}`,
         measures: {
           ...{ boundMs, limitShare: statistic.limit, ...buildsUp(excess) },
           ...(statistic === MEAN ? { meanMs: slowMs } : { slowShare: excess.share }),

@@ -1,12 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 import type { UnixMs } from '../../../domain/clock.ts';
+import { latencyText, percent } from '../../../domain/format.ts';
 import type { RecordedFault } from '../../../domain/open-fault.ts';
 import type { Slice } from '../../../knowledge/workloads/slices.ts';
 import type { Tally } from '../../../knowledge/workloads/tally.ts';
 import { ShareAlarm } from '../../../theory/series/alarm.ts';
 import { type Finding, faultKey, type Recheck } from '../../symptom.ts';
 import { BLOCK } from '../../symptoms/blocks.ts';
-import { Excess, percent, took } from '../../symptoms/excess.ts';
+import { Excess } from '../../symptoms/excess.ts';
 import { observedFor, shareFalls, TWO_EXPORTS_MS } from '../../symptoms/rechecks.ts';
 
 /** Slow is so many times its usual duration, and so much more. */
@@ -118,7 +119,7 @@ export class Statement {
     const { usualMs } = this;
     const { state, sinceMs, share } = this.#repeated;
     const { most, traceIds } = this.#repeats;
-    const usually = usualMs === null ? '' : `, usually ${took(usualMs)}`;
+    const usually = usualMs === null ? '' : `, usually ${latencyText(usualMs)}`;
     const failing = this.#failedShare > 0 ? `, and ${percent(this.#failedShare)} fail` : '';
     const waits = CONNECTS.test(this.#text);
     return [
@@ -126,7 +127,7 @@ export class Statement {
         ...this.#slow.found,
         classification: waits ? 'pool-exhausted' : 'slow-query',
         key: this.#text,
-        summary: `${waits ? 'getting a connection' : `\`${this.#text}\``} takes ${took(this.#slowMs)}${usually}${failing}`,
+        summary: `${waits ? 'getting a connection' : `\`${this.#text}\``} takes ${latencyText(this.#slowMs)}${usually}${failing}`,
         measures: {
           durationMs: this.#slowMs,
           boundMs: this.#boundMs,

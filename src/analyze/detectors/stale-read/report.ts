@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Describes a replica that lags. */
 import type { ConcurrencyFinding } from '../../../domain/concurrency.ts';
+import { counted, latencyText } from '../../../domain/format.ts';
 import type { Replica } from '../../../knowledge/concurrency/replica-lags.ts';
-import { took } from '../../symptoms/excess.ts';
 import { interleavingOf } from '../../symptoms/request-order.ts';
 import type { EarlyRead } from './early-reads.ts';
 
@@ -31,8 +31,9 @@ export const findingOf = (
   podNames: ReadonlyMap<string, string>,
 ): ConcurrencyFinding => {
   const name = replica.pod?.pod.name ?? replica.address;
-  const bound = brokenBoundMs === null ? '' : `, more than the allowed ${took(brokenBoundMs)}`;
-  const lags = `replica ${name}, which is read at ${server}, lags by ${took(lagMs)}${bound}`;
+  const bound =
+    brokenBoundMs === null ? '' : `, more than the allowed ${latencyText(brokenBoundMs)}`;
+  const lags = `replica ${name}, which is read at ${server}, lags by ${latencyText(lagMs)}${bound}`;
   const certainty = brokenBoundMs === null ? 'Suspected' : 'Proven';
   const finding = { kind: 'StaleRead', subject: name, certainty, remedies: REMEDIES } as const;
   if (example === null) return { ...finding, summary: lags };
@@ -40,7 +41,7 @@ export const findingOf = (
   const table = read.step.form.tables[0];
   return {
     ...finding,
-    summary: `${lags}; ${reads} ${reads === 1 ? 'read' : 'reads'} came sooner after a write, such as one of ${table} after ${took(ageMs)}`,
+    summary: `${lags}; ${counted(reads, 'read')} came sooner after a write, such as one of ${table} after ${latencyText(ageMs)}`,
     caveat: `Spans carry no values, so stale reads are inferred from the lag.${isSampled ? ' Traces are sampled, so most are not seen.' : ''}`,
     interleaving: interleavingOf(
       [write.request, read.request],

@@ -3,6 +3,7 @@ import { z } from 'zod';
 import { durationFrom } from '../../../api/scalars.ts';
 import type { UnixMs } from '../../../domain/clock.ts';
 import { durationMs, humanDuration } from '../../../domain/duration.ts';
+import { percent } from '../../../domain/format.ts';
 import type { RecordedFault } from '../../../domain/open-fault.ts';
 import type { PodLevel } from '../../../knowledge/view.ts';
 import { amount, text as textSchema } from '../../learned/schemas.ts';
@@ -14,7 +15,6 @@ import {
   type Watch,
   type WorkloadView,
 } from '../../symptom.ts';
-import { percent } from '../../symptoms/excess.ts';
 import { observedFor, TWO_EXPORTS_MS } from '../../symptoms/rechecks.ts';
 import { Fill, fillSchema, type Limits, stopsFilling } from './fill.ts';
 

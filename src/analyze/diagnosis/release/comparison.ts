@@ -3,11 +3,11 @@
 import type { UnixMs } from '../../../domain/clock.ts';
 import { humanDuration } from '../../../domain/duration.ts';
 import type { ContainerFacts } from '../../../domain/entity.ts';
+import { latencyText, percent } from '../../../domain/format.ts';
 import { WARM_UP } from '../../../domain/warm-up.ts';
 import type { FaultSeries } from '../../../knowledge/workloads/rollout-requests.ts';
 import type { PodShare } from '../../../knowledge/workloads/slices.ts';
 import { type Contrast, contrastOf, shareOf } from '../../../theory/inference/contrast.ts';
-import { percent, took } from '../../symptoms/excess.ts';
 import type { ReleaseFacts } from './facts.ts';
 
 /** Crashes that are further apart are unrelated. */
@@ -113,7 +113,7 @@ const sparedPod = (facts: ReleaseFacts, { slowerThanMs }: FaultSeries, share: nu
 };
 
 const describe = ({ slowerThanMs, periods }: FaultSeries, contrast: Contrast): string => {
-  const does = slowerThanMs === null ? 'fail' : `take over ${took(slowerThanMs)}`;
+  const does = slowerThanMs === null ? 'fail' : `take over ${latencyText(slowerThanMs)}`;
   const own = `${percent(shareOf(contrast.faulty))} of the new pods' requests ${does}`;
   const other = percent(shareOf(contrast.compared));
   const firstMs = periods.find((each) => each.own.count > 0)?.fromMs ?? contrast.fromMs;

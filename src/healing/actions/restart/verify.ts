@@ -10,6 +10,7 @@
 import type { HealingActionSpec } from '../../../api/healing-action.ts';
 import type { UnixMs } from '../../../domain/clock.ts';
 import { durationMs, humanDuration } from '../../../domain/duration.ts';
+import { wholeMib } from '../../../domain/format.ts';
 import type { ObservedPod } from '../../../objects/pod-facts.ts';
 
 /** A signal is fresh within this many ms, or three observed intervals if that is more. */
@@ -160,8 +161,6 @@ const missingData = (facts: ReplacementFacts, found: Headroom | null): string | 
   return found === null ? 'the headroom cannot be computed: a measurement is missing' : null;
 };
 
-const mebibytes = (bytes: number): string => `${Math.round(bytes / 2 ** 20)} MiB`;
-
 /** Evaluates one verification check. */
 export const evaluateReplacement = (facts: ReplacementFacts): ReplacementResult => {
   const wrong = evaluatePod(facts);
@@ -182,7 +181,7 @@ export const evaluateReplacement = (facts: ReplacementFacts): ReplacementResult 
   }
   const lasts =
     leftMs !== null && Number.isFinite(leftMs) ? `, enough for ${humanDuration(leftMs)}` : '';
-  const compared = `${mebibytes(found.now)} below its limit${lasts}; the previous pod started with ${mebibytes(found.before)}`;
+  const compared = `${wholeMib(found.now)} below its limit${lasts}; the previous pod started with ${wholeMib(found.before)}`;
   return found.now + found.leakedAgain >= MIN_HEADROOM * found.before
     ? end('Succeeded', 'Effective', `Ready throughout, with ${compared}`, leftMs)
     : end('Failed', 'Ineffective', `the replacement has only ${compared}`, leftMs);

@@ -3,6 +3,8 @@
  * Reads the demand of a service from a CSV file, as Grafana, Prometheus or a spreadsheet write it: one column
  * of times and one of requests a second. What a file leaves open is asked, not guessed.
  */
+
+import { counted } from '../../../domain/format.ts';
 import { readFigure, secondsInHeader, styleOf, TraceError } from './figures.ts';
 import { decodeText, splitTable, type TableRow } from './table.ts';
 import { readTimes } from './times.ts';
@@ -137,8 +139,6 @@ const figureColumn = (
   throw new TraceError(`several columns are numeric: choose the one with the requests: ${names}`);
 };
 
-const rowsOf = (count: number): string => (count === 1 ? '1 row' : `${count} rows`);
-
 interface Point {
   readonly at: number;
   readonly value: number;
@@ -151,7 +151,8 @@ const inOrder = (points: readonly Point[], notes: string[]): Point[] => {
   if (again > 0.1 * points.length) {
     throw new TraceError('the same times occur more than once: export one series, or their sum');
   }
-  if (again > 0) notes.push(`skipped because a later row has the same time: ${rowsOf(again)}`);
+  if (again > 0)
+    notes.push(`skipped because a later row has the same time: ${counted(again, 'row')}`);
   return [...byTime.values()].sort((a, b) => a.at - b.at);
 };
 
@@ -208,7 +209,7 @@ export const readTrace = (bytes: Uint8Array, options: TraceOptions = {}): Trace 
     .filter(({ at, value }) => Number.isFinite(at) && value >= 0 && Number.isFinite(value));
   const dropped = column.cells.length - points.length + table.others;
   if (dropped > 0)
-    notes.push(`skipped because the time or the value is missing: ${rowsOf(dropped)}`);
+    notes.push(`skipped because the time or the value is missing: ${counted(dropped, 'row')}`);
   const ordered = inOrder(points, notes);
   checkTimes(ordered, notes);
   if (counts) notes.push(`${nameOf(column)} is a counter: its rate was used`);
