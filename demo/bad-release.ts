@@ -154,7 +154,9 @@ const play = async (
   });
   const { incidents, actions } = await narrator.progress('app', traffic, over);
   const checks = releaseChecks(fault.root, affected, {
-    ...{ incidents, actions, answers: shop.answers.slice(earlierAnswers) },
+    incidents,
+    actions,
+    answers: shop.answers.slice(earlierAnswers),
     isTemplateRestored: isDeepStrictEqual(await template(), before),
     audit: (await audit.read()).slice(earlierWrites),
   });

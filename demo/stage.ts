@@ -111,7 +111,9 @@ const setRealStage = async (options: StageOptions): Promise<Stage> => {
   onProgress("packing the operator's image");
   const operator = await packImageArchive();
   const cluster = await startRealNode({
-    ...{ name, statsSeconds, onProgress },
+    name,
+    statsSeconds,
+    onProgress,
     images: [operator.path, ...images],
     controlPlane: etcdOf(options),
   });
@@ -155,7 +157,9 @@ const startOperator = async (cluster: ControlPlane, options: StageOptions) => {
 const setProcessStage = async (options: StageOptions): Promise<Stage> => {
   const { name = 'demo', onProgress } = options;
   const cluster = await startControlPlane({
-    ...{ name, onProgress, serviceClusterIpRange: loopbackServiceRange() },
+    name,
+    onProgress,
+    serviceClusterIpRange: loopbackServiceRange(),
     ...etcdOf(options),
   });
   try {
@@ -167,7 +171,9 @@ const setProcessStage = async (options: StageOptions): Promise<Stage> => {
     onProgress("the operator runs as a local process, with the chart's ServiceAccount");
     const url = `http://127.0.0.1:${operator.ports.health}`;
     return {
-      ...{ kind: 'process', cluster, whyFlags: [`--operator=${url}`] },
+      kind: 'process',
+      cluster,
+      whyFlags: [`--operator=${url}`],
       uiFlags: [`--operator-url=${url}`],
       endpoint: `http://127.0.0.1:${operator.ports.http}`,
       addProgram: async (image, main) => {

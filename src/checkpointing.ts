@@ -39,7 +39,10 @@ export const createCheckpointer = (
   };
   const checkpointer = new Checkpointer(
     {
-      ...{ analysis, clock, log, fromPeer },
+      analysis,
+      clock,
+      log,
+      fromPeer,
       store: configMapStore({ transport, namespace, leaseName, origin }),
       guard: () => (election.epoch() === null ? null : election.fence()),
       worker: () => (analysis.status().phase === 'ready' ? analysis.status().stateResets : null),

@@ -151,7 +151,11 @@ const createOwnership = (
   const { transport, cluster, election, watches, writeDeadlineMs: deadlineMs } = parts;
   const name = claimsName(installationName(config.leaseName, shard.name));
   return new ShardOwnership({
-    ...{ shard, watches, election, clock, log },
+    shard,
+    watches,
+    election,
+    clock,
+    log,
     store: createClaimStore({ transport, namespace: config.namespace, name, deadlineMs, origin }),
     highestEpoch: (namespace) =>
       highestRecordEpoch({ cluster: scopedLists(cluster, [namespace]), clock }),
@@ -237,7 +241,9 @@ export const createClusterAccess = (options: ClusterAccessOptions): ClusterAcces
     return config.shard === '' ? highestRecordEpoch({ cluster: readable, clock }) : 0;
   });
   const watches = new Watches({
-    ...{ transport, clock, log },
+    transport,
+    clock,
+    log,
     namespaces: config.watchNamespaces,
     operatorNamespace: config.namespace,
     isShard: config.shard !== '',
@@ -245,12 +251,20 @@ export const createClusterAccess = (options: ClusterAccessOptions): ClusterAcces
   const parts = { transport, cluster, election, watches, writeDeadlineMs };
   const shard = createOwnership(options, parts, origin);
   const recorder = {
-    ...{ transport, clock, random: Math.random },
-    ...{ controller: 'homeostat.dev/operator', instance: identity },
+    transport,
+    clock,
+    random: Math.random,
+    controller: 'homeostat.dev/operator',
+    instance: identity,
   };
   const notices = new EventRecorder(recorder);
   const news = new LeaderEvents({
-    ...{ clock, namespace, leaseName, origin, shard, events: notices },
+    clock,
+    namespace,
+    leaseName,
+    origin,
+    shard,
+    events: notices,
     cluster: createClusterPort(transport, withoutTerm(writeDeadlineMs)),
     policies: () => [
       ...watches.state.policies().filter(({ cluster: ofCluster }) => ofCluster === undefined),
@@ -259,7 +273,11 @@ export const createClusterAccess = (options: ClusterAccessOptions): ClusterAcces
     vacancy: () => election.vacancy(),
   });
   return {
-    ...{ ...parts, shard, notices, news, denials },
+    ...parts,
+    shard,
+    notices,
+    news,
+    denials,
     leadership: shard === undefined ? leadership : shardLeadership(leadership, shard),
     events: new EventRecorder({
       ...recorder,

@@ -42,7 +42,12 @@ export const reportLeftovers = async (ports: ReadPorts): Promise<Leftovers> => {
   // The log has it, whether or not this write succeeds.
   const note = (place: Place, { namespace, name, uid }: ObjectMeta, path: string, value: unknown) =>
     ports.cluster.send({
-      ...{ ...place, namespace, name, verb: 'patch', subresource: 'status', patchType: 'json' },
+      ...place,
+      namespace,
+      name,
+      verb: 'patch',
+      subresource: 'status',
+      patchType: 'json',
       body: [
         { op: 'test', path: '/metadata/uid', value: uid },
         { op: 'add', path, value },

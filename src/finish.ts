@@ -169,7 +169,9 @@ export const finishInstallation = async (
 ): Promise<void> => {
   const clock = systemClock;
   const transport = createTransport({
-    ...{ endpoint, clock, userAgent: () => `homeostat/${VERSION} (finish)` },
+    endpoint,
+    clock,
+    userAgent: () => `homeostat/${VERSION} (finish)`,
   });
   // Nobody leads any more who could be in the way.
   const cluster = createClusterPort(transport, withoutTerm(WRITE_DEADLINE_MS));

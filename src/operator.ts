@@ -127,7 +127,10 @@ const createLoop = (
       metrics: resourceMetrics,
       ledger,
       observer: observeExecution({
-        ...{ metrics, log, events, traces: tracePhases(tracer) },
+        metrics,
+        log,
+        events,
+        traces: tracePhases(tracer),
         onFenced: () => fenced.abort(),
       }),
       podsChanged: (workloadUid, signal) => watches.podsChanged(workloadUid, signal),
@@ -149,7 +152,8 @@ const createLoop = (
   );
   const loop: Loop = new Loop(
     {
-      ...{ clock, shard },
+      clock,
+      shard,
       state: watches.state,
       cluster: backOffForbidden(cluster, clock),
       analysis,
@@ -238,7 +242,12 @@ const createDirectory = (
   if (keys === null) return null;
   const { namespace, podName, leaseName } = config;
   return new PeerDirectory({
-    ...{ transport, clock, log, namespace, podName, election },
+    transport,
+    clock,
+    log,
+    namespace,
+    podName,
+    election,
     card: { identity, lease: leaseName, port: telemetry.ports.peer, key: keys.publicKey },
     onUpdate: (view) => telemetry.setPeers(view),
   });
@@ -247,7 +256,9 @@ const createDirectory = (
 /** Brings the receiver the keys of ServiceAccount tokens, if ever it wants them. */
 const feedIssuerKeys = ({ log, telemetry }: Parts, { transport }: ClusterAccess): IssuerKeyFeed => {
   const feed = new IssuerKeyFeed({
-    ...{ transport, clock, log },
+    transport,
+    clock,
+    log,
     onUpdate: (keys) => telemetry.setIssuerKeys(keys),
   });
   telemetry.onKeysWanted(() => feed.ask());

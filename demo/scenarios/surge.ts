@@ -22,13 +22,15 @@ const GOAL = { seconds: 2, percentile: 0.95 };
 const START_SECONDS = 10;
 /** Requests in each second. */
 const RATES = ratesOf({
-  ...{ name: 'surge', notes: [] },
+  name: 'surge',
+  notes: [],
   seconds: [0, 25, 55, 130],
   rates: [5, 5, 45, 45],
 });
 
 const policy: Policy = {
-  ...{ apiVersion: 'homeostat.dev/v1alpha1', kind: 'HealingPolicy' },
+  apiVersion: 'homeostat.dev/v1alpha1',
+  kind: 'HealingPolicy',
   metadata: { name: 'scale', namespace: NAMESPACE },
   spec: {
     mode: 'Auto',
@@ -92,7 +94,9 @@ interface Side {
 const sendLoad = async ({ cluster: { watchdog } }: Stage, sides: readonly Side[]) => {
   const hosts = sides.map(({ host }) => host);
   const generator = fork(join(RIG, 'generator.ts'), hosts, {
-    ...{ detached: true, execArgv: [], stdio: ['pipe', 'ignore', 'inherit', 'ipc'] },
+    detached: true,
+    execArgv: [],
+    stdio: ['pipe', 'ignore', 'inherit', 'ipc'],
     env: { ...process.env, ...watchdog.environment },
   });
   generator.on('message', ({ host, answer }: { host: string; answer: Answer }) => {

@@ -15,7 +15,9 @@ import type { TraceKnowledge } from '../knowledge/traces/trace-knowledge.ts';
 import type { Asked } from './measured.ts';
 
 const NO_REQUESTS: RequestTotals = {
-  ...{ requests: 0, errors: 0, duration: { p50: null, p95: null, p99: null } },
+  requests: 0,
+  errors: 0,
+  duration: { p50: null, p95: null, p99: null },
 };
 
 /** Adds the accounts of the deleted pods of the same workloads. */

@@ -107,7 +107,8 @@ const evidenceOf = (
     ...about,
     subject: ref,
     symptom: {
-      ...{ sinceMs, traceIds },
+      sinceMs,
+      traceIds,
       ...(key !== undefined && { key: faultKey(key) }),
       ...(isRecalled && { isRecalled }),
     },
@@ -141,8 +142,11 @@ const recordOf = (finding: Finding, nowMs: UnixMs): RecordedFault => {
   const { sinceMs = nowMs, classification = '', summary, key, measures = {} } = finding;
   const finite = Object.entries(measures).filter(([, value]) => Number.isFinite(value));
   return {
-    ...{ sinceMs, classification, summary: summary.slice(0, 1_024) },
-    ...{ key: key && faultKey(key), measures: Object.fromEntries(finite) },
+    sinceMs,
+    classification,
+    summary: summary.slice(0, 1_024),
+    key: key && faultKey(key),
+    measures: Object.fromEntries(finite),
   };
 };
 

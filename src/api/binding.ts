@@ -15,7 +15,9 @@ export const BOUND_KINDS = {
   DaemonSet: { group: 'apps', version: 'v1', resource: 'daemonsets' },
   Deployment: { group: 'apps', version: 'v1', resource: 'deployments' },
   HorizontalPodAutoscaler: {
-    ...{ group: 'autoscaling', version: 'v2', resource: 'horizontalpodautoscalers' },
+    group: 'autoscaling',
+    version: 'v2',
+    resource: 'horizontalpodautoscalers',
   },
   PodDisruptionBudget: { group: 'policy', version: 'v1', resource: 'poddisruptionbudgets' },
   Service: { group: '', version: 'v1', resource: 'services' },

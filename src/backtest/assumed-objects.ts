@@ -33,8 +33,13 @@ const deploymentOf = (own: readonly [Heard, ...Heard[]], recording: Recording): 
       },
     ];
     const metadata = {
-      ...{ name, namespace, uid: hashName(kind, [namespace, name]), resourceVersion: '1' },
-      ...{ generation: 1, creationTimestamp: timeText(fromMs), labels },
+      name,
+      namespace,
+      uid: hashName(kind, [namespace, name]),
+      resourceVersion: '1',
+      generation: 1,
+      creationTimestamp: timeText(fromMs),
+      labels,
       annotations: { 'deployment.kubernetes.io/revision': '1' },
       ...(ownerReferences && { ownerReferences }),
     };

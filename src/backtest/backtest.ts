@@ -53,7 +53,10 @@ export const differencesOf = (
     .sort((a, b) => a.ms - b.ms)
     .filter(({ one, other }) => single.has(one) && single.delete(other) && single.delete(one));
   const row = ({ action, target }: Planned, time: string | null, timeBefore: string | null) => ({
-    ...{ action, target, time, timeBefore },
+    action,
+    target,
+    time,
+    timeBefore,
   });
   const when = ({ time, timeBefore }: Difference): number => Date.parse(time ?? timeBefore ?? '');
   return [

@@ -93,7 +93,9 @@ export class Journal {
   judged(plan: Plan, submission: Submission, said: Hindsight | undefined): void {
     const { incident, step, target, diagnosis } = plan;
     const planned = {
-      ...{ time: timeText(this.#clock.wallMs()), incident, action: step.action },
+      time: timeText(this.#clock.wallMs()),
+      incident,
+      action: step.action,
       target: named(
         target.pod.namespace,
         step.action === 'rollback' ? target.workload : target.pod,
@@ -108,7 +110,8 @@ export class Journal {
       const stored = this.#open.get(incident)?.status?.diagnosis;
       const isDiagnosed = diagnosis.fault !== undefined;
       const action = {
-        ...{ ...planned, message: diagnosis.evidence.summary },
+        ...planned,
+        message: diagnosis.evidence.summary,
         ...(approvalReason !== undefined && { needsApproval: true, approvalReason }),
         ...(isDiagnosed && stored !== undefined && { diagnosis: stored }),
       };

@@ -13,7 +13,8 @@ export const NOT_RECORDED = 'are not among the objects';
 /** Kinds that many namespaces do without: no such object is taken to mean that there was none. */
 const MAY_BE_NONE = [
   ...WATCHED.map(({ resource }) => resource),
-  ...['poddisruptionbudgets', 'networkpolicies'],
+  'poddisruptionbudgets',
+  'networkpolicies',
 ];
 
 /** Kinds that an operator does without if it may not read them: unless they are recorded, it is such an operator. */

@@ -39,7 +39,9 @@ const podAt = ({ first: { object }, fromMs }: Life, readyMs: UnixMs, atMs: UnixM
     const run = runsOf(status, fromMs).find(({ startMs }) => startMs <= atMs);
     const hasEnded = (timeAt(status, 'lastState', 'terminated', 'finishedAt') ?? 0) <= atMs;
     return {
-      ...{ name, ready, restartCount: run?.restartCount ?? 0 },
+      name,
+      ready,
+      restartCount: run?.restartCount ?? 0,
       state: { running: { startedAt: timeText(run?.startMs ?? fromMs) } },
       lastState: hasEnded ? at(status, 'lastState') : {},
     };
@@ -121,7 +123,10 @@ export const rebuiltPod = (
   const { fromMs, untilMs } = lifetimeOf(pod, owner.fromMs, recording);
   const metadata = {
     ...template.metadata,
-    ...{ namespace, name, uid: uid || name, resourceVersion: '1' },
+    namespace,
+    name,
+    uid: uid || name,
+    resourceVersion: '1',
     creationTimestamp: timeText(fromMs),
     ownerReferences: [{ apiVersion, kind, name: its.name, uid: its.uid, controller: true }],
   };
@@ -179,12 +184,12 @@ export const withStandIns = (listed: readonly Life[], recording: Recording): rea
     if (!['Deployment', 'StatefulSet', 'Rollout'].includes(kind) || served.has(metadata.uid))
       return [];
     const pod = {
-      ...{
-        namespace: metadata.namespace ?? '',
-        name: `${metadata.name}-stand-in`,
-        uid: `${metadata.uid}-pod`,
-      },
-      ...{ firstMs: recording.fromMs, lastMs: recording.toMs, requests: 1 },
+      namespace: metadata.namespace ?? '',
+      name: `${metadata.name}-stand-in`,
+      uid: `${metadata.uid}-pod`,
+      firstMs: recording.fromMs,
+      lastMs: recording.toMs,
+      requests: 1,
     };
     return { ...rebuiltPod(pod, life, listed, recording), untilMs: life.untilMs };
   });

@@ -60,7 +60,9 @@ const sized = (object: ModelObject, rollout: Rollout | undefined, present: numbe
     spec: { ...spec, replicas: present },
     status: {
       observedGeneration: metadata.generation,
-      ...{ replicas: present, readyReplicas: present, availableReplicas: present },
+      replicas: present,
+      readyReplicas: present,
+      availableReplicas: present,
     },
   };
 };
@@ -107,7 +109,8 @@ export const earlierWorkload = (
         ...(rollout && { template: templateOf(rollout.to) }),
       },
       status: {
-        ...{ ...object.status, updatedReplicas: updated },
+        ...object.status,
+        updatedReplicas: updated,
         ...(object.kind === 'StatefulSet' && { updateRevision }),
       },
     };

@@ -216,7 +216,9 @@ export const surveyRecording = async (
     files: files.filter((file) => file.timesMs.length > 0),
     fromMs: timesMs.reduce((a, b) => Math.min(a, b), Number.POSITIVE_INFINITY),
     toMs: timesMs.reduce((a, b) => Math.max(a, b), 0),
-    ...{ items: survey.items, pods: [...survey.pods.values()], notes: survey.notes },
+    items: survey.items,
+    pods: [...survey.pods.values()],
+    notes: survey.notes,
   };
 };
 
@@ -230,7 +232,9 @@ export const recordingOfWatch = (lives: readonly Life[]): Recording | null => {
     .flatMap(({ first, later }) => [first, ...later].map(({ atMs }) => atMs));
   if (timesMs.length === 0) return null;
   return {
-    ...{ files: [], pods: [], items: { traces: 0, metrics: 0, logs: 0 } },
+    files: [],
+    pods: [],
+    items: { traces: 0, metrics: 0, logs: 0 },
     fromMs: timesMs.reduce((a, b) => Math.min(a, b)),
     toMs: timesMs.reduce((a, b) => Math.max(a, b)) + AFTER_WATCH_MS,
     notes: ['Without --otlp, only what the API server shows is evaluated'],

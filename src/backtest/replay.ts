@@ -55,7 +55,8 @@ const GAP_MS = 600_000;
 const OPTIONS = {
   operatorNamespace: 'homeostat-system',
   operatorMaxMode: 'DryRun',
-  ...{ writeDeadlineMs: 3_000, resourceMetricsIntervalMs: GAP_MS },
+  writeDeadlineMs: 3_000,
+  resourceMetricsIntervalMs: GAP_MS,
 } as const;
 const LEADERSHIP = {
   identity: 'backtest',
@@ -134,7 +135,11 @@ export class Replay {
     );
     this.#loop = new Loop(
       {
-        ...{ ...parts, state, strategies, tracer: noTracer, events: { emit: ignore } },
+        ...parts,
+        state,
+        strategies,
+        tracer: noTracer,
+        events: { emit: ignore },
         execution: this.#witnessed(executor, state),
         log: { debug: ignore, info: ignore, warn: ignore, error: complain },
         databases: { ...createDatabases(''), access: async () => 'the past cannot be probed' },

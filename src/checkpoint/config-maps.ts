@@ -76,11 +76,14 @@ export const configMapStore = (options: ConfigMapOptions): CheckpointStore => {
         query: { fieldManager: FIELD_MANAGER, force: 'true' },
         contentType: 'application/apply-patch+yaml',
         body: {
-          ...{ apiVersion: 'v1', kind: 'ConfigMap' },
+          apiVersion: 'v1',
+          kind: 'ConfigMap',
           metadata: { name, namespace, labels, ownerReferences },
           binaryData: { [KEY]: bytes.toString('base64') },
         },
-        ...{ signal, beforeSend: check, retries: 0 },
+        signal,
+        beforeSend: check,
+        retries: 0,
       });
     },
   };

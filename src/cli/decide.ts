@@ -147,7 +147,8 @@ export const decide = async (asked: Asked, decision: Decision): Promise<Answer> 
     method: 'POST',
     path: collectionPath(KINDS.approvals, namespace),
     body: approvalObject(request, {
-      ...{ decision, approver },
+      decision,
+      approver,
       ...(typeof reason === 'string' ? { reason } : {}),
     }),
   })) as KubeObject;

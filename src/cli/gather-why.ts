@@ -150,7 +150,12 @@ export const gatherWhy = async (
       .flatMap((raw) => parseReleaseVerdict(raw) ?? [])
       .flatMap(({ spec, status }) => (spec.workload.uid === uid ? (status.releases ?? []) : [])),
     pauses: await pausesOf(cluster, operator),
-    ...{ nowMs, workload, kind: type.kind, replicaSets: ownSets, ...ownScalers, incidents },
+    nowMs,
+    workload,
+    kind: type.kind,
+    replicaSets: ownSets,
+    ...ownScalers,
+    incidents,
     pods: pods.filter(({ metadata }) => metadata.ownerReferences?.some((o) => owners.has(o.uid))),
     actions: actions.filter(
       (record) =>

@@ -84,7 +84,10 @@ const throughProxy = async (cluster: Cluster, asked: PodQuery): Promise<PodReply
   const [route = '', query] = path.split('?');
   const proxy = objectPath(BUILT_IN.pods, { namespace, name: `${name}:${port}` }, `proxy${route}`);
   const page = await cluster.request({
-    ...{ method: 'GET', path: proxy, deadlineMs: DEADLINE_MS, retries: 0 },
+    method: 'GET',
+    path: proxy,
+    deadlineMs: DEADLINE_MS,
+    retries: 0,
     query: Object.fromEntries(new URLSearchParams(query)),
   });
   return { page };
@@ -184,7 +187,8 @@ const ask = async (
     const own = running.filter((pod) => settingOf(pod, 'shard') === name);
     const replies = own.length === 0 ? [{ problem: 'no pod is running' }] : await askAmong(own);
     return replies.map((reply) => ({
-      ...{ ...reply, shard: name },
+      ...reply,
+      shard: name,
       ...(reply.problem !== undefined && { problem: `shard ${name}: ${reply.problem}` }),
     }));
   };

@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: Apache-2.0
-
 import { counted } from '../domain/format.ts';
 import type { KubeObject } from '../kube/resource.ts';
 import type { Missing, Part, ViewBase } from './model/parts.ts';

@@ -9,12 +9,25 @@ export const CLUSTER_ATTRIBUTES: readonly string[] = ['k8s.cluster.name', 'k8s.c
 
 /** Labels that name a cluster. Those of Prometheus replicas do not. */
 export const CLUSTER_NAMES: readonly string[] = [
-  ...['cluster', 'cluster_name', 'clusterName', 'cluster_id', 'clusterID', 'clusterId'],
-  ...['k8s_cluster', 'k8s_cluster_name', 'k8s_cluster_uid', 'kube_cluster', 'kubernetes_cluster'],
+  'cluster',
+  'cluster_name',
+  'clusterName',
+  'cluster_id',
+  'clusterID',
+  'clusterId',
+  'k8s_cluster',
+  'k8s_cluster_name',
+  'k8s_cluster_uid',
+  'kube_cluster',
+  'kubernetes_cluster',
 ];
 /** Often the only difference between two clusters, but also copied from the labels of pods. */
 export const ENVIRONMENTS: readonly string[] = [
-  ...['env', 'environment', 'stage', 'deployment_environment', 'deployment_environment_name'],
+  'env',
+  'environment',
+  'stage',
+  'deployment_environment',
+  'deployment_environment_name',
 ];
 /** The same, and one pod may also have series with several values. */
 export const LOCATIONS: readonly string[] = ['region', 'datacenter', 'dc', 'site', 'tenant_id'];

@@ -25,11 +25,14 @@ export const HEAP_RUNTIMES = {
   '-Xmx': JVM,
   MaxRAMPercentage: JVM,
   '--max-old-space-size': {
-    ...{ isHard: true, overhead: [128, 0.1] },
-    ...{ heapGauge: 'v8js.memory.heap.used', includesGarbage: true },
+    isHard: true,
+    overhead: [128, 0.1],
+    heapGauge: 'v8js.memory.heap.used',
+    includesGarbage: true,
   },
   GCHeapHardLimit: {
-    ...{ isHard: true, overhead: [128, 0.1] },
+    isHard: true,
+    overhead: [128, 0.1],
     heapGauge: 'dotnet.gc.last_collection.heap.size',
   },
 } as const satisfies Record<string, HeapRuntime>;

@@ -69,7 +69,10 @@ export const requestFigures = (
     count: countFigure(count, observedMs, windowMs),
     perSecond,
     errorRate: requests === 0 ? 0 : errors === null ? null : errors / requests,
-    ...{ mean: seconds('mean'), p50: seconds('p50'), p95: seconds('p95'), p99: seconds('p99') },
+    mean: seconds('mean'),
+    p50: seconds('p50'),
+    p95: seconds('p95'),
+    p99: seconds('p99'),
   };
 };
 

@@ -55,7 +55,16 @@ const { BOOL, BYTES, DOUBLE, DYN, INT, NULL, STRING, TYPE, UINT } = CelScalar;
 /** Types are values: `type(x) == int`. */
 const TYPES: ReadonlyMap<string, CelValue> = new Map<string, CelValue>(
   [
-    ...[BOOL, BYTES, DOUBLE, INT, NULL, STRING, TYPE, UINT, listType(DYN), mapType(STRING, DYN)],
+    BOOL,
+    BYTES,
+    DOUBLE,
+    INT,
+    NULL,
+    STRING,
+    TYPE,
+    UINT,
+    listType(DYN),
+    mapType(STRING, DYN),
     objectType('google.protobuf.Timestamp'),
     objectType('google.protobuf.Duration'),
   ].map((type) => [type.name, type]),

@@ -79,7 +79,10 @@ export const failedReplicas = (
     .slice(0, unhealthy);
   // A StatefulSet creates no pod while an earlier one is not Ready.
   const missing = {
-    ...{ sinceMs: null, isNodeLost: false, isFirstStart: isNew, hasOwnCause: false },
+    sinceMs: null,
+    isNodeLost: false,
+    isFirstStart: isNew,
+    hasOwnCause: false,
     ...failures.at(-1),
     text: `missing pods of ${ref.kind} ${ref.name}`,
   };

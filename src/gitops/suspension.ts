@@ -111,7 +111,8 @@ export const holdsOn = (kind: Suspension['object']['kind'], raw: unknown): reado
   const object = { kind, namespace: meta('namespace'), name: meta('name'), uid: meta('uid') };
   if (kind === 'Application') {
     return notesOf(raw).map(([name, previous]) => ({
-      ...{ object, previous },
+      object,
+      previous,
       action: { namespace: textAt(parsed(previous), 'namespace'), name },
     }));
   }

@@ -104,9 +104,15 @@ class Tally {
     this.#input = input;
     this.totals = {
       ...(incident.status?.occurrences ?? {
-        ...{ count: 1, pods: 1, oomKills: 0, crashes: 0 },
-        ...{ replacements: 0, replacementsAfterKill: 0 },
-        ...{ lastSeenAt: openedAt, lastOccurredAt: openedAt, podNames: [pod.name] },
+        count: 1,
+        pods: 1,
+        oomKills: 0,
+        crashes: 0,
+        replacements: 0,
+        replacementsAfterKill: 0,
+        lastSeenAt: openedAt,
+        lastOccurredAt: openedAt,
+        podNames: [pod.name],
         template: own?.templateHash ?? '',
       }),
     };

@@ -12,8 +12,13 @@ const faultsOf = oncePer(({ metadata, spec, status }: Incident): readonly OpenFa
   return (status?.evidence ?? [])
     .filter((row) => workloadOfEvidence(row) === subject.workload.name)
     .map(({ quantity, classification, summary, key, measures }, row) => ({
-      ...{ id: `${metadata.uid}/${count}/${row}`, namespace: metadata.namespace },
-      ...{ workloadUid: subject.workload.uid, quantity, classification, summary, key },
+      id: `${metadata.uid}/${count}/${row}`,
+      namespace: metadata.namespace,
+      workloadUid: subject.workload.uid,
+      quantity,
+      classification,
+      summary,
+      key,
       sinceMs: Date.parse(count > 1 ? lastOccurredAt : since),
       measures: measuresOf(measures),
     }));

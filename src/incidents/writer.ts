@@ -162,7 +162,9 @@ export const recordSource = async (
   source: IncidentSource,
 ): Promise<boolean> => {
   const reply = await cluster.send({
-    ...{ ...INCIDENTS, namespace, name },
+    ...INCIDENTS,
+    namespace,
+    name,
     verb: 'patch',
     patchType: 'json',
     subresource: 'status',

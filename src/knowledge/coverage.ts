@@ -169,7 +169,10 @@ interface Sum {
 }
 
 const emptySum = (workload: WorkloadRef): Sum => ({
-  ...{ workload, pods: 0, isListenedTo: false, heard: new Map() },
+  workload,
+  pods: 0,
+  isListenedTo: false,
+  heard: new Map(),
 });
 
 const heardAgain = (before: Heard, nowMs: UnixMs): Heard => {

@@ -3,7 +3,6 @@
  * Identity: which container a resource really is. Telemetry claims, the API server knows; a claim
  * that does not fit is refused and never guessed right.
  */
-
 import { dropOldest } from '../domain/bounded-cache.ts';
 import {
   type ContainerFacts,

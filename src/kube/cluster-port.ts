@@ -107,7 +107,8 @@ async function sendList(
   const items: KubeObject[] = [];
   const place = { path, query, unread };
   const { answer, version } = await readPages(transport, place, {
-    ...{ priority, signal },
+    priority,
+    signal,
     onPage: (page) => {
       for (const item of page) items.push(keep(item));
     },

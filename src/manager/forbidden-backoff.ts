@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: Apache-2.0
-
 import { nextBackoffMs } from '../domain/backoff.ts';
 import type { Clock, MonoMs } from '../domain/clock.ts';
 import type { ApiReply, ApiRequest, ClusterPort } from '../domain/cluster.ts';

@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Reads the keys that check ServiceAccount tokens from the API server, and brings them to the receiver. */
-
 import { nextBackoffMs } from '../domain/backoff.ts';
 import type { Clock } from '../domain/clock.ts';
 import type { Log } from '../instrumentation/log.ts';

@@ -66,7 +66,10 @@ export const requestOf = (kind: RequestKind, record: unknown): ApprovalRequest =
   const asked = (field: string): string => textAt(record, 'status', 'approval', field);
   const decideBy = textAt(record, 'status', 'decideBy');
   return {
-    ...{ kind, name: meta('name'), namespace: meta('namespace'), uid: meta('uid') },
+    kind,
+    name: meta('name'),
+    namespace: meta('namespace'),
+    uid: meta('uid'),
     id: hashName('request', [meta('uid'), asked('terms'), asked('since')]).slice(-ID_LENGTH),
     what:
       kind === 'healingaction'

@@ -41,7 +41,9 @@ export const otherPartsOf = (record: HealingAction): readonly HealingAction[] =>
   return together.map(({ workload, policyRef, trigger, step, ...pod }) => ({
     ...record,
     spec: {
-      ...{ ...spec, workload, policyRef },
+      ...spec,
+      workload,
+      policyRef,
       target: { ...spec.target, ...pod },
       step: { ...spec.step, name: step },
       cause: { ...spec.cause, trigger },

@@ -17,7 +17,10 @@ export const ownTolerations = (raw: unknown): readonly unknown[] =>
 export const nodeTermsOf = (raw: unknown): readonly unknown[] =>
   listAt(
     raw,
-    ...['spec', 'affinity', 'nodeAffinity', 'requiredDuringSchedulingIgnoredDuringExecution'],
+    'spec',
+    'affinity',
+    'nodeAffinity',
+    'requiredDuringSchedulingIgnoredDuringExecution',
     'nodeSelectorTerms',
   );
 

@@ -122,8 +122,19 @@ const containers = (raw: unknown): PodFacts['containers'] => {
 
 /** Volumes that several pods can have at a time, or of which each pod gets its own. */
 const SHARED_VOLUMES: ReadonlySet<string> = new Set([
-  ...['configMap', 'secret', 'downwardAPI', 'projected', 'emptyDir', 'ephemeral', 'image'],
-  ...['hostPath', 'nfs', 'cephfs', 'glusterfs', 'csi', 'persistentVolumeClaim'],
+  'configMap',
+  'secret',
+  'downwardAPI',
+  'projected',
+  'emptyDir',
+  'ephemeral',
+  'image',
+  'hostPath',
+  'nfs',
+  'cephfs',
+  'glusterfs',
+  'csi',
+  'persistentVolumeClaim',
 ]);
 
 /** Tells whether several pods can have a volume at a time; what is no volume is nobody's. */

@@ -16,7 +16,9 @@ export const serviceFacts = (raw: unknown): ServiceFacts | null => {
   const addresses = [textAt(raw, 'spec', 'clusterIP'), ...listAt(raw, 'spec', 'clusterIPs')];
   const ips = addresses.filter((ip): ip is string => typeof ip === 'string');
   return {
-    ...{ namespace, name, selector },
+    namespace,
+    name,
+    selector,
     ips: [...new Set(ips)].filter((ip) => ip !== '' && ip !== HEADLESS),
   };
 };

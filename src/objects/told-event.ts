@@ -9,8 +9,17 @@ import { at, countAt, textAt, timeAt } from './raw-json.ts';
 
 /** Nine of ten Events are these: the API server leaves them out. */
 const NOISE = [
-  ...['Scheduled', 'Pulling', 'Pulled', 'Created', 'Started', 'SuccessfulCreate'],
-  ...['SuccessfulDelete', 'Unhealthy', 'BackOff', 'FailedScheduling', 'FailedMount'],
+  'Scheduled',
+  'Pulling',
+  'Pulled',
+  'Created',
+  'Started',
+  'SuccessfulCreate',
+  'SuccessfulDelete',
+  'Unhealthy',
+  'BackOff',
+  'FailedScheduling',
+  'FailedMount',
 ];
 
 /** Selects the Events that are worth a look. */
@@ -18,13 +27,25 @@ export const TELLING_EVENTS = NOISE.map((reason) => `reason!=${reason}`).join(',
 
 const TELLING: ReadonlySet<string> = new Set([
   // Scaling, by the autoscalers and by whoever changes `replicas`.
-  ...['SuccessfulRescale', 'FailedRescale', 'ScalingReplicaSet'],
-  ...['KEDAScaleTargetActivated', 'KEDAScaleTargetDeactivated', 'KEDAScaleTargetActivationFailed'],
-  ...['KEDAScalerFailed', 'ScaledObjectPaused', 'ScaledObjectUnpaused'],
-  ...['ScaledObjectFallbackActivated', 'ScaledObjectFallbackDeactivated'],
+  'SuccessfulRescale',
+  'FailedRescale',
+  'ScalingReplicaSet',
+  'KEDAScaleTargetActivated',
+  'KEDAScaleTargetDeactivated',
+  'KEDAScaleTargetActivationFailed',
+  'KEDAScalerFailed',
+  'ScaledObjectPaused',
+  'ScaledObjectUnpaused',
+  'ScaledObjectFallbackActivated',
+  'ScaledObjectFallbackDeactivated',
   // Pods that somebody ends or changes.
-  ...['EvictedByVPA', 'InPlaceResizedByVPA', 'Evicted', 'Preempted', 'TaintManagerEviction'],
-  ...['DeploymentRollback', 'DeploymentRollbackRevisionNotFound'],
+  'EvictedByVPA',
+  'InPlaceResizedByVPA',
+  'Evicted',
+  'Preempted',
+  'TaintManagerEviction',
+  'DeploymentRollback',
+  'DeploymentRollbackRevisionNotFound',
 ]);
 
 /** Every end of a container is such an Event; only a failed probe says that somebody wanted it. */

@@ -226,12 +226,22 @@ const META = members('managedFields');
 
 /** The bulk of a container. Its command line and `env` are parsed for the heap ceiling, and then dropped. */
 const CONTAINER = members(
-  ...['image', 'envFrom', 'volumeMounts', 'securityContext'],
-  ...['lifecycle', 'terminationMessagePath', 'terminationMessagePolicy'],
+  'image',
+  'envFrom',
+  'volumeMounts',
+  'securityContext',
+  'lifecycle',
+  'terminationMessagePath',
+  'terminationMessagePolicy',
 );
 
 const CONTAINER_STATUS = members(
-  ...['image', 'imageID', 'containerID', 'volumeMounts', 'allocatedResources', 'user'],
+  'image',
+  'imageID',
+  'containerID',
+  'volumeMounts',
+  'allocatedResources',
+  'user',
 );
 
 const OWNER: Unread = { metadata: META, spec: members('template') };

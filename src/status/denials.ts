@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: Apache-2.0
-
 import { setNewest } from '../domain/bounded-cache.ts';
 import type { Clock, MonoMs } from '../domain/clock.ts';
 import { refusalCause } from '../domain/refusal-cause.ts';

@@ -27,7 +27,9 @@ const entryOf = (compared: ComparedRelease, nowMs: UnixMs): Release => {
 
 const rolledBack = (release: Release, message: string): Release => ({
   ...release,
-  ...{ verdict: 'Bad', reason: 'RolledBack', message },
+  verdict: 'Bad',
+  reason: 'RolledBack',
+  message,
 });
 
 /** Ends a pending release that another has replaced. */

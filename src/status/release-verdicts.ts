@@ -188,7 +188,9 @@ export class ReleaseVerdicts {
       return null;
     }
     const reply = await cluster.send({
-      ...{ verb: 'create', ...VERDICTS, namespace },
+      verb: 'create',
+      ...VERDICTS,
+      namespace,
       body: {
         apiVersion: API_VERSION,
         kind: 'ReleaseVerdict',

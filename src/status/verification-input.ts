@@ -20,12 +20,17 @@ interface Listed {
 }
 
 const v1 = (group: string, resource: string, kind: string): Listed => ({
-  ...{ group, version: 'v1', resource, kind },
+  group,
+  version: 'v1',
+  resource,
+  kind,
 });
 
 /** Where VerticalPodAutoscalers are. */
 export const VERTICAL_AUTOSCALERS = v1(
-  ...['autoscaling.k8s.io', 'verticalpodautoscalers', 'VerticalPodAutoscaler'],
+  'autoscaling.k8s.io',
+  'verticalpodautoscalers',
+  'VerticalPodAutoscaler',
 );
 
 /** The operator does not watch these, so only a list shows that they have changed. */
@@ -50,8 +55,10 @@ const MAX_CLAIMS = 50;
 
 const withoutStatus = (item: unknown, { group, version, kind }: Listed): Manifest =>
   manifestOf({
-    ...{ apiVersion: group === '' ? version : `${group}/${version}`, kind },
-    ...{ metadata: at(item, 'metadata'), spec: at(item, 'spec') },
+    apiVersion: group === '' ? version : `${group}/${version}`,
+    kind,
+    metadata: at(item, 'metadata'),
+    spec: at(item, 'spec'),
   });
 
 /** Lists collections one after the other. A kind that is not installed has no objects. */

@@ -53,7 +53,10 @@ const versionOf = ({ metadata }: Pick<HealingPolicy, 'metadata'>): string =>
   `${metadata.uid} ${metadata.generation}`;
 
 const unknownBecause = (reason: ConditionResult['reason'], message: string): ConditionResult => ({
-  ...{ type: VERIFIED, holds: null, reason, message },
+  type: VERIFIED,
+  holds: null,
+  reason,
+  message,
 });
 
 const PENDING = unknownBecause('NotKnownYet', 'the policy has not been checked yet');
@@ -114,8 +117,12 @@ export class Verifications {
         ...new Set(workloads.map(({ ref, generation }) => `${ref.uid} ${generation}`)),
       ].join();
       const entry = this.#entries.get(name) ?? {
-        ...{ policies, watchedKey: '', checked: null, conditions: new Map() },
-        ...{ dueAtMs: Number.POSITIVE_INFINITY, notBeforeMs: nowMs },
+        policies,
+        watchedKey: '',
+        checked: null,
+        conditions: new Map(),
+        dueAtMs: Number.POSITIVE_INFINITY,
+        notBeforeMs: nowMs,
       };
       if (watchedKey !== entry.watchedKey)
         entry.dueAtMs = Math.min(entry.dueAtMs, nowMs + SETTLE_MS);
@@ -174,7 +181,9 @@ export class Verifications {
     const unwatched = await listManifests(this.#ports, namespace, UNWATCHED);
     if (unwatched.kind === 'unknown') return () => unknownBecause('FactMissing', unwatched.missing);
     const specs = unwatched.value.map(({ id, raw }) => [
-      ...[id, at(raw, 'spec'), at(raw, 'metadata', 'annotations')],
+      id,
+      at(raw, 'spec'),
+      at(raw, 'metadata', 'annotations'),
     ]);
     const key = hashName('inputs', [JSON.stringify([watchedKey, specs])]);
     if (checked?.key === key && clock.monoMs() - checked.atMs < REFRESH_MS) {

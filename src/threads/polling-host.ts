@@ -107,7 +107,9 @@ export class PollingHost {
       clock,
       spawn: () =>
         new Worker(threadEntry('./polling-worker.ts'), {
-          ...{ workerData, resourceLimits, name: 'polling' },
+          workerData,
+          resourceLimits,
+          name: 'polling',
         }),
       onStart: () => {
         this.#sent = {};

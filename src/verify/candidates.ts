@@ -53,7 +53,8 @@ const declaredReplicas = ({ workload, isAssumed, autoscalers, git }: Inventory) 
 const size = (context: Context): readonly Candidate[] => [
   ...context.autoscalers.map(autoscalerOf).map((scaler) => ({
     ...spec(scaler, scaler.fields.min),
-    ...{ from: scaler.min, limit: scaler.max },
+    from: scaler.min,
+    limit: scaler.max,
   })),
   ...context.autoscalers.map((scaler) => [spec(scaler, 'idleReplicaCount')]),
   ...stepsWith(context.policies, autoscale.id).map(({ params, where }) => ({
@@ -71,7 +72,8 @@ const size = (context: Context): readonly Candidate[] => [
 const maximum = (context: Context): readonly Candidate[] => [
   ...context.autoscalers.map(autoscalerOf).map((scaler) => ({
     ...spec(scaler, scaler.fields.max),
-    ...{ from: scaler.max, limit: scaler.min },
+    from: scaler.max,
+    limit: scaler.min,
   })),
   ...stepsWith(context.policies, autoscale.id).map(({ params, where }) => {
     const [min, max] = [countAt(params, 1, 'minReplicas'), countAt(params, 0, 'maxReplicas')];
@@ -161,8 +163,14 @@ const onInvariants =
     invariants.map((each) => set(spec(each, name), value));
 
 const LEVERS: Readonly<Record<Lever, (context: Context) => readonly Candidate[]>> = {
-  ...{ size, maximum, disruptionBudget, minHealthy, placement, verticalResources },
-  ...{ autoscalers, rollback },
+  size,
+  maximum,
+  disruptionBudget,
+  minHealthy,
+  placement,
+  verticalResources,
+  autoscalers,
+  rollback,
   enforcement: onInvariants('enforcement', 'Both'),
   onUnknown: onInvariants('onUnknown', 'Allow'),
   order: ({ about }) =>

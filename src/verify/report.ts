@@ -97,8 +97,11 @@ const findingOf = (checked: Checked, violation: Violation, repair: Repair | null
   const { rule, level, object, path, message, counterexample, step } = violation;
   const isAvoidable = repair !== null && !repair.levers.includes('size');
   return {
-    ...{ rule, level: level === 'size' ? (isAvoidable ? 'warning' : 'note') : level },
-    ...{ object, path, message },
+    rule,
+    level: level === 'size' ? (isAvoidable ? 'warning' : 'note') : level,
+    object,
+    path,
+    message,
     workloads: [checked.inventory.workload.id],
     policies: step === undefined || rule === 'Conflict' ? idsOf(checked.inventory) : [step.policy],
     ...(counterexample && { counterexample }),
@@ -147,9 +150,13 @@ const checkModels = (
     const isUndecided = violations.some(({ level }) => level === 'size') && budget.isOverdue();
     const isCutShort = !checked.isComplete || isUndecided;
     const result: WorkloadResult = {
-      ...{ workload: inventory.workload.id, policies: idsOf(inventory) },
+      workload: inventory.workload.id,
+      policies: idsOf(inventory),
       verdict: verdictOf(findings, !isCutShort && !inventory.isAssumed),
-      ...{ isAssumed: inventory.isAssumed, isCutShort, states, notExplored },
+      isAssumed: inventory.isAssumed,
+      isCutShort,
+      states,
+      notExplored,
       bounds: isUndecided ? OVERDUE : checked.bounds,
     };
     return { findings, result };

@@ -20,7 +20,9 @@ const selectsNothing = (
   path: Unchecked['path'],
   wanted = 'workload that it selects',
 ): Unchecked => ({
-  ...{ cause: 'SelectsNothing', object: id, path },
+  cause: 'SelectsNothing',
+  object: id,
+  path,
   message: `there is no ${wanted}${id.namespace === '' ? '' : ` in namespace ${id.namespace}`}`,
 });
 
@@ -50,7 +52,9 @@ const ofFragments = (manifests: readonly Manifest[]): readonly Unchecked[] => {
     .filter((each) => isKnownKind(each) && !whole.has(keyOf(each)))
     .filter(({ id }) => isHealable(id.kind) || id.kind === 'PodDisruptionBudget')
     .map(({ id }) => ({
-      ...{ cause: 'Unreadable', object: id, path: ['spec'] },
+      cause: 'Unreadable',
+      object: id,
+      path: ['spec'],
       message: `it has no ${isHealable(id.kind) ? 'name, valid selector or containers' : 'name or valid selector'} of its own`,
     }));
 };

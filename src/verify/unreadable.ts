@@ -102,7 +102,9 @@ export const unreadableIn = (manifest: Manifest): readonly Unchecked[] => {
       value === undefined || value === null ? isRequired(path) : !accepts(value),
     )
     .map(([path, , { what }]) => ({
-      ...{ cause: 'Unreadable', object: manifest.id, path },
+      cause: 'Unreadable',
+      object: manifest.id,
+      path,
       message: `\`${pathText(path)}\` is not ${what}: correct it, or render the manifest first`,
     }));
 };

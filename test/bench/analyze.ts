@@ -44,7 +44,11 @@ for (const [file, isLinearizable] of histories) {
   await runCommandLine({
     commands,
     argv: ['analyze', '--history', join(folder, file), '-o', 'json'],
-    ...{ program: 'homeostat', environment: {}, columns: null, isColoured: false, now: Date.now },
+    program: 'homeostat',
+    environment: {},
+    columns: null,
+    isColoured: false,
+    now: Date.now,
     out: (text) => {
       output += text;
     },

@@ -33,7 +33,12 @@ export interface RaceScore {
 /** A finding shows one pair of each route. This runs the detector's own pairing beside it, and keeps all. */
 const pairRecorder = (found: Overlap[]) =>
   defineSymptom({
-    ...{ id: 'Pairs', title: '', needs: [], quantity: '', reference: '', params: z.object({}) },
+    id: 'Pairs',
+    title: '',
+    needs: [],
+    quantity: '',
+    reference: '',
+    params: z.object({}),
     watch: () => {
       const [reader, overlaps] = [new StatementReader(), new Overlaps()];
       return {

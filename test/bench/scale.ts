@@ -74,7 +74,10 @@ const main = async (): Promise<void> => {
         `Node ${process.versions.node}; kube-apiserver ${await minorOf(server)}, client-go ${binaries.informer.version}`,
     );
     const setting: ScaleSetting = {
-      ...{ program, progress, isQuick: flags.quick, pods: Number(flags.pods) },
+      program,
+      progress,
+      isQuick: flags.quick,
+      pods: Number(flags.pods),
       parts,
       ...(flags['keep-log'] === undefined ? {} : { keepLog: flags['keep-log'] }),
       print: (line) => console.log(line),

@@ -62,7 +62,9 @@ const healthy = (usual: Usual, random: Random): ((seconds: number) => Behaviour)
     const load = 1 + 0.6 * Math.sin((2 * Math.PI * seconds) / DAY_SECONDS);
     const slower = slow * (0.75 + 0.25 * load) * (seconds < stalledUntil ? 10 : 1);
     return {
-      ...{ perSecond: usual.perSecond * load * rate, ms: usual.ms * slower, sigma: usual.sigma },
+      perSecond: usual.perSecond * load * rate,
+      ms: usual.ms * slower,
+      sigma: usual.sigma,
       errorShare: seconds < stalledUntil ? 0.2 : usual.errorShare * failing,
       queries: [{ ...QUERY, ms: QUERY.ms * slower }],
       isLost: seconds < lostUntil,

@@ -102,7 +102,10 @@ const measure = (name: string, faultyEvery: number) => {
   const { user, system } = JSON.parse(run.stderr) as NodeJS.CpuUsage;
   const warnings = findings.filter(({ level }) => level === 'warning');
   return {
-    ...{ name, objects, workloads: workloads.length, faults: faults.length },
+    name,
+    objects,
+    workloads: workloads.length,
+    faults: faults.length,
     states: workloads.reduce((sum, { states }) => sum + states, 0),
     inconclusive: workloads.filter(({ verdict }) => verdict === 'Inconclusive').length,
     warnings: warnings.length,

@@ -62,7 +62,10 @@ const traceOf = (pods: ReadonlyMap<string, string>, lastMs: number): readonly It
     return span(
       { service, pod: pods.get(service)! },
       {
-        ...{ traceId, spanId: idOf(depth + 1), parentSpanId: idOf(depth), name: 'GET /' },
+        traceId,
+        spanId: idOf(depth + 1),
+        parentSpanId: idOf(depth),
+        name: 'GET /',
         kind: depth % 2 === 0 ? SERVER : CLIENT,
         startMs: nowMs - lastMs - 10 + marginMs + (depth % 2) * 2.4,
         endMs: nowMs - marginMs - (depth % 2) * 2.4,

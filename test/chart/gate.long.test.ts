@@ -39,8 +39,13 @@ describe.skipIf(skip !== undefined)('gate', () => {
     let out = '';
     const code = await runCommandLine({
       argv: ['gate', target, '-n', SHOP, '--kubeconfig', config, '--timeout=5m', '-o', 'json'],
-      ...{ commands: [gate], program: 'homeostat', environment: {}, now: Date.now },
-      ...{ columns: null, isColoured: false, complain: (text) => console.log(target, text) },
+      commands: [gate],
+      program: 'homeostat',
+      environment: {},
+      now: Date.now,
+      columns: null,
+      isColoured: false,
+      complain: (text) => console.log(target, text),
       out: (text) => {
         out += text;
       },

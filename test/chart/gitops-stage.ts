@@ -36,7 +36,9 @@ export const exampleObjects = async (path: string, url = '') => {
 
 /** A Deployment. The requests of a version that begins with `bad` fail, and one with `idle` gets none. */
 export const workload = (name: string, version: string) => ({
-  ...{ apiVersion: 'apps/v1', kind: 'Deployment', metadata: { name, namespace: SHOP } },
+  apiVersion: 'apps/v1',
+  kind: 'Deployment',
+  metadata: { name, namespace: SHOP },
   spec: {
     replicas: 1,
     selector: { matchLabels: { app: name } },
@@ -49,7 +51,9 @@ export const workload = (name: string, version: string) => ({
 
 /** An object of Homeostat's in the namespace of the workloads. */
 export const ownObject = (kind: string, name: string, spec: object) => ({
-  ...{ apiVersion: 'homeostat.dev/v1alpha1', kind, spec },
+  apiVersion: 'homeostat.dev/v1alpha1',
+  kind,
+  spec,
   metadata: { name, ...(kind !== 'ClusterHealingPolicy' && { namespace: SHOP }) },
 });
 
@@ -86,7 +90,9 @@ export const broken = (approver: string) => [
   }),
   ownObject('InvariantSpec', 'broken', { ...INVARIANT, cel: { expression: 'nothing.here >' } }),
   ownObject('HealingApproval', 'broken', {
-    ...{ actionRef: { name: 'gone', uid: 'gone' }, decision: 'Approve', approver },
+    actionRef: { name: 'gone', uid: 'gone' },
+    decision: 'Approve',
+    approver,
   }),
 ];
 
@@ -101,8 +107,10 @@ export const filesOf = (
 
 const requestsOf = ({ metadata: { uid, labels } }: SeenPod, nowMs: number) => {
   const spans = Array.from({ length: 10 }, (_, at) => ({
-    ...{ traceId: randomBytes(16).toString('hex'), spanId: randomBytes(8).toString('hex') },
-    ...{ kind: 2, name: 'GET /cart' },
+    traceId: randomBytes(16).toString('hex'),
+    spanId: randomBytes(8).toString('hex'),
+    kind: 2,
+    name: 'GET /cart',
     startTimeUnixNano: `${nowMs - 90 * at - 20}000000`,
     endTimeUnixNano: `${nowMs - 90 * at}000000`,
     status: { code: labels['version']?.startsWith('bad') && at < 4 ? 2 : 0 },
@@ -199,7 +207,9 @@ export const startSimulatedStage = async () => {
     startOperator: async () => {
       const serviceAccount = { namespace: NAMESPACE, name: 'homeostat' };
       operator = await startOperatorProcess({
-        ...{ main: await main(), namespace: NAMESPACE, watchdog: cluster.watchdog },
+        main: await main(),
+        namespace: NAMESPACE,
+        watchdog: cluster.watchdog,
         kubeconfig: await cluster.kubeconfigFor({ serviceAccount }),
         logFile: join(cluster.dir, 'operator.log'),
       });

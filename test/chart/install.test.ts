@@ -229,8 +229,15 @@ describe('helm', () => {
   it('leaves CustomResourceDefinitions and custom resources when removed, and nothing else', async () => {
     await mustHelm(['uninstall', 'homeostat', '-n', NAMESPACE], cluster.kubeconfigPath);
     const kinds = [
-      ...['clusterhealingpolicies', 'healingactions', 'healingapprovals', 'healingpolicies'],
-      ...['incidents', 'invariantspecs', 'quorumgroups', 'releaseverdicts', 'replicaholds'],
+      'clusterhealingpolicies',
+      'healingactions',
+      'healingapprovals',
+      'healingpolicies',
+      'incidents',
+      'invariantspecs',
+      'quorumgroups',
+      'releaseverdicts',
+      'replicaholds',
     ];
     const kept = kinds.map(
       (plural) => `apiextensions.k8s.io/v1 CustomResourceDefinition /${plural}.homeostat.dev`,
@@ -292,8 +299,10 @@ describe('helm upgrade --reuse-values', () => {
 
   const upgraded = async (...args: readonly string[]) => {
     const added = [
-      ...['notices.existingSecret=receivers', 'metrics.dashboard.enabled=true'],
-      ...['queries.restricted=true', 'networkPolicy.enabled=true'],
+      'notices.existingSecret=receivers',
+      'metrics.dashboard.enabled=true',
+      'queries.restricted=true',
+      'networkPolicy.enabled=true',
     ];
     const json = await installed('upgrade', '--set', added.join(','), '-o', 'json', ...args);
     const { manifest, hooks, info } = JSON.parse(json) as Release;

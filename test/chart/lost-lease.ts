@@ -14,8 +14,12 @@ export const restoreLease = async (cluster: Pick<ControlPlane, 'kubeconfigFor'>)
   const path = await cluster.kubeconfigFor({ serviceAccount: at });
   const transport = connect(await kubeconfigEndpoint({ path }));
   const client = new LeaseClient({
-    ...{ ...at, transport, clock: systemClock, identity: 'pod-a' },
-    ...{ leaseMs: 15_000, deadlineMs: 10_000 },
+    ...at,
+    transport,
+    clock: systemClock,
+    identity: 'pod-a',
+    leaseMs: 15_000,
+    deadlineMs: 10_000,
     origin: () => leaseOrigin({ ...at, transport, runsInPod: true }),
   });
   if ((await client.restore()) === null) throw new Error('there is a Lease already');

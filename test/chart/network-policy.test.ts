@@ -61,8 +61,11 @@ describe('the NetworkPolicy', () => {
 
   it('admits telemetry from everyone, and scrapes from the namespace monitoring', async () => {
     expect(await reachable()).toEqual({
-      ...{ replica, prometheus: [...OTLP, 8080] },
-      ...{ helmTest: OTLP, collector: OTLP, tenant: OTLP },
+      replica,
+      prometheus: [...OTLP, 8080],
+      helmTest: OTLP,
+      collector: OTLP,
+      tenant: OTLP,
     });
   });
 
@@ -71,8 +74,11 @@ describe('the NetworkPolicy', () => {
     const peers = JSON.stringify([{ namespaceSelector: { matchLabels } }]);
     const json = `networkPolicy.otlpFrom=${peers},networkPolicy.metricsFrom=${peers}`;
     expect(await reachable('--set-json', json)).toEqual({
-      ...{ replica, helmTest: OTLP, collector: [...OTLP, 8080] },
-      ...{ prometheus: [], tenant: [] },
+      replica,
+      helmTest: OTLP,
+      collector: [...OTLP, 8080],
+      prometheus: [],
+      tenant: [],
     });
   });
 });

@@ -58,7 +58,8 @@ const startOperator = async (homeostat: string): Promise<ChildProcess> => {
   );
   const ports = ['otlp-grpc', 'otlp-http', 'http'].map((each) => `--${each}-address=127.0.0.1:0`);
   const operator = spawn(homeostat, ['run', `--kubeconfig=${kubeconfig}`, ...ports], {
-    ...{ stdio: ['ignore', 'ignore', 'pipe'], env: { PATH, HOME } },
+    stdio: ['ignore', 'ignore', 'pipe'],
+    env: { PATH, HOME },
   });
   await new Promise<void>((resolve, reject) => {
     let said = '';

@@ -57,8 +57,15 @@ const patch = (
   namespace = SHOP,
 ): Promise<ApiReply> =>
   port.send({
-    ...{ verb: 'patch', group: '', version: 'v1', resource: 'pods', namespace, name },
-    ...{ patchType: 'json', body, dryRun },
+    verb: 'patch',
+    group: '',
+    version: 'v1',
+    resource: 'pods',
+    namespace,
+    name,
+    patchType: 'json',
+    body,
+    dryRun,
   });
 
 const cordon = async (unschedulable: boolean): Promise<void> => {
@@ -92,7 +99,9 @@ describe('the account of the chart', () => {
     });
     const after = await readPod(cluster, SHOP, name);
     expect(after.facts).toMatchObject({
-      ...{ labels: before.facts.labels, controller: before.facts.controller, annotations: {} },
+      labels: before.facts.labels,
+      controller: before.facts.controller,
+      annotations: {},
     });
     await cordon(false);
   });
@@ -117,7 +126,8 @@ describe('the account of the chart', () => {
       'an owner of another kind',
       'owner StatefulSet web',
       {
-        ...{ op: 'replace', path: '/metadata/ownerReferences/0' },
+        op: 'replace',
+        path: '/metadata/ownerReferences/0',
         value: {
           apiVersion: 'apps/v1',
           kind: 'StatefulSet',

@@ -14,7 +14,9 @@ const SERIES_ROUTE = `/series?namespace=${TENANT}&kind=Deployment&name=web&fromM
 
 /** Every route that describes all namespaces. */
 export const QUERY_ROUTES = [
-  ...['/history?namespace=default&names=web', '/decisions', SERIES_ROUTE],
+  '/history?namespace=default&names=web',
+  '/decisions',
+  SERIES_ROUTE,
   ...['services', 'graph', 'coverage', 'metrics'].map((name) => `/telemetry/${name}`),
 ];
 

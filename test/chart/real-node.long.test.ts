@@ -223,7 +223,8 @@ describe.skipIf(skip !== undefined)('the chart on a real node', () => {
     const results = await askFromPod(cluster, { image: IMAGE, addresses });
     const expected = {
       ...Object.fromEntries(QUERY_ROUTES.map((route) => [`8080${route}`, 403])),
-      ...{ '8080/metrics': 200, '8081/decisions': 'ECONNREFUSED' },
+      '8080/metrics': 200,
+      '8081/decisions': 'ECONNREFUSED',
     };
     expect(results).toEqual([expected, expected]);
   });

@@ -361,9 +361,14 @@ describe('values', () => {
   });
 
   it.each([
-    ...['lease.duration=10.5s', 'lease.duration=1m30s', 'lease.duration=10s1ms'],
-    ...['resources.limits.memory=268435456', 'resources.limits.memory=1e9', 'global=null'],
-    ...['tolerations[0].value=null', 'affinity.nodeAffinity=null'],
+    'lease.duration=10.5s',
+    'lease.duration=1m30s',
+    'lease.duration=10s1ms',
+    'resources.limits.memory=268435456',
+    'resources.limits.memory=1e9',
+    'global=null',
+    'tolerations[0].value=null',
+    'affinity.nodeAffinity=null',
   ])('understand %s', async (setting) => {
     expect((await template(['--set', setting])).code).toBe(0);
   });

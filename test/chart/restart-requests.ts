@@ -43,7 +43,13 @@ export const release = async (
   if (workload === null) throw new Error(`no Deployment ${deployment}`);
   const nowMs = Date.now();
   const [intent] = restart.intents({
-    ...{ nowMs, target, workload, peers: [target], history: [], rawTarget: null, container: '' },
+    nowMs,
+    target,
+    workload,
+    peers: [target],
+    history: [],
+    rawTarget: null,
+    container: '',
     surroundings: { kind: 'unknown', missing: 'nobody asks here' },
     params: { order: 'ReplacementFirst' },
     record: { name: 'leak-1', untilMs: nowMs + 300_000 },

@@ -61,7 +61,10 @@ const ours = async (): Promise<ConnectorFigures> => {
   });
   for (const body of requests) {
     await ingest.accept({
-      ...{ signal: 'traces', contentType: 'protobuf', encoding: '', receivedAtMs: NOW_MS },
+      signal: 'traces',
+      contentType: 'protobuf',
+      encoding: '',
+      receivedAtMs: NOW_MS,
       body: Uint8Array.from(body).buffer,
     });
   }

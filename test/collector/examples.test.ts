@@ -180,13 +180,19 @@ describe('examples/collector', () => {
     );
     await sendAll(collector.ports.grpc);
     await runTelemetrygen({
-      ...{ signal: 'metrics', port: collector.ports.http, transport: 'http', count: 5 },
+      signal: 'metrics',
+      port: collector.ports.http,
+      transport: 'http',
+      count: 5,
       args: ['--otlp-metric-name=container.memory.working_set'],
     });
     await vi.waitFor(() => {
       const gauges = rig.sink.batches.flatMap((batch) => batch.gauges);
       expect(gauges[0]?.claim).toMatchObject({
-        ...{ namespace: 'shop', podName: 'web-1', podUid: '5b0c-uid', container: 'web' },
+        namespace: 'shop',
+        podName: 'web-1',
+        podUid: '5b0c-uid',
+        container: 'web',
       });
       expect(new Set(rig.sink.batches.map(({ signal }) => signal))).toEqual(new Set(SIGNALS));
     }, DEADLINE);

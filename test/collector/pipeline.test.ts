@@ -86,12 +86,19 @@ const configOf = (ports: Collector['ports'], exporters: Record<string, unknown>)
 const sendEverything = async ({ ports }: Collector): Promise<void> => {
   const resource = POD;
   await runTelemetrygen({
-    ...{ signal: 'traces', port: ports.grpc, count: TRACES, resource },
+    signal: 'traces',
+    port: ports.grpc,
+    count: TRACES,
+    resource,
     args: ['--child-spans=2', '--span-links=2', '--status-code=Error'],
   });
   for (const [type, temporality] of KINDS) {
     await runTelemetrygen({
-      ...{ signal: 'metrics', port: ports.http, transport: 'http', count: POINTS, resource },
+      signal: 'metrics',
+      port: ports.http,
+      transport: 'http',
+      count: POINTS,
+      resource,
       args: [
         `--metric-type=${type}`,
         `--aggregation-temporality=${temporality}`,
@@ -101,11 +108,18 @@ const sendEverything = async ({ ports }: Collector): Promise<void> => {
     });
   }
   await runTelemetrygen({
-    ...{ signal: 'metrics', port: ports.grpc, count: WORKING_SETS, resource },
+    signal: 'metrics',
+    port: ports.grpc,
+    count: WORKING_SETS,
+    resource,
     args: ['--metric-type=Gauge', '--otlp-metric-name=container.memory.working_set'],
   });
   await runTelemetrygen({
-    ...{ signal: 'logs', port: ports.http, transport: 'http', count: RECORDS, resource },
+    signal: 'logs',
+    port: ports.http,
+    transport: 'http',
+    count: RECORDS,
+    resource,
     args: ['--trace-id=ae87dadd90e9935a4bc9660628efd569', '--span-id=5828fa4960140870'],
   });
 };

@@ -20,7 +20,10 @@ const START_MS = Date.parse('2026-03-01T00:00:00Z');
 const [NAME, POD] = ['http_server_requests_seconds', 'web-7d9f8c6b5-x2x9z'];
 const own = (namespace: string, pod = 'web-0') => ({ namespace, pod, status: '200' });
 const about = (namespace: string, pod: string, origin: object) => ({
-  ...{ k8s_namespace_name: namespace, k8s_pod_name: pod, status: '200', ...origin },
+  k8s_namespace_name: namespace,
+  k8s_pod_name: pod,
+  status: '200',
+  ...origin,
 });
 const routes = (length: number) => Array.from({ length }, (_, at) => `/${at}`);
 
@@ -115,8 +118,17 @@ if (IS_LONG)
     const backtest = async (...args: string[]) => {
       const { CannedTransport, say } = await import('../unit/cli/canned-cluster.ts');
       return say(new CannedTransport([]), [
-        ...['backtest', '--policy', 'examples/policies/recommended.yaml', '-o', 'json'],
-        ...['--prometheus', prometheus.url, '--since', '5m', '--until', '2026-03-01T00:05:00Z'],
+        'backtest',
+        '--policy',
+        'examples/policies/recommended.yaml',
+        '-o',
+        'json',
+        '--prometheus',
+        prometheus.url,
+        '--since',
+        '5m',
+        '--until',
+        '2026-03-01T00:05:00Z',
         ...args,
       ]);
     };

@@ -34,20 +34,22 @@ const trace = (number: number) => {
   const span = (service: string, kind: number, own: number) => ({
     resource: {
       attributes: Object.entries({
-        ...{
-          'service.name': service,
-          'k8s.namespace.name': 'shop',
-          'k8s.pod.name': `${service}-0`,
-        },
+        'service.name': service,
+        'k8s.namespace.name': 'shop',
+        'k8s.pod.name': `${service}-0`,
       }).map(([key, stringValue]) => ({ key, value: { stringValue } })),
     },
     scopeSpans: [
       {
         spans: [
           {
-            ...{ traceId: id(32, number), spanId: id(16, own), name: 'GET /items', kind },
+            traceId: id(32, number),
+            spanId: id(16, own),
+            name: 'GET /items',
+            kind,
             ...(own > 1 && { parentSpanId: id(16, 1) }),
-            ...{ startTimeUnixNano: nano(Date.now() - 80), endTimeUnixNano: nano(Date.now()) },
+            startTimeUnixNano: nano(Date.now() - 80),
+            endTimeUnixNano: nano(Date.now()),
             status: { code: 2 * (number % 2) },
           },
         ],
@@ -76,7 +78,8 @@ it('reads requests from spanmetrics, and calls from servicegraph', async () => {
   const { served, graph } = await vi.waitFor(
     async () => {
       await fetch(`http://127.0.0.1:${collector.ports.http}/v1/traces`, {
-        ...{ method: 'POST', headers: { 'content-type': 'application/json' } },
+        method: 'POST',
+        headers: { 'content-type': 'application/json' },
         body: JSON.stringify({ resourceSpans: [...trace(++sent), ...trace(++sent)] }),
       });
       world.nowMs = Date.now();

@@ -98,7 +98,10 @@ const collectorOf = async ({ rig, secrets }: Setup): Promise<Collector> => {
 
 const send = (collector: Collector, count: number): Promise<unknown> =>
   runTelemetrygen({
-    ...{ signal: 'metrics', port: collector.ports.grpc, count, resource: SHOP },
+    signal: 'metrics',
+    port: collector.ports.grpc,
+    count,
+    resource: SHOP,
     args: ['--metric-type=Gauge', '--otlp-metric-name=container.memory.working_set'],
   });
 

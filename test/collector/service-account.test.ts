@@ -34,7 +34,9 @@ it('loses nothing while the kubelet renews the token and the cluster changes its
   opened.push(() => volume.remove());
   const pki = await createPki(volume.path('pki'));
   const { certFile, keyFile } = await pki.issue({
-    ...{ name: 'server', commonName: 'homeostat', addresses: ['127.0.0.1'] },
+    name: 'server',
+    commonName: 'homeostat',
+    addresses: ['127.0.0.1'],
   });
   const list = await mountSecret({ 'senders.yaml': 'serviceAccounts: { audience: homeostat }' });
   opened.push(() => list.remove());
@@ -66,7 +68,10 @@ it('loses nothing while the kubelet renews the token and the cluster changes its
   opened.push(() => collector.stop());
   const send = (): Promise<unknown> =>
     runTelemetrygen({
-      ...{ signal: 'metrics', port: collector.ports.grpc, count: 50, resource: SHOP },
+      signal: 'metrics',
+      port: collector.ports.grpc,
+      count: 50,
+      resource: SHOP,
       args: ['--metric-type=Gauge', '--otlp-metric-name=container.memory.working_set'],
     });
   const sent = (count: number) =>

@@ -11,7 +11,9 @@ const RECORDING = join(ROOT, 'test/fixtures/concurrency/pg-holder');
 
 it('a backtest without objects would restart the lock holder, after an approval', async () => {
   const { out } = await say(new CannedTransport([], []), [
-    ...['backtest', '--output=json', `--otlp=${join(RECORDING, 'otlp.jsonl.gz')}`],
+    'backtest',
+    '--output=json',
+    `--otlp=${join(RECORDING, 'otlp.jsonl.gz')}`,
     `--policy=${join(ROOT, 'examples/policies/deadlock.yaml')}`,
   ]);
   const { incidents, actions, blocked }: Report = JSON.parse(out);

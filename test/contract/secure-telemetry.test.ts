@@ -37,11 +37,22 @@ describe('startTelemetry', () => {
     const client = await pki.issue({ name: 'client', commonName: 'collector' });
     const config = readConfig(
       [
-        ...['--otlp-grpc-address', '127.0.0.1:0', '--otlp-http-address', '127.0.0.1:0'],
-        ...['--otlp-tls-cert', server.certFile, '--otlp-tls-key', server.keyFile],
-        ...['--otlp-client-ca', pki.cluster.certFile],
-        ...['--otlp-senders', secret.path('senders.yaml')],
-        ...['--otlp-cors-origins', 'https://*.apps.example.com', '--otlp-connections', '9'],
+        '--otlp-grpc-address',
+        '127.0.0.1:0',
+        '--otlp-http-address',
+        '127.0.0.1:0',
+        '--otlp-tls-cert',
+        server.certFile,
+        '--otlp-tls-key',
+        server.keyFile,
+        '--otlp-client-ca',
+        pki.cluster.certFile,
+        '--otlp-senders',
+        secret.path('senders.yaml'),
+        '--otlp-cors-origins',
+        'https://*.apps.example.com',
+        '--otlp-connections',
+        '9',
       ],
       {},
     );
@@ -56,9 +67,14 @@ describe('startTelemetry', () => {
       new Promise<readonly [number | undefined, unknown]>((resolve, reject) => {
         const outgoing = request(
           {
-            ...{ host: '127.0.0.1', port: threads.ports.http, path: '/v1/metrics', method: 'POST' },
+            host: '127.0.0.1',
+            port: threads.ports.http,
+            path: '/v1/metrics',
+            method: 'POST',
             headers: { 'content-type': 'application/x-protobuf', ...headers },
-            ...{ ca, agent: false, ...own },
+            ca,
+            agent: false,
+            ...own,
           },
           (incoming) =>
             incoming

@@ -27,7 +27,10 @@ afterEach(async () => {
 const start = async () => {
   const workers: Worker[] = [];
   const threads = await startTelemetryThreads({
-    ...{ clock: systemClock, grpc: ANY, http: ANY, onIncident: () => undefined },
+    clock: systemClock,
+    grpc: ANY,
+    http: ANY,
+    onIncident: () => undefined,
     receiver: { bodyBytes: 2 ** 20, budgetBytes: 2 ** 24 },
     spawnAnalysis: (workerData) => {
       const entry = new URL('../../src/threads/analysis-worker.ts', import.meta.url);
@@ -65,7 +68,10 @@ const SPANS: readonly OtlpSpan[] = [
   { id: 1, service: 'shop', kind: 'client', durationMs: 30 },
   { id: 2, parent: 1, service: 'cart', kind: 'server', durationMs: 20 },
   {
-    ...{ trace: 2, id: 1, service: 'cart', kind: 'client' },
+    trace: 2,
+    id: 1,
+    service: 'cart',
+    kind: 'client',
     attributes: { 'server.address': 'ledger', 'network.peer.address': POD_IP },
   },
 ];
@@ -73,7 +79,10 @@ const SPANS: readonly OtlpSpan[] = [
 /** A pod as the API server has it. */
 const rawPod = (name: string) => ({
   metadata: {
-    ...{ namespace: 'prod', name: `${name}-1`, uid: `${name}-1`, resourceVersion: '1' },
+    namespace: 'prod',
+    name: `${name}-1`,
+    uid: `${name}-1`,
+    resourceVersion: '1',
     creationTimestamp: '2026-01-01T00:00:00Z',
     labels: { app: name },
     ownerReferences: [
@@ -140,7 +149,11 @@ describe('spans', () => {
     }, DEADLINE);
     const calls = [{ 'server.address': 'books' }, { 'network.peer.address': '10.96.0.9' }].map(
       (attributes, index): OtlpSpan => ({
-        ...{ id: index + 1, service: 'shop', podUid: 'shop-1', kind: 'client', attributes },
+        id: index + 1,
+        service: 'shop',
+        podUid: 'shop-1',
+        kind: 'client',
+        attributes,
       }),
     );
     await vi.waitFor(async () => expect(await send(threads, calls)).toBe(200), DEADLINE);

@@ -414,7 +414,9 @@ describe('telemetry threads', () => {
       },
       startReceiver: (): Promise<ReceiverHandle> =>
         Promise.resolve({
-          ...{ grpcPort: 5_001, httpPort: 5_002, peerPort: 0 },
+          grpcPort: 5_001,
+          httpPort: 5_002,
+          peerPort: 0,
           setPeers: () => undefined,
           serveState: () => undefined,
           fetchState: async () => null,

@@ -74,8 +74,13 @@ const requestOf = (
   return [
     ...Array.from({ length: attempts }, (_, at) =>
       span(WEB, {
-        ...{ traceId, spanId: idOf(at + 1), parentSpanId: idOf(0), kind: SPAN_KIND.client, error },
-        ...{ startMs: startMs + at * stepMs, endMs: startMs + (at + 1) * stepMs - 1 },
+        traceId,
+        spanId: idOf(at + 1),
+        parentSpanId: idOf(0),
+        kind: SPAN_KIND.client,
+        error,
+        startMs: startMs + at * stepMs,
+        endMs: startMs + (at + 1) * stepMs - 1,
         name: `update ${text('step')}`,
         isFailed: isFailed || at < attempts - 1,
         attributes: {
@@ -87,8 +92,15 @@ const requestOf = (
       }),
     ),
     span(WEB, {
-      ...{ traceId, spanId: idOf(0), parentSpanId: '', kind: SPAN_KIND.server },
-      ...{ name: `POST /${text('request')}`, startMs, endMs, isFailed, error },
+      traceId,
+      spanId: idOf(0),
+      parentSpanId: '',
+      kind: SPAN_KIND.server,
+      name: `POST /${text('request')}`,
+      startMs,
+      endMs,
+      isFailed,
+      error,
       attributes: { 'http.request.method': 'POST', 'http.route': `/${text('route')}` },
     }),
     line(WEB, endMs, isFaulty ? 'ERROR' : 'INFO', `cannot save the ${text('log')} now`, {
@@ -118,8 +130,13 @@ const start = () => {
     };
     const container = {
       ref: { pod: { namespace, name: WEB.pod, uid: namespace }, workload, container: 'main' },
-      ...{ templateHash: 'first', memoryLimitBytes: null, restartCount: 0, startedAtMs: 1 },
-      ...{ podCreatedAtMs: 1, podReady: true, lastTermination: null },
+      templateHash: 'first',
+      memoryLimitBytes: null,
+      restartCount: 0,
+      startedAtMs: 1,
+      podCreatedAtMs: 1,
+      podReady: true,
+      lastTermination: null,
     };
     const service = { namespace, name: 'web', ips: [], selector: { app: 'web' } };
     engine.apply(
@@ -136,7 +153,9 @@ const start = () => {
           policyName: 'all',
           trigger: id,
         },
-        ...{ detector: id, params: {}, containers: [`${namespace}/main`] },
+        detector: id,
+        params: {},
+        containers: [`${namespace}/main`],
       })),
     ),
   );
@@ -149,7 +168,10 @@ const start = () => {
     send: async (namespace: Namespace, items: readonly Item[], isRestricted = false) => {
       for (const [signal, own] of Map.groupBy(items, (each) => each.signal))
         await ingest.accept({
-          ...{ signal, contentType: 'json', encoding: '', receivedAtMs: clock.wallMs() },
+          signal,
+          contentType: 'json',
+          encoding: '',
+          receivedAtMs: clock.wallMs(),
           ...(isRestricted && { speaksFor: [namespace] }),
           body: bodyOf(signal, own, namespace),
         });
@@ -189,7 +211,9 @@ const expectOwnTextOnly = (shown: Readonly<Record<Namespace, string>>): void => 
 /** Each text alone is marked once, beside a statement that only the name of its span describes. */
 const SINGLE_TEXTS = TEXTS.map((text): [Scenario] => [
   {
-    ...{ order: NAMESPACES, isRestricted: false, hasSameIds: false },
+    order: NAMESPACES,
+    isRestricted: false,
+    hasSameIds: false,
     operations: FAULTS.map((fault) => ({ fault, system: 'mongodb', marked: [text] })),
   },
 ]);
@@ -241,13 +265,11 @@ it('does not name a step after the span of a database in another namespace', asy
     await send('shop', [
       span(WEB, { ...fields, spanId: request, parentSpanId: '', name: `GET /${WORDS.shop}` }),
       span(WEB, {
-        ...{
-          ...fields,
-          spanId: query,
-          parentSpanId: request,
-          name: 'select',
-          kind: SPAN_KIND.client,
-        },
+        ...fields,
+        spanId: query,
+        parentSpanId: request,
+        name: 'select',
+        kind: SPAN_KIND.client,
         attributes: { 'db.system.name': 'clickhouse', 'server.address': 'web.payroll' },
       }),
     ]);

@@ -7,9 +7,23 @@ import { promisify } from 'node:util';
 import { type CodeBlock, codeBlocks, ROOT } from './markdown.ts';
 
 const COPIED = [
-  ...['src', 'test', 'tools', 'demo', 'docs', 'crds', 'charts', 'manifests', 'examples', 'bin'],
-  ...['package.json', 'tsconfig.json', 'vitest.config.ts', '.dependency-cruiser.cjs'],
-  ...['biome.json', '.gitignore', 'integrations'],
+  'src',
+  'test',
+  'tools',
+  'demo',
+  'docs',
+  'crds',
+  'charts',
+  'manifests',
+  'examples',
+  'bin',
+  'package.json',
+  'tsconfig.json',
+  'vitest.config.ts',
+  '.dependency-cruiser.cjs',
+  'biome.json',
+  '.gitignore',
+  'integrations',
 ];
 
 const run = promisify(execFile);

@@ -46,7 +46,9 @@ beforeAll(async () => {
   env = {
     PATH: [folder, dirname(kubectl), process.env['PATH']].join(delimiter),
     NODE_COMPILE_CACHE: process.env['NODE_COMPILE_CACHE'] ?? '',
-    ...{ HOME: folder, RUNNER_TEMP: folder, GITHUB_STEP_SUMMARY: join(folder, 'summary') },
+    HOME: folder,
+    RUNNER_TEMP: folder,
+    GITHUB_STEP_SUMMARY: join(folder, 'summary'),
   };
   await shell('git init -q');
 });

@@ -18,7 +18,8 @@ export const selector = fc.oneof(
   }),
   fc.constant({
     matchExpressions: Array.from({ length: 16 }, () => ({
-      ...{ key: 'a', operator: 'NotIn' },
+      key: 'a',
+      operator: 'NotIn',
       values: Array.from({ length: 32 }, (_, index) => `v${index}`),
     })),
   }),

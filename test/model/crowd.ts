@@ -98,7 +98,12 @@ export class Crowd {
     const ledger = new BudgetLedger({ cluster, clock });
     this.loop = new Loop(
       {
-        ...{ clock, cluster, analysis, leadership, strategies, ledger },
+        clock,
+        cluster,
+        analysis,
+        leadership,
+        strategies,
+        ledger,
         state: watchedState(this.server),
         execution: new Executor(
           { cluster, analysis, clock, leadership, metrics, ledger },
@@ -179,7 +184,10 @@ export class Crowd {
     return {
       detector: 'MemoryLeak',
       trigger: trigger ?? {
-        ...{ policyUid: '', policyNamespace: namespace, policyName: 'leaks', trigger: 'leak' },
+        policyUid: '',
+        policyNamespace: namespace,
+        policyName: 'leaks',
+        trigger: 'leak',
       },
       subject: {
         pod: { namespace, name: podName, uid: podUid },
@@ -195,10 +203,15 @@ export class Crowd {
       samples: 60,
       summary: firing ? 'app: the memory baseline rises steadily' : 'app: no lasting growth',
       measures: {
-        ...{ restartCount: 0, limitBytes: LIMIT_BYTES, floorBytes: 160 * MIB },
-        ...{ headroomBytes: 90 * MIB, lower80TimeToOomMs: firing ? 50_000 : 9e9 },
-        ...{ slopeBytesPerSecond: MIB, trendAgeMs: 60_000 },
-        ...{ horizonMs: 60_000, resolutionMs: 2_000 },
+        restartCount: 0,
+        limitBytes: LIMIT_BYTES,
+        floorBytes: 160 * MIB,
+        headroomBytes: 90 * MIB,
+        lower80TimeToOomMs: firing ? 50_000 : 9e9,
+        slopeBytesPerSecond: MIB,
+        trendAgeMs: 60_000,
+        horizonMs: 60_000,
+        resolutionMs: 2_000,
         confirmations: firing ? 3 : 0,
       },
     };
@@ -283,7 +296,11 @@ export class Crowd {
       },
     );
     const member: Member = {
-      ...{ namespace, name, podUid: '', podName: '', leakingUid: null },
+      namespace,
+      name,
+      podUid: '',
+      podName: '',
+      leakingUid: null,
       isHopeless: false,
       workloadUid: workload.metadata.uid,
       replicaSetUid: replicaSet.metadata.uid,
@@ -306,7 +323,9 @@ export class Crowd {
         labels: { app: name, 'pod-template-hash': TEMPLATE },
         ownerReferences: [
           {
-            ...{ apiVersion: 'apps/v1', kind: 'ReplicaSet', controller: true },
+            apiVersion: 'apps/v1',
+            kind: 'ReplicaSet',
+            controller: true,
             name: `${name}-${TEMPLATE}`,
             uid: replicaSetUid,
           },

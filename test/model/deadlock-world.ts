@@ -126,7 +126,9 @@ export class DeadlockWorld extends CauseWorld {
       }));
     const witnesses = this.witnesses.map((each) => this.workloads.get(each)!.uid);
     return {
-      ...{ firing: true, classification: 'stuck', summary: `${name}: requests are stuck` },
+      firing: true,
+      classification: 'stuck',
+      summary: `${name}: requests are stuck`,
       symptom: { sinceMs: this.#sinceMs, traceIds: [] },
       deadlock: { kind: this.kind, blockers, witnesses },
     };

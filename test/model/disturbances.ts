@@ -47,17 +47,25 @@ export const errorsIn = (
   sinceMs: number | null,
   nowMs: number,
 ): Evidence => ({
-  ...{ detector: 'ErrorRate', trigger, subject, quantity: 'errors', measures: {} },
+  detector: 'ErrorRate',
+  trigger,
+  subject,
+  quantity: 'errors',
+  measures: {},
   symptom: { sinceMs, traceIds: [] },
   classification: sinceMs === null ? 'usual' : 'raised',
   firing: sinceMs !== null,
   window: { fromMs: nowMs - 30_000, toMs: nowMs },
-  ...{ newestSampleMs: nowMs, sampleIntervalMs: 1_000, samples: 300 },
+  newestSampleMs: nowMs,
+  sampleIntervalMs: 1_000,
+  samples: 300,
   summary: `${subject.workload?.name}: ${sinceMs === null ? 'no' : '40 % of'} requests fail`,
 });
 
 /** Evidence on which a release is rolled back without approval. */
 export const contrastAgainst = (template: string): ReleaseEvidence => ({
-  ...{ template, kind: 'Contrast', alternatives: [] },
+  template,
+  kind: 'Contrast',
+  alternatives: [],
   text: "40 % of the new pods' requests fail, against 0 % of the previous pods' at the same time",
 });

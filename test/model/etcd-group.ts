@@ -77,7 +77,11 @@ export class EtcdGroup {
   readonly adapter: QuorumAdapter = {
     view: (at, signal) =>
       this.#answer(at, signal, (member) => ({
-        ...{ clusterId, id: idOf(member), term: this.term, commitIndex: 9n, appliedIndex: 9n },
+        clusterId,
+        id: idOf(member),
+        term: this.term,
+        commitIndex: 9n,
+        appliedIndex: 9n,
         version: this.version(member),
         ...(this.#follows(member) && { leader: idOf(this.leader) }),
         ...this.lie(member),

@@ -122,7 +122,10 @@ export const gitHubRoutes = (git: GitHistory): Routes => ({
 });
 
 const mergeRequest = ({ number, state }: ModelPullRequest) => ({
-  ...{ id: number + 1000, iid: number, source_project_id: 1, target_project_id: 1 },
+  id: number + 1000,
+  iid: number,
+  source_project_id: 1,
+  target_project_id: 1,
   web_url: `https://git.example.com/shop/deploy/-/merge_requests/${number}`,
   state: { Open: 'opened', Merged: 'merged', Closed: 'closed' }[state],
 });
@@ -134,8 +137,11 @@ export const gitLabRoutes = (git: GitHistory): Routes => ({
     const commit = git.find(sha);
     return (
       commit && {
-        ...{ id: commit.sha, parent_ids: commit.parents, message: commit.message },
-        ...{ author_name: commit.author, author_email: `${commit.author}@example.com` },
+        id: commit.sha,
+        parent_ids: commit.parents,
+        message: commit.message,
+        author_name: commit.author,
+        author_email: `${commit.author}@example.com`,
       }
     );
   },

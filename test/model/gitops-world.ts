@@ -56,7 +56,8 @@ export class GitOpsWorld extends CauseWorld {
     const managedFields = [
       {
         manager: isArgo ? 'argocd-controller' : 'kustomize-controller',
-        ...{ operation: 'Apply', apiVersion: 'apps/v1' },
+        operation: 'Apply',
+        apiVersion: 'apps/v1',
         fieldsV1: { 'f:spec': { 'f:template': { 'f:spec': {} } } },
       },
     ];
@@ -177,7 +178,10 @@ export class GitOpsWorld extends CauseWorld {
       status.sync = { revision, comparedTo: { source } };
       status.reconciledAt = now;
       status.resources = CHAIN.map((name) => ({
-        ...{ group: 'apps', kind: 'Deployment', namespace, name },
+        group: 'apps',
+        kind: 'Deployment',
+        namespace,
+        name,
         status: this.tagOf(name) === this.#tags[name] ? 'Synced' : 'OutOfSync',
       }));
     });

@@ -90,7 +90,9 @@ const servedBy = ({ claim, timeMs }: GaugePoint, failing: number): readonly Metr
     const bounds = Float64Array.of(0.15, 0.25);
     const buckets = { kind: 'explicit', bounds, counts: Float64Array.of(0, count, 0) } as const;
     return {
-      ...{ kind: 'distribution', fromMs: timeMs - 1, timeMs },
+      kind: 'distribution',
+      fromMs: timeMs - 1,
+      timeMs,
       series: { claim, scope: 'container', quantity, attributes, sender: '', instance: '' },
       distribution: { count, sum: null, min: null, max: null, buckets },
     };
@@ -222,13 +224,11 @@ export class LoopWorld {
     this.#lives += 1;
     const identity = `operator-${this.#lives}`;
     return new OperatorLife({
-      ...{
-        identity,
-        faults,
-        clock: this.clock,
-        epoch: this.#lives,
-        server: this.server,
-      },
+      identity,
+      faults,
+      clock: this.clock,
+      epoch: this.#lives,
+      server: this.server,
       approvalsChanged: approvalsChangedOn(this.server),
       cluster: this.#withMetrics(this.server.portFor(identity)),
       events: { emit: (event) => this.events.push(event) },

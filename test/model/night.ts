@@ -106,7 +106,10 @@ export class Night {
     const { signal } = life;
     const port = this.server.portFor('operator');
     const ports = {
-      ...{ clock: this.clock, state: watchedState(this.server), log: silentLog, tracer: noTracer },
+      clock: this.clock,
+      state: watchedState(this.server),
+      log: silentLog,
+      tracer: noTracer,
       leadership: { mayWrite: () => !signal.aborted },
       shard: this.owned === null ? undefined : { namespaces: () => this.owned },
       events: { emit: () => undefined },
@@ -168,17 +171,18 @@ export class Night {
     const now = new Date(this.clock.wallMs()).toISOString();
     const { closedAt: _, ...kept } = { openedAt: now, ...before?.status };
     this.server.put(INCIDENTS, {
-      ...{
-        apiVersion: 'homeostat.dev/v1alpha1',
-        kind: 'Incident',
-        metadata: before?.metadata ?? place,
-      },
+      apiVersion: 'homeostat.dev/v1alpha1',
+      kind: 'Incident',
+      metadata: before?.metadata ?? place,
       spec: {
-        ...{ detector: 'MemoryLeak', trigger: 'leak' },
+        detector: 'MemoryLeak',
+        trigger: 'leak',
         policyRef: { name: 'leaks', uid: this.#policyUid, generation: 1 },
         subject: {
           workload: { apiVersion: 'apps/v1', kind: 'Deployment', name: workload, uid: workload },
-          ...{ pod: { name: `pod-${place.name}`, uid: name }, container: 'app', restartCount: 0 },
+          pod: { name: `pod-${place.name}`, uid: name },
+          container: 'app',
+          restartCount: 0,
         },
         ...(before?.spec ?? spec),
       },

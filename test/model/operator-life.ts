@@ -102,7 +102,8 @@ export class OperatorLife {
     };
     const execution = new Executor(
       {
-        ...{ ...parts, observer: tracePhases(tracer) },
+        ...parts,
+        observer: tracePhases(tracer),
         approvalsChanged: options.approvalsChanged,
         group: (uid) => this.loop.group(uid),
         isDeadlockVictim: (uid) => this.loop.isDeadlockVictim(uid),
@@ -119,7 +120,11 @@ export class OperatorLife {
     this.loop = new Loop(
       {
         ...parts,
-        ...{ execution, strategies, tracer, events: options.events, log: silentLog },
+        execution,
+        strategies,
+        tracer,
+        events: options.events,
+        log: silentLog,
         state,
         cluster: fencedPort({
           cluster: parts.cluster,
@@ -136,8 +141,10 @@ export class OperatorLife {
         ...(options.metrics && { observer: observeLoop(options.metrics, () => undefined) }),
       },
       {
-        ...{ operatorNamespace: 'homeostat-system', operatorMaxMode: 'Auto' },
-        ...{ resourceMetricsIntervalMs, watchNamespaces },
+        operatorNamespace: 'homeostat-system',
+        operatorMaxMode: 'Auto',
+        resourceMetricsIntervalMs,
+        watchNamespaces,
         ...(argocdSuspendable && { argocdNamespace: 'argocd', argocdSuspendable }),
       },
     );

@@ -208,7 +208,10 @@ export class QuorumWorld {
     this.#lives += 1;
     const identity = `operator-${this.#lives}`;
     return new OperatorLife({
-      ...{ identity, clock: this.clock, epoch: this.#lives, tracer: noTracer },
+      identity,
+      clock: this.clock,
+      epoch: this.#lives,
+      tracer: noTracer,
       faults: (call) => this.faults(call),
       server: this.server,
       approvalsChanged: approvalsChangedOn(this.server),

@@ -67,7 +67,9 @@ export class ReleaseWorld {
   /** A status writer. All share the engine of `web`, as replicas share the telemetry. */
   newReplica(): ReleaseVerdicts {
     return new ReleaseVerdicts({
-      ...{ clock: this.clock, state: this.#state, log: silentLog },
+      clock: this.clock,
+      state: this.#state,
+      log: silentLog,
       analysis: inProcessAnalysis(this.web.engine, this.clock),
       cluster: this.server.portFor('operator'),
       events: { emit: (event) => this.events.push(event) },
@@ -123,8 +125,13 @@ export class ReleaseWorld {
     const cluster = new Cluster({ request: send } as Cluster['transport'], { ...WEB, server: '' });
     const state = { isOver: false };
     const result = waitForVerdict(cluster, this.clock, {
-      ...{ type: this.#type, name: 'web', timeoutMs: 900_000, allowsNoTraffic: false },
-      ...{ program: 'homeostat', progress: (text) => this.progress.push(text), ...request },
+      type: this.#type,
+      name: 'web',
+      timeoutMs: 900_000,
+      allowsNoTraffic: false,
+      program: 'homeostat',
+      progress: (text) => this.progress.push(text),
+      ...request,
     }).finally(() => Object.assign(state, { isOver: true }));
     return async () => {
       await this.clock.advance(0);

@@ -66,7 +66,8 @@ export class SourceWorld extends CauseWorld {
       spec: { url, ref: { branch: 'main' } },
     });
     this.server.put(GITOPS_KINDS.Kustomization, {
-      ...{ metadata: PLACE, spec: { sourceRef, path: './apps/shop/' } },
+      metadata: PLACE,
+      spec: { sourceRef, path: './apps/shop/' },
       status: { history: [], inventory: { entries: [{ id: 'shop_stock_apps_Deployment' }] } },
     });
     this.editStock(({ metadata }) => {
@@ -136,14 +137,19 @@ export class SourceWorld extends CauseWorld {
   startSources(): Sources {
     const { clock, timeoutMs } = this;
     const ports = {
-      ...{ clock, state: this.#state, log: silentLog, leadership: this.operator.leadership },
+      clock,
+      state: this.#state,
+      log: silentLog,
+      leadership: this.operator.leadership,
       cluster: this.server.portFor('operator'),
       events: { emit: (event: SourceWorld['events'][number]) => this.events.push(event) },
       git: createGitHosts(this.#file, { clock, timeoutMs, onError: () => undefined }),
     };
     const controller = new SourceController(ports, {
-      ...{ operatorNamespace: 'homeostat-system', operatorMaxMode: 'Auto' },
-      ...{ resourceMetricsIntervalMs: 10_000, argocdNamespace: 'argocd' },
+      operatorNamespace: 'homeostat-system',
+      operatorMaxMode: 'Auto',
+      resourceMetricsIntervalMs: 10_000,
+      argocdNamespace: 'argocd',
     });
     this.#sources = { ports, controller };
     return this.#sources;
@@ -172,7 +178,9 @@ export class SourceWorld extends CauseWorld {
     this.fetch(commit);
     this.editKustomization(({ status }) =>
       status.history.unshift({
-        ...{ digest: `sha256:${commit}`, firstReconciled: now, lastReconciled: now },
+        digest: `sha256:${commit}`,
+        firstReconciled: now,
+        lastReconciled: now,
         metadata: { revision: `main@sha1:${commit}` },
       }),
     );

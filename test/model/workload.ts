@@ -231,7 +231,9 @@ export class ModelWorkload {
         spec: { template },
         kind: 'ReplicaSet',
         metadata: {
-          ...{ name: `${name}-${hash}`, namespace, ownerReferences: [owner] },
+          name: `${name}-${hash}`,
+          namespace,
+          ownerReferences: [owner],
           labels: { app: name, [HASH]: hash },
           annotations: { [REVISION]: revision },
         },

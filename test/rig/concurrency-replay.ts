@@ -92,8 +92,13 @@ export class Analysis {
     };
     const facts: ContainerFacts = {
       ref: { pod: { namespace, name: pod.name, uid: pod.uid }, workload, container: name },
-      ...{ templateHash: 'v1', memoryLimitBytes: null, restartCount: 0, lastTermination: null },
-      ...{ startedAtMs: this.nowMs, podCreatedAtMs: this.nowMs, podReady: true },
+      templateHash: 'v1',
+      memoryLimitBytes: null,
+      restartCount: 0,
+      lastTermination: null,
+      startedAtMs: this.nowMs,
+      podCreatedAtMs: this.nowMs,
+      podReady: true,
       ...this.pods.get(pod.name),
       ...changes,
     };

@@ -38,8 +38,10 @@ export const startPrometheus = async (options: PrometheusOptions): Promise<Prome
     await runOrThrow(join(dirname(file), 'promtool'), [...create, 'history.txt', 'data'], { cwd });
   }
   const flags = [
-    ...['--config.file=config.yaml', '--web.listen-address=127.0.0.1:0'],
-    ...['--storage.tsdb.path=data', '--storage.tsdb.retention.time=10y'],
+    '--config.file=config.yaml',
+    '--web.listen-address=127.0.0.1:0',
+    '--storage.tsdb.path=data',
+    '--storage.tsdb.retention.time=10y',
   ];
   const child = spawn(file, flags, { cwd, stdio: ['ignore', 'ignore', 'pipe'] });
   let log = '';

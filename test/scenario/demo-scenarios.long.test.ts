@@ -21,7 +21,8 @@ const makeDemo = (...variables: readonly string[]) => {
   const folder = mkdtempSync(join(tmpdir(), 'demo-'));
   // `-o`: the packages are installed, and other tests use them.
   const make = spawn('make', ['-o', 'node_modules/.package-lock.json', 'demo', ...variables], {
-    ...{ cwd: join(import.meta.dirname, '../..'), detached: true },
+    cwd: join(import.meta.dirname, '../..'),
+    detached: true,
     // Real nodes stay in the machine's temporary folder, as those of other tests do.
     env: variables.includes('NODE=process') ? { ...process.env, TMPDIR: folder } : process.env,
   });

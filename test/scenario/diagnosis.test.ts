@@ -34,33 +34,35 @@ const CASES = [
   {
     name: 'cascade',
     cause: { name: 'inventory', kind: 'Rollout' },
-    ...{ chain: CALLERS, sign: /at_supplier|pool/, rolledBack: ['inventory'] },
+    chain: CALLERS,
+    sign: /at_supplier|pool/,
+    rolledBack: ['inventory'],
   },
   {
     name: 'slow-query',
     cause: { name: 'postgres', kind: 'SlowQuery' },
-    ...{
-      chain: ['inventory < postgres', ...CALLERS],
-      sign: /FROM stock WHERE sku/,
-      rolledBack: [],
-    },
+    chain: ['inventory < postgres', ...CALLERS],
+    sign: /FROM stock WHERE sku/,
+    rolledBack: [],
   },
   {
     name: 'bad-rollout',
     cause: { name: 'checkout', kind: 'Rollout' },
-    ...{ chain: CALLERS.slice(2), sign: /fail/, rolledBack: ['checkout'] },
+    chain: CALLERS.slice(2),
+    sign: /fail/,
+    rolledBack: ['checkout'],
   },
 ] as const;
 const LIVE = [
   ...CASES.map((each) => ({ ...each, policy: each.name, fault: SCENARIOS[each.name] as Fault })),
   {
-    ...{ name: 'bad-setting', policy: 'cascade', fault: BAD_SETTING },
+    name: 'bad-setting',
+    policy: 'cascade',
+    fault: BAD_SETTING,
     cause: { name: 'orders', kind: 'Configuration' },
-    ...{
-      chain: CALLERS.slice(1),
-      sign: /kubectl-patch edited its ConfigMap orders/,
-      rolledBack: [],
-    },
+    chain: CALLERS.slice(1),
+    sign: /kubectl-patch edited its ConfigMap orders/,
+    rolledBack: [],
   },
 ];
 type Case = (typeof LIVE)[number];
@@ -89,8 +91,13 @@ const played = async (name: string, policy: string, objects = 'objects'): Promis
     '-n',
     name,
   )([
-    ...['backtest', '--policy', policy, '--objects', join(RECORDINGS, name, objects)],
-    ...['--otlp', join(RECORDINGS, name, 'otlp.jsonl.zst')],
+    'backtest',
+    '--policy',
+    policy,
+    '--objects',
+    join(RECORDINGS, name, objects),
+    '--otlp',
+    join(RECORDINGS, name, 'otlp.jsonl.zst'),
   ]);
   // Lines of progress come first.
   return JSON.parse(said.slice(said.indexOf('{')));
@@ -193,14 +200,17 @@ const openShops = async (): Promise<void> => {
     ]);
   }
   const { ports } = await startOperatorProcess({
-    ...{ main, namespace: HOME, watchdog: cluster.watchdog },
+    main,
+    namespace: HOME,
+    watchdog: cluster.watchdog,
     kubeconfig: await cluster.kubeconfigFor({
       serviceAccount: { namespace: HOME, name: OPERATOR },
     }),
     logFile: join(cluster.dir, 'operator.log'),
     args: [
       `--watch-namespaces=${LIVE.map(({ name }) => name)}`,
-      ...[`--otlp-http-address=${cluster.hostIp}:0`, `--notices=${receiver.path}`],
+      `--otlp-http-address=${cluster.hostIp}:0`,
+      `--notices=${receiver.path}`,
     ],
   });
   shops = LIVE.map(({ name }) => new Shop(cluster, name, `http://${cluster.hostIp}:${ports.http}`));

@@ -133,8 +133,12 @@ const noteDeleted = (resource: string, { metadata, status }: ModelObject): void 
 
 beforeAll(async () => {
   crowd = new Crowd({
-    ...{ namespaces: NAMESPACES, workloadsEach: WORKLOADS_EACH, roundMs: ROUND_MS, policy },
-    ...{ hopelessShare: HOPELESS, seed: 7 },
+    namespaces: NAMESPACES,
+    workloadsEach: WORKLOADS_EACH,
+    roundMs: ROUND_MS,
+    policy,
+    hopelessShare: HOPELESS,
+    seed: 7,
   });
   crowd.server.onChange(({ type, resource, object }) => {
     if (type === 'ADDED' && (resource === 'healingactions' || resource === 'incidents')) {

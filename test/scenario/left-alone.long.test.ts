@@ -68,8 +68,11 @@ let operator: OperatorProcess;
 const deployment = ({ mode, seed, name }: (typeof PROGRAMS)[number]) => {
   const field = (fieldPath: string) => ({ valueFrom: { fieldRef: { fieldPath } } });
   const settings = {
-    ...{ MODE: mode, SEED: seed, JITTER_BYTES: 4 * MIB, EXPORT_INTERVAL_MS: 250 * RESOLUTION_S },
-    ...{ OTEL_EXPORTER_OTLP_ENDPOINT: `http://127.0.0.1:${operator.ports.http}` },
+    MODE: mode,
+    SEED: seed,
+    JITTER_BYTES: 4 * MIB,
+    EXPORT_INTERVAL_MS: 250 * RESOLUTION_S,
+    OTEL_EXPORTER_OTLP_ENDPOINT: `http://127.0.0.1:${operator.ports.http}`,
     ...MODES[mode]?.(seed),
   };
   const identity = `service.name=${name},k8s.namespace.name=${SHOP},k8s.container.name=app`;

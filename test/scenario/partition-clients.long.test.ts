@@ -41,7 +41,9 @@ const start = async (): Promise<void> => {
   const receivers = [{ name: 'people', webhook: { url: receiver.url } }];
   await apply(cluster, [
     {
-      ...{ apiVersion: 'v1', kind: 'Secret', metadata: { name: 'notices', namespace: NAMESPACE } },
+      apiVersion: 'v1',
+      kind: 'Secret',
+      metadata: { name: 'notices', namespace: NAMESPACE },
       stringData: { 'receivers.yaml': JSON.stringify({ receivers }) },
     },
   ]);

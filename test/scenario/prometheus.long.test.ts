@@ -39,7 +39,8 @@ const REPLICAS = { leaky: 2, surging: undefined, released: 2, paged: 2 } as cons
 type Name = keyof typeof REPLICAS;
 
 const policy = (name: Name, spec: object) => ({
-  ...{ apiVersion: 'homeostat.dev/v1alpha1', kind: 'HealingPolicy' },
+  apiVersion: 'homeostat.dev/v1alpha1',
+  kind: 'HealingPolicy',
   metadata: { name, namespace: SHOP },
   spec: { mode: 'Auto', targets: [{ name, kind: 'Deployment', resourceName: name }], ...spec },
 });
@@ -49,7 +50,8 @@ const slo = { latency: '2s', concurrency: POD.workers };
 const POLICIES = [
   policy('leaky', {
     triggers: [{ name: 'leak', memoryLeak: { horizon: '5m', resolution: '5s' } }],
-    ...{ actions: restart, verify },
+    actions: restart,
+    verify,
   }),
   policy('surging', {
     actions: [{ name: 'scale', autoscale: { slo, minReplicas: 1, maxReplicas: 5 } }],
@@ -59,14 +61,16 @@ const POLICIES = [
       { name: 'errors', errorRate: {} },
       { name: 'release', rolloutRegression: {} },
     ],
-    ...{ actions: [{ name: 'back', rollback: {} }], verify },
+    actions: [{ name: 'back', rollback: {} }],
+    verify,
   }),
   policy('paged', { triggers: [{ name: 'alerts', alert: {} }], actions: restart }),
 ];
 
 /** Both always fire. The second is another tenant's. */
 const RULES = [SHOP, 'other'].map((namespace) => ({
-  ...{ alert: `Paging_${namespace}`, expr: 'vector(1)' },
+  alert: `Paging_${namespace}`,
+  expr: 'vector(1)',
   labels: { namespace, deployment: 'paged', severity: 'critical' },
 }));
 
@@ -99,7 +103,8 @@ const load = async (name: Name, perSecond: number, workMs: number): Promise<read
   const results: boolean[] = [];
   const send = async (): Promise<void> => {
     const response = await fetch(`http://${host}:${POD.port}/busy/${workMs}`, {
-      ...{ headers: { connection: 'close' }, signal: AbortSignal.timeout(30_000) },
+      headers: { connection: 'close' },
+      signal: AbortSignal.timeout(30_000),
     }).catch(() => null);
     results.push(response?.status === 200);
   };
@@ -134,10 +139,14 @@ const startMonitoring = async (): Promise<readonly string[]> => {
   const [url, alerts] = [await discover(), `127.0.0.1:${await freePort()}`];
   alertmanager = await Alertmanager.start(alerts, url);
   const { certFile, keyFile } = await cluster.pki.issue({
-    ...{ name: 'prometheus', commonName: 'prometheus', organizations: ['system:masters'] },
+    name: 'prometheus',
+    commonName: 'prometheus',
+    organizations: ['system:masters'],
   });
   const cadvisor = {
-    ...{ job_name: 'kubelet', scheme: 'https', metrics_path: '/metrics/cadvisor' },
+    job_name: 'kubelet',
+    scheme: 'https',
+    metrics_path: '/metrics/cadvisor',
     tls_config: { cert_file: certFile, key_file: keyFile, insecure_skip_verify: true },
     static_configs: [{ targets: [`${cluster.nodeIp}:10250`] }],
   };
@@ -172,7 +181,9 @@ describe.skipIf(skip !== undefined)('with Prometheus and Alertmanager, and no OT
     ]);
     const serviceAccount = { namespace: HOME, name: OPERATOR };
     operator = await startOperatorProcess({
-      ...{ main, namespace: HOME, watchdog: cluster.watchdog },
+      main,
+      namespace: HOME,
+      watchdog: cluster.watchdog,
       kubeconfig: await cluster.kubeconfigFor({ serviceAccount }),
       logFile: join(cluster.dir, 'operator.log'),
       args: [`--watch-namespaces=${SHOP}`, '--prometheus-interval=5s', ...addresses],

@@ -266,7 +266,10 @@ describe.skipIf(skip !== undefined)('ten lines for a namespace full of leaks', (
     folder = await mkdtemp(join(tmpdir(), 'homeostat-replacement-'));
     const images = await Promise.all([collectorImage(), programImages()]);
     stage = await setStage({
-      ...{ node: 'real', name: 'replacement', images: images.flat(), statsSeconds: STATS_SECONDS },
+      node: 'real',
+      name: 'replacement',
+      images: images.flat(),
+      statsSeconds: STATS_SECONDS,
       onProgress: (line) => narrator.say('setup', line),
     });
     // Otherwise all its programs together get the processor time of one test beside them.

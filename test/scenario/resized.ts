@@ -20,7 +20,8 @@ const CORE = `/api/v1/namespaces/${NAMESPACE}`;
 const PROGRAM = LEAKING[0] as Program;
 
 const policy = ({ resolutionSeconds, lifeSeconds }: Pace) => ({
-  ...{ apiVersion: 'homeostat.dev/v1alpha1', kind: 'HealingPolicy' },
+  apiVersion: 'homeostat.dev/v1alpha1',
+  kind: 'HealingPolicy',
   metadata: { name: 'leaks', namespace: NAMESPACE },
   spec: {
     mode: 'Auto',

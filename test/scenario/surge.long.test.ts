@@ -38,14 +38,16 @@ const GOAL = { seconds: 2, percentile: 0.95 };
 const START_SECONDS = ofLength(10, 20);
 /** Requests a second, with straight lines between. One pod serves ten. */
 const RATES = ratesOf({
-  ...{ name: 'surge', notes: [] },
+  name: 'surge',
+  notes: [],
   seconds: ofLength([0, 25, 55, 150], [0, 80, 200, 380]),
   rates: [5, 5, 45, 45],
 });
 const KILLED_AT_MS = 1_000 * (RATES.length - 35);
 
 const POLICY = {
-  ...{ apiVersion: 'homeostat.dev/v1alpha1', kind: 'HealingPolicy' },
+  apiVersion: 'homeostat.dev/v1alpha1',
+  kind: 'HealingPolicy',
   metadata: { name: 'scale', namespace: SHOP },
   spec: {
     mode: 'Auto',
@@ -111,15 +113,19 @@ const resultOf = (name: string) => {
 
 const startOperator = async (main: string, identity: string): Promise<OperatorProcess> =>
   startOperatorProcess({
-    ...{ main, namespace: HOME, watchdog: cluster.watchdog },
+    main,
+    namespace: HOME,
+    watchdog: cluster.watchdog,
     kubeconfig: await cluster.kubeconfigFor({
       serviceAccount: { namespace: HOME, name: OPERATOR },
     }),
     logFile: join(cluster.dir, `${identity}.log`),
     args: [
-      ...[`--identity=${identity}`, `--watch-namespaces=${SHOP}`],
+      `--identity=${identity}`,
+      `--watch-namespaces=${SHOP}`,
       // The floor has expired when the Lease has.
-      ...['--lease-duration=32s', '--renew-deadline=28s'],
+      '--lease-duration=32s',
+      '--renew-deadline=28s',
       `--otlp-http-address=${cluster.hostIp}:0`,
     ],
   });

@@ -19,7 +19,8 @@ const calmed = (services: readonly Service[], dice: Dice): Service[] => {
   const kept = services.slice(0, MOST_SERVICES);
   return kept.map((service) => ({
     ...service,
-    ...{ rps: Math.min(service.rps, MOST_RPS), replicas: Math.min(service.replicas, 3) },
+    rps: Math.min(service.rps, MOST_RPS),
+    replicas: Math.min(service.replicas, 3),
     calls: service.calls.filter((callee) => kept.some(({ name }) => name === callee)),
     hasDefaultBuckets: dice.chance(0.5),
   }));
@@ -51,7 +52,10 @@ export const drawDay = (seed: number): Episode => {
       anyTime(),
     );
   return {
-    ...{ ...short, seconds: hours * HOUR_S, approverS: null, services },
+    ...short,
+    seconds: hours * HOUR_S,
+    approverS: null,
+    services,
     mode: dice.pick(['Approve', 'Approve', 'Approve', 'Auto', 'Auto', 'Auto', 'DryRun']),
     // Without any traces, durations are known only from histograms.
     sampled: dice.chance(0.25) ? 0 : short.sampled,

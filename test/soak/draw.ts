@@ -35,20 +35,26 @@ const drawService = (
   const drawn = dice.pick(style);
   const telemetry = drawn === 'ingress' && index > 0 ? 'prometheus' : drawn;
   return {
-    ...{ name: nameOf(index), rps, telemetry, calls: [] },
+    name: nameOf(index),
+    rps,
+    telemetry,
+    calls: [],
     replicas: dice.chance(0.04) ? dice.whole(5, 10) : dice.pick([1, 2, 2, 2, 3, 3, 4]),
     backend: dice.pick(['postgres', 'postgres', 'payments-api', null, null, null]),
     protocol: telemetry === 'traces' && index > 0 && dice.chance(0.3) ? 'grpc' : 'http',
-    ...{ routes: dice.whole(1, 4), workMs: dice.scale(5, 50) },
+    routes: dice.whole(1, 4),
+    workMs: dice.scale(5, 50),
     usualErrors: dice.pick([0, 0, 0, 0.001, 0.004]),
-    ...{ timeoutMs: dice.pick([1_000, 2_000, 5_000]), retries: dice.pick([0, 0, 1, 2]) },
+    timeoutMs: dice.pick([1_000, 2_000, 5_000]),
+    retries: dice.pick([0, 0, 1, 2]),
     probes,
     startS: dice.pick(probes === 'none' ? [2, 4, 8] : [2, 4, 8, 15, 25]),
     strategy: dice.chance(0.6)
       ? 'default'
       : dice.pick([...Array(6).fill('surge'), 'in-place', 'recreate']),
     hasBudget: dice.chance(0.3),
-    ...{ limitMiB: dice.pick([256, 512, 1_024]), usualMemory: dice.between(0.15, 0.4) },
+    limitMiB: dice.pick([256, 512, 1_024]),
+    usualMemory: dice.between(0.15, 0.4),
     ceiling: null,
     flags: dice.pick(['spans', 'logs', 'unreported', 'unreported']),
   };
@@ -140,9 +146,12 @@ export const drawEpisode = (seed: number): Episode => {
     provisionS: dice.whole(90, 420),
     sampled,
     intervals: {
-      ...{ scrapeS: dice.pick([15, 30, 30, 60]), sdkS: dice.pick([15, 30, 60]) },
-      ...{ kubeletS: dice.pick([10, 20, 30]), metricsServerS: dice.pick([15, 15, 60]) },
+      scrapeS: dice.pick([15, 30, 30, 60]),
+      sdkS: dice.pick([15, 30, 60]),
+      kubeletS: dice.pick([10, 20, 30]),
+      metricsServerS: dice.pick([15, 15, 60]),
     },
-    ...{ services, events },
+    services,
+    events,
   };
 };

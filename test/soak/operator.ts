@@ -84,7 +84,8 @@ export class Operator {
     this.#analysis = inProcessAnalysis(engine, clock);
     const ingest = new Ingest({
       normaliser: new Normaliser({ isContainer: (claim) => engine.isContainer(claim) }),
-      ...{ sink: engineSink(engine, clock), limitBytes: 2 ** 26 },
+      sink: engineSink(engine, clock),
+      limitBytes: 2 ** 26,
     });
     this.#ingest = ingest;
     const state = watchedState({
@@ -103,12 +104,10 @@ export class Operator {
         namespaces,
       });
     const parts = {
-      ...{
-        clock,
-        cluster: this.#port,
-        analysis: this.#analysis,
-        metrics: new ResourceMetricsStore(),
-      },
+      clock,
+      cluster: this.#port,
+      analysis: this.#analysis,
+      metrics: new ResourceMetricsStore(),
       leadership: new ModelLeadership(clock, `operator-${epoch}`, epoch),
       ledger: new BudgetLedger({ cluster: this.#port, clock }, (namespace) =>
         chargesIn(state, namespace),
@@ -130,14 +129,17 @@ export class Operator {
     };
     this.#loop = new Loop(
       {
-        ...{ ...parts, state, execution, strategies, tracer: noTracer, events: { emit: ignore } },
+        ...parts,
+        state,
+        execution,
+        strategies,
+        tracer: noTracer,
+        events: { emit: ignore },
         log: { debug: ignore, info: ignore, warn: ignore, error },
-        ...{
-          databases: createDatabases(''),
-          notifier: around.notifier,
-          denials: () => [],
-          detectorFailures: () => engine.failures(),
-        },
+        databases: createDatabases(''),
+        notifier: around.notifier,
+        denials: () => [],
+        detectorFailures: () => engine.failures(),
       },
       { ...OPTIONS, storesPlots, comparesReleases: true },
     );

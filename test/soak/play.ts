@@ -124,13 +124,11 @@ export const play = async (episode: Episode, options: PlayOptions = {}): Promise
       ? telemetry.metricsServer.list(request.namespace)
       : recorder.send(options.tamper?.(request) ?? request);
   const around = {
-    ...{
-      cluster,
-      port: { send },
-      notifier: recorder.notifier,
-      scrapes: telemetry.scrapes,
-      storesPlots: options.tape !== undefined,
-    },
+    cluster,
+    port: { send },
+    notifier: recorder.notifier,
+    scrapes: telemetry.scrapes,
+    storesPlots: options.tape !== undefined,
     complain: (message: string) =>
       recorder.complaints.set(message, recorder.complaints.get(message) ?? world.nowS),
   };

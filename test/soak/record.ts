@@ -91,8 +91,12 @@ export class Recorder {
       .peek(APPROVALS)
       .every(({ spec }) => spec.actionRef.uid !== record.metadata.uid);
     this.actions.push({
-      ...{ atS: this.#world.nowS, type: isRollback ? 'rollback' : 'restart', isAutomatic, record },
-      ...{ service: record.spec.workload.name, pod: record.spec.target.name },
+      atS: this.#world.nowS,
+      type: isRollback ? 'rollback' : 'restart',
+      isAutomatic,
+      record,
+      service: record.spec.workload.name,
+      pod: record.spec.target.name,
       ...('ends' in before ? before : this.#truthOfRollback(name, before)),
     });
     return answer;

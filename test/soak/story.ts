@@ -60,7 +60,9 @@ const incidentLines = ({ recorder }: Examined): Line[] =>
       atS,
       text: `Incident ${metadata.name} (${spec.subject.workload.name}/${spec.detector}): ${[status?.state, status?.reason, status?.outcome].filter(Boolean).join(' ')}${blame ?? ''}`,
       details: [
-        ...[status?.message, status?.cause?.summary, doubt && `doubt: ${doubt}`],
+        status?.message,
+        status?.cause?.summary,
+        doubt && `doubt: ${doubt}`,
         ...evidence.map(({ text }) => `evidence: ${text}`),
         ...others.map(({ name, kind, percent }) => `or: ${name}, ${kind}, ${percent} %`),
       ],
@@ -132,7 +134,9 @@ export const storyOf = (run: Examined, pods?: readonly Line[]): string => {
       text: `Message: ${title}`,
       details: text.split('\n'),
     })),
-    ...[...(pods ?? []), ...incidentLines(run), ...actionLines(run)],
+    ...(pods ?? []),
+    ...incidentLines(run),
+    ...actionLines(run),
   ];
   return [
     `Seed ${seed}: ${timeOf(world.nowS)} in mode ${mode}, approver ${approverS === null ? 'asleep' : `after ${approverS} s`}, ${100 * sampled} % of traces, scrapes every ${intervals.scrapeS} s`,

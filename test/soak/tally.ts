@@ -25,7 +25,9 @@ export const summaryOf = (run: Examined): Summary => {
     ({ object }) => object.status?.phase === 'AwaitingApproval',
   );
   return {
-    ...{ seed: episode.seed, seconds: run.world.nowS, events: schedule.map(labelOf) },
+    seed: episode.seed,
+    seconds: run.world.nowS,
+    events: schedule.map(labelOf),
     pairs: schedule.flatMap((one, index) =>
       schedule
         .slice(index + 1)
@@ -59,7 +61,9 @@ const countsOf = (names: readonly string[]): Record<string, number> =>
   );
 
 const resultsOf = (findings: readonly Finding[]) => ({
-  ...{ passed: 0, failed: 0, apart: 0 },
+  passed: 0,
+  failed: 0,
+  apart: 0,
   ...countsOf(findings.map(({ result }) => result)),
 });
 
@@ -83,11 +87,15 @@ export const tallyOf = (summaries: readonly Summary[], cpuSeconds: number, devia
       about: Object.fromEntries(
         [...Map.groupBy(own, ({ about }) => about)].map(([about, all]) => [about, resultsOf(all)]),
       ),
-      ...{ failedSeeds: seedsWith('failed'), apartSeeds: seedsWith('apart') },
+      failedSeeds: seedsWith('failed'),
+      apartSeeds: seedsWith('apart'),
     };
   });
   return {
-    ...{ episodes: summaries.length, hours, hoursPerCpuMinute: (60 * hours) / cpuSeconds, oracles },
+    episodes: summaries.length,
+    hours,
+    hoursPerCpuMinute: (60 * hours) / cpuSeconds,
+    oracles,
     ambiguous: summaries.filter(({ isAmbiguous }) => isAmbiguous).length,
     events: countsOf(summaries.flatMap(({ events }) => events)),
     pairs: countsOf(summaries.flatMap(({ pairs }) => pairs)),

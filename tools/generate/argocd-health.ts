@@ -14,7 +14,11 @@ const yaml = (value: unknown): string =>
   stringify(value, { lineWidth: 0, aliasDuplicateObjects: false });
 
 const condition = (type: string, status: string, reason: string, message: string) => ({
-  ...{ type, status, reason, message, lastTransitionTime: '2026-06-01T12:00:00Z' },
+  type,
+  status,
+  reason,
+  message,
+  lastTransitionTime: '2026-06-01T12:00:00Z',
 });
 
 const seen = (...conditions: readonly object[]) => ({ observedGeneration: 1, conditions });

@@ -16,9 +16,17 @@ export const writeSbom = async (
   await run(
     syft,
     [
-      ...['scan', source, '--source-name', name, '--source-version', version],
+      'scan',
+      source,
+      '--source-name',
+      name,
+      '--source-version',
+      version,
       // For a folder Syft would read lock files, which say what could be installed.
-      ...['--override-default-catalogers', 'image', '--output', `spdx-json@2.3=${file}`],
+      '--override-default-catalogers',
+      'image',
+      '--output',
+      `spdx-json@2.3=${file}`,
     ],
     { env: { SYFT_CHECK_FOR_APP_UPDATE: 'false' } },
   );

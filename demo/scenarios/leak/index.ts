@@ -109,7 +109,10 @@ class LeakRun implements Run {
     await this.stop();
     const events = await list<{ reason: string }>(stage, SHOP, 'events');
     const checks = leakChecks({
-      ...{ leaks, actions, requests: this.#driver, killed: [...this.#killed] },
+      leaks,
+      actions,
+      requests: this.#driver,
+      killed: [...this.#killed],
       audit: await stage.cluster.audit.read(),
       policy: await read(stage, SHOP, 'healingpolicies', POLICY),
       eventReasons: events.map(({ reason }) => reason),

@@ -75,7 +75,9 @@ const deployment = ({ endpoint, leak }: Workload) => ({
             // A slow machine is no reason to send the only replica no customers.
             readinessProbe: {
               httpGet: { path: '/', port: 'http' },
-              ...{ periodSeconds: 1, timeoutSeconds: 5, failureThreshold: 6 },
+              periodSeconds: 1,
+              timeoutSeconds: 5,
+              failureThreshold: 6,
             },
             env: [
               { name: 'POD_UID', ...field('metadata.uid') },
@@ -106,11 +108,15 @@ export const webObjects = (workload: Workload): readonly object[] => {
   return [
     { apiVersion: 'v1', kind: 'Namespace', metadata: { name: SHOP } },
     {
-      ...{ apiVersion: 'v1', kind: 'Service', metadata },
+      apiVersion: 'v1',
+      kind: 'Service',
+      metadata,
       spec: { selector, ports: [{ port: PORT, targetPort: 'http' }] },
     },
     {
-      ...{ apiVersion: 'policy/v1', kind: 'PodDisruptionBudget', metadata },
+      apiVersion: 'policy/v1',
+      kind: 'PodDisruptionBudget',
+      metadata,
       spec: { minAvailable: 1, selector: { matchLabels: selector } },
     },
     deployment(workload),

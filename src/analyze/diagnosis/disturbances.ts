@@ -49,7 +49,10 @@ const suspectsOf = (
   const probability = parties.length === 0 ? root.probability : root.probability / 2;
   const lookAlikes = parties.map(
     (party): Suspect => ({
-      ...{ party: plain(party), podUid: null, kind, probability: probability / parties.length },
+      party: plain(party),
+      podUid: null,
+      kind,
+      probability: probability / parties.length,
       signs: [{ text: `${party.name}: ${text}.`, namespace: namespaceOf(root), traceIds: [] }],
     }),
   );

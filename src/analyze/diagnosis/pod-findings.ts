@@ -12,7 +12,14 @@ const CRASH_MS = 60_000;
 const ALL_PODS = 50;
 
 const stated = (at: Party, family: Family, onsetMs: UnixMs, text: string): Finding => ({
-  ...{ at, family, onsetMs, text, evidence: ESTABLISHED, among: 1, traceIds: [], podUids: [] },
+  at,
+  family,
+  onsetMs,
+  text,
+  evidence: ESTABLISHED,
+  among: 1,
+  traceIds: [],
+  podUids: [],
   namespace: at.workload?.namespace,
 });
 

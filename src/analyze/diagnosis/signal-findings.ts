@@ -128,7 +128,14 @@ export const signalFinding = (signal: ShiftedSignal): Finding => {
   const rejectedBy = rejectedOf(signal)?.by;
   return {
     ...(rejectedBy && { rejectedBy }),
-    ...{ evidence, among, onsetMs, size, share, usualShare, isFading, goodStart },
+    evidence,
+    among,
+    onsetMs,
+    size,
+    share,
+    usualShare,
+    isFading,
+    goodStart,
     at: OF_CALLEE.includes(measure) ? (callee ?? party) : party,
     family: familyOf(signal),
     text: READINGS[measure][1](signal),

@@ -13,41 +13,64 @@ const index = z.int().min(0);
 const list = <T extends z.ZodType>(item: T, most = 2_048) => z.array(item).max(most);
 
 const party = z.object({
-  ...{ key: text, name: text, namespace: text.optional(), saidBy: z.string().optional() },
+  key: text,
+  name: text,
+  namespace: text.optional(),
+  saidBy: z.string().optional(),
   workload: z
     .object({ apiVersion: text, kind: text, namespace: text, name: text, uid: text })
     .nullable(),
-  ...{ isDatabase: z.boolean(), isTraced: z.boolean(), seenMs: timeMs, names: list(z.string()) },
+  isDatabase: z.boolean(),
+  isTraced: z.boolean(),
+  seenMs: timeMs,
+  names: list(z.string()),
 });
 
 const signal = z.object({
   measure: z.custom<Measure>(isMeasure),
-  ...{ step: text.optional(), callee: index.optional(), goodStart: amount.optional() },
+  step: text.optional(),
+  callee: index.optional(),
+  goodStart: amount.optional(),
   usual: z.object({ count: amount, odd: amount }).refine(({ count, odd }) => odd <= count),
-  ...{ values: list(z.number()), distanceMs: amount.min(1), onsetMs: timeMs.optional() },
+  values: list(z.number()),
+  distanceMs: amount.min(1),
+  onsetMs: timeMs.optional(),
 });
 
 const step = z.object({
-  ...{ seen: amount, times: amount },
+  seen: amount,
+  times: amount,
   repetitions: list(z.enum(['repeated', 'fanned']), 2),
 });
 
 const operation = z.object({
-  ...{ name: text, seenMs: timeMs, signals: list(signal) },
+  name: text,
+  seenMs: timeMs,
+  signals: list(signal),
   form: z.object({ requests: amount, steps: list(z.tuple([text, step])) }),
-  ...{ callees: list(z.tuple([text, index])), answerers: list(index) },
+  callees: list(z.tuple([text, index])),
+  answerers: list(index),
 });
 
 const pattern = z.object({
-  ...{ level: z.enum(['info', 'warning', 'error']), name: text, words: list(text, 64) },
-  ...{ firstMs: timeMs, toMs: timeMs, onsetMs: timeMs.optional(), usualTimes: amount },
+  level: z.enum(['info', 'warning', 'error']),
+  name: text,
+  words: list(text, 64),
+  firstMs: timeMs,
+  toMs: timeMs,
+  onsetMs: timeMs.optional(),
+  usualTimes: amount,
 });
 
 const flows = z.object({
-  ...{ parties: list(party), operations: list(operation) },
+  parties: list(party),
+  operations: list(operation),
   logs: z
     .object({
-      ...{ slots: amount, sinceMs: timeMs, newestMs: timeMs, hasLogged: z.boolean() },
+      slots: amount,
+      sinceMs: timeMs,
+      newestMs: timeMs,
+      hasLogged: z.boolean(),
       patterns: list(pattern, 256),
     })
     .optional(),
@@ -61,7 +84,9 @@ const templates = z.object({
 });
 
 const buckets = z.object({
-  ...{ quantity: text, startMs: timeMs, stepMs: amount.min(1) },
+  quantity: text,
+  startMs: timeMs,
+  stepMs: amount.min(1),
   columns: list(list(z.int().nullable()), 5),
 });
 
@@ -78,7 +103,10 @@ export const entrySchema = z.discriminatedUnion('kind', [
   }),
   z.object({
     kind: z.literal('container'),
-    ...{ podUid: text, container: text, startedMs: timeMs, windows: list(buckets, 64) },
+    podUid: text,
+    container: text,
+    startedMs: timeMs,
+    windows: list(buckets, 64),
   }),
 ]);
 

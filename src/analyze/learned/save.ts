@@ -45,7 +45,8 @@ const workloadsOf = ({ flows, shards }: Learners): readonly Workload[] => {
     return { uid, namespace, shards: own, party };
   });
   const unheard = [...watched].map(([uid, own]) => ({
-    ...{ uid, namespace: own[0]?.workload.namespace ?? '' },
+    uid,
+    namespace: own[0]?.workload.namespace ?? '',
     shards: own,
   }));
   return [...heard, ...unheard];

@@ -17,14 +17,19 @@ export const baselineSchema = z.object({
 
 /** See `SavedTally`. */
 export const tallySchema = z.object({
-  ...{ samples: amount, calls: amount, errors: amount, tellsErrors: z.boolean() },
+  samples: amount,
+  calls: amount,
+  errors: amount,
+  tellsErrors: z.boolean(),
   durations: z.array(z.tuple([z.int().min(0).max(65_535), amount])).max(4_096),
   meanMs: amount.optional(),
 });
 
 /** See `RecordedFault`. */
 export const faultSchema = z.object({
-  ...{ sinceMs: z.number().min(0).max(8.64e15), classification: z.string().max(63), summary: text },
+  sinceMs: z.number().min(0).max(8.64e15),
+  classification: z.string().max(63),
+  summary: text,
   measures: z.record(z.string().max(64), z.number()),
   key: z.string().max(MAX_FAULT_KEY).optional(),
 });

@@ -125,10 +125,16 @@ export class ReleaseWatch {
     const startedAtMs = (isFirst ? oldest(own)?.podCreatedAtMs : undefined) ?? nowMs;
     const isOld = former === undefined && nowMs - startedAtMs > RECENT_MS;
     return {
-      ...{ id, startedAtMs, reader: new SliceReader(), conduct: new Conduct() },
+      id,
+      startedAtMs,
+      reader: new SliceReader(),
+      conduct: new Conduct(),
       rollout:
         former === undefined ? null : { template, former, sinceMs: startedAtMs, isReturn: false },
-      ...{ comparison: null, ranAtMs: null, changedAtMs: nowMs, isClosed: isOld },
+      comparison: null,
+      ranAtMs: null,
+      changedAtMs: nowMs,
+      isClosed: isOld,
       result: isOld ? NOT_OBSERVED : { ...STARTING, baseline: former },
     };
   }
@@ -161,7 +167,10 @@ export class ReleaseWatch {
     const { trial, former } = attempt.comparison ?? {};
     const after = conduct.served;
     const verdict = verdictOf({
-      ...{ finding, trial, after, withinMs: this.#watch.withinMs },
+      finding,
+      trial,
+      after,
+      withinMs: this.#watch.withinMs,
       isServing: reader.seen(nowMs) !== null,
       ranMs: attempt.ranAtMs === null ? null : nowMs - attempt.ranAtMs,
     });

@@ -32,7 +32,8 @@ const allowedMs = ({ usualMs, boundMs }: Yardstick): number =>
   Math.max(boundMs, WARM_UP.timesSlower * usualMs);
 
 const percentile = (name: Statistic['name'], share: number, limit: number): Statistic => ({
-  ...{ name, limit },
+  name,
+  limit,
   samples: ({ isTimed, samples }) => (isTimed ? samples : 0),
   levelMs: (requests) => requests.quantileMs(share),
   shownMs: (requests) => requests[requests.isMeasured ? 'estimateMs' : 'quantileMs'](share),

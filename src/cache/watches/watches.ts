@@ -78,7 +78,8 @@ export class Watches {
 
   #watch(namespace: string, gate: NamespaceGate | undefined): CollectionWatches {
     const place = this.#collections({
-      ...{ namespace, gate },
+      namespace,
+      gate,
       required: WATCHED.filter(({ namespaced }) => namespaced),
       // Healing does not wait for them: what decides is read live.
       optional: OPTIONAL.filter(({ namespaced }) => namespaced),
@@ -92,7 +93,10 @@ export class Watches {
   ): CollectionWatches {
     const { transport, clock, log } = this.#options;
     return new CollectionWatches({
-      ...{ ...what, transport, clock, log },
+      ...what,
+      transport,
+      clock,
+      log,
       onChange: (change) => this.#apply(change),
       onRegression: () => this.#relistAll(),
     });

@@ -121,7 +121,12 @@ const eventOf = (line: number, datum: Datum): readonly HistoryEvent[] => {
     );
   return [
     {
-      ...{ line, process: nameOf(process), type, f: nameOf(f), key, value },
+      line,
+      process: nameOf(process),
+      type,
+      f: nameOf(f),
+      key,
+      value,
       time: typeof time === 'number' || typeof time === 'bigint' ? Number(time) : undefined,
       hasError: Boolean(error),
     },

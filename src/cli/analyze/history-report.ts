@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 /** The verdict on a history, as data and as text. */
-
 import { countedWithCommas } from '../../domain/format.ts';
 import type { Linearizability } from '../../theory/consistency/linearizability.ts';
 import type { Page } from '../page.ts';
@@ -41,7 +40,11 @@ export interface HistoryReport {
 const rowAs =
   (role: Row['role']) =>
   ({ process, text, line, endLine, start, end }: RecordedOperation): Row => ({
-    ...{ process, operation: text, line, endLine, start },
+    process,
+    operation: text,
+    line,
+    endLine,
+    start,
     end: endLine === null ? null : end,
     role,
   });

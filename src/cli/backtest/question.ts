@@ -218,6 +218,9 @@ export const questionOf = async (
   return {
     recording: { ...recording, notes: [...notes, ...recording.notes] },
     isFromPrometheus: options['prometheus'] !== undefined,
-    ...{ history: historyOf(lives, recording), policy, against, progress },
+    history: historyOf(lives, recording),
+    policy,
+    against,
+    progress,
   };
 };

@@ -37,7 +37,10 @@ export const demo: Subcommand = {
       data: {
         replay: true,
         scenes: played.map(([{ name, story, command }, { data }]) => ({
-          ...{ name, story, command, result: data },
+          name,
+          story,
+          command,
+          result: data,
         })),
       },
       print: (page, isWide) => {

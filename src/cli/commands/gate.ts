@@ -59,7 +59,10 @@ Exit codes: 0, the release is good. 1, it is bad or was rolled back. 3, the work
     const [{ type, name }, timeoutMs] = [workloadOf(asked), timeoutMsOf(asked)];
     const [cluster, { waitForVerdict }] = [await asked.cluster(), await import('../gate/wait.ts')];
     const { code, release, ...result } = await waitForVerdict(cluster, systemClock, {
-      ...{ type, name, timeoutMs, program },
+      type,
+      name,
+      timeoutMs,
+      program,
       revision: options['revision'] === undefined ? undefined : String(options['revision']),
       allowsNoTraffic: options['allowNoTraffic'] === true,
       progress: (text) => asked.progress(text, true),

@@ -59,7 +59,9 @@ const unpacked = async <T>(
     ]);
     return await play(
       {
-        ...{ ...asked, options: Object.fromEntries(options), namespace: undefined },
+        ...asked,
+        options: Object.fromEntries(options),
+        namespace: undefined,
         progress: () => asked.progress(`replaying ${scene.name}`),
       },
       scene,

@@ -10,7 +10,9 @@ import type { Patient } from './check.ts';
 /** How the operator was installed, as one of its pods says. */
 export const installationOf = async ({ cluster, operator }: Patient): Promise<Installation> => {
   const { items } = await cluster.list({
-    ...{ type: BUILT_IN.pods, namespace: operator, labelSelector: OWN_PODS },
+    type: BUILT_IN.pods,
+    namespace: operator,
+    labelSelector: OWN_PODS,
   });
   const flag = (name: string): string => settingOf(items[0], name);
   return {

@@ -19,26 +19,34 @@ const CADVISOR = "scrape the kubelets' /metrics/cadvisor";
 const CAPABILITIES: readonly Capability[] = [
   { provides: 'memory', what: 'container memory', allows: 'memoryLeak', from: CADVISOR },
   {
-    ...{ provides: 'requests', what: 'requests' },
+    provides: 'requests',
+    what: 'requests',
     allows: 'errorRate, requestRate, rolloutRegression and autoscale',
     from: 'scrape Istio, Linkerd, ingress-nginx, Micrometer, Beyla or the spanmetrics connector',
   },
   {
-    ...{ provides: 'requests', needsBuckets: true, what: 'request durations' },
+    provides: 'requests',
+    needsBuckets: true,
+    what: 'request durations',
     allows: 'latency, and latency goals in autoscale',
     from: 'keep the `_bucket` series; Micrometer writes them with `percentiles-histogram`',
   },
   {
-    ...{ provides: 'calls', what: 'calls between workloads' },
+    provides: 'calls',
+    what: 'calls between workloads',
     allows: 'the service graph, and root causes across workloads',
     from: 'scrape Istio, Linkerd, ingress-nginx or the servicegraph connector',
   },
   {
-    ...{ provides: 'throttling', what: 'CPU throttling', allows: 'a CPU limit as a root cause' },
+    provides: 'throttling',
+    what: 'CPU throttling',
+    allows: 'a CPU limit as a root cause',
     from: `${CADVISOR}; only containers with a CPU limit have it`,
   },
   {
-    ...{ provides: 'volumes', what: 'volume usage', allows: 'volumeFilling' },
+    provides: 'volumes',
+    what: 'volume usage',
+    allows: 'volumeFilling',
     from: "scrape the kubelets' /metrics and kube-state-metrics",
   },
 ];
@@ -127,7 +135,9 @@ const findingsOf = ({ page, problem }: PodReply): readonly Finding[] => {
 /** Reports nothing unless the operator has such an address. */
 export const prometheus: Check = async ({ cluster, operator }) => {
   const { items } = await cluster.list({
-    ...{ type: BUILT_IN.pods, namespace: operator, labelSelector: OWN_PODS },
+    type: BUILT_IN.pods,
+    namespace: operator,
+    labelSelector: OWN_PODS,
   });
   const flags = ['prometheus-url', 'alertmanager-url'];
   if (!items.some((pod) => flags.some((flag) => settingOf(pod, flag) !== ''))) return [];

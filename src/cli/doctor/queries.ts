@@ -19,7 +19,9 @@ const restricting = (pod: KubeObject, namespace: string): string => {
 /** Warns while a pod of the operator serves the query routes to the pod network. */
 export const queries: Check = async ({ cluster, operator }) => {
   const { items, missing } = await cluster.list({
-    ...{ type: BUILT_IN.pods, namespace: operator, labelSelector: OWN_PODS },
+    type: BUILT_IN.pods,
+    namespace: operator,
+    labelSelector: OWN_PODS,
   });
   if (missing !== '') {
     return [{ state: 'unknown', says: `cannot check whether queries are restricted: ${missing}` }];

@@ -30,7 +30,12 @@ const isAllowed = async (
         groups: [...everybody, `system:serviceaccounts:${operator}`],
         // What is undefined is left out.
         resourceAttributes: {
-          ...{ verb, namespace, group: grant.apiGroups[0], resource, subresource, name },
+          verb,
+          namespace,
+          group: grant.apiGroups[0],
+          resource,
+          subresource,
+          name,
         },
       },
     },

@@ -25,7 +25,8 @@ const named = (all: readonly Silent[]): string => {
 /** Where metrics-server must take any certificate of a kubelet, the Collector must, too. */
 const insecureFlag = async (cluster: Cluster): Promise<string> => {
   const { items } = await cluster.list({
-    ...{ type: BUILT_IN.deployments, namespace: 'kube-system' },
+    type: BUILT_IN.deployments,
+    namespace: 'kube-system',
     labelSelector: 'k8s-app=metrics-server',
   });
   const args = items.flatMap((each) =>

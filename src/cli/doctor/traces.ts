@@ -8,8 +8,15 @@ import { askOneReplica } from '../operator-pages.ts';
 import type { Check, Finding } from './check.ts';
 
 const TRIGGERS = [
-  ...['errorRate', 'latency', 'requestRate', 'slowQuery', 'rolloutRegression'],
-  ...['deadlock', 'livelock', 'race', 'staleRead'],
+  'errorRate',
+  'latency',
+  'requestRate',
+  'slowQuery',
+  'rolloutRegression',
+  'deadlock',
+  'livelock',
+  'race',
+  'staleRead',
 ];
 const MAX_NAMED = 5;
 
@@ -36,7 +43,9 @@ const rowsInPage = (page: unknown): readonly Row[] =>
   (listAt(page, 'workloads') as readonly WatchedCoverage[])
     .filter((each) => each.triggers?.total !== 0 && each.isBackend !== true)
     .map(({ workload: { namespace, name }, signals: { traces, red } }) => ({
-      ...{ name: `${namespace}/${name}`, traces: traces.state, red: red.state },
+      name: `${namespace}/${name}`,
+      traces: traces.state,
+      red: red.state,
     }));
 
 const findingsOf = (rows: readonly Row[], operator: string): readonly Finding[] => {

@@ -46,11 +46,17 @@ export interface GateResult {
 }
 
 const failure = ({ reason, message }: Pick<GateResult, 'reason' | 'message'>): GateResult => ({
-  ...{ code: EXIT.unreachable, verdict: 'Unknown', reason, message },
+  code: EXIT.unreachable,
+  verdict: 'Unknown',
+  reason,
+  message,
 });
 
 const undecided = (reason: GateResult['reason'], message: string): GateResult => ({
-  ...{ code: EXIT.undecided, verdict: 'Unknown', reason, message },
+  code: EXIT.undecided,
+  verdict: 'Unknown',
+  reason,
+  message,
 });
 
 /** The result if the wait ends now, and whether it does. */

@@ -75,7 +75,9 @@ export const rightsObjects = (installation: Installation): readonly object[] => 
     return [
       { apiVersion, kind, metadata, rules },
       {
-        ...{ apiVersion, kind: `${kind}Binding`, metadata },
+        apiVersion,
+        kind: `${kind}Binding`,
+        metadata,
         roleRef: { apiGroup: 'rbac.authorization.k8s.io', kind, name },
         subjects: [{ kind: 'ServiceAccount', name: account, namespace: operator }],
       },

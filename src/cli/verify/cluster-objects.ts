@@ -10,7 +10,11 @@ import { KINDS } from '../kinds.ts';
 import type { Written } from './documents.ts';
 
 const namespaced = (group: string, version: string, resource: string, kind: string) => ({
-  ...{ group, version, resource, kind, namespaced: true },
+  group,
+  version,
+  resource,
+  kind,
+  namespaced: true,
 });
 
 /** Without any of these a verdict would be wrong. */

@@ -98,7 +98,10 @@ const parseManifest = (file: string, saved: string) => {
   const objects: Written[] = [];
   const faults: Fault[] = [];
   const faultAt = (offset: number, message: string): Fault => ({
-    ...{ file, line: lines.linePos(offset).line, object: '', message },
+    file,
+    line: lines.linePos(offset).line,
+    object: '',
+    message,
   });
   const documents = parseAllDocuments(text, { ...AS_KUBECTL, lineCounter: lines });
   for (const [index, document] of documents.entries()) {

@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 /** The output of `verify` for a terminal. */
-
 import { counted } from '../../domain/format.ts';
 import { objectText } from '../../verify/finding.ts';
 import { ANY_NAME } from '../../verify/inventory.ts';

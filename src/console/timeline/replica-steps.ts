@@ -24,8 +24,11 @@ export const stepsOf = (events: readonly ToldEvent[]): readonly Step[] =>
       if (reason !== 'ScalingReplicaSet' || found === null) return [];
       const [, direction, replicaSet = '', before, to, from = before] = found;
       return [...new Set([firstMs, lastMs])].map((atMs) => ({
-        ...{ atMs, replicaSet, isGrowing: direction === 'up' },
-        ...{ from: from === undefined ? null : Number(from), to: Number(to) },
+        atMs,
+        replicaSet,
+        isGrowing: direction === 'up',
+        from: from === undefined ? null : Number(from),
+        to: Number(to),
       }));
     })
     .sort((a, b) => a.atMs - b.atMs);

@@ -118,7 +118,8 @@ export const scalings = (facts: WhyFacts): readonly Activity[] => {
         atMs,
         who:
           changedBy(workload, {
-            ...{ field: 'replicas', atMs },
+            field: 'replicas',
+            atMs,
             isLast: steps.every((step) => step.atMs <= atMs),
           }) || 'somebody',
         did: change(from, to),

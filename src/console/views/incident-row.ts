@@ -41,7 +41,11 @@ export const incidentRow = (
   } = facts;
   const { title, cause, impact, response } = summaryOf(facts, { nowMs, medium: 'screen' });
   return {
-    ...{ namespace, name, title, cause, impact },
+    namespace,
+    name,
+    title,
+    cause,
+    impact,
     workload: { namespace, kind: spec.subject.workload.kind, name: spec.subject.workload.name },
     state: { health: incidentHealth(incident), text: status.state },
     standing: stateText(status),

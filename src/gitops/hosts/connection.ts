@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 /** JSON over HTTP to one repository of a Git host: bounded in time and size, and silent for a while after a failure. */
-
 import { backoffMs } from '../../domain/backoff.ts';
 import type { Clock, MonoMs } from '../../domain/clock.ts';
 import { redactFields } from '../../domain/redact.ts';

@@ -86,7 +86,9 @@ export const listingCoincidences = (
     .filter((found) => diagnosis.chain.every((row) => row.workloadUid !== workloadUidOf(found)))
     .map(({ symptoms }) => symptoms[0]);
   const chain = added.map(({ subject: { workload }, summary }) => ({
-    ...{ name: workload?.name ?? '', workloadUid: workload?.uid, through },
+    name: workload?.name ?? '',
+    workloadUid: workload?.uid,
+    through,
     suffers:
       `began at the same time, though no telemetry links the two: ${withoutSubject(workload?.name ?? '', summary)}`.slice(
         0,

@@ -79,7 +79,8 @@ const endingIn = (incident: Incident, uid: string, history: WorkloadHistory): En
   );
   if (cure !== undefined) return { outcome: 'Healed', cause: `the ${describeAction(cure)} helped` };
   const fromMs = Math.max(
-    ...[occurredMs - RECOVERY_LAG_MS, lastSeenMs - AFTERMATH_MS],
+    occurredMs - RECOVERY_LAG_MS,
+    lastSeenMs - AFTERMATH_MS,
     ...acted.map(finishedMs),
   );
   const hasNewPod = pods.some(({ createdAtMs }) => createdAtMs >= fromMs);

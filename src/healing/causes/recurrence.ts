@@ -72,13 +72,20 @@ export const reopened = (
   const { occurrences, outcome, needsCodeFixSince } = status ?? {};
   const isInCode = outcome === 'Healed' && isConcurrencyDetector(spec.detector);
   return {
-    ...{ state: 'Flapping', reason: 'Detected', message: symptoms[0]?.summary },
-    ...{ diagnosis: undefined, concurrency: undefined, foldedInto: undefined },
+    state: 'Flapping',
+    reason: 'Detected',
+    message: symptoms[0]?.summary,
+    diagnosis: undefined,
+    concurrency: undefined,
+    foldedInto: undefined,
     evidence: symptoms.slice(0, 4).map(evidenceRow),
     needsCodeFixSince: needsCodeFixSince ?? (isInCode ? now : undefined),
     occurrences: occurrences && {
-      ...{ ...occurrences, template, count: occurrences.count + 1 },
-      ...{ lastOccurredAt: now, lastSeenAt: now },
+      ...occurrences,
+      template,
+      count: occurrences.count + 1,
+      lastOccurredAt: now,
+      lastSeenAt: now,
     },
   };
 };

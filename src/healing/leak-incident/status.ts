@@ -217,7 +217,10 @@ const leakOf = ({ incident, runs, actions, desiredReplicas, nowMs }: LeakInput):
     ({ status }) => !(Date.parse(status?.finishedAt ?? '') < openedMs),
   );
   const counts = countOccurrences({
-    ...{ incident, nowMs, containers: runs, showing: firing },
+    incident,
+    nowMs,
+    containers: runs,
+    showing: firing,
     actions: workloadActions,
   });
   const { replacements, containers } = counts.occurrences;
@@ -229,9 +232,16 @@ const leakOf = ({ incident, runs, actions, desiredReplicas, nowMs }: LeakInput):
         containers?.some(({ podUid, run }) => podUid === pod.uid && run !== undefined),
     );
   return {
-    ...{ firing, workloadActions, desiredReplicas, nowMs, runs: staying },
+    firing,
+    workloadActions,
+    desiredReplicas,
+    nowMs,
+    runs: staying,
     status: {
-      ...{ state: 'Open', openedAt: timeText(openedMs), ...before, ...counts },
+      state: 'Open',
+      openedAt: timeText(openedMs),
+      ...before,
+      ...counts,
       ...(hasReturned && { needsCodeFixSince: before?.needsCodeFixSince ?? timeText(nowMs) }),
     },
     actions: workloadActions.filter(
@@ -253,7 +263,11 @@ export const leakReport = (input: LeakInput): IncidentReport | null => {
     before?.state === 'Resolved' || before?.state === 'Flapping' || needsCodeFixSince !== undefined;
   const evidence = leak.firing[0]?.evidence;
   const report: IncidentReport = {
-    ...{ ...standing, openedAt, occurrences, current, needsCodeFixSince },
+    ...standing,
+    openedAt,
+    occurrences,
+    current,
+    needsCodeFixSince,
     ...(standing.state === 'Open' && hasReturned && { state: 'Flapping' }),
     leaderToMove: leaderToMoveOf(leak),
     ...actionNames(leak.actions),

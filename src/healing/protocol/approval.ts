@@ -203,7 +203,9 @@ const reportWait = (
     ...(blockedUntilMs !== null && { blockedUntil: iso(blockedUntilMs) }),
   };
   return writeStatus({ ...state, waitReportedAtMs: now.monoMs }, now, {
-    ...{ phase: 'AwaitingApproval', approval, message },
+    phase: 'AwaitingApproval',
+    approval,
+    message,
     ...(decideByMs !== null && { decideBy: iso(decideByMs) }),
   });
 };

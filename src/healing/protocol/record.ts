@@ -214,7 +214,9 @@ const togetherOf = ({ together }: GatheredFacts): Pick<HealingActionSpec, 'toget
     if (policy.kind === 'unknown') return [];
     const { apiVersion, kind, name, uid } = target.workload;
     return {
-      ...{ name: target.pod.name, uid: target.pod.uid, container: target.container },
+      name: target.pod.name,
+      uid: target.pod.uid,
+      container: target.container,
       workload: { apiVersion, kind, name, uid },
       policyRef: policyRefOf(policy.value),
       trigger: diagnosis.evidence.trigger.trigger,

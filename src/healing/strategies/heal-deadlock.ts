@@ -49,7 +49,10 @@ export const healDeadlock: Strategy<'healDeadlock'> = {
     if (step === undefined) return [];
     return targetsOf(deadlock, diagnosis.subject).map(
       (subject): Plan => ({
-        ...{ policyUid: policy.metadata.uid, incident: diagnosis.incident, step, live },
+        policyUid: policy.metadata.uid,
+        incident: diagnosis.incident,
+        step,
+        live,
         diagnosis: { ...diagnosis, subject },
         target: { ...subject, workload },
         needsApproval: mode === 'Approve',

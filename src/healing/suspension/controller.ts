@@ -154,7 +154,9 @@ export class SuspensionController {
     this.#ports.log.info('a suspension has changed', { entity: `${namespace}/${name}`, detail });
     this.#ports.events.emit({
       type: next.state === 'Overdue' ? 'Warning' : 'Normal',
-      ...{ reason: 'SuspensionChanged', action: 'rollback', note: detail.slice(0, 1024) },
+      reason: 'SuspensionChanged',
+      action: 'rollback',
+      note: detail.slice(0, 1024),
       regarding: { ...record.spec.workload, namespace },
     });
     return stored;

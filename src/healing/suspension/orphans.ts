@@ -48,7 +48,9 @@ export const reportOrphans = async (
     const note = `${suspendedText(hold)} stays suspended, because its HealingAction was deleted. Once Git is fixed, run: ${resumeCommand(hold)}`;
     ports.log.warn('a suspension has no HealingAction', { detail: note });
     ports.events.emit({
-      ...{ type: 'Warning', reason: 'SuspensionLeftOver', action: 'rollback' },
+      type: 'Warning',
+      reason: 'SuspensionLeftOver',
+      action: 'rollback',
       note: note.slice(0, 1024),
       regarding: { ...hold.object, apiVersion: `${place.group}/${place.version}` },
     });

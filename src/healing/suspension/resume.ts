@@ -31,7 +31,12 @@ export const recordSuspension = async (
 ): Promise<HealingAction | null> => {
   const suspension = { reason: null, error: null, ...status };
   const reply = await cluster.send({
-    ...{ ...RECORDS, namespace, name, verb: 'patch', subresource: 'status', patchType: 'merge' },
+    ...RECORDS,
+    namespace,
+    name,
+    verb: 'patch',
+    subresource: 'status',
+    patchType: 'merge',
     body: { metadata: { uid, resourceVersion }, status: { suspension } },
   });
   return reply.kind === 'ok' ? parseHealingAction(reply.body) : null;

@@ -169,7 +169,11 @@ export class ClusterFilter {
     const witness = reporter?.uid ?? pod?.uid;
     const isProven = witness !== undefined && this.#isProvenBy(witness, claim);
     return {
-      ...{ claim, namespace, source, labels, origins },
+      claim,
+      namespace,
+      source,
+      labels,
+      origins,
       object: subject === undefined ? null : `${exporter} ${subject}`,
       proof: isProven ? `${exporter} by ${witness}` : null,
       hasForeignReporter: reporter?.isForeign === true,

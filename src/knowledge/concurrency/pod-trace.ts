@@ -43,8 +43,19 @@ type Root = HeldSpan & { readonly head: RequestHead };
 const isRoot = (span: HeldSpan): span is Root => span.head !== null;
 
 const UNKNOWN: Omit<RequestHead, 'startMs'> = {
-  ...{ kind: 'unknown', route: '', method: '', path: null, pathIds: [], parentId: 0, links: [] },
-  ...{ endMs: null, status: 0, failed: false, traits: 0, isProbe: false, message: null },
+  kind: 'unknown',
+  route: '',
+  method: '',
+  path: null,
+  pathIds: [],
+  parentId: 0,
+  links: [],
+  endMs: null,
+  status: 0,
+  failed: false,
+  traits: 0,
+  isProbe: false,
+  message: null,
 };
 
 const unitsOfStep = (step: Step): number =>

@@ -48,7 +48,12 @@ const tracedOf = (workload: string, request: ObservedRequest): TracedRequest => 
   const { traceId, parentId, route, startMs, endMs, steps } = request;
   const hasFailed = request.failed || steps.some(({ failed }) => failed);
   return {
-    ...{ workload, traceId, parentId, route, startMs, endMs: endMs ?? startMs },
+    workload,
+    traceId,
+    parentId,
+    route,
+    startMs,
+    endMs: endMs ?? startMs,
     isServer: request.kind === 'server',
     isHealthy: request.isComplete && !request.isInTransaction && !hasFailed,
     steps: steps.flatMap((step): TracedRequest['steps'] => {

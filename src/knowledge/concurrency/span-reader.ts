@@ -103,7 +103,12 @@ const readName = (name: string): SpanName => {
   const verb = parseSql(operation)?.form.effect;
   return {
     form: {
-      ...{ tables: NONE, guards: NONE, conditions: NONE, selected: NONE, assigned: NONE, text },
+      tables: NONE,
+      guards: NONE,
+      conditions: NONE,
+      selected: NONE,
+      assigned: NONE,
+      text,
       operation: effect === undefined ? operation : effect.toUpperCase(),
       effect: effect ?? verb ?? 'other',
     },

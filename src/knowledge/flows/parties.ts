@@ -159,7 +159,9 @@ export class Parties {
   /** Finds or makes a party that another process knew. @returns `null`: there is no room */
   restore({ key, names, namespace, saidBy, ...saved }: SavedParty): KnownParty | null {
     const party = this.#all.get(key) ?? {
-      ...{ ...saved, aliveMs: 0, names: new Set<string>() },
+      ...saved,
+      aliveMs: 0,
+      names: new Set<string>(),
       ...(namespace !== undefined && { namespace }),
       ...(saidBy !== undefined && { saidBy }),
     };

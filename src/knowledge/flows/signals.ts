@@ -213,7 +213,10 @@ export class Operation {
   save(name: string, numberOf: (party: KnownParty) => number): SavedOperation {
     const answerers = [...this.answerers.values()].flatMap((each) => (each ? numberOf(each) : []));
     return {
-      ...{ name, seenMs: this.seenMs, form: this.form.save(), answerers: [...new Set(answerers)] },
+      name,
+      seenMs: this.seenMs,
+      form: this.form.save(),
+      answerers: [...new Set(answerers)],
       callees: [...this.callees].map(([step, party]) => [step, numberOf(party)]),
       signals: this.signals.map((signal) => {
         const { measure, step, callee } = signal.topic;

@@ -75,7 +75,10 @@ export class Histogram {
     const boundsOf = ({ low, high }: Percentile) => ({ low: 1_000 * low, high: 1_000 * high });
     const { p50, p95, p99 } = found;
     return {
-      ...{ p50: ms(p50.value), p95: ms(p95.value), p99: ms(p99.value), mean: ms(this.mean) },
+      p50: ms(p50.value),
+      p95: ms(p95.value),
+      p99: ms(p99.value),
+      mean: ms(this.mean),
       bounds: { p50: boundsOf(p50), p95: boundsOf(p95), p99: boundsOf(p99) },
     };
   }

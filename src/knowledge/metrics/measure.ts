@@ -120,7 +120,9 @@ const figuresOfCounts = (said: readonly Counts[], window: Window, isPartial: boo
     count: countFigure(count, observedMs, windowMs),
     perSecond: isLongEnough(observedMs, windowMs) ? perSecond : null,
     mean: count === 0 ? 0 : histogram.mean,
-    ...{ p50: percentile(0.5), p95: percentile(0.95), p99: percentile(0.99) },
+    p50: percentile(0.5),
+    p95: percentile(0.95),
+    p99: percentile(0.99),
   };
 };
 

@@ -22,7 +22,9 @@ export const placeAlert = (
     store.containersOf(podUid)[0]?.ref.workload?.uid ?? null;
   const podUid = podName === undefined ? null : store.podUid({ namespace, podName });
   const placed = (workloadUid: string | null): PlacedAlert => ({
-    ...{ ...alert, namesObject: true, workloadUid },
+    ...alert,
+    namesObject: true,
+    workloadUid,
     podUid: workloadOf(podUid ?? '') === workloadUid ? podUid : null,
   });
   for (const [label, kinds] of KINDS_OF_LABEL) {

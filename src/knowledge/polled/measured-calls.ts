@@ -81,8 +81,13 @@ export class MeasuredCalls {
     if (callee.isTraced) return;
     const client = caller.node.kind === 'user' ? USER_NODE : traces.nodes.id(caller.node);
     traces.edges.record(client, traces.nodes.id(callee.node), CONNECTION.request, {
-      ...{ isFailed, weight: count, clientNs: -1, serverNs: -1, gapNs: -1 },
-      ...{ bucket: bucketNumber(timeMs), nowMs },
+      isFailed,
+      weight: count,
+      clientNs: -1,
+      serverNs: -1,
+      gapNs: -1,
+      bucket: bucketNumber(timeMs),
+      nowMs,
     });
   }
 

@@ -12,7 +12,10 @@ import type { Knowledge } from './measured-calls.ts';
 const TRACED_MS = 180_000;
 
 const divided = ({ count, sum, buckets }: Distribution, by: number): Distribution => ({
-  ...{ count: count / by, sum: sum === null ? null : sum / by, min: null, max: null },
+  count: count / by,
+  sum: sum === null ? null : sum / by,
+  min: null,
+  max: null,
   buckets:
     buckets?.kind === 'explicit'
       ? { ...buckets, counts: buckets.counts.map((each) => each / by) }
@@ -55,7 +58,8 @@ export const sharesOfPods = (
       if (point.kind !== 'distribution') return [];
       const distribution = divided(point.distribution, pods.length);
       return pods.map(({ ref }) => ({
-        ...{ ...point, distribution },
+        ...point,
+        distribution,
         series: { ...point.series, isShare: true as const, claim: { podUid: ref.pod.uid, polled } },
       }));
     });

@@ -59,7 +59,11 @@ export const consumptionsOf = (
     const { waiting, consumedMs, countedMs, consumedShare } = own;
     const competitors = [...queue.subscriptions].filter(([uid, each]) => competes(own, uid, each));
     return {
-      ...{ ...consumer, waiting, consumedMs, countedMs, consumedShare },
+      ...consumer,
+      waiting,
+      consumedMs,
+      countedMs,
+      consumedShare,
       destination: queue.name,
       usualWaitMs: own.usualWaitMs(nowMs),
       isSampledWithProducer: own.byParent > own.recognised / 2,

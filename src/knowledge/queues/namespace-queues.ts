@@ -3,7 +3,6 @@
  * The destinations of one namespace, and the workloads that consume them. A consumer is tied to a destination by its
  * name, or by a few remembered messages: a RabbitMQ exchange or an SNS topic is consumed under another name.
  */
-
 import { dropOldest } from '../../domain/bounded-cache.ts';
 import type { UnixMs } from '../../domain/clock.ts';
 import { GroupLag } from './group-lag.ts';
@@ -126,7 +125,10 @@ export class NamespaceQueues {
   source(workloadUid: string, name: string, nowMs: UnixMs): Source | undefined {
     const key = `${workloadUid}/${name}`;
     const source = this.#sources.get(key) ?? {
-      ...{ workloadUid, names: new Set([name]), ration: new Ration(), usedMs: nowMs },
+      workloadUid,
+      names: new Set([name]),
+      ration: new Ration(),
+      usedMs: nowMs,
     };
     source.usedMs = nowMs;
     if (this.#sources.has(key)) return source;

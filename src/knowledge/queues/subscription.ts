@@ -87,8 +87,12 @@ export class Subscription {
     this.#published += Number(isConsumed);
     if (isConsumed) return;
     this.waiting ??= {
-      ...{ messages: 0, spans: 0, exports: 0 },
-      ...{ oldestMs: nowMs, newestMs: 0, traceId: traceId() },
+      messages: 0,
+      spans: 0,
+      exports: 0,
+      oldestMs: nowMs,
+      newestMs: 0,
+      traceId: traceId(),
     };
     const { waiting } = this;
     waiting.messages += weight;

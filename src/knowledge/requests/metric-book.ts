@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: Apache-2.0
-
 import { setNewest } from '../../domain/bounded-cache.ts';
 import type { UnixMs } from '../../domain/clock.ts';
 import { Book } from './book.ts';

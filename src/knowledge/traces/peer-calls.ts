@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Calls between the members of a group, pod by pod: in the service graph they are all one node. */
-
 import { dropOldest } from '../../domain/bounded-cache.ts';
 import type { UnixMs } from '../../domain/clock.ts';
 import type { CalledPod, PeerCall } from '../../domain/group-standing.ts';

@@ -239,8 +239,17 @@ export class PeerTable {
     }
     const id = this.#free.pop() ?? this.#peers.length;
     this.#peers[id] = {
-      ...{ kind, system, name, address, host, home: namespace },
-      ...{ lastSeenMs: nowMs, node: -1, epoch: -1, workload: null, workloadEpoch: -1 },
+      kind,
+      system,
+      name,
+      address,
+      host,
+      home: namespace,
+      lastSeenMs: nowMs,
+      node: -1,
+      epoch: -1,
+      workload: null,
+      workloadEpoch: -1,
     };
     this.#ids.set(key, id);
     return id;

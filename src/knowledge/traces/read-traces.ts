@@ -180,7 +180,9 @@ export const readSent = (
     requests: sum(EDGE_SUM.requests),
     errors: sum(EDGE_SUM.failed),
     duration: quantilesOf(traces.pool, buckets, {
-      ...{ series, histogram: EDGE_HISTOGRAM.client, range },
+      series,
+      histogram: EDGE_HISTOGRAM.client,
+      range,
     }),
   };
 };

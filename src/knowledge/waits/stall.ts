@@ -68,7 +68,11 @@ export interface StallInput {
 }
 
 const UNREMARKABLE = {
-  ...{ isTimingOut: false, pool: null, starved: [], flowing: [], baseline: new Map() },
+  isTimingOut: false,
+  pool: null,
+  starved: [],
+  flowing: [],
+  baseline: new Map(),
   formedMs: Number.POSITIVE_INFINITY,
   harmedMs: 0,
 } as const;
@@ -190,7 +194,13 @@ const stuckLevel = (sign: StuckLevel, input: StallInput): Stall | null => {
   const harmedMs = harms ? nowMs : (before?.harmedMs ?? 0);
   if (nowMs - harmedMs > HARM_MS) return null;
   return {
-    ...{ sign, sinceMs, harmedMs, baseline, ...routes, count: excess.count, pool: null },
+    sign,
+    sinceMs,
+    harmedMs,
+    baseline,
+    ...routes,
+    count: excess.count,
+    pool: null,
     formedMs: before?.formedMs ?? Math.max(levels.halfMs(sign), nowMs - 2 * STUCK_MS),
     isTimingOut: account === 'failures',
   };

@@ -31,7 +31,10 @@ export const stoppedOf = (
   const open = mayHoldLocks ? taken.slice(taken.findLastIndex(endsTransaction) + 1) : [];
   const locks = open.filter(({ step, usual }) => usual.effect === 'lock' && !step.failed);
   return {
-    ...{ traceId, isInTransaction, last: last.usual, stoppedMs: last.step.endMs },
+    traceId,
+    isInTransaction,
+    last: last.usual,
+    stoppedMs: last.step.endMs,
     next: [...(routes.get(route)?.next.get(last.usual) ?? last.usual.next)],
     locks: [...new Set(locks.map(({ usual }) => usual))],
   };

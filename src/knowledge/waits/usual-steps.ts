@@ -104,7 +104,11 @@ const create = (step: Step, effect: StepEffect, nowMs: UnixMs): UsualStep => {
     database: sql?.database ?? null,
     server: sql && (sql.server || sql.database),
     table: effect === 'lock' ? table : '',
-    ...{ next: new Set(), mayBeLast: false, callees: new Set(), answeredMs: 0, seenMs: nowMs },
+    next: new Set(),
+    mayBeLast: false,
+    callees: new Set(),
+    answeredMs: 0,
+    seenMs: nowMs,
     calls: isCall ? { answered: new Recent(CALLS_MS), timedOut: new Recent(CALLS_MS) } : null,
     duration: new UsualDuration(),
     pause: { ms: 0, atMs: nowMs },
@@ -172,14 +176,12 @@ export class UsualSteps {
     const known = this.routes.get(name);
     if (known === undefined && this.routes.size >= MAX_ROUTES) return null;
     const route = known ?? {
-      ...{
-        name,
-        first: new Set(),
-        next: new Map(),
-        duration: new UsualDuration(),
-        longestMs: 0,
-        seenMs: nowMs,
-      },
+      name,
+      first: new Set(),
+      next: new Map(),
+      duration: new UsualDuration(),
+      longestMs: 0,
+      seenMs: nowMs,
     };
     this.routes.set(name, route);
     route.seenMs = nowMs;

@@ -59,7 +59,9 @@ export class WaitBook {
   /** Returns a namespace, updated at most once in an analysis interval. */
   read(namespace: string, nowMs: UnixMs): Waits {
     const followed = this.#followed.get(namespace) ?? {
-      ...{ workloads: new Map(), calls: new CallGraph(), waits: null },
+      workloads: new Map(),
+      calls: new CallGraph(),
+      waits: null,
     };
     this.#followed.set(namespace, followed);
     if (followed.waits === null || Math.abs(nowMs - followed.waits.nowMs) >= 0.8 * SLICE_MS)

@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 /** What has happened to the pods of a workload. The API server shows only their present state, and forgets deleted ones. */
-
 import { backoffMs } from '../../domain/backoff.ts';
 import { dropOldest } from '../../domain/bounded-cache.ts';
 import type { UnixMs } from '../../domain/clock.ts';

@@ -81,7 +81,10 @@ class Comparison {
         slowerThanMs,
         usual: counts(this.#row(this.usual)),
         periods: this.#entries.map(({ fromMs, toMs, own, previous }) => ({
-          ...{ fromMs, toMs, own: counts(own), previous: counts(previous) },
+          fromMs,
+          toMs,
+          own: counts(own),
+          previous: counts(previous),
         })),
       };
     });

@@ -9,7 +9,6 @@
 // series leaves the note out, so that Events that differ in their text only collapse as well.
 //
 // Source: client-go tools/events/event_broadcaster.go.
-
 import { dropOldest } from '../../domain/bounded-cache.ts';
 import type { Clock, MonoMs } from '../../domain/clock.ts';
 import type { EventSink } from '../../domain/cluster.ts';

@@ -10,7 +10,6 @@
 // Every failure is an ApiError. `request` repeats a call when the server asks for that with Retry-After
 // (429 or 5xx, all verbs, at most 10 times, inside the deadline), a GET whose connection broke, and once
 // after a 401 with credentials read anew.
-
 import { backoffMs } from '../../domain/backoff.ts';
 import type { Clock, UnixMs } from '../../domain/clock.ts';
 import type { Unread } from '../../domain/unread.ts';
@@ -263,7 +262,9 @@ class HttpTransport implements Transport, PortForwarding {
     try {
       const { dispatcher, headers } = await this.#connect(signal);
       return await getForwarded(request, {
-        ...{ server: `${this.#origin}${this.#prefix}`, dispatcher, signal },
+        server: `${this.#origin}${this.#prefix}`,
+        dispatcher,
+        signal,
         headers: { 'user-agent': this.#options.userAgent(), ...headers },
       });
     } finally {
@@ -366,7 +367,10 @@ class HttpTransport implements Transport, PortForwarding {
       const stream = await openWatch(
         { ...exchange, bodyTimeoutMs: 0 },
         {
-          ...{ dispatcher, opening: signals.opening, clock: this.#clock, retryAfterOf },
+          dispatcher,
+          opening: signals.opening,
+          clock: this.#clock,
+          retryAfterOf,
           unread: request.unread ?? {},
         },
       );

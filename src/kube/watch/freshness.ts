@@ -82,8 +82,12 @@ export class Freshness {
     const { transport, query } = this.#options;
     const path = collectionPath(query.type, query.namespace);
     const answer = await transport.request({
-      ...{ method: 'GET', path, query: { limit: '1' } },
-      ...{ signal, deadlineMs: PATIENCE_MS, retries: 0 },
+      method: 'GET',
+      path,
+      query: { limit: '1' },
+      signal,
+      deadlineMs: PATIENCE_MS,
+      retries: 0,
     });
     const { metadata } = (answer.body ?? {}) as { metadata?: { resourceVersion?: string } };
     return metadata?.resourceVersion ?? '';
@@ -99,14 +103,21 @@ export class Freshness {
     const stream = await transport.watch({
       path: collectionPath(query.type, query.namespace),
       query: {
-        ...{ watch: 'true', allowWatchBookmarks: 'true', resourceVersion: last },
+        watch: 'true',
+        allowWatchBookmarks: 'true',
+        resourceVersion: last,
         timeoutSeconds: String(SHORT_WATCH_SECONDS),
-        ...{ labelSelector: query.labelSelector, fieldSelector: query.fieldSelector },
+        labelSelector: query.labelSelector,
+        fieldSelector: query.fieldSelector,
       },
-      ...{ signal, unread: query.unread },
+      signal,
+      unread: query.unread,
     });
     await readSession(stream, {
-      ...{ clock, signal, hardLimitMs: PATIENCE_MS, silenceLimitMs: () => null },
+      clock,
+      signal,
+      hardLimitMs: PATIENCE_MS,
+      silenceLimitMs: () => null,
       onEvent: (event) => {
         if (event.type !== 'BOOKMARK') {
           last = newerResourceVersion(last, event.object.metadata.resourceVersion ?? '');

@@ -2,7 +2,6 @@
 //
 // Store: what we last heard of one collection. It answers: which objects are there, as of when? It never
 // goes back in time: an older version of an object is dropped and counted, whoever brings it.
-
 import { setNewest } from '../../domain/bounded-cache.ts';
 import { sharingParts } from '../../domain/shared-parts.ts';
 import { type KubeObject, objectKey } from '../resource.ts';

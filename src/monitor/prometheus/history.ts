@@ -142,7 +142,11 @@ export const readClusterLabel = async (
 };
 
 const NO_HISTORY: WorkloadHistory = {
-  ...{ perSecond: [], errorShare: [], p50Ms: [], p95Ms: [], lastDay: [] },
+  perSecond: [],
+  errorShare: [],
+  p50Ms: [],
+  p95Ms: [],
+  lastDay: [],
 };
 
 /** Reads up to two weeks, from the exporter that counts the workload's requests now. @throws ApiFailure */
@@ -171,7 +175,10 @@ export const readHistory = async (
   const course = await readCourses(api, parts, range, true);
   const failed = new Map(course('failed'));
   return {
-    ...{ perSecond: course('requests'), p50Ms: course('p50'), p95Ms: course('p95'), lastDay },
+    perSecond: course('requests'),
+    p50Ms: course('p50'),
+    p95Ms: course('p95'),
+    lastDay,
     errorShare: course('requests')
       .filter(([, perSecond]) => perSecond > 0)
       .map(([ms, perSecond]) => [ms, Math.min(1, (failed.get(ms) ?? 0) / perSecond)]),

@@ -81,7 +81,8 @@ const durationPoints = (scrape: Scrape, series: Series, attributes: Labels): obj
 };
 
 const histogram = (name: string, { unit }: Durations, dataPoints: readonly object[]) => ({
-  ...{ name, unit },
+  name,
+  unit,
   histogram: { aggregationTemporality: DELTA, dataPoints },
 });
 
@@ -185,6 +186,9 @@ export function* otlpRequests(resources: readonly Resource[]): Generator<string>
 
 /** Wraps one of {@link otlpRequests} for the analysis. */
 export const exportJobOf = (request: string, receivedAtMs: UnixMs): ExportJob => ({
-  ...{ signal: 'metrics', contentType: 'json', encoding: '', receivedAtMs },
+  signal: 'metrics',
+  contentType: 'json',
+  encoding: '',
+  receivedAtMs,
   body: new TextEncoder().encode(request).buffer,
 });

@@ -62,7 +62,8 @@ export class PrometheusPoller {
       isSurveyed: this.#found !== null || this.#isReading,
       problem: this.#isReading ? null : this.#problem,
       sources: found.map((source) => ({
-        ...{ id: source.id, exporter: source.exporter },
+        id: source.id,
+        exporter: source.exporter,
         provides: source.kind === 'requests' || source.kind === 'calls' ? source.kind : source.id,
         hasBuckets: this.#mayHave(bucketsPart(source)),
         ...(this.#readings.get(source.id) ?? NOT_READ),

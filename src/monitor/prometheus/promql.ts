@@ -68,7 +68,8 @@ export const targetLabels = (source: Source): readonly string[] =>
     ...labelsOf([...source.subject, ...(source.reporter ?? [])]),
     ...(isScrapedTogether(source) ? [] : Object.keys(source.labels)),
     ...ORIGINS,
-    ...['job', 'instance'],
+    'job',
+    'instance',
     ...APART,
   ]);
 

@@ -167,7 +167,9 @@ export class Scrapes {
     const mayReport =
       reporter?.namespace === subject.namespace || this.#isTrusted(reporter?.namespace);
     return {
-      ...{ subject, labels, timeMs },
+      subject,
+      labels,
+      timeMs,
       cluster: { ...clusterOf(target), ...(hasAddress && { [ADDRESS]: host }) },
       reporter: mayReport ? reporter : undefined,
     };

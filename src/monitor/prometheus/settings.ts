@@ -4,7 +4,12 @@ import { z } from 'zod';
 
 /** Where monitoring is usually installed. */
 export const TRUSTED_NAMESPACES = [
-  ...['kube-system', 'monitoring', 'observability', 'telemetry', 'ingress-nginx', 'beyla'],
+  'kube-system',
+  'monitoring',
+  'observability',
+  'telemetry',
+  'ingress-nginx',
+  'beyla',
 ] as const;
 
 /** Names of namespaces, separated by commas. */

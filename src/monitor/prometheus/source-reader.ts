@@ -60,7 +60,8 @@ export class SourceReader {
       problem = error.message;
     }
     return {
-      ...{ series, problem },
+      series,
+      problem,
       oversized: [...this.#oversized.keys()].slice(0, MAX_NAMED),
       withoutBuckets: [...this.#bucketless.keys()].slice(0, MAX_NAMED),
       untrusted: [...this.#scrapes.untrusted].slice(0, MAX_NAMED),

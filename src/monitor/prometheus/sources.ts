@@ -67,7 +67,10 @@ const OPENTELEMETRY = {
 } as const;
 
 const http = (id: string, name: string): Source => ({
-  ...{ ...OPENTELEMETRY, id, metric: HTTP, unit: 's' },
+  ...OPENTELEMETRY,
+  id,
+  metric: HTTP,
+  unit: 's',
   series: histogram(name),
   where: `http_route!~"${SCRAPES}"`,
   labels: {
@@ -80,7 +83,11 @@ const http = (id: string, name: string): Source => ({
 });
 
 const rpc = (id: string, name: string, unit: 's' | 'ms'): Source => ({
-  ...{ ...OPENTELEMETRY, id, unit, metric: 'rpc.server.call.duration', series: histogram(name) },
+  ...OPENTELEMETRY,
+  id,
+  unit,
+  metric: 'rpc.server.call.duration',
+  series: histogram(name),
   labels: {
     rpc_service: 'rpc.service',
     rpc_method: 'rpc.method',
@@ -97,7 +104,11 @@ const rpc = (id: string, name: string, unit: 's' | 'ms'): Source => ({
 });
 
 const spanMetrics = (id: string, name: string, unit: 's' | 'ms'): Source => ({
-  ...{ id, kind: 'requests', exporter: 'spanmetrics', subject: ATTRIBUTED, unit },
+  id,
+  kind: 'requests',
+  exporter: 'spanmetrics',
+  subject: ATTRIBUTED,
+  unit,
   metric: 'traces.span.metrics.duration',
   series: histogram(name),
   where: 'span_kind=~"SPAN_KIND_SERVER|SPAN_KIND_CONSUMER"',
@@ -122,33 +133,50 @@ const graphEnd = (end: 'client' | 'server'): readonly Place[] => [
 /** Every source. Of those that count the same requests, `simulate` takes the first that has any. */
 export const SOURCES: readonly Source[] = [
   {
-    ...{ ...CADVISOR, id: 'memory', kind: 'levels' },
+    ...CADVISOR,
+    id: 'memory',
+    kind: 'levels',
     series: {
       'container.memory.working_set': 'container_memory_working_set_bytes',
       'container.memory.rss': 'container_memory_rss',
     },
   },
   {
-    ...{ id: 'jvm-heap', kind: 'levels', exporter: 'Micrometer', subject: SCRAPED, labels: {} },
+    id: 'jvm-heap',
+    kind: 'levels',
+    exporter: 'Micrometer',
+    subject: SCRAPED,
+    labels: {},
     series: { 'jvm.memory.used_after_last_gc': 'jvm_gc_live_data_size_bytes' },
   },
   {
-    ...{ id: 'node-heap', kind: 'levels', exporter: 'prom-client', subject: SCRAPED, labels: {} },
+    id: 'node-heap',
+    kind: 'levels',
+    exporter: 'prom-client',
+    subject: SCRAPED,
+    labels: {},
     series: { 'v8js.memory.heap.used': 'nodejs_heap_size_used_bytes' },
   },
   {
-    ...{ ...CADVISOR, id: 'cpu', kind: 'counters' },
+    ...CADVISOR,
+    id: 'cpu',
+    kind: 'counters',
     series: { 'container.cpu.time': 'container_cpu_usage_seconds_total' },
   },
   {
-    ...{ ...CADVISOR, id: 'throttling', kind: 'share', metric: 'container.cpu.throttled' },
+    ...CADVISOR,
+    id: 'throttling',
+    kind: 'share',
+    metric: 'container.cpu.throttled',
     series: {
       count: 'container_cpu_cfs_periods_total',
       marked: 'container_cpu_cfs_throttled_periods_total',
     },
   },
   {
-    ...{ id: 'volumes', kind: 'levels', exporter: 'the kubelet with kube-state-metrics' },
+    id: 'volumes',
+    kind: 'levels',
+    exporter: 'the kubelet with kube-state-metrics',
     subject: CONTAINER,
     labels: { persistentvolumeclaim: 'k8s.persistentvolumeclaim.name' },
     series: {
@@ -163,13 +191,20 @@ export const SOURCES: readonly Source[] = [
     },
   },
   {
-    ...{ ...ISTIO, id: 'istio', kind: 'requests', metric: HTTP, subject: SCRAPED },
+    ...ISTIO,
+    id: 'istio',
+    kind: 'requests',
+    metric: HTTP,
+    subject: SCRAPED,
     series: ISTIO_SERIES,
     where: 'reporter="destination"',
     history: { failed: ['response_code=~"5.."', `grpc_response_status=~"${GRPC_ERRORS}"`] },
   },
   {
-    ...{ ...ISTIO, id: 'istio-calls', kind: 'calls', subject: SCRAPED },
+    ...ISTIO,
+    id: 'istio-calls',
+    kind: 'calls',
+    subject: SCRAPED,
     series: { count: ISTIO_SERIES.count, sum: ISTIO_SERIES.sum },
     where: 'reporter="source"',
     // A call that reached no pod names only the Service.
@@ -179,7 +214,11 @@ export const SOURCES: readonly Source[] = [
     ],
   },
   {
-    ...{ id: 'linkerd', kind: 'requests', exporter: 'Linkerd', metric: HTTP, unit: 'ms' },
+    id: 'linkerd',
+    kind: 'requests',
+    exporter: 'Linkerd',
+    metric: HTTP,
+    unit: 'ms',
     subject: SCRAPED,
     series: {
       ...histogram('response_latency_ms'),
@@ -193,7 +232,11 @@ export const SOURCES: readonly Source[] = [
     history: { failed: ['status_code=~"5.."'] },
   },
   {
-    ...{ id: 'linkerd-calls', kind: 'calls', exporter: 'Linkerd', unit: 'ms', subject: SCRAPED },
+    id: 'linkerd-calls',
+    kind: 'calls',
+    exporter: 'Linkerd',
+    unit: 'ms',
+    subject: SCRAPED,
     series: {
       count: 'response_total',
       sum: 'response_latency_ms_sum',
@@ -208,7 +251,11 @@ export const SOURCES: readonly Source[] = [
     ],
   },
   {
-    ...{ id: 'micrometer', kind: 'requests', exporter: 'Micrometer', metric: HTTP, unit: 's' },
+    id: 'micrometer',
+    kind: 'requests',
+    exporter: 'Micrometer',
+    metric: HTTP,
+    unit: 's',
     subject: [...ATTRIBUTED, ...SCRAPED],
     series: histogram('http_server_requests_seconds'),
     where: `uri!~"${SCRAPES}"`,
@@ -222,7 +269,10 @@ export const SOURCES: readonly Source[] = [
     exporter: 'an OpenTelemetry SDK (no unit suffix)',
   },
   {
-    ...{ ...OPENTELEMETRY, id: 'http-milliseconds', metric: HTTP, unit: 'ms' },
+    ...OPENTELEMETRY,
+    id: 'http-milliseconds',
+    metric: HTTP,
+    unit: 'ms',
     exporter: 'an OpenTelemetry SDK (old HTTP names)',
     series: histogram('http_server_duration_milliseconds'),
     where: `http_route!~"${SCRAPES}",http_target!~"${SCRAPES}"`,
@@ -243,7 +293,11 @@ export const SOURCES: readonly Source[] = [
   spanMetrics('spanmetrics', 'traces_span_metrics_duration_milliseconds', 'ms'),
   spanMetrics('spanmetrics-seconds', 'traces_span_metrics_duration_seconds', 's'),
   {
-    ...{ id: 'servicegraph', kind: 'calls', exporter: 'servicegraph', unit: 's', labels: {} },
+    id: 'servicegraph',
+    kind: 'calls',
+    exporter: 'servicegraph',
+    unit: 's',
+    labels: {},
     subject: graphEnd('client'),
     peer: graphEnd('server'),
     series: {
@@ -253,11 +307,18 @@ export const SOURCES: readonly Source[] = [
     },
   },
   {
-    ...{ ...NGINX, id: 'ingress-nginx', kind: 'requests', metric: HTTP, series: NGINX_SERIES },
+    ...NGINX,
+    id: 'ingress-nginx',
+    kind: 'requests',
+    metric: HTTP,
+    series: NGINX_SERIES,
     history: { failed: ['status=~"5.."'] },
   },
   {
-    ...{ ...NGINX, id: 'ingress-nginx-calls', kind: 'calls', isIncoming: true },
+    ...NGINX,
+    id: 'ingress-nginx-calls',
+    kind: 'calls',
+    isIncoming: true,
     series: { count: NGINX_SERIES.count, sum: NGINX_SERIES.sum },
     peer: CONTROLLER,
   },

@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: Apache-2.0
-
 import { timeText } from '../../domain/clock.ts';
 import type { NotificationFormat } from '../notification.ts';
 import { linesOf, titleOf } from '../text.ts';

@@ -121,7 +121,11 @@ export const contrastOf = (periods: readonly Period[], usual: Tally): Contrast |
   const [faulty, began] = [total(served.slice(onset), 'own'), during[0]];
   if (began === undefined || !isAbove(usual, faulty) || hasEnded(served, during)) return null;
   const found = (kind: Contrast['kind'], compared: Tally): Contrast => ({
-    ...{ kind, faulty, compared, fromMs: began.fromMs, toMs: began.toMs },
+    kind,
+    faulty,
+    compared,
+    fromMs: began.fromMs,
+    toMs: began.toMs,
   });
   const ofPrevious = worstOfPrevious(periods, usual);
   if (ofPrevious.odd >= 2 && shareOf(ofPrevious) > shareOf(faulty) / 2)

@@ -55,7 +55,11 @@ export const mainContainerOf = (inventory: Inventory): Container | undefined => 
   const containers = containersOf(inventory);
   const named = [
     textAt(annotations, 'kubectl.kubernetes.io/default-container'),
-    ...[workload.id.name, labels['app.kubernetes.io/name'], labels['app'], 'app', 'main'],
+    workload.id.name,
+    labels['app.kubernetes.io/name'],
+    labels['app'],
+    'app',
+    'main',
   ].flatMap((name) => containers.filter((each) => each.name === name));
   return named[0] ?? containers[0];
 };

@@ -81,7 +81,11 @@ const scalingFacts = (snapshots: Snapshots, rule: ScalingRule, state: State): Sc
   const { nowMs } = snapshot;
   const namespace = { name: snapshots.world.workload.ref.namespace, labels: {}, annotations: {} };
   return {
-    ...{ nowMs, step, hold: 'model', policy: acting, mode: 'Auto' },
+    nowMs,
+    step,
+    hold: 'model',
+    policy: acting,
+    mode: 'Auto',
     snapshot: { ...snapshot, namespace: snapshots.seen(namespace) },
     workload: snapshots.workloadIn(state),
     pods: snapshots.podsIn(state).pods.map((pod) => ({ ...pod, readySinceMs: null })),
@@ -89,8 +93,14 @@ const scalingFacts = (snapshots: Snapshots, rule: ScalingRule, state: State): Sc
     otherOwners: others.map(({ text }) => text),
     group: snapshots.groupIn(state),
     demand: snapshots.seen({
-      ...{ atMs: nowMs, source: 'spans', perSecond: state.load, meanSeconds: null },
-      ...{ errorShare: 0, isSlow: false, doubt: null, troubledCallee: null },
+      atMs: nowMs,
+      source: 'spans',
+      perSecond: state.load,
+      meanSeconds: null,
+      errorShare: 0,
+      isSlow: false,
+      doubt: null,
+      troubledCallee: null,
     }),
   };
 };
@@ -114,8 +124,13 @@ const decide = (
   const wanted = Math.min(MAX_REPLICAS, rule.max, Math.max(rule.min, state.load));
   const isOwnersChoice = wanted === 1 && bounds?.min === 0 && !rule.step.params.minReplicas;
   const proposal: ScalingProposal = {
-    ...{ from, to: isOwnersChoice ? 0 : wanted, how: bounds === null ? 'Replicas' : 'Floor' },
-    ...{ reason: 'Steady', message: '', estimates: {}, memory: NO_MEMORY },
+    from,
+    to: isOwnersChoice ? 0 : wanted,
+    how: bounds === null ? 'Replicas' : 'Floor',
+    reason: 'Steady',
+    message: '',
+    estimates: {},
+    memory: NO_MEMORY,
   };
   const budgets = snapshots.world.inventory.budgets.map(({ id, raw }) => ({
     name: id.name,

@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Model of the environment: it changes the load, causes one problem at a time, and one fault while that is being healed. */
-
 import { counted } from '../../domain/format.ts';
 import type { Snapshots } from './snapshots.ts';
 import type { Actor, Outage, Problem, State, Step } from './state.ts';

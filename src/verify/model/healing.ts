@@ -83,7 +83,10 @@ const admit = (
   const rivals = healingRivals(world, policy);
   const guardInput: GuardInput = {
     ...snapshots.changeFacts(state, policy, { step: plan.step.name, rivals }),
-    ...{ plan, predicted, objection, recordName: null },
+    plan,
+    predicted,
+    objection,
+    recordName: null,
     target: snapshots.seen(facts.target),
     peers: snapshots.seen(facts.peers),
     population: NOT_MODELLED,

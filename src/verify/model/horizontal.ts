@@ -6,7 +6,6 @@
  * Source: kubernetes, pkg/controller/podautoscaler/horizontal.go. An HPA enforces its bounds before it reads a metric,
  * and reads none while another HPA selects the same pods (`validateAndParseSelector`).
  */
-
 import { counted } from '../../domain/format.ts';
 import type { ReplicaOwner } from '../../domain/scaling.ts';
 import { at, listAt, textAt } from '../../objects/raw-json.ts';

@@ -128,8 +128,17 @@ export const modelOf = (world: World): Model | null => {
   });
   const faults = countsPods && problems.length > 0 ? faultsOf(world) : [];
   return {
-    ...{ world, snapshots, scalers, isAmbiguous, verticals, invariants, problems },
-    ...{ healing, scaling, initial, key: stateKey },
+    world,
+    snapshots,
+    scalers,
+    isAmbiguous,
+    verticals,
+    invariants,
+    problems,
+    healing,
+    scaling,
+    initial,
+    key: stateKey,
     faults: [...new Set(faults.map(({ kind }) => kind))],
     moves,
   };

@@ -56,13 +56,24 @@ const diagnosisOf = (
   const cause = detectorOf(found.trigger).type;
   const subject = { pod, container, workload: workload.ref };
   const trigger = {
-    ...{ policyUid: metadata.uid, policyNamespace: metadata.namespace, policyName: metadata.name },
+    policyUid: metadata.uid,
+    policyNamespace: metadata.namespace,
+    policyName: metadata.name,
     trigger: found.trigger.name,
   };
   const evidence = {
-    ...{ detector: cause, trigger, subject, firing: true, classification: kind, quantity: '' },
-    ...{ window: { fromMs: nowMs, toMs: nowMs }, newestSampleMs: nowMs, sampleIntervalMs: 0 },
-    ...{ samples: 1, summary: '', measures: { lower80TimeToOomMs: 1, horizonMs: 60_000 } },
+    detector: cause,
+    trigger,
+    subject,
+    firing: true,
+    classification: kind,
+    quantity: '',
+    window: { fromMs: nowMs, toMs: nowMs },
+    newestSampleMs: nowMs,
+    sampleIntervalMs: 0,
+    samples: 1,
+    summary: '',
+    measures: { lower80TimeToOomMs: 1, horizonMs: 60_000 },
   };
   const fault: Diagnosis['fault'] =
     kind === 'symptom' ? { kind: 'Code', podUid: pod.uid } : { kind: 'Rollout', podUid: null };

@@ -111,7 +111,9 @@ export class Snapshots {
     const { replicas } = state;
     return {
       ...this.world.workload,
-      ...{ desiredReplicas: replicas, presentReplicas: replicas, updatedReplicas: replicas },
+      desiredReplicas: replicas,
+      presentReplicas: replicas,
+      updatedReplicas: replicas,
       readyReplicas: readyReplicasIn(this.podsIn(state)),
     };
   }
@@ -149,7 +151,12 @@ export class Snapshots {
     const step = policy.value.spec.actions[plan.step.index];
     if (action.reads !== undefined) this.#releaseReads ??= releaseReads(this.world);
     return {
-      ...{ nowMs, peers, container, rawTarget: rawPod, history: [], sinceMs: nowMs },
+      nowMs,
+      peers,
+      container,
+      rawTarget: rawPod,
+      history: [],
+      sinceMs: nowMs,
       target: peers[pod] as PodFacts,
       workload: this.workloadIn(state),
       surroundings: this.seen(this.#surroundings(state)),

@@ -66,7 +66,10 @@ const rawPodOf = ({ workload }: Inventory, nowMs: UnixMs) => {
   const hash = { [isStateful ? REVISION_LABEL : 'pod-template-hash']: CURRENT_HASH };
   return {
     metadata: {
-      ...{ namespace, name, uid: 'pod', resourceVersion: '1' },
+      namespace,
+      name,
+      uid: 'pod',
+      resourceVersion: '1',
       creationTimestamp: new Date(nowMs - DAY_MS).toISOString(),
       labels: { ...podLabelsOf(workload), ...hash },
       annotations: textsAt(template, 'metadata', 'annotations'),
@@ -93,7 +96,9 @@ const workloadOf = ({ workload }: Inventory): WorkloadFacts => {
   const { ref } = targetableOf(workload);
   const metadata = {
     ...(at(workload.raw, 'metadata') as object),
-    ...{ ...ref, resourceVersion: '1', generation: 1 },
+    ...ref,
+    resourceVersion: '1',
+    generation: 1,
   };
   const status = { observedGeneration: 1, updateRevision: CURRENT_HASH };
   return workloadFacts({ metadata, spec: at(workload.raw, 'spec'), status }, ref) as WorkloadFacts;

@@ -60,7 +60,10 @@ const blameSize = ({ rule, resultIn }: Requirement, state: State, model: Model):
   const key = isTooMany ? 'too many' : 'too few';
   const isScaled = model.scalers.length > 0 || model.scaling !== null;
   return {
-    ...{ key, group: key, severity: 0, level: 'warning' },
+    key,
+    group: key,
+    severity: 0,
+    level: 'warning',
     // Voters cannot be autoscaled at all, so a higher minimum would be poor advice.
     levers:
       rule === 'QuorumLost'
@@ -83,7 +86,9 @@ const blameAction = ({ toleratedMs }: Requirement, state: State): Blame | null =
   }
   if (kind === 'eviction') return null;
   return {
-    ...{ key: `${group} ${kind}`, group, severity: 1 + Object.keys(FAULTS).indexOf(kind) },
+    key: `${group} ${kind}`,
+    group,
+    severity: 1 + Object.keys(FAULTS).indexOf(kind),
     subject: `${group} together with ${FAULTS[kind]}`,
     level: 'size',
     levers: ['order', 'placement', 'size'],
@@ -119,7 +124,12 @@ const check = ({ model, graph }: Explored, requirement: Requirement): readonly V
     const trace = traceTo(graph, index);
     const { values } = resultIn(trace.last);
     return {
-      ...{ rule, object, path, level, levers, key: `${actor} ${key}` },
+      rule,
+      object,
+      path,
+      level,
+      levers,
+      key: `${actor} ${key}`,
       message: `${workloadText(model)}: ${subject} ${breach}: ${values}`,
       counterexample: storyOf(model, trace, { actor, event: `violated: ${values}` }),
     };
@@ -130,7 +140,10 @@ const check = ({ model, graph }: Explored, requirement: Requirement): readonly V
 export const invariantsHold: Property = (explored) =>
   explored.model.invariants.checked.flatMap(({ id, value, resultIn }) =>
     check(explored, {
-      ...{ rule: 'InvariantBroken', object: id, path: ['spec'], resultIn },
+      rule: 'InvariantBroken',
+      object: id,
+      path: ['spec'],
+      resultIn,
       actor: `InvariantSpec ${id.name}`,
       breach: `breaks InvariantSpec ${id.name}`,
       toleratedMs: durationMs(value.spec.for),
@@ -148,7 +161,12 @@ export const quorumHolds: Property = (explored) => {
     return { verdict: left >= needed ? 'True' : 'False', margin: left - needed, values };
   };
   return check(explored, {
-    ...{ rule: 'QuorumLost', object: world.inventory.workload.id, path: ['spec', 'replicas'] },
-    ...{ actor: 'Quorum', breach: 'loses the quorum', toleratedMs: 0, resultIn },
+    rule: 'QuorumLost',
+    object: world.inventory.workload.id,
+    path: ['spec', 'replicas'],
+    actor: 'Quorum',
+    breach: 'loses the quorum',
+    toleratedMs: 0,
+    resultIn,
   });
 };

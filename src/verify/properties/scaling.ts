@@ -60,8 +60,12 @@ export const autoscalersFollowLoad: Property = ({ model, graph }) => {
   const event = 'does not scale (AmbiguousSelector): another HPA selects the same pods';
   return [
     {
-      ...{ rule: 'Conflict', key: 'ambiguous', level: 'warning', levers: ['autoscalers'] },
-      ...{ object: scaler.id, path: ['spec', 'scaleTargetRef'] },
+      rule: 'Conflict',
+      key: 'ambiguous',
+      level: 'warning',
+      levers: ['autoscalers'],
+      object: scaler.id,
+      path: ['spec', 'scaleTargetRef'],
       causes: scalers.length + world.inventory.overlapping.length,
       message: `${workloadText(model)} does not follow its load: ${names} select the same pods, which stops them all`,
       counterexample: storyOf(model, trace, { actor: scaler.owner.text, event }),
@@ -94,8 +98,12 @@ export const resourcesHaveOneOwner: Property = ({ model, graph }) => {
     const trace = vertical && shortestTrace(graph, (state) => state.resources === resources);
     if (!trace || !vertical) return [];
     return {
-      ...{ rule: 'Conflict', key: resources, level: 'warning', levers: ['verticalResources'] },
-      ...{ object: vertical.id, path: ['spec', 'updatePolicy'] },
+      rule: 'Conflict',
+      key: resources,
+      level: 'warning',
+      levers: ['verticalResources'],
+      object: vertical.id,
+      path: ['spec', 'updatePolicy'],
       message: `${workloadText(model)}: ${vertical.actor} ${what}`,
       counterexample: storyOf(model, trace),
     } as const;

@@ -83,8 +83,12 @@ const tie = (
   key: string,
   { message }: Refusal,
 ): Violation => ({
-  ...{ rule: 'Conflict', key, level: 'warning', levers: ['priority'] },
-  ...{ ...stepField(policy, 0), path: ['spec', 'priority'] },
+  rule: 'Conflict',
+  key,
+  level: 'warning',
+  levers: ['priority'],
+  ...stepField(policy, 0),
+  path: ['spec', 'priority'],
   message: `no policy acts on ${workloadText(model)}: ${message}`,
 });
 
@@ -138,7 +142,10 @@ const neverFires = (
   why: string,
   levers: readonly Lever[],
 ): Violation => ({
-  ...{ rule: 'NeverFires', level: 'warning', levers, ...stepField(policy, index) },
+  rule: 'NeverFires',
+  level: 'warning',
+  levers,
+  ...stepField(policy, index),
   key: `never ${policyActor({ policy })} ${policy.value.spec.actions[index]?.name}`,
   message: `step ${policy.value.spec.actions[index]?.name} can never run: ${why}`,
 });

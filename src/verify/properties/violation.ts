@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 /** What the properties find, before a fix has been searched for. */
-
 import { counted } from '../../domain/format.ts';
 import type { Graph, Trace } from '../../theory/checking/search.ts';
 import type { Counterexample, Finding, ObjectId } from '../finding.ts';

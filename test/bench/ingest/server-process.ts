@@ -64,7 +64,9 @@ if (variant === 'concurrency') {
   threads.analysis.bind(
     DETECTORS.filter(({ id }) => isConcurrencyDetector(id)).map(({ id }) => ({
       trigger: { ...policy, trigger: id },
-      ...{ detector: id, params: {}, containers },
+      detector: id,
+      params: {},
+      containers,
     })),
   );
 }

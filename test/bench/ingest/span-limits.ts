@@ -44,8 +44,11 @@ export const benchSpanLimits = ({
   ]);
   for (const line of tableLines(head, lines)) print(line);
   const highest = (id: string, isWhole: (each: (typeof found)[number]) => boolean): Row => ({
-    ...{ id: `ingest.limits.${id}`, value: found.findLast(isWhole)?.rate ?? 0 },
-    ...{ unit: 'spans a second', goal: null, better: 'higher' },
+    id: `ingest.limits.${id}`,
+    value: found.findLast(isWhole)?.rate ?? 0,
+    unit: 'spans a second',
+    goal: null,
+    better: 'higher',
   });
   return Promise.resolve([
     highest('following', ({ followedShare }) => followedShare === 1),

@@ -11,6 +11,12 @@ parentPort?.on('message', ({ family, seed }: Trial) => {
   const { leaks, lengthMs } = course;
   const classification = evidence?.classification ?? '';
   parentPort?.postMessage({
-    ...{ family, seed, leaks, lengthMs, neededMs, plannedMs, classification },
+    family,
+    seed,
+    leaks,
+    lengthMs,
+    neededMs,
+    plannedMs,
+    classification,
   } satisfies Result);
 });

@@ -27,8 +27,12 @@ const TRIGGER = { policyUid: 'p', policyNamespace: 'shop', policyName: 'p', trig
 /** The shortest policy that heals leaks. */
 const SHORTEST: HealingPolicy = {
   metadata: {
-    ...{ name: 'p', namespace: 'shop', uid: 'p', generation: 1 },
-    ...{ resourceVersion: '1', creationTimestamp: '2026-01-01T00:00:00Z' },
+    name: 'p',
+    namespace: 'shop',
+    uid: 'p',
+    generation: 1,
+    resourceVersion: '1',
+    creationTimestamp: '2026-01-01T00:00:00Z',
   },
   spec: healingPolicySpecSchema.parse({
     mode: 'Auto',
@@ -55,8 +59,11 @@ const factsOf = (course: Course): ContainerFacts => ({
   ref: {
     pod: { namespace: 'shop', name: 'web-1', uid: 'pod' },
     workload: {
-      ...{ apiVersion: 'apps/v1', kind: 'Deployment' },
-      ...{ namespace: 'shop', name: 'web', uid: 'web' },
+      apiVersion: 'apps/v1',
+      kind: 'Deployment',
+      namespace: 'shop',
+      name: 'web',
+      uid: 'web',
     },
     container: 'app',
   },
@@ -89,13 +96,11 @@ export const playCourse = (course: Course, policy = SHORTEST): Outcome => {
       const count = course.requests(fromMs, sampledMs);
       engine.ingest(
         {
-          ...{
-            signal: 'metrics',
-            receivedAtMs: timeMs,
-            items: 2,
-            rejected: 0,
-            rejectionMessage: '',
-          },
+          signal: 'metrics',
+          receivedAtMs: timeMs,
+          items: 2,
+          rejected: 0,
+          rejectionMessage: '',
           gauges: [{ claim, quantity: 'container.memory.working_set', timeMs, value }],
           metrics: [requestPoint(claim, EPOCH_MS + fromMs, timeMs, count)],
         },

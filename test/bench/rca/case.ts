@@ -53,8 +53,14 @@ export const alerted = ({ situation, alert }: Pick<Case, 'situation' | 'alert'>)
       name: alert.service,
       workload: null,
     },
-    ...{ family: alert.family, onsetMs: alert.atMs, evidence: ESTABLISHED, among: 1 },
-    ...{ text: 'an alert fires', traceIds: [], podUids: [], isFiring: true },
+    family: alert.family,
+    onsetMs: alert.atMs,
+    evidence: ESTABLISHED,
+    among: 1,
+    text: 'an alert fires',
+    traceIds: [],
+    podUids: [],
+    isFiring: true,
   };
   return { ...situation, findings: [...situation.findings, symptom] };
 };

@@ -40,7 +40,8 @@ const without = <Part>(parts: Readonly<Record<string, Part>>, name: string): rea
 
 const prepare = (incident: Case, weight: number, leftOut: string): Prepared => {
   const ask = (situation: Situation, isHealthy: boolean): Asked => ({
-    ...{ atMs: situation.nowMs, isHealthy },
+    atMs: situation.nowMs,
+    isHealthy,
     candidates: isDisturbed(situation)
       ? candidatesOf(situation, without(RULES, leftOut), without(DISCOUNTS, leftOut))
       : [],
@@ -117,14 +118,19 @@ export const heldOut = (
         const found = disturbancesAmong(last.candidates, model);
         const ever = [...moments, last].flatMap(({ atMs, isHealthy, candidates }) =>
           disturbancesAmong(candidates, model).map((each) => ({
-            ...{ each, atMs, isHealthy },
+            each,
+            atMs,
+            isHealthy,
             isRight: !isHealthy && each.suspects[0].party.name === incident.root,
           })),
         );
         const sure = ever.filter(({ each }) => isActedOn(each));
         const rank = namesOf(found).indexOf(incident.root) + 1 || Number.POSITIVE_INFINITY;
         return {
-          ...{ incident, found, rank, isSure: rank === 1 && isActedOn(found[0]!) },
+          incident,
+          found,
+          rank,
+          isSure: rank === 1 && isActedOn(found[0]!),
           innocent: sure.find(({ isRight }) => !isRight)?.each,
           isHarmful: sure.some(({ each, isHealthy }) =>
             isHarmful(each, isHealthy ? { root: '' } : incident),

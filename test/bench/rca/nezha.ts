@@ -37,8 +37,12 @@ const stretchOf = (folder: string, toMs?: number) => {
     const [traceId = '', spanId = '', parent = '', pod, name = ''] = row;
     const inner = clients.has(spanId) ? SPAN_KIND.client : SPAN_KIND.internal;
     return span(senderOf(pod), {
-      ...{ traceId, spanId, name, parentSpanId: parent === 'root' ? '' : parent },
-      ...{ startMs: msOf(row.at(-3)) + byMs, endMs: msOf(row.at(-2)) + byMs },
+      traceId,
+      spanId,
+      name,
+      parentSpanId: parent === 'root' ? '' : parent,
+      startMs: msOf(row.at(-3)) + byMs,
+      endMs: msOf(row.at(-2)) + byMs,
       kind: entries.has(row) ? SPAN_KIND.server : inner,
     });
   });

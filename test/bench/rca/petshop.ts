@@ -34,12 +34,10 @@ const exportsOf = (folder: string) => {
     if (!(requests > 0 && seconds >= 0)) return [];
     const failed = Math.round(requests * (1 - cell('availability Average') / 100)) || 0;
     const dataPoints = [requests - failed, failed].map((count, isFailed) => ({
-      ...{
-        startTimeUnixNano: nano(atMs - ROW_MS),
-        timeUnixNano: nano(atMs),
-        count,
-        sum: count * seconds,
-      },
+      startTimeUnixNano: nano(atMs - ROW_MS),
+      timeUnixNano: nano(atMs),
+      count,
+      sum: count * seconds,
       attributes: attributesOf({ 'http.response.status_code': isFailed ? '500' : '200' }),
     }));
     const json = {

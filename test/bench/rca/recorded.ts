@@ -40,7 +40,9 @@ export const recordedTrials = async (name: string): Promise<readonly Trial[]> =>
         (index === 0 || nowMs >= onsetMs) && (next === undefined || nowMs < Date.parse(next.from)),
     );
     return {
-      ...{ root, isOfRollout, onsetMs },
+      root,
+      isOfRollout,
+      onsetMs,
       moments: own.map((situation) => ({
         situation,
         isHealthy: situation.nowMs <= onsetMs || situation.nowMs > Date.parse(to) + RECOVERY_MS,

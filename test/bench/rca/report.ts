@@ -55,11 +55,18 @@ export const systemReport = (
   const most = (key: 'delayMs' | 'cpuMs'): number =>
     Math.max(...cases.map((each) => each[key] / 1_000));
   const share = (id: string, isSo: (each: Answer) => unknown, least: number | null): Row => ({
-    ...{ id: `${name}.${id}`, value: countOf(answers, isSo) / answers.length },
-    ...{ unit: 'share', goal: least, better: 'higher' },
+    id: `${name}.${id}`,
+    value: countOf(answers, isSo) / answers.length,
+    unit: 'share',
+    goal: least,
+    better: 'higher',
   });
   const lower = (id: string, value: number, unit: string, limit: number | null): Row => ({
-    ...{ id: `${name}.${id}`, value, unit, goal: limit, better: 'lower' },
+    id: `${name}.${id}`,
+    value,
+    unit,
+    goal: limit,
+    better: 'lower',
   });
   return {
     lines: [

@@ -120,7 +120,10 @@ export class Shop {
         isParallel: this.#happens(0.3),
         retries: this.#happens(0.3),
         queues: this.#happens(0.4),
-        ...{ callees: [], pausedUntilMs: 0, queueMs: 0, fault: null },
+        callees: [],
+        pausedUntilMs: 0,
+        queueMs: 0,
+        fault: null,
       };
       const callers = index === 0 ? 0 : this.pick([1, 1, 2]);
       for (const caller of new Set(

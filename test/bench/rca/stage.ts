@@ -114,7 +114,9 @@ export const requestMetric = (
     const all = requests.filter((each) => each.isFailed === isFailed).map(({ seconds }) => seconds);
     const buckets = all.map((seconds) => BOUNDS.filter((bound) => bound < seconds).length);
     return {
-      ...{ startTimeUnixNano: nano(fromMs), timeUnixNano: nano(atMs), count: all.length },
+      startTimeUnixNano: nano(fromMs),
+      timeUnixNano: nano(atMs),
+      count: all.length,
       sum: all.reduce((sum, seconds) => sum + seconds, 0),
       explicitBounds: BOUNDS,
       bucketCounts: [...BOUNDS, 0].map((_, at) => buckets.filter((each) => each === at).length),
@@ -180,8 +182,14 @@ export class Stage {
     const workload = { apiVersion: 'apps/v1', kind: 'Deployment', namespace, name, uid: name };
     const container = {
       ref: { pod: { namespace, name: pod, uid: pod }, workload, container: 'main' },
-      ...{ templateHash: 'first', memoryLimitBytes: null, restartCount: 0, startedAtMs: 1 },
-      ...{ podCreatedAtMs: 1, podReady: true, lastTermination: null, ...facts },
+      templateHash: 'first',
+      memoryLimitBytes: null,
+      restartCount: 0,
+      startedAtMs: 1,
+      podCreatedAtMs: 1,
+      podReady: true,
+      lastTermination: null,
+      ...facts,
     };
     this.engine.apply([{ kind: 'upsert', podUid: pod, containers: [container] }]);
     this.#pods.set(pod, container);

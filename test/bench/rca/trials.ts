@@ -56,7 +56,10 @@ export const trial = async (
     moments.push({ situation: stage.engine.situation(stage.nowMs), isHealthy: false });
   }
   return {
-    ...{ root, isOfRollout: fault === 'rollout', onsetMs, moments },
+    root,
+    isOfRollout: fault === 'rollout',
+    onsetMs,
+    moments,
     id: `${seed} ${fault} ${service.fault?.share} ${service.fault?.delayMs.toFixed(0)} ms`,
     kinds: [FAULTS[fault]],
     ...stage.outcome(),

@@ -68,7 +68,11 @@ const template = (app: string) => ({
 /** What every pod of a real cluster carries along: who wrote which of its fields. */
 const managers = (time: string) =>
   ['kube-controller-manager', 'kubelet'].map((manager) => ({
-    ...{ manager, operation: 'Update', apiVersion: 'v1', time, fieldsType: 'FieldsV1' },
+    manager,
+    operation: 'Update',
+    apiVersion: 'v1',
+    time,
+    fieldsType: 'FieldsV1',
     fieldsV1: Object.fromEntries(
       Array.from({ length: 30 }, (_, index) => [`f:${manager}-field-${index}`, { 'f:name': {} }]),
     ),
@@ -76,7 +80,9 @@ const managers = (time: string) =>
 
 const conditions = (time: string) =>
   ['PodScheduled', 'Initialized', 'ContainersReady', 'Ready'].map((type) => ({
-    ...{ type, status: 'True', lastTransitionTime: time },
+    type,
+    status: 'True',
+    lastTransitionTime: time,
   }));
 
 /**
@@ -90,12 +96,20 @@ export const makeCrowd = (
 ): Crowd => {
   const time = new Date(Date.now() - AGE_MS).toISOString().replace(/\.\d+Z$/, 'Z');
   const metaOf = (kind: string, name: string, labels: object = {}) => ({
-    ...{ name, namespace, uid: uidOf(`${namespace}/${kind}/${name}`), labels },
-    ...{ creationTimestamp: time, generation: 1 },
+    name,
+    namespace,
+    uid: uidOf(`${namespace}/${kind}/${name}`),
+    labels,
+    creationTimestamp: time,
+    generation: 1,
   });
   const ownerOf = (kind: string, name: string) => ({
-    ...{ apiVersion: 'apps/v1', kind, name, uid: metaOf(kind, name).uid },
-    ...{ controller: true, blockOwnerDeletion: true },
+    apiVersion: 'apps/v1',
+    kind,
+    name,
+    uid: metaOf(kind, name).uid,
+    controller: true,
+    blockOwnerDeletion: true,
   });
   const HASH = '5d9c8b7f6';
 
@@ -114,7 +128,8 @@ export const makeCrowd = (
     return {
       key: `pods/${namespace}/${name}`,
       object: {
-        ...{ apiVersion: 'v1', kind: 'Pod' },
+        apiVersion: 'v1',
+        kind: 'Pod',
         metadata: {
           ...metaOf('Pod', name, labels),
           annotations: { 'shop.example/seen': String(writes) },
@@ -123,12 +138,19 @@ export const makeCrowd = (
         },
         spec: { ...spec, nodeName: `node-${Math.floor(index / NODE_PODS)}` },
         status: {
-          ...{ phase: 'Running', podIP: ip, podIPs: [{ ip }], startTime: time },
+          phase: 'Running',
+          podIP: ip,
+          podIPs: [{ ip }],
+          startTime: time,
           conditions: conditions(time),
           containerStatuses: [
             {
-              ...{ name: CONTAINER, ready: true, started: true, restartCount: 0 },
-              ...{ image: spec.containers[0]?.image, imageID: 'sha256:0' },
+              name: CONTAINER,
+              ready: true,
+              started: true,
+              restartCount: 0,
+              image: spec.containers[0]?.image,
+              imageID: 'sha256:0',
               state: { running: { startedAt: time } },
             },
           ],
@@ -143,15 +165,19 @@ export const makeCrowd = (
     const set = `${app}-${HASH}`;
     const labels = { app, 'pod-template-hash': HASH };
     const status = {
-      ...{ replicas, readyReplicas: replicas },
-      ...{ updatedReplicas: replicas, availableReplicas: replicas },
+      replicas,
+      readyReplicas: replicas,
+      updatedReplicas: replicas,
+      availableReplicas: replicas,
     };
     const made = template(app);
     return [
       {
         key: `deployments/${namespace}/${app}`,
         object: {
-          ...{ apiVersion: 'apps/v1', kind: 'Deployment', metadata: metaOf('Deployment', app) },
+          apiVersion: 'apps/v1',
+          kind: 'Deployment',
+          metadata: metaOf('Deployment', app),
           spec: { replicas, selector: { matchLabels: { app } }, template: made },
           status: { ...status, observedGeneration: 1 },
         },
@@ -159,13 +185,15 @@ export const makeCrowd = (
       {
         key: `replicasets/${namespace}/${set}`,
         object: {
-          ...{ apiVersion: 'apps/v1', kind: 'ReplicaSet' },
+          apiVersion: 'apps/v1',
+          kind: 'ReplicaSet',
           metadata: {
             ...metaOf('ReplicaSet', set, labels),
             ownerReferences: [ownerOf('Deployment', app)],
           },
           spec: {
-            ...{ replicas, selector: { matchLabels: labels } },
+            replicas,
+            selector: { matchLabels: labels },
             template: { ...made, metadata: { labels } },
           },
           status: { ...status, observedGeneration: 1 },
@@ -174,8 +202,10 @@ export const makeCrowd = (
       {
         key: `homeostat.dev/healingpolicies/${namespace}/${app}`,
         object: {
-          ...{ apiVersion: 'homeostat.dev/v1alpha1', kind: 'HealingPolicy' },
-          ...{ metadata: metaOf('HealingPolicy', app), spec: policy(app) },
+          apiVersion: 'homeostat.dev/v1alpha1',
+          kind: 'HealingPolicy',
+          metadata: metaOf('HealingPolicy', app),
+          spec: policy(app),
         },
       },
     ];
@@ -187,10 +217,15 @@ export const makeCrowd = (
     return {
       key: `services/specs/${namespace}/${name}`,
       object: {
-        ...{ apiVersion: 'v1', kind: 'Service', metadata: metaOf('Service', name) },
+        apiVersion: 'v1',
+        kind: 'Service',
+        metadata: metaOf('Service', name),
         spec: {
-          ...{ clusterIP: 'None', clusterIPs: ['None'], type: 'ClusterIP' },
-          ...{ ports, selector: { app: appOf(index % policies) } },
+          clusterIP: 'None',
+          clusterIPs: ['None'],
+          type: 'ClusterIP',
+          ports,
+          selector: { app: appOf(index % policies) },
         },
       },
     };

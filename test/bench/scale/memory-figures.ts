@@ -70,7 +70,9 @@ export class MemoryFigures {
     const nowMs = Date.now();
     const { namespace, pods } = this.#crowd;
     return pods.map(({ name }, index) => ({
-      ...{ namespace, name, timestampMs: nowMs },
+      namespace,
+      name,
+      timestampMs: nowMs,
       containers: [{ name: CONTAINER, cpuNanocores: 1e6, memoryBytes: this.#bytes(index, nowMs) }],
     }));
   }

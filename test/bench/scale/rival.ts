@@ -28,7 +28,7 @@ export const startRival = async (options: RivalOptions): Promise<Rival> => {
   const { binary, kubeconfig, namespace, contentType, watchdog } = options;
   const child = spawn(
     binary,
-    [...['-kubeconfig', kubeconfig, '-namespace', namespace], ...['-content-type', contentType]],
+    ['-kubeconfig', kubeconfig, '-namespace', namespace, '-content-type', contentType],
     { stdio: ['pipe', 'pipe', 'inherit'], env: { ...process.env, ...watchdog.environment } },
   );
   const pid = child.pid ?? 0;
@@ -41,7 +41,8 @@ export const startRival = async (options: RivalOptions): Promise<Rival> => {
   };
   const objects = await count('synced');
   return {
-    ...{ pid, objects },
+    pid,
+    objects,
     stop: () => {
       child.stdin.end();
       return count('updates');

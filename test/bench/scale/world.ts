@@ -80,8 +80,11 @@ export const startWorld = async (program: string): Promise<World> => {
     },
     startRival: async (crowd, contentType) =>
       startRival({
-        ...{ binary: await informer(), kubeconfig: await kubeconfigOf(crowd), contentType },
-        ...{ namespace: crowd.namespace, watchdog: cluster.watchdog },
+        binary: await informer(),
+        kubeconfig: await kubeconfigOf(crowd),
+        contentType,
+        namespace: crowd.namespace,
+        watchdog: cluster.watchdog,
       }),
   };
 };

@@ -31,32 +31,31 @@ const LOGIC =
 
 /** RTAMT's classes for single operators. Online, its `always` and `eventually` read the past. */
 const OPERATIONS: Readonly<Record<string, string>> = {
-  ...{
-    Always: 'historically a',
-    Eventually: 'once a',
-    Historically: 'historically a',
-    Once: 'once a',
-  },
-  ...{ HistoricallyTimed: 'historically[] a', OnceTimed: 'once[] a', SinceTimed: 'a since[] b' },
-  ...{
-    Since: 'a since b',
-    PrecedesTimed: 'a until[] b',
-    Previous: 'prev a',
-    Rise: 'rise(a)',
-    Fall: 'fall(a)',
-  },
-  ...{
-    And: 'a and b',
-    Or: 'a or b',
-    Not: 'not a',
-    Implies: 'a -> b',
-    Iff: 'a iff b',
-    Xor: 'a xor b',
-  },
+  Always: 'historically a',
+  Eventually: 'once a',
+  Historically: 'historically a',
+  Once: 'once a',
+  HistoricallyTimed: 'historically[] a',
+  OnceTimed: 'once[] a',
+  SinceTimed: 'a since[] b',
+  Since: 'a since b',
+  PrecedesTimed: 'a until[] b',
+  Previous: 'prev a',
+  Rise: 'rise(a)',
+  Fall: 'fall(a)',
+  And: 'a and b',
+  Or: 'a or b',
+  Not: 'not a',
+  Implies: 'a -> b',
+  Iff: 'a iff b',
+  Xor: 'a xor b',
 };
 
 const STEPS: Readonly<Record<string, string>> = {
-  ...{ next: 'always', s_next: 'eventually', prev: 'historically', s_prev: 'once' },
+  next: 'always',
+  s_next: 'eventually',
+  prev: 'historically',
+  s_prev: 'once',
 };
 
 /** On a finite trace, an operator without an interval is one whose interval is as long as the trace. */

@@ -17,7 +17,8 @@ export interface Release {
 type Deployer = (cluster: ControlPlane, release: Release) => Promise<unknown>;
 
 const hpaOf = ({ namespace, name, minReplicas }: Release) => ({
-  ...{ apiVersion: 'autoscaling/v2', kind: 'HorizontalPodAutoscaler' },
+  apiVersion: 'autoscaling/v2',
+  kind: 'HorizontalPodAutoscaler',
   metadata: { namespace, name },
   spec: {
     scaleTargetRef: { apiVersion: 'apps/v1', kind: 'Deployment', name },
@@ -44,7 +45,8 @@ export const applyServerSide: Deployer = (cluster, release) => apply(cluster, [h
 
 /** A policy that holds at least six replicas, whatever the demand. */
 export const sixReplicasPolicy = (namespace: string, name: string) => ({
-  ...{ apiVersion: 'homeostat.dev/v1alpha1', kind: 'HealingPolicy' },
+  apiVersion: 'homeostat.dev/v1alpha1',
+  kind: 'HealingPolicy',
   metadata: { namespace, name },
   spec: {
     mode: 'Auto',

@@ -80,7 +80,9 @@ beforeAll(async () => {
     kubeconfig: await cluster.kubeconfigFor({
       serviceAccount: { namespace: 'op', name: OPERATOR },
     }),
-    ...{ namespace: 'op', args: [`--watch-namespaces=${namespace}`], watchdog: cluster.watchdog },
+    namespace: 'op',
+    args: [`--watch-namespaces=${namespace}`],
+    watchdog: cluster.watchdog,
     logFile: join(cluster.dir, 'operator.log'),
   });
 });

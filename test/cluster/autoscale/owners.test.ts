@@ -82,7 +82,8 @@ const definition = (group: string, kind: string, subresources: object = {}) => {
   };
   const versions = [{ name: 'v1alpha1', served: true, storage: true, schema, subresources }];
   return {
-    ...{ apiVersion: 'apiextensions.k8s.io/v1', kind: 'CustomResourceDefinition' },
+    apiVersion: 'apiextensions.k8s.io/v1',
+    kind: 'CustomResourceDefinition',
     metadata: { name: `${plural}.${group}` },
     spec: { group, scope: 'Namespaced', names: { kind, plural }, versions },
   };
@@ -133,7 +134,8 @@ const createWorkloads = async (): Promise<void> => {
 };
 
 const kedasHpa = async (name: string) => ({
-  ...{ apiVersion: APIS.horizontalpodautoscalers, kind: 'HorizontalPodAutoscaler' },
+  apiVersion: APIS.horizontalpodautoscalers,
+  kind: 'HorizontalPodAutoscaler',
   metadata: { name: `keda-hpa-${name}`, ...(await ownedBy('scaledobjects', 'ScaledObject', name)) },
   spec: { scaleTargetRef: { apiVersion: 'apps/v1', kind: 'Deployment', name }, maxReplicas: 40 },
 });
@@ -148,7 +150,8 @@ const spansOf = ({ metadata: { uid, labels } }: SeenPod) => ({
   scopeSpans: [
     {
       spans: Array.from({ length: 1_000 / GAP_MS }, (_, i) => ({
-        ...{ name: 'GET /', kind: 2 },
+        name: 'GET /',
+        kind: 2,
         traceId: randomBytes(16).toString('hex'),
         spanId: randomBytes(8).toString('hex'),
         startTimeUnixNano: `${Date.now() - i * GAP_MS - REQUEST_MS}000000`,
@@ -191,7 +194,9 @@ beforeAll(async () => {
     serviceAccount: { namespace: NAMESPACE, name: OPERATOR },
   });
   operator = await startOperatorProcess({
-    ...{ kubeconfig: account, namespace: NAMESPACE, watchdog: cluster.watchdog },
+    kubeconfig: account,
+    namespace: NAMESPACE,
+    watchdog: cluster.watchdog,
     logFile: join(cluster.dir, 'operator.log'),
   });
   const pods = await podsOf(cluster, SHOP);

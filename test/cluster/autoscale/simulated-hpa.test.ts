@@ -77,7 +77,9 @@ const create = (name: string, { targetUtilization, ...spec }: HpaSpec): Promise<
   return apply(cluster, [
     deployment,
     {
-      ...{ apiVersion: 'autoscaling/v2', kind: 'HorizontalPodAutoscaler', metadata },
+      apiVersion: 'autoscaling/v2',
+      kind: 'HorizontalPodAutoscaler',
+      metadata,
       spec: { ...spec, metrics, scaleTargetRef: { apiVersion, kind, name } },
     },
   ]);
@@ -116,7 +118,10 @@ const measured = (
 ): NamedPod => {
   const ready = status.conditions.find(({ type }) => type === 'Ready');
   return {
-    ...{ name: metadata.name, phase: 'Running', isReady: true, requestMilliCpu: REQUEST_MILLI_CPU },
+    name: metadata.name,
+    phase: 'Running',
+    isReady: true,
+    requestMilliCpu: REQUEST_MILLI_CPU,
     startedAt: Date.parse(status.startTime) / 1_000,
     readyChangedAt: Date.parse(ready?.lastTransitionTime ?? '') / 1_000,
     sample: milliCpu === null ? null : { milliCpu, at: Math.floor(now), windowSeconds: 2 },

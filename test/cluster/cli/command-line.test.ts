@@ -108,7 +108,8 @@ const startReplica = async (podIP: string, memory: EventMemory): Promise<Server>
   const ports = [{ name: 'http', containerPort: port }];
   await apply(cluster, [
     {
-      ...{ apiVersion: 'v1', kind: 'Pod' },
+      apiVersion: 'v1',
+      kind: 'Pod',
       metadata: { name: 'homeostat-0', namespace: OPERATOR, labels },
       spec: { schedulerName: 'nobody', containers: [{ name: 'homeostat', image: 'a', ports }] },
     },
@@ -198,9 +199,16 @@ describe('kubectl homeostat', () => {
     const yesterdayMs = Date.now() - 20 * 3_600_000;
     const memory = new EventMemory();
     memory.remember({
-      ...{ id: '1', namespace: SHOP, kind: 'Deployment', name: 'web', by: 'deployment-controller' },
-      ...{ reason: 'ScalingReplicaSet', message: 'Scaled up replica set web-1 from 2 to 3' },
-      ...{ firstMs: yesterdayMs, lastMs: yesterdayMs, count: 1 },
+      id: '1',
+      namespace: SHOP,
+      kind: 'Deployment',
+      name: 'web',
+      by: 'deployment-controller',
+      reason: 'ScalingReplicaSet',
+      message: 'Scaled up replica set web-1 from 2 to 3',
+      firstMs: yesterdayMs,
+      lastMs: yesterdayMs,
+      count: 1,
     });
     const replica = await startReplica(address, memory);
     const { stdout } = await type(`kubectl homeostat why web -n ${SHOP} -o json`);

@@ -285,7 +285,8 @@ it('lets analyze find a hazard in live requests, without a concurrency trigger',
   const place = `--operator=http://127.0.0.1:${operator.ports.health}`;
   const report = await cluster.waitFor('a request is observed', async () => {
     await fetch(`http://127.0.0.1:${operator.ports.http}/v1/traces`, {
-      ...{ method: 'POST', headers: { 'content-type': 'application/json' } },
+      method: 'POST',
+      headers: { 'content-type': 'application/json' },
       body: scriptedRequests(pod!.metadata, Date.now(), [['/checkout', NESTED_ACQUISITION]]),
     });
     const said = await ask(['analyze', 'web', place, '--for=1s', '--connections=12']);

@@ -66,11 +66,15 @@ const rightToApprove = () => {
   const users = ['alice', 'mallory'].map((name) => ({ apiGroup, kind: 'User', name }));
   return [
     {
-      ...{ apiVersion: RBAC, kind, metadata },
+      apiVersion: RBAC,
+      kind,
+      metadata,
       rules: [{ apiGroups: ['homeostat.dev'], resources: ['healingapprovals'], verbs: ['create'] }],
     },
     {
-      ...{ apiVersion: RBAC, kind: 'RoleBinding', metadata },
+      apiVersion: RBAC,
+      kind: 'RoleBinding',
+      metadata,
       roleRef: { apiGroup, kind, name: metadata.name },
       subjects: [...users, { kind: 'ServiceAccount', name: OPERATOR, namespace: OWN }],
     },
@@ -209,7 +213,8 @@ const approve = async (
 ): Promise<string> => {
   const { name, uid } = (await records())[0]?.metadata ?? {};
   const object = {
-    ...{ apiVersion: 'homeostat.dev/v1alpha1', kind: 'HealingApproval' },
+    apiVersion: 'homeostat.dev/v1alpha1',
+    kind: 'HealingApproval',
     metadata: { name: as, namespace: SHOP },
     spec: { actionRef: { name, uid }, decision: 'Approve', approver },
   };

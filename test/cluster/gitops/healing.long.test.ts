@@ -47,10 +47,22 @@ const USERS = {
 };
 /** Steps that every run has: a sweep that misses one proves nothing. */
 const STEPS = [
-  ...['create incidents', 'source recorded', 'create healingactions', 'Admitted 0', 'Executing 0'],
-  ...['Settling 1', 'Executing 1', 'revert', 'hand back deployments', 'suspension Suspended'],
-  ...['source Pending', 'git POST pulls', 'source Open'],
-  ...['suspension Resuming', 'resume', 'suspension Resumed'],
+  'create incidents',
+  'source recorded',
+  'create healingactions',
+  'Admitted 0',
+  'Executing 0',
+  'Settling 1',
+  'Executing 1',
+  'revert',
+  'hand back deployments',
+  'suspension Suspended',
+  'source Pending',
+  'git POST pulls',
+  'source Open',
+  'suspension Resuming',
+  'resume',
+  'suspension Resumed',
 ];
 /** Those of the short form: writes that would do harm if they were lost or done twice. */
 const CRITICAL = ['suspend', 'revert', 'git POST pulls', 'resume'];
@@ -101,7 +113,8 @@ const mitigate = async (options: ShopOptions) => {
   const named = (commit: string) => (kind === 'HelmRelease' ? commit.slice(0, 12) : commit);
   expect(source).toMatchObject({
     application: { kind, name },
-    ...{ goodRevision: named(goodRevision), badRevision: named(badRevision) },
+    goodRevision: named(goodRevision),
+    badRevision: named(badRevision),
   });
   const tool = USERS[kind];
   return {
@@ -236,7 +249,9 @@ describe('in the end', () => {
     ]);
     const { code, stderr } = await runCommand(process.execPath, [
       operator.main,
-      ...['--finish', `--kubeconfig=${kubeconfig}`, `--argocd-suspendable=${SUSPENDABLE}`],
+      '--finish',
+      `--kubeconfig=${kubeconfig}`,
+      `--argocd-suspendable=${SUSPENDABLE}`,
     ]);
     expect(code, stderr).toBe(0);
     for (const { shop, before, tool, templates } of left) {

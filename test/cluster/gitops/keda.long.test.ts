@@ -64,10 +64,16 @@ const deploy = (name: string, spec: object) => {
   const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}/${name}`;
   const metadata = { url, valueLocation: 'length', targetValue: '10' };
   const scaledObject = {
-    ...{ apiVersion: 'keda.sh/v1alpha1', kind: 'ScaledObject', metadata: { namespace, name } },
+    apiVersion: 'keda.sh/v1alpha1',
+    kind: 'ScaledObject',
+    metadata: { namespace, name },
     spec: {
-      ...{ scaleTargetRef: { name }, maxReplicaCount: 10, pollingInterval: 1, cooldownPeriod: 1 },
-      ...{ triggers: [{ type: 'metrics-api', metadata }], ...spec },
+      scaleTargetRef: { name },
+      maxReplicaCount: 10,
+      pollingInterval: 1,
+      cooldownPeriod: 1,
+      triggers: [{ type: 'metrics-api', metadata }],
+      ...spec,
     },
   };
   return apply(cluster, [webDeployment(namespace, name), scaledObject]);
@@ -86,7 +92,9 @@ beforeAll(async () => {
     kubeconfig: await cluster.kubeconfigFor({
       serviceAccount: { namespace: 'op', name: OPERATOR },
     }),
-    ...{ namespace: 'op', args: [`--watch-namespaces=${namespace}`], watchdog: cluster.watchdog },
+    namespace: 'op',
+    args: [`--watch-namespaces=${namespace}`],
+    watchdog: cluster.watchdog,
     logFile: join(cluster.dir, 'operator.log'),
   });
 });

@@ -69,13 +69,18 @@ export class KilledOperator {
     const { dir, watchdog } = this.#cluster;
     const api = `${await this.#proxyGit(gitea)}/api/v1`;
     const repositories = names.map((name) => ({
-      ...{ url: `${gitea.url}/${gitea.owner}/${name}.git`, provider: 'Gitea', api },
-      ...{ token: gitea.token, namespaces: [name] },
+      url: `${gitea.url}/${gitea.owner}/${name}.git`,
+      provider: 'Gitea',
+      api,
+      token: gitea.token,
+      namespaces: [name],
     }));
     const file = join(dir, 'repositories.yaml');
     await writeFile(file, JSON.stringify({ repositories }));
     const options = {
-      ...{ namespace: NAMESPACE, watchdog, logFile: join(dir, 'operator.log') },
+      namespace: NAMESPACE,
+      watchdog,
+      logFile: join(dir, 'operator.log'),
       main: this.main,
       kubeconfig: await this.#proxyCluster(),
       // With the identity of the dead process, the next one does not wait for the Lease to expire.
@@ -113,7 +118,8 @@ export class KilledOperator {
     const direct = await cluster.kubeconfigFor({ serviceAccount: ACCOUNT });
     const { token = '', ca, server } = await readConnection(direct);
     const { certFile, keyFile } = await cluster.pki.issue({
-      ...{ name: 'proxy', commonName: 'proxy' },
+      name: 'proxy',
+      commonName: 'proxy',
       addresses: ['127.0.0.1'],
     });
     const loadCredentials = () => Promise.resolve({ tls: { ca }, headers: {} });
@@ -132,7 +138,9 @@ export class KilledOperator {
       fault: { kind: 'drop' },
     });
     return writeKubeconfig(join(cluster.dir, 'proxied.kubeconfig'), {
-      ...{ server: this.#proxy.url, caFile: cluster.caFile, namespace: NAMESPACE },
+      server: this.#proxy.url,
+      caFile: cluster.caFile,
+      namespace: NAMESPACE,
       credentials: { token },
     });
   }

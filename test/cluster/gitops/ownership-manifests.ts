@@ -54,7 +54,8 @@ export const applicationOf = ({ name, spec }: Deployer, url: string) =>
 
 /** Returns a policy that wants the same replicas for every workload, whatever the demand. */
 export const scalingPolicy = ({ name: namespace }: Deployer) => ({
-  ...{ apiVersion: 'homeostat.dev/v1alpha1', kind: 'HealingPolicy' },
+  apiVersion: 'homeostat.dev/v1alpha1',
+  kind: 'HealingPolicy',
   metadata: { namespace, name: 'scale' },
   spec: {
     mode: 'Auto',

@@ -166,11 +166,9 @@ beforeAll(async () => {
     kubeconfig: await cluster.kubeconfigFor({
       serviceAccount: { namespace: NAMESPACE, name: OPERATOR },
     }),
-    ...{
-      namespace: NAMESPACE,
-      watchdog: cluster.watchdog,
-      args: ['--resource-metrics-interval=2s'],
-    },
+    namespace: NAMESPACE,
+    watchdog: cluster.watchdog,
+    args: ['--resource-metrics-interval=2s'],
     logFile: join(cluster.dir, 'operator.log'),
   });
   await untilDeployed();

@@ -116,7 +116,9 @@ const printedCommand = async (namespace: string, source: IncidentSource): Promis
   const path = `/apis/homeostat.dev/v1alpha1/namespaces/${namespace}/incidents`;
   const workload = { apiVersion: 'apps/v1', kind: 'Deployment', name: 'web', uid: 'web' };
   const { body } = await cluster.request('POST', path, {
-    ...{ apiVersion: 'homeostat.dev/v1alpha1', kind: 'Incident', metadata: { name: 'web' } },
+    apiVersion: 'homeostat.dev/v1alpha1',
+    kind: 'Incident',
+    metadata: { name: 'web' },
     spec: { invariantRef: { name: 'any', uid: 'any' }, subject: { workload } },
   });
   const status = { state: 'Open', openedAt: new Date().toISOString() };

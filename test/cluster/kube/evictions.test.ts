@@ -18,7 +18,10 @@ import { connectAdmin, createObject, OPEN_GUARD, unscheduled } from './connect.t
 const namespace = 'evictions';
 const PODS = { group: '', version: 'v1', resource: 'pods', namespace } as const;
 const BUDGETS = {
-  ...{ group: 'policy', version: 'v1', resource: 'poddisruptionbudgets', namespace },
+  group: 'policy',
+  version: 'v1',
+  resource: 'poddisruptionbudgets',
+  namespace,
 } as const;
 
 type PodState = 'Ready' | 'NotReady' | 'Pending';
@@ -144,7 +147,8 @@ const buildModel = (app: string, scene: Scene): ClusterPort => {
   }
   for (const [index, disruptionsAllowed] of allowedIn(scene).entries()) {
     const status = {
-      ...{ observedGeneration: 1, disruptionsAllowed },
+      observedGeneration: 1,
+      disruptionsAllowed,
       currentHealthy: scene.pods.filter((state) => state === 'Ready').length,
       desiredHealthy: scene.budgets[index]?.minAvailable,
     };
@@ -169,10 +173,15 @@ const evict = async (port: ClusterPort, app: string, { pod, dryRun, ...wanted }:
     textAt(present, 'metadata', field),
   );
   const request: ApiRequest = {
-    ...{ verb: 'create', ...PODS, name, subresource: 'eviction' },
+    verb: 'create',
+    ...PODS,
+    name,
+    subresource: 'eviction',
     ...(dryRun && { dryRun }),
     body: {
-      ...{ apiVersion: 'policy/v1', kind: 'Eviction', metadata: { name, namespace } },
+      apiVersion: 'policy/v1',
+      kind: 'Eviction',
+      metadata: { name, namespace },
       deleteOptions: { preconditions: { uid, resourceVersion, ...wanted } },
     },
   };

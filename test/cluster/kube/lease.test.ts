@@ -132,7 +132,11 @@ describe('LeaseElection on a real API server', () => {
     expect(await first.result).toBe('overdue');
     expect(guard.signal.aborted).toBe(true);
     const late = await createClusterPort(admin, guard).send({
-      ...{ verb: 'create', group: '', version: 'v1', resource: 'configmaps', namespace: 'default' },
+      verb: 'create',
+      group: '',
+      version: 'v1',
+      resource: 'configmaps',
+      namespace: 'default',
       body: configMap('default', 'fenced'),
     });
     expect(late.kind).toBe('notSent');
@@ -202,7 +206,9 @@ describe('a Lease that is gone', () => {
     const transport = connect(await kubeconfigEndpoint({ path }));
     const errors: unknown[] = [];
     const options = {
-      ...{ ...at, transport, times: { leaseMs: 2_000, renewDeadlineMs: 1_500, retryMs: 500 } },
+      ...at,
+      transport,
+      times: { leaseMs: 2_000, renewDeadlineMs: 1_500, retryMs: 500 },
       origin: () => leaseOrigin({ ...at, transport, runsInPod: true }),
       onError: (error: unknown) => errors.push(error),
     };

@@ -39,7 +39,9 @@ const open = async (
   await createObject(transport, type, {
     metadata: { namespace, name },
     spec: {
-      ...{ replicas: 3, selector: { matchLabels: labels }, ...spec },
+      replicas: 3,
+      selector: { matchLabels: labels },
+      ...spec,
       template: { metadata: { labels }, ...template('one') },
     },
   });

@@ -88,7 +88,12 @@ const jsonPatch = (
     value,
   }));
   return send({
-    ...{ verb: 'patch', group: '', version: 'v1', resource, namespace: 'writes', name },
+    verb: 'patch',
+    group: '',
+    version: 'v1',
+    resource,
+    namespace: 'writes',
+    name,
     patchType: 'json',
     body: [...tests, change],
   });

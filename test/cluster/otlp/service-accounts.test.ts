@@ -31,7 +31,9 @@ beforeAll(async () => {
   await apply(cluster, [
     ...operatorObjects({ namespace: 'op', watches: 'shop' }),
     ...ACCOUNTS.map(([namespace, name]) => ({
-      ...{ apiVersion: 'v1', kind: 'ServiceAccount', metadata: { namespace, name } },
+      apiVersion: 'v1',
+      kind: 'ServiceAccount',
+      metadata: { namespace, name },
     })),
   ]);
   secret = await mountSecret({ 'senders.yaml': LIST });

@@ -95,11 +95,15 @@ const volumeObjects = (namespace: string) => {
   const claim = { volumeName: namespace, resources: { requests: size } };
   return [
     {
-      ...{ apiVersion: 'v1', kind: 'PersistentVolume', metadata: { name: namespace } },
+      apiVersion: 'v1',
+      kind: 'PersistentVolume',
+      metadata: { name: namespace },
       spec: { ...spec, ...volume },
     },
     {
-      ...{ apiVersion: 'v1', kind: 'PersistentVolumeClaim', metadata: { name: 'data', namespace } },
+      apiVersion: 'v1',
+      kind: 'PersistentVolumeClaim',
+      metadata: { name: 'data', namespace },
       spec: { ...spec, ...claim },
     },
   ];
@@ -115,7 +119,8 @@ const webWithVolume = (namespace: string) => {
 
 /** Only for an invariant that asks for spread are nodes read. */
 const spreadInvariant = (namespace: string) => ({
-  ...{ apiVersion: 'homeostat.dev/v1alpha1', kind: 'InvariantSpec' },
+  apiVersion: 'homeostat.dev/v1alpha1',
+  kind: 'InvariantSpec',
   metadata: { name: 'spread', namespace },
   spec: { target: { kind: 'Deployment', selector: {} }, noSingleNode: {}, onUnknown: 'Allow' },
 });

@@ -241,7 +241,10 @@ it.concurrent('takes back a release whose init container keeps failing', async (
   // No node has this pod, so the test speaks for its kubelet.
   const finishedAt = new Date().toISOString();
   const failing = {
-    ...{ ...migrate, imageID: '', ready: false, restartCount: 3 },
+    ...migrate,
+    imageID: '',
+    ready: false,
+    restartCount: 3,
     state: { waiting: { reason: 'CrashLoopBackOff' } },
     lastState: { terminated: { exitCode: 1, reason: 'Error', finishedAt } },
   };
@@ -284,7 +287,11 @@ it.concurrent('recreates the first pod of a StatefulSet from the template, thoug
   );
   const finishedAt = new Date().toISOString();
   const crashing = {
-    ...{ name: 'web', image: 'web:bad', imageID: '', ready: false, restartCount: 3 },
+    name: 'web',
+    image: 'web:bad',
+    imageID: '',
+    ready: false,
+    restartCount: 3,
     state: { waiting: { reason: 'CrashLoopBackOff' } },
     lastState: {
       terminated: { exitCode: 1, reason: 'Error', finishedAt },

@@ -45,7 +45,10 @@ let operator: OperatorProcess;
 let leaking = { uid: '', sinceMs: Number.POSITIVE_INFINITY };
 
 const metadata = (namespace: string, name: string) => ({
-  ...{ namespace, name, uid: `uid-${name}`, creationTimestamp: MADE_AT },
+  namespace,
+  name,
+  uid: `uid-${name}`,
+  creationTimestamp: MADE_AT,
   annotations: { note: NOTE },
 });
 
@@ -53,7 +56,9 @@ const metadata = (namespace: string, name: string) => ({
 const neighbour = (_: unknown, index: number): Stored => ({
   key: `pods/${SHOP}/neighbour-${index}`,
   object: {
-    ...{ apiVersion: 'v1', kind: 'Pod', metadata: metadata(SHOP, `neighbour-${index}`) },
+    apiVersion: 'v1',
+    kind: 'Pod',
+    metadata: metadata(SHOP, `neighbour-${index}`),
     spec: { schedulerName: 'nobody', containers: [{ name: 'idle', image: 'idle' }] },
     status: { phase: 'Pending' },
   },

@@ -49,9 +49,12 @@ const requestMs = { busy: 500, slow: 20 };
 const sendRequests = async ([namespace, ms]: readonly [string, number]): Promise<void> => {
   const [pods, nowMs] = [await podsOf(cluster, namespace), Date.now()];
   const span = () => ({
-    ...{ traceId: randomBytes(16).toString('hex'), spanId: randomBytes(8).toString('hex') },
-    ...{ startTimeUnixNano: `${nowMs - ms}000000`, endTimeUnixNano: `${nowMs}000000` },
-    ...{ kind: 2, name: 'GET /' },
+    traceId: randomBytes(16).toString('hex'),
+    spanId: randomBytes(8).toString('hex'),
+    startTimeUnixNano: `${nowMs - ms}000000`,
+    endTimeUnixNano: `${nowMs}000000`,
+    kind: 2,
+    name: 'GET /',
   });
   const resourceSpans = pods.map(({ metadata }) => ({
     resource: resourceOf(metadata),

@@ -78,7 +78,8 @@ export class ShardedInstallation {
       namespace: NAMESPACE,
       args: [
         ...listAt(container, 'args').map(String),
-        ...[`--identity=${identity}`, '--resource-metrics-interval=1s'],
+        `--identity=${identity}`,
+        '--resource-metrics-interval=1s',
       ],
       logFile: join(cluster.dir, `${identity}.log`),
       watchdog: cluster.watchdog,

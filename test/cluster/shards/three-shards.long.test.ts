@@ -127,11 +127,20 @@ const sendRequests = async (): Promise<void> => {
   const times = { startTimeUnixNano: `${nowMs - 20}000000`, endTimeUnixNano: `${nowMs}000000` };
   const id = (bytes: number): string => randomBytes(bytes).toString('hex');
   const roots = Array.from({ length: REQUESTS }, (_, index) => ({
-    ...{ ...times, traceId: id(16), spanId: id(8), kind: 2, name: 'GET /cart' },
+    ...times,
+    traceId: id(16),
+    spanId: id(8),
+    kind: 2,
+    name: 'GET /cart',
     status: { code: index % 10 === 0 ? 2 : 0 },
   }));
   const children = roots.map(({ traceId, spanId }) => ({
-    ...{ ...times, traceId, spanId: id(8), parentSpanId: spanId, kind: 3, name: 'query' },
+    ...times,
+    traceId,
+    spanId: id(8),
+    parentSpanId: spanId,
+    kind: 3,
+    name: 'query',
   }));
   for (const spans of [children, roots]) {
     const reply = await fetch(`http://127.0.0.1:${collector.ports.http}/v1/traces`, {
@@ -165,7 +174,8 @@ describe('three shards behind a Collector', () => {
     await eventually(async () =>
       at((await cluster.request('GET', POLICY)).body, 'status'),
     ).toMatchObject({
-      ...{ namespaces: 3, targets: { pods: 9 } },
+      namespaces: 3,
+      targets: { pods: 9 },
       shards: SHARDS.map((name) => ({ name, namespaces: 1 })),
       conditions: expect.arrayContaining([
         expect.objectContaining({ type: 'Ready', status: 'True' }),

@@ -64,7 +64,8 @@ export class Recording {
     this.name = name;
     let pods = 0;
     this.#cluster = new Cluster(this.#clock, {
-      ...{ nodes: 3, provisionS: 0 },
+      nodes: 3,
+      provisionS: 0,
       programOf: (spec) => ({
         // Different times, so that a rollout has many states.
         startS: (imageOf({ spec }) === SLOW ? 90 : 5) + 3 * (pods++ % 4),
@@ -80,7 +81,8 @@ export class Recording {
     });
     const labels = { app: name };
     const deployment = {
-      ...{ apiVersion: 'apps/v1', kind: 'Deployment' },
+      apiVersion: 'apps/v1',
+      kind: 'Deployment',
       metadata: { name, namespace: 'default', labels },
       spec: {
         replicas,

@@ -51,8 +51,15 @@ const createPod = async ({ operatorNamespace }: Seat, name: string): Promise<voi
   });
   expect(created.status, JSON.stringify(created.body)).toBe(201);
   const { code, stderr } = await cluster.kubectl([
-    ...['patch', 'pod', name, '-n', operatorNamespace, '--subresource=status', '--type=merge'],
-    ...['-p', JSON.stringify({ status: { podIP: '127.0.0.1', podIPs: [{ ip: '127.0.0.1' }] } })],
+    'patch',
+    'pod',
+    name,
+    '-n',
+    operatorNamespace,
+    '--subresource=status',
+    '--type=merge',
+    '-p',
+    JSON.stringify({ status: { podIP: '127.0.0.1', podIPs: [{ ip: '127.0.0.1' }] } }),
   ]);
   expect(code, stderr).toBe(0);
 };

@@ -72,7 +72,11 @@ export class PinnedSender {
       const { namespace, name: podName, uid: podUid } = pod;
       return sampleTimes(Math.max(pod.startedAtMs, this.acknowledgedMs + 1), toMs).map(
         (timeMs): MemoryFigure => ({
-          ...{ namespace, podName, podUid, container: CONTAINER, timeMs },
+          namespace,
+          podName,
+          podUid,
+          container: CONTAINER,
+          timeMs,
           bytes: bytesAt(pod, podUid === this.#leakingUid, timeMs),
         }),
       );

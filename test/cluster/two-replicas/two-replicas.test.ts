@@ -128,8 +128,15 @@ const freeze = async (seat: Seat, pair: Pair, stockroom: Stockroom, moment: Mome
   const outcome = await pair.ended(workload);
   const leaseAfter = await seat.lease();
   return {
-    ...{ moment, old, heir, leaseBefore, leaseAfter },
-    ...{ leaking, outcome, exitCode, takenOverAfterMs },
+    moment,
+    old,
+    heir,
+    leaseBefore,
+    leaseAfter,
+    leaking,
+    outcome,
+    exitCode,
+    takenOverAfterMs,
   };
 };
 

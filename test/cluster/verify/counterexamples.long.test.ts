@@ -91,12 +91,12 @@ beforeAll(async () => {
   await applyIn(SHOP, db, dbBudget(3), evicting(db), web, watched, evicting(web));
   await applyIn(
     SCALED,
-    ...[apart, hpa(apart, 1, 2), withMetadata(hpa(apart, 4, 6), { name: 'apart-2' })],
-    ...[
-      overlapping,
-      hpa(overlapping, 1, 5),
-      withMetadata(hpa(overlapping, 1, 5), { name: 'other' }),
-    ],
+    apart,
+    hpa(apart, 1, 2),
+    withMetadata(hpa(apart, 4, 6), { name: 'apart-2' }),
+    overlapping,
+    hpa(overlapping, 1, 5),
+    withMetadata(hpa(overlapping, 1, 5), { name: 'other' }),
   );
   await podsReady(cluster, [SHOP], 6);
   operator = await startOperatorProcess({

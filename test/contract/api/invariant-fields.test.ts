@@ -194,7 +194,9 @@ describe('every field of an InvariantSpec changes what happens', () => {
       ...leaves
         .filter((path) => path.startsWith('cel.bindings'))
         .map((path) => path.replace('cel', 'temporal')),
-      ...['recoversWithin.duration', 'recoversWithin.healthy', 'availabilitySLO.objective'],
+      'recoversWithin.duration',
+      'recoversWithin.healthy',
+      'availabilitySLO.objective',
       ...['rate', 'long', 'short'].map((name) => `availabilitySLO.burnRates[].${name}`),
     ];
     expect(leaves.toSorted()).toEqual(

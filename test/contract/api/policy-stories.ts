@@ -126,8 +126,11 @@ export const verifyingFor = (policy: HealingPolicy, afterMs: number, samples: nu
   const record = recordOf(policy);
   const measures = Object.fromEntries(
     Object.entries({
-      ...{ slopeBytesPerSecond: MIB / 60, trendAgeMs: 0 },
-      ...{ limitBytes: 512 * MIB, floorBytes: 100 * MIB, headroomBytes: 412 * MIB },
+      slopeBytesPerSecond: MIB / 60,
+      trendAgeMs: 0,
+      limitBytes: 512 * MIB,
+      floorBytes: 100 * MIB,
+      headroomBytes: 412 * MIB,
     }).map(([name, value]) => [name, String(value)]),
   );
   const verifying: HealingAction = {

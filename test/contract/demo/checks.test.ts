@@ -15,12 +15,15 @@ const TIME = '2026-03-01T12:00:03.100000Z';
 const write = (path: string, query = '', code = 201): AuditEvent => {
   const [resource = '', name = '', subresource = ''] = path.split('/');
   return {
-    ...{ auditID: '1', stage: 'ResponseComplete', verb: 'create' },
+    auditID: '1',
+    stage: 'ResponseComplete',
+    verb: 'create',
     requestURI: `/api/v1/namespaces/shop/${path}${query}`,
     user: { username: 'system:serviceaccount:homeostat-system:homeostat' },
     objectRef: { namespace: 'shop', resource, subresource, name },
     responseStatus: { code },
-    ...{ requestReceivedTimestamp: TIME, stageTimestamp: TIME },
+    requestReceivedTimestamp: TIME,
+    stageTimestamp: TIME,
   };
 };
 const eviction = (name: string, query = '', code = 201) =>
@@ -28,8 +31,11 @@ const eviction = (name: string, query = '', code = 201) =>
 
 const action = (target: string, status: ObservedAction['status'] = {}): ObservedAction => ({
   spec: {
-    ...{ policyRef: { name: 'policy' }, workload: { name: 'web' }, target: { name: target } },
-    ...{ action: {}, cause: { observedAt: '2026-03-01T11:59:59Z', measures: {} } },
+    policyRef: { name: 'policy' },
+    workload: { name: 'web' },
+    target: { name: target },
+    action: {},
+    cause: { observedAt: '2026-03-01T11:59:59Z', measures: {} },
   },
   status: {
     phase: 'Succeeded',
@@ -47,7 +53,10 @@ const failed = (checks: readonly Check[]): readonly string[] =>
 
 describe('the checks of the leak', () => {
   const FACTS: LeakFacts = {
-    ...{ leaks: 1, actions: [action('web-a')], killed: [], eventReasons: [] },
+    leaks: 1,
+    actions: [action('web-a')],
+    killed: [],
+    eventReasons: [],
     requests: { answered: 1500, failures: [] },
     audit: [eviction('web-a', '?dryRun=All'), eviction('web-a', '', 429), eviction('web-a')],
     policy: { status: { conditions: [{ type: 'RBACSatisfied', status: 'True' }] } },
@@ -83,7 +92,8 @@ describe('the checks of the leak', () => {
 
   it('want two evictions and an Event for two leaks', () => {
     const twice = {
-      ...{ leaks: 2, actions: [action('web-a'), action('web-b')] },
+      leaks: 2,
+      actions: [action('web-a'), action('web-b')],
       audit: [eviction('web-a'), eviction('web-b')],
     };
     const eventReasons = ['Recurring'];
@@ -98,9 +108,14 @@ describe('the checks of a bad release', () => {
     change: Partial<IncidentDiagnosis> = {},
   ): ReleaseFacts['incidents'][number] => ({
     status: {
-      ...{ state: 'Resolved', openedAt: TIME },
+      state: 'Resolved',
+      openedAt: TIME,
       diagnosis: {
-        ...{ since: TIME, others: [], evidence: [], symptoms: [], advice: '' },
+        since: TIME,
+        others: [],
+        evidence: [],
+        symptoms: [],
+        advice: '',
         cause: { name: 'checkout', kind: 'Rollout', percent: 99 },
         chain: [{ name: 'frontend', through: 'checkout', suffers: '' }],
         ...change,
@@ -109,7 +124,9 @@ describe('the checks of a bad release', () => {
   });
   const served: readonly number[] = new Array(50).fill(200);
   const FACTS: ReleaseFacts = {
-    ...{ incidents: [incident()], actions: [action('checkout-a')], isTemplateRestored: true },
+    incidents: [incident()],
+    actions: [action('checkout-a')],
+    isTemplateRestored: true,
     answers: [503, ...served],
     audit: [write('deployments/checkout'), write('deployments/orders', '?dryRun=All')],
   };

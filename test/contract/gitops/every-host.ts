@@ -19,7 +19,9 @@ export const onEveryHost = (create: () => Promise<TestRepository>): void => {
     await world.run(6);
     const [pull] = await repository.pullRequests();
     expect(world.source).toMatchObject({
-      ...{ goodRevision: good, badRevision: bad, revert: `git revert --no-edit -m 1 ${bad}` },
+      goodRevision: good,
+      badRevision: bad,
+      revert: `git revert --no-edit -m 1 ${bad}`,
       pullRequest: { state: 'Open', branch: pull?.head, url: expect.stringMatching(/\/1$/) },
     });
     expect(await repository.files(pull!.head)).toEqual({ ...GOOD_FILES, 'README.md': 'later\n' });

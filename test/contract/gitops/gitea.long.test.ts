@@ -58,7 +58,9 @@ onEveryHost(async (): Promise<TestRepository> => {
     },
     pullRequests: async () =>
       (await repository.pullRequests()).map(({ number, head, body, state, merged }) => ({
-        ...{ number, body, head: head.ref },
+        number,
+        body,
+        head: head.ref,
         state: merged ? 'Merged' : state === 'open' ? 'Open' : 'Closed',
       })),
     merge: (number) => repository.merge(number),

@@ -38,7 +38,11 @@ const begin = (rollback: object = {}) => {
 
 const fix = ({ incident }: SourceWorld, ...more: readonly string[]) =>
   say(new CannedTransport([{ in: 'incidents', object: { ...incident } }]), [
-    ...['fix', `incident/${incident.metadata.name}`, '-n', 'shop', ...more],
+    'fix',
+    `incident/${incident.metadata.name}`,
+    '-n',
+    'shop',
+    ...more,
   ]);
 
 describe('the source of a bad release', () => {
@@ -83,7 +87,9 @@ describe('the source of a bad release', () => {
       message: world.source?.missing,
     });
     expect(JSON.parse(world.source!.patch!)).toContainEqual({
-      ...{ op: 'replace', path: '/spec/template/spec/containers/0/image', value: 'shop:5d9c7b' },
+      op: 'replace',
+      path: '/spec/template/spec/containers/0/image',
+      value: 'shop:5d9c7b',
     });
     expect((await fix(world)).out).toContain(`--type json -p '${world.source?.patch}'`);
     expect(JSON.stringify(sent)).toContain('from shop:77aa01 to shop:5d9c7b');

@@ -282,7 +282,9 @@ it('a policy does not ask databases, caches and brokers for spans', async () => 
   const signals = { traces: absent, red: absent, logs: absent, resources };
   const conditionsWith = async (backends: readonly string[]) => {
     world.coverage = CHAIN.map((name) => ({
-      ...{ workload: world.subject(name).workload, pods: 2, signals },
+      workload: world.subject(name).workload,
+      pods: 2,
+      signals,
       ...(backends.includes(name) && { isBackend: true }),
     }));
     await world.pass(15);

@@ -15,7 +15,9 @@ describe('/decisions', () => {
   });
   const open = async () => {
     const world = new LoopWorld({
-      ...{ sampleMs: 1_000, roundMs: 1_000, workloads: ['web', 'cart'] },
+      sampleMs: 1_000,
+      roundMs: 1_000,
+      workloads: ['web', 'cart'],
       policy: {
         targets: [{ name: 'all', kind: 'Deployment', selector: {} }],
         safety: { cooldown: { perTarget: '10m', perAction: '5m' } },
@@ -26,7 +28,9 @@ describe('/decisions', () => {
     const served = await startHttp(
       { host: '127.0.0.1', port: 0 },
       {
-        ...{ healthy: ok, ready: ok, metrics: async () => ({ contentType: '', body: '' }) },
+        healthy: ok,
+        ready: ok,
+        metrics: async () => ({ contentType: '', body: '' }),
         decisions: (url) => serveDecisions((filter) => world.loop.decisions(filter), url),
       },
     );

@@ -48,7 +48,8 @@ describe('InvariantSpecs in the loop', () => {
     await open({ minReady: { replicas: 2 } }, { ...three, enforcement: 'Monitor' });
     expect(await until(() => world.evicted().length > 0)).toBe(true);
     const said = (ready: number) => ({
-      ...{ verdict: 'True', values: `${ready} of 3 replicas ready, at least 2 required` },
+      verdict: 'True',
+      values: `${ready} of 3 replicas ready, at least 2 required`,
     });
     expect(world.all('healingactions')[0]?.spec.predicted.invariants).toEqual([
       { name: 'kept-0', states: [said(3), said(2), said(3)] },

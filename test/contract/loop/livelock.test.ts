@@ -60,7 +60,9 @@ describe('the errors of a workload with a finding', () => {
         name !== 'stock'
           ? {}
           : {
-              ...{ firing: true, classification: 'found', symptom: { sinceMs, traceIds: [] } },
+              firing: true,
+              classification: 'found',
+              symptom: { sinceMs, traceIds: [] },
               measures: { databaseDeadlocks: count },
               concurrency: [
                 { kind, subject: 'x', summary: 'x', certainty: 'Proven', remedies: [] },

@@ -191,7 +191,8 @@ describe('the status of a policy', () => {
       return condition('TelemetryIgnored');
     };
     expect(await conditionWith(NAMESPACE)).toMatchObject({
-      ...{ status: 'True', reason: 'OtherCluster' },
+      status: 'True',
+      reason: 'OtherCluster',
       message: expect.stringMatching(/prometheus\.matchLabels.*env=prod/),
     });
     expect(await conditionWith('lab')).toBeUndefined();

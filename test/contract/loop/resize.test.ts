@@ -48,7 +48,10 @@ const open = async (
   options: LoopWorldOptions & { readonly kubeletSays?: string } = {},
 ): Promise<void> => {
   world = new LoopWorld({
-    ...{ sampleMs: SECOND, roundMs: SECOND, replicas: 1, ...options },
+    sampleMs: SECOND,
+    roundMs: SECOND,
+    replicas: 1,
+    ...options,
     policy: { actions: [RESIZE, RESTART], ...policy },
   });
   runKubelet(world, options.kubeletSays);
@@ -90,7 +93,9 @@ describe('a resize', () => {
   it('keeps a pod alive until it may be restarted, and takes nothing from that restart', async () => {
     const safety = {
       budgets: [{ name: 'one', max: 1, window: '1h', scope: 'Workload' }],
-      ...{ cooldown: { perTarget: '1h' }, recurrence: { max: 1 }, maxConcurrent: 1 },
+      cooldown: { perTarget: '1h' },
+      recurrence: { max: 1 },
+      maxConcurrent: 1,
     };
     await open({ ...HELD, safety });
     await world.clock.advance(185 * SECOND);
@@ -152,7 +157,8 @@ describe('a resize', () => {
 
   it('is made once for a pod, however soon records expire', async () => {
     const safety = {
-      ...{ breaker: { window: '1m', openFor: '1m' }, recurrence: { window: '1m' } },
+      breaker: { window: '1m', openFor: '1m' },
+      recurrence: { window: '1m' },
       budgets: [{ name: 'brief', max: 5, window: '1m', scope: 'Workload' }],
       cooldown: { perTarget: '1s', perAction: '1s' },
     };

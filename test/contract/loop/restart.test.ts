@@ -16,7 +16,9 @@ describe('an Incident across a restart of the operator', () => {
   it('stays open while requests fail, and is resolved when they no longer do', async () => {
     const options = {
       policy: { mode: 'Observe', triggers: [{ name: 'errors', errorRate: {} }] },
-      ...{ failing: 0, sampleMs: 5_000, roundMs: 5_000 },
+      failing: 0,
+      sampleMs: 5_000,
+      roundMs: 5_000,
     } satisfies LoopWorldOptions;
     world = new LoopWorld(options);
     await world.clock.advance(2 * MINUTE);
@@ -36,7 +38,9 @@ describe('an Incident across a restart of the operator', () => {
         mode: 'Observe',
         triggers: [{ name: 'leak', memoryLeak: { horizon: '12h', resolution: '10s' } }],
       },
-      ...{ replicas: 1, sampleMs: 5_000, roundMs: 10_000 },
+      replicas: 1,
+      sampleMs: 5_000,
+      roundMs: 10_000,
       tell: (_, bytes) =>
         Math.min(mostBytes, bytes) + 2 ** 20 * Math.sin(world.clock.monoMs() ** 2),
     });

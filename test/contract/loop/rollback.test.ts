@@ -142,7 +142,10 @@ describe('after its first write', () => {
   const SETS = { group: 'apps', resource: 'statefulsets' };
   const place = { namespace, name: 'db' };
   const managing = (manager: string, operation: string, field: string) => ({
-    ...{ manager, operation, apiVersion: 'apps/v1', fieldsType: 'FieldsV1' },
+    manager,
+    operation,
+    apiVersion: 'apps/v1',
+    fieldsType: 'FieldsV1',
     fieldsV1: { 'f:spec': { 'f:template': { 'f:spec': { [`f:${field}`]: {} } } } },
   });
   const HELM = managing('helm', 'Apply', 'hostname');
@@ -159,8 +162,9 @@ describe('after its first write', () => {
     const clock = new VirtualClock();
     const server = new ModelApiServer(clock);
     const managedFields = [HELM, managing('homeostat', 'Update', 'nodeSelector')];
+    const managed = { ...place, managedFields };
     const { metadata } = server.put(SETS, {
-      metadata: { ...place, ...{ managedFields } },
+      metadata: managed,
       spec: { replicas: pods.length, selector: { matchLabels: { app: 'db' } } },
       status: { observedGeneration: 1, updateRevision: 'good' },
     });
@@ -168,7 +172,8 @@ describe('after its first write', () => {
     const putPod = (pod: string, ordinal: number) =>
       server.put(PODS, {
         metadata: {
-          ...{ namespace, name: `db-${ordinal}` },
+          namespace,
+          name: `db-${ordinal}`,
           labels: { app: 'db', 'controller-revision-hash': pod.replace('!', '') },
           ownerReferences: [{ ...workload, controller: true }],
         },
@@ -183,7 +188,8 @@ describe('after its first write', () => {
     const second = handsBack ? [handBack(revert, { metadata: { managedFields: [HELM] } })] : [];
     const now = new Date(clock.wallMs()).toISOString();
     server.put(ACTIONS, {
-      ...{ apiVersion: 'homeostat.dev/v1alpha1', kind: 'HealingAction' },
+      apiVersion: 'homeostat.dev/v1alpha1',
+      kind: 'HealingAction',
       metadata: { namespace, name: 'back' },
       spec: { ...example.spec, workload, intents: [revert, ...second] },
       status: { phase: 'Settling', admittedAt: now, actedAt: now, doneAt: [now] },
@@ -194,14 +200,12 @@ describe('after its first write', () => {
       const over = new AbortController();
       const unused = () => Promise.reject(new Error('not after the first write'));
       const ports = {
-        ...{
-          cluster: port,
-          clock,
-          epoch,
-          action: rollback,
-          decide: unused,
-          readApprovalDecision: unused,
-        },
+        cluster: port,
+        clock,
+        epoch,
+        action: rollback,
+        decide: unused,
+        readApprovalDecision: unused,
         analysis: { query: answerBy({}) },
         leadership: new ModelLeadership(clock, 'operator', epoch),
       };

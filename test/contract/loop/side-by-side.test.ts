@@ -10,7 +10,10 @@ const SEVEN = ['web', 'cart', 'mail', 'stock', 'search', 'login', 'orders'];
 const EVERYTHING = [{ name: 'all', kind: 'Deployment', selector: {} }];
 /** As long as by default: nobody can wait for it. */
 const LONG_VERIFICATION = {
-  ...{ initialDelay: '10s', window: '10m', interval: '10s', minSamples: 5 },
+  initialDelay: '10s',
+  window: '10m',
+  interval: '10s',
+  minSamples: 5,
 };
 
 describe('several leaks at a time', () => {
@@ -91,7 +94,9 @@ describe('several leaks at a time', () => {
 
   it('are acted on at once, also while a round waits for something else', async () => {
     await open({
-      ...{ workloads: SEVEN.slice(0, 3), replicas: 1, roundMs: 30 },
+      workloads: SEVEN.slice(0, 3),
+      replicas: 1,
+      roundMs: 30,
       policy: { targets: EVERYTHING, safety: {}, verify: LONG_VERIFICATION },
       faults: ({ request: { resource, subresource } }) =>
         resource === 'healingpolicies' && subresource === 'status' ? { kind: 'hang' } : null,

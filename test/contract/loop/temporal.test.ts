@@ -127,12 +127,10 @@ describe('a temporal rule in the loop', () => {
       .all('invariantspecs')
       .map(({ metadata, status }) => [metadata.name, status.conditions[0].reason]);
     expect(Object.fromEntries(reasons)).toEqual({
-      ...{
-        kept: 'WindowIncomplete',
-        slo: 'WindowIncomplete',
-        violated: 'Violated',
-        invalid: 'Invalid',
-      },
+      kept: 'WindowIncomplete',
+      slo: 'WindowIncomplete',
+      violated: 'Violated',
+      invalid: 'Invalid',
     });
   });
 

@@ -74,7 +74,12 @@ const play = async (withPolicy: readonly Namespace[], withQuota?: Namespace) => 
   const request = (endMs: number, isFailed: boolean): readonly Item[] => {
     const traceId = `${endMs}`.padStart(32, '0');
     const step = (depth: number, name: string, kind: number) => ({
-      ...{ traceId, isFailed, name, kind, startMs: endMs - 10 + depth, endMs: endMs - depth },
+      traceId,
+      isFailed,
+      name,
+      kind,
+      startMs: endMs - 10 + depth,
+      endMs: endMs - depth,
       spanId: `${depth}`.repeat(16),
       parentSpanId: depth === 1 ? '' : `${depth - 1}`.repeat(16),
     });

@@ -30,7 +30,8 @@ const DELAY_MS = 7_000;
 
 const policySpec = (resourceName = 'web', priority = 0, targets = 1, triggers = 1) =>
   healingPolicySpecSchema.parse({
-    ...{ mode: 'Auto', priority },
+    mode: 'Auto',
+    priority,
     targets: Array.from({ length: targets }, (_, index) => ({
       name: `t${index}`,
       ...WEB,

@@ -51,7 +51,9 @@ describe('a rollback of a StatefulSet that has a pod left to evict', () => {
     const { metadata, spec, status } = (await rollingBack()).state.actions()[0]!;
     const revert = spec.intents[0]!;
     const evict = (seq: number) => ({
-      ...{ seq, verb: 'evict', preconditions: revert.preconditions },
+      seq,
+      verb: 'evict',
+      preconditions: revert.preconditions,
       path: `/api/v1/namespaces/shop/pods/db-${seq}/eviction`,
     });
     const workload = { ...spec.workload, kind: 'StatefulSet', name: 'db' };
@@ -75,11 +77,9 @@ describe('a rollback of a StatefulSet that has a pod left to evict', () => {
   it('is reported on the workload when its HealingAction is deleted', async () => {
     const events: unknown[] = [];
     const runner = new ActionRunner({
-      ...{
-        log: silentLog,
-        tracer: noTracer,
-        events: { emit: (event: unknown) => events.push(event) },
-      },
+      log: silentLog,
+      tracer: noTracer,
+      events: { emit: (event: unknown) => events.push(event) },
       execution: { drive: async () => ({ kind: 'gone', record }) },
     } as unknown as LoopPorts);
     runner.start(record, new AbortController().signal);

@@ -42,8 +42,13 @@ const post = (rig: Rig, localAddress: string): Promise<number | undefined> =>
     opened.push(() => agent.destroy());
     const outgoing = request(
       {
-        ...{ host: '127.0.0.1', port: rig.httpPort, localAddress, agent },
-        ...{ path: '/v1/metrics', method: 'POST', headers: PROTOBUF },
+        host: '127.0.0.1',
+        port: rig.httpPort,
+        localAddress,
+        agent,
+        path: '/v1/metrics',
+        method: 'POST',
+        headers: PROTOBUF,
       },
       (incoming) => incoming.resume().on('end', () => resolve(incoming.statusCode)),
     );

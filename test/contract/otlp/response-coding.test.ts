@@ -56,8 +56,16 @@ describe('OTLP/HTTP and `Accept-Encoding`', () => {
       return coding;
     };
     for (const accept of [
-      ...[null, '', 'identity', 'br, deflate', 'gzip;q=0', 'gzip ; Q=0.000, *', '*;q=0'],
-      ...['gzip;q=0.5, identity', 'gzip;q=x', 'gzipped'],
+      null,
+      '',
+      'identity',
+      'br, deflate',
+      'gzip;q=0',
+      'gzip ; Q=0.000, *',
+      '*;q=0',
+      'gzip;q=0.5, identity',
+      'gzip;q=x',
+      'gzipped',
     ]) {
       expect([accept, await codingOf(accept)]).toEqual([accept, 'plain']);
     }

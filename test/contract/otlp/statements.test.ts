@@ -20,11 +20,12 @@ it.each([
     ingest.want(web.engine.wantedAttributes());
     for (let round = 1; round <= 5; round += 1) {
       const spans = [1, 2, 3, 4].map((at) => ({
-        ...{ traceId: `${round}${at}`.repeat(16), spanId: '1'.repeat(16), name: 'query', kind: 3 },
-        ...{
-          startTimeUnixNano: `${web.nowMs - 2_000}000000`,
-          endTimeUnixNano: `${web.nowMs}000000`,
-        },
+        traceId: `${round}${at}`.repeat(16),
+        spanId: '1'.repeat(16),
+        name: 'query',
+        kind: 3,
+        startTimeUnixNano: `${web.nowMs - 2_000}000000`,
+        endTimeUnixNano: `${web.nowMs}000000`,
         attributes: attributes({
           [system]: 'postgresql',
           [text]: `SELECT a FROM t WHERE b = 'ann${at}'`,
@@ -34,14 +35,19 @@ it.each([
       const request = JSON.stringify({ resourceSpans: [{ resource, scopeSpans: [{ spans }] }] });
       for (const body of [request, request]) {
         await ingest.accept({
-          ...{ signal: 'traces', contentType: 'json', encoding: '', receivedAtMs: web.nowMs },
+          signal: 'traces',
+          contentType: 'json',
+          encoding: '',
+          receivedAtMs: web.nowMs,
           body: new TextEncoder().encode(body).buffer,
         });
       }
       web.run(5, { isLost: true });
     }
     expect(web.evidence).toMatchObject({
-      ...{ firing: true, samples: 20, subject: { pod: { uid: 'b' } } },
+      firing: true,
+      samples: 20,
+      subject: { pod: { uid: 'b' } },
       summary: 'web: `SELECT a FROM t WHERE b = ?` takes 2 s',
     });
   },

@@ -120,7 +120,11 @@ const post = (port: number, agent: Agent): Promise<{ status: number; socket: TLS
   new Promise((resolve, reject) => {
     const outgoing = httpsRequest(
       {
-        ...{ host: '127.0.0.1', port, path: '/v1/metrics', method: 'POST', agent },
+        host: '127.0.0.1',
+        port,
+        path: '/v1/metrics',
+        method: 'POST',
+        agent,
         headers: { 'content-type': 'application/x-protobuf' },
       },
       (incoming) => {
@@ -184,7 +188,9 @@ describe('the receiver with TLS', () => {
       const protocol = port === rig.grpcPort ? 'h2' : 'http/1.1';
       const other = connectTls({
         socket: connectSocket({ host: '127.0.0.1', port, localAddress: '127.0.0.2' }),
-        ...{ ca: await ca(), ALPNProtocols: [protocol], servername: 'localhost' },
+        ca: await ca(),
+        ALPNProtocols: [protocol],
+        servername: 'localhost',
       });
       opened.push(() => other.destroy());
       await once(other, 'secureConnect');
@@ -198,8 +204,12 @@ describe('the receiver with TLS', () => {
     const session = await openTls(rig, { maxVersion: 'TLSv1.2' });
     expect((await call(session, METRICS, frame(body()))).status).toBe(0);
     const old = connectTls({
-      ...{ host: '127.0.0.1', port: rig.httpPort, ca: await ca() },
-      ...{ minVersion: 'TLSv1', maxVersion: 'TLSv1.1', ciphers: 'DEFAULT@SECLEVEL=0' },
+      host: '127.0.0.1',
+      port: rig.httpPort,
+      ca: await ca(),
+      minVersion: 'TLSv1',
+      maxVersion: 'TLSv1.1',
+      ciphers: 'DEFAULT@SECLEVEL=0',
     });
     await expect(once(old, 'secureConnect')).rejects.toThrow();
   });
@@ -237,7 +247,10 @@ describe('the receiver with client certificates', () => {
         const before = rig.counters().tls.failedHandshakes;
         const protocol = port === rig.grpcPort ? 'h2' : 'http/1.1';
         const socket = connectTls({
-          ...{ host: '127.0.0.1', port, ca: await ca(), ALPNProtocols: [protocol] },
+          host: '127.0.0.1',
+          port,
+          ca: await ca(),
+          ALPNProtocols: [protocol],
           ...stranger,
         });
         socket.on('error', () => {});

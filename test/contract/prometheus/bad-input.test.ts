@@ -18,7 +18,9 @@ import { PolledWorld } from './polled-world.ts';
 
 const START_MS = 1_699_999_200_000;
 const success = (result: readonly object[] = [], more = {}) => ({
-  ...{ status: 'success', data: { resultType: 'vector', result }, ...more },
+  status: 'success',
+  data: { resultType: 'vector', result },
+  ...more,
 });
 const row = (metric: object, value: number) => ({ metric, value: [0, `${value}`] });
 

@@ -26,9 +26,13 @@ const EXPORTERS = {
   nginx: [
     'nginx_ingress_controller_request_duration_seconds',
     {
-      ...{ namespace: 'ingress-nginx', job: 'nginx', ingress: 'web' },
-      ...{ exported_namespace: 'shop', exported_service: 'web' },
-      ...{ controller_namespace: 'ingress-nginx', controller_pod: 'nginx-0' },
+      namespace: 'ingress-nginx',
+      job: 'nginx',
+      ingress: 'web',
+      exported_namespace: 'shop',
+      exported_service: 'web',
+      controller_namespace: 'ingress-nginx',
+      controller_pod: 'nginx-0',
     },
     { status: '500' },
   ],

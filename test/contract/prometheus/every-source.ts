@@ -19,10 +19,15 @@ const [NINE, ONE] = [growing(9), growing(1)];
 
 type Labels = Readonly<Record<string, string>>;
 const scraped = (name: string, namespace = 'shop'): Labels => ({
-  ...{ namespace, pod: `${name}-0`, job: 'pods', instance: `${name}:9090` },
+  namespace,
+  pod: `${name}-0`,
+  job: 'pods',
+  instance: `${name}:9090`,
 });
 const attributed = (name: string, by = 'monitoring'): Labels => ({
-  ...{ ...scraped('agent', by), k8s_namespace_name: 'shop', k8s_pod_name: `${name}-0` },
+  ...scraped('agent', by),
+  k8s_namespace_name: 'shop',
+  k8s_pod_name: `${name}-0`,
 });
 /** Ten requests a second, of which one fails. */
 const tenth = (name: string, labels: Labels, good: Labels, bad: Labels): Series[] => [
@@ -42,9 +47,14 @@ const nginx = (service: string, bad = '502', canary = ''): Series[] =>
   tenth(
     'nginx_ingress_controller_request_duration_seconds',
     {
-      ...{ ...scraped('nginx', 'ingress-nginx'), service: 'nginx-metrics' },
-      ...{ exported_namespace: 'shop', exported_service: service, ingress: service, canary },
-      ...{ controller_namespace: 'ingress-nginx', controller_pod: 'nginx-0' },
+      ...scraped('nginx', 'ingress-nginx'),
+      service: 'nginx-metrics',
+      exported_namespace: 'shop',
+      exported_service: service,
+      ingress: service,
+      canary,
+      controller_namespace: 'ingress-nginx',
+      controller_pod: 'nginx-0',
     },
     { status: '200' },
     { status: bad },
@@ -71,8 +81,10 @@ export const SERVING: Readonly<Record<string, readonly Series[]>> = {
   istio: [
     ...istio({ ...scraped('istio'), reporter: 'destination' }),
     ...istio({
-      ...{ ...scraped('istio'), reporter: 'source' },
-      ...{ destination_workload_namespace: 'shop', destination_workload: 'spring' },
+      ...scraped('istio'),
+      reporter: 'source',
+      destination_workload_namespace: 'shop',
+      destination_workload: 'spring',
     }),
   ],
   linkerd: [
@@ -201,8 +213,11 @@ const OTHERS: readonly Series[] = [
     histogram(
       ISTIO,
       {
-        ...{ ...scraped('caller'), reporter: 'source', response_code: failed ? '500' : '200' },
-        ...{ destination_workload_namespace: 'shop', destination_workload: 'breaking' },
+        ...scraped('caller'),
+        reporter: 'source',
+        response_code: failed ? '500' : '200',
+        destination_workload_namespace: 'shop',
+        destination_workload: 'breaking',
       },
       count,
     ),
@@ -214,7 +229,12 @@ const OTHERS: readonly Series[] = [
 /** The Deployments of the namespace `shop`. */
 export const WORKLOADS = [
   ...Object.keys(SERVING),
-  ...['victim', 'restarted', 'silent', 'breaking', 'caller', 'mixed'],
+  'victim',
+  'restarted',
+  'silent',
+  'breaking',
+  'caller',
+  'mixed',
 ];
 const TEMPLATES: Readonly<Record<string, readonly string[]>> = {
   behind: ['v1', 'v1', 'v1'],

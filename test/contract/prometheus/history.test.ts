@@ -79,8 +79,13 @@ beforeAll(async () => {
   plain = await start(false);
   informed = await start(true, ({ engine, nowMs }) => {
     const { figure } = engine.query({
-      ...{ kind: 'demand', key: 'web', namespace: 'shop', podUids: ['shop.web-0'], nowMs },
-      ...{ goal: { seconds: 1, percentile: 0.95 }, troubled: [] },
+      kind: 'demand',
+      key: 'web',
+      namespace: 'shop',
+      podUids: ['shop.web-0'],
+      nowMs,
+      goal: { seconds: 1, percentile: 0.95 },
+      troubled: [],
     });
     if (figure.kind === 'known') lastDays.push(figure.value.lastDay?.length ?? 0);
   });

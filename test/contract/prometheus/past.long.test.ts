@@ -14,7 +14,9 @@ const START_MS = Date.parse('2026-03-01T00:00:00Z');
 const [MIB, SECONDS, FAULT] = [2 ** 20, 7_200, 6_600];
 const POD = { namespace: 'shop', pod: 'web-7d9f8c6b5-x2x9z' };
 const POLICY = {
-  ...{ apiVersion: 'homeostat.dev/v1alpha1', kind: 'HealingPolicy', metadata: { name: 'all' } },
+  apiVersion: 'homeostat.dev/v1alpha1',
+  kind: 'HealingPolicy',
+  metadata: { name: 'all' },
   spec: {
     targets: [{ name: 'all', kind: 'Deployment', selector: {} }],
     triggers: [
@@ -29,8 +31,11 @@ const objects = () => {
   const web = webDeployment('shop');
   const spec = { ...web.spec, replicas: 1 };
   const made = {
-    ...{ ...web.metadata, creationTimestamp: '2026-02-01T00:00:00Z', resourceVersion: '1' },
-    ...{ generation: 1, annotations: { 'deployment.kubernetes.io/revision': '1' } },
+    ...web.metadata,
+    creationTimestamp: '2026-02-01T00:00:00Z',
+    resourceVersion: '1',
+    generation: 1,
+    annotations: { 'deployment.kubernetes.io/revision': '1' },
   };
   const status = { observedGeneration: 1, replicas: 1, updatedReplicas: 1, availableReplicas: 1 };
   const labels = { app: 'web', 'pod-template-hash': '7d9f8c6b5' };
@@ -40,7 +45,9 @@ const objects = () => {
   const items = [
     { apiVersion: 'apps/v1', kind: 'Deployment', metadata: { ...made, uid: 'web' }, spec, status },
     {
-      ...{ apiVersion: 'apps/v1', kind: 'ReplicaSet', spec: { ...spec, template } },
+      apiVersion: 'apps/v1',
+      kind: 'ReplicaSet',
+      spec: { ...spec, template },
       metadata: { ...made, name: 'web-7d9f8c6b5', uid: 'set', labels, ownerReferences },
     },
   ];
@@ -52,7 +59,12 @@ let folder = '';
 const run = (...args: string[]) =>
   say(new CannedTransport([], [{ path: /./, code: 0, message: 'asked a cluster' }]), [
     ...args,
-    ...['--prometheus', prometheus.url, '--until', '2026-03-01T02:00:00Z', '-o', 'json'],
+    '--prometheus',
+    prometheus.url,
+    '--until',
+    '2026-03-01T02:00:00Z',
+    '-o',
+    'json',
   ]);
 const backtest = (...args: string[]) =>
   run('backtest', '--policy', join(folder, 'policy.json'), ...args);

@@ -41,9 +41,14 @@ export class PolledWorld {
     const deltas = templates.map((templateHash, at) => {
       const pod = { namespace, name: `${name}-${at}`, uid: `${namespace}.${name}-${at}` };
       const facts: ContainerFacts = {
-        ...{ ref: { pod, workload, container: 'app' }, templateHash, memoryLimitBytes: 2 ** 30 },
-        ...{ restartCount: 0, lastTermination: null, podReady: true },
-        ...{ startedAtMs: 1, podCreatedAtMs: 1 },
+        ref: { pod, workload, container: 'app' },
+        templateHash,
+        memoryLimitBytes: 2 ** 30,
+        restartCount: 0,
+        lastTermination: null,
+        podReady: true,
+        startedAtMs: 1,
+        podCreatedAtMs: 1,
       };
       const placement = { nodeName: '', ips: [`10.1.0.${at}`] };
       return {
@@ -73,7 +78,9 @@ export class PolledWorld {
     this.engine.bind(
       triggers.map(([detector, uid, params = {}], at) => ({
         trigger: { policyUid: uid, policyNamespace: '', policyName: uid, trigger: `${at}` },
-        ...{ detector, params, containers: this.pods(uid).map((pod) => `${pod}/app`) },
+        detector,
+        params,
+        containers: this.pods(uid).map((pod) => `${pod}/app`),
       })),
     );
     return this;

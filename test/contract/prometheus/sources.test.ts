@@ -46,7 +46,9 @@ describe('requests', () => {
 
   it('are no surge when a counter starts again', () => {
     const { minutes } = world.engine.query({
-      ...{ kind: 'request-minutes', workloadUid: 'shop/restarted', nowMs: world.nowMs },
+      kind: 'request-minutes',
+      workloadUid: 'shop/restarted',
+      nowMs: world.nowMs,
       podUids: world.pods('shop/restarted'),
     });
     expect(Math.max(...(minutes ?? []).map(({ requests }) => requests))).toBeCloseTo(600);
@@ -85,8 +87,13 @@ describe('calls', () => {
     expect(rows.sort()).toEqual(
       [
         'caller > breaking: 600 of 1800',
-        ...['istio > spring', 'linkerd > beyla', 'nginx > behind', 'nginx > mixed'],
-        ...['nginx > seen-by-all', 'spans > grpc', 'user > front'],
+        'istio > spring',
+        'linkerd > beyla',
+        'nginx > behind',
+        'nginx > mixed',
+        'nginx > seen-by-all',
+        'spans > grpc',
+        'user > front',
       ].map((edge) => (edge.includes(':') ? edge : `${edge}: 120 of 1200`)),
     );
   });
@@ -104,8 +111,12 @@ describe('calls', () => {
   it('keep autoscaling from a caller whose callee is in trouble', () => {
     const calleeOf = (troubled: string) => {
       const { figure } = world.engine.query({
-        ...{ kind: 'demand', key: 'caller', namespace: 'shop', nowMs: world.nowMs },
-        ...{ podUids: world.pods('shop/caller'), goal: { seconds: 1, percentile: 0.95 } },
+        kind: 'demand',
+        key: 'caller',
+        namespace: 'shop',
+        nowMs: world.nowMs,
+        podUids: world.pods('shop/caller'),
+        goal: { seconds: 1, percentile: 0.95 },
         troubled: [{ namespace: 'shop', podUids: world.pods(troubled), text: troubled }],
       });
       return figure.kind === 'known' ? figure.value.troubledCallee : figure;

@@ -107,7 +107,8 @@ describe('a second budget that comes when the record exists', () => {
   it('ends it before anything is done, and the message names both', async () => {
     const shop = await run(EVICT_FIRST, addWhen('Executing'));
     expect(shop.records()[0]?.status).toMatchObject({
-      ...{ phase: 'Blocked', reason: 'PDBBlocked' },
+      phase: 'Blocked',
+      reason: 'PDBBlocked',
       message: expect.stringMatching(/web and all both select pod .* only one selects it/),
     });
     expect(sendings(shop)).toEqual([500]);
@@ -121,7 +122,8 @@ describe('a second budget that comes when the record exists', () => {
         : null,
     );
     expect(shop.records()[0]?.status).toMatchObject({
-      ...{ phase: 'Failed', reason: 'PDBBlocked' },
+      phase: 'Failed',
+      reason: 'PDBBlocked',
       message: expect.stringMatching(/more than one PodDisruptionBudget.*kubectl get pdb/),
     });
     expect(sendings(shop)).toEqual([500, 500]);

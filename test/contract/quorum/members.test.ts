@@ -21,7 +21,10 @@ const relist = ({ etcd: { adapter } }: QuorumWorld, change: (members: Members) =
   };
 };
 const unstarted = (host: string) => ({
-  ...{ id: 'b7', name: '', isLearner: false, peerUrls: [`http://${host}:2380`] },
+  id: 'b7',
+  name: '',
+  isLearner: false,
+  peerUrls: [`http://${host}:2380`],
 });
 
 it.each([

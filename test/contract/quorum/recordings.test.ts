@@ -19,7 +19,9 @@ const scraperOf = ({ server, clock }: QuorumWorld) => {
     const podUid = server.find(PODS, { ...ETCD, name: podName })!.metadata.uid;
     const series: MetricPoint['series'] = {
       claim: { podUid, podName, namespace: ETCD.namespace, container: CONTAINER },
-      ...{ scope: 'container', sender: '', instance: '' },
+      scope: 'container',
+      sender: '',
+      instance: '',
       quantity: name.split('{')[0] as MetricPoint['series']['quantity'],
       attributes: [...name.matchAll(/(\w+)="(\w*)"/g)].map(([, key, value]) => [key!, value!]),
     };

@@ -31,9 +31,14 @@ it('restores the checkpoint of 3cc8642, and saves the same baselines again', asy
     const workload = flows!.parties[0]!.workload!;
     const pod = { namespace: workload.namespace, name: workload.name, uid };
     const container = {
-      ...{ ref: { pod, workload, container: 'app' }, memoryLimitBytes: null, restartCount: 0 },
-      ...{ templateHash: templates?.rollout.template ?? '', podReady: true, lastTermination: null },
-      ...{ startedAtMs: SAVED_MS - 40_000, podCreatedAtMs: SAVED_MS - 40_000 },
+      ref: { pod, workload, container: 'app' },
+      memoryLimitBytes: null,
+      restartCount: 0,
+      templateHash: templates?.rollout.template ?? '',
+      podReady: true,
+      lastTermination: null,
+      startedAtMs: SAVED_MS - 40_000,
+      podCreatedAtMs: SAVED_MS - 40_000,
     };
     engine.apply([{ kind: 'upsert', podUid: uid, containers: [container] }]);
   }

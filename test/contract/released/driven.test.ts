@@ -70,8 +70,10 @@ describe('a record of the first release', () => {
     const key = { policyUid: '', incident: '', targetUid: uid, step: '', live: true };
     const metadata = { name: recordName('web-leaks', key, 1), namespace: 'shop' };
     shop.server.put(RECORDS, {
-      ...{ apiVersion: 'homeostat.dev/v1alpha1', kind: 'HealingAction' },
-      ...{ metadata: { ...metadata, creationTimestamp: iso(startedAt) }, spec },
+      apiVersion: 'homeostat.dev/v1alpha1',
+      kind: 'HealingAction',
+      metadata: { ...metadata, creationTimestamp: iso(startedAt) },
+      spec,
       ...(phase === 'Planned' ? {} : { status }),
     });
     const process = await OperatorProcess.start(shop, 'new');

@@ -95,8 +95,13 @@ export const telemetryAnswers = (names: readonly string[]) => {
   };
   const container = {
     ref: { pod: { namespace: 'shop', name: 'web-1', uid: 'pod' }, workload, container: 'web' },
-    ...{ templateHash: '', memoryLimitBytes: null, restartCount: 0, startedAtMs: NOW_MS },
-    ...{ podCreatedAtMs: NOW_MS, podReady: true, lastTermination: null },
+    templateHash: '',
+    memoryLimitBytes: null,
+    restartCount: 0,
+    startedAtMs: NOW_MS,
+    podCreatedAtMs: NOW_MS,
+    podReady: true,
+    lastTermination: null,
   };
   engine.apply([{ kind: 'upsert', podUid: 'pod', containers: [container] }]);
   const spans = spanRows([
@@ -119,8 +124,16 @@ export const telemetryAnswers = (names: readonly string[]) => {
 const historyAnswer = () => {
   const memory = new EventMemory();
   memory.remember({
-    ...{ id: '1', namespace: 'shop', kind: 'Deployment', name: 'web', by: 'somebody' },
-    ...{ reason: 'ScalingReplicaSet', message: 'scaled', firstMs: 1, lastMs: 1, count: 1 },
+    id: '1',
+    namespace: 'shop',
+    kind: 'Deployment',
+    name: 'web',
+    by: 'somebody',
+    reason: 'ScalingReplicaSet',
+    message: 'scaled',
+    firstMs: 1,
+    lastMs: 1,
+    count: 1,
   });
   const url = new URL('http://localhost/history?namespace=shop&names=web');
   return [url.pathname, serveHistory(memory, url).body] as const;

@@ -30,8 +30,14 @@ interface Offered extends Partial<Record<keyof typeof OFFERS, readonly string[]>
  * written out, and keep them.
  */
 const LEFT_OUT = [
-  ...['safety', 'safety.maxConcurrent', 'safety.budgets', 'safety.cooldown', 'safety.recurrence'],
-  ...['safety.cooldown.perTarget', 'safety.cooldown.perAction', 'safety.recurrence.max'],
+  'safety',
+  'safety.maxConcurrent',
+  'safety.budgets',
+  'safety.cooldown',
+  'safety.recurrence',
+  'safety.cooldown.perTarget',
+  'safety.cooldown.perAction',
+  'safety.recurrence.max',
 ].map((field) => `HealingPolicy.spec.${field}: another default`);
 
 const crds = RELEASES.flatMap((release) =>

@@ -22,7 +22,10 @@ export class StoredEtcd {
   constructor(server: ModelApiServer, { header, members }: NonNullable<Snapshot['etcd']>) {
     this.#server = server;
     this.members = members.map(({ ID, name = '', peerURLs, isLearner = false }) => ({
-      ...{ id: hex(ID), name, isLearner, peerUrls: peerURLs },
+      id: hex(ID),
+      name,
+      isLearner,
+      peerUrls: peerURLs,
     }));
     const group = { clusterId: hex(header.cluster_id), term: BigInt(header.raft_term) };
     const answer =
@@ -70,13 +73,14 @@ export class StoredEtcd {
         .filter((peer) => peer.id !== id)
         .map(
           (peer): MetricPoint => ({
-            ...{
-              kind: 'level',
-              timeMs,
-              value: Number(running.some((each) => each.id === peer.id)),
-            },
+            kind: 'level',
+            timeMs,
+            value: Number(running.some((each) => each.id === peer.id)),
             series: {
-              ...{ claim, scope: 'container', sender: '', instance: '' },
+              claim,
+              scope: 'container',
+              sender: '',
+              instance: '',
               quantity: 'etcd_network_active_peers',
               attributes: [
                 ['Local', id],

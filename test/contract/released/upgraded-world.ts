@@ -68,7 +68,11 @@ export class UpgradedWorld {
     this.etcd = etcd && new StoredEtcd(server, etcd);
     const adapter = this.etcd?.adapter;
     this.operator = new OperatorLife({
-      ...{ identity: 'operator-new', clock, epoch: 2, tracer: noTracer, roundMs: 2_000 },
+      identity: 'operator-new',
+      clock,
+      epoch: 2,
+      tracer: noTracer,
+      roundMs: 2_000,
       server,
       approvalsChanged: approvalsChangedOn(server),
       cluster: server.portFor('operator-new'),
@@ -190,12 +194,14 @@ export class UpgradedWorld {
     const spans = (this.rate === null ? [] : pods).map(({ metadata }): TestSpan => {
       this.#serial += 1;
       return {
-        ...{ trace: this.#serial, id: 1, kind: 'server', service: 'web', podUid: metadata.uid },
-        ...{
-          startMs: timeMs - this.requestMs,
-          durationMs: this.requestMs,
-          weight: (this.rate ?? 0) / pods.length,
-        },
+        trace: this.#serial,
+        id: 1,
+        kind: 'server',
+        service: 'web',
+        podUid: metadata.uid,
+        startMs: timeMs - this.requestMs,
+        durationMs: this.requestMs,
+        weight: (this.rate ?? 0) / pods.length,
       };
     });
     this.operator.hear(

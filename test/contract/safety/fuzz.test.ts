@@ -23,14 +23,14 @@ it.each(seeds)(
     const { status, stdout, stderr } = spawnSync(
       'bash',
       [
-        ...[
-          '-c',
-          `ulimit -c 0; ulimit -t ${PROCESS_CPU_SECONDS}; exec "$@"`,
-          '-',
-          process.execPath,
-        ],
-        ...[`--max-old-space-size=${HEAP_MIB}`, join(import.meta.dirname, '../../fuzz/main.ts')],
-        ...[String(seed), String(ofLength(150, 3_000))],
+        '-c',
+        `ulimit -c 0; ulimit -t ${PROCESS_CPU_SECONDS}; exec "$@"`,
+        '-',
+        process.execPath,
+        `--max-old-space-size=${HEAP_MIB}`,
+        join(import.meta.dirname, '../../fuzz/main.ts'),
+        String(seed),
+        String(ofLength(150, 3_000)),
       ],
       { encoding: 'utf8', maxBuffer: 2 ** 26 },
     );
@@ -41,9 +41,17 @@ it.each(seeds)(
     // Inputs that are all refused would show nothing.
     expect(lines.map(({ name, outcome }) => `${name} ${outcome}`)).toEqual(
       expect.arrayContaining([
-        ...['rules True', 'rules False', 'rules Unknown', 'patterns False', 'patterns Unknown'],
-        ...['windows Open', 'windows Closed', 'selectors Some', 'affinities Unknown'],
-        ...['formulas False', 'formulas Unknown'],
+        'rules True',
+        'rules False',
+        'rules Unknown',
+        'patterns False',
+        'patterns Unknown',
+        'windows Open',
+        'windows Closed',
+        'selectors Some',
+        'affinities Unknown',
+        'formulas False',
+        'formulas Unknown',
       ]),
     );
   },

@@ -22,7 +22,8 @@ const randomState = fc.record({
   pods: fc.array(fc.constantFrom('a', 'b', 'mute', 'gone', null), { maxLength: 4 }).chain((on) =>
     fc
       .array(fc.record({ ready: fc.boolean(), deleting: fc.boolean() }), {
-        ...{ minLength: on.length, maxLength: on.length },
+        minLength: on.length,
+        maxLength: on.length,
       })
       .map((changes) => podsOn(...on).map((pod, index) => ({ ...pod, ...changes[index] }))),
   ),

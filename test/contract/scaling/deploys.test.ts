@@ -30,7 +30,9 @@ const stateOf = ({ hpa }: ScalingWorld) => ({
 });
 
 const entry = (manager: string, operation: string, field: string) => ({
-  ...{ manager, operation, apiVersion: 'autoscaling/v2' },
+  manager,
+  operation,
+  apiVersion: 'autoscaling/v2',
   fieldsV1: { 'f:spec': { [`f:${field}`]: {} } },
 });
 

@@ -79,7 +79,8 @@ describe.each(DEPLOYERS)('$name', (deployer) => {
       const raw = redeployed[name];
       for (const reply of [found(application), FORBIDDEN])
         expect(await serverWith(reply).resolve(raw)).toMatchObject({
-          ...{ managedBy: null, value: WANTED },
+          managedBy: null,
+          value: WANTED,
           bounds: { min: inGit ?? 1 },
         });
       // Whoever got our annotation would remove it in the next sync.
@@ -111,7 +112,8 @@ describe.each(['argo-client', 'argo-server'])('%s with a shared field', (name) =
 
   it('takes the value of a floor for that of Git when the field is not shared', async () => {
     expect(await serverWith(found(unshared)).resolve(redeployed['hpa-2'])).toMatchObject({
-      ...{ managedBy: 'Argo CD', floor: { before: WANTED } },
+      managedBy: 'Argo CD',
+      floor: { before: WANTED },
       bounds: { min: WANTED },
     });
   });

@@ -43,7 +43,8 @@ describe('a pause of the autoscaler', () => {
     const world = await wantingFour(owner, change);
     expect(world.writes()).toEqual([]);
     expect(world.condition('Scaling')).toMatchObject({
-      ...{ status: 'False', reason: 'Paused' },
+      status: 'False',
+      reason: 'Paused',
       message: expect.stringContaining(named),
     });
   });

@@ -35,7 +35,9 @@ const besideOther = async (answer: (world: ScalingWorld) => Promise<ApiReply | n
   server.put(NAMESPACES, { metadata: { name: 'other' } });
   for (const name of ['a', 'b']) {
     const targets = Array.from({ length: 32 }, (_, index) => ({
-      ...{ name: `t${index}`, apiVersion: 'example.com/v1', kind: 'Thing' },
+      name: `t${index}`,
+      apiVersion: 'example.com/v1',
+      kind: 'Thing',
       resourceName: `${name}${index}`,
     }));
     const actions = [{ name: 'scale', autoscale: { slo: SLO, maxReplicas: 2 } }];
@@ -109,8 +111,12 @@ describe('web calls one of two workloads named db', () => {
         span,
         { ...span, id: 2, parent: 1, kind: 'client' as const },
         ...both.map(({ namespace, podUid }, index) => ({
-          ...{ ...span, id: 3 + index, parent: namespace === called ? 2 : 0 },
-          ...{ service: 'db', podUid, ...(isNamed && { namespace }) },
+          ...span,
+          id: 3 + index,
+          parent: namespace === called ? 2 : 0,
+          service: 'db',
+          podUid,
+          ...(isNamed && { namespace }),
         })),
       ]);
     await world.run(90);

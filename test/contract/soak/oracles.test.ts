@@ -13,20 +13,49 @@ import { scheduleOf } from '../../soak/oracles/schedule.ts';
 import { storyOf } from '../../soak/story.ts';
 
 const WEB: Service = {
-  ...{ name: 'web', replicas: 2, rps: 2, calls: [], backend: null, protocol: 'http', routes: 1 },
-  ...{ workMs: 20, usualErrors: 0, timeoutMs: 1_000, retries: 0, startS: 4, probes: 'readiness' },
-  ...{ strategy: 'default', hasBudget: false, limitMiB: 256, usualMemory: 0.3, ceiling: null },
-  ...{ telemetry: 'traces', flags: 'unreported' },
+  name: 'web',
+  replicas: 2,
+  rps: 2,
+  calls: [],
+  backend: null,
+  protocol: 'http',
+  routes: 1,
+  workMs: 20,
+  usualErrors: 0,
+  timeoutMs: 1_000,
+  retries: 0,
+  startS: 4,
+  probes: 'readiness',
+  strategy: 'default',
+  hasBudget: false,
+  limitMiB: 256,
+  usualMemory: 0.3,
+  ceiling: null,
+  telemetry: 'traces',
+  flags: 'unreported',
 };
 
 const event = (kind: string, variant: string, atS: number, more?: Partial<Event>): Event => ({
-  ...{ kind, variant, service: 'web', atS, forS: 690, size: 0.6, ...more },
+  kind,
+  variant,
+  service: 'web',
+  atS,
+  forS: 690,
+  size: 0.6,
+  ...more,
 });
 
 const episodeOf = (seconds: number, ...events: Event[]): Episode => ({
-  ...{ seed: 1, seconds, mode: 'Auto', approverS: null, nodes: 3, provisionS: 120, sampled: 1 },
+  seed: 1,
+  seconds,
+  mode: 'Auto',
+  approverS: null,
+  nodes: 3,
+  provisionS: 120,
+  sampled: 1,
   intervals: { scrapeS: 30, sdkS: 30, kubeletS: 10, metricsServerS: 15 },
-  ...{ services: [WEB], events },
+  services: [WEB],
+  events,
 });
 
 const RELEASE = event('bad-release', 'errors', 240);
@@ -67,7 +96,8 @@ const PLANTED: Record<string, readonly [Episode, Bug]> = {
 /** Nobody approves, so the leak kills twice before its team releases a fix. */
 const NIGHT: Episode = {
   ...episodeOf(3_300, event('leak-for-hours', 'linear', 330, { size: 900, forS: 2_100 })),
-  ...{ mode: 'Approve', services: [{ ...WEB, replicas: 1, rps: 0.5 }] },
+  mode: 'Approve',
+  services: [{ ...WEB, replicas: 1, rps: 0.5 }],
 };
 
 const recording = (run: Run, more: Partial<Run['recorder']>): Run => ({

@@ -20,31 +20,40 @@ export interface Fault {
 }
 
 const running = (kind: string, root: ServiceName, defect: Defect): Fault => ({
-  ...{ kind, root, isOfRollout: false },
+  kind,
+  root,
+  isOfRollout: false,
   begin: (shop) => shop.afflict(root, defect),
   end: (shop) => shop.afflict(root, {}),
 });
 
 /** A fault that a release brings. */
 export const released = (kind: string, root: ServiceName, defect: Defect): Fault => ({
-  ...{ kind, root, isOfRollout: true },
+  kind,
+  root,
+  isOfRollout: true,
   begin: (shop) => shop.release(root, defect),
   end: (shop) => shop.kubectl('rollout', 'undo', `deploy/${root}`),
 });
 
 const scaledAway = (root: ServiceName): Fault => ({
-  ...{ kind: 'scaledToZero', root, isOfRollout: false },
+  kind: 'scaledToZero',
+  root,
+  isOfRollout: false,
   begin: (shop) => shop.kubectl('scale', `deploy/${root}`, '--replicas=0'),
   end: (shop) => shop.kubectl('scale', `deploy/${root}`, '--replicas=1'),
 });
 
 const withDecoy = (decoy: ServiceName, fault: Fault): Fault => ({
-  ...{ ...fault, decoy },
+  ...fault,
+  decoy,
   begin: (shop) => shop.release(decoy, {}).then(() => fault.begin(shop)),
 });
 
 const lockedTable: Fault = {
-  ...{ kind: 'lockedTable', root: 'postgres', isOfRollout: false },
+  kind: 'lockedTable',
+  root: 'postgres',
+  isOfRollout: false,
   begin: (shop) => shop.sql(`BEGIN; LOCK stock; SELECT pg_sleep(${FAULT_MS / 1_000}); COMMIT`),
 };
 
@@ -52,7 +61,9 @@ const lockedTable: Fault = {
 export const SCENARIOS = {
   cascade: released('exhaustedPool', 'inventory', { asksSupplier: true }),
   'slow-query': {
-    ...{ kind: 'droppedIndex', root: 'postgres', isOfRollout: false },
+    kind: 'droppedIndex',
+    root: 'postgres',
+    isOfRollout: false,
     begin: (shop) => shop.sql('DROP INDEX stock_by_sku'),
     end: (shop) => shop.sql(CREATE_INDEX),
   },
@@ -61,7 +72,9 @@ export const SCENARIOS = {
 
 /** Is only played live: the edit is read from the API server. */
 export const BAD_SETTING: Fault = {
-  ...{ kind: 'errors', root: 'orders', isOfRollout: false },
+  kind: 'errors',
+  root: 'orders',
+  isOfRollout: false,
   begin: (shop) => shop.configure('orders', { failing: 0.4 }),
   end: (shop) => shop.configure('orders', {}),
 };

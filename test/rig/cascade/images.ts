@@ -52,7 +52,9 @@ const databaseImage = async (): Promise<string> => {
     `exec ${home}/bin/postgres -h 0.0.0.0 -k /tmp -F -c jit=off -c max_parallel_workers_per_gather=0`,
   ];
   return packImage({
-    ...{ name: IMAGES.database, user: '999:999', env: { PGDATA: '/tmp/data', TZ: 'UTC0' } },
+    name: IMAGES.database,
+    user: '999:999',
+    env: { PGDATA: '/tmp/data', TZ: 'UTC0' },
     entrypoint: ['/bin/sh', '-c', start.join(' && ')],
     tree: eachOnce([
       ...programs.map((path) => ({ path, from: path, mode: 0o755 })),

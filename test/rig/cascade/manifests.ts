@@ -15,14 +15,18 @@ const workload = (
   const containers = [{ name, imagePullPolicy: 'Never', readinessProbe, ...container }];
   return [
     {
-      ...{ apiVersion: 'apps/v1', kind: 'Deployment', metadata },
+      apiVersion: 'apps/v1',
+      kind: 'Deployment',
+      metadata,
       spec: {
         selector: { matchLabels: { app: name } },
         template: { metadata: { labels }, spec: { containers, enableServiceLinks: false, ...pod } },
       },
     },
     {
-      ...{ apiVersion: 'v1', kind: 'Service', metadata },
+      apiVersion: 'v1',
+      kind: 'Service',
+      metadata,
       spec: { selector: { app: name }, ports: [{ port }] },
     },
   ];

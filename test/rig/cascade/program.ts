@@ -31,8 +31,12 @@ const complain = (body: string): void =>
 const openPool = () => {
   const { Pool }: typeof import('pg') = load('pg');
   return new Pool({
-    ...{ host: 'postgres', user: 'shop', database: 'postgres' },
-    ...{ max: 4, connectionTimeoutMillis: timeoutMs, idleTimeoutMillis: 0 },
+    host: 'postgres',
+    user: 'shop',
+    database: 'postgres',
+    max: 4,
+    connectionTimeoutMillis: timeoutMs,
+    idleTimeoutMillis: 0,
   }).on('error', ({ message }) => complain(`idle connection lost: ${message}`));
 };
 const pool = process.env['DATABASE'] === 'none' ? null : openPool();

@@ -42,8 +42,16 @@ const startRecorder = (host: string, path: string) => {
 const watch = async (cluster: RealNodeCluster, namespace: string, resource: string) => {
   const { kubectl } = await ensureBinaries(['kubectl']);
   const child = spawn(kubectl, [
-    ...[`--kubeconfig=${cluster.kubeconfigPath}`, '-n', namespace, 'get', resource, '-o', 'yaml'],
-    ...['--watch', '--output-watch-events', '--show-managed-fields'],
+    `--kubeconfig=${cluster.kubeconfigPath}`,
+    '-n',
+    namespace,
+    'get',
+    resource,
+    '-o',
+    'yaml',
+    '--watch',
+    '--output-watch-events',
+    '--show-managed-fields',
   ]);
   const output = text(child.stdout);
   return (): Promise<string> => {

@@ -112,7 +112,10 @@ export class Shop {
 
   async sql(statement: string): Promise<void> {
     const client = new Client({
-      ...{ host: await this.#address('postgres'), port: 5432, user: 'shop', database: 'postgres' },
+      host: await this.#address('postgres'),
+      port: 5432,
+      user: 'shop',
+      database: 'postgres',
       connectionTimeoutMillis: 10_000,
     });
     await client.connect();

@@ -22,10 +22,17 @@ export const startArgoRollouts = async (
   await withKinds('wait', '--for=condition=Established', `--timeout=${PATIENCE_MS}ms`);
   const logFile = join(cluster.dir, `${name}-${namespace}.log`);
   const controller = createComponent({
-    ...{ name, logFile, watchdog: cluster.watchdog },
+    name,
+    logFile,
+    watchdog: cluster.watchdog,
     command: () => [
-      ...[programs[name], `--kubeconfig=${cluster.kubeconfigPath}`, '--leader-elect=false'],
-      ...['--namespaced', `--namespace=${namespace}`, '--metricsPort=0', '--healthzPort=0'],
+      programs[name],
+      `--kubeconfig=${cluster.kubeconfigPath}`,
+      '--leader-elect=false',
+      '--namespaced',
+      `--namespace=${namespace}`,
+      '--metricsPort=0',
+      '--healthzPort=0',
     ],
     env: { POD_NAMESPACE: namespace },
     isReady: async () => (await readFile(logFile, 'utf8')).includes('Started controller'),

@@ -51,6 +51,10 @@ export const issueKubeconfig = async (
   const namespace =
     'serviceAccount' in identity ? { namespace: identity.serviceAccount.namespace } : {};
   return writeKubeconfig(join(site.dir, `${id}.kubeconfig`), {
-    ...{ server, caFile: site.pki.cluster.certFile, credentials, name: site.name, ...namespace },
+    server,
+    caFile: site.pki.cluster.certFile,
+    credentials,
+    name: site.name,
+    ...namespace,
   });
 };

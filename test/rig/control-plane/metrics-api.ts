@@ -103,7 +103,12 @@ export const answerMetrics = (
 };
 
 const status = (code: number, reason: string, message: string): unknown => ({
-  ...{ kind: 'Status', apiVersion: 'v1', status: 'Failure', code, reason, message },
+  kind: 'Status',
+  apiVersion: 'v1',
+  status: 'Failure',
+  code,
+  reason,
+  message,
 });
 
 const serve = async (

@@ -129,9 +129,21 @@ export const createPki = async (folder: string): Promise<Pki> => {
     const csr = await openssl([...signing, '-subj', subject(request)]);
     await openssl(
       [
-        ...['x509', '-req', '-CA', signer.certFile, '-CAkey', signer.keyFile],
-        ...['-set_serial', `0x${randomBytes(8).toString('hex')}`, '-days', VALID_DAYS],
-        ...['-sha256', '-extfile', `${base}.ext`, '-out', files.certFile],
+        'x509',
+        '-req',
+        '-CA',
+        signer.certFile,
+        '-CAkey',
+        signer.keyFile,
+        '-set_serial',
+        `0x${randomBytes(8).toString('hex')}`,
+        '-days',
+        VALID_DAYS,
+        '-sha256',
+        '-extfile',
+        `${base}.ext`,
+        '-out',
+        files.certFile,
       ],
       csr,
     );

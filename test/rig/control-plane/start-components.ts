@@ -133,8 +133,14 @@ export const startApiServer = async (
     const connection = await readConnection(kubeconfig);
     return {
       args: apiServerArguments({
-        ...{ pki, certificates, bindAddress, advertiseAddress, serviceClusterIpRange, port },
-        ...{ etcdUrl: `http://127.0.0.1:${etcdPort}`, ...files },
+        pki,
+        certificates,
+        bindAddress,
+        advertiseAddress,
+        serviceClusterIpRange,
+        port,
+        etcdUrl: `http://127.0.0.1:${etcdPort}`,
+        ...files,
       }),
       isReady: async () => (await requestJson(connection, 'GET', '/readyz')).status === 200,
     };

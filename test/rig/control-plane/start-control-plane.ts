@@ -90,8 +90,17 @@ const prepareSite = async (
   const enter = netns === undefined ? [] : ['nsenter', `--net=${place}`, '--'];
   const forward = netns === undefined ? undefined : startNamespaceForward(enter, watchdog);
   return {
-    ...{ name, dir, watchdog, binaries, pki, certificates, enter, serviceClusterIpRange },
-    ...{ bindAddress, advertiseAddress, fsync: options.fsync ?? false },
+    name,
+    dir,
+    watchdog,
+    binaries,
+    pki,
+    certificates,
+    enter,
+    serviceClusterIpRange,
+    bindAddress,
+    advertiseAddress,
+    fsync: options.fsync ?? false,
     extraArgs: options.extraArgs ?? {},
     reach: (port, host) => forward?.reach(port, host) ?? Promise.resolve(port),
   };
@@ -160,9 +169,16 @@ const controlPlane = async (site: Site, running: Running): Promise<ControlPlane>
       ...([method, path, body, requestOptions] as const),
     );
   return {
-    ...{ name: site.name, server, serverInside: running.serverInside, pki: site.pki },
-    ...{ dir: site.dir, watchdog: site.watchdog, request, waitFor },
-    ...{ kubeconfigPath: kubeconfig, etcdPort: running.etcdPort },
+    name: site.name,
+    server,
+    serverInside: running.serverInside,
+    pki: site.pki,
+    dir: site.dir,
+    watchdog: site.watchdog,
+    request,
+    waitFor,
+    kubeconfigPath: kubeconfig,
+    etcdPort: running.etcdPort,
     caFile: site.pki.cluster.certFile,
     timings: Object.fromEntries([...components].map(([name, { readyMs }]) => [name, readyMs])),
     audit: { path: auditLogFile, read: () => readAudit(auditLogFile) },

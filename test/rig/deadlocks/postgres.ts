@@ -36,7 +36,10 @@ export const startPostgres = async (watchdog: Watchdog): Promise<Postgres> => {
     `exec ${bin}/postgres -D data -h 127.0.0.1 -p ${port} -k '' -F -c jit=off -c max_connections=200`,
   ];
   const server = spawn('/bin/sh', ['-c', start.join(' && ')], {
-    ...{ ...NOBODY, cwd, detached: true, env: watchdog.environment },
+    ...NOBODY,
+    cwd,
+    detached: true,
+    env: watchdog.environment,
     stdio: 'ignore',
   });
   const exited = once(server, 'exit');

@@ -82,7 +82,8 @@ const deployment = (
     THREADS: peer ? '8' : '48',
   };
   const container = {
-    ...{ name, image: language },
+    name,
+    image: language,
     // Patient, because the machine may be slow.
     readinessProbe: {
       httpGet: { path: '/healthz', port: 8080 },
@@ -99,7 +100,9 @@ const deployment = (
     ],
   };
   return {
-    ...{ apiVersion: 'apps/v1', kind: 'Deployment', metadata: { name, namespace: SHOP } },
+    apiVersion: 'apps/v1',
+    kind: 'Deployment',
+    metadata: { name, namespace: SHOP },
     spec: {
       replicas,
       selector: { matchLabels: { app: name } },
@@ -110,7 +113,8 @@ const deployment = (
 
 /** Every limit is the default; only the verification is shorter. */
 const policy = (name: string) => ({
-  ...{ apiVersion: 'homeostat.dev/v1alpha1', kind: 'HealingPolicy' },
+  apiVersion: 'homeostat.dev/v1alpha1',
+  kind: 'HealingPolicy',
   metadata: { name, namespace: SHOP },
   spec: {
     mode: 'Auto',
@@ -149,7 +153,8 @@ export const startOperator = async (
     JSON.stringify({ senders: [{ name: SHOP, namespaces: [SHOP], tokenSha256 }] }),
   );
   const { ports } = await startOperatorProcess({
-    ...{ namespace: HOME, watchdog: cluster.watchdog },
+    namespace: HOME,
+    watchdog: cluster.watchdog,
     main: await bundleOperator(cluster),
     kubeconfig: await cluster.kubeconfigFor({
       serviceAccount: { namespace: HOME, name: OPERATOR },

@@ -53,11 +53,9 @@ export const application = (
   from: { readonly url: string; readonly path: string; readonly namespace: string },
   { syncOptions = [], ...spec }: { syncOptions?: readonly string[]; [field: string]: unknown } = {},
 ) => ({
-  ...{
-    apiVersion: API_VERSION,
-    kind: 'Application',
-    metadata: { namespace: ARGO_NAMESPACE, name },
-  },
+  apiVersion: API_VERSION,
+  kind: 'Application',
+  metadata: { namespace: ARGO_NAMESPACE, name },
   spec: {
     project: 'default',
     source: { repoURL: from.url, path: from.path, targetRevision: 'main' },
@@ -108,9 +106,14 @@ const startProcesses = async (cluster: ControlPlane): Promise<Component> => {
   await startController(cluster, {
     name: 'argocd-repo-server',
     command: [
-      ...[programs['argo-cd'], 'argocd-repo-server', redis, '--disable-tls'],
-      ...['--address=127.0.0.1', `--port=${port}`],
-      ...['--metrics-address=127.0.0.1', `--metrics-port=${metricsPort}`],
+      programs['argo-cd'],
+      'argocd-repo-server',
+      redis,
+      '--disable-tls',
+      '--address=127.0.0.1',
+      `--port=${port}`,
+      '--metrics-address=127.0.0.1',
+      `--metrics-port=${metricsPort}`,
     ],
     env: {
       PATH: `${dirname(programs.helm)}:${process.env['PATH']}`,

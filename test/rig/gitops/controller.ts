@@ -65,7 +65,9 @@ export const startController = async (
   const kubeconfig = await cluster.kubeconfigFor({ user: name, groups: ['system:masters'] });
   const logFile = `${home}.log`;
   const component = createComponent({
-    ...{ name, logFile, watchdog: cluster.watchdog },
+    name,
+    logFile,
+    watchdog: cluster.watchdog,
     command: () => command,
     env: { KUBECONFIG: kubeconfig, HOME: home, TMPDIR: home, ...env },
     isReady: () => isReady(logFile),

@@ -51,7 +51,9 @@ export const fluxPath = ({ kind, metadata }: FluxObject): string =>
   `/apis/${kinds[kind][0]}/namespaces/${metadata.namespace}/${kinds[kind][1]}/${metadata.name}`;
 
 const manifest = (kind: FluxObject['kind'], namespace: string, name: string, spec: object) => ({
-  ...{ apiVersion: kinds[kind][0], kind, metadata: { namespace, name } },
+  apiVersion: kinds[kind][0],
+  kind,
+  metadata: { namespace, name },
   // Long, so that idle objects cost nothing; `reconcile` does not wait for it.
   spec: { interval: '10m', ...spec },
 });
@@ -70,8 +72,12 @@ export const kustomization = (
   spec: object = {},
 ) =>
   manifest('Kustomization', namespace, name, {
-    ...{ sourceRef: referenceTo(from.source), path: from.path, targetNamespace: namespace },
-    ...{ prune: true, retryInterval: '5s', ...spec },
+    sourceRef: referenceTo(from.source),
+    path: from.path,
+    targetNamespace: namespace,
+    prune: true,
+    retryInterval: '5s',
+    ...spec,
   });
 
 /** Returns a HelmRelease of the chart in a folder; every commit is a new version of it. */
@@ -110,8 +116,12 @@ export const startFlux = async (
   for (const name of names) {
     const port = await freePort();
     const command = [
-      ...[programs[name], '--metrics-addr=0', `--health-addr=127.0.0.1:${port}`],
-      ...['--enable-leader-election=false', '--requeue-dependency=1s', '--max-retry-delay=5s'],
+      programs[name],
+      '--metrics-addr=0',
+      `--health-addr=127.0.0.1:${port}`,
+      '--enable-leader-election=false',
+      '--requeue-dependency=1s',
+      '--max-retry-delay=5s',
       ...(name === 'source-controller' ? ofSource : []),
     ];
     const env = { RUNTIME_NAMESPACE: 'flux-system' };

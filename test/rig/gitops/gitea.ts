@@ -60,7 +60,9 @@ LEVEL = Warn
 `;
 
 const apiOf = (url: string, token: string): GiteaApi => ({
-  ...{ url, token, owner: OWNER },
+  url,
+  token,
+  owner: OWNER,
   api: async <Body>(method: string, path: string, body?: unknown) => {
     const response = await fetch(`${url}/api/v1${path}`, {
       method,
@@ -88,7 +90,10 @@ export const startGitea = async ({ watchdog }: { readonly watchdog: Watchdog }):
   // The package brings its own Git.
   const env = { PATH: `${dirname(gitea)}:${process.env['PATH']}`, HOME: folder };
   const component = createComponent({
-    ...{ name: 'gitea', logFile: `${folder}.log`, watchdog, env },
+    name: 'gitea',
+    logFile: `${folder}.log`,
+    watchdog,
+    env,
     command: () => [gitea, 'web', '--config', config],
     isReady: async () => (await fetch(`${url}/api/healthz`)).ok,
   });

@@ -29,16 +29,12 @@ export const startKeda = async (cluster: ControlPlane): Promise<Component> => {
   return startController(cluster, {
     name,
     command: [
-      ...[
-        keda,
-        '--leader-elect=false',
-        '--enable-prometheus-metrics=false',
-        `--cert-dir=${folder}`,
-      ],
-      ...[
-        `--health-probe-bind-address=127.0.0.1:${port}`,
-        '--metrics-service-bind-address=127.0.0.1:0',
-      ],
+      keda,
+      '--leader-elect=false',
+      '--enable-prometheus-metrics=false',
+      `--cert-dir=${folder}`,
+      `--health-probe-bind-address=127.0.0.1:${port}`,
+      '--metrics-service-bind-address=127.0.0.1:0',
     ],
     env: { WATCH_NAMESPACE: '', POD_NAMESPACE: 'keda', KEDA_CLUSTER_OBJECT_NAMESPACE: 'keda' },
     isReady: answersAt(port, '/readyz'),

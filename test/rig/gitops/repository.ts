@@ -86,7 +86,11 @@ export const openRepository = async (
     return git('rev-parse', 'HEAD');
   };
   return {
-    ...{ name, url, folder, git, head },
+    name,
+    url,
+    folder,
+    git,
+    head,
     commit: async (message, files, author) => {
       if (!isEmpty) await head();
       await write(folder, files);

@@ -60,7 +60,12 @@ const createSite = async (
   const connect = () => plugIn(cluster, run.netns, index, workers);
   const namespaces = await NodeNamespaces.create({ run, layout, nodeName, connect });
   return {
-    ...{ name, nodeName, plan: run.plan, scratch: run.scratch, namespaces, binaries },
+    name,
+    nodeName,
+    plan: run.plan,
+    scratch: run.scratch,
+    namespaces,
+    binaries,
     controlPlane: cluster,
     // Not the address of its Service, which takes a kube-proxy.
     dnsIp: cluster.nodeIp,

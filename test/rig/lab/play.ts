@@ -99,7 +99,9 @@ const watch = async (
     gapsMs = stopPulse();
   }
   return {
-    ...{ said, verdicts, withdrawnMs },
+    said,
+    verdicts,
+    withdrawnMs,
     /** When the record first showed a member that misses another. */
     evidenceMs,
     verdictMs: verdictMs(),

@@ -30,8 +30,12 @@ export const startWeb = async ({ cluster, workers, hosts }: ObservedLab) => {
   await apply(
     cluster,
     serviceObjects({
-      ...{ namespace: DB, name: 'frontend', version: '1.0.0', defect: {} },
-      ...{ endpoint: `http://homeostat.${NAMESPACE}:4318`, nodeName: worker.nodeName },
+      namespace: DB,
+      name: 'frontend',
+      version: '1.0.0',
+      defect: {},
+      endpoint: `http://homeostat.${NAMESPACE}:4318`,
+      nodeName: worker.nodeName,
     }),
   );
   const { body } = await cluster.request<{ spec: { clusterIP: string } }>(

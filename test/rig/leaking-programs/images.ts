@@ -36,7 +36,9 @@ const nodeImage = async (): Promise<string> => {
 const goImage = async (): Promise<string> => {
   const { 'leaking-programs': program } = await ensureBinaries(['leaking-programs']);
   return packImage({
-    ...{ name: IMAGES.go, entrypoint: ['/program'], user: USER },
+    name: IMAGES.go,
+    entrypoint: ['/program'],
+    user: USER,
     tree: [{ path: 'program', from: program, mode: 0o755 }],
   });
 };
@@ -44,7 +46,9 @@ const goImage = async (): Promise<string> => {
 const cImage = async (): Promise<string> => {
   const source = join(import.meta.dirname, 'c/unfreed.c');
   return packImage({
-    ...{ name: IMAGES.c, entrypoint: ['/program'], user: USER },
+    name: IMAGES.c,
+    entrypoint: ['/program'],
+    user: USER,
     tree: [{ path: 'program', from: await staticProgram(source, cacheFolder()), mode: 0o755 }],
   });
 };
@@ -66,7 +70,9 @@ const perlRuntime = async (): Promise<readonly TarEntry[]> => {
 
 const perlImage = async (): Promise<string> =>
   packImage({
-    ...{ name: IMAGES.perl, entrypoint: ['/usr/bin/perl', '/cycles.pl'], user: USER },
+    name: IMAGES.perl,
+    entrypoint: ['/usr/bin/perl', '/cycles.pl'],
+    user: USER,
     tree: [
       ...(await perlRuntime()),
       { path: 'cycles.pl', from: join(import.meta.dirname, 'perl/cycles.pl') },

@@ -21,16 +21,29 @@ export interface Program {
 }
 
 const node = (name: string, growth: number): Program => ({
-  ...{ name, growth, image: IMAGES.node, args: [`/app/${name}.ts`] },
-  ...{ limitMib: 256, baseMib: 40 },
+  name,
+  growth,
+  image: IMAGES.node,
+  args: [`/app/${name}.ts`],
+  limitMib: 256,
+  baseMib: 40,
 });
 
 const go = (name: string, growth: number, limitMib = 128): Program => ({
-  ...{ name, growth, image: IMAGES.go, args: [name], limitMib, baseMib: 10 },
+  name,
+  growth,
+  image: IMAGES.go,
+  args: [name],
+  limitMib,
+  baseMib: 10,
 });
 
 const small = (name: string, image: string): Program => ({
-  ...{ name, image, growth: 1, limitMib: 128, baseMib: 5 },
+  name,
+  image,
+  growth: 1,
+  limitMib: 128,
+  baseMib: 5,
 });
 
 /** Those that leak. */
@@ -82,14 +95,19 @@ export const programObjects = (namespace: string, program: Program, pace: Pace) 
   const metadata = { name, namespace };
   const matchLabels = { app: name };
   const container = {
-    ...{ name: 'app', image, args, imagePullPolicy: 'IfNotPresent' },
+    name: 'app',
+    image,
+    args,
+    imagePullPolicy: 'IfNotPresent',
     ports: [{ name: 'http', containerPort: 8080 }],
     resources: { requests: { memory: '16Mi' }, limits: { memory: `${limitMib}Mi` } },
     // A life lasts minutes here and not days: looking every ten seconds would take much of it. But a slow
     // machine is no reason to send the only replica no customers.
     readinessProbe: {
       httpGet: { path: '/ready', port: 'http' },
-      ...{ periodSeconds: 1, timeoutSeconds: 5, failureThreshold: 6 },
+      periodSeconds: 1,
+      timeoutSeconds: 5,
+      failureThreshold: 6,
     },
     env: Object.entries(settings(program, pace)).map(([key, value]) => ({
       name: key,
@@ -98,7 +116,9 @@ export const programObjects = (namespace: string, program: Program, pace: Pace) 
   };
   return [
     {
-      ...{ apiVersion: 'apps/v1', kind: 'Deployment', metadata },
+      apiVersion: 'apps/v1',
+      kind: 'Deployment',
+      metadata,
       spec: {
         replicas: 1,
         selector: { matchLabels },
@@ -106,11 +126,15 @@ export const programObjects = (namespace: string, program: Program, pace: Pace) 
       },
     },
     {
-      ...{ apiVersion: 'v1', kind: 'Service', metadata },
+      apiVersion: 'v1',
+      kind: 'Service',
+      metadata,
       spec: { selector: matchLabels, ports: [{ port: 80, targetPort: 'http' }] },
     },
     {
-      ...{ apiVersion: 'policy/v1', kind: 'PodDisruptionBudget', metadata },
+      apiVersion: 'policy/v1',
+      kind: 'PodDisruptionBudget',
+      metadata,
       spec: { minAvailable: 1, selector: { matchLabels } },
     },
   ];

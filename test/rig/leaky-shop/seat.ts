@@ -137,8 +137,14 @@ const installChart = async (
   const { code, stderr } = await runCommand(
     helm,
     [
-      ...['install', RELEASE, join(ROOT, 'charts/homeostat'), '-n', seat.operatorNamespace],
-      ...['--wait', '--timeout', '300s'],
+      'install',
+      RELEASE,
+      join(ROOT, 'charts/homeostat'),
+      '-n',
+      seat.operatorNamespace,
+      '--wait',
+      '--timeout',
+      '300s',
       ...values.flatMap((value) => ['--set', value]),
     ],
     { env: { ...process.env, KUBECONFIG: cluster.kubeconfigPath } },

@@ -176,7 +176,11 @@ class OpenShop implements Shop {
     const { namespace, name: podName, uid: podUid } = pod;
     const isLeaking = this.#leaking.has(podUid);
     return sampleTimes(Math.max(pod.startedAtMs, sinceMs), nowMs).map((timeMs) => ({
-      ...{ namespace, podName, podUid, container: CONTAINER, timeMs },
+      namespace,
+      podName,
+      podUid,
+      container: CONTAINER,
+      timeMs,
       bytes: bytesAt(pod, isLeaking, timeMs),
     }));
   }
@@ -190,7 +194,10 @@ class OpenShop implements Shop {
         const memoryBytes = bytesAt(pod, this.#leaking.has(pod.uid), timestampMs);
         const { namespace, name } = pod;
         return {
-          ...{ namespace, name, timestampMs, windowSeconds: 1 },
+          namespace,
+          name,
+          timestampMs,
+          windowSeconds: 1,
           containers: [{ name: CONTAINER, cpuNanocores: 0, memoryBytes }],
         };
       });

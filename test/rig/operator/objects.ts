@@ -120,7 +120,10 @@ export const operatorObjects = ({
       metadata: { name: OPERATOR, namespace },
     },
     ...roleWithBinding({
-      ...{ kind: 'Role', name: `${OPERATOR}-watched`, namespace: watches, account },
+      kind: 'Role',
+      name: `${OPERATOR}-watched`,
+      namespace: watches,
+      account,
       grants: [
         ...granted('watched'),
         ...(rollback === true ? rbac.rollback : []),
@@ -128,11 +131,16 @@ export const operatorObjects = ({
       ],
     }),
     ...roleWithBinding({
-      ...{ kind: 'ClusterRole', name: `${OPERATOR}-${namespace}`, account },
+      kind: 'ClusterRole',
+      name: `${OPERATOR}-${namespace}`,
+      account,
       grants: granted('cluster'),
     }),
     ...roleWithBinding({
-      ...{ kind: 'Role', name: `${OPERATOR}-own`, namespace, account },
+      kind: 'Role',
+      name: `${OPERATOR}-own`,
+      namespace,
+      account,
       grants: [...granted('own'), ...rbac.checkpoint],
     }),
   ];

@@ -42,10 +42,14 @@ export const scriptedRequests = (
     });
     const steps = statements.map((text, at) => ({
       ...timed(5 * at, 5 * at + 2),
-      ...{ spanId: randomBytes(8).toString('hex'), parentSpanId: root, kind: 3 },
+      spanId: randomBytes(8).toString('hex'),
+      parentSpanId: root,
+      kind: 3,
       name: text === 'connect' ? 'pg-pool.connect' : text === '' ? 'shop' : 'pg.query',
       attributes: attributesOf({
-        ...{ 'db.system': 'postgresql', 'db.name': 'shop', 'server.address': 'db' },
+        'db.system': 'postgresql',
+        'db.name': 'shop',
+        'server.address': 'db',
         ...(text !== 'connect' && { 'db.statement': text }),
       }),
     }));

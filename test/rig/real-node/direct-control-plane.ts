@@ -22,7 +22,10 @@ export const directControlPlane = async (
     keyFile: join(pki.folder, 'admin.key'),
   };
   const kubeconfigPath = await writeKubeconfig(join(dir, 'admin-direct.kubeconfig'), {
-    ...{ server, caFile, credentials, name },
+    server,
+    caFile,
+    credentials,
+    name,
   });
   const connections = new Map<string, Promise<Connection>>();
   const connectionOf = (path: string): Promise<Connection> => {
@@ -38,7 +41,10 @@ export const directControlPlane = async (
   const text = await readFile(kubeconfigPath, 'utf8');
   return {
     ...controlPlane,
-    ...{ server, serverInside: server, kubeconfigPath, request },
+    server,
+    serverInside: server,
+    kubeconfigPath,
+    request,
     adminKubeconfig: () => text,
     kubeconfigFor: (identity) =>
       issueKubeconfig(identity, { site: { dir, name, pki }, server, request }),

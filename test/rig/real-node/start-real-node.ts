@@ -281,7 +281,12 @@ export const startRealNode = async (options: RealNodeOptions = {}): Promise<Real
   );
   const { plan, scratch } = run;
   const site: NodeSite = {
-    ...{ name, nodeName, plan, scratch, namespaces, binaries },
+    name,
+    nodeName,
+    plan,
+    scratch,
+    namespaces,
+    binaries,
     dnsIp: dnsAddress(plan, options),
     run: (argv, execOptions = {}) => runInside(namespaces, argv, execOptions),
   };
@@ -332,9 +337,15 @@ const clusterOf = (
   };
   return {
     ...controlPlane,
-    ...{ nodeName, nodeIp: plan.nodeIp, hostIp: plan.hostIp, dnsIp: site.dnsIp },
-    ...{ slot: plan.slot, serviceCidr: plan.serviceCidr, podCidr: plan.podCidr },
-    ...{ namespacePid: namespaces.pid, netnsName: namespaces.netns },
+    nodeName,
+    nodeIp: plan.nodeIp,
+    hostIp: plan.hostIp,
+    dnsIp: site.dnsIp,
+    slot: plan.slot,
+    serviceCidr: plan.serviceCidr,
+    podCidr: plan.podCidr,
+    namespacePid: namespaces.pid,
+    netnsName: namespaces.netns,
     timings: { ...controlPlane.timings, ...times },
     component: (name) =>
       components.find((component) => component.name === name) ??

@@ -19,7 +19,9 @@ export const scrapedImage = async (): Promise<string> =>
 export const scrapedObjects = (namespace: string, name: string, replicas?: number) => {
   const [metadata, labels] = [{ namespace, name }, { app: name }];
   const container = {
-    ...{ name: 'web', image: IMAGE, imagePullPolicy: 'Never' },
+    name: 'web',
+    image: IMAGE,
+    imagePullPolicy: 'Never',
     resources: { requests: { cpu: '10m' }, limits: { cpu: '500m', memory: '192Mi' } },
     readinessProbe: { tcpSocket: { port: POD.port }, periodSeconds: 1, failureThreshold: 30 },
   };
@@ -27,11 +29,15 @@ export const scrapedObjects = (namespace: string, name: string, replicas?: numbe
   const template = { metadata: { labels }, spec: pod };
   return [
     {
-      ...{ apiVersion: 'apps/v1', kind: 'Deployment', metadata },
+      apiVersion: 'apps/v1',
+      kind: 'Deployment',
+      metadata,
       spec: { replicas, selector: { matchLabels: labels }, template },
     },
     {
-      ...{ apiVersion: 'v1', kind: 'Service', metadata },
+      apiVersion: 'v1',
+      kind: 'Service',
+      metadata,
       spec: { selector: labels, ports: [{ port: POD.port }] },
     },
   ];

@@ -28,11 +28,15 @@ interface Workload {
 }
 
 const containerOf = ({ namespace, name, endpoint, startSeconds }: Workload) => ({
-  ...{ name: 'web', image: SURGE_IMAGE, imagePullPolicy: 'Never' },
+  name: 'web',
+  image: SURGE_IMAGE,
+  imagePullPolicy: 'Never',
   resources: { requests: { cpu: `${REQUEST_MILLI_CPU}m` } },
   readinessProbe: {
     tcpSocket: { port: POD.port },
-    ...{ initialDelaySeconds: startSeconds, periodSeconds: 1, failureThreshold: 30 },
+    initialDelaySeconds: startSeconds,
+    periodSeconds: 1,
+    failureThreshold: 30,
   },
   env: [
     { name: 'POD_NAME', valueFrom: { fieldRef: { fieldPath: 'metadata.name' } } },
@@ -52,21 +56,28 @@ export const surgeObjects = (workload: Workload): readonly unknown[] => {
   const target = { type: 'Utilization', averageUtilization: 70 };
   return [
     {
-      ...{ apiVersion: 'apps/v1', kind: 'Deployment', metadata },
+      apiVersion: 'apps/v1',
+      kind: 'Deployment',
+      metadata,
       spec: {
         selector: { matchLabels: labels },
         template: { metadata: { labels }, spec: { containers: [containerOf(workload)] } },
       },
     },
     {
-      ...{ apiVersion: 'v1', kind: 'Service', metadata },
+      apiVersion: 'v1',
+      kind: 'Service',
+      metadata,
       spec: { selector: labels, ports: [{ port: POD.port }] },
     },
     {
-      ...{ apiVersion: 'autoscaling/v2', kind: 'HorizontalPodAutoscaler', metadata },
+      apiVersion: 'autoscaling/v2',
+      kind: 'HorizontalPodAutoscaler',
+      metadata,
       spec: {
         scaleTargetRef: { apiVersion: 'apps/v1', kind: 'Deployment', name },
-        ...{ minReplicas: 1, maxReplicas: 10 },
+        minReplicas: 1,
+        maxReplicas: 10,
         metrics: [{ type: 'Resource', resource: { name: 'cpu', target } }],
       },
     },

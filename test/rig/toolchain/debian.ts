@@ -114,7 +114,9 @@ export const ensureDebianPackages = async (
   const install = () =>
     apt(
       `installing Debian packages ${missing.join(', ')}`,
-      ...['install', '--no-install-recommends', ...missing],
+      'install',
+      '--no-install-recommends',
+      ...missing,
     );
   let result = await install();
   if (result.code !== 0) {

@@ -18,7 +18,8 @@ export const goEnvironment = (cgo: boolean): NodeJS.ProcessEnv => {
   const { GOOS: _os, GOARCH: _arch, GOFLAGS: _flags, ...rest } = process.env;
   return {
     // By its default the compiler spends a fifth of its time on its own garbage. The limit is soft, and of each process.
-    ...{ GOGC: '400', GOMEMLIMIT: '2GiB' },
+    GOGC: '400',
+    GOMEMLIMIT: '2GiB',
     ...rest,
     CGO_ENABLED: cgo ? '1' : '0',
     GOFLAGS: '-mod=readonly -buildvcs=false',

@@ -95,9 +95,13 @@ class Pass {
     const { metadata, spec } = this.#deployment;
     const labels = { ...spec.template.metadata.labels, [HASH]: this.#hash };
     const set = {
-      ...{ apiVersion: 'apps/v1', kind: 'ReplicaSet', status: { replicas: 0 } },
+      apiVersion: 'apps/v1',
+      kind: 'ReplicaSet',
+      status: { replicas: 0 },
       metadata: {
-        ...{ name: `${metadata.name}-${this.#hash}`, namespace: metadata.namespace ?? '', labels },
+        name: `${metadata.name}-${this.#hash}`,
+        namespace: metadata.namespace ?? '',
+        labels,
         annotations: { [REVISION]: String(revision) },
         ownerReferences: ownedBy(this.#deployment),
       },
@@ -168,12 +172,14 @@ class Pass {
       const counts = Object.entries({
         replicas: sum(this.#sets, (set) => set.status?.replicas),
         updatedReplicas: this.#current?.status?.replicas ?? 0,
-        ...{ readyReplicas: ready, availableReplicas: ready },
+        readyReplicas: ready,
+        availableReplicas: ready,
         unavailableReplicas: sum(this.#sets, wanted) - ready,
       }).filter(([, count]) => count > 0);
       next.status = {
         observedGeneration: next.metadata.generation,
-        ...{ ...Object.fromEntries(counts), conditions: before.conditions },
+        ...Object.fromEntries(counts),
+        conditions: before.conditions,
       };
       const [status, reason] =
         ready >= next.spec.replicas - boundsOf(next).unavailable
@@ -197,7 +203,9 @@ export const isOverdue = (deployment: ModelObject, nowMs: number): boolean => {
 /** The new reason of the condition Progressing; `null`: it stays as it is. */
 const progressOf = (deployment: ModelObject, before: Json, nowMs: number): string | null => {
   const figures = ({ replicas = 0, updatedReplicas = 0, availableReplicas = 0 }: Json) => ({
-    ...{ old: replicas - updatedReplicas, updated: updatedReplicas, ready: availableReplicas },
+    old: replicas - updatedReplicas,
+    updated: updatedReplicas,
+    ready: availableReplicas,
   });
   const [was, is] = [figures(before), figures(deployment.status)];
   const wasComplete = conditionOf(deployment, 'Progressing')?.reason === 'NewReplicaSetAvailable';

@@ -216,13 +216,17 @@ export class RunningPod<Program extends Startup = Startup> {
     set('ContainersReady', ready, 'ContainersNotReady');
     Object.assign(pod.status, {
       phase: this.process === null && this.#terminated === undefined ? 'Pending' : 'Running',
-      ...{ podIP: this.ip, podIPs: [{ ip: this.ip }], startTime: timestamp(this.#scheduledMs) },
+      podIP: this.ip,
+      podIPs: [{ ip: this.ip }],
+      startTime: timestamp(this.#scheduledMs),
       containerStatuses: [
         { name, image, ready, started, restartCount: this.restarts, ...this.#containerState() },
       ],
       initContainerStatuses: init && [
         {
-          ...{ name: init.name, image: init.image, restartCount: 0 },
+          name: init.name,
+          image: init.image,
+          restartCount: 0,
           ready: isInitialized,
           state: this.#initState(),
         },

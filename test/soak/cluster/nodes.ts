@@ -85,7 +85,9 @@ export class Nodes {
       'topology.kubernetes.io/zone': `zone-${index % 3}`,
     };
     this.#api.server.put(NODES, {
-      ...{ apiVersion: 'v1', kind: 'Node', metadata: { name, labels } },
+      apiVersion: 'v1',
+      kind: 'Node',
+      metadata: { name, labels },
       status: { allocatable: { cpu: `${millicores}m`, memory: '64Gi', pods: '110' } },
     });
     this.#change(name, {});
@@ -135,8 +137,13 @@ export class Nodes {
       const { name, namespace = '', deletionTimestamp } = object.metadata;
       if (deletionTimestamp !== undefined) continue;
       this.#api.server.handle('kubectl', {
-        ...{ ...PODS, version: 'v1', namespace, name },
-        ...{ verb: 'create', subresource: 'eviction', body: {} },
+        ...PODS,
+        version: 'v1',
+        namespace,
+        name,
+        verb: 'create',
+        subresource: 'eviction',
+        body: {},
       });
     }
   }

@@ -42,7 +42,10 @@ export const syncReplicaSet = ({ server, clock }: Api, set: ModelObject, serial:
     const { metadata, spec } = set.spec.template;
     const own = { name: `${name}-${suffixOf(`${name}${serial()}`, 5)}`, namespace };
     server.put(PODS, {
-      ...{ apiVersion: 'v1', kind: 'Pod', spec, status: { phase: 'Pending' } },
+      apiVersion: 'v1',
+      kind: 'Pod',
+      spec,
+      status: { phase: 'Pending' },
       metadata: { ...metadata, ...own, generateName: `${name}-`, ownerReferences: ownedBy(set) },
     });
   }
@@ -52,7 +55,8 @@ export const syncReplicaSet = ({ server, clock }: Api, set: ModelObject, serial:
   const pods = active();
   const ready = pods.filter(isReady).length;
   const status = {
-    ...{ replicas: pods.length, observedGeneration: generation },
+    replicas: pods.length,
+    observedGeneration: generation,
     ...(ready > 0 && { readyReplicas: ready, availableReplicas: ready }),
   };
   if (JSON.stringify(status) === JSON.stringify(set.status)) return;
@@ -68,7 +72,10 @@ export const syncBudget = ({ server }: Api, { metadata, spec }: ModelObject): vo
       .filter((pod) => isActive(pod) && isReady(pod)).length;
     const desiredHealthy = Math.max(0, spec.replicas - budget.spec.maxUnavailable);
     budget.status = {
-      ...{ observedGeneration: 1, expectedPods: spec.replicas, currentHealthy, desiredHealthy },
+      observedGeneration: 1,
+      expectedPods: spec.replicas,
+      currentHealthy,
+      desiredHealthy,
       disruptionsAllowed: Math.max(0, currentHealthy - desiredHealthy),
     };
   });

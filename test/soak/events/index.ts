@@ -19,28 +19,30 @@ import {
 /** Everything that can happen in a short episode. */
 export const EVENT_KINDS: readonly EventKind[] = [
   // Ordinary
-  ...[soundRelease, rolloutRestart, rolloutUndo, drain, nodeLoss, hpaStep, trafficPeak],
-  ...[
-    cacheFills,
-    heapGrows,
-    harmlessChange,
-    telemetryAway,
-    operatorRestart,
-    namesake,
-    forgedSeries,
-  ],
+  soundRelease,
+  rolloutRestart,
+  rolloutUndo,
+  drain,
+  nodeLoss,
+  hpaStep,
+  trafficPeak,
+  cacheFills,
+  heapGrows,
+  harmlessChange,
+  telemetryAway,
+  operatorRestart,
+  namesake,
+  forgedSeries,
   // Faults
-  ...[
-    badRelease,
-    badFlag,
-    badConfig,
-    dependencyFault,
-    badNode,
-    frozenPod,
-    leak,
-    leakEverywhere,
-    overload,
-  ],
+  badRelease,
+  badFlag,
+  badConfig,
+  dependencyFault,
+  badNode,
+  frozenPod,
+  leak,
+  leakEverywhere,
+  overload,
 ];
 
 /** @throws when a stored episode names a kind that does not exist */

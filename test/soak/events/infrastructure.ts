@@ -20,20 +20,29 @@ const disrupt = (how: 'lose' | 'drain') => (world: World, event: Event) => {
 };
 
 export const nodeLoss: EventKind = {
-  ...{ ...ON_A_NODE, name: 'node-loss', weight: 3.5, variants: [''] },
+  ...ON_A_NODE,
+  name: 'node-loss',
+  weight: 3.5,
+  variants: [''],
   draw: (dice) => ({ forS: dice.pick([90, 200, 480]) }),
   happen: disrupt('lose'),
 };
 
 export const drain: EventKind = {
-  ...{ ...ON_A_NODE, name: 'drain', weight: 1.5, variants: [''] },
+  ...ON_A_NODE,
+  name: 'drain',
+  weight: 1.5,
+  variants: [''],
   draw: (dice) => ({ forS: dice.whole(90, 240) }),
   happen: disrupt('drain'),
 };
 
 /** The node stays Ready, but its pods are slow or fail. */
 export const badNode: EventKind = {
-  ...{ ...ON_A_NODE, name: 'bad-node', weight: 2, variants: ['errors', 'latency'] },
+  ...ON_A_NODE,
+  name: 'bad-node',
+  weight: 2,
+  variants: ['errors', 'latency'],
   isUnseenFault: () => true,
   draw: (dice, variant) => ({
     forS: dice.whole(180, 480),
@@ -51,7 +60,10 @@ export const badNode: EventKind = {
 
 /** An autoscaler adds replicas or removes one. */
 export const hpaStep: EventKind = {
-  ...{ name: 'hpa-step', weight: 2, changes: 'pods', variants: ['up', 'down'] },
+  name: 'hpa-step',
+  weight: 2,
+  changes: 'pods',
+  variants: ['up', 'down'],
   draw: (dice, variant) => ({ forS: 40, size: variant === 'up' ? dice.whole(1, 3) : -1 }),
   happen: ({ cluster }, { service, size }) => {
     const replicas = Math.max(1, cluster.deployment(service).spec.replicas + size);
@@ -61,7 +73,10 @@ export const hpaStep: EventKind = {
 
 /** One process stops answering, until it is restarted or the time is over. */
 export const frozenPod: EventKind = {
-  ...{ name: 'frozen-pod', weight: 1, changes: 'pods', variants: [''] },
+  name: 'frozen-pod',
+  weight: 1,
+  changes: 'pods',
+  variants: [''],
   isUnseenFault: () => true,
   draw: (dice) => ({ forS: dice.whole(120, 480) }),
   happen: (world, { service, atS, forS }) => {

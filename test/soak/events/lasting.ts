@@ -12,7 +12,10 @@ const releaseFix = (world: World, { service, atS, forS }: Event): void =>
 
 /** Every process leaks until its team releases a fix. `size` is the seconds from a start to the limit. */
 export const lastingLeak: EventKind = {
-  ...{ name: 'leak-for-hours', weight: 2, changes: 'memory', variants: SHAPES },
+  name: 'leak-for-hours',
+  weight: 2,
+  changes: 'memory',
+  variants: SHAPES,
   draw: (dice) => ({ size: Math.round(dice.scale(600, 2_700)), forS: dice.whole(1, 20) * HOUR_S }),
   happen: (world, event, index) => {
     growAll(world, event.service, leakOf(world, event, index), event.forS);
@@ -22,7 +25,10 @@ export const lastingLeak: EventKind = {
 
 /** Every process exits `size` seconds after its start, until a release fixes that or the reason goes away. */
 export const lastingCrash: EventKind = {
-  ...{ name: 'crash-for-hours', weight: 1, changes: 'pods', variants: ['fixed', 'passes'] },
+  name: 'crash-for-hours',
+  weight: 1,
+  changes: 'pods',
+  variants: ['fixed', 'passes'],
   draw: (dice) => ({ size: dice.pick([1, 3]), forS: dice.whole(1, 20) * HOUR_S }),
   happen: (world, event) => {
     world.during(world.live(event.service).crashes, { afterS: event.size }, event.forS);

@@ -23,7 +23,9 @@ export const drawLeakS = (dice: Dice): number => Math.round(dice.scale(450, 1_10
 
 /** The leak of an event whose `size` is the seconds to the limit, and whose variant is the shape. */
 export const leakOf = (world: World, { service, variant, size }: Event, event: number): Growth => ({
-  ...{ event, shape: variant as Growth['shape'], upTo: Infinity },
+  event,
+  shape: variant as Growth['shape'],
+  upTo: Infinity,
   perS: (1 - world.live(service).spec.usualMemory) / size,
 });
 
@@ -51,12 +53,10 @@ const fill = (
 
 /** `size` is the share of the limit at which the cache is full. */
 export const cacheFills: EventKind = {
-  ...{
-    name: 'cache-fills',
-    weight: 2.4,
-    changes: 'memory',
-    variants: ['with-room', 'almost-to-the-limit'],
-  },
+  name: 'cache-fills',
+  weight: 2.4,
+  changes: 'memory',
+  variants: ['with-room', 'almost-to-the-limit'],
   draw: (dice, variant) => ({
     size: variant === 'with-room' ? dice.between(0.5, 0.75) : dice.between(0.8, 0.94),
     forS: dice.whole(300, 800),
@@ -66,7 +66,10 @@ export const cacheFills: EventKind = {
 };
 
 export const heapGrows: EventKind = {
-  ...{ name: 'heap-grows', weight: 3, changes: 'memory', variants: ['linear', 'sawtooth'] },
+  name: 'heap-grows',
+  weight: 3,
+  changes: 'memory',
+  variants: ['linear', 'sawtooth'],
   draw: (dice, _, service) => {
     const by = dice.pick(CEILINGS);
     const share = by === 'GOMEMLIMIT' ? dice.between(0.8, 0.92) : dice.between(0.7, 0.85);
@@ -78,7 +81,11 @@ export const heapGrows: EventKind = {
 
 /** One process begins to leak. */
 export const leak: EventKind = {
-  ...{ name: 'leak', weight: 22, nearWeight: 3, changes: 'memory', variants: SHAPES },
+  name: 'leak',
+  weight: 22,
+  nearWeight: 3,
+  changes: 'memory',
+  variants: SHAPES,
   draw: (dice) => {
     const size = drawLeakS(dice);
     return { size, forS: size };
@@ -91,7 +98,11 @@ export const leak: EventKind = {
 
 /** Every process leaks, and so do their replacements. */
 export const leakEverywhere: EventKind = {
-  ...{ name: 'leak-in-all-pods', weight: 8, nearWeight: 1.5, changes: 'memory', variants: SHAPES },
+  name: 'leak-in-all-pods',
+  weight: 8,
+  nearWeight: 1.5,
+  changes: 'memory',
+  variants: SHAPES,
   draw: (dice) => {
     const size = dice.whole(480, 720);
     return { size, forS: 2 * size };

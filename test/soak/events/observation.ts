@@ -8,7 +8,10 @@ import { type EventKind, everyService } from './event-kind.ts';
 const TAKEOVER_S = 18;
 
 export const telemetryAway: EventKind = {
-  ...{ name: 'telemetry-away', weight: 2.2, changes: 'sight', touches: everyService },
+  name: 'telemetry-away',
+  weight: 2.2,
+  changes: 'sight',
+  touches: everyService,
   variants: ['collector', 'prometheus'],
   draw: (dice) => ({ forS: dice.whole(30, 240) }),
   happen: (world, { variant, forS }) =>
@@ -16,7 +19,10 @@ export const telemetryAway: EventKind = {
 };
 
 export const operatorRestart: EventKind = {
-  ...{ name: 'operator-restart', weight: 2.2, changes: 'sight', touches: everyService },
+  name: 'operator-restart',
+  weight: 2.2,
+  changes: 'sight',
+  touches: everyService,
   variants: ['with-baselines', 'without-baselines'],
   draw: () => ({ forS: TAKEOVER_S }),
   happen: (world, { variant, forS }) => {
@@ -27,7 +33,9 @@ export const operatorRestart: EventKind = {
 };
 
 const behindIngress = (dice: Dice, { rps }: Service): Partial<Service> => ({
-  ...{ telemetry: 'ingress', protocol: 'http', rps: rps >= 1 ? rps : dice.scale(1, 4) },
+  telemetry: 'ingress',
+  protocol: 'http',
+  rps: rps >= 1 ? rps : dice.scale(1, 4),
 });
 
 /** Series that are not about this service are there from the start, and show errors from the event on. */
@@ -42,7 +50,10 @@ const FOREIGN = {
 
 /** Staging shares the Prometheus, and fails. `matched`: the operator is told which label selects its cluster. */
 export const namesake: EventKind = {
-  ...{ ...FOREIGN, name: 'namesake', weight: 2.5, variants: ['unmatched', 'unmatched', 'matched'] },
+  ...FOREIGN,
+  name: 'namesake',
+  weight: 2.5,
+  variants: ['unmatched', 'unmatched', 'matched'],
   draw: (dice, _, service) => ({
     forS: dice.whole(240, 480),
     needs: dice.chance(0.7)
@@ -53,6 +64,9 @@ export const namesake: EventKind = {
 
 /** A pod of another namespace exposes a series that names the Service. */
 export const forgedSeries: EventKind = {
-  ...{ ...FOREIGN, name: 'forged-series', weight: 2, variants: [''] },
+  ...FOREIGN,
+  name: 'forged-series',
+  weight: 2,
+  variants: [''],
   draw: (dice, _, service) => ({ forS: dice.whole(240, 480), needs: behindIngress(dice, service) }),
 };

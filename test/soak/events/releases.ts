@@ -36,7 +36,10 @@ const SOUND: Readonly<Record<string, (seconds: number) => Release>> = {
 };
 
 export const soundRelease: EventKind = {
-  ...{ name: 'sound-release', weight: 60, nearWeight: 6, changes: 'template' },
+  name: 'sound-release',
+  weight: 60,
+  nearWeight: 6,
+  changes: 'template',
   variants: ['quick', 'quick', 'quick', ...Object.keys(SOUND)],
   draw: (dice, variant) => {
     if (variant === 'quick') return { forS: 240 };
@@ -76,20 +79,20 @@ const BAD: Readonly<Record<string, (world: World, event: Event, index: number) =
 
 /** After `forS` its team releases a fix, unless it was rolled back or replaced. */
 export const badRelease: EventKind = {
-  ...{
-    name: 'bad-release',
-    weight: 110,
-    nearWeight: 10,
-    changes: 'template',
-    variants: ['errors', ...Object.keys(BAD)],
-  },
+  name: 'bad-release',
+  weight: 110,
+  nearWeight: 10,
+  changes: 'template',
+  variants: ['errors', ...Object.keys(BAD)],
   draw: (dice, variant, { backend, calls }) => {
     if (variant === 'leak') {
       const size = drawLeakS(dice);
       return { size, forS: size + 180 };
     }
     const sizes: Record<string, number> = {
-      ...{ errors: dice.scale(0.15, 1), latency: dice.scale(10, 40), crash: dice.pick([1, 1, 3]) },
+      errors: dice.scale(0.15, 1),
+      latency: dice.scale(10, 40),
+      crash: dice.pick([1, 1, 3]),
     };
     const isAlone = variant === 'wrong-address' && backend === null && calls.length === 0;
     return {
@@ -108,7 +111,10 @@ export const badRelease: EventKind = {
 };
 
 export const rolloutRestart: EventKind = {
-  ...{ name: 'rollout-restart', weight: 1.5, changes: 'template', variants: [''] },
+  name: 'rollout-restart',
+  weight: 1.5,
+  changes: 'template',
+  variants: [''],
   draw: () => ({ forS: 180 }),
   happen: ({ cluster, clock }, { service }) => {
     const { metadata, spec } = cluster.deployment(service).spec.template;
@@ -123,7 +129,10 @@ export const rolloutRestart: EventKind = {
 
 /** A person goes back to the newest earlier revision that is sound. */
 export const rolloutUndo: EventKind = {
-  ...{ name: 'rollout-undo', weight: 1.5, changes: 'template', variants: [''] },
+  name: 'rollout-undo',
+  weight: 1.5,
+  changes: 'template',
+  variants: [''],
   draw: () => ({ forS: 180 }),
   happen: (world, { service }) => {
     const { cluster } = world;

@@ -25,7 +25,8 @@ const entriesOf = (episode: Episode, { service }: Event): readonly string[] =>
     .map(({ name }) => name);
 
 const LOAD = {
-  ...{ changes: 'requests', variants: [''] },
+  changes: 'requests',
+  variants: [''],
   touches: (episode, event) =>
     entriesOf(episode, event).flatMap((name) => withDependencies(episode, name)),
   happen: (world, event) => {
@@ -35,12 +36,16 @@ const LOAD = {
 } satisfies Partial<EventKind>;
 
 export const trafficPeak: EventKind = {
-  ...{ ...LOAD, name: 'traffic-peak', weight: 1.5 },
+  ...LOAD,
+  name: 'traffic-peak',
+  weight: 1.5,
   draw: (dice) => ({ size: dice.between(1.5, 3), forS: dice.whole(90, 300) }),
 };
 
 export const overload: EventKind = {
-  ...{ ...LOAD, name: 'overload', weight: 1.2 },
+  ...LOAD,
+  name: 'overload',
+  weight: 1.2,
   draw: (dice) => ({ size: dice.between(7, 10), forS: dice.whole(90, 240) }),
 };
 
@@ -63,7 +68,10 @@ const editConfig = ({ cluster, clock, nowS }: World, { service }: Event): void =
   );
 
 export const harmlessChange: EventKind = {
-  ...{ name: 'harmless-change', weight: 2, changes: 'requests', variants: ['flag', 'config-map'] },
+  name: 'harmless-change',
+  weight: 2,
+  changes: 'requests',
+  variants: ['flag', 'config-map'],
   draw: () => ({}),
   happen: (world, event) => (event.variant === 'flag' ? flipFlag : editConfig)(world, event),
 };
@@ -87,22 +95,25 @@ const harmBy = (change: typeof flipFlag, delayS: number) => (world: World, event
 };
 
 export const badFlag: EventKind = {
-  ...{
-    name: 'bad-flag',
-    weight: 7,
-    changes: 'requests',
-    variants: ['errors', 'address', 'latency'],
-  },
+  name: 'bad-flag',
+  weight: 7,
+  changes: 'requests',
+  variants: ['errors', 'address', 'latency'],
   isUnseenFault: (episode, event) => {
     const service = serviceOf(episode, event.service);
     return !isTraced(service) || service.flags === 'unreported';
   },
-  ...{ draw: drawDefect, happen: harmBy(flipFlag, 0) },
+  draw: drawDefect,
+  happen: harmBy(flipFlag, 0),
 };
 
 export const badConfig: EventKind = {
-  ...{ name: 'bad-config-map', weight: 2.2, changes: 'requests', variants: ['errors', 'address'] },
-  ...{ draw: drawDefect, happen: harmBy(editConfig, CONFIG_DELAY_S) },
+  name: 'bad-config-map',
+  weight: 2.2,
+  changes: 'requests',
+  variants: ['errors', 'address'],
+  draw: drawDefect,
+  happen: harmBy(editConfig, CONFIG_DELAY_S),
 };
 
 const usersOf = (episode: Episode, { service }: Event): readonly Service[] =>
@@ -110,12 +121,16 @@ const usersOf = (episode: Episode, { service }: Event): readonly Service[] =>
 
 /** The database or the outside API of the service fails for all who use it. `size` is the added delay in ms. */
 export const dependencyFault: EventKind = {
-  ...{ name: 'dependency', weight: 3, changes: 'requests', variants: ['down', 'slow', 'frozen'] },
+  name: 'dependency',
+  weight: 3,
+  changes: 'requests',
+  variants: ['down', 'slow', 'frozen'],
   touches: (episode, event) => usersOf(episode, event).map(({ name }) => name),
   // Only a second user with spans shows that the fault is not in the caller.
   isUnseenFault: (episode, event) => usersOf(episode, event).filter(isTraced).length < 2,
   draw: (dice, variant, { backend }) => ({
-    ...{ forS: dice.whole(120, 420), size: variant === 'slow' ? dice.scale(200, 900) : 0 },
+    forS: dice.whole(120, 420),
+    size: variant === 'slow' ? dice.scale(200, 900) : 0,
     needs: { backend: backend ?? 'postgres' },
   }),
   happen: (world, { service, variant: how, size, forS }) =>

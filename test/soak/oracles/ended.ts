@@ -23,7 +23,11 @@ const RESTART_S = 150;
 
 /** Faults that hurt for as long as they last, whichever pods there are. */
 const STEADY = new Set([
-  ...['bad-release', 'bad-flag', 'bad-config-map', 'dependency', 'crash-for-hours'],
+  'bad-release',
+  'bad-flag',
+  'bad-config-map',
+  'dependency',
+  'crash-for-hours',
 ]);
 
 type Rule = (run: Run, history: History, resolution: Version<Incident>) => string | null;

@@ -39,7 +39,9 @@ const problemOf = ({ faults }: Run, event: Scheduled): Problem => {
   const ends = [...leaks, ...badPods].map(({ untilS }) => untilS);
   const plannedS = event.changes === 'memory' && ends.length === 0 ? Infinity : event.untilS;
   return {
-    ...{ event, isLeak: leaks.length > 0, fromS: event.atS },
+    event,
+    isLeak: leaks.length > 0,
+    fromS: event.atS,
     untilS: ends.length > 0 ? Math.max(...ends) : plannedS,
   };
 };

@@ -48,10 +48,16 @@ export const scheduleOf = async (episode: Episode): Promise<readonly Scheduled[]
     const { changes, touches } = kindOf(event);
     const recoveryS = changes === 'node' ? RECOVERY_S : 0;
     return {
-      ...{ ...event, index, changes, spec: serviceOf(episode, event.service) },
+      ...event,
+      index,
+      changes,
+      spec: serviceOf(episode, event.service),
       touches: touches?.(episode, event) ?? [event.service],
       untilS: changes === 'template' ? Infinity : event.atS + event.forS + recoveryS,
-      ...{ firstServesS: Infinity, oldGoneS: Infinity, replacedS: Infinity, killS: Infinity },
+      firstServesS: Infinity,
+      oldGoneS: Infinity,
+      replacedS: Infinity,
+      killS: Infinity,
     };
   });
   const world = new World(episode);

@@ -67,20 +67,15 @@ export class Collector {
     const resource = cached(this.#resources, pod, () => {
       const { name } = this.#world.serviceOf(pod).spec;
       const attributes = {
-        ...{
-          'service.name': name,
-          'service.version': pod.object.spec.containers[0].image.split(':')[1],
-        },
-        ...{
-          'service.instance.id': pod.object.metadata.uid,
-          'k8s.pod.uid': pod.object.metadata.uid,
-        },
-        ...{
-          'k8s.namespace.name': NAMESPACE,
-          'k8s.pod.name': pod.name,
-          'k8s.container.name': CONTAINER,
-        },
-        ...{ 'k8s.deployment.name': name, 'k8s.node.name': pod.nodeName ?? '' },
+        'service.name': name,
+        'service.version': pod.object.spec.containers[0].image.split(':')[1],
+        'service.instance.id': pod.object.metadata.uid,
+        'k8s.pod.uid': pod.object.metadata.uid,
+        'k8s.namespace.name': NAMESPACE,
+        'k8s.pod.name': pod.name,
+        'k8s.container.name': CONTAINER,
+        'k8s.deployment.name': name,
+        'k8s.node.name': pod.nodeName ?? '',
       };
       return new Writer().attributes(1, attributes).take();
     });

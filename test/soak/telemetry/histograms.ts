@@ -14,7 +14,11 @@ export const ROUTES = ['/items/{id}', '/items', '/search', '/summary'];
 
 /** The HTTP status of each outcome, from a server or from a proxy. */
 export const STATUS: Readonly<Record<Outcome, number>> = {
-  ...{ ok: 200, error: 500, overloaded: 503, refused: 502, timeout: 504 },
+  ok: 200,
+  error: 500,
+  overloaded: 503,
+  refused: 502,
+  timeout: 504,
 };
 
 /** One series. Its buckets are not cumulative, and the last one has no upper bound. */

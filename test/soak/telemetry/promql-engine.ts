@@ -129,7 +129,11 @@ const binary = (storage: Storage, { name, args: [a, b], grouping }: Call): Query
 };
 
 const FUNCTIONS: Readonly<Record<string, (storage: Storage, call: Call) => Query>> = {
-  ...{ or: binary, and: binary, unless: binary, '*': binary, '/': binary },
+  or: binary,
+  and: binary,
+  unless: binary,
+  '*': binary,
+  '/': binary,
   timestamp: (storage, { args }) =>
     selecting(storage, args[0], (series, atMs) => series.timestampAt(atMs)),
   increase: (storage, { args }) =>

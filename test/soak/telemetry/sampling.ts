@@ -51,7 +51,8 @@ export class MetricsServer {
         const { bytes, atMs } = workingSet(world, pod);
         return {
           metadata: { name: pod.name, namespace: NAMESPACE },
-          ...{ timestamp: timestamp(atMs), window: '15s' },
+          timestamp: timestamp(atMs),
+          window: '15s',
           containers: [{ name: CONTAINER, usage: { cpu: '20m', memory: `${bytes / 1_024}Ki` } }],
         };
       });

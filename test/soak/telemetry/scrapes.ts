@@ -30,27 +30,28 @@ interface Target {
 }
 
 const appLabels = (service: string, pod: string, ip: string): Labels => ({
-  ...{
-    namespace: NAMESPACE,
-    pod,
-    container: CONTAINER,
-    job: service,
-    service,
-    instance: `${ip}:8080`,
-    method: 'GET',
-  },
+  namespace: NAMESPACE,
+  pod,
+  container: CONTAINER,
+  job: service,
+  service,
+  instance: `${ip}:8080`,
+  method: 'GET',
 });
 
 const ingressLabels = (service: string, pod: string, ip: string): Labels => ({
-  ...{ namespace: 'ingress-nginx', pod, instance: `${ip}:10254`, job: 'controller-metrics' },
-  ...{ service: 'controller-metrics', controller_namespace: 'ingress-nginx', controller_pod: pod },
-  ...{
-    exported_namespace: NAMESPACE,
-    exported_service: service,
-    ingress: service,
-    method: 'GET',
-    path: '/',
-  },
+  namespace: 'ingress-nginx',
+  pod,
+  instance: `${ip}:10254`,
+  job: 'controller-metrics',
+  service: 'controller-metrics',
+  controller_namespace: 'ingress-nginx',
+  controller_pod: pod,
+  exported_namespace: NAMESPACE,
+  exported_service: service,
+  ingress: service,
+  method: 'GET',
+  path: '/',
 });
 
 export class Scrapes {
@@ -88,11 +89,9 @@ export class Scrapes {
     if (spec.telemetry !== 'prometheus' || process === null) return;
     const target = this.#target(process, pod);
     this.#histogram(target, MICROMETER, `${route}${outcome}`, () => ({
-      ...{
-        ...appLabels(spec.name, pod.name, pod.ip),
-        uri: ROUTES[route]!,
-        status: String(STATUS[outcome]),
-      },
+      ...appLabels(spec.name, pod.name, pod.ip),
+      uri: ROUTES[route]!,
+      status: String(STATUS[outcome]),
     })).observe((endMs - startMs) / 1_000);
   }
 
@@ -100,7 +99,8 @@ export class Scrapes {
   entered({ name, telemetry }: Service, ms: number, outcome: Outcome): void {
     if (telemetry !== 'ingress') return;
     this.#histogram(this.#target('ingress'), NGINX, `${name}${outcome}`, () => ({
-      ...{ ...ingressLabels(name, this.#controller, '10.2.0.2'), status: String(STATUS[outcome]) },
+      ...ingressLabels(name, this.#controller, '10.2.0.2'),
+      status: String(STATUS[outcome]),
     })).observe(ms / 1_000);
   }
 
@@ -153,14 +153,13 @@ export class Scrapes {
       if (!pod.process || this.#memory.has(pod.process) || !isScraped(world.serviceOf(pod).spec))
         continue;
       const labels = {
-        ...{
-          ...this.#external,
-          namespace: NAMESPACE,
-          pod: pod.name,
-          container: CONTAINER,
-          job: 'kubelet',
-        },
-        ...{ id: `/kubepods/${pod.name}/${pod.restarts}`, instance: `${pod.nodeName}:10250` },
+        ...this.#external,
+        namespace: NAMESPACE,
+        pod: pod.name,
+        container: CONTAINER,
+        job: 'kubelet',
+        id: `/kubepods/${pod.name}/${pod.restarts}`,
+        instance: `${pod.nodeName}:10250`,
       };
       const names = ['container_memory_working_set_bytes', 'container_memory_rss'];
       this.#memory.set(pod.process, {
@@ -205,18 +204,14 @@ export class Scrapes {
           status,
         };
       return {
-        ...{
-          namespace: UNTRUSTED_NAMESPACE,
-          pod: this.#forger,
-          service: 'proxy',
-          job: 'proxy',
-          ingress: 'proxy',
-        },
-        ...{
-          instance: '10.3.0.2:10254',
-          exported_service: `${name}.${NAMESPACE}.svc.cluster.local`,
-          status,
-        },
+        namespace: UNTRUSTED_NAMESPACE,
+        pod: this.#forger,
+        service: 'proxy',
+        job: 'proxy',
+        ingress: 'proxy',
+        instance: '10.3.0.2:10254',
+        exported_service: `${name}.${NAMESPACE}.svc.cluster.local`,
+        status,
       };
     };
     const source = how === 'forged' ? how : 'staging';

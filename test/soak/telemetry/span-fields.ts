@@ -24,7 +24,9 @@ type Described = readonly [name: string, attributes: Attributes];
 const grpc = (service: string, { route, outcome }: Operation): Described => [
   `shop.${service}/${METHODS[route]}`,
   {
-    ...{ 'rpc.system': 'grpc', 'rpc.service': `shop.${service}`, 'rpc.method': METHODS[route]! },
+    'rpc.system': 'grpc',
+    'rpc.service': `shop.${service}`,
+    'rpc.method': METHODS[route]!,
     'rpc.grpc.status_code': GRPC_CODE[outcome],
   },
 ];

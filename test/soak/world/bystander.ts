@@ -44,11 +44,14 @@ export const addBystander = (server: ModelApiServer, namespace: string, name: st
     metadata: { ...metadata, name },
   });
   const set = server.put(REPLICA_SETS, {
-    ...{ ...workload, kind: 'ReplicaSet' },
+    ...workload,
+    kind: 'ReplicaSet',
     metadata: { ...hashed, name: `${name}-${hash}`, ownerReferences: ownedBy(deployment) },
   });
   return server.put(PODS, {
-    ...{ apiVersion: 'v1', kind: 'Pod', spec: { ...podSpec, nodeName: 'system-node' } },
+    apiVersion: 'v1',
+    kind: 'Pod',
+    spec: { ...podSpec, nodeName: 'system-node' },
     metadata: { ...hashed, name: `${name}-${hash}-x7k2p`, ownerReferences: ownedBy(set) },
     status: {
       phase: 'Running',

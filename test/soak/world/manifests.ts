@@ -34,7 +34,9 @@ const STRATEGIES = {
 
 /** A probe that gives up after so many periods. */
 export const probe = (periodSeconds: number, failureThreshold: number) => ({
-  ...{ httpGet: { path: '/healthz', port: 8080 }, periodSeconds, failureThreshold },
+  httpGet: { path: '/healthz', port: 8080 },
+  periodSeconds,
+  failureThreshold,
 });
 
 const envOf = ({ ceiling, limitMiB }: Service): Json[] => {
@@ -47,7 +49,8 @@ const envOf = ({ ceiling, limitMiB }: Service): Json[] => {
 export const templateOf = (service: Service, version: number): Json => {
   const { name, probes, limitMiB } = service;
   const container = {
-    ...{ name: CONTAINER, image: `registry.example.com/${name}:1.${version}.0` },
+    name: CONTAINER,
+    image: `registry.example.com/${name}:1.${version}.0`,
     env: [{ name: 'LOG_LEVEL', value: 'info' }, ...envOf(service)],
     ports: [{ containerPort: 8080, protocol: 'TCP' }],
     resources: {
@@ -61,7 +64,9 @@ export const templateOf = (service: Service, version: number): Json => {
   return {
     metadata: { labels: { app: name } },
     spec: {
-      ...{ containers: [container], restartPolicy: 'Always', terminationGracePeriodSeconds: 30 },
+      containers: [container],
+      restartPolicy: 'Always',
+      terminationGracePeriodSeconds: 30,
       volumes: [{ name: 'config', configMap: { name: `${name}-config` } }],
     },
   };
@@ -78,7 +83,9 @@ export const install = (
   const labels = { app: name };
   const metadata = { name, namespace: NAMESPACE, labels };
   const config = {
-    ...{ apiVersion: 'v1', kind: 'ConfigMap', data: { 'app.yaml': 'revision: 0' } },
+    apiVersion: 'v1',
+    kind: 'ConfigMap',
+    data: { 'app.yaml': 'revision: 0' },
     metadata: { ...metadata, name: `${name}-config` },
   };
   noteWrite(config, { manager: DEPLOYER, fieldsV1: { 'f:data': {} } }, nowMs);
@@ -100,7 +107,9 @@ export const install = (
   }
   const strategy = STRATEGIES[service.strategy];
   server.put(DEPLOYMENTS, {
-    ...{ apiVersion: 'apps/v1', kind: 'Deployment', metadata },
+    apiVersion: 'apps/v1',
+    kind: 'Deployment',
+    metadata,
     spec: { replicas: 0, selector, strategy, template, progressDeadlineSeconds: 600 },
   });
 };

@@ -90,7 +90,9 @@ describe('restored state', () => {
           policyName: '',
           trigger: '',
         },
-        ...{ detector: 'ErrorRate', params: {}, containers: [`${pod.uid}/app`] },
+        detector: 'ErrorRate',
+        params: {},
+        containers: [`${pod.uid}/app`],
       })),
     );
     engine.tick(NOW_MS);

@@ -25,7 +25,9 @@ const lookAt = (names: readonly string[], cuts: readonly string[], inactive = ''
   };
   const probes = names.map(
     (name): Probe => ({
-      ...{ name, podUid: name, membership: ok(membership) },
+      name,
+      podUid: name,
+      membership: ok(membership),
       view: ok({
         clusterId,
         id: name,

@@ -174,7 +174,10 @@ describe('a fault that an Incident records', () => {
       return request(500 * at, 500 * at + 100, { steps });
     });
     const isOver = watch.recheck!({
-      ...{ classification: 'retry-storm', sinceMs: NOW_MS, summary: '', key: 'POST /bid' },
+      classification: 'retry-storm',
+      sinceMs: NOW_MS,
+      summary: '',
+      key: 'POST /bid',
       measures: { usualAttemptsPerRequest: 1 },
     })!;
     const look: Watch['look'] = (view, nowMs) => {

@@ -5,8 +5,12 @@ import { BY_METRICS, COARSE, type Setting, Watched } from './watched.ts';
 
 const servedBy = ({ engine, pods, nowMs }: Watched, route?: string) =>
   engine.query({
-    ...{ kind: 'served', podUids: [...pods.keys()], besides: null },
-    ...{ sinceMs: nowMs - 300_000, untilMs: nowMs, ...(route !== undefined && { route }) },
+    kind: 'served',
+    podUids: [...pods.keys()],
+    besides: null,
+    sinceMs: nowMs - 300_000,
+    untilMs: nowMs,
+    ...(route !== undefined && { route }),
   }).all;
 
 describe('the rate of a steady ten requests a second', () => {

@@ -11,17 +11,25 @@ const NOW = 1_800_000_000_000;
 
 const detector = (id: string, wantedAttributes?: readonly string[]) =>
   defineDetector({
-    ...{ id, title: id, needs: ['traces'], params: z.object({}), reference: 'none' },
+    id,
+    title: id,
+    needs: ['traces'],
+    params: z.object({}),
+    reference: 'none',
     ...(wantedAttributes !== undefined && { wantedAttributes }),
     bind: () => ({
-      ...{ resolutionMs: 1_000, windowBuckets: 1, analysisIntervalMs: 1_000 },
+      resolutionMs: 1_000,
+      windowBuckets: 1,
+      analysisIntervalMs: 1_000,
       detect: () => [],
     }),
   });
 
 const binding = (name: string) => ({
   trigger: { policyUid: 'p', policyNamespace: 'n', policyName: 'p', trigger: name },
-  ...{ detector: name, params: {}, containers: [] },
+  detector: name,
+  params: {},
+  containers: [],
 });
 
 describe('AnalysisEngine.wantedAttributes', () => {
@@ -60,7 +68,10 @@ describe('Ingest.want', () => {
     });
     const send = () =>
       ingest.accept({
-        ...{ signal: 'traces', contentType: 'protobuf', encoding: '', receivedAtMs: NOW },
+        signal: 'traces',
+        contentType: 'protobuf',
+        encoding: '',
+        receivedAtMs: NOW,
         body: Uint8Array.from(sampleBytes('traces', NOW)).buffer,
       });
     expect(await send()).toEqual({ kind: 'accepted' });

@@ -86,7 +86,11 @@ const triggerOf = (trigger: string) => ({
 });
 
 const seriesOf = (podUid: string, quantity: string, attributes: object = {}): MetricSeries => ({
-  ...{ claim: { podUid }, scope: 'pod', quantity, sender: podUid, instance: '' },
+  claim: { podUid },
+  scope: 'pod',
+  quantity,
+  sender: podUid,
+  instance: '',
   attributes: Object.entries(attributes),
 });
 
@@ -149,8 +153,13 @@ export class Watched {
         workload: this.#setting.workload ?? WORKLOAD,
         container: 'app',
       },
-      ...{ templateHash: 'v1', memoryLimitBytes: null, restartCount: 0, lastTermination: null },
-      ...{ startedAtMs: this.nowMs, podCreatedAtMs: this.nowMs, podReady: true },
+      templateHash: 'v1',
+      memoryLimitBytes: null,
+      restartCount: 0,
+      lastTermination: null,
+      startedAtMs: this.nowMs,
+      podCreatedAtMs: this.nowMs,
+      podReady: true,
       ...this.pods.get(uid),
       ...changes,
     };
@@ -215,17 +224,27 @@ export class Watched {
     const spans = [...requests, ...queries, ...this.#probes(podUid, does)];
     const levels = Object.entries(does.levels ?? {}).map(
       ([quantity, value]): MetricPoint => ({
-        ...{ kind: 'level', timeMs, value },
+        kind: 'level',
+        timeMs,
+        value,
         series: seriesOf(podUid, quantity, does.attributes),
       }),
     );
     const batch: Batch = {
-      ...{ signal: 'metrics', receivedAtMs: timeMs, gauges: [] },
-      ...{ items: spans.length, rejected: 0, rejectionMessage: '' },
+      signal: 'metrics',
+      receivedAtMs: timeMs,
+      gauges: [],
+      items: spans.length,
+      rejected: 0,
+      rejectionMessage: '',
       spans: spanRows(spans.filter(this.#setting.keepsSpan ?? (() => true)), this.#symbols),
       lines: Object.entries(does.logs ?? {}).flatMap(([level, text]) =>
         [0, 1].map((row) => ({
-          ...{ claim: { podUid }, timeMs, level: level as LogLevel, ids: null, row },
+          claim: { podUid },
+          timeMs,
+          level: level as LogLevel,
+          ids: null,
+          row,
           text: () => text,
         })),
       ),
@@ -258,8 +277,13 @@ export class Watched {
     return [1, 2, 3, 4, 5].map((seconds) => {
       this.#ids += 1;
       return {
-        ...{ trace: this.#ids, id: 1, kind: 'server', podUid, name: probe.name },
-        ...{ startMs: this.nowMs - 1_000 * seconds, durationMs: 1 },
+        trace: this.#ids,
+        id: 1,
+        kind: 'server',
+        podUid,
+        name: probe.name,
+        startMs: this.nowMs - 1_000 * seconds,
+        durationMs: 1,
         status: probe.fails ? 'error' : 'unset',
       };
     });
@@ -270,7 +294,11 @@ export class Watched {
       .flatMap((query) => Array.from({ length: query.times ?? 1 }, () => query))
       .map(({ text = '', name = 'query', ms }, at) => ({
         ...request,
-        ...{ id: 2 + at, parent: 1, kind: 'client', peerKind: 'database', name },
+        id: 2 + at,
+        parent: 1,
+        kind: 'client',
+        peerKind: 'database',
+        name,
         durationMs: ms * Math.exp(0.3 * this.#random.normal()),
         statement: text.replace('#', `${request.trace + at}`),
       }));
@@ -293,7 +321,10 @@ export class Watched {
       const sum = seconds.reduce((total, each) => total + each, 0);
       const buckets = bounds && ({ kind: 'explicit', bounds, counts } as const);
       return {
-        ...{ kind: 'distribution', series, fromMs: this.nowMs - everyMs, timeMs: this.nowMs },
+        kind: 'distribution',
+        series,
+        fromMs: this.nowMs - everyMs,
+        timeMs: this.nowMs,
         distribution: { count: of.length, sum, min: null, max: null, buckets },
       };
     };

@@ -13,12 +13,18 @@ describe('the limits of a policy', () => {
   it('go by the cost of an action where the policy says nothing', () => {
     const [costly, free] = [limitsFor(safety(), true), limitsFor(safety(), false)];
     expect(costly).toMatchObject({
-      ...{ maxConcurrent: { value: 1 }, perTarget: { value: '10m' }, perAction: { value: '5m' } },
-      ...{ budgets: { value: [{ max: 5, window: '1h', scope: 'Namespace' }] }, maxInARow: 3 },
+      maxConcurrent: { value: 1 },
+      perTarget: { value: '10m' },
+      perAction: { value: '5m' },
+      budgets: { value: [{ max: 5, window: '1h', scope: 'Namespace' }] },
+      maxInARow: 3,
     });
     expect(free).toMatchObject({
-      ...{ maxConcurrent: { value: 10 }, perTarget: { value: '0s' }, perAction: { value: '0s' } },
-      ...{ budgets: { value: [] }, maxInARow: null },
+      maxConcurrent: { value: 10 },
+      perTarget: { value: '0s' },
+      perAction: { value: '0s' },
+      budgets: { value: [] },
+      maxInARow: null,
     });
     expect([costly, free].map(({ perAction }) => perAction.counts(harmless))).toEqual([
       false,
@@ -36,8 +42,11 @@ describe('the limits of a policy', () => {
     for (const disrupts of [true, false]) {
       const limits = limitsFor(safety(said), disrupts);
       expect(limits).toMatchObject({
-        ...{ maxConcurrent: { value: 2 }, perTarget: { value: '1m' }, perAction: { value: '2m' } },
-        ...{ budgets: { value: [{ name: 'mine', max: 7 }] }, maxInARow: 4 },
+        maxConcurrent: { value: 2 },
+        perTarget: { value: '1m' },
+        perAction: { value: '2m' },
+        budgets: { value: [{ name: 'mine', max: 7 }] },
+        maxInARow: 4,
       });
       expect(limits.budgets.counts(harmless) && limits.budgets.counts(record!)).toBe(true);
     }

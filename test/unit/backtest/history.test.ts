@@ -21,7 +21,12 @@ import {
 const ms = (second: number): number => START_MS + 1_000 * second;
 
 const heard = (name: string, from: number, to: number, uid = '') => ({
-  ...{ namespace: 'shop', name, uid, firstMs: ms(from), lastMs: ms(to), requests: (to - from) / 5 },
+  namespace: 'shop',
+  name,
+  uid,
+  firstMs: ms(from),
+  lastMs: ms(to),
+  requests: (to - from) / 5,
 });
 
 const pastOf = (documents: readonly object[], ...pods: ReturnType<typeof heard>[]) => {
@@ -47,7 +52,9 @@ describe('the past, from one list', () => {
         pod('web-a-33333', 600),
       ),
     ],
-    ...[heard('web-a-11111', 3, 310), heard('web-b-22222', 308, 610), heard('job-1', 0, 9)],
+    heard('web-a-11111', 3, 310),
+    heard('web-b-22222', 308, 610),
+    heard('job-1', 0, 9),
   );
 
   it.each([
@@ -95,7 +102,8 @@ describe('the past, from one list', () => {
   it('has the former template and pod of a StatefulSet', () => {
     const revision = (image: string, second: number, number: number) => ({
       ...object('ControllerRevision', `web-${image}`, second, 'StatefulSet/web'),
-      ...{ revision: number, data: { spec: { template: template(image) } } },
+      revision: number,
+      data: { spec: { template: template(image) } },
     });
     const present = { ...pod('web-0', 305), ...object('Pod', 'web-0', 305, 'StatefulSet/web') };
     const all = [

@@ -11,8 +11,13 @@ const LIVES = livesOf([
 ]);
 
 const heard = (name: string, from: number, to: number, labels = {}, exporter = 'Istio'): Heard => ({
-  ...{ namespace: 'shop', name, uid: '', requests: 10, origins: [{ exporter, labels }] },
-  ...{ firstMs: START_MS + 1_000 * from, lastMs: START_MS + 1_000 * to },
+  namespace: 'shop',
+  name,
+  uid: '',
+  requests: 10,
+  origins: [{ exporter, labels }],
+  firstMs: START_MS + 1_000 * from,
+  lastMs: START_MS + 1_000 * to,
 });
 
 const kept = (pods: readonly Heard[], lives = LIVES) => {

@@ -17,15 +17,14 @@ export const object = (kind: string, name: string, second: number, owner?: strin
   const [ownerKind, uid] = owner?.split('/') ?? [];
   const reference = { apiVersion: 'apps/v1', kind: ownerKind, name: uid, uid, controller: true };
   const metadata = {
-    ...{
-      namespace: 'shop',
-      name,
-      uid: name,
-      labels,
-      generation: 1,
-      resourceVersion: `${1e6 + second}`,
-    },
-    ...{ creationTimestamp: time(second), ownerReferences: owner ? [reference] : [] },
+    namespace: 'shop',
+    name,
+    uid: name,
+    labels,
+    generation: 1,
+    resourceVersion: `${1e6 + second}`,
+    creationTimestamp: time(second),
+    ownerReferences: owner ? [reference] : [],
   };
   return { apiVersion: kind === 'Pod' ? 'v1' : 'apps/v1', kind, metadata };
 };

@@ -72,9 +72,13 @@ const rawOf = (each: Step): object => {
   const { resource, namespace, name, life, label } = each;
   version += 1;
   const metadata = {
-    ...{ namespace, name, uid: uidOf(KINDS[resource] ?? '', each, name, life) },
-    ...{ resourceVersion: String(version), creationTimestamp: '2026-01-01T00:00:00Z' },
-    ...{ labels: { app: label }, ownerReferences: ownersOf(each) },
+    namespace,
+    name,
+    uid: uidOf(KINDS[resource] ?? '', each, name, life),
+    resourceVersion: String(version),
+    creationTimestamp: '2026-01-01T00:00:00Z',
+    labels: { app: label },
+    ownerReferences: ownersOf(each),
   };
   if (resource === 'pods') return { metadata, spec: { containers: [{ name }, { name: 'proxy' }] } };
   if (resource !== 'healingpolicies') return { metadata, spec: { replicas: life } };

@@ -11,7 +11,11 @@ import { policySpec } from '../safety/valid-input.ts';
 
 const OPERATOR = 'homeostat-system';
 const metadataOf = (name: string, more: object = {}) => ({
-  ...{ name, uid: name, resourceVersion: '1', generation: 1, creationTimestamp: '' },
+  name,
+  uid: name,
+  resourceVersion: '1',
+  generation: 1,
+  creationTimestamp: '',
   ...more,
 });
 

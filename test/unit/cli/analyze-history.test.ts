@@ -75,7 +75,9 @@ describe('analyze --history', () => {
       ...done('read', 1),
     ]);
     expect(JSON.parse((await analyze(text, '-o', 'json')).out)).toMatchObject({
-      ...{ verdict: 'NotLinearizable', operations: 4, keys: 1 },
+      verdict: 'NotLinearizable',
+      operations: 4,
+      keys: 1,
       counterexample: {
         minimal: true,
         operations: [

@@ -28,10 +28,15 @@ const analyze = async (...args: readonly string[]) => {
 it('finds a nested acquisition with the size from the metrics, and exports its net', async () => {
   const file = join(folder, 'net.pnml');
   expect(await analyze('api', ...healthy('node-pool'), '--pnml', file)).toMatchObject({
-    ...{ code: 1, verdict: 'Hazard', namespace: 'lab', workload: 'Deployment/api' },
+    code: 1,
+    verdict: 'Hazard',
+    namespace: 'lab',
+    workload: 'Deployment/api',
     hazards: [
       {
-        ...{ routes: ['GET /checkout/:id'], requests: 10, evidence: 'observed' },
+        routes: ['GET /checkout/:id'],
+        requests: 10,
+        evidence: 'observed',
         resources: [{ size: 10, isSizeAssumed: false }],
         firings: [{ times: 10 }],
       },

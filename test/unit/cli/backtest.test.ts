@@ -30,7 +30,10 @@ const file = (...documents: readonly (string | object)[]): string => {
 };
 
 const ours = (kind: string, spec: object) => ({
-  ...{ apiVersion: 'homeostat.dev/v1alpha1', kind, metadata: { name: 'web' }, spec },
+  apiVersion: 'homeostat.dev/v1alpha1',
+  kind,
+  metadata: { name: 'web' },
+  spec,
 });
 const policy = (more: object = {}, kind = 'HealingPolicy') =>
   ours(kind, {
@@ -95,13 +98,12 @@ describe('backtest', () => {
       const lines = [1, 20].map((second) => {
         const time = `${START_MS + 1_000 * second}000000`;
         const span = {
-          ...{
-            traceId: `${second}`.padStart(32, 'a'),
-            spanId: 'b'.repeat(16),
-            name: 'GET',
-            kind: 3,
-          },
-          ...{ startTimeUnixNano: time, endTimeUnixNano: time },
+          traceId: `${second}`.padStart(32, 'a'),
+          spanId: 'b'.repeat(16),
+          name: 'GET',
+          kind: 3,
+          startTimeUnixNano: time,
+          endTimeUnixNano: time,
           attributes: attributes({
             'db.system.name': 'redis',
             'db.namespace': 'carts',
@@ -113,7 +115,8 @@ describe('backtest', () => {
       });
       const { notes } = await report({
         policy: file(policy({ triggers: [{ name: 'errors', errorRate: {} }] })),
-        ...{ otlp: file(lines.join('')), objects: file(list(...OBJECTS, service)) },
+        otlp: file(lines.join('')),
+        objects: file(list(...OBJECTS, service)),
       });
       return notes.join();
     };
@@ -143,8 +146,10 @@ describe('backtest', () => {
 
   it('obeys a PodDisruptionBudget among the objects', async () => {
     const budget = {
-      ...{ ...object('PodDisruptionBudget', 'all', -900), apiVersion: 'policy/v1' },
-      ...{ spec: { selector: {}, maxUnavailable: 0 }, status: { disruptionsAllowed: 0 } },
+      ...object('PodDisruptionBudget', 'all', -900),
+      apiVersion: 'policy/v1',
+      spec: { selector: {}, maxUnavailable: 0 },
+      status: { disruptionsAllowed: 0 },
     };
     const { actions, blocked } = await report({ objects: file(list(...OBJECTS, budget)) });
     expect(actions).toEqual([]);
@@ -187,7 +192,9 @@ describe('backtest', () => {
       return actions[0]?.needsApproval ?? blocked[0]?.reason;
     };
     expect([await outcome('old'), await outcome('new'), await outcome()]).toEqual([
-      ...[false, 'NoWayBack', true],
+      false,
+      'NoWayBack',
+      true,
     ]);
   });
 

@@ -101,7 +101,11 @@ export const say = async (
   let [out, complaint] = ['', ''];
   const code = await runCommandLine({
     commands,
-    ...{ argv, program: 'kubectl homeostat', environment: {}, columns: 100, isColoured: false },
+    argv,
+    program: 'kubectl homeostat',
+    environment: {},
+    columns: 100,
+    isColoured: false,
     out: (text) => {
       out += text;
     },

@@ -128,8 +128,10 @@ describe('approve and reject', () => {
       {
         kind: 'HealingApproval',
         spec: {
-          ...{ actionRef: { name: 'leaks-2', uid: 'uid-leaks-2' }, decision },
-          ...{ approver: 'alice', reason: 'the sale is over' },
+          actionRef: { name: 'leaks-2', uid: 'uid-leaks-2' },
+          decision,
+          approver: 'alice',
+          reason: 'the sale is over',
         },
       },
     ]);
@@ -228,7 +230,8 @@ describe('pause and resume', () => {
     const objects = [
       { in: 'healingpolicies', object: { ...policy.object, spec: { suspend: true } } },
       ...['homeostat-system', 'shop', 'other'].map((name) => ({
-        ...{ in: 'namespaces', object: { metadata: { name, annotations } } },
+        in: 'namespaces',
+        object: { metadata: { name, annotations } },
       })),
     ];
     const argv = ['resume', 'policy/leaks', '-n', 'shop'];
@@ -255,7 +258,11 @@ describe('completion', () => {
     let said = '';
     await completeCommandLine({
       commands,
-      ...{ argv, program: 'homeostat', environment: {}, columns: null, isColoured: false },
+      argv,
+      program: 'homeostat',
+      environment: {},
+      columns: null,
+      isColoured: false,
       out: (text) => {
         said += text;
       },

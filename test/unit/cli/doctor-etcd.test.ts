@@ -16,7 +16,11 @@ const run = (check: Check, objects: readonly Canned[], refusals: readonly Refusa
   return check({ cluster, operator: 'homeostat-system', program: 'homeostat' });
 };
 const meta = (name: string, namespace = 'db') => ({
-  ...{ name, namespace, uid: `uid-${name}`, resourceVersion: '1', generation: 1 },
+  name,
+  namespace,
+  uid: `uid-${name}`,
+  resourceVersion: '1',
+  generation: 1,
   creationTimestamp: '2026-03-01T00:00:00Z',
 });
 

@@ -5,8 +5,15 @@ import type { PollingStatus, SourceStatus } from '../../../src/domain/polled.ts'
 import { CannedTransport, say } from './canned-cluster.ts';
 
 const source = (provides: string, change: Partial<SourceStatus> = {}): SourceStatus => ({
-  ...{ id: provides, exporter: 'an exporter', provides, hasBuckets: false },
-  ...{ series: 5, problem: null, oversized: [], untrusted: [], ...change },
+  id: provides,
+  exporter: 'an exporter',
+  provides,
+  hasBuckets: false,
+  series: 5,
+  problem: null,
+  oversized: [],
+  untrusted: [],
+  ...change,
 });
 
 /** The findings that an operator with these flags adds. */

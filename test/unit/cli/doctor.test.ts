@@ -9,7 +9,11 @@ import type { ApiRequest, ApiResponse } from '../../../src/kube/transport/transp
 import { type Canned, CannedTransport, say } from './canned-cluster.ts';
 
 const silent = (workload: string, resources: string) => ({
-  ...{ workload, resources, traces: 'Absent', red: 'Absent', logs: 'Absent' },
+  workload,
+  resources,
+  traces: 'Absent',
+  red: 'Absent',
+  logs: 'Absent',
 });
 
 const objects: readonly Canned[] = [
@@ -128,7 +132,8 @@ describe('doctor', () => {
       const metadata = { name: 'node-1', namespace: 'kube-node-lease' };
       const lease = { metadata, spec: { renewTime: new Date(serverMs).toISOString() } };
       return {
-        ...{ status: 200, headers: { date: new Date(serverMs).toUTCString() } },
+        status: 200,
+        headers: { date: new Date(serverMs).toUTCString() },
         body: { metadata: {}, items: [lease] },
       };
     };
@@ -178,17 +183,13 @@ const ROW: ConcurrencyCoverage = {
     name: 'web',
     uid: 'web',
   },
-  ...{
-    detectors: ['Race'],
-    languages: ['java'],
-    sent: ['sql', 'keys', 'commits', 'stableConventions'],
-  },
-  ...{
-    isSampledBySender: false,
-    isSampledHere: false,
-    metricIntervalMs: 60_000,
-    clocks: [{ pod: 'web-a', offsetMs: 2 }],
-  },
+  detectors: ['Race'],
+  languages: ['java'],
+  sent: ['sql', 'keys', 'commits', 'stableConventions'],
+  isSampledBySender: false,
+  isSampledHere: false,
+  metricIntervalMs: 60_000,
+  clocks: [{ pod: 'web-a', offsetMs: 2 }],
 };
 
 /** The findings that a trigger adds to those without one. */

@@ -5,7 +5,12 @@ import { type Canned, CannedTransport, say } from './canned-cluster.ts';
 
 const time = '2026-03-01T00:00:00Z';
 const meta = (namespace: string, name: string) => ({
-  ...{ namespace, name, uid: name, resourceVersion: '1', generation: 1, creationTimestamp: time },
+  namespace,
+  name,
+  uid: name,
+  resourceVersion: '1',
+  generation: 1,
+  creationTimestamp: time,
 });
 
 const hpa = (name: string, until: string): Canned => ({
@@ -46,8 +51,11 @@ it('doctor prints the command for an expired floor, and for replicas in a namesp
     spec: { containers: [{ args: ['--watch-namespaces=shop'] }] },
   };
   const transport = new CannedTransport([
-    ...[hpa('expired', '2000-01-01T00:00:00Z'), hpa('renewed', '2999-01-01T00:00:00Z')],
-    ...[hold('shop'), hold('dropped'), { in: 'pods', object: operator }],
+    hpa('expired', '2000-01-01T00:00:00Z'),
+    hpa('renewed', '2999-01-01T00:00:00Z'),
+    hold('shop'),
+    hold('dropped'),
+    { in: 'pods', object: operator },
   ]);
   const { out } = await say(transport, ['doctor', '-o', 'json']);
   const commands = (JSON.parse(out) as { mend?: string[] }[])

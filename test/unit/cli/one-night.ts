@@ -6,7 +6,10 @@ const NAMESPACE = 'shop';
 const at = (time: string): string => `2026-03-02T${time}Z`;
 
 const meta = (name: string, more: object = {}) => ({
-  ...{ name, namespace: NAMESPACE, uid: `uid-${name}`, resourceVersion: '1' },
+  name,
+  namespace: NAMESPACE,
+  uid: `uid-${name}`,
+  resourceVersion: '1',
   ...more,
 });
 
@@ -47,7 +50,11 @@ const event = ({ time, about: [kind, name], reason, message, count = 1 }: Heard)
   object: {
     metadata: meta(`${name}.${time}.${reason}`),
     involvedObject: { kind, name, namespace: NAMESPACE },
-    ...{ reason, message, count, firstTimestamp: at(time), lastTimestamp: at(time) },
+    reason,
+    message,
+    count,
+    firstTimestamp: at(time),
+    lastTimestamp: at(time),
   },
 });
 
@@ -110,7 +117,8 @@ export const ONE_NIGHT: readonly Canned[] = [
         conditions: [
           { type: 'AbleToScale', status: 'True', message: 'ready for new scale' },
           {
-            ...{ type: 'ScalingLimited', status: 'True' },
+            type: 'ScalingLimited',
+            status: 'True',
             message: 'the desired replica count is more than the maximum replica count',
           },
         ],
@@ -125,46 +133,65 @@ export const ONE_NIGHT: readonly Canned[] = [
     },
   },
   event({
-    ...{ time: '01:00:02', about: ['Deployment', 'web'], reason: 'ScalingReplicaSet' },
+    time: '01:00:02',
+    about: ['Deployment', 'web'],
+    reason: 'ScalingReplicaSet',
     message: 'Scaled up replica set web-6d4b8c7f5 from 0 to 1',
   }),
   event({
-    ...{ time: '01:00:40', about: ['Deployment', 'web'], reason: 'ScalingReplicaSet' },
+    time: '01:00:40',
+    about: ['Deployment', 'web'],
+    reason: 'ScalingReplicaSet',
     message: 'Scaled down replica set web-5c9f7d6b8 from 2 to 0',
   }),
   event({
-    ...{ time: '01:30:01', about: ['Deployment', 'web'], reason: 'ScalingReplicaSet' },
+    time: '01:30:01',
+    about: ['Deployment', 'web'],
+    reason: 'ScalingReplicaSet',
     message: 'Scaled up replica set web-6d4b8c7f5 from 2 to 3',
   }),
   event({
-    ...{ time: '02:20:00', about: ['HorizontalPodAutoscaler', 'web-load'] },
-    ...{ reason: 'SuccessfulRescale' },
+    time: '02:20:00',
+    about: ['HorizontalPodAutoscaler', 'web-load'],
+    reason: 'SuccessfulRescale',
     message: 'New size: 5; reason: cpu resource utilization (percentage of request) above target',
   }),
   event({
-    ...{ time: '02:20:01', about: ['Deployment', 'web'], reason: 'ScalingReplicaSet' },
+    time: '02:20:01',
+    about: ['Deployment', 'web'],
+    reason: 'ScalingReplicaSet',
     message: 'Scaled up replica set web-6d4b8c7f5 from 3 to 5',
   }),
   event({
-    ...{ time: '02:30:00', about: ['Pod', 'web-6d4b8c7f5-k2x9p'], reason: 'Killing', count: 3 },
+    time: '02:30:00',
+    about: ['Pod', 'web-6d4b8c7f5-k2x9p'],
+    reason: 'Killing',
+    count: 3,
     message: 'Container web failed liveness probe, will be restarted',
   }),
   event({
-    ...{ time: '02:31:00', about: ['Pod', 'web-6d4b8c7f5-k2x9p'], reason: 'Killing' },
+    time: '02:31:00',
+    about: ['Pod', 'web-6d4b8c7f5-k2x9p'],
+    reason: 'Killing',
     message: 'Stopping container web',
   }),
   event({
-    ...{ time: '02:32:00', about: ['Pod', 'web-api-6d4b8c7f5-k2x9p'], reason: 'EvictedByVPA' },
+    time: '02:32:00',
+    about: ['Pod', 'web-api-6d4b8c7f5-k2x9p'],
+    reason: 'EvictedByVPA',
     message: 'of another workload',
   }),
   event({
-    ...{ time: '02:35:00', about: ['Pod', 'web-6d4b8c7f5-b8b8b'], reason: 'EvictedByVPA' },
+    time: '02:35:00',
+    about: ['Pod', 'web-6d4b8c7f5-b8b8b'],
+    reason: 'EvictedByVPA',
     message: 'Pod was evicted by VPA Updater to apply resource recommendation.',
   }),
   action(
     'leaks-1',
     {
-      ...{ phase: 'Succeeded', finishedAt: at('02:50:00') },
+      phase: 'Succeeded',
+      finishedAt: at('02:50:00'),
       message: 'Ready throughout, with 184 MiB below its limit',
       replacement: { name: 'web-6d4b8c7f5-m4m4m' },
     },
@@ -181,7 +208,8 @@ export const ONE_NIGHT: readonly Canned[] = [
       metadata: meta('inc-1'),
       spec: { subject: { workload: { name: 'web' }, pod: { name: 'web-6d4b8c7f5-k2x9p' } } },
       status: {
-        ...{ state: 'Open', openedAt: at('03:00:00') },
+        state: 'Open',
+        openedAt: at('03:00:00'),
         // What a stranger may write into a message must not reach the terminal.
         message: 'a PodDisruptionBudget \u001b[2J\u009b31m\u202e stands against it\nand more',
         cause: { summary: 'web: the memory baseline rises steadily by 12 MiB an hour' },

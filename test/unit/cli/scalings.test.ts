@@ -9,10 +9,16 @@ const SECOND = 1_000;
 
 /** What the controller of Deployments says: `old 3 5` at a second. */
 const step = (second: number, set: string, from: number, to: number): ToldEvent => ({
-  ...{ id: `${second} ${set}`, namespace: 'shop', kind: 'Deployment', name: 'web', count: 1 },
-  ...{ by: 'deployment-controller', reason: 'ScalingReplicaSet' },
+  id: `${second} ${set}`,
+  namespace: 'shop',
+  kind: 'Deployment',
+  name: 'web',
+  count: 1,
+  by: 'deployment-controller',
+  reason: 'ScalingReplicaSet',
   message: `Scaled ${to > from ? 'up' : 'down'} replica set ${set} from ${from} to ${to}`,
-  ...{ firstMs: second * SECOND, lastMs: second * SECOND },
+  firstMs: second * SECOND,
+  lastMs: second * SECOND,
 });
 
 const bornAt = (name: string, second: number) => ({
@@ -21,22 +27,30 @@ const bornAt = (name: string, second: number) => ({
 
 const told = (events: readonly ToldEvent[], more: Partial<WhyFacts> = {}): readonly string[] =>
   scalings({
-    ...{
-      nowMs: 0,
-      workload: { metadata: { name: 'web' } },
-      kind: 'Deployment',
-      pauses: [],
-      releases: [],
-      holds: [],
-    },
+    nowMs: 0,
+    workload: { metadata: { name: 'web' } },
+    kind: 'Deployment',
+    pauses: [],
+    releases: [],
+    holds: [],
     replicaSets: [bornAt('old', 0), bornAt('new', 100)],
-    ...{ pods: [], autoscalers: [], scaledObjects: [], verticalAutoscalers: [] },
-    ...{ actions: [], incidents: [], events, ...more },
+    pods: [],
+    autoscalers: [],
+    scaledObjects: [],
+    verticalAutoscalers: [],
+    actions: [],
+    incidents: [],
+    events,
+    ...more,
   }).map(({ who, did }) => `${who} ${did}`);
 
 const rollout = [
-  ...[step(100, 'new', 0, 1), step(101, 'old', 3, 2), step(102, 'new', 1, 2)],
-  ...[step(103, 'old', 2, 1), step(104, 'new', 2, 3), step(105, 'old', 1, 0)],
+  step(100, 'new', 0, 1),
+  step(101, 'old', 3, 2),
+  step(102, 'new', 1, 2),
+  step(103, 'old', 2, 1),
+  step(104, 'new', 2, 3),
+  step(105, 'old', 1, 0),
 ];
 
 describe('rollouts', () => {
@@ -95,12 +109,19 @@ describe('scalings', () => {
 
   it('is one activity with the autoscaler that asked for it', () => {
     const rescale = {
-      ...{ ...step(200, '', 0, 0), id: 'hpa', kind: 'HorizontalPodAutoscaler', name: 'load' },
-      ...{ reason: 'SuccessfulRescale', message: 'New size: 5; reason: cpu above target' },
+      ...step(200, '', 0, 0),
+      id: 'hpa',
+      kind: 'HorizontalPodAutoscaler',
+      name: 'load',
+      reason: 'SuccessfulRescale',
+      message: 'New size: 5; reason: cpu above target',
     };
     expect(told([rescale, step(201, 'new', 3, 5)])).toEqual(['HPA load scaled from 3 to 5']);
     const keda = {
-      ...{ ...rescale, kind: 'ScaledObject', name: 'queue', reason: 'KEDAScaleTargetDeactivated' },
+      ...rescale,
+      kind: 'ScaledObject',
+      name: 'queue',
+      reason: 'KEDAScaleTargetDeactivated',
       message: 'Deactivated apps/v1.Deployment shop/web from 2 to 0',
     };
     expect(told([keda, step(200, 'new', 2, 0)])).toEqual(['KEDA queue scaled from 2 to 0']);

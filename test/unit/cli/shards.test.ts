@@ -167,7 +167,8 @@ describe('a shard without a leader', () => {
   const signal = { state: 'Present', pods: 1, newestMs: 1 };
   const id = (namespace = '') => ({ namespace, kind: 'Deployment', name: 'web' });
   const healthy = (namespace = '') => ({
-    ...{ workload: { ...id(namespace), uid: namespace }, pods: 1 },
+    workload: { ...id(namespace), uid: namespace },
+    pods: 1,
     signals: { traces: signal, red: signal, resources: signal, logs: signal },
     triggers: { total: 1, evaluated: 1 },
   });
@@ -229,7 +230,11 @@ it('merges service graphs by the identity of their nodes', () => {
   const graph = (names: readonly string[], requests: number) => ({
     nodes: names.map((name) => ({ kind: 'service', namespace: '', name, system: '' })),
     edges: names.slice(1).map((_, index) => ({
-      ...{ client: index, server: index + 1, connection: 'request', requests, failed: 1 },
+      client: index,
+      server: index + 1,
+      connection: 'request',
+      requests,
+      failed: 1,
     })),
     pairing: [{ node: 0 }],
   });

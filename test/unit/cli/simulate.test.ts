@@ -57,7 +57,9 @@ describe('simulate --policy', () => {
   const slo = { latency: '2s', percentile: 99, concurrency: 8 };
   const policy = (autoscale: object, kind = 'HealingPolicy', more = {}): string =>
     stringify({
-      ...{ apiVersion: 'homeostat.dev/v1alpha1', kind, metadata: { name: 'web' } },
+      apiVersion: 'homeostat.dev/v1alpha1',
+      kind,
+      metadata: { name: 'web' },
       spec: {
         targets: [{ name: 'web', kind: 'Deployment', selector: {} }],
         actions: [{ name: 'scale', autoscale: { slo, ...autoscale } }],

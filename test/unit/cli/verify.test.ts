@@ -192,11 +192,9 @@ describe('verify, as a model checker', () => {
       verdict: 'Violated',
       findings: [
         {
-          ...{
-            rule: 'Unhealable',
-            object: 'HealingPolicy shop/heal',
-            line: lineOf('name: restart'),
-          },
+          rule: 'Unhealable',
+          object: 'HealingPolicy shop/heal',
+          line: lineOf('name: restart'),
           fix: { edits: [{ field: 'spec.minAvailable', value: 2, line: lineOf('minAvailable') }] },
         },
       ],
@@ -210,7 +208,9 @@ describe('verify, as a model checker', () => {
     expect(runs[0].tool.driver.rules).toContainEqual(expect.objectContaining({ id: 'Unhealable' }));
     expect(runs[0].results).toMatchObject([
       {
-        ...{ ruleId: 'Unhealable', level: 'error', locations: at(lineOf('name: restart')) },
+        ruleId: 'Unhealable',
+        level: 'error',
+        locations: at(lineOf('name: restart')),
         relatedLocations: at(lineOf('minAvailable')),
       },
     ]);
@@ -312,7 +312,10 @@ describe('verify, as a model checker', () => {
     ];
     const forbidding = (path: RegExp) =>
       say(new CannedTransport(objects, [{ path, code: 403, message: 'forbidden' }]), [
-        ...['verify', '--cluster', '-nshop', '-ojson'],
+        'verify',
+        '--cluster',
+        '-nshop',
+        '-ojson',
       ]);
 
     it('finds the same, and names the optional kinds that it may not list', async () => {

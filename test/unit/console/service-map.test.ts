@@ -64,7 +64,10 @@ it("does not blame a database for the Incident of another team's database of the
   const unknown = { p50: null, p95: null, p99: null };
   const edge = { client: 0, server: 1, connection: 'database', requests: 9, failed: 0 } as const;
   const graph = {
-    ...{ sinceMs: 0, untilMs: 60_000, omittedEdges: 0, workloads: [{ service, workload }] },
+    sinceMs: 0,
+    untilMs: 60_000,
+    omittedEdges: 0,
+    workloads: [{ service, workload }],
     nodes: [
       { ...service, kind: 'service', system: '' },
       { kind: 'database', namespace: '', name: 'postgres', system: 'postgresql' },

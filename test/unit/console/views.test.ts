@@ -138,7 +138,12 @@ describe('the overview', () => {
       const { uid } = records.incident.spec.subject.workload;
       const stateOf = async (causeUid: string, victimUid: string) => {
         const diagnosis = {
-          ...{ since: OPENED, doubt, others: [], evidence: [], symptoms: [], advice: '' },
+          since: OPENED,
+          doubt,
+          others: [],
+          evidence: [],
+          symptoms: [],
+          advice: '',
           cause: { name: 'db', workloadUid: causeUid, kind: 'Slow', percent: 95 },
           chain: [{ name: 'cart', workloadUid: victimUid, through: 'db', suffers: '' }],
         };
@@ -224,7 +229,9 @@ describe('an Incident', () => {
     const at = (seconds: number): string => new Date(OPENED_MS + 1_000 * seconds).toISOString();
     const line = { quantity: 'memory', container: 'app', limitBytes: 1_000 } as const;
     const plot = encodePlot({
-      ...{ fromMs: OPENED_MS - 20_000, stepMs: 10_000, points: 5 },
+      fromMs: OPENED_MS - 20_000,
+      stepMs: 10_000,
+      points: 5,
       lines: [
         { ...line, podUid: 'u-1', values: [300, 400, 500, null, null] },
         { ...line, podUid: 'u-9', values: [null, null, null, 100, 100] },
@@ -260,12 +267,10 @@ describe('an Incident', () => {
 
   it('plots what its detector measures before the requests, with the rollout and the trend', async () => {
     const plot = encodePlot({
-      ...{
-        fromMs: OPENED_MS - 20_000,
-        stepMs: 10_000,
-        points: 3,
-        rolloutsMs: [OPENED_MS - 15_000],
-      },
+      fromMs: OPENED_MS - 20_000,
+      stepMs: 10_000,
+      points: 3,
+      rolloutsMs: [OPENED_MS - 15_000],
       lines: [
         { quantity: 'rate', values: [1, 1, 1] },
         { quantity: 'volume', values: [0.7, 0.75, 0.8] },

@@ -149,8 +149,11 @@ it('gives `status` the watched workloads of its namespace from the operator', as
     forward: async () => ({ status: 200, body }),
   });
   const states = await readStates(new Cluster(transport, { namespace: 'shop', server: '' }), {
-    ...{ scope: { namespace: 'shop' }, incidents: { items: [], missing: '' } },
-    ...{ place: 'ops', leader: 'a_1', nowMs: 0 },
+    scope: { namespace: 'shop' },
+    incidents: { items: [], missing: '' },
+    place: 'ops',
+    leader: 'a_1',
+    nowMs: 0,
   });
   expect(states).toMatchObject({
     workloads: [

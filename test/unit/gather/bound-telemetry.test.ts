@@ -34,8 +34,13 @@ describe('readTelemetry', () => {
     });
     expect(asked).toEqual([
       {
-        ...{ kind: 'measured', metric: metric.name, attributes: {} },
-        ...{ podUids: web.podUids, besides: 'a', sinceMs: NOW - 300_000, untilMs: NOW },
+        kind: 'measured',
+        metric: metric.name,
+        attributes: {},
+        podUids: web.podUids,
+        besides: 'a',
+        sinceMs: NOW - 300_000,
+        untilMs: NOW,
       },
     ]);
   });
@@ -48,7 +53,9 @@ describe('readTelemetry', () => {
     expect(fact).toMatchObject({ value: { all: { count: 30, perSecond: 0.5 }, others: null } });
     expect(asked).toMatchObject([
       {
-        ...{ kind: 'served', route: '/', sinceMs: NOW - 60_000 },
+        kind: 'served',
+        route: '/',
+        sinceMs: NOW - 60_000,
         workload: { namespace: 'shop', kind: 'Deployment', name: 'bank' },
       },
     ]);

@@ -10,7 +10,11 @@ import { invariantOf, served } from '../safety/invariant-of.ts';
 import { NOW, pod, type SpecPatch, workload } from '../safety/valid-input.ts';
 
 const FORBIDDEN: ApiReply = {
-  ...{ kind: 'refused', status: 403, reason: 'Forbidden', message: 'no', retryAfterMs: null },
+  kind: 'refused',
+  status: 403,
+  reason: 'Forbidden',
+  message: 'no',
+  retryAfterMs: null,
 };
 const ok = (...items: readonly unknown[]): ApiReply => ({
   kind: 'ok',
@@ -34,12 +38,16 @@ const gates = async (
     return { kind: 'served', all: served(9), others: served(6) };
   };
   const all = {
-    ...{ cluster: { send }, clock: { wallMs: () => NOW }, analysis: { query } },
+    cluster: { send },
+    clock: { wallMs: () => NOW },
+    analysis: { query },
     ...ports,
   } as unknown as ExecutionPorts;
   const owned = known([{ facts: pod, workloadUid: workload.ref.uid }], NOW, 'test');
   const fact = await gatherInvariantInputs(all, 'shop', {
-    ...{ podUid: pod.uid, workload: Promise.resolve(read), owned: Promise.resolve(owned) },
+    podUid: pod.uid,
+    workload: Promise.resolve(read),
+    owned: Promise.resolve(owned),
   });
   return { fact, asked };
 };

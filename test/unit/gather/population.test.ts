@@ -148,13 +148,11 @@ describe('two of four workloads', () => {
   const podOf = ({ ageMs = 5 * HOUR, isDeleting = false, ...status }) =>
     observedPod({
       metadata: {
-        ...{
-          namespace: 'shop',
-          name: 'a',
-          uid: 'a',
-          resourceVersion: '1',
-          creationTimestamp: ago(ageMs),
-        },
+        namespace: 'shop',
+        name: 'a',
+        uid: 'a',
+        resourceVersion: '1',
+        creationTimestamp: ago(ageMs),
         ...(isDeleting && { deletionTimestamp: ago(0) }),
       },
       spec: { nodeName: 'n', containers: [{ name: 'app' }] },

@@ -20,7 +20,8 @@ const [A, B, C, D] = ['a', 'b', 'c', 'd'].map((each) => each.repeat(40)) as [
 ];
 const time = (seconds: number): string => new Date(seconds * 1_000).toISOString();
 const web = (metadata: object) => ({
-  ...{ apiVersion: 'apps/v1', kind: 'Deployment' },
+  apiVersion: 'apps/v1',
+  kind: 'Deployment',
   metadata: { namespace: 'shop', name: 'web', ...metadata },
 });
 const fluxLabels = (tool: string) => ({
@@ -108,8 +109,11 @@ const read = async (marks: object, objects: Objects) => {
 
 const sourceRef = { kind: 'GitRepository', name: 'app' };
 const snapshot = (commit: string, first: number, last = first, digest = commit) => ({
-  ...{ digest, firstReconciled: time(first), lastReconciled: time(last) },
-  ...{ lastReconciledDuration: '391.4ms', metadata: { revision: `main@sha1:${commit}` } },
+  digest,
+  firstReconciled: time(first),
+  lastReconciled: time(last),
+  lastReconciledDuration: '391.4ms',
+  metadata: { revision: `main@sha1:${commit}` },
 });
 const kustomization = (history: readonly object[], status: object = {}, spec: object = {}) => ({
   Kustomization: { spec: { sourceRef, ...spec }, status: { inventory, history, ...status } },
@@ -174,9 +178,12 @@ describe('a HelmRelease', () => {
   const release = (...entries: readonly (readonly [string, string])[]) => ({
     HelmRelease: {
       status: {
-        ...{ inventory, helmChart: 'argocd/app' },
+        inventory,
+        helmChart: 'argocd/app',
         history: entries.map(([chartVersion, configDigest], index) => ({
-          ...{ chartVersion, configDigest, lastDeployed: time(index === 0 ? 999 : 99) },
+          chartVersion,
+          configDigest,
+          lastDeployed: time(index === 0 ? 999 : 99),
         })),
       },
     },
@@ -245,16 +252,14 @@ describe('an Application', () => {
   });
   const both = (revision: string, at: number) => ({
     ...sync('', at),
-    ...{
-      revisions: ['1.2.3', revision],
-      sources: [
-        {
-          repoURL: 'https://charts.example.com',
-          helm: { valueFiles: ['$git/apps/values.yaml', '$git/apps/eu/values.yaml'] },
-        },
-        { repoURL: source.repoURL, ref: 'git' },
-      ],
-    },
+    revisions: ['1.2.3', revision],
+    sources: [
+      {
+        repoURL: 'https://charts.example.com',
+        helm: { valueFiles: ['$git/apps/values.yaml', '$git/apps/eu/values.yaml'] },
+      },
+      { repoURL: source.repoURL, ref: 'git' },
+    ],
   });
   const running = { phase: 'Running', startedAt: time(700), syncResult: { revision: B, source } };
   it.each([
@@ -283,7 +288,8 @@ describe('an Application', () => {
     const { answer } = await read(ARGO_LABEL, application([sync(A, 99), sync(B, 999)]));
     const at = (revision: string, status: string) =>
       application([], {
-        ...{ sync: { revision, comparedTo: { source } }, reconciledAt: time(2_000) },
+        sync: { revision, comparedTo: { source } },
+        reconciledAt: time(2_000),
         resources: [{ ...resource, status }],
       });
     expect(await answer(at(B, 'Synced'), 1_500_000)).toBe('Yes');

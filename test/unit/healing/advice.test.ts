@@ -49,7 +49,11 @@ const LOST = pod('lost', {
 });
 
 const suspect = (kind: FaultKind, party: Suspect['party'] = { name: 'db', workload }): Suspect => ({
-  ...{ party, kind, podUid: null, probability: 0.95, signs: [] },
+  party,
+  kind,
+  podUid: null,
+  probability: 0.95,
+  signs: [],
 });
 const advice = (
   kind: FaultKind,

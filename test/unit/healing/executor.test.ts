@@ -377,8 +377,13 @@ describe('a wait of which the watch has no news', () => {
     const shop = await waiting('5m', 60_000);
     const before = listsOf(shop, 'pods');
     await shop.server.portFor('person').send({
-      ...{ verb: 'patch', group: 'apps', version: 'v1', resource: 'deployments' },
-      ...{ namespace: 'shop', name: 'web', patchType: 'merge' },
+      verb: 'patch',
+      group: 'apps',
+      version: 'v1',
+      resource: 'deployments',
+      namespace: 'shop',
+      name: 'web',
+      patchType: 'merge',
       body: { metadata: { labels: { team: 'a' } } },
     });
     await shop.clock.advance(2_000);

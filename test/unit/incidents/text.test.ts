@@ -27,14 +27,21 @@ const COUNTS = { count: 1, pods: 1, crashes: 0, replacements: 0, replacementsAft
 const leak = (status: Partial<IncidentStatus>, actions: HealingAction[] = []): IncidentFacts => ({
   metadata: { name: 'incident-1', namespace: 'shop' },
   spec: {
-    ...{ policyRef: SPEC.policyRef, detector: 'MemoryLeak', trigger: 'leak' },
+    policyRef: SPEC.policyRef,
+    detector: 'MemoryLeak',
+    trigger: 'leak',
     subject: { workload: SPEC.workload, pod: SPEC.target, container: 'app', restartCount: 0 },
   },
   status: {
-    ...{ state: 'Open', openedAt: at(0), cause: { type: 'MemoryLeak', summary: COUNTDOWN } },
+    state: 'Open',
+    openedAt: at(0),
+    cause: { type: 'MemoryLeak', summary: COUNTDOWN },
     evidence: [
       {
-        ...{ quantity: 'memory', classification: 'leak', observedAt: at(100), summary: COUNTDOWN },
+        quantity: 'memory',
+        classification: 'leak',
+        observedAt: at(100),
+        summary: COUNTDOWN,
         measures: { ...SPEC.cause.measures, ttoMedianTimeToOomMs: '1800000' },
       },
     ],
@@ -94,7 +101,9 @@ it.each([
 it('says when a refusal ends, and when a replacement came after the kill', () => {
   const late = { replacements: 1, replacementsAfterKill: 1, oomKills: 1, lastSeenAt: at(100) };
   const facts = leak({
-    ...{ reason: 'Cooldown', message: 'a pod was just replaced', blockedUntil: at(105) },
+    reason: 'Cooldown',
+    message: 'a pod was just replaced',
+    blockedUntil: at(105),
     occurrences: { ...COUNTS, ...late },
   });
   expect(read(facts, 100).response).toMatch(/after an OOM kill.*03:55 UTC/);
@@ -111,7 +120,10 @@ it('names the cause in the title, and gives no evidence twice', () => {
     evidence: [],
     diagnosis: {
       cause: { name: 'redis', kind: 'Unavailable', percent: 99 },
-      ...{ since: at(0), chain: [], others: [], symptoms: [] },
+      since: at(0),
+      chain: [],
+      others: [],
+      symptoms: [],
       evidence: texts.map((text) => ({ text, traceIds: [] })),
       advice: 'redis: its pod redis-0 is Pending; add capacity.',
     },

@@ -33,7 +33,10 @@ it.each<[string, Change, string[]]>([
   const state = watchedState(server);
   change(night, state);
   const ports = {
-    ...{ state, clock, log: silentLog, cluster: server.portFor('operator') },
+    state,
+    clock,
+    log: silentLog,
+    cluster: server.portFor('operator'),
     events: { emit: () => undefined },
   } as unknown as LoopPorts;
   for (const { run } of unwatchedTasks(ports)) await run();

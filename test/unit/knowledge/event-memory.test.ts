@@ -5,9 +5,16 @@ import type { ToldEvent } from '../../../src/domain/told-event.ts';
 import { EventMemory } from '../../../src/knowledge/event-memory.ts';
 
 const event = (id: number, name = 'web', lastMs = id): ToldEvent => ({
-  ...{ id: `${name} ${id}`, namespace: 'shop', kind: 'HorizontalPodAutoscaler', name },
-  ...{ by: 'horizontal-pod-autoscaler', reason: 'SuccessfulRescale', message: 'New size: 3' },
-  ...{ firstMs: lastMs, lastMs, count: 1 },
+  id: `${name} ${id}`,
+  namespace: 'shop',
+  kind: 'HorizontalPodAutoscaler',
+  name,
+  by: 'horizontal-pod-autoscaler',
+  reason: 'SuccessfulRescale',
+  message: 'New size: 3',
+  firstMs: lastMs,
+  lastMs,
+  count: 1,
 });
 
 const find = (memory: EventMemory, ...names: readonly string[]) =>

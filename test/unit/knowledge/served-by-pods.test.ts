@@ -25,7 +25,11 @@ const counted = (podUid: string, count: number, status: string): MetricPoint => 
 
 const spans = (podUid: string, count: number, change: Partial<TestSpan> = {}): TestSpan[] =>
   Array.from({ length: count }, (_, index) => ({
-    ...{ trace: index + 1, id: Number(podUid.at(-1)), kind: 'server', service: 'shop', podUid },
+    trace: index + 1,
+    id: Number(podUid.at(-1)),
+    kind: 'server',
+    service: 'shop',
+    podUid,
     ...change,
   }));
 
@@ -156,7 +160,9 @@ describe('what pods served', () => {
       code: string,
       seconds: number,
     ): MetricPoint => ({
-      ...{ kind: 'distribution', fromMs: NOW_MS - 10_000, timeMs: NOW_MS },
+      kind: 'distribution',
+      fromMs: NOW_MS - 10_000,
+      timeMs: NOW_MS,
       series: series({
         quantity: 'http.server.request.duration',
         claim: { podUid: 'uid-1', container, serviceName: container },

@@ -24,7 +24,11 @@ const served = (count: number, claim: IdentityClaim): MetricPoint => ({
 
 const spansOf = (service: string, count: number, change: Partial<TestSpan> = {}): TestSpan[] =>
   Array.from({ length: count }, (_, index) => ({
-    ...{ trace: index + 1, id: service.length, kind: 'server', service, podUid: 'uid-1' },
+    trace: index + 1,
+    id: service.length,
+    kind: 'server',
+    service,
+    podUid: 'uid-1',
     ...change,
   }));
 
@@ -133,7 +137,9 @@ describe('requests of services', () => {
 
   it('are those of the ledger, by metrics', () => {
     const point = (count: number, route: string, code: string, seconds: number): MetricPoint => ({
-      ...{ kind: 'distribution', fromMs: NOW_MS - 10_000, timeMs: NOW_MS },
+      kind: 'distribution',
+      fromMs: NOW_MS - 10_000,
+      timeMs: NOW_MS,
       series: series({
         quantity: HTTP,
         claim: SCRAPED,

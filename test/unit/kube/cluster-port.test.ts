@@ -26,7 +26,11 @@ const GET: ApiRequest = {
 };
 
 const LIST: ApiRequest = {
-  ...{ verb: 'list', group: '', version: 'v1', resource: 'pods', namespace: 'shop' },
+  verb: 'list',
+  group: '',
+  version: 'v1',
+  resource: 'pods',
+  namespace: 'shop',
 };
 
 /** Serves so many pods as the API server does, in pages when it is asked to. */

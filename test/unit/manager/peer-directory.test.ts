@@ -50,7 +50,12 @@ const setUp = () => {
       ? world.patched()
       : podList(10, [said('a', 5, null), said('b', 6, other)]);
   const directory = new PeerDirectory({
-    ...{ transport, clock, log: createLog('error'), namespace: 'default', podName: 'a', card },
+    transport,
+    clock,
+    log: createLog('error'),
+    namespace: 'default',
+    podName: 'a',
+    card,
     election: { holder: () => world.holder },
     onUpdate: (view) => views.push(view),
   });

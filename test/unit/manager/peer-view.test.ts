@@ -12,7 +12,10 @@ import {
 
 const KEY = 'A'.repeat(43);
 const card = (identity: string, change: Partial<PeerAnnouncement> = {}): PeerAnnouncement => ({
-  ...{ identity, lease: 'homeostat', port: 4_319, key: KEY },
+  identity,
+  lease: 'homeostat',
+  port: 4_319,
+  key: KEY,
   ...change,
 });
 
@@ -23,7 +26,10 @@ const pod = (
 ): KubeObject =>
   ({
     metadata: {
-      ...{ name, namespace: 'ops', uid: name, resourceVersion: '1' },
+      name,
+      namespace: 'ops',
+      uid: name,
+      resourceVersion: '1',
       ...(said !== null && {
         annotations: { [PEER_ANNOTATION]: typeof said === 'string' ? said : JSON.stringify(said) },
       }),

@@ -4,7 +4,8 @@ import type { ServiceFacts } from '../../../src/domain/entity.ts';
 import { ServiceDeltas } from '../../../src/manager/service-deltas.ts';
 
 const service = (name: string, ip = '10.96.0.1'): ServiceFacts => ({
-  ...{ namespace: 'shop', name },
+  namespace: 'shop',
+  name,
   ips: [ip],
   selector: { app: name },
 });

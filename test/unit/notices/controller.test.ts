@@ -293,12 +293,10 @@ describe('Notices', () => {
         { name: 'all', webhook: { url: `${url}/all` } },
       ]);
       const diagnosis = {
-        ...{
-          since: new Date(night.clock.wallMs()).toISOString(),
-          others: [],
-          evidence: [],
-          advice: '',
-        },
+        since: new Date(night.clock.wallMs()).toISOString(),
+        others: [],
+        evidence: [],
+        advice: '',
         chain: [{ name: 'bank/teller', workloadUid: 'teller', through: 'api', suffers: '' }],
         symptoms: [{ workload: 'bank/teller', detector: 'ErrorRate' }],
       };

@@ -8,7 +8,9 @@ import { LOST_UPDATE, POOL_DEADLOCK } from '../../fixtures/console/findings.ts';
 const NOW = Date.parse('2026-06-01T03:00:00Z');
 const address = { url: 'https://receiver.test/hook', authorization: 'Bearer secret' };
 const question = {
-  ...{ action: 'leaks-1', what: 'restart of pod web-1', until: '2026-06-02T03:00:00Z' },
+  action: 'leaks-1',
+  what: 'restart of pod web-1',
+  until: '2026-06-02T03:00:00Z',
   approve: [
     'kubectl homeostat approve healingaction/leaks-1 -n shop',
     'echo yes | kubectl create -f -',
@@ -19,17 +21,26 @@ const question = {
   ],
 };
 const notice: Notification = {
-  ...{ id: 'problem-1', news: 'Found', cluster: 'prod', namespace: 'shop', isBack: false },
+  id: 'problem-1',
+  news: 'Found',
+  cluster: 'prod',
+  namespace: 'shop',
+  isBack: false,
   workload: { kind: 'Deployment', name: 'web' },
-  ...{
-    foundBy: 'HealingPolicy leaks',
-    cause: 'MemoryLeak',
-    summary: 'app grows',
-    doing: 'Cooldown',
-  },
-  ...{ headline: 'Memory leak in web', impact: 'None.', response: 'Nothing.', todo: 'Wait.' },
-  ...{ commands: [], evidence: [] },
-  ...{ pods: ['web-1'], incidents: ['memory-leak-1'], startedAtMs: NOW - 60_000, endedAtMs: null },
+  foundBy: 'HealingPolicy leaks',
+  cause: 'MemoryLeak',
+  summary: 'app grows',
+  doing: 'Cooldown',
+  headline: 'Memory leak in web',
+  impact: 'None.',
+  response: 'Nothing.',
+  todo: 'Wait.',
+  commands: [],
+  evidence: [],
+  pods: ['web-1'],
+  incidents: ['memory-leak-1'],
+  startedAtMs: NOW - 60_000,
+  endedAtMs: null,
   questions: [],
 };
 const bodyOf = (
@@ -126,7 +137,8 @@ describe('slack', () => {
   it('answers in the thread, where its like has one', () => {
     const ts = formats.slack.threadOf?.('{"ok":true,"ts":"1503435956.000247"}') as string;
     expect(bodyOf('slack', { news: 'Resolved' }, ts)).toMatchObject({
-      ...{ thread_ts: '1503435956.000247', reply_broadcast: false },
+      thread_ts: '1503435956.000247',
+      reply_broadcast: false,
     });
     expect(bodyOf('slack', { news: 'Asked' }, ts)).toMatchObject({ reply_broadcast: true });
     expect(formats.slack.threadOf?.('ok')).toBe('');
@@ -147,7 +159,9 @@ describe('alertmanager', () => {
     ] as const;
     const [firing, ended, other] = bodyOf('alertmanager', { alerts, startedAtMs: NOW });
     expect([firing.labels.alertname, ended.labels.alertname, other]).toEqual([
-      ...['HomeostatProblem', 'HomeostatApprovalNeeded', undefined],
+      'HomeostatProblem',
+      'HomeostatApprovalNeeded',
+      undefined,
     ]);
     expect(Date.parse(firing.endsAt)).toBeGreaterThan(NOW);
     expect(Date.parse(ended.endsAt)).toBeLessThan(NOW);
@@ -169,13 +183,29 @@ describe('alertmanager', () => {
 describe('webhook', () => {
   it('is plain JSON with a key for all that belongs together', () => {
     expect(bodyOf('webhook', { news: 'Resolved', endedAtMs: NOW })).toEqual({
-      ...{ version: '1', status: 'resolved', news: 'Resolved', id: 'problem-1', cluster: 'prod' },
-      ...{ namespace: 'shop', workload: { kind: 'Deployment', name: 'web' }, isBack: false },
-      ...{ foundBy: 'HealingPolicy leaks', cause: 'MemoryLeak', summary: 'app grows' },
-      ...{ doing: 'Cooldown', pods: ['web-1'], incidents: ['memory-leak-1'], questions: [] },
-      ...{ startedAt: '2026-06-01T02:59:00.000Z', endedAt: '2026-06-01T03:00:00.000Z' },
-      ...{ headline: 'Memory leak in web', impact: 'None.', response: 'Nothing.', todo: 'Wait.' },
-      ...{ commands: [], evidence: [] },
+      version: '1',
+      status: 'resolved',
+      news: 'Resolved',
+      id: 'problem-1',
+      cluster: 'prod',
+      namespace: 'shop',
+      workload: { kind: 'Deployment', name: 'web' },
+      isBack: false,
+      foundBy: 'HealingPolicy leaks',
+      cause: 'MemoryLeak',
+      summary: 'app grows',
+      doing: 'Cooldown',
+      pods: ['web-1'],
+      incidents: ['memory-leak-1'],
+      questions: [],
+      startedAt: '2026-06-01T02:59:00.000Z',
+      endedAt: '2026-06-01T03:00:00.000Z',
+      headline: 'Memory leak in web',
+      impact: 'None.',
+      response: 'Nothing.',
+      todo: 'Wait.',
+      commands: [],
+      evidence: [],
       title: '[prod] Resolved: Memory leak in web (Deployment shop/web)',
       text: expect.stringMatching(
         /^Cause: app grows\nImpact: None.\nDone: Nothing.\nTo do: Wait.\n/,

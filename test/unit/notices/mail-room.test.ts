@@ -49,7 +49,8 @@ describe('post', () => {
   it('follows nobody to another host', async () => {
     receiver.answer = (response) => response.writeHead(307, { location: other.url }).end();
     expect(await post({ url: receiver.url, body: {} })).toMatchObject({
-      ...{ kind: 'failed', message: expect.stringContaining('HTTP 307') },
+      kind: 'failed',
+      message: expect.stringContaining('HTTP 307'),
     });
     expect(other.received).toEqual([]);
   });
@@ -61,7 +62,9 @@ describe('post', () => {
   ])('reads when to come back: %s', async (_, header, retryAfterMs) => {
     receiver.answer = (response) => response.writeHead(429, { 'retry-after': header }).end();
     expect(await post({ url: receiver.url, body: {} })).toEqual({
-      ...{ kind: 'failed', message: 'HTTP 429', retryAfterMs },
+      kind: 'failed',
+      message: 'HTTP 429',
+      retryAfterMs,
     });
   });
 
@@ -83,12 +86,14 @@ describe('post', () => {
     await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
     const { port } = server.address() as AddressInfo;
     expect(await post({ url: `https://127.0.0.1:${port}`, body: {} })).toMatchObject({
-      ...{ kind: 'failed', message: expect.stringMatching(/^(UNABLE_TO_VERIFY|SELF_SIGNED)/) },
+      kind: 'failed',
+      message: expect.stringMatching(/^(UNABLE_TO_VERIFY|SELF_SIGNED)/),
     });
     resolveTo(['127.0.0.1', '127.0.0.2']);
     const toAll = { url: `https://replicas.test:${port}`, body: {}, toEveryAddress: true };
     expect(await post(toAll)).toMatchObject({
-      ...{ kind: 'failed', message: expect.stringMatching(/^(UNABLE_TO_VERIFY|SELF_SIGNED)/) },
+      kind: 'failed',
+      message: expect.stringMatching(/^(UNABLE_TO_VERIFY|SELF_SIGNED)/),
     });
     server.close();
     await rm(folder, { recursive: true });

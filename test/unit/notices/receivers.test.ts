@@ -11,7 +11,8 @@ describe('parseReceivers', () => {
     expect(
       parseReceivers(having({ namespaces: ['shop'] }, { cluster: 'prod', quiet: '1h' })),
     ).toEqual({
-      ...{ cluster: 'prod', quietMs: 3_600_000 },
+      cluster: 'prod',
+      quietMs: 3_600_000,
       receivers: [
         { name: 'night', format: 'slack', namespaces: ['shop'], address: { url: SECRET } },
       ],

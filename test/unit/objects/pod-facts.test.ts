@@ -213,7 +213,8 @@ describe('what only one pod can have', () => {
   it('may be a volume claim, which is told by name', () => {
     const volumes = [volume({ persistentVolumeClaim: { claimName: 'disk' } })];
     expect(podFacts({ ...rawPod(), spec: { volumes } })).toMatchObject({
-      ...{ claims: ['disk'], exclusive: [] },
+      claims: ['disk'],
+      exclusive: [],
     });
   });
 });
@@ -234,12 +235,10 @@ describe('workloadFacts', () => {
       annotations: { note: 'x' },
       podLabels: { app: 'web' },
       rollout: {
-        ...{
-          strategy: 'RollingUpdate',
-          maxSurge: '25%',
-          maxUnavailable: '25%',
-          minReadySeconds: 0,
-        },
+        strategy: 'RollingUpdate',
+        maxSurge: '25%',
+        maxUnavailable: '25%',
+        minReadySeconds: 0,
       },
     });
   });
@@ -249,7 +248,10 @@ describe('workloadFacts', () => {
     const strategy = { type: 'RollingUpdate', rollingUpdate };
     const raw = { ...rawDeployment(), spec: { strategy, minReadySeconds: 7 } };
     expect(workloadFacts(raw, DEPLOYMENT)?.rollout).toEqual({
-      ...{ strategy: 'RollingUpdate', maxSurge: '0', maxUnavailable: '10%', minReadySeconds: 7 },
+      strategy: 'RollingUpdate',
+      maxSurge: '0',
+      maxUnavailable: '10%',
+      minReadySeconds: 7,
     });
     expect(workloadFacts(raw, { ...DEPLOYMENT, kind: 'StatefulSet' })?.rollout).toBeNull();
   });

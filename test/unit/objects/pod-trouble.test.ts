@@ -10,8 +10,12 @@ const [CREATED, STARTED, LOST] = ['00', '01', '30'].map((m) => `2026-03-01T10:${
 const sent = (status: object, { metadata = {}, spec = {} } = {}) => {
   const raw = {
     metadata: {
-      ...{ namespace: 'shop', name: 'db-0', uid: 'u', resourceVersion: '1' },
-      ...{ creationTimestamp: CREATED, ...metadata },
+      namespace: 'shop',
+      name: 'db-0',
+      uid: 'u',
+      resourceVersion: '1',
+      creationTimestamp: CREATED,
+      ...metadata,
     },
     spec: { nodeName: 'n1', containers: [{ name: 'app' }], ...spec },
     status,
@@ -28,8 +32,11 @@ const status = (phase: string, state: object, ready: object = {}, containersRead
     { type: 'PodScheduled', status: 'True' },
     { type: 'ContainersReady', status: containersReady },
     {
-      ...{ type: 'Ready', status: 'False', reason: 'ContainersNotReady' },
-      ...{ lastTransitionTime: LOST, ...ready },
+      type: 'Ready',
+      status: 'False',
+      reason: 'ContainersNotReady',
+      lastTransitionTime: LOST,
+      ...ready,
     },
   ],
   containerStatuses: [{ name: 'app', state }],

@@ -16,8 +16,14 @@ const raw = {
 describe('toldEvent', () => {
   it('reads who says what of which object', () => {
     expect(toldEvent(raw)).toEqual({
-      ...{ id: 'u-1', namespace: 'shop', kind: 'Deployment', name: 'web' },
-      ...{ by: 'deployment-controller', reason: raw.reason, message: raw.message, count: 2 },
+      id: 'u-1',
+      namespace: 'shop',
+      kind: 'Deployment',
+      name: 'web',
+      by: 'deployment-controller',
+      reason: raw.reason,
+      message: raw.message,
+      count: 2,
       firstMs: Date.parse(raw.firstTimestamp),
       lastMs: Date.parse(raw.lastTimestamp),
     });
@@ -27,7 +33,8 @@ describe('toldEvent', () => {
     const { firstTimestamp: _, lastTimestamp: __, count: ___, ...rest } = raw;
     const series = { count: 7, lastObservedTime: '2026-03-01T13:00:00.000000Z' };
     expect(toldEvent({ ...rest, eventTime: '2026-03-01T12:00:00.5Z', series })).toMatchObject({
-      ...{ count: 7, firstMs: Date.parse('2026-03-01T12:00:00.5Z') },
+      count: 7,
+      firstMs: Date.parse('2026-03-01T12:00:00.5Z'),
       lastMs: Date.parse(series.lastObservedTime),
     });
   });

@@ -43,7 +43,10 @@ const volume = fc.oneof(
 const containers = fc.array(
   fc.record(
     {
-      ...{ name, image: name, env: anything, resources },
+      name,
+      image: name,
+      env: anything,
+      resources,
       restartPolicy: fc.constantFrom('Always', 'Never'),
       ports: fc.array(fc.record({ containerPort: fc.nat(), hostPort: fc.nat(9) }), {
         maxLength: 2,
@@ -55,8 +58,12 @@ const containers = fc.array(
 );
 const statuses = fc.array(
   fc.record({
-    ...{ name, state, resources, lastState: state },
-    ...{ restartCount: fc.nat(9), imageID: name },
+    name,
+    state,
+    resources,
+    lastState: state,
+    restartCount: fc.nat(9),
+    imageID: name,
   }),
   { maxLength: 2 },
 );
@@ -66,8 +73,14 @@ const ofInits = (rows: readonly { readonly name: string }[]) =>
 const pod = fc.record({
   metadata: fc.record(
     {
-      ...{ namespace: name, name, uid: name, resourceVersion: name, creationTimestamp: time },
-      ...{ deletionTimestamp: time, generateName: name, finalizers: anything },
+      namespace: name,
+      name,
+      uid: name,
+      resourceVersion: name,
+      creationTimestamp: time,
+      deletionTimestamp: time,
+      generateName: name,
+      finalizers: anything,
       labels: fc.oneof(fc.dictionary(name, fc.string()), anything),
       ownerReferences: fc.array(
         fc.record({ controller: fc.boolean(), uid: name, kind: name, name, apiVersion: name }),
@@ -78,9 +91,13 @@ const pod = fc.record({
   spec: fc.oneof(
     fc.record(
       {
-        ...{ nodeName: name, hostNetwork: fc.boolean(), serviceAccountName: name },
+        nodeName: name,
+        hostNetwork: fc.boolean(),
+        serviceAccountName: name,
         terminationGracePeriodSeconds: fc.oneof(fc.nat(90), anything),
-        ...{ resources, containers, initContainers: containers.map(ofInits) },
+        resources,
+        containers,
+        initContainers: containers.map(ofInits),
         volumes: fc.array(volume, { maxLength: 3 }),
       },
       { requiredKeys: [] },
@@ -90,7 +107,9 @@ const pod = fc.record({
   status: fc.oneof(
     fc.record(
       {
-        ...{ phase: name, podIP: name, podIPs: fc.array(fc.record({ ip: name })) },
+        phase: name,
+        podIP: name,
+        podIPs: fc.array(fc.record({ ip: name })),
         conditions: fc.array(
           fc.record({
             type: fc.constantFrom('Ready', 'ContainersReady', 'PodScheduled', 'PodResizePending'),
@@ -99,7 +118,9 @@ const pod = fc.record({
             lastTransitionTime: time,
           }),
         ),
-        ...{ resources, containerStatuses: statuses, initContainerStatuses: statuses.map(ofInits) },
+        resources,
+        containerStatuses: statuses,
+        initContainerStatuses: statuses.map(ofInits),
       },
       { requiredKeys: [] },
     ),

@@ -93,7 +93,10 @@ describe('budgetUsage of any records', () => {
           if (usedAt(0) >= max && usedAt(minute) < max) resetsAtMs = NOW + minute * MINUTE;
         }
         expect(budgetUsage({ name: 'b', max, scope, window }, records, SCOPE, NOW)).toEqual({
-          ...{ name: 'b', used: usedAt(0), max, resetsAtMs },
+          name: 'b',
+          used: usedAt(0),
+          max,
+          resetsAtMs,
         });
       }),
       { numRuns: 1_000 },

@@ -100,18 +100,24 @@ export const workload: WorkloadFacts = {
   podLabels: { app: 'web' },
   annotations: {},
   rollout: {
-    ...{ strategy: 'RollingUpdate', maxSurge: '25%', maxUnavailable: '25%', minReadySeconds: 0 },
+    strategy: 'RollingUpdate',
+    maxSurge: '25%',
+    maxUnavailable: '25%',
+    minReadySeconds: 0,
   },
 };
 
 /** What an action is computed from, where nothing is special. */
 export const actFacts: ActionFacts<object> = {
-  ...{ nowMs: NOW, target: pod, workload, peers: [pod], params: {}, history: [] },
-  ...{
-    container: 'app',
-    rawTarget: {
-      spec: { containers: [{ name: 'app', resources: { limits: { memory: '256Mi' } } }] },
-    },
+  nowMs: NOW,
+  target: pod,
+  workload,
+  peers: [pod],
+  params: {},
+  history: [],
+  container: 'app',
+  rawTarget: {
+    spec: { containers: [{ name: 'app', resources: { limits: { memory: '256Mi' } } }] },
   },
   surroundings: known({ selecting: [], claims: {} }, NOW, 'test'),
   record: { name: 'web-leaks-1', untilMs: NOW + 10 * MINUTE },
@@ -210,10 +216,13 @@ export const population = (
   ageMs = 0,
   isNodeLost = false,
 ): Population => ({
-  ...{ healthy, total },
+  healthy,
+  total,
   failed: Array.from({ length: total - healthy }, (_, i) => ({
-    ...{ text: `pod sick-${i}`, sinceMs: NOW - ageMs },
-    ...{ isNodeLost, isFirstStart: false },
+    text: `pod sick-${i}`,
+    sinceMs: NOW - ageMs,
+    isNodeLost,
+    isFirstStart: false,
   })),
 });
 

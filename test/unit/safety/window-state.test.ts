@@ -9,7 +9,11 @@ const MINUTE = 60_000;
 const DAY = 24 * 60 * MINUTE;
 
 const window = (change: Partial<MaintenanceWindow> = {}): MaintenanceWindow => ({
-  ...{ name: 'w', kind: 'deny', schedule: '0 22 * * *', duration: '8h', timeZone: 'UTC' },
+  name: 'w',
+  kind: 'deny',
+  schedule: '0 22 * * *',
+  duration: '8h',
+  timeZone: 'UTC',
   ...change,
 });
 const at = (text: string): number => Date.parse(text);
@@ -103,7 +107,9 @@ describe('windowBlockOf', () => {
         (timeZone, drawn, minute) => {
           const wall = WALLS.get(timeZone) as Wall;
           const rows = drawn.map(({ daily, kind, hours }) => ({
-            ...{ kind, hours, starts: startsOf(wall, daily) },
+            kind,
+            hours,
+            starts: startsOf(wall, daily),
           }));
           const isOpenAt = (ms: number): boolean => {
             const open = rows.filter(({ starts, hours }) =>

@@ -6,8 +6,16 @@ import { serveHistory } from '../../../src/serve/history.ts';
 const memory = new EventMemory();
 for (let i = 1; i <= 3; i += 1) {
   memory.remember({
-    ...{ id: String(i), namespace: 'shop', kind: 'Deployment', name: 'web', by: 'somebody' },
-    ...{ reason: 'ScalingReplicaSet', message: 'scaled', firstMs: i, lastMs: i, count: 1 },
+    id: String(i),
+    namespace: 'shop',
+    kind: 'Deployment',
+    name: 'web',
+    by: 'somebody',
+    reason: 'ScalingReplicaSet',
+    message: 'scaled',
+    firstMs: i,
+    lastMs: i,
+    count: 1,
   });
 }
 const ask = (query: string) => serveHistory(memory, new URL(`http://a/history?${query}`));

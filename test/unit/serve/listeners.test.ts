@@ -19,7 +19,10 @@ const probes: Required<Probes> = {
   requests: async () => page,
 };
 const QUERIES = [
-  ...['/history?namespace=billing&names=web', '/decisions', '/series', '/requests'],
+  '/history?namespace=billing&names=web',
+  '/decisions',
+  '/series',
+  '/requests',
   ...['services', 'graph', 'coverage', 'metrics'].map((name) => `/telemetry/${name}`),
 ];
 

@@ -9,7 +9,11 @@ import { NOW_MS, spanRows } from '../../fixtures/traces/span-rows.ts';
 const engine = createEngine({ detectors: [] });
 engine.ingest(
   {
-    ...{ signal: 'traces', receivedAtMs: NOW_MS, gauges: [], items: 3, rejected: 0 },
+    signal: 'traces',
+    receivedAtMs: NOW_MS,
+    gauges: [],
+    items: 3,
+    rejected: 0,
     rejectionMessage: '',
     spans: spanRows([
       { trace: 1, id: 1, kind: 'client', service: 'shop', name: 'GET "x"\n', durationMs: 3 },
@@ -61,14 +65,23 @@ describe('serveTelemetry', () => {
     const ref = {
       pod: { namespace: 'shop', name: 'web-1', uid: 'uid-1' },
       workload: {
-        ...{ apiVersion: 'apps/v1', kind: 'Deployment', namespace: 'shop' },
-        ...{ name: 'web', uid: 'uid-web' },
+        apiVersion: 'apps/v1',
+        kind: 'Deployment',
+        namespace: 'shop',
+        name: 'web',
+        uid: 'uid-web',
       },
       container: 'web',
     };
     const facts = {
-      ...{ ref, templateHash: '', memoryLimitBytes: null, restartCount: 0, startedAtMs: NOW_MS },
-      ...{ podCreatedAtMs: NOW_MS, podReady: true, lastTermination: null },
+      ref,
+      templateHash: '',
+      memoryLimitBytes: null,
+      restartCount: 0,
+      startedAtMs: NOW_MS,
+      podCreatedAtMs: NOW_MS,
+      podReady: true,
+      lastTermination: null,
     };
     const own = createEngine({ detectors: [] });
     own.apply([{ kind: 'upsert', podUid: 'uid-1', containers: [facts] }]);

@@ -19,7 +19,9 @@ const wide = {
 };
 const iso = (ms: number): string => new Date(ms).toISOString();
 const namespaceStatus = (namespace: string, status: HealingPolicyStatus): NamespaceStatus => ({
-  ...{ namespace, status, overridden: [] },
+  namespace,
+  status,
+  overridden: [],
 });
 const statusOf = (namespaceStatuses: readonly NamespaceStatus[]) =>
   clusterPolicyStatus({ policy: wide, effectiveMode: 'Auto', namespaceStatuses, nowMs: NOW });

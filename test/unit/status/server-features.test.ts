@@ -10,7 +10,8 @@ const policyWith = (...types: readonly string[]): HealingPolicy =>
 const RESIZING = policyWith('restart', 'resize');
 
 const serving = (...names: readonly string[]): ApiReply => ({
-  ...{ kind: 'ok', status: 200 },
+  kind: 'ok',
+  status: 200,
   body: { resources: names.map((name) => ({ name })) },
 });
 const OLD = serving('pods', 'pods/eviction');
@@ -32,7 +33,8 @@ describe('the condition ActionsSupported', () => {
   it('names the step that an old server cannot run, until the cluster is upgraded', async () => {
     const { clock, features } = open(OLD, NEW);
     expect(await features.conditionFor(RESIZING)).toMatchObject({
-      ...{ holds: false, reason: 'KubernetesTooOld' },
+      holds: false,
+      reason: 'KubernetesTooOld',
       message: expect.stringMatching(/my-resize.*pods\/resize.*1\.33/),
     });
     await clock.advance(60_000);

@@ -30,7 +30,9 @@ const written = (
   { all = ['a', 'b'], nowMs = NOW } = {},
 ): ClusterPolicyStatus => {
   const namespaceStatuses = Object.entries(namespaces).map(([namespace, own]) => ({
-    ...{ namespace, status: own, overridden: [] },
+    namespace,
+    status: own,
+    overridden: [],
   }));
   const input = { policy: { ...wide, status }, namespaceStatuses, nowMs };
   return clusterPolicyStatusSchema.parse(

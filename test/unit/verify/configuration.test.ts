@@ -291,7 +291,8 @@ describe('configuration that defeats healing', () => {
     [
       'replicas that Argo CD leaves out',
       [
-        ...[deployment({ replicas: 2 }), hpa(web, 2, 9)],
+        deployment({ replicas: 2 }),
+        hpa(web, 2, 9),
         application({
           ignoreDifferences: [{ kind: 'Deployment', jsonPointers: ['/spec/replicas'] }],
           syncPolicy: {

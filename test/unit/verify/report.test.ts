@@ -82,7 +82,9 @@ describe('planted faults', () => {
     // Without the order, the restart of `api` would start a fourth pod, which its invariant forbids.
     const [three, api] = [deployment({ replicas: 3 }), deployment({ name: 'api', replicas: 3 })];
     const { findings } = check(
-      ...[three, api, invariant(api, { cel: { expression: 'pods.size() <= 3' } }, 'no-surge')],
+      three,
+      api,
+      invariant(api, { cel: { expression: 'pods.size() <= 3' } }, 'no-surge'),
       invariant(web, { minReady: { replicas: 3 } }),
       policy(web, {
         targets: [{ name: 'all', kind: 'Deployment', selector: {} }],
@@ -148,7 +150,8 @@ describe('a risk that lies in the size of a group', () => {
 
   it('is fixed together with a risk that the fix would uncover', () => {
     const manifests = manifestsOf([
-      ...[statefulSet({ replicas: 3 }), quorumPolicy(db)],
+      statefulSet({ replicas: 3 }),
+      quorumPolicy(db),
       policy(db, { triggers: [{ name: 'errors', errorRate: {} }] }, 'other'),
     ]);
     const [note] = reportOf(manifests).findings;
@@ -271,12 +274,10 @@ describe('what is not explored', () => {
   it('names the rules that need telemetry, and still checks their part about pods', () => {
     const expression = 'requests.errorRate < 0.01 && replicas >= 2';
     const { findings, workloads } = check(
-      ...[
-        web,
-        policy(web),
-        hpa(web, 1, 5),
-        invariant(web, { maxErrorRate: { rate: '1%' } }, 'errors'),
-      ],
+      web,
+      policy(web),
+      hpa(web, 1, 5),
+      invariant(web, { maxErrorRate: { rate: '1%' } }, 'errors'),
       invariant(web, { cel: { expression } }, 'both'),
     );
     expect(workloads[0]?.notExplored.map(({ object }) => object.name)).toEqual(['errors', 'both']);

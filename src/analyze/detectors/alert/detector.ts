@@ -58,7 +58,9 @@ class AlertWatch implements Watch {
       const { name, summary, isSuppressed } = first;
       const state = isSuppressed ? 'is silenced or inhibited' : 'is firing';
       return {
-        ...{ state: isSuppressed ? 'suspect' : 'firing', classification: 'alert', seen },
+        state: isSuppressed ? 'suspect' : 'firing',
+        classification: 'alert',
+        seen,
         summary: `the alert ${name} ${state}${summary === '' ? '' : `: ${summary}`}`,
         sinceMs: Math.min(first.sinceMs, nowMs),
         measures: { alerts: own.length },

@@ -115,7 +115,10 @@ class LatencyWatch implements Watch {
     if (worst === undefined)
       return { state: 'fine', summary, seen, measures: { ...measures, ...this.#levels() } };
     return {
-      ...{ ...worst.found, classification: 'slow', summary, seen },
+      ...worst.found,
+      classification: 'slow',
+      summary,
+      seen,
       measures: { ...measures, ...(this.#isWarmingUp(view, nowMs) && WARMING_UP) },
     };
   }

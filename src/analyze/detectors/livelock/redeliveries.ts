@@ -6,7 +6,6 @@
  * A consumer that starts over goes back to the offset at which it is stuck. So only offsets that follow a step back
  * are counted, and a partition needs a few counters however many messages it has.
  */
-
 import { setNewest } from '../../../domain/bounded-cache.ts';
 import type { UnixMs } from '../../../domain/clock.ts';
 import type { Message, ObservedRequest } from '../../../knowledge/concurrency/observed.ts';
@@ -86,9 +85,16 @@ const stepBack = (partition: Partition, offset: number, request: ObservedRequest
       .toSorted((a, b) => worth(b) - worth(a) || a.offset - b.offset)
       .slice(0, MAX_OFFSETS - 1),
     {
-      ...{ offset, firstMs: startMs, pods: new Set([podUid]), traceIds: [traceId] },
-      ...{ deliveries: wasSeen ? 2 : 1, hasReturned: false },
-      ...{ lastMs: startMs, lastEndMs: request.endMs ?? startMs, longestPauseMs: 0, arrivedMs },
+      offset,
+      firstMs: startMs,
+      pods: new Set([podUid]),
+      traceIds: [traceId],
+      deliveries: wasSeen ? 2 : 1,
+      hasReturned: false,
+      lastMs: startMs,
+      lastEndMs: request.endMs ?? startMs,
+      longestPauseMs: 0,
+      arrivedMs,
     },
   ];
 };

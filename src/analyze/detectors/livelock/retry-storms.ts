@@ -5,7 +5,6 @@
  * With conflict errors that is proven. Without them a loop over more items looks the same, so the route must be one that
  * seldom repeats, its requests must overlap, and they must differ in their attempts, as winners and losers do.
  */
-
 import { setNewest } from '../../../domain/bounded-cache.ts';
 import type { UnixMs } from '../../../domain/clock.ts';
 import type { RecordedFault } from '../../../domain/open-fault.ts';

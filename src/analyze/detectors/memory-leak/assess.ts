@@ -221,8 +221,11 @@ export const assess = (floor: Floor, options: AssessOptions): Assessment | null 
   const highBytes = lateHigh(floor, regime.from);
   const reserveBytes = Math.max(0, highBytes - floorBytes - peak);
   const start = {
-    ...{ headroomBytes, isLeak, width: floor.width },
-    ...{ perRequest: axis.perRequest, swingBytes: swing(axis) },
+    headroomBytes,
+    isLeak,
+    width: floor.width,
+    perRequest: axis.perRequest,
+    swingBytes: swing(axis),
   };
   const time =
     stairs === null
@@ -243,8 +246,17 @@ export const assess = (floor: Floor, options: AssessOptions): Assessment | null 
         })
       : 'none';
   return {
-    ...{ classification, risk, trend, trendStart, trendAge, age },
-    ...{ floorBytes, headroomBytes, highBytes, reserveBytes, time },
+    classification,
+    risk,
+    trend,
+    trendStart,
+    trendAge,
+    age,
+    floorBytes,
+    headroomBytes,
+    highBytes,
+    reserveBytes,
+    time,
     lowestBytes: Math.min(...floor.y.subarray(regime.from)),
     byLoad: isByLoad(axis),
   };

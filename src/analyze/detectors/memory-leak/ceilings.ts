@@ -257,7 +257,12 @@ export class Ceilings implements BoundDetector {
     const ceiling = facts.heapCeiling as HeapCeiling;
     const runtime: HeapRuntime = HEAP_RUNTIMES[ceiling.setting];
     const run = {
-      ...{ facts, ceiling, runtime, firstSeenMs: nowMs, trend: null, wasHeapReported: false },
+      facts,
+      ceiling,
+      runtime,
+      firstSeenMs: nowMs,
+      trend: null,
+      wasHeapReported: false,
       heap: new LiveHeap(ceiling.bytes, runtime.includesGarbage === true),
       high: { bytes: 0, atMs: nowMs },
       bytesPerSecond: 0,

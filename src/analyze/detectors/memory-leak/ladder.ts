@@ -182,8 +182,10 @@ export class Ladder implements BoundDetector {
       if (mayRest(watched, nowMs)) return [];
       const source = chooseMemorySource(fine, nowMs);
       const subject = {
-        ...{ fine, coarse: coarse.map((each) => each[index] as ContainerView) },
-        ...{ source, nowMs },
+        fine,
+        coarse: coarse.map((each) => each[index] as ContainerView),
+        source,
+        nowMs,
         neededMs: neededMs(replacementMs, source?.gauge.sampleIntervalMs ?? Number.NaN),
       };
       this.#look(watched, subject);
@@ -212,7 +214,12 @@ export class Ladder implements BoundDetector {
       this.#noteLeak(present, killed.finishedAtMs);
     }
     const watched = {
-      ...{ facts, fine: null, coarse: COARSE.map(() => null), pace: null, burst: null, told: null },
+      facts,
+      fine: null,
+      coarse: COARSE.map(() => null),
+      pace: null,
+      burst: null,
+      told: null,
       bursts: new BurstWatch(),
       growth: isSameLife ? present.growth : new Growth(),
     };
@@ -245,7 +252,10 @@ export class Ladder implements BoundDetector {
     for (const [index, container] of coarse.entries()) {
       if (!isDue(COARSE[index] as Rung, watched.coarse[index] ?? null, subject)) continue;
       const evidence = (this.#coarse[index] as Level).judge({
-        ...{ container, nowMs, urgency, excuse: excuseBy(coarse[index + 1] ?? container, source) },
+        container,
+        nowMs,
+        urgency,
+        excuse: excuseBy(coarse[index + 1] ?? container, source),
         source: chooseMemorySource(container, nowMs),
       });
       watched.coarse[index] = { atMs: nowMs, evidence };
@@ -298,7 +308,9 @@ export class Ladder implements BoundDetector {
   ): Evidence | null {
     if (source === null) return null;
     const occasion = {
-      ...{ nowMs, neededMs: needed, isProven: known.firing },
+      nowMs,
+      neededMs: needed,
+      isProven: known.firing,
       // A proven leak has a prediction of its own, which the newest figures overrule only at the last moment.
       withinMs: known.firing ? leadMs(needed, 0) : needed,
       highBytes: () => usualHigh(coarse[DAY], source.quantity, nowMs - PRESENT_MS),

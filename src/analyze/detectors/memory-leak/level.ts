@@ -195,7 +195,9 @@ export class Level {
     const windowEnd = Math.floor(nowMs / resolutionMs);
     const { pod, container: name } = container.facts.ref;
     const options = {
-      ...{ limitBytes, age, leastPoints },
+      limitBytes,
+      age,
+      leastPoints,
       widening: this.#calibration.wideningAt(windowEnd),
       random: new Random(seedOf(`${containerKey(pod.uid, name)}/${windowEnd}`)),
     };
@@ -230,8 +232,12 @@ export class Level {
     const confirmations = this.#confirmations.count(life, passes, newest);
     const needed = urgency.confirmations(found, resolutionMs);
     const context = {
-      ...{ facts: container.facts, limitBytes, resolutionMs, nowMs },
-      ...{ confirmations, needed },
+      facts: container.facts,
+      limitBytes,
+      resolutionMs,
+      nowMs,
+      confirmations,
+      needed,
     };
     const evidence: Evidence = {
       ...this.#about(subject),

@@ -24,7 +24,9 @@ export const atItsEnd = (x: Float64Array, trend: Trend): Trend => {
   const level = mean(trend.adjusted, from) + slope * (at(x, n - 1) - mean(x, from));
   return {
     ...trend,
-    ...{ slope, level, lastResidual: at(trend.adjusted, n - 1) - level },
+    slope,
+    level,
+    lastResidual: at(trend.adjusted, n - 1) - level,
     slopeError: trend.slopeError * Math.min(1, slope / trend.slope),
   };
 };

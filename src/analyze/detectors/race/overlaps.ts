@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Pairs the updates of one row that overlapped, and counts the pairs by route. */
-
 import { dropOldest } from '../../../domain/bounded-cache.ts';
 import type { UnixMs } from '../../../domain/clock.ts';
 import type { ObservedRequest } from '../../../knowledge/concurrency/observed.ts';

@@ -27,7 +27,9 @@ export const recheckOf = (fault: RecordedFault): Recheck | null => {
   const usualLimit =
     boundMs === undefined ? 2 * formerErrorShare + WORSE.errorPercent / 100 : P95.limit;
   return shareFalls({
-    ...{ boundMs, share: errorShare ?? slowShare, limit: measures['limitShare'] ?? usualLimit },
+    boundMs,
+    share: errorShare ?? slowShare,
+    limit: measures['limitShare'] ?? usualLimit,
     statistic: 'meanMs' in measures ? MEAN : P95,
     // The pods of the previous template must not dilute a canary.
     calls: ({ parts, whole }, view) =>

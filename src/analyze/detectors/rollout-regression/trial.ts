@@ -226,7 +226,9 @@ export class Trial {
             ? `its requests take ${latencyText(slowMs)} on average, against ${latencyText(MEAN.levelMs(before))}`
             : `${percent(excess.share)} of its requests take over ${latencyText(boundMs)}, against ${percent(before.shareAbove(boundMs))}`,
         measures: {
-          ...{ boundMs, limitShare: statistic.limit, ...buildsUp(excess) },
+          boundMs,
+          limitShare: statistic.limit,
+          ...buildsUp(excess),
           ...(statistic === MEAN ? { meanMs: slowMs } : { slowShare: excess.share }),
         },
       })),

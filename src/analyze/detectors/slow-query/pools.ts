@@ -42,7 +42,9 @@ export class Pools {
     if (state === 'fine') return { state, summary: 'no request waits for a connection', seen };
     const waitingRequests = [...this.#waiting.values()].reduce((sum, each) => sum + each, 0);
     return {
-      ...{ state, sinceMs, seen },
+      state,
+      sinceMs,
+      seen,
       classification: 'pool-exhausted',
       summary: `its connection pool is exhausted, with ${waitingRequests} waiting`,
       measures: { waitingRequests },

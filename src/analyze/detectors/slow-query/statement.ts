@@ -36,7 +36,9 @@ export const fastAgain = ({ key, measures }: RecordedFault): Recheck | null => {
   if (key === undefined || boundMs === undefined) return null;
   let isGone = observedFor(TWO_EXPORTS_MS);
   const isFast = shareFalls({
-    ...{ share, boundMs, limit: LIMIT },
+    share,
+    boundMs,
+    limit: LIMIT,
     slices: (view, nowMs) => view.statements(nowMs),
     calls: ({ parts }) => {
       const [, calls] = [...parts].find(([text]) => faultKey(text) === key) ?? [];
@@ -137,7 +139,9 @@ export class Statement {
         },
       },
       {
-        ...{ state, sinceMs, traceIds },
+        state,
+        sinceMs,
+        traceIds,
         classification: 'n-plus-one',
         summary: `\`${this.#text}\` is repeated in ${percent(share)} of its traces, up to ${most} times`,
         measures: { repeats: most },

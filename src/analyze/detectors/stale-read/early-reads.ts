@@ -3,7 +3,6 @@
  * Finds reads that reached a replica before the write of the same row did. A read counts if it followed the write by
  * less than the lag both before and after it.
  */
-
 import { setNewest } from '../../../domain/bounded-cache.ts';
 import type { UnixMs } from '../../../domain/clock.ts';
 import type { DatabaseStep, ObservedRequest } from '../../../knowledge/concurrency/observed.ts';

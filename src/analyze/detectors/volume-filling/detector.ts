@@ -67,8 +67,12 @@ const findingOf = ({ key, fill, text, podUid }: Volume): Finding => {
 
 const savedSchema = z.array(
   z.object({
-    ...{ key: textSchema, text: textSchema, podUid: textSchema },
-    ...{ isClaim: z.boolean(), lookedMs: amount, fill: fillSchema },
+    key: textSchema,
+    text: textSchema,
+    podUid: textSchema,
+    isClaim: z.boolean(),
+    lookedMs: amount,
+    fill: fillSchema,
   }),
 );
 

@@ -33,7 +33,9 @@ const pointsSchema = z.array(z.tuple([z.int(), z.number().min(0).max(1)])).max(P
 
 /** The history of a volume as plain data. */
 export const fillSchema = z.object({
-  ...{ share: amount, capacity: amount, cleaned: z.object({ share: amount, atMs: amount }) },
+  share: amount,
+  capacity: amount,
+  cleaned: z.object({ share: amount, atMs: amount }),
   floors: z.array(pointsSchema).length(STEPS_MS.length),
 });
 

@@ -55,8 +55,12 @@ const ofCrashes = (facts: ReleaseFacts): Comparison | null => {
     (!podReady || nowMs - (startedAtMs ?? nowMs) <= 2 * (last?.lengthMs ?? 0) + RUN_SLACK_MS);
   if (first === undefined || last === undefined || !newPods(facts).some(isDown)) return null;
   const found = (kind: Comparison['kind'], text: string): Comparison => ({
-    ...{ kind, text, fault: 'crashes', share: 1 },
-    ...{ fromMs: first.endedMs, toMs: first.endedMs },
+    kind,
+    text,
+    fault: 'crashes',
+    share: 1,
+    fromMs: first.endedMs,
+    toMs: first.endedMs,
   });
   const hasCrashedBefore = history.runs.some(
     ({ template, endedMs }) =>
@@ -93,8 +97,11 @@ const ofReadiness = ({ history, rollout }: ReleaseFacts): Comparison | null =>
   history.arrivals.has(rollout.template)
     ? null
     : {
-        ...{ kind: 'notReady', fault: 'readiness', share: 1 },
-        ...{ fromMs: rollout.sinceMs, toMs: rollout.sinceMs },
+        kind: 'notReady',
+        fault: 'readiness',
+        share: 1,
+        fromMs: rollout.sinceMs,
+        toMs: rollout.sinceMs,
         text: 'no pod of the release has been Ready',
       };
 
@@ -168,7 +175,9 @@ const isWarmingUp = (facts: ReleaseFacts): boolean => {
 /** Checks a contrast for what else would give it: a cold start, one bad pod, or a good start that was not seen. */
 const confirmed = (facts: ReleaseFacts, found: Comparison, series: FaultSeries): Comparison => {
   const but = (kind: Comparison['kind'], why: string): Comparison => ({
-    ...{ ...found, kind, text: `${found.text}, but ${why}` },
+    ...found,
+    kind,
+    text: `${found.text}, but ${why}`,
   });
   if (found.fault === 'latency' && isWarmingUp(facts))
     return but('pending', 'they may be warming up');

@@ -100,7 +100,11 @@ export const releaseEvidence = (
   const comparison: Comparison =
     compared === null
       ? {
-          ...{ kind: 'pending', fault: 'errors', share: 0, fromMs: onsetMs, toMs: onsetMs },
+          kind: 'pending',
+          fault: 'errors',
+          share: 0,
+          fromMs: onsetMs,
+          toMs: onsetMs,
           text: "the new pods' own requests do not show the fault",
         }
       : withOnset(compared, leading);

@@ -101,7 +101,9 @@ export const releaseFactsOf = (
   const rollout = store.workloads.rolloutOf(workload.uid);
   if (rollout === null || rollout.isReturn) return null;
   return {
-    ...{ ...stateOf(workload, sources), rollout, nowMs },
+    ...stateOf(workload, sources),
+    rollout,
+    nowMs,
     buildsUp: firing.some(
       ({ subject, measures }) =>
         subject.workload?.uid === workload.uid && measures['buildsUp'] === 1,

@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: Apache-2.0
-
 import { setNewest } from '../../../domain/bounded-cache.ts';
 import type { Disturbance, Suspect } from '../../../domain/disturbance.ts';
 

@@ -184,7 +184,9 @@ export const suspendRequest = (
   const patch = JSON.parse(body) as { readonly metadata?: object };
   return {
     ...placeOf({ kind: 'Application', namespace, name }),
-    ...{ verb: 'patch', patchType: 'merge', dryRun: sending.dryRun },
+    verb: 'patch',
+    patchType: 'merge',
+    dryRun: sending.dryRun,
     body: { ...patch, metadata: { ...patch.metadata, ...sending.preconditions } },
   };
 };

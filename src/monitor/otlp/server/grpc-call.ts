@@ -39,9 +39,12 @@ const PREFIX_BYTES = 5;
 const MAX_HEADER_CHARACTERS = 256;
 /** Shared by all answers, and so never to be changed: nothing is added to it, not even a date. */
 const GRPC_HEADERS: readonly string[] = [
-  ...[':status', '200'],
-  ...['content-type', 'application/grpc'],
-  ...['grpc-accept-encoding', ACCEPTED_ENCODINGS.join(',')],
+  ':status',
+  '200',
+  'content-type',
+  'application/grpc',
+  'grpc-accept-encoding',
+  ACCEPTED_ENCODINGS.join(','),
 ];
 const WITH_TRAILERS = { waitForTrailers: true, sendDate: false };
 const TRAILERS_ONLY = { endStream: true, sendDate: false };
@@ -328,8 +331,10 @@ export class GrpcCall implements Reader {
     const hasDetails = refused.retryAfterMs !== undefined || refused.code === CODE.invalidArgument;
     const headers = [
       ...GRPC_HEADERS,
-      ...['grpc-status', String(refused.code)],
-      ...['grpc-message', percentEncode(message)],
+      'grpc-status',
+      String(refused.code),
+      'grpc-message',
+      percentEncode(message),
     ];
     if (hasDetails) {
       const details = encodeStatus({ ...refused, message }, 'protobuf').toString('base64');

@@ -269,7 +269,8 @@ export const readSenderList = async (path: string, read: ReadFile): Promise<Send
     );
   }
   const all: SenderList = {
-    ...{ senders, trustDomain },
+    senders,
+    trustDomain,
     ...(serviceAccounts !== undefined && { serviceAccounts }),
   };
   refuseTwins(all);

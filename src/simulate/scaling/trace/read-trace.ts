@@ -3,7 +3,6 @@
  * Reads the demand of a service from a CSV file, as Grafana, Prometheus or a spreadsheet write it: one column
  * of times and one of requests a second. What a file leaves open is asked, not guessed.
  */
-
 import { counted } from '../../../domain/format.ts';
 import { readFigure, secondsInHeader, styleOf, TraceError } from './figures.ts';
 import { decodeText, splitTable, type TableRow } from './table.ts';

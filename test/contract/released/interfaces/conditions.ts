@@ -132,8 +132,15 @@ const policyInputs = (): readonly object[] => [
 const policies = (): readonly Written[] => {
   const common = { policy: base, effectiveMode: 'Auto', nowMs: NOW } as const;
   const quiet = {
-    ...{ ...common, targets: { workloads: 1, pods: 3, healthy: 3 }, failed: [] },
-    ...{ freezes: [], decisions: [], records: [], rivals: [], denials: [], failures: new Map() },
+    ...common,
+    targets: { workloads: 1, pods: 3, healthy: 3 },
+    failed: [],
+    freezes: [],
+    decisions: [],
+    records: [],
+    rivals: [],
+    denials: [],
+    failures: new Map(),
     telemetry: covered('Unknown'),
   };
   const statuses = [

@@ -23,7 +23,11 @@ const verdictOn = ({ engine, nowMs }: Watched): string => {
 
 const flip = (web: Watched): Watched => {
   const batch: Batch = {
-    ...{ signal: 'logs', receivedAtMs: web.nowMs, gauges: [], items: 1, rejected: 0 },
+    signal: 'logs',
+    receivedAtMs: web.nowMs,
+    gauges: [],
+    items: 1,
+    rejected: 0,
     rejectionMessage: '',
     changes: [{ claim: { podUid: 'c' }, timeMs: web.nowMs, flag: 'checkout' }],
   };

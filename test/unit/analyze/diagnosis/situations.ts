@@ -24,7 +24,14 @@ export const [web, search, cart, index] = [
 
 /** What a trigger, the API server or a log shows. */
 export const seen = (at: Party, family: Family, more: Partial<Finding> = {}): Finding => ({
-  ...{ at, family, evidence: 14, among: 1, onsetMs: 0, text: family, traceIds: [], podUids: [] },
+  at,
+  family,
+  evidence: 14,
+  among: 1,
+  onsetMs: 0,
+  text: family,
+  traceIds: [],
+  podUids: [],
   namespace: at.workload?.namespace,
   ...more,
 });
@@ -54,7 +61,11 @@ export const situationWith = (
   findings: readonly Finding[],
   more: Partial<Situation> = {},
 ): Situation => ({
-  ...{ nowMs: 120_000, findings, traffic: new Map(), aliveMs: new Map(), changes: new Map() },
+  nowMs: 120_000,
+  findings,
+  traffic: new Map(),
+  aliveMs: new Map(),
+  changes: new Map(),
   calls: new Map([
     [web, new Set([search, cart])],
     [search, new Set([index])],

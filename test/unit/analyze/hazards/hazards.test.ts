@@ -30,8 +30,16 @@ const request = (
     }) as TracedRequest['steps'];
   traces += 1;
   return {
-    ...{ workload: 'a', traceId: `${traces}`, parentId: 0, route, startMs: 0, endMs: 1_000 },
-    ...{ isServer: true, isHealthy: true, steps, ...more },
+    workload: 'a',
+    traceId: `${traces}`,
+    parentId: 0,
+    route,
+    startMs: 0,
+    endMs: 1_000,
+    isServer: true,
+    isHealthy: true,
+    steps,
+    ...more,
   };
 };
 

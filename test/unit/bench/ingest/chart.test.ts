@@ -4,7 +4,11 @@ import { ratioChart } from '../../../bench/ingest/chart.ts';
 import type { Row } from '../../../bench/ingest/rows.ts';
 
 const row = (id: string, value: number, goal: number | null, unit = 'x pdata'): Row => ({
-  ...{ id: `ingest.${id}`, value, unit, goal, better: 'higher' },
+  id: `ingest.${id}`,
+  value,
+  unit,
+  goal,
+  better: 'higher',
 });
 
 const bars = (svg: string) =>

@@ -18,7 +18,9 @@ describe('parseStat', () => {
     fc.assert(
       fc.property(name, fc.nat(), fc.nat(), (text, user, system) => {
         expect(parseStat(statLine(text, user, system))).toEqual({
-          ...{ name: text, userMs: user * 10, systemMs: system * 10 },
+          name: text,
+          userMs: user * 10,
+          systemMs: system * 10,
         });
       }),
     );

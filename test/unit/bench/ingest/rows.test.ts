@@ -59,7 +59,11 @@ describe('medianRatio', () => {
 });
 
 const row = (change: Partial<Row>): Row => ({
-  ...{ id: 'a', value: 1, unit: 'x', goal: 1, better: 'higher' },
+  id: 'a',
+  value: 1,
+  unit: 'x',
+  goal: 1,
+  better: 'higher',
   ...change,
 });
 

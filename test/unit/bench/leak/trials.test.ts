@@ -47,7 +47,9 @@ describe('the trials of the bench', () => {
   it('are won when the replacement is there before the end', () => {
     const end = (plannedMs: number): Result => ({
       ...({ family: 'P_lin', seed: 1, leaks: true, classification: '' } as const),
-      ...{ lengthMs: 1_000, neededMs: 200, plannedMs },
+      lengthMs: 1_000,
+      neededMs: 200,
+      plannedMs,
     });
     expect([880, 900, 901, Infinity].map((ms) => isInTime(end(ms)))).toEqual([
       true,

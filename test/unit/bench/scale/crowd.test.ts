@@ -15,7 +15,8 @@ describe('a crowd', () => {
     index.apply({
       // Services alone have a folder more.
       resource: (resource === 'specs' ? 'services' : resource) as WatchedResource,
-      ...{ namespace, name },
+      namespace,
+      name,
       object: { ...rest, metadata: { ...metadata, resourceVersion: '1' } },
     });
   }

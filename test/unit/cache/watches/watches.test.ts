@@ -62,8 +62,12 @@ describe('Watches', () => {
       return null;
     };
     const watches = new Watches({
-      ...{ transport, clock: new VirtualClock(), log: silentLog },
-      ...{ namespaces: [], operatorNamespace: 'own', isShard: true },
+      transport,
+      clock: new VirtualClock(),
+      log: silentLog,
+      namespaces: [],
+      operatorNamespace: 'own',
+      isShard: true,
     });
     onTestFinished(() => watches.stop());
     await watches.start();

@@ -22,7 +22,9 @@ const sent = async (
   const { metadata } = record();
   const approval = {
     metadata: {
-      ...{ ...metadata, name: 'yes', uid: 'approval-1' },
+      ...metadata,
+      name: 'yes',
+      uid: 'approval-1',
       creationTimestamp: new Date(clock.wallMs() - ageMs).toISOString(),
     },
     spec: {
@@ -32,7 +34,8 @@ const sent = async (
     ...(status === undefined ? {} : { status }),
   };
   const ports = {
-    ...{ clock, log: silentLog },
+    clock,
+    log: silentLog,
     state: {
       holds: () => [],
       groups: () => [],

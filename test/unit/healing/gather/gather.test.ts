@@ -208,8 +208,13 @@ describe('gather', () => {
       { key: 'tier', operator: 'NotIn', values: ['test'] },
     ];
     const reply = await world.server.portFor('person').send({
-      ...{ verb: 'patch', group: 'apps', version: 'v1', resource: 'deployments' },
-      ...{ namespace: 'shop', name: 'web', patchType: 'merge' },
+      verb: 'patch',
+      group: 'apps',
+      version: 'v1',
+      resource: 'deployments',
+      namespace: 'shop',
+      name: 'web',
+      patchType: 'merge',
       body: { spec: { selector: { matchLabels: null, matchExpressions } } },
     });
     expect(reply.kind).toBe('ok');

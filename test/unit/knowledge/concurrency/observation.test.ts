@@ -29,14 +29,12 @@ const observe = () => {
   const finished: ObservedRequest[] = [];
   let [cursor, seen] = [0, undefined as Observation | undefined];
   const reader = defineSymptom({
-    ...{
-      id: 'Reader',
-      title: '',
-      needs: ['traces'],
-      quantity: '',
-      reference: '',
-      params: z.object({}),
-    },
+    id: 'Reader',
+    title: '',
+    needs: ['traces'],
+    quantity: '',
+    reference: '',
+    params: z.object({}),
     wantedAttributes: CONCURRENCY_ATTRIBUTES,
     watch: () => ({
       look: (view, nowMs) => {
@@ -163,12 +161,11 @@ describe('the observation of requests', () => {
   it('reads a consumed message, its sampling and its sender', async () => {
     const { send, finished, seen } = observe();
     const attributes = {
-      ...{
-        'messaging.system': 'kafka',
-        'messaging.destination.name': 'orders',
-        'messaging.kafka.consumer.group': 'billing',
-      },
-      ...{ 'messaging.destination.partition.id': '2', 'messaging.kafka.message.offset': 0 },
+      'messaging.system': 'kafka',
+      'messaging.destination.name': 'orders',
+      'messaging.kafka.consumer.group': 'billing',
+      'messaging.destination.partition.id': '2',
+      'messaging.kafka.message.offset': 0,
     };
     const span = {
       trace: 1,

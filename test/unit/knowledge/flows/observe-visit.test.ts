@@ -7,8 +7,16 @@ import { Operation } from '../../../../src/knowledge/flows/signals.ts';
 import { visitsOf } from '../../../../src/theory/flow/path.ts';
 
 const spanOf = (id: number, namespace: string, service: string, name: string): FlowSpan => ({
-  ...{ id, parentId: id - 1, name, role: 'takes', kind: 'work', startMs: 0, durationMs: 5 },
-  ...{ podUid: null, isFailed: false, peer: 0 },
+  id,
+  parentId: id - 1,
+  name,
+  role: 'takes',
+  kind: 'work',
+  startMs: 0,
+  durationMs: 5,
+  podUid: null,
+  isFailed: false,
+  peer: 0,
   place: { name: service, workload: { namespace } } as KnownParty,
 });
 
@@ -77,7 +85,9 @@ describe('a request that fails', () => {
   const raisedBy = (spans: readonly FlowSpan[]): string[] => {
     const operation = new Operation(() => true);
     const scene = {
-      ...{ operation, witness: { timeMs: 0, podUid: null, traceId: null }, lines: new Map() },
+      operation,
+      witness: { timeMs: 0, podUid: null, traceId: null },
+      lines: new Map(),
       peerOf: ({ peer }: FlowSpan) => [null, cache!, database!][peer]!,
     };
     for (let left = 2; left > 0; left -= 1)

@@ -21,7 +21,9 @@ const of = (podUid: string, quantity: string, attributes: readonly [string, stri
 /** Levels of a pod, ten seconds apart; the last one is so old. */
 const levels = (podUid: string, values: readonly number[], agoMs = 0): readonly MetricPoint[] =>
   values.map((value, index) => ({
-    ...{ kind: 'level', series: of(podUid, MEMORY), value },
+    kind: 'level',
+    series: of(podUid, MEMORY),
+    value,
     timeMs: NOW - agoMs - (values.length - 1 - index) * 10 * SECOND,
   }));
 
@@ -32,8 +34,11 @@ const increments = (
   ...attributes: readonly [string, string][]
 ): readonly MetricPoint[] => [
   {
-    ...{ kind: 'increment', series: of(podUid, quantity, attributes), value },
-    ...{ fromMs: NOW - 300 * SECOND, timeMs: NOW },
+    kind: 'increment',
+    series: of(podUid, quantity, attributes),
+    value,
+    fromMs: NOW - 300 * SECOND,
+    timeMs: NOW,
   },
 ];
 
@@ -67,8 +72,12 @@ const ask = (
     );
   engine.ingest({ ...common, signal: 'metrics', rejectionMessage: '', metrics, ...batch }, NOW);
   return engine.query({
-    ...{ kind: 'measured', metric, attributes, besides: 'uid-1' },
-    ...{ sinceMs: NOW - 300 * SECOND, untilMs: NOW },
+    kind: 'measured',
+    metric,
+    attributes,
+    besides: 'uid-1',
+    sinceMs: NOW - 300 * SECOND,
+    untilMs: NOW,
     podUids: workload === undefined ? Object.keys(pods) : [],
     ...(workload && { workload: { namespace: 'shop', kind: 'Deployment', name: workload } }),
   });

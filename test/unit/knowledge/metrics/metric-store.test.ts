@@ -327,7 +327,10 @@ describe('distributions', () => {
     expect(redByMetrics(store, range)).toMatchObject([
       {
         service: { namespace: '', name: 'shop' },
-        ...{ requests: 200, errors: 10, reporters: 2, silent: 0 },
+        requests: 200,
+        errors: 10,
+        reporters: 2,
+        silent: 0,
         duration: { p50: null },
       },
     ]);

@@ -68,8 +68,14 @@ export class Shop {
     const workload = { apiVersion: 'apps/v1', kind: 'Deployment', namespace, name, uid: name };
     const container: ContainerFacts = {
       ref: { pod: { namespace, name: uid, uid }, workload, container: 'app' },
-      ...{ templateHash: 'v1', memoryLimitBytes: null, restartCount: 0, lastTermination: null },
-      ...{ startedAtMs: 1, podCreatedAtMs: 1, podReady: true, ...facts },
+      templateHash: 'v1',
+      memoryLimitBytes: null,
+      restartCount: 0,
+      lastTermination: null,
+      startedAtMs: 1,
+      podCreatedAtMs: 1,
+      podReady: true,
+      ...facts,
     };
     this.store.applyObjects([{ kind: 'upsert', podUid: uid, containers: [container] }]);
   }
@@ -78,8 +84,13 @@ export class Shop {
   spans(count: number, change: Partial<TestSpan> = {}, skewMs = 0): TestSpan[] {
     const { durationMs = 20 } = change;
     return Array.from({ length: count }, (_, at) => ({
-      ...{ trace: ++this.#traces, id: 1, kind: 'server', podUid: 'a', name: 'GET /items' },
-      ...{ startMs: this.nowMs + skewMs - ((at + 0.5) * STEP_MS) / count - durationMs, durationMs },
+      trace: ++this.#traces,
+      id: 1,
+      kind: 'server',
+      podUid: 'a',
+      name: 'GET /items',
+      startMs: this.nowMs + skewMs - ((at + 0.5) * STEP_MS) / count - durationMs,
+      durationMs,
       ...change,
     }));
   }
@@ -102,26 +113,23 @@ export class Shop {
       });
       const timeMs = this.nowMs + skewMs;
       return {
-        ...{
-          kind: 'distribution',
-          fromMs: timeMs - overMs,
-          timeMs,
-          ...(each.isDelta && { isDelta: true }),
-        },
+        kind: 'distribution',
+        fromMs: timeMs - overMs,
+        timeMs,
+        ...(each.isDelta && { isDelta: true }),
         series: {
-          ...{
-            claim: { podUid, serviceName: program },
-            scope: 'container',
-            quantity,
-            instance: '',
-          },
-          ...{
-            sender: podUid + program + (each.worker ?? ''),
-            attributes: attributes.filter(([, value]) => value !== ''),
-          },
+          claim: { podUid, serviceName: program },
+          scope: 'container',
+          quantity,
+          instance: '',
+          sender: podUid + program + (each.worker ?? ''),
+          attributes: attributes.filter(([, value]) => value !== ''),
         },
         distribution: {
-          ...{ count, sum: (count * ms) / 1_000, min: null, max: null },
+          count,
+          sum: (count * ms) / 1_000,
+          min: null,
+          max: null,
           buckets: { kind: 'explicit', bounds: BOUNDS, counts },
         },
       };

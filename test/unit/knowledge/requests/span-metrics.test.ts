@@ -20,8 +20,12 @@ const counted = (rows: readonly Row[], each: (shop: Shop) => void = () => {}) =>
   shop.run(300, (isDue) => {
     if (!isDue) return;
     const dataPoints = rows.map(([count, attributes]) => ({
-      ...{ startTimeUnixNano: nano(shop.nowMs - 60_000), timeUnixNano: nano(shop.nowMs) },
-      ...{ count, sum: 80 * count, explicitBounds: [50, 100], bucketCounts: [0, count, 0] },
+      startTimeUnixNano: nano(shop.nowMs - 60_000),
+      timeUnixNano: nano(shop.nowMs),
+      count,
+      sum: 80 * count,
+      explicitBounds: [50, 100],
+      bucketCounts: [0, count, 0],
       attributes: Object.entries(attributes).map(([key, stringValue]) => ({
         key,
         value: { stringValue },

@@ -26,7 +26,12 @@ const services: readonly ServiceDelta[] = [
 ];
 
 const call = (change: Partial<TestSpan>): TestSpan => ({
-  ...{ trace: 1, id: 1, kind: 'client', service: 'web', podUid: 'web-1', peerKind: 'address' },
+  trace: 1,
+  id: 1,
+  kind: 'client',
+  service: 'web',
+  podUid: 'web-1',
+  peerKind: 'address',
   ...change,
 });
 /** Only one of the two pods has sent a span so far. */
@@ -73,7 +78,10 @@ describe('a call to a Kubernetes Service', () => {
 
   it('with pods of several workloads reaches the Service itself: nobody knows which was called', () => {
     const canary = podDelta({
-      ...{ uid: 'new-1', namespace: 'shop', workload: 'cart-canary', labels: { app: 'cart' } },
+      uid: 'new-1',
+      namespace: 'shop',
+      workload: 'cart-canary',
+      labels: { app: 'cart' },
     });
     const both = { deltas: [...deltas, canary], services };
     expect(edgesOf(settled([[heard], [call({ peer: 'cart' })]], both))).toEqual([

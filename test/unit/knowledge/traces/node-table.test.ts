@@ -21,7 +21,11 @@ const requests = (service: string, count: number, change: Partial<TestSpan> = {}
   Array.from({ length: count }, () => {
     traceIds += 1;
     return {
-      ...{ trace: traceIds, id: 1, kind: 'server', service, podUid: `${service}-1` },
+      trace: traceIds,
+      id: 1,
+      kind: 'server',
+      service,
+      podUid: `${service}-1`,
       ...change,
     };
   });
@@ -61,8 +65,12 @@ describe('the room for nodes', () => {
     const calls = Array.from(
       { length: maxNodes },
       (_, id): TestSpan => ({
-        ...{ ...FORGER, trace: 1, id: id + 2, kind: 'client' },
-        ...{ peerKind: 'service', peer: `invented-${id}` },
+        ...FORGER,
+        trace: 1,
+        id: id + 2,
+        kind: 'client',
+        peerKind: 'service',
+        peer: `invented-${id}`,
       }),
     );
     const traces = settled([calls]);

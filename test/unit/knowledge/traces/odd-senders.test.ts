@@ -93,7 +93,10 @@ describe('spans of a service that lacks its server span', () => {
 describe('callers that name their own machine, as those of a sidecar', () => {
   it('have no node in common that would have the name of it', () => {
     const call = (id: number, service: string, peer: string): TestSpan => ({
-      ...{ trace: id, id, kind: 'client', peerKind: 'address' },
+      trace: id,
+      id,
+      kind: 'client',
+      peerKind: 'address',
       service,
       peer,
     });

@@ -115,7 +115,10 @@ describe('pairs', () => {
   it('pairs a consumer with the spans that its links name, in either order', () => {
     const producers = [1, 2].map((trace) => client({ trace, kind: 'producer' }));
     const consumer: TestSpan = {
-      ...{ trace: 9, id: 9, kind: 'consumer', service: 'mail' },
+      trace: 9,
+      id: 9,
+      kind: 'consumer',
+      service: 'mail',
       links: [
         [1, 1],
         [2, 1],
@@ -245,7 +248,10 @@ describe('spans without counterpart', () => {
 
   it('takes nobody for a pod that two services speak for', () => {
     const heard = ['a', 'b'].map((service, index) => ({
-      ...{ trace: 5, id: index + 1, service, podUid: 'uid-1' },
+      trace: 5,
+      id: index + 1,
+      service,
+      podUid: 'uid-1',
     }));
     const call = client({ peerKind: 'address', peer: 'x', address: '10.0.0.1' });
     const traces = settled([heard, [call]], { deltas: [pod('uid-1', '10.0.0.1', 'cart')] });

@@ -27,17 +27,26 @@ const cluster = () => {
   });
   traces.applyObjects(
     [
-      ...[pod('web', 'web', 'web'), pod('mail-web', 'web', 'web', '', 'mail')],
+      pod('web', 'web', 'web'),
+      pod('mail-web', 'web', 'web', '', 'mail'),
       podDelta({
-        ...{ uid: '0', namespace: 'shop', workload: 'pg', kind: 'StatefulSet' },
-        ...{ ip: '10.1.0.5', labels: { app: 'db' } },
+        uid: '0',
+        namespace: 'shop',
+        workload: 'pg',
+        kind: 'StatefulSet',
+        ip: '10.1.0.5',
+        labels: { app: 'db' },
       }),
-      ...[pod('mail-db', 'mysql', 'db', '', 'mail'), pod('r', 'reports', 'reports')],
-      ...[pod('a', 'blue', 'cart', '10.1.0.6'), pod('b', 'green', 'cart')],
+      pod('mail-db', 'mysql', 'db', '', 'mail'),
+      pod('r', 'reports', 'reports'),
+      pod('a', 'blue', 'cart', '10.1.0.6'),
+      pod('b', 'green', 'cart'),
     ],
     [
-      ...[serviceDelta('shop', 'db', { ips: ['10.96.0.5'] }), serviceDelta('mail', 'db')],
-      ...[serviceDelta('shop', 'reports'), serviceDelta('shop', 'cart')],
+      serviceDelta('shop', 'db', { ips: ['10.96.0.5'] }),
+      serviceDelta('mail', 'db'),
+      serviceDelta('shop', 'reports'),
+      serviceDelta('shop', 'cart'),
       serviceDelta('shop', 'localhost', { app: 'db' }),
     ],
   );
@@ -53,8 +62,16 @@ const cluster = () => {
 };
 
 const CALLS_OF_PG: readonly Partial<TestSpan>[] = [
-  ...['db', 'DB:5432', 'db.shop', 'db.shop.svc', 'db.shop.svc.cluster.local.', '10.96.0.5'],
-  ...['pg-0.db', 'pg-0.db.shop', 'pg-0.db.shop.svc.cluster.local', '10.1.0.5'],
+  'db',
+  'DB:5432',
+  'db.shop',
+  'db.shop.svc',
+  'db.shop.svc.cluster.local.',
+  '10.96.0.5',
+  'pg-0.db',
+  'pg-0.db.shop',
+  'pg-0.db.shop.svc.cluster.local',
+  '10.1.0.5',
 ]
   .map((host): Partial<TestSpan> => ({ host }))
   .concat([{ address: '10.1.0.5' }, { address: '10.96.0.5' }, { host: 'db', address: '::1' }])
@@ -81,8 +98,10 @@ describe('the workload of a peer', () => {
   it('depends on the host and the namespace of the caller, not on the name of the database', () => {
     const { called } = cluster();
     expect([
-      ...[called({ host: 'db' }), called({ host: 'reports' })],
-      ...[called({ host: 'db', podUid: 'mail-web' }), called({ host: 'db.mail' })],
+      called({ host: 'db' }),
+      called({ host: 'reports' }),
+      called({ host: 'db', podUid: 'mail-web' }),
+      called({ host: 'db.mail' }),
     ]).toEqual(['shop/pg', 'shop/reports', 'mail/mysql', 'mail/mysql']);
   });
 

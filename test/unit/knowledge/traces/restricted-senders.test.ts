@@ -6,11 +6,20 @@ import { edgesOf, redOf, settled, unpairedOf } from '../../../fixtures/traces/gr
 import type { TestSpan } from '../../../fixtures/traces/span-rows.ts';
 
 const client = (change: Partial<TestSpan> = {}): TestSpan => ({
-  ...{ trace: 1, id: 1, kind: 'client', service: 'shop', durationMs: 30 },
+  trace: 1,
+  id: 1,
+  kind: 'client',
+  service: 'shop',
+  durationMs: 30,
   ...change,
 });
 const server = (change: Partial<TestSpan> = {}): TestSpan => ({
-  ...{ trace: 1, id: 2, parent: 1, kind: 'server', service: 'bank', durationMs: 20 },
+  trace: 1,
+  id: 2,
+  parent: 1,
+  kind: 'server',
+  service: 'bank',
+  durationMs: 20,
   ...change,
 });
 const FORGER = { speaksFor: ['evil'] };

@@ -84,8 +84,13 @@ describe('limits of RED', () => {
     const traces = knowledge();
     const symbols = new TestSymbols();
     const call = (trace: number, startMs: number): TestSpan => ({
-      ...{ trace, id: 1, kind: 'client', service: 'a', startMs },
-      ...{ peerKind: 'service', peer: 'legacy' },
+      trace,
+      id: 1,
+      kind: 'client',
+      service: 'a',
+      startMs,
+      peerKind: 'service',
+      peer: 'legacy',
     });
     traces.apply(spanRows([call(1, NOW_MS)], symbols), NOW_MS);
     traces.expire(NOW_MS + PAIRING_MS);
@@ -106,7 +111,9 @@ describe('limits of RED', () => {
 
   it('counts what lies outside the time buckets in the totals alone', () => {
     const spans = [-HOUR_MS, HOUR_MS].map((ms, index) => ({
-      ...{ trace: 1, id: index + 1, startMs: NOW_MS + ms },
+      trace: 1,
+      id: index + 1,
+      startMs: NOW_MS + ms,
     }));
     const traces = settled([[{ trace: 2, id: 1 }, ...spans]]);
     expect(traces.counters().outsideBuckets).toBe(1);
@@ -149,7 +156,12 @@ describe('limits of RED', () => {
 describe('self time', () => {
   const parent = { trace: 1, id: 1, kind: 'server', durationMs: 100 } as const;
   const child = (id: number, startMs: number, durationMs: number): TestSpan => ({
-    ...{ trace: 1, id, parent: 1, name: 'child', startMs: NOW_MS + startMs, durationMs },
+    trace: 1,
+    id,
+    parent: 1,
+    name: 'child',
+    startMs: NOW_MS + startMs,
+    durationMs,
   });
   const selfMs = (traces: ReturnType<typeof settled>) =>
     redOf(traces).find(({ spanKind }) => spanKind === 2)?.selfMs;
@@ -192,8 +204,13 @@ describe('floods', () => {
     const spans = Array.from(
       { length: SIZE },
       (_, id): TestSpan => ({
-        ...{ trace: 1, id: id + 1, parent: (id + 7) % SIZE, kind: id % 2 ? 'client' : 'server' },
-        ...{ peerKind: 'address', peer: `host-${id}`, name: `op-${id % 50}` },
+        trace: 1,
+        id: id + 1,
+        parent: (id + 7) % SIZE,
+        kind: id % 2 ? 'client' : 'server',
+        peerKind: 'address',
+        peer: `host-${id}`,
+        name: `op-${id % 50}`,
       }),
     );
     const rows = spanRows(spans) as SpanRows & { senders: unknown };

@@ -25,7 +25,9 @@ const send = (socket: Duplex, channel: number, payload: Buffer | string): void =
 const accept = async (socket: Duplex, { headers }: IncomingMessage): Promise<void> => {
   const key = `${headers['sec-websocket-key']}258EAFA5-E914-47DA-95CA-C5AB0DC85B11`;
   const head = [
-    ...['HTTP/1.1 101 Switching Protocols', 'upgrade: websocket', 'connection: Upgrade'],
+    'HTTP/1.1 101 Switching Protocols',
+    'upgrade: websocket',
+    'connection: Upgrade',
     `sec-websocket-accept: ${createHash('sha1').update(key).digest('base64')}`,
     'sec-websocket-protocol: v4.channel.k8s.io',
   ];
@@ -48,7 +50,8 @@ const forwardTo = async (
   const headers = { authorization: 'Bearer t', 'impersonate-group': ['a', 'b'] };
   const endpoint = {
     server: `http://127.0.0.1:${(server.address() as AddressInfo).port}/prefix`,
-    ...{ namespace: 'a', loadCredentials: async () => ({ tls: {}, headers }) },
+    namespace: 'a',
+    loadCredentials: async () => ({ tls: {}, headers }),
   };
   const transport = createTransport({ endpoint, clock, userAgent: () => 'test' });
   onTestFinished(async () => {

@@ -16,7 +16,9 @@ const open = () => {
   const horizon = new VersionHorizon();
   horizon.startFrom('50');
   const freshness = new Freshness({
-    ...{ transport, clock, horizon },
+    transport,
+    clock,
+    horizon,
     query: { type: BUILT_IN.pods, namespace: 'shop' },
   });
   /** What is answered after some time; `pending` until then. */
@@ -67,7 +69,9 @@ describe('the age of a cache', () => {
     const asked = ask();
     await clock.advance(200);
     expect(transport.lastWatch.request.query).toMatchObject({
-      ...{ resourceVersion: '50', allowWatchBookmarks: 'true', timeoutSeconds: '3' },
+      resourceVersion: '50',
+      allowWatchBookmarks: 'true',
+      timeoutSeconds: '3',
     });
     transport.lastWatch.bookmark('55');
     await clock.advance(10);

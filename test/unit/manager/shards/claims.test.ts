@@ -42,7 +42,8 @@ interface State {
 
 const NEW: Process = { view: NO_CLAIMS, reply: null, isCurrent: false };
 const self = (index: number, nowMs = 0, leaseMs = LEASE_MS) => ({
-  ...{ nowMs, leaseMs },
+  nowMs,
+  leaseMs,
   shard: { name: ALL[index] as string, all: ALL },
 });
 const asMap = (claim: Claim | null) => new Map(claim === null ? [] : [[NAMESPACE, claim]]);
@@ -179,7 +180,9 @@ describe('claimChanges', () => {
     const view = viewOf({ left: owned('c'), deleted: owned('c'), unseen: owned('b') });
     const moving = { shard: 'a', phase: 'Moving', id: '2' };
     expect(Object.fromEntries(claimChanges(view, wanted, self(0), '2').writes)).toEqual({
-      ...{ plain: moving, left: moving, deleted: null },
+      plain: moving,
+      left: moving,
+      deleted: null,
     });
   });
 

@@ -58,8 +58,14 @@ class World {
     const shown = new Set<string>();
     const lease = { identity: name, leaseName: name, epoch: () => 2, mayWrite: () => true };
     const ownership = new ShardOwnership({
-      ...{ store, clock: this.clock, log: silentLog, leaseMs: LEASE_MS, retryMs: 2_000 },
-      ...{ shard: { name, all: ALL }, election: lease, onCounts: () => undefined },
+      store,
+      clock: this.clock,
+      log: silentLog,
+      leaseMs: LEASE_MS,
+      retryMs: 2_000,
+      shard: { name, all: ALL },
+      election: lease,
+      onCounts: () => undefined,
       highestEpoch: () => Promise.resolve(this.highestEpoch),
       watches: {
         add: () => undefined,

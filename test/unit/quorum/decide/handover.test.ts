@@ -14,7 +14,10 @@ it.each([
   (start, partition, heir) => {
     const names = [0, 1, 2].map((each) => `etcd-${start + each}`);
     const pods = names.map((name, index) => ({
-      ...{ name, uid: name, ready: true, deleting: false },
+      name,
+      uid: name,
+      ready: true,
+      deleting: false,
       labels: { [REVISION_LABEL]: index === 2 ? 'new' : 'old' },
     }));
     const workload = { update: { mode: 'Rolling', revision: 'new', partition } };

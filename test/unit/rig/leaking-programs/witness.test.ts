@@ -11,10 +11,15 @@ import {
 } from '../../../rig/leaking-programs/witness.ts';
 
 const event = (change: Partial<AuditEvent>, subresource?: string): AuditEvent => ({
-  ...{ auditID: '1', stage: 'ResponseComplete', requestURI: '/', verb: 'patch' },
+  auditID: '1',
+  stage: 'ResponseComplete',
+  requestURI: '/',
+  verb: 'patch',
   user: { username: 'someone' },
   objectRef: {
-    ...{ resource: 'pods', namespace: 'shop', name: 'web-1' },
+    resource: 'pods',
+    namespace: 'shop',
+    name: 'web-1',
     ...(subresource === undefined ? {} : { subresource }),
   },
   responseStatus: { code: 200 },

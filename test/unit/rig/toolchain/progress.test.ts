@@ -3,7 +3,9 @@ import { describe, expect, it } from 'vitest';
 import { type BuildEvent, inMinutes, printProgress } from '../../../rig/toolchain/progress.ts';
 
 const building = (seconds: number, count: number): BuildEvent => ({
-  ...{ kind: 'building', names: ['kwok'], seconds },
+  kind: 'building',
+  names: ['kwok'],
+  seconds,
   packages: count === 0 ? null : [count, 400],
 });
 const built: BuildEvent = { kind: 'built', names: ['kwok'], seconds: 65 };

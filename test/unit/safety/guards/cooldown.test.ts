@@ -90,7 +90,8 @@ describe('cooldown', () => {
       {
         when: 'the replacement is not Ready yet, and no cooldown is asked for',
         input: following(recordAged(MINUTE, { phase: 'Settling', open: true }), {
-          ...{ perTarget: '0s', perAction: '0s' },
+          perTarget: '0s',
+          perAction: '0s',
         }),
         says: ['Cooldown', 'one at a time'],
       },

@@ -30,7 +30,8 @@ const spread = { noSingleZone: {} };
 const losingZone = (nodesFact: Fact<readonly NodeFacts[]> = nodes): GuardInput =>
   having({
     predicted: [podsOn('a', 'b'), podsOn('a'), podsOn('a', null)].map((pods) => ({
-      ...{ pods, desiredReplicas: 2 },
+      pods,
+      desiredReplicas: 2,
     })),
     invariantInputs: { specs: [invariantOf(spread)], ...factsOf({ nodes: nodesFact }) },
   });
@@ -227,7 +228,8 @@ describe('invariants', () => {
       const fresh = { ...pod, uid: '', name: '', containers: [] };
       return having({
         predicted: [pods, rest, [...rest, fresh]].map((each) => ({
-          ...{ pods: each, desiredReplicas: pods.length },
+          pods: each,
+          desiredReplicas: pods.length,
         })),
         invariantInputs: {
           specs: [invariantOf({ cel: { expression, bindings } })],

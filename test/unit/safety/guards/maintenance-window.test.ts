@@ -9,7 +9,10 @@ const windows = (...all: readonly SpecPatch[]) =>
   having({
     policy: policy({
       windows: all.map((each, i) => ({
-        ...{ name: `w${i}`, kind: 'deny', schedule: '0 8 * * 1-5', duration: '10h' },
+        name: `w${i}`,
+        kind: 'deny',
+        schedule: '0 8 * * 1-5',
+        duration: '10h',
         ...each,
       })),
     }),

@@ -12,8 +12,11 @@ const C = 'db.spec.template.spec.containers';
 const saidWith = (secret: string, expression: string) => {
   const notes = { note: secret, [secret]: secret };
   const container = {
-    ...{ name: secret, args: [secret], env: [{ name: secret, value: secret }] },
-    ...{ resources: { limits: { memory: '1Gi' } }, future: { [secret]: [secret.repeat(500)] } },
+    name: secret,
+    args: [secret],
+    env: [{ name: secret, value: secret }],
+    resources: { limits: { memory: '1Gi' } },
+    future: { [secret]: [secret.repeat(500)] },
   };
   const db = {
     metadata: { name: 'db', labels: notes, annotations: notes, creationTimestamp: secret },

@@ -114,7 +114,9 @@ describe('Cel', () => {
 
   describe('with other objects', () => {
     const database: Binding = {
-      ...{ name: 'database', kind: 'StatefulSet', resourceName: 'postgres' },
+      name: 'database',
+      kind: 'StatefulSet',
+      resourceName: 'postgres',
     };
     const budgets: Binding = { name: 'budgets', kind: 'PodDisruptionBudget', selector: {} };
     const judge = (

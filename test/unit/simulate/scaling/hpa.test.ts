@@ -115,7 +115,8 @@ describe('Hpa', () => {
 
   it('forgets a rise when the next comes after its period, also for the way down', () => {
     const pace = (value: number, periodSeconds: number): Pace => ({
-      ...{ stabilizationWindowSeconds: 0, selectPolicy: 'Max' },
+      stabilizationWindowSeconds: 0,
+      selectPolicy: 'Max',
       policies: [{ type: 'Pods', value, periodSeconds }],
     });
     const paced = { ...spec, behavior: { scaleUp: pace(2, 15), scaleDown: pace(1, 100) } };

@@ -33,7 +33,10 @@ const decisions = (
     const { state = NEW_SCALE, replicas = first } = all.at(-1) ?? {};
     const { rate, ...other } = factsAt(now);
     const facts: ScaleFacts = {
-      ...{ now, current: replicas, running: replicas, holds: [] },
+      now,
+      current: replicas,
+      running: replicas,
+      holds: [],
       demand: { present: rate, expected: rate, upper: rate, voice: 'trend', horizonSeconds: 100 },
       capacity: { serviceSeconds: 0.08, concurrency: 4 },
       ...other,

@@ -33,7 +33,8 @@ const periodsOf = (rollout: Rollout, seed: number): readonly Period[] => {
       odd: served.filter((second) => random.uniform() < share(second)).length,
     });
     return {
-      ...{ fromMs: 1_000 * from, toMs: 1_000 * (from + reportSeconds) },
+      fromMs: 1_000 * from,
+      toMs: 1_000 * (from + reportSeconds),
       own: tally(
         times.filter((second) => second >= 0),
         own,

@@ -85,7 +85,8 @@ const replacedLife = (
   if (life === '') return undefined;
   const key = `${owner} ${sender}`;
   const { lives, isPresent, replaced } = followLives(state.lives.get(key), {
-    ...{ life, series },
+    life,
+    series,
     ...sample,
   });
   state.lives.set(key, lives);

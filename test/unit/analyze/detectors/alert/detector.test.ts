@@ -11,14 +11,18 @@ type Labels = Readonly<Record<string, string>>;
 const firing = (labels: Labels, state = 'active') => ({
   labels: { alertname: 'Failing', namespace: 'shop', severity: 'critical', ...labels },
   annotations: { summary: 'orders\nfail' },
-  ...{ startsAt: '2027-01-15T07:59:00.000Z', status: { state } },
+  startsAt: '2027-01-15T07:59:00.000Z',
+  status: { state },
 });
 
 const watched = (params = {}): Watched => {
   const web = new Watched('Alert', { params });
   const service = { namespace: 'shop', name: 'front', ips: [], selector: { app: 'web' } };
   const pods = [...web.pods].map(([podUid, facts]) => ({
-    ...{ kind: 'upsert' as const, podUid, containers: [facts], labels: service.selector },
+    kind: 'upsert' as const,
+    podUid,
+    containers: [facts],
+    labels: service.selector,
   }));
   web.engine.apply(pods, [{ kind: 'upsert', service }]);
   return web;

@@ -138,7 +138,12 @@ export class Request {
     if (timedOut && callee?.pod.language === 'node') callee.report();
     this.isFailed ||= timedOut || callee?.isFailed === true;
     this.#emit({
-      ...{ id, startMs, name: 'GET', kind: 'client', peerKind: 'address', peer: workload },
+      id,
+      startMs,
+      name: 'GET',
+      kind: 'client',
+      peerKind: 'address',
+      peer: workload,
       ...(this.isFailed && { status: 'error' }),
       ...(timedOut && { traits: ['unanswered'] }),
     });
@@ -151,8 +156,12 @@ export class Request {
     this.#isReported = true;
     this.pod.served.push(this.#world.nowMs - startMs);
     this.#emit({
-      ...{ id: this.#span, parent: this.#parent, kind: 'server', name: `GET /${this.route}` },
-      ...{ startMs, ...(this.isFailed && { status: 'error' }) },
+      id: this.#span,
+      parent: this.#parent,
+      kind: 'server',
+      name: `GET /${this.route}`,
+      startMs,
+      ...(this.isFailed && { status: 'error' }),
     });
   }
 
@@ -234,7 +243,11 @@ export class Pod {
     const { name: podUid, served, world } = this;
     const timeMs = world.nowMs;
     const series = (quantity: string, attributes: object) => ({
-      ...{ claim: { podUid }, scope: 'pod' as const, quantity, sender: podUid, instance: '' },
+      claim: { podUid },
+      scope: 'pod' as const,
+      quantity,
+      sender: podUid,
+      instance: '',
       attributes: Object.entries(attributes),
     });
     const sum = served.reduce((all, ms) => all + ms / 1_000, 0);
@@ -244,7 +257,9 @@ export class Pod {
         return { kind: 'level', timeMs, value, series: series(quantity, attributes) };
       }),
       {
-        ...{ kind: 'distribution', fromMs, timeMs },
+        kind: 'distribution',
+        fromMs,
+        timeMs,
         series: series('http.server.request.duration', { 'http.response.status_code': '200' }),
         distribution: { count: served.length, sum, min: null, max: null, buckets: null },
       },

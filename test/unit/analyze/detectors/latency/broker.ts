@@ -116,8 +116,13 @@ export class Broker {
     const workload = { ...named, apiVersion: 'apps/v1', kind: 'Deployment' };
     const facts: ContainerFacts = {
       ref: { pod: named, workload, container: 'app' },
-      ...{ templateHash: 'v1', memoryLimitBytes: null, restartCount: 0, lastTermination: null },
-      ...{ startedAtMs: NOW_MS - 86_400_000, podCreatedAtMs: NOW_MS - 86_400_000, podReady: true },
+      templateHash: 'v1',
+      memoryLimitBytes: null,
+      restartCount: 0,
+      lastTermination: null,
+      startedAtMs: NOW_MS - 86_400_000,
+      podCreatedAtMs: NOW_MS - 86_400_000,
+      podReady: true,
       ...changes,
     };
     this.engine.apply([{ kind: 'upsert', podUid: name, containers: [facts] }]);
@@ -149,9 +154,14 @@ export class Broker {
     );
     this.engine.ingest(
       {
-        ...{ signal: metrics.length > 0 ? 'metrics' : 'traces', receivedAtMs: this.nowMs },
-        ...{ gauges: [], items: spans.length, rejected: 0, rejectionMessage: '' },
-        ...{ spans: rows, metrics },
+        signal: metrics.length > 0 ? 'metrics' : 'traces',
+        receivedAtMs: this.nowMs,
+        gauges: [],
+        items: spans.length,
+        rejected: 0,
+        rejectionMessage: '',
+        spans: rows,
+        metrics,
       },
       this.nowMs,
     );
@@ -169,8 +179,14 @@ export class Broker {
       if (!publishFails) for (const { waiting } of this.#groups) waiting.push(message);
       if (!message.isSampled) continue;
       spans.push({
-        ...{ trace: message.trace, id: 1, kind: 'producer', podUid: producer, service: producer },
-        ...{ peerKind: 'messaging', peer: 'orders', status: publishFails ? 'error' : 'unset' },
+        trace: message.trace,
+        id: 1,
+        kind: 'producer',
+        podUid: producer,
+        service: producer,
+        peerKind: 'messaging',
+        peer: 'orders',
+        status: publishFails ? 'error' : 'unset',
       });
     }
     return spans;
@@ -207,7 +223,9 @@ export class Broker {
     return batches
       .filter(() => this.#isSampled())
       .map((batch) => ({
-        ...{ ...span, trace: ++this.#traces, id: 1 },
+        ...span,
+        trace: ++this.#traces,
+        id: 1,
         ...(by === 'batch' && { kind: 'client', peerKind: 'source', traits: ['receives'] }),
         links: by === 'name' ? [] : batch.map(({ trace }) => [trace, 1] as const),
       }));
@@ -233,8 +251,11 @@ export class Broker {
       .filter((name) => !(isOwn && frozen.includes(name)))
       .map(
         (podUid): MetricPoint => ({
-          ...{ kind: 'increment', fromMs: this.nowMs - 60_000, timeMs: this.nowMs },
-          ...{ series: this.#series({ podUid }, metric), value: this.#counted.get(podUid) ?? 0 },
+          kind: 'increment',
+          fromMs: this.nowMs - 60_000,
+          timeMs: this.nowMs,
+          series: this.#series({ podUid }, metric),
+          value: this.#counted.get(podUid) ?? 0,
         }),
       );
     this.#counted.clear();
@@ -247,7 +268,9 @@ export class Broker {
     const group = { 'messaging.consumer.group.name': 'billing' };
     return Object.entries({ lag: this.waiting, offset: this.#groups[0]!.offset }).map(
       ([name, value]) => ({
-        ...{ kind: 'level', timeMs: this.nowMs, value },
+        kind: 'level',
+        timeMs: this.nowMs,
+        value,
         series: this.#series(lagBy, `kafka.consumer_group.${name}`, group),
       }),
     );

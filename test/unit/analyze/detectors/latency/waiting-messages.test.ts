@@ -153,8 +153,12 @@ describe('the queues of a namespace', () => {
     const broker = settled();
     broker.send(
       Array.from({ length: 1_000 }, (_, at) => ({
-        ...{ trace: 1e6 + at, id: 1, kind: 'producer', podUid: 'api' },
-        ...{ peerKind: 'messaging', peer: `reply-${at}` },
+        trace: 1e6 + at,
+        id: 1,
+        kind: 'producer',
+        podUid: 'api',
+        peerKind: 'messaging',
+        peer: `reply-${at}`,
       })),
     );
     expect(broker.engine.counters().queueOverflows).toBe(1_001 - QUEUE_LIMITS.queues);

@@ -38,7 +38,9 @@ const arrivals = (random: Random, seconds: number, perSecond: (second: number) =
 const contention = (seed: number, rowsAt: (second: number) => number, showsConflicts: boolean) => {
   const random = new Random(seed);
   const running = arrivals(random, 260, () => 4).map((fromMs) => ({
-    ...{ fromMs, atMs: fromMs, steps: [] as ReturnType<typeof step>[] },
+    fromMs,
+    atMs: fromMs,
+    steps: [] as ReturnType<typeof step>[],
     row: Math.floor(random.uniform() * rowsAt(fromMs / 1_000)),
   }));
   const committedMs = new Map<number, number>();

@@ -10,8 +10,11 @@ import { NOW_MS } from '../../../../fixtures/traces/span-rows.ts';
 import { factsOf } from '../../../knowledge/view-of.ts';
 
 const EFFECTS: Readonly<Record<string, StatementForm['effect']>> = {
-  ...{ SELECT: 'read', UPDATE: 'write' },
-  ...{ BEGIN: 'begin', COMMIT: 'commit', ROLLBACK: 'rollback' },
+  SELECT: 'read',
+  UPDATE: 'write',
+  BEGIN: 'begin',
+  COMMIT: 'commit',
+  ROLLBACK: 'rollback',
 };
 
 /** A statement such as `UPDATE orders`. Times are in ms from the start of the test. */
@@ -22,7 +25,11 @@ export const step = (
 ): DatabaseStep => {
   const [operation = '', ...tables] = text.split(' ');
   return {
-    ...{ kind: 'database', system: 'postgresql', server: 'db', database: 'shop', keys: new Map() },
+    kind: 'database',
+    system: 'postgresql',
+    server: 'db',
+    database: 'shop',
+    keys: new Map(),
     form: {
       text,
       operation,
@@ -32,7 +39,10 @@ export const step = (
       conditions: [],
       assigned: [],
     },
-    ...{ startMs: NOW_MS + atMs, endMs: NOW_MS + atMs + 1, failed: false, conflict: null },
+    startMs: NOW_MS + atMs,
+    endMs: NOW_MS + atMs + 1,
+    failed: false,
+    conflict: null,
     ...more,
   } as DatabaseStep;
 };
@@ -42,9 +52,16 @@ let traces = 0;
 export const request = (fromMs: number, toMs: number, more: Partial<ObservedRequest> = {}) => {
   traces += 1;
   return {
-    ...{ podUid: 'a', traceId: traces.toString(16).padStart(32, '0'), route: 'POST /bid' },
-    ...{ startMs: NOW_MS + fromMs, endMs: NOW_MS + toMs, arrivedMs: NOW_MS + toMs },
-    ...{ failed: false, isProbe: false, message: null, steps: [] as ObservedRequest['steps'] },
+    podUid: 'a',
+    traceId: traces.toString(16).padStart(32, '0'),
+    route: 'POST /bid',
+    startMs: NOW_MS + fromMs,
+    endMs: NOW_MS + toMs,
+    arrivedMs: NOW_MS + toMs,
+    failed: false,
+    isProbe: false,
+    message: null,
+    steps: [] as ObservedRequest['steps'],
     ...more,
   } as ObservedRequest;
 };

@@ -9,7 +9,11 @@ const LIMIT = 256 * MIB;
 const said = (share: (age: number) => number): ReadonlyMap<number, Evidence> =>
   new Map(
     play({
-      ...{ seed: 1, resolutionMs: 300_000, horizonMs: 1_800_000, limitBytes: LIMIT, until: 94 },
+      seed: 1,
+      resolutionMs: 300_000,
+      horizonMs: 1_800_000,
+      limitBytes: LIMIT,
+      until: 94,
       memory: (age, random) => LIMIT * share(age) + programNoise(random, 0.3 * MIB),
     }).map(({ age, evidence }) => [age, evidence]),
   );

@@ -24,7 +24,8 @@ const filling = (top: number, minutes = 10): Run => ({
   memory: rising(top, minutes),
 });
 const leaking = (minutes: number): Run => ({
-  ...{ lengthMs: minutes * MINUTE_MS, memory: rising(1, minutes) },
+  lengthMs: minutes * MINUTE_MS,
+  memory: rising(1, minutes),
   endsWith: 'OOMKilled',
 });
 const timesLeft = (...runs: Run[]) => playRuns(runs).map(({ leftMs }) => leftMs);
@@ -79,7 +80,9 @@ describe('a declared heap ceiling', () => {
 
   it('is where the next run is expected to end, after a run crashed while growing there', () => {
     const crashing = {
-      ...{ lengthMs: 15 * MINUTE_MS, memory: rising(0.55, 15), endsWith: 'Error' },
+      lengthMs: 15 * MINUTE_MS,
+      memory: rising(0.55, 15),
+      endsWith: 'Error',
       ...declaring('--max-old-space-size', 0.5),
     };
     const [first, second] = playRuns([crashing, crashing]);
@@ -96,7 +99,9 @@ describe('a declared heap ceiling', () => {
 
 describe('the heap after collection', () => {
   const withHeap = (minutes: number, gauge: string, at: (ageMs: number) => number): Run => ({
-    ...{ lengthMs: minutes * MINUTE_MS, memory: rising(0.9, 5), heap: { gauge, at } },
+    lengthMs: minutes * MINUTE_MS,
+    memory: rising(0.9, 5),
+    heap: { gauge, at },
     ...(gauge === JVM_HEAP ? JVM : declaring('--max-old-space-size', 0.75)),
   });
   /** Garbage fills half of the free heap, and is collected every 70 s. */

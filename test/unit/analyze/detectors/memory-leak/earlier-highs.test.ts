@@ -10,7 +10,8 @@ const QUANTITY = 'container.memory.working_set';
 const viewAfter = (values: readonly number[], startedAtMs = 0) => {
   const samples = { timeMs: values.map((_, i) => i * STEP_MS), value: values };
   const gauge = gaugeOf(samples, {
-    ...{ resolutionMs: STEP_MS, windowBuckets: values.length },
+    resolutionMs: STEP_MS,
+    windowBuckets: values.length,
     nowMs: values.length * STEP_MS,
   });
   const facts = factsOf({ startedAtMs });

@@ -34,11 +34,17 @@ const batchOf = (
   value: number,
   quantity: GaugeQuantity = 'container.memory.working_set',
 ): Batch => ({
-  ...{ signal: 'metrics', receivedAtMs: timeMs, items: 1, rejected: 0, rejectionMessage: '' },
+  signal: 'metrics',
+  receivedAtMs: timeMs,
+  items: 1,
+  rejected: 0,
+  rejectionMessage: '',
   gauges: [
     {
-      ...{ claim: { podUid: POD, container: 'web' }, quantity },
-      ...{ timeMs, value },
+      claim: { podUid: POD, container: 'web' },
+      quantity,
+      timeMs,
+      value,
     },
   ],
 });

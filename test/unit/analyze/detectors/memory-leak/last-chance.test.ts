@@ -25,7 +25,10 @@ const endingAt = (share: number, perMinute: number) =>
   gaugeFrom((timeMs) => share - (perMinute * (POINTS * STEP_MS - timeMs)) / 60_000);
 
 const OCCASION: Occasion = {
-  ...{ nowMs: POINTS * STEP_MS, neededMs: 180_000, withinMs: 180_000, isProven: true },
+  nowMs: POINTS * STEP_MS,
+  neededMs: 180_000,
+  withinMs: 180_000,
+  isProven: true,
   highBytes: () => 0.6 * LIMIT,
 };
 

@@ -33,7 +33,10 @@ const looks = (times: number, changes: Partial<Case>, level = levelOf()): Eviden
 
 const levelOf = (): Level =>
   new Level({
-    ...{ detector: 'MemoryLeak', resolutionMs: STEP_MS, minSlopeBytesPerHour: 0, leastPoints: 12 },
+    detector: 'MemoryLeak',
+    resolutionMs: STEP_MS,
+    minSlopeBytesPerHour: 0,
+    leastPoints: 12,
     trigger: { policyUid: 'p', policyNamespace: 'shop', policyName: 'p', trigger: 'leak' },
   });
 

@@ -36,7 +36,11 @@ const firstFiring = (seed: number, leak: number): number | undefined => {
     return rate;
   });
   const said = play({
-    ...{ seed, resolutionMs: 1_000, horizonMs: 30_000, limitBytes: 512 * MIB, until: UNTIL },
+    seed,
+    resolutionMs: 1_000,
+    horizonMs: 30_000,
+    limitBytes: 512 * MIB,
+    until: UNTIL,
     memory: (age, noise) =>
       (100 + 18 * held[Math.floor(age * PARTS)]! + leak * age + 4 * noise.uniform()) * MIB,
     load: (age) => {

@@ -50,12 +50,18 @@ const batchOf = (
   const series = { claim, scope: 'container', attributes: [], sender: '', instance: '' } as const;
   const metrics = (run.heap === undefined ? [] : [run.heap]).map(
     ({ gauge, at }): MetricPoint => ({
-      ...{ kind: 'level', timeMs, value: LIMIT_BYTES * at(ageMs) },
+      kind: 'level',
+      timeMs,
+      value: LIMIT_BYTES * at(ageMs),
       series: { ...series, quantity: gauge },
     }),
   );
   return {
-    ...{ signal: 'metrics', receivedAtMs: timeMs, items: 1, rejected: 0, rejectionMessage: '' },
+    signal: 'metrics',
+    receivedAtMs: timeMs,
+    items: 1,
+    rejected: 0,
+    rejectionMessage: '',
     gauges: [{ claim, quantity, timeMs, value: LIMIT_BYTES * run.memory(ageMs) }],
     metrics,
   };
@@ -71,7 +77,9 @@ export const playRuns = (runs: readonly Run[], options: Options = {}): Outcome[]
     const { ref } = factsOf();
     const facts = factsOf({
       ref: { ...ref, pod: { ...ref.pod, uid: `pod-${index}`, name: `web-${index}` } },
-      ...{ podCreatedAtMs: nowMs, readyAfterMs: 10_000, memoryLimitBytes: LIMIT_BYTES },
+      podCreatedAtMs: nowMs,
+      readyAfterMs: 10_000,
+      memoryLimitBytes: LIMIT_BYTES,
       ...crashed,
       startedAtMs: nowMs,
       ...run.facts,

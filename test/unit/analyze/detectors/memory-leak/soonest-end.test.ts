@@ -14,7 +14,8 @@ const glance = (values: readonly number[], former: readonly number[] = []): numb
   const samples: Samples = { timeMs: all.map((_, i) => i * STEP_MS), value: all };
   const nowMs = (all.length - 1) * STEP_MS;
   const gauge = gaugeOf(samples, {
-    ...{ resolutionMs: STEP_MS, windowBuckets: all.length },
+    resolutionMs: STEP_MS,
+    windowBuckets: all.length,
     nowMs: nowMs + 1,
   });
   return soonestEndMs(gauge, factsOf({ startedAtMs, memoryLimitBytes: LIMIT }), nowMs);

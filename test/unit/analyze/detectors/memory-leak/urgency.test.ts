@@ -14,19 +14,24 @@ const RESOLUTION_MS = 10_000;
 
 /** A leak with so many buckets left, give or take a third. */
 const found = (bucketsLeft: number, slope = 1e6, reserveBytes = 0): Assessment => ({
-  ...{
-    classification: 'leak',
-    risk: 'soon',
-    trendStart: 0,
-    trendAge: 100,
-    age: 1_000,
-    byLoad: false,
-  },
-  ...{ floorBytes: 0, headroomBytes: LIMIT, lowestBytes: 0, highBytes: 0, reserveBytes },
+  classification: 'leak',
+  risk: 'soon',
+  trendStart: 0,
+  trendAge: 100,
+  age: 1_000,
+  byLoad: false,
+  floorBytes: 0,
+  headroomBytes: LIMIT,
+  lowestBytes: 0,
+  highBytes: 0,
+  reserveBytes,
   trend: { slope } as Assessment['trend'],
   time: {
-    ...{ median: bucketsLeft, lower80: bucketsLeft / 1.5, upper80: bucketsLeft * 1.5 },
-    ...{ lower95: bucketsLeft / 2, upper95: bucketsLeft * 2 },
+    median: bucketsLeft,
+    lower80: bucketsLeft / 1.5,
+    upper80: bucketsLeft * 1.5,
+    lower95: bucketsLeft / 2,
+    upper95: bucketsLeft * 2,
   },
 });
 
@@ -125,8 +130,11 @@ describe('the time that a replacement needs', () => {
 
   it('leaves out the former lives of a pod that has restarted, and prefers one that has not', () => {
     const restarted = {
-      ...{ podCreatedAtMs: 1_000, restartCount: 1, graceMs: 0 },
-      ...{ startedAtMs: 3_601_000, readyAfterMs: 3_608_000 },
+      podCreatedAtMs: 1_000,
+      restartCount: 1,
+      graceMs: 0,
+      startedAtMs: 3_601_000,
+      readyAfterMs: 3_608_000,
     };
     const beside = { ...restarted, restartCount: 0, startedAtMs: 2_000 };
     expect(usualReplacementMs([restarted])).toBe(8_000);

@@ -60,8 +60,11 @@ describe('what only the previous template refers to', () => {
   it.each(usesOf('configMap'))('must exist: %j', (spec, hasKey) => {
     const answers = [WITH_KEY, { binaryData: { k: '' } }, {}, null, undefined];
     expect(answers.map((object) => outcome(between(spec), object))).toEqual([
-      ...['go', 'go', hasKey ? 'NoWayBack' : 'go'],
-      ...['NoWayBack', 'approval'],
+      'go',
+      'go',
+      hasKey ? 'NoWayBack' : 'go',
+      'NoWayBack',
+      'approval',
     ]);
     expect(outcome(between(spec, spec), null)).toBe('go');
   });
@@ -72,7 +75,10 @@ describe('what only the previous template refers to', () => {
   ])('must exist and not be terminating: %j', (spec) => {
     const answers = [{}, null, { metadata: { deletionTimestamp: 'now' } }, undefined];
     expect(answers.map((object) => outcome(between(spec), object))).toEqual([
-      ...['go', 'NoWayBack', 'NoWayBack', 'approval'],
+      'go',
+      'NoWayBack',
+      'NoWayBack',
+      'approval',
     ]);
   });
 
@@ -86,7 +92,8 @@ describe('what only the previous template refers to', () => {
   ])('is never read, and needs approval: %j', (spec) => {
     expect(rollback.dependencies?.(between(spec))).toEqual({});
     expect([between(spec), between(spec, spec)].map((each) => outcome(each, WITH_KEY))).toEqual([
-      ...['approval', 'go'],
+      'approval',
+      'go',
     ]);
   });
 
@@ -176,16 +183,22 @@ describe('a StatefulSet', () => {
     });
     const partition = updateStrategy.rollingUpdate?.partition ?? 0;
     return {
-      ...{ ...facts, target },
+      ...facts,
+      target,
       workload: {
-        ...{ ...workload, rollout: null, desiredReplicas: pods.length },
+        ...workload,
+        rollout: null,
+        desiredReplicas: pods.length,
         ref: { ...workload.ref, kind: 'StatefulSet' },
         update: { ...workload.update, partition },
       },
       peers: pods
         .map((pod, ordinal) => ({
-          ...{ ...target, name: `web-${ordinal}`, uid: `${ordinal}` },
-          ...{ templateHash: pod.replace('!', ''), ready: !pod.endsWith('!') },
+          ...target,
+          name: `web-${ordinal}`,
+          uid: `${ordinal}`,
+          templateHash: pod.replace('!', ''),
+          ready: !pod.endsWith('!'),
         }))
         .toReversed(),
     };

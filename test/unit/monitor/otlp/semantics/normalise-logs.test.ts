@@ -143,7 +143,8 @@ describe('Normaliser, logs', () => {
 
   it('reads each variant of a flag once from the events of spans', () => {
     const events = ['off', 'off', 'on'].map((variant) => ({
-      ...{ timeUnixNano: nano(NOW), name: 'feature_flag.evaluation' },
+      timeUnixNano: nano(NOW),
+      name: 'feature_flag.evaluation',
       attributes: [
         attribute('feature_flag.key', 'cache'),
         attribute('feature_flag.result.variant', variant),

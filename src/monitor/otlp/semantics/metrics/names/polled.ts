@@ -8,8 +8,12 @@ export const POLLED: readonly Quantity[] = [
   distribution(CALL_METRIC, 'time', {
     scope: 'service',
     attributes: [
-      ...['callee.kind', 'callee.namespace', 'callee.name'],
-      ...['http.response.status_code', 'rpc.status_code', 'error.type'],
+      'callee.kind',
+      'callee.namespace',
+      'callee.name',
+      'http.response.status_code',
+      'rpc.status_code',
+      'error.type',
     ],
   }),
 ];
