@@ -3,7 +3,9 @@
 
 import { randomUUID } from 'node:crypto';
 import { hostname } from 'node:os';
+import { ResourceMetricsStore } from './analysis/windows/resource-metrics.ts';
 import { chargesIn } from './cache/charges.ts';
+import { EventMemory } from './cache/event-memory.ts';
 import { watchEvents } from './cache/watches/event-watch.ts';
 import { BudgetLedger } from './change/budget-ledger.ts';
 import type { Checkpointer } from './checkpoint/checkpointer.ts';
@@ -19,8 +21,6 @@ import type { Log } from './instrumentation/log.ts';
 import { createMetrics, type Metrics } from './instrumentation/metrics.ts';
 import { systemClock } from './instrumentation/system-clock.ts';
 import { createTracer, type DecisionTracer, noTracer } from './instrumentation/trace.ts';
-import { EventMemory } from './knowledge/event-memory.ts';
-import { ResourceMetricsStore } from './knowledge/resource-metrics.ts';
 import type { StopReason } from './kube/lease/lease-options.ts';
 import type { Endpoint } from './kube/transport/credentials.ts';
 import { LoopWaker } from './manager/alarm.ts';

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** What objects of this version can name, put together from the registries. */
 
-import { DETECTORS } from './analyze/detectors/index.ts';
+import { DETECTORS } from './analysis/registry.ts';
 import { policySpecSchema } from './api/healing-policy.ts';
 import type { Choices } from './api/kinds.ts';
 import { actions } from './healing/actions/index.ts';

@@ -4,8 +4,9 @@
  * Nothing leaves the process.
  */
 import { isDeepStrictEqual } from 'node:util';
-import { DETECTORS } from '../analyze/detectors/index.ts';
-import { createEngine, engineSink } from '../analyze/engine.ts';
+import { createEngine, engineSink } from '../analysis/engine.ts';
+import { DETECTORS } from '../analysis/registry.ts';
+import { ResourceMetricsStore } from '../analysis/windows/resource-metrics.ts';
 import type { HealingPolicy } from '../api/healing-policy.ts';
 import type { Incident } from '../api/incident.ts';
 import type { ClusterState } from '../cache/cluster-state.ts';
@@ -20,7 +21,6 @@ import { refusalKey } from '../healing/refusals.ts';
 import { strategies } from '../healing/strategies/index.ts';
 import type { Log } from '../instrumentation/log.ts';
 import { noTracer } from '../instrumentation/trace.ts';
-import { ResourceMetricsStore } from '../knowledge/resource-metrics.ts';
 import { Loop } from '../manager/loop.ts';
 import { Ingest } from '../monitor/otlp/ingest.ts';
 import { Normaliser } from '../monitor/otlp/semantics/normalise.ts';

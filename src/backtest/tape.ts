@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Keeps what a replay's objects and telemetry were at every time, so that the console can go back to any. */
-import type { AnalysisEngine } from '../analyze/engine.ts';
+import type { AnalysisEngine } from '../analysis/engine.ts';
 import type { AnalysisAnswer } from '../domain/analysis.ts';
 import type { UnixMs } from '../domain/clock.ts';
 import {

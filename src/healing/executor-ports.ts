@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** The executor's dependencies, injected so that the operator and tests on a virtual clock run the same code. */
 
+import type { ResourceMetrics } from '../analysis/windows/resource-metrics.ts';
 import type { HealingAction } from '../api/healing-action.ts';
 import type { Mode } from '../api/healing-policy.ts';
 import type { Neighbours } from '../cache/cluster-state.ts';
@@ -11,7 +12,6 @@ import type { ApiReply, ClusterPort, Leadership } from '../domain/cluster.ts';
 import type { GroupLookup } from '../domain/group-standing.ts';
 import type { Verdict } from '../domain/verdict.ts';
 import type { LongLists } from '../gather/long-lists.ts';
-import type { ResourceMetrics } from '../knowledge/resource-metrics.ts';
 import type { GatheredFacts } from '../safety/gathered-facts.ts';
 import type { GuardInput } from '../safety/guard.ts';
 import type { Refusal } from '../safety/guard-table.ts';

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** What the newest evidence means for a request about a leak, which may wait through many runs of its container. */
-import { LEAK_CLASSES } from '../analyze/detectors/memory-leak/assess.ts';
+import { LEAK_CLASSES } from '../analysis/leaks/assess.ts';
 import type { HealingAction } from '../api/healing-action.ts';
 import type { UnixMs } from '../domain/clock.ts';
 import { type Evidence, hasCleared } from '../domain/evidence.ts';

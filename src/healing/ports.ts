@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import type { ResourceMetricsStore } from '../analysis/windows/resource-metrics.ts';
 import type { HealingAction } from '../api/healing-action.ts';
 import type { ControllerPorts } from '../cache/ports.ts';
 import type { ChangeObserver } from '../change/reporter.ts';
@@ -11,7 +12,6 @@ import type { Plan } from '../domain/healing.ts';
 import type { GitHosts } from '../gitops/git-host.ts';
 import type { IncidentObserver } from '../incidents/ports.ts';
 import type { DecisionTracer } from '../instrumentation/trace.ts';
-import type { ResourceMetricsStore } from '../knowledge/resource-metrics.ts';
 import type { ObservedPod } from '../objects/pod-facts.ts';
 import type { DriveEnd, Submission } from './executor-ports.ts';
 import type { Adoption } from './protocol/adopt.ts';

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** What Kubernetes knows of a member that does not answer. A node that is not Ready proves no death: it may be cut off. */
-import type { Probe } from '../analyze/quorum-sight.ts';
+import type { Probe } from '../analysis/quorum/observation.ts';
 import type { PodFacts } from '../domain/healing.ts';
 import { readObject } from '../gather/reads.ts';
 import { listAt, textAt } from '../objects/raw-json.ts';

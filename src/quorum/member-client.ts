@@ -1,6 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-import { mismatchOf } from '../analyze/quorum-mismatch.ts';
-import { blindSight, type GroupSight, type Probe, sightOf } from '../analyze/quorum-sight.ts';
+import { mismatchOf } from '../analysis/quorum/member-mismatch.ts';
+import {
+  blindSight,
+  type GroupSight,
+  type Probe,
+  sightOf,
+} from '../analysis/quorum/observation.ts';
 import { CLIENT_PORT } from '../api/quorum.ts';
 import { type LeaderMove, MAX_MEMBERS } from '../api/quorum-group.ts';
 import type { ChangeOutcome, MemberAddress, Membership, QuorumAdapter } from '../domain/quorum.ts';

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** `/history`: who changed workloads, as remembered from Events that the cluster has forgotten. */
-import type { EventMemory } from '../knowledge/event-memory.ts';
+import type { EventMemory } from '../cache/event-memory.ts';
 import { json, limitOf, type Page, text } from './page.ts';
 
 const MAX_NAMES = 32;

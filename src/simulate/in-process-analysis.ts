@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import type { AnalysisEngine } from '../analyze/engine.ts';
+import type { AnalysisEngine } from '../analysis/engine.ts';
 import type { Analysis } from '../domain/analysis.ts';
 import type { Clock } from '../domain/clock.ts';
 import type { Evidence } from '../domain/evidence.ts';

@@ -6,7 +6,7 @@
  * counted, never passed over.
  */
 import type { MessagePort, Worker } from 'node:worker_threads';
-import type { DetectorFailure } from '../analyze/bound-trigger.ts';
+import type { DetectorFailure } from '../analysis/triggers/bound-trigger.ts';
 import type {
   Analysis,
   AnalysisAnswer,

@@ -10,8 +10,8 @@
  */
 import { randomInt } from 'node:crypto';
 import type { MessagePort } from 'node:worker_threads';
-import type { Detector } from '../analyze/detector.ts';
-import { type AnalysisEngine, createEngine, engineSink } from '../analyze/engine.ts';
+import type { Detector } from '../analysis/core/detector.ts';
+import { type AnalysisEngine, createEngine, engineSink } from '../analysis/engine.ts';
 import type { AnalysisQuery } from '../domain/analysis.ts';
 import type { Clock } from '../domain/clock.ts';
 import type { Evidence } from '../domain/evidence.ts';

@@ -4,14 +4,14 @@
  * `monitor/otlp/server/port-messages.ts`.
  */
 import type { MessagePort } from 'node:worker_threads';
-import type { DetectorFailure } from '../analyze/bound-trigger.ts';
-import type { EngineCounters } from '../analyze/engine.ts';
+import type { EngineCounters } from '../analysis/engine.ts';
+import type { DetectorFailure } from '../analysis/triggers/bound-trigger.ts';
+import type { StoreLimits } from '../analysis/windows/window-store.ts';
 import type { AnalysisAnswer, AnalysisQuery, Binding } from '../domain/analysis.ts';
 import type { ObjectDelta, ServiceDelta } from '../domain/entity.ts';
 import type { Evidence } from '../domain/evidence.ts';
 import type { OpenFault } from '../domain/open-fault.ts';
 import type { ResourceReading } from '../domain/telemetry.ts';
-import type { StoreLimits } from '../knowledge/store.ts';
 import type { IngestQueueLimits } from '../monitor/ingest-queue.ts';
 import type { NormaliserCounters } from '../monitor/otlp/semantics/normaliser-counters.ts';
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Entry of the analysis worker thread: telemetry knowledge and detectors together. */
 import { parentPort, workerData } from 'node:worker_threads';
-import { DETECTORS } from '../analyze/detectors/index.ts';
+import { DETECTORS } from '../analysis/registry.ts';
 import { systemClock } from '../instrumentation/system-clock.ts';
 import { AnalysisLoop } from './analysis-loop.ts';
 import type { AnalysisWorkerData } from './analysis-messages.ts';

@@ -3,9 +3,10 @@
  * What the telemetry threads may come to hold, added up: every buffer on the way in is bounded, and a
  * pod with less memory than the sum can be killed by whoever may send.
  */
-import { DEFAULT_METRIC_LIMITS } from '../knowledge/metrics/metric-store.ts';
-import type { StoreLimits } from '../knowledge/store.ts';
-import { DEFAULT_TRACE_LIMITS, traceBytes } from '../knowledge/traces/trace-knowledge.ts';
+
+import { DEFAULT_TRACE_LIMITS, traceBytes } from '../analysis/graph/graph-store.ts';
+import { DEFAULT_METRIC_LIMITS } from '../analysis/metrics/metric-store.ts';
+import type { StoreLimits } from '../analysis/windows/window-store.ts';
 import { MAX_ROW_BYTES } from '../monitor/otlp/decode/columns.ts';
 import { DEFAULT_LIMITS } from '../monitor/otlp/server/receiver-context.ts';
 import { receiverHeapMib } from '../monitor/otlp/server/receiver-handle.ts';

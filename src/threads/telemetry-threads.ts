@@ -6,11 +6,11 @@
  */
 
 import { MessageChannel, Worker } from 'node:worker_threads';
+import { DEFAULT_STORE_LIMITS, type StoreLimits } from '../analysis/windows/window-store.ts';
 import { type Config, flagOf } from '../config.ts';
 import { backoffMs } from '../domain/backoff.ts';
 import type { Clock } from '../domain/clock.ts';
 import type { Log } from '../instrumentation/log.ts';
-import { DEFAULT_STORE_LIMITS, type StoreLimits } from '../knowledge/store.ts';
 import type { IngestQueueLimits } from '../monitor/ingest-queue.ts';
 import type { PeerKeys } from '../monitor/otlp/peers/peer-keys.ts';
 import type { PeerView } from '../monitor/otlp/peers/peer-messages.ts';

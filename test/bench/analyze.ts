@@ -9,7 +9,7 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { commands } from '../../src/cli/commands/index.ts';
 import { runCommandLine } from '../../src/cli/program.ts';
-import { searchDeadlock } from '../../src/theory/nets/reachability.ts';
+import { searchDeadlock } from '../../src/offline/nets/reachability.ts';
 import { readPnml } from '../rig/pnml.ts';
 
 const [folder] = process.argv.slice(2);

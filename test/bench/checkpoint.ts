@@ -4,17 +4,18 @@
  * long one piece keeps the analysis from ingesting, and the main thread from renewing the Lease. Times are CPU time.
  * `node test/bench/checkpoint.ts [--pods N]`.
  */
-import { DETECTORS } from '../../src/analyze/detectors/index.ts';
-import { type AnalysisEngine, createEngine } from '../../src/analyze/engine.ts';
+
+import { type AnalysisEngine, createEngine } from '../../src/analysis/engine.ts';
+import { DETECTORS } from '../../src/analysis/registry.ts';
+import { saveBuckets } from '../../src/analysis/windows/restored-buckets.ts';
 import { encode } from '../../src/checkpoint/format.ts';
 import { restore, save } from '../../src/checkpoint/transfer.ts';
 import type { Analysis } from '../../src/domain/analysis.ts';
-import { saveBuckets } from '../../src/knowledge/windows/earlier-buckets.ts';
 import { VirtualClock } from '../../src/simulate/virtual-clock.ts';
 import { Random } from '../../src/theory/series/random.ts';
 import { NOW_MS } from '../fixtures/traces/span-rows.ts';
-import { savedBy } from '../unit/analyze/recorded.ts';
-import { Watched } from '../unit/analyze/watched.ts';
+import { savedBy } from '../unit/analysis/recorded.ts';
+import { Watched } from '../unit/analysis/watched.ts';
 import { benchFlags } from './bench-flags.ts';
 
 const flags = benchFlags({ pods: { type: 'string', default: '5000', about: 'ten to a workload' } });

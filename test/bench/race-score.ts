@@ -7,10 +7,10 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { gunzipSync } from 'node:zlib';
 import { z } from 'zod';
-import { race } from '../../src/analyze/detectors/race/detector.ts';
-import { type Overlap, Overlaps } from '../../src/analyze/detectors/race/overlaps.ts';
-import { defineSymptom } from '../../src/analyze/symptom.ts';
-import { StatementReader } from '../../src/analyze/symptoms/statement-reader.ts';
+import { race } from '../../src/analysis/concurrency/race/detector.ts';
+import { type Overlap, Overlaps } from '../../src/analysis/concurrency/race/overlaps.ts';
+import { StatementReader } from '../../src/analysis/concurrency/statement-reader.ts';
+import { defineSymptom } from '../../src/analysis/triggers/symptom.ts';
 import { replayRecording } from '../rig/concurrency-replay.ts';
 
 /** Parts of recordings of real SDKs. */

@@ -9,7 +9,7 @@ import {
   type Setting,
   stateOf,
   Watched,
-} from '../unit/analyze/watched.ts';
+} from '../unit/analysis/watched.ts';
 import { benchFlags, COMMON_FLAGS } from './bench-flags.ts';
 
 const DAY_SECONDS = 86_400;

@@ -3,9 +3,9 @@
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
+import { serviceEntity } from '../../src/analysis/metrics/entity.ts';
+import { DEFAULT_STORE_LIMITS, KnowledgeStore } from '../../src/analysis/windows/window-store.ts';
 import type { MetricPoint } from '../../src/domain/metrics.ts';
-import { serviceEntity } from '../../src/knowledge/metrics/entity.ts';
-import { DEFAULT_STORE_LIMITS, KnowledgeStore } from '../../src/knowledge/store.ts';
 import { Columns } from '../../src/monitor/otlp/decode/columns.ts';
 import { decodeRequest } from '../../src/monitor/otlp/decode/decode.ts';
 import { Normaliser } from '../../src/monitor/otlp/semantics/normalise.ts';

@@ -8,7 +8,7 @@ import { mkdtemp, readFile, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { createEngine, engineSink } from '../../src/analyze/engine.ts';
+import { createEngine, engineSink } from '../../src/analysis/engine.ts';
 import { Ingest } from '../../src/monitor/otlp/ingest.ts';
 import { Normaliser } from '../../src/monitor/otlp/semantics/normalise.ts';
 import { CONNECTOR_CASES } from '../fixtures/traces/connector-cases.ts';

@@ -11,7 +11,7 @@ import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { gunzipSync } from 'node:zlib';
 import { afterAll, afterEach, beforeAll, describe, expect, it, vi } from 'vitest';
-import { engineSink } from '../../src/analyze/engine.ts';
+import { engineSink } from '../../src/analysis/engine.ts';
 import type { SignalKind } from '../../src/domain/telemetry.ts';
 import { Ingest } from '../../src/monitor/otlp/ingest.ts';
 import { Normaliser } from '../../src/monitor/otlp/semantics/normalise.ts';
@@ -26,7 +26,7 @@ import {
 import type { ControlPlane } from '../rig/control-plane/control-plane.ts';
 import { startControlPlane } from '../rig/control-plane/start-control-plane.ts';
 import { runTelemetrygen } from '../rig/otlp-senders/telemetrygen.ts';
-import { Watched } from '../unit/analyze/watched.ts';
+import { Watched } from '../unit/analysis/watched.ts';
 
 const EXAMPLES = join(import.meta.dirname, '../../examples/collector');
 const SIGNALS = ['traces', 'metrics', 'logs'] as const;

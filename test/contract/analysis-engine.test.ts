@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /** The engine with every registered detector, in this thread and under a virtual clock. */
 import { describe, expect, it } from 'vitest';
-import { DETECTORS } from '../../src/analyze/detectors/index.ts';
-import { createEngine, engineSink } from '../../src/analyze/engine.ts';
+import { createEngine, engineSink } from '../../src/analysis/engine.ts';
+import { DETECTORS } from '../../src/analysis/registry.ts';
 import type { Binding } from '../../src/domain/analysis.ts';
 import type { ContainerFacts } from '../../src/domain/entity.ts';
 import type { Evidence } from '../../src/domain/evidence.ts';

@@ -2,11 +2,11 @@
 /** The host over real worker threads: replay after a death, what is reported, what is rejected. */
 import { Worker } from 'node:worker_threads';
 import { afterEach, describe, expect, it, vi } from 'vitest';
+import { DEFAULT_STORE_LIMITS } from '../../src/analysis/windows/window-store.ts';
 import type { Binding } from '../../src/domain/analysis.ts';
 import type { ContainerFacts, ObjectDelta } from '../../src/domain/entity.ts';
 import type { Evidence } from '../../src/domain/evidence.ts';
 import { systemClock } from '../../src/instrumentation/system-clock.ts';
-import { DEFAULT_STORE_LIMITS } from '../../src/knowledge/store.ts';
 import { AnalysisHost, type AnalysisHostOptions } from '../../src/threads/analysis-host.ts';
 import type { AnalysisWorkerData } from '../../src/threads/analysis-messages.ts';
 import { DEADLINE } from '../patience.ts';

@@ -4,9 +4,9 @@
  * get no action and no all-clear: the answer is that nobody knows.
  */
 import { describe, expect, it } from 'vitest';
-import { DETECTORS } from '../../src/analyze/detectors/index.ts';
-import { createEngine } from '../../src/analyze/engine.ts';
-import { DEFAULT_STORE_LIMITS } from '../../src/knowledge/store.ts';
+import { createEngine } from '../../src/analysis/engine.ts';
+import { DETECTORS } from '../../src/analysis/registry.ts';
+import { DEFAULT_STORE_LIMITS } from '../../src/analysis/windows/window-store.ts';
 import { Normaliser } from '../../src/monitor/otlp/semantics/normalise.ts';
 import { feed, point, WORKING_SET } from '../fixtures/otlp/feed.ts';
 import { gauge, metricsRequest, POD } from '../fixtures/otlp/samples.ts';

@@ -2,13 +2,13 @@
 /** What every registered detector must hold, whatever it looks for. */
 import { existsSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
-import type { Detector } from '../../src/analyze/detector.ts';
-import { DETECTORS } from '../../src/analyze/detectors/index.ts';
+import type { Detector } from '../../src/analysis/core/detector.ts';
+import type { KnowledgeView } from '../../src/analysis/core/view.ts';
+import { DETECTORS } from '../../src/analysis/registry.ts';
 import type { Evidence } from '../../src/domain/evidence.ts';
 import type { GaugeQuantity } from '../../src/domain/telemetry.ts';
-import type { KnowledgeView } from '../../src/knowledge/view.ts';
 import { Random } from '../../src/theory/series/random.ts';
-import { type ContainerSpec, factsOf, gaugeOf, viewOf } from '../unit/knowledge/view-of.ts';
+import { type ContainerSpec, factsOf, gaugeOf, viewOf } from '../unit/analysis/view-of.ts';
 
 const TRIGGER = { policyUid: 'p', policyNamespace: 'shop', policyName: 'p', trigger: 't' };
 const MIB = 1_048_576;

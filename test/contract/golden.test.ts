@@ -2,8 +2,8 @@
 /** The analysis produces exactly what test/golden/expected says. CONTRIBUTING.md says when to update it. */
 import { readdirSync } from 'node:fs';
 import { expect, it } from 'vitest';
-import { DETECTORS } from '../../src/analyze/detectors/index.ts';
-import { WORSE } from '../../src/analyze/symptoms/excess.ts';
+import { DETECTORS } from '../../src/analysis/registry.ts';
+import { WORSE } from '../../src/analysis/symptoms/excess.ts';
 import { CASES, SHORT } from '../golden/cases.ts';
 import { differences, EXPECTED, expectedOf, parseGolden } from '../golden/compare.ts';
 import { errors } from '../golden/generated-cases.ts';

@@ -7,7 +7,7 @@ import {
   VERDICTS,
 } from '../../src/api/release-verdict.ts';
 import { POLICIES, ReleaseWorld } from '../model/release-world.ts';
-import { type Behaviour, BY_METRICS, COARSE } from '../unit/analyze/watched.ts';
+import { type Behaviour, BY_METRICS, COARSE } from '../unit/analysis/watched.ts';
 import { CannedTransport, say } from '../unit/cli/canned-cluster.ts';
 
 const FAILS = { errorShare: 0.2 };

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /** What every detector of workloads must hold. */
 import { describe, expect, it } from 'vitest';
-import { DETECTORS } from '../../src/analyze/detectors/index.ts';
-import { type Behaviour, stateOf, volumeAt, Watched } from '../unit/analyze/watched.ts';
+import { DETECTORS } from '../../src/analysis/registry.ts';
+import { type Behaviour, stateOf, volumeAt, Watched } from '../unit/analysis/watched.ts';
 
 const QUERY = { text: 'SELECT * FROM orders WHERE id = #', ms: 3 };
 const HEALTHY: Behaviour = {

@@ -2,8 +2,8 @@
 // Two tenants send telemetry that is equal in all that a cache could use as its key, and differs only in some marked texts.
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { DETECTORS } from '../../src/analyze/detectors/index.ts';
-import { createEngine, engineSink } from '../../src/analyze/engine.ts';
+import { createEngine, engineSink } from '../../src/analysis/engine.ts';
+import { DETECTORS } from '../../src/analysis/registry.ts';
 import { visibleIn } from '../../src/domain/disturbance.ts';
 import { CONCURRENCY_ATTRIBUTES, SPAN_KIND } from '../../src/domain/telemetry.ts';
 import { Ingest } from '../../src/monitor/otlp/ingest.ts';

@@ -14,7 +14,7 @@ it('each adds a folder, a test and a line, nothing else', () => {
     [
       'src/analyze/detectors/memory-near-limit/detector.ts',
       'test/unit/analyze/detectors/memory-near-limit/detector.test.ts',
-      'src/analyze/detectors/index.ts',
+      'src/analysis/registry.ts',
     ],
     [
       'src/healing/actions/remove-first/action.ts',

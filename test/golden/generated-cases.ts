@@ -1,27 +1,22 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Cases in which the seeded generators of the unit tests and benchmarks feed the engine what no recording has. */
-import { DETECTORS } from '../../src/analyze/detectors/index.ts';
+import { DETECTORS } from '../../src/analysis/registry.ts';
 import { BURSTY_HEALTHY, BURSTY_LEAKS } from '../bench/leak/bursty.ts';
 import { drawCourse, LEAKING } from '../bench/leak/course.ts';
 import { NEGATIVE } from '../bench/leak/families.ts';
 import { playCourse } from '../bench/leak/product.ts';
 import { FAULTS } from '../bench/rca/shop.ts';
 import { trial } from '../bench/rca/trials.ts';
-import { Shop } from '../unit/analyze/detectors/deadlock/shop.ts';
+import { Shop } from '../unit/analysis/concurrency/deadlock/shop.ts';
 import {
   FAULTS as DEADLOCKS,
   LOOK_ALIKES,
   ROUTES,
-} from '../unit/analyze/detectors/deadlock/stories.ts';
-import { Broker, type Instrumentation } from '../unit/analyze/detectors/latency/broker.ts';
-import {
-  LIMIT_BYTES,
-  MINUTE_MS,
-  playRuns,
-  type Run,
-} from '../unit/analyze/detectors/memory-leak/replica.ts';
-import { recorded } from '../unit/analyze/recorded.ts';
-import { BY_METRICS, type Setting, volumeAt, Watched } from '../unit/analyze/watched.ts';
+} from '../unit/analysis/concurrency/deadlock/stories.ts';
+import { LIMIT_BYTES, MINUTE_MS, playRuns, type Run } from '../unit/analysis/leaks/replica.ts';
+import { recorded } from '../unit/analysis/recorded.ts';
+import { Broker, type Instrumentation } from '../unit/analysis/symptoms/latency/broker.ts';
+import { BY_METRICS, type Setting, volumeAt, Watched } from '../unit/analysis/watched.ts';
 import type { Case } from './record.ts';
 
 const ALL = DETECTORS.map(({ id }) => id);

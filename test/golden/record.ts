@@ -3,8 +3,9 @@
  * Records all that goes out of the engines that a case creates. It wraps the public methods on the engine's
  * prototype, so the backtest, the soak and the generators of the unit tests run unchanged.
  */
-import { DETECTORS } from '../../src/analyze/detectors/index.ts';
-import { type AnalysisEngine, createEngine } from '../../src/analyze/engine.ts';
+
+import { type AnalysisEngine, createEngine } from '../../src/analysis/engine.ts';
+import { DETECTORS } from '../../src/analysis/registry.ts';
 import type { Binding, QueryKind } from '../../src/domain/analysis.ts';
 import { type Evidence, subjectKey } from '../../src/domain/evidence.ts';
 import { Outputs } from './outputs.ts';

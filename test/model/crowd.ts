@@ -5,6 +5,7 @@
  * of raw telemetry of hundreds of containers would cost hours; everything behind it is real.
  */
 
+import { ResourceMetricsStore } from '../../src/analysis/windows/resource-metrics.ts';
 import { watchedState } from '../../src/backtest/watched-state.ts';
 import { BudgetLedger } from '../../src/change/budget-ledger.ts';
 import type { Analysis, Binding } from '../../src/domain/analysis.ts';
@@ -13,7 +14,6 @@ import type { Evidence } from '../../src/domain/evidence.ts';
 import { Executor } from '../../src/healing/executor.ts';
 import { strategies } from '../../src/healing/strategies/index.ts';
 import { noTracer } from '../../src/instrumentation/trace.ts';
-import { ResourceMetricsStore } from '../../src/knowledge/resource-metrics.ts';
 import { Loop } from '../../src/manager/loop.ts';
 import { createDatabases } from '../../src/quorum/adapters/databases.ts';
 import { healingPolicySpecSchema } from '../../src/registered.ts';

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { DETECTORS } from '../../src/analyze/detectors/index.ts';
-import { createEngine, engineSink } from '../../src/analyze/engine.ts';
+import { createEngine, engineSink } from '../../src/analysis/engine.ts';
+import { DETECTORS } from '../../src/analysis/registry.ts';
+import { ResourceMetricsStore } from '../../src/analysis/windows/resource-metrics.ts';
 import { watchedState } from '../../src/backtest/watched-state.ts';
 import { chargesIn } from '../../src/cache/charges.ts';
 import { BudgetLedger } from '../../src/change/budget-ledger.ts';
@@ -16,7 +17,6 @@ import { strategies } from '../../src/healing/strategies/index.ts';
 import type { Metrics } from '../../src/instrumentation/metrics.ts';
 import type { DecisionTracer } from '../../src/instrumentation/trace.ts';
 import { tracedPort } from '../../src/instrumentation/traced-port.ts';
-import { ResourceMetricsStore } from '../../src/knowledge/resource-metrics.ts';
 import { Loop } from '../../src/manager/loop.ts';
 import type { Notifier } from '../../src/notices/mail-room.ts';
 import { observeLoop, tracePhases } from '../../src/observers.ts';

@@ -17,7 +17,7 @@ import { inProcessAnalysis } from '../../src/simulate/in-process-analysis.ts';
 import { VirtualClock } from '../../src/simulate/virtual-clock.ts';
 import { ReleaseVerdicts } from '../../src/status/release-verdicts.ts';
 import { silentLog } from '../rig/silent-log.ts';
-import { type Behaviour, type Setting, Watched } from '../unit/analyze/watched.ts';
+import { type Behaviour, type Setting, Watched } from '../unit/analysis/watched.ts';
 import { CannedTransport, type Refusal } from '../unit/cli/canned-cluster.ts';
 
 const WEB = { namespace: 'shop', name: 'web' };

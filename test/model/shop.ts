@@ -3,7 +3,11 @@
  * A small world for the protocol: namespace `shop`, Deployment `web` of three replicas of which the
  * first leaks, a policy that restarts it, and telemetry that says so. Time is virtual.
  */
-import { DETECTORS } from '../../src/analyze/detectors/index.ts';
+import { DETECTORS } from '../../src/analysis/registry.ts';
+import type {
+  ResourceMetrics,
+  ResourceSample,
+} from '../../src/analysis/windows/resource-metrics.ts';
 import type { HealingAction } from '../../src/api/healing-action.ts';
 import { type Mode, policySpecSchema } from '../../src/api/healing-policy.ts';
 import type { Analysis } from '../../src/domain/analysis.ts';
@@ -11,7 +15,6 @@ import type { Evidence } from '../../src/domain/evidence.ts';
 import type { Plan } from '../../src/domain/healing.ts';
 import type { Action } from '../../src/healing/action.ts';
 import { restart } from '../../src/healing/actions/restart/action.ts';
-import type { ResourceMetrics, ResourceSample } from '../../src/knowledge/resource-metrics.ts';
 import { parseHealingAction } from '../../src/objects/parse-kinds.ts';
 import { ModelApiServer, type ModelObject, PODS } from '../../src/simulate/api-server.ts';
 import { VirtualClock } from '../../src/simulate/virtual-clock.ts';

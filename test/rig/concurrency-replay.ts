@@ -2,8 +2,8 @@
 /** Runs OTLP through the real ingest and the given detectors on a virtual clock, without the rest of the operator. */
 import { existsSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
-import type { Detector } from '../../src/analyze/detector.ts';
-import { type AnalysisEngine, createEngine, engineSink } from '../../src/analyze/engine.ts';
+import type { Detector } from '../../src/analysis/core/detector.ts';
+import { type AnalysisEngine, createEngine, engineSink } from '../../src/analysis/engine.ts';
 import { MAX_REQUEST_BYTES } from '../../src/backtest/exporter-file.ts';
 import { requestsOf, surveyRecording } from '../../src/backtest/recording.ts';
 import { type ContainerFacts, containerKey } from '../../src/domain/entity.ts';

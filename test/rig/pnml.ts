@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Reads the PNML of the Model Checking Contest and of our export. It is no XML parser.
-import type { Net } from '../../src/theory/nets/net.ts';
+import type { Net } from '../../src/offline/nets/net.ts';
 
 /** Reads a place/transition net. */
 export const readPnml = (xml: string): Net => {

@@ -3,7 +3,7 @@
 // a cache that fills, a warm-up, a load that triples. Nothing but the detector protects them here: one
 // replica may go, the budget is wide. The oracles are the API server's audit log and the policy's own
 // word that every one of them was judged. The short forms: the healthy neighbours in replacement.test.ts,
-// and the same shapes on a virtual clock in test/unit/analyze/detectors/memory-leak.
+// and the same shapes on a virtual clock in test/unit/analysis/leaks.
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { Driver } from '../../demo/driver.ts';

@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /** One process of the real operator, without its threads and sockets: decoder, poller, engine, loop and executor. */
 import { isDeepStrictEqual } from 'node:util';
-import { DETECTORS } from '../../src/analyze/detectors/index.ts';
-import { createEngine, engineSink } from '../../src/analyze/engine.ts';
+import { createEngine, engineSink } from '../../src/analysis/engine.ts';
+import { DETECTORS } from '../../src/analysis/registry.ts';
+import { ResourceMetricsStore } from '../../src/analysis/windows/resource-metrics.ts';
 import { watchedState } from '../../src/backtest/watched-state.ts';
 import { chargesIn } from '../../src/cache/charges.ts';
 import { BudgetLedger } from '../../src/change/budget-ledger.ts';
@@ -11,7 +12,6 @@ import { Executor } from '../../src/healing/executor.ts';
 import { strategies } from '../../src/healing/strategies/index.ts';
 import type { Log } from '../../src/instrumentation/log.ts';
 import { noTracer } from '../../src/instrumentation/trace.ts';
-import { ResourceMetricsStore } from '../../src/knowledge/resource-metrics.ts';
 import { Loop } from '../../src/manager/loop.ts';
 import { Ingest } from '../../src/monitor/otlp/ingest.ts';
 import { Normaliser } from '../../src/monitor/otlp/semantics/normalise.ts';

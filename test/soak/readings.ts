@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Asks the operator now and then what a rule would read about each service, and notes the truth beside it. */
-import type { AnalysisEngine } from '../../src/analyze/engine.ts';
+import type { AnalysisEngine } from '../../src/analysis/engine.ts';
 import { type Figures, requestFigures, SERVED_MS } from '../../src/domain/measured.ts';
 import { NAMESPACE } from './episode.ts';
 import type { Operation } from './world/traffic.ts';

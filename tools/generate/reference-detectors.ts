@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import type { Detector } from '../../src/analyze/detector.ts';
-import { DETECTORS } from '../../src/analyze/detectors/index.ts';
+import type { Detector } from '../../src/analysis/core/detector.ts';
+import { DETECTORS } from '../../src/analysis/registry.ts';
 import { fieldOf } from '../../src/api/choice.ts';
 import { structuralSchema } from '../../src/api/crd-schema.ts';
 import { GROUP_TRIGGERS } from '../../src/api/quorum.ts';

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-import { createEngine } from '../../src/analyze/engine.ts';
+
+import { DROP_REASONS } from '../../src/analysis/core/drop-reason.ts';
+import { createEngine } from '../../src/analysis/engine.ts';
 import { createMetrics } from '../../src/instrumentation/metrics.ts';
-import { DROP_REASONS } from '../../src/knowledge/drop-reason.ts';
 import { createPeerCounters } from '../../src/monitor/otlp/peers/peer-counters.ts';
 import { createNormaliserCounters } from '../../src/monitor/otlp/semantics/normaliser-counters.ts';
 import { createReceiverCounters } from '../../src/monitor/otlp/server/counters.ts';

@@ -5,11 +5,11 @@
  */
 import type { Clock } from '../../domain/clock.ts';
 import type { Log } from '../../instrumentation/log.ts';
-import type { EventMemory } from '../../knowledge/event-memory.ts';
 import type { ResourceType } from '../../kube/resource.ts';
 import type { Transport } from '../../kube/transport/transport.ts';
 import { Reflector } from '../../kube/watch/reflector.ts';
 import { TELLING_EVENTS, toldEvent, trimmedEvent } from '../../objects/told-event.ts';
+import type { EventMemory } from '../event-memory.ts';
 import { OptionalWatch } from './optional-watch.ts';
 
 /** Events are read from the core group, which has the same objects as events.k8s.io. */

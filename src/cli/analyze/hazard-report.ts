@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 /** The hazards of a workload, as data and as text. */
-import type { Hazard, HazardSearch } from '../../analyze/hazards/hazards.ts';
-import type { Evidence } from '../../analyze/hazards/resource.ts';
-import type { LearnedRoutes } from '../../analyze/hazards/routes.ts';
-import type { RequestSample } from '../../analyze/hazards/sample.ts';
+
 import { countedWithCommas } from '../../domain/format.ts';
+import type { Hazard, HazardSearch } from '../../offline/hazards/hazards.ts';
+import type { Evidence } from '../../offline/hazards/resource.ts';
+import type { LearnedRoutes } from '../../offline/hazards/routes.ts';
+import type { RequestSample } from '../../offline/hazards/sample.ts';
 import type { Page } from '../page.ts';
 
 /** What `-o json` prints. */

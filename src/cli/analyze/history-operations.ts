@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Pairs the calls of a history with their results. The order of the events is the order in time. */
-import type { Operation } from '../../theory/consistency/operation.ts';
+import type { Operation } from '../../offline/consistency/operation.ts';
 import { type Datum, HistoryError, textOf } from './edn.ts';
 import type { HistoryEvent } from './history-events.ts';
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** The verdict on a history, as data and as text. */
 import { countedWithCommas } from '../../domain/format.ts';
-import type { Linearizability } from '../../theory/consistency/linearizability.ts';
+import type { Linearizability } from '../../offline/consistency/linearizability.ts';
 import type { Page } from '../page.ts';
 import type { RecordedOperation } from './history-operations.ts';
 

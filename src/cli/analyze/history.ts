@@ -4,7 +4,7 @@ import { unpack } from '../../backtest/unpack.ts';
 import {
   checkLinearizability,
   DEFAULT_MAX_STEPS,
-} from '../../theory/consistency/linearizability.ts';
+} from '../../offline/consistency/linearizability.ts';
 import { EXIT, Failure } from '../exit.ts';
 import type { Answer, Asked } from '../subcommand.ts';
 import { budgetOf } from './budget.ts';

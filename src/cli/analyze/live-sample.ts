@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Reads the requests of a workload from the operator, for a while. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { RequestSample } from '../../analyze/hazards/sample.ts';
 import { durationMs } from '../../domain/duration.ts';
 import { countedWithCommas } from '../../domain/format.ts';
 import type { RecentRequests } from '../../domain/traced-requests.ts';
 import { at } from '../../objects/raw-json.ts';
+import { RequestSample } from '../../offline/hazards/sample.ts';
 import { EXIT, Failure } from '../exit.ts';
 import { askOneReplica, DEFAULT_PLACE } from '../operator-pages.ts';
 import type { Asked } from '../subcommand.ts';

@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Reads the requests of a workload from a recording. */
-import { RequestSample } from '../../analyze/hazards/sample.ts';
+
 import type { History } from '../../backtest/history.ts';
 import { recordedRequests } from '../../backtest/recorded-requests.ts';
+import { RequestSample } from '../../offline/hazards/sample.ts';
 import { pastOf } from '../backtest/question.ts';
 import { EXIT, Failure } from '../exit.ts';
 import type { Asked } from '../subcommand.ts';

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /** `analyze WORKLOAD`: learns the workload's routes, live or from a recording, and searches their net for deadlocks. */
 import { writeFile } from 'node:fs/promises';
-import { searchHazards } from '../../analyze/hazards/hazards.ts';
-import type { Resource, Route } from '../../analyze/hazards/resource.ts';
-import { learnRoutes } from '../../analyze/hazards/routes.ts';
-import { pnmlOf } from '../../theory/nets/pnml.ts';
+import { searchHazards } from '../../offline/hazards/hazards.ts';
+import type { Resource, Route } from '../../offline/hazards/resource.ts';
+import { learnRoutes } from '../../offline/hazards/routes.ts';
+import { pnmlOf } from '../../offline/nets/pnml.ts';
 import { EXIT, Failure } from '../exit.ts';
 import type { Answer, Asked } from '../subcommand.ts';
 import { budgetOf } from './budget.ts';

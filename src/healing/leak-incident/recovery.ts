@@ -5,7 +5,7 @@
  * The detector's verdict is not enough: after a kill memory is low, and for a while any growth passes for a warm-up or
  * for noise. So the run is compared with the rate at which the leak was last seen to grow.
  */
-import { LEAK_CLASSES } from '../../analyze/detectors/memory-leak/assess.ts';
+import { LEAK_CLASSES } from '../../analysis/leaks/assess.ts';
 import type { IncidentStatus } from '../../api/incident.ts';
 import type { UnixMs } from '../../domain/clock.ts';
 import { type Evidence, hasCleared } from '../../domain/evidence.ts';

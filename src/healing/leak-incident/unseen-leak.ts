@@ -4,7 +4,7 @@
  * it has watched the container for as long as the recorded trend was and sees no leak, or when memory contradicts
  * that trend.
  */
-import { LEAK_CLASSES } from '../../analyze/detectors/memory-leak/assess.ts';
+import { LEAK_CLASSES } from '../../analysis/leaks/assess.ts';
 import type { Evidence } from '../../domain/evidence.ts';
 import { measuresOf } from '../../incidents/evidence.ts';
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** What the probes of a group have shown so far, and how that is presented to users and to the guards. */
-import { blindSight, type GroupSight } from '../../analyze/quorum-sight.ts';
+import { blindSight, type GroupSight } from '../../analysis/quorum/observation.ts';
 import type { MonoMs, UnixMs } from '../../domain/clock.ts';
 import type { GroupStanding } from '../../domain/group-standing.ts';
 import {

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** A worker in the place of the analysis: decompresses and decodes each request, and counts its items. */
 import { type MessagePort, parentPort, workerData } from 'node:worker_threads';
-import { createEngine } from '../../../src/analyze/engine.ts';
+import { createEngine } from '../../../src/analysis/engine.ts';
 import { Columns } from '../../../src/monitor/otlp/decode/columns.ts';
 import { decodeRequest } from '../../../src/monitor/otlp/decode/decode.ts';
 import { Normaliser } from '../../../src/monitor/otlp/semantics/normalise.ts';

@@ -4,7 +4,7 @@ import { spawn } from 'node:child_process';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { DEFAULT_STORE_LIMITS } from '../../../src/knowledge/store.ts';
+import { DEFAULT_STORE_LIMITS } from '../../../src/analysis/windows/window-store.ts';
 import { processMemoryBytes } from '../../../src/threads/telemetry-memory.ts';
 import { type Contender, startOurs } from './contender.ts';
 import { sendLoad, successes, writeBodies } from './load.ts';

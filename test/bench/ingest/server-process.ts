@@ -13,7 +13,7 @@ import { extname } from 'node:path';
 import { createInterface } from 'node:readline';
 import { parseArgs } from 'node:util';
 import { Worker } from 'node:worker_threads';
-import { DETECTORS } from '../../../src/analyze/detectors/index.ts';
+import { DETECTORS } from '../../../src/analysis/registry.ts';
 import { isConcurrencyDetector } from '../../../src/domain/deadlock.ts';
 import { containerKey } from '../../../src/domain/entity.ts';
 import { systemClock } from '../../../src/instrumentation/system-clock.ts';

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** The span rates at which pairing and following degrade. They depend on buffers, not on the machine. */
-import { createEngine } from '../../../src/analyze/engine.ts';
+import { createEngine } from '../../../src/analysis/engine.ts';
 import { sendSteadily } from '../../fixtures/traces/steady-spans.ts';
 import { type Row, tableLines } from './rows.ts';
 import type { Setting } from './setting.ts';

@@ -4,12 +4,9 @@
  * worker asks, and the strategy says when the pod is to be replaced. That ends the course.
  */
 
-import { DETECTORS } from '../../../src/analyze/detectors/index.ts';
-import {
-  neededMs,
-  usualReplacementMs,
-} from '../../../src/analyze/detectors/memory-leak/urgency.ts';
-import { createEngine } from '../../../src/analyze/engine.ts';
+import { createEngine } from '../../../src/analysis/engine.ts';
+import { neededMs, usualReplacementMs } from '../../../src/analysis/leaks/urgency.ts';
+import { DETECTORS } from '../../../src/analysis/registry.ts';
 import type { HealingPolicy } from '../../../src/api/healing-policy.ts';
 import type { ContainerFacts } from '../../../src/domain/entity.ts';
 import type { Evidence } from '../../../src/domain/evidence.ts';

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Plays a trace to the detector with a chosen resolution, as a store would show it: one view per analysis. */
 
-import { memoryLeak } from '../../../src/analyze/detectors/memory-leak/detector.ts';
+import type { BucketSeries } from '../../../src/analysis/core/gauge-view.ts';
+import { memoryLeak } from '../../../src/analysis/leaks/detector.ts';
 import type { Evidence } from '../../../src/domain/evidence.ts';
-import type { BucketSeries } from '../../../src/knowledge/windows/gauge-view.ts';
-import { bucketsOf, factsOf, sliceBuckets, viewOf } from '../../unit/knowledge/view-of.ts';
+import { bucketsOf, factsOf, sliceBuckets, viewOf } from '../../unit/analysis/view-of.ts';
 import type { Life, Trace } from './families.ts';
 
 /** Limit of every generated container. */

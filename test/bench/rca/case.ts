@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // An incident that was replayed, and how answers to it are judged. The truth never reaches the engine.
-import type { Family } from '../../../src/analyze/diagnosis/finding.ts';
-import type { Situation } from '../../../src/analyze/diagnosis/situation.ts';
+import type { Family } from '../../../src/analysis/diagnosis/finding.ts';
+import type { Situation } from '../../../src/analysis/diagnosis/situation.ts';
 import {
   type Disturbance,
   type FaultKind,

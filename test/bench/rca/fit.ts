@@ -3,8 +3,12 @@
 // that its feature allows. Deterministic.
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import type { Candidate } from '../../../src/analyze/diagnosis/candidates.ts';
-import { type ByFeature, FEATURES, type Feature } from '../../../src/analyze/diagnosis/features.ts';
+import type { Candidate } from '../../../src/analysis/diagnosis/candidates.ts';
+import {
+  type ByFeature,
+  FEATURES,
+  type Feature,
+} from '../../../src/analysis/diagnosis/features.ts';
 import { probabilitiesOf } from '../../../src/theory/inference/choice.ts';
 
 /** The candidates of one moment, and which of them is the cause. */
@@ -112,7 +116,7 @@ export const fitWeights = (
 
 /** Replaces the weights of the product. @returns the file */
 export const writeWeights = (weights: ByFeature, systems: readonly string[]): string => {
-  const file = join(import.meta.dirname, '../../../src/analyze/diagnosis/weights.ts');
+  const file = join(import.meta.dirname, '../../../src/analysis/diagnosis/weights.ts');
   const lines = [
     '// SPDX-License-Identifier: Apache-2.0',
     '// Written by `npm run bench:rca -- --data DIR --fit`; do not edit. Fitted on these systems, with their incidents:',

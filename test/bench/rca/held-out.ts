@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 // Scores each system with weights that were fitted on the others, for the whole diagnosis and for variants of it.
 
-import { RULES } from '../../../src/analyze/diagnosis/attribution.ts';
-import { type Candidate, candidatesOf } from '../../../src/analyze/diagnosis/candidates.ts';
-import { disturbancesAmong, isDisturbed } from '../../../src/analyze/diagnosis/disturbances.ts';
-import { DOUBTS } from '../../../src/analyze/diagnosis/doubt.ts';
-import { DISCOUNTS } from '../../../src/analyze/diagnosis/explained.ts';
-import type { Feature } from '../../../src/analyze/diagnosis/features.ts';
-import type { Situation } from '../../../src/analyze/diagnosis/situation.ts';
-import { WEIGHTS } from '../../../src/analyze/diagnosis/weights.ts';
+import { RULES } from '../../../src/analysis/diagnosis/attribution.ts';
+import { type Candidate, candidatesOf } from '../../../src/analysis/diagnosis/candidates.ts';
+import { disturbancesAmong, isDisturbed } from '../../../src/analysis/diagnosis/disturbances.ts';
+import { DOUBTS } from '../../../src/analysis/diagnosis/doubt.ts';
+import { DISCOUNTS } from '../../../src/analysis/diagnosis/explained.ts';
+import type { Feature } from '../../../src/analysis/diagnosis/features.ts';
+import type { Situation } from '../../../src/analysis/diagnosis/situation.ts';
+import { WEIGHTS } from '../../../src/analysis/diagnosis/weights.ts';
 import type { Disturbance } from '../../../src/domain/disturbance.ts';
 import { alerted, type Case, isActedOn, isHarmful, namesOf } from './case.ts';
 import { type Example, exampleOf, fitWeights, lossOf } from './fit.ts';

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 // The tables of the benchmark.
-import { RULES } from '../../../src/analyze/diagnosis/attribution.ts';
-import { DOUBTS } from '../../../src/analyze/diagnosis/doubt.ts';
-import { DISCOUNTS } from '../../../src/analyze/diagnosis/explained.ts';
-import { FEATURES } from '../../../src/analyze/diagnosis/features.ts';
-import { isSymptom } from '../../../src/analyze/diagnosis/finding.ts';
+import { RULES } from '../../../src/analysis/diagnosis/attribution.ts';
+import { DOUBTS } from '../../../src/analysis/diagnosis/doubt.ts';
+import { DISCOUNTS } from '../../../src/analysis/diagnosis/explained.ts';
+import { FEATURES } from '../../../src/analysis/diagnosis/features.ts';
+import { isSymptom } from '../../../src/analysis/diagnosis/finding.ts';
 import { quantile } from '../../../src/theory/series/quantile.ts';
 import { type Row, tableLines } from '../ingest/rows.ts';
 import { alerted, type Case, isRightKind, withInterval } from './case.ts';

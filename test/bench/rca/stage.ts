@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // The product's analysis on a virtual clock: OTLP bodies go through its decoder, normaliser and engine.
 
-import { DETECTORS } from '../../../src/analyze/detectors/index.ts';
-import { createEngine, engineSink } from '../../../src/analyze/engine.ts';
+import { createEngine, engineSink } from '../../../src/analysis/engine.ts';
+import { DETECTORS } from '../../../src/analysis/registry.ts';
 import type { Disturbance } from '../../../src/domain/disturbance.ts';
 import type { ContainerFacts } from '../../../src/domain/entity.ts';
 import { subjectKey } from '../../../src/domain/evidence.ts';

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Simulated shops, asked every five seconds. Nobody tells them of an onset.
-import { disturbancesOf } from '../../../src/analyze/diagnosis/disturbances.ts';
+import { disturbancesOf } from '../../../src/analysis/diagnosis/disturbances.ts';
 import { type Case, cpuMs, isActedOn, isHarmful, type Moment } from './case.ts';
 import { FAULTS, type Fault, placesOf, Shop, type ShopOptions } from './shop.ts';
 import { EXPORT_MS } from './stage.ts';

@@ -6,7 +6,7 @@ import type { AddressInfo } from 'node:net';
 import { networkInterfaces } from 'node:os';
 import { dirname, join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { EventMemory } from '../../../src/knowledge/event-memory.ts';
+import { EventMemory } from '../../../src/cache/event-memory.ts';
 import { listAt } from '../../../src/objects/raw-json.ts';
 import { serveHistory } from '../../../src/serve/history.ts';
 import { bundlePlugin } from '../../../tools/package/plugin.ts';

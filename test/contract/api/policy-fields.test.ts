@@ -4,7 +4,7 @@
 // a row fails the test at the end.
 
 import { describe, expect, it } from 'vitest';
-import { DETECTORS } from '../../../src/analyze/detectors/index.ts';
+import { DETECTORS } from '../../../src/analysis/registry.ts';
 import { fieldOf } from '../../../src/api/choice.ts';
 import { structuralSchema } from '../../../src/api/crd-schema.ts';
 import { actionOf, type HealingPolicy } from '../../../src/api/healing-policy.ts';

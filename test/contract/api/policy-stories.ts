@@ -3,7 +3,7 @@
  * Small stories in which a policy decides what happens: told to the pure functions that the operator
  * itself runs. Each returns what happened in one or two words, never a sentence that quotes a limit.
  */
-import { memoryLeak } from '../../../src/analyze/detectors/memory-leak/detector.ts';
+import { memoryLeak } from '../../../src/analysis/leaks/detector.ts';
 import type { HealingAction } from '../../../src/api/healing-action.ts';
 import { detectorOf, type HealingPolicy } from '../../../src/api/healing-policy.ts';
 import { known } from '../../../src/domain/fact.ts';
@@ -14,7 +14,7 @@ import type { ProtocolRequest, ProtocolTransition } from '../../../src/healing/p
 import { expire } from '../../../src/incidents/retention.ts';
 import type { GuardInput } from '../../../src/safety/guard.ts';
 import { firstRefusal } from '../../../src/safety/guard-table.ts';
-import { bucketsOf, factsOf, sliceBuckets, viewOf } from '../../unit/knowledge/view-of.ts';
+import { bucketsOf, factsOf, sliceBuckets, viewOf } from '../../unit/analysis/view-of.ts';
 import {
   actFacts,
   having,

@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Nobody sends a container's memory: a newcomer sees something all the same, and nothing is done on it. */
 import { afterEach, describe, expect, it } from 'vitest';
-import { DETECTORS } from '../../../src/analyze/detectors/index.ts';
-import { createEngine } from '../../../src/analyze/engine.ts';
+import { createEngine } from '../../../src/analysis/engine.ts';
+import { DETECTORS } from '../../../src/analysis/registry.ts';
 import { SEND_MEMORY } from '../../../src/domain/coverage.ts';
 import type { ModelObject } from '../../../src/simulate/api-server.ts';
 import { LoopWorld } from '../../model/loop-world.ts';
-import { factsOf } from '../../unit/knowledge/view-of.ts';
+import { factsOf } from '../../unit/analysis/view-of.ts';
 
 const HOUR = 3_600_000;
 const POLICY = {

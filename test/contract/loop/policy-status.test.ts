@@ -2,9 +2,9 @@
 /** The status of a policy and the guards read the same marks: what the guards refuse on, it tells. */
 
 import { afterEach, describe, expect, it, onTestFinished, vi } from 'vitest';
-import { ClusterFilter } from '../../../src/knowledge/clusters/cluster-filter.ts';
-import { CoverageBook } from '../../../src/knowledge/coverage.ts';
-import { SpanLimits } from '../../../src/knowledge/traces/span-limits.ts';
+import { ClusterFilter } from '../../../src/analysis/clusters/cluster-filter.ts';
+import { CoverageBook } from '../../../src/analysis/coverage/coverage-store.ts';
+import { SpanLimits } from '../../../src/analysis/coverage/span-limits.ts';
 import type { ModelObject } from '../../../src/simulate/api-server.ts';
 import { LoopWorld, NAMESPACE } from '../../model/loop-world.ts';
 

@@ -4,8 +4,8 @@
  * verdict. Whatever it claims, it neither raises an alarm about that pod nor hides one.
  */
 import { afterEach, describe, expect, it } from 'vitest';
-import { DETECTORS } from '../../../src/analyze/detectors/index.ts';
-import { createEngine, engineSink } from '../../../src/analyze/engine.ts';
+import { createEngine, engineSink } from '../../../src/analysis/engine.ts';
+import { DETECTORS } from '../../../src/analysis/registry.ts';
 import type { ObjectDelta } from '../../../src/domain/entity.ts';
 import { Ingest } from '../../../src/monitor/otlp/ingest.ts';
 import { Normaliser } from '../../../src/monitor/otlp/semantics/normalise.ts';

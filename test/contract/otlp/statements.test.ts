@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 import { expect, it } from 'vitest';
-import { engineSink } from '../../../src/analyze/engine.ts';
+import { engineSink } from '../../../src/analysis/engine.ts';
 import { Ingest } from '../../../src/monitor/otlp/ingest.ts';
 import { Normaliser } from '../../../src/monitor/otlp/semantics/normalise.ts';
-import { Watched } from '../../unit/analyze/watched.ts';
+import { Watched } from '../../unit/analysis/watched.ts';
 
 const attributes = (all: Record<string, string>) =>
   Object.entries(all).map(([key, stringValue]) => ({ key, value: { stringValue } }));

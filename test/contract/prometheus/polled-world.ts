@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /** The real poller, decoder and engine on a virtual clock, against a Prometheus that holds the past. */
-import { DETECTORS } from '../../../src/analyze/detectors/index.ts';
-import { createEngine, engineSink } from '../../../src/analyze/engine.ts';
+
+import { createEngine, engineSink } from '../../../src/analysis/engine.ts';
+import { DETECTORS } from '../../../src/analysis/registry.ts';
 import type { ContainerFacts } from '../../../src/domain/entity.ts';
 import type { Evidence } from '../../../src/domain/evidence.ts';
 import { Ingest } from '../../../src/monitor/otlp/ingest.ts';

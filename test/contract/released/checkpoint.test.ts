@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // The baselines that a release saved survive the upgrade.
 import { expect, it } from 'vitest';
-import { createEngine } from '../../../src/analyze/engine.ts';
-import type { Entry } from '../../../src/analyze/learned/entry.ts';
+import type { Entry } from '../../../src/analysis/checkpoint/entry.ts';
+import { createEngine } from '../../../src/analysis/engine.ts';
 import { type Checkpoint, decode, expand } from '../../../src/checkpoint/format.ts';
 import { restore, save } from '../../../src/checkpoint/transfer.ts';
 import { inProcessAnalysis } from '../../../src/simulate/in-process-analysis.ts';

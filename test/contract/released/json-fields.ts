@@ -3,8 +3,8 @@
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { createEngine } from '../../../src/analyze/engine.ts';
-import { EventMemory } from '../../../src/knowledge/event-memory.ts';
+import { createEngine } from '../../../src/analysis/engine.ts';
+import { EventMemory } from '../../../src/cache/event-memory.ts';
 import { serveDecisions } from '../../../src/serve/decisions.ts';
 import { serveHistory } from '../../../src/serve/history.ts';
 import { serveTelemetry } from '../../../src/serve/telemetry.ts';

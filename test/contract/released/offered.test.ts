@@ -4,11 +4,11 @@
 import { readFileSync } from 'node:fs';
 import { isDeepStrictEqual } from 'node:util';
 import { describe, expect, it } from 'vitest';
-import { createEngine } from '../../../src/analyze/engine.ts';
+import { createEngine } from '../../../src/analysis/engine.ts';
 import { customResourceDefinition } from '../../../src/api/crd.ts';
 import type { StructuralSchema } from '../../../src/api/structural-schema.ts';
+import { EventMemory } from '../../../src/cache/event-memory.ts';
 import { readConfig } from '../../../src/config.ts';
-import { EventMemory } from '../../../src/knowledge/event-memory.ts';
 import { serveDecisions } from '../../../src/serve/decisions.ts';
 import { serveHistory } from '../../../src/serve/history.ts';
 import { startHttp } from '../../../src/serve/http.ts';

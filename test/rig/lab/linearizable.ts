@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // The history of the lab's clients, as the product's checker takes it.
-import { checkLinearizability } from '../../../src/theory/consistency/linearizability.ts';
+import { checkLinearizability } from '../../../src/offline/consistency/linearizability.ts';
 
 /** One call of a client. All times are of one monotonic clock. */
 export interface Operation {

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** What the polling worker and its host do in the operator, in process and on any clock. */
-import type { AnalysisEngine } from '../../../src/analyze/engine.ts';
+import type { AnalysisEngine } from '../../../src/analysis/engine.ts';
 import type { Clock } from '../../../src/domain/clock.ts';
 import type { PrometheusStatus } from '../../../src/domain/polled.ts';
 import type { Ingest } from '../../../src/monitor/otlp/ingest.ts';

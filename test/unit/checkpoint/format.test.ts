@@ -6,7 +6,7 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { type Checkpoint, decode, encode, expand } from '../../../src/checkpoint/format.ts';
 import { NOW_MS } from '../../fixtures/traces/span-rows.ts';
-import { Watched } from '../analyze/watched.ts';
+import { Watched } from '../analysis/watched.ts';
 
 const OWN = 'namespace-uid/homeostat';
 const CHECKPOINT = {

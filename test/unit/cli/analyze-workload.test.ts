@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, it } from 'vitest';
 import type { HazardReport } from '../../../src/cli/analyze/hazard-report.ts';
-import { searchDeadlock } from '../../../src/theory/nets/reachability.ts';
+import { searchDeadlock } from '../../../src/offline/nets/reachability.ts';
 import { readPnml } from '../../rig/pnml.ts';
 import { CannedTransport, say } from './canned-cluster.ts';
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 import { describe, expect, it } from 'vitest';
-import { findingsIn } from '../../../src/analyze/watched-coverage.ts';
+import { findingsIn } from '../../../src/analysis/coverage/watched-coverage.ts';
 import { Cluster } from '../../../src/cli/cluster.ts';
 import { Page } from '../../../src/cli/page.ts';
 import { printStates, readStates } from '../../../src/cli/workload-states.ts';

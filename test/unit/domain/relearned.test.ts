@@ -4,7 +4,7 @@ import { describe, expect, it } from 'vitest';
 import { hasCleared } from '../../../src/domain/evidence.ts';
 import { relearned } from '../../../src/domain/relearned.ts';
 import { measuresText } from '../../../src/incidents/evidence.ts';
-import { type Behaviour, Watched } from '../analyze/watched.ts';
+import { type Behaviour, Watched } from '../analysis/watched.ts';
 
 const queries = (ms: number): Behaviour => ({
   queries: [

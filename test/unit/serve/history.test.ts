@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 import { describe, expect, it } from 'vitest';
-import { EventMemory } from '../../../src/knowledge/event-memory.ts';
+import { EventMemory } from '../../../src/cache/event-memory.ts';
 import { serveHistory } from '../../../src/serve/history.ts';
 
 const memory = new EventMemory();

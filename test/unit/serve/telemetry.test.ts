@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 import { describe, expect, it } from 'vitest';
-import { createEngine } from '../../../src/analyze/engine.ts';
+import { createEngine } from '../../../src/analysis/engine.ts';
 import { startHttp } from '../../../src/serve/http.ts';
 import { serveTelemetry } from '../../../src/serve/telemetry.ts';
 import { inProcessAnalysis } from '../../../src/simulate/in-process-analysis.ts';

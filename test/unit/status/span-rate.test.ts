@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 import { describe, expect, it } from 'vitest';
-import { createEngine } from '../../../src/analyze/engine.ts';
-import { DEFAULT_TRACE_LIMITS } from '../../../src/knowledge/traces/trace-knowledge.ts';
+import { createEngine } from '../../../src/analysis/engine.ts';
+import { DEFAULT_TRACE_LIMITS } from '../../../src/analysis/graph/graph-store.ts';
 import { spanRateConditions } from '../../../src/status/span-rate.ts';
 import { sendSteadily } from '../../fixtures/traces/steady-spans.ts';
 

@@ -3,11 +3,11 @@
 import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import { parse } from 'yaml';
-import { BoundTrigger } from '../../../src/analyze/bound-trigger.ts';
-import { DETECTORS } from '../../../src/analyze/detectors/index.ts';
+import { DETECTORS } from '../../../src/analysis/registry.ts';
+import { BoundTrigger } from '../../../src/analysis/triggers/bound-trigger.ts';
+import { GaugeSeries } from '../../../src/analysis/windows/gauge-series.ts';
+import { DEFAULT_STORE_LIMITS } from '../../../src/analysis/windows/window-store.ts';
 import { readConfig } from '../../../src/config.ts';
-import { DEFAULT_STORE_LIMITS } from '../../../src/knowledge/store.ts';
-import { GaugeSeries } from '../../../src/knowledge/windows/gauge-series.ts';
 import { processMemoryBytes } from '../../../src/threads/telemetry-memory.ts';
 
 const MIB = 2 ** 20;

@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
+
+import { REQUEST_METRICS } from '../../../analysis/requests/definition.ts';
 import { COVERAGE_SIGNALS, type CoverageSignal } from '../../../domain/coverage.ts';
 import type { IdentityClaim } from '../../../domain/identity-claim.ts';
 import { type Presence, SPAN_KIND, type SpanRows } from '../../../domain/telemetry.ts';
-import { REQUEST_METRICS } from '../../../knowledge/requests/definition.ts';
 import type { BatchDraft } from './batch-draft.ts';
 
 /** Quantities of memory or CPU, of a container or of what runs in it, by the beginning of the name. */

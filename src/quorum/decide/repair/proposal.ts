@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Which repair a group needs, described for the user who has to approve it. */
-import type { Probe } from '../../../analyze/quorum-sight.ts';
+import type { Probe } from '../../../analysis/quorum/observation.ts';
 import { CLIENT_PORT, type QuorumTarget } from '../../../api/quorum.ts';
 import type { Repair } from '../../../api/repair.ts';
 import type { WorkloadRef } from '../../../domain/entity.ts';

@@ -3,7 +3,7 @@
  * Combines probes and Kubernetes objects into the input for the preconditions of each step. The verdict is not used,
  * because it distrusts a group whose member IDs are changing. Here the record says which changes are expected.
  */
-import type { Probe } from '../../../analyze/quorum-sight.ts';
+import type { Probe } from '../../../analysis/quorum/observation.ts';
 import type { Repair } from '../../../api/repair.ts';
 import type { Answer, Expected, MemberChange, Membership } from '../../../domain/quorum.ts';
 import type { Lodging, RepairSite } from '../../../domain/repair-site.ts';

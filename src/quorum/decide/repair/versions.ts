@@ -3,7 +3,7 @@
  * Which releases of etcd can carry a repair to its end. It is checked until the first step that cannot be undone has
  * been taken; after that, stopping would be worse than going on.
  */
-import type { Probe } from '../../../analyze/quorum-sight.ts';
+import type { Probe } from '../../../analysis/quorum/observation.ts';
 import type { Repair } from '../../../api/repair.ts';
 import type { Why } from '../../../domain/reasons/controllers.ts';
 import { isIrreversible } from './request.ts';

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Old and new names of attributes of metrics, with their values, in one canonical form. */
-import { GRPC_STATUS } from '../../../../knowledge/requests/status-codes.ts';
+import { GRPC_STATUS } from '../../../../analysis/requests/status-codes.ts';
 import { DATABASE_SYSTEMS } from '../database-systems.ts';
 import type { Quantity } from './names/quantity.ts';
 

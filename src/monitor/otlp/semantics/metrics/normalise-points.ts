@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
+
+import { subtract } from '../../../../analysis/histograms/distribution.ts';
+import { REQUEST_METRICS } from '../../../../analysis/requests/definition.ts';
 import type { Distribution, Exemplar } from '../../../../domain/metrics.ts';
-import { subtract } from '../../../../knowledge/metrics/distribution.ts';
-import { REQUEST_METRICS } from '../../../../knowledge/requests/definition.ts';
 import type { Columns } from '../../decode/columns.ts';
 import { METRIC, NUMBER, TEMPORALITY } from '../../decode/metric-columns.ts';
 import { type BatchDraft, nanoToMs } from '../batch-draft.ts';

@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
+
+import { compact } from '../../../../analysis/histograms/exponential-buckets.ts';
 import type {
   Distribution,
   ExplicitBuckets,
   ExponentialBuckets,
   ExponentialSide,
 } from '../../../../domain/metrics.ts';
-import { compact } from '../../../../knowledge/metrics/exponential-buckets.ts';
 import type { Columns } from '../../decode/columns.ts';
 import { type CountTable, METRIC, PRESENT } from '../../decode/metric-columns.ts';
 import { convert } from './units.ts';

@@ -3,7 +3,7 @@
  * Why a span failed, short and without values: it is shown in Incidents and notifications. The diagnosis also
  * looks for the words of a failed connection in it.
  */
-import { wordsOf } from '../../../../knowledge/logs/template.ts';
+import { wordsOf } from '../../../../analysis/signals/logs/template.ts';
 import { type AttributeTable, type Columns, VALUE } from '../../decode/columns.ts';
 import { knownErrorOf } from './known-errors.ts';
 

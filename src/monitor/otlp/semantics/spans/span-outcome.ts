@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import { SPAN_KIND, SPAN_STATUS, SPAN_TRAIT } from '../../../../domain/telemetry.ts';
+
 import {
   CLIENT_CLOSED,
   GRPC_STATUS,
@@ -7,7 +7,8 @@ import {
   isFailedCall,
   isServerError,
   responseCode,
-} from '../../../../knowledge/requests/status-codes.ts';
+} from '../../../../analysis/requests/status-codes.ts';
+import { SPAN_KIND, SPAN_STATUS, SPAN_TRAIT } from '../../../../domain/telemetry.ts';
 import type { SpanAttributes } from './span-attributes.ts';
 import { SPAN_ROLE } from './wanted-attributes.ts';
 

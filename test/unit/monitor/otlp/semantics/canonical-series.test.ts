@@ -2,8 +2,8 @@
 /** Series over time: temporalities, resets, gaps, distributions; raw values are the oracle. */
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
+import { merge } from '../../../../../src/analysis/histograms/distribution.ts';
 import type { Distribution, MetricPoint } from '../../../../../src/domain/metrics.ts';
-import { merge } from '../../../../../src/knowledge/metrics/distribution.ts';
 import { Normaliser } from '../../../../../src/monitor/otlp/semantics/normalise.ts';
 import { feed, NOW } from '../../../../fixtures/otlp/feed.ts';
 import type { Message } from '../../../../fixtures/otlp/oracle.ts';

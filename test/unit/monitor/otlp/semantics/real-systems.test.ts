@@ -2,14 +2,17 @@
 /** Metrics as real systems send them, each of which was once lost or misread. */
 
 import { describe, expect, it } from 'vitest';
+import {
+  DEFAULT_STORE_LIMITS,
+  KnowledgeStore,
+} from '../../../../../src/analysis/windows/window-store.ts';
 import type { Batch } from '../../../../../src/domain/telemetry.ts';
-import { DEFAULT_STORE_LIMITS, KnowledgeStore } from '../../../../../src/knowledge/store.ts';
 import { Normaliser } from '../../../../../src/monitor/otlp/semantics/normalise.ts';
 import { feed, NOW } from '../../../../fixtures/otlp/feed.ts';
 import { measuredIn } from '../../../../fixtures/otlp/new-requests.ts';
 import type { Message } from '../../../../fixtures/otlp/oracle.ts';
 import { gauge, metricsRequest, nano, POD } from '../../../../fixtures/otlp/samples.ts';
-import { facts } from '../../../knowledge/metrics/one-pod.ts';
+import { facts } from '../../../analysis/metrics/one-pod.ts';
 
 const attributes = (of: Readonly<Record<string, string>>): Message[] =>
   Object.entries(of).map(([key, stringValue]) => ({ key, value: { stringValue } }));

@@ -1,0 +1,38 @@
+// SPDX-License-Identifier: Apache-2.0
+/**
+ * A stall shows as a level above its usual value, and to a new process the level of a stuck pod is usual. So a finding
+ * records the pod, the level, and the value below which most of its requests are free again.
+ */
+import type { RecordedFault } from '../../../domain/open-fault.ts';
+import { observedFor } from '../../symptoms/rechecks.ts';
+import type { Finding, Recheck } from '../../triggers/symptom.ts';
+import type { Level } from '../waits/gauges.ts';
+import type { Cause } from './causes.ts';
+import { CALM_MS } from './database.ts';
+
+/** Returns what a later process needs to see that a deadlock has ended; nothing if no metric shows it. */
+export const recordOf = ({ waits: [first] }: Cause): Pick<Finding, 'key' | 'measures'> => {
+  if (first === undefined) return {};
+  const { pod, stall } = first.stuck;
+  const level = stall.sign === 'pool' || stall.sign === 'transactions' ? 'connections' : stall.sign;
+  const value = pod.levels.newest?.levels[level] ?? 0;
+  if (value < stall.count) return {};
+  return {
+    key: `${pod.facts.ref.pod.uid} ${level}`,
+    measures: { freeBelow: value - stall.count / 2 },
+  };
+};
+
+/** A deadlock has ended when its pod is gone or its level has fallen. Without a level, it must not have come back. */
+export const recheckOf = ({ key, measures: { freeBelow } }: RecordedFault): Recheck => {
+  if (key === undefined || freeBelow === undefined) return observedFor(CALM_MS);
+  const [podUid = '', level] = key.split(' ');
+  return ({ view }, nowMs) => {
+    const [pod] = [...view.waits(nowMs).workloads.values()].flatMap(
+      ({ pods }) => pods.get(podUid) ?? [],
+    );
+    return (
+      pod === undefined || (pod.levels.newest?.levels[level as Level] ?? freeBelow) < freeBelow
+    );
+  };
+};

@@ -1,0 +1,233 @@
+// SPDX-License-Identifier: Apache-2.0
+/**
+ * Routes whose requests need far more attempts than usual, because they conflict with each other.
+ *
+ * With conflict errors that is proven. Without them a loop over more items looks the same, so the route must be one that
+ * seldom repeats, its requests must overlap, and they must differ in their attempts, as winners and losers do.
+ */
+import { setNewest } from '../../../domain/bounded-cache.ts';
+import type { UnixMs } from '../../../domain/clock.ts';
+import type { RecordedFault } from '../../../domain/open-fault.ts';
+import { observedFor } from '../../symptoms/rechecks.ts';
+import { faultKey, type Recheck } from '../../triggers/symptom.ts';
+import type { ObservedRequest } from '../observation/observed.ts';
+import { attemptsOf } from './attempts.ts';
+import type { Loop } from './loop.ts';
+
+const WINDOW_MS = 30_000;
+/** The window that holds back a restart: an error trigger needs about as long. */
+const EARLY_MS = 10_000;
+/** Times the usual attempts at which a storm begins, and below which it ends. Single conflicts give about 1.3. */
+const FACTOR = { begins: 2, ends: 1.5 };
+/** Requests that retried, and the analyses in which they did: one burst is no storm. */
+const CONFIRMED = { retrying: 10, rounds: 3 };
+const MIN_RETRYING = 3;
+/** No single request decides the mean. */
+const MAX_TIMES_USUAL = 10;
+const USUAL = { minRequests: 20, memoryMs: 1_800_000 };
+/** Repetition without any conflict error is how the route works now, once it has lasted this long. */
+const ACCEPTED_MS = 900_000;
+const MAX_ROUTES = 256;
+
+const SUMS = ['requests', 'attempts', 'retrying', 'conflicting', 'overlapping', 'failed'] as const;
+type Sums = Record<(typeof SUMS)[number], number>;
+
+/** The requests of one route that one analysis saw. */
+interface Round extends Sums {
+  readonly atMs: UnixMs;
+  readonly startMs: UnixMs;
+  readonly counts: ReadonlySet<number>;
+  readonly worst: { readonly count: number; readonly statement: string; readonly traceId: string };
+}
+
+const sumOf = (rounds: readonly Round[]): Sums =>
+  Object.fromEntries(
+    SUMS.map((name) => [name, rounds.reduce((sum, round) => sum + round[name], 0)]),
+  ) as Sums;
+
+const isProven = ({ conflicting, retrying }: Sums): boolean => 4 * conflicting >= retrying;
+
+const startsBefore = (request: ObservedRequest | undefined, timeMs: UnixMs): boolean =>
+  request !== undefined && request.startMs < timeMs;
+
+const REMEDIES = [
+  'Retry with exponential backoff and jitter, and limit the attempts.',
+  'Make the requests wait instead of conflict: lock the row with SELECT ... FOR UPDATE, or change it in one statement.',
+  'Shorten the transaction, or spread the writes over more rows. More replicas only add conflicts.',
+];
+
+class Route {
+  #rounds: Round[] = [];
+  #usual = { requests: 0, attempts: 0, atMs: 0 };
+  #storm: { readonly sinceMs: UnixMs; provenMs: UnixMs } | null = null;
+  seenMs: UnixMs = 0;
+
+  /** Until it is learned, only conflict errors count, and one attempt is usual. */
+  get #mean(): number | null {
+    const { requests, attempts } = this.#usual;
+    return requests < USUAL.minRequests ? null : attempts / requests;
+  }
+
+  /** @param requests ordered by start */
+  add(requests: readonly ObservedRequest[], nowMs: UnixMs): void {
+    const usual = this.#mean;
+    const sums = sumOf([]);
+    const counts = new Set<number>();
+    let worst = { count: 0, statement: '', traceId: '' };
+    let startMs = Number.POSITIVE_INFINITY;
+    let busyUntilMs = 0;
+    for (const [index, request] of requests.entries()) {
+      const endMs = request.endMs ?? request.startMs;
+      const overlaps = request.startMs < busyUntilMs || startsBefore(requests[index + 1], endMs);
+      busyUntilMs = Math.max(busyUntilMs, endMs);
+      const attempts = attemptsOf(request);
+      if (attempts === null) continue;
+      const { count, conflicts, statement } = attempts;
+      sums.requests += 1;
+      sums.attempts += usual === null ? count : Math.min(count, MAX_TIMES_USUAL * usual);
+      sums.failed += Number(request.failed);
+      counts.add(count);
+      // One conflict in a long loop is no series of attempts.
+      if (count < FACTOR.ends * (usual ?? 1)) continue;
+      sums.retrying += 1;
+      sums.conflicting += Number(conflicts > 0 && (usual !== null || 2 * conflicts >= count - 1));
+      sums.overlapping += Number(overlaps);
+      startMs = Math.min(startMs, request.startMs);
+      if (count > worst.count) worst = { count, statement, traceId: request.traceId };
+    }
+    if (sums.requests === 0) return;
+    this.#rounds.push({ ...sums, atMs: nowMs, startMs, counts, worst });
+    this.seenMs = nowMs;
+  }
+
+  loop(name: string, nowMs: UnixMs, isSampled: boolean): Loop | null {
+    const old = this.#rounds.filter(({ atMs }) => nowMs - atMs >= WINDOW_MS);
+    const window = this.#rounds.slice(old.length);
+    this.#rounds = window;
+    const early = window.filter(({ atMs }) => nowMs - atMs < EARLY_MS);
+    const retried = window.filter(({ retrying }) => retrying > 0);
+    const sums = sumOf(window);
+    const isConfirmed =
+      this.#storm === null
+        ? sums.retrying >= CONFIRMED.retrying &&
+          retried.length >= CONFIRMED.rounds &&
+          this.#exceeds(window, FACTOR.begins)
+        : this.#exceeds(window, FACTOR.ends);
+    const sinceMs = Math.min(...retried.map(({ startMs }) => startMs));
+    this.#storm = isConfirmed ? (this.#storm ?? { sinceMs, provenMs: nowMs }) : null;
+    if (this.#storm !== null && isProven(sums)) this.#storm.provenMs = nowMs;
+    if (this.#storm === null || nowMs - this.#storm.provenMs > ACCEPTED_MS) this.#learn(old, nowMs);
+    if (!isConfirmed && !this.#exceeds(early, FACTOR.begins)) return null;
+    const loop = describe(name, isConfirmed ? window : early, this.#mean ?? 1, isSampled);
+    return { ...loop, isConfirmed, sinceMs: this.#storm?.sinceMs ?? sinceMs };
+  }
+
+  #exceeds(rounds: readonly Round[], factor: number): boolean {
+    const sums = sumOf(rounds);
+    const usual = this.#mean;
+    if (sums.retrying < MIN_RETRYING || sums.attempts <= factor * (usual ?? 1) * sums.requests)
+      return false;
+    if (isProven(sums)) return true;
+    const counts = new Set(rounds.flatMap((round) => [...round.counts]));
+    return (
+      usual !== null &&
+      usual < FACTOR.ends &&
+      2 * sums.overlapping >= sums.retrying &&
+      counts.size > 2
+    );
+  }
+
+  /** Learns from what leaves the window. Rounds with many conflicts are never usual. */
+  #learn(old: readonly Round[], nowMs: UnixMs): void {
+    const { requests, attempts } = sumOf(
+      old.filter((round) => 4 * round.conflicting < round.requests),
+    );
+    if (requests === 0) return;
+    const before = this.#usual;
+    // A route with few requests keeps enough of them to be known.
+    const kept = Math.max(
+      Math.exp(-Math.max(0, nowMs - before.atMs) / USUAL.memoryMs),
+      Math.min(1, (2 * USUAL.minRequests) / before.requests),
+    );
+    this.#usual = {
+      requests: kept * before.requests + requests,
+      attempts: kept * before.attempts + attempts,
+      atMs: nowMs,
+    };
+  }
+}
+
+const describe = (
+  route: string,
+  rounds: readonly Round[],
+  usual: number,
+  isSampled: boolean,
+): Omit<Loop, 'isConfirmed' | 'sinceMs'> => {
+  const sums = sumOf(rounds);
+  const attemptsPerRequest = sums.attempts / sums.requests;
+  const worst = rounds
+    .map((round) => round.worst)
+    .filter(({ count }) => count > 0)
+    .sort((a, b) => b.count - a.count);
+  const failed = Math.round((100 * sums.failed) / sums.requests);
+  const caveat = [
+    isProven(sums) ? '' : 'Few spans report a conflict, so this may be a loop over more items.',
+    isSampled ? 'Traces are sampled, which may favor requests that are slow or fail.' : '',
+  ]
+    .join(' ')
+    .trim();
+  return {
+    traceIds: worst.slice(0, 2).map(({ traceId }) => traceId),
+    measures: { attemptsPerRequest, usualAttemptsPerRequest: usual },
+    finding: {
+      kind: 'RetryStorm',
+      subject: route,
+      summary: `${route} takes ${attemptsPerRequest.toFixed(1)} attempts per request instead of ${usual.toFixed(1)}, and ${failed} % of its requests fail; it repeats ${worst[0]?.statement}`,
+      certainty: isProven(sums) && !isSampled ? 'Proven' : 'Suspected',
+      ...(caveat !== '' && { caveat }),
+      remedies: REMEDIES,
+    },
+  };
+};
+
+/** Without conflict errors a new process learns the attempts of a storm as usual, so the recorded mean counts. */
+export const attemptsFall = ({ key, measures }: RecordedFault): Recheck => {
+  const most = FACTOR.ends * (measures['usualAttemptsPerRequest'] ?? 1);
+  const isAccepted = observedFor(ACCEPTED_MS);
+  let [cursor, hasFallen] = [0, false];
+  let counts: number[] = [];
+  return (seen, nowMs) => {
+    const finished = seen.view.concurrency(nowMs).finished(cursor);
+    cursor = finished.cursor;
+    for (const request of finished.requests) {
+      const attempts = faultKey(request.route) === key ? attemptsOf(request) : null;
+      if (attempts !== null) counts.push(attempts.count);
+    }
+    if (counts.length >= 2 * USUAL.minRequests) {
+      hasFallen = counts.reduce((sum, each) => sum + each, 0) <= most * counts.length;
+      counts = [];
+    }
+    return isAccepted(seen, nowMs) || hasFallen;
+  };
+};
+
+/** Follows the routes of one workload that write to a database. */
+export class RetryStorms {
+  readonly #routes = new Map<string, Route>();
+
+  /** @param requests those that finished since the last analysis, ordered by start */
+  add(requests: readonly ObservedRequest[], nowMs: UnixMs): void {
+    const usable = requests.filter(({ route, steps }) => route !== '' && steps.length > 0);
+    for (const [name, own] of Map.groupBy(usable, ({ route }) => route)) {
+      const route = this.#routes.get(name) ?? new Route();
+      route.add(own, nowMs);
+      if (route.seenMs !== nowMs) continue;
+      setNewest(this.#routes, name, route, MAX_ROUTES);
+    }
+  }
+
+  /** Returns one loop for each route in a storm. To be called once for each analysis. */
+  loops(nowMs: UnixMs, isSampled: boolean): readonly Loop[] {
+    return [...this.#routes].flatMap(([name, route]) => route.loop(name, nowMs, isSampled) ?? []);
+  }
+}

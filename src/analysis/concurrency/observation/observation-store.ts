@@ -1,0 +1,216 @@
+// SPDX-License-Identifier: Apache-2.0
+/**
+ * Assembles requests from spans, only for the workloads that a concurrency detector reads. The span ring cannot serve
+ * for this: it holds no attributes, and forgets the oldest spans first, which here matter most.
+ */
+import type { UnixMs } from '../../../domain/clock.ts';
+import type { ContainerRef, ObjectDelta, WorkloadRef } from '../../../domain/entity.ts';
+import { PEER_KIND, SPAN_KIND, SPAN_TRAIT, type SpanRows } from '../../../domain/telemetry.ts';
+import { valueHasher } from '../../core/hash-value.ts';
+import type { PodDirectory } from '../../core/pod-directory.ts';
+import type { RequestLedger } from '../../requests/ledger.ts';
+import { ClockOffsets } from './clock-offsets.ts';
+import type { DatabaseStep, ObservedRequest } from './observed.ts';
+import { SharedMemory } from './shared-memory.ts';
+import { type CalleeOf, idAt, SpanReader } from './span-reader.ts';
+import { SpanTraceKey } from './trace-key.ts';
+import { type PodState, WorkloadRequests } from './workload-requests.ts';
+
+/** About 36 MiB of heap. */
+const DEFAULT_UNITS = 250_000;
+/** A workload that no detector has read for so long is no longer observed. */
+export const UNREAD_MS = 120_000;
+const MAX_LANGUAGES = 4;
+const STABLE_NAME = ['db.system.name'];
+/** Flags of OTLP: the parent is known to be remote. */
+const REMOTE_PARENT = 0x300;
+
+/** How a {@link ConcurrencyBook} is set up. */
+export interface ConcurrencyOptions {
+  /** Seed of hashes that senders must not be able to guess. */
+  readonly seed?: number;
+  /** The receiver refuses senders that do not prove who they are. */
+  readonly authenticatesSenders?: boolean;
+  /** Knows when metrics count more requests than spans. Most samplers do not say that they sample. */
+  readonly requests?: Pick<RequestLedger, 'find'>;
+  /** Memory for all workloads together; see `UNITS`. */
+  readonly units?: number;
+}
+
+interface Sender {
+  readonly workload: WorkloadRequests;
+  readonly pod: PodState;
+  readonly probePaths: readonly string[];
+  readonly isAuthenticated: boolean;
+}
+
+/** Returns the kind of request that a span encloses; `null`: none. */
+const requestKind = (spans: SpanRows, row: number): ObservedRequest['kind'] | null => {
+  const kind = spans.kind[row];
+  if (kind === SPAN_KIND.server) return 'server';
+  if (kind === SPAN_KIND.consumer && (spans.traits[row]! & SPAN_TRAIT.receives) === 0)
+    return 'consumer';
+  const isFirst =
+    idAt(spans.parentId, row) === 0 || (spans.flags[row]! & REMOTE_PARENT) === REMOTE_PARENT;
+  return isFirst ? 'background' : null;
+};
+
+export class ConcurrencyBook {
+  readonly clocks = new ClockOffsets();
+  readonly #pods: Pick<PodDirectory, 'podUid' | 'containersOf'>;
+  readonly #options: ConcurrencyOptions;
+  readonly #memory: SharedMemory;
+  readonly #reader: SpanReader;
+  readonly #traceKey: SpanTraceKey;
+  readonly #workloads = new Map<string, WorkloadRequests>();
+  /** The senders of the current batch; `null` for one that is not observed. */
+  #senders: readonly (Sender | null)[] = [];
+  #nowMs: UnixMs = 0;
+
+  constructor(
+    pods: Pick<PodDirectory, 'podUid' | 'containersOf'>,
+    options: ConcurrencyOptions = {},
+  ) {
+    this.#pods = pods;
+    this.#options = options;
+    this.#memory = new SharedMemory(options.units ?? DEFAULT_UNITS);
+    this.#traceKey = new SpanTraceKey(options.seed ?? 0);
+    this.#reader = new SpanReader(valueHasher(options.seed ?? 0));
+  }
+
+  /** Returns the requests of a workload. They are observed from the first call on. */
+  read(
+    { uid, namespace }: Pick<WorkloadRef, 'uid' | 'namespace'>,
+    nowMs: UnixMs,
+  ): WorkloadRequests {
+    const workload =
+      this.#workloads.get(uid) ?? new WorkloadRequests(namespace, this.#memory, nowMs);
+    this.#workloads.set(uid, workload);
+    workload.readMs = nowMs;
+    workload.advance(nowMs);
+    return workload;
+  }
+
+  /** Applies a change of a pod. */
+  apply(delta: ObjectDelta): void {
+    if (delta.kind !== 'delete') return;
+    this.clocks.forget(delta.podUid);
+    for (const workload of this.#workloads.values()) workload.forget(delta.podUid, this.#nowMs);
+  }
+
+  /** Lists the workloads that are observed. */
+  observed(): readonly WorkloadRequests[] {
+    return [...this.#workloads.values()];
+  }
+
+  /** True while some workload is observed. */
+  get isActive(): boolean {
+    return this.#workloads.size > 0;
+  }
+
+  /** Notes how long after the caller's span that of the callee began. Another namespace's clock does not count. */
+  noteCall(caller: ContainerRef, { pod, workload }: ContainerRef, gapMs: number): void {
+    if (caller.pod.namespace !== pod.namespace || caller.pod.uid === pod.uid) return;
+    if (this.#workloads.has(workload?.uid ?? '')) this.clocks.note(pod.uid, gapMs, this.#nowMs);
+  }
+
+  /** Begins a batch. */
+  begin(spans: SpanRows, nowMs: UnixMs, calleeOf: CalleeOf): void {
+    this.#nowMs = nowMs;
+    this.#senders = [];
+    if (this.#workloads.size === 0) return;
+    this.#senders = spans.senders.map(({ claim, language = '' }) => {
+      const [facts] = this.#pods.containersOf(this.#pods.podUid(claim) ?? '');
+      const workload = this.#workloads.get(facts?.ref.workload?.uid ?? '');
+      if (facts === undefined || workload === undefined) return null;
+      const pod = workload.pod(facts.ref.pod.uid);
+      const sources = this.#options.requests?.find(pod.podUid)?.sources.get('requests');
+      if (sources?.areSpansSampled) workload.noteSampled(nowMs);
+      if (/^[a-z]{1,16}$/.test(language) && pod.languages.size < MAX_LANGUAGES)
+        pod.languages.add(language);
+      return {
+        workload,
+        pod,
+        probePaths: facts.probePaths ?? [],
+        isAuthenticated:
+          this.#options.authenticatesSenders === true || claim.speaksFor !== undefined,
+      };
+    });
+    this.#reader.begin(spans, calleeOf);
+  }
+
+  /** Takes a span of the current batch that has not come before. */
+  takeSpan(spans: SpanRows, row: number, peer: number): void {
+    if (this.#senders.length === 0) return;
+    const sender = this.#senders[spans.sender[row]!];
+    if (sender) this.#take(sender, spans, row, peer);
+  }
+
+  #take(sender: Sender, spans: SpanRows, row: number, peer: number): void {
+    const { workload, pod, probePaths, isAuthenticated } = sender;
+    const nowMs = this.#nowMs;
+    const trace = workload.open(pod, this.#traceKey.of(spans, row), nowMs);
+    const kind = requestKind(spans, row);
+    pod.activity.spanMs = nowMs;
+    if (trace === null) {
+      this.#noteSkipped(pod, spans, row, kind);
+      return;
+    }
+    const head = kind === null ? null : this.#reader.head(row, kind, probePaths);
+    const step = this.#reader.step(row, peer);
+    if (head !== null && kind !== 'background' && !head.isProbe) pod.activity.requestMs = nowMs;
+    if (step?.kind === 'database') this.#noteStatement(pod, step, spans, row);
+    const [spanId, parentId] = [idAt(spans.spanId, row), idAt(spans.parentId, row)];
+    workload.add(
+      trace,
+      { spanId, parentId, head, step, weight: spans.weight[row]!, isAuthenticated },
+      nowMs,
+    );
+  }
+
+  /** Delivers what has settled, and stops observing workloads that nobody reads. */
+  expire(nowMs: UnixMs): void {
+    this.#nowMs = nowMs;
+    for (const [uid, workload] of this.#workloads) {
+      if (nowMs - workload.readMs <= UNREAD_MS) workload.advance(nowMs);
+      else {
+        workload.close();
+        this.#workloads.delete(uid);
+      }
+    }
+  }
+
+  #noteStatement(
+    { activity, sent }: PodState,
+    step: DatabaseStep,
+    spans: SpanRows,
+    row: number,
+  ): void {
+    const { effect, tables } = step.form;
+    if (effect === 'read' || effect === 'write') activity.statementMs = this.#nowMs;
+    if (effect === 'acquire') sent.add('acquisitions');
+    if (effect === 'commit' && step.system !== 'redis') sent.add('commits');
+    if (tables.length === 0) return;
+    // Few senders change their conventions while they run.
+    if (!sent.has('sql') && spans.attributeText?.(row, STABLE_NAME)) sent.add('stableConventions');
+    sent.add('sql');
+    if (step.keys.size > 0) sent.add('keys');
+  }
+
+  /** A trace that is not kept still shows that its pod makes progress. */
+  #noteSkipped(
+    { activity }: PodState,
+    spans: SpanRows,
+    row: number,
+    kind: ObservedRequest['kind'] | null,
+  ): void {
+    if (spans.peerKind[row] === PEER_KIND.database) {
+      if (activity.statementMs === this.#nowMs) return;
+      if (this.#reader.name(row).form.effect !== 'acquire') activity.statementMs = this.#nowMs;
+    } else if ((kind === 'server' || kind === 'consumer') && activity.requestMs !== this.#nowMs) {
+      const isProbe =
+        (spans.traits[row]! & SPAN_TRAIT.prober) !== 0 || this.#reader.name(row).isProbe;
+      if (!isProbe) activity.requestMs = this.#nowMs;
+    }
+  }
+}

@@ -1,0 +1,255 @@
+// SPDX-License-Identifier: Apache-2.0
+/**
+ * The spans that one pod sent for one trace. A span is sent when it ends, so steps usually arrive before the request
+ * that encloses them, and a trace can pass through one pod several times.
+ */
+import type { UnixMs } from '../../../domain/clock.ts';
+import type { ObservedRequest, Step } from './observed.ts';
+import type { RequestHead } from './span-reader.ts';
+
+/** A request waits this long for steps that arrive after its own span. */
+export const SETTLE_MS = 2_000;
+/** What is held is measured in units of about 150 bytes. */
+export const UNITS = { trace: 4, request: 3, step: 1, key: 2, parent: 0.5 } as const;
+const MAX_UNITS = 2_048;
+const MAX_DEPTH = 64;
+/** Up to so many spans, a search is faster than building an index. */
+const MAX_SCANNED = 16;
+
+/** One span, as far as it is kept. */
+export interface ReadSpan {
+  readonly spanId: number;
+  readonly parentId: number;
+  readonly head: RequestHead | null;
+  readonly step: Step | null;
+  readonly weight: number;
+  readonly isAuthenticated: boolean;
+}
+
+/** A link in the list of a trace. There are many traces of a few spans each, for which maps would be most of the memory. */
+interface HeldSpan {
+  readonly spanId: number;
+  readonly parentId: number;
+  readonly head: RequestHead | null;
+  /** `null` also when nobody needs it any more. */
+  step: Step | null;
+  readonly arrivedMs: UnixMs;
+  isDelivered: boolean;
+  next: HeldSpan | null;
+}
+
+type Root = HeldSpan & { readonly head: RequestHead };
+
+const isRoot = (span: HeldSpan): span is Root => span.head !== null;
+
+const UNKNOWN: Omit<RequestHead, 'startMs'> = {
+  kind: 'unknown',
+  route: '',
+  method: '',
+  path: null,
+  pathIds: [],
+  parentId: 0,
+  links: [],
+  endMs: null,
+  status: 0,
+  failed: false,
+  traits: 0,
+  isProbe: false,
+  message: null,
+};
+
+const unitsOfStep = (step: Step): number =>
+  UNITS.step + (step.kind === 'database' && step.keys.size > 0 ? UNITS.key : 0);
+
+/** The size of some steps. */
+export const unitsOf = (steps: readonly Step[]): number =>
+  steps.reduce((sum, step) => sum + unitsOfStep(step), 0);
+
+/** An ORM writes its changes during the span of its commit, so a commit counts from its end. */
+const orderMs = (step: Step): UnixMs =>
+  step.kind === 'database' && step.form.effect === 'commit' && step.system === ''
+    ? step.endMs
+    : step.startMs;
+
+const isInTransaction = (steps: readonly Step[]): boolean => {
+  let open = 0;
+  for (const step of steps) {
+    if (step.kind !== 'database') continue;
+    const { effect } = step.form;
+    if (effect === 'begin' && !step.failed) open += 1;
+    else if (effect === 'commit' || effect === 'rollback') open = Math.max(0, open - 1);
+  }
+  return open > 0;
+};
+
+const beginsTransaction = ({ step }: HeldSpan): boolean =>
+  step?.kind === 'database' && step.form.effect === 'begin';
+
+const rootAbove = (from: HeldSpan, find: (id: number) => HeldSpan | undefined): Root | null => {
+  let span = find(from.spanId);
+  for (let depth = 0; depth < MAX_DEPTH && span !== undefined; depth += 1) {
+    if (isRoot(span)) return span;
+    span = find(span.parentId);
+  }
+  return null;
+};
+
+/** For a step whose parent is missing. The time decides, if it fits only one request. */
+const rootAround = ({ startMs }: Step, spans: readonly HeldSpan[]): Root | null => {
+  const around = spans
+    .filter(isRoot)
+    .filter(({ head }) => head.startMs <= startMs && startMs <= (head.endMs ?? 0));
+  return around.length === 1 ? around[0]! : null;
+};
+
+/** Returns a search by span id. Of spans with one id, the newest that encloses a request wins, or else the newest. */
+const finderOf = (spans: readonly HeldSpan[]): ((id: number) => HeldSpan | undefined) => {
+  const ranked = [...spans.filter((span) => !isRoot(span)), ...spans.filter(isRoot)];
+  if (ranked.length <= MAX_SCANNED) return (id) => ranked.findLast(({ spanId }) => spanId === id);
+  const byId = new Map(ranked.map((span) => [span.spanId, span]));
+  return (id) => byId.get(id);
+};
+
+export class PodTrace {
+  readonly podUid: string;
+  /** When its newest span arrived. */
+  arrivedMs: UnixMs = 0;
+  units: number = UNITS.trace;
+  /** A hash of its id, from which it is sampled. */
+  readonly lot: number;
+  readonly #traceId: string;
+  #first: HeldSpan | null = null;
+  #last: HeldSpan | null = null;
+  #requests = 0;
+  #pending = 0;
+  #steps = 0;
+  #gapMs: UnixMs;
+  #weight = 1;
+  #isAuthenticated = true;
+
+  /** @param gapMs spans that arrived until then may be missing */
+  constructor(podUid: string, traceId: string, lot: number, gapMs: UnixMs) {
+    this.lot = lot;
+    this.podUid = podUid;
+    this.#traceId = traceId;
+    this.#gapMs = gapMs;
+  }
+
+  /** True while a request waits to be delivered. */
+  get isPending(): boolean {
+    return this.#pending > 0;
+  }
+
+  get hasRequests(): boolean {
+    return this.#requests > 0;
+  }
+
+  get hasSteps(): boolean {
+    return this.#steps > 0;
+  }
+
+  /** Adds a span that stands for `weight` spans. @returns false if there was no room for it */
+  add(span: ReadSpan, weight: number, hasRoom: boolean, nowMs: UnixMs): boolean {
+    const { spanId, parentId, head, step } = span;
+    // A request may exceed the limit: without it, its steps would look unfinished.
+    if ((!hasRoom || this.units >= MAX_UNITS) && (head === null || this.units >= 2 * MAX_UNITS)) {
+      this.#gapMs = Number.POSITIVE_INFINITY;
+      return false;
+    }
+    this.arrivedMs = nowMs;
+    this.#weight = Math.max(this.#weight, weight);
+    this.#isAuthenticated &&= span.isAuthenticated;
+    const held = { spanId, parentId, head, step, arrivedMs: nowMs, isDelivered: false, next: null };
+    if (this.#last === null) this.#first = held;
+    else this.#last.next = held;
+    this.#last = held;
+    if (head !== null) {
+      this.#requests += 1;
+      this.#pending += 1;
+    }
+    if (step !== null) this.#steps += 1;
+    this.units +=
+      (head === null ? UNITS.parent : UNITS.request) + (step === null ? 0 : unitsOfStep(step));
+    return true;
+  }
+
+  /** Returns the requests that have waited long enough, and drops the steps that nobody needs any more. */
+  settle(nowMs: UnixMs): ObservedRequest[] {
+    const settled: ObservedRequest[] = [];
+    for (const [root, held] of this.#byRoot()) {
+      if (root === null || nowMs - root.arrivedMs < SETTLE_MS) continue;
+      if (root.isDelivered && held.length === 0) continue;
+      const request = this.#request(root.head, held);
+      if (!root.isDelivered) {
+        settled.push(request);
+        this.#pending -= 1;
+      }
+      root.isDelivered = true;
+      if (request.isInTransaction) continue;
+      for (const span of held) span.step = null;
+      this.#steps -= held.length;
+      this.units -= unitsOf(request.steps);
+    }
+    return settled;
+  }
+
+  /** Returns the steps that no request encloses, and the requests that ended inside a transaction. */
+  unfinished(): ObservedRequest[] {
+    const requests: ObservedRequest[] = [];
+    if (this.#steps === 0) return requests;
+    for (const [root, held] of this.#byRoot()) {
+      if (root === null ? held.length === 0 : !held.some(beginsTransaction)) continue;
+      const request = this.#request(root?.head ?? null, held);
+      if (root === null || request.isInTransaction) requests.push(request);
+    }
+    return requests;
+  }
+
+  /** The spans with steps, by the span that encloses their request; `null`: none does. */
+  #byRoot(): Map<Root | null, HeldSpan[]> {
+    const spans: HeldSpan[] = [];
+    const byRoot = new Map<Root | null, HeldSpan[]>().set(null, []);
+    for (let span = this.#first; span !== null; span = span.next) {
+      spans.push(span);
+      if (isRoot(span)) byRoot.set(span, []);
+    }
+    const find = finderOf(spans);
+    for (const span of spans) {
+      if (span.step === null) continue;
+      byRoot.get(rootAbove(span, find) ?? rootAround(span.step, spans))?.push(span);
+    }
+    return byRoot;
+  }
+
+  /** Each field is named: copying them by a spread takes several times as long, and more memory. */
+  #request(head: RequestHead | null, held: readonly HeldSpan[]): ObservedRequest {
+    const steps = held.map(({ step }) => step!);
+    if (steps.length > 1) steps.sort((a, b) => orderMs(a) - orderMs(b) || a.endMs - b.endMs);
+    const known = head ?? UNKNOWN;
+    const startMs = head?.startMs ?? steps[0]?.startMs ?? 0;
+    return {
+      kind: known.kind,
+      route: known.route,
+      method: known.method,
+      path: known.path,
+      pathIds: known.pathIds,
+      parentId: known.parentId,
+      links: known.links,
+      startMs,
+      endMs: known.endMs,
+      status: known.status,
+      failed: known.failed,
+      traits: known.traits,
+      isProbe: known.isProbe,
+      message: known.message,
+      podUid: this.podUid,
+      traceId: this.#traceId,
+      steps,
+      isInTransaction: isInTransaction(steps),
+      isComplete: startMs > this.#gapMs,
+      weight: this.#weight,
+      isAuthenticated: this.#isAuthenticated,
+      arrivedMs: this.arrivedMs,
+    };
+  }
+}

@@ -1,0 +1,271 @@
+// SPDX-License-Identifier: Apache-2.0
+/**
+ * The requests of one workload. When it sends more than fits, whole traces are sampled by their id: a missing span
+ * would make a request look stuck or unguarded.
+ */
+import type { UnixMs } from '../../../domain/clock.ts';
+import type { Sent } from '../../../domain/concurrency-coverage.ts';
+import type { FinishedRequests, Observation, ObservedRequest, PodActivity } from './observed.ts';
+import { PodTrace, type ReadSpan, SETTLE_MS, UNITS, unitsOf } from './pod-trace.ts';
+import type { SharedMemory } from './shared-memory.ts';
+import type { TraceKey } from './trace-key.ts';
+
+const FINISHED_MS = 15_000;
+const UNFINISHED_MS = 600_000;
+/** A finished trace is remembered so that its late steps do not look like an unfinished request. */
+const REMEMBERED = { ms: 120_000, traces: 1_024 } as const;
+/** Of the traces that stay unfinished, the oldest are kept: they hold what the others wait for. */
+const STUCK = { afterMs: 30_000, perPod: 256 } as const;
+const SWEEP_MS = 5_000;
+/** Longer than the interval at which SDKs export. */
+const RATE_MS = 10_000;
+const UNITS_PER_SPAN = 5;
+/** Assembling a span costs several times as much CPU as counting it, so the busy workloads of a namespace share a rate. */
+const SPANS_PER_SECOND = { shared: 1_500, least: 100 } as const;
+/** Load comes in bursts, so the highest of so many rates counts. */
+const RATES = 6;
+const SAMPLED_MS = 300_000;
+const NEVER: PodActivity = { spanMs: 0, statementMs: 0, requestMs: 0 };
+
+/** What is held of one pod. */
+export interface PodState {
+  readonly podUid: string;
+  /** By a hash of the trace id, oldest first. */
+  readonly traces: Map<number, PodTrace>;
+  /** None of them has a higher lot, so most spans that are sampled out need not be looked up. */
+  highestLot: number;
+  readonly activity: { -readonly [Key in keyof PodActivity]: UnixMs };
+  readonly sent: Set<Sent>;
+  /** Of the SDKs in its containers. */
+  readonly languages: Set<string>;
+}
+
+interface Finished {
+  readonly request: ObservedRequest;
+  readonly atMs: UnixMs;
+}
+
+const sizeOf = ({ steps }: ObservedRequest): number => UNITS.request + unitsOf(steps);
+
+/** Turns a hash into a number from 0 to 1. */
+const partOf = (lot: number): number => (lot >>> 0) / 2 ** 32;
+
+export class WorkloadRequests implements Observation {
+  readonly sinceMs: UnixMs;
+  droppedMs: UnixMs = 0;
+  /** When a detector last read it. */
+  readMs: UnixMs;
+  readonly #namespace: string;
+  readonly #memory: SharedMemory;
+  readonly #pods = new Map<string, PodState>();
+  /** Traces to settle, each with the time from which it waits; oldest first. */
+  readonly #waiting = new Map<PodTrace, UnixMs>();
+  #finished: Finished[] = [];
+  #cursor: number;
+  #units = 0;
+  /** The share of traces that is kept: a power of two. */
+  #share = 1;
+  /** Traces that began before this may have lost spans. */
+  #gapMs: UnixMs;
+  #rates: readonly number[] = [];
+  #offered = { spans: 0, sinceMs: 0 };
+  #sampledMs = Number.NEGATIVE_INFINITY;
+  #raisedMs = Number.NEGATIVE_INFINITY;
+  #sweptMs: UnixMs = 0;
+
+  constructor(namespace: string, memory: SharedMemory, nowMs: UnixMs) {
+    this.#namespace = namespace;
+    this.#memory = memory;
+    this.sinceMs = this.readMs = this.#gapMs = this.#offered.sinceMs = nowMs;
+    // Above every cursor of an earlier observation, which a detector may still hold.
+    this.#cursor = Math.floor(nowMs) * 1_000;
+  }
+
+  get isSampled(): boolean {
+    return this.isSampledHere || this.isSampledBySender;
+  }
+
+  get isSampledBySender(): boolean {
+    return this.readMs - this.#sampledMs < SAMPLED_MS;
+  }
+
+  get isSampledHere(): boolean {
+    return this.#share < 1 || this.readMs - this.#raisedMs < SAMPLED_MS;
+  }
+
+  get pods(): readonly PodState[] {
+    return [...this.#pods.values()];
+  }
+
+  /** The languages of its pods' SDKs. */
+  get languages(): readonly string[] {
+    return [...new Set(this.pods.flatMap(({ languages }) => [...languages]))];
+  }
+
+  finished(cursor: number): FinishedRequests {
+    const unread = Math.min(this.#finished.length, Math.max(0, this.#cursor - cursor));
+    const requests = this.#finished
+      .slice(this.#finished.length - unread)
+      .map(({ request }) => request);
+    return { requests, cursor: this.#cursor };
+  }
+
+  unfinished(): readonly ObservedRequest[] {
+    const requests: ObservedRequest[] = [];
+    for (const { traces } of this.#pods.values()) {
+      for (const trace of traces.values()) if (trace.hasSteps) requests.push(...trace.unfinished());
+    }
+    return requests.sort((a, b) => a.startMs - b.startMs);
+  }
+
+  activity(podUid: string): PodActivity {
+    return { ...(this.#pods.get(podUid)?.activity ?? NEVER) };
+  }
+
+  /** Notes that a sender leaves traces out. */
+  noteSampled(nowMs: UnixMs): void {
+    this.#sampledMs = nowMs;
+  }
+
+  /** Returns the state of a pod of this workload. */
+  pod(podUid: string): PodState {
+    const pod = this.#pods.get(podUid) ?? {
+      podUid,
+      traces: new Map(),
+      highestLot: 0,
+      activity: { ...NEVER },
+      sent: new Set(),
+      languages: new Set(),
+    };
+    this.#pods.set(podUid, pod);
+    return pod;
+  }
+
+  /** Finds or opens the trace of a span. Returns `null` if it is not kept. */
+  open(pod: PodState, id: TraceKey, nowMs: UnixMs): PodTrace | null {
+    const { key, lot } = id;
+    this.#offered.spans += 1;
+    const isChosen = partOf(lot) < this.#share;
+    if (!isChosen && partOf(lot) > pod.highestLot) return null;
+    const known = pod.traces.get(key);
+    // Once in billions of pairs, two traces have one key. The second is left out, as by sampling.
+    if (known !== undefined) return known.lot === lot ? known : null;
+    if (!isChosen) return null;
+    if (this.#spare() <= 0) {
+      this.droppedMs = this.#gapMs = nowMs;
+      return null;
+    }
+    const trace = new PodTrace(pod.podUid, id.text(), lot, this.#gapMs);
+    pod.traces.set(key, trace);
+    pod.highestLot = Math.max(pod.highestLot, partOf(lot));
+    this.#account(trace.units);
+    return trace;
+  }
+
+  /** Adds a span to a trace that {@link open} returned. */
+  add(trace: PodTrace, span: ReadSpan, nowMs: UnixMs): void {
+    const before = trace.units;
+    if (span.weight > 1) this.noteSampled(nowMs);
+    // Open traces may overdraw a little, so that they stay whole.
+    const hasRoom = this.#spare() > -this.#units / 8;
+    if (!trace.add(span, span.weight / this.#share, hasRoom, nowMs) && !hasRoom)
+      this.droppedMs = nowMs;
+    this.#account(trace.units - before);
+    if (trace.hasRequests && !this.#waiting.has(trace)) this.#waiting.set(trace, nowMs);
+  }
+
+  /** Delivers the requests that have settled, and forgets what is old. */
+  advance(nowMs: UnixMs): void {
+    for (const [trace, sinceMs] of this.#waiting) {
+      if (Math.abs(nowMs - sinceMs) < SETTLE_MS) break;
+      this.#waiting.delete(trace);
+      this.#settle(trace, nowMs);
+      if (trace.isPending) this.#waiting.set(trace, nowMs);
+    }
+    const fresh = this.#finished.findIndex(({ atMs }) => nowMs - atMs < FINISHED_MS);
+    const old = this.#finished.splice(0, fresh < 0 ? this.#finished.length : fresh);
+    for (const { request } of old) this.#account(-sizeOf(request));
+    if (Math.abs(nowMs - this.#sweptMs) < SWEEP_MS) return;
+    this.#sweptMs = nowMs;
+    for (const pod of this.#pods.values()) this.#sweep(pod, nowMs);
+    this.#adjustShare(nowMs);
+  }
+
+  /** Forgets a pod that is gone. Its requests that have ended are still delivered. */
+  forget(podUid: string, nowMs: UnixMs): void {
+    for (const trace of this.#pods.get(podUid)?.traces.values() ?? []) {
+      if (this.#waiting.delete(trace)) this.#settle(trace, nowMs + SETTLE_MS);
+      this.#account(-trace.units);
+    }
+    this.#pods.delete(podUid);
+  }
+
+  /** Gives all its memory back. */
+  close(): void {
+    this.#account(-this.#units);
+    this.#memory.countBusy(this.#namespace, this, false);
+  }
+
+  #settle(trace: PodTrace, nowMs: UnixMs): void {
+    const before = trace.units;
+    for (const request of trace.settle(nowMs)) {
+      if (request.kind === 'background' && request.steps.length === 0) continue;
+      this.#finished.push({ request, atMs: nowMs });
+      this.#cursor += 1;
+      this.#account(sizeOf(request));
+    }
+    this.#account(trace.units - before);
+  }
+
+  #sweep(pod: PodState, nowMs: UnixMs): void {
+    const { traces } = pod;
+    const remembered = this.#spare() > this.#units ? REMEMBERED.traces / this.#pods.size : 0;
+    let newer = traces.size;
+    let stuck = 0;
+    for (const [key, trace] of traces) {
+      newer -= 1;
+      if (this.#waiting.has(trace)) continue;
+      const ageMs = nowMs - trace.arrivedMs;
+      if (trace.hasSteps && ageMs > STUCK.afterMs) stuck += 1;
+      // The late steps of a trace that is now sampled out are left out with it.
+      const isRemembered = newer < remembered && partOf(trace.lot) < this.#share;
+      const isKept = trace.hasSteps
+        ? ageMs < UNFINISHED_MS && (ageMs <= STUCK.afterMs || stuck <= STUCK.perPod)
+        : ageMs < REMEMBERED.ms && (isRemembered || (!trace.hasRequests && ageMs <= STUCK.afterMs));
+      if (isKept) continue;
+      traces.delete(key);
+      this.#account(-trace.units);
+    }
+    pod.highestLot = 0;
+    for (const { lot } of traces.values()) pod.highestLot = Math.max(pod.highestLot, partOf(lot));
+  }
+
+  #adjustShare(nowMs: UnixMs): void {
+    const { spans, sinceMs } = this.#offered;
+    if (Math.abs(nowMs - sinceMs) < RATE_MS) return;
+    this.#offered = { spans: 0, sinceMs: nowMs };
+    this.#rates = [...this.#rates, (1_000 * spans) / Math.abs(nowMs - sinceMs)].slice(-RATES);
+    const rate = Math.max(1, ...this.#rates);
+    const { shared, least } = SPANS_PER_SECOND;
+    const busy = this.#memory.countBusy(this.#namespace, this, rate > least);
+    const needed = (rate * UNITS_PER_SPAN * (SETTLE_MS + FINISHED_MS)) / 1_000;
+    const fitting = Math.min(
+      Math.max(1, this.#units + this.#spare()) / needed,
+      Math.max(least, shared / Math.max(1, busy)) / rate,
+    );
+    // It rises only with room to spare, so that a steady load does not change it back and forth.
+    if (fitting >= this.#share && fitting < Math.min(1.5, 3 * this.#share)) return;
+    const share = Math.min(1, 2 ** Math.floor(Math.log2(fitting)));
+    if (share > this.#share) this.#gapMs = this.#raisedMs = nowMs;
+    this.#share = share;
+  }
+
+  #spare(): number {
+    return this.#memory.spare(this.#namespace, this.#units);
+  }
+
+  #account(units: number): void {
+    this.#units += units;
+    this.#memory.add(this.#namespace, units);
+  }
+}

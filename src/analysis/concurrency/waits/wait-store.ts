@@ -1,0 +1,95 @@
+// SPDX-License-Identifier: Apache-2.0
+/**
+ * What waits in the pods of a namespace. A deadlock spans workloads, and its witnesses are callers that no policy
+ * needs to select, so a whole namespace is followed once a detector reads it. Nothing crosses namespaces.
+ */
+import type { UnixMs } from '../../../domain/clock.ts';
+import { SLICE_MS } from '../../requests/traffic/slices.ts';
+import { ABSENCE_MS } from '../../workloads/workload-store.ts';
+import { CallGraph } from './call-graph.ts';
+import { CALLS_MS } from './usual-steps.ts';
+import { type Calls, type WaitSources, WorkloadWaits } from './workload-waits.ts';
+
+const UNREAD_MS = 120_000;
+
+/** A namespace at one moment. Each update gives a new object, and changes the workloads in place. */
+export interface Waits {
+  readonly nowMs: UnixMs;
+  /** By uid. */
+  readonly workloads: ReadonlyMap<string, WorkloadWaits>;
+  /** Uids of workloads that call each other within one request, in the order of the calls. */
+  readonly cycles: readonly (readonly string[])[];
+}
+
+interface Followed {
+  readonly workloads: Map<string, WorkloadWaits>;
+  readonly calls: CallGraph;
+  waits: Waits | null;
+}
+
+const countCalls = (workloads: Waits['workloads'], nowMs: UnixMs): void => {
+  const byCallee = new Map<string, Map<string, Calls>>();
+  for (const { uid, steps } of workloads.values()) {
+    for (const { calls, callees } of steps.all()) {
+      if (calls === null) continue;
+      for (const callee of callees) {
+        const callers = byCallee.get(callee) ?? new Map<string, Calls>();
+        byCallee.set(callee, callers);
+        const { answered = 0, timedOut = 0, timesOutNow = false } = callers.get(uid) ?? {};
+        callers.set(uid, {
+          answered: answered + calls.answered.sum(nowMs - CALLS_MS, nowMs),
+          timedOut: timedOut + calls.timedOut.sum(nowMs - CALLS_MS, nowMs),
+          timesOutNow: timesOutNow || calls.timedOut.sum(nowMs - 2 * SLICE_MS, nowMs) > 0,
+        });
+      }
+    }
+  }
+  for (const workload of workloads.values())
+    workload.callers = byCallee.get(workload.uid) ?? new Map();
+};
+
+export class WaitBook {
+  readonly #sources: WaitSources;
+  readonly #followed = new Map<string, Followed>();
+
+  constructor(sources: WaitSources) {
+    this.#sources = sources;
+  }
+
+  /** Returns a namespace, updated at most once in an analysis interval. */
+  read(namespace: string, nowMs: UnixMs): Waits {
+    const followed = this.#followed.get(namespace) ?? {
+      workloads: new Map(),
+      calls: new CallGraph(),
+      waits: null,
+    };
+    this.#followed.set(namespace, followed);
+    if (followed.waits === null || Math.abs(nowMs - followed.waits.nowMs) >= 0.8 * SLICE_MS)
+      followed.waits = this.#update(namespace, followed, nowMs);
+    return followed.waits;
+  }
+
+  /** Returns a namespace as it was last read; `null`: it is not followed. */
+  newest(namespace: string): Waits | null {
+    return this.#followed.get(namespace)?.waits ?? null;
+  }
+
+  /** Forgets namespaces that nobody reads. */
+  expire(nowMs: UnixMs): void {
+    for (const [namespace, { waits }] of this.#followed)
+      if (nowMs - (waits?.nowMs ?? 0) > UNREAD_MS) this.#followed.delete(namespace);
+  }
+
+  #update(namespace: string, { workloads, calls }: Followed, nowMs: UnixMs): Waits {
+    for (const ref of this.#sources.workloads.inNamespace(namespace))
+      if (!workloads.has(ref.uid)) workloads.set(ref.uid, new WorkloadWaits(ref, this.#sources));
+    for (const [uid, workload] of workloads) {
+      workload.read(calls, nowMs);
+      if (nowMs - workload.presentMs > ABSENCE_MS) workloads.delete(uid);
+    }
+    calls.learn(nowMs);
+    countCalls(workloads, nowMs);
+    for (const workload of workloads.values()) workload.assess(nowMs);
+    return { nowMs, workloads, cycles: calls.cycles() };
+  }
+}

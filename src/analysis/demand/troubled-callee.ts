@@ -1,0 +1,54 @@
+// SPDX-License-Identifier: Apache-2.0
+/** Finds the troubled workload that a workload calls. A service name alone identifies nothing in a shared cluster. */
+import type { DemandQuestion, TroubledWorkload } from '../../domain/scaling.ts';
+import type { GraphNode } from '../../domain/service-graph.ts';
+import type { TraceKnowledge } from '../graph/graph-store.ts';
+import { readCallees } from '../graph/read-graph.ts';
+import type { KnowledgeStore } from '../windows/window-store.ts';
+
+const RECENT_MS = 120_000;
+
+const serviceOf = (traces: TraceKnowledge, podUids: readonly string[]) => {
+  for (const uid of podUids) {
+    const service = traces.serviceOfPod(uid);
+    if (service !== null) return service;
+  }
+  return null;
+};
+
+const bySpans = (
+  traces: TraceKnowledge,
+  { namespace, podUids, troubled, nowMs }: DemandQuestion,
+): TroubledWorkload | undefined => {
+  const from = troubled.length === 0 ? null : serviceOf(traces, podUids);
+  if (from === null) return undefined;
+  const callees = readCallees(traces, { sinceMs: nowMs - RECENT_MS, untilMs: nowMs }, from);
+  return troubled.find((other) => {
+    const service = serviceOf(traces, other.podUids);
+    if (service === null) return false;
+    const isSame = (node: GraphNode): boolean =>
+      node.kind === 'service' &&
+      node.namespace === service.namespace &&
+      node.saidBy === service.saidBy;
+    return callees.some(({ node, isPaired }) => {
+      if (node.name !== service.name) return false;
+      // A callee that sent no span of this call is known by its name, which means the caller's own namespace.
+      if (other.namespace === namespace)
+        return isSame(node) || node.namespace === (node.kind === 'workload' ? namespace : '');
+      return isSame(node) && isPaired;
+    });
+  });
+};
+
+/** Returns the first of the troubled workloads that got requests from the pods of the question lately. */
+export const troubledCallee = (
+  store: KnowledgeStore,
+  traces: TraceKnowledge,
+  question: DemandQuestion,
+): TroubledWorkload | undefined => {
+  const uidOf = (podUids: readonly string[]): string =>
+    podUids.flatMap((uid) => store.containersOf(uid)[0]?.ref.workload?.uid ?? [])[0] ?? '';
+  const isCalled = ({ podUids }: TroubledWorkload): boolean =>
+    store.polled.hasCalled(uidOf(question.podUids), uidOf(podUids), question.nowMs);
+  return bySpans(traces, question) ?? question.troubled.find(isCalled);
+};

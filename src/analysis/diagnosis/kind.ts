@@ -1,0 +1,100 @@
+// SPDX-License-Identifier: Apache-2.0
+/** In which way a candidate has failed. The kind decides which action may be taken. */
+import { type FaultKind, FROM_OUTSIDE } from '../../domain/disturbance.ts';
+import type { Change } from '../signals/changes.ts';
+import { changesBehind, isBehind } from './blame.ts';
+import { FAMILIES, type Family, type Finding } from './finding.ts';
+import type { Surroundings } from './troubled.ts';
+
+/** What more load, or fewer pods, bring about. */
+const OF_LOAD: readonly FaultKind[] = [
+  'Slow',
+  'Cpu',
+  'PoolExhausted',
+  'SlowQuery',
+  'Network',
+  'Silent',
+];
+/** Families that are a callee's unless the attribution has handed them to the caller. */
+const OF_CALLEES: readonly Family[] = ['silence', 'refused', 'query', 'remote'];
+/** A rise of the load must be large to show, so its onset seems later by this. */
+const LOAD_LAG_MS = 45_000;
+
+/** Metrics come too seldom to be established as soon as traces, so any of them may explain a delay. */
+const kindOfDelay = (kind: 'Slow' | 'Network', findings: readonly Finding[]): FaultKind => {
+  const shows = (family: Family): boolean =>
+    findings.some((each) => each.family === family && !each.isFading);
+  if (shows('throttled')) return 'Cpu';
+  if (kind === 'Network') return kind;
+  return shows('cpu') ? 'Cpu' : shows('memory') ? 'Memory' : kind;
+};
+
+/** The calls of a changed caller fail by its code; those of another, because it is cut off. */
+const kindOfCalls = (first: Finding, { party, findings, situation }: Surroundings): FaultKind => {
+  if (isBehind([first], situation.changes.get(party))) return 'Code';
+  return first.family === 'unreachable' ? 'Upstream' : kindOfDelay('Network', findings);
+};
+
+const ownKind = (candidate: Surroundings): FaultKind => {
+  const {
+    party,
+    leading: [first],
+    findings,
+    situation,
+  } = candidate;
+  const { kind } = FAMILIES[first?.family ?? 'failing'];
+  if (kind === 'Slow' || kind === 'Network') return kindOfDelay(kind, findings);
+  if (first === undefined) return kind;
+  if (
+    first.family === 'unreachable' ||
+    (first.call?.caller === party && OF_CALLEES.includes(first.family))
+  )
+    return kindOfCalls(first, candidate);
+  if (first.call === undefined) return kind;
+  if (party.workload === null && !situation.calls.has(party))
+    return kind === 'Silent' ? 'Upstream' : kind;
+  return kind === 'Upstream' ? kindOfDelay('Slow', findings) : kind;
+};
+
+/** An overloaded service also refuses requests. But if its callers are no busier, they are only retrying those. */
+const surgeOf = (
+  kind: FaultKind,
+  { party, findings, leading, onsetMs, above, situation }: Surroundings,
+): Finding | undefined => {
+  const isShed =
+    leading[0]?.family === 'ownErrors' &&
+    !isBehind(leading, situation.changes.get(party)) &&
+    above.every((caller) => caller.findings.some(({ family }) => family === 'surge'));
+  if (!isShed && !OF_LOAD.includes(kind)) return undefined;
+  return findings.find(
+    (each) => each.family === 'surge' && !each.isFiring && each.onsetMs <= onsetMs + LOAD_LAG_MS,
+  );
+};
+
+const mayCause = ({ kind: change }: Change, kind: FaultKind): boolean =>
+  change === 'Scaling'
+    ? kind === 'Unavailable' || OF_LOAD.includes(kind)
+    : !FROM_OUTSIDE.includes(kind);
+
+/** Gives the kind of a candidate's fault, with the rise of its load and the changes that explain it, the newest first. */
+export const kindOf = (
+  candidate: Surroundings,
+): {
+  readonly kind: FaultKind;
+  readonly surge: Finding | undefined;
+  readonly changes: readonly Change[];
+} => {
+  const { party, findings, leading, situation } = candidate;
+  const own = ownKind(candidate);
+  const surge = surgeOf(own, candidate);
+  const shown = surge === undefined ? own : 'Surge';
+  const changes = changesBehind(leading, situation.changes.get(party)).filter((each) =>
+    mayCause(each, shown),
+  );
+  const isCleared = situation.changes.get(party)?.some((each) => each.isCleared) === true;
+  const isRegression =
+    findings.some(({ family }) => family === 'regression') &&
+    !isCleared &&
+    !FROM_OUTSIDE.includes(shown);
+  return { kind: changes[0]?.kind ?? (isRegression ? 'Rollout' : shown), surge, changes };
+};

@@ -1,0 +1,268 @@
+// SPDX-License-Identifier: Apache-2.0
+/** The other changes that could explain a fault of a release's pods. Each check gives clauses. Pure. */
+import type { UnixMs } from '../../../domain/clock.ts';
+import type { CountedStep } from '../../requests/read-ledger.ts';
+import type { Change } from '../../signals/changes.ts';
+import type { Loss } from '../../workloads/pod-history.ts';
+import {
+  type Finding,
+  isCause,
+  isEstablished,
+  LIVED_WITH_MS,
+  natureOf,
+  TELLING_PART,
+  TIMEOUT_MS,
+} from '../finding.ts';
+import { type Comparison, servesWell } from './comparison.ts';
+import type { Neighbor, ReleaseFacts, WorkloadState } from './facts.ts';
+
+/** A change counts from `before` the fault to `after` it, or to `reported` if only probes or metrics show it. */
+const NEAR_MS = { before: 90_000, after: 15_000, reported: 60_000 } as const;
+/** A load is higher if it is this many times the earlier one, by so many standard deviations. A caller makes up to `attempts`. */
+const JUMP = { times: 1.5, deviations: 3.5, attempts: 3 } as const;
+/** Steps of 5 s over which a load is measured. */
+const LOAD_STEPS = { before: 12, now: 6 } as const;
+
+/** A release under suspicion. */
+export interface Inquiry {
+  readonly facts: ReleaseFacts;
+  readonly comparison: Comparison;
+  readonly neighbors: readonly Neighbor[];
+  /** Of all workloads. */
+  readonly findings: readonly Finding[];
+}
+
+type Check = (inquiry: Inquiry) => readonly string[];
+
+const isNear = (
+  { fromMs, toMs }: Comparison,
+  atMs: UnixMs,
+  lateMs: number = NEAR_MS.after,
+): boolean => atMs >= fromMs - NEAR_MS.before && atMs <= toMs + lateMs;
+
+const isChangedNear = (comparison: Comparison, { atMs, lagMs = 0 }: Change): boolean =>
+  isNear(comparison, atMs) || isNear(comparison, atMs + lagMs);
+
+const lossesNear = ({ history }: WorkloadState, comparison: Comparison): readonly Loss[] =>
+  history.losses.filter(({ atMs, how }) =>
+    isNear(comparison, atMs, how === 'Removed' ? NEAR_MS.after : NEAR_MS.reported),
+  );
+
+/** A failure of a dependency can explain any fault; a delay only one of its own size, or a timeout. */
+const canExplain = ({ fault, toMs, slowMs = 0 }: Comparison, finding: Finding): boolean => {
+  const { family, excessMs, onsetMs } = finding;
+  if (onsetMs > toMs + NEAR_MS.reported) return false;
+  if (excessMs !== undefined)
+    return excessMs >= (fault === 'latency' ? TELLING_PART * slowMs : TIMEOUT_MS);
+  const isSlow = family === 'slow' && fault === 'latency';
+  return (
+    isSlow || family === 'failing' || ['failure', 'state', 'release'].includes(natureOf(finding))
+  );
+};
+
+/** Pods keep the ConfigMaps that they read at their start, so an edit since the previous pods started is new too. */
+const ownSettings: Check = ({ facts: { settings, history, rollout }, comparison }) => {
+  const startedMs = history.arrivals.get(rollout.former)?.lastStartedMs ?? Infinity;
+  return settings
+    .filter((each) => {
+      const isUnread =
+        each.lagMs !== undefined && each.atMs > startedMs && each.atMs <= comparison.toMs;
+      return isUnread || isChangedNear(comparison, each);
+    })
+    .map(({ text }) => text);
+};
+
+/** The new pods may all be on nodes that are bad for every pod. */
+const ownNodes: Check = ({ facts, comparison, neighbors, findings }) => {
+  const { containers, rollout, history, workload } = facts;
+  const nodes = new Set(
+    containers
+      .filter(({ templateHash }) => templateHash === rollout.template)
+      .flatMap(({ ref }) => history.nodeOf(ref.pod.uid) ?? []),
+  );
+  const [node] = nodes;
+  if (node === undefined || nodes.size > 1) return [];
+  const local = neighbors.filter((each) => each.workload.namespace === workload.namespace);
+  const isLost = [facts, ...local].some((each) =>
+    lossesNear(each, comparison).some(
+      ({ how, nodeName }) => how === 'NodeLost' && nodeName === node,
+    ),
+  );
+  if (isLost) return [`its node ${node} was lost`];
+  const nodesOf = ({ history: own }: WorkloadState, uids: readonly string[]) =>
+    new Set(uids.flatMap((uid) => own.nodeOf(uid) ?? []));
+  const servingOn = (state: WorkloadState) =>
+    nodesOf(
+      state,
+      state.containers.filter(({ podReady }) => podReady).map(({ ref }) => ref.pod.uid),
+    );
+  // Where everything runs on one node, every fault is on it.
+  if ([facts, ...local].every((each) => [...servingOn(each)].every((name) => name === node)))
+    return [];
+  const troubled = local.find((other) => {
+    const own = findings
+      .filter((each) => each.at.workload?.uid === other.workload.uid && isEstablished(each))
+      .filter((each) => (isCause(each) || each.isCounted) && canExplain(comparison, each));
+    const [faulty, serving] = [
+      nodesOf(
+        other,
+        own.flatMap(({ podUids }) => podUids),
+      ),
+      servingOn(other),
+    ];
+    // A caller may fail because of the release, but then on all its nodes.
+    const isOwn =
+      !other.isCaller && own.some(({ family }) => family === 'ownErrors' || family === 'selfTime');
+    return (
+      faulty.size === 1 && faulty.has(node) && serving.has(node) && (serving.size > 1 || isOwn)
+    );
+  });
+  return troubled === undefined
+    ? []
+    : [`${troubled.workload.name} also has a fault on its node ${node}`];
+};
+
+const lossText = ({ how, nodeName }: Loss, whose: string): string =>
+  ({
+    NodeLost: `node ${nodeName} was lost with a pod of ${whose}`,
+    Removed: `a pod of ${whose} was evicted or deleted`,
+    NotReady: `a pod of ${whose} stopped being Ready`,
+  })[how];
+
+/** Fewer pods get more load each. A pod that is not Ready may be so because of the release. */
+const ownCapacity: Check = ({ facts, comparison }) =>
+  comparison.fault === 'readiness' || comparison.fault === 'crashes'
+    ? []
+    : [
+        ...lossesNear(facts, comparison)
+          .filter(({ how }) => how !== 'NotReady')
+          .map((loss) => lossText(loss, facts.workload.name)),
+        ...facts.containers
+          .filter(({ podTrouble }) => podTrouble?.state === 'Unschedulable')
+          .map(({ ref }) => `its pod ${ref.pod.name} is waiting for a node`),
+      ];
+
+const sumOf = (steps: readonly CountedStep[], field: 'requests' | 'samples'): number =>
+  steps.reduce((sum, each) => sum + each[field], 0);
+
+/** Callers retry what fails, so failed requests count only where the workload is slow too, as in an overload. */
+const load: Check = ({ facts, comparison: { fault, kind, share, slowMs } }) => {
+  if (fault === 'readiness' || (fault === 'crashes' && kind === 'fromStart')) return [];
+  const steps = facts.load();
+  if (steps.length < LOAD_STEPS.before + LOAD_STEPS.now) return [];
+  const [before, now] = [steps.slice(0, LOAD_STEPS.before), steps.slice(-LOAD_STEPS.now)];
+  const times = sumOf(now, 'requests') / now.length / (sumOf(before, 'requests') / before.length);
+  const deviation = Math.sqrt(1 / sumOf(before, 'samples') + 1 / sumOf(now, 'samples'));
+  const counted =
+    fault === 'errors' ? Math.max(1 - share, slowMs === undefined ? 0 : 1 / JUMP.attempts) : 1;
+  const rise = times * counted;
+  const hasJumped = rise >= JUMP.times && Math.log(rise) >= JUMP.deviations * deviation;
+  return hasJumped ? [`it gets ${Number(times.toPrecision(2))} times as many requests`] : [];
+};
+
+/** Its new pods began to take requests, or took more and more of them, when the fault began. */
+const wasReleased = (
+  { rollout, history, containers }: Neighbor,
+  comparison: Comparison,
+): boolean => {
+  const arrival = history.arrivals.get(rollout?.template ?? '');
+  if (rollout === null || arrival === undefined) return false;
+  const firstMs = Math.max(rollout.sinceMs, arrival.firstReadyMs);
+  const isRolling = containers.some(
+    ({ templateHash, podReady }) => podReady && templateHash !== rollout.template,
+  );
+  const lastMs = isRolling ? Infinity : Math.max(firstMs, arrival.lastStartedMs);
+  return firstMs <= comparison.toMs + NEAR_MS.after && lastMs >= comparison.fromMs - NEAR_MS.before;
+};
+
+/** One that has long been down, or never ran, is no news. */
+const wasDown = ({ containers, history }: Neighbor, { fromMs, toMs }: Comparison): boolean =>
+  (containers.every(({ podReady }) => !podReady) || history.recoveredMs > fromMs) &&
+  history.losses.some(
+    ({ atMs }) => atMs > fromMs - LIVED_WITH_MS && atMs <= toMs + NEAR_MS.reported,
+  );
+
+/** A caller cannot fail because of pods that do not serve yet. An onset in metrics is the start of an export. */
+const cameFirst = (
+  { onsetMs }: Finding,
+  { facts, comparison: { fromMs, toMs } }: Inquiry,
+): boolean =>
+  onsetMs >= fromMs - NEAR_MS.before &&
+  onsetMs + (toMs - fromMs) <=
+    (facts.history.arrivals.get(facts.rollout.template)?.firstReadyMs ?? 0);
+
+/**
+ * Without traces any workload of the namespace may be a dependency, or a caller that fails because of the release. So
+ * only what the API server or its own evidence shows against it counts, a fault that came before the new pods, and its release unless that serves well. It keeps
+ * other pods from running only if it is down.
+ */
+const ofDependency = (other: Neighbor, inquiry: Inquiry): readonly string[] => {
+  const { facts, comparison, findings } = inquiry;
+  const { workload, settings } = other;
+  const isKnown = other.isCalled === true;
+  const name = isKnown ? `its dependency ${workload.name}` : workload.name;
+  if (wasDown(other, comparison)) return [`${name} had no Ready pod`];
+  if (!isKnown && (comparison.fault === 'crashes' || comparison.fault === 'readiness')) return [];
+  // What the released workload reports about its own calls is the fault that is to be explained.
+  const faults = findings
+    .filter((each) => each.at.workload?.uid === workload.uid && isEstablished(each))
+    .filter(
+      (each) =>
+        each.call?.caller.workload?.uid !== facts.workload.uid && canExplain(comparison, each),
+    );
+  const isSuspect = isKnown || faults.length > 0;
+  const isReleased = wasReleased(other, comparison) && (isSuspect || !servesWell(other));
+  return [
+    ...lossesNear(other, comparison)
+      .filter(({ how }) => isKnown || how !== 'Removed')
+      .map((loss) => lossText(loss, name)),
+    ...(isReleased ? [`${name} was released at the same time`] : []),
+    ...settings
+      .filter((each) => isSuspect && isChangedNear(comparison, each))
+      .map(({ text }) => `at ${name}, ${text}`),
+    ...(faults.some((each) => isKnown || isCause(each) || cameFirst(each, inquiry))
+      ? [`${name} has a fault too`]
+      : []),
+  ];
+};
+
+/** Of a workload in another namespace only the name is shown. */
+const dependencies: Check = (inquiry) =>
+  inquiry.neighbors
+    .filter(({ isCalled }) => isCalled !== false)
+    .flatMap((other) => {
+      const { name, namespace } = other.workload;
+      const [first] = ofDependency(other, inquiry);
+      if (first === undefined || namespace === inquiry.facts.workload.namespace) return first ?? [];
+      return `its dependency ${name} in namespace ${namespace} has changed or has a fault`;
+    });
+
+/** A database or an API outside the cluster that fails another caller too. */
+const outside: Check = ({ facts: { workload }, comparison, findings }) => {
+  const ofCalls = findings.filter(
+    (each) =>
+      each.call?.callee.workload === null &&
+      each.namespace === workload.namespace &&
+      canExplain(comparison, each),
+  );
+  const { true: own = [], false: others = [] } = Object.groupBy(ofCalls, ({ call }) =>
+    String(call?.caller.workload?.uid === workload.uid),
+  );
+  return others
+    .filter((each) => own.some(({ call }) => call?.callee === each.call?.callee))
+    .map(({ call }) => `${call?.callee.name} fails ${call?.caller.name} too`);
+};
+
+/** What reaches only the new pods. */
+const OF_NEW_PODS: readonly Check[] = [ownSettings, ownNodes];
+/** What reaches the previous pods as well, so that their health rules it out. */
+const OF_ALL_PODS: readonly Check[] = [ownCapacity, load, dependencies, outside];
+
+/** Lists the changes that explain the fault as well as the release does. */
+export const alternativesTo = (inquiry: Inquiry): readonly string[] => {
+  const { kind, fault } = inquiry.comparison;
+  // A cold pod gives way under a load that a warm one bears.
+  const ofLoad = fault === 'latency' ? [load] : [];
+  const checks = [...OF_NEW_PODS, ...(kind === 'sideBySide' ? ofLoad : OF_ALL_PODS)];
+  return [...new Set(checks.flatMap((check) => check(inquiry)))];
+};

@@ -1,0 +1,229 @@
+// SPDX-License-Identifier: Apache-2.0
+/** Compares the pods of a release with the previous ones: by their crashes, their readiness, or their requests. Pure. */
+import type { UnixMs } from '../../../domain/clock.ts';
+import { humanDuration } from '../../../domain/duration.ts';
+import type { ContainerFacts } from '../../../domain/entity.ts';
+import { latencyText, percent } from '../../../domain/format.ts';
+import { WARM_UP } from '../../../domain/warm-up.ts';
+import { type Contrast, contrastOf, shareOf } from '../../../theory/inference/contrast.ts';
+import type { FaultSeries } from '../../requests/traffic/rollout-requests.ts';
+import type { PodShare } from '../../requests/traffic/slices.ts';
+import type { ReleaseFacts } from './facts.ts';
+
+/** Crashes that are further apart are unrelated. */
+const CRASHES_MS = 900_000;
+/** After a longer run, a crash is as likely to come from a change in traffic or data. */
+const FIRST_RUN_MS = 300_000;
+/** Two runs are alike if one is at most twice as long as the other, and this much. */
+const RUN_SLACK_MS = 10_000;
+/** The first requests of a pod are reported within this time after it is Ready, or else within two of its exports. */
+const FIRST_REPORT_MS = 20_000;
+/** Faulty requests that a pod must have been expected to have, before their absence means anything. */
+export const EXPECTED = 6;
+
+/** How a fault relates to the pods of a release. */
+export interface Comparison {
+  /** See {@link Contrast}. `buildsUp`: it comes in each new pod after a while. `notReady`: none of them has been Ready. */
+  readonly kind: Contrast['kind'] | 'buildsUp' | 'notReady';
+  readonly fault: 'crashes' | 'readiness' | 'errors' | 'latency';
+  /** What was observed, as a clause. */
+  readonly text: string;
+  /** The fault began between these times. */
+  readonly fromMs: UnixMs;
+  readonly toMs: UnixMs;
+  /** The share of the new pods' requests that have it. */
+  readonly share: number;
+  /** A duration that their slow requests exceed; missing: they are not slow. */
+  readonly slowMs?: number | undefined;
+}
+
+const newPods = ({ containers, rollout }: ReleaseFacts): readonly ContainerFacts[] =>
+  containers.filter(({ templateHash }) => templateHash === rollout.template);
+
+const seconds = (ms: number): string => humanDuration(1_000 * Math.round(ms / 1_000));
+
+/**
+ * A defect of the template ends every run of every pod after about the same time. A fault from outside ends a long first
+ * run, and then the following ones at once.
+ */
+const ofCrashes = (facts: ReleaseFacts): Comparison | null => {
+  const { history, rollout, nowMs } = facts;
+  const runs = history.runs.filter(({ template }) => template === rollout.template);
+  const [first, last] = [runs[0], runs.at(-1)];
+  const isDown = ({ podReady, startedAtMs, lastTermination }: ContainerFacts): boolean =>
+    lastTermination !== null &&
+    (!podReady || nowMs - (startedAtMs ?? nowMs) <= 2 * (last?.lengthMs ?? 0) + RUN_SLACK_MS);
+  if (first === undefined || last === undefined || !newPods(facts).some(isDown)) return null;
+  const found = (kind: Comparison['kind'], text: string): Comparison => ({
+    kind,
+    text,
+    fault: 'crashes',
+    share: 1,
+    fromMs: first.endedMs,
+    toMs: first.endedMs,
+  });
+  const hasCrashedBefore = history.runs.some(
+    ({ template, endedMs }) =>
+      template === rollout.former && endedMs > rollout.sinceMs - CRASHES_MS,
+  );
+  if (hasCrashedBefore) return found('unclear', 'pods of the previous release crashed too');
+  const repeats = runs.filter(
+    (run, at) => runs.findIndex(({ podUid }) => podUid === run.podUid) < at,
+  );
+  const isRepeated =
+    repeats.length > 0 || newPods(facts).some(({ restartCount }) => restartCount > 1);
+  if (!isRepeated) return found('pending', 'a new pod has crashed once');
+  const lengthsMs = (repeats.length > 0 ? repeats : [{ lengthMs: 0 }]).map((run) => run.lengthMs);
+  const longestMs = 2 * Math.max(...lengthsMs) + RUN_SLACK_MS;
+  const survivor = newPods(facts).find(
+    ({ ref, podReady, startedAtMs }) =>
+      podReady &&
+      nowMs - (startedAtMs ?? nowMs) > longestMs &&
+      runs.every(({ podUid }) => podUid !== ref.pod.uid),
+  );
+  if (survivor !== undefined)
+    return found(
+      'unclear',
+      `new pods crash, but ${survivor.ref.pod.name} of the same release does not`,
+    );
+  if (first.lengthMs > Math.min(longestMs, FIRST_RUN_MS))
+    return found('unclear', `new pods crash, but first ran for ${seconds(first.lengthMs)}`);
+  return history.arrivals.has(rollout.template)
+    ? found('buildsUp', `each run of the new pods ends within ${seconds(longestMs)}, unlike before`)
+    : found('fromStart', 'the new pods crash before they are Ready, and the previous ones did not');
+};
+
+const ofReadiness = ({ history, rollout }: ReleaseFacts): Comparison | null =>
+  history.arrivals.has(rollout.template)
+    ? null
+    : {
+        kind: 'notReady',
+        fault: 'readiness',
+        share: 1,
+        fromMs: rollout.sinceMs,
+        toMs: rollout.sinceMs,
+        text: 'no pod of the release has been Ready',
+      };
+
+/** Finds a new pod that has served enough to show the fault, and does not. Then the template is not the whole cause. */
+const sparedPod = (facts: ReleaseFacts, { slowerThanMs }: FaultSeries, share: number) => {
+  const { pods, usual } = facts.requests ?? {};
+  const excessOf = ({ calls, errors, totalMs }: PodShare): number =>
+    slowerThanMs === null
+      ? errors / calls - (usual?.errorShare ?? 0)
+      : totalMs / calls - (usual?.meanMs ?? 0);
+  const weight = usual !== undefined && usual.samples > 0 ? usual.calls / usual.samples : 1;
+  const served = [...(pods ?? [])].filter(([, { calls }]) => (calls / weight) * share >= EXPECTED);
+  const worst = Math.max(0, ...served.map(([, each]) => excessOf(each)));
+  const [uid] = served.find(([, each]) => excessOf(each) < worst / 8) ?? [];
+  return facts.containers.find(({ ref }) => ref.pod.uid === uid)?.ref.pod.name;
+};
+
+const describe = ({ slowerThanMs, periods }: FaultSeries, contrast: Contrast): string => {
+  const does = slowerThanMs === null ? 'fail' : `take over ${latencyText(slowerThanMs)}`;
+  const own = `${percent(shareOf(contrast.faulty))} of the new pods' requests ${does}`;
+  const other = percent(shareOf(contrast.compared));
+  const firstMs = periods.find((each) => each.own.count > 0)?.fromMs ?? contrast.fromMs;
+  return {
+    sideBySide: `${own}, against ${other} of the previous pods' at the same time`,
+    fromStart: `${own} since their first, against ${other} before the release`,
+    shared: `${own}, but so did ${other} of the previous pods'`,
+    later: `${own}, but they first served for ${seconds(contrast.fromMs - firstMs)} without that`,
+    pending: `${own}, and their next metrics will show whether that began with them`,
+    unclear: `${own}, but it is not clear that this began with them`,
+  }[contrast.kind];
+};
+
+/** A gap in the telemetry, or a restart of the operator, may hide a good start. */
+const wasStartSeen = ({ history, rollout }: ReleaseFacts, { periods }: FaultSeries): boolean => {
+  const { fromMs = Infinity, toMs = 0 } = periods.find(({ own }) => own.count > 0) ?? {};
+  const readyMs = history.arrivals.get(rollout.template)?.firstReadyMs ?? 0;
+  return fromMs - readyMs <= Math.max(FIRST_REPORT_MS, 2 * (toMs - fromMs));
+};
+
+/** Errors come first. Of the bounds of latency the highest counts that half of the slow requests exceed, so not a cold start. */
+const clearestFault = (all: readonly FaultSeries[]) => {
+  const [errors, ...durations] = all.map((series) => ({
+    series,
+    contrast: contrastOf(series.periods, series.usual),
+  }));
+  const shares = durations.map(({ contrast }) => (contrast ? shareOf(contrast.faulty) : -1));
+  const slow = durations.find((_, at) => (shares[at] ?? -1) >= Math.max(0, ...shares) / 2);
+  return {
+    ...(errors?.contrast ? errors : slow),
+    slowMs: slow?.series.slowerThanMs ?? undefined,
+    isStrained: durations.some(
+      ({ contrast }) => contrast?.kind === 'shared' && shareOf(contrast.compared) > 1 / 2,
+    ),
+    wasSlowAtOnce: durations.some(({ contrast }) => contrast?.kind === 'fromStart'),
+  };
+};
+
+/** Returns whether the first pod of a release became Ready within the warm-up allowance. */
+export const isYoung = ({ history, rollout, nowMs }: ReleaseFacts): boolean =>
+  nowMs - (history.arrivals.get(rollout.template)?.firstReadyMs ?? 0) < WARM_UP.ms;
+
+const isWarmingUp = (facts: ReleaseFacts): boolean => {
+  const { requests } = facts;
+  const allowedMs = WARM_UP.timesSlower * (requests?.usual.meanMs ?? 0);
+  return (
+    isYoung(facts) &&
+    [...(requests?.pods.values() ?? [])].every(({ calls, totalMs }) => totalMs <= calls * allowedMs)
+  );
+};
+
+/** Checks a contrast for what else would give it: a cold start, one bad pod, or a good start that was not seen. */
+const confirmed = (facts: ReleaseFacts, found: Comparison, series: FaultSeries): Comparison => {
+  const but = (kind: Comparison['kind'], why: string): Comparison => ({
+    ...found,
+    kind,
+    text: `${found.text}, but ${why}`,
+  });
+  if (found.fault === 'latency' && isWarmingUp(facts))
+    return but('pending', 'they may be warming up');
+  const spared = sparedPod(facts, series, found.share);
+  if (spared !== undefined) return but('unclear', `not in its pod ${spared}`);
+  return found.kind === 'sideBySide' || wasStartSeen(facts, series)
+    ? found
+    : but('unclear', 'their very first requests were not observed');
+};
+
+const ofRequests = (facts: ReleaseFacts): Comparison | null => {
+  const { series, contrast, slowMs, isStrained, wasSlowAtOnce } = clearestFault(
+    facts.requests?.series() ?? [],
+  );
+  if (series === undefined || !contrast) return null;
+  const { kind, fromMs, toMs } = contrast;
+  const share = shareOf(contrast.faulty);
+  const fault = series.slowerThanMs === null ? 'errors' : 'latency';
+  const found: Comparison = {
+    kind,
+    fault,
+    fromMs,
+    toMs,
+    share,
+    slowMs,
+    text: describe(series, contrast),
+  };
+  if (kind === 'shared') return found;
+  if (facts.buildsUp)
+    return { ...found, kind: 'buildsUp', text: `the ${fault} of each new pod rose with its age` };
+  // Pods that were a little slow from the start have not served well.
+  if (kind === 'later' && fault === 'latency' && wasSlowAtOnce)
+    return { ...found, kind: 'unclear' };
+  if (kind !== 'fromStart' && kind !== 'sideBySide') return found;
+  // A cold pod gives way first under a fault that all pods have.
+  return isStrained
+    ? { ...found, kind: 'unclear', text: `${found.text}, but the previous pods were slow too` }
+    : confirmed(facts, found, series);
+};
+
+/** Returns whether the pods of a workload's last rollout have been seen to serve without a fault. */
+export const servesWell = ({ requests }: Pick<ReleaseFacts, 'requests'>): boolean =>
+  requests !== null &&
+  requests.pods.size > 0 &&
+  requests.series().every(({ periods, usual }) => contrastOf(periods, usual) === null);
+
+/** Returns `null` if the new pods run, and their own requests show no fault. */
+export const compare = (facts: ReleaseFacts): Comparison | null =>
+  ofCrashes(facts) ?? ofReadiness(facts) ?? ofRequests(facts);

@@ -1,0 +1,114 @@
+// SPDX-License-Identifier: Apache-2.0
+/** Gathers what is known about the last release of a workload, and about the workloads around it. */
+import type { UnixMs } from '../../../domain/clock.ts';
+import type { Party } from '../../../domain/disturbance.ts';
+import type { ContainerFacts, WorkloadRef } from '../../../domain/entity.ts';
+import type { Evidence } from '../../../domain/evidence.ts';
+import type { CountedStep } from '../../requests/read-ledger.ts';
+import type { RolloutRequests } from '../../requests/traffic/rollout-requests.ts';
+import type { Change } from '../../signals/changes.ts';
+import type { FlowKnowledge } from '../../signals/signal-store.ts';
+import type { KnowledgeStore } from '../../windows/window-store.ts';
+import { PodHistory } from '../../workloads/pod-history.ts';
+import type { Rollout } from '../../workloads/templates.ts';
+import { reachedFrom } from '../reachable.ts';
+
+/** Their pods end by design, and nothing calls them. */
+const BATCH_KINDS = ['Job', 'CronJob'];
+
+/** One workload. */
+export interface WorkloadState {
+  readonly workload: WorkloadRef;
+  /** Without those of pods that are being deleted. */
+  readonly containers: readonly ContainerFacts[];
+  readonly history: Omit<PodHistory, 'apply'>;
+  readonly rollout: Rollout | null;
+  /** Around that rollout; `null`: they were not seen. */
+  readonly requests: ReturnType<RolloutRequests['of']>;
+  /** Changes of its flags and ConfigMaps. */
+  readonly settings: readonly Change[];
+}
+
+/** Another workload of the namespace. */
+export interface Neighbor extends WorkloadState {
+  /** `unknown`: no traces show whom the released workload calls. */
+  readonly isCalled: boolean | 'unknown';
+  /** It is known to call the released workload. */
+  readonly isCaller: boolean;
+}
+
+/** A release, and everything that is needed to decide whether it caused a fault. */
+export interface ReleaseFacts extends WorkloadState {
+  readonly nowMs: UnixMs;
+  readonly rollout: Rollout;
+  /** The `rolloutRegression` trigger has found a fault that grows inside each new pod. */
+  readonly buildsUp: boolean;
+  /** These are read only for the few releases that are suspects. */
+  load(): readonly CountedStep[];
+  neighbors(): readonly Neighbor[];
+}
+
+interface Sources {
+  readonly flows: FlowKnowledge;
+  readonly store: KnowledgeStore;
+  readonly calls: ReadonlyMap<Party, ReadonlySet<Party>>;
+  readonly firing: readonly Evidence[];
+}
+
+const stateOf = (workload: WorkloadRef, { store, flows }: Sources): WorkloadState => {
+  const party = flows.parties.ofWorkload(workload);
+  const rollout = store.workloads.rolloutOf(workload.uid);
+  return {
+    workload,
+    containers: store
+      .podsOf(workload)
+      .flatMap((uid) => store.containersOf(uid))
+      .filter(({ podLeaving }) => podLeaving !== true),
+    history: store.workloads.historyOf(workload.uid) ?? new PodHistory(),
+    rollout,
+    requests: (rollout && store.workloads.aroundRolloutOf(workload.uid)?.of(rollout)) ?? null,
+    settings: [...(party ? flows.changes.of(party) : []), ...flows.edits.of(workload.uid)].filter(
+      ({ kind }) => kind === 'Configuration',
+    ),
+  };
+};
+
+const neighborsOf = (workload: WorkloadRef, sources: Sources): readonly Neighbor[] => {
+  const { flows, store, calls } = sources;
+  const party = flows.parties.ofWorkload(workload);
+  const reach = (from: Party | undefined): readonly Party[] =>
+    from === undefined ? [] : [...reachedFrom(from, (each) => calls.get(each))];
+  const callees = reach(party).flatMap((each) => each.workload ?? []);
+  // A callee that has lost all its pods is no longer listed in its namespace.
+  const all = [...store.workloads.inNamespace(workload.namespace), ...callees];
+  return [...new Map(all.map((each) => [each.uid, each])).values()]
+    .filter(({ uid, kind }) => uid !== workload.uid && !BATCH_KINDS.includes(kind))
+    .map((other) => {
+      const isCaller = reach(flows.parties.ofWorkload(other)).some((each) => each === party);
+      const isKnown = callees.some(({ uid }) => uid === other.uid);
+      const isCalled = isKnown || (party?.isTraced === true || isCaller ? false : 'unknown');
+      return { ...stateOf(other, sources), isCalled, isCaller };
+    });
+};
+
+/** Returns `null` if the workload has had no rollout, or has returned to an earlier template, which is a fix. */
+export const releaseFactsOf = (
+  workload: WorkloadRef,
+  sources: Sources,
+  nowMs: UnixMs,
+): ReleaseFacts | null => {
+  const { store, firing } = sources;
+  const rollout = store.workloads.rolloutOf(workload.uid);
+  if (rollout === null || rollout.isReturn) return null;
+  return {
+    ...stateOf(workload, sources),
+    rollout,
+    nowMs,
+    buildsUp: firing.some(
+      ({ subject, measures }) =>
+        subject.workload?.uid === workload.uid && measures['buildsUp'] === 1,
+    ),
+    load: () => store.requests.counts(workload.uid, nowMs),
+    neighbors: () => neighborsOf(workload, sources),
+  };
+};

@@ -1,0 +1,171 @@
+// SPDX-License-Identifier: Apache-2.0
+/** Turns changed signals and new log templates into findings, with their text. */
+import type { UnixMs } from '../../domain/clock.ts';
+import type { Party } from '../../domain/disturbance.ts';
+import { significant, wholePercent } from '../../domain/format.ts';
+import { hasCeased, SLOT_MS } from '../../theory/inference/shift.ts';
+import { evidenceOfRun, isGoingOn, type LogBook } from '../signals/logs/log-patterns.ts';
+import {
+  HABIT_MS,
+  type Measure,
+  type ShiftedSignal,
+  traceIdsOf,
+  type Witness,
+} from '../signals/signals.ts';
+import type { Family, Finding } from './finding.ts';
+
+/** Programs have about so many times more kinds of warnings than of errors. */
+const WARNINGS = 10;
+
+const level = ({ value, usualValue }: ShiftedSignal, unit: string, per = 1): string =>
+  `${significant(value / per, 2)} ${unit} instead of ${significant(usualValue / per, 2)} ${unit}`;
+const ms = (s: ShiftedSignal): string =>
+  `${level(s, 'ms')}${s.share < 0.9 ? `, ${wholePercent(s.share)} of the time` : ''}`;
+const often = ({ share, usualShare }: ShiftedSignal): string =>
+  `${wholePercent(share)} of the time instead of ${wholePercent(usualShare)}`;
+const calls = ({ party, callee }: ShiftedSignal): string =>
+  `calls from ${party.name}${callee === undefined ? '' : ` to ${callee.name}`}`;
+
+/** The most frequent error text or statement among the observations. */
+const detailOf = ({ witnesses }: ShiftedSignal): string | undefined =>
+  [
+    ...Map.groupBy(
+      witnesses.flatMap(({ detail }) => detail ?? []),
+      (text) => text,
+    ).values(),
+  ].sort((a, b) => b.length - a.length)[0]?.[0];
+
+const failing = (s: ShiftedSignal): string => {
+  const error = detailOf(s);
+  return `${error === undefined ? '' : `with "${error}" `}${often(s)}`;
+};
+
+/** The error code that most of the failed requests got from a call. */
+const rejectedOf = ({ measure, witnesses }: ShiftedSignal): Witness['rejected'] => {
+  const all = measure === 'ownErrors' ? witnesses.flatMap(({ rejected }) => rejected ?? []) : [];
+  return [...Map.groupBy(all, ({ by }) => by).values()].find(
+    ({ length }) => 2 * length > witnesses.length,
+  )?.[0];
+};
+
+const ownErrors = (s: ShiftedSignal): string => {
+  const [fails, rejected] = [`${s.operation} fails ${failing(s)}`, rejectedOf(s)];
+  if (rejected !== undefined)
+    return `${fails}, after ${rejected.by?.name ?? 'a call'} answered "${rejected.code}"`;
+  return s.witnesses.some((each) => each.rejected)
+    ? fails
+    : `${fails}, though none of its calls does`;
+};
+
+type Reading = readonly [Family, (signal: ShiftedSignal) => string];
+
+const READINGS: Readonly<Record<Measure, Reading>> = {
+  latency: ['slow', (s) => `${s.operation} takes ${ms(s)}`],
+  errors: ['failing', (s) => `${s.operation} fails ${failing(s)}`],
+  meanLatency: ['slow', (s) => `${s.step || 'a request'} takes ${ms(s)}`],
+  countedErrors: ['failing', (s) => `requests fail ${often(s)}`],
+  self: ['selfTime', (s) => `its own work in ${s.operation} takes ${ms(s)}`],
+  ownErrors: ['ownErrors', ownErrors],
+  wait: ['waiting', (s) => `${s.operation} waits for ${s.callee?.name} for ${ms(s)}`],
+  failedCalls: ['failedCalls', (s) => `${calls(s)} fail ${failing(s)}`],
+  meanWait: ['waiting', (s) => `${calls(s)} take ${ms(s)}`],
+  countedCalls: ['failedCalls', (s) => `${calls(s)} fail ${often(s)}`],
+  gap: ['network', (s) => `${calls(s)} are in transit for ${ms(s)}`],
+  unanswered: ['silence', (s) => `${calls(s)} in ${s.operation} fail ${failing(s)}`],
+  lastCall: [
+    'lastCall',
+    (s) =>
+      `${s.operation} in ${s.party.name} stops after its call to ${s.callee?.name} ${often(s)}`,
+  ],
+  query: [
+    'query',
+    (s) => `${detailOf(s) ?? s.step} from ${s.party.name} in ${s.callee?.name} takes ${ms(s)}`,
+  ],
+  connect: [
+    'pool',
+    (s) => `${s.party.name} waits for a connection to ${s.callee?.name} for ${ms(s)}`,
+  ],
+  remote: ['remote', (s) => `${calls(s)} take ${ms(s)}`],
+  missing: ['form', (s) => `${s.operation} lacks ${s.step} ${often(s)}`],
+  unexpected: ['form', (s) => `${s.operation} has ${s.step} ${often(s)}`],
+  repeated: ['repetition', (s) => `${s.operation} repeats ${s.step} in a row (N+1) ${often(s)}`],
+  fanned: ['repetition', (s) => `${s.operation} fans out into many of ${s.step} ${often(s)}`],
+  load: ['surge', (s) => `requests arrive at ${level(s, 'per second')}`],
+  cpu: ['cpu', (s) => `it uses ${level(s, 'cores')}`],
+  throttled: ['throttled', (s) => `it is at its CPU limit ${often(s)}`],
+  memory: ['memory', (s) => `it uses ${level(s, 'MiB', 2 ** 20)}`],
+  pool: ['pool', (s) => `its pool keeps ${level(s, 'requests')} waiting`],
+};
+
+/** What a caller reports of these is the callee's, until the attribution finds otherwise. */
+const OF_CALLEE: readonly Measure[] = ['gap', 'unanswered', 'remote', 'query', 'lastCall'];
+const COUNTED: readonly Measure[] = ['meanLatency', 'countedErrors', 'meanWait', 'countedCalls'];
+const IN_MS: readonly Measure[] = [
+  'latency',
+  'meanLatency',
+  'self',
+  'wait',
+  'meanWait',
+  'gap',
+  'query',
+  'connect',
+  'remote',
+];
+
+const podsOf = (witnesses: readonly Witness[]): readonly string[] =>
+  witnesses.flatMap(({ podUid }) => podUid ?? []);
+
+const familyOf = ({ measure, callee }: ShiftedSignal): Family => {
+  if (measure !== 'unanswered') return READINGS[measure][0];
+  if (callee === undefined) return 'unreachable';
+  return callee.isDatabase ? 'refused' : 'silence';
+};
+
+/** Gives the finding of a signal. */
+export const signalFinding = (signal: ShiftedSignal): Finding => {
+  const { measure, party, callee, evidence, among, onsetMs, witnesses, size } = signal;
+  const { share, usualShare, isFading, goodStart } = signal;
+  const rejectedBy = rejectedOf(signal)?.by;
+  return {
+    ...(rejectedBy && { rejectedBy }),
+    evidence,
+    among,
+    onsetMs,
+    size,
+    share,
+    usualShare,
+    isFading,
+    goodStart,
+    at: OF_CALLEE.includes(measure) ? (callee ?? party) : party,
+    family: familyOf(signal),
+    text: READINGS[measure][1](signal),
+    namespace: party.workload?.namespace,
+    traceIds: traceIdsOf(witnesses),
+    podUids: podsOf(witnesses),
+    perSecond: signal.perSecond * (witnesses.at(-1)?.requests ?? 1),
+    ...(IN_MS.includes(measure) && { excessMs: signal.value - signal.usualValue }),
+    isCounted: COUNTED.includes(measure),
+    ...(callee !== undefined && callee !== party && { call: { caller: party, callee } }),
+  };
+};
+
+/** Gives the warnings and errors that a party logs now and did not before. */
+export const logFindings = (at: Party, book: LogBook, nowMs: UnixMs): readonly Finding[] =>
+  book.patterns.flatMap(({ level, words, run }) => {
+    const { fromMs, lines, witnesses } = run;
+    const { onsetMs = fromMs } = run;
+    if (level === 'info' || nowMs - onsetMs > HABIT_MS || hasCeased(run, nowMs)) return [];
+    if (!isGoingOn(run, book)) return [];
+    return {
+      at,
+      family: 'logs',
+      evidence: evidenceOfRun(run),
+      isFading: nowMs - run.toMs > 2 * SLOT_MS + (run.toMs - fromMs) / run.times,
+      among: level === 'error' ? 1 : WARNINGS,
+      onsetMs,
+      text: `it has begun to log the ${level} "${words.join(' ')}", ${lines} so far`,
+      namespace: at.workload?.namespace,
+      traceIds: traceIdsOf(witnesses),
+      podUids: podsOf(witnesses),
+    };
+  });

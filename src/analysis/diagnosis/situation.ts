@@ -1,0 +1,218 @@
+// SPDX-License-Identifier: Apache-2.0
+/** Gathers all that a diagnosis is made of: signals, logs, what detectors and the API server say, and changes. */
+
+import type { UnixMs } from '../../domain/clock.ts';
+import type { Party } from '../../domain/disturbance.ts';
+import type { ContainerFacts } from '../../domain/entity.ts';
+import type { Evidence } from '../../domain/evidence.ts';
+import { ESTABLISHED } from '../../theory/inference/shift.ts';
+import type { Change } from '../signals/changes.ts';
+import type { FlowKnowledge } from '../signals/signal-store.ts';
+import type { ShiftedSignal } from '../signals/signals.ts';
+import type { KnowledgeStore } from '../windows/window-store.ts';
+import { type Family, type Finding, strengthOf } from './finding.ts';
+import { podFindings } from './pod-findings.ts';
+import { isCleared } from './release/evidence.ts';
+import { type ReleaseFacts, releaseFactsOf } from './release/facts.ts';
+import { logFindings, signalFinding } from './signal-findings.ts';
+import { mayOnlyWait } from './waiting.ts';
+
+/** Any other detector with a symptom tells that its workload is failing. */
+const FAMILY_OF_DETECTOR: Readonly<Record<string, Family>> = {
+  MemoryLeak: 'leak',
+  VolumeFilling: 'volume',
+  CrashLoop: 'crash',
+  SlowQuery: 'query',
+  RolloutRegression: 'regression',
+  NewLogPattern: 'logs',
+  Latency: 'slow',
+  RequestRate: 'idle',
+};
+/** These find wrong data while requests succeed, so they explain no failure. */
+const OF_DATA: ReadonlySet<string> = new Set(['Race', 'StaleRead']);
+/** Classes that say more than their detector's name. */
+const FAMILY_OF_CLASS: Readonly<Record<string, Family>> = {
+  surge: 'surge',
+  'pool-exhausted': 'pool',
+  'n-plus-one': 'repetition',
+  'stalled-consumer': 'backlog',
+};
+
+/** Everything at one moment. */
+export interface Situation {
+  readonly nowMs: UnixMs;
+  readonly findings: readonly Finding[];
+  readonly calls: ReadonlyMap<Party, ReadonlySet<Party>>;
+  /** Requests per second, of the parties whose metrics count them. */
+  readonly traffic: ReadonlyMap<Party, number>;
+  /** When the process of a party last sent telemetry. */
+  readonly aliveMs: ReadonlyMap<Party, UnixMs>;
+  readonly changes: ReadonlyMap<Party, readonly Change[]>;
+  /** The last release of each party that has had one. */
+  readonly releases?: ReadonlyMap<Party, ReleaseFacts>;
+  /** The parties that may only be waiting in a deadlock. */
+  readonly waiting?: ReadonlySet<Party>;
+  /** When signals were restored, while they may not all have shown their changes again. */
+  readonly restoredMs?: UnixMs;
+}
+
+/** Where a situation is read. */
+export interface Sources {
+  readonly flows: FlowKnowledge;
+  readonly store: KnowledgeStore;
+}
+
+const firingFindings = (firing: readonly Evidence[], { flows }: Sources): readonly Finding[] => {
+  const unheard = new Map<string, Party>();
+  // A fight of controllers can go on for weeks while every request succeeds.
+  const failures = firing.filter(
+    ({ detector, classification }) =>
+      !OF_DATA.has(detector) && classification !== 'controller-fight',
+  );
+  return failures.flatMap(({ detector, classification, subject, symptom, window, summary }) => {
+    const { workload, pod } = subject;
+    const named = FAMILY_OF_CLASS[classification] ?? FAMILY_OF_DETECTOR[detector];
+    const known = workload === null ? undefined : flows.parties.ofWorkload(workload);
+    // What is about one container explains nothing where nobody is known to call it.
+    if (symptom === undefined && (named === undefined || known === undefined)) return [];
+    const { uid, name } = workload ?? pod;
+    const at = known ?? unheard.get(uid) ?? { name, workload };
+    unheard.set(uid, at);
+    return {
+      at,
+      family: named ?? 'failing',
+      evidence: ESTABLISHED,
+      among: 1,
+      onsetMs: symptom?.sinceMs ?? window.fromMs,
+      text: summary.replace(`${name}: `, '').replace(/\.$/, ''),
+      namespace: pod.namespace,
+      traceIds: symptom?.traceIds ?? [],
+      podUids: symptom === undefined ? [pod.uid] : [],
+      isFiring: true,
+    };
+  });
+};
+
+const containersOf = ({ workload }: Party, store: KnowledgeStore): readonly ContainerFacts[] =>
+  workload === null ? [] : store.podsOf(workload).flatMap((uid) => store.containersOf(uid));
+
+const rolloutsOf = (release: ReleaseFacts | undefined): readonly Change[] => {
+  if (release === undefined) return [];
+  const { template, sinceMs: atMs } = release.rollout;
+  const servingMs = release.history.arrivals.get(template)?.firstReadyMs;
+  return [
+    {
+      kind: 'Rollout',
+      atMs,
+      ...(servingMs !== undefined && { servingMs, lagMs: servingMs - atMs }),
+      text: `the rollout of a new release (pod template ${template}) began`,
+      spared: release.containers
+        .filter(({ templateHash }) => templateHash !== template)
+        .map(({ ref }) => ref.pod.uid),
+      isCleared: isCleared(release),
+    },
+  ];
+};
+
+/** The pods of a rollback are Ready within this time. */
+const UNDOING_MS = 180_000;
+
+/** What only the pods of a release have shown is ending when that release is being rolled back. */
+const isUndone = (
+  { party, onsetMs, witnesses }: ShiftedSignal,
+  store: KnowledgeStore,
+  nowMs: UnixMs,
+): boolean => {
+  const rollout = store.workloads.rolloutOf(party.workload?.uid ?? '');
+  if (!rollout?.isReturn || rollout.sinceMs < onsetMs || nowMs - rollout.sinceMs > UNDOING_MS)
+    return false;
+  return witnesses.every(({ release }) => release?.rollout !== rollout || !release.isNew);
+};
+
+/** Pods are counted only now and then, and pooled connections outlive them. */
+const SCALED_MS = 90_000;
+
+/**
+ * Returns the callees that a finding shows to fail. A connection that fails often has no span: then it may be to any
+ * callee that was scaled at that time.
+ */
+const failedCallees = (
+  { family, at, call, onsetMs, isCounted }: Finding,
+  calls: Situation['calls'],
+  flows: FlowKnowledge,
+): readonly Party[] => {
+  if (family === 'silence' || family === 'refused') return [at];
+  if (family === 'failedCalls' && isCounted) return call === undefined ? [] : [call.callee];
+  if (family !== 'unreachable') return [];
+  return [...(calls.get(at) ?? [])].filter((callee) =>
+    flows.changes
+      .of(callee)
+      .some(({ kind, atMs }) => kind === 'Scaling' && Math.abs(atMs - onsetMs) <= SCALED_MS),
+  );
+};
+
+/** Reads the situation. */
+export const situationOf = (
+  sources: Sources,
+  firing: readonly Evidence[],
+  nowMs: UnixMs,
+): Situation => {
+  const { flows, store } = sources;
+  const seen = [
+    ...flows.signals
+      .shifted(nowMs)
+      .map((each) =>
+        signalFinding(isUndone(each, store, nowMs) ? { ...each, isFading: true } : each),
+      ),
+    ...[...flows.logs.books].flatMap(([party, book]) => logFindings(party, book, nowMs)),
+    ...firingFindings(firing, sources),
+  ].filter((finding) => strengthOf(finding) > 0);
+  const calls: Situation['calls'] = flows.signals.calls();
+  const troubled = new Set(seen.flatMap(({ at, call }) => [at, call?.caller ?? at]));
+  // A callee that is down sends nothing, and the traces of its callers come later than their triggers fire.
+  const parties = [...new Set([...troubled].flatMap((each) => [each, ...(calls.get(each) ?? [])]))];
+  const failures = Map.groupBy(
+    seen.flatMap((each) =>
+      failedCallees(each, calls, flows).map((callee) => ({ ...each, callee })),
+    ),
+    ({ callee }) => callee,
+  );
+  for (const each of failures.values()) each.sort((a, b) => a.onsetMs - b.onsetMs);
+  const ofPods = parties
+    .filter(({ workload }) => workload !== null)
+    .flatMap((party) =>
+      podFindings(
+        party,
+        containersOf(party, store),
+        failures.get(party)?.[0]?.onsetMs ?? null,
+        nowMs,
+      ),
+    );
+  const releases = new Map(
+    parties.flatMap((party) => {
+      const facts =
+        party.workload && releaseFactsOf(party.workload, { ...sources, calls, firing }, nowMs);
+      return facts === null ? [] : [[party, facts] as const];
+    }),
+  );
+  return {
+    nowMs,
+    releases,
+    ...(flows.resumption.isSettling(nowMs) && { restoredMs: flows.resumption.restoredMs }),
+    findings: [...seen, ...ofPods],
+    calls,
+    waiting: new Set(parties.filter((party) => mayOnlyWait(party, store.waits, nowMs))),
+    traffic: flows.signals.traffic(),
+    aliveMs: new Map([...flows.parties.all()].map((party) => [party, party.aliveMs])),
+    changes: new Map(
+      parties.map((party) => [
+        party,
+        [
+          ...flows.changes.of(party),
+          ...rolloutsOf(releases.get(party)),
+          ...flows.edits.of(party.workload?.uid ?? ''),
+        ],
+      ]),
+    ),
+  };
+};

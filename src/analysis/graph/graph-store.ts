@@ -1,0 +1,497 @@
+// SPDX-License-Identifier: Apache-2.0
+/**
+ * What spans say, kept as aggregates: RED of operations and the graph of services. A span is counted
+ * once, however often it is sent, as long as it comes again within the {@link DEDUPE_MS} or the
+ * number of spans that the ring holds. Nothing grows with what is sent. Reads no clock.
+ *
+ * Order of a span's life: counted in RED when it comes; paired when its counterpart comes; settled
+ * {@link PAIRING_MS} after it came, when its self time is computed and what found no counterpart is
+ * decided; forgotten last.
+ */
+
+import type { UnixMs } from '../../domain/clock.ts';
+import type { ObjectDelta, ServiceDelta, WorkloadRef } from '../../domain/entity.ts';
+import type { IdentityClaim } from '../../domain/identity-claim.ts';
+import type { GraphNode, ServiceId } from '../../domain/service-graph.ts';
+import { PEER_KIND, SPAN_KIND, SPAN_STATUS, type SpanRows } from '../../domain/telemetry.ts';
+import { LinkCursor } from '../core/link-cursor.ts';
+import { endMs } from '../core/span-kinds.ts';
+import { HistogramPool } from '../histograms/histogram-pool.ts';
+import { PeerCalls } from '../quorum/peer-calls.ts';
+import type { RequestLedger } from '../requests/ledger.ts';
+import { Calls, type PairingCounters } from './calls.ts';
+import { ClusterAddresses } from './cluster-addresses.ts';
+import { EdgeStore } from './edge-store.ts';
+import { NodeTable, OVERFLOW_NODE } from './node-table.ts';
+import { MAX_LINKS, Pairing } from './pairing.ts';
+import { PeerTable } from './peer-table.ts';
+import { PodAddresses } from './pod-addresses.ts';
+import { endBucket, RedStore } from './red-store.ts';
+import { type CallListener, RequestSpans } from './request-spans.ts';
+import { SelfTime } from './self-time.ts';
+import { ServiceTable } from './service-table.ts';
+import { Settling } from './settling.ts';
+import { FLAG } from './span-flags.ts';
+import { BLOCK, SPAN_ROW_BYTES, SpanRing, WORD } from './span-ring.ts';
+
+/** How long a span waits for its counterpart, by the time of arrival. */
+export const PAIRING_MS = 10_000;
+/** How long a span is remembered, so that it is not counted twice. */
+export const DEDUPE_MS = 120_000;
+/** Series and services without a span go after this time, edges later: what was there is a clue. */
+const SERIES_IDLE_MS = 900_000;
+const EDGE_IDLE_MS = 3_600_000;
+const SWEEP_MS = 30_000;
+
+/** Of the ring. With the default limit, that is 24,576 spans a second. */
+const WAITING_SHARE = 15 / 16;
+/** Rows kept free for the links of one span. */
+const ROOM = MAX_LINKS + 1;
+
+/** Flags of OTLP: whether the parent is remote is known; and whether it is. */
+const REMOTE_KNOWN = 0x100;
+const REMOTE = 0x200;
+
+/** What the knowledge of traces may hold. */
+export interface TraceLimits {
+  /** Spans remembered; a power of two, at least 1,024. */
+  readonly maxSpans: number;
+  /** Versions of services that send spans. */
+  readonly maxServices: number;
+  /** Operations of one version of a service, and of all together. */
+  readonly maxOperations: number;
+  readonly maxSeries: number;
+  /** Nodes of the graph; a quarter of them is kept for services that send spans. */
+  readonly maxNodes: number;
+  readonly maxEdges: number;
+  /** Different things that spans say of their other ends. */
+  readonly maxPeers: number;
+  /** Histograms of one time bucket each; a power of two, at least 64. */
+  readonly maxHistograms: number;
+}
+
+/** Limits that hold unless something else is said. */
+export const DEFAULT_TRACE_LIMITS: TraceLimits = {
+  maxSpans: 262_144,
+  maxServices: 512,
+  maxOperations: 256,
+  maxSeries: 7_680,
+  maxNodes: 2_048,
+  maxEdges: 2_047,
+  maxPeers: 8_192,
+  maxHistograms: 32_768,
+};
+
+/** Returns the bytes that the knowledge of traces may come to hold, its few objects included. */
+export const traceBytes = (limits: TraceLimits): number =>
+  // While a ring grows, the half that it had is there too.
+  1.5 * limits.maxSpans * SPAN_ROW_BYTES +
+  RedStore.maxBytes(limits.maxSeries + limits.maxServices) +
+  EdgeStore.maxBytes(limits.maxEdges + 1) +
+  HistogramPool.maxBytes(limits.maxHistograms) +
+  (limits.maxNodes + limits.maxPeers + limits.maxServices) * 1_024;
+
+/** Running totals, and what is held now, as plain numbers. */
+export interface TraceCounters {
+  /** Spans counted. */
+  readonly spans: number;
+  /** Spans that had been counted before. */
+  readonly duplicates: number;
+  readonly pairing: PairingCounters;
+  /** Spans whose self time could not be known: too many children, or some were forgotten. */
+  readonly selfTimeUnknown: number;
+  /** What found no room, each time it was met. */
+  readonly overflow: {
+    readonly operations: number;
+    readonly services: number;
+    readonly nodes: number;
+    readonly edges: number;
+    readonly peers: number;
+  };
+  /** Series and edges that were idle and went. */
+  readonly expired: { readonly series: number; readonly edges: number };
+  /** Spans whose end lies outside the time buckets; they count in the totals. */
+  readonly outsideBuckets: number;
+  /** Histograms that others took over, in full use. */
+  readonly histogramsRecycled: number;
+  readonly held: {
+    readonly spans: number;
+    readonly series: number;
+    readonly services: number;
+    readonly nodes: number;
+    readonly edges: number;
+    readonly addresses: number;
+  };
+}
+
+/** Is shown each span once, however often that is sent. */
+export type SpanReader = (spans: SpanRows, row: number) => void;
+
+/** What a {@link TraceKnowledge} is made with. */
+export interface TraceOptions {
+  readonly limits?: TraceLimits;
+  /** Seed of the hash of ids; one that senders cannot guess. */
+  readonly seed?: number;
+  /** Finds the pod that a claim speaks for, as the API server knows it; `null`: the claim does not stand. */
+  readonly podUid: (claim: IdentityClaim) => string | null;
+  /** Counts the requests of pods; missing: nobody does. */
+  readonly requests?: RequestLedger;
+  /** Finds who else reads the spans of a pod; `null`: nobody. */
+  readonly readerOf?: (podUid: string, nowMs: UnixMs) => SpanReader | null;
+  readonly callListener?: CallListener;
+  /** Is told of each span that has not come before, with the number of its peer. */
+  readonly onSpan?: (spans: SpanRows, row: number, peer: number) => void;
+}
+
+/** Holds RED and the service graph. */
+export class TraceKnowledge {
+  readonly nodes: NodeTable;
+  readonly services: ServiceTable;
+  readonly red: RedStore;
+  readonly edges: EdgeStore;
+  readonly pool: HistogramPool;
+  readonly #requests: RequestSpans;
+  readonly #readerOfSender: (SpanReader | null | undefined)[] = [];
+  readonly peerCalls = new PeerCalls();
+  readonly #takerOfSender: ReturnType<PeerCalls['takerOf']>[] = [];
+  readonly #options: TraceOptions;
+  readonly #ring: SpanRing;
+  readonly #maxSpans: number;
+  readonly #addresses: PodAddresses;
+  readonly #cluster: ClusterAddresses;
+  readonly #peers: PeerTable;
+  readonly #calls: Calls;
+  readonly #pairing: Pairing;
+  readonly #settling: Settling;
+  readonly #selfTime = new SelfTime();
+  readonly #facts = {
+    ownHash: 0,
+    parentHash: 0,
+    flags: 0,
+    service: 0,
+    peer: 0,
+    series: 0,
+    arrival: 0,
+    bucket: 0,
+    account: 0,
+  };
+  /**
+   * Tells whether a row comes from senders with the same rights as the span that is being taken: nobody
+   * makes a span of another sender a repetition by being faster.
+   */
+  readonly #isSaidAlike = (sequence: number): boolean => {
+    const { services } = this;
+    const { saidBy } = services.get(this.#ring.word(sequence, WORD.service));
+    return saidBy === services.get(this.#facts.service).saidBy;
+  };
+  #serviceOfSender = new Uint32Array(16);
+  /** Number of the namespace that a sender's pod is in. */
+  #homeOfSender = new Uint32Array(16);
+  /** Sequence number of the oldest row that is not settled. */
+  #unsettled = 1;
+  #startMs: UnixMs = -1;
+  #nowMs: UnixMs = 0;
+  #sweptMs: UnixMs = 0;
+  /** Arrival of the newest row that was forgotten. */
+  #forgottenMs: UnixMs = 0;
+  #spans = 0;
+  #duplicates = 0;
+  #selfTimeUnknown = 0;
+
+  constructor(options: TraceOptions) {
+    const limits = options.limits ?? DEFAULT_TRACE_LIMITS;
+    this.#options = options;
+    this.#maxSpans = limits.maxSpans;
+    this.#ring = new SpanRing(limits.maxSpans, options.seed ?? 0);
+    this.pool = new HistogramPool(limits.maxHistograms);
+    this.nodes = new NodeTable(limits.maxNodes);
+    this.services = new ServiceTable(limits.maxServices, this.nodes);
+    this.red = new RedStore(limits, this.services, this.pool);
+    this.edges = new EdgeStore(limits.maxEdges, this.pool);
+    this.#addresses = new PodAddresses(this.nodes);
+    this.#cluster = new ClusterAddresses(this.nodes, this.#addresses);
+    const { nodes, services, edges } = this;
+    this.#peers = new PeerTable(limits.maxPeers, { nodes, services, cluster: this.#cluster });
+    const ring = this.#ring;
+    const calls = new Calls(ring, services, edges);
+    this.#requests = new RequestSpans(ring, this.red, services, options.requests);
+    const pairing = new Pairing(ring, calls, (child, parent) => {
+      this.#requests.meet(child, parent);
+      if (options.callListener?.isActive)
+        this.#requests.reportCall(child, parent, options.callListener);
+    });
+    this.#calls = calls;
+    this.#pairing = pairing;
+    this.#settling = new Settling({ ring, nodes, peers: this.#peers, calls, pairing });
+  }
+
+  /** Spans counted so far. */
+  get accepted(): number {
+    return this.#spans;
+  }
+
+  /** Spans so far that could not wait for their counterpart. */
+  get early(): number {
+    return this.#calls.counters.early;
+  }
+
+  /** Applies changes of pods and Services: their addresses tell who calls whom where spans do not. */
+  applyObjects(deltas: readonly ObjectDelta[], services: readonly ServiceDelta[] = []): void {
+    this.#addresses.apply(deltas);
+    this.#cluster.apply(services);
+  }
+
+  /** Counts the spans of a batch; cannot fail. @returns how many were new */
+  apply(spans: SpanRows, nowMs: UnixMs): number {
+    this.#begin(nowMs);
+    const before = this.#spans;
+    this.#ring.load(spans);
+    this.red.begin(spans, this.#nowMs);
+    this.#peers.begin(spans);
+    this.#readSenders(spans, nowMs);
+    const links = new LinkCursor(spans);
+    for (let row = 0; row < spans.rows; row += 1) {
+      if (row % BLOCK === 0) this.#ring.prepare(row, Math.min(BLOCK, spans.rows - row));
+      if (spans.isUsable[row] === 0) continue;
+      const sequence = this.#take(spans, row);
+      if (sequence < 0) continue;
+      this.#options.onSpan?.(spans, row, this.#facts.peer);
+      if (spans.links > 0 && takesMessages(spans, row)) {
+        const count = links.seek(row);
+        if (count > 0) this.#pairing.arriveLinks(spans, links.first, count, sequence);
+      }
+      this.#makeRoom();
+    }
+    this.#requests.end();
+    this.#settle();
+    return this.#spans - before;
+  }
+
+  /** Settles what has waited long enough and forgets what is idle; to be called about once a second. */
+  expire(nowMs: UnixMs): void {
+    this.#begin(nowMs);
+    this.#settle();
+    if (this.#nowMs - this.#sweptMs < SWEEP_MS) return;
+    this.#sweptMs = this.#nowMs;
+    this.peerCalls.expire(this.#nowMs);
+    this.red.expire(this.#nowMs - SERIES_IDLE_MS);
+    this.edges.expire(this.#nowMs - EDGE_IDLE_MS);
+    this.#peers.expire(this.#nowMs - SERIES_IDLE_MS);
+    this.services.expire(this.#nowMs - SERIES_IDLE_MS);
+    const used = new Set(this.services.nodes());
+    for (const [, { client, server }] of this.edges.all()) used.add(client).add(server);
+    this.nodes.retain(used);
+    this.#addresses.retain(used);
+  }
+
+  /** Names the only service whose spans come from a pod; `null`: none, several, or one without a node. */
+  serviceOfPod(podUid: string): Omit<ServiceId, 'version'> | null {
+    const node = this.#addresses.speakerOf(podUid);
+    // The overflow node is many services, and has the name of none.
+    if (node < 0 || node === OVERFLOW_NODE) return null;
+    const { namespace, name, saidBy } = this.nodes.get(node);
+    return { namespace, name, ...(saidBy !== undefined && { saidBy }) };
+  }
+
+  /** Gives the node that a caller means by a peer; `null`: it does not say. */
+  nodeOfPeer(peer: number): GraphNode | null {
+    const node = this.#peers.calleeNode(peer);
+    return node < 0 ? null : this.nodes.get(node);
+  }
+
+  /**
+   * Gives the workload that runs a peer, also while it has no Ready pod, or no pod any more. It can be in another
+   * namespace than the caller. `null`: an outside host, localhost, or a Service with several workloads.
+   */
+  workloadOfPeer(peer: number): WorkloadRef | null {
+    return this.#peers.workload(peer);
+  }
+
+  /** Gives the only workload behind a Kubernetes Service; `null`: there is none, or several. */
+  workloadOfService(namespace: string, name: string): WorkloadRef | null {
+    return this.#cluster.workloadOfService(namespace, name);
+  }
+
+  /** Gives the uids of the workloads that were lately called as databases, caches or brokers. */
+  backends(): ReadonlySet<string> {
+    return this.#peers.backends();
+  }
+
+  /** Returns the running totals. */
+  counters(): TraceCounters {
+    return {
+      spans: this.#spans,
+      duplicates: this.#duplicates,
+      pairing: { ...this.#calls.counters },
+      selfTimeUnknown: this.#selfTimeUnknown,
+      overflow: {
+        operations: this.red.overflows,
+        services: this.services.overflows,
+        nodes: this.nodes.overflows,
+        edges: this.edges.overflows,
+        peers: this.#peers.overflows,
+      },
+      expired: { series: this.red.expired, edges: this.edges.expired },
+      outsideBuckets: this.red.outside,
+      histogramsRecycled: this.pool.recycled,
+      held: {
+        spans: this.#ring.size,
+        series: this.red.size,
+        services: this.services.size,
+        nodes: this.nodes.size,
+        edges: this.edges.size,
+        addresses: this.#addresses.size,
+      },
+    };
+  }
+
+  #begin(nowMs: UnixMs): void {
+    if (this.#startMs < 0) this.#startMs = nowMs;
+    // A clock that is set back must not make anything wait longer.
+    this.#nowMs = Math.max(this.#nowMs, nowMs);
+    this.#calls.begin(this.#nowMs);
+    this.nodes.age(this.#nowMs);
+  }
+
+  #readSenders(spans: SpanRows, nowMs: UnixMs): void {
+    const { senders } = spans;
+    if (senders.length > this.#serviceOfSender.length) {
+      this.#serviceOfSender = new Uint32Array(2 * senders.length);
+      this.#homeOfSender = new Uint32Array(2 * senders.length);
+    }
+    const known = this.services.size;
+    const podUids = senders.map(({ claim }) => this.#options.podUid(claim));
+    this.#requests.begin(spans, podUids, nowMs);
+    for (let index = 0; index < senders.length; index += 1) {
+      const sender = senders[index]!;
+      const podUid = podUids[index] ?? null;
+      const named = sender.service.name === '' ? this.#addresses.serviceOf(podUid) : null;
+      const speaker = named === null ? sender : { ...sender, service: named };
+      const home = this.#addresses.namespaceOf(podUid);
+      const service = this.services.id(speaker, home, this.#nowMs);
+      this.#serviceOfSender[index] = service;
+      this.#readerOfSender[index] =
+        podUid === null ? null : this.#options.readerOf?.(podUid, nowMs);
+      this.#takerOfSender[index] = this.peerCalls.takerOf(podUid);
+      this.#homeOfSender[index] = this.#peers.namespaceId(home);
+      if (podUid !== null && service !== 0) {
+        this.#addresses.speaks(podUid, this.services.nodeOf(service));
+      }
+    }
+    if (this.services.size !== known) this.#peers.servicesChanged();
+  }
+
+  /** Counts one span. @returns its sequence number; -1: it was counted before */
+  #take(spans: SpanRows, row: number): number {
+    const ring = this.#ring;
+    const facts = this.#facts;
+    facts.ownHash = ring.ownHashOf(row);
+    const sender = spans.sender[row]!;
+    facts.service = this.#serviceOfSender[sender]!;
+    const kind = spans.kind[row]!;
+    facts.flags = kind | flagsOf(spans, row);
+    if (ring.findSame(facts.ownHash, row, kind, this.#isSaidAlike) >= 0) {
+      this.#duplicates += 1;
+      return -1;
+    }
+    facts.parentHash = ring.parentHashOf(row);
+    facts.series = this.red.seriesOf(row, facts.service);
+    const bucket = endBucket(endMs(spans, row), this.#nowMs);
+    this.red.record(row, facts.series, bucket);
+    this.#readerOfSender[sender]?.(spans, row);
+    facts.flags |= this.#requests.flagsOf(spans, row, facts.service);
+    facts.account = this.#requests.accountId(sender);
+    this.#takerOfSender[sender]?.(spans, row);
+    facts.bucket = bucket + 1;
+    facts.peer = this.#peers.peerOf(spans, row, this.#homeOfSender[sender]!, this.#nowMs);
+    facts.arrival = (this.#nowMs - this.#startMs) >>> 0;
+    const sequence = ring.push(row, facts);
+    this.#spans += 1;
+    this.#pairing.arrive(spans, row, sequence, facts);
+    this.#requests.count(spans, row, sequence);
+    return sequence;
+  }
+
+  /**
+   * Keeps the ring from running over. Nearly all of it can be spans that wait: those that were settled
+   * serve only the self time of their parents, which is not known anyway of a span that could not wait.
+   */
+  #makeRoom(): void {
+    const ring = this.#ring;
+    while ((ring.next - this.#unsettled) >>> 0 > this.#maxSpans * WAITING_SHARE)
+      this.#settleOne(true);
+    while (ring.size > this.#maxSpans - ROOM) this.#forgetOldest();
+  }
+
+  /** Settles what has waited long enough, and forgets what is old. */
+  #settle(): void {
+    const ring = this.#ring;
+    while (ring.isHeld(this.#unsettled) && this.#ageMs(this.#unsettled) >= PAIRING_MS) {
+      this.#settleOne(false);
+    }
+    while (ring.size > 0 && this.#ageMs(ring.oldest) >= DEDUPE_MS) this.#forgetOldest();
+  }
+
+  #forgetOldest(): void {
+    const { oldest } = this.#ring;
+    if (oldest === this.#unsettled) this.#settleOne(true);
+    this.#forgottenMs = this.#nowMs - this.#ageMs(oldest);
+    this.#ring.dropOldest();
+  }
+
+  #settleOne(isEarly: boolean): void {
+    const sequence = this.#unsettled;
+    this.#settling.settle(sequence, isEarly);
+    this.#countSelfTime(sequence, isEarly);
+    this.#unsettled = (sequence + 1) >>> 0;
+  }
+
+  #ageMs(sequence: number): number {
+    return (this.#nowMs - this.#startMs - this.#ring.word(sequence, WORD.arrival)) >>> 0;
+  }
+
+  /** Self time of a span that does not itself wait for another service. */
+  #countSelfTime(sequence: number, isEarly: boolean): void {
+    const ring = this.#ring;
+    const flags = ring.word(sequence, WORD.flags);
+    const kind = flags & FLAG.kind;
+    if ((flags & FLAG.isLink) !== 0) return;
+    if (kind === SPAN_KIND.client || kind === SPAN_KIND.producer) return;
+    // Children that ended while it ran may have come, and been forgotten, before it came.
+    if (isEarly || ring.startMs(sequence) <= this.#forgottenMs) {
+      this.#selfTimeUnknown += 1;
+      return;
+    }
+    this.#selfTime.begin(ring.durationNs(sequence));
+    for (let child = ring.firstChild(ring.ownHash(sequence)); ring.isHeld(child); ) {
+      if (child !== sequence && ring.isChild(child, sequence) && !ring.has(child, FLAG.isLink)) {
+        this.#selfTime.add(ring.startAfterNs(child, sequence), ring.durationNs(child));
+      }
+      child = ring.word(child, WORD.nextChild);
+    }
+    const selfNs = this.#selfTime.selfNs();
+    if (selfNs < 0) {
+      this.#selfTimeUnknown += 1;
+      return;
+    }
+    const bucket = ring.word(sequence, WORD.bucket) - 1;
+    this.red.addSelfTime(ring.word(sequence, WORD.series), bucket, selfNs, ring.weight(sequence));
+  }
+}
+
+/** True for a client span that takes messages, as the newer conventions have it. */
+const isReceiver = ({ kind, peerKind }: SpanRows, row: number): boolean =>
+  peerKind[row] === PEER_KIND.source && kind[row] === SPAN_KIND.client;
+
+const takesMessages = (spans: SpanRows, row: number): boolean =>
+  spans.kind[row] === SPAN_KIND.consumer || isReceiver(spans, row);
+
+const flagsOf = (spans: SpanRows, row: number): number => {
+  const said = spans.flags[row]!;
+  let flags = 0;
+  if (spans.status[row] === SPAN_STATUS.error) flags |= FLAG.error;
+  if (spans.peerKind[row] === PEER_KIND.database) flags |= FLAG.database;
+  else if (isReceiver(spans, row)) flags |= FLAG.receives;
+  if ((said & REMOTE_KNOWN) !== 0) flags |= said & REMOTE ? FLAG.remoteParent : FLAG.localParent;
+  return flags;
+};

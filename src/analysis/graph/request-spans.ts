@@ -1,0 +1,263 @@
+// SPDX-License-Identifier: Apache-2.0
+/**
+ * Hands server and consumer spans to the ledger so that each request counts once. A proxy in the pod and the program
+ * behind it both send a span, in any order and in different batches: the first one counts, and the second can only add
+ * that the request failed. So can the caller's span: Node.js records a request that its caller gave up on as 200.
+ * The totals by span name are corrected in the same way, also for senders that are no pods.
+ */
+import type { UnixMs } from '../../domain/clock.ts';
+import type { ContainerRef } from '../../domain/entity.ts';
+import { SPAN_KIND, SPAN_TRAIT, type SpanRows } from '../../domain/telemetry.ts';
+import { endMs, isCallee } from '../core/span-kinds.ts';
+import { type Account, familyOf, isFailure } from '../requests/account.ts';
+import {
+  GAVE_UP_MS,
+  kindOfSpan,
+  learnRoute,
+  NO_POD,
+  type RequestKind,
+} from '../requests/definition.ts';
+import type { RequestLedger } from '../requests/ledger.ts';
+import type { Counts } from '../requests/request-counts.ts';
+import { Routes } from '../requests/routes.ts';
+import { LEFT_OUT, type RedStore } from './red-store.ts';
+import type { ServiceEntry, ServiceTable } from './service-table.ts';
+import { FLAG } from './span-flags.ts';
+import { type SpanRing, WORD } from './span-ring.ts';
+
+/** Spans between two of one request, such as the proxy's client span. */
+const MAX_BETWEEN = 4;
+const OF_REQUEST = FLAG.request | FLAG.requestBelow;
+
+/** Learns of calls between pods while it is active. */
+export interface CallListener {
+  readonly isActive: boolean;
+  /** @param gapMs from the start of the client span to that of the server span */
+  noteCall(caller: ContainerRef, callee: ContainerRef, gapMs: number): void;
+}
+
+export class RequestSpans {
+  readonly #ring: SpanRing;
+  readonly #red: RedStore;
+  readonly #ledger: RequestLedger | undefined;
+  readonly #services: ServiceTable;
+  /** Of the services whose spans come from no pod. */
+  readonly #routes = new WeakMap<ServiceEntry, Routes>();
+  #accounts: readonly (Account | null)[] = [];
+  #nowMs: UnixMs = 0;
+  /** Of the span that is arriving: what it is, and the counted spans of its request that it has met. */
+  #kind: RequestKind = 'none';
+  #below = false;
+  #above = -1;
+  #hasFailedBefore = false;
+  /** How many of those are of the same service, and whether one of these has failed. */
+  #own = 0;
+  #hasOwnFailed = false;
+
+  constructor(
+    ring: SpanRing,
+    red: RedStore,
+    services: ServiceTable,
+    ledger: RequestLedger | undefined,
+  ) {
+    this.#red = red;
+    this.#services = services;
+    this.#ring = ring;
+    this.#ledger = ledger;
+  }
+
+  /** Begins a batch. @param podUids of its senders */
+  begin(spans: SpanRows, podUids: readonly (string | null)[], nowMs: UnixMs): void {
+    this.#nowMs = nowMs;
+    this.#accounts = podUids.map((uid) => this.#ledger?.open(uid) ?? null);
+    const newest = new Float64Array(podUids.length);
+    for (let row = 0; row < spans.rows; row += 1) {
+      if (spans.isUsable[row] === 0 || !isCallee(spans.kind[row]!)) continue;
+      const sender = spans.sender[row]!;
+      newest[sender] = Math.max(newest[sender]!, endMs(spans, row));
+    }
+    const ofPods = new Map<Account | null, UnixMs>();
+    for (const [sender, account] of this.#accounts.entries()) {
+      ofPods.set(account, Math.max(ofPods.get(account) ?? 0, newest[sender]!));
+    }
+    for (const [account, newestMs] of ofPods) account?.begin(Math.round(newestMs), nowMs);
+  }
+
+  /** Ends a batch. */
+  end(): void {
+    for (const account of this.#accounts) account?.end();
+  }
+
+  /** The id of a sender's account; 0: it is no pod. */
+  accountId(sender: number): number {
+    return this.#accounts[sender]?.id ?? 0;
+  }
+
+  /** Begins a span that is new, and returns the flags for its row in the ring. */
+  flagsOf(spans: SpanRows, row: number, service: number): number {
+    const account = this.#accounts[spans.sender[row]!];
+    this.#kind = 'none';
+    this.#below = false;
+    this.#above = -1;
+    this.#hasFailedBefore = false;
+    this.#own = 0;
+    this.#hasOwnFailed = false;
+    if (!account || !isCallee(spans.kind[row]!)) {
+      if (isCallee(spans.kind[row]!)) this.#kind = this.#kindWithoutPod(spans, row, service);
+      return (spans.traits[row]! & SPAN_TRAIT.unanswered) === 0 ? 0 : FLAG.unanswered;
+    }
+    const kind = account.learn(spans, row);
+    this.#kind = kind;
+    if (kind !== 'work' && kind !== 'stream') return 0;
+    const failure = isFailure(spans, row, kind) ? FLAG.requestFailed : 0;
+    return FLAG.request | failure | (kind === 'stream' ? FLAG.stream : 0);
+  }
+
+  /** A child and its parent are both in the ring; one of them is the span that is arriving. */
+  readonly meet = (child: number, parent: number): void => {
+    const ring = this.#ring;
+    if (!ring.has(child, OF_REQUEST)) return;
+    if (ring.has(parent, FLAG.unanswered)) this.#giveUp(child, parent);
+    let [below, above] = [child, parent];
+    for (let between = 0; between <= MAX_BETWEEN && this.#mayJoin(below, above); between += 1) {
+      const failure = ring.word(below, WORD.flags) & FLAG.requestFailed;
+      const isOwn =
+        ring.has(below, FLAG.request | FLAG.ownRequestBelow) &&
+        ring.word(below, WORD.service) === ring.word(above, WORD.service);
+      if (ring.has(above, FLAG.request)) {
+        this.#join(below, above, isOwn);
+        return;
+      }
+      ring.mark(above, FLAG.requestBelow | failure | (isOwn ? FLAG.ownRequestBelow : 0));
+      if (!ring.has(above, FLAG.linked)) return;
+      [below, above] = [above, ring.word(above, WORD.parent)];
+    }
+  };
+
+  /** Reports a client span and its server span, if both are of pods. */
+  reportCall(child: number, parent: number, listener: CallListener): void {
+    const ring = this.#ring;
+    if ((ring.word(child, WORD.flags) & (FLAG.kind | FLAG.isLink)) !== SPAN_KIND.server) return;
+    if ((ring.word(parent, WORD.flags) & FLAG.kind) !== SPAN_KIND.client) return;
+    const caller = this.#accountOf(parent)?.facts.ref;
+    const callee = this.#accountOf(child)?.facts.ref;
+    if (caller && callee) listener.noteCall(caller, callee, ring.startAfterNs(child, parent) / 1e6);
+  }
+
+  /** Ends the span that is arriving, after it has met its parent and its children. */
+  count(spans: SpanRows, row: number, sequence: number): void {
+    const kind = this.#kind;
+    const above = this.#above;
+    const isRequest = kind === 'work' || kind === 'stream';
+    if (isCallee(spans.kind[row]!)) this.#countByName(spans, row, sequence);
+    const isNews = isRequest && isFailure(spans, row, kind) && !this.#hasFailedBefore;
+    // It joins two spans that were both counted.
+    if (above >= 0 && (this.#below || !isRequest)) {
+      if (this.#own > Number(isRequest)) this.#leaveOut(above, LEFT_OUT.repeated, false);
+      this.#amend(above, { requests: -this.#ring.weight(above), samples: -1 });
+      if (isNews) this.#amend(sequence, { errors: spans.weight[row]! });
+    } else if (isRequest && (above >= 0 || this.#below)) {
+      if (isNews) this.#amend(sequence, { errors: spans.weight[row]! });
+    } else if (kind !== 'none') this.#accounts[spans.sender[row]!]?.enter(spans, row, kind);
+  }
+
+  #kindWithoutPod(spans: SpanRows, row: number, service: number): RequestKind {
+    if (spans.kind[row] !== SPAN_KIND.server) return kindOfSpan(spans, row, NO_POD, null);
+    const entry = this.#services.get(service);
+    let routes = this.#routes.get(entry);
+    if (routes === undefined) {
+      routes = new Routes();
+      this.#routes.set(entry, routes);
+    }
+    const route = routes.ofSpan(spans, row);
+    return learnRoute(spans, row, kindOfSpan(spans, row, NO_POD, route), route);
+  }
+
+  /** A proxy and its program are two services, and each has served the request. */
+  #countByName(spans: SpanRows, row: number, sequence: number): void {
+    const kind = this.#kind;
+    const isFlagged = this.#ring.has(sequence, FLAG.error);
+    if (kind !== 'work' && kind !== 'stream') {
+      this.#leaveOut(sequence, kind === 'none' ? LEFT_OUT.repeated : LEFT_OUT.noRequest, isFlagged);
+      return;
+    }
+    const isError = isFailure(spans, row, kind);
+    if (isError && !isFlagged) this.#failOperation(sequence);
+    if (this.#own > 0) this.#leaveOut(sequence, LEFT_OUT.repeated, isError && this.#hasOwnFailed);
+    else if (kind === 'stream') this.#leaveOut(sequence, LEFT_OUT.stream, false);
+  }
+
+  #leaveOut(sequence: number, reason: number, isError: boolean): void {
+    const ring = this.#ring;
+    const span = {
+      reason,
+      isError,
+      durationNs: ring.durationNs(sequence),
+      weight: ring.weight(sequence),
+    };
+    this.#red.leaveOut(
+      ring.word(sequence, WORD.series),
+      ring.word(sequence, WORD.bucket) - 1,
+      span,
+    );
+  }
+
+  /** A pod that calls itself or sends itself a message makes a new request; a proxy has a service name of its own. */
+  #mayJoin(below: number, above: number): boolean {
+    const ring = this.#ring;
+    if (!ring.isHeld(above) || ring.word(below, WORD.account) !== ring.word(above, WORD.account))
+      return false;
+    const kind = ring.word(above, WORD.flags) & FLAG.kind;
+    if (kind !== SPAN_KIND.client) return kind !== SPAN_KIND.producer;
+    return ring.word(below, WORD.service) !== ring.word(above, WORD.service);
+  }
+
+  #join(below: number, above: number, isOwn: boolean): void {
+    const ring = this.#ring;
+    const isAboveNew = (above + 1) >>> 0 === ring.next;
+    if (isAboveNew) this.#below = true;
+    else this.#above = above;
+    const hasFailed = ring.has(isAboveNew ? below : above, FLAG.requestFailed);
+    this.#hasFailedBefore ||= hasFailed;
+    if (isOwn) this.#own += 1;
+    this.#hasOwnFailed ||= isOwn && hasFailed;
+    const failure =
+      (ring.word(below, WORD.flags) | ring.word(above, WORD.flags)) & FLAG.requestFailed;
+    ring.mark(below, failure);
+    ring.mark(above, failure);
+  }
+
+  /** The server was still at work when its caller left. A caller in another namespace cannot fail a tenant's requests. */
+  #giveUp(request: number, call: number): void {
+    const ring = this.#ring;
+    const flags =
+      ring.word(request, WORD.flags) & (FLAG.request | FLAG.requestFailed | FLAG.stream);
+    const leastNs = Math.max(1e6 * GAVE_UP_MS, ring.durationNs(call) / 2);
+    if (flags !== FLAG.request || ring.durationNs(request) < leastNs) return;
+    const [callee, caller] = [request, call].map(
+      (each) => this.#accountOf(each)?.facts.ref.pod.namespace,
+    );
+    if (callee !== caller) return;
+    ring.mark(request, FLAG.requestFailed);
+    this.#amend(request, { errors: ring.weight(request) });
+    this.#failOperation(request);
+  }
+
+  /** The totals by span name have the same errors as the ledger. */
+  #failOperation(request: number): void {
+    const ring = this.#ring;
+    const bucket = ring.word(request, WORD.bucket) - 1;
+    this.#red.addError(ring.word(request, WORD.series), bucket, ring.weight(request));
+  }
+
+  #amend(request: number, by: Partial<Counts>): void {
+    const ring = this.#ring;
+    const family = familyOf(ring.word(request, WORD.flags) & FLAG.kind);
+    const stampMs = Math.round(ring.startMs(request) + ring.durationNs(request) / 1e6);
+    this.#accountOf(request)?.amend(family, stampMs, by, this.#nowMs);
+  }
+
+  #accountOf(sequence: number): Account | undefined {
+    return this.#ledger?.withId(this.#ring.word(sequence, WORD.account));
+  }
+}

@@ -1,0 +1,278 @@
+// SPDX-License-Identifier: Apache-2.0
+import type { Distribution } from '../../domain/metrics.ts';
+import type { DurationQuantiles } from '../../domain/service-graph.ts';
+import { masses } from './distribution.ts';
+import { Histogram } from './histogram.ts';
+import { bucketOf, lowerBoundNs } from './log-linear.ts';
+import type { Mass } from './percentile.ts';
+
+const NS_PER_MS = 1e6;
+const NS_PER_SECOND = 1e9;
+/** A range of durations is one number: the bucket of its upper end, then that of its lower end. */
+const RANGE = 256;
+
+/** One request or statement, as its span tells it. */
+export interface Call {
+  readonly durationNs: number;
+  /** Calls that it stands for. */
+  readonly weight: number;
+  readonly isError: boolean;
+  /** It was held open on purpose, so its duration does not count. */
+  readonly isStream?: boolean;
+  traceId(): string;
+}
+
+/** The counts of a tally, as plain data. */
+export interface SavedTally extends Pick<Tally, 'samples' | 'calls' | 'errors' | 'tellsErrors'> {
+  readonly durations: readonly (readonly [range: number, count: number])[];
+  /** Only of durations from histograms. */
+  readonly meanMs?: number | undefined;
+}
+
+/**
+ * Calls, added up. A histogram shows only between which bounds a duration lies. For tests, {@link quantileMs} takes the
+ * upper one and {@link shareAbove} the lower one, so that coarse buckets never make anything look slower than it was
+ * before. What is shown to people comes from {@link estimateMs} and {@link durations}.
+ */
+export class Tally {
+  /** Calls that were seen: what certainty comes from. */
+  samples = 0;
+  /** Calls that they stand for, and the failed ones of those. */
+  calls = 0;
+  errors = 0;
+  /** False: nothing in it could have told of a failure. */
+  tellsErrors = false;
+  failedTrace: string | null = null;
+  slowestTrace: string | null = null;
+  #slowestNs = -1;
+  #timed = 0;
+  /** Calls whose durations are in the sum. */
+  #summed = 0;
+  #sumMs = 0;
+  /** Ranges of durations in ascending order, and the calls in each. The ledger holds many, so this is no Map. */
+  readonly #ranges: number[] = [];
+  readonly #counts: number[] = [];
+  /** All durations with the exact bounds of their buckets; `null`: all are from spans. */
+  #histogram: Histogram | null = null;
+
+  /** Adds some tallies up in a new one. */
+  static of(tallies: Iterable<Tally>): Tally {
+    const sum = new Tally();
+    for (const each of tallies) sum.merge(each);
+    return sum;
+  }
+
+  /** Has no traces. Of histograms it has the mean, and no percentiles to show. */
+  static from({ durations, meanMs, ...counts }: SavedTally): Tally {
+    const tally = new Tally();
+    const [count, sum] = [counts.calls, (counts.calls * (meanMs ?? 0)) / 1_000];
+    if (meanMs !== undefined)
+      tally.addMeasured({ count, sum, min: null, max: null, buckets: null }, null);
+    for (const [range, count] of durations) tally.#time(range, count);
+    return Object.assign(tally, counts);
+  }
+
+  save(): SavedTally {
+    const { samples, calls, errors, tellsErrors } = this;
+    const durations = this.#ranges.map((range, at) => [range, this.#counts[at] ?? 0] as const);
+    const meanMs = this.isMeasured ? this.meanMs : null;
+    return { samples, calls, errors, tellsErrors, durations, ...(meanMs !== null && { meanMs }) };
+  }
+
+  get errorShare(): number {
+    return this.calls > 0 ? Math.min(1, this.errors / this.calls) : 0;
+  }
+
+  /** False: no duration is known, except perhaps their mean. */
+  get isTimed(): boolean {
+    return this.#timed > 0;
+  }
+
+  /** Some durations come from a histogram. */
+  get isMeasured(): boolean {
+    return this.#histogram !== null;
+  }
+
+  /** Its histograms have no buckets, or too wide ones for a median. */
+  get isCoarse(): boolean {
+    return this.isMeasured && this.estimateMs(0.5) === null;
+  }
+
+  get sumMs(): number {
+    return this.#sumMs;
+  }
+
+  /** `null`: no duration is known. */
+  get meanMs(): number | null {
+    return this.#summed > 0 ? this.#sumMs / this.#summed : null;
+  }
+
+  /** Adds only a duration. */
+  addDuration(durationNs: number, weight: number): void {
+    const range = bucketOf(durationNs) * (RANGE + 1);
+    this.#time(range, weight);
+    this.#histogram?.addMasses([massOf(range, weight)], (weight * durationNs) / NS_PER_SECOND);
+    this.#summed += weight;
+    this.#sumMs += (weight * Math.max(0, durationNs)) / NS_PER_MS;
+  }
+
+  add(call: Call): void {
+    const { durationNs, weight, isError } = call;
+    this.samples += 1;
+    this.calls += weight;
+    this.tellsErrors = true;
+    if (isError) {
+      this.errors += weight;
+      this.failedTrace ??= call.traceId();
+    }
+    if (call.isStream === true) return;
+    this.addDuration(durationNs, weight);
+    if (durationNs <= this.#slowestNs) return;
+    this.#slowestNs = durationNs;
+    this.slowestTrace = call.traceId();
+  }
+
+  /** Adds calls whose durations do not count. @param isError `null`: their series does not say */
+  addCounted(count: number, isError: boolean | null): void {
+    this.samples += count;
+    this.calls += count;
+    this.tellsErrors ||= isError !== null;
+    if (isError === true) this.errors += count;
+  }
+
+  /** Adds calls with their durations in seconds. */
+  addMeasured(distribution: Distribution, isError: boolean | null): void {
+    if (distribution.count === 0) return;
+    this.addCounted(distribution.count, isError);
+    this.#histogram ??= this.#ofSpans();
+    this.#histogram.add(distribution);
+    if (distribution.sum !== null) {
+      this.#summed += distribution.count;
+      this.#sumMs += 1_000 * distribution.sum;
+    }
+    for (const { low, high, count } of closedMasses(distribution)) {
+      this.#time(bucketOf(high * NS_PER_SECOND) * RANGE + bucketOf(low * NS_PER_SECOND), count);
+    }
+  }
+
+  merge(other: Tally): void {
+    this.samples += other.samples;
+    this.calls += other.calls;
+    this.errors += other.errors;
+    this.tellsErrors ||= other.tellsErrors;
+    this.failedTrace = other.failedTrace ?? this.failedTrace;
+    if (other.#histogram !== null) this.#histogram ??= this.#ofSpans();
+    this.#histogram?.merge(other.#histogram ?? other.#ofSpans());
+    this.#summed += other.#summed;
+    this.#sumMs += other.#sumMs;
+    for (const [at, range] of other.#ranges.entries()) this.#time(range, other.#counts[at] ?? 0);
+    if (other.#slowestNs <= this.#slowestNs) return;
+    this.#slowestNs = other.#slowestNs;
+    this.slowestTrace = other.slowestTrace;
+  }
+
+  /** The time within which a share of the calls had ended for sure; 0 without durations. */
+  quantileMs(share: number): number {
+    let left = share * this.#timed;
+    for (const [at, range] of this.#ranges.entries()) {
+      left -= this.#counts[at] ?? 0;
+      if (left <= 0) return lowerBoundNs(Math.floor(range / RANGE) + 1) / NS_PER_MS;
+    }
+    return 0;
+  }
+
+  /** A percentile; `null`: there are no durations, or their buckets are too wide. */
+  estimateMs(share: number): number | null {
+    if (this.#histogram !== null) {
+      const seconds = this.#histogram.percentile(share)?.value ?? null;
+      return seconds === null ? null : 1_000 * seconds;
+    }
+    let left = share * this.#timed;
+    for (const [at, range] of this.#ranges.entries()) {
+      left -= this.#counts[at] ?? 0;
+      if (left <= 0) return middleMs(range);
+    }
+    return null;
+  }
+
+  durations(): DurationQuantiles {
+    if (this.#histogram !== null) return this.#histogram.durations();
+    const [p50 = null, p95 = null, p99 = null] = [0.5, 0.95, 0.99].map((share) =>
+      this.estimateMs(share),
+    );
+    return { p50, p95, p99, ...(this.meanMs !== null && { mean: this.meanMs }) };
+  }
+
+  /** The share of the calls that took longer, to within an eighth of that time. */
+  shareAbove(boundMs: number): number {
+    const bound = bucketOf(boundMs * NS_PER_MS);
+    let above = 0;
+    for (const [at, range] of this.#ranges.entries()) {
+      if (range % RANGE >= bound) above += this.#counts[at] ?? 0;
+    }
+    return above > 0 ? above / this.#timed : 0;
+  }
+
+  /** The durations without those that {@link shareAbove} counts. If there are any, the mean is estimated. */
+  below(boundMs: number): Tally {
+    if (this.shareAbove(boundMs) === 0) return this;
+    const [bound, rest] = [bucketOf(boundMs * NS_PER_MS), new Tally()];
+    for (const [at, range] of this.#ranges.entries()) {
+      const count = this.#counts[at] ?? 0;
+      if (range % RANGE >= bound) continue;
+      rest.#time(range, count);
+      rest.#summed += count;
+      rest.#sumMs += count * middleMs(range);
+    }
+    return rest;
+  }
+
+  #ofSpans(): Histogram {
+    const histogram = new Histogram();
+    const all = this.#ranges.map((range, at) => massOf(range, this.#counts[at] ?? 0));
+    histogram.addMasses(all, this.#summed > 0 ? this.#sumMs / 1_000 : null);
+    return histogram;
+  }
+
+  #time(range: number, count: number): void {
+    const ranges = this.#ranges;
+    let at = 0;
+    let end = ranges.length;
+    while (at < end) {
+      const middle = (at + end) >> 1;
+      if ((ranges[middle] ?? 0) < range) at = middle + 1;
+      else end = middle;
+    }
+    this.#timed += count;
+    if (ranges[at] === range) this.#counts[at] = (this.#counts[at] ?? 0) + count;
+    else {
+      ranges.splice(at, 0, range);
+      this.#counts.splice(at, 0, count);
+    }
+  }
+}
+
+const massOf = (range: number, count: number): Mass => ({
+  low: lowerBoundNs(range % RANGE) / NS_PER_SECOND,
+  high: lowerBoundNs(Math.floor(range / RANGE) + 1) / NS_PER_SECOND,
+  count,
+});
+
+const middleMs = (range: number): number => {
+  const { low, high } = massOf(range, 0);
+  return 500 * (low + high);
+};
+
+/** The last bucket of a histogram has no upper bound, but the sum says where its values lie on average. */
+const closedMasses = (distribution: Distribution): Mass[] => {
+  const all = masses(distribution);
+  const [last, { sum }] = [all.at(-1), distribution];
+  if (last?.high !== Number.POSITIVE_INFINITY || sum === null) return all;
+  const rest = all.slice(0, -1);
+  const meanBeside = (edge: 'low' | 'high'): number =>
+    Math.max(
+      last.low,
+      rest.reduce((left, each) => left - each.count * each[edge], sum) / last.count,
+    );
+  return [...rest, { low: meanBeside('high'), high: meanBeside('low'), count: last.count }];
+};

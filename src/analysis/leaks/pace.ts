@@ -1,0 +1,71 @@
+// SPDX-License-Identifier: Apache-2.0
+import type { UnixMs } from '../../domain/clock.ts';
+import type { Evidence } from '../../domain/evidence.ts';
+import { at } from '../../theory/series/element.ts';
+import type { BucketSeries } from '../core/gauge-view.ts';
+
+/** A pace rests on few samples, so as few of the resident set may contradict it. */
+export const PACE_POINTS = 4;
+
+/** How a life goes towards its limit, by a straight line through its newest figures. */
+export interface Pace {
+  readonly bytesPerMs: number;
+  readonly fromMs: UnixMs;
+  readonly floorBytes: number;
+  readonly points: number;
+  /** Until the limit at this pace. */
+  readonly leftMs: number;
+  /** Of growth in bursts; missing: the pace is even. */
+  readonly fastestBytesPerMs?: number;
+}
+
+/** Returns the figures from a moment on: times and bytes. */
+export const figuresSince = (
+  { startMs, stepMs, count, p30, length }: BucketSeries,
+  sinceMs: UnixMs,
+): { readonly x: Float64Array; readonly y: Float64Array } => {
+  const x: number[] = [];
+  const y: number[] = [];
+  for (let i = Math.max(0, Math.ceil((sinceMs - startMs) / stepMs)); i < length; i += 1) {
+    if (!(at(count, i) > 0)) continue;
+    x.push(startMs + i * stepMs);
+    y.push(at(p30, i));
+  }
+  return { x: Float64Array.from(x), y: Float64Array.from(y) };
+};
+
+/** The pace of the next minutes is known no better than this. */
+const SPREAD = 1.25;
+
+/** Turns a pace into evidence to act on, by what is known of the container already. */
+export const evidenceOfPace = (
+  known: Evidence,
+  { bytesPerMs, fromMs, floorBytes, points, leftMs, fastestBytesPerMs = 0 }: Pace,
+  about: { readonly summary: string; readonly horizonMs: number; readonly nowMs: UnixMs },
+): Evidence => {
+  const { summary, horizonMs, nowMs } = about;
+  const perSecond = bytesPerMs * 1_000;
+  const faster = Math.max(SPREAD, fastestBytesPerMs / bytesPerMs);
+  const limitBytes = known.measures['limitBytes'] ?? Number.NaN;
+  return {
+    ...known,
+    classification: 'leak',
+    firing: true,
+    window: { fromMs, toMs: nowMs },
+    summary: `${known.subject.container}: ${summary}`,
+    measures: {
+      ...known.measures,
+      slopeBytesPerSecond: perSecond,
+      slopeLowBytesPerSecond: perSecond / SPREAD,
+      slopeHighBytesPerSecond: perSecond * faster,
+      floorBytes,
+      headroomBytes: limitBytes - floorBytes,
+      ttoMedianTimeToOomMs: leftMs,
+      lower80TimeToOomMs: leftMs / faster,
+      upper80TimeToOomMs: leftMs * SPREAD,
+      trendAgeMs: nowMs - fromMs,
+      horizonMs,
+      points,
+    },
+  };
+};

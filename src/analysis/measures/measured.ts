@@ -1,0 +1,46 @@
+// SPDX-License-Identifier: Apache-2.0
+/** Answers what a metric, or a count of logs, says of some pods. */
+import type { AnalysisAnswer, AnalysisQuery } from '../../domain/analysis.ts';
+import { type Fact, known, unknown } from '../../domain/fact.ts';
+import type { Figures } from '../../domain/measured.ts';
+import { isLogCount, LOG_COUNTS } from '../../domain/metrics.ts';
+import type { CoverageBook } from '../coverage/coverage-store.ts';
+import { countLogs, measure, type Speaker } from '../metrics/measure.ts';
+import type { MetricView } from '../metrics/metric-view.ts';
+
+/** Pods that a query is about; and without the one that is left out, `null`: none is. */
+export interface Asked {
+  readonly speakers: readonly Speaker[];
+  readonly rest: readonly Speaker[] | null;
+}
+
+/** Measures all pods, and the rest. */
+export const measured = (
+  { metric: quantity, attributes, sinceMs: fromMs, untilMs: toMs }: AnalysisQuery<'measured'>,
+  { speakers, rest }: Asked,
+  metrics: MetricView,
+  coverage: CoverageBook,
+): Omit<AnalysisAnswer<'measured'>, 'kind'> => {
+  const window = { fromMs, toMs };
+  const figures = (asked: readonly Speaker[]): Fact<Figures> => {
+    if (!isLogCount(quantity)) return measure(metrics, asked, { quantity, attributes }, window);
+    // Programs say nothing for hours: while anything else comes from them, no log is no log.
+    const { signals } = LOG_COUNTS[quantity];
+    const podUids = asked.map(({ podUid }) => podUid);
+    const heardMs = coverage.heardTime(podUids, toMs)?.fromMs ?? toMs;
+    return coverage.isSending(podUids, signals, toMs)
+      ? known(
+          countLogs(metrics, asked, { quantity, attributes }, { ...window, heardMs }),
+          toMs,
+          'telemetry',
+        )
+      : unknown(`no ${signals.join(' or ')} are received`);
+  };
+  const all = figures(speakers);
+  if (rest?.length === 0 && all.kind === 'known') {
+    // Without its only pod there is nothing.
+    const none = Object.keys(all.value).map((name) => [name, 0]);
+    return { all, others: { ...all, value: Object.fromEntries(none) } };
+  }
+  return { all, others: rest === null ? null : figures(rest) };
+};

@@ -1,0 +1,103 @@
+// SPDX-License-Identifier: Apache-2.0
+import type { AnalysisAnswer, AnalysisQuery } from '../../domain/analysis.ts';
+import { type ObservedRate, rateOf, type ServedRequests } from '../../domain/measured.ts';
+import type { RequestTotals } from '../../domain/service-graph.ts';
+import type { CoverageBook, HeardTime } from '../coverage/coverage-store.ts';
+import type { TraceKnowledge } from '../graph/graph-store.ts';
+import { BUCKET_MS } from '../graph/time-buckets.ts';
+import type { Speaker } from '../metrics/measure.ts';
+import type { Window } from '../metrics/metric-view.ts';
+import type { Account } from '../requests/account.ts';
+import { observedRate } from '../requests/observed-rate.ts';
+import { servedBy } from '../requests/read-ledger.ts';
+import type { KnowledgeStore } from '../windows/window-store.ts';
+import type { Asked } from './measured.ts';
+import { sentBySpans, totalsOfRoute } from './totals-by-name.ts';
+
+const NO_REQUESTS: RequestTotals = {
+  requests: 0,
+  errors: 0,
+  duration: { p50: null, p95: null, p99: null },
+};
+
+/** Adds the accounts of the deleted pods of the same workloads. */
+const withDeleted = (accounts: readonly Account[]): readonly Account[] => [
+  ...accounts,
+  ...[...new Set(accounts.map(({ group }) => group))].flatMap((group) =>
+    [...group.accounts].filter(({ goneMs }) => goneMs !== null),
+  ),
+];
+
+/** The rate of spans that are counted by name, over the whole buckets in which their pods were heard. */
+const rateOfSpans = (
+  count: (window: Window) => RequestTotals | 'unknown' | null,
+  window: Window,
+  heard: HeardTime | null,
+): ObservedRate => {
+  const windowMs = window.toMs - window.fromMs;
+  if (heard === null) return rateOf(0, 0, windowMs);
+  const fromMs = Math.ceil(Math.max(window.fromMs, heard.fromMs) / BUCKET_MS) * BUCKET_MS;
+  const toMs = Math.floor(heard.untilMs / BUCKET_MS) * BUCKET_MS;
+  const counted = toMs > fromMs ? count({ fromMs, toMs: toMs - 1 }) : 'unknown';
+  if (counted === 'unknown') return rateOf(0, 0, windowMs);
+  return rateOf(counted?.requests ?? 0, toMs - fromMs, windowMs);
+};
+
+/** A route has a rate only if its workload has one. Metrics give it themselves. */
+const ofRoute = (
+  totals: RequestTotals | null,
+  workload: ObservedRate,
+  bySpans: () => ObservedRate,
+): ServedRequests => {
+  if (workload.perSecond === null) return { ...(totals ?? NO_REQUESTS), ...workload };
+  if (totals === null) return { ...NO_REQUESTS, ...workload, perSecond: 0 };
+  return { ...('perSecond' in totals ? workload : bySpans()), ...totals };
+};
+
+/** Answers what requests some pods have served or sent, all of them and without one. */
+export const served = (
+  query: AnalysisQuery<'served'>,
+  { speakers, rest }: Asked,
+  {
+    store,
+    traces,
+    coverage,
+  }: {
+    readonly store: KnowledgeStore;
+    readonly traces: TraceKnowledge;
+    readonly coverage: CoverageBook;
+  },
+): Omit<AnalysisAnswer<'served'>, 'kind'> => {
+  const { route, to, sinceMs: fromMs, untilMs: toMs } = query;
+  const podUids = speakers.map(({ podUid }) => podUid);
+  const window = { fromMs, toMs };
+  const heard = coverage.heardTime(podUids, toMs);
+  if (to !== undefined) {
+    const count = (within: Window) => sentBySpans(traces, speakers, within, to);
+    const sent = coverage.isSending(podUids, ['traces'], toMs) ? count(window) : null;
+    return {
+      all: sent && { ...sent, ...rateOfSpans(count, window, heard) },
+      others: null,
+    };
+  }
+  const read = (pods: readonly Speaker[]): ServedRequests | null => {
+    const isWhole = pods === speakers;
+    // That the workload is heard does not show that the rest of its pods are.
+    const mayBeIdle = isWhole && heard !== null;
+    const accounts = pods.flatMap(({ podUid }) => store.requests.find(podUid) ?? []);
+    const rate = observedRate(isWhole ? withDeleted(accounts) : accounts, window, heard);
+    const count = (within: Window) =>
+      route === undefined
+        ? servedBy(accounts, within)
+        : totalsOfRoute(store, traces, { pods, route, window: within, isWhole });
+    const totals = count(window);
+    if (totals === 'unknown' || (totals === null && !mayBeIdle)) return null;
+    if (route === undefined) return { ...(totals ?? NO_REQUESTS), ...rate };
+    return ofRoute(totals, rate, () => rateOfSpans(count, window, heard));
+  };
+  const all = read(speakers);
+  if (all === null || rest === null) return { all, others: null };
+  // Without its only pod there is nothing.
+  const nothing = { ...NO_REQUESTS, observedMs: toMs - fromMs, perSecond: 0 };
+  return { all, others: rest.length === 0 ? nothing : read(rest) };
+};

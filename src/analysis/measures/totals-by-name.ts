@@ -1,0 +1,128 @@
+// SPDX-License-Identifier: Apache-2.0
+/**
+ * Requests by the name of a service or a route. The ledger keeps no routes and knows only senders that are pods, so
+ * these are added up from the series of spans and metrics, without what the ledger leaves out.
+ */
+import type { AnalysisQuery } from '../../domain/analysis.ts';
+import type {
+  MetricRedRow,
+  RequestTotals,
+  ServiceRedRow,
+  WorkloadRedRow,
+} from '../../domain/service-graph.ts';
+import type { TraceKnowledge } from '../graph/graph-store.ts';
+import { readSent, readServed } from '../graph/read-graph.ts';
+import { type EntityKey, type ServiceName, serviceEntity } from '../metrics/entity.ts';
+import type { Speaker } from '../metrics/measure.ts';
+import type { Window } from '../metrics/metric-view.ts';
+import { redByMetrics, redOfEntities } from '../metrics/service-red.ts';
+import type { Account } from '../requests/account.ts';
+import { servedBy } from '../requests/read-ledger.ts';
+import type { KnowledgeStore } from '../windows/window-store.ts';
+
+/** The one service that some pods are; `null`: none is known, or they are several. */
+const serviceOf = (traces: TraceKnowledge, speakers: readonly Speaker[]): ServiceName | null => {
+  const services = speakers.flatMap(({ podUid }) => traces.serviceOfPod(podUid) ?? []);
+  const [service] = services;
+  return service !== undefined && new Set(services.map(serviceEntity)).size === 1 ? service : null;
+};
+
+/** Lists each service once, by its metrics where they count anything; those with the most requests first. */
+export const serviceTotals = (
+  store: KnowledgeStore,
+  traces: TraceKnowledge,
+  query: AnalysisQuery<'red'>,
+): { readonly services: readonly ServiceRedRow[]; readonly byMetrics: readonly MetricRedRow[] } => {
+  // The limit comes last: a service must not be listed by its spans because its metrics were cut off.
+  const all = { ...query, limit: Number.POSITIVE_INFINITY };
+  const metrics = redByMetrics(store, all, (podUid) => traces.serviceOfPod(podUid));
+  const spans = readServed(traces, query, query.service ?? undefined);
+  const bySpans = new Map(spans.map((row) => [serviceEntity(row.service), row]));
+  const rows: ServiceRedRow[] = [];
+  for (const row of metrics) {
+    const key = serviceEntity(row.service);
+    const requestsBySpans = bySpans.get(key)?.requests ?? null;
+    if (row.requests === 0 && requestsBySpans !== null) continue;
+    bySpans.delete(key);
+    rows.push({ ...row, countedBy: 'metrics', requestsBySpans });
+  }
+  for (const row of bySpans.values()) rows.push({ ...row, countedBy: 'spans' });
+  const services = rows.sort((a, b) => b.requests - a.requests).slice(0, query.limit);
+  return { services, byMetrics: metrics.slice(0, query.limit) };
+};
+
+/** Lists what the ledger counts for each workload; those with the most requests first. */
+export const workloadTotals = (
+  store: KnowledgeStore,
+  traces: TraceKnowledge,
+  { sinceMs: fromMs, untilMs: toMs, service, limit }: AnalysisQuery<'red'>,
+): readonly WorkloadRedRow[] => {
+  const isAsked = ({ facts: { ref } }: Account): boolean =>
+    ref.workload?.name === service || traces.serviceOfPod(ref.pod.uid)?.name === service;
+  const rows = store.requests.workloads().flatMap((accounts) => {
+    const workload = accounts[0]?.facts.ref.workload;
+    if (!workload || (service !== null && !accounts.some(isAsked))) return [];
+    const served = servedBy(accounts, { fromMs, toMs });
+    const { kind, namespace, name } = workload;
+    return served === null ? [] : { workload: { kind, namespace, name }, ...served };
+  });
+  return rows.sort((a, b) => b.requests - a.requests).slice(0, limit);
+};
+
+/** Asks for the requests of some pods to one route. */
+interface RouteQuestion {
+  readonly pods: readonly Speaker[];
+  /** They are all pods of their workload. */
+  readonly isWhole: boolean;
+  readonly route: string;
+  readonly window: Window;
+}
+
+/**
+ * Adds up the requests to a route; metrics also give their rate. `null`: there were none. `unknown`: spans cannot be
+ * told apart that finely.
+ */
+export const totalsOfRoute = (
+  store: KnowledgeStore,
+  traces: TraceKnowledge,
+  { pods, isWhole, route, window }: RouteQuestion,
+): (RequestTotals & { readonly perSecond?: number }) | 'unknown' | null => {
+  const requestsOf = (entity: EntityKey): number => {
+    const own = redOfEntities(store, [entity], window, route);
+    return own.known ? own.requests : -1;
+  };
+  // A proxy counts the same requests as the program behind it: as in the ledger, the one that counts more is used.
+  const counting = pods.flatMap(({ entities }) =>
+    entities.toSorted((a, b) => requestsOf(b) - requestsOf(a)).slice(0, 1),
+  );
+  const red = redOfEntities(store, counting, window, route);
+  if (red.known && (red.requests > 0 || !isWhole)) {
+    const { requests, errors, duration, perSecond } = red;
+    return { requests, errors, duration, perSecond };
+  }
+  const service = isWhole ? serviceOf(traces, pods) : null;
+  if (service === null) {
+    const hasSpans = pods.some(
+      ({ podUid }) => store.requests.find(podUid)?.sources.get('requests')?.spans.isEmpty === false,
+    );
+    return hasSpans ? 'unknown' : null;
+  }
+  const range = { sinceMs: window.fromMs, untilMs: window.toMs };
+  const rows = readServed(traces, range, service.name, route);
+  const row = rows.find((each) => serviceEntity(each.service) === serviceEntity(service));
+  if (row === undefined) return null;
+  return row.isPartial
+    ? 'unknown'
+    : { requests: row.requests, errors: row.errors, duration: row.duration };
+};
+
+/** Finds what spans say of the requests that some pods sent to a node of the service graph; `null`: nothing. */
+export const sentBySpans = (
+  traces: TraceKnowledge,
+  speakers: readonly Speaker[],
+  { fromMs, toMs }: Window,
+  to: string,
+): RequestTotals | null => {
+  const from = serviceOf(traces, speakers);
+  return from === null ? null : readSent(traces, { sinceMs: fromMs, untilMs: toMs }, { from, to });
+};

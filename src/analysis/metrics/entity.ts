@@ -1,0 +1,135 @@
+// SPDX-License-Identifier: Apache-2.0
+/** Which object of the cluster, or which service, a canonical series belongs to. */
+import type { UnixMs } from '../../domain/clock.ts';
+import { containerKey } from '../../domain/entity.ts';
+import { type IdentityClaim, saidByOf } from '../../domain/identity-claim.ts';
+import type { EntityScope, MetricSeries } from '../../domain/metrics.ts';
+import type { ServiceId } from '../../domain/service-graph.ts';
+import type { DropReason } from '../core/drop-reason.ts';
+import type { PodDirectory } from '../core/pod-directory.ts';
+import { lifeStartMs } from '../windows/container-window.ts';
+
+/** Names an entity in maps. */
+export type EntityKey = string;
+
+/** Key of a container. */
+export const containerEntity = (podUid: string, container: string): EntityKey =>
+  `container/${containerKey(podUid, container)}`;
+/** Key of a pod. */
+export const podEntity = (podUid: string): EntityKey => `pod/${podUid}`;
+/** Key of a node. */
+export const nodeEntity = (name: string): EntityKey => `node/${name}`;
+/** Key of a workload. */
+export const workloadEntity = (namespace: string, kind: string, name: string): EntityKey =>
+  `workload/${namespace}/${kind}/${name}`;
+/** Key of a service: all of its telemetry that names no object of the cluster. */
+export const serviceEntity = ({ namespace, name, saidBy }: ServiceName): EntityKey =>
+  `service/${JSON.stringify(saidBy === undefined ? [namespace, name] : [namespace, name, saidBy])}`;
+
+/** Gives the uid of the pod that a container or pod is; `null`: it is another entity. */
+export const podUidOfEntity = (key: EntityKey): string | null => {
+  const [kind, uid = ''] = key.split('/');
+  return kind === 'container' || kind === 'pod' ? uid : null;
+};
+
+/** A service as its resource attributes name it. */
+export type ServiceName = Omit<ServiceId, 'version'>;
+
+/** Reads what {@link serviceEntity} wrote. */
+export const serviceOfEntity = (key: EntityKey): ServiceName => {
+  const [namespace, name, saidBy] = JSON.parse(key.slice('service/'.length)) as [
+    string,
+    string,
+    string?,
+  ];
+  return { namespace, name, ...(saidBy !== undefined && { saidBy }) };
+};
+
+/** Key of the service that a claim names; `null`: it names none. */
+export const serviceEntityOf = (claim: IdentityClaim): EntityKey | null => {
+  const { serviceName: name, serviceNamespace: namespace = '' } = claim;
+  if (name === undefined) return null;
+  const saidBy = saidByOf(claim);
+  return serviceEntity({ namespace, name, ...(saidBy !== undefined && { saidBy }) });
+};
+
+/** An entity that a series belongs to. */
+export interface Entity {
+  readonly key: EntityKey;
+  readonly kind: EntityScope;
+  /** Points from before say nothing about it. */
+  readonly lifeStartMs: UnixMs;
+}
+
+/** Why a series belongs to nothing. */
+export type EntityRefusal = DropReason | 'unknown_node' | 'unknown_workload';
+
+const serviceOf = (claim: IdentityClaim): Entity | null => {
+  const key = serviceEntityOf(claim);
+  return key === null ? null : { key, kind: 'service', lifeStartMs: 0 };
+};
+
+const containerOf = (claim: IdentityClaim, pods: PodDirectory): Entity | EntityRefusal => {
+  const identity = pods.identify(claim);
+  if (identity.kind === 'container') {
+    return {
+      key: `container/${identity.key}`,
+      kind: 'container',
+      lifeStartMs: lifeStartMs(identity.facts),
+    };
+  }
+  switch (identity.reason) {
+    case 'ambiguous_container':
+      return podOf(claim, pods);
+    // A service that runs outside of the cluster, or in a pod that is not known yet.
+    case 'no_identity':
+    case 'unknown_pod':
+      return serviceOf(claim) ?? identity.reason;
+    default:
+      return identity.reason;
+  }
+};
+
+const podOf = (claim: IdentityClaim, pods: PodDirectory): Entity | EntityRefusal => {
+  const pod = pods.identifyPod(claim);
+  if (typeof pod === 'string') return pod;
+  return { key: podEntity(pod.uid), kind: 'pod', lifeStartMs: pod.createdAtMs };
+};
+
+const nodeOf = ({ nodeName }: IdentityClaim, pods: PodDirectory): Entity | EntityRefusal =>
+  nodeName !== undefined && pods.hasNode(nodeName)
+    ? { key: nodeEntity(nodeName), kind: 'node', lifeStartMs: 0 }
+    : 'unknown_node';
+
+const workloadOf = (series: MetricSeries, pods: PodDirectory): Entity | EntityRefusal => {
+  const { workload, claim } = series;
+  const { namespace, speaksFor } = claim;
+  if (workload === undefined || namespace === undefined) return 'no_identity';
+  if (speaksFor !== undefined && !speaksFor.includes(namespace)) return 'not_entitled';
+  return pods.hasWorkload({ namespace, ...workload })
+    ? {
+        key: workloadEntity(namespace, workload.kind, workload.name),
+        kind: 'workload',
+        lifeStartMs: 0,
+      }
+    : 'unknown_workload';
+};
+
+/**
+ * Finds the entity of a series. What the API server does not have is no entity, whatever is claimed;
+ * only services are known by their names alone.
+ */
+export const entityOf = (series: MetricSeries, pods: PodDirectory): Entity | EntityRefusal => {
+  switch (series.scope) {
+    case 'container':
+      return containerOf(series.claim, pods);
+    case 'pod':
+      return podOf(series.claim, pods);
+    case 'node':
+      return nodeOf(series.claim, pods);
+    case 'workload':
+      return workloadOf(series, pods);
+    case 'service':
+      return serviceOf(series.claim) ?? 'no_identity';
+  }
+};

@@ -1,0 +1,306 @@
+// SPDX-License-Identifier: Apache-2.0
+/**
+ * The read side of the metrics: what a detector may ask. Every answer is either known, or says why it
+ * is not; a gap is never filled, and silence is not zero: only what a sender leaves out of an export is.
+ */
+import type { UnixMs } from '../../domain/clock.ts';
+import type { Distribution, Exemplar } from '../../domain/metrics.ts';
+import { Histogram } from '../histograms/histogram.ts';
+import type { Percentile } from '../histograms/percentile.ts';
+import type { EntityKey } from './entity.ts';
+import { allSeries, type MetricStore } from './metric-store.ts';
+import type { TimedValue } from './number-ring.ts';
+import type { Increment, StoredSeries } from './stored-series.ts';
+
+/**
+ * - `absent`: never reported by this entity, or long ago.
+ * - `stale`: silent for more than three times its interval; `closed`: the sender said that it has no
+ *   value any more.
+ * - `gap`: nothing came around that time, though it did before or later.
+ * - `contested`: two senders contradict each other, so neither is believed.
+ * - `ambiguous`: several series fit, and their levels cannot be added up.
+ * - `no_values`: nothing was measured in the window; `no_buckets`: how many is known, their sizes not.
+ */
+export type UnknownReason =
+  | 'absent'
+  | 'stale'
+  | 'closed'
+  | 'gap'
+  | 'contested'
+  | 'ambiguous'
+  | 'no_values'
+  | 'no_buckets';
+
+/** An answer, or why there is none. */
+export type Reading<Answer> =
+  | ({ readonly known: true } & Answer)
+  | { readonly known: false; readonly reason: UnknownReason };
+
+/** Which series of an entity are meant: those that have at least these attributes. */
+export interface Selector {
+  readonly entity: EntityKey;
+  readonly quantity: string;
+  readonly attributes?: Readonly<Record<string, string>>;
+}
+
+/** A time, from exclusive to inclusive; counted by whole buckets of the store. */
+export interface Window {
+  readonly fromMs: UnixMs;
+  readonly toMs: UnixMs;
+}
+
+/** How much came. */
+export interface Rate {
+  readonly count: number;
+  /** By the time that is known, idle times included, not by the length of the window. */
+  readonly perSecond: number;
+  readonly coveredMs: number;
+  /** Series that fit, and those of them that are silent at the end of the window. */
+  readonly series: number;
+  readonly silent: number;
+}
+
+/** What an entity reports of one quantity. */
+export interface Presence {
+  readonly quantity: string;
+  readonly series: number;
+  readonly newestMs: UnixMs;
+  /** Observed distance of two points of the series that reported last. */
+  readonly intervalMs: number;
+  readonly isFresh: boolean;
+}
+
+const unknown = (reason: UnknownReason): { known: false; reason: UnknownReason } => ({
+  known: false,
+  reason,
+});
+
+const fits = (series: StoredSeries, wanted: Readonly<Record<string, string>>): boolean => {
+  const own = new Map(series.attributes);
+  return Object.entries(wanted).every(([key, value]) => own.get(key) === value);
+};
+
+/** Why none of several series is known at a time: the reason of the one that was heard last. */
+const reasonOf = (series: readonly StoredSeries[], atMs: UnixMs): UnknownReason | null => {
+  let newest: StoredSeries | undefined;
+  for (const each of series) {
+    if (each.missing(atMs) === null) return null;
+    if (newest === undefined || each.freshness.newestMs > newest.freshness.newestMs) newest = each;
+  }
+  return newest?.missing(atMs) ?? 'absent';
+};
+
+/** Reads a {@link MetricStore}. Valid as long as the store; every answer is made anew. */
+export class MetricView {
+  readonly #store: MetricStore;
+
+  constructor(store: MetricStore) {
+    this.#store = store;
+  }
+
+  /** Returns the keys of all entities that report something. */
+  entities(): IterableIterator<EntityKey> {
+    return this.#store.entities();
+  }
+
+  /** Returns the attributes of the series that fit. */
+  series(selector: Selector): readonly StoredSeries['attributes'][] {
+    return this.#matching(selector).map(({ attributes }) => attributes);
+  }
+
+  /** Returns what an entity reports, and whether it still does. */
+  presence(entity: EntityKey, nowMs: UnixMs): readonly Presence[] {
+    const record = this.#store.record(entity);
+    if (record === undefined) return [];
+    return [...record.quantities].map(([quantity, byAttributes]) => {
+      const all = [...byAttributes.values()];
+      const newest = all.reduce((best, each) =>
+        each.freshness.newestMs > best.freshness.newestMs ? each : best,
+      );
+      return {
+        quantity,
+        series: all.length,
+        newestMs: newest.freshness.newestMs,
+        intervalMs: newest.freshness.intervalMs,
+        isFresh: reasonOf(all, nowMs) === null,
+      };
+    });
+  }
+
+  /** Returns the level at a time: the newest value before it, if that is recent enough. */
+  level(selector: Selector, atMs: UnixMs): Reading<TimedValue> {
+    const matching = this.#matching(selector).filter(({ levels }) => levels !== undefined);
+    const [only] = matching;
+    if (only === undefined) return unknown('absent');
+    if (matching.length > 1) return unknown('ambiguous');
+    return levelOf(only, atMs);
+  }
+
+  /** Returns the level of each series that fits. */
+  levels(
+    selector: Selector,
+    atMs: UnixMs,
+  ): readonly (Reading<TimedValue> & { readonly attributes: StoredSeries['attributes'] })[] {
+    return this.#matching(selector)
+      .filter(({ levels }) => levels !== undefined)
+      .map((series) => ({ ...levelOf(series, atMs), attributes: series.attributes }));
+  }
+
+  /** Returns the level at the end of a window of each series that fits, and those before, at most one of each bucket. */
+  levelsOver(
+    selector: Selector,
+    { fromMs, toMs }: Window,
+  ): readonly { readonly last: Reading<TimedValue>; readonly values: readonly TimedValue[] }[] {
+    return this.#matching(selector).flatMap((series) => {
+      const values = series.levels?.between(fromMs, toMs);
+      return values === undefined ? [] : [{ last: levelOf(series, toMs), values }];
+    });
+  }
+
+  /** Returns how much came in a window: the growth of counters, or the number of measurements. */
+  rate(selector: Selector, window: Window): Reading<Rate> {
+    const matching = this.#matching(selector);
+    const reason = reasonOf(matching, window.toMs);
+    if (reason !== null) return unknown(reason);
+    let count = 0;
+    let coveredMs = 0;
+    let silent = 0;
+    for (const series of matching) {
+      const grown = grownIn(series, window);
+      count += grown.count;
+      coveredMs = Math.max(coveredMs, grown.coveredMs);
+      if (series.missing(window.toMs) !== null) silent += 1;
+    }
+    if (coveredMs === 0) return unknown('gap');
+    const perSecond = count / (coveredMs / 1_000);
+    return { known: true, count, perSecond, coveredMs, series: matching.length, silent };
+  }
+
+  /**
+   * Returns a quantile (0..1) of what was measured in a window, over all series that fit. It says
+   * between which bounds the true one lies: the width of a bucket.
+   */
+  quantile(selector: Selector, quantile: number, window: Window): Reading<Percentile> {
+    const matching = this.#matching(selector);
+    const reason = reasonOf(matching, window.toMs);
+    if (reason !== null) return unknown(reason);
+    const parts = matching.flatMap((series) => partsIn(series, window));
+    const hasBuckets = parts.every(({ count, buckets }) => count === 0 || buckets !== null);
+    const estimate = hasBuckets ? Histogram.of(parts).percentile(quantile) : null;
+    if (estimate !== null) return { known: true, ...estimate };
+    const sent = sentQuantile(matching, quantile, window);
+    if (sent !== null) return sent;
+    const isIdle =
+      parts.length === 0 && matching.some((each) => grownIn(each, window).coveredMs > 0);
+    return unknown(isIdle ? 'no_values' : whyNoQuantile(parts));
+  }
+
+  /** Returns how much came in a window in each series that fits, and on demand its distributions. */
+  counts(
+    selector: Selector,
+    window: Window,
+  ): readonly {
+    readonly attributes: StoredSeries['attributes'];
+    readonly count: number;
+    parts(): readonly Distribution[];
+  }[] {
+    return this.#matching(selector).map((series) => ({
+      attributes: series.attributes,
+      count: grownIn(series, window).count,
+      parts: () => partsIn(series, window),
+    }));
+  }
+
+  /** Returns the newest time in which a counter that fits grew; `null`: none was seen to. */
+  lastGrowth(selector: Selector): Window | null {
+    const times = this.#matching(selector).flatMap(({ grew }) => grew ?? []);
+    return times.sort((left, right) => right.toMs - left.toMs)[0] ?? null;
+  }
+
+  /** Returns the last increments of one counter since it was first asked for, newest first. */
+  trail(selector: Selector): readonly Increment[] {
+    return this.#matching(selector)[0]?.trail() ?? [];
+  }
+
+  /** Returns the distributions of a window, as they are kept. */
+  distributions(selector: Selector, window: Window): readonly Distribution[] {
+    return this.#matching(selector).flatMap((series) => partsIn(series, window));
+  }
+
+  /** Returns measurements of a window that name their span, largest first. */
+  exemplars(selector: Selector, { fromMs, toMs }: Window): readonly Exemplar[] {
+    return this.#matching(selector)
+      .flatMap(({ exemplars }) => exemplars)
+      .filter(({ timeMs }) => timeMs > fromMs && timeMs <= toMs)
+      .sort((left, right) => right.value - left.value);
+  }
+
+  /** Returns the key of the service that an entity reports for; `null`: it names none. */
+  serviceOf(entity: EntityKey): EntityKey | null {
+    return this.#store.record(entity)?.service ?? null;
+  }
+
+  /** When an entity was heard last, whatever it reported; `null`: not lately. */
+  heardMs(entity: EntityKey): UnixMs | null {
+    const record = this.#store.record(entity);
+    if (record === undefined) return null;
+    let newest = Number.NEGATIVE_INFINITY;
+    for (const { freshness } of allSeries(record)) newest = Math.max(newest, freshness.newestMs);
+    return Number.isFinite(newest) ? newest : null;
+  }
+
+  #matching({ entity, quantity, attributes = {} }: Selector): readonly StoredSeries[] {
+    const all = this.#store.record(entity)?.quantities.get(quantity)?.values() ?? [];
+    return [...all].filter((series) => fits(series, attributes));
+  }
+}
+
+const isContested = ({ contestedMs, freshness }: StoredSeries, atMs: UnixMs): boolean =>
+  contestedMs !== null && atMs - contestedMs <= freshness.patienceMs;
+
+const levelOf = (series: StoredSeries, atMs: UnixMs): Reading<TimedValue> => {
+  if (isContested(series, atMs)) return unknown('contested');
+  const missing = series.freshness.missing(atMs);
+  if (missing !== null) return unknown(missing);
+  const found = series.levels?.before(atMs) ?? null;
+  if (found === null || atMs - found.timeMs > series.freshness.patienceMs) return unknown('gap');
+  return { known: true, ...found };
+};
+
+const grownIn = (
+  series: StoredSeries,
+  { fromMs, toMs }: Window,
+): { readonly count: number; readonly coveredMs: number } => {
+  // Idle times are known too, where the sender went on to export.
+  const knownMs = series.exports?.coveredMs(fromMs, toMs) ?? 0;
+  if (series.counts !== undefined) {
+    const { value, coveredMs } = series.counts.between(fromMs, toMs);
+    return { count: value, coveredMs: Math.max(coveredMs, knownMs) };
+  }
+  const found = series.distributions?.between(fromMs, toMs);
+  const count = found?.parts.reduce((sum, part) => sum + part.count, 0) ?? 0;
+  return { count, coveredMs: Math.max(found?.coveredMs ?? 0, knownMs) };
+};
+
+const partsIn = (series: StoredSeries, { fromMs, toMs }: Window): readonly Distribution[] =>
+  series.distributions?.between(fromMs, toMs).parts ?? [];
+
+/** The quantile that a sender computed, if one series has just that: quantiles cannot be added up. */
+const sentQuantile = (
+  matching: readonly StoredSeries[],
+  quantile: number,
+  { fromMs, toMs }: Window,
+): Reading<Percentile> | null => {
+  const sent = matching.filter(({ quantiles }) => quantiles !== undefined);
+  const only = sent[0]?.quantiles;
+  if (sent.length !== 1 || only === undefined) return null;
+  if (only.timeMs <= fromMs || only.timeMs > toMs) return null;
+  const found = only.quantiles.find(([each]) => each === quantile);
+  if (found === undefined) return null;
+  return { known: true, value: found[1], low: found[1], high: found[1] };
+};
+
+const whyNoQuantile = (parts: readonly Distribution[]): UnknownReason => {
+  if (parts.length === 0) return 'gap';
+  return parts.some(({ count }) => count > 0) ? 'no_buckets' : 'no_values';
+};

@@ -1,0 +1,101 @@
+// SPDX-License-Identifier: Apache-2.0
+import { z } from 'zod';
+import type { UnixMs } from '../../../domain/clock.ts';
+import {
+  defineSymptom,
+  type Finding,
+  type Watch,
+  type WorkloadView,
+} from '../../triggers/symptom.ts';
+import type { PlacedAlert } from '../polled-store.ts';
+
+/** A restarted Alertmanager has no alerts until Prometheus sends them again, which it does every minute. */
+const QUIET_MS = 90_000;
+const WINDOW_MS = 300_000;
+/** The usual rules give these to alerts that ask for no response. */
+const HARMLESS: ReadonlySet<string | undefined> = new Set(['info', 'none']);
+
+const text = z.string().min(1).max(253);
+const params = z
+  .object({
+    names: z
+      .array(text)
+      .min(1)
+      .max(32)
+      .meta({ 'x-kubernetes-list-type': 'atomic' })
+      .optional()
+      .describe(
+        'Names of the alerts that count. One of these that names only the namespace counts for every target. Defaults to all alerts that name the workload, one of its pods or its Service.',
+      ),
+    severities: z
+      .array(text)
+      .min(1)
+      .max(8)
+      .meta({ 'x-kubernetes-list-type': 'atomic' })
+      .optional()
+      .describe(
+        'Values of the label `severity` that count. Defaults to any if `names` is set, otherwise to all but `info` and `none`.',
+      ),
+  })
+  .describe('Watches for alerts in Alertmanager. Needs the chart value `alertmanager.url`.');
+
+class AlertWatch implements Watch {
+  readonly #params: z.output<typeof params>;
+  #presentMs = Number.NEGATIVE_INFINITY;
+
+  constructor(given: z.output<typeof params>) {
+    this.#params = given;
+  }
+
+  look({ polled, containers }: WorkloadView, nowMs: UnixMs): Finding {
+    const known = polled.alerts(nowMs);
+    if (known === null)
+      return { state: 'unknown', summary: 'its alerts cannot be read from Alertmanager' };
+    const { readMs, intervalMs } = known;
+    const fromMs = Math.max(known.sinceMs, readMs - WINDOW_MS);
+    const seen = { fromMs, toMs: readMs, samples: 1 + (readMs - fromMs) / intervalMs, intervalMs };
+    const own = known.alerts
+      .filter((each) => this.#counts(each, containers[0]?.ref.workload?.uid))
+      .sort((a, b) => Number(a.isSuppressed) - Number(b.isSuppressed) || a.sinceMs - b.sinceMs);
+    const [first] = own;
+    if (first !== undefined) {
+      this.#presentMs = readMs;
+      const { name, summary, isSuppressed } = first;
+      const state = isSuppressed ? 'is silenced or inhibited' : 'is firing';
+      return {
+        state: isSuppressed ? 'suspect' : 'firing',
+        classification: 'alert',
+        seen,
+        summary: `the alert ${name} ${state}${summary === '' ? '' : `: ${summary}`}`,
+        sinceMs: Math.min(first.sinceMs, nowMs),
+        measures: { alerts: own.length },
+        blame: ({ ref }) => own.filter(({ podUid }) => podUid === ref.pod.uid).length,
+      };
+    }
+    if (known.mayLackAlerts)
+      return { state: 'unknown', summary: 'Prometheus is away, so its alerts expire', seen };
+    if (readMs - Math.max(known.sinceMs, this.#presentMs) < QUIET_MS)
+      return { state: 'unknown', summary: 'no alert is firing, but not for long enough', seen };
+    return { state: 'fine', summary: 'no alert is firing', seen };
+  }
+
+  #counts(alert: PlacedAlert, workloadUid: string | undefined): boolean {
+    const { names, severities } = this.#params;
+    const { severity = '' } = alert.labels;
+    if (severities !== undefined && !severities.includes(severity)) return false;
+    const isOwn = alert.workloadUid === workloadUid;
+    if (names !== undefined) return names.includes(alert.name) && (isOwn || !alert.namesObject);
+    return isOwn && (severities !== undefined || !HARMLESS.has(severity));
+  }
+}
+
+/** Takes an alert for a symptom. It shows that something hurts, and never why: no action rests on it alone. */
+export const alert = defineSymptom({
+  id: 'Alert',
+  title: 'An alert fires in Alertmanager',
+  needs: [],
+  quantity: 'alerts',
+  params,
+  reference: 'the rules of your own Prometheus (Prometheus, "Alerting rules")',
+  watch: (given) => new AlertWatch(given),
+});

@@ -1,0 +1,163 @@
+// SPDX-License-Identifier: Apache-2.0
+/** Enters the calls that a mesh, an ingress controller or a connector counts: in the service graph, and for the diagnosis. */
+import type { UnixMs } from '../../domain/clock.ts';
+import type { WorkloadRef } from '../../domain/entity.ts';
+import type { IdentityClaim } from '../../domain/identity-claim.ts';
+import type { Distribution, MetricPoint } from '../../domain/metrics.ts';
+import type { GraphNode } from '../../domain/service-graph.ts';
+import { CONNECTION } from '../graph/edge-store.ts';
+import type { TraceKnowledge } from '../graph/graph-store.ts';
+import { USER_NODE } from '../graph/node-table.ts';
+import { bucketNumber } from '../graph/time-buckets.ts';
+import { isGivenUp, outcomeOf, type RequestOutcome } from '../requests/definition.ts';
+import { WORKLOAD_KINDS } from '../signals/parties.ts';
+import type { FlowKnowledge } from '../signals/signal-store.ts';
+import type { KnowledgeStore } from '../windows/window-store.ts';
+
+/** After this silence of the exporter that counts an edge, another one takes over. */
+const SILENCE_MS = 180_000;
+const MAX_EDGES = 4_096;
+/** Edges of the callers in one namespace, so that one cannot take the room of all. */
+const MAX_EDGES_OF_NAMESPACE = 512;
+
+/** Where polled telemetry goes. */
+export interface Knowledge {
+  readonly store: KnowledgeStore;
+  readonly traces: TraceKnowledge;
+  readonly flows: FlowKnowledge;
+}
+
+/** One end of a call. */
+interface End {
+  readonly node: GraphNode;
+  readonly workload: WorkloadRef | null;
+  /** It sends spans. */
+  readonly isTraced: boolean;
+}
+
+const hasFailed = (outcome: RequestOutcome, calls: Distribution): boolean =>
+  outcome === 'failure' || (outcome === 'abandoned' && isGivenUp(calls));
+
+export class MeasuredCalls {
+  readonly #knowledge: Knowledge;
+  /** Who counts each edge, by the caller's namespace. */
+  readonly #owners = new Map<string, Map<string, { exporter: string; heardMs: UnixMs }>>();
+  /** Of the present batch: finding an end reads all pods of its workload. */
+  readonly #ends = new Map<string, End>();
+  #edges = 0;
+
+  constructor(knowledge: Knowledge) {
+    this.#knowledge = knowledge;
+  }
+
+  /** Takes points of `CALL_METRIC`. */
+  take(points: readonly MetricPoint[], nowMs: UnixMs): void {
+    for (const point of points) this.#take(point, nowMs);
+    this.#ends.clear();
+  }
+
+  #take(point: MetricPoint, nowMs: UnixMs): void {
+    if (point.kind !== 'distribution' || point.distribution.count === 0) return;
+    const { store, traces, flows } = this.#knowledge;
+    const attributes = new Map(point.series.attributes);
+    const caller = this.#caller(point.series.claim);
+    const callee = this.#named(
+      attributes.get('callee.namespace') ?? '',
+      attributes.get('callee.name') ?? '',
+      attributes.get('callee.kind') === 'service',
+    );
+    // Spans show the same calls, and more of them.
+    if (caller === null || caller.isTraced) return;
+    if (!this.#counts(point.series.claim.polled ?? '', caller, callee, nowMs)) return;
+    const { count, sum } = point.distribution;
+    const isFailed = hasFailed(outcomeOf(attributes), point.distribution);
+    const timeMs = Math.min(point.timeMs, nowMs);
+    if (caller.workload !== null && callee.workload !== null) {
+      const meanMs = sum === null ? null : (1_000 * sum) / count;
+      store.polled.noteCall(caller.workload.uid, callee.workload.uid, nowMs);
+      flows.takeCalls(caller.workload, callee.workload, { count, isFailed, meanMs, timeMs }, nowMs);
+    }
+    // The callee's own spans have put these calls in the graph already.
+    if (callee.isTraced) return;
+    const client = caller.node.kind === 'user' ? USER_NODE : traces.nodes.id(caller.node);
+    traces.edges.record(client, traces.nodes.id(callee.node), CONNECTION.request, {
+      isFailed,
+      weight: count,
+      clientNs: -1,
+      serverNs: -1,
+      gapNs: -1,
+      bucket: bucketNumber(timeMs),
+      nowMs,
+    });
+  }
+
+  /** Forgets the edges that nobody counts any more. */
+  expire(nowMs: UnixMs): void {
+    for (const [namespace, owners] of this.#owners) {
+      for (const [key, { heardMs }] of owners) {
+        if (Math.abs(nowMs - heardMs) <= SILENCE_MS) continue;
+        owners.delete(key);
+        this.#edges -= 1;
+      }
+      if (owners.size === 0) this.#owners.delete(namespace);
+    }
+  }
+
+  /** Returns whether this exporter is the one that counts an edge. */
+  #counts(exporter: string, caller: End, callee: End, nowMs: UnixMs): boolean {
+    const { namespace, name } = caller.node;
+    const owners = this.#owners.get(namespace) ?? new Map();
+    const key = JSON.stringify([name, callee.node.namespace, callee.node.name]);
+    const owner = owners.get(key);
+    if (owner === undefined) {
+      if (this.#edges >= MAX_EDGES || owners.size >= MAX_EDGES_OF_NAMESPACE) return false;
+      this.#edges += 1;
+    } else if (owner.exporter !== exporter && nowMs - owner.heardMs <= SILENCE_MS) return false;
+    this.#owners.set(namespace, owners.set(key, { exporter, heardMs: nowMs }));
+    return true;
+  }
+
+  /** `null`: it names a pod that the API server does not have, or one without a workload. */
+  #caller(claim: IdentityClaim): End | null {
+    const { store } = this.#knowledge;
+    const { namespace = '', podName, serviceName = '' } = claim;
+    if (podName === undefined) return this.#named(namespace, serviceName, false);
+    const workload = store.containersOf(store.podUid(claim) ?? '')[0]?.ref.workload;
+    return workload ? this.#ofWorkload(workload) : null;
+  }
+
+  #once(key: string, find: () => End): End {
+    const end = this.#ends.get(key) ?? find();
+    this.#ends.set(key, end);
+    return end;
+  }
+
+  #named(namespace: string, name: string, isService: boolean): End {
+    return this.#once(JSON.stringify([namespace, name, isService]), () =>
+      this.#find(namespace, name, isService),
+    );
+  }
+
+  #find(namespace: string, name: string, isService: boolean): End {
+    const { store, traces } = this.#knowledge;
+    const kinds = isService ? [] : WORKLOAD_KINDS;
+    const [pod = ''] = kinds.flatMap((kind) => store.podsOf({ namespace, kind, name }));
+    const workload =
+      store.containersOf(pod)[0]?.ref.workload ?? traces.workloadOfService(namespace, name);
+    if (workload !== null) return this.#ofWorkload(workload);
+    // The servicegraph connector's name for a caller without spans.
+    const kind = isService ? 'kubernetes-service' : name === 'user' ? 'user' : 'service';
+    const isTraced = traces.services.nodes().some((id) => traces.nodes.get(id).name === name);
+    return { node: { kind, namespace, name, system: '' }, workload: null, isTraced };
+  }
+
+  #ofWorkload(workload: WorkloadRef): End {
+    const { store, traces } = this.#knowledge;
+    const { namespace, name, uid } = workload;
+    return this.#once(uid, () => ({
+      node: { kind: 'workload', namespace, name, system: '' },
+      workload,
+      isTraced: store.podsOf(workload).some((pod) => traces.serviceOfPod(pod) !== null),
+    }));
+  }
+}

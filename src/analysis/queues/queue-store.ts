@@ -1,0 +1,252 @@
+// SPDX-License-Identifier: Apache-2.0
+/**
+ * What is published to queues and topics, and which workloads consume it. Each namespace has its own destinations
+ * and its own limits, and telemetry counts in the namespace of the pod that sent it. Only namespaces that a detector
+ * reads are followed.
+ */
+import type { UnixMs } from '../../domain/clock.ts';
+import type { ContainerFacts, WorkloadRef } from '../../domain/entity.ts';
+import type { IdentityClaim } from '../../domain/identity-claim.ts';
+import type { MetricPoint } from '../../domain/metrics.ts';
+import {
+  type Batch,
+  PEER_KIND,
+  SPAN_KIND,
+  SPAN_STATUS,
+  SPAN_TRAIT,
+  type SpanRows,
+} from '../../domain/telemetry.ts';
+import { hex } from '../histograms/histogram-pool.ts';
+import { type Consumer, type Consumption, consumptionsOf } from './consumption.ts';
+import { LAG_METRICS } from './group-lag.ts';
+import { NamespaceQueues, type Source } from './namespace-queues.ts';
+
+/** A namespace that no detector has read for this long is no longer followed. */
+const UNREAD_MS = 3_600_000;
+const SWEEP_MS = 60_000;
+const MAX_NAME_CHARS = 96;
+const MAX_LINKS = 128;
+const CONSUMED_METRICS = ['messaging.client.consumed.messages', 'messaging.process.duration'];
+/** The kubelet reports these of a frozen process too. */
+const ABOUT_A_POD = /^(?:container|k8s)\./;
+/** Exports of metrics that are closer together than this count as one. */
+const SAME_EXPORT_MS = 5_000;
+/** The default of the SDKs. */
+const METRICS_INTERVAL_MS = 60_000;
+
+/** What the API server says of pods. */
+interface Pods {
+  podUid(claim: IdentityClaim): string | null;
+  hasWorkload(workload: WorkloadRef): boolean;
+  containersOf(podUid: string): readonly ContainerFacts[];
+}
+
+interface Followed {
+  readonly queues: NamespaceQueues;
+  /** The workloads that have consumed something, by uid. */
+  readonly consumers: Map<string, Consumer>;
+  readMs: UnixMs;
+}
+
+/** A pod of a namespace that is followed. */
+interface Sender {
+  readonly followed: Followed;
+  readonly pod: ContainerFacts;
+}
+
+/** Packs a span's identity into 53 bits. */
+const idOf = (traceIds: Uint32Array, spanIds: Uint32Array, row: number): number =>
+  ((spanIds[2 * row] ?? 0) >>> 11) * 2 ** 32 +
+  (((spanIds[2 * row + 1] ?? 0) ^ Math.imul(traceIds[4 * row + 3] ?? 0, 0x9e3779b1)) >>> 0);
+
+/** Links are sorted by their span. */
+const firstLinkOf = ({ linkSpan, links }: SpanRows, row: number): number => {
+  let [low, high] = [0, links];
+  while (low < high) {
+    const middle = (low + high) >>> 1;
+    if ((linkSpan[middle] ?? 0) < row) low = middle + 1;
+    else high = middle;
+  }
+  return low;
+};
+
+const shortened = (name: string): string => name.slice(0, MAX_NAME_CHARS).replace(/\p{C}/gu, ' ');
+
+/** The name of the span stands in for a destination that it does not name. */
+const destinationOf = (spans: SpanRows, row: number): string =>
+  shortened(spans.name(spans.peer[row] ?? 0) || spans.operationText(row));
+
+/** A message that was processed and failed has left the queue; one that could not be received has not. */
+const isConsumption = (
+  { kind, peerKind, peer, status, traits }: SpanRows,
+  row: number,
+): boolean => {
+  const hasFailed = status[row] === SPAN_STATUS.error;
+  // A span that only acknowledges names no destination.
+  if (peerKind[row] === PEER_KIND.source) return peer[row] !== 0 && !hasFailed;
+  return (
+    kind[row] === SPAN_KIND.consumer && !(hasFailed && (traits[row] ?? 0) & SPAN_TRAIT.receives)
+  );
+};
+
+export class QueueBook {
+  /** Messages and points for which a namespace had no room. */
+  dropped = 0;
+  readonly #pods: Pods;
+  readonly #followed = new Map<string, Followed>();
+  /** Those of the batch that is being taken in. */
+  #senders: readonly (Sender | null)[] = [];
+  #nowMs: UnixMs = 0;
+  #sweptMs: UnixMs = 0;
+
+  constructor(pods: Pods) {
+    this.#pods = pods;
+  }
+
+  /** Returns what a workload usually consumes. Its namespace is followed from the first call on. */
+  read({ namespace, uid }: WorkloadRef, nowMs: UnixMs): readonly Consumption[] {
+    const followed = this.#followed.get(namespace) ?? {
+      queues: new NamespaceQueues(() => {
+        this.dropped += 1;
+      }),
+      consumers: new Map(),
+      readMs: nowMs,
+    };
+    this.#followed.set(namespace, followed);
+    followed.readMs = nowMs;
+    const consumer = followed.consumers.get(uid);
+    return consumer ? consumptionsOf(consumer, followed.queues.queues.values(), nowMs) : [];
+  }
+
+  /** Takes in the metrics of a batch and who sent it; its spans follow by {@link takeSpan}. */
+  ingest({ signal, spans, metrics = [] }: Batch, nowMs: UnixMs): void {
+    this.#nowMs = nowMs;
+    this.#senders = [];
+    if (this.#followed.size === 0) return;
+    this.#senders = spans?.senders.map(({ claim }) => this.#senderOf(claim)) ?? [];
+    for (const sender of this.#senders) {
+      const consumer = sender?.followed.consumers.get(sender.pod.ref.workload?.uid ?? '');
+      if (consumer !== undefined) consumer.spansMs = nowMs;
+    }
+    if (signal !== 'metrics') return;
+    let last: { claim: IdentityClaim; sender: Sender | null } | undefined;
+    for (const point of metrics) {
+      const { claim } = point.series;
+      if (last?.claim !== claim) last = { claim, sender: this.#senderOf(claim) };
+      const field = LAG_METRICS.get(point.series.quantity);
+      if (field !== undefined) this.#takeLag(point, field, last.sender);
+      else if (last.sender !== null) this.#takeMetric(point, last.sender);
+    }
+  }
+
+  /** Takes in a span of that batch that has not come before. */
+  takeSpan(spans: SpanRows, row: number): void {
+    const kind = spans.kind[row] ?? 0;
+    if (kind < SPAN_KIND.producer && spans.peerKind[row] !== PEER_KIND.source) return;
+    const sender = this.#senders[spans.sender[row] ?? 0];
+    if (!sender) return;
+    if (isConsumption(spans, row)) this.#takeConsumption(spans, row, sender);
+    else if (kind === SPAN_KIND.producer && spans.status[row] !== SPAN_STATUS.error) {
+      const message = {
+        id: idOf(spans.traceId, spans.spanId, row),
+        weight: spans.weight[row] ?? 1,
+        traceId: () => hex(spans.traceId, 4 * row, 4),
+      };
+      sender.followed.queues.publish(destinationOf(spans, row), message, this.#nowMs);
+    }
+  }
+
+  /** Forgets namespaces that nobody reads, and workloads that are gone. */
+  expire(nowMs: UnixMs): void {
+    if (Math.abs(nowMs - this.#sweptMs) < SWEEP_MS) return;
+    this.#sweptMs = nowMs;
+    for (const [namespace, { queues, consumers, readMs }] of this.#followed) {
+      if (nowMs - readMs > UNREAD_MS) this.#followed.delete(namespace);
+      for (const [uid, { workload, spansMs, metrics }] of consumers) {
+        const isSilent = nowMs - Math.max(spansMs, metrics?.atMs ?? 0) > UNREAD_MS;
+        if (isSilent && !this.#pods.hasWorkload(workload)) consumers.delete(uid);
+      }
+      queues.expire((uid) => consumers.has(uid), nowMs);
+    }
+  }
+
+  #senderOf(claim: IdentityClaim): Sender | null {
+    const [pod] = this.#pods.containersOf(this.#pods.podUid(claim) ?? '');
+    const followed = pod && this.#followed.get(pod.ref.pod.namespace);
+    return pod && followed ? { followed, pod } : null;
+  }
+
+  #sourceOf({ followed, pod }: Sender, name: string): Source | undefined {
+    const { workload } = pod.ref;
+    if (workload === null) return undefined;
+    if (!followed.consumers.has(workload.uid)) {
+      followed.consumers.set(workload.uid, { workload, spansMs: this.#nowMs, metrics: null });
+    }
+    return followed.queues.source(workload.uid, name, this.#nowMs);
+  }
+
+  #takeConsumption(spans: SpanRows, row: number, sender: Sender): void {
+    const source = this.#sourceOf(sender, destinationOf(spans, row));
+    if (source === undefined) return;
+    const { queues } = sender.followed;
+    const nowMs = this.#nowMs;
+    if (((spans.parentId[2 * row] ?? 0) | (spans.parentId[2 * row + 1] ?? 0)) !== 0) {
+      queues.trace(source, idOf(spans.traceId, spans.parentId, row), true, nowMs);
+    }
+    const first = firstLinkOf(spans, row);
+    const links = Math.min(MAX_LINKS, firstLinkOf(spans, row + 1) - first);
+    for (let link = first; link < first + links; link += 1) {
+      queues.trace(source, idOf(spans.linkTraceId, spans.linkSpanId, link), false, nowMs);
+    }
+    for (const each of queues.subscriptionsOf(source, nowMs)) {
+      each.consume(1, sender.pod.startedAtMs ?? nowMs, nowMs);
+    }
+  }
+
+  #takeMetric(point: MetricPoint, sender: Sender): void {
+    const { quantity } = point.series;
+    if (CONSUMED_METRICS.includes(quantity)) this.#takeCount(point, sender);
+    const consumer = sender.followed.consumers.get(sender.pod.ref.workload?.uid ?? '');
+    if (consumer === undefined || ABOUT_A_POD.test(quantity)) return;
+    const { atMs = 0, intervalMs = METRICS_INTERVAL_MS } = consumer.metrics ?? {};
+    const pauseMs = atMs === 0 ? 0 : this.#nowMs - atMs;
+    if (atMs > 0 && Math.abs(pauseMs) < SAME_EXPORT_MS) return;
+    // Pods export at different moments, so the longest recent pause is the interval. An outage is not.
+    const isRhythm = pauseMs <= 5 * METRICS_INTERVAL_MS;
+    const longestMs = Math.max(METRICS_INTERVAL_MS, 0.9 * intervalMs, isRhythm ? pauseMs : 0);
+    consumer.metrics = { atMs: this.#nowMs, intervalMs: longestMs };
+  }
+
+  #takeCount(point: MetricPoint, sender: Sender): void {
+    if (point.kind !== 'increment' && point.kind !== 'distribution') return;
+    const count = point.kind === 'increment' ? point.value : point.distribution.count;
+    const attributes = new Map(point.series.attributes);
+    const name = attributes.get('messaging.destination.name');
+    const source = name === undefined ? undefined : this.#sourceOf(sender, shortened(name));
+    if (source === undefined) return;
+    const nowMs = this.#nowMs;
+    for (const each of sender.followed.queues.subscriptionsOf(source, nowMs)) {
+      each.countedMs = nowMs;
+      each.group = attributes.get('messaging.consumer.group.name') ?? each.group;
+      if (count > 0) each.consume(count, sender.pod.startedAtMs ?? nowMs, nowMs);
+    }
+  }
+
+  /** A Collector that reads the broker from elsewhere names the namespace, and must be allowed to speak for it. */
+  #takeLag(point: MetricPoint, field: 'lag' | 'offset', sender: Sender | null): void {
+    const { claim } = point.series;
+    const { namespace = '', speaksFor = [namespace] } = claim;
+    const named =
+      claim.podUid === undefined && claim.podName === undefined && speaksFor.includes(namespace);
+    const followed = named ? this.#followed.get(namespace) : sender?.followed;
+    const attributes = new Map(point.series.attributes);
+    const topic = attributes.get('messaging.destination.name');
+    const group = attributes.get('messaging.consumer.group.name');
+    if (point.kind !== 'level' || !followed || topic === undefined || group === undefined) return;
+    const partition = attributes.get('messaging.destination.partition.id') ?? '';
+    const lag = followed.queues.lag(shortened(topic), group, this.#nowMs);
+    if (lag?.take(partition, field, point.value, this.#nowMs) === false) {
+      this.dropped += 1;
+    }
+  }
+}

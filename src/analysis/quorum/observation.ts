@@ -1,0 +1,251 @@
+// SPDX-License-Identifier: Apache-2.0
+/** Puts the answers of the members and their metrics together. Where identities do not fit, nothing is believed. */
+import { MAX_MEMBERS } from '../../api/quorum-group.ts';
+import type { UnixMs } from '../../domain/clock.ts';
+import type { PeerCall, PeerSample } from '../../domain/group-standing.ts';
+import type { Answer, CommitProof, Membership, MemberView } from '../../domain/quorum.ts';
+import { type Sight, type Voter, votersIn } from '../../theory/quorum/classify.ts';
+import { Matrix, type Report } from '../../theory/quorum/matrix.ts';
+import { beatOf, checkedByPulse } from './heartbeats.ts';
+import { checkedByTraffic } from './peer-traffic.ts';
+
+/** One member's metrics are not enough to act on; those of both ends are, or a confirmed read. */
+const METRIC_WEIGHT = 2;
+const PROOF_WEIGHT = 4;
+const SPAN_WEIGHT = 1;
+/** However seldom metrics come, older ones say nothing. */
+const EXPIRY_MS = 45_000;
+
+/** What one pod answered. */
+export interface Probe {
+  readonly name: string;
+  readonly podUid: string;
+  readonly view: Answer<MemberView>;
+  readonly membership: Answer<Membership>;
+  readonly proof: Answer<CommitProof>;
+  /** What Kubernetes has against it. `isEnded`: it vouches that no process is left. */
+  readonly host?: { readonly says: string; readonly isEnded: boolean } | undefined;
+}
+
+/** A look at a group, with the ids that the database knows its members by. */
+export interface GroupSight extends Sight {
+  /** `null`: nobody has told yet. */
+  readonly membership: Membership | null;
+  /** See `beatOf`. */
+  readonly beat?: number | undefined;
+  /** What probe and Kubernetes say of the voters that do not answer, by name. */
+  readonly notes?: ReadonlyMap<string, string>;
+}
+
+/** A look that showed nothing, and why. */
+export const blindSight = (doubt: string): GroupSight => ({
+  voters: [],
+  leader: null,
+  matrix: new Matrix([], 0),
+  membership: null,
+  doubt,
+});
+
+const answered = <T>(answer: Answer<T>): readonly T[] =>
+  answer.kind === 'ok' ? [answer.value] : [];
+
+const stateOf = (probe: Probe | undefined): Voter['state'] => {
+  // Without its pod a voter may still run: on a node that is cut off, or outside the cluster.
+  if (probe === undefined) return 'Silent';
+  const { view, proof, host } = probe;
+  if (view.kind !== 'ok') return view.kind === 'closed' || host?.isEnded ? 'Dead' : 'Silent';
+  if (proof.kind === 'ok') return 'Serving';
+  return view.value.leader === undefined ? 'Leaderless' : 'Waiting';
+};
+
+const NAMING = 'the `--name` of each member must be its pod name';
+
+/**
+ * A member has no name until it has started once, and counts for the quorum all the same. It gets the name of the pod
+ * that answers for it, else of the pod that its peer URL names.
+ */
+const withNames = (membership: Membership, probes: readonly Probe[]): Membership => {
+  const taken = new Set(membership.members.map(({ name }) => name));
+  const members = membership.members.map((member) => {
+    if (member.name !== '') return member;
+    const free = probes.filter(({ name }) => !taken.has(name));
+    const hosts = member.peerUrls?.map((url) => /\/\/([^.:/]+)/.exec(url)?.[1]);
+    const pod =
+      free.find(({ view }) => answered(view)[0]?.id === member.id) ??
+      free.find(({ name }) => hosts?.includes(name));
+    const name = pod?.name ?? `unstarted-${member.id}`;
+    taken.add(name);
+    return { ...member, name, isUnstarted: true as const };
+  });
+  return { ...membership, members };
+};
+
+/** A member that was removed may run on in its pod. It has no vote, so its answers say nothing about the group. */
+const isRemoved = ({ view, proof }: Probe, { clusterId, members }: Membership): boolean =>
+  view.kind === 'ok' &&
+  proof.kind !== 'ok' &&
+  view.value.clusterId === clusterId &&
+  members.every(({ id }) => id !== view.value.id);
+
+const doubtOf = (probes: readonly Probe[], { clusterId, members }: Membership): string | null => {
+  const voters = members.filter(({ isLearner }) => !isLearner);
+  if (voters.length > MAX_MEMBERS) return `it has more than ${MAX_MEMBERS} voters`;
+  const names = new Set(
+    voters.map(({ name }) => name).filter((name) => /^[-a-z0-9.]{1,63}$/.test(name)),
+  );
+  if (names.size < voters.length) return `not every voter is named after its own pod: ${NAMING}`;
+  for (const { name, view, membership, proof } of probes) {
+    const said = [...answered(view), ...answered(membership), ...answered(proof)];
+    if (said.some((each) => each.clusterId !== clusterId))
+      return 'its pods belong to different clusters';
+    const ids = [...answered(view).map(({ id }) => id), ...answered(proof).map(({ by }) => by)];
+    const other = ids.find((id) => members.find((each) => each.id === id)?.name !== name);
+    if (other !== undefined)
+      return `pod ${name} identifies as member ${voters.find(({ id }) => id === other)?.name ?? other}: ${NAMING}`;
+  }
+  return null;
+};
+
+const leaderOf = (
+  serving: readonly Probe[],
+  names: ReadonlyMap<string, string>,
+): Sight['leader'] => {
+  const views = serving.flatMap(({ view }) => answered(view));
+  const [first] = views;
+  const name = names.get(first?.leader ?? '');
+  if (first === undefined || name === undefined) return null;
+  return views.every(({ leader, term }) => leader === first.leader && term === first.term)
+    ? { name, term: first.term }
+    : null;
+};
+
+/** Why the operator is not let in, where every member that answers at all answers with an error. */
+const refusalOf = (probes: readonly Probe[]): string | null => {
+  const heard = probes.filter(({ view }) => view.kind === 'ok' || view.kind === 'failed');
+  const errors = heard.flatMap(({ name, view, proof }) => {
+    const answer = view.kind === 'ok' && view.value.leader !== undefined ? proof : view;
+    return answer.kind === 'failed' ? `${name} cannot be queried: ${answer.reason}` : [];
+  });
+  return errors.length === heard.length ? (errors[0] ?? null) : null;
+};
+
+const at = (atMs: UnixMs) => ({ atMs, untilMs: atMs + EXPIRY_MS });
+
+/** Spans come late and may be of another port, so they never overrule: they fill gaps, add weight and give direction. */
+const withSpans = (known: Matrix, calls: readonly PeerCall[], nowMs: UnixMs): Matrix => {
+  const reports = calls.flatMap(({ from, to, fate, timeMs }): Report[] => {
+    const [{ state }, isUp] = [known.link(from, to), fate === 'answered'];
+    if (state === (isUp ? 'down' : 'up')) return [];
+    const said = {
+      reporter: `Spans of ${from}`,
+      isUp,
+      weight: SPAN_WEIGHT,
+      ...at(state === 'unknown' ? timeMs : nowMs),
+    };
+    return [
+      fate === 'unanswered'
+        ? { ...said, from: to, to: from, isOneWay: true }
+        : { ...said, from, to },
+    ];
+  });
+  return new Matrix([...known.reports, ...reports], nowMs);
+};
+
+/**
+ * No metric mentions a peer that was never reached. Where nobody serves, that gap would pass for a link over which a
+ * majority might form; but a voter that joins a majority has a name a moment later.
+ */
+const withUnstarted = (
+  known: Matrix,
+  group: Pick<Sight, 'voters'>,
+  { members }: Membership,
+  nowMs: UnixMs,
+): Matrix => {
+  if (votersIn(group, 'Serving').length > 0) return known;
+  const reports = votersIn(group, 'Silent')
+    .filter((to) => members.some(({ name, isUnstarted }) => isUnstarted && name === to))
+    .flatMap((to) => votersIn(group, 'Leaderless').map((from) => ({ from, to })))
+    .filter(({ from, to }) => known.link(from, to).state === 'unknown')
+    .map((ends) => ({ ...ends, reporter: 'Members', isUp: false, weight: METRIC_WEIGHT }));
+  return new Matrix(
+    [...known.reports, ...reports.map((each) => ({ ...each, ...at(nowMs) }))],
+    nowMs,
+  );
+};
+
+const notesOf = (probes: readonly Probe[]): ReadonlyMap<string, string> =>
+  new Map(
+    probes.flatMap(({ name, view, host }) =>
+      view.kind === 'ok' ? [] : [[name, [view.reason, host?.says ?? []].flat().join('; ')]],
+    ),
+  );
+
+/** @param last of the look before, for when this one does not tell */
+export const sightOf = (
+  all: readonly Probe[],
+  {
+    samples,
+    calls,
+  }: { readonly samples: readonly PeerSample[]; readonly calls: readonly PeerCall[] },
+  last: Pick<GroupSight, 'membership' | 'beat'>,
+  nowMs: UnixMs,
+): GroupSight => {
+  const serving = all.filter((each) => stateOf(each) === 'Serving');
+  const [listed = last.membership] = [...serving, ...all].flatMap((each) =>
+    answered(each.membership),
+  );
+  const membership = listed && withNames(listed, all);
+  const probes = all.filter((each) => membership === null || !isRemoved(each, membership));
+  const doubt = refusalOf(probes) ?? (membership && doubtOf(probes, membership));
+  if (doubt !== null || membership === null)
+    return blindSight(
+      doubt ??
+        'no pod has returned the member list: check that the pods are running, `quorum.port`, and NetworkPolicies',
+    );
+  const names = new Map(
+    membership.members.filter(({ isLearner }) => !isLearner).map(({ id, name }) => [id, name]),
+  );
+  const leader = leaderOf(serving, names);
+  const voters = [...names.values()]
+    .toSorted()
+    .map((name) => ({ name, state: stateOf(probes.find((each) => each.name === name)) }));
+  const words = samples.flatMap(({ podUid, local, remote, ...said }) => {
+    const [from, to] = [names.get(local), names.get(remote)];
+    const isOwn = probes.some((each) => each.podUid === podUid && each.name === from);
+    if (!isOwn || from === undefined || to === undefined || from === to) return [];
+    return [{ from, to, ...said }];
+  });
+  const group = { voters, leader };
+  // A learner adds to every pulse, and may be heard or not. An unstarted voter is missing from each, unexplained.
+  const beat = membership.members.some(({ isLearner, isUnstarted }) => isLearner || isUnstarted)
+    ? undefined
+    : beatOf(words, group, last.beat);
+  const told = checkedByPulse(checkedByTraffic(words, group, beat), group, beat).map(
+    ({ from, to, isUp, timeMs, asOfMs = timeMs }): Report => ({
+      reporter: from,
+      from,
+      to,
+      isUp,
+      weight: METRIC_WEIGHT,
+      ...at(asOfMs),
+    }),
+  );
+  // A follower has a read confirmed by asking the leader.
+  const proven = serving.flatMap(({ name: from }): Report[] =>
+    leader === null || leader.name === from
+      ? []
+      : [
+          {
+            reporter: 'Operator',
+            from,
+            to: leader.name,
+            isUp: true,
+            weight: PROOF_WEIGHT,
+            ...at(nowMs),
+          },
+        ],
+  );
+  const reported = withSpans(new Matrix([...told, ...proven], nowMs), calls, nowMs);
+  const matrix = withUnstarted(reported, group, membership, nowMs);
+  return { ...group, membership, doubt, matrix, beat, notes: notesOf(probes) };
+};

@@ -1,0 +1,104 @@
+// SPDX-License-Identifier: Apache-2.0
+/** Calls between the members of a group, pod by pod: in the service graph they are all one node. */
+import { dropOldest } from '../../domain/bounded-cache.ts';
+import type { UnixMs } from '../../domain/clock.ts';
+import type { CalledPod, PeerCall } from '../../domain/group-standing.ts';
+import { SPAN_KIND, SPAN_STATUS, type SpanRows } from '../../domain/telemetry.ts';
+import { canonicalHost } from '../graph/host-text.ts';
+
+/** Older calls say nothing, and a member that nobody asks about for so long is forgotten. */
+const WINDOW_MS = 15_000;
+const AHEAD_MS = 500;
+/** So many calls must have ended alike. */
+const ATTEMPTS = 3;
+/** The newest calls to each peer, and the newest server spans, that are kept of a member. */
+const [MAX_CALLS, MAX_SERVED] = [64, 1_024];
+
+interface Call {
+  readonly id: string;
+  readonly isFailed: boolean;
+  readonly endMs: UnixMs;
+}
+
+interface Member {
+  readonly askedMs: UnixMs;
+  readonly peers: readonly CalledPod[];
+  /** By name of the callee. */
+  readonly sent: Map<string, readonly Call[]>;
+  /** Whether it failed, by the id of the caller's span. */
+  readonly served: Map<string, boolean>;
+}
+
+const idAt = (ids: Uint32Array, row: number): string => `${ids[2 * row]} ${ids[2 * row + 1]}`;
+
+const take = ({ peers, sent, served }: Member, spans: SpanRows, row: number): void => {
+  const isFailed = spans.status[row] === SPAN_STATUS.error;
+  if (spans.kind[row] === SPAN_KIND.server) {
+    dropOldest(served, MAX_SERVED - 1);
+    served.set(idAt(spans.parentId, row), isFailed);
+  }
+  if (spans.kind[row] !== SPAN_KIND.client) return;
+  const host = canonicalHost(spans.name(spans.peerAddress[row] || spans.peer[row]!));
+  const to = peers.find(({ name, ips }) => ips.includes(host) || host.split('.')[0] === name)?.name;
+  if (to === undefined) return;
+  const endMs =
+    (spans.startHi[row]! * 2 ** 32 + spans.startLo[row]! + spans.durationNs[row]!) / 1e6;
+  sent.set(
+    to,
+    [...(sent.get(to) ?? []), { id: idAt(spans.spanId, row), isFailed, endMs }].slice(-MAX_CALLS),
+  );
+};
+
+const fateOf = (
+  calls: readonly Call[],
+  served: Member['served'] | undefined,
+): PeerCall['fate'] | null => {
+  // An error of the callee is an answer.
+  const isAnswered = ({ id, isFailed }: Call): boolean => !isFailed || served?.get(id) === true;
+  if (calls.slice(-ATTEMPTS).filter(isAnswered).length === ATTEMPTS) return 'answered';
+  const failed = calls.slice(calls.findLastIndex(isAnswered) + 1);
+  if (failed.length < ATTEMPTS) return null;
+  // Not all: the callee's spans of the newest may still be on their way.
+  return failed.filter(({ id }) => served?.has(id)).length >= ATTEMPTS ? 'unanswered' : 'lost';
+};
+
+/** Spans of pods that nobody asks about cost nothing. */
+export class PeerCalls {
+  readonly #members = new Map<string, Member>();
+
+  /** Gives what takes the spans of a pod in; `null`: it is no member. */
+  takerOf(podUid: string | null): ((spans: SpanRows, row: number) => void) | null {
+    const member = this.#members.get(podUid ?? '');
+    return member === undefined ? null : (spans, row) => take(member, spans, row);
+  }
+
+  /** Tells of each direction that has had enough calls of late. */
+  among(pods: readonly CalledPod[], nowMs: UnixMs): readonly PeerCall[] {
+    return pods.flatMap(({ podUid, name: from }) => {
+      const peers = pods.filter(({ name }) => name !== from);
+      const member: Member = {
+        sent: new Map(),
+        served: new Map(),
+        ...this.#members.get(podUid),
+        peers,
+        askedMs: nowMs,
+      };
+      this.#members.set(podUid, member);
+      return peers.flatMap(({ name: to, podUid: callee }) => {
+        const calls = (member.sent.get(to) ?? []).filter(
+          ({ endMs }) => endMs > nowMs - WINDOW_MS && endMs < nowMs + AHEAD_MS,
+        );
+        const fate = fateOf(calls, this.#members.get(callee)?.served);
+        return fate === null
+          ? []
+          : { from, to, fate, timeMs: Math.max(...calls.map(({ endMs }) => endMs)) };
+      });
+    });
+  }
+
+  /** Forgets the members that nobody asks about. */
+  expire(nowMs: UnixMs): void {
+    for (const [uid, { askedMs }] of this.#members)
+      if (nowMs - askedMs > WINDOW_MS) this.#members.delete(uid);
+  }
+}

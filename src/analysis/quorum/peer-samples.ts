@@ -1,0 +1,72 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import type { UnixMs } from '../../domain/clock.ts';
+import type { PeerSample } from '../../domain/group-standing.ts';
+import type { Speaker } from '../metrics/measure.ts';
+import type { MetricView } from '../metrics/metric-view.ts';
+import type { Increment } from '../metrics/stored-series.ts';
+
+const quantity = 'etcd_network_active_peers';
+const RECEIVED = 'etcd_network_peer_received_bytes_total';
+/** A sender whose clock is further ahead is not heard: what it said long ago would pass for news. */
+const AHEAD_MS = 500;
+
+/** Every stream between two members carries three keep-alives in this time; they are counted as from member 0. */
+const BEATS_MS = 5_000;
+const JITTER_MS = 150;
+
+/** Bytes a second over the newest increments that make whole periods, without a gap. */
+const rateOf = (trail: readonly Increment[]): readonly number[] => {
+  let [bytes, spanMs] = [0, 0];
+  for (const { fromMs, toMs, value } of trail) {
+    if (toMs + spanMs !== trail[0]?.toMs) return [];
+    bytes += value;
+    spanMs += toMs - fromMs;
+    if (spanMs > JITTER_MS && (spanMs + JITTER_MS) % BEATS_MS < 2 * JITTER_MS)
+      return [(1_000 * bytes) / spanMs];
+  }
+  return [];
+};
+
+/** The median of the newest windows: a keep-alive at the moment of a scrape falls into this one or the next. */
+const pulseOf = (trail: readonly Increment[], newestMs: UnixMs): number | undefined => {
+  const rates = trail.flatMap(({ toMs }, index) =>
+    newestMs - toMs < BEATS_MS / 2 ? rateOf(trail.slice(index)) : [],
+  );
+  return rates.sort((a, b) => a - b)[rates.length >> 1];
+};
+
+/** Lists what members say of their peers now; nothing of what is stale or contested. */
+export const peerSamples = (
+  view: MetricView,
+  speakers: readonly Speaker[],
+  nowMs: UnixMs,
+): readonly PeerSample[] =>
+  speakers.flatMap(({ podUid, entities }) =>
+    entities.flatMap((entity) => {
+      const present = view.presence(entity, nowMs);
+      const isCounted = present.some((each) => each.quantity === RECEIVED && each.isFresh);
+      const newestMs = present.find((each) => each.quantity === quantity)?.newestMs;
+      if (newestMs === undefined || newestMs > nowMs + AHEAD_MS) return [];
+      const trail = view.trail({ entity, quantity: RECEIVED, attributes: { From: '0' } });
+      const earlier = trail.filter(({ toMs }) => newestMs - toMs > BEATS_MS);
+      const [pulse, pulseBefore] = [
+        pulseOf(trail, newestMs),
+        pulseOf(earlier, earlier[0]?.toMs ?? 0),
+      ];
+      return view.levels({ entity, quantity }, Math.max(nowMs, newestMs)).flatMap((level) => {
+        const { Local: local, Remote: remote } = Object.fromEntries(level.attributes);
+        if (!level.known || local === undefined || remote === undefined) return [];
+        const heard = view.lastGrowth({ entity, quantity: RECEIVED, attributes: { From: remote } });
+        return {
+          podUid,
+          local,
+          remote,
+          isUp: level.value > 0,
+          timeMs: level.timeMs,
+          ...(isCounted && { heard }),
+          ...(pulse !== undefined && { pulse, pulseBefore }),
+        };
+      });
+    }),
+  );

@@ -1,0 +1,77 @@
+// SPDX-License-Identifier: Apache-2.0
+import { z } from 'zod';
+import type { UnixMs } from '../../../domain/clock.ts';
+import type { ContainerFacts } from '../../../domain/entity.ts';
+import { amount, tallySchema } from '../../core/saved-schemas.ts';
+import { Tally } from '../../histograms/tally.ts';
+import type { Crashed } from '../../symptoms/crashes.ts';
+
+/** What is remembered of requests: between one and two times this. */
+const MEMORY = { samples: 200, slices: 6 } as const;
+/** One crash may be an accident. */
+const CRASHES = 2;
+
+/** What makes a template a yardstick when its pods are gone. */
+export const conductSchema = z.object({
+  served: tallySchema,
+  isReady: z.boolean(),
+  readyAfterMs: amount.nullable(),
+});
+
+/** How the pods of one template do, or did when it last had any. */
+export class Conduct {
+  containers: readonly ContainerFacts[] = [];
+  /** Those that have crashed and not recovered. */
+  crashed: readonly Crashed[] = [];
+  isReady = false;
+  /** The quickest that one of its pods became Ready; `null`: not known. */
+  readyAfterMs: number | null = null;
+  /** When it last had a pod. */
+  presentMs: UnixMs = 0;
+  /** It was found worse than its predecessor, and is no yardstick. */
+  hasRegressed = false;
+  /** The requests of its newest slice. */
+  newest = new Tally();
+  #older = new Tally();
+  #newer = new Tally();
+  #slices = 0;
+
+  /** Its last requests. */
+  get served(): Tally {
+    return Tally.of([this.#older, this.#newer]);
+  }
+
+  get keepsCrashing(): boolean {
+    return this.crashed.some(({ timesMs }) => timesMs.length >= CRASHES);
+  }
+
+  save(): unknown {
+    return { served: this.served.save(), isReady: this.isReady, readyAfterMs: this.readyAfterMs };
+  }
+
+  restore({ served, isReady, readyAfterMs }: z.output<typeof conductSchema>): void {
+    this.#older = Tally.from(served);
+    [this.isReady, this.readyAfterMs] = [isReady, readyAfterMs];
+  }
+
+  follow(containers: readonly ContainerFacts[], crashed: readonly Crashed[], nowMs: UnixMs): void {
+    this.containers = containers;
+    if (containers.length === 0) return;
+    this.presentMs = nowMs;
+    this.crashed = crashed;
+    this.isReady = containers.some(({ podReady }) => podReady);
+    for (const { readyAfterMs: ms } of containers) {
+      if (ms !== undefined) this.readyAfterMs = Math.min(ms, this.readyAfterMs ?? ms);
+    }
+  }
+
+  serve(requests: Tally): void {
+    this.newest = requests;
+    this.#newer.merge(requests);
+    this.#slices += 1;
+    if (this.#newer.samples < MEMORY.samples || this.#slices < MEMORY.slices) return;
+    this.#older = this.#newer;
+    this.#newer = new Tally();
+    this.#slices = 0;
+  }
+}

@@ -1,0 +1,228 @@
+// SPDX-License-Identifier: Apache-2.0
+/**
+ * Compares the pods of a new template with those of the last good one: side by side while both run, then with
+ * what the former did last; `course.ts` decides whether a fault follows the new pods.
+ * A return to a good template never fires, and is fine once that works as it did.
+ */
+import { z } from 'zod';
+import { durationFrom } from '../../../api/scalars.ts';
+import type { UnixMs } from '../../../domain/clock.ts';
+import { durationMs } from '../../../domain/duration.ts';
+import type { ContainerFacts } from '../../../domain/entity.ts';
+import { text } from '../../core/saved-schemas.ts';
+import { Crashes, looksSince } from '../../symptoms/crashes.ts';
+import { gravest } from '../../symptoms/excess.ts';
+import { SliceReader } from '../../symptoms/slice-reader.ts';
+import {
+  defineSymptom,
+  type Finding,
+  type Watch,
+  type WorkloadView,
+} from '../../triggers/symptom.ts';
+import type { Rollout } from '../../workloads/templates.ts';
+import { Conduct, conductSchema } from './conduct.ts';
+import { recheckOf } from './recheck.ts';
+import { Trial } from './trial.ts';
+
+const WITHIN = '5m';
+/** Templates without pods that are remembered. */
+const KEPT = 4;
+
+/** Parameters of the trigger. */
+export const rolloutParams = z
+  .object({
+    within: durationFrom('30s', '24h')
+      .optional()
+      .describe(
+        `A fault that begins later than this after the rollout has finished is not attributed to it. Defaults to ${WITHIN}.`,
+      ),
+    readyWithin: durationFrom('5s', '24h')
+      .optional()
+      .describe(
+        'Time from creation within which the first new pod must be Ready. Defaults to three times what previous pods took, between 1m and 10m, counted from its start; 2m more if it does not start. While previous pods serve, also at least what its startup probe allows, or 10m for init containers and scheduling.',
+      ),
+  })
+  .describe('Watches for rollouts whose pods perform worse than those of the previous template.');
+
+/** The rollout that is being judged. */
+interface Case {
+  readonly template: string;
+  /** Its yardstick; the template itself after a return. */
+  readonly former: string;
+  readonly trial: Trial;
+  /** Of the slices in which the template has requests. */
+  readonly reader: SliceReader;
+  /** When it was first seen to run. */
+  ranMs?: UnixMs;
+}
+
+const savedSchema = z.object({ template: text, former: text, yardstick: conductSchema });
+
+/** Compares each new template of one workload. The verdicts on releases use it too. */
+export class RolloutWatch implements Watch {
+  readonly recheck = recheckOf;
+  readonly #reader = new SliceReader();
+  readonly #crashes = new Crashes();
+  readonly #conducts = new Map<string, Conduct>();
+  readonly withinMs: number;
+  readonly #readyWithinMs: number | null;
+  #firstMs: UnixMs | undefined;
+  #rollout: Rollout | null = null;
+  #case: Case | null = null;
+  /** A bad rollout that another process found, until the next analysis. */
+  #restored: Pick<Case, 'template' | 'former'> | null = null;
+
+  constructor({ within = WITHIN, readyWithin }: z.output<typeof rolloutParams>) {
+    this.withinMs = durationMs(within);
+    this.#readyWithinMs = readyWithin === undefined ? null : durationMs(readyWithin);
+  }
+
+  /** The comparison in progress; `null`: it has ended, or there is nothing to compare with. */
+  get comparison(): Pick<Case, 'former' | 'trial'> | null {
+    return this.#case;
+  }
+
+  /** Makes the next comparison use the template that its rollout names, even if that one was found worse. */
+  forgetRegression(): void {
+    if (this.#case !== null) this.#conduct(this.#case.template).hasRegressed = false;
+  }
+
+  look(view: WorkloadView, nowMs: UnixMs): Finding {
+    this.#firstMs ??= nowMs;
+    this.#follow(view.containers, nowMs);
+    if (view.rollout !== this.#rollout) this.#case = view.rollout && this.#open(view.rollout);
+    if (view.rollout !== null && view.rollout.template === this.#restored?.template)
+      this.#case = this.#open({ ...view.rollout, ...this.#restored });
+    [this.#rollout, this.#restored] = [view.rollout, null];
+    const open = this.#case;
+    for (const slice of this.#reader.next(view.served(nowMs), nowMs)) {
+      for (const [hash, requests] of slice.parts) this.#conducts.get(hash)?.serve(requests);
+      if (!open || !slice.parts.has(open.template)) continue;
+      open.reader.next([slice], nowMs);
+      open.trial.take(slice, open.template, open.former);
+    }
+    const seen = looksSince(this.#firstMs, nowMs);
+    if (open === null) {
+      return { state: 'fine', summary: 'no new template is being compared', seen };
+    }
+    const finding = this.#judge(open, nowMs);
+    const blame = (facts: ContainerFacts): number =>
+      facts.templateHash === open.template ? Number.EPSILON + (finding.blame?.(facts) ?? 0) : 0;
+    return { seen, ...finding, blame };
+  }
+
+  /**
+   * Only a rollout that was found bad is carried on. Of any other, a new process has not seen the good start that
+   * would clear it of a later fault.
+   */
+  save(): unknown {
+    if (this.#case === null || !this.#conduct(this.#case.template).hasRegressed) return undefined;
+    const { template, former } = this.#case;
+    return { template, former, yardstick: this.#conduct(former).save() };
+  }
+
+  restore(saved: unknown): void {
+    const { template, former, yardstick } = savedSchema.parse(saved);
+    this.#conduct(former).restore(yardstick);
+    this.#conduct(template).hasRegressed = true;
+    this.#restored = { template, former };
+  }
+
+  #conduct(hash: string): Conduct {
+    const conduct = this.#conducts.get(hash) ?? new Conduct();
+    this.#conducts.set(hash, conduct);
+    return conduct;
+  }
+
+  #follow(containers: readonly ContainerFacts[], nowMs: UnixMs): void {
+    const staying = containers.filter(({ podLeaving }) => podLeaving !== true);
+    const crashed = this.#crashes.follow(staying, nowMs);
+    const byTemplate = Map.groupBy(staying, ({ templateHash }) => templateHash);
+    for (const hash of new Set([...this.#conducts.keys(), ...byTemplate.keys()])) {
+      const own = crashed.filter(({ facts }) => facts.templateHash === hash);
+      this.#conduct(hash).follow(byTemplate.get(hash) ?? [], own, nowMs);
+    }
+    const gone = [...this.#conducts]
+      .filter(([hash]) => !byTemplate.has(hash) && hash !== this.#case?.former)
+      .sort(([, a], [, b]) => b.presentMs - a.presentMs);
+    for (const [hash] of gone.slice(KEPT)) this.#conducts.delete(hash);
+  }
+
+  /** `null`: the former template was never seen at work. */
+  #open({ template, former: last, isReturn }: Rollout): Case | null {
+    const own = this.#conduct(template);
+    const before = this.#case;
+    const wasBad = before !== null && this.#conduct(before.template).hasRegressed;
+    const good = wasBad ? before.former : last;
+    const former = isReturn && !own.hasRegressed ? template : good;
+    const yardstick = this.#conducts.get(former);
+    if (yardstick === undefined) return null;
+    const trial = new Trial(own, yardstick, this.#readyWithinMs);
+    return { template, former, trial, reader: new SliceReader() };
+  }
+
+  #judge(open: Case, nowMs: UnixMs): Finding {
+    const { template, former } = open;
+    const own = this.#conduct(template);
+    if (own.containers.length === 0) {
+      return { state: 'unknown', summary: `template ${template} has no pod` };
+    }
+    const fault = this.#fault(open, nowMs);
+    if (fault === undefined) return this.#acquit(open, nowMs);
+    if (template === former) {
+      return { state: 'unknown', summary: `back at template ${template}, but ${fault.summary}` };
+    }
+    own.hasRegressed ||= fault.state === 'firing';
+    const verb = fault.state === 'firing' ? 'is' : 'may be';
+    return {
+      ...fault,
+      key: template,
+      summary: `template ${template} ${verb} worse than ${former}: ${fault.summary}`,
+    };
+  }
+
+  #fault({ trial, reader }: Case, nowMs: UnixMs): Finding | undefined {
+    const [ofPods, ofRequests] = [trial.faultOfPods(nowMs), trial.faultOfRequests()];
+    if (ofRequests === undefined) return ofPods;
+    const seen = reader.seen(nowMs);
+    if (seen === null)
+      return ofPods ?? { state: 'unknown', summary: 'its request telemetry has stopped' };
+    return gravest([...(ofPods === undefined ? [] : [ofPods]), { ...ofRequests, seen }]);
+  }
+
+  #acquit(open: Case, nowMs: UnixMs): Finding {
+    const { template, former, trial } = open;
+    if (!trial.hasRun(nowMs)) {
+      return { state: 'unknown', summary: `template ${template} has no running, Ready pod yet` };
+    }
+    open.ranMs ??= nowMs;
+    const aloneMs = Math.max(open.ranMs, template === former ? 0 : this.#conduct(former).presentMs);
+    if (nowMs - aloneMs > this.withinMs) this.#case = null;
+    if (!trial.hasServed) {
+      return { state: 'unknown', summary: `template ${template} has served too few requests` };
+    }
+    this.#conduct(template).hasRegressed = false;
+    if (trial.hasOtherFault) {
+      return {
+        state: 'fine',
+        summary: `requests fail or are slow, but that did not begin with the pods of template ${template}`,
+      };
+    }
+    const verdict = template === former ? 'is back and works' : `is no worse than ${former}`;
+    const timed = trial.comparesDurations === null ? '; latency was not compared' : '';
+    const reserve = trial.comparesRequests ? timed : '; no requests were compared';
+    return { state: 'fine', summary: `template ${template} ${verdict}${reserve}` };
+  }
+}
+
+/** Finds rollouts that made a workload worse. */
+export const rolloutRegression = defineSymptom({
+  id: 'RolloutRegression',
+  title: 'A new pod template fails, is slow, crashes or is never Ready, unlike the previous one',
+  needs: ['traces', 'metrics'],
+  quantity: 'k8s.pod.template',
+  params: rolloutParams,
+  reference:
+    'canary analysis (Beyer et al. 2018, The Site Reliability Workbook) by cumulative sums',
+  watch: (params) => new RolloutWatch(params),
+});

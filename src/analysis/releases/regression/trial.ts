@@ -1,0 +1,263 @@
+// SPDX-License-Identifier: Apache-2.0
+import type { UnixMs } from '../../../domain/clock.ts';
+import { humanDuration } from '../../../domain/duration.ts';
+import type { ContainerFacts } from '../../../domain/entity.ts';
+import { latencyText, percent } from '../../../domain/format.ts';
+import { PROGRESS_DEADLINE_MS } from '../../../domain/workload-kinds.ts';
+import type { Tally } from '../../histograms/tally.ts';
+import type { Slice } from '../../requests/traffic/slices.ts';
+import { BLOCK } from '../../symptoms/blocks.ts';
+import { crashText, hasRun } from '../../symptoms/crashes.ts';
+import { Excess, gravest, WORSE } from '../../symptoms/excess.ts';
+import { MEAN, STATISTICS } from '../../symptoms/statistics.ts';
+import type { Finding } from '../../triggers/symptom.ts';
+import type { Conduct } from './conduct.ts';
+import { Course, type Fault, type Origin } from './course.ts';
+
+/** A pod gets three times what the former ones took to be Ready, within these bounds. */
+const READY_MS = { least: 60_000, most: 600_000 } as const;
+/** And so much more while it does not run: a node may have to come, and an image. */
+const PULL_MS = 120_000;
+/** A template has shown that it works when it has run so long. */
+const PROOF_MS = 15_000;
+/** Requests so many times quicker than the slow ones do not have their fault, though they may be cold. */
+const TIMES_QUICKER = 3;
+
+const isOfRelease = (origin: Origin): boolean => origin === 'release' || origin === 'buildsUp';
+
+/** One template against the one that is its yardstick. */
+export class Trial {
+  readonly #own: Conduct;
+  readonly #former: Conduct;
+  readonly #readyWithinMs: number | null;
+  readonly #errors = new Excess();
+  readonly #durations = STATISTICS.map((statistic) => ({
+    statistic,
+    excess: new Excess(),
+    boundMs: 0,
+    slowMs: 0,
+  }));
+  readonly #course = new Course();
+  /** Where the faults that the alarms show come from. */
+  readonly #origins = new Map<Excess, Origin>();
+  /** The alarms that have fired for a fault of the new pods; when it comes back, it is theirs again. */
+  readonly #blamed = new Set<Excess>();
+  /** What the former template served before the two met. */
+  #before: Tally;
+  #samples = 0;
+  #wasReady = false;
+  /** The histograms of one of the two were too coarse for percentiles. */
+  #isByMeans = false;
+
+  constructor(own: Conduct, former: Conduct, readyWithinMs: number | null) {
+    this.#own = own;
+    this.#former = former;
+    this.#readyWithinMs = readyWithinMs;
+    this.#before = former.served;
+  }
+
+  /** False: nobody told enough of the former template's requests to compare them. */
+  get comparesRequests(): boolean {
+    return this.#before.samples >= BLOCK.samples;
+  }
+
+  /** The requests that the template is compared with. */
+  get before(): Tally {
+    return this.#before;
+  }
+
+  /** How the durations were compared; `null`: not at all. */
+  get comparesDurations(): 'percentiles' | 'means' | null {
+    const compared = this.#durations.filter(({ boundMs }) => boundMs > 0);
+    if (compared.some(({ statistic }) => statistic === MEAN)) return 'means';
+    return compared.length > 0 && !this.#isByMeans ? 'percentiles' : null;
+  }
+
+  /** Returns whether requests are within the limits of all tests, without any allowance for warming up. */
+  isWithinLimits(requests: Tally): boolean {
+    return (
+      requests.errorShare <= this.#errorLimitAt(this.#before.errorShare) &&
+      this.#durations.every(
+        ({ statistic, boundMs }) =>
+          boundMs === 0 || statistic.shareAbove(requests, boundMs) <= statistic.limit,
+      )
+    );
+  }
+
+  /** A few requests without an error do not show that there are none. */
+  #errorLimitAt(share: number): number {
+    return 2 * (share + 1 / this.#before.samples) + WORSE.errorPercent / 100;
+  }
+
+  /** True when requests fail or are slow, but not because of the template. */
+  get hasOtherFault(): boolean {
+    return [...this.#origins.values()].some((origin) => origin === 'later' || origin === 'shared');
+  }
+
+  /** Tests the requests that the template has in a slice. */
+  take(slice: Slice, template: string, formerTemplate: string): void {
+    const requests = slice.parts.get(template);
+    if (!this.comparesRequests) this.#before = this.#former.served;
+    if (!this.comparesRequests || requests === undefined) return;
+    this.#samples += requests.samples;
+    const both = { own: requests, former: slice.parts.get(formerTemplate) };
+    this.#course.add(slice, both, this.#own.containers);
+    const before = this.#before;
+    // What the former template suffers too, or did at its end, is not the fault of the new one.
+    const yardsticks = (excess: Excess): readonly Tally[] =>
+      this.#own === this.#former || excess.state === 'firing'
+        ? [before]
+        : [before, this.#former.served, this.#former.newest];
+    const failed = Math.max(...yardsticks(this.#errors).map(({ errorShare }) => errorShare));
+    this.#errors.ofErrors(slice, requests, this.#errorLimitAt(failed));
+    const limit = this.#errorLimitAt(before.errorShare);
+    this.#trace(this.#errors, { limit, amount: 'errors', shareOf: (each) => each.errorShare });
+    // Failing is quick: the template that mends it is not slow.
+    if (before.errorShare > 0.25) return;
+    this.#testDurations(slice, template, requests, yardsticks);
+  }
+
+  #testDurations(
+    slice: Slice,
+    template: string,
+    requests: Tally,
+    yardsticks: (excess: Excess) => readonly Tally[],
+  ): void {
+    const before = this.#before;
+    this.#isByMeans ||= before.isCoarse || requests.isCoarse;
+    for (const test of this.#durations) {
+      const { excess, statistic } = test;
+      const { limit } = statistic;
+      if (statistic === MEAN && !this.#isByMeans) continue;
+      if (statistic.samples(before) === 0 || statistic.samples(requests) === 0) continue;
+      const usualMs = Math.max(...yardsticks(excess).map(statistic.levelMs));
+      const boundMs = Math.max(WORSE.timesSlower * usualMs, usualMs + WORSE.slowerMs);
+      const warming = slice.warming.get(template);
+      const share = statistic.beyondWarmUp(requests, warming, { usualMs, boundMs });
+      excess.ofSlowShare(slice, requests, { by: statistic, share, limit });
+      test.boundMs = boundMs;
+      if (share > limit)
+        test.slowMs =
+          statistic === MEAN ? MEAN.levelMs(requests) : requests.quantileMs(1 - share / 2);
+      const aboveMs = Math.max(boundMs, test.slowMs / TIMES_QUICKER);
+      this.#trace(excess, {
+        limit,
+        amount: 'totalMs',
+        shareOf: (each) => statistic.shareAbove(each, aboveMs),
+      });
+    }
+  }
+
+  /** Finds where the fault that an alarm shows comes from. After a return only its end matters. */
+  #trace(excess: Excess, kind: Omit<Fault, 'sinceMs' | 'share'>): void {
+    const { state, sinceMs, share } = excess;
+    if (this.#blamed.has(excess)) return;
+    this.#origins.delete(excess);
+    if (state === 'fine' || this.#own === this.#former) return;
+    const hasFormerPods = this.#former.containers.some(({ podReady }) => podReady);
+    const origin = this.#course.originOf({ ...kind, sinceMs, share }, hasFormerPods);
+    this.#origins.set(excess, origin);
+    if (isOfRelease(origin) && state === 'firing') this.#blamed.add(excess);
+  }
+
+  #found(excess: Excess): Excess['found'] {
+    const origin = this.#origins.get(excess) ?? 'release';
+    if (isOfRelease(origin)) return excess.found;
+    return { ...excess.found, state: origin === 'open' ? 'suspect' : 'fine' };
+  }
+
+  /** What the API server has against the template. */
+  faultOfPods(nowMs: UnixMs): Finding | undefined {
+    const { containers, crashed, keepsCrashing, isReady } = this.#own;
+    this.#wasReady ||= isReady;
+    const [worst] = crashed;
+    if (worst !== undefined) {
+      return {
+        state: keepsCrashing && !this.#former.keepsCrashing ? 'firing' : 'suspect',
+        classification: 'crashes',
+        summary: crashText(worst),
+        sinceMs: worst.timesMs[0] ?? nowMs,
+        measures: { crashes: worst.timesMs.length, calmMs: worst.calmMs },
+        blame: (facts) => Number(crashed.some((each) => each.facts === facts)),
+      };
+    }
+    if (this.#wasReady || !this.#former.isReady) return undefined;
+    const pods = Map.groupBy(containers, ({ ref }) => ref.pod.uid).values();
+    const [late] =
+      [...pods].find((pod) => pod.every((each) => nowMs > this.#readyByMs(each))) ?? [];
+    if (late === undefined) return undefined;
+    const waitedMs = 1_000 * Math.round((nowMs - late.podCreatedAtMs) / 1_000);
+    return {
+      state: 'firing',
+      classification: 'never-ready',
+      summary: `none of its pods is Ready after ${humanDuration(waitedMs)}`,
+      sinceMs: late.podCreatedAtMs,
+      measures: {
+        waitedMs,
+        ...(this.#readyWithinMs !== null && { readyWithinMs: this.#readyWithinMs }),
+      },
+      // A pod that cannot start says more than one that is still waiting for its turn.
+      blame: ({ podTrouble }) => Number(podTrouble?.state === 'Waiting'),
+    };
+  }
+
+  /** What its requests have against it. */
+  faultOfRequests(): Finding | undefined {
+    const [errors, before] = [this.#errors, this.#before];
+    const buildsUp = (excess: Excess) =>
+      this.#origins.get(excess) === 'buildsUp' && { buildsUp: 1 };
+    return gravest<Finding>([
+      {
+        ...this.#found(errors),
+        classification: 'errors',
+        summary: `${percent(errors.share)} of its requests fail, against ${percent(before.errorShare)}`,
+        measures: {
+          errorShare: errors.share,
+          formerErrorShare: before.errorShare,
+          limitShare: this.#errorLimitAt(before.errorShare),
+          ...buildsUp(errors),
+        },
+      },
+      ...this.#durations.map(({ excess, statistic, boundMs, slowMs }) => ({
+        ...this.#found(excess),
+        classification: 'slow',
+        summary:
+          statistic === MEAN
+            ? `its requests take ${latencyText(slowMs)} on average, against ${latencyText(MEAN.levelMs(before))}`
+            : `${percent(excess.share)} of its requests take over ${latencyText(boundMs)}, against ${percent(before.shareAbove(boundMs))}`,
+        measures: {
+          boundMs,
+          limitShare: statistic.limit,
+          ...buildsUp(excess),
+          ...(statistic === MEAN ? { meanMs: slowMs } : { slowShare: excess.share }),
+        },
+      })),
+    ]);
+  }
+
+  /** True when one of its pods has been seen to run and be Ready. */
+  hasRun(nowMs: UnixMs): boolean {
+    return this.#own.containers.some((facts) => facts.podReady && hasRun(facts, PROOF_MS, nowMs));
+  }
+
+  /** True when it has served enough to be compared, or there is nothing to compare with. */
+  get hasServed(): boolean {
+    return !this.comparesRequests || this.#samples >= BLOCK.samples;
+  }
+
+  #readyByMs({ podCreatedAtMs, startedAtMs, podTrouble }: ContainerFacts): UnixMs {
+    if (this.#readyWithinMs !== null) return podCreatedAtMs + this.#readyWithinMs;
+    const wantedMs = Math.max(READY_MS.least, 3 * (this.#former.readyAfterMs ?? 0));
+    const usualMs = (startedAtMs ?? podCreatedAtMs + PULL_MS) + Math.min(READY_MS.most, wantedMs);
+    const isHarmless =
+      (podTrouble?.state === 'Starting' || podTrouble?.state === 'Unschedulable') &&
+      this.#former.containers.some(({ podReady }) => podReady);
+    if (!isHarmless) return usualMs;
+    // It may be running a migration, or waiting for a node.
+    const allowedMs =
+      startedAtMs === null
+        ? podCreatedAtMs + PROGRESS_DEADLINE_MS
+        : startedAtMs + (podTrouble.startupMs ?? 0);
+    return Math.max(usualMs, allowedMs);
+  }
+}

@@ -1,0 +1,185 @@
+// SPDX-License-Identifier: Apache-2.0
+/**
+ * Follows the releases of one workload with the comparison of the `rolloutRegression` detector. The current template
+ * comes from the workload's controller and not from its pods, which do not show a return until it has finished.
+ */
+import type { UnixMs } from '../../domain/clock.ts';
+import type { ContainerFacts } from '../../domain/entity.ts';
+import {
+  isSameRelease,
+  mayReplace,
+  type ReleaseId,
+  type ReleaseResult,
+  type RequestSummary,
+  type WatchedRelease,
+} from '../../domain/release.ts';
+import type { Tally } from '../histograms/tally.ts';
+import { SliceReader } from '../symptoms/slice-reader.ts';
+import type { Finding, WorkloadView } from '../triggers/symptom.ts';
+import type { Rollout } from '../workloads/templates.ts';
+import { Conduct } from './regression/conduct.ts';
+import { RolloutWatch, rolloutParams } from './regression/detector.ts';
+import { verdictOf } from './verdict.ts';
+
+/** A release without a predecessor whose pods are older than this when it is first seen is not news. */
+const RECENT_MS = 600_000;
+/** The detector's time for a pod to show that it runs. */
+const RUNS_MS = 15_000;
+
+/** A bad release that its owners keep for so long becomes the baseline, or one that is slower on purpose would fail all later ones. */
+const ACCEPTED_MS = 86_400_000;
+
+const rounded = (value: number | null): number | undefined =>
+  value === null ? undefined : Number(value.toPrecision(2));
+
+const summaryOf = (requests: Tally | undefined): RequestSummary | undefined =>
+  requests === undefined || requests.samples === 0
+    ? undefined
+    : {
+        requests: Math.round(requests.samples),
+        errorPercent: rounded(requests.tellsErrors ? 100 * requests.errorShare : null),
+        p50Ms: rounded(requests.estimateMs(0.5)),
+        p95Ms: rounded(requests.estimateMs(0.95)),
+        meanMs: rounded(requests.meanMs),
+      };
+
+/** One release while it is compared, and afterwards. */
+interface Attempt {
+  readonly id: ReleaseId;
+  readonly rollout: Rollout | null;
+  readonly startedAtMs: UnixMs;
+  readonly reader: SliceReader;
+  /** Unlike the detector's, it has no requests from an earlier release of the same template. */
+  readonly conduct: Conduct;
+  comparison: RolloutWatch['comparison'];
+  ranAtMs: UnixMs | null;
+  result: ReleaseResult;
+  changedAtMs: UnixMs;
+  isClosed: boolean;
+}
+
+const STARTING: ReleaseResult = {
+  verdict: 'Pending',
+  reason: 'Starting',
+  message: 'it has no pod',
+};
+const NOT_OBSERVED: ReleaseResult = {
+  verdict: 'Inconclusive',
+  reason: 'NotObserved',
+  message: 'it was rolled out before Homeostat watched the workload',
+};
+
+const oldest = (containers: readonly ContainerFacts[]): ContainerFacts | undefined =>
+  containers.toSorted((a, b) => a.podCreatedAtMs - b.podCreatedAtMs)[0];
+
+export class ReleaseWatch {
+  readonly #watch: RolloutWatch;
+  #attempt: Attempt | null = null;
+  #wasAborted = false;
+  #wasBad = false;
+  /** At the last look, only pods of the current release were Ready. */
+  #hasServedAlone = false;
+  /** Start of the first release after the baseline; `null`: the last release became the baseline. */
+  #doubtSinceMs: UnixMs | null = null;
+
+  constructor(params: unknown) {
+    this.#watch = new RolloutWatch(rolloutParams.safeParse(params).data ?? {});
+  }
+
+  /** The current release; `null`: none is known yet. */
+  get attempt(): Readonly<Attempt> | null {
+    return this.#attempt;
+  }
+
+  /** Returns whether the workload has a release that {@link look} has not seen. */
+  isNew({ current, isAborted }: WatchedRelease): boolean {
+    if (current === null) return false;
+    const isRetry = this.#wasAborted && !isAborted;
+    return this.#attempt === null || isRetry || !isSameRelease(this.#attempt.id, current);
+  }
+
+  /** @param view `null`: the workload has no pod */
+  look(watched: WatchedRelease, view: WorkloadView | null, nowMs: UnixMs): void {
+    const { current, isAborted } = watched;
+    if (current !== null) {
+      if (this.isNew(watched)) this.#attempt = this.#begin(current, view?.containers ?? [], nowMs);
+      this.#wasAborted = isAborted;
+      this.#wasBad = watched.isBad;
+    }
+    if (view === null) return;
+    const attempt = this.#attempt;
+    const ready = view.containers.filter(({ podReady }) => podReady);
+    this.#hasServedAlone =
+      ready.length > 0 && ready.every(({ templateHash }) => templateHash === attempt?.id.template);
+    const finding = this.#watch.look({ ...view, rollout: attempt?.rollout ?? null }, nowMs);
+    if (attempt !== null && !attempt.isClosed) this.#compare(attempt, finding, view, nowMs);
+  }
+
+  #begin(id: ReleaseId, containers: readonly ContainerFacts[], nowMs: UnixMs): Attempt {
+    const { template } = id;
+    const isFirst = this.#attempt === null;
+    const others = containers.filter(({ templateHash }) => templateHash !== template);
+    const former = isFirst ? oldest(others)?.templateHash : this.#nextBaseline(nowMs);
+    this.#watch.forgetRegression();
+    const own = containers.filter(({ templateHash }) => templateHash === template);
+    const startedAtMs = (isFirst ? oldest(own)?.podCreatedAtMs : undefined) ?? nowMs;
+    const isOld = former === undefined && nowMs - startedAtMs > RECENT_MS;
+    return {
+      id,
+      startedAtMs,
+      reader: new SliceReader(),
+      conduct: new Conduct(),
+      rollout:
+        former === undefined ? null : { template, former, sinceMs: startedAtMs, isReturn: false },
+      comparison: null,
+      ranAtMs: null,
+      changedAtMs: nowMs,
+      isClosed: isOld,
+      result: isOld ? NOT_OBSERVED : { ...STARTING, baseline: former },
+    };
+  }
+
+  /** A release that was or may be bad is no baseline: its successor could be as bad. */
+  #nextBaseline(nowMs: UnixMs): string | undefined {
+    if (this.#attempt === null) return undefined;
+    const { id, rollout, result, startedAtMs } = this.#attempt;
+    const isBad = this.#wasBad || result.verdict === 'Bad';
+    const isOpen = result.verdict === 'Pending' || result.reason === 'Unclear';
+    const sinceMs = this.#doubtSinceMs ?? startedAtMs;
+    const isKept = this.#hasServedAlone && nowMs - sinceMs >= ACCEPTED_MS;
+    const isBaseline = isKept || !(isBad || isOpen || this.#wasAborted);
+    this.#doubtSinceMs = isBaseline ? null : sinceMs;
+    if (isBaseline) return id.template;
+    return rollout?.former ?? (isBad ? undefined : id.template);
+  }
+
+  #compare(attempt: Attempt, finding: Finding, view: WorkloadView, nowMs: UnixMs): void {
+    const { id, reader, conduct } = attempt;
+    const slices = view.served(nowMs).filter(({ parts }) => parts.has(id.template));
+    for (const { parts } of reader.next(slices, nowMs)) {
+      const requests = parts.get(id.template);
+      if (requests !== undefined) conduct.serve(requests);
+    }
+    const runs = ({ templateHash, podReady, startedAtMs }: ContainerFacts): boolean =>
+      templateHash === id.template && podReady && nowMs - (startedAtMs ?? nowMs) >= RUNS_MS;
+    if (view.containers.some(runs)) attempt.ranAtMs ??= nowMs;
+    attempt.comparison ??= this.#watch.comparison;
+    const { trial, former } = attempt.comparison ?? {};
+    const after = conduct.served;
+    const verdict = verdictOf({
+      finding,
+      trial,
+      after,
+      withinMs: this.#watch.withinMs,
+      isServing: reader.seen(nowMs) !== null,
+      ranMs: attempt.ranAtMs === null ? null : nowMs - attempt.ranAtMs,
+    });
+    if (mayReplace(attempt.result.verdict, verdict.verdict)) {
+      const requests = { before: summaryOf(trial?.before), after: summaryOf(after) };
+      attempt.result = { ...verdict, baseline: former, ...requests };
+      attempt.changedAtMs = nowMs;
+    }
+    const now = attempt.result.verdict;
+    attempt.isClosed = now === 'Bad' || (now !== 'Pending' && this.#watch.comparison === null);
+  }
+}

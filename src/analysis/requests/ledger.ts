@@ -1,0 +1,298 @@
+// SPDX-License-Identifier: Apache-2.0
+/**
+ * The one place where the requests that pods serve are counted. Detectors, invariants, autoscaling, the leak detector
+ * and the diagnosis all read it. Requests count by the pod that reported them, never by `service.name`, which staging
+ * and production share. It grows with the pods of the API server, not with what is sent.
+ */
+import type { UnixMs } from '../../domain/clock.ts';
+import type { ContainerFacts, ObjectDelta } from '../../domain/entity.ts';
+import type { IdentityClaim } from '../../domain/identity-claim.ts';
+import type { RequestMinute } from '../../domain/measured.ts';
+import type { MetricPoint, MetricSeries } from '../../domain/metrics.ts';
+import { SPAN_KIND, type SpanRows } from '../../domain/telemetry.ts';
+import { Account, type Family, Group, type Readers } from './account.ts';
+import {
+  type Histogram,
+  hasFailed,
+  kindOfPoint,
+  kindOfSpan,
+  MESSAGE_METRIC,
+  type MeasuredRequests,
+  NO_POD,
+  REQUEST_METRICS,
+  type RequestKind,
+  readHistogram,
+  readPoint,
+} from './definition.ts';
+import { enterExport } from './enter-export.ts';
+import type { MetricBook } from './metric-counts.ts';
+import { requestMinutes } from './minutes.ts';
+import { type CountedStep, countedSteps, measuredPerSecond } from './read-ledger.ts';
+import { KEPT_MS } from './request-counts.ts';
+
+import { Route } from './routes.ts';
+import type { Sources } from './sources.ts';
+
+const NO_REQUESTS: MeasuredRequests = { kind: 'none', outcome: 'unknown', route: '' };
+
+interface Pods {
+  podUid(claim: IdentityClaim): string | null;
+  containersOf(podUid: string): readonly ContainerFacts[];
+}
+
+const groupKey = ({ ref }: ContainerFacts): string => ref.workload?.uid ?? ref.pod.uid;
+
+export class RequestLedger {
+  readonly #pods: Pods;
+  readonly #readers: Readers;
+  readonly #accounts = new Map<string, Account>();
+  readonly #byId = new Map<number, Account>();
+  readonly #groups = new Map<string, Group>();
+  /** Pods that were not seen Ready yet. */
+  readonly #starting = new Set<string>();
+  readonly #gone = new Set<Account>();
+  /** Those with exports that wait to be compared with spans. */
+  readonly #comparing = new Set<Account>();
+  #lastId = 0;
+  #nowMs: UnixMs = 0;
+  #hasDeltas = false;
+
+  constructor(pods: Pods, readers: Readers) {
+    this.#pods = pods;
+    this.#readers = readers;
+  }
+
+  /** Applies a change of a pod, before the directory of pods does. */
+  apply(delta: ObjectDelta): void {
+    const { podUid } = delta;
+    const [facts] = delta.kind === 'upsert' ? delta.containers : [];
+    const wasStarting =
+      this.#starting.delete(podUid) || this.#pods.containersOf(podUid).length === 0;
+    if (wasStarting && facts?.podReady === false) this.#starting.add(podUid);
+    const account = this.#accounts.get(podUid);
+    if (account === undefined) return;
+    if (facts === undefined) {
+      account.goneMs = this.#nowMs;
+      this.#accounts.delete(podUid);
+      this.#gone.add(account);
+      return;
+    }
+    const hasMoved = groupKey(facts) !== groupKey(account.facts);
+    if (hasMoved) this.#leave(account);
+    account.facts = facts;
+    account.isStarting = this.#starting.has(podUid);
+    if (hasMoved) account.group = this.#groupOf(facts);
+    account.group.accounts.add(account);
+  }
+
+  /** Finds the account of a pod; undefined: it has reported nothing. */
+  find(podUid: string): Account | undefined {
+    return this.#accounts.get(podUid);
+  }
+
+  /** Finds an account by its id. */
+  withId(id: number): Account | undefined {
+    return this.#byId.get(id);
+  }
+
+  /** Finds or opens the account of a pod; `null`: the API server does not have it. */
+  open(podUid: string | null): Account | null {
+    if (podUid === null) return null;
+    const known = this.#accounts.get(podUid);
+    if (known !== undefined) return known;
+    const [facts] = this.#pods.containersOf(podUid);
+    if (facts === undefined) return null;
+    this.#lastId = (this.#lastId % 0xffffffff) + 1;
+    const account = new Account(this.#lastId, facts, this.#groupOf(facts), this.#readers);
+    account.isStarting = this.#starting.has(podUid);
+    account.group.accounts.add(account);
+    this.#accounts.set(podUid, account);
+    this.#byId.set(account.id, account);
+    return account;
+  }
+
+  /** Returns what a span is. @param podUid its sender; `null`: no pod that the API server has */
+  kindOfSpan(spans: SpanRows, row: number, podUid: string | null): RequestKind {
+    const isServer = spans.kind[row] === SPAN_KIND.server;
+    const account = isServer || spans.kind[row] === SPAN_KIND.consumer ? this.open(podUid) : null;
+    if (account !== null) return account.kindOf(spans, row);
+    return kindOfSpan(spans, row, NO_POD, isServer ? new Route(spans.operationText(row)) : null);
+  }
+
+  /** Returns what the requests of a point are, and how they ended; `none` for any other metric. */
+  kindOfPoint(point: MetricPoint, podUid: string | null): MeasuredRequests {
+    const account = podUid === null ? undefined : this.find(podUid);
+    const read = readPoint(point, account ?? NO_POD);
+    if (read === null || this.#repeats(point)) return NO_REQUESTS;
+    const { route, outcome } = read;
+    const book = account?.sources.get('requests')?.findMetric(programOf(point.series));
+    const known = account?.group.routes.of(route) ?? new Route(route);
+    return { kind: kindOfPoint(read, known, book?.onlyProbed), route, outcome };
+  }
+
+  /** Returns what the requests of a stored series are, and whether they are errors; `null`: it does not say. */
+  classify(
+    histogram: Histogram,
+    podUid: string | null,
+  ): { readonly kind: RequestKind; readonly isError: boolean | null } {
+    const account = podUid === null ? undefined : this.find(podUid);
+    const read = readHistogram(histogram, account ?? NO_POD);
+    const books = [...(account?.sources.get('requests')?.metrics() ?? [])];
+    const probed = books.find(({ onlyProbed }) => onlyProbed.has(read.route))?.onlyProbed;
+    const kind = kindOfPoint(
+      read,
+      account?.group.routes.of(read.route) ?? new Route(read.route),
+      probed,
+    );
+    return { kind, isError: hasFailed(read, kind) };
+  }
+
+  /** The accounts of each workload, and of each pod without one; also of pods that were deleted lately. */
+  workloads(): readonly (readonly Account[])[] {
+    return [...this.#groups.values()].map(({ accounts }) => [...accounts]);
+  }
+
+  /** The requests of any workload in the last five minutes, in the steps that are fully reported; oldest first. */
+  counts(workloadUid: string, nowMs: UnixMs): readonly CountedStep[] {
+    const group = this.#groups.get(workloadUid);
+    return group === undefined ? [] : countedSteps(group, nowMs);
+  }
+
+  /** The request rate of any workload by the last exports of its metrics; 0 without a metric. */
+  measuredPerSecond(workloadUid: string, nowMs: UnixMs): number {
+    const group = this.#groups.get(workloadUid);
+    return group === undefined ? 0 : measuredPerSecond(group, nowMs);
+  }
+
+  /** The requests and errors of any workload by minute, as far as they have been reported. */
+  minutes(workloadUid: string, nowMs: UnixMs): readonly RequestMinute[] {
+    return requestMinutes([...(this.#groups.get(workloadUid)?.accounts ?? [])], nowMs);
+  }
+
+  /** Enters the request histograms of a batch of metrics. */
+  takePoints(points: readonly MetricPoint[], nowMs: UnixMs): void {
+    this.#nowMs = nowMs;
+    const measured = points.filter(
+      ({ kind, series }) =>
+        (kind === 'distribution' || kind === 'baseline') && REQUEST_METRICS.has(series.quantity),
+    );
+    for (const [podUid, ofPod] of Map.groupBy(measured, ({ series }) =>
+      this.#pods.podUid(series.claim),
+    )) {
+      const account = this.open(podUid);
+      if (account === null) continue;
+      const exports = Map.groupBy(ofPod, ({ series, timeMs }) =>
+        [
+          series.quantity === MESSAGE_METRIC,
+          series.sender,
+          programOf(series),
+          Math.round(timeMs / 1_000),
+        ].join(),
+      );
+      for (const each of exports.values()) this.#takeExport(account, each, nowMs);
+    }
+    if (this.#hasDeltas) this.#takeIdleExports(points, nowMs);
+  }
+
+  /** Leaves out, of points that were entered, those that count the same requests as another metric of their pod. */
+  withoutRepeats(points: readonly MetricPoint[]): readonly MetricPoint[] {
+    const repeats = (point: MetricPoint): boolean => this.#repeats(point);
+    return points.some(repeats) ? points.filter((point) => !repeats(point)) : points;
+  }
+
+  /** Compares sources and forgets pods that are gone; to be called about once a second. */
+  expire(nowMs: UnixMs): void {
+    this.#nowMs = nowMs;
+    for (const account of this.#comparing) this.#compare(account, nowMs);
+    for (const account of this.#gone) {
+      if (Math.abs(nowMs - (account.goneMs ?? 0)) < KEPT_MS / 2) break;
+      this.#gone.delete(account);
+      this.#byId.delete(account.id);
+      this.#leave(account);
+    }
+  }
+
+  #repeats({ series }: MetricPoint): boolean {
+    if (series.via === undefined || !REQUEST_METRICS.has(series.quantity)) return false;
+    const sources = this.find(this.#pods.podUid(series.claim) ?? '')?.sources.get(familyOf(series));
+    if (sources === undefined) return false;
+    const book = sources.findMetric(programOf(series));
+    return book === undefined || sources.repeats(book, this.#nowMs);
+  }
+
+  #takeExport(account: Account, points: readonly MetricPoint[], nowMs: UnixMs): void {
+    const [first] = points;
+    if (first === undefined) return;
+    const sources = account.sourcesOf(familyOf(first.series), nowMs);
+    const book = sources.metricOf(programOf(first.series), nowMs);
+    if (book === null) return;
+    book.via = first.series.via;
+    book.isShare = first.series.isShare === true;
+    book.isPolled = first.series.claim.polled !== undefined;
+    // The scrape before the first one that counts was only a total: the pod served then, and nobody knows how much.
+    if (book.isPolled && book.isEmpty && first.kind === 'distribution')
+      book.skippedMs = first.fromMs ?? book.skippedMs;
+    this.#enter({ account, sources, book }, first, points, nowMs);
+  }
+
+  /** A sender of deltas leaves out what did not change: its other metrics show that no request came. */
+  #takeIdleExports(points: readonly MetricPoint[], nowMs: UnixMs): void {
+    const idle = new Map(points.map((point) => [point.series.sender, point]));
+    for (const { series } of points)
+      if (REQUEST_METRICS.has(series.quantity)) idle.delete(series.sender);
+    for (const [sender, point] of idle) {
+      const account = this.find(this.#pods.podUid(point.series.claim) ?? '');
+      if (account === undefined) continue;
+      for (const sources of account.sources.values()) {
+        const book = [...sources.metrics()].find((each) => each.omitsIdleSeries(sender));
+        if (book !== undefined) this.#enter({ account, sources, book }, point, [], nowMs);
+      }
+    }
+  }
+
+  #enter(
+    { account, sources, book }: { account: Account; sources: Sources; book: MetricBook },
+    { series, timeMs: stampMs }: MetricPoint,
+    points: readonly MetricPoint[],
+    nowMs: UnixMs,
+  ): void {
+    const isDelta = points.some((point) => 'isDelta' in point);
+    this.#hasDeltas ||= isDelta;
+    const previousMs = book.noteExport(series.sender, stampMs, isDelta, nowMs);
+    const exported = enterExport(
+      account,
+      book,
+      { process: series.sender, points, previousMs, stampMs },
+      nowMs,
+    );
+    if (exported !== null) sources.take(book, exported, nowMs);
+    this.#compare(account, nowMs);
+  }
+
+  #compare(account: Account, nowMs: UnixMs): void {
+    const delayMs = account.clock.delayMs(nowMs);
+    const waits = [...account.sources.values()].map((each) => each.compare(delayMs, nowMs));
+    if (waits.includes(true)) this.#comparing.add(account);
+    else this.#comparing.delete(account);
+  }
+
+  #groupOf(facts: ContainerFacts): Group {
+    const group = this.#groups.get(groupKey(facts)) ?? new Group();
+    this.#groups.set(groupKey(facts), group);
+    return group;
+  }
+
+  #leave(account: Account): void {
+    account.group.accounts.delete(account);
+    if (account.group.accounts.size === 0) this.#groups.delete(groupKey(account.facts));
+  }
+}
+
+/** Preforked workers have one name and add up; a proxy and the program behind it have two. */
+const programOf = ({
+  claim: { container = '', serviceName = '' },
+  via = '',
+}: MetricSeries): string => `${container}/${serviceName}/${via}`;
+
+const familyOf = ({ quantity }: MetricSeries): Family =>
+  quantity === MESSAGE_METRIC ? 'messages' : 'requests';

@@ -1,0 +1,160 @@
+// SPDX-License-Identifier: Apache-2.0
+import type { UnixMs } from '../../../domain/clock.ts';
+import type { ContainerFacts } from '../../../domain/entity.ts';
+import { SPAN_STATUS, type SpanRows } from '../../../domain/telemetry.ts';
+import { fingerprint } from '../../core/statement-fingerprint.ts';
+import { hex } from '../../histograms/histogram-pool.ts';
+import type { Call } from '../../histograms/tally.ts';
+import type { Templates } from '../../workloads/templates.ts';
+import { type Measured, outcomeOf } from '../definition.ts';
+import type { Counts } from '../request-counts.ts';
+import type { Export } from '../sources.ts';
+import { RolloutRequests } from './rollout-requests.ts';
+import { type Slice, Slices } from './slices.ts';
+import { WarmUps } from './warm-ups.ts';
+
+/** What is told later, or of a longer time, says nothing of now. */
+export const MAX_AGE_MS = 150_000;
+/** Statements that a slice tells apart; as many again for slow ones, which the frequent must not crowd out. */
+const STATEMENTS = 16;
+const SLOW_NS = 50e6;
+/** Traces of a slice in which the runs of a statement are counted. */
+const TRACES = 16;
+/** Stands for the statements that found no room. */
+const OTHERS = 'other statements';
+
+/** A span of a pod. */
+export interface PodCall extends Call {
+  readonly endMs: UnixMs;
+  /** Equal for the spans of one trace. */
+  readonly traceHash: number;
+}
+
+/** Makes the call of a span that ended at a time by our clock. */
+export const callOf = (
+  spans: SpanRows,
+  row: number,
+  endMs: UnixMs,
+  { isError, isStream } = { isError: spans.status[row] === SPAN_STATUS.error, isStream: false },
+): PodCall => ({
+  endMs,
+  durationNs: Math.max(0, spans.durationNs[row] ?? 0),
+  weight: spans.weight[row] ?? 1,
+  isError,
+  isStream,
+  traceHash: (spans.traceId[4 * row] ?? 0) ^ Math.imul(31, spans.traceId[4 * row + 3] ?? 0),
+  traceId: () => hex(spans.traceId, 4 * row, 4),
+});
+
+const noteCall = (slice: Slice, pod: ContainerFacts, call: PodCall): void => {
+  const { endMs, weight, durationNs } = call;
+  const errors = call.isError ? weight : 0;
+  const share = { calls: weight, errors, totalMs: call.isStream ? 0 : (weight * durationNs) / 1e6 };
+  slice.note(pod.ref.pod.uid, endMs, endMs, share);
+};
+
+const roomFor = (slice: Slice, statement: string, durationNs: number): string => {
+  const room = durationNs >= SLOW_NS ? 2 * STATEMENTS : STATEMENTS;
+  return slice.parts.size < room || slice.parts.has(statement) ? statement : OTHERS;
+};
+
+const statementOf = (attributes: ReadonlyMap<string, string>): string => {
+  const named = ['db.operation.name', 'db.collection.name'].map((key) => attributes.get(key));
+  const summary = attributes.get('db.query.summary') ?? named.join(' ');
+  return fingerprint(summary, summary) || OTHERS;
+};
+
+/** Slices for the detectors of one workload: the requests that the ledger passes on, and the statements of its pods. */
+export class Traffic {
+  readonly #served: Slices;
+  readonly #statements: Readonly<Record<'spans' | 'metrics', Slices>>;
+  readonly warmUps: WarmUps;
+  readonly aroundRollout = new RolloutRequests();
+
+  /** @param members its pods, by uid */
+  constructor(members: ReadonlyMap<string, ContainerFacts>, templates: Templates, nowMs: UnixMs) {
+    this.warmUps = new WarmUps(members, nowMs);
+    this.#served = new Slices(members, (slice) =>
+      this.aroundRollout.add(slice, templates.rollout, members),
+    );
+    this.#statements = { spans: new Slices(members), metrics: new Slices(members) };
+  }
+
+  addRequest(pod: ContainerFacts, call: PodCall, nowMs: UnixMs): void {
+    if (nowMs - call.endMs > MAX_AGE_MS) return;
+    const slice = this.#served.open(nowMs);
+    noteCall(slice, pod, call);
+    slice.part(pod.templateHash).add(call);
+    if (this.warmUps.note(pod, call.endMs)) slice.part(pod.templateHash, 'warming').add(call);
+  }
+
+  /** Corrects requests that were added lately. If their slice has closed, the correction goes into the next. */
+  amend(pod: ContainerFacts, endMs: UnixMs, by: Partial<Counts>, nowMs: UnixMs): void {
+    if (nowMs - endMs > MAX_AGE_MS) return;
+    const slice = this.#served.open(nowMs);
+    const part = slice.part(pod.templateHash);
+    const { errors = 0, requests = 0, samples = 0 } = by;
+    const calls = Math.max(requests, -part.calls);
+    slice.note(pod.ref.pod.uid, endMs, endMs, { calls, errors, totalMs: 0 });
+    part.errors += errors;
+    part.calls += calls;
+    part.samples = Math.max(0, part.samples + samples);
+  }
+
+  addExport(pod: ContainerFacts, { fromMs, toMs, tally }: Export, nowMs: UnixMs): void {
+    if (nowMs - fromMs > MAX_AGE_MS) return;
+    const slice = this.#served.open(nowMs);
+    const { calls, errors, sumMs: totalMs } = tally;
+    slice.note(pod.ref.pod.uid, fromMs, toMs, { calls, errors, totalMs });
+    if (calls === 0) return;
+    slice.part(pod.templateHash).merge(tally);
+    if (pod.podReady && this.warmUps.note(pod, fromMs))
+      slice.part(pod.templateHash, 'warming').merge(tally);
+  }
+
+  addStatement(pod: ContainerFacts, statement: string, call: PodCall, nowMs: UnixMs): void {
+    if (nowMs - call.endMs > MAX_AGE_MS) return;
+    const slice = this.#statements.spans.open(nowMs);
+    const name = roomFor(slice, statement, call.durationNs);
+    noteCall(slice, pod, call);
+    slice.part(name).add(call);
+    // Pods that serve nothing warm up too; the statements of one that is starting up come before its work.
+    if (pod.podReady) this.warmUps.note(pod, call.endMs);
+    if (name === OTHERS) return;
+    const runs = slice.runs.get(name) ?? new Map<number, number>();
+    slice.runs.set(name, runs);
+    const before = runs.get(call.traceHash) ?? 0;
+    if (before > 0 || runs.size < TRACES) runs.set(call.traceHash, before + 1);
+  }
+
+  addMeasuredStatements(pod: ContainerFacts, point: Measured, nowMs: UnixMs): void {
+    const { distribution, series } = point;
+    const toMs = Math.min(point.timeMs, nowMs);
+    const fromMs = Math.min(point.fromMs ?? toMs, toMs);
+    const isRecent = nowMs - fromMs <= MAX_AGE_MS;
+    // Many senders of deltas leave the start of their process in each.
+    if (!isRecent && !(point.isDelta === true && nowMs - toMs <= MAX_AGE_MS)) return;
+    const attributes = new Map(series.attributes);
+    const hasFailed = outcomeOf(attributes) === 'failure' || null;
+    const calls = distribution.count;
+    const totalMs = 1_000 * (distribution.sum ?? 0);
+    const slice = this.#statements.metrics.open(nowMs);
+    const sinceMs = isRecent ? fromMs : toMs;
+    slice.note(pod.ref.pod.uid, sinceMs, toMs, { calls, errors: hasFailed ? calls : 0, totalMs });
+    if (calls === 0) return;
+    const name = roomFor(slice, statementOf(attributes), (1e6 * totalMs) / calls);
+    slice.part(name).addMeasured(distribution, hasFailed);
+    if (pod.podReady) this.warmUps.note(pod, sinceMs);
+  }
+
+  served(nowMs: UnixMs): readonly Slice[] {
+    return this.#served.closed(nowMs);
+  }
+
+  /** Spans have the statement itself; a metric has a summary at best. */
+  statements(nowMs: UnixMs): readonly Slice[] {
+    const traced = this.#statements.spans.closed(nowMs);
+    const isTraced = nowMs - (traced.at(-1)?.toMs ?? 0) <= MAX_AGE_MS;
+    return isTraced ? traced : this.#statements.metrics.closed(nowMs);
+  }
+}

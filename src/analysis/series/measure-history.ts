@@ -1,0 +1,57 @@
+// SPDX-License-Identifier: Apache-2.0
+import type { UnixMs } from '../../domain/clock.ts';
+import { REQUEST_STEP_MS, type Values } from '../../domain/series.ts';
+
+const MAX_CHANGES = 180;
+/** A detector repeats unchanged evidence once a minute. After a longer silence the value is unknown. */
+const VALID_MS = 90_000;
+
+interface Change {
+  readonly atMs: UnixMs;
+  readonly value: number | null;
+}
+
+/** The values that a detector has reported for one workload. Older ones are thinned out, so it reaches back for hours. */
+export class MeasureHistory {
+  #changes: Change[] = [];
+  #validUntilMs: UnixMs = 0;
+
+  /** Returns whether the detector has stopped reporting for a time. */
+  isSilentFor(ms: number, nowMs: UnixMs): boolean {
+    return nowMs - this.#validUntilMs > ms;
+  }
+
+  /** @param value `null`: unknown */
+  add(value: number | null, nowMs: UnixMs): void {
+    if (nowMs > this.#validUntilMs) this.#change(null, this.#validUntilMs);
+    this.#change(value, nowMs);
+    this.#validUntilMs = nowMs + VALID_MS;
+  }
+
+  /** The value at each time; `null` for the future. */
+  at(timesMs: readonly UnixMs[], nowMs: UnixMs): Values {
+    const untilMs = Math.min(nowMs, this.#validUntilMs);
+    return timesMs.map((timeMs) =>
+      timeMs > untilMs
+        ? null
+        : (this.#changes.findLast(({ atMs }) => atMs <= timeMs)?.value ?? null),
+    );
+  }
+
+  #change(value: number | null, atMs: UnixMs): void {
+    const stepOf = (ms: UnixMs): number => Math.ceil(ms / REQUEST_STEP_MS);
+    if (value === (this.#changes.at(-1)?.value ?? null)) return;
+    // Also after the clock was set back.
+    this.#changes = this.#changes.filter((each) => stepOf(each.atMs) < stepOf(atMs));
+    this.#changes.push({ atMs, value });
+    if (this.#changes.length <= MAX_CHANGES) return;
+    const changes = this.#changes;
+    const gapAt = (index: number): number =>
+      ((changes[index + 1]?.atMs ?? 0) - (changes[index - 1]?.atMs ?? 0)) /
+      (atMs - (changes[index]?.atMs ?? 0));
+    // The oldest goes once it is a day old; otherwise the one that leaves the smallest gap for its age.
+    const inner = Array.from({ length: MAX_CHANGES - 1 }, (_, index) => index + 1);
+    const isStale = atMs - (changes[1]?.atMs ?? 0) > 86_400_000;
+    changes.splice(isStale ? 0 : inner.reduce((a, b) => (gapAt(b) < gapAt(a) ? b : a)), 1);
+  }
+}

@@ -1,0 +1,160 @@
+// SPDX-License-Identifier: Apache-2.0
+/** Answers the query `series`. Telemetry counts by the pod that sent it, so a series never mixes namespaces. */
+import type { UnixMs } from '../../domain/clock.ts';
+import type { ContainerFacts } from '../../domain/entity.ts';
+import type { Evidence } from '../../domain/evidence.ts';
+import {
+  DETECTOR_LINES,
+  hasValues,
+  type Line,
+  type LineQuantity,
+  MAX_CONTAINERS,
+  MAX_POINTS,
+  resample,
+  rolloutsIn,
+  type Series,
+  type SeriesQuery,
+  timesOf,
+} from '../../domain/series.ts';
+import { SLICE_MS } from '../requests/traffic/slices.ts';
+import { MEMORY_PREFERENCE } from '../windows/memory-source.ts';
+import type { KnowledgeStore } from '../windows/window-store.ts';
+import { MeasureHistory } from './measure-history.ts';
+import { RequestHistory } from './request-history.ts';
+
+type WorkloadName = SeriesQuery['workload'];
+
+/** A workload whose requests no trigger reads is counted for this long after the last query. */
+const QUERIED_MS = 600_000;
+/** A workload's telemetry does not depend on the window of the view that it is read through. */
+const ANY_WINDOW = { resolutionMs: SLICE_MS, windowBuckets: 0 };
+
+const keyOf = ({ namespace, kind, name }: WorkloadName): string => `${namespace}/${kind}/${name}`;
+
+interface Followed {
+  readonly workload: WorkloadName;
+  readonly history: RequestHistory;
+  untilMs: UnixMs;
+}
+
+/** Reads memory from the windows of the detectors, and keeps a history of requests and of evidence, which they do not. */
+export class WorkloadSeries {
+  readonly #store: KnowledgeStore;
+  readonly #followed = new Map<string, Followed>();
+  /** By workload. */
+  readonly #measures = new Map<string, Map<LineQuantity, MeasureHistory>>();
+  /** Container keys of the triggers that read requests, until they are resolved to workloads. */
+  #selected: readonly (readonly string[])[] | null = null;
+  #selectedWorkloads: readonly WorkloadName[] = [];
+  #sampledMs: UnixMs = 0;
+
+  constructor(store: KnowledgeStore) {
+    this.#store = store;
+  }
+
+  /** Sets the containers of each trigger that reads requests. */
+  select(containers: readonly (readonly string[])[]): void {
+    this.#selected = containers;
+  }
+
+  /** Keeps the measures that are plotted. */
+  note(evidence: readonly Evidence[], nowMs: UnixMs): void {
+    for (const { detector, subject, classification, measures } of evidence) {
+      const line = DETECTOR_LINES.get(detector);
+      if (line === undefined || subject.workload === null) continue;
+      const histories =
+        this.#measures.get(keyOf(subject.workload)) ?? new Map<LineQuantity, MeasureHistory>();
+      const history = histories.get(line.quantity) ?? new MeasureHistory();
+      this.#measures.set(keyOf(subject.workload), histories.set(line.quantity, history));
+      const isZero = line.isZeroIfAbsent === true && classification !== 'unknown';
+      history.add(measures[line.measure] ?? (isZero ? 0 : null), nowMs);
+    }
+  }
+
+  /** Adds the newest requests to each history. Slices are kept briefly, so call it every few seconds. */
+  sample(nowMs: UnixMs): void {
+    if (Math.abs(nowMs - this.#sampledMs) < SLICE_MS) return;
+    this.#sampledMs = nowMs;
+    for (const [key, histories] of this.#measures)
+      if ([...histories.values()].every((each) => each.isSilentFor(QUERIED_MS, nowMs)))
+        this.#measures.delete(key);
+    for (const workload of this.#resolveSelection()) this.#follow(workload, nowMs);
+    for (const [key, { workload, history, untilMs }] of this.#followed) {
+      if (nowMs > untilMs) this.#followed.delete(key);
+      const [podUid = ''] = this.#store.podsOf(workload);
+      const refs = this.#store.containersOf(podUid).map(({ ref }) => ({ ...ref, podUid }));
+      history.add(this.#store.view(refs, ANY_WINDOW).workload?.served(nowMs) ?? [], nowMs);
+    }
+  }
+
+  /** Returns at most {@link MAX_POINTS} points. A workload's requests are counted from its first query on. */
+  read(query: SeriesQuery, nowMs: UnixMs): Series {
+    const { workload, fromMs, stepMs, podUids } = query;
+    const grid = { fromMs, stepMs, points: Math.min(query.points, MAX_POINTS) };
+    const pods = this.#store.podsOf(workload);
+    // Only workloads that exist are followed, so queries cannot make the map grow.
+    if (pods.length > 0 && podUids === undefined) this.#follow(workload, nowMs);
+    const requests = this.#followed.get(keyOf(workload))?.history.series(nowMs);
+    const containers = pods
+      .filter((uid) => podUids?.includes(uid) ?? true)
+      .flatMap((uid) => this.#store.containersOf(uid));
+    const measured = [...(this.#measures.get(keyOf(workload)) ?? [])].map(
+      ([quantity, history]): Line => ({ quantity, values: history.at(timesOf(grid), nowMs) }),
+    );
+    const uid = this.#store.containersOf(pods[0] ?? '')[0]?.ref.workload?.uid;
+    const rollout = uid === undefined ? null : this.#store.workloads.rolloutOf(uid);
+    return {
+      ...grid,
+      ...rolloutsIn(grid, rollout ? [rollout.sinceMs] : []),
+      lines: [
+        ...this.#memory(containers, timesOf(grid)),
+        ...(requests === undefined ? [] : resample(requests, grid).lines),
+        ...measured.filter(hasValues),
+      ],
+    };
+  }
+
+  #memory(containers: readonly ContainerFacts[], timesMs: readonly UnixMs[]): readonly Line[] {
+    return containers
+      .flatMap((facts) => {
+        const gauges = this.#store.gauges(facts.ref.pod.uid, facts.ref.container);
+        const [gauge] = MEMORY_PREFERENCE.flatMap((quantity) => gauges.get(quantity) ?? []);
+        const newest = gauge?.since(gauge.newestSampleMs - QUERIED_MS)?.newestValue ?? 0;
+        return gauge === undefined ? [] : [{ facts, gauge, newest }];
+      })
+      .sort((a, b) => b.newest - a.newest)
+      .slice(0, MAX_CONTAINERS)
+      .map(
+        ({ facts: { ref, memoryLimitBytes }, gauge }): Line => ({
+          quantity: 'memory',
+          pod: ref.pod.name,
+          podUid: ref.pod.uid,
+          container: ref.container,
+          limitBytes: memoryLimitBytes ?? undefined,
+          values: timesMs.map((timeMs) => gauge.at(timeMs)),
+        }),
+      )
+      .filter(hasValues);
+  }
+
+  #follow(workload: WorkloadName, nowMs: UnixMs): void {
+    const known = this.#followed.get(keyOf(workload));
+    const untilMs = nowMs + QUERIED_MS;
+    if (known !== undefined) known.untilMs = untilMs;
+    else this.#followed.set(keyOf(workload), { workload, history: new RequestHistory(), untilMs });
+  }
+
+  /** Bindings change with every pod, so they are resolved only when they are needed. */
+  #resolveSelection(): readonly WorkloadName[] {
+    if (this.#selected === null) return this.#selectedWorkloads;
+    const workloads = new Map<string, WorkloadName>();
+    for (const key of new Set(this.#selected.flat())) {
+      const [podUid = '', container = ''] = key.split('/');
+      const workload = this.#store.facts(podUid, container)?.ref.workload;
+      if (workload) workloads.set(workload.uid, workload);
+    }
+    this.#selected = null;
+    this.#selectedWorkloads = [...workloads.values()];
+    return this.#selectedWorkloads;
+  }
+}

@@ -1,0 +1,59 @@
+// SPDX-License-Identifier: Apache-2.0
+/** What was learned of one party, as plain data. It names its callees in full, so it can be restored alone. */
+import type { UnixMs } from '../../domain/clock.ts';
+import type { Rollout } from '../workloads/templates.ts';
+import type { Change } from './changes.ts';
+import type { SavedLogBook } from './logs/log-patterns.ts';
+import type { KnownParty, SavedParty } from './parties.ts';
+import type { FlowKnowledge } from './signal-store.ts';
+import type { SavedOperation } from './signals.ts';
+
+export interface SavedFlows {
+  /** The party itself, then its callees. */
+  readonly parties: readonly SavedParty[];
+  readonly operations: readonly SavedOperation[];
+  readonly logs?: SavedLogBook | undefined;
+  readonly changes: readonly Pick<Change, 'kind' | 'atMs' | 'text'>[];
+  /** How its load was counted. */
+  readonly basis?: string | undefined;
+}
+
+/** Returns what was learned of a party, as plain data. */
+export const saveFlows = (flows: FlowKnowledge, party: KnownParty): SavedFlows => {
+  const numbers = new Map([[party, 0]]);
+  const numberOf = (each: KnownParty): number => {
+    if (!numbers.has(each)) numbers.set(each, numbers.size);
+    return numbers.get(each) ?? 0;
+  };
+  const operations = [...flows.signals.of(party)].map(([name, each]) => each.save(name, numberOf));
+  return {
+    parties: [...numbers.keys()].map((each) => flows.parties.save(each)),
+    operations,
+    logs: flows.logs.save(party),
+    changes: flows.changes.of(party),
+    basis: flows.loads.get(party)?.basis,
+  };
+};
+
+/** Replaces what this process has learned of the party. @param rollout the one that was saved with it, if still the newest */
+export const restoreFlows = (
+  flows: FlowKnowledge,
+  saved: SavedFlows,
+  rollout: Rollout | null,
+  nowMs: UnixMs,
+): void => {
+  const parties = saved.parties.map((each) => flows.parties.restore(each));
+  const [party] = parties;
+  if (!party) return;
+  flows.signals.clear(party);
+  for (const each of saved.operations) {
+    // The good start of a rollout says nothing of a later one.
+    const signals = rollout ? each.signals : each.signals.map(({ goodStart: _, ...rest }) => rest);
+    if (flows.signals.of(party).has(each.name)) continue;
+    flows.signals.operation(party, each.name, each.seenMs)?.restore({ ...each, signals }, parties);
+  }
+  if (saved.logs !== undefined) flows.logs.restore(party, saved.logs);
+  flows.changes.restore(party, saved.changes);
+  if (saved.basis !== undefined) flows.loads.set(party, { basis: saved.basis, fromMs: 0 });
+  if (party.isTraced) flows.resumption.begin(nowMs);
+};

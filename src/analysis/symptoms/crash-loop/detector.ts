@@ -1,0 +1,87 @@
+// SPDX-License-Identifier: Apache-2.0
+import { z } from 'zod';
+import type { UnixMs } from '../../../domain/clock.ts';
+import type { RecordedFault } from '../../../domain/open-fault.ts';
+import {
+  defineSymptom,
+  type Finding,
+  type Recheck,
+  type Watch,
+  type WorkloadView,
+} from '../../triggers/symptom.ts';
+import { Crashes, crashText, hasOutlived, hasRun, looksSince, MOST_CRASHES } from '../crashes.ts';
+
+const CRASHES = 3;
+
+class CrashWatch implements Watch {
+  readonly #crashes = new Crashes();
+  readonly #least: number;
+  #firstMs: UnixMs | undefined;
+  /** The loop that is not known to be over. */
+  #loop: { readonly sinceMs: UnixMs; readonly calmMs: number } | null = null;
+
+  constructor(least: number) {
+    this.#least = least;
+  }
+
+  recheck(fault: RecordedFault): Recheck {
+    return ({ view }, nowMs) => hasOutlived(fault, view.containers, nowMs);
+  }
+
+  look({ containers }: WorkloadView, nowMs: UnixMs): Finding {
+    this.#firstMs ??= nowMs;
+    const seen = looksSince(this.#firstMs, nowMs);
+    const crashed = this.#crashes.follow(containers, nowMs);
+    const [worst] = crashed;
+    if (worst !== undefined) {
+      const sinceMs = this.#loop?.sinceMs ?? worst.timesMs[0] ?? nowMs;
+      const looping = crashed.filter(({ timesMs }) => timesMs.length >= this.#least);
+      if (looping.length > 0) this.#loop = { sinceMs, calmMs: worst.calmMs };
+      const blamed = new Set((looping.length > 0 ? looping : crashed).map(({ facts }) => facts));
+      return {
+        state: looping.length > 0 ? 'firing' : 'suspect',
+        classification: looping.length > 0 ? 'crash-loop' : 'crashed',
+        summary: crashText(worst),
+        seen,
+        sinceMs,
+        measures: {
+          crashes: worst.timesMs.length,
+          loopingContainers: looping.length,
+          calmMs: worst.calmMs,
+        },
+        blame: (facts) => Number(blamed.has(facts)),
+      };
+    }
+    // A replacement has not crashed yet, which proves nothing until it has outlived what it replaced.
+    const loop = this.#loop;
+    const isProven =
+      loop === null
+        ? containers.some(({ startedAtMs }) => startedAtMs !== null)
+        : containers.every((facts) => hasRun(facts, loop.calmMs, nowMs));
+    if (!isProven) return { state: 'unknown', summary: 'its containers have not run yet', seen };
+    this.#loop = null;
+    return { state: 'fine', summary: 'no container keeps crashing', seen };
+  }
+}
+
+/** Finds containers that end again and again; it needs no telemetry. */
+export const crashLoop = defineSymptom({
+  id: 'CrashLoop',
+  title: 'A container keeps crashing',
+  needs: [],
+  quantity: 'k8s.container.restart.count',
+  params: z
+    .object({
+      crashes: z
+        .int()
+        .min(2)
+        .max(MOST_CRASHES)
+        .optional()
+        .describe(
+          `Number of terminations of one container, each within 15 minutes of the last, that make a crash loop. Defaults to ${CRASHES}.`,
+        ),
+    })
+    .describe('Watches for containers that keep crashing.'),
+  reference: 'the back-off of the kubelet (Kubernetes, "Pod Lifecycle")',
+  watch: ({ crashes = CRASHES }) => new CrashWatch(crashes),
+});

@@ -1,0 +1,109 @@
+// SPDX-License-Identifier: Apache-2.0
+import { z } from 'zod';
+import type { UnixMs } from '../../../domain/clock.ts';
+import { percent } from '../../../domain/format.ts';
+import type { RecordedFault } from '../../../domain/open-fault.ts';
+import { SeasonalBaseline } from '../../../theory/series/seasonal-baseline.ts';
+import { baselineSchema } from '../../core/saved-schemas.ts';
+import {
+  defineSymptom,
+  type Finding,
+  type Recheck,
+  type Watch,
+  type WorkloadView,
+} from '../../triggers/symptom.ts';
+import { Blocks } from '../blocks.ts';
+import { Excess, WORSE } from '../excess.ts';
+import { Backfill } from '../history.ts';
+import { shareFalls } from '../rechecks.ts';
+import { NO_REQUESTS, SliceReader } from '../slice-reader.ts';
+
+/** More is never usual: an outage that was there before us must not become the yardstick. */
+const MOST_USUAL = 0.05;
+
+class ErrorWatch implements Watch {
+  readonly #reader = new SliceReader();
+  readonly #blocks = new Blocks();
+  readonly #baseline = new SeasonalBaseline();
+  readonly #backfill = new Backfill();
+  readonly #excess = new Excess();
+  readonly #increase: number;
+  /** An alarm that has ended shows that it is fine, also before there is a baseline. */
+  #hasFired = false;
+
+  constructor(increase: number) {
+    this.#increase = increase;
+  }
+
+  get #limit(): number {
+    return 2 * Math.min(MOST_USUAL, this.#baseline.usual?.high ?? MOST_USUAL) + this.#increase;
+  }
+
+  save(): unknown {
+    return this.#baseline.save('high');
+  }
+
+  restore(saved: unknown): void {
+    this.#baseline.restore(baselineSchema.parse(saved));
+  }
+
+  recheck({ measures }: RecordedFault): Recheck | null {
+    return shareFalls({ share: measures['errorShare'], limit: measures['limitShare'] ?? 0 });
+  }
+
+  look(view: WorkloadView, nowMs: UnixMs): Finding {
+    this.#backfill.offer(view, nowMs, [this.#baseline, 'errorShare']);
+    const excess = this.#excess;
+    const slices = view.served(nowMs);
+    const telling = slices.filter(({ whole }) => whole.tellsErrors);
+    for (const slice of this.#reader.next(telling, nowMs)) {
+      const { whole } = slice;
+      excess.ofErrors(slice, whole, this.#limit);
+      this.#hasFired ||= excess.state === 'firing';
+      const block = this.#blocks.add(whole, slice, excess.state === 'fine');
+      if (block !== null) this.#baseline.add(slice.toMs, block.tally.errorShare, block.isOrdinary);
+    }
+    const seen = this.#reader.seen(nowMs);
+    if (seen === null) {
+      const isMute = telling.length === 0 && slices.some(({ parts }) => parts.size > 0);
+      return isMute ? { state: 'unknown', summary: 'its metrics carry no status' } : NO_REQUESTS;
+    }
+    const limitShare = this.#limit;
+    if (excess.state !== 'fine') {
+      return {
+        ...excess.found,
+        classification: 'errors',
+        summary: `${percent(excess.share)} of requests fail; up to ${percent(limitShare)} would be normal`,
+        seen,
+        measures: { errorShare: excess.share, limitShare },
+      };
+    }
+    if (this.#baseline.usual === null && !this.#hasFired) {
+      return { state: 'unknown', summary: 'its baseline error rate is still being learned', seen };
+    }
+    const summary = `no more than ${percent(limitShare)} of requests fail`;
+    return { state: 'fine', summary, seen, measures: { limitShare } };
+  }
+}
+
+/** Finds workloads of whose requests more fail than usual. */
+export const errorRate = defineSymptom({
+  id: 'ErrorRate',
+  title: 'More requests fail than usual',
+  needs: ['traces', 'metrics'],
+  quantity: 'request.errors',
+  params: z
+    .object({
+      minIncreasePercent: z
+        .int()
+        .min(1)
+        .max(80)
+        .optional()
+        .describe(
+          `Percentage of requests that may fail above twice the usual error rate. Defaults to ${WORSE.errorPercent}.`,
+        ),
+    })
+    .describe('Watches for workloads whose error rate is higher than usual.'),
+  reference: 'Page 1954 (cumulative sums), Reynolds and Stoumbos 1999 (of a proportion)',
+  watch: ({ minIncreasePercent = WORSE.errorPercent }) => new ErrorWatch(minIncreasePercent / 100),
+});

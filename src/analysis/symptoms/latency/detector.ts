@@ -1,0 +1,208 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import { z } from 'zod';
+import type { UnixMs } from '../../../domain/clock.ts';
+import type { RecordedFault } from '../../../domain/open-fault.ts';
+import { STATEMENT_ATTRIBUTES } from '../../../domain/telemetry.ts';
+import { WARMING_UP } from '../../../domain/warm-up.ts';
+import { SeasonalBaseline } from '../../../theory/series/seasonal-baseline.ts';
+import { baselineSchema } from '../../core/saved-schemas.ts';
+import { Tally } from '../../histograms/tally.ts';
+import type { Slice } from '../../requests/traffic/slices.ts';
+import {
+  defineSymptom,
+  type Finding,
+  type Recheck,
+  type Watch,
+  type WorkloadView,
+} from '../../triggers/symptom.ts';
+import { Blocks } from '../blocks.ts';
+import { Excess, gravest, WORSE } from '../excess.ts';
+import { Backfill } from '../history.ts';
+import { shareFalls } from '../rechecks.ts';
+import { NO_REQUESTS, SliceReader } from '../slice-reader.ts';
+import { MEAN, STATISTICS, type Yardstick } from '../statistics.ts';
+import { DurationTest } from './duration-test.ts';
+import { FirstRequests } from './first-requests.ts';
+import { consumesAgain, WaitingMessages } from './waiting-messages.ts';
+
+/** More failures than this, and than twice the usual share, are not part of a warm-up. */
+const FAILING_SHARE = 0.12;
+/** With few requests an alarm ends long after the warm-up that raised it; but not later than this. */
+const CLEARING_MS = 600_000;
+
+/** That of errors, then one for each statistic. Earlier versions saved none for the mean. */
+const savedSchema = z
+  .array(baselineSchema)
+  .min(STATISTICS.length)
+  .max(1 + STATISTICS.length);
+
+class LatencyWatch implements Watch {
+  readonly #reader = new SliceReader();
+  readonly #blocks = new Blocks();
+  readonly #first = new FirstRequests();
+  readonly #all = STATISTICS.map((each) => new DurationTest(each));
+  /** Its histograms have been too coarse for percentiles. */
+  #isByMeans = false;
+  readonly #errors = new Excess();
+  readonly #usualErrors = new SeasonalBaseline();
+  readonly #backfill = new Backfill();
+  readonly #waiting = new WaitingMessages();
+  readonly #boundMs: (usualMs: number) => number;
+
+  constructor(factor: number, increaseMs: number) {
+    this.#boundMs = (usualMs) => Math.max(factor * usualMs, usualMs + increaseMs);
+  }
+
+  get #tests(): readonly DurationTest[] {
+    return this.#all.filter(({ statistic }) => statistic !== MEAN || this.#isByMeans);
+  }
+
+  get #baselines(): readonly SeasonalBaseline[] {
+    return [this.#usualErrors, ...this.#all.map(({ baseline }) => baseline)];
+  }
+
+  save(): unknown {
+    return this.#baselines.map((each) => each.save('high'));
+  }
+
+  restore(saved: unknown): void {
+    const all = savedSchema.parse(saved);
+    for (const [at, each] of all.entries()) this.#baselines[at]?.restore(each);
+  }
+
+  recheck({ measures, key }: RecordedFault): Recheck | null {
+    const statistic = STATISTICS.find(({ name }) => `${name}BoundMs` in measures);
+    if (statistic === undefined) return 'waitMs' in measures ? consumesAgain(key) : null;
+    const { slowShare: share, boundMs } = measures;
+    return shareFalls({ statistic, limit: statistic.limit, share, boundMs });
+  }
+
+  look(view: WorkloadView, nowMs: UnixMs): Finding {
+    const durations = this.#all.flatMap(({ baseline, statistic: { name } }) =>
+      name === 'mean' ? [] : [[baseline, `${name}Ms`] as const],
+    );
+    this.#backfill.offer(view, nowMs, [this.#usualErrors, 'errorShare'], ...durations);
+    const ofRequests = this.#ofRequests(view, nowMs);
+    const ofMessages = this.#waiting.look(view, nowMs);
+    if (ofMessages === undefined) return ofRequests;
+    // Slow processing is why messages wait, and says more about the cause.
+    return (
+      gravest([ofRequests, ofMessages]) ?? (ofRequests.state === 'fine' ? ofRequests : ofMessages)
+    );
+  }
+
+  #ofRequests(view: WorkloadView, nowMs: UnixMs): Finding {
+    const slices = view.served(nowMs);
+    const timed = slices.filter(({ whole }) => whole.isTimed || whole.meanMs !== null);
+    for (const slice of this.#reader.next(timed, nowMs)) this.#take(slice);
+    const seen = this.#reader.seen(nowMs);
+    if (seen === null) {
+      const isMute = timed.length === 0 && slices.some(({ parts }) => parts.size > 0);
+      return isMute
+        ? { state: 'unknown', summary: 'its histograms have neither buckets nor a sum' }
+        : NO_REQUESTS;
+    }
+    // Where buckets are too wide, the mean says more than a percentile that also fires.
+    const tests = this.#isByMeans ? this.#tests.toReversed() : this.#tests;
+    const worst = gravest(tests.map(({ excess }) => excess));
+    const test = tests.find(({ excess }) => worst === undefined || excess === worst);
+    const yardstick = test && this.#yardstick(test);
+    if (test === undefined || yardstick === undefined) {
+      return { state: 'unknown', summary: 'its baseline latency is still being learned', seen };
+    }
+    const { summary, measures } = test.describe(yardstick);
+    if (worst === undefined)
+      return { state: 'fine', summary, seen, measures: { ...measures, ...this.#levels() } };
+    return {
+      ...worst.found,
+      classification: 'slow',
+      summary,
+      seen,
+      measures: { ...measures, ...(this.#isWarmingUp(view, nowMs) && WARMING_UP) },
+    };
+  }
+
+  #isWarmingUp(view: WorkloadView, nowMs: UnixMs): boolean {
+    const against = [this.#errors, ...this.#tests.map(({ beyondWarmUp }) => beyondWarmUp)];
+    return (
+      against.every(({ state }) => state !== 'firing') && nowMs < view.warmAtMs(nowMs) + CLEARING_MS
+    );
+  }
+
+  #yardstick({ baseline, statistic }: DurationTest): Yardstick | undefined {
+    const first = this.#first.requests;
+    const firstMs =
+      first !== null && statistic.samples(first) > 0 ? statistic.levelMs(first) : undefined;
+    const usualMs = baseline.usual?.high ?? firstMs;
+    return usualMs === undefined ? undefined : { usualMs, boundMs: this.#boundMs(usualMs) };
+  }
+
+  #levels(): Record<string, number> {
+    return Object.fromEntries(
+      this.#tests.map((test) => [
+        `${test.statistic.name}LevelMs`,
+        Math.min(this.#yardstick(test)?.usualMs ?? 0, test.newestMs),
+      ]),
+    );
+  }
+
+  #take(slice: Slice): void {
+    const { whole } = slice;
+    const warming = Tally.of(slice.warming.values());
+    const usualErrors = this.#usualErrors.usual?.high ?? 0;
+    this.#errors.ofErrors(slice, whole, Math.max(FAILING_SHARE, 2 * usualErrors));
+    this.#isByMeans ||= whole.isCoarse;
+    const tests = this.#tests.filter(({ statistic }) => statistic.samples(whole) > 0);
+    for (const test of tests) {
+      const yardstick = this.#yardstick(test);
+      const margin = test.baseline.usual === null ? this.#first.margin : 0;
+      if (yardstick !== undefined) test.take(slice, warming, yardstick, margin);
+    }
+    if (tests.some(({ baseline }) => baseline.usual === null)) {
+      this.#first.add(
+        slice,
+        this.#tests.map(({ excess }) => excess),
+      );
+    }
+    const isOrdinary = this.#tests.every(({ excess }) => excess.state === 'fine');
+    const block = this.#blocks.add(whole, slice, isOrdinary);
+    // Failing is quick: after an outage, real work must not look slow.
+    if (block === null || block.tally.errorShare > 0.5) return;
+    this.#usualErrors.add(slice.toMs, block.tally.errorShare, block.isOrdinary);
+    // The mean of every histogram is learned: one may turn out to be coarse only when it is slow.
+    for (const test of block.tally.isMeasured ? this.#all : this.#tests)
+      test.learn(slice.toMs, block.tally, block.isOrdinary);
+  }
+}
+
+/** Finds workloads that answer more slowly than usual. */
+export const latency = defineSymptom({
+  id: 'Latency',
+  title: 'Requests take longer than usual',
+  needs: ['traces', 'metrics'],
+  // The diagnosis of a slow request shows the statement that it waits for.
+  wantedAttributes: STATEMENT_ATTRIBUTES,
+  quantity: 'request.duration',
+  params: z
+    .object({
+      factor: z
+        .int()
+        .min(2)
+        .max(100)
+        .optional()
+        .describe(
+          `A request is slow if it takes this many times the usual duration. Defaults to ${WORSE.timesSlower}.`,
+        ),
+      minIncreaseMilliseconds: z
+        .int()
+        .min(1)
+        .max(600_000)
+        .optional()
+        .describe(`A smaller increase never counts as slow. Defaults to ${WORSE.slowerMs}.`),
+    })
+    .describe('Watches for workloads that respond more slowly than usual.'),
+  reference: 'Page 1954 (cumulative sums), on the share of requests far above a usual quantile',
+  watch: ({ factor = WORSE.timesSlower, minIncreaseMilliseconds = WORSE.slowerMs }) =>
+    new LatencyWatch(factor, minIncreaseMilliseconds),
+});

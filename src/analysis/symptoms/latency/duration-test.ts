@@ -1,0 +1,78 @@
+// SPDX-License-Identifier: Apache-2.0
+import type { UnixMs } from '../../../domain/clock.ts';
+import { latencyText, percent } from '../../../domain/format.ts';
+import { SeasonalBaseline } from '../../../theory/series/seasonal-baseline.ts';
+import type { Tally } from '../../histograms/tally.ts';
+import type { Slice } from '../../requests/traffic/slices.ts';
+import type { Finding } from '../../triggers/symptom.ts';
+import { Excess } from '../excess.ts';
+import { MEAN, type Statistic, type Yardstick } from '../statistics.ts';
+
+/** One statistic of a workload's durations, what is usual for it, and its alarms. */
+export class DurationTest {
+  readonly statistic: Statistic;
+  readonly baseline = new SeasonalBaseline();
+  readonly excess = new Excess();
+  /** The same test without the requests that the warm-up allowance covers. */
+  readonly beyondWarmUp = new Excess();
+  /** Its level in the newest block. */
+  newestMs = Number.POSITIVE_INFINITY;
+  /** Its value in the newest slice that was too slow; `null`: not known. */
+  #slowMs: number | null = null;
+  /** What is usual is only the upper end of a wide bucket. */
+  #isUsualWide = false;
+
+  constructor(statistic: Statistic) {
+    this.statistic = statistic;
+  }
+
+  /** @param margin is added to the share of the requests that may be slow */
+  take(slice: Slice, warming: Tally, yardstick: Yardstick, margin: number): void {
+    const [{ whole }, by] = [slice, this.statistic];
+    const limit = by.limit + margin;
+    const share = by.shareAbove(whole, yardstick.boundMs);
+    this.excess.ofSlowShare(slice, whole, { by, share, limit });
+    const warm = by.beyondWarmUp(whole, warming, yardstick);
+    this.beyondWarmUp.ofSlowShare(slice, whole, { by, share: warm, limit });
+    if (share > limit) this.#slowMs = by.shownMs(whole);
+    else if (whole.isCoarse && this.baseline.usual === null) this.#noteUsual(whole);
+  }
+
+  learn(timeMs: UnixMs, requests: Tally, isOrdinary: boolean): void {
+    const { statistic } = this;
+    if (statistic.samples(requests) === 0) return;
+    this.newestMs = statistic.levelMs(requests);
+    if (isOrdinary) this.#noteUsual(requests);
+    this.baseline.add(timeMs, this.newestMs, isOrdinary);
+  }
+
+  /** Describes it, with only those values that the telemetry supports. */
+  describe({ usualMs, boundMs }: Yardstick): Required<Pick<Finding, 'summary' | 'measures'>> {
+    const { statistic, excess } = this;
+    const name = statistic === MEAN ? 'the mean duration' : statistic.name;
+    const usual = `${this.#isUsualWide ? 'at most ' : ''}${latencyText(usualMs)}`;
+    const levels = { ...(!this.#isUsualWide && { usualMs }), boundMs };
+    if (excess.state === 'fine')
+      return {
+        summary: `${name} is near its usual ${this.#isUsualWide ? 'level' : usual}`,
+        measures: levels,
+      };
+    const latencyMs = this.#slowMs;
+    const measures = {
+      ...levels,
+      ...(latencyMs !== null && { latencyMs }),
+      [`${statistic.name}BoundMs`]: boundMs,
+    };
+    const level = `${name} is ${latencyMs === null ? '' : `${latencyText(latencyMs)}, `}usually ${usual}`;
+    if (statistic === MEAN) return { summary: level, measures };
+    const slow = `${percent(excess.share)} of requests take over ${latencyText(boundMs)}`;
+    return {
+      summary: latencyMs === null ? `${slow}; ${level}` : `${level}; ${slow}`,
+      measures: { ...measures, slowShare: excess.share },
+    };
+  }
+
+  #noteUsual(requests: Tally): void {
+    this.#isUsualWide = this.statistic.shownMs(requests) === null;
+  }
+}

@@ -1,0 +1,182 @@
+// SPDX-License-Identifier: Apache-2.0
+/**
+ * The time that messages wait is latency of their consumer. No span shows it while the consumer is dead, so it is
+ * found from what the producers and the broker report.
+ */
+import type { UnixMs } from '../../../domain/clock.ts';
+import { humanDuration } from '../../../domain/duration.ts';
+import type { ContainerFacts } from '../../../domain/entity.ts';
+import type { BacklogSample } from '../../queues/backlog.ts';
+import type { Consumption } from '../../queues/consumption.ts';
+import { SLICE_MS } from '../../requests/traffic/slices.ts';
+import { type Finding, faultKey, type Recheck, type WorkloadView } from '../../triggers/symptom.ts';
+import { gravest } from '../excess.ts';
+import { observedFor } from '../rechecks.ts';
+
+/** Messages may wait three times as long as usual, and always for longer than a Kafka rebalance takes. */
+const PATIENCE = { times: 3, leastMs: 50_000 } as const;
+/** Publishing must go on over this many exports: one that comes early after a gap in telemetry proves nothing. */
+const EXPORTS = 5;
+/** ln of the odds against a working consumer leaving no span. */
+const EVIDENCE = 12;
+/** A consumer that misses its export of metrics by this much has stopped. */
+const OVERDUE_MS = 15_000;
+/** Telemetry that is older than this does not show what happens now. */
+const RECENT_MS = 90_000;
+/** A new pod gets this long to join once it is Ready, and this long to become Ready. */
+const JOIN_MS = { ready: 60_000, starting: 300_000 } as const;
+/** Pods that keep being replaced, or never finish terminating, excuse waiting messages for no longer than this. */
+const EXCUSED_MS = 300_000;
+/** A backlog grows if it has risen by a tenth, and by ten messages, in each of three successive periods. */
+const GROWTH = { periods: 3, periodMs: 40_000, factor: 1.1, messages: 10 } as const;
+
+const CLASSIFICATION = 'stalled-consumer';
+
+const patienceOf = ({ usualWaitMs }: Consumption): number =>
+  Math.max(PATIENCE.leastMs, PATIENCE.times * usualWaitMs);
+
+const isJoining = (facts: ContainerFacts, nowMs: UnixMs): boolean => {
+  const { podLeaving, podReady, podCreatedAtMs, readyAfterMs = 0 } = facts;
+  const joinMs = podReady ? readyAfterMs + JOIN_MS.ready : JOIN_MS.starting;
+  return podLeaving === true || nowMs < podCreatedAtMs + joinMs;
+};
+
+const found = (
+  destination: string,
+  { atMs, messages, waitMs }: BacklogSample,
+  detail: string,
+): Finding => ({
+  state: 'firing',
+  classification: CLASSIFICATION,
+  key: destination,
+  summary: `${Math.round(messages)} messages to ${destination} are waiting, the oldest for ${humanDuration(waitMs)}; ${detail}`,
+  sinceMs: atMs - waitMs,
+  seen: { fromMs: atMs - waitMs, toMs: atMs, samples: messages, intervalMs: RECENT_MS / 3 },
+  measures: { waitingMessages: Math.round(messages), waitMs },
+});
+
+/** ln of the odds against a working consumer leaving no span for one producer span. */
+const evidenceOfMessage = ({ isSampledWithProducer, consumedShare }: Consumption): number =>
+  isSampledWithProducer ? Math.min(2, -Math.log(1 - consumedShare)) : Math.log(1 + consumedShare);
+
+/** A consumer that still exports metrics and no spans may only have lost its traces. */
+const mayHaveLostTraces = (each: Consumption, sinceMs: UnixMs, nowMs: UnixMs): boolean => {
+  const { metrics, spansMs, countedMs } = each;
+  if (metrics === null || nowMs - metrics.atMs > metrics.intervalMs + OVERDUE_MS) return false;
+  return Math.max(spansMs, countedMs) < Math.max(sinceMs + 4 * SLICE_MS, nowMs - RECENT_MS);
+};
+
+/** Where the broker reports the lag, it must show the backlog too. */
+const isConfirmed = (reported: readonly BacklogSample[], sinceMs: UnixMs): boolean => {
+  const newest = reported.at(-1);
+  if (newest === undefined) return true;
+  const before = reported.findLast(({ atMs }) => atMs < sinceMs)?.messages ?? 0;
+  return newest.waitMs > 0 || newest.messages >= 2 * before + GROWTH.messages;
+};
+
+/** Finds messages that keep being published and are not consumed. */
+const stalled = (each: Consumption, nowMs: UnixMs): Finding | undefined => {
+  const { waiting, destination, consumedMs, competitorMs, reported } = each;
+  if (waiting === null || waiting.newestMs - waiting.oldestMs < patienceOf(each)) return undefined;
+  const { messages, spans, exports, oldestMs, newestMs, traceId } = waiting;
+  const isTakenOver = competitorMs > oldestMs && newestMs - competitorMs < patienceOf(each);
+  if (isTakenOver || exports < EXPORTS || spans * evidenceOfMessage(each) < EVIDENCE) {
+    return undefined;
+  }
+  if (!isConfirmed(reported, oldestMs)) return undefined;
+  const isPublished =
+    nowMs - newestMs <= Math.max(RECENT_MS / 3, (3 * (newestMs - oldestMs)) / exports);
+  const sample = { atMs: newestMs, messages, waitMs: newestMs - oldestMs };
+  return {
+    ...found(destination, sample, `it has consumed none for ${humanDuration(nowMs - consumedMs)}`),
+    state: isPublished && !mayHaveLostTraces(each, oldestMs, nowMs) ? 'firing' : 'suspect',
+    traceIds: [traceId],
+  };
+};
+
+/** Returns the samples at the ends of the last periods, newest first; fewer if there are none so old. */
+const spaced = (samples: readonly BacklogSample[]): readonly BacklogSample[] => {
+  const ends: BacklogSample[] = [];
+  for (const sample of samples.toReversed()) {
+    const laterMs = ends.at(-1)?.atMs ?? Number.POSITIVE_INFINITY;
+    if (laterMs - sample.atMs >= GROWTH.periodMs) ends.push(sample);
+  }
+  return ends.slice(0, GROWTH.periods + 1);
+};
+
+/**
+ * Finds a backlog that keeps growing. A burst that is being worked off is not one, however long it takes.
+ * @param isFiring then it lasts until the backlog shrinks
+ */
+const behind = (each: Consumption, isFiring: boolean, nowMs: UnixMs): Finding | undefined => {
+  const isReported = each.reported.some(({ waitMs }) => waitMs > 0);
+  const ends = spaced(isReported ? each.reported : each.traced);
+  const [newest, previous] = ends;
+  if (newest === undefined || previous === undefined) return undefined;
+  // The further behind it is, the more seldom it meets a message that was remembered.
+  const isRecent = nowMs - newest.atMs <= Math.max(RECENT_MS, isReported ? 0 : newest.waitMs / 4);
+  if (!isRecent || newest.waitMs < patienceOf(each)) return undefined;
+  const hasGrown = ({ messages }: BacklogSample, at: number): boolean =>
+    (ends[at]?.messages ?? 0) >= Math.max(GROWTH.factor * messages, messages + GROWTH.messages);
+  const isGrowing = isFiring
+    ? newest.messages >= previous.messages
+    : ends.length > GROWTH.periods && ends.slice(1).every(hasGrown);
+  return isGrowing ? found(each.destination, newest, 'it falls further behind') : undefined;
+};
+
+/**
+ * A new process does not know what a stalled consumer usually consumes. It must see it consume the recorded destination,
+ * for as long as it takes to find a backlog that grows.
+ */
+export const consumesAgain = (destination: string | undefined): Recheck => {
+  const isLongEnough = observedFor((GROWTH.periods + 2) * GROWTH.periodMs);
+  return (seen, nowMs) =>
+    seen.view
+      .consumptions(nowMs)
+      .some((each) => destination === undefined || faultKey(each.destination) === destination) &&
+    isLongEnough(seen, nowMs);
+};
+
+/** Watches the destinations that one workload consumes. */
+export class WaitingMessages {
+  /** The destinations for which it has fired, until they recover. */
+  #firing: ReadonlySet<string> = new Set();
+  #hasFired = false;
+  /** Since when a change of pods has excused each destination. */
+  #excused: ReadonlyMap<string, UnixMs> = new Map();
+
+  /** Returns the worst finding; `undefined`: it has nothing to say, and the durations of requests decide. */
+  look(view: WorkloadView, nowMs: UnixMs): Finding | undefined {
+    const consumptions = view.consumptions(nowMs);
+    if (consumptions.length === 0) return undefined;
+    const isRolling = view.containers.some((facts) => isJoining(facts, nowMs));
+    const findings = new Map<string, Finding>();
+    const excused = new Map<string, UnixMs>();
+    for (const each of consumptions) {
+      const wasFiring = this.#firing.has(each.destination);
+      const finding = gravest(
+        [stalled(each, nowMs) ?? [], behind(each, wasFiring, nowMs) ?? []].flat(),
+      );
+      if (finding === undefined) continue;
+      const sinceMs = this.#excused.get(each.destination) ?? nowMs;
+      excused.set(each.destination, sinceMs);
+      const isExcused = isRolling && nowMs - sinceMs < EXCUSED_MS;
+      if (finding.state === 'firing' && !isExcused) findings.set(each.destination, finding);
+      // Neither a restart nor a pause in publishing shows that the messages were consumed.
+      else if (wasFiring) findings.set(each.destination, { ...finding, state: 'suspect' });
+    }
+    this.#excused = isRolling ? excused : new Map();
+    this.#firing = new Set(findings.keys());
+    this.#hasFired ||= findings.size > 0;
+    return gravest([...findings.values()]) ?? this.#recovered(consumptions, nowMs);
+  }
+
+  /** A consumer may have no baseline of durations, and the signal must end all the same. */
+  #recovered(consumptions: readonly Consumption[], nowMs: UnixMs): Finding | undefined {
+    if (!this.#hasFired) return undefined;
+    const toMs = Math.max(...consumptions.flatMap((each) => [each.consumedMs, each.competitorMs]));
+    if (nowMs - toMs > RECENT_MS) return undefined;
+    const seen = { fromMs: toMs, toMs, samples: 1, intervalMs: RECENT_MS / 3 };
+    return { state: 'fine', summary: 'its messages are being consumed again', seen };
+  }
+}

@@ -1,0 +1,147 @@
+// SPDX-License-Identifier: Apache-2.0
+import { z } from 'zod';
+import type { UnixMs } from '../../../domain/clock.ts';
+import type { RecordedFault } from '../../../domain/open-fault.ts';
+import { ESTABLISHED, evidenceOfChange, SLOT_MS } from '../../../theory/inference/shift.ts';
+import {
+  evidenceOfRun,
+  isGoingOn,
+  type LogBook,
+  type LogPattern,
+  type Run,
+} from '../../signals/logs/log-patterns.ts';
+import { isAlike } from '../../signals/logs/template.ts';
+import { traceIdsOf } from '../../signals/signals.ts';
+import {
+  defineSymptom,
+  type Finding,
+  faultKey,
+  type Recheck,
+  type Watch,
+  type WorkloadView,
+} from '../../triggers/symptom.ts';
+import { observedFor, TWO_EXPORTS_MS } from '../rechecks.ts';
+
+const LINES = 10;
+/** What is logged in this first time is usual; and after as long without anything, nothing is known. */
+const HEARD_MS = 60_000;
+/** Slots with a line: one burst is no fault. */
+const TIMES = 4;
+/** In nats, against a template that always came at this rate and was not seen by chance. */
+const EVIDENCE = 8;
+
+const isNew = ({ run, firstMs }: LogPattern, { sinceMs }: LogBook): boolean => {
+  const before = { count: (firstMs - sinceMs) / SLOT_MS, odd: 0 };
+  const since = { count: Math.max(run.times, (run.toMs - run.fromMs) / SLOT_MS), odd: run.times };
+  return (
+    run.usualTimes < TIMES &&
+    firstMs - sinceMs >= HEARD_MS &&
+    evidenceOfChange(before, since) >= EVIDENCE
+  );
+};
+
+class PatternWatch implements Watch {
+  readonly #lines: number;
+  readonly #levels: readonly string[];
+  /** The run with which each has fired last. */
+  readonly #fired = new WeakMap<LogPattern, Run>();
+
+  constructor(lines: number, levels: readonly string[]) {
+    this.#lines = lines;
+    this.#levels = levels;
+  }
+
+  /** What has fired once is a fault when it comes back, too; but not the stray lines that it has all day. */
+  #isFault(pattern: LogPattern, logs: LogBook): boolean {
+    const fired = this.#fired.get(pattern);
+    const isBack = fired !== undefined && evidenceOfRun(pattern.run) >= ESTABLISHED;
+    return fired === pattern.run || isBack || isNew(pattern, logs);
+  }
+
+  /** To a new process the pattern is usual. It has ended when it has paused for some of its recorded intervals. */
+  recheck({ key, measures: { pauseMs = 0 } }: RecordedFault): Recheck {
+    const words = key?.split(' ');
+    const isRecorded = (each: LogPattern): boolean =>
+      this.#levels.includes(each.level) &&
+      (words === undefined ||
+        faultKey(each.words.join(' ')) === key ||
+        isAlike(words, each.words) ||
+        isAlike(each.words, words));
+    const quiet = (): Recheck => observedFor(Math.max(TWO_EXPORTS_MS, TIMES * pauseMs));
+    let [hasPaused, newestMs] = [quiet(), 0];
+    return (seen, nowMs) => {
+      const runs = seen.view.logs?.patterns.filter(isRecorded).map(({ run }) => run.toMs) ?? [];
+      const lastMs = Math.max(0, ...runs);
+      if (lastMs > newestMs) [hasPaused, newestMs] = [quiet(), lastMs];
+      return hasPaused(seen, nowMs);
+    };
+  }
+
+  look({ logs }: WorkloadView, nowMs: UnixMs): Finding {
+    if (logs === null || nowMs - logs.newestMs > HEARD_MS)
+      return { state: 'unknown', summary: 'no logs are received from it' };
+    if (nowMs - logs.sinceMs < HEARD_MS)
+      return { state: 'unknown', summary: 'its usual log patterns are still being learned' };
+    const seen = {
+      fromMs: logs.sinceMs,
+      toMs: logs.newestMs,
+      samples: logs.slots,
+      intervalMs: SLOT_MS,
+    };
+    const found = logs.patterns
+      .filter(
+        ({ level, run }) =>
+          this.#levels.includes(level) && run.lines >= this.#lines && run.times >= TIMES,
+      )
+      .filter((each) => isGoingOn(each.run, logs) && this.#isFault(each, logs))
+      .sort((a, b) => b.run.lines - a.run.lines);
+    for (const each of found) this.#fired.set(each, each.run);
+    const [most] = found;
+    if (most === undefined) {
+      return logs.fullMs !== null && nowMs - logs.fullMs < HEARD_MS
+        ? { state: 'unknown', summary: 'it logs more patterns than can be tracked', seen }
+        : { state: 'fine', summary: 'no new pattern recurs in its logs', seen };
+    }
+    const { level, words, run } = most;
+    return {
+      state: 'firing',
+      classification: 'new-pattern',
+      summary: `it has logged the new ${level} "${words.join(' ')}" at least ${run.lines} times`,
+      key: words.join(' '),
+      seen,
+      sinceMs: run.fromMs,
+      traceIds: traceIdsOf(run.witnesses),
+      measures: {
+        lines: run.lines,
+        patterns: found.length,
+        pauseMs: Math.round((run.toMs - run.fromMs) / (run.times - 1)),
+      },
+      blame: ({ ref }) => run.witnesses.filter(({ podUid }) => podUid === ref.pod.uid).length,
+    };
+  }
+}
+
+/** Finds errors in the logs of a workload that it has not logged before, and keeps logging. */
+export const newLogPattern = defineSymptom({
+  id: 'NewLogPattern',
+  title: 'A workload keeps logging an error that it never logged before',
+  needs: ['logs'],
+  quantity: 'log.records',
+  params: z
+    .object({
+      minLines: z
+        .int()
+        .min(TIMES)
+        .max(100_000)
+        .optional()
+        .describe(`Minimum number of lines with a new pattern. Defaults to ${LINES}.`),
+      warnings: z
+        .boolean()
+        .optional()
+        .describe('Whether new warnings count too. By default, only errors count.'),
+    })
+    .describe('Watches for log lines with a new pattern.'),
+  reference: 'He et al., "Drain: An Online Log Parsing Approach with Fixed Depth Tree", ICWS 2017',
+  watch: ({ minLines = LINES, warnings }) =>
+    new PatternWatch(minLines, warnings ? ['error', 'warning'] : ['error']),
+});

@@ -1,0 +1,59 @@
+// SPDX-License-Identifier: Apache-2.0
+/** Ways to see the end of a fault that an earlier process found. */
+import type { UnixMs } from '../../domain/clock.ts';
+import { ShareAlarm } from '../../theory/series/alarm.ts';
+import type { Tally } from '../histograms/tally.ts';
+import { SLICE_MS, type Slice } from '../requests/traffic/slices.ts';
+import type { Recheck, WorkloadView } from '../triggers/symptom.ts';
+import { SliceReader } from './slice-reader.ts';
+import { MEAN, P95, type Statistic } from './statistics.ts';
+
+/** Two exports of metrics, at the default interval of the SDKs. */
+export const TWO_EXPORTS_MS = 120_000;
+
+/** For what shows now and then: the detector must have had telemetry for long enough to find it again. */
+export const observedFor = (ms: number): Recheck => {
+  let observedMs = 0;
+  let lastMs = Number.POSITIVE_INFINITY;
+  return ({ finding }, nowMs) => {
+    // A process that stood still has observed nothing meanwhile.
+    if (finding.state !== 'unknown')
+      observedMs += Math.max(0, Math.min(nowMs - lastMs, 6 * SLICE_MS));
+    lastMs = nowMs;
+    return observedMs >= ms;
+  };
+};
+
+/** Too many bad calls, as it was recorded. */
+export interface RecordedShare {
+  readonly share: number | undefined;
+  /** The share that was still normal. */
+  readonly limit: number;
+  /** Calls are bad if they take longer; missing: if they fail. */
+  readonly boundMs?: number | undefined;
+  /** By default single calls are compared with the bound. */
+  readonly statistic?: Statistic;
+  /** By default the requests that the workload served. */
+  readonly slices?: (view: WorkloadView, nowMs: UnixMs) => readonly Slice[];
+  /** By default all calls of a slice. */
+  readonly calls?: (slice: Slice, view: WorkloadView) => Tally | undefined;
+}
+
+/** The test that ends an alarm, against the recorded limit instead of a learned one. */
+export const shareFalls = (recorded: RecordedShare): Recheck | null => {
+  const { limit, boundMs, statistic = P95, share = statistic === MEAN ? 1 : limit } = recorded;
+  const { slices = (view, nowMs) => view.served(nowMs), calls = ({ whole }) => whole } = recorded;
+  if (!(limit > 0 && limit < 1)) return null;
+  const [reader, alarm] = [new SliceReader(), ShareAlarm.raisedAt(Math.min(1, Math.max(0, share)))];
+  return ({ view }, nowMs) => {
+    for (const slice of reader.next(slices(view, nowMs), nowMs)) {
+      const own = calls(slice, view);
+      if (own === undefined) continue;
+      if (boundMs === undefined) {
+        if (own.tellsErrors) alarm.observe(own.errorShare, own.samples, limit, slice);
+      } else if (statistic.samples(own) > 0)
+        alarm.observe(statistic.shareAbove(own, boundMs), statistic.samples(own), limit, slice);
+    }
+    return alarm.state !== 'firing';
+  };
+};

@@ -1,0 +1,183 @@
+// SPDX-License-Identifier: Apache-2.0
+import { z } from 'zod';
+import type { UnixMs } from '../../../domain/clock.ts';
+import type { RecordedFault } from '../../../domain/open-fault.ts';
+import { STATEMENT_ATTRIBUTES } from '../../../domain/telemetry.ts';
+import { amount, text as textSchema } from '../../core/saved-schemas.ts';
+import {
+  defineSymptom,
+  type Finding,
+  type Recheck,
+  type Seen,
+  type Watch,
+  type WorkloadView,
+} from '../../triggers/symptom.ts';
+import { gravest } from '../excess.ts';
+import { observedFor, TWO_EXPORTS_MS } from '../rechecks.ts';
+import { SliceReader } from '../slice-reader.ts';
+import { withWarmUp } from '../warm-up.ts';
+import { Pools } from './pools.ts';
+import { type Bounds, fastAgain, Statement } from './statement.ts';
+
+const LEFT_OUT: Bounds = { slowMs: 1_000, repeats: 10 };
+const MAX_STATEMENTS = 64;
+/** A statement that is new among known ones is slow from this on, and from twice the slowest of those. */
+const NEWCOMER_MS = 250;
+/** Causes before what follows from them: slow or many statements exhaust a pool. */
+const CLASSES = ['slow-query', 'n-plus-one', 'pool-exhausted'];
+/** A new pod has yet to open its connections and prepare its statements; it repeats none for that. */
+const OF_WARM_UP = ['slow-query', 'pool-exhausted'];
+
+const NOTHING_TOLD: Finding = {
+  state: 'unknown',
+  lacks: 'statements',
+  summary:
+    'no database telemetry is received: its pods must send database client spans or `db.client.operation.duration`, with `k8s.pod.uid`',
+};
+
+const byGravity = (a: Finding, b: Finding): number =>
+  CLASSES.indexOf(a.classification ?? '') - CLASSES.indexOf(b.classification ?? '') ||
+  (b.measures?.['durationMs'] ?? 0) - (a.measures?.['durationMs'] ?? 0);
+
+const usualSchema = z.object({ log: z.number().min(-50).max(50), slices: amount, samples: amount });
+const savedSchema = z.array(z.tuple([textSchema, usualSchema])).max(MAX_STATEMENTS);
+
+class QueryWatch implements Watch {
+  readonly #reader = new SliceReader();
+  /** The one that was sent longest ago first. */
+  readonly #statements = new Map<string, Statement>();
+  readonly #pools = new Pools();
+  readonly #bounds: Bounds;
+  /** It has seen a statement turn slow, and so has not learned that as usual. */
+  #isWitness = false;
+
+  constructor(bounds: Bounds) {
+    this.#bounds = bounds;
+  }
+
+  save(): z.input<typeof savedSchema> {
+    return [...this.#statements].flatMap(([text, { usual, usualMs }]) =>
+      usualMs ? [[text, usual]] : [],
+    );
+  }
+
+  restore(saved: unknown): void {
+    const all = savedSchema.parse(saved);
+    if (all.length === 0) return;
+    // What this process has seen so far had nothing to be compared with.
+    this.#statements.clear();
+    for (const [text, usual] of all)
+      this.#statements.set(
+        text,
+        Object.assign(new Statement(text, this.#bounds, Infinity), { usual }),
+      );
+  }
+
+  recheck(fault: RecordedFault): Recheck | null {
+    if (!CLASSES.includes(fault.classification)) return null;
+    // Repeats and waiting requests need no baseline, so they fire again.
+    return fastAgain(fault) ?? observedFor(TWO_EXPORTS_MS);
+  }
+
+  look(view: WorkloadView, nowMs: UnixMs): Finding {
+    const finding = this.#find(view, nowMs);
+    const isSlow = OF_WARM_UP.includes(finding.classification ?? '');
+    return isSlow ? withWarmUp(finding, view, nowMs) : finding;
+  }
+
+  #find(view: WorkloadView, nowMs: UnixMs): Finding {
+    for (const slice of this.#reader.next(view.statements(nowMs), nowMs)) {
+      for (const [text, calls] of slice.parts) this.#statement(text)?.take(slice, calls);
+      for (const each of this.#statements.values()) each.retire(slice.openedMs);
+    }
+    const seen = this.#reader.seen(nowMs);
+    const pool = this.#pools.look(view, nowMs);
+    const found = [...this.#statements.values()].flatMap((each) => each.findings());
+    if (seen === null) {
+      return pool === null || (pool.state === 'fine' && found.length > 0) ? NOTHING_TOLD : pool;
+    }
+    const all = [...(pool === null ? [] : [pool]), ...found].sort(byGravity);
+    const worst = gravest(all);
+    if (worst === undefined) return pool?.state === 'unknown' ? pool : this.#allClear(seen);
+    return { seen, ...this.#described(worst, all) };
+  }
+
+  #described(worst: Finding, all: readonly Finding[]): Finding {
+    const also = all.find(
+      ({ state, classification }) => state === 'firing' && classification !== worst.classification,
+    );
+    const summary = also ? `${worst.summary}; ${also.summary}` : worst.summary;
+    const bound = this.#bound(worst);
+    this.#isWitness ||= worst.state === 'firing' && bound !== null;
+    return { ...worst, summary, measures: { ...worst.measures, ...bound } };
+  }
+
+  #allClear(seen: Seen): Finding {
+    const slowestLevelMs = this.#isWitness ? 0 : this.#slowestMs(({ levelMs }) => levelMs);
+    const measures = { slowestLevelMs };
+    return { state: 'fine', summary: 'no statement is slow or repeated', seen, measures };
+  }
+
+  /** A statement hides behind another that always was about as slow: then there is no bound. */
+  #bound({ measures }: Finding): { slowestBoundMs: number } | null {
+    const slowestBoundMs = (measures?.['durationMs'] ?? 0) / 2;
+    const standsOut = slowestBoundMs > 2 * this.#slowestMs(({ usualMs }) => usualMs ?? 0);
+    return standsOut ? { slowestBoundMs } : null;
+  }
+
+  #slowestMs(durationOf: (statement: Statement) => number): number {
+    return Math.max(0, ...[...this.#statements.values()].map(durationOf));
+  }
+
+  /** `undefined`: all room is taken by statements with a finding. */
+  #statement(text: string): Statement | undefined {
+    const statements = this.#statements;
+    const statement = statements.get(text) ?? new Statement(text, this.#bounds, this.#newcomerMs());
+    statements.delete(text);
+    if (statements.size >= MAX_STATEMENTS) {
+      const idle = [...statements].find(([, { isFine }]) => isFine);
+      if (idle === undefined) return undefined;
+      statements.delete(idle[0]);
+    }
+    statements.set(text, statement);
+    return statement;
+  }
+
+  #newcomerMs(): number {
+    const usual = [...this.#statements.values()].flatMap(({ usualMs }) => usualMs ?? []);
+    return usual.length === 0 ? Infinity : Math.max(NEWCOMER_MS, 2 * Math.max(...usual));
+  }
+}
+
+/** Finds the statement by which a workload waits for its database. */
+export const slowQuery = defineSymptom({
+  id: 'SlowQuery',
+  title: 'A database statement is slow or repeated (N+1), or the connection pool is exhausted',
+  needs: ['traces', 'metrics'],
+  wantedAttributes: STATEMENT_ATTRIBUTES,
+  quantity: 'db.client.operation.duration',
+  params: z
+    .object({
+      slowMilliseconds: z
+        .int()
+        .min(1)
+        .max(3_600_000)
+        .optional()
+        .describe(
+          `A statement that takes this long is slow even if it always did. Defaults to ${LEFT_OUT.slowMs}.`,
+        ),
+      repeats: z
+        .int()
+        .min(2)
+        .max(100_000)
+        .optional()
+        .describe(
+          `Number of executions of one statement in one trace that counts as an N+1. Defaults to ${LEFT_OUT.repeats}.`,
+        ),
+    })
+    .describe('Watches for slow and repeated database statements, and for exhausted pools.'),
+  reference:
+    'statements without their values, as in pg_stat_statements; Page 1954 (cumulative sums)',
+  watch: ({ slowMilliseconds: slowMs = LEFT_OUT.slowMs, repeats = LEFT_OUT.repeats }) =>
+    new QueryWatch({ slowMs, repeats }),
+});

@@ -1,0 +1,171 @@
+// SPDX-License-Identifier: Apache-2.0
+import type { UnixMs } from '../../../domain/clock.ts';
+import { latencyText, percent } from '../../../domain/format.ts';
+import type { RecordedFault } from '../../../domain/open-fault.ts';
+import { ShareAlarm } from '../../../theory/series/alarm.ts';
+import type { Tally } from '../../histograms/tally.ts';
+import type { Slice } from '../../requests/traffic/slices.ts';
+import { type Finding, faultKey, type Recheck } from '../../triggers/symptom.ts';
+import { BLOCK } from '../blocks.ts';
+import { Excess } from '../excess.ts';
+import { observedFor, shareFalls, TWO_EXPORTS_MS } from '../rechecks.ts';
+
+/** Slow is so many times its usual duration, and so much more. */
+const SLOWER = { times: 5, ms: 20 } as const;
+/** Share of its runs that may be slow, and of its traces in which it may be repeated. */
+const LIMIT = 0.2;
+/** Slices over which its usual duration is averaged: an hour. */
+const MEMORY = 720;
+/** It is no longer sent when it has missed so many of its turns, and for so long. */
+const GONE = { turns: 4, ms: 20_000 } as const;
+/** Names of spans in which a client waits for a connection. */
+const CONNECTS = /^\S*(?:connect|connection|acquire)$/i;
+
+/** Commands of Redis and MongoDB that wait for news, as the worker of a queue does all day. */
+const LISTENS = /^(?:\S*[.\-:])?(?:b[lrz]m?(?:pop|move)\w*|xread(?:group)?|getmore)(?: |$)/i;
+
+/** What is too much for any statement. */
+export interface Bounds {
+  readonly slowMs: number;
+  readonly repeats: number;
+}
+
+/** A slow statement has recovered when it is within its recorded bound, or no longer sent. `null`: none was recorded. */
+export const fastAgain = ({ key, measures }: RecordedFault): Recheck | null => {
+  const { boundMs, slowShare: share } = measures;
+  if (key === undefined || boundMs === undefined) return null;
+  let isGone = observedFor(TWO_EXPORTS_MS);
+  const isFast = shareFalls({
+    share,
+    boundMs,
+    limit: LIMIT,
+    slices: (view, nowMs) => view.statements(nowMs),
+    calls: ({ parts }) => {
+      const [, calls] = [...parts].find(([text]) => faultKey(text) === key) ?? [];
+      if (calls !== undefined) isGone = observedFor(TWO_EXPORTS_MS);
+      return calls;
+    },
+  });
+  return (seen, nowMs) => isFast?.(seen, nowMs) === true || isGone(seen, nowMs);
+};
+
+/** One statement of one workload, against its own past. */
+export class Statement {
+  readonly #text: string;
+  readonly #bounds: Bounds;
+  readonly #firstBoundMs: number;
+  #slow = new Excess();
+  #repeated = new ShareAlarm();
+  /** Mean logarithm of its 90th percentile in ms, over ordinary slices. */
+  usual = { log: 0, slices: 0, samples: 0 };
+  #slowMs = 0;
+  #boundMs = 0;
+  /** The share of its runs that failed, when it was last slow. */
+  #failedShare = 0;
+  #newestMs = 0;
+  #repeats = { most: 0, traceIds: [] as readonly string[] };
+  #pauseMs = 0;
+  /** When it was last told of. */
+  #toldMs: UnixMs | undefined;
+
+  /** @param firstBoundMs what is slow until its usual duration is known */
+  constructor(text: string, bounds: Bounds, firstBoundMs: number) {
+    this.#text = text;
+    this.#bounds = bounds;
+    this.#firstBoundMs = firstBoundMs;
+  }
+
+  /** `null`: not known yet. */
+  get usualMs(): number | null {
+    const { log, slices, samples } = this.usual;
+    return samples >= BLOCK.samples && slices >= 3 ? Math.exp(log) : null;
+  }
+
+  /** Its usual duration, or the newest if that is less; 0 once it is no longer sent. */
+  get levelMs(): number {
+    return Math.min(this.usualMs ?? Number.POSITIVE_INFINITY, this.#newestMs);
+  }
+
+  get isFine(): boolean {
+    return this.#slow.state === 'fine' && this.#repeated.state === 'fine';
+  }
+
+  take(slice: Slice, calls: Tally): void {
+    if (LISTENS.test(this.#text)) return;
+    const pauseMs = slice.openedMs - (this.#toldMs ?? slice.openedMs);
+    this.#pauseMs = Math.max(slice.lengthMs, (this.#pauseMs + pauseMs) / 2);
+    this.#toldMs = slice.openedMs;
+    if (calls.isTimed) this.#time(slice, calls);
+    const runs = [...(slice.runs.get(this.#text)?.values() ?? [])];
+    if (runs.length === 0 || CONNECTS.test(this.#text)) return;
+    const many = runs.filter((count) => count >= this.#bounds.repeats);
+    this.#repeated.observe(many.length / runs.length, runs.length, LIMIT, slice);
+    if (many.length === 0) return;
+    const isExample = many.length === runs.length && calls.slowestTrace !== null;
+    const traceIds = isExample ? [calls.slowestTrace ?? ''] : this.#repeats.traceIds;
+    this.#repeats = { most: Math.max(...many), traceIds };
+  }
+
+  /** Ends its alarms if it is no longer sent. @param othersMs when other statements were last told of */
+  retire(othersMs: UnixMs): void {
+    const absentMs = othersMs - (this.#toldMs ?? othersMs);
+    if (absentMs < Math.max(GONE.ms, GONE.turns * this.#pauseMs)) return;
+    this.#newestMs = 0;
+    if (this.isFine) return;
+    this.#slow = new Excess();
+    this.#repeated = new ShareAlarm();
+  }
+
+  findings(): readonly Finding[] {
+    if (this.isFine) return [];
+    const { usualMs } = this;
+    const { state, sinceMs, share } = this.#repeated;
+    const { most, traceIds } = this.#repeats;
+    const usually = usualMs === null ? '' : `, usually ${latencyText(usualMs)}`;
+    const failing = this.#failedShare > 0 ? `, and ${percent(this.#failedShare)} fail` : '';
+    const waits = CONNECTS.test(this.#text);
+    return [
+      {
+        ...this.#slow.found,
+        classification: waits ? 'pool-exhausted' : 'slow-query',
+        key: this.#text,
+        summary: `${waits ? 'getting a connection' : `\`${this.#text}\``} takes ${latencyText(this.#slowMs)}${usually}${failing}`,
+        measures: {
+          durationMs: this.#slowMs,
+          boundMs: this.#boundMs,
+          slowShare: this.#slow.share,
+          errorShare: this.#failedShare,
+          ...(usualMs !== null && { usualMs }),
+        },
+      },
+      {
+        state,
+        sinceMs,
+        traceIds,
+        classification: 'n-plus-one',
+        summary: `\`${this.#text}\` is repeated in ${percent(share)} of its traces, up to ${most} times`,
+        measures: { repeats: most },
+      },
+    ];
+  }
+
+  #time(slice: Slice, calls: Tally): void {
+    const { usualMs } = this;
+    const ownMs =
+      usualMs === null ? this.#firstBoundMs : Math.max(SLOWER.times * usualMs, usualMs + SLOWER.ms);
+    const boundMs = Math.min(this.#bounds.slowMs, ownMs);
+    this.#slow.ofDurations(slice, calls, boundMs, LIMIT);
+    const highMs = calls.quantileMs(0.9);
+    this.#newestMs = highMs;
+    if (calls.shareAbove(boundMs) > LIMIT) {
+      this.#slowMs = highMs;
+      this.#boundMs = boundMs;
+      this.#failedShare = calls.errorShare;
+    } else if (this.#slow.state === 'fine') {
+      const { usual } = this;
+      usual.slices += 1;
+      usual.samples += calls.samples;
+      usual.log += (Math.log(highMs) - usual.log) / Math.min(MEMORY, usual.slices);
+    }
+  }
+}

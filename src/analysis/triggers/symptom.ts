@@ -1,0 +1,244 @@
+// SPDX-License-Identifier: Apache-2.0
+/**
+ * Detectors of whole workloads. Such a detector only says what it finds; which container stands for the
+ * workload, and when evidence is worth sending, is the same for all and decided here.
+ */
+import { z } from 'zod';
+import type { UnixMs } from '../../domain/clock.ts';
+import type { ContainerFacts, ContainerRef } from '../../domain/entity.ts';
+import type { Evidence, Symptom, TriggerRef } from '../../domain/evidence.ts';
+import { MAX_FAULT_KEY, type OpenFault, type RecordedFault } from '../../domain/open-fault.ts';
+import { type BoundDetector, type Detector, defineDetector } from '../core/detector.ts';
+import { faultSchema } from '../core/saved-schemas.ts';
+import type { KnowledgeView, WorkloadTelemetry } from '../core/view.ts';
+import { SLICE_MS } from '../requests/traffic/slices.ts';
+import { CONFIRMATIONS } from './confirmations.ts';
+import { RecalledFaults } from './recalled-faults.ts';
+
+/** So long after firing every analysis is told: the proof of an action reads them. */
+const AFTERMATH_MS = 900_000;
+/** Evidence that says the same as before is told again after this time. */
+const RENEWAL_MS = 60_000;
+const CONFIRMED = { unknown: 0, fine: 0, suspect: 1, firing: CONFIRMATIONS } as const;
+
+/** One workload. */
+export interface WorkloadView extends WorkloadTelemetry {
+  /** Those that the policy selects, but for pods that leave while others stay; never empty. */
+  readonly containers: readonly ContainerFacts[];
+}
+
+/** What a finding rests on. */
+export interface Seen {
+  readonly fromMs: UnixMs;
+  /** Time of the newest sample. */
+  readonly toMs: UnixMs;
+  readonly samples: number;
+  readonly intervalMs: number;
+}
+
+/** What a detector says of a workload. */
+export interface Finding {
+  /** `fine` ends an incident, so it must be known; `suspect` neither begins nor ends one. */
+  readonly state: keyof typeof CONFIRMED;
+  /** Of a fault; missing: `healthy` or `unknown`. */
+  readonly classification?: string;
+  /** Follows the name of the workload. */
+  readonly summary: string;
+  readonly seen?: Seen;
+  readonly lacks?: NonNullable<Evidence['lacks']>;
+  readonly sinceMs?: UnixMs;
+  readonly traceIds?: readonly string[];
+  /** See `Symptom.key`. */
+  readonly key?: string;
+  readonly concurrency?: NonNullable<Evidence['concurrency']>;
+  readonly measures?: Evidence['measures'];
+  readonly deadlock?: NonNullable<Evidence['deadlock']>;
+  /** How much it shows in a container, from 0. */
+  readonly blame?: (facts: ContainerFacts) => number;
+}
+
+/** Returns whether a recorded fault has ended, given what the detector finds itself. Called in each analysis. */
+export type Recheck = (
+  seen: { readonly view: WorkloadView; readonly finding: Finding },
+  nowMs: UnixMs,
+) => boolean;
+
+/** Watches one workload for as long as that exists, whatever becomes of its pods. */
+export interface Watch extends Pick<BoundDetector, 'save' | 'restore'> {
+  look(view: WorkloadView, nowMs: UnixMs): Finding;
+  /**
+   * Says how to see the end of a fault that an earlier process found. Missing, or `null`: the first `fine` of a
+   * detector that knows nothing of the past already shows it.
+   */
+  recheck?(fault: RecordedFault): Recheck | null;
+}
+
+/** Cuts a key to what an Incident stores. */
+export const faultKey = (key: string): string => key.slice(0, MAX_FAULT_KEY).toWellFormed();
+
+const isSame = (a: ContainerRef, b: ContainerRef | undefined): boolean =>
+  a.pod.uid === b?.pod.uid && a.container === b.container;
+
+/** The subject stays until it shows twice as much elsewhere. Among equals: the first container of a pod. */
+const subjectOf = (
+  containers: readonly ContainerFacts[],
+  { blame = () => 0 }: Finding,
+  before: ContainerRef | undefined,
+): ContainerFacts => {
+  const worst = containers.reduce((most, each) => {
+    const more = blame(each) - blame(most);
+    return more > 0 || (more === 0 && each.ref.pod.uid < most.ref.pod.uid) ? each : most;
+  });
+  const kept = containers.find(({ ref }) => isSame(ref, before));
+  return kept !== undefined && 2 * blame(kept) >= blame(worst) ? kept : worst;
+};
+
+type About = Pick<Evidence, 'detector' | 'trigger' | 'quantity'>;
+
+const evidenceOf = (
+  about: About,
+  finding: Finding & Pick<Symptom, 'isRecalled'>,
+  { ref, restartCount }: ContainerFacts,
+  nowMs: UnixMs,
+): Evidence => {
+  const { state, seen, sinceMs = null, traceIds = [], key, isRecalled } = finding;
+  const said = state === 'unknown' ? `unknown, ${finding.summary}` : finding.summary;
+  return {
+    ...about,
+    subject: ref,
+    symptom: {
+      sinceMs,
+      traceIds,
+      ...(key !== undefined && { key: faultKey(key) }),
+      ...(isRecalled && { isRecalled }),
+    },
+    ...(finding.concurrency && { concurrency: finding.concurrency }),
+    classification: state === 'unknown' ? state : (finding.classification ?? 'healthy'),
+    ...(state === 'unknown' && finding.lacks !== undefined && { lacks: finding.lacks }),
+    ...(finding.deadlock !== undefined && { deadlock: finding.deadlock }),
+    firing: state === 'firing',
+    window: { fromMs: seen?.fromMs ?? nowMs, toMs: seen?.toMs ?? nowMs },
+    newestSampleMs: seen?.toMs ?? 0,
+    sampleIntervalMs: seen?.intervalMs ?? 0,
+    samples: Math.round(seen?.samples ?? 0),
+    summary: `${ref.workload?.name ?? ref.pod.name}: ${said}`,
+    measures: { ...finding.measures, restartCount, confirmations: CONFIRMED[state] },
+  };
+};
+
+const recalledFinding = (fault: RecordedFault, own: Finding, workload: string) =>
+  ({
+    ...own,
+    state: 'suspect',
+    isRecalled: true,
+    classification: fault.classification,
+    sinceMs: fault.sinceMs,
+    summary: `what was found before this replica took over has not been seen to end: ${fault.summary.replace(`${workload}: `, '')}`,
+  }) as const;
+
+const savedSchema = z.object({ learned: z.unknown().optional(), fault: faultSchema.optional() });
+
+const recordOf = (finding: Finding, nowMs: UnixMs): RecordedFault => {
+  const { sinceMs = nowMs, classification = '', summary, key, measures = {} } = finding;
+  const finite = Object.entries(measures).filter(([, value]) => Number.isFinite(value));
+  return {
+    sinceMs,
+    classification,
+    summary: summary.slice(0, 1_024),
+    key: key && faultKey(key),
+    measures: Object.fromEntries(finite),
+  };
+};
+
+class BoundWatch implements BoundDetector {
+  readonly resolutionMs = SLICE_MS;
+  readonly windowBuckets = 0;
+  readonly analysisIntervalMs = SLICE_MS;
+  readonly #watch: Watch;
+  readonly #about: About;
+  readonly #recalled = new RecalledFaults((fault) => this.#watch.recheck?.(fault) ?? null);
+  #told: { state: Finding['state']; subject: ContainerRef; atMs: UnixMs } | undefined;
+  #firedMs = Number.NEGATIVE_INFINITY;
+  /** The first finding that fired, until the next all-clear. */
+  #fault: RecordedFault | undefined;
+
+  constructor(watch: Watch, about: About) {
+    this.#watch = watch;
+    this.#about = about;
+  }
+
+  detect(
+    view: KnowledgeView,
+    nowMs: UnixMs,
+    faults: readonly OpenFault[] = [],
+  ): readonly Evidence[] {
+    const all = view.containers().map(({ facts }) => facts);
+    if (all.length === 0 || view.workload === undefined) return [];
+    const staying = all.filter(({ podLeaving }) => podLeaving !== true);
+    const containers = staying.length > 0 ? staying : all;
+    const finding = this.#find({ ...view.workload, containers }, faults, nowMs);
+    const subject = subjectOf(containers, finding, this.#told?.subject);
+    if (finding.state === 'firing') this.#firedMs = nowMs;
+    const isKnown =
+      finding.state === this.#told?.state &&
+      isSame(subject.ref, this.#told.subject) &&
+      Math.abs(nowMs - this.#told.atMs) < RENEWAL_MS;
+    if (isKnown && nowMs - this.#firedMs > AFTERMATH_MS) return [];
+    this.#told = { state: finding.state, subject: subject.ref, atMs: nowMs };
+    return [evidenceOf(this.#about, finding, subject, nowMs)];
+  }
+
+  get hasFault(): boolean {
+    return (this.#fault ?? this.#recalled.restored) !== undefined;
+  }
+
+  save(): z.input<typeof savedSchema> | undefined {
+    const [learned, fault] = [this.#watch.save?.(), this.#fault ?? this.#recalled.restored];
+    return (learned ?? fault) === undefined ? undefined : { learned, fault };
+  }
+
+  restore(saved: unknown): void {
+    const { learned, fault } = savedSchema.parse(saved);
+    if (learned !== undefined) this.#watch.restore?.(learned);
+    if (fault !== undefined) this.#recalled.restore(fault);
+  }
+
+  #find(view: WorkloadView, faults: readonly OpenFault[], nowMs: UnixMs): Finding {
+    const { pod, workload } = (view.containers[0] as ContainerFacts).ref;
+    const isOwn = ({ namespace, quantity }: OpenFault): boolean =>
+      namespace === pod.namespace && quantity === this.#about.quantity;
+    this.#recalled.follow(faults.filter(isOwn), this.#firedMs);
+    const finding = this.#watch.look(view, nowMs);
+    const isFine = finding.state === 'fine';
+    const lasting = this.#recalled.lasting({ view, finding }, isFine, nowMs);
+    if (isFine) {
+      this.#fault = undefined;
+      return lasting ? recalledFinding(lasting, finding, workload?.name ?? '') : finding;
+    }
+    if (finding.state !== 'firing') return finding;
+    // With its first onset it stays the same fault, which an escalated Incident still covers.
+    const { restored } = this.#recalled;
+    const found = restored ? { ...finding, sinceMs: restored.sinceMs } : finding;
+    this.#fault ??= recordOf(found, nowMs);
+    return found;
+  }
+}
+
+/** Defines a detector that gives one piece of evidence for each workload. */
+export const defineSymptom = <Id extends string, P extends z.ZodObject>({
+  watch,
+  quantity,
+  ...described
+}: Omit<Detector<Id>, 'params' | 'bind'> & {
+  readonly params: P;
+  /** Canonical name of what it looks at. */
+  readonly quantity: string;
+  readonly watch: (params: z.output<P>) => Watch;
+}): Detector<Id> => ({
+  ...defineDetector({
+    ...described,
+    bind: (params, trigger: TriggerRef) =>
+      new BoundWatch(watch(params), { detector: described.id, trigger, quantity }),
+  }),
+  isOfWorkloads: true,
+});

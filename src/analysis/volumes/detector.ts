@@ -1,0 +1,179 @@
+// SPDX-License-Identifier: Apache-2.0
+import { z } from 'zod';
+import { durationFrom } from '../../api/scalars.ts';
+import type { UnixMs } from '../../domain/clock.ts';
+import { durationMs, humanDuration } from '../../domain/duration.ts';
+import { percent } from '../../domain/format.ts';
+import type { RecordedFault } from '../../domain/open-fault.ts';
+import { amount, text as textSchema } from '../core/saved-schemas.ts';
+import type { PodLevel } from '../core/view.ts';
+import { observedFor, TWO_EXPORTS_MS } from '../symptoms/rechecks.ts';
+import {
+  defineSymptom,
+  type Finding,
+  faultKey,
+  type Recheck,
+  type Watch,
+  type WorkloadView,
+} from '../triggers/symptom.ts';
+import { Fill, fillSchema, type Limits, stopsFilling } from './fill.ts';
+
+const LEFT_OUT = { horizon: '24h', fullPercent: 95 } as const;
+const ROOMS = [
+  { what: 'space', free: 'k8s.pod.volume.available', all: 'k8s.pod.volume.capacity' },
+  { what: 'inodes', free: 'k8s.pod.volume.inode.free', all: 'k8s.pod.volume.inode.count' },
+] as const;
+/** Nobody writes to these, and their figures are those of the node. */
+const READ_ONLY = ['configMap', 'secret', 'downwardAPI', 'projected'];
+/** So long a volume is remembered without figures: its claim may go to another pod. */
+const SILENCE_MS = 600_000;
+
+interface Volume {
+  readonly key: string;
+  readonly fill: Fill;
+  readonly text: string;
+  readonly podUid: string;
+  readonly isClaim: boolean;
+  /** The last look at which it had fresh figures. */
+  readonly lookedMs: UnixMs;
+}
+
+const claimOf = ({ attributes }: PodLevel): string | undefined =>
+  attributes.get('k8s.persistentvolumeclaim.name');
+const nameOf = (level: PodLevel): string =>
+  claimOf(level) ?? level.attributes.get('k8s.volume.name') ?? '';
+const keyOf = (level: PodLevel): string => claimOf(level) ?? `${level.podUid}/${nameOf(level)}`;
+
+const findingOf = ({ key, fill, text, podUid }: Volume): Finding => {
+  const { alarm, share, fullInMs, seen } = fill;
+  const summary = `${percent(share)} of ${text} used`;
+  if (alarm.state === 'fine') {
+    const state = fill.isKnown ? 'fine' : 'unknown';
+    const reserve = fill.isKnown ? '' : ', too few samples for a trend';
+    return { state, summary: summary + reserve, seen, measures: { usedShare: share } };
+  }
+  const grows = Number.isFinite(fullInMs);
+  return {
+    state: alarm.state,
+    classification: fill.isFull ? 'full' : 'filling',
+    key,
+    summary: grows ? `${summary}, full in ${humanDuration(fullInMs)}` : summary,
+    seen,
+    sinceMs: alarm.sinceMs,
+    measures: { usedShare: share, ...(grows && { fullInMs }) },
+    blame: ({ ref }) => Number(ref.pod.uid === podUid),
+  };
+};
+
+const savedSchema = z.array(
+  z.object({
+    key: textSchema,
+    text: textSchema,
+    podUid: textSchema,
+    isClaim: z.boolean(),
+    lookedMs: amount,
+    fill: fillSchema,
+  }),
+);
+
+class VolumeWatch implements Watch {
+  readonly #volumes = new Map<string, Volume>();
+  readonly #limits: Limits;
+
+  constructor(limits: Limits) {
+    this.#limits = limits;
+  }
+
+  save(): z.input<typeof savedSchema> {
+    return [...this.#volumes.values()].map((each) => ({ ...each, fill: each.fill.save() }));
+  }
+
+  restore(saved: unknown): void {
+    for (const { fill, ...volume } of savedSchema.parse(saved))
+      this.#volumes.set(volume.key, { ...volume, fill: new Fill(this.#limits).restore(fill) });
+  }
+
+  recheck(fault: RecordedFault): Recheck {
+    const [hasStopped, isGone] = [stopsFilling(fault.measures), observedFor(SILENCE_MS)];
+    const isKnownAgain = observedFor(TWO_EXPORTS_MS);
+    return (seen, nowMs) => {
+      const [volume] = [...this.#volumes.values()]
+        .filter(({ key }) => fault.key === undefined || faultKey(key) === fault.key)
+        .sort((a, b) => b.fill.share - a.fill.share);
+      if (volume === undefined || volume.fill.seen.samples === 0) return isGone(seen, nowMs);
+      // The level of a full volume needs no history, so it fires again.
+      return fault.classification === 'full' ? isKnownAgain(seen, nowMs) : hasStopped(volume.fill);
+    };
+  }
+
+  look(view: WorkloadView, nowMs: UnixMs): Finding {
+    for (const room of ROOMS) this.#read(view, room, nowMs);
+    const pods = new Set(view.containers.map(({ ref }) => ref.pod.uid));
+    for (const [key, { fill, podUid, isClaim, lookedMs }] of this.#volumes) {
+      const isSilent = nowMs - lookedMs > SILENCE_MS;
+      const isGone = pods.has(podUid)
+        ? isSilent && fill.alarm.state !== 'firing'
+        : isSilent || !isClaim;
+      if (isGone) this.#volumes.delete(key);
+    }
+    const all = [...this.#volumes.values()].sort((a, b) => b.fill.share - a.fill.share);
+    const fresh = all.filter(({ lookedMs }) => lookedMs === nowMs);
+    const worst =
+      fresh.find(({ fill }) => fill.alarm.state === 'firing') ??
+      all.find(({ fill }) => fill.alarm.state !== 'fine') ??
+      fresh[0];
+    if (worst?.lookedMs === nowMs) return findingOf(worst);
+    const summary = `no metrics are received for ${worst?.text ?? 'its volumes'}: the kubeletstats receiver sends them with the metric group \`volume\``;
+    return { state: 'unknown', summary };
+  }
+
+  #read(view: WorkloadView, { what, free, all }: (typeof ROOMS)[number], nowMs: UnixMs): void {
+    const byKey = (quantity: string) =>
+      new Map(view.levels(quantity, nowMs).map((level) => [keyOf(level), level]));
+    const capacities = byKey(all);
+    if (capacities.size === 0) return;
+    for (const [key, level] of byKey(free)) {
+      const capacity = capacities.get(key)?.value ?? 0;
+      if (capacity <= 0 || READ_ONLY.includes(level.attributes.get('k8s.volume.type') ?? ''))
+        continue;
+      const fill = this.#volumes.get(`${what} ${key}`)?.fill ?? new Fill(this.#limits);
+      fill.add(level.timeMs, Math.min(1, Math.max(0, 1 - level.value / capacity)), capacity);
+      this.#volumes.set(`${what} ${key}`, {
+        key: `${what} ${key}`,
+        fill,
+        text: `the ${what} of volume ${nameOf(level).slice(0, 63)}`,
+        podUid: level.podUid,
+        isClaim: claimOf(level) !== undefined,
+        lookedMs: nowMs,
+      });
+    }
+  }
+}
+
+/** Finds volumes that will run out of space or inodes, by the trend that finds leaks of memory. */
+export const volumeFilling = defineSymptom({
+  id: 'VolumeFilling',
+  title: 'A volume runs out of space or inodes',
+  needs: ['metrics'],
+  quantity: 'k8s.pod.volume.available',
+  params: z
+    .object({
+      horizon: durationFrom('1m', '720h')
+        .optional()
+        .describe(
+          `Fire when a volume would be full within this time. Defaults to ${LEFT_OUT.horizon}.`,
+        ),
+      fullPercent: z
+        .int()
+        .min(1)
+        .max(100)
+        .optional()
+        .describe(
+          `Fire at this usage, whether or not it is growing. Defaults to ${LEFT_OUT.fullPercent}.`,
+        ),
+    })
+    .describe('Watches for volumes that run out of space or inodes.'),
+  reference: 'Sen 1968 (trend), Huber 1981 (regression)',
+  watch: ({ horizon = LEFT_OUT.horizon, fullPercent = LEFT_OUT.fullPercent }) =>
+    new VolumeWatch({ horizonMs: durationMs(horizon), fullShare: fullPercent / 100 }),
+});

@@ -1,0 +1,185 @@
+// SPDX-License-Identifier: Apache-2.0
+import { z } from 'zod';
+import type { UnixMs } from '../../domain/clock.ts';
+import { Alarm } from '../../theory/series/alarm.ts';
+import { amount } from '../core/saved-schemas.ts';
+import { isSignificant, judgePersistence } from '../symptoms/growth/persistence.ts';
+import { estimateTrend } from '../symptoms/growth/trend.ts';
+import type { Seen } from '../triggers/symptom.ts';
+
+/** Floors are kept at each of these resolutions: for minutes, hours and days. */
+const STEPS_MS = [5_000, 120_000, 3_600_000];
+const POINTS = { least: 12, most: 48 } as const;
+/** No growth is trusted to go on for more than so many times as long as it was seen. */
+const REACH = 20;
+/** A fall by this share of the capacity is a clean-up. */
+const FREED = 0.05;
+/** So long a clean-up is expected to come again at the same height. */
+const CLEAN_UP_MS = 8 * 86_400_000;
+
+/** When a volume is a finding. */
+export interface Limits {
+  readonly horizonMs: number;
+  readonly fullShare: number;
+}
+
+/** Share of the capacity that is added in a ms, and for how long that was seen. */
+interface Growth {
+  readonly perMs: number;
+  readonly forMs: number;
+}
+
+const pointsSchema = z.array(z.tuple([z.int(), z.number().min(0).max(1)])).max(POINTS.most);
+
+/** The history of a volume as plain data. */
+export const fillSchema = z.object({
+  share: amount,
+  capacity: amount,
+  cleaned: z.object({ share: amount, atMs: amount }),
+  floors: z.array(pointsSchema).length(STEPS_MS.length),
+});
+
+/** The lowest value of each step. */
+class Floor {
+  readonly #stepMs: number;
+  #steps: number[] = [];
+  #shares: number[] = [];
+  /** `null`: none that is sure, large and still going on. */
+  growth: Growth | null = null;
+
+  constructor(stepMs: number) {
+    this.#stepMs = stepMs;
+  }
+
+  get points(): z.input<typeof pointsSchema> {
+    return this.#steps.map((step, at) => [step, this.#shares[at] ?? 0]);
+  }
+
+  set points(saved: z.output<typeof pointsSchema>) {
+    [this.#steps, this.#shares] = [saved.map(([step]) => step), saved.map(([, share]) => share)];
+    this.growth = this.#fit(POINTS.most) ?? this.#fit(POINTS.least);
+  }
+
+  add(timeMs: UnixMs, share: number): void {
+    const step = Math.floor(timeMs / this.#stepMs);
+    if (step === this.#steps.at(-1)) {
+      this.#shares.push(Math.min(share, this.#shares.pop() ?? share));
+      return;
+    }
+    this.#steps = [...this.#steps.slice(1 - POINTS.most), step];
+    this.#shares = [...this.#shares.slice(1 - POINTS.most), share];
+    this.growth = this.#fit(POINTS.most) ?? this.#fit(POINTS.least);
+  }
+
+  #fit(points: number): Growth | null {
+    const shares = this.#shares.slice(-points);
+    // Most volumes rest, and cost no fit.
+    if (shares.length < POINTS.least || Math.max(...shares) - Math.min(...shares) < 0.01)
+      return null;
+    const steps = this.#steps.slice(-points);
+    const x = Float64Array.from(steps, (step) => step - (steps[0] ?? 0));
+    const y = Float64Array.from(shares);
+    const trend = estimateTrend(x, y, null);
+    if (trend === null || !isSignificant(trend, 1) || !judgePersistence(x, y).goesOn) return null;
+    return { perMs: trend.slope / this.#stepMs, forMs: (x.at(-1) ?? 0) * this.#stepMs };
+  }
+}
+
+const noFloors = (): readonly Floor[] => STEPS_MS.map((stepMs) => new Floor(stepMs));
+
+/** How the bytes, or the inodes, of one volume are used up. */
+export class Fill {
+  readonly alarm = new Alarm();
+  readonly #limits: Limits;
+  #floors = noFloors();
+  /** From where it was last cleaned up. */
+  #cleaned = { share: 0, atMs: 0 };
+  #capacity = 0;
+  share = 0;
+  /** `Infinity`: it is not seen to fill. */
+  fullInMs = Infinity;
+  seen: Seen = { fromMs: 0, toMs: 0, samples: 0, intervalMs: 0 };
+
+  constructor(limits: Limits) {
+    this.#limits = limits;
+  }
+
+  save(): z.input<typeof fillSchema> {
+    // The finest fills again within minutes.
+    const floors = this.#floors.map((each, at) => (at === 0 ? [] : each.points));
+    return { share: this.share, capacity: this.#capacity, cleaned: this.#cleaned, floors };
+  }
+
+  /** Fills one that is new. Its alarm needs new samples. */
+  restore({ share, capacity, cleaned, floors }: z.output<typeof fillSchema>): this {
+    [this.share, this.#capacity, this.#cleaned] = [share, capacity, cleaned];
+    for (const [at, floor] of this.#floors.entries()) floor.points = floors[at] ?? [];
+    return this;
+  }
+
+  get isFull(): boolean {
+    return this.share >= this.#limits.fullShare;
+  }
+
+  /** False: too few figures to see growth. */
+  get isKnown(): boolean {
+    return this.seen.samples >= POINTS.least;
+  }
+
+  /** Takes the share of a capacity that is used; the same time again counts nothing. */
+  add(timeMs: UnixMs, share: number, capacity: number): void {
+    const { fromMs, toMs, samples } = this.seen;
+    if (timeMs === toMs) return;
+    const intervalMs = samples === 0 ? 0 : Math.abs(timeMs - toMs);
+    this.seen = { fromMs: fromMs || timeMs, toMs: timeMs, samples: samples + 1, intervalMs };
+    this.#resize(capacity);
+    if (share < this.share - FREED) this.#cleaned = { share: this.share, atMs: timeMs };
+    if (timeMs < toMs) this.#floors = noFloors();
+    this.share = share;
+    for (const floor of this.#floors) floor.add(timeMs, share);
+    // Logs that are rotated and tables that are compacted grow all the time, and never fill anything.
+    const isRoutine =
+      timeMs - this.#cleaned.atMs < CLEAN_UP_MS && share < this.#cleaned.share + FREED;
+    this.fullInMs = isRoutine ? Infinity : this.#predict();
+    const isBad = this.isFull || this.fullInMs <= this.#limits.horizonMs;
+    this.alarm.add(isBad ? Infinity : -Infinity, { fromMs: timeMs, lengthMs: intervalMs });
+  }
+
+  /** A share that falls because the volume was enlarged is no clean-up. Some file systems tell another size each time. */
+  #resize(capacity: number): void {
+    const scale = this.#capacity / capacity;
+    this.#capacity = capacity;
+    if (Math.abs(1 - scale) < FREED) return;
+    this.share *= scale;
+    this.#cleaned.share *= scale;
+    this.#floors = noFloors();
+  }
+
+  #predict(): number {
+    const times = this.#floors.map(({ growth }) => {
+      const inMs = growth === null ? Infinity : (1 - this.share) / growth.perMs;
+      return inMs <= REACH * (growth?.forMs ?? 0) ? inMs : Infinity;
+    });
+    return Math.min(...times);
+  }
+}
+
+/**
+ * A slow trend takes hours to show again. It has ended when space was freed, or when the volume has grown at less than
+ * half the recorded rate for a tenth of the time that it had left.
+ */
+export const stopsFilling = ({
+  usedShare = 0,
+  fullInMs = 0,
+}: Readonly<Record<string, number>>): ((fill: Fill) => boolean) => {
+  let from: { readonly share: number; readonly atMs: UnixMs } | undefined;
+  return ({ share, seen: { toMs: atMs } }) => {
+    from ??= { share, atMs };
+    if (share < Math.max(usedShare, from.share) - FREED) return true;
+    const passedMs = atMs - from.atMs;
+    if (passedMs < fullInMs / 10) return false;
+    if ((share - from.share) * fullInMs <= ((1 - usedShare) * passedMs) / 2) return true;
+    from = { share, atMs };
+    return false;
+  };
+};

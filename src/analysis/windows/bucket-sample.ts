@@ -1,0 +1,96 @@
+// SPDX-License-Identifier: Apache-2.0
+import { quantileInPlace } from '../../theory/series/quantile.ts';
+import { OPEN_BUCKETS } from '../core/bucket-frame.ts';
+
+const MOST_VALUES = 64;
+
+/**
+ * Values that a bucket keeps, of a window with so many open ones; up to this many its percentiles are exact. Where many
+ * are open they are short, and hold few samples.
+ */
+export const sampleCap = (openBuckets: number): number =>
+  openBuckets > OPEN_BUCKETS ? 16 : MOST_VALUES;
+
+/** Figures of a bucket: minimum, 30th percentile, median and maximum. 24 bits tell bytes well enough. */
+export const FIGURES = 4;
+
+const SUMMARY = new Float32Array(FIGURES);
+/** Where any bucket orders its values, by their number. */
+const ORDERED = Array.from({ length: MOST_VALUES + 1 }, (_, length) => new Float64Array(length));
+
+/**
+ * Mixes two 32-bit numbers into one in [0, 1).
+ * Source: the finaliser of MurmurHash3.
+ */
+const fraction = (a: number, b: number): number => {
+  let h = Math.imul(a, 0x9e3779b1) ^ Math.imul(b, 0x85ebca6b);
+  h = Math.imul(h ^ (h >>> 16), 0x85ebca6b);
+  h = Math.imul(h ^ (h >>> 13), 0xc2b2ae35);
+  return ((h ^ (h >>> 16)) >>> 0) / 2 ** 32;
+};
+
+/**
+ * Keeps the values of one bucket at a time, at most `cap`. Beyond the cap it is a uniform
+ * sample, and percentiles are estimates; the draw depends on nothing but the bucket's number and
+ * the position of the value, so a replay gives the same figures.
+ * Source: Vitter, "Random Sampling with a Reservoir" (1985), algorithm R.
+ */
+export class BucketSample {
+  readonly #cap: number;
+  #values: number[] = [];
+  #bucket = 0;
+  #count = 0;
+  #min = 0;
+  #max = 0;
+
+  constructor(cap: number) {
+    this.#cap = cap;
+  }
+
+  get bucket(): number {
+    return this.#bucket;
+  }
+
+  /** Values seen, kept or not. */
+  get count(): number {
+    return this.#count;
+  }
+
+  /** True when it holds values of an earlier bucket. */
+  endsBefore(bucket: number): boolean {
+    return this.#count > 0 && this.#bucket < bucket;
+  }
+
+  /** Takes a value in; one of a later bucket begins anew. */
+  add(bucket: number, value: number): void {
+    const seen = this.endsBefore(bucket) ? 0 : this.#count;
+    this.#bucket = bucket;
+    this.#count = seen + 1;
+    this.#min = seen === 0 ? value : Math.min(this.#min, value);
+    this.#max = seen === 0 ? value : Math.max(this.#max, value);
+    const place = seen < this.#cap ? seen : Math.floor(fraction(bucket, seen + 1) * (seen + 1));
+    if (place < this.#cap) this.#values[place] = seen === 0 ? Math.fround(value) : value;
+  }
+
+  /** Returns one that goes on by itself. */
+  copy(): BucketSample {
+    const copy = new BucketSample(this.#cap);
+    copy.#values = this.#values.slice();
+    copy.#bucket = this.#bucket;
+    copy.#count = this.#count;
+    copy.#min = this.#min;
+    copy.#max = this.#max;
+    return copy;
+  }
+
+  /** Returns the {@link FIGURES}, valid until any bucket is asked again. */
+  figures(): Float32Array {
+    const values = ORDERED[Math.min(this.#count, this.#cap)] as Float64Array;
+    for (let at = 0; at < values.length; at += 1) values[at] = this.#values[at] as number;
+    SUMMARY[0] = this.#min;
+    SUMMARY[1] = quantileInPlace(values, 0.3);
+    SUMMARY[2] = quantileInPlace(values, 0.5);
+    SUMMARY[3] = this.#max;
+    return SUMMARY;
+  }
+}

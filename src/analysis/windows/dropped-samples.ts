@@ -1,0 +1,51 @@
+// SPDX-License-Identifier: Apache-2.0
+/**
+ * Why figures of a pod came and did not count, in words for whoever reads a policy's status: "none has arrived" would
+ * send them to look at the wrong end. Holds at most one row for each pod that the API server has.
+ */
+import type { IdentityClaim } from '../../domain/identity-claim.ts';
+import type { DropReason } from '../core/drop-reason.ts';
+
+/** Names of containers, as Kubernetes has them; whatever else a sender writes is not repeated. */
+const NAME = /^[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?$/;
+
+const TEXTS: Partial<Record<DropReason, string | ((claim: IdentityClaim) => string)>> = {
+  unknown_container: ({ container = '' }) =>
+    NAME.test(container)
+      ? `name the container ${container}, which the pod does not run: set \`k8s.container.name\` to the one that does the work`
+      : 'name none of its containers: set `k8s.container.name`',
+  ambiguous_container: 'do not say which container they belong to: set `k8s.container.name`',
+  identity_conflict:
+    'have the name or namespace of another pod: compare `k8s.pod.name` and `k8s.pod.uid`',
+  not_entitled:
+    'come from a sender that is not authorized for this namespace: check the list of senders',
+  invalid: 'are not a finite number of bytes, or have no usable timestamp',
+  before_start: 'are from before the container started: compare the clocks',
+  future: 'are ahead of the clock: compare the clocks',
+  late: 'are too old on arrival: look for a queue in the pipeline, and compare the clocks',
+  rate: 'exceed the rate limit of one container',
+  capacity: 'are dropped: too many containers are watched',
+  memory: 'are dropped: raise the memory for windows',
+};
+
+export class UnusedFigures {
+  readonly #texts = new Map<string, string>();
+
+  /** Remembers why a figure was dropped. @param podUid a pod that the API server has */
+  note(podUid: string, claim: IdentityClaim, reason: DropReason): void {
+    const text = TEXTS[reason];
+    if (text === undefined) return;
+    const said = typeof text === 'string' ? text : text(claim);
+    this.#texts.set(podUid, `metrics of this pod arrive, but ${said}`);
+  }
+
+  /** Says why what came of a container's pod did not count; undefined: nothing was dropped. */
+  of(podUid: string): string | undefined {
+    return this.#texts.get(podUid);
+  }
+
+  /** Forgets a pod that is gone. */
+  forget(podUid: string): void {
+    this.#texts.delete(podUid);
+  }
+}

@@ -1,0 +1,84 @@
+// SPDX-License-Identifier: Apache-2.0
+import type { ContainerFacts } from '../../domain/entity.ts';
+import type { GaugeQuantity } from '../../domain/telemetry.ts';
+import type { WindowSpec } from '../core/bucket-frame.ts';
+import type { GaugeView } from '../core/gauge-view.ts';
+import type { ContainerView, KnowledgeView, WorkloadTelemetry } from '../core/view.ts';
+import type { ContainerWindow } from './container-window.ts';
+
+/** A container that a view shows: its facts, and its window once telemetry has come. */
+export interface ViewSource {
+  readonly facts: ContainerFacts;
+  readonly window: ContainerWindow | undefined;
+  /** Why figures of its pod did not count; undefined: none was dropped. */
+  readonly unused?: string | undefined;
+}
+
+class LiveContainer implements ContainerView {
+  readonly facts: ContainerFacts;
+  readonly unused: string | undefined;
+  readonly #window: ContainerWindow | undefined;
+  readonly #spec: WindowSpec;
+
+  constructor(source: ViewSource, spec: WindowSpec) {
+    this.facts = source.facts;
+    this.unused = source.unused;
+    this.#window = source.window;
+    this.#spec = spec;
+  }
+
+  gauge(quantity: GaugeQuantity): GaugeView | null {
+    const live = this.#window?.gauge(quantity)?.view(this.#spec) ?? null;
+    const view = live && (this.#window?.earlier?.gauge(quantity, live, this.#spec) ?? live);
+    const floodedMs = this.#window?.floodedMs ?? null;
+    if (view === null || floodedMs === null) return view;
+    return { ...view, contestedMs: Math.max(floodedMs, view.contestedMs ?? floodedMs) };
+  }
+
+  requests(): ReturnType<ContainerView['requests']> {
+    const ring = this.#window?.requests(this.#spec.resolutionMs);
+    const live = ring?.series(this.#spec.windowBuckets) ?? null;
+    return this.#window?.earlier?.requests(live, this.#spec) ?? live;
+  }
+}
+
+/**
+ * The read side over live windows: a series is laid out when it is asked for. A container
+ * that the API server does not have (any more) is left out; one without telemetry is there, and its
+ * gauges are `null`.
+ */
+export class LiveView implements KnowledgeView {
+  readonly resolutionMs: number;
+  readonly workload: WorkloadTelemetry | undefined;
+  readonly #specs: readonly WindowSpec[];
+  readonly #sources: readonly ViewSource[];
+  readonly #containers: readonly ContainerView[];
+
+  /** `specs`: all windows that may be asked for, the one that is shown first. */
+  constructor(
+    specs: readonly [WindowSpec, ...WindowSpec[]],
+    sources: readonly ViewSource[],
+    workload?: WorkloadTelemetry,
+  ) {
+    this.workload = workload;
+    const [spec] = specs;
+    this.resolutionMs = spec.resolutionMs;
+    this.#specs = specs;
+    this.#sources = sources;
+    this.#containers = sources.map((source) => new LiveContainer(source, spec));
+  }
+
+  at(resolutionMs: number): KnowledgeView {
+    const spec = this.#specs.find((each) => each.resolutionMs === resolutionMs);
+    if (spec === undefined) throw new Error(`no window of ${resolutionMs} ms was asked for`);
+    return new LiveView(
+      [spec, ...this.#specs.filter((each) => each !== spec)],
+      this.#sources,
+      this.workload,
+    );
+  }
+
+  containers(): readonly ContainerView[] {
+    return this.#containers;
+  }
+}

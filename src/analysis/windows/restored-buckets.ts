@@ -1,0 +1,149 @@
+// SPDX-License-Identifier: Apache-2.0
+/**
+ * The memory of a container as an earlier process saw it. A slow leak takes days of it to show, and a daily peak a day
+ * of it to be known as usual. It is put before the live buckets when a detector reads them, until they fill the window.
+ */
+import type { UnixMs } from '../../domain/clock.ts';
+import type { WindowSpec } from '../core/bucket-frame.ts';
+import type { BucketSeries, GaugeView } from '../core/gauge-view.ts';
+
+/** Finer windows fill again within minutes. */
+export const LEAST_SAVED_RESOLUTION_MS = 60_000;
+/** History alone is no evidence of what the container does now. */
+const LEAST_LIVE_SAMPLES = 3;
+const COLUMNS = ['count', 'min', 'p30', 'median', 'max'] as const;
+const UNIT_BYTES = 16_384;
+/** The quantity under which the counts of requests are saved. */
+export const REQUESTS = 'requests';
+
+/** Counts of requests by bucket. */
+export interface RequestBuckets {
+  readonly startMs: UnixMs;
+  readonly stepMs: number;
+  readonly count: Float64Array;
+}
+
+/** One window as plain data. Each value is an integer, the difference from the one before; `null` is a gap. */
+export interface SavedBuckets {
+  readonly quantity: string;
+  readonly startMs: UnixMs;
+  readonly stepMs: number;
+  readonly columns: readonly (readonly (number | null)[])[];
+}
+
+const unitOf = (column: number): number => (column === 0 ? 1 : UNIT_BYTES);
+
+/** Leaves out the newest bucket, which is not complete. */
+export const saveBuckets = (
+  quantity: string,
+  series: BucketSeries | RequestBuckets,
+): SavedBuckets => {
+  const columns = 'min' in series ? COLUMNS.map((name) => series[name]) : [series.count];
+  const differences = columns.map((values, column) => {
+    let before = 0;
+    return Array.from(values.subarray(0, -1), (value) => {
+      if (!Number.isFinite(value)) return null;
+      const difference = Math.round(value / unitOf(column)) - before;
+      before += difference;
+      return difference;
+    });
+  });
+  return { quantity, startMs: series.startMs, stepMs: series.stepMs, columns: differences };
+};
+
+interface Window {
+  readonly startMs: UnixMs;
+  readonly columns: readonly Float32Array[];
+}
+
+const windowOf = ({ startMs, columns }: SavedBuckets): Window => ({
+  startMs,
+  columns: columns.map((differences, column) => {
+    let value = 0;
+    return Float32Array.from(differences, (difference) => {
+      value += difference ?? 0;
+      return difference === null ? Number.NaN : value * unitOf(column);
+    });
+  }),
+});
+
+/** The restored windows of one container run. */
+export class EarlierBuckets {
+  /** By quantity and resolution. */
+  readonly #windows: Map<string, Window>;
+  /** After this time none of them reaches into a window of their length. */
+  readonly untilMs: UnixMs;
+
+  constructor(saved: readonly SavedBuckets[], windows: ReadonlyMap<number, number>) {
+    const wanted = saved.filter(({ stepMs }) => windows.has(stepMs));
+    this.#windows = new Map(
+      wanted.map((each) => [`${each.quantity} ${each.stepMs}`, windowOf(each)]),
+    );
+    const endOf = ({ startMs, stepMs, columns }: SavedBuckets): UnixMs =>
+      startMs + stepMs * ((columns[0]?.length ?? 0) + (windows.get(stepMs) ?? 0));
+    this.untilMs = Math.max(0, ...wanted.map(endOf));
+  }
+
+  gauge(quantity: string, live: GaugeView, spec: WindowSpec): GaugeView {
+    const { buckets } = live;
+    const columns = COLUMNS.map((name) => buckets[name]);
+    const joined = this.#join(quantity, buckets.startMs, columns, spec);
+    if (joined === null || live.samples < LEAST_LIVE_SAMPLES) return live;
+    const [counts, min, p30, median, max] = joined.columns;
+    if (!counts || !min || !p30 || !median || !max) return live;
+    const count = counts.map((each) => each || 0);
+    return {
+      ...live,
+      buckets: {
+        ...buckets,
+        startMs: joined.startMs,
+        length: count.length,
+        count,
+        min,
+        p30,
+        median,
+        max,
+      },
+      samples: count.reduce((sum, each) => sum + each, 0),
+    };
+  }
+
+  requests(live: RequestBuckets | null, spec: WindowSpec): RequestBuckets | null {
+    const stepMs = spec.resolutionMs;
+    const earlier = this.#windows.get(`${REQUESTS} ${stepMs}`);
+    if (earlier === undefined) return live;
+    // Without its requests, memory that follows the load would look like a leak.
+    if (live === null)
+      return {
+        stepMs,
+        startMs: earlier.startMs,
+        count: Float64Array.from(earlier.columns[0] ?? []),
+      };
+    // This process has counted only a part of its first bucket.
+    const joined = this.#join(REQUESTS, live.startMs, [live.count.with(0, Number.NaN)], spec);
+    return joined?.columns[0]
+      ? { stepMs, startMs: joined.startMs, count: joined.columns[0] }
+      : live;
+  }
+
+  /** `null`: nothing earlier reaches into the window. */
+  #join(
+    quantity: string,
+    liveMs: UnixMs,
+    live: readonly ArrayLike<number>[],
+    { resolutionMs, windowBuckets }: WindowSpec,
+  ): { readonly startMs: UnixMs; readonly columns: readonly Float64Array[] } | null {
+    const earlier = this.#windows.get(`${quantity} ${resolutionMs}`);
+    if (earlier === undefined) return null;
+    const reach = Math.floor((liveMs - earlier.startMs) / resolutionMs);
+    const added = Math.min(reach, windowBuckets - (live[0]?.length ?? 0));
+    if (added <= 0 || reach - added >= (earlier.columns[0]?.length ?? 0)) return null;
+    const columns = live.map((values, column) => {
+      const all = new Float64Array(added + values.length).fill(Number.NaN);
+      all.set(earlier.columns[column]?.subarray(reach - added, reach) ?? []);
+      all.set(values, added);
+      return all;
+    });
+    return { startMs: liveMs - added * resolutionMs, columns };
+  }
+}

@@ -1,0 +1,56 @@
+// SPDX-License-Identifier: Apache-2.0
+import { expect, it } from 'vitest';
+import { strengthOf } from '../../../../src/analysis/diagnosis/finding.ts';
+import { podFindings } from '../../../../src/analysis/diagnosis/pod-findings.ts';
+import type { ContainerFacts, PodTrouble } from '../../../../src/domain/entity.ts';
+import { web } from './situations.ts';
+
+type State = PodTrouble['state'] | 'Ready';
+
+const findingsOf = (states: readonly State[], failingSinceMs: number | null = null) => {
+  const containers = states.map(
+    (state, at): ContainerFacts => ({
+      ref: {
+        pod: { namespace: 'shop', name: `${at}`, uid: `${at}` },
+        workload: web.workload,
+        container: 'main',
+      },
+      templateHash: '',
+      memoryLimitBytes: null,
+      restartCount: 0,
+      startedAtMs: 0,
+      podCreatedAtMs: 0,
+      podReady: state === 'Ready',
+      lastTermination: null,
+      ...(state !== 'Ready' && { podTrouble: { state, text: state, sinceMs: 1_000 } }),
+    }),
+  );
+  return podFindings(web, containers, failingSinceMs, 60_000);
+};
+
+it.each<[State[], string[]]>([
+  [['Ready'], []],
+  [['Unschedulable'], ['unavailable']],
+  [['Waiting'], ['unavailable']],
+  [['Starting'], ['unavailable']],
+  [['NotReady'], ['unready']],
+  [['NodeLost', 'Ready'], ['unavailable']],
+  [['Unschedulable', 'Ready'], []],
+  [['Starting', 'Ready'], []],
+])('pods that are %j are evidence of %j', (states, families) => {
+  expect(findingsOf(states).map(({ family }) => family)).toEqual(families);
+});
+
+it('weighs a pod less the more others are Ready, and names it', () => {
+  const [[alone], [among]] = [
+    findingsOf(['NotReady']),
+    findingsOf(['Ready', 'NotReady', 'Ready', 'Ready']),
+  ];
+  expect(strengthOf(among!)).toBeLessThan(strengthOf(alone!));
+  expect(among).toMatchObject({ podUids: ['1'], onsetMs: 1_000 });
+});
+
+it('takes a workload without pods for a fault only if calls to it fail', () => {
+  expect(findingsOf([])).toEqual([]);
+  expect(findingsOf([], 5_000)).toMatchObject([{ family: 'unavailable', onsetMs: 5_000 }]);
+});

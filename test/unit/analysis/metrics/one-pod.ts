@@ -1,0 +1,104 @@
+// SPDX-License-Identifier: Apache-2.0
+/** A store with one pod, and points of canonical series for it. */
+
+import { containerEntity } from '../../../../src/analysis/metrics/entity.ts';
+import {
+  DEFAULT_METRIC_LIMITS,
+  type MetricLimits,
+} from '../../../../src/analysis/metrics/metric-store.ts';
+import {
+  DEFAULT_STORE_LIMITS,
+  KnowledgeStore,
+} from '../../../../src/analysis/windows/window-store.ts';
+import type { ContainerFacts } from '../../../../src/domain/entity.ts';
+import type { IdentityClaim } from '../../../../src/domain/identity-claim.ts';
+import type { MetricPoint, MetricSeries } from '../../../../src/domain/metrics.ts';
+import type { Batch } from '../../../../src/domain/telemetry.ts';
+
+/** The time of the tests. */
+export const NOW = 1_800_000_000_000;
+/** Length of a bucket of the store. */
+export const STEP = 15_000;
+const BORN = NOW - 600_000;
+/** The container. */
+export const WEB = containerEntity('uid-1', 'web');
+/** The claim of the container. */
+export const CLAIM: IdentityClaim = { podUid: 'uid-1', container: 'web', serviceName: 'shop' };
+
+/** Facts of a container of the pod. */
+export const facts = (container: string, change: Partial<ContainerFacts> = {}): ContainerFacts => ({
+  ref: {
+    pod: { namespace: 'shop', name: 'web-1', uid: 'uid-1' },
+    workload: {
+      apiVersion: 'apps/v1',
+      kind: 'Deployment',
+      namespace: 'shop',
+      name: 'web',
+      uid: 'w',
+    },
+    container,
+  },
+  templateHash: 'h',
+  memoryLimitBytes: null,
+  restartCount: 0,
+  startedAtMs: BORN,
+  podCreatedAtMs: BORN,
+  podReady: true,
+  lastTermination: null,
+  ...change,
+});
+
+/** Tells a store of the pod. */
+export const upsert = (
+  store: KnowledgeStore,
+  containers: readonly ContainerFacts[] = [facts('web')],
+) =>
+  store.applyObjects([
+    { kind: 'upsert', podUid: 'uid-1', containers, placement: { nodeName: 'node-1', ips: [] } },
+  ]);
+
+/** A store that knows the pod. */
+export const storeOf = (limits: Partial<MetricLimits> = {}): KnowledgeStore => {
+  const store = new KnowledgeStore({
+    ...DEFAULT_STORE_LIMITS,
+    metrics: { ...DEFAULT_METRIC_LIMITS, ...limits },
+  });
+  upsert(store);
+  return store;
+};
+
+/** A series of the container. */
+export const series = (change: Partial<MetricSeries> = {}): MetricSeries => ({
+  claim: CLAIM,
+  scope: 'container',
+  quantity: 'jvm.thread.count',
+  attributes: [],
+  sender: 's',
+  instance: '',
+  ...change,
+});
+
+/** A point of a level. */
+export const level = (of: MetricSeries, timeMs: number, value: number): MetricPoint => ({
+  kind: 'level',
+  series: of,
+  timeMs,
+  value,
+});
+
+/** Hands points to a store. */
+export const take = (store: KnowledgeStore, metrics: readonly MetricPoint[], nowMs = NOW) => {
+  const batch: Batch = {
+    signal: 'metrics',
+    receivedAtMs: nowMs,
+    gauges: [],
+    metrics,
+    items: metrics.length,
+    rejected: 0,
+    rejectionMessage: '',
+  };
+  return store.ingest(batch, nowMs);
+};
+
+/** What {@link series} is asked for by. */
+export const THREADS = { entity: WEB, quantity: 'jvm.thread.count' };

@@ -1,0 +1,133 @@
+// SPDX-License-Identifier: Apache-2.0
+import { describe, expect, it } from 'vitest';
+import { Changes } from '../../../../src/analysis/signals/changes.ts';
+import { LogPatterns } from '../../../../src/analysis/signals/logs/log-patterns.ts';
+import {
+  MAX_HELD,
+  type OpenTrace,
+  OpenTraces,
+} from '../../../../src/analysis/signals/open-traces.ts';
+import { IDLE_MS, Parties } from '../../../../src/analysis/signals/parties.ts';
+import { Signals } from '../../../../src/analysis/signals/signals.ts';
+import { KnowledgeStore } from '../../../../src/analysis/windows/window-store.ts';
+import { podDelta } from '../../../fixtures/traces/cluster-objects.ts';
+
+const WITNESS = { timeMs: 0, podUid: null, traceId: null };
+const store = new KnowledgeStore();
+store.applyObjects(
+  ['prod', 'test'].map((namespace) => podDelta({ uid: namespace, namespace, workload: 'web' })),
+);
+const anyone = (serviceName = 'web') => new Parties(store).ofClaim({ serviceName }, 0)!.party;
+
+describe('the knowledge of flows', () => {
+  it('follows a part of too many traces, each whole, and all again later', () => {
+    const open = new OpenTraces(1);
+    for (const spanId of [1, 2, 3]) {
+      for (let id = 0; id < MAX_HELD; id += 1)
+        open.admit(Uint32Array.of(0, 0, 0, id), 0, 0)?.lines.push({ spanId, name: '' });
+    }
+    const closed: OpenTrace[] = [];
+    open.close(10_000, (trace) => closed.push(trace));
+    expect(open.share).toBe(0.25);
+    expect(closed.length / MAX_HELD).toBeCloseTo(0.25, 1);
+    expect(closed.every(({ lines }) => lines.length === 3)).toBe(true);
+    for (const nowMs of [20_000, 40_000, 60_000]) open.close(nowMs, () => {});
+    expect(open.share).toBe(1);
+  });
+
+  it('leaves room for others when one has endless operations, and gets it back', () => {
+    const [signals, party] = [new Signals(), anyone()];
+    for (let name = 0; name < 40_000; name += 1) signals.operation(party, `${name}`, 0);
+    expect(signals.overflows).toBe(40_000 - 2_048);
+    expect(signals.operation(anyone('other'), 'GET', 0)).not.toBeNull();
+    signals.expire(IDLE_MS);
+    expect(signals.operation(party, 'GET', IDLE_MS)).not.toBeNull();
+  });
+
+  it('keeps services of one name in two namespaces apart, also when their pod is gone', () => {
+    const parties = new Parties(store);
+    const of = (podUid: string, namespace: string) =>
+      parties.ofClaim({ podUid, namespace, serviceName: 'web' }, 0)?.party;
+    expect(of('prod', 'prod')).not.toBe(of('test', 'test'));
+    expect(of('gone', 'test')).toBe(of('test', 'test'));
+  });
+
+  it('takes a pod for one of a workload only if this cluster has had it', () => {
+    const own = new KnowledgeStore();
+    own.applyObjects(['a', 'b'].map((uid) => podDelta({ uid, workload: 'web' })));
+    own.applyObjects([{ kind: 'delete', podUid: 'b' }]);
+    const parties = new Parties(own);
+    const workloads = ['web-a', 'web-b', 'web-c'].map(
+      (podName) =>
+        parties.ofClaim({ podName, namespace: 'prod', serviceName: 'web' }, 0)?.party.workload
+          ?.name,
+    );
+    expect(workloads).toEqual(['web', 'web', undefined]);
+  });
+
+  it('watches the calls to namesakes in two namespaces apart', () => {
+    const [parties, operation] = [new Parties(store), new Signals().operation(anyone(), 'GET', 0)!];
+    for (const podUid of ['prod', 'test'])
+      operation.observe(
+        { measure: 'failedCalls', callee: parties.ofClaim({ podUid }, 0)!.party },
+        true,
+        WITNESS,
+      );
+    expect(operation.signals.map(({ topic }) => topic.callee?.workload?.namespace)).toEqual([
+      'prod',
+      'test',
+    ]);
+  });
+
+  it.each([{}, { podUid: 'unseen' }])(
+    'does not take a sender without a namespace for its namesake: %o',
+    (claim) => {
+      const parties = new Parties(store);
+      parties.ofClaim({ podUid: 'prod', serviceName: 'web' }, 0);
+      expect(parties.ofClaim({ ...claim, serviceName: 'web' }, 0)?.party.workload).toBeNull();
+    },
+  );
+
+  it('lets a restricted sender cast no suspicion on the workloads of others', () => {
+    const parties = new Parties(store);
+    const node = { kind: 'workload', namespace: 'prod', name: 'web', system: '' } as const;
+    const tenant = parties.ofClaim({ podUid: 'test', speaksFor: ['test'] }, 0)!.party;
+    expect(parties.ofNode(node, tenant, 0)?.workload).toBeNull();
+    expect(parties.ofNode(node, anyone(), 0)?.workload?.namespace).toBe('prod');
+  });
+
+  it('takes only a new variant of a known flag for a change', () => {
+    const [changes, party] = [new Changes(), anyone()];
+    for (const [atMs, variant] of ['off', 'off', 'on', 'off', 'on'].entries())
+      changes.tell(party, { flag: 'cart', variant }, atMs);
+    expect(changes.of(party)).toEqual([
+      { kind: 'Configuration', atMs: 2, text: 'its flag cart changed' },
+    ]);
+  });
+
+  it('keeps templates of log lines without their values', () => {
+    const [logs, party] = [new LogPatterns(), anyone()];
+    for (const line of [
+      'no cart of user ann in 12 ms',
+      'no cart of user bob in 7 ms\n  at main',
+      '{"level":"error","msg":"mail to ann@example.com bounced"}',
+      'login with password=secret as "ann" refused',
+    ])
+      logs.add(party, 'error', line, WITNESS);
+    expect(logs.books.get(party)?.patterns.map(({ words }) => words.join(' '))).toEqual([
+      'no cart of user * in * ms',
+      'mail to * bounced',
+      'login with password * as * refused',
+    ]);
+  });
+
+  it.each([
+    ['login refused, password: hunter for ann', 'login refused password * for ann'],
+    ['bad header Authorization: Bearer abcDEF', 'bad header Authorization *'],
+    ['refused {apiKey: abcDEF, mode: fast}', 'refused apiKey * mode fast'],
+    ['cannot parse "cut off sec', 'cannot parse *'],
+    ['the token has expired', 'the token has expired'],
+  ])('keeps no secret of the line %j', (line, template) => {
+    expect(new LogPatterns().add(anyone(), 'error', line, WITNESS)?.name).toBe(template);
+  });
+});
