@@ -2,13 +2,15 @@
 // Who may import whom; docs/architecture.md says what each folder is.
 'use strict';
 
+const { readFileSync } = require('node:fs');
+const { join } = require('node:path');
+
 const PURE =
-  '^src/(domain|theory|expression|objects|knowledge|analyze|safety|gather|cache|change|incidents|gitops|healing|scaling|quorum|status|verify)/';
+  '^src/(domain|theory|expression|objects|analysis|safety|gather|cache|change|incidents|gitops|healing|scaling|quorum|status|verify)/';
 /** Hashes with `node:crypto`, which does no I/O. */
 const HASH_NAME = '/hash-name\\.ts$';
 /** Folders of plug-ins, each a file or a folder. None may import its sibling: only their index does. */
 const PLUGIN_FOLDERS = [
-  'analyze/detectors',
   'healing/actions',
   'healing/strategies',
   'safety/guards',
@@ -37,9 +39,9 @@ const MAY_IMPORT = {
   objects: ['domain', 'api'],
   kube: ['domain', 'api', 'errors.ts'],
   instrumentation: ['domain'],
-  knowledge: ['domain', 'theory'],
-  monitor: ['domain', 'knowledge', 'theory/series', 'instrumentation', 'errors.ts'],
-  analyze: ['domain', 'theory', 'knowledge', 'api'],
+  monitor: ['domain', 'analysis', 'theory/series', 'instrumentation', 'errors.ts'],
+  analysis: ['domain', 'theory', 'api'],
+  offline: ['domain', 'theory'],
   safety: [
     'domain',
     'api',
@@ -48,7 +50,7 @@ const MAY_IMPORT = {
     'monitor/otlp/semantics/metrics/metric-names.ts',
   ],
   gather: ['domain', 'api', 'objects', 'safety'],
-  cache: ['domain', 'api', 'objects', 'kube', 'instrumentation', 'knowledge/event-memory.ts'],
+  cache: ['domain', 'api', 'objects', 'kube', 'instrumentation'],
   incidents: [
     'domain',
     'api',
@@ -69,22 +71,21 @@ const MAY_IMPORT = {
     'incidents',
   ],
   gitops: ['domain', 'api', 'objects', 'gather'],
-  healing: [...BELOW_CONTROLLERS, 'gitops', 'analyze', 'knowledge/resource-metrics.ts'],
+  healing: [...BELOW_CONTROLLERS, 'gitops', 'analysis'],
   scaling: [...BELOW_CONTROLLERS, 'gitops', 'theory'],
-  quorum: [...BELOW_CONTROLLERS, 'theory', 'analyze'],
+  quorum: [...BELOW_CONTROLLERS, 'theory', 'analysis'],
   notices: ['domain', 'api', 'objects', 'kube', 'cache', 'incidents', 'gitops/source-text.ts'],
   verify: ['domain', 'api', 'objects', 'theory', 'safety', 'healing', 'scaling/decide'],
   status: [...BELOW_CONTROLLERS, 'healing', 'scaling', 'quorum', 'verify'],
   manager: [...BELOW_CONTROLLERS, 'healing', 'scaling', 'quorum', 'notices', 'status', 'monitor'],
-  threads: ['domain', 'monitor', 'analyze', 'knowledge', 'instrumentation', 'verify', 'config.ts'],
+  threads: ['domain', 'monitor', 'analysis', 'instrumentation', 'verify', 'config.ts'],
   checkpoint: ['domain', 'kube', 'instrumentation'],
-  serve: ['domain', 'knowledge', 'instrumentation', 'api', 'errors.ts'],
-  simulate: ['domain', 'theory', 'api', 'analyze'],
+  serve: ['domain', 'cache/event-memory.ts', 'instrumentation', 'api', 'errors.ts'],
+  simulate: ['domain', 'theory', 'api', 'analysis'],
   backtest: [
     ...BELOW_CONTROLLERS,
-    'knowledge',
     'monitor',
-    'analyze',
+    'analysis',
     'healing',
     'quorum/adapters/databases.ts',
     'manager',
@@ -118,9 +119,7 @@ const MAY_IMPORT = {
     'incidents/concurrency-drawing.ts',
     'scaling/decide',
     'quorum/decide',
-    'theory/consistency',
-    'theory/nets',
-    'analyze/hazards',
+    'offline',
     'monitor/prometheus',
     'verify',
     'simulate',
@@ -133,6 +132,16 @@ const MAY_IMPORT = {
     'operator-command.ts',
   ],
 };
+
+/** The folders of the analysis, in the order of its registry. Each may import only those before it. */
+const ANALYSIS = [
+  'core',
+  'histograms',
+  ...readFileSync(join(__dirname, 'src/analysis/registry.ts'), 'utf8')
+    .match(/MODULES = \[([^\]]*)\]/)[1]
+    .match(/\w+/g)
+    .map((name) => name.replace(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`)),
+];
 
 const escaped = (path) => path.replaceAll('.', '\\.');
 
@@ -154,7 +163,7 @@ module.exports = {
       comment: 'decisions get their facts as arguments',
       severity: 'error',
       from: { path: '^src/([^/]+)/decide/' },
-      to: { path: '^src/', pathNot: '^src/($1/decide|domain|api|theory|analyze|safety)/' },
+      to: { path: '^src/', pathNot: '^src/($1/decide|domain|api|theory|analysis|safety)/' },
     },
     {
       name: 'domain-imports-nothing',
@@ -210,6 +219,16 @@ module.exports = {
         pathNot: [folder, ...allowed].map((each) =>
           each.endsWith('.ts') ? `^src/${escaped(each)}$` : `^src/${each}/`,
         ),
+      },
+    })),
+    ...ANALYSIS.map((folder, index) => ({
+      name: `order:analysis/${folder}`,
+      comment: 'a module imports only the modules before it in src/analysis/registry.ts',
+      severity: 'error',
+      from: { path: `^src/analysis/${folder}/` },
+      to: {
+        path: '^src/analysis/',
+        pathNot: `^src/analysis/(${ANALYSIS.slice(0, index + 1).join('|')})/`,
       },
     })),
     ...PLUGIN_FOLDERS.map((folder) => ({

@@ -1,36 +1,56 @@
 // SPDX-License-Identifier: Apache-2.0
-/** The registry of detectors, sorted by id. */
 
-import { deadlock } from './concurrency/deadlock/detector.ts';
-import { livelock } from './concurrency/livelock/detector.ts';
-import { race } from './concurrency/race/detector.ts';
-import { staleRead } from './concurrency/stale-read/detector.ts';
+import { baselines } from './baselines/module.ts';
+import { clusters } from './clusters/module.ts';
+import { concurrency } from './concurrency/module.ts';
 import type { Detector } from './core/detector.ts';
-import { memoryLeak } from './leaks/detector.ts';
-import { alert } from './polled/alert/detector.ts';
-import { rolloutRegression } from './releases/regression/detector.ts';
-import { crashLoop } from './symptoms/crash-loop/detector.ts';
-import { errorRate } from './symptoms/error-rate/detector.ts';
-import { latency } from './symptoms/latency/detector.ts';
-import { newLogPattern } from './symptoms/new-log-pattern/detector.ts';
-import { requestRate } from './symptoms/request-rate/detector.ts';
-import { slowQuery } from './symptoms/slow-query/detector.ts';
-import { volumeFilling } from './volumes/detector.ts';
+import { coverage } from './coverage/module.ts';
+import { demand } from './demand/module.ts';
+import { diagnosis } from './diagnosis/module.ts';
+import { graph } from './graph/module.ts';
+import { leaks } from './leaks/module.ts';
+import { measures } from './measures/module.ts';
+import { metrics } from './metrics/module.ts';
+import { polled } from './polled/module.ts';
+import { queues } from './queues/module.ts';
+import { quorum } from './quorum/module.ts';
+import { releases } from './releases/module.ts';
+import { requests } from './requests/module.ts';
+import { series } from './series/module.ts';
+import { signals } from './signals/module.ts';
+import { symptoms } from './symptoms/module.ts';
+import { triggers } from './triggers/module.ts';
+import { volumes } from './volumes/module.ts';
+import { windows } from './windows/module.ts';
+import { workloads } from './workloads/module.ts';
 
-/** Every detector that a policy can name in a trigger. */
-export const DETECTORS: readonly Detector[] = [
-  alert,
-  crashLoop,
-  deadlock,
-  errorRate,
-  latency,
-  livelock,
-  memoryLeak,
-  newLogPattern,
-  race,
-  requestRate,
-  rolloutRegression,
-  slowQuery,
-  staleRead,
-  volumeFilling,
+/** Every module, in the order in which the engine calls them. A module may import only those above it. */
+export const MODULES = [
+  clusters,
+  windows,
+  workloads,
+  requests,
+  metrics,
+  graph,
+  signals,
+  triggers,
+  polled,
+  queues,
+  symptoms,
+  leaks,
+  volumes,
+  releases,
+  concurrency,
+  quorum,
+  coverage,
+  measures,
+  demand,
+  series,
+  diagnosis,
+  baselines,
 ];
+
+/** Every detector that a policy can name in a trigger, sorted by id. */
+export const DETECTORS: readonly Detector[] = MODULES.flatMap(
+  ({ detectors = [] }) => detectors,
+).sort((a, b) => (a.id < b.id ? -1 : 1));

@@ -91,3 +91,12 @@ export interface WatchedCoverage extends WorkloadCoverage {
 
 /** What spans arrive too fast for: to wait for their counterparts, or for the diagnosis to follow every trace. */
 export type SpanLimit = 'pairing' | 'following';
+
+/** So long a pod must have been listened to before silence means absence. */
+export const LISTEN_MS = 180_000;
+
+/** A time in which telemetry came without interruption. */
+export interface HeardTime {
+  readonly fromMs: UnixMs;
+  readonly untilMs: UnixMs;
+}

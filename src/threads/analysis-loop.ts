@@ -66,7 +66,6 @@ export class AnalysisLoop {
   #poller: MessagePort | null = null;
   readonly #limitBytes: number;
   #isStopping: boolean = false;
-  #isAskedForRequests = false;
   #wake = new AbortController();
   /** When the last beat was, by the monotonic clock. */
   #beatMs = Number.POSITIVE_INFINITY;
@@ -146,20 +145,18 @@ export class AnalysisLoop {
 
   #bind({ bindings, faults }: Extract<AnalysisCommand, { kind: 'start' | 'bind' }>): void {
     this.#engine.bind(bindings, faults);
-    this.#ingest.want(this.#engine.wantedAttributes());
+    this.#followWantedAttributes();
   }
 
   /** Statements are decoded for the query of requests only while somebody uses it. */
-  #followRequestQueries(): void {
-    if (this.#isAskedForRequests === this.#engine.isAskedForRequests) return;
-    this.#isAskedForRequests = this.#engine.isAskedForRequests;
+  #followWantedAttributes(): void {
     this.#ingest.want(this.#engine.wantedAttributes());
   }
 
   #answerQuery(id: number, query: AnalysisQuery): void {
     try {
       this.#report({ kind: 'answer', id, answer: this.#engine.query(query) });
-      this.#followRequestQueries();
+      this.#followWantedAttributes();
     } catch (error) {
       this.#report({ kind: 'unanswered', id, message: String(error) });
     }
@@ -241,7 +238,7 @@ export class AnalysisLoop {
   #beat(): void {
     this.#beatMs = this.#clock.monoMs();
     this.#engine.expire(this.#clock.wallMs());
-    this.#followRequestQueries();
+    this.#followWantedAttributes();
     const counters: AnalysisCounters = {
       ...this.#engine.counters(),
       normaliser: this.#normaliser.counters,

@@ -3,10 +3,12 @@
  * Scores the race detector by pairs of requests. A pair is right if one of its requests overwrote another's write, which
  * `requests.jsonl.gz` says by trace id. Only the pairs of routes that were reported count.
  */
+
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { gunzipSync } from 'node:zlib';
 import { z } from 'zod';
+import { ConcurrencyBook } from '../../src/analysis/concurrency/observation/observation-store.ts';
 import { race } from '../../src/analysis/concurrency/race/detector.ts';
 import { type Overlap, Overlaps } from '../../src/analysis/concurrency/race/overlaps.ts';
 import { StatementReader } from '../../src/analysis/concurrency/statement-reader.ts';
@@ -43,8 +45,15 @@ const pairRecorder = (found: Overlap[]) =>
       const [reader, overlaps] = [new StatementReader(), new Overlaps()];
       return {
         look: (view, nowMs) => {
-          for (const request of reader.next(view.concurrency(nowMs), nowMs)) {
-            const pairs = overlaps.take(request, (a, b) => view.clocks.skewMs(a, b, nowMs), nowMs);
+          for (const request of reader.next(
+            view.use(ConcurrencyBook).read(view.workload, nowMs),
+            nowMs,
+          )) {
+            const pairs = overlaps.take(
+              request,
+              (a, b) => view.use(ConcurrencyBook).clocks.skewMs(a, b, nowMs),
+              nowMs,
+            );
             for (const pair of pairs) if (overlaps.counts(pair)) found.push(pair);
           }
           overlaps.races(nowMs);

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /** What a real Collector makes of a real etcd's metrics, in canonical form. */
+
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { serviceEntity } from '../../src/analysis/metrics/entity.ts';
-import { DEFAULT_STORE_LIMITS, KnowledgeStore } from '../../src/analysis/windows/window-store.ts';
 import type { MetricPoint } from '../../src/domain/metrics.ts';
 import { Columns } from '../../src/monitor/otlp/decode/columns.ts';
 import { decodeRequest } from '../../src/monitor/otlp/decode/decode.ts';
@@ -14,6 +14,7 @@ import { DEADLINE } from '../patience.ts';
 import { startCollector } from '../rig/collector/collector.ts';
 import type { ControlPlane } from '../rig/control-plane/control-plane.ts';
 import { startControlPlane } from '../rig/control-plane/start-control-plane.ts';
+import { TestEngine } from '../unit/analysis/test-engine.ts';
 
 const EXAMPLE = join(import.meta.dirname, '../../examples/collector/etcd.yaml');
 
@@ -29,7 +30,7 @@ describe('etcd by the prometheus receiver', () => {
     let rejected = 0;
     const columns = new Columns();
     const normaliser = new Normaliser();
-    const store = new KnowledgeStore(DEFAULT_STORE_LIMITS);
+    const store = new TestEngine();
     const rig = await startRig({
       forward: (job) => {
         const decoded = decodeRequest(

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** What every registered detector must hold, whatever it looks for. */
+
 import { existsSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import type { Detector } from '../../src/analysis/core/detector.ts';
@@ -8,6 +9,7 @@ import { DETECTORS } from '../../src/analysis/registry.ts';
 import type { Evidence } from '../../src/domain/evidence.ts';
 import type { GaugeQuantity } from '../../src/domain/telemetry.ts';
 import { Random } from '../../src/theory/series/random.ts';
+import { detectorFile } from '../../tools/generate/detector-files.ts';
 import { type ContainerSpec, factsOf, gaugeOf, viewOf } from '../unit/analysis/view-of.ts';
 
 const TRIGGER = { policyUid: 'p', policyNamespace: 'shop', policyName: 'p', trigger: 't' };
@@ -91,17 +93,10 @@ describe('the registry of detectors', () => {
     }
   });
 
-  it.each(DETECTORS.map(({ id }) => id))(
-    'has a folder and a test for %s under its kebab name',
-    (id) => {
-      const kebab = id.replace(/(?<=[a-z0-9])(?=[A-Z])/g, '-').toLowerCase();
-      const root = new URL('../../', import.meta.url);
-      expect(existsSync(new URL(`src/analyze/detectors/${kebab}/detector.ts`, root))).toBe(true);
-      expect(
-        existsSync(new URL(`test/unit/analyze/detectors/${kebab}/detector.test.ts`, root)),
-      ).toBe(true);
-    },
-  );
+  it.each(DETECTORS.map(({ id }) => id))('has a folder and a test for %s', (id) => {
+    const test = detectorFile(id).replace(/^src(.*)\.ts$/, 'test/unit$1.test.ts');
+    expect(existsSync(new URL(`../../${test}`, import.meta.url)), test).toBe(true);
+  });
 });
 
 // Those of workloads: symptoms.test.ts.

@@ -80,9 +80,14 @@ const PLANTED = [
     "import { virtual } from '../../test/planted.ts';\nexport { virtual };\n",
   ],
   [
-    'direction:analyze',
-    'src/analyze/planted-kube.ts',
+    'direction:analysis',
+    'src/analysis/planted-kube.ts',
     "import type { Transport } from '../kube/transport/transport.ts';\nexport type Planted = Transport;\n",
+  ],
+  [
+    'order:analysis/requests',
+    'src/analysis/requests/planted-later-module.ts',
+    "import type { Situation } from '../diagnosis/situation.ts';\nexport type Planted = Situation;\n",
   ],
   [
     'direction:scaling',

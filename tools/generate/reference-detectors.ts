@@ -6,8 +6,9 @@ import { fieldOf } from '../../src/api/choice.ts';
 import { structuralSchema } from '../../src/api/crd-schema.ts';
 import { GROUP_TRIGGERS } from '../../src/api/quorum.ts';
 import { humanDuration } from '../../src/domain/duration.ts';
+import { detectorFile } from './detector-files.ts';
 import type { Generator } from './generator.ts';
-import { code, kebab, page, table } from './markdown.ts';
+import { code, page, table } from './markdown.ts';
 import { fieldRows } from './schema-rows.ts';
 
 const INTRO = `A detector turns telemetry into evidence. Each has its own field in \`spec.triggers[]\`, and all of its
@@ -48,7 +49,7 @@ const section = (detector: Detector): string => {
           ],
         ),
     `Source of the algorithm: ${detector.reference}.`,
-    `File: [src/analyze/detectors/${kebab(detector.id)}/detector.ts](../../src/analyze/detectors/${kebab(detector.id)}/detector.ts).`,
+    `File: [${detectorFile(detector.id)}](../../${detectorFile(detector.id)}).`,
   ].join('\n\n');
 };
 
@@ -74,6 +75,6 @@ export const referenceDetectors: Generator = {
       GROUP_INTRO,
       groupTriggers(),
     ];
-    return new Map([['detectors.md', page('src/analyze/detectors', 'Detectors', parts)]]);
+    return new Map([['detectors.md', page('src/analysis/registry.ts', 'Detectors', parts)]]);
   },
 };

@@ -4,6 +4,7 @@
  * the reader drops what it has seen. All workloads of the namespace are observed, since a cycle of calls can only be
  * seen as a whole. Those of other namespaces are never read.
  */
+
 import type { UnixMs } from '../../domain/clock.ts';
 import type { WorkloadRef } from '../../domain/entity.ts';
 import {
@@ -12,9 +13,13 @@ import {
   shapeOf,
   type TracedRequest,
 } from '../../domain/traced-requests.ts';
+import { PodDirectory } from '../core/pod-directory.ts';
 import { fingerprint } from '../core/statement-fingerprint.ts';
-import type { KnowledgeStore } from '../windows/window-store.ts';
-import { UNREAD_MS } from './observation/observation-store.ts';
+import type { Use } from '../core/stores.ts';
+import { MetricView } from '../metrics/metric-view.ts';
+import { speakersOf } from '../metrics/speakers.ts';
+import { WorkloadBook } from '../workloads/workload-store.ts';
+import { ConcurrencyBook, UNREAD_MS } from './observation/observation-store.ts';
 import type { DatabaseStep, ObservedRequest, StatementForm } from './observation/observed.ts';
 
 /** An answer has at most `rows` requests and steps together, and `traces` traces for each path through a route. */
@@ -80,11 +85,11 @@ const nameOf = ({ kind, name }: Pick<WorkloadRef, 'kind' | 'name'>): string => `
 type Named = Pick<WorkloadRef, 'namespace' | 'kind' | 'name'>;
 
 export class RecentRequestsReader {
-  readonly #store: KnowledgeStore;
+  readonly #use: Use;
   #askedMs: UnixMs | null = null;
 
-  constructor(store: KnowledgeStore) {
-    this.#store = store;
+  constructor(use: Use) {
+    this.#use = use;
   }
 
   /** True while somebody reads: the attributes of statements must then be decoded. */
@@ -99,14 +104,16 @@ export class RecentRequestsReader {
 
   /** Returns `null` for a workload without pods. The first answer has no requests unless a trigger observes them. */
   read(target: Named, nowMs: UnixMs): RecentRequests | null {
-    const podUids = this.#store.podsOf(target);
+    const podUids = this.#use(PodDirectory).podsOf(target);
     if (podUids.length === 0) return null;
     this.#askedMs = nowMs;
-    const all = this.#store.workloads.inNamespace(target.namespace).map((ref) => {
-      const observation = this.#store.concurrency.read(ref, nowMs);
-      const requests = observation.finished(0).requests.filter(({ isProbe }) => !isProbe);
-      return { name: nameOf(ref), observation, requests };
-    });
+    const all = this.#use(WorkloadBook)
+      .inNamespace(target.namespace)
+      .map((ref) => {
+        const observation = this.#use(ConcurrencyBook).read(ref, nowMs);
+        const requests = observation.finished(0).requests.filter(({ isProbe }) => !isProbe);
+        return { name: nameOf(ref), observation, requests };
+      });
     const own = all.find(({ name }) => name === nameOf(target));
     const chosen = inTurns(own?.requests.map((each) => tracedOf(own.name, each)) ?? []);
     const traces = Map.groupBy(
@@ -138,8 +145,10 @@ export class RecentRequestsReader {
   }
 
   #pools(podUids: readonly string[], languages: readonly string[], nowMs: UnixMs) {
-    const { metrics } = this.#store;
-    const entities = this.#store.speakers(podUids, nowMs).flatMap((each) => each.entities);
+    const metrics = this.#use(MetricView);
+    const entities = speakersOf(this.#use(PodDirectory), podUids, nowMs).flatMap(
+      (each) => each.entities,
+    );
     const pools = entities
       .flatMap((entity) =>
         metrics.levels({ entity, quantity: 'db.client.connection.limit' }, nowMs),

@@ -4,6 +4,7 @@
  * that does not fit is refused and never guessed right.
  */
 import { dropOldest } from '../../domain/bounded-cache.ts';
+import type { UnixMs } from '../../domain/clock.ts';
 import {
   type ContainerFacts,
   type ContainerRef,
@@ -17,6 +18,38 @@ import type { DropReason } from './drop-reason.ts';
 export type Identity =
   | { readonly kind: 'container'; readonly key: string; readonly facts: ContainerFacts }
   | { readonly kind: 'refused'; readonly reason: DropReason };
+
+/**
+ * When the life of a container began, after which its samples count: its start; while it is not
+ * running, the end of the life before; and never earlier than its pod.
+ */
+export const lifeStartMs = (facts: ContainerFacts): UnixMs =>
+  Math.max(
+    facts.podCreatedAtMs,
+    facts.startedAtMs ?? facts.lastTermination?.finishedAtMs ?? facts.podCreatedAtMs,
+  );
+
+/** A container run that is over. */
+export interface EndedRun {
+  /** See `containerKey`. */
+  readonly key: string;
+  /** When the next run began; `null`: the container is gone. */
+  readonly nextMs: UnixMs | null;
+}
+
+/** A change of a pod, with what it means for state that is kept by pod or container. */
+export type PodChange = ObjectDelta & {
+  readonly isNew: boolean;
+  readonly ended: readonly EndedRun[];
+};
+
+const endedRun = (before: ContainerFacts, now: ContainerFacts | undefined): EndedRun[] => {
+  const key = containerKey(before.ref.pod.uid, before.ref.container);
+  if (now === undefined) return [{ key, nextMs: null }];
+  const nextMs = lifeStartMs(now);
+  const isSame = now.restartCount === before.restartCount && nextMs <= lifeStartMs(before);
+  return isSame ? [] : [{ key, nextMs }];
+};
 
 interface Pod {
   readonly uid: string;
@@ -77,34 +110,25 @@ export class PodDirectory {
   /** Uids of the pods of each workload. */
   readonly #workloads = new Map<string, Set<string>>();
 
+  /** Changes whenever a pod does. */
+  generation = 0;
+
   /** Number of pods known. */
   get size(): number {
     return this.#byUid.size;
   }
 
-  /**
-   * Applies a change and returns the containers that it touched, as they were before and are now;
-   * `null` where there is none.
-   */
-  apply(delta: ObjectDelta): readonly {
-    readonly key: string;
-    readonly before: ContainerFacts | null;
-    readonly now: ContainerFacts | null;
-  }[] {
+  apply(delta: ObjectDelta): PodChange {
+    this.generation += 1;
     const before = this.#byUid.get(delta.podUid);
     const now = delta.kind === 'upsert' ? this.#put(delta) : undefined;
     this.#count(before, -1);
     this.#count(now, 1);
     if (now === undefined && before !== undefined) this.#remove(before);
-    const names = new Set([
-      ...(before?.containers.keys() ?? []),
-      ...(now?.containers.keys() ?? []),
-    ]);
-    return [...names].map((name) => ({
-      key: containerKey(delta.podUid, name),
-      before: before?.containers.get(name) ?? null,
-      now: now?.containers.get(name) ?? null,
-    }));
+    const ended = [...(before?.containers ?? [])].flatMap(([name, facts]) =>
+      endedRun(facts, now?.containers.get(name)),
+    );
+    return { ...delta, isNew: before === undefined, ended };
   }
 
   /** Returns the facts of a container, or `null` when the API server has no such one. */

@@ -8,6 +8,9 @@ export const amount = z.number().min(0).max(Number.MAX_SAFE_INTEGER);
 /** A name, a statement or a message. */
 export const text = z.string().max(8_192);
 
+export const timeMs = z.number().min(0).max(8.64e15);
+export const list = <T extends z.ZodType>(item: T, most = 2_048) => z.array(item).max(most);
+
 /** See `SavedBaseline`. */
 export const baselineSchema = z.object({
   timeMs: amount,
@@ -27,7 +30,7 @@ export const tallySchema = z.object({
 
 /** See `RecordedFault`. */
 export const faultSchema = z.object({
-  sinceMs: z.number().min(0).max(8.64e15),
+  sinceMs: timeMs,
   classification: z.string().max(63),
   summary: text,
   measures: z.record(z.string().max(64), z.number()),

@@ -3,6 +3,8 @@ import type { UnixMs } from '../../domain/clock.ts';
 import {
   COVERAGE_SIGNALS,
   type CoverageSignal,
+  type HeardTime,
+  LISTEN_MS,
   type SignalCoverage,
   type WorkloadCoverage,
 } from '../../domain/coverage.ts';
@@ -14,8 +16,6 @@ const LATELY_MS = 60_000;
 const INTERVALS = 3;
 /** A longer pause is an interruption and no rhythm. */
 const LONGEST_INTERVAL_MS = 600_000;
-/** So long a pod must have been listened to before silence means absence. */
-export const LISTEN_MS = 180_000;
 /** Weight of the newest pause in the rhythm. */
 const WEIGHT = 0.25;
 
@@ -23,12 +23,6 @@ interface Heard {
   readonly newestMs: UnixMs;
   /** Smoothed pause between two times; 0: not known yet. */
   readonly intervalMs: number;
-}
-
-/** A time in which telemetry came without interruption. */
-export interface HeardTime {
-  readonly fromMs: UnixMs;
-  readonly untilMs: UnixMs;
 }
 
 interface Pod {

@@ -3,17 +3,21 @@
  * What is demanded of a workload, from the ledger of requests. A forecast cannot wait until the sources have been
  * compared, so it takes the newest that each has, and the higher counts, unless sampling explains the difference.
  */
+
 import type { UnixMs } from '../../domain/clock.ts';
 import { type Fact, known, unknown } from '../../domain/fact.ts';
 import { DEMAND_STEP_MS, type DemandFigure, type DemandQuestion } from '../../domain/scaling.ts';
-import type { TraceKnowledge } from '../graph/graph-store.ts';
+import { PodDirectory } from '../core/pod-directory.ts';
+import type { Use } from '../core/stores.ts';
 import { Tally } from '../histograms/tally.ts';
-import type { Speaker } from '../metrics/measure.ts';
+import type { Speaker } from '../metrics/speakers.ts';
+import { speakersOf } from '../metrics/speakers.ts';
+import { PolledBook } from '../polled/polled-store.ts';
 import { type Account, MAX_DELAY_MS } from '../requests/account.ts';
+import { RequestLedger } from '../requests/ledger.ts';
 import type { MetricBook } from '../requests/metric-counts.ts';
 import { type Book, noCounts } from '../requests/request-counts.ts';
 import { SLICE_MS } from '../requests/traffic/slices.ts';
-import type { KnowledgeStore } from '../windows/window-store.ts';
 import { troubledCallee } from './troubled-callee.ts';
 
 /** Without a span for so long, an idle service cannot be told from a broken pipeline. */
@@ -220,26 +224,21 @@ const whyUnknown = (accounts: readonly Account[], nowMs: UnixMs): string => {
 };
 
 /** Answers a question about demand. */
-export const readDemand = (
-  store: KnowledgeStore,
-  traces: TraceKnowledge,
-  question: DemandQuestion,
-): Fact<DemandFigure> => {
+export const readDemand = (use: Use, question: DemandQuestion): Fact<DemandFigure> => {
   const { podUids, nowMs } = question;
-  const present = podUids.flatMap((uid) => store.requests.open(uid) ?? []);
+  const present = podUids.flatMap((uid) => use(RequestLedger).open(uid) ?? []);
   const groups = [...new Set(present.map(({ group }) => group))];
   for (const group of groups) group.scaledMs = nowMs;
   const gone = groups.flatMap(({ accounts }) =>
     [...accounts].filter(({ goneMs }) => goneMs !== null),
   );
-  const pods = { speakers: store.speakers(podUids, nowMs), present, gone };
+  const pods = { speakers: speakersOf(use(PodDirectory), podUids, nowMs), present, gone };
   const found = higher(bySpans(pods, question), byMetrics(pods, question));
   if (found === null) return unknown(whyUnknown(present, nowMs));
   const { weight: _, ...figure } = found;
-  const callee =
-    figure.isSlow || figure.errorShare > 0 ? troubledCallee(store, traces, question) : undefined;
+  const callee = figure.isSlow || figure.errorShare > 0 ? troubledCallee(use, question) : undefined;
   const workload = present[0]?.facts.ref.workload;
-  const lastDay = workload && store.polled.histories.askToScale(workload, nowMs)?.lastDay;
+  const lastDay = workload && use(PolledBook).histories.askToScale(workload, nowMs)?.lastDay;
   const more = { troubledCallee: callee?.text ?? null, ...(lastDay && { lastDay }) };
   return known({ ...figure, ...more }, nowMs, figure.source);
 };

@@ -1,10 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Finds the troubled workload that a workload calls. A service name alone identifies nothing in a shared cluster. */
+
 import type { DemandQuestion, TroubledWorkload } from '../../domain/scaling.ts';
 import type { GraphNode } from '../../domain/service-graph.ts';
-import type { TraceKnowledge } from '../graph/graph-store.ts';
+import { PodDirectory } from '../core/pod-directory.ts';
+import type { Use } from '../core/stores.ts';
+import { TraceKnowledge } from '../graph/graph-store.ts';
 import { readCallees } from '../graph/read-graph.ts';
-import type { KnowledgeStore } from '../windows/window-store.ts';
+import { PolledBook } from '../polled/polled-store.ts';
 
 const RECENT_MS = 120_000;
 
@@ -42,13 +45,13 @@ const bySpans = (
 
 /** Returns the first of the troubled workloads that got requests from the pods of the question lately. */
 export const troubledCallee = (
-  store: KnowledgeStore,
-  traces: TraceKnowledge,
+  use: Use,
   question: DemandQuestion,
 ): TroubledWorkload | undefined => {
   const uidOf = (podUids: readonly string[]): string =>
-    podUids.flatMap((uid) => store.containersOf(uid)[0]?.ref.workload?.uid ?? [])[0] ?? '';
+    podUids.flatMap((uid) => use(PodDirectory).containersOf(uid)[0]?.ref.workload?.uid ?? [])[0] ??
+    '';
   const isCalled = ({ podUids }: TroubledWorkload): boolean =>
-    store.polled.hasCalled(uidOf(question.podUids), uidOf(podUids), question.nowMs);
-  return bySpans(traces, question) ?? question.troubled.find(isCalled);
+    use(PolledBook).hasCalled(uidOf(question.podUids), uidOf(podUids), question.nowMs);
+  return bySpans(use(TraceKnowledge), question) ?? question.troubled.find(isCalled);
 };

@@ -6,10 +6,14 @@ import type { Party } from '../../domain/disturbance.ts';
 import type { ContainerFacts } from '../../domain/entity.ts';
 import type { Evidence } from '../../domain/evidence.ts';
 import { ESTABLISHED } from '../../theory/inference/shift.ts';
+import { WaitBook } from '../concurrency/waits/wait-store.ts';
+import { PodDirectory } from '../core/pod-directory.ts';
+import type { Use } from '../core/stores.ts';
 import type { Change } from '../signals/changes.ts';
-import type { FlowKnowledge } from '../signals/signal-store.ts';
+import { FlowKnowledge } from '../signals/signal-store.ts';
 import type { ShiftedSignal } from '../signals/signals.ts';
-import type { KnowledgeStore } from '../windows/window-store.ts';
+import { Triggers } from '../triggers/triggers.ts';
+import { WorkloadBook } from '../workloads/workload-store.ts';
 import { type Family, type Finding, strengthOf } from './finding.ts';
 import { podFindings } from './pod-findings.ts';
 import { isCleared } from './release/evidence.ts';
@@ -56,13 +60,7 @@ export interface Situation {
   readonly restoredMs?: UnixMs;
 }
 
-/** Where a situation is read. */
-export interface Sources {
-  readonly flows: FlowKnowledge;
-  readonly store: KnowledgeStore;
-}
-
-const firingFindings = (firing: readonly Evidence[], { flows }: Sources): readonly Finding[] => {
+const firingFindings = (firing: readonly Evidence[], flows: FlowKnowledge): readonly Finding[] => {
   const unheard = new Map<string, Party>();
   // A fight of controllers can go on for weeks while every request succeeds.
   const failures = firing.filter(
@@ -93,8 +91,8 @@ const firingFindings = (firing: readonly Evidence[], { flows }: Sources): readon
   });
 };
 
-const containersOf = ({ workload }: Party, store: KnowledgeStore): readonly ContainerFacts[] =>
-  workload === null ? [] : store.podsOf(workload).flatMap((uid) => store.containersOf(uid));
+const containersOf = ({ workload }: Party, pods: PodDirectory): readonly ContainerFacts[] =>
+  workload === null ? [] : pods.podsOf(workload).flatMap((uid) => pods.containersOf(uid));
 
 const rolloutsOf = (release: ReleaseFacts | undefined): readonly Change[] => {
   if (release === undefined) return [];
@@ -120,10 +118,10 @@ const UNDOING_MS = 180_000;
 /** What only the pods of a release have shown is ending when that release is being rolled back. */
 const isUndone = (
   { party, onsetMs, witnesses }: ShiftedSignal,
-  store: KnowledgeStore,
+  workloads: WorkloadBook,
   nowMs: UnixMs,
 ): boolean => {
-  const rollout = store.workloads.rolloutOf(party.workload?.uid ?? '');
+  const rollout = workloads.rolloutOf(party.workload?.uid ?? '');
   if (!rollout?.isReturn || rollout.sinceMs < onsetMs || nowMs - rollout.sinceMs > UNDOING_MS)
     return false;
   return witnesses.every(({ release }) => release?.rollout !== rollout || !release.isNew);
@@ -152,20 +150,19 @@ const failedCallees = (
 };
 
 /** Reads the situation. */
-export const situationOf = (
-  sources: Sources,
-  firing: readonly Evidence[],
-  nowMs: UnixMs,
-): Situation => {
-  const { flows, store } = sources;
+export const situationOf = (use: Use, nowMs: UnixMs): Situation => {
+  const flows = use(FlowKnowledge);
+  const firing = use(Triggers).firing();
   const seen = [
     ...flows.signals
       .shifted(nowMs)
       .map((each) =>
-        signalFinding(isUndone(each, store, nowMs) ? { ...each, isFading: true } : each),
+        signalFinding(
+          isUndone(each, use(WorkloadBook), nowMs) ? { ...each, isFading: true } : each,
+        ),
       ),
     ...[...flows.logs.books].flatMap(([party, book]) => logFindings(party, book, nowMs)),
-    ...firingFindings(firing, sources),
+    ...firingFindings(firing, flows),
   ].filter((finding) => strengthOf(finding) > 0);
   const calls: Situation['calls'] = flows.signals.calls();
   const troubled = new Set(seen.flatMap(({ at, call }) => [at, call?.caller ?? at]));
@@ -183,7 +180,7 @@ export const situationOf = (
     .flatMap((party) =>
       podFindings(
         party,
-        containersOf(party, store),
+        containersOf(party, use(PodDirectory)),
         failures.get(party)?.[0]?.onsetMs ?? null,
         nowMs,
       ),
@@ -191,7 +188,7 @@ export const situationOf = (
   const releases = new Map(
     parties.flatMap((party) => {
       const facts =
-        party.workload && releaseFactsOf(party.workload, { ...sources, calls, firing }, nowMs);
+        party.workload && releaseFactsOf(party.workload, { use, flows, calls, firing }, nowMs);
       return facts === null ? [] : [[party, facts] as const];
     }),
   );
@@ -201,7 +198,7 @@ export const situationOf = (
     ...(flows.resumption.isSettling(nowMs) && { restoredMs: flows.resumption.restoredMs }),
     findings: [...seen, ...ofPods],
     calls,
-    waiting: new Set(parties.filter((party) => mayOnlyWait(party, store.waits, nowMs))),
+    waiting: new Set(parties.filter((party) => mayOnlyWait(party, use(WaitBook), nowMs))),
     traffic: flows.signals.traffic(),
     aliveMs: new Map([...flows.parties.all()].map((party) => [party, party.aliveMs])),
     changes: new Map(

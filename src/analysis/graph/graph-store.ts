@@ -15,6 +15,7 @@ import type { IdentityClaim } from '../../domain/identity-claim.ts';
 import type { GraphNode, ServiceId } from '../../domain/service-graph.ts';
 import { PEER_KIND, SPAN_KIND, SPAN_STATUS, type SpanRows } from '../../domain/telemetry.ts';
 import { LinkCursor } from '../core/link-cursor.ts';
+import type { Hooks } from '../core/module.ts';
 import { endMs } from '../core/span-kinds.ts';
 import { HistogramPool } from '../histograms/histogram-pool.ts';
 import { PeerCalls } from '../quorum/peer-calls.ts';
@@ -138,13 +139,11 @@ export interface TraceOptions {
   readonly requests?: RequestLedger;
   /** Finds who else reads the spans of a pod; `null`: nobody. */
   readonly readerOf?: (podUid: string, nowMs: UnixMs) => SpanReader | null;
-  readonly callListener?: CallListener;
-  /** Is told of each span that has not come before, with the number of its peer. */
-  readonly onSpan?: (spans: SpanRows, row: number, peer: number) => void;
 }
 
 /** Holds RED and the service graph. */
 export class TraceKnowledge {
+  callListener: CallListener | null = null;
   readonly nodes: NodeTable;
   readonly services: ServiceTable;
   readonly red: RedStore;
@@ -217,8 +216,7 @@ export class TraceKnowledge {
     this.#requests = new RequestSpans(ring, this.red, services, options.requests);
     const pairing = new Pairing(ring, calls, (child, parent) => {
       this.#requests.meet(child, parent);
-      if (options.callListener?.isActive)
-        this.#requests.reportCall(child, parent, options.callListener);
+      if (this.callListener?.isActive) this.#requests.reportCall(child, parent, this.callListener);
     });
     this.#calls = calls;
     this.#pairing = pairing;
@@ -241,8 +239,8 @@ export class TraceKnowledge {
     this.#cluster.apply(services);
   }
 
-  /** Counts the spans of a batch; cannot fail. @returns how many were new */
-  apply(spans: SpanRows, nowMs: UnixMs): number {
+  /** Counts the spans of a batch, and passes on those that are new; cannot fail. @returns how many were new */
+  apply(spans: SpanRows, nowMs: UnixMs, onSpan?: Hooks['span']): number {
     this.#begin(nowMs);
     const before = this.#spans;
     this.#ring.load(spans);
@@ -255,7 +253,7 @@ export class TraceKnowledge {
       if (spans.isUsable[row] === 0) continue;
       const sequence = this.#take(spans, row);
       if (sequence < 0) continue;
-      this.#options.onSpan?.(spans, row, this.#facts.peer);
+      onSpan?.(spans, row, this.#facts.peer);
       if (spans.links > 0 && takesMessages(spans, row)) {
         const count = links.seek(row);
         if (count > 0) this.#pairing.arriveLinks(spans, links.first, count, sequence);

@@ -8,6 +8,7 @@
  *
  * This wraps the analysis of the trend, and changes nothing for a container without a ceiling.
  */
+
 import type { UnixMs } from '../../domain/clock.ts';
 import { humanDuration } from '../../domain/duration.ts';
 import { type ContainerFacts, containerKey } from '../../domain/entity.ts';
@@ -16,7 +17,8 @@ import { mib } from '../../domain/format.ts';
 import { HEAP_RUNTIMES, type HeapCeiling, type HeapRuntime } from '../../domain/heap-ceiling.ts';
 import type { WindowSpec } from '../core/bucket-frame.ts';
 import type { BoundDetector } from '../core/detector.ts';
-import type { ContainerView, KnowledgeView, PodLevel } from '../core/view.ts';
+import type { ContainerView, KnowledgeView } from '../core/view.ts';
+import { type PodLevel, podLevels } from '../metrics/pod-levels.ts';
 import { chooseMemorySource, type MemorySource } from '../windows/memory-source.ts';
 import { LEAK_CLASSES } from './assess.ts';
 import { LiveHeap } from './live-heap.ts';
@@ -96,7 +98,16 @@ const heapPools = (view: KnowledgeView, nowMs: UnixMs) => {
     if (heapGauge === undefined) return [];
     const byPod =
       byGauge.get(heapGauge) ??
-      Map.groupBy(view.workload?.levels(heapGauge, nowMs) ?? [], ({ podUid }) => podUid);
+      Map.groupBy(
+        view.workload
+          ? podLevels(
+              { use: view.use, containers: view.containers().map(({ facts }) => facts) },
+              heapGauge,
+              nowMs,
+            )
+          : [],
+        ({ podUid }) => podUid,
+      );
     byGauge.set(heapGauge, byPod);
     return (byPod.get(ref.pod.uid) ?? []).filter(
       ({ container = ref.container, attributes }) =>
@@ -156,6 +167,7 @@ const withFacts = (
   change: (facts: ContainerFacts) => ContainerFacts,
 ): KnowledgeView => ({
   resolutionMs: view.resolutionMs,
+  use: view.use,
   at: (resolutionMs) => withFacts(view.at(resolutionMs), change),
   containers: () =>
     view.containers().map((container) => ({

@@ -5,8 +5,9 @@ import { type Fact, known, unknown } from '../../domain/fact.ts';
 import type { Figures } from '../../domain/measured.ts';
 import { isLogCount, LOG_COUNTS } from '../../domain/metrics.ts';
 import type { CoverageBook } from '../coverage/coverage-store.ts';
-import { countLogs, measure, type Speaker } from '../metrics/measure.ts';
+import { countLogs, measure } from '../metrics/measure.ts';
 import type { MetricView } from '../metrics/metric-view.ts';
+import type { Speaker } from '../metrics/speakers.ts';
 
 /** Pods that a query is about; and without the one that is left out, `null`: none is. */
 export interface Asked {

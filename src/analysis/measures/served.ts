@@ -1,16 +1,20 @@
 // SPDX-License-Identifier: Apache-2.0
+
 import type { AnalysisAnswer, AnalysisQuery } from '../../domain/analysis.ts';
+import type { HeardTime } from '../../domain/coverage.ts';
 import { type ObservedRate, rateOf, type ServedRequests } from '../../domain/measured.ts';
 import type { RequestTotals } from '../../domain/service-graph.ts';
-import type { CoverageBook, HeardTime } from '../coverage/coverage-store.ts';
-import type { TraceKnowledge } from '../graph/graph-store.ts';
+import type { Use } from '../core/stores.ts';
+import { CoverageBook } from '../coverage/coverage-store.ts';
+import { TraceKnowledge } from '../graph/graph-store.ts';
 import { BUCKET_MS } from '../graph/time-buckets.ts';
-import type { Speaker } from '../metrics/measure.ts';
 import type { Window } from '../metrics/metric-view.ts';
+import { MetricView } from '../metrics/metric-view.ts';
+import type { Speaker } from '../metrics/speakers.ts';
 import type { Account } from '../requests/account.ts';
+import { RequestLedger } from '../requests/ledger.ts';
 import { observedRate } from '../requests/observed-rate.ts';
 import { servedBy } from '../requests/read-ledger.ts';
-import type { KnowledgeStore } from '../windows/window-store.ts';
 import type { Asked } from './measured.ts';
 import { sentBySpans, totalsOfRoute } from './totals-by-name.ts';
 
@@ -58,16 +62,10 @@ const ofRoute = (
 export const served = (
   query: AnalysisQuery<'served'>,
   { speakers, rest }: Asked,
-  {
-    store,
-    traces,
-    coverage,
-  }: {
-    readonly store: KnowledgeStore;
-    readonly traces: TraceKnowledge;
-    readonly coverage: CoverageBook;
-  },
+  use: Use,
 ): Omit<AnalysisAnswer<'served'>, 'kind'> => {
+  const [traces, coverage] = [use(TraceKnowledge), use(CoverageBook)];
+  const store = { metrics: use(MetricView), requests: use(RequestLedger) };
   const { route, to, sinceMs: fromMs, untilMs: toMs } = query;
   const podUids = speakers.map(({ podUid }) => podUid);
   const window = { fromMs, toMs };

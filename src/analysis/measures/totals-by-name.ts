@@ -3,6 +3,7 @@
  * Requests by the name of a service or a route. The ledger keeps no routes and knows only senders that are pods, so
  * these are added up from the series of spans and metrics, without what the ledger leaves out.
  */
+
 import type { AnalysisQuery } from '../../domain/analysis.ts';
 import type {
   MetricRedRow,
@@ -13,12 +14,14 @@ import type {
 import type { TraceKnowledge } from '../graph/graph-store.ts';
 import { readSent, readServed } from '../graph/read-graph.ts';
 import { type EntityKey, type ServiceName, serviceEntity } from '../metrics/entity.ts';
-import type { Speaker } from '../metrics/measure.ts';
 import type { Window } from '../metrics/metric-view.ts';
-import { redByMetrics, redOfEntities } from '../metrics/service-red.ts';
+import { type RedSources, redByMetrics, redOfEntities } from '../metrics/service-red.ts';
+import type { Speaker } from '../metrics/speakers.ts';
 import type { Account } from '../requests/account.ts';
+import type { RequestLedger } from '../requests/ledger.ts';
 import { servedBy } from '../requests/read-ledger.ts';
-import type { KnowledgeStore } from '../windows/window-store.ts';
+
+type Stores = RedSources & { readonly requests: RequestLedger };
 
 /** The one service that some pods are; `null`: none is known, or they are several. */
 const serviceOf = (traces: TraceKnowledge, speakers: readonly Speaker[]): ServiceName | null => {
@@ -29,7 +32,7 @@ const serviceOf = (traces: TraceKnowledge, speakers: readonly Speaker[]): Servic
 
 /** Lists each service once, by its metrics where they count anything; those with the most requests first. */
 export const serviceTotals = (
-  store: KnowledgeStore,
+  store: Stores,
   traces: TraceKnowledge,
   query: AnalysisQuery<'red'>,
 ): { readonly services: readonly ServiceRedRow[]; readonly byMetrics: readonly MetricRedRow[] } => {
@@ -53,7 +56,7 @@ export const serviceTotals = (
 
 /** Lists what the ledger counts for each workload; those with the most requests first. */
 export const workloadTotals = (
-  store: KnowledgeStore,
+  store: Stores,
   traces: TraceKnowledge,
   { sinceMs: fromMs, untilMs: toMs, service, limit }: AnalysisQuery<'red'>,
 ): readonly WorkloadRedRow[] => {
@@ -83,7 +86,7 @@ interface RouteQuestion {
  * told apart that finely.
  */
 export const totalsOfRoute = (
-  store: KnowledgeStore,
+  store: Stores,
   traces: TraceKnowledge,
   { pods, isWhole, route, window }: RouteQuestion,
 ): (RequestTotals & { readonly perSecond?: number }) | 'unknown' | null => {

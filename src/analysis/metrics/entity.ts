@@ -7,7 +7,7 @@ import type { EntityScope, MetricSeries } from '../../domain/metrics.ts';
 import type { ServiceId } from '../../domain/service-graph.ts';
 import type { DropReason } from '../core/drop-reason.ts';
 import type { PodDirectory } from '../core/pod-directory.ts';
-import { lifeStartMs } from '../windows/container-window.ts';
+import { lifeStartMs } from '../core/pod-directory.ts';
 
 /** Names an entity in maps. */
 export type EntityKey = string;

@@ -3,6 +3,7 @@
  * A few figures of what one metric says of some pods together. They are known only while nobody is missing: a
  * highest value without that of the pod which fell silent would be wrong just when it matters.
  */
+
 import type { UnixMs } from '../../domain/clock.ts';
 import { type Fact, known, unknown } from '../../domain/fact.ts';
 import { countFigure, type Figures, isLongEnough, rateOf } from '../../domain/measured.ts';
@@ -10,17 +11,7 @@ import type { Distribution } from '../../domain/metrics.ts';
 import { Histogram } from '../histograms/histogram.ts';
 import type { EntityKey } from './entity.ts';
 import type { MetricView, Selector, Window } from './metric-view.ts';
-
-/** A pod that is asked. */
-export interface Speaker {
-  readonly podUid: string;
-  /** The pod and its containers. */
-  readonly entities: readonly EntityKey[];
-  /** It serves: its silence is no end. */
-  readonly isReady: boolean;
-  /** It may not have said anything yet. */
-  readonly isYoung: boolean;
-}
+import type { Speaker } from './speakers.ts';
 
 /** What is asked for. */
 export type Metric = Omit<Selector, 'entity'>;

@@ -7,8 +7,8 @@
  */
 import type { UnixMs } from '../../domain/clock.ts';
 import type { MetricPoint, MetricSeries } from '../../domain/metrics.ts';
-import type { PodDirectory } from '../core/pod-directory.ts';
-import { type Entity, type EntityKey, entityOf, serviceEntityOf } from './entity.ts';
+import type { PodChange, PodDirectory } from '../core/pod-directory.ts';
+import { type Entity, type EntityKey, entityOf, podEntity, serviceEntityOf } from './entity.ts';
 import { addDrop, type MetricDrop, type MetricDrops } from './metric-drops.ts';
 import { SenderExports } from './sender-exports.ts';
 import { StoredSeries } from './stored-series.ts';
@@ -115,9 +115,14 @@ export class MetricStore {
     return drops;
   }
 
-  /** Says that pods have changed: series find their entities anew. */
-  objectsChanged(): void {
+  apply({ kind, podUid, ended }: PodChange): void {
+    // Series find their entities again.
     this.#generation += 1;
+    if (kind === 'delete') this.forget(podEntity(podUid));
+    for (const { key, nextMs } of ended) {
+      if (nextMs === null) this.forget(`container/${key}`);
+      else this.beginLife(`container/${key}`, nextMs);
+    }
   }
 
   /** Begins the new life of an entity: what came before a time is forgotten. */

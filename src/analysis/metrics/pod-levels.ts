@@ -1,20 +1,30 @@
 // SPDX-License-Identifier: Apache-2.0
 import type { UnixMs } from '../../domain/clock.ts';
-import type { PodLevel } from '../core/view.ts';
-import type { ViewSource } from '../windows/live-view.ts';
+import type { ContainerFacts } from '../../domain/entity.ts';
+import type { Use } from '../core/stores.ts';
 import { containerEntity, podEntity } from './entity.ts';
-import type { MetricStore } from './metric-store.ts';
-import type { MetricView } from './metric-view.ts';
+import { MetricStore } from './metric-store.ts';
+import { MetricView } from './metric-view.ts';
 
-/** Returns the fresh series of a gauge, of some containers and their pods. */
+/** The newest value of one series of a pod. */
+export interface PodLevel {
+  readonly podUid: string;
+  /** Missing: the series names only the pod. */
+  readonly container?: string;
+  readonly attributes: ReadonlyMap<string, string>;
+  readonly timeMs: UnixMs;
+  readonly value: number;
+}
+
+/** Returns the fresh series of a canonical gauge, of some containers and their pods. */
 export const podLevels = (
-  store: MetricStore,
-  view: MetricView,
-  sources: readonly ViewSource[],
-  { quantity, nowMs }: { readonly quantity: string; readonly nowMs: UnixMs },
+  { use, containers }: { readonly use: Use; readonly containers: readonly ContainerFacts[] },
+  quantity: string,
+  nowMs: UnixMs,
 ): readonly PodLevel[] => {
+  const [store, view] = [use(MetricStore), use(MetricView)];
   const pods = new Map<string, Pick<PodLevel, 'podUid' | 'container'>>();
-  for (const { facts } of sources) {
+  for (const facts of containers) {
     if (facts.podLeaving === true) continue;
     const { pod, container } = facts.ref;
     const owners = [

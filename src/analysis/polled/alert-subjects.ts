@@ -1,8 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Finds what an alert is about. Its labels are claims: they count only for objects of the alert's own namespace. */
+
 import type { Alert } from '../../domain/polled.ts';
+import { PodDirectory } from '../core/pod-directory.ts';
+import type { Use } from '../core/stores.ts';
+import { TraceKnowledge } from '../graph/graph-store.ts';
 import { WORKLOAD_KINDS } from '../signals/parties.ts';
-import type { Knowledge } from './measured-calls.ts';
 import type { PlacedAlert } from './polled-store.ts';
 
 /** As kube-state-metrics and the usual recording rules name a workload. */
@@ -12,15 +15,12 @@ const KINDS_OF_LABEL: readonly (readonly [label: string, kinds: readonly string[
 ];
 
 /** A workload's label comes first: beside it, `pod` and `service` often name the exporter. */
-export const placeAlert = (
-  alert: Alert,
-  namespace: string,
-  { store, traces }: Knowledge,
-): PlacedAlert => {
+export const placeAlert = (alert: Alert, namespace: string, use: Use): PlacedAlert => {
+  const pods = use(PodDirectory);
   const { pod: podName, service } = alert.labels;
   const workloadOf = (podUid = ''): string | null =>
-    store.containersOf(podUid)[0]?.ref.workload?.uid ?? null;
-  const podUid = podName === undefined ? null : store.podUid({ namespace, podName });
+    pods.containersOf(podUid)[0]?.ref.workload?.uid ?? null;
+  const podUid = podName === undefined ? null : pods.podUid({ namespace, podName });
   const placed = (workloadUid: string | null): PlacedAlert => ({
     ...alert,
     namesObject: true,
@@ -30,12 +30,10 @@ export const placeAlert = (
   for (const [label, kinds] of KINDS_OF_LABEL) {
     const name = alert.labels[label];
     if (name !== undefined)
-      return placed(
-        workloadOf(kinds.flatMap((kind) => store.podsOf({ namespace, kind, name }))[0]),
-      );
+      return placed(workloadOf(kinds.flatMap((kind) => pods.podsOf({ namespace, kind, name }))[0]));
   }
   // The alert of a pod that is gone fires on for minutes, and says nothing of its successor.
   if (podName !== undefined) return placed(workloadOf(podUid ?? ''));
   if (service === undefined) return { ...placed(null), namesObject: false };
-  return placed(traces.workloadOfService(namespace, service)?.uid ?? null);
+  return placed(use(TraceKnowledge).workloadOfService(namespace, service)?.uid ?? null);
 };

@@ -3,15 +3,16 @@
  * The way in for what the operator polls from Prometheus. It only fills gaps: what a pod's own telemetry says is never
  * counted again, or contradicted.
  */
-import type { Answers } from '../../domain/analysis.ts';
+
 import type { UnixMs } from '../../domain/clock.ts';
-import type { WorkloadRef } from '../../domain/entity.ts';
 import type { IdentityClaim } from '../../domain/identity-claim.ts';
 import { CALL_METRIC, type MetricPoint } from '../../domain/metrics.ts';
 import type { Batch } from '../../domain/telemetry.ts';
+import { PodDirectory } from '../core/pod-directory.ts';
+import type { Use } from '../core/stores.ts';
 import { REQUEST_METRICS } from '../requests/definition.ts';
-import { placeAlert } from './alert-subjects.ts';
-import { type Knowledge, MeasuredCalls } from './measured-calls.ts';
+import { MeasuredCalls } from './measured-calls.ts';
+import { PolledBook } from './polled-store.ts';
 import { sharesOfPods } from './service-requests.ts';
 
 /** After this silence of OTLP, Prometheus takes over. */
@@ -23,51 +24,16 @@ const isPolled = ({ series }: MetricPoint): boolean => series.claim.polled !== u
 
 /** It holds nothing until something was polled. */
 export class PolledIntake {
-  readonly #knowledge: Knowledge;
+  readonly #use: Use;
   readonly #calls: MeasuredCalls;
   /** When OTLP last brought a quantity of a pod. */
   readonly #sentMs = new Map<string, UnixMs>();
   #sweptMs: UnixMs | null = null;
 
-  constructor(store: Knowledge['store'], traces: Knowledge['traces'], flows: Knowledge['flows']) {
-    this.#knowledge = { store, traces, flows };
-    this.#calls = new MeasuredCalls(this.#knowledge);
+  constructor(use: Use) {
+    this.#use = use;
+    this.#calls = new MeasuredCalls(use);
   }
-
-  /** Takes what the poller has read besides series. */
-  readonly answers: Answers<'alerts' | 'wanted-history' | 'history'> = {
-    'wanted-history': ({ kind, nowMs }) => {
-      const { store } = this.#knowledge;
-      const accountsOf = (workload: WorkloadRef) =>
-        store.podsOf(workload).flatMap((uid) => store.requests.find(uid) ?? []);
-      const request = store.polled.histories.next(accountsOf, nowMs);
-      if (request === null) return { kind, request };
-      const { workload, exporter } = request;
-      const cluster = store
-        .podsOf(workload)
-        .map((uid) => store.clusters.labelsOf(workload.namespace, exporter, uid))
-        .find(Boolean);
-      return { kind, request: { ...request, ...(cluster && { cluster }) } };
-    },
-    history: ({ kind, workloadUid, history, nowMs }) => {
-      this.#knowledge.store.polled.histories.take(workloadUid, history, nowMs);
-      return { kind };
-    },
-    alerts: ({ kind, reading, nowMs }) => {
-      const knowledge = this.#knowledge;
-      const { clusters, polled } = knowledge.store;
-      const own = [...reading.byNamespace].map(
-        ([name, all]) =>
-          [name, all.filter(({ labels }) => clusters.admitsAlert(name, labels, nowMs))] as const,
-      );
-      polled.noteAlerts(
-        { ...reading, byNamespace: new Map(own) },
-        (alert, name) => placeAlert(alert, name, knowledge),
-        nowMs,
-      );
-      return { kind };
-    },
-  };
 
   /** Returns what the store may take of a batch. Calls go to the service graph here. */
   admit(batch: Batch, nowMs: UnixMs): Batch {
@@ -83,7 +49,7 @@ export class PolledIntake {
       nowMs - (this.#sentMs.get(this.#keyOf(claim, quantity) ?? '') ?? 0) > SILENCE_MS;
     const byKind = Object.groupBy(metrics, kindOf);
     this.#calls.take(byKind.call ?? [], nowMs);
-    const shares = sharesOfPods(byKind.ofService ?? [], this.#knowledge, nowMs);
+    const shares = sharesOfPods(byKind.ofService ?? [], this.#use, nowMs);
     const own = (byKind.ofPod ?? []).filter(({ series }) =>
       isNeeded(series.claim, series.quantity),
     );
@@ -100,7 +66,7 @@ export class PolledIntake {
   }
 
   #keyOf(claim: IdentityClaim, quantity: string): string | null {
-    const podUid = REPLACEABLE.test(quantity) ? this.#knowledge.store.podUid(claim) : null;
+    const podUid = REPLACEABLE.test(quantity) ? this.#use(PodDirectory).podUid(claim) : null;
     return podUid === null ? null : `${podUid} ${quantity}`;
   }
 
@@ -118,7 +84,7 @@ export class PolledIntake {
     for (const [key, sentMs] of this.#sentMs)
       if (Math.abs(nowMs - sentMs) > SILENCE_MS) this.#sentMs.delete(key);
     this.#calls.expire(nowMs);
-    this.#knowledge.store.polled.expire(nowMs);
+    this.#use(PolledBook).expire(nowMs);
   }
 }
 

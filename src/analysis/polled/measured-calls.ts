@@ -1,31 +1,27 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Enters the calls that a mesh, an ingress controller or a connector counts: in the service graph, and for the diagnosis. */
+
 import type { UnixMs } from '../../domain/clock.ts';
 import type { WorkloadRef } from '../../domain/entity.ts';
 import type { IdentityClaim } from '../../domain/identity-claim.ts';
 import type { Distribution, MetricPoint } from '../../domain/metrics.ts';
 import type { GraphNode } from '../../domain/service-graph.ts';
+import { PodDirectory } from '../core/pod-directory.ts';
+import type { Use } from '../core/stores.ts';
 import { CONNECTION } from '../graph/edge-store.ts';
-import type { TraceKnowledge } from '../graph/graph-store.ts';
+import { TraceKnowledge } from '../graph/graph-store.ts';
 import { USER_NODE } from '../graph/node-table.ts';
 import { bucketNumber } from '../graph/time-buckets.ts';
 import { isGivenUp, outcomeOf, type RequestOutcome } from '../requests/definition.ts';
 import { WORKLOAD_KINDS } from '../signals/parties.ts';
-import type { FlowKnowledge } from '../signals/signal-store.ts';
-import type { KnowledgeStore } from '../windows/window-store.ts';
+import { FlowKnowledge } from '../signals/signal-store.ts';
+import { PolledBook } from './polled-store.ts';
 
 /** After this silence of the exporter that counts an edge, another one takes over. */
 const SILENCE_MS = 180_000;
 const MAX_EDGES = 4_096;
 /** Edges of the callers in one namespace, so that one cannot take the room of all. */
 const MAX_EDGES_OF_NAMESPACE = 512;
-
-/** Where polled telemetry goes. */
-export interface Knowledge {
-  readonly store: KnowledgeStore;
-  readonly traces: TraceKnowledge;
-  readonly flows: FlowKnowledge;
-}
 
 /** One end of a call. */
 interface End {
@@ -39,15 +35,15 @@ const hasFailed = (outcome: RequestOutcome, calls: Distribution): boolean =>
   outcome === 'failure' || (outcome === 'abandoned' && isGivenUp(calls));
 
 export class MeasuredCalls {
-  readonly #knowledge: Knowledge;
+  readonly #use: Use;
   /** Who counts each edge, by the caller's namespace. */
   readonly #owners = new Map<string, Map<string, { exporter: string; heardMs: UnixMs }>>();
   /** Of the present batch: finding an end reads all pods of its workload. */
   readonly #ends = new Map<string, End>();
   #edges = 0;
 
-  constructor(knowledge: Knowledge) {
-    this.#knowledge = knowledge;
+  constructor(use: Use) {
+    this.#use = use;
   }
 
   /** Takes points of `CALL_METRIC`. */
@@ -58,7 +54,7 @@ export class MeasuredCalls {
 
   #take(point: MetricPoint, nowMs: UnixMs): void {
     if (point.kind !== 'distribution' || point.distribution.count === 0) return;
-    const { store, traces, flows } = this.#knowledge;
+    const [traces, flows] = [this.#use(TraceKnowledge), this.#use(FlowKnowledge)];
     const attributes = new Map(point.series.attributes);
     const caller = this.#caller(point.series.claim);
     const callee = this.#named(
@@ -74,7 +70,7 @@ export class MeasuredCalls {
     const timeMs = Math.min(point.timeMs, nowMs);
     if (caller.workload !== null && callee.workload !== null) {
       const meanMs = sum === null ? null : (1_000 * sum) / count;
-      store.polled.noteCall(caller.workload.uid, callee.workload.uid, nowMs);
+      this.#use(PolledBook).noteCall(caller.workload.uid, callee.workload.uid, nowMs);
       flows.takeCalls(caller.workload, callee.workload, { count, isFailed, meanMs, timeMs }, nowMs);
     }
     // The callee's own spans have put these calls in the graph already.
@@ -119,10 +115,10 @@ export class MeasuredCalls {
 
   /** `null`: it names a pod that the API server does not have, or one without a workload. */
   #caller(claim: IdentityClaim): End | null {
-    const { store } = this.#knowledge;
+    const pods = this.#use(PodDirectory);
     const { namespace = '', podName, serviceName = '' } = claim;
     if (podName === undefined) return this.#named(namespace, serviceName, false);
-    const workload = store.containersOf(store.podUid(claim) ?? '')[0]?.ref.workload;
+    const workload = pods.containersOf(pods.podUid(claim) ?? '')[0]?.ref.workload;
     return workload ? this.#ofWorkload(workload) : null;
   }
 
@@ -139,11 +135,11 @@ export class MeasuredCalls {
   }
 
   #find(namespace: string, name: string, isService: boolean): End {
-    const { store, traces } = this.#knowledge;
+    const [pods, traces] = [this.#use(PodDirectory), this.#use(TraceKnowledge)];
     const kinds = isService ? [] : WORKLOAD_KINDS;
-    const [pod = ''] = kinds.flatMap((kind) => store.podsOf({ namespace, kind, name }));
+    const [pod = ''] = kinds.flatMap((kind) => pods.podsOf({ namespace, kind, name }));
     const workload =
-      store.containersOf(pod)[0]?.ref.workload ?? traces.workloadOfService(namespace, name);
+      pods.containersOf(pod)[0]?.ref.workload ?? traces.workloadOfService(namespace, name);
     if (workload !== null) return this.#ofWorkload(workload);
     // The servicegraph connector's name for a caller without spans.
     const kind = isService ? 'kubernetes-service' : name === 'user' ? 'user' : 'service';
@@ -152,12 +148,12 @@ export class MeasuredCalls {
   }
 
   #ofWorkload(workload: WorkloadRef): End {
-    const { store, traces } = this.#knowledge;
+    const [pods, traces] = [this.#use(PodDirectory), this.#use(TraceKnowledge)];
     const { namespace, name, uid } = workload;
     return this.#once(uid, () => ({
       node: { kind: 'workload', namespace, name, system: '' },
       workload,
-      isTraced: store.podsOf(workload).some((pod) => traces.serviceOfPod(pod) !== null),
+      isTraced: pods.podsOf(workload).some((pod) => traces.serviceOfPod(pod) !== null),
     }));
   }
 }

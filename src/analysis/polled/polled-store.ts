@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 import type { UnixMs } from '../../domain/clock.ts';
-import type { WorkloadRef } from '../../domain/entity.ts';
-import type { Alert, AlertReading, WorkloadHistory } from '../../domain/polled.ts';
+import type { Alert, AlertReading } from '../../domain/polled.ts';
 import { Histories } from './histories.ts';
 
 /** A call is known for this long. */
@@ -26,14 +25,6 @@ export interface KnownAlerts extends Omit<AlertReading, 'byNamespace'> {
   readonly sinceMs: UnixMs;
 }
 
-/** What a detector may see of it. */
-export interface PolledView {
-  /** The alerts of the workload's namespace; `null`: they are not known. */
-  alerts(nowMs: UnixMs): KnownAlerts | null;
-  /** Its past; `null`: it has not come. It is read from Prometheus as long as somebody asks. */
-  history(nowMs: UnixMs): WorkloadHistory | null;
-}
-
 const isFresh = ({ readMs, intervalMs }: KnownAlerts, nowMs: UnixMs): boolean =>
   Math.abs(nowMs - readMs) <= Math.max(STALE.leastMs, STALE.intervals * intervalMs);
 
@@ -43,14 +34,6 @@ export class PolledBook {
   readonly #calledMs = new Map<string, UnixMs>();
   #alerts: ReadonlyMap<string, KnownAlerts> = new Map();
 
-  /** Returns what is known of a workload. */
-  of(workload: WorkloadRef): PolledView {
-    return {
-      alerts: (nowMs) => this.#alertsIn(workload.namespace, nowMs),
-      history: (nowMs) => this.histories.ask(workload, nowMs),
-    };
-  }
-
   /** Replaces all alerts. */
   noteAlerts(
     { byNamespace, ...reading }: AlertReading,
@@ -58,7 +41,7 @@ export class PolledBook {
     nowMs: UnixMs,
   ): void {
     const known = (namespace: string, alerts: readonly Alert[]): KnownAlerts => {
-      const before = this.#alertsIn(namespace, nowMs);
+      const before = this.alertsIn(namespace, nowMs);
       const sinceMs = before === null || before.mayLackAlerts ? nowMs : before.sinceMs;
       const placed = alerts.map((each) => place(each, namespace));
       return { ...reading, alerts: placed, readMs: nowMs, sinceMs };
@@ -82,7 +65,8 @@ export class PolledBook {
       if (Math.abs(nowMs - atMs) > CALLED_MS) this.#calledMs.delete(key);
   }
 
-  #alertsIn(namespace: string, nowMs: UnixMs): KnownAlerts | null {
+  /** `null`: they are not known. */
+  alertsIn(namespace: string, nowMs: UnixMs): KnownAlerts | null {
     const known = this.#alerts.get(namespace);
     return known !== undefined && isFresh(known, nowMs) ? known : null;
   }

@@ -3,10 +3,14 @@
  * An ingress controller counts the requests of a Service, and does not say which pod served them. They are shared
  * evenly among its Ready pods, but only where that cannot hide a difference between pods or releases.
  */
+
 import type { UnixMs } from '../../domain/clock.ts';
 import type { ContainerFacts } from '../../domain/entity.ts';
 import type { Distribution, MetricPoint, MetricSeries } from '../../domain/metrics.ts';
-import type { Knowledge } from './measured-calls.ts';
+import { PodDirectory } from '../core/pod-directory.ts';
+import type { Use } from '../core/stores.ts';
+import { TraceKnowledge } from '../graph/graph-store.ts';
+import { RequestLedger } from '../requests/ledger.ts';
 
 /** Pods that sent a span within this time count their own requests. */
 const TRACED_MS = 180_000;
@@ -25,15 +29,16 @@ const divided = ({ count, sum, buckets }: Distribution, by: number): Distributio
 /** None: the Service leads to several workloads or releases, or its pods have a better source. */
 const podsBehind = (
   { claim: { namespace = '', serviceName = '' }, via }: MetricSeries,
-  { store, traces }: Knowledge,
+  use: Use,
   nowMs: UnixMs,
 ): readonly ContainerFacts[] => {
-  const workload = traces.workloadOfService(namespace, serviceName);
-  const all = (workload === null ? [] : store.podsOf(workload)).flatMap((uid) =>
-    store.containersOf(uid).slice(0, 1),
+  const pods = use(PodDirectory);
+  const workload = use(TraceKnowledge).workloadOfService(namespace, serviceName);
+  const all = (workload === null ? [] : pods.podsOf(workload)).flatMap((uid) =>
+    pods.containersOf(uid).slice(0, 1),
   );
   const isCounted = all.some(({ ref }) => {
-    const sources = store.requests.find(ref.pod.uid)?.sources.get('requests');
+    const sources = use(RequestLedger).find(ref.pod.uid)?.sources.get('requests');
     if (sources === undefined) return false;
     const others = [...sources.metrics()].filter((book) => book.via !== via);
     return nowMs - sources.spans.lastMs < TRACED_MS || others.some((book) => book.isFresh(nowMs));
@@ -46,13 +51,13 @@ const podsBehind = (
 /** Turns the points of Services into points of their pods. */
 export const sharesOfPods = (
   points: readonly MetricPoint[],
-  knowledge: Knowledge,
+  use: Use,
   nowMs: UnixMs,
 ): readonly MetricPoint[] =>
   [...Map.groupBy(points, ({ series }) => series.sender).values()].flatMap((ofService) => {
     const [first] = ofService;
     if (first === undefined) return [];
-    const pods = podsBehind(first.series, knowledge, nowMs);
+    const pods = podsBehind(first.series, use, nowMs);
     const { polled = '' } = first.series.claim;
     return ofService.flatMap((point) => {
       if (point.kind !== 'distribution') return [];

@@ -2,8 +2,8 @@
 
 import type { UnixMs } from '../../domain/clock.ts';
 import type { PeerSample } from '../../domain/group-standing.ts';
-import type { Speaker } from '../metrics/measure.ts';
 import type { MetricView } from '../metrics/metric-view.ts';
+import type { Speaker } from '../metrics/speakers.ts';
 import type { Increment } from '../metrics/stored-series.ts';
 
 const quantity = 'etcd_network_active_peers';

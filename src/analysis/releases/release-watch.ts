@@ -3,6 +3,7 @@
  * Follows the releases of one workload with the comparison of the `rolloutRegression` detector. The current template
  * comes from the workload's controller and not from its pods, which do not show a return until it has finished.
  */
+
 import type { UnixMs } from '../../domain/clock.ts';
 import type { ContainerFacts } from '../../domain/entity.ts';
 import {
@@ -14,6 +15,7 @@ import {
   type WatchedRelease,
 } from '../../domain/release.ts';
 import type { Tally } from '../histograms/tally.ts';
+import { TrafficStore } from '../requests/traffic/traffic-store.ts';
 import { SliceReader } from '../symptoms/slice-reader.ts';
 import type { Finding, WorkloadView } from '../triggers/symptom.ts';
 import type { Rollout } from '../workloads/templates.ts';
@@ -155,7 +157,10 @@ export class ReleaseWatch {
 
   #compare(attempt: Attempt, finding: Finding, view: WorkloadView, nowMs: UnixMs): void {
     const { id, reader, conduct } = attempt;
-    const slices = view.served(nowMs).filter(({ parts }) => parts.has(id.template));
+    const slices = view
+      .use(TrafficStore)
+      .served(view.workload, nowMs)
+      .filter(({ parts }) => parts.has(id.template));
     for (const { parts } of reader.next(slices, nowMs)) {
       const requests = parts.get(id.template);
       if (requests !== undefined) conduct.serve(requests);

@@ -1,18 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
+
 import type { AnalysisAnswer, AnalysisQuery } from '../../domain/analysis.ts';
 import type { UnixMs } from '../../domain/clock.ts';
 import type { ComparedRelease, WatchedRelease } from '../../domain/release.ts';
+import { PodDirectory } from '../core/pod-directory.ts';
+import type { Use } from '../core/stores.ts';
 import { SLICE_MS } from '../requests/traffic/slices.ts';
-import type { WorkloadView } from '../triggers/symptom.ts';
-import type { KnowledgeStore } from '../windows/window-store.ts';
+import { TrafficStore } from '../requests/traffic/traffic-store.ts';
+import { type WorkloadView, workloadView } from '../triggers/symptom.ts';
 import { ReleaseWatch } from './release-watch.ts';
 
 /** Between releases, the pods of a workload without requests are read only this often. */
 const QUIET_MS = 60_000;
 /** An amended verdict is reported this long, so that it also reaches a new leader. */
 const REPORTED_MS = 600_000;
-/** A workload's telemetry does not depend on the window of the view that it is read through. */
-const ANY_WINDOW = { resolutionMs: SLICE_MS, windowBuckets: 0 };
 
 interface Followed {
   readonly watch: ReleaseWatch;
@@ -20,15 +21,15 @@ interface Followed {
   lookedAtMs: UnixMs;
 }
 
-const viewOf = (store: KnowledgeStore, watched: WatchedRelease): WorkloadView | null => {
-  const containers = store
+const viewOf = (use: Use, watched: WatchedRelease): WorkloadView | null => {
+  const pods = use(PodDirectory);
+  const containers = pods
     .podsOf(watched.workload)
-    .flatMap((uid) => store.containersOf(uid))
+    .flatMap((uid) => pods.containersOf(uid))
     .filter(({ ref }) => ref.workload?.uid === watched.workload.uid)
     .filter(({ ref }) => watched.containers?.includes(ref.container) ?? true);
-  const refs = containers.slice(0, 1).map(({ ref }) => ({ ...ref, podUid: ref.pod.uid }));
-  const { workload } = store.view(refs, ANY_WINDOW);
-  return workload === undefined ? null : { ...workload, containers };
+  const workload = containers[0]?.ref.workload;
+  return workload ? workloadView(use, workload, containers) : null;
 };
 
 /** Compares the releases of the workloads that the last query named, and forgets all others. */
@@ -36,7 +37,7 @@ export class Releases {
   #followed = new Map<string, Followed>();
 
   compare(
-    store: KnowledgeStore,
+    use: Use,
     { kind, watched, nowMs }: AnalysisQuery<'releases'>,
   ): AnalysisAnswer<'releases'> {
     const before = this.#followed;
@@ -50,9 +51,9 @@ export class Releases {
           ? known
           : { watch: new ReleaseWatch(each.params), params, lookedAtMs: 0 };
       this.#followed.set(workloadUid, followed);
-      if (this.#isDue(followed, each, store, nowMs)) {
+      if (this.#isDue(followed, each, use, nowMs)) {
         followed.lookedAtMs = nowMs;
-        followed.watch.look(each, viewOf(store, each), nowMs);
+        followed.watch.look(each, viewOf(use, each), nowMs);
       }
       const { attempt } = followed.watch;
       if (attempt === null || (!each.isWanted && nowMs - attempt.changedAtMs > REPORTED_MS))
@@ -65,13 +66,13 @@ export class Releases {
   #isDue(
     { watch, lookedAtMs }: Followed,
     watched: WatchedRelease,
-    store: KnowledgeStore,
+    use: Use,
     nowMs: UnixMs,
   ): boolean {
     if (watch.isNew(watched) || watched.isAborted || watch.attempt?.isClosed !== true) return true;
     const pauseMs = Math.abs(nowMs - lookedAtMs);
     if (pauseMs < SLICE_MS) return false;
-    const slices = store.workloads.read(watched.workload.uid, 'served', nowMs).served(nowMs);
+    const slices = use(TrafficStore).served(watched.workload, nowMs);
     return pauseMs >= QUIET_MS || slices.length > 0;
   }
 }

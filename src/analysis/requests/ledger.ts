@@ -5,11 +5,12 @@
  * and production share. It grows with the pods of the API server, not with what is sent.
  */
 import type { UnixMs } from '../../domain/clock.ts';
-import type { ContainerFacts, ObjectDelta } from '../../domain/entity.ts';
+import type { ContainerFacts } from '../../domain/entity.ts';
 import type { IdentityClaim } from '../../domain/identity-claim.ts';
 import type { RequestMinute } from '../../domain/measured.ts';
 import type { MetricPoint, MetricSeries } from '../../domain/metrics.ts';
 import { SPAN_KIND, type SpanRows } from '../../domain/telemetry.ts';
+import type { PodChange } from '../core/pod-directory.ts';
 import { Account, type Family, Group, type Readers } from './account.ts';
 import {
   type Histogram,
@@ -62,12 +63,10 @@ export class RequestLedger {
     this.#readers = readers;
   }
 
-  /** Applies a change of a pod, before the directory of pods does. */
-  apply(delta: ObjectDelta): void {
+  apply(delta: PodChange): void {
     const { podUid } = delta;
     const [facts] = delta.kind === 'upsert' ? delta.containers : [];
-    const wasStarting =
-      this.#starting.delete(podUid) || this.#pods.containersOf(podUid).length === 0;
+    const wasStarting = this.#starting.delete(podUid) || delta.isNew;
     if (wasStarting && facts?.podReady === false) this.#starting.add(podUid);
     const account = this.#accounts.get(podUid);
     if (account === undefined) return;

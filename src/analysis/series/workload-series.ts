@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Answers the query `series`. Telemetry counts by the pod that sent it, so a series never mixes namespaces. */
+
 import type { UnixMs } from '../../domain/clock.ts';
 import type { ContainerFacts } from '../../domain/entity.ts';
 import type { Evidence } from '../../domain/evidence.ts';
@@ -16,9 +17,13 @@ import {
   type SeriesQuery,
   timesOf,
 } from '../../domain/series.ts';
+import { PodDirectory } from '../core/pod-directory.ts';
+import type { Use } from '../core/stores.ts';
 import { SLICE_MS } from '../requests/traffic/slices.ts';
+import { TrafficStore } from '../requests/traffic/traffic-store.ts';
 import { MEMORY_PREFERENCE } from '../windows/memory-source.ts';
-import type { KnowledgeStore } from '../windows/window-store.ts';
+import { WindowStore } from '../windows/window-store.ts';
+import { WorkloadBook } from '../workloads/workload-store.ts';
 import { MeasureHistory } from './measure-history.ts';
 import { RequestHistory } from './request-history.ts';
 
@@ -26,8 +31,6 @@ type WorkloadName = SeriesQuery['workload'];
 
 /** A workload whose requests no trigger reads is counted for this long after the last query. */
 const QUERIED_MS = 600_000;
-/** A workload's telemetry does not depend on the window of the view that it is read through. */
-const ANY_WINDOW = { resolutionMs: SLICE_MS, windowBuckets: 0 };
 
 const keyOf = ({ namespace, kind, name }: WorkloadName): string => `${namespace}/${kind}/${name}`;
 
@@ -39,7 +42,8 @@ interface Followed {
 
 /** Reads memory from the windows of the detectors, and keeps a history of requests and of evidence, which they do not. */
 export class WorkloadSeries {
-  readonly #store: KnowledgeStore;
+  readonly #use: Use;
+  readonly #pods: PodDirectory;
   readonly #followed = new Map<string, Followed>();
   /** By workload. */
   readonly #measures = new Map<string, Map<LineQuantity, MeasureHistory>>();
@@ -48,8 +52,9 @@ export class WorkloadSeries {
   #selectedWorkloads: readonly WorkloadName[] = [];
   #sampledMs: UnixMs = 0;
 
-  constructor(store: KnowledgeStore) {
-    this.#store = store;
+  constructor(use: Use) {
+    this.#use = use;
+    this.#pods = use(PodDirectory);
   }
 
   /** Sets the containers of each trigger that reads requests. */
@@ -81,9 +86,8 @@ export class WorkloadSeries {
     for (const workload of this.#resolveSelection()) this.#follow(workload, nowMs);
     for (const [key, { workload, history, untilMs }] of this.#followed) {
       if (nowMs > untilMs) this.#followed.delete(key);
-      const [podUid = ''] = this.#store.podsOf(workload);
-      const refs = this.#store.containersOf(podUid).map(({ ref }) => ({ ...ref, podUid }));
-      history.add(this.#store.view(refs, ANY_WINDOW).workload?.served(nowMs) ?? [], nowMs);
+      const ref = this.#refOf(workload);
+      history.add(ref ? this.#use(TrafficStore).served(ref, nowMs) : [], nowMs);
     }
   }
 
@@ -91,18 +95,17 @@ export class WorkloadSeries {
   read(query: SeriesQuery, nowMs: UnixMs): Series {
     const { workload, fromMs, stepMs, podUids } = query;
     const grid = { fromMs, stepMs, points: Math.min(query.points, MAX_POINTS) };
-    const pods = this.#store.podsOf(workload);
+    const pods = this.#pods.podsOf(workload);
     // Only workloads that exist are followed, so queries cannot make the map grow.
     if (pods.length > 0 && podUids === undefined) this.#follow(workload, nowMs);
     const requests = this.#followed.get(keyOf(workload))?.history.series(nowMs);
     const containers = pods
       .filter((uid) => podUids?.includes(uid) ?? true)
-      .flatMap((uid) => this.#store.containersOf(uid));
+      .flatMap((uid) => this.#pods.containersOf(uid));
     const measured = [...(this.#measures.get(keyOf(workload)) ?? [])].map(
       ([quantity, history]): Line => ({ quantity, values: history.at(timesOf(grid), nowMs) }),
     );
-    const uid = this.#store.containersOf(pods[0] ?? '')[0]?.ref.workload?.uid;
-    const rollout = uid === undefined ? null : this.#store.workloads.rolloutOf(uid);
+    const rollout = this.#use(WorkloadBook).rolloutOf(this.#refOf(workload)?.uid ?? '');
     return {
       ...grid,
       ...rolloutsIn(grid, rollout ? [rollout.sinceMs] : []),
@@ -117,7 +120,7 @@ export class WorkloadSeries {
   #memory(containers: readonly ContainerFacts[], timesMs: readonly UnixMs[]): readonly Line[] {
     return containers
       .flatMap((facts) => {
-        const gauges = this.#store.gauges(facts.ref.pod.uid, facts.ref.container);
+        const gauges = this.#use(WindowStore).gauges(facts.ref.pod.uid, facts.ref.container);
         const [gauge] = MEMORY_PREFERENCE.flatMap((quantity) => gauges.get(quantity) ?? []);
         const newest = gauge?.since(gauge.newestSampleMs - QUERIED_MS)?.newestValue ?? 0;
         return gauge === undefined ? [] : [{ facts, gauge, newest }];
@@ -137,6 +140,10 @@ export class WorkloadSeries {
       .filter(hasValues);
   }
 
+  #refOf(workload: WorkloadName) {
+    return this.#pods.containersOf(this.#pods.podsOf(workload)[0] ?? '')[0]?.ref.workload;
+  }
+
   #follow(workload: WorkloadName, nowMs: UnixMs): void {
     const known = this.#followed.get(keyOf(workload));
     const untilMs = nowMs + QUERIED_MS;
@@ -150,7 +157,7 @@ export class WorkloadSeries {
     const workloads = new Map<string, WorkloadName>();
     for (const key of new Set(this.#selected.flat())) {
       const [podUid = '', container = ''] = key.split('/');
-      const workload = this.#store.facts(podUid, container)?.ref.workload;
+      const workload = this.#pods.facts(podUid, container)?.ref.workload;
       if (workload) workloads.set(workload.uid, workload);
     }
     this.#selected = null;

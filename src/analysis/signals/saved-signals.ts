@@ -1,12 +1,83 @@
 // SPDX-License-Identifier: Apache-2.0
 /** What was learned of one party, as plain data. It names its callees in full, so it can be restored alone. */
+
+import { z } from 'zod';
 import type { UnixMs } from '../../domain/clock.ts';
+import { amount, list, text, timeMs } from '../core/saved-schemas.ts';
 import type { Rollout } from '../workloads/templates.ts';
 import type { Change } from './changes.ts';
 import type { SavedLogBook } from './logs/log-patterns.ts';
 import type { KnownParty, SavedParty } from './parties.ts';
 import type { FlowKnowledge } from './signal-store.ts';
-import type { SavedOperation } from './signals.ts';
+import { isMeasure, type Measure, type SavedOperation } from './signals.ts';
+
+const index = z.int().min(0);
+
+const party = z.object({
+  key: text,
+  name: text,
+  namespace: text.optional(),
+  saidBy: z.string().optional(),
+  workload: z
+    .object({ apiVersion: text, kind: text, namespace: text, name: text, uid: text })
+    .nullable(),
+  isDatabase: z.boolean(),
+  isTraced: z.boolean(),
+  seenMs: timeMs,
+  names: list(z.string()),
+});
+
+const signal = z.object({
+  measure: z.custom<Measure>(isMeasure),
+  step: text.optional(),
+  callee: index.optional(),
+  goodStart: amount.optional(),
+  usual: z.object({ count: amount, odd: amount }).refine(({ count, odd }) => odd <= count),
+  values: list(z.number()),
+  distanceMs: amount.min(1),
+  onsetMs: timeMs.optional(),
+});
+
+const step = z.object({
+  seen: amount,
+  times: amount,
+  repetitions: list(z.enum(['repeated', 'fanned']), 2),
+});
+
+const operation = z.object({
+  name: text,
+  seenMs: timeMs,
+  signals: list(signal),
+  form: z.object({ requests: amount, steps: list(z.tuple([text, step])) }),
+  callees: list(z.tuple([text, index])),
+  answerers: list(index),
+});
+
+const pattern = z.object({
+  level: z.enum(['info', 'warning', 'error']),
+  name: text,
+  words: list(text, 64),
+  firstMs: timeMs,
+  toMs: timeMs,
+  onsetMs: timeMs.optional(),
+  usualTimes: amount,
+});
+
+export const savedFlowsSchema = z.object({
+  parties: list(party),
+  operations: list(operation),
+  logs: z
+    .object({
+      slots: amount,
+      sinceMs: timeMs,
+      newestMs: timeMs,
+      hasLogged: z.boolean(),
+      patterns: list(pattern, 256),
+    })
+    .optional(),
+  changes: list(z.object({ kind: z.enum(['Configuration', 'Scaling']), atMs: timeMs, text }), 64),
+  basis: text.optional(),
+});
 
 export interface SavedFlows {
   /** The party itself, then its callees. */

@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Fills baselines from Prometheus' history. It only says what is usual: nothing in it raises an alarm. */
+
 import type { UnixMs } from '../../domain/clock.ts';
 import type { Course, WorkloadHistory } from '../../domain/polled.ts';
 import { SeasonalBaseline } from '../../theory/series/seasonal-baseline.ts';
+import { PolledBook } from '../polled/polled-store.ts';
 import type { WorkloadView } from '../triggers/symptom.ts';
 
 /** A baseline's recent values are an hour's, in blocks of 15 s. A value of the history stands for five minutes. */
@@ -28,8 +30,8 @@ export class Backfill {
   #isDone = false;
 
   /** To be called at each look. */
-  offer({ polled }: WorkloadView, nowMs: UnixMs, ...baselines: readonly Filled[]): void {
-    const history = this.#isDone ? null : polled.history(nowMs);
+  offer({ use, workload }: WorkloadView, nowMs: UnixMs, ...baselines: readonly Filled[]): void {
+    const history = this.#isDone ? null : use(PolledBook).histories.ask(workload, nowMs);
     if (history === null) return;
     this.#isDone = true;
     for (const [baseline, course] of baselines) fill(baseline, history[course], nowMs);

@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Ways to see the end of a fault that an earlier process found. */
+
 import type { UnixMs } from '../../domain/clock.ts';
 import { ShareAlarm } from '../../theory/series/alarm.ts';
 import type { Tally } from '../histograms/tally.ts';
 import { SLICE_MS, type Slice } from '../requests/traffic/slices.ts';
+import { TrafficStore } from '../requests/traffic/traffic-store.ts';
 import type { Recheck, WorkloadView } from '../triggers/symptom.ts';
 import { SliceReader } from './slice-reader.ts';
 import { MEAN, P95, type Statistic } from './statistics.ts';
@@ -42,7 +44,10 @@ export interface RecordedShare {
 /** The test that ends an alarm, against the recorded limit instead of a learned one. */
 export const shareFalls = (recorded: RecordedShare): Recheck | null => {
   const { limit, boundMs, statistic = P95, share = statistic === MEAN ? 1 : limit } = recorded;
-  const { slices = (view, nowMs) => view.served(nowMs), calls = ({ whole }) => whole } = recorded;
+  const {
+    slices = (view, nowMs) => view.use(TrafficStore).served(view.workload, nowMs),
+    calls = ({ whole }) => whole,
+  } = recorded;
   if (!(limit > 0 && limit < 1)) return null;
   const [reader, alarm] = [new SliceReader(), ShareAlarm.raisedAt(Math.min(1, Math.max(0, share)))];
   return ({ view }, nowMs) => {

@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /** What the warm-up allowance covers of a detector's finding. */
+
 import type { UnixMs } from '../../domain/clock.ts';
 import { WARMING_UP } from '../../domain/warm-up.ts';
+import { TrafficStore } from '../requests/traffic/traffic-store.ts';
 import type { Finding, WorkloadView } from '../triggers/symptom.ts';
 
 /** An alarm ends some batches after its cause. */
@@ -12,7 +14,7 @@ const LONGEST_MS = 300_000;
 /** Marks a finding that began while pods warmed up, for detectors that cannot tell warm pods from cold ones. */
 export const withWarmUp = (finding: Finding, view: WorkloadView, nowMs: UnixMs): Finding => {
   const { sinceMs = nowMs, measures } = finding;
-  const warmAtMs = view.warmAtMs(nowMs);
+  const warmAtMs = view.use(TrafficStore).warmAtMs(view.workload, nowMs);
   return sinceMs < warmAtMs && nowMs < Math.min(warmAtMs + CLEARING_MS, sinceMs + LONGEST_MS)
     ? { ...finding, measures: { ...measures, ...WARMING_UP } }
     : finding;

@@ -4,11 +4,13 @@ import type { Binding } from '../../domain/analysis.ts';
 import type { UnixMs } from '../../domain/clock.ts';
 import { containerKey } from '../../domain/entity.ts';
 import { type Evidence, subjectKey, type TriggerRef } from '../../domain/evidence.ts';
-import type { Livelock } from '../../domain/livelock.ts';
 import type { WindowSpec } from '../core/bucket-frame.ts';
 import type { BoundDetector, Detector } from '../core/detector.ts';
+import { PodDirectory } from '../core/pod-directory.ts';
+import type { Use } from '../core/stores.ts';
 import type { KnowledgeView } from '../core/view.ts';
-import type { KnowledgeStore } from '../windows/window-store.ts';
+import { LiveView } from '../windows/live-view.ts';
+import { WindowStore } from '../windows/window-store.ts';
 import { ABSENCE_MS } from '../workloads/workload-store.ts';
 import { type Shard, Shards } from './detector-instances.ts';
 
@@ -85,6 +87,10 @@ export class BoundTrigger {
     this.#intervalMs = probe?.analysisIntervalMs ?? Number.POSITIVE_INFINITY;
   }
 
+  get detectorId(): string {
+    return this.#binding.detector;
+  }
+
   /** Where its policy is at work. */
   get namespace(): string {
     return this.#binding.trigger.policyNamespace;
@@ -138,14 +144,6 @@ export class BoundTrigger {
     return this.evidence().filter(({ firing }) => firing);
   }
 
-  /** Returns the findings of its newest evidence, if it watches a namespace for livelocks. */
-  livelocksIn(namespace: string): readonly Livelock[] {
-    if (this.#binding.detector !== 'Livelock' || this.namespace !== namespace) return [];
-    return [...this.#newest].flatMap(([workloadUid, { concurrency = [] }]) =>
-      concurrency.map(({ kind, subject, summary }) => ({ workloadUid, kind, subject, summary })),
-    );
-  }
-
   /** Lists the UID of each workload that it watches, and whether it has enough data to evaluate that. */
   *workloads(): Generator<readonly [uid: string, isEvaluated: boolean]> {
     const isKnown = (key: string): boolean =>
@@ -192,11 +190,12 @@ export class BoundTrigger {
    * Runs one round, and pauses after every workload; the store may change in a pause. A detector that
    * throws loses its state for that workload and starts again in the next round.
    */
-  *round(store: KnowledgeStore, nowMs: UnixMs): Generator<void, readonly Evidence[]> {
+  *round(use: Use, nowMs: UnixMs): Generator<void, readonly Evidence[]> {
     const { windows } = this;
     if (windows === null) return [];
     this.#lastRunMs = nowMs;
-    this.#assign(store);
+    const store = use(WindowStore);
+    this.#assign(use(PodDirectory));
     this.#release(nowMs);
     const found: (readonly [BoundTrigger, Evidence])[] = [];
     for (const [workload, targets] of this.#targets) {
@@ -205,7 +204,9 @@ export class BoundTrigger {
       if (shard === undefined || this.#runnerOf(shard, workload) !== this) continue;
       if (this.#isSilent(shard, targets, store, nowMs)) continue;
       shard.lookedAtMs = nowMs;
-      found.push(...this.#detect(shard, workload, store.view(targets, ...windows)));
+      found.push(
+        ...this.#detect(shard, workload, new LiveView(windows, store.sources(targets), use)),
+      );
       yield;
     }
     // One that has no shard was unbound during the round.
@@ -241,7 +242,7 @@ export class BoundTrigger {
   #isSilent(
     { lookedAtMs }: Shard<BoundTrigger>,
     targets: readonly Target[],
-    store: KnowledgeStore,
+    store: WindowStore,
     nowMs: UnixMs,
   ): boolean {
     return (
@@ -310,16 +311,16 @@ export class BoundTrigger {
     }
   }
 
-  #assign(store: KnowledgeStore): void {
-    if (this.#assignedAt !== store.objectChanges) this.#targets = this.#byWorkload(store);
-    this.#assignedAt = store.objectChanges;
+  #assign(pods: PodDirectory): void {
+    if (this.#assignedAt !== pods.generation) this.#targets = this.#byWorkload(pods);
+    this.#assignedAt = pods.generation;
   }
 
-  #byWorkload(store: KnowledgeStore): Targets {
+  #byWorkload(pods: PodDirectory): Targets {
     const groups = new Map<string, Target[]>();
     for (const key of this.#keys) {
       const target = targetOf(key);
-      const facts = store.facts(target.podUid, target.container);
+      const facts = pods.facts(target.podUid, target.container);
       if (facts === null) continue;
       const workload = facts.ref.workload?.uid ?? target.podUid;
       const group = groups.get(workload);

@@ -3,15 +3,19 @@
  * Detectors of whole workloads. Such a detector only says what it finds; which container stands for the
  * workload, and when evidence is worth sending, is the same for all and decided here.
  */
+
 import { z } from 'zod';
 import type { UnixMs } from '../../domain/clock.ts';
-import type { ContainerFacts, ContainerRef } from '../../domain/entity.ts';
+import type { ContainerFacts, ContainerRef, WorkloadRef } from '../../domain/entity.ts';
 import type { Evidence, Symptom, TriggerRef } from '../../domain/evidence.ts';
 import { MAX_FAULT_KEY, type OpenFault, type RecordedFault } from '../../domain/open-fault.ts';
 import { type BoundDetector, type Detector, defineDetector } from '../core/detector.ts';
 import { faultSchema } from '../core/saved-schemas.ts';
-import type { KnowledgeView, WorkloadTelemetry } from '../core/view.ts';
+import type { Use } from '../core/stores.ts';
+import type { KnowledgeView } from '../core/view.ts';
 import { SLICE_MS } from '../requests/traffic/slices.ts';
+import type { Rollout } from '../workloads/templates.ts';
+import { WorkloadBook } from '../workloads/workload-store.ts';
 import { CONFIRMATIONS } from './confirmations.ts';
 import { RecalledFaults } from './recalled-faults.ts';
 
@@ -22,10 +26,26 @@ const RENEWAL_MS = 60_000;
 const CONFIRMED = { unknown: 0, fine: 0, suspect: 1, firing: CONFIRMATIONS } as const;
 
 /** One workload. */
-export interface WorkloadView extends WorkloadTelemetry {
+export interface WorkloadView {
+  readonly workload: WorkloadRef;
+  /** The same object until the next one; `null`: none was seen. */
+  readonly rollout: Rollout | null;
+  /** Returns the store of any module. */
+  readonly use: Use;
   /** Those that the policy selects, but for pods that leave while others stay; never empty. */
   readonly containers: readonly ContainerFacts[];
 }
+
+export const workloadView = (
+  use: Use,
+  workload: WorkloadRef,
+  containers: readonly ContainerFacts[],
+): WorkloadView => ({
+  workload,
+  containers,
+  use,
+  rollout: use(WorkloadBook).rolloutOf(workload.uid),
+});
 
 /** What a finding rests on. */
 export interface Seen {
@@ -176,7 +196,7 @@ class BoundWatch implements BoundDetector {
     if (all.length === 0 || view.workload === undefined) return [];
     const staying = all.filter(({ podLeaving }) => podLeaving !== true);
     const containers = staying.length > 0 ? staying : all;
-    const finding = this.#find({ ...view.workload, containers }, faults, nowMs);
+    const finding = this.#find(workloadView(view.use, view.workload, containers), faults, nowMs);
     const subject = subjectOf(containers, finding, this.#told?.subject);
     if (finding.state === 'firing') this.#firedMs = nowMs;
     const isKnown =

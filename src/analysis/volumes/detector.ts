@@ -6,7 +6,7 @@ import { durationMs, humanDuration } from '../../domain/duration.ts';
 import { percent } from '../../domain/format.ts';
 import type { RecordedFault } from '../../domain/open-fault.ts';
 import { amount, text as textSchema } from '../core/saved-schemas.ts';
-import type { PodLevel } from '../core/view.ts';
+import { type PodLevel, podLevels } from '../metrics/pod-levels.ts';
 import { observedFor, TWO_EXPORTS_MS } from '../symptoms/rechecks.ts';
 import {
   defineSymptom,
@@ -129,7 +129,7 @@ class VolumeWatch implements Watch {
 
   #read(view: WorkloadView, { what, free, all }: (typeof ROOMS)[number], nowMs: UnixMs): void {
     const byKey = (quantity: string) =>
-      new Map(view.levels(quantity, nowMs).map((level) => [keyOf(level), level]));
+      new Map(podLevels(view, quantity, nowMs).map((level) => [keyOf(level), level]));
     const capacities = byKey(all);
     if (capacities.size === 0) return;
     for (const [key, level] of byKey(free)) {

@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 import type { UnixMs } from '../../domain/clock.ts';
-import type { ContainerFacts } from '../../domain/entity.ts';
 import type { GaugeQuantity } from '../../domain/telemetry.ts';
 import { RequestRing } from './bucket-ring.ts';
 import { GaugeSeries, type WindowSpecs } from './gauge-series.ts';
@@ -12,16 +11,6 @@ export interface RateLimit {
   /** How many may come at once, as in a replay after an outage. */
   readonly burst: number;
 }
-
-/**
- * When the life of a container began, after which its samples count: its start; while it is not
- * running, the end of the life before; and never earlier than its pod.
- */
-export const lifeStartMs = (facts: ContainerFacts): UnixMs =>
-  Math.max(
-    facts.podCreatedAtMs,
-    facts.startedAtMs ?? facts.lastTermination?.finishedAtMs ?? facts.podCreatedAtMs,
-  );
 
 const NO_REQUESTS: ReadonlyMap<number, RequestRing> = new Map();
 

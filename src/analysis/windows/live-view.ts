@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-import type { ContainerFacts } from '../../domain/entity.ts';
+
+import type { ContainerFacts, WorkloadRef } from '../../domain/entity.ts';
 import type { GaugeQuantity } from '../../domain/telemetry.ts';
 import type { WindowSpec } from '../core/bucket-frame.ts';
 import type { GaugeView } from '../core/gauge-view.ts';
-import type { ContainerView, KnowledgeView, WorkloadTelemetry } from '../core/view.ts';
+import type { Use } from '../core/stores.ts';
+import type { ContainerView, KnowledgeView } from '../core/view.ts';
 import type { ContainerWindow } from './container-window.ts';
 
 /** A container that a view shows: its facts, and its window once telemetry has come. */
@@ -14,7 +16,7 @@ export interface ViewSource {
   readonly unused?: string | undefined;
 }
 
-class LiveContainer implements ContainerView {
+export class LiveContainer implements ContainerView {
   readonly facts: ContainerFacts;
   readonly unused: string | undefined;
   readonly #window: ContainerWindow | undefined;
@@ -49,7 +51,8 @@ class LiveContainer implements ContainerView {
  */
 export class LiveView implements KnowledgeView {
   readonly resolutionMs: number;
-  readonly workload: WorkloadTelemetry | undefined;
+  readonly workload: WorkloadRef | undefined;
+  readonly use: Use;
   readonly #specs: readonly WindowSpec[];
   readonly #sources: readonly ViewSource[];
   readonly #containers: readonly ContainerView[];
@@ -58,9 +61,10 @@ export class LiveView implements KnowledgeView {
   constructor(
     specs: readonly [WindowSpec, ...WindowSpec[]],
     sources: readonly ViewSource[],
-    workload?: WorkloadTelemetry,
+    use: Use,
   ) {
-    this.workload = workload;
+    this.workload = sources[0]?.facts.ref.workload ?? undefined;
+    this.use = use;
     const [spec] = specs;
     this.resolutionMs = spec.resolutionMs;
     this.#specs = specs;
@@ -74,7 +78,7 @@ export class LiveView implements KnowledgeView {
     return new LiveView(
       [spec, ...this.#specs.filter((each) => each !== spec)],
       this.#sources,
-      this.workload,
+      this.use,
     );
   }
 

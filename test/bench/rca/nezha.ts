@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 // The data of Nezha (Yu et al., FSE 2023; IntelligentDDS/Nezha, MIT) as OTLP. An incident has three minutes of traces
 // and logs. Its history is the data's two healthy stretches, moved before it, and half an hour of its metrics.
+
 import { basename } from 'node:path';
+import { situationOf } from '../../../src/analysis/diagnosis/situation.ts';
 import type { FaultKind } from '../../../src/domain/disturbance.ts';
 import { SPAN_KIND } from '../../../src/domain/telemetry.ts';
 import { median } from '../ingest/rows.ts';
@@ -121,7 +123,7 @@ export async function* nezhaCases(folder: string, sampling?: number): AsyncGener
     for (let atMs = items[0]!.atMs + MOMENT_MS; atMs < endMs; atMs += MOMENT_MS) {
       await stage.until(atMs);
       // The labelled time is up to 70 s after the first effect, so no moment counts as healthy.
-      moments.push({ situation: stage.engine.situation(stage.nowMs), isHealthy: false });
+      moments.push({ situation: situationOf(stage.engine.use, stage.nowMs), isHealthy: false });
     }
     await stage.until(endMs);
     yield {

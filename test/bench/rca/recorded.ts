@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // Faults of real programs on a real node (test/fixtures/shop), asked every five seconds and without a policy.
+
 import { basename } from 'node:path';
+import { situationOf } from '../../../src/analysis/diagnosis/situation.ts';
 import { requestsOf } from '../../../src/backtest/recording.ts';
 import { Replay } from '../../../src/backtest/replay.ts';
 import { RECORDINGS, readRecording } from '../../rig/cascade/recordings.ts';
@@ -21,12 +23,12 @@ export const recordedTrials = async (name: string): Promise<readonly Trial[]> =>
   const { truth, recording, changes } = await readRecording(name);
   const beganMs = cpuMs();
   const replay = new Replay([], changes, recording.fromMs);
-  const situations = [replay.engine.situation(recording.fromMs)];
+  const situations = [situationOf(replay.engine.use, recording.fromMs)];
   let [askedMs, delayMs] = [cpuMs(), 0];
   for await (const job of requestsOf(recording)) {
     await replay.hear(job);
     if (job.receivedAtMs - situations.at(-1)!.nowMs < EXPORT_MS) continue;
-    situations.push(replay.engine.situation(job.receivedAtMs));
+    situations.push(situationOf(replay.engine.use, job.receivedAtMs));
     delayMs = Math.max(delayMs, cpuMs() - askedMs);
     askedMs = cpuMs();
   }

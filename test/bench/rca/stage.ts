@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // The product's analysis on a virtual clock: OTLP bodies go through its decoder, normaliser and engine.
 
+import { situationOf } from '../../../src/analysis/diagnosis/situation.ts';
 import { createEngine, engineSink } from '../../../src/analysis/engine.ts';
 import { DETECTORS } from '../../../src/analysis/registry.ts';
 import type { Disturbance } from '../../../src/domain/disturbance.ts';
@@ -271,7 +272,7 @@ export class Stage {
   /** What the engine knows now, and how long that would take after the dearest export so far. */
   outcome(): Pick<Case, 'situation' | 'delayMs'> {
     const beganMs = cpuMs();
-    const situation = this.engine.situation(this.nowMs);
+    const situation = situationOf(this.engine.use, this.nowMs);
     return { situation, delayMs: this.#longestRoundMs + cpuMs() - beganMs };
   }
 

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // Simulated shops, asked every five seconds. Nobody tells them of an onset.
+
 import { disturbancesOf } from '../../../src/analysis/diagnosis/disturbances.ts';
+import { situationOf } from '../../../src/analysis/diagnosis/situation.ts';
 import { type Case, cpuMs, isActedOn, isHarmful, type Moment } from './case.ts';
 import { FAULTS, type Fault, placesOf, Shop, type ShopOptions } from './shop.ts';
 import { EXPORT_MS } from './stage.ts';
@@ -53,7 +55,7 @@ export const trial = async (
   const moments: Moment[] = [];
   while (stage.nowMs < onsetMs + 120_000) {
     await shop.run(EXPORT_MS);
-    moments.push({ situation: stage.engine.situation(stage.nowMs), isHealthy: false });
+    moments.push({ situation: situationOf(stage.engine.use, stage.nowMs), isHealthy: false });
   }
   return {
     root,

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Every row of the table of sources, evaluated by a real Prometheus and counted by the real engine. */
+
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { MetricView } from '../../../src/analysis/metrics/metric-view.ts';
 import { Normaliser } from '../../../src/monitor/otlp/semantics/normalise.ts';
 import { HttpApi } from '../../../src/monitor/prometheus/http-api.ts';
 import { SOURCES } from '../../../src/monitor/prometheus/sources.ts';
@@ -142,14 +144,14 @@ describe('containers and volumes', () => {
     ['node', 'v8js.memory.heap.used', 30],
   ])('have the heap of %s', (name, quantity, mebibytes) => {
     const entity = `container/shop.${name}-0/app`;
-    expect(world.engine.metrics.levels({ entity, quantity }, world.nowMs)).toMatchObject([
+    expect(world.engine.use(MetricView).levels({ entity, quantity }, world.nowMs)).toMatchObject([
       { value: mebibytes * MIB },
     ]);
   });
 
   it('have their CPU time and throttling', () => {
     const of = (quantity: string) => ({ entity: 'container/shop.spring-0/app', quantity });
-    const { metrics } = world.engine;
+    const metrics = world.engine.use(MetricView);
     expect(metrics.levels(of('container.cpu.throttled'), world.nowMs)).toMatchObject([
       { value: 0.7 },
     ]);

@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 // The baselines that a release saved survive the upgrade.
+
 import { expect, it } from 'vitest';
-import type { Entry } from '../../../src/analysis/checkpoint/entry.ts';
 import { createEngine } from '../../../src/analysis/engine.ts';
+import type { SavedFlows } from '../../../src/analysis/signals/saved-signals.ts';
+import type { SavedTemplates } from '../../../src/analysis/workloads/templates.ts';
 import { type Checkpoint, decode, expand } from '../../../src/checkpoint/format.ts';
 import { restore, save } from '../../../src/checkpoint/transfer.ts';
 import { inProcessAnalysis } from '../../../src/simulate/in-process-analysis.ts';
@@ -15,7 +17,9 @@ const SAVED_MS = 1_798_426_037_899;
 const entriesIn = async (pieces: readonly Buffer[]) =>
   (await Promise.all(pieces.map(expand)))
     .flatMap((text) => text.split('\n').filter(Boolean))
-    .map((line) => JSON.parse(line) as Extract<Entry, { kind: 'workload' }>);
+    .map(
+      (line) => JSON.parse(line) as { uid: string; flows?: SavedFlows; templates?: SavedTemplates },
+    );
 
 it('restores the checkpoint of 3cc8642, and saves the same baselines again', async () => {
   const clock = new VirtualClock(SAVED_MS + 20_000);

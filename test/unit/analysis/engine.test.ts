@@ -265,19 +265,13 @@ describe('AnalysisEngine', () => {
 
   it('lets batches, deltas and bindings in between two workloads of a round', () => {
     const one = engine();
-    const round = one.analyse(NOW);
-    expect(round.next().done).toBe(false);
+    expect(one.step(NOW)).toEqual([]);
     one.ingest(batch('c', [[NOW, 3]]), NOW);
-    let step = round.next();
-    while (!step.done) step = round.next();
-    expect(step.value.map(row)[2]).toEqual(['c', 'seen', 1, 1]);
+    expect(one.tick(NOW).map(row)[2]).toEqual(['c', 'seen', 1, 1]);
 
-    const cut = one.analyse(NOW + 2_000);
-    cut.next();
+    one.step(NOW + 2_000);
     one.bind([]);
-    let last = cut.next();
-    while (!last.done) last = cut.next();
-    expect(last.value).toEqual([]);
+    expect(one.tick(NOW + 2_000)).toEqual([]);
   });
 
   it('lets no trigger wait for the rounds of many slower ones, and starves none of those', () => {

@@ -2,6 +2,7 @@
 /** Builds knowledge views from plain samples, for tests and benches of detectors. */
 
 import type { BucketSeries, GaugeView } from '../../../src/analysis/core/gauge-view.ts';
+import { Stores } from '../../../src/analysis/core/stores.ts';
 import type { ContainerView, KnowledgeView } from '../../../src/analysis/core/view.ts';
 import type { UnixMs } from '../../../src/domain/clock.ts';
 import type { ContainerFacts } from '../../../src/domain/entity.ts';
@@ -104,6 +105,7 @@ export const viewOf = (
   }));
   return {
     resolutionMs,
+    use: new Stores().use,
     containers: () => views,
     at: (wanted) =>
       further.find((each) => each.resolutionMs === wanted) ??

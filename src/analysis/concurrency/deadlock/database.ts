@@ -3,10 +3,12 @@
  * Deadlocks that PostgreSQL broke itself, by aborting one transaction with SQLSTATE 40P01. One such error is proof.
  * Nothing is stuck afterwards, so there is no blocker to restart.
  */
+
 import type { UnixMs } from '../../../domain/clock.ts';
 import type { ConcurrencyFinding } from '../../../domain/concurrency.ts';
 import { looksSince } from '../../symptoms/crashes.ts';
 import type { Finding, WorkloadView } from '../../triggers/symptom.ts';
+import { ConcurrencyBook } from '../observation/observation-store.ts';
 import type { ObservedRequest } from '../observation/observed.ts';
 import { explain, partnerOf, type Waiter, waitersOf } from './lock-order.ts';
 
@@ -43,7 +45,10 @@ export class DatabaseDeadlocks {
 
   /** Returns `null` while there are none. */
   look(view: WorkloadView, nowMs: UnixMs): Finding | null {
-    const { requests, cursor } = view.concurrency(nowMs).finished(this.#cursor);
+    const { requests, cursor } = view
+      .use(ConcurrencyBook)
+      .read(view.workload, nowMs)
+      .finished(this.#cursor);
     this.#cursor = cursor;
     this.#collect(requests, view, nowMs);
     this.#pair(nowMs);

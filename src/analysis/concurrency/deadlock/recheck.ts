@@ -3,10 +3,12 @@
  * A stall shows as a level above its usual value, and to a new process the level of a stuck pod is usual. So a finding
  * records the pod, the level, and the value below which most of its requests are free again.
  */
+
 import type { RecordedFault } from '../../../domain/open-fault.ts';
 import { observedFor } from '../../symptoms/rechecks.ts';
 import type { Finding, Recheck } from '../../triggers/symptom.ts';
 import type { Level } from '../waits/gauges.ts';
+import { WaitBook } from '../waits/wait-store.ts';
 import type { Cause } from './causes.ts';
 import { CALM_MS } from './database.ts';
 
@@ -28,9 +30,9 @@ export const recheckOf = ({ key, measures: { freeBelow } }: RecordedFault): Rech
   if (key === undefined || freeBelow === undefined) return observedFor(CALM_MS);
   const [podUid = '', level] = key.split(' ');
   return ({ view }, nowMs) => {
-    const [pod] = [...view.waits(nowMs).workloads.values()].flatMap(
-      ({ pods }) => pods.get(podUid) ?? [],
-    );
+    const [pod] = [
+      ...view.use(WaitBook).read(view.workload.namespace, nowMs).workloads.values(),
+    ].flatMap(({ pods }) => pods.get(podUid) ?? []);
     return (
       pod === undefined || (pod.levels.newest?.levels[level as Level] ?? freeBelow) < freeBelow
     );

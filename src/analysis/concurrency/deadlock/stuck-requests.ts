@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
+
 import type { UnixMs } from '../../../domain/clock.ts';
 import type { ContainerRef } from '../../../domain/entity.ts';
 import { SLICE_MS } from '../../requests/traffic/slices.ts';
 import type { Finding, Seen, Watch, WorkloadView } from '../../triggers/symptom.ts';
 import { CALLS_MS } from '../waits/usual-steps.ts';
 import type { Waits } from '../waits/wait-store.ts';
+import { WaitBook } from '../waits/wait-store.ts';
 import type { WorkloadWaits } from '../waits/workload-waits.ts';
 import type { Replica } from './awaited.ts';
 import { type Cause, causesOf, onsetOf } from './causes.ts';
@@ -92,7 +94,7 @@ export class StuckRequests implements Watch {
   #waiters: { readonly uids: readonly string[]; readonly atMs: UnixMs } = { uids: [], atMs: 0 };
 
   look(view: WorkloadView, nowMs: UnixMs): Finding {
-    const waits = view.waits(nowMs);
+    const waits = view.use(WaitBook).read(view.workload.namespace, nowMs);
     const workload = waits.workloads.get(view.containers[0]?.ref.workload?.uid ?? '');
     if (workload === undefined) return { state: 'unknown', summary: 'its pods are not known yet' };
     const causes = this.#follow(workload, waits, nowMs);
@@ -187,7 +189,11 @@ export class StuckRequests implements Watch {
       sinceMs: this.#sinceMs,
       traceIds: first.requests.slice(0, MAX_TRACES).map(({ traceId }) => traceId),
       concurrency,
-      deadlock: { kind, blockers, witnesses: witnessesOf(causes, view.waits(nowMs)) },
+      deadlock: {
+        kind,
+        blockers,
+        witnesses: witnessesOf(causes, view.use(WaitBook).read(view.workload.namespace, nowMs)),
+      },
       blame: ({ ref }) => Number(blockers.some(({ pod }) => pod.uid === ref.pod.uid)),
     };
   }

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+
 import { z } from 'zod';
 import type { UnixMs } from '../../../domain/clock.ts';
 import type { ConcurrencyKind } from '../../../domain/concurrency.ts';
@@ -13,6 +14,8 @@ import {
   type Watch,
   type WorkloadView,
 } from '../../triggers/symptom.ts';
+import { ConcurrencyBook } from '../observation/observation-store.ts';
+import { ContestedFields } from './contested-fields.ts';
 import { FIGHT_SHOWS_MS, fightsOver } from './fights.ts';
 import type { Loop } from './loop.ts';
 import { MEMORY_MS, Redeliveries } from './redeliveries.ts';
@@ -56,7 +59,10 @@ export class LivelockWatch implements Watch {
   look(view: WorkloadView, nowMs: UnixMs): Finding {
     this.#firstMs ??= nowMs;
     const seen = looksSince(this.#firstMs, nowMs);
-    const loops = [...this.#tracedLoops(view, nowMs), ...fightsOver(view.contestedFields(), nowMs)];
+    const loops = [
+      ...this.#tracedLoops(view, nowMs),
+      ...fightsOver(view.use(ContestedFields).of(view.workload.uid), nowMs),
+    ];
     const confirmed = loops.filter(({ isConfirmed }) => isConfirmed);
     const [first = loops[0]] = confirmed;
     if (first !== undefined) {
@@ -91,7 +97,7 @@ export class LivelockWatch implements Watch {
   }
 
   #tracedLoops(view: WorkloadView, nowMs: UnixMs): readonly Loop[] {
-    const observation = view.concurrency(nowMs);
+    const observation = view.use(ConcurrencyBook).read(view.workload, nowMs);
     const { requests, cursor } = observation.finished(this.#cursor);
     this.#cursor = cursor;
     const ordered = requests

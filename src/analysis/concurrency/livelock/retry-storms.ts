@@ -10,6 +10,7 @@ import type { UnixMs } from '../../../domain/clock.ts';
 import type { RecordedFault } from '../../../domain/open-fault.ts';
 import { observedFor } from '../../symptoms/rechecks.ts';
 import { faultKey, type Recheck } from '../../triggers/symptom.ts';
+import { ConcurrencyBook } from '../observation/observation-store.ts';
 import type { ObservedRequest } from '../observation/observed.ts';
 import { attemptsOf } from './attempts.ts';
 import type { Loop } from './loop.ts';
@@ -197,7 +198,10 @@ export const attemptsFall = ({ key, measures }: RecordedFault): Recheck => {
   let [cursor, hasFallen] = [0, false];
   let counts: number[] = [];
   return (seen, nowMs) => {
-    const finished = seen.view.concurrency(nowMs).finished(cursor);
+    const finished = seen.view
+      .use(ConcurrencyBook)
+      .read(seen.view.workload, nowMs)
+      .finished(cursor);
     cursor = finished.cursor;
     for (const request of finished.requests) {
       const attempts = faultKey(request.route) === key ? attemptsOf(request) : null;

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+
 import { z } from 'zod';
 import type { UnixMs } from '../../../domain/clock.ts';
 import type { RecordedFault } from '../../../domain/open-fault.ts';
@@ -11,6 +12,7 @@ import {
   type Watch,
   type WorkloadView,
 } from '../../triggers/symptom.ts';
+import { ConcurrencyBook } from '../observation/observation-store.ts';
 import { NO_STATEMENTS, StatementReader } from '../statement-reader.ts';
 import { Overlaps, REPORTED_MS } from './overlaps.ts';
 import { findingOf } from './report.ts';
@@ -24,8 +26,9 @@ class RaceWatch implements Watch {
   }
 
   look(view: WorkloadView, nowMs: UnixMs): Finding {
-    const observation = view.concurrency(nowMs);
-    const skewMs = (a: string, b: string): number => view.clocks.skewMs(a, b, nowMs);
+    const observation = view.use(ConcurrencyBook).read(view.workload, nowMs);
+    const skewMs = (a: string, b: string): number =>
+      view.use(ConcurrencyBook).clocks.skewMs(a, b, nowMs);
     for (const request of this.#reader.next(observation, nowMs))
       this.#overlaps.take(request, skewMs, nowMs);
     const races = this.#overlaps.races(nowMs);
@@ -35,7 +38,7 @@ class RaceWatch implements Watch {
       findingOf(each, {
         isSampled: observation.isSampled,
         podNames: new Map(view.containers.map(({ ref }) => [ref.pod.uid, ref.pod.name])),
-        isClockKnown: (podUid) => view.clocks.offsetMs(podUid, nowMs) !== null,
+        isClockKnown: (podUid) => view.use(ConcurrencyBook).clocks.offsetMs(podUid, nowMs) !== null,
       }),
     );
     const [[worst], [finding]] = [races, concurrency];

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+
 import { z } from 'zod';
 import type { UnixMs } from '../../../domain/clock.ts';
 import type { RecordedFault } from '../../../domain/open-fault.ts';
@@ -11,11 +12,13 @@ import {
   type Watch,
   type WorkloadView,
 } from '../../triggers/symptom.ts';
+import { ConcurrencyBook } from '../observation/observation-store.ts';
 import type { ObservedRequest } from '../observation/observed.ts';
 import { databaseSteps } from '../request-order.ts';
 import { NO_STATEMENTS, StatementReader } from '../statement-reader.ts';
 import { decisive, type EarlyRead, EarlyReads, MARGIN_MS } from './early-reads.ts';
 import type { Replica } from './replica-lags.ts';
+import { ReplicaLags } from './replica-lags.ts';
 import { findingOf, type Lagging } from './report.ts';
 import { type ReadTarget, Topology } from './topology.ts';
 
@@ -67,12 +70,19 @@ class StaleReadWatch implements Watch {
   }
 
   look(view: WorkloadView, nowMs: UnixMs): Finding {
-    const observation = view.concurrency(nowMs);
-    const replicas = view.replicas(nowMs).filter((each) => isFresh(each, nowMs));
+    const observation = view.use(ConcurrencyBook).read(view.workload, nowMs);
+    const replicas = view
+      .use(ReplicaLags)
+      .read(view.workload.namespace, nowMs)
+      .filter((each) => isFresh(each, nowMs));
     const namespace = view.containers[0]?.ref.pod.namespace ?? '';
     const targets = this.#take(this.#reader.next(observation, nowMs), replicas, namespace, nowMs);
     this.#follow(
-      this.#reads.decide(targets, (a, b) => view.clocks.skewMs(a, b, nowMs), nowMs),
+      this.#reads.decide(
+        targets,
+        (a, b) => view.use(ConcurrencyBook).clocks.skewMs(a, b, nowMs),
+        nowMs,
+      ),
       nowMs,
     );
     const seen = this.#reader.seen(nowMs);

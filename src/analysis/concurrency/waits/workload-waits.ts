@@ -30,8 +30,7 @@ export interface WaitSources {
   readonly requests: Pick<RequestLedger, 'counts'>;
   readonly concurrency: Pick<ConcurrencyBook, 'read'>;
   readonly workloads: Pick<WorkloadBook, 'inNamespace'>;
-  readonly podsOf: PodDirectory['podsOf'];
-  readonly containersOf: PodDirectory['containersOf'];
+  readonly pods: PodDirectory;
 }
 
 /** The calls of one caller to a workload in the last 30 seconds. */
@@ -128,8 +127,8 @@ export class WorkloadWaits {
 
   #followPods(nowMs: UnixMs): void {
     const pods = new Map<string, PodWaits>();
-    for (const podUid of this.#sources.podsOf(this.ref)) {
-      const [first, ...others] = this.#sources.containersOf(podUid);
+    for (const podUid of this.#sources.pods.podsOf(this.ref)) {
+      const [first, ...others] = this.#sources.pods.containersOf(podUid);
       if (first?.ref.workload?.uid !== this.uid) continue;
       const containers = [first, ...others] as const;
       const known = this.pods.get(podUid);

@@ -1,16 +1,21 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Gathers what is known about the last release of a workload, and about the workloads around it. */
+
 import type { UnixMs } from '../../../domain/clock.ts';
 import type { Party } from '../../../domain/disturbance.ts';
 import type { ContainerFacts, WorkloadRef } from '../../../domain/entity.ts';
 import type { Evidence } from '../../../domain/evidence.ts';
+import { PodDirectory } from '../../core/pod-directory.ts';
+import type { Use } from '../../core/stores.ts';
+import { RequestLedger } from '../../requests/ledger.ts';
 import type { CountedStep } from '../../requests/read-ledger.ts';
 import type { RolloutRequests } from '../../requests/traffic/rollout-requests.ts';
+import { TrafficStore } from '../../requests/traffic/traffic-store.ts';
 import type { Change } from '../../signals/changes.ts';
 import type { FlowKnowledge } from '../../signals/signal-store.ts';
-import type { KnowledgeStore } from '../../windows/window-store.ts';
 import { PodHistory } from '../../workloads/pod-history.ts';
 import type { Rollout } from '../../workloads/templates.ts';
+import { WorkloadBook } from '../../workloads/workload-store.ts';
 import { reachedFrom } from '../reachable.ts';
 
 /** Their pods end by design, and nothing calls them. */
@@ -50,23 +55,23 @@ export interface ReleaseFacts extends WorkloadState {
 
 interface Sources {
   readonly flows: FlowKnowledge;
-  readonly store: KnowledgeStore;
+  readonly use: Use;
   readonly calls: ReadonlyMap<Party, ReadonlySet<Party>>;
   readonly firing: readonly Evidence[];
 }
 
-const stateOf = (workload: WorkloadRef, { store, flows }: Sources): WorkloadState => {
+const stateOf = (workload: WorkloadRef, { use, flows }: Sources): WorkloadState => {
   const party = flows.parties.ofWorkload(workload);
-  const rollout = store.workloads.rolloutOf(workload.uid);
+  const rollout = use(WorkloadBook).rolloutOf(workload.uid);
   return {
     workload,
-    containers: store
+    containers: use(PodDirectory)
       .podsOf(workload)
-      .flatMap((uid) => store.containersOf(uid))
+      .flatMap((uid) => use(PodDirectory).containersOf(uid))
       .filter(({ podLeaving }) => podLeaving !== true),
-    history: store.workloads.historyOf(workload.uid) ?? new PodHistory(),
+    history: use(WorkloadBook).historyOf(workload.uid) ?? new PodHistory(),
     rollout,
-    requests: (rollout && store.workloads.aroundRolloutOf(workload.uid)?.of(rollout)) ?? null,
+    requests: (rollout && use(TrafficStore).aroundRolloutOf(workload.uid)?.of(rollout)) ?? null,
     settings: [...(party ? flows.changes.of(party) : []), ...flows.edits.of(workload.uid)].filter(
       ({ kind }) => kind === 'Configuration',
     ),
@@ -74,13 +79,13 @@ const stateOf = (workload: WorkloadRef, { store, flows }: Sources): WorkloadStat
 };
 
 const neighborsOf = (workload: WorkloadRef, sources: Sources): readonly Neighbor[] => {
-  const { flows, store, calls } = sources;
+  const { flows, use, calls } = sources;
   const party = flows.parties.ofWorkload(workload);
   const reach = (from: Party | undefined): readonly Party[] =>
     from === undefined ? [] : [...reachedFrom(from, (each) => calls.get(each))];
   const callees = reach(party).flatMap((each) => each.workload ?? []);
   // A callee that has lost all its pods is no longer listed in its namespace.
-  const all = [...store.workloads.inNamespace(workload.namespace), ...callees];
+  const all = [...use(WorkloadBook).inNamespace(workload.namespace), ...callees];
   return [...new Map(all.map((each) => [each.uid, each])).values()]
     .filter(({ uid, kind }) => uid !== workload.uid && !BATCH_KINDS.includes(kind))
     .map((other) => {
@@ -97,8 +102,8 @@ export const releaseFactsOf = (
   sources: Sources,
   nowMs: UnixMs,
 ): ReleaseFacts | null => {
-  const { store, firing } = sources;
-  const rollout = store.workloads.rolloutOf(workload.uid);
+  const { use, firing } = sources;
+  const rollout = use(WorkloadBook).rolloutOf(workload.uid);
   if (rollout === null || rollout.isReturn) return null;
   return {
     ...stateOf(workload, sources),
@@ -108,7 +113,7 @@ export const releaseFactsOf = (
       ({ subject, measures }) =>
         subject.workload?.uid === workload.uid && measures['buildsUp'] === 1,
     ),
-    load: () => store.requests.counts(workload.uid, nowMs),
+    load: () => use(RequestLedger).counts(workload.uid, nowMs),
     neighbors: () => neighborsOf(workload, sources),
   };
 };

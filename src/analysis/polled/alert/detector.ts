@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+
 import { z } from 'zod';
 import type { UnixMs } from '../../../domain/clock.ts';
 import {
@@ -8,6 +9,7 @@ import {
   type WorkloadView,
 } from '../../triggers/symptom.ts';
 import type { PlacedAlert } from '../polled-store.ts';
+import { PolledBook } from '../polled-store.ts';
 
 /** A restarted Alertmanager has no alerts until Prometheus sends them again, which it does every minute. */
 const QUIET_MS = 90_000;
@@ -47,8 +49,8 @@ class AlertWatch implements Watch {
     this.#params = given;
   }
 
-  look({ polled, containers }: WorkloadView, nowMs: UnixMs): Finding {
-    const known = polled.alerts(nowMs);
+  look({ use, workload, containers }: WorkloadView, nowMs: UnixMs): Finding {
+    const known = use(PolledBook).alertsIn(workload.namespace, nowMs);
     if (known === null)
       return { state: 'unknown', summary: 'its alerts cannot be read from Alertmanager' };
     const { readMs, intervalMs } = known;

@@ -4,12 +4,14 @@
  * what the former did last; `course.ts` decides whether a fault follows the new pods.
  * A return to a good template never fires, and is fine once that works as it did.
  */
+
 import { z } from 'zod';
 import { durationFrom } from '../../../api/scalars.ts';
 import type { UnixMs } from '../../../domain/clock.ts';
 import { durationMs } from '../../../domain/duration.ts';
 import type { ContainerFacts } from '../../../domain/entity.ts';
 import { text } from '../../core/saved-schemas.ts';
+import { TrafficStore } from '../../requests/traffic/traffic-store.ts';
 import { Crashes, looksSince } from '../../symptoms/crashes.ts';
 import { gravest } from '../../symptoms/excess.ts';
 import { SliceReader } from '../../symptoms/slice-reader.ts';
@@ -95,7 +97,10 @@ export class RolloutWatch implements Watch {
       this.#case = this.#open({ ...view.rollout, ...this.#restored });
     [this.#rollout, this.#restored] = [view.rollout, null];
     const open = this.#case;
-    for (const slice of this.#reader.next(view.served(nowMs), nowMs)) {
+    for (const slice of this.#reader.next(
+      view.use(TrafficStore).served(view.workload, nowMs),
+      nowMs,
+    )) {
       for (const [hash, requests] of slice.parts) this.#conducts.get(hash)?.serve(requests);
       if (!open || !slice.parts.has(open.template)) continue;
       open.reader.next([slice], nowMs);

@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
+
 import { z } from 'zod';
 import type { UnixMs } from '../../../domain/clock.ts';
 import { percent } from '../../../domain/format.ts';
 import type { RecordedFault } from '../../../domain/open-fault.ts';
 import { SeasonalBaseline } from '../../../theory/series/seasonal-baseline.ts';
 import { baselineSchema } from '../../core/saved-schemas.ts';
+import { TrafficStore } from '../../requests/traffic/traffic-store.ts';
 import {
   defineSymptom,
   type Finding,
@@ -54,7 +56,7 @@ class ErrorWatch implements Watch {
   look(view: WorkloadView, nowMs: UnixMs): Finding {
     this.#backfill.offer(view, nowMs, [this.#baseline, 'errorShare']);
     const excess = this.#excess;
-    const slices = view.served(nowMs);
+    const slices = view.use(TrafficStore).served(view.workload, nowMs);
     const telling = slices.filter(({ whole }) => whole.tellsErrors);
     for (const slice of this.#reader.next(telling, nowMs)) {
       const { whole } = slice;

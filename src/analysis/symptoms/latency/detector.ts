@@ -9,6 +9,7 @@ import { SeasonalBaseline } from '../../../theory/series/seasonal-baseline.ts';
 import { baselineSchema } from '../../core/saved-schemas.ts';
 import { Tally } from '../../histograms/tally.ts';
 import type { Slice } from '../../requests/traffic/slices.ts';
+import { TrafficStore } from '../../requests/traffic/traffic-store.ts';
 import {
   defineSymptom,
   type Finding,
@@ -93,7 +94,7 @@ class LatencyWatch implements Watch {
   }
 
   #ofRequests(view: WorkloadView, nowMs: UnixMs): Finding {
-    const slices = view.served(nowMs);
+    const slices = view.use(TrafficStore).served(view.workload, nowMs);
     const timed = slices.filter(({ whole }) => whole.isTimed || whole.meanMs !== null);
     for (const slice of this.#reader.next(timed, nowMs)) this.#take(slice);
     const seen = this.#reader.seen(nowMs);
@@ -126,7 +127,8 @@ class LatencyWatch implements Watch {
   #isWarmingUp(view: WorkloadView, nowMs: UnixMs): boolean {
     const against = [this.#errors, ...this.#tests.map(({ beyondWarmUp }) => beyondWarmUp)];
     return (
-      against.every(({ state }) => state !== 'firing') && nowMs < view.warmAtMs(nowMs) + CLEARING_MS
+      against.every(({ state }) => state !== 'firing') &&
+      nowMs < view.use(TrafficStore).warmAtMs(view.workload, nowMs) + CLEARING_MS
     );
   }
 

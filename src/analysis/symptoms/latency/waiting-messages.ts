@@ -3,11 +3,13 @@
  * The time that messages wait is latency of their consumer. No span shows it while the consumer is dead, so it is
  * found from what the producers and the broker report.
  */
+
 import type { UnixMs } from '../../../domain/clock.ts';
 import { humanDuration } from '../../../domain/duration.ts';
 import type { ContainerFacts } from '../../../domain/entity.ts';
 import type { BacklogSample } from '../../queues/backlog.ts';
 import type { Consumption } from '../../queues/consumption.ts';
+import { QueueBook } from '../../queues/queue-store.ts';
 import { SLICE_MS } from '../../requests/traffic/slices.ts';
 import { type Finding, faultKey, type Recheck, type WorkloadView } from '../../triggers/symptom.ts';
 import { gravest } from '../excess.ts';
@@ -132,7 +134,8 @@ export const consumesAgain = (destination: string | undefined): Recheck => {
   const isLongEnough = observedFor((GROWTH.periods + 2) * GROWTH.periodMs);
   return (seen, nowMs) =>
     seen.view
-      .consumptions(nowMs)
+      .use(QueueBook)
+      .read(seen.view.workload, nowMs)
       .some((each) => destination === undefined || faultKey(each.destination) === destination) &&
     isLongEnough(seen, nowMs);
 };
@@ -147,7 +150,7 @@ export class WaitingMessages {
 
   /** Returns the worst finding; `undefined`: it has nothing to say, and the durations of requests decide. */
   look(view: WorkloadView, nowMs: UnixMs): Finding | undefined {
-    const consumptions = view.consumptions(nowMs);
+    const consumptions = view.use(QueueBook).read(view.workload, nowMs);
     if (consumptions.length === 0) return undefined;
     const isRolling = view.containers.some((facts) => isJoining(facts, nowMs));
     const findings = new Map<string, Finding>();

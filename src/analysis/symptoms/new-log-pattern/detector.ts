@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+
 import { z } from 'zod';
 import type { UnixMs } from '../../../domain/clock.ts';
 import type { RecordedFault } from '../../../domain/open-fault.ts';
@@ -8,6 +9,7 @@ import {
   isGoingOn,
   type LogBook,
   type LogPattern,
+  LogPatterns,
   type Run,
 } from '../../signals/logs/log-patterns.ts';
 import { isAlike } from '../../signals/logs/template.ts';
@@ -40,6 +42,9 @@ const isNew = ({ run, firstMs }: LogPattern, { sinceMs }: LogBook): boolean => {
   );
 };
 
+const logsOf = ({ use, workload }: WorkloadView) =>
+  use(LogPatterns).ofWorkloads.get(workload.uid) ?? null;
+
 class PatternWatch implements Watch {
   readonly #lines: number;
   readonly #levels: readonly string[];
@@ -70,14 +75,18 @@ class PatternWatch implements Watch {
     const quiet = (): Recheck => observedFor(Math.max(TWO_EXPORTS_MS, TIMES * pauseMs));
     let [hasPaused, newestMs] = [quiet(), 0];
     return (seen, nowMs) => {
-      const runs = seen.view.logs?.patterns.filter(isRecorded).map(({ run }) => run.toMs) ?? [];
+      const runs =
+        logsOf(seen.view)
+          ?.patterns.filter(isRecorded)
+          .map(({ run }) => run.toMs) ?? [];
       const lastMs = Math.max(0, ...runs);
       if (lastMs > newestMs) [hasPaused, newestMs] = [quiet(), lastMs];
       return hasPaused(seen, nowMs);
     };
   }
 
-  look({ logs }: WorkloadView, nowMs: UnixMs): Finding {
+  look(view: WorkloadView, nowMs: UnixMs): Finding {
+    const logs = logsOf(view);
     if (logs === null || nowMs - logs.newestMs > HEARD_MS)
       return { state: 'unknown', summary: 'no logs are received from it' };
     if (nowMs - logs.sinceMs < HEARD_MS)

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+
 import { z } from 'zod';
 import type { UnixMs } from '../../../domain/clock.ts';
 import { significant } from '../../../domain/format.ts';
@@ -7,6 +8,7 @@ import { WARM_UP } from '../../../domain/warm-up.ts';
 import { Alarm, countRatio } from '../../../theory/series/alarm.ts';
 import { SeasonalBaseline, type UsualRange } from '../../../theory/series/seasonal-baseline.ts';
 import { baselineSchema, text } from '../../core/saved-schemas.ts';
+import { RequestLedger } from '../../requests/ledger.ts';
 import type { CountedStep } from '../../requests/read-ledger.ts';
 import { SLICE_MS } from '../../requests/traffic/slices.ts';
 import {
@@ -101,7 +103,10 @@ class RateTest {
     const finding = { state: alarm.state, classification, sinceMs: alarm.sinceMs, ...told };
     if (alarm === this.#surge) return finding;
     // Spans also become fewer when sampling is switched on, so a metric must show the drop too.
-    if (view.measuredPerSecond(nowMs) > (MARGIN * usual.low) / this.#factor)
+    if (
+      view.use(RequestLedger).measuredPerSecond(view.workload.uid, nowMs) >
+      (MARGIN * usual.low) / this.#factor
+    )
       return { ...finding, state: 'suspect' };
     // A consumer, or a client that waits for each answer, gets through less by as much as it is slower.
     const mayBeSlowness = perSecond * WARM_UP.timesSlower >= usual.low;
@@ -171,7 +176,7 @@ class RateWatch implements Watch {
   }
 
   look(view: WorkloadView, nowMs: UnixMs): Finding {
-    const steps = view.counts(nowMs);
+    const steps = view.use(RequestLedger).counts(view.workload.uid, nowMs);
     const [first] = steps;
     if (first !== undefined && first.basis !== this.#basis)
       [this.#test, this.#basis] = [new RateTest(this.#factor), first.basis];
@@ -204,7 +209,7 @@ class RateWatch implements Watch {
     const alarm = Alarm.raised();
     let newest: CountedStep | undefined;
     return ({ view }, nowMs) => {
-      for (const step of view.counts(nowMs)) {
+      for (const step of view.use(RequestLedger).counts(view.workload.uid, nowMs)) {
         if (newest && step.fromMs <= newest.fromMs && newest.fromMs <= nowMs) continue;
         newest = step;
         const time = { fromMs: step.fromMs, lengthMs: SLICE_MS };

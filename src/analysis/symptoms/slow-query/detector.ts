@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
+
 import { z } from 'zod';
 import type { UnixMs } from '../../../domain/clock.ts';
 import type { RecordedFault } from '../../../domain/open-fault.ts';
 import { STATEMENT_ATTRIBUTES } from '../../../domain/telemetry.ts';
 import { amount, text as textSchema } from '../../core/saved-schemas.ts';
+import { TrafficStore } from '../../requests/traffic/traffic-store.ts';
 import {
   defineSymptom,
   type Finding,
@@ -86,7 +88,10 @@ class QueryWatch implements Watch {
   }
 
   #find(view: WorkloadView, nowMs: UnixMs): Finding {
-    for (const slice of this.#reader.next(view.statements(nowMs), nowMs)) {
+    for (const slice of this.#reader.next(
+      view.use(TrafficStore).statements(view.workload, nowMs),
+      nowMs,
+    )) {
       for (const [text, calls] of slice.parts) this.#statement(text)?.take(slice, calls);
       for (const each of this.#statements.values()) each.retire(slice.openedMs);
     }

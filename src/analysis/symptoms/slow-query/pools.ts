@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
+
 import type { UnixMs } from '../../../domain/clock.ts';
 import { Alarm } from '../../../theory/series/alarm.ts';
+import { podLevels } from '../../metrics/pod-levels.ts';
 import type { Finding, Seen, WorkloadView } from '../../triggers/symptom.ts';
 
 /** Watches the connection pools of a workload by their metrics: one for which requests keep waiting is exhausted. */
@@ -11,7 +13,7 @@ export class Pools {
 
   /** `null`: no pool is told of, and none was exhausted. */
   look(view: WorkloadView, nowMs: UnixMs): Finding | null {
-    const pools = view.levels('db.client.connection.pending_requests', nowMs);
+    const pools = podLevels(view, 'db.client.connection.pending_requests', nowMs);
     if (pools.length === 0) {
       if (this.#alarm.state !== 'firing') return null;
       return { state: 'unknown', summary: 'telemetry about its exhausted pool has stopped' };

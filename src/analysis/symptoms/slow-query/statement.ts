@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
+
 import type { UnixMs } from '../../../domain/clock.ts';
 import { latencyText, percent } from '../../../domain/format.ts';
 import type { RecordedFault } from '../../../domain/open-fault.ts';
 import { ShareAlarm } from '../../../theory/series/alarm.ts';
 import type { Tally } from '../../histograms/tally.ts';
 import type { Slice } from '../../requests/traffic/slices.ts';
+import { TrafficStore } from '../../requests/traffic/traffic-store.ts';
 import { type Finding, faultKey, type Recheck } from '../../triggers/symptom.ts';
 import { BLOCK } from '../blocks.ts';
 import { Excess } from '../excess.ts';
@@ -39,7 +41,7 @@ export const fastAgain = ({ key, measures }: RecordedFault): Recheck | null => {
     share,
     boundMs,
     limit: LIMIT,
-    slices: (view, nowMs) => view.statements(nowMs),
+    slices: (view, nowMs) => view.use(TrafficStore).statements(view.workload, nowMs),
     calls: ({ parts }) => {
       const [, calls] = [...parts].find(([text]) => faultKey(text) === key) ?? [];
       if (calls !== undefined) isGone = observedFor(TWO_EXPORTS_MS);

@@ -93,20 +93,22 @@ describe('PodDirectory', () => {
     }
   });
 
-  it('says which containers a delta touched', () => {
+  it('says which container runs a change has ended', () => {
     const pods = directory();
-    const touched = pods.apply({
-      kind: 'upsert',
-      podUid: 'u2',
-      containers: [facts('u2', 'web-2', 'app'), facts('u2', 'web-2', 'sidecar')],
+    const app = facts('u2', 'web-2', 'app');
+    const upsert = (...containers: (typeof app)[]) =>
+      pods.apply({ kind: 'upsert', podUid: 'u2', containers });
+    expect(upsert(app, facts('u2', 'web-2', 'sidecar'))).toMatchObject({
+      isNew: false,
+      ended: [{ key: 'u2/proxy', nextMs: null }],
     });
-    const summary = touched.map(({ key, before, now }) => [key, before !== null, now !== null]);
-    expect(summary).toEqual([
-      ['u2/app', true, true],
-      ['u2/proxy', true, false],
-      ['u2/sidecar', false, true],
+    expect(upsert({ ...app, memoryLimitBytes: 1 }).ended).toEqual([
+      { key: 'u2/sidecar', nextMs: null },
     ]);
-    expect(pods.apply({ kind: 'delete', podUid: 'nobody' })).toEqual([]);
+    expect(upsert({ ...app, restartCount: 9, startedAtMs: 2e12 }).ended).toEqual([
+      { key: 'u2/app', nextMs: 2e12 },
+    ]);
+    expect(pods.apply({ kind: 'delete', podUid: 'nobody' }).ended).toEqual([]);
     pods.apply({ kind: 'upsert', podUid: 'u1', containers: [] });
     expect(pods.size).toBe(1);
   });

@@ -21,9 +21,6 @@ const cluster = () => {
   const symbols = new TestSymbols();
   const traces = new TraceKnowledge({
     podUid: ({ podUid }) => podUid ?? null,
-    onSpan: (_, __, found) => {
-      peer = found;
-    },
   });
   traces.applyObjects(
     [
@@ -54,7 +51,9 @@ const cluster = () => {
     id += 1;
     const database = { peerKind: 'database', system: 'postgresql', peer: 'orders' } as const;
     const span = { trace: id, id, kind: 'client', podUid: 'web', ...database, ...said } as const;
-    traces.apply(spanRows([span], symbols), NOW_MS);
+    traces.apply(spanRows([span], symbols), NOW_MS, (_, __, found) => {
+      peer = found;
+    });
     const workload = traces.workloadOfPeer(peer);
     return workload && `${workload.namespace}/${workload.name}`;
   };

@@ -81,7 +81,7 @@ describe('entities', () => {
     const store = storeOf();
     const node = series({ scope: 'node', claim: { nodeName: 'node-1' } });
     take(store, [level(series(), NOW, 1), level(node, NOW, 1)]);
-    store.applyObjects([{ kind: 'delete', podUid: 'uid-1' }]);
+    store.apply([{ kind: 'delete', podUid: 'uid-1' }]);
     expect(store.metrics.level(THREADS, NOW)).toEqual({ known: false, reason: 'absent' });
     take(store, [
       level(series({ claim: { podUid: 'uid-1' } }), NOW + 1, 1),

@@ -439,7 +439,7 @@ describe('bounds', () => {
       },
     ]);
     expect(store.counters().metrics.bytes).toBeGreaterThan(0);
-    store.applyObjects([{ kind: 'delete', podUid: 'uid-1' }]);
+    store.apply([{ kind: 'delete', podUid: 'uid-1' }]);
     expect(store.counters().metrics).toMatchObject({ entities: 0, series: 0, bytes: 0 });
   });
 });

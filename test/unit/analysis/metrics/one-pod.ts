@@ -6,14 +6,11 @@ import {
   DEFAULT_METRIC_LIMITS,
   type MetricLimits,
 } from '../../../../src/analysis/metrics/metric-store.ts';
-import {
-  DEFAULT_STORE_LIMITS,
-  KnowledgeStore,
-} from '../../../../src/analysis/windows/window-store.ts';
 import type { ContainerFacts } from '../../../../src/domain/entity.ts';
 import type { IdentityClaim } from '../../../../src/domain/identity-claim.ts';
 import type { MetricPoint, MetricSeries } from '../../../../src/domain/metrics.ts';
 import type { Batch } from '../../../../src/domain/telemetry.ts';
+import { TestEngine } from '../test-engine.ts';
 
 /** The time of the tests. */
 export const NOW = 1_800_000_000_000;
@@ -49,20 +46,14 @@ export const facts = (container: string, change: Partial<ContainerFacts> = {}): 
 });
 
 /** Tells a store of the pod. */
-export const upsert = (
-  store: KnowledgeStore,
-  containers: readonly ContainerFacts[] = [facts('web')],
-) =>
-  store.applyObjects([
+export const upsert = (store: TestEngine, containers: readonly ContainerFacts[] = [facts('web')]) =>
+  store.apply([
     { kind: 'upsert', podUid: 'uid-1', containers, placement: { nodeName: 'node-1', ips: [] } },
   ]);
 
 /** A store that knows the pod. */
-export const storeOf = (limits: Partial<MetricLimits> = {}): KnowledgeStore => {
-  const store = new KnowledgeStore({
-    ...DEFAULT_STORE_LIMITS,
-    metrics: { ...DEFAULT_METRIC_LIMITS, ...limits },
-  });
+export const storeOf = (limits: Partial<MetricLimits> = {}): TestEngine => {
+  const store = new TestEngine({ metricLimits: { ...DEFAULT_METRIC_LIMITS, ...limits } });
   upsert(store);
   return store;
 };
@@ -87,7 +78,7 @@ export const level = (of: MetricSeries, timeMs: number, value: number): MetricPo
 });
 
 /** Hands points to a store. */
-export const take = (store: KnowledgeStore, metrics: readonly MetricPoint[], nowMs = NOW) => {
+export const take = (store: TestEngine, metrics: readonly MetricPoint[], nowMs = NOW) => {
   const batch: Batch = {
     signal: 'metrics',
     receivedAtMs: nowMs,

@@ -1,13 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 /** SDKs with delta temporality say nothing of counters in idle times: when that is zero, and when unknown. */
+
 import { describe, expect, it } from 'vitest';
 import { redOfEntities } from '../../../../src/analysis/metrics/service-red.ts';
-import type { KnowledgeStore } from '../../../../src/analysis/windows/window-store.ts';
 import type { MetricPoint } from '../../../../src/domain/metrics.ts';
 import { Normaliser } from '../../../../src/monitor/otlp/semantics/normalise.ts';
 import { feed, histogram } from '../../../fixtures/otlp/feed.ts';
 import type { Message } from '../../../fixtures/otlp/oracle.ts';
 import { gauge, logsRequest, metricsRequest, nano, POD } from '../../../fixtures/otlp/samples.ts';
+import type { TestEngine } from '../test-engine.ts';
 import { facts, level, NOW, series, storeOf, take, upsert, WEB } from './one-pod.ts';
 
 const MINUTE = 60_000;
@@ -16,7 +17,7 @@ const DELTA = 1;
 
 /** A program that exports once a minute, from {@link NOW} on. */
 class Program {
-  readonly store: KnowledgeStore = storeOf();
+  readonly store: TestEngine = storeOf();
   readonly #normaliser = new Normaliser();
 
   /**

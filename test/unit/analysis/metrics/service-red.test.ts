@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
+
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { MetricStore } from '../../../../src/analysis/metrics/metric-store.ts';
 import { redByMetrics } from '../../../../src/analysis/metrics/service-red.ts';
-import type { KnowledgeStore } from '../../../../src/analysis/windows/window-store.ts';
 import type { IdentityClaim } from '../../../../src/domain/identity-claim.ts';
 import type { MetricPoint } from '../../../../src/domain/metrics.ts';
+import type { TestEngine } from '../test-engine.ts';
 import { CLAIM, NOW, series, storeOf, take } from './one-pod.ts';
 
 /** One request that somebody served. */
@@ -19,7 +20,7 @@ const served = (
   distribution: { count: 1, sum: null, min: null, max: null, buckets: null },
 });
 
-const rows = (store: KnowledgeStore) =>
+const rows = (store: TestEngine) =>
   redByMetrics(store, {
     sinceMs: NOW - 60_000,
     untilMs: NOW,

@@ -52,7 +52,7 @@ describe('a change of the source that counts', () => {
     const [shop, got] = [new Shop(), new Map() as Got];
     serve(shop, 240, BOTH, new Map());
     for (const uid of ['c', 'd']) shop.put(uid);
-    shop.store.applyObjects(['a', 'b'].map((podUid) => ({ kind: 'delete', podUid })));
+    shop.store.apply(['a', 'b'].map((podUid) => ({ kind: 'delete', podUid })));
     serve(shop, 240, { c: true, d: true }, got);
     expect([...got.values()]).toEqual([new Set([2 * PER_STEP])]);
   });

@@ -367,7 +367,7 @@ describe('a pod that is gone', () => {
     const shop = new Shop();
     shop.run(30, () => shop.send(shop.spans(10, { podUid: 'b' })));
     const { id } = shop.store.requests.find('b')!;
-    shop.store.applyObjects([{ kind: 'delete', podUid: 'b' }]);
+    shop.store.apply([{ kind: 'delete', podUid: 'b' }]);
     expect(shop.run(10).store.requests.counts('web', shop.nowMs)).toHaveLength(6);
     expect(shop.run(330).store.requests.withId(id)).toBeUndefined();
   });

@@ -1,17 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 /** A program that is scraped, or measures its requests, and sends spans too: each request counts once. */
+
 import { describe, expect, it } from 'vitest';
-import { TraceKnowledge } from '../../../../src/analysis/graph/graph-store.ts';
-import {
-  DEFAULT_STORE_LIMITS,
-  KnowledgeStore,
-} from '../../../../src/analysis/windows/window-store.ts';
 import type { SignalKind } from '../../../../src/domain/telemetry.ts';
 import { Normaliser } from '../../../../src/monitor/otlp/semantics/normalise.ts';
 import { feed, histogram } from '../../../fixtures/otlp/feed.ts';
 import type { Message } from '../../../fixtures/otlp/oracle.ts';
 import { metricsRequest, POD, serverSpan, tracesRequest } from '../../../fixtures/otlp/samples.ts';
 import { facts, NOW } from '../metrics/one-pod.ts';
+import { TestEngine } from '../test-engine.ts';
 
 const MINUTE = 60_000;
 const START = NOW - 20 * MINUTE;
@@ -26,18 +23,14 @@ const SCRAPED = {
 /** A pod with ten requests in each minute, told by spans, by a scraped metric, or by both. */
 class Program {
   readonly #normaliser = new Normaliser();
-  readonly #store = new KnowledgeStore(DEFAULT_STORE_LIMITS);
-  readonly #traces = new TraceKnowledge({
-    requests: this.#store.requests,
-    podUid: (claim) => this.#store.podUid(claim),
-  });
+  readonly #store = new TestEngine();
   #spanId = 0;
 
   constructor() {
     const started = { startedAtMs: START - MINUTE, podCreatedAtMs: START - MINUTE };
     const delta = { kind: 'upsert', podUid: 'uid-1', containers: [facts('web', started)] } as const;
-    this.#store.applyObjects([delta]);
-    this.#store.select(new Map([['uid-1/web', new Map([[MINUTE, 30]])]]));
+    this.#store.apply([delta]);
+    this.#store.windows.select(new Map([['uid-1/web', new Map([[MINUTE, 30]])]]));
   }
 
   spans(minute: number): void {
@@ -87,7 +80,6 @@ class Program {
     const nowMs = START + (minute + 1) * MINUTE;
     const batch = feed(this.#normaliser, signal, message, nowMs);
     this.#store.ingest(batch, nowMs);
-    if (batch.spans !== undefined) this.#traces.apply(batch.spans, nowMs);
   }
 }
 

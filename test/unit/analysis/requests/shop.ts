@@ -6,7 +6,7 @@ import { TraceKnowledge } from '../../../../src/analysis/graph/graph-store.ts';
 import { Tally } from '../../../../src/analysis/histograms/tally.ts';
 import { servedBy } from '../../../../src/analysis/requests/read-ledger.ts';
 import type { Slice } from '../../../../src/analysis/requests/traffic/slices.ts';
-import { KnowledgeStore } from '../../../../src/analysis/windows/window-store.ts';
+import { TrafficStore } from '../../../../src/analysis/requests/traffic/traffic-store.ts';
 import type { ContainerFacts } from '../../../../src/domain/entity.ts';
 import type { MetricPoint } from '../../../../src/domain/metrics.ts';
 import { SMALL } from '../../../fixtures/traces/graph-view.ts';
@@ -16,6 +16,7 @@ import {
   type TestSpan,
   TestSymbols,
 } from '../../../fixtures/traces/span-rows.ts';
+import { TestEngine } from '../test-engine.ts';
 
 export const STEP_MS = 5_000;
 const WINDOW = { resolutionMs: 30_000, windowBuckets: 40 };
@@ -47,12 +48,8 @@ export interface Counted {
 
 /** Begins with the pods `a` and `b` of the workload `web`. */
 export class Shop {
-  readonly store = new KnowledgeStore();
-  readonly traces = new TraceKnowledge({
-    limits: SMALL,
-    requests: this.store.requests,
-    podUid: (claim) => this.store.podUid(claim),
-  });
+  readonly store = new TestEngine({ traceLimits: SMALL });
+  readonly traces = this.store.use(TraceKnowledge);
   nowMs = NOW_MS;
   readonly #symbols = new TestSymbols();
   readonly #slices = new Set<Slice>();
@@ -61,7 +58,7 @@ export class Shop {
   constructor(facts: Partial<ContainerFacts> = {}) {
     for (const uid of ['a', 'b']) this.put(uid, facts);
     const windows = new Map([[WINDOW.resolutionMs, WINDOW.windowBuckets]]);
-    this.store.select(new Map(['a', 'b'].map((uid) => [`${uid}/app`, windows])));
+    this.store.windows.select(new Map(['a', 'b'].map((uid) => [`${uid}/app`, windows])));
     this.#read();
   }
 
@@ -78,7 +75,7 @@ export class Shop {
       podReady: true,
       ...facts,
     };
-    this.store.applyObjects([{ kind: 'upsert', podUid: uid, containers: [container] }]);
+    this.store.apply([{ kind: 'upsert', podUid: uid, containers: [container] }]);
   }
 
   /** Server spans of new traces that end evenly over the last step. */
@@ -174,7 +171,7 @@ export class Shop {
   demand(seconds = 0.5) {
     const about = { key: 'web', namespace: 'shop', podUids: ['a', 'b'], troubled: [] };
     const question = { ...about, goal: { seconds, percentile: 0.95 }, nowMs: this.nowMs };
-    const figure = readDemand(this.store, this.traces, question);
+    const figure = readDemand(this.store.use, question);
     return figure.kind === 'known' ? figure.value : null;
   }
 
@@ -188,7 +185,9 @@ export class Shop {
   }
 
   #read(): void {
-    for (const slice of this.#view('a').workload?.served(this.nowMs) ?? []) this.#slices.add(slice);
+    const { workload } = this.#view('a');
+    for (const slice of workload ? this.store.use(TrafficStore).served(workload, this.nowMs) : [])
+      this.#slices.add(slice);
     this.demand();
   }
 }

@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
+
 import { describe, expect, it } from 'vitest';
+import { PodDirectory } from '../../../../src/analysis/core/pod-directory.ts';
 import { Changes } from '../../../../src/analysis/signals/changes.ts';
 import { LogPatterns } from '../../../../src/analysis/signals/logs/log-patterns.ts';
 import {
@@ -9,14 +11,12 @@ import {
 } from '../../../../src/analysis/signals/open-traces.ts';
 import { IDLE_MS, Parties } from '../../../../src/analysis/signals/parties.ts';
 import { Signals } from '../../../../src/analysis/signals/signals.ts';
-import { KnowledgeStore } from '../../../../src/analysis/windows/window-store.ts';
 import { podDelta } from '../../../fixtures/traces/cluster-objects.ts';
 
 const WITNESS = { timeMs: 0, podUid: null, traceId: null };
-const store = new KnowledgeStore();
-store.applyObjects(
-  ['prod', 'test'].map((namespace) => podDelta({ uid: namespace, namespace, workload: 'web' })),
-);
+const store = new PodDirectory();
+for (const namespace of ['prod', 'test'])
+  store.apply(podDelta({ uid: namespace, namespace, workload: 'web' }));
 const anyone = (serviceName = 'web') => new Parties(store).ofClaim({ serviceName }, 0)!.party;
 
 describe('the knowledge of flows', () => {
@@ -53,9 +53,9 @@ describe('the knowledge of flows', () => {
   });
 
   it('takes a pod for one of a workload only if this cluster has had it', () => {
-    const own = new KnowledgeStore();
-    own.applyObjects(['a', 'b'].map((uid) => podDelta({ uid, workload: 'web' })));
-    own.applyObjects([{ kind: 'delete', podUid: 'b' }]);
+    const own = new PodDirectory();
+    for (const uid of ['a', 'b']) own.apply(podDelta({ uid, workload: 'web' }));
+    own.apply({ kind: 'delete', podUid: 'b' });
     const parties = new Parties(own);
     const workloads = ['web-a', 'web-b', 'web-c'].map(
       (podName) =>

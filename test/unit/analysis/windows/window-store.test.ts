@@ -6,13 +6,13 @@ import { DROP_REASONS, reportToSender } from '../../../../src/analysis/core/drop
 import { GaugeSeries } from '../../../../src/analysis/windows/gauge-series.ts';
 import {
   DEFAULT_STORE_LIMITS,
-  KnowledgeStore,
   type StoreLimits,
 } from '../../../../src/analysis/windows/window-store.ts';
 import type { ContainerFacts } from '../../../../src/domain/entity.ts';
 import type { MetricPoint } from '../../../../src/domain/metrics.ts';
 import { type Batch, type GaugePoint, RESOURCE_METRICS } from '../../../../src/domain/telemetry.ts';
 import { requestPoint } from '../../../fixtures/otlp/new-requests.ts';
+import { TestEngine } from '../test-engine.ts';
 
 const NOW = 1_700_000_000_000;
 const STEP = 1_000;
@@ -48,30 +48,30 @@ const batch = (gauges: readonly GaugePoint[], metrics: readonly MetricPoint[] = 
   rejectionMessage: '',
 });
 
-const store = (limits: Partial<StoreLimits> = {}, pods = ['a']): KnowledgeStore => {
-  const made = new KnowledgeStore({ ...DEFAULT_STORE_LIMITS, ...limits });
-  made.applyObjects(
+const store = (limits: Partial<StoreLimits> = {}, pods = ['a']): TestEngine => {
+  const made = new TestEngine({ limits: { ...DEFAULT_STORE_LIMITS, ...limits } });
+  made.apply(
     pods.map((uid) => ({ kind: 'upsert', podUid: uid, containers: [facts(uid)] }) as const),
   );
-  made.select(new Map(pods.map((uid) => [`${uid}/app`, WINDOWS])));
+  made.windows.select(new Map(pods.map((uid) => [`${uid}/app`, WINDOWS])));
   return made;
 };
 
-const gaugeOf = (from: KnowledgeStore, uid = 'a') =>
+const gaugeOf = (from: TestEngine, uid = 'a') =>
   from
     .view([{ podUid: uid, container: 'app' }], SPEC)
     .containers()[0]
     ?.gauge('container.memory.working_set') ?? null;
 
 /** What metrics.k8s.io says, a container's only figures or not. */
-const witnessed = (from: KnowledgeStore) => from.gauge('a', 'app', RESOURCE_METRICS);
+const witnessed = (from: TestEngine) => from.windows.gauge('a', 'app', RESOURCE_METRICS);
 
 describe('what metrics.k8s.io says', () => {
   const reading = { podUid: 'a', container: 'app', timeMs: NOW, bytes: 7 };
 
   it('counts where nobody sends the memory, and not as telemetry', () => {
     const made = store();
-    made.observe(reading, NOW);
+    made.windows.observe(reading, NOW);
     expect(witnessed(made)?.newestSampleMs).toBe(NOW);
     expect(made.counters()).toMatchObject({ accepted: 0, dropped: {} });
   });
@@ -79,14 +79,14 @@ describe('what metrics.k8s.io says', () => {
   it('is left alone while somebody sends it, and counts again when nobody does any more', () => {
     const made = store();
     made.ingest(batch([point('a', NOW)]), NOW);
-    made.observe(reading, NOW + 180_000);
+    made.windows.observe(reading, NOW + 180_000);
     expect(witnessed(made)).toBeUndefined();
-    made.observe({ ...reading, timeMs: NOW + 180_001 }, NOW + 180_001);
+    made.windows.observe({ ...reading, timeMs: NOW + 180_001 }, NOW + 180_001);
     expect(witnessed(made)?.newestSampleMs).toBe(NOW + 180_001);
   });
 });
 
-describe('KnowledgeStore', () => {
+describe('WindowStore', () => {
   const TABLE: readonly (readonly [string, GaugePoint, string])[] = [
     ['a sample of the running container', point('a', NOW), 'accepted'],
     ['a sample at the start of the container', point('a', NOW - 50_000), 'accepted'],
@@ -132,15 +132,15 @@ describe('KnowledgeStore', () => {
   });
 
   it('drops a forged history from before the pod existed', () => {
-    const young = new KnowledgeStore();
-    young.applyObjects([
+    const young = new TestEngine();
+    young.apply([
       {
         kind: 'upsert',
         podUid: 'a',
         containers: [facts('a', { podCreatedAtMs: NOW - 5_000, startedAtMs: null })],
       },
     ]);
-    young.select(new Map([['a/app', WINDOWS]]));
+    young.windows.select(new Map([['a/app', WINDOWS]]));
     const history = Array.from({ length: 50 }, (_, i) => point('a', NOW - i * 1_000, i));
     const { accepted, dropped } = young.ingest(batch(history), NOW);
     expect([accepted, dropped]).toEqual([6, { before_start: 44 }]);
@@ -156,9 +156,9 @@ describe('KnowledgeStore', () => {
 
   it('gives windows only to what a binding selects, and an empty one to what is selected later', () => {
     const one = store({}, ['a', 'b']);
-    one.select(new Map([['a/app', WINDOWS]]));
+    one.windows.select(new Map([['a/app', WINDOWS]]));
     expect(one.ingest(batch([point('b', NOW)]), NOW).dropped).toEqual({ unselected: 1 });
-    one.select(
+    one.windows.select(
       new Map([
         ['a/app', WINDOWS],
         ['b/app', WINDOWS],
@@ -166,7 +166,7 @@ describe('KnowledgeStore', () => {
     );
     expect(gaugeOf(one, 'b')).toBeNull();
     expect(one.ingest(batch([point('b', NOW)]), NOW).accepted).toBe(1);
-    one.select(new Map());
+    one.windows.select(new Map());
     expect(one.counters()).toMatchObject({ containers: 0, reservedBytes: 0 });
   });
 
@@ -183,8 +183,7 @@ describe('KnowledgeStore', () => {
       startedAtMs: NOW - 10_000,
       lastTermination: { reason: 'OOMKilled', finishedAtMs: NOW - 11_000 },
     });
-    const ended = one.applyObjects([{ kind: 'upsert', podUid: 'a', containers: [restarted] }]);
-    expect(ended).toEqual(['a/app']);
+    one.apply([{ kind: 'upsert', podUid: 'a', containers: [restarted] }]);
     const gauge = gaugeOf(one)!;
     expect(gauge.buckets.startMs).toBe(NOW - 10_000);
     expect([...gauge.buckets.min]).toEqual([30, 31, 32, 33, 34, 35, 36, 37, 38, 39]);
@@ -203,7 +202,7 @@ describe('KnowledgeStore', () => {
       startedAtMs: null,
       lastTermination: { reason: 'OOMKilled', finishedAtMs: NOW - 1_000 },
     });
-    one.applyObjects([{ kind: 'upsert', podUid: 'a', containers: [crashed] }]);
+    one.apply([{ kind: 'upsert', podUid: 'a', containers: [crashed] }]);
     expect(gaugeOf(one)).toBeNull();
   });
 
@@ -211,14 +210,14 @@ describe('KnowledgeStore', () => {
     const one = store();
     one.ingest(batch([point('a', NOW)]), NOW);
     const resized = facts('a', { memoryLimitBytes: 1 << 29, podReady: false });
-    expect(one.applyObjects([{ kind: 'upsert', podUid: 'a', containers: [resized] }])).toEqual([]);
+    one.apply([{ kind: 'upsert', podUid: 'a', containers: [resized] }]);
     expect(gaugeOf(one)).toMatchObject({ samples: 1 });
   });
 
   it('forgets a pod that is gone', () => {
     const one = store();
     one.ingest(batch([point('a', NOW)]), NOW);
-    expect(one.applyObjects([{ kind: 'delete', podUid: 'a' }])).toEqual(['a/app']);
+    one.apply([{ kind: 'delete', podUid: 'a' }]);
     expect(one.counters()).toMatchObject({ pods: 0, containers: 0, reservedBytes: 0 });
   });
 
@@ -226,7 +225,7 @@ describe('KnowledgeStore', () => {
     const one = store();
     const history = Array.from({ length: 40 }, (_, i) => point('a', NOW - 39_500 + i * 1_000, i));
     one.ingest(batch(history), NOW);
-    one.select(new Map([['a/app', new Map([[5_000, 60]])]]));
+    one.windows.select(new Map([['a/app', new Map([[5_000, 60]])]]));
     const view = one.view([{ podUid: 'a', container: 'app' }], {
       resolutionMs: 5_000,
       windowBuckets: 60,
@@ -241,7 +240,7 @@ describe('KnowledgeStore', () => {
     // 150 samples every 200 ms: the oldest 22 have left the recent part.
     const history = Array.from({ length: 150 }, (_, i) => point('a', NOW - 29_800 + i * 200, i));
     one.ingest(batch(history), NOW);
-    one.select(new Map([['a/app', new Map([[5_000, 60]])]]));
+    one.windows.select(new Map([['a/app', new Map([[5_000, 60]])]]));
     const view = one.view([{ podUid: 'a', container: 'app' }], {
       resolutionMs: 5_000,
       windowBuckets: 60,
@@ -256,7 +255,7 @@ describe('KnowledgeStore', () => {
       [STEP, 60],
       [10_000, 60],
     ]);
-    one.select(new Map([['a/app', two]]));
+    one.windows.select(new Map([['a/app', two]]));
     one.ingest(batch([point('a', NOW)]), NOW);
     const late = one.ingest(batch([point('a', NOW - 31_000), point('a', NOW - 32_000)]), NOW);
     expect(late).toEqual({ accepted: 1, dropped: { late: 1 } });
@@ -270,14 +269,14 @@ describe('KnowledgeStore', () => {
 
   it('drops what is older than its windows', () => {
     const one = store();
-    one.applyObjects([
+    one.apply([
       {
         kind: 'upsert',
         podUid: 'old',
         containers: [facts('old', { podCreatedAtMs: 1, startedAtMs: 2 })],
       },
     ]);
-    one.select(new Map([['old/app', WINDOWS]]));
+    one.windows.select(new Map([['old/app', WINDOWS]]));
     const result = one.ingest(batch([point('old', NOW - 60_001), point('old', NOW - 60_000)]), NOW);
     expect(result).toEqual({ accepted: 1, dropped: { late: 1 } });
   });
@@ -327,7 +326,7 @@ describe('KnowledgeStore', () => {
     expect(tight.ingest(all, NOW)).toEqual({ accepted: 7, dropped: { memory: 13 } });
     expect(tight.counters().reservedBytes).toBe(7 * each);
     // Longer windows for all of them fit no more: some must go, the bound stays.
-    tight.select(new Map(many.map((uid) => [`${uid}/app`, new Map([[STEP, 600]])])));
+    tight.windows.select(new Map(many.map((uid) => [`${uid}/app`, new Map([[STEP, 600]])])));
     expect(tight.counters().reservedBytes).toBeLessThanOrEqual(7.5 * each);
     expect(tight.counters().dropped['memory']).toBeGreaterThan(13);
   });
@@ -339,7 +338,7 @@ describe('KnowledgeStore', () => {
         Array.from({ length: 10 }, (_, index) => `${prefix}${index}`);
       const [early, late] = [uids('a'), uids('b')];
       const shared = store(limits, [...early, ...late]);
-      shared.applyObjects(
+      shared.apply(
         late.map((uid) => {
           const { ref } = facts(uid);
           const moved = facts(uid, { ref: { ...ref, pod: { ...ref.pod, namespace: 'bank' } } });
@@ -349,7 +348,7 @@ describe('KnowledgeStore', () => {
       for (const timeMs of [NOW - STEP, NOW])
         shared.ingest(batch([...early, ...late].map((uid) => point(uid, timeMs))), NOW);
       const held = (own: readonly string[]) =>
-        own.filter((uid) => shared.gauges(uid, 'app').size > 0).length;
+        own.filter((uid) => shared.windows.gauges(uid, 'app').size > 0).length;
       expect([held(early), held(late)]).toEqual([3, 3]);
       expect(shared.counters().reservedBytes).toBe(6 * GaugeSeries.maxBytes(WINDOWS));
     },
@@ -423,8 +422,8 @@ describe('reportToSender', () => {
 
   it('gives the room of what metrics.k8s.io said to telemetry that comes later', () => {
     const made = store({ maxWindowBytes: GaugeSeries.maxBytes(WINDOWS) });
-    made.observe({ podUid: 'a', container: 'app', timeMs: NOW, bytes: 1 }, NOW);
+    made.windows.observe({ podUid: 'a', container: 'app', timeMs: NOW, bytes: 1 }, NOW);
     expect(made.ingest(batch([point('a', NOW)]), NOW)).toEqual({ accepted: 1, dropped: {} });
-    expect([...made.gauges('a', 'app').keys()]).toEqual(['container.memory.working_set']);
+    expect([...made.windows.gauges('a', 'app').keys()]).toEqual(['container.memory.working_set']);
   });
 });

@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 // From the bytes of a watch to the evidence.
+
 import { readFileSync } from 'node:fs';
 import { gunzipSync } from 'node:zlib';
 import { describe, expect, it } from 'vitest';
+import { situationOf } from '../../../../../src/analysis/diagnosis/situation.ts';
 import { ClusterIndex } from '../../../../../src/cache/cluster-index.ts';
 import { JsonReader } from '../../../../../src/kube/transport/read-json.ts';
 import { ObjectStore } from '../../../../../src/kube/watch/store.ts';
@@ -145,7 +147,7 @@ describe('a fight', () => {
 
   it('is no suspect for the errors of others', () => {
     const { engine, nowMs } = watch(inTurn([GIT, HPA], 5)).web;
-    expect(engine.situation(nowMs).findings).toEqual([]);
+    expect(situationOf(engine.use, nowMs).findings).toEqual([]);
   });
 
   it('costs the watch a few hundred bytes for each workload', () => {

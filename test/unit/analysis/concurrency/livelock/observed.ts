@@ -89,8 +89,9 @@ export const play = <F extends Finding | null>(
     const finished = () => ({ requests: due.get(round) ?? [], cursor: round });
     const view = {
       containers: podsAt(5 * round),
-      contestedFields: () => [],
-      concurrency: () => ({ isSampled, finished }),
+      workload: factsOf().ref.workload,
+      // Stands in for `ContestedFields` and `ConcurrencyBook`.
+      use: () => ({ of: () => [], read: () => ({ isSampled, finished }) }),
     } as unknown as WorkloadView;
     return { second: 5 * round, finding: watch.look(view, NOW_MS + 5_000 * round) };
   });

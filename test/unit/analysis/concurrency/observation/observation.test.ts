@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
+
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { z } from 'zod';
+import { ConcurrencyBook } from '../../../../../src/analysis/concurrency/observation/observation-store.ts';
 import type {
   DatabaseStep,
   Observation,
@@ -38,7 +40,7 @@ const observe = () => {
     wantedAttributes: CONCURRENCY_ATTRIBUTES,
     watch: () => ({
       look: (view, nowMs) => {
-        seen = view.concurrency(nowMs);
+        seen = view.use(ConcurrencyBook).read(view.workload, nowMs);
         const next = seen.finished(cursor);
         cursor = next.cursor;
         finished.push(...next.requests);

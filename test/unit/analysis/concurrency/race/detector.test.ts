@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
+
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { race } from '../../../../../src/analysis/concurrency/race/detector.ts';
+import { situationOf } from '../../../../../src/analysis/diagnosis/situation.ts';
 import { RACE_FIXTURES, scoreRaces } from '../../../../bench/race-score.ts';
 import {
   podNamed,
@@ -64,7 +66,7 @@ describe('race', () => {
     ]);
     expect(JSON.stringify(evidence)).not.toContain('987654');
     // A race is no failure that another workload's symptoms could be blamed on.
-    expect(analysis.engine.situation(analysis.nowMs).findings).toEqual([]);
+    expect(situationOf(analysis.engine.use, analysis.nowMs).findings).toEqual([]);
   });
 
   it.each<[string, string[], string[]?]>([

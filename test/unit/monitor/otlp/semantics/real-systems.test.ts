@@ -2,10 +2,6 @@
 /** Metrics as real systems send them, each of which was once lost or misread. */
 
 import { describe, expect, it } from 'vitest';
-import {
-  DEFAULT_STORE_LIMITS,
-  KnowledgeStore,
-} from '../../../../../src/analysis/windows/window-store.ts';
 import type { Batch } from '../../../../../src/domain/telemetry.ts';
 import { Normaliser } from '../../../../../src/monitor/otlp/semantics/normalise.ts';
 import { feed, NOW } from '../../../../fixtures/otlp/feed.ts';
@@ -13,6 +9,7 @@ import { measuredIn } from '../../../../fixtures/otlp/new-requests.ts';
 import type { Message } from '../../../../fixtures/otlp/oracle.ts';
 import { gauge, metricsRequest, nano, POD } from '../../../../fixtures/otlp/samples.ts';
 import { facts } from '../../../analysis/metrics/one-pod.ts';
+import { TestEngine } from '../../../analysis/test-engine.ts';
 
 const attributes = (of: Readonly<Record<string, string>>): Message[] =>
   Object.entries(of).map(([key, stringValue]) => ({ key, value: { stringValue } }));
@@ -140,10 +137,10 @@ describe('preforked workers that share a resource', () => {
   /** What the store believes after two processes took turns. */
   const contestedBy = (worker: (index: number, timeMs: number, bytes: number) => Message) => {
     const normaliser = new Normaliser();
-    const store = new KnowledgeStore(DEFAULT_STORE_LIMITS);
+    const store = new TestEngine();
     const web = facts('web', { startedAtMs: BORN, podCreatedAtMs: BORN });
-    store.applyObjects([{ kind: 'upsert', podUid: 'uid-1', containers: [web] }]);
-    store.select(new Map([['uid-1/web', new Map([[15_000, 60]])]]));
+    store.apply([{ kind: 'upsert', podUid: 'uid-1', containers: [web] }]);
+    store.windows.select(new Map([['uid-1/web', new Map([[15_000, 60]])]]));
     for (let turn = 0; turn < 8; turn += 1) {
       const timeMs = BORN + (turn + 1) * 15_000;
       const bytes = turn % 2 === 0 ? 100e6 : 300e6 + turn;

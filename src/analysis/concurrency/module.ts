@@ -1,0 +1,82 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import { subjectKey } from '../../domain/evidence.ts';
+import { CONCURRENCY_ATTRIBUTES } from '../../domain/telemetry.ts';
+import type { Module } from '../core/module.ts';
+import { PodDirectory } from '../core/pod-directory.ts';
+import { TraceKnowledge } from '../graph/graph-store.ts';
+import { MetricView } from '../metrics/metric-view.ts';
+import { RequestLedger } from '../requests/ledger.ts';
+import { Triggers } from '../triggers/triggers.ts';
+import { WorkloadBook } from '../workloads/workload-store.ts';
+import { deadlock } from './deadlock/detector.ts';
+import { ContestedFields } from './livelock/contested-fields.ts';
+import { livelock } from './livelock/detector.ts';
+import { ConcurrencyBook, type ConcurrencyOptions } from './observation/observation-store.ts';
+import { race } from './race/detector.ts';
+import { readConcurrencyCoverage } from './read-coverage.ts';
+import { RecentRequestsReader } from './recent-requests.ts';
+import { staleRead } from './stale-read/detector.ts';
+import { ReplicaLags } from './stale-read/replica-lags.ts';
+import { WaitBook } from './waits/wait-store.ts';
+
+/** Assembles the steps of each request, and finds deadlocks, livelocks, races and stale reads in them. */
+export const concurrency: Module<ConcurrencyOptions> = {
+  detectors: [deadlock, livelock, race, staleRead],
+  start: (use, options) => {
+    const [pods, requests, graph] = [use(PodDirectory), use(RequestLedger), use(TraceKnowledge)];
+    const observed = new ConcurrencyBook(pods, { ...options, requests });
+    const waits = new WaitBook({
+      pods,
+      requests,
+      concurrency: observed,
+      metrics: use(MetricView),
+      workloads: use(WorkloadBook),
+    });
+    const contested = new ContestedFields();
+    const replicas = new ReplicaLags(pods);
+    const recent = new RecentRequestsReader(use);
+    graph.callListener = observed;
+    return {
+      stores: [observed, waits, contested, replicas],
+      objects: (changes) => {
+        for (const change of changes) observed.apply(change);
+      },
+      batch: ({ metrics, spans }, nowMs) => {
+        if (metrics !== undefined) replicas.take(metrics, nowMs);
+        if (spans !== undefined) observed.begin(spans, nowMs, (peer) => graph.workloadOfPeer(peer));
+      },
+      span: (spans, row, peer) => observed.takeSpan(spans, row, peer),
+      expire: (nowMs) => {
+        for (const store of [observed, waits, contested, replicas, recent]) store.expire(nowMs);
+      },
+      wantedAttributes: () => (recent.isAsked ? CONCURRENCY_ATTRIBUTES : []),
+      queries: {
+        requests: ({ kind, workload, nowMs }) => ({ kind, recent: recent.read(workload, nowMs) }),
+        'concurrency-coverage': ({ kind, nowMs }) => ({
+          kind,
+          workloads: readConcurrencyCoverage(use, nowMs),
+        }),
+        reverted: ({ kind, reverts }) => {
+          contested.add(reverts);
+          return { kind };
+        },
+        livelocks: ({ kind, namespace }) => ({
+          kind,
+          livelocks: use(Triggers)
+            .all()
+            .filter((each) => each.detectorId === livelock.id && each.namespace === namespace)
+            .flatMap((each) => each.evidence())
+            .flatMap((evidence) =>
+              (evidence.concurrency ?? []).map(({ kind, subject, summary }) => ({
+                workloadUid: subjectKey(evidence),
+                kind,
+                subject,
+                summary,
+              })),
+            ),
+        }),
+      },
+    };
+  },
+};

@@ -1,0 +1,45 @@
+// SPDX-License-Identifier: Apache-2.0
+/**
+ * The module contract. A module is one feature of the analysis: its stores, detectors, queries and saved state. The
+ * engine calls the hooks of all modules in the order of `registry.ts`, so a module sees each event after the modules
+ * that it uses. No hook reads a clock or does I/O. See docs/howto/add-a-detector.md.
+ */
+import type { Answers, Binding } from '../../domain/analysis.ts';
+import type { UnixMs } from '../../domain/clock.ts';
+import type { ServiceDelta } from '../../domain/entity.ts';
+import type { Evidence } from '../../domain/evidence.ts';
+import type { Batch, SpanRows } from '../../domain/telemetry.ts';
+import type { Detector } from './detector.ts';
+import type { DropCounts } from './drop-reason.ts';
+import type { PodChange } from './pod-directory.ts';
+import type { SavedState } from './saved-state.ts';
+import type { Use } from './stores.ts';
+
+export interface Module<Options = { readonly seed?: number }> {
+  readonly detectors?: readonly Detector[];
+  /** Creates the module's state for one engine. `use` returns the stores of earlier modules. */
+  start?(use: Use, options: Options): Hooks;
+}
+
+export interface Hooks {
+  /** What detectors and later modules may `use`. */
+  readonly stores?: readonly object[];
+  /** Called after the pod directory has applied the changes. */
+  objects?(pods: readonly PodChange[], services: readonly ServiceDelta[]): void;
+  /** Returns what all modules may see of a batch. */
+  admit?(batch: Batch, nowMs: UnixMs): Batch;
+  /** Takes everything in a batch but its spans. Adds what it drops to `dropped`, and must not throw. */
+  batch?(batch: Batch, nowMs: UnixMs, dropped: DropCounts): void;
+  /** Called once for each span of the last batch, however often the span is sent. Must not throw. */
+  span?(spans: SpanRows, row: number, peer: number): void;
+  /** Called about once a second, also when no telemetry arrives. */
+  expire?(nowMs: UnixMs): void;
+  /** Called with all triggers whenever one changes. */
+  bind?(bindings: readonly Binding[]): void;
+  /** Called with the result of each round of a trigger. */
+  evidence?(evidence: readonly Evidence[], nowMs: UnixMs): void;
+  /** Span attributes that it needs now. Those that no module needs are not decoded. */
+  wantedAttributes?(): readonly string[];
+  readonly queries?: Partial<Answers>;
+  readonly saved?: SavedState;
+}

@@ -1,0 +1,28 @@
+// SPDX-License-Identifier: Apache-2.0
+/**
+ * A module's part of the checkpoint: lines of JSON that do not depend on each other, so that any can be left out.
+ * Other versions ignore kinds and fields that they do not know. A change that they would misread needs a new `FORMAT`
+ * in `checkpoint/format.ts`.
+ */
+import type { UnixMs } from '../../domain/clock.ts';
+
+/** When the checkpoint is full, the last are left out. */
+export const PRIORITIES = ['fault', 'baseline', 'samples'] as const;
+
+export interface SavedLine {
+  /** Namespaces share the size of the checkpoint evenly. */
+  readonly namespace: string;
+  readonly priority: (typeof PRIORITIES)[number];
+  /** Called when its turn comes, which may be many batches later. Undefined: there is nothing to save. */
+  data(): object | undefined;
+}
+
+export interface SavedState {
+  /** Names its lines, in every release from now on. */
+  readonly kind: string;
+  /** Passed to `JSON.stringify`. */
+  readonly replacer?: (key: string, value: unknown) => unknown;
+  lines(nowMs: UnixMs): readonly SavedLine[];
+  /** @throws if the data is not valid, which must be checked: it comes from outside the process */
+  restore(data: unknown, nowMs: UnixMs): void;
+}

@@ -1,0 +1,35 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import type { Module } from '../core/module.ts';
+import { PodDirectory } from '../core/pod-directory.ts';
+import { RequestLedger } from '../requests/ledger.ts';
+import { TrafficStore } from '../requests/traffic/traffic-store.ts';
+import { TraceKnowledge, type TraceLimits } from './graph-store.ts';
+import { traceMetricsText } from './prometheus-text.ts';
+import { readGraph } from './read-graph.ts';
+
+/** Deduplicates and pairs spans, and keeps the service graph and the totals of each operation. */
+export const graph: Module<{ readonly seed?: number; readonly traceLimits?: TraceLimits }> = {
+  start: (use, { seed = 0, traceLimits }) => {
+    const [pods, traffic] = [use(PodDirectory), use(TrafficStore)];
+    const store = new TraceKnowledge({
+      ...(traceLimits && { limits: traceLimits }),
+      seed,
+      podUid: (claim) => pods.podUid(claim),
+      requests: use(RequestLedger),
+      readerOf: (podUid, nowMs) => traffic.readerOf(podUid, nowMs),
+    });
+    return {
+      stores: [store],
+      objects: (changes, services) => store.applyObjects(changes, services),
+      expire: (nowMs) => store.expire(nowMs),
+      queries: {
+        graph: (query) => {
+          const { value, omitted } = readGraph(store, query);
+          return { kind: query.kind, graph: value, omitted };
+        },
+        'trace-metrics': ({ kind, limit }) => ({ kind, text: traceMetricsText(store, limit) }),
+      },
+    };
+  },
+};

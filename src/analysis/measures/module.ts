@@ -1,0 +1,57 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import type { PodsRange } from '../../domain/analysis.ts';
+import type { Module } from '../core/module.ts';
+import { PodDirectory } from '../core/pod-directory.ts';
+import { CoverageBook } from '../coverage/coverage-store.ts';
+import { TraceKnowledge } from '../graph/graph-store.ts';
+import { readRed } from '../graph/read-graph.ts';
+import { MetricView } from '../metrics/metric-view.ts';
+import { speakersOf } from '../metrics/speakers.ts';
+import { RequestLedger } from '../requests/ledger.ts';
+import { type Asked, measured } from './measured.ts';
+import { served } from './served.ts';
+import { serviceTotals, workloadTotals } from './totals-by-name.ts';
+
+const podsIn = (pods: PodDirectory, { podUids, workload, besides, untilMs }: PodsRange): Asked => {
+  const speakers = speakersOf(
+    pods,
+    workload === undefined ? podUids : pods.podsOf(workload),
+    untilMs,
+  );
+  const rest = speakers.filter(({ podUid }) => podUid !== besides);
+  return { speakers, rest: rest.length === speakers.length ? null : rest };
+};
+
+/** Answers what pods and services served and measured in a time range, for invariants, guards and the console. */
+export const measures: Module = {
+  start: (use) => {
+    const [pods, graph, coverage] = [use(PodDirectory), use(TraceKnowledge), use(CoverageBook)];
+    const stores = { metrics: use(MetricView), requests: use(RequestLedger) };
+    return {
+      queries: {
+        red: (query) => {
+          const { value, omitted } = readRed(graph, query, query.service ?? undefined);
+          return {
+            kind: query.kind,
+            rows: value,
+            omitted,
+            ...serviceTotals(stores, graph, query),
+            workloads: workloadTotals(stores, graph, query),
+          };
+        },
+        served: (query) => ({ kind: query.kind, ...served(query, podsIn(pods, query), use) }),
+        measured: (query) => ({
+          kind: query.kind,
+          ...measured(query, podsIn(pods, query), stores.metrics, coverage),
+        }),
+        'request-minutes': ({ kind, workloadUid, podUids, nowMs }) => ({
+          kind,
+          minutes: coverage.isHeard(podUids, nowMs)
+            ? stores.requests.minutes(workloadUid, nowMs)
+            : null,
+        }),
+      },
+    };
+  },
+};

@@ -1,0 +1,37 @@
+// SPDX-License-Identifier: Apache-2.0
+import type { UnixMs } from '../../domain/clock.ts';
+import type { PodDirectory } from '../core/pod-directory.ts';
+import { containerEntity, type EntityKey, podEntity } from './entity.ts';
+
+/** A pod may need this long for its first export. */
+const YOUNG_MS = 180_000;
+
+/** A pod that is asked. */
+export interface Speaker {
+  readonly podUid: string;
+  /** The pod and its containers. */
+  readonly entities: readonly EntityKey[];
+  /** It serves: its silence is no end. */
+  readonly isReady: boolean;
+  /** It may not have said anything yet. */
+  readonly isYoung: boolean;
+}
+
+/** Says where the metrics of some pods are kept; one that the API server does not have has none. */
+export const speakersOf = (
+  pods: PodDirectory,
+  podUids: readonly string[],
+  nowMs: UnixMs,
+): readonly Speaker[] =>
+  podUids.flatMap((podUid) => {
+    const containers = pods.containersOf(podUid);
+    const [first] = containers;
+    if (first === undefined) return [];
+    const own = containers.map(({ ref }) => containerEntity(podUid, ref.container));
+    return {
+      podUid,
+      entities: [podEntity(podUid), ...own],
+      isReady: first.podReady,
+      isYoung: nowMs - first.podCreatedAtMs < YOUNG_MS,
+    };
+  });

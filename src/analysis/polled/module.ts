@@ -1,0 +1,58 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import type { WorkloadRef } from '../../domain/entity.ts';
+import { ClusterFilter } from '../clusters/cluster-filter.ts';
+import type { Module } from '../core/module.ts';
+import { PodDirectory } from '../core/pod-directory.ts';
+import { RequestLedger } from '../requests/ledger.ts';
+import { alert } from './alert/detector.ts';
+import { placeAlert } from './alert-subjects.ts';
+import { PolledIntake } from './intake.ts';
+import { PolledBook } from './polled-store.ts';
+
+/** Takes what the operator reads from Prometheus and Alertmanager: series that fill gaps, history and alerts. */
+export const polled: Module = {
+  detectors: [alert],
+  start: (use) => {
+    const [pods, ledger, clusters] = [use(PodDirectory), use(RequestLedger), use(ClusterFilter)];
+    const store = new PolledBook();
+    const intake = new PolledIntake(use);
+    const accountsOf = (workload: WorkloadRef) =>
+      pods.podsOf(workload).flatMap((uid) => ledger.find(uid) ?? []);
+    return {
+      stores: [store],
+      admit: (batch, nowMs) => intake.admit(batch, nowMs),
+      queries: {
+        'wanted-history': ({ kind, nowMs }) => {
+          const request = store.histories.next(accountsOf, nowMs);
+          if (request === null) return { kind, request };
+          const { workload, exporter } = request;
+          const cluster = pods
+            .podsOf(workload)
+            .map((uid) => clusters.labelsOf(workload.namespace, exporter, uid))
+            .find(Boolean);
+          return { kind, request: { ...request, ...(cluster && { cluster }) } };
+        },
+        history: ({ kind, workloadUid, history, nowMs }) => {
+          store.histories.take(workloadUid, history, nowMs);
+          return { kind };
+        },
+        alerts: ({ kind, reading, nowMs }) => {
+          const own = [...reading.byNamespace].map(
+            ([name, all]) =>
+              [
+                name,
+                all.filter(({ labels }) => clusters.admitsAlert(name, labels, nowMs)),
+              ] as const,
+          );
+          store.noteAlerts(
+            { ...reading, byNamespace: new Map(own) },
+            (each, name) => placeAlert(each, name, use),
+            nowMs,
+          );
+          return { kind };
+        },
+      },
+    };
+  },
+};

@@ -1,0 +1,18 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import type { Module } from '../core/module.ts';
+import { PodDirectory } from '../core/pod-directory.ts';
+import { QueueBook } from './queue-store.ts';
+
+/** Follows queues and topics and their consumers, for the `Latency` detector. */
+export const queues: Module = {
+  start: (use) => {
+    const store = new QueueBook(use(PodDirectory));
+    return {
+      stores: [store],
+      batch: (batch, nowMs) => store.ingest(batch, nowMs),
+      span: (spans, row) => store.takeSpan(spans, row),
+      expire: (nowMs) => store.expire(nowMs),
+    };
+  },
+};

@@ -1,0 +1,32 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import type { Module } from '../core/module.ts';
+import { PodDirectory } from '../core/pod-directory.ts';
+import { TraceKnowledge } from '../graph/graph-store.ts';
+import { RequestLedger } from '../requests/ledger.ts';
+import { WorkloadBook } from '../workloads/workload-store.ts';
+import { LogPatterns } from './logs/log-patterns.ts';
+import { FlowKnowledge } from './signal-store.ts';
+
+/** Learns what is usual for each service, from whole traces, logs and some metrics, and notices changes. */
+export const signals: Module = {
+  start: (use, { seed = 0 }) => {
+    const [workloads, graph] = [use(WorkloadBook), use(TraceKnowledge)];
+    const logs = new LogPatterns();
+    const store = new FlowKnowledge({
+      pods: use(PodDirectory),
+      logs,
+      seed,
+      requests: use(RequestLedger),
+      rolloutOf: (uid) => workloads.rolloutOf(uid),
+      workloadOfPeer: (peer) => graph.workloadOfPeer(peer),
+      nodeOfPeer: (peer) => graph.nodeOfPeer(peer),
+    });
+    return {
+      stores: [store, logs],
+      batch: (batch, nowMs) => store.ingest(batch, nowMs),
+      span: (spans, row, peer) => store.takeSpan(spans, row, peer),
+      expire: (nowMs) => store.expire(nowMs),
+    };
+  },
+};

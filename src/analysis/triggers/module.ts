@@ -1,0 +1,32 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import { containerKey } from '../../domain/entity.ts';
+import type { Detector } from '../core/detector.ts';
+import type { Module } from '../core/module.ts';
+import { Triggers } from './triggers.ts';
+
+/** Runs the detectors that policies ask for, and keeps their newest evidence. */
+export const triggers: Module<{ readonly detectors: readonly Detector[] }> = {
+  start: (use, { detectors }) => {
+    const store = new Triggers(detectors, use);
+    return {
+      stores: [store],
+      objects: (pods) => {
+        const all = store.all();
+        for (const { key } of pods.flatMap(({ ended }) => ended))
+          for (const trigger of all) trigger.forget(key);
+      },
+      wantedAttributes: () => store.wantedAttributes,
+      queries: {
+        evidence: ({ kind, trigger, podUid, container }) => ({
+          kind,
+          evidence: store.find(trigger)?.newest(containerKey(podUid, container)) ?? null,
+        }),
+        symptom: ({ kind, trigger, workloadUid }) => ({
+          kind,
+          evidence: store.find(trigger)?.newest(workloadUid) ?? null,
+        }),
+      },
+    };
+  },
+};
