@@ -17,6 +17,7 @@ import { LIMIT_BYTES, MINUTE_MS, playRuns, type Run } from '../unit/analysis/lea
 import { recorded } from '../unit/analysis/recorded.ts';
 import { Broker, type Instrumentation } from '../unit/analysis/symptoms/latency/broker.ts';
 import { BY_METRICS, type Setting, volumeAt, Watched } from '../unit/analysis/watched.ts';
+import { playCrowd, SMALL_LIMITS } from './crowd.ts';
 import type { Case } from './record.ts';
 
 const ALL = DETECTORS.map(({ id }) => id);
@@ -63,7 +64,14 @@ const volumes = (): void => {
 
 const alerts = (): void => {
   const web = new Watched('Alert');
-  for (const labels of [null, { pod: 'b' }, { deployment: 'web' }, { pod: 'other' }, null]) {
+  const steps: readonly (Record<string, string> | null)[] = [
+    null,
+    { pod: 'b' },
+    { deployment: 'web' },
+    { pod: 'other' },
+    null,
+  ];
+  for (const labels of steps) {
     const alert = {
       name: 'Failing',
       summary: 'orders fail',
@@ -78,7 +86,7 @@ const alerts = (): void => {
       mayLackAlerts: false,
     };
     for (let poll = 0; poll < 6; poll += 1) {
-      web.engine.query({ kind: 'alerts', reading: reading as never, nowMs: web.nowMs });
+      web.engine.query({ kind: 'alerts', reading, nowMs: web.nowMs });
       web.run(15);
     }
   }
@@ -158,6 +166,8 @@ export const GENERATED_CASES: readonly Case[] = [
     everyS: 180,
     play: symptoms({ metricsEveryMs: 30_000, keepsSpan: ({ trace }) => trace % 10 === 0 }, 120),
   },
+  { name: 'crowd', everyS: 30, play: () => playCrowd({}) },
+  { name: 'crowd-small-limits', everyS: 30, play: () => playCrowd(SMALL_LIMITS) },
   { name: 'volumes', everyS: 150, play: volumes },
   { name: 'alerts', everyS: 90, play: alerts },
   { name: 'peers', everyS: 30, play: peers },
