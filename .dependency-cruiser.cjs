@@ -47,6 +47,7 @@ const MAY_IMPORT = {
     'api',
     'theory',
     'expression',
+    'analysis/core/ring.ts',
     'monitor/otlp/semantics/metrics/metric-names.ts',
   ],
   gather: ['domain', 'api', 'objects', 'safety'],

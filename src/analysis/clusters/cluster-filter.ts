@@ -20,6 +20,7 @@ import {
 import type { IdentityClaim } from '../../domain/identity-claim.ts';
 import type { Batch, SpanRows } from '../../domain/telemetry.ts';
 import type { PodDirectory } from '../core/pod-directory.ts';
+import { throttle } from '../core/throttle.ts';
 import { NamespaceOrigins, ORIGIN_LABELS, PRESENT_MS } from './namespace-origins.ts';
 
 const SWEEP_MS = 30_000;
@@ -98,7 +99,7 @@ export class ClusterFilter {
   /** Both by source and namespace. */
   readonly #origins = new Map<string, NamespaceOrigins>();
   readonly #found = new Map<string, OtherCluster & { readonly atMs: UnixMs }>();
-  #sweptMs: UnixMs = 0;
+  readonly #isSweepDue = throttle(SWEEP_MS);
   /** Resources of requests that were ignored so far. */
   ignored = 0;
 
@@ -211,8 +212,7 @@ export class ClusterFilter {
   }
 
   #sweep(nowMs: UnixMs): void {
-    if (Math.abs(nowMs - this.#sweptMs) < SWEEP_MS) return;
-    this.#sweptMs = nowMs;
+    if (!this.#isSweepDue(nowMs)) return;
     for (const [key, origins] of this.#origins)
       if (origins.expire(nowMs)) this.#origins.delete(key);
     for (const [key, { atMs }] of this.#found)

@@ -2,39 +2,46 @@
 import type { Said } from '../../domain/service-graph.ts';
 
 /**
- * Divides the room of a table among those whose word its entries are. Senders that may speak for some
- * namespaces only get, for each of these, no more than is still free: one takes at most half, and however
- * many of them take all that they can, something is left for the next. Who may speak for all may take all.
+ * A capacity that tenants share by dynamic thresholds: a tenant may hold no more than is still free. So one takes at
+ * most half, and however many take all that they can, something is left for the next.
  * Source: A. Choudhury and E. Hahne, "Dynamic queue length thresholds for shared-memory packet switches".
  */
-export class FairRoom {
-  readonly #max: number;
-  readonly #taken = new Map<string, number>();
-  #size = 0;
+export class Quota {
+  readonly #held = new Map<string, number>();
+  #free: number;
 
-  constructor(max: number) {
-    this.#max = max;
+  constructor(capacity: number) {
+    this.#free = capacity;
   }
 
-  /** True when there is room for another entry. */
+  get free(): number {
+    return this.#free;
+  }
+
+  heldBy(tenant: string): number {
+    return this.#held.get(tenant) ?? 0;
+  }
+
+  /** Takes units, or gives them back if negative. */
+  add(tenant: string | undefined, units: number): void {
+    this.#free -= units;
+    if (tenant === undefined) return;
+    const held = this.heldBy(tenant) + units;
+    if (held > 0) this.#held.set(tenant, held);
+    else this.#held.delete(tenant);
+  }
+
+  /** Whether a sender may add an entry. It has a share for each of its namespaces; an unrestricted one may take all. */
   has({ saidBy }: Said): boolean {
-    const free = this.#max - this.#size;
-    if (saidBy === undefined) return free > 0;
-    return (this.#taken.get(saidBy) ?? 0) < free * saidBy.split(',').length;
+    if (saidBy === undefined) return this.#free > 0;
+    return this.heldBy(saidBy) < this.#free * saidBy.split(',').length;
   }
 
-  /** Takes the room of one entry. */
   take({ saidBy }: Said): void {
-    this.#size += 1;
-    if (saidBy !== undefined) this.#taken.set(saidBy, (this.#taken.get(saidBy) ?? 0) + 1);
+    this.add(saidBy, 1);
   }
 
-  /** Gives the room of one entry back. */
   giveBack({ saidBy }: Said): void {
-    this.#size -= 1;
-    if (saidBy === undefined) return;
-    const left = (this.#taken.get(saidBy) ?? 0) - 1;
-    if (left > 0) this.#taken.set(saidBy, left);
-    else this.#taken.delete(saidBy);
+    this.add(saidBy, -1);
   }
 }

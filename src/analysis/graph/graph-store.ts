@@ -17,6 +17,7 @@ import { PEER_KIND, SPAN_KIND, SPAN_STATUS, type SpanRows } from '../../domain/t
 import { LinkCursor } from '../core/link-cursor.ts';
 import type { Hooks } from '../core/module.ts';
 import { endMs } from '../core/span-kinds.ts';
+import { throttle } from '../core/throttle.ts';
 import { HistogramPool } from '../histograms/histogram-pool.ts';
 import { PeerCalls } from '../quorum/peer-calls.ts';
 import type { RequestLedger } from '../requests/ledger.ts';
@@ -190,7 +191,7 @@ export class TraceKnowledge {
   #unsettled = 1;
   #startMs: UnixMs = -1;
   #nowMs: UnixMs = 0;
-  #sweptMs: UnixMs = 0;
+  readonly #isSweepDue = throttle(SWEEP_MS);
   /** Arrival of the newest row that was forgotten. */
   #forgottenMs: UnixMs = 0;
   #spans = 0;
@@ -269,8 +270,7 @@ export class TraceKnowledge {
   expire(nowMs: UnixMs): void {
     this.#begin(nowMs);
     this.#settle();
-    if (this.#nowMs - this.#sweptMs < SWEEP_MS) return;
-    this.#sweptMs = this.#nowMs;
+    if (!this.#isSweepDue(this.#nowMs)) return;
     this.peerCalls.expire(this.#nowMs);
     this.red.expire(this.#nowMs - SERIES_IDLE_MS);
     this.edges.expire(this.#nowMs - EDGE_IDLE_MS);

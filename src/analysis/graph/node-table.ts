@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 import type { UnixMs } from '../../domain/clock.ts';
 import type { GraphNode } from '../../domain/service-graph.ts';
-import { FairRoom } from '../core/sender-quota.ts';
+import { Quota } from '../core/sender-quota.ts';
 
 /** The node that stands for all beyond the limit. */
 export const OVERFLOW_NODE = 0;
@@ -26,7 +26,7 @@ const keyOf = ({ kind, namespace, name, system, saidBy = '' }: GraphNode): strin
 export class NodeTable {
   /** Nodes held when the rest of the room is for services that send spans. */
   readonly #maxBeforeKept: number;
-  readonly #room: FairRoom;
+  readonly #room: Quota;
   readonly #ids = new Map<string, number>();
   readonly #nodes: (GraphNode | undefined)[] = [...FIXED];
   readonly #free: number[] = [];
@@ -39,7 +39,7 @@ export class NodeTable {
   constructor(maxNodes: number) {
     const max = Math.max(maxNodes, FIXED.length + 1);
     this.#maxBeforeKept = max - Math.floor(max * KEPT_FOR_SENDERS);
-    this.#room = new FairRoom(max - FIXED.length);
+    this.#room = new Quota(max - FIXED.length);
     this.#pairing = new Float64Array(max * 4);
   }
 

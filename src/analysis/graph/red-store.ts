@@ -10,7 +10,7 @@
  */
 import type { UnixMs } from '../../domain/clock.ts';
 import { SPAN_STATUS, type SpanRows } from '../../domain/telemetry.ts';
-import { FairRoom } from '../core/sender-quota.ts';
+import { Quota } from '../core/sender-quota.ts';
 import type { HistogramPool } from '../histograms/histogram-pool.ts';
 import type { ServiceTable } from './service-table.ts';
 import { SymbolCache } from './symbol-cache.ts';
@@ -65,7 +65,7 @@ export class RedStore {
   readonly #services: ServiceTable;
   readonly #cache = new SymbolCache();
   readonly #ids = new Map<string, number>();
-  readonly #room: FairRoom;
+  readonly #room: Quota;
   readonly #overflowIds = new Map<number, number>();
   /** The series of what is left out, by the series of an operation and the reason. */
   readonly #leftOutIds = new Map<number, number>();
@@ -83,7 +83,7 @@ export class RedStore {
 
   constructor(limits: RedLimits, services: ServiceTable, pool: HistogramPool) {
     this.#limits = limits;
-    this.#room = new FairRoom(limits.maxSeries);
+    this.#room = new Quota(limits.maxSeries);
     this.#services = services;
     this.#pool = pool;
     this.buckets = new TimeBuckets(SHAPE, pool);

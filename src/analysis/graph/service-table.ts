@@ -3,7 +3,7 @@ import type { UnixMs } from '../../domain/clock.ts';
 import { saidByOf } from '../../domain/identity-claim.ts';
 import type { ServiceId } from '../../domain/service-graph.ts';
 import type { SpanSender } from '../../domain/telemetry.ts';
-import { FairRoom } from '../core/sender-quota.ts';
+import { Quota } from '../core/sender-quota.ts';
 import { type NodeTable, OVERFLOW_NODE } from './node-table.ts';
 
 /** The service that stands for all beyond the limit. */
@@ -28,7 +28,7 @@ export interface ServiceEntry extends ServiceId {
 
 /** The services that send spans, each version by a number; bounded. */
 export class ServiceTable {
-  readonly #room: FairRoom;
+  readonly #room: Quota;
   readonly #nodes: NodeTable;
   readonly #ids = new Map<string, number>();
   readonly #free: number[] = [];
@@ -46,7 +46,7 @@ export class ServiceTable {
   overflows = 0;
 
   constructor(maxServices: number, nodes: NodeTable) {
-    this.#room = new FairRoom(maxServices);
+    this.#room = new Quota(maxServices);
     this.#nodes = nodes;
     this.#nodeIds = new Uint32Array(maxServices + 1).fill(OVERFLOW_NODE);
     this.#entries = [

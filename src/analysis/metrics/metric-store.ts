@@ -8,6 +8,7 @@
 import type { UnixMs } from '../../domain/clock.ts';
 import type { MetricPoint, MetricSeries } from '../../domain/metrics.ts';
 import type { PodChange, PodDirectory } from '../core/pod-directory.ts';
+import { throttle } from '../core/throttle.ts';
 import { type Entity, type EntityKey, entityOf, podEntity, serviceEntityOf } from './entity.ts';
 import { addDrop, type MetricDrop, type MetricDrops } from './metric-drops.ts';
 import { SenderExports } from './sender-exports.ts';
@@ -94,7 +95,7 @@ export class MetricStore {
   #accepted = 0;
   #series = 0;
   #bytes = 0;
-  #sweptMs = Number.NEGATIVE_INFINITY;
+  readonly #isSweepDue = throttle(SWEEP_MS, Number.NEGATIVE_INFINITY);
 
   constructor(limits: MetricLimits = DEFAULT_METRIC_LIMITS) {
     this.limits = limits;
@@ -316,8 +317,7 @@ export class MetricStore {
 
   /** Forgets series that have been silent for a whole window, and entities without any. */
   #sweep(nowMs: UnixMs): void {
-    if (Math.abs(nowMs - this.#sweptMs) < SWEEP_MS) return;
-    this.#sweptMs = nowMs;
+    if (!this.#isSweepDue(nowMs)) return;
     const oldestMs = nowMs - this.#windowMs;
     const empty: EntityKey[] = [];
     let isAnyGone = false;

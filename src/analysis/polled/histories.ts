@@ -3,6 +3,7 @@
 import type { UnixMs } from '../../domain/clock.ts';
 import type { WorkloadRef } from '../../domain/entity.ts';
 import type { HistoryRequest, WorkloadHistory } from '../../domain/polled.ts';
+import { OnDemand } from '../core/on-demand.ts';
 import type { Account } from '../requests/account.ts';
 
 /** Detectors look every five seconds, and autoscaling every ten. */
@@ -40,31 +41,25 @@ const exporterOf = (
 
 /** Until the first call of {@link next} it holds nothing. */
 export class Histories {
-  readonly #wanted = new Map<
-    string,
-    { readonly workload: WorkloadRef; readonly askedMs: UnixMs }
-  >();
-  readonly #held = new Map<string, { readonly history: WorkloadHistory; readonly atMs: UnixMs }>();
-  readonly #requestedMs = new Map<string, UnixMs>();
-  /** When autoscaling last asked about a workload whose history it has got. */
-  readonly #scaledMs = new Map<string, UnixMs>();
+  readonly #wanted = new OnDemand<string, WorkloadRef>(HELD_MS);
+  readonly #held = new OnDemand<string, WorkloadHistory>(HELD_MS);
+  readonly #requested = new OnDemand<string, true>(RETRY_MS);
+  /** The workloads whose history autoscaling has got. */
+  readonly #scaled = new OnDemand<string, true>(SCALED_MS);
   #isOffered = false;
 
   /** Returns the history of a workload. `null`: it has not come; it is requested as long as somebody asks. */
   ask(workload: WorkloadRef, nowMs: UnixMs): WorkloadHistory | null {
-    const held = this.#held.get(workload.uid)?.history ?? null;
-    if (held === null && this.#isOffered)
-      this.#wanted.set(workload.uid, { workload, askedMs: nowMs });
+    const held = this.#held.peek(workload.uid) ?? null;
+    if (held === null && this.#isOffered) this.#wanted.set(workload.uid, nowMs, workload);
     return held;
   }
 
   /** The same for autoscaling, which asks all the time: it gets the history while that is held, and then no other. */
   askToScale(workload: WorkloadRef, nowMs: UnixMs): WorkloadHistory | null {
     const { uid } = workload;
-    const history = this.#scaledMs.has(uid)
-      ? this.#held.get(uid)?.history
-      : this.ask(workload, nowMs);
-    if (history !== null) this.#scaledMs.set(uid, nowMs);
+    const history = this.#scaled.peek(uid) ? this.#held.peek(uid) : this.ask(workload, nowMs);
+    if (history !== null) this.#scaled.set(uid, nowMs, true);
     return history ?? null;
   }
 
@@ -74,15 +69,16 @@ export class Histories {
     nowMs: UnixMs,
   ): HistoryRequest | null {
     this.#isOffered = true;
-    this.#expire(nowMs);
-    for (const [uid, { workload }] of this.#wanted) {
-      if (this.#requestedMs.has(uid)) continue;
+    for (const each of [this.#wanted, this.#held, this.#requested, this.#scaled])
+      each.expire(nowMs);
+    for (const workload of this.#wanted.values()) {
+      if (this.#requested.peek(workload.uid)) continue;
       const [first, ...others] = accountsOf(workload).flatMap(
         (each) => exporterOf(each, nowMs) ?? [],
       );
       if (first === undefined || others.some(({ exporter }) => exporter !== first.exporter))
         continue;
-      this.#requestedMs.set(uid, nowMs);
+      this.#requested.set(workload.uid, nowMs, true);
       return { workload, ...first };
     }
     return null;
@@ -90,18 +86,8 @@ export class Histories {
 
   /** Takes a history that was read. */
   take(workloadUid: string, history: WorkloadHistory, nowMs: UnixMs): void {
-    this.#held.set(workloadUid, { history, atMs: nowMs });
+    this.#held.set(workloadUid, nowMs, history);
     this.#wanted.delete(workloadUid);
-    this.#requestedMs.delete(workloadUid);
-  }
-
-  #expire(nowMs: UnixMs): void {
-    const drop = <T>(map: Map<string, T>, timeOf: (value: T) => UnixMs, keptMs: number): void => {
-      for (const [uid, value] of map) if (Math.abs(nowMs - timeOf(value)) > keptMs) map.delete(uid);
-    };
-    drop(this.#wanted, ({ askedMs }) => askedMs, HELD_MS);
-    drop(this.#held, ({ atMs }) => atMs, HELD_MS);
-    drop(this.#requestedMs, (ms) => ms, RETRY_MS);
-    drop(this.#scaledMs, (ms) => ms, SCALED_MS);
+    this.#requested.delete(workloadUid);
   }
 }

@@ -16,6 +16,8 @@ import {
   SPAN_TRAIT,
   type SpanRows,
 } from '../../domain/telemetry.ts';
+import { OnDemand } from '../core/on-demand.ts';
+import { throttle } from '../core/throttle.ts';
 import { hex } from '../histograms/histogram-pool.ts';
 import { type Consumer, type Consumption, consumptionsOf } from './consumption.ts';
 import { LAG_METRICS } from './group-lag.ts';
@@ -45,7 +47,6 @@ interface Followed {
   readonly queues: NamespaceQueues;
   /** The workloads that have consumed something, by uid. */
   readonly consumers: Map<string, Consumer>;
-  readMs: UnixMs;
 }
 
 /** A pod of a namespace that is followed. */
@@ -93,11 +94,11 @@ export class QueueBook {
   /** Messages and points for which a namespace had no room. */
   dropped = 0;
   readonly #pods: Pods;
-  readonly #followed = new Map<string, Followed>();
+  readonly #followed = new OnDemand<string, Followed>(UNREAD_MS);
   /** Those of the batch that is being taken in. */
   #senders: readonly (Sender | null)[] = [];
   #nowMs: UnixMs = 0;
-  #sweptMs: UnixMs = 0;
+  readonly #isSweepDue = throttle(SWEEP_MS);
 
   constructor(pods: Pods) {
     this.#pods = pods;
@@ -105,15 +106,12 @@ export class QueueBook {
 
   /** Returns what a workload usually consumes. Its namespace is followed from the first call on. */
   read({ namespace, uid }: WorkloadRef, nowMs: UnixMs): readonly Consumption[] {
-    const followed = this.#followed.get(namespace) ?? {
+    const followed = this.#followed.read(namespace, nowMs, () => ({
       queues: new NamespaceQueues(() => {
         this.dropped += 1;
       }),
       consumers: new Map(),
-      readMs: nowMs,
-    };
-    this.#followed.set(namespace, followed);
-    followed.readMs = nowMs;
+    }));
     const consumer = followed.consumers.get(uid);
     return consumer ? consumptionsOf(consumer, followed.queues.queues.values(), nowMs) : [];
   }
@@ -158,21 +156,19 @@ export class QueueBook {
 
   /** Forgets namespaces that nobody reads, and workloads that are gone. */
   expire(nowMs: UnixMs): void {
-    if (Math.abs(nowMs - this.#sweptMs) < SWEEP_MS) return;
-    this.#sweptMs = nowMs;
-    for (const [namespace, { queues, consumers, readMs }] of this.#followed) {
-      if (nowMs - readMs > UNREAD_MS) this.#followed.delete(namespace);
+    if (!this.#isSweepDue(nowMs)) return;
+    this.#followed.expire(nowMs, ({ queues, consumers }) => {
       for (const [uid, { workload, spansMs, metrics }] of consumers) {
         const isSilent = nowMs - Math.max(spansMs, metrics?.atMs ?? 0) > UNREAD_MS;
         if (isSilent && !this.#pods.hasWorkload(workload)) consumers.delete(uid);
       }
       queues.expire((uid) => consumers.has(uid), nowMs);
-    }
+    });
   }
 
   #senderOf(claim: IdentityClaim): Sender | null {
     const [pod] = this.#pods.containersOf(this.#pods.podUid(claim) ?? '');
-    const followed = pod && this.#followed.get(pod.ref.pod.namespace);
+    const followed = pod && this.#followed.peek(pod.ref.pod.namespace);
     return pod && followed ? { followed, pod } : null;
   }
 
@@ -238,7 +234,7 @@ export class QueueBook {
     const { namespace = '', speaksFor = [namespace] } = claim;
     const named =
       claim.podUid === undefined && claim.podName === undefined && speaksFor.includes(namespace);
-    const followed = named ? this.#followed.get(namespace) : sender?.followed;
+    const followed = named ? this.#followed.peek(namespace) : sender?.followed;
     const attributes = new Map(point.series.attributes);
     const topic = attributes.get('messaging.destination.name');
     const group = attributes.get('messaging.consumer.group.name');

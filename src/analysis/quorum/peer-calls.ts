@@ -4,6 +4,7 @@ import { dropOldest } from '../../domain/bounded-cache.ts';
 import type { UnixMs } from '../../domain/clock.ts';
 import type { CalledPod, PeerCall } from '../../domain/group-standing.ts';
 import { SPAN_KIND, SPAN_STATUS, type SpanRows } from '../../domain/telemetry.ts';
+import { OnDemand } from '../core/on-demand.ts';
 import { canonicalHost } from '../graph/host-text.ts';
 
 /** Older calls say nothing, and a member that nobody asks about for so long is forgotten. */
@@ -21,7 +22,6 @@ interface Call {
 }
 
 interface Member {
-  readonly askedMs: UnixMs;
   readonly peers: readonly CalledPod[];
   /** By name of the callee. */
   readonly sent: Map<string, readonly Call[]>;
@@ -64,11 +64,11 @@ const fateOf = (
 
 /** Spans of pods that nobody asks about cost nothing. */
 export class PeerCalls {
-  readonly #members = new Map<string, Member>();
+  readonly #members = new OnDemand<string, Member>(WINDOW_MS);
 
   /** Gives what takes the spans of a pod in; `null`: it is no member. */
   takerOf(podUid: string | null): ((spans: SpanRows, row: number) => void) | null {
-    const member = this.#members.get(podUid ?? '');
+    const member = this.#members.peek(podUid ?? '');
     return member === undefined ? null : (spans, row) => take(member, spans, row);
   }
 
@@ -79,16 +79,15 @@ export class PeerCalls {
       const member: Member = {
         sent: new Map(),
         served: new Map(),
-        ...this.#members.get(podUid),
+        ...this.#members.peek(podUid),
         peers,
-        askedMs: nowMs,
       };
-      this.#members.set(podUid, member);
+      this.#members.set(podUid, nowMs, member);
       return peers.flatMap(({ name: to, podUid: callee }) => {
         const calls = (member.sent.get(to) ?? []).filter(
           ({ endMs }) => endMs > nowMs - WINDOW_MS && endMs < nowMs + AHEAD_MS,
         );
-        const fate = fateOf(calls, this.#members.get(callee)?.served);
+        const fate = fateOf(calls, this.#members.peek(callee)?.served);
         return fate === null
           ? []
           : { from, to, fate, timeMs: Math.max(...calls.map(({ endMs }) => endMs)) };
@@ -98,7 +97,6 @@ export class PeerCalls {
 
   /** Forgets the members that nobody asks about. */
   expire(nowMs: UnixMs): void {
-    for (const [uid, { askedMs }] of this.#members)
-      if (nowMs - askedMs > WINDOW_MS) this.#members.delete(uid);
+    this.#members.expire(nowMs);
   }
 }

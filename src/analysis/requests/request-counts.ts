@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 import type { UnixMs } from '../../domain/clock.ts';
+import { Ring } from '../core/ring.ts';
 import { Tally } from '../histograms/tally.ts';
 import { SLICE_MS } from './traffic/slices.ts';
 
@@ -7,7 +8,9 @@ import { SLICE_MS } from './traffic/slices.ts';
 const KEPT = 128;
 /** How far back a book goes. */
 export const KEPT_MS = KEPT * SLICE_MS;
-const COLUMNS = 5;
+const [REQUESTS, SAMPLES, ERRORS, STREAMS, REPORTS] = [0, 1, 2, 3, 4];
+/** Reused, so that counting a span allocates nothing. */
+const ROW = new Float64Array(5);
 
 /** Requests, added up. */
 export interface Counts {
@@ -55,56 +58,43 @@ export class Book {
   /** The earliest and the latest time that it has reported on. */
   firstMs: UnixMs = Number.POSITIVE_INFINITY;
   lastMs: UnixMs = Number.NEGATIVE_INFINITY;
-  #steps: Float32Array | null = null;
-  #newest = 0;
+  readonly #ring = new Ring({ stepMs: SLICE_MS, buckets: KEPT, columns: ROW.length });
   #durations: Durations[] = [];
 
   get isEmpty(): boolean {
-    return this.#steps === null;
+    return this.#ring.isEmpty;
   }
 
   /** Spreads requests evenly over the time in which they ended. */
   add(fromMs: UnixMs, toMs: UnixMs, counts: Counts): void {
-    if (fromMs < this.firstMs) this.firstMs = fromMs;
-    if (toMs > this.lastMs) this.lastMs = toMs;
-    if (toMs <= fromMs) {
-      this.#put(Math.floor(toMs / SLICE_MS), counts, 1);
-      return;
-    }
-    const first = Math.floor(Math.max(fromMs, toMs - KEPT_MS) / SLICE_MS);
-    for (let step = first; step * SLICE_MS < toMs; step += 1) {
-      const overlapMs = Math.min(toMs, (step + 1) * SLICE_MS) - Math.max(fromMs, step * SLICE_MS);
-      this.#put(step, counts, overlapMs / (toMs - fromMs));
-    }
+    this.#cover(fromMs, toMs);
+    ROW[REQUESTS] = counts.requests;
+    ROW[SAMPLES] = counts.samples;
+    ROW[ERRORS] = counts.errors;
+    ROW[STREAMS] = counts.streams;
+    ROW[REPORTS] = counts.reports;
+    this.#ring.spread(fromMs, toMs, ROW);
   }
 
   /** Adds one request. It runs for every server span, so it makes no object. */
   addRequest(timeMs: UnixMs, weight: number, isError: boolean, isStream: boolean): void {
-    if (timeMs < this.firstMs) this.firstMs = timeMs;
-    if (timeMs > this.lastMs) this.lastMs = timeMs;
-    const at = this.#open(Math.floor(timeMs / SLICE_MS));
-    if (at < 0) return;
-    const steps = this.#steps!;
-    steps[at]! += weight;
-    steps[at + 1]! += 1;
-    if (isError) steps[at + 2]! += weight;
-    if (isStream) steps[at + 3]! += weight;
-    steps[at + 4]! += 1;
+    this.#cover(timeMs, timeMs);
+    ROW[REQUESTS] = weight;
+    ROW[SAMPLES] = 1;
+    ROW[ERRORS] = isError ? weight : 0;
+    ROW[STREAMS] = isStream ? weight : 0;
+    ROW[REPORTS] = 1;
+    this.#ring.addRow(timeMs, ROW);
   }
 
   /** Adds up all steps that overlap a time. */
   sum(fromMs: UnixMs, toMs: UnixMs, into = noCounts()): Counts {
-    const steps = this.#steps;
-    if (steps === null) return into;
-    const first = Math.max(Math.floor(fromMs / SLICE_MS), this.#newest - KEPT + 1);
-    for (let step = first; step * SLICE_MS < toMs && step <= this.#newest; step += 1) {
-      const at = (step % KEPT) * COLUMNS;
-      into.requests += steps[at]!;
-      into.samples += steps[at + 1]!;
-      into.errors += steps[at + 2]!;
-      into.streams += steps[at + 3]!;
-      into.reports += steps[at + 4]!;
-    }
+    const ring = this.#ring;
+    into.requests = ring.sumOverlapping(fromMs, toMs, REQUESTS, into.requests);
+    into.samples = ring.sumOverlapping(fromMs, toMs, SAMPLES, into.samples);
+    into.errors = ring.sumOverlapping(fromMs, toMs, ERRORS, into.errors);
+    into.streams = ring.sumOverlapping(fromMs, toMs, STREAMS, into.streams);
+    into.reports = ring.sumOverlapping(fromMs, toMs, REPORTS, into.reports);
     return into;
   }
 
@@ -128,30 +118,11 @@ export class Book {
     return this.#durations.filter((each) => each.toMs > fromMs && each.fromMs < toMs);
   }
 
-  /** Returns where the counts of a step are; -1: it is too old. */
-  #open(step: number): number {
-    this.#steps ??= new Float32Array(KEPT * COLUMNS);
-    const steps = this.#steps;
-    // Callers pass nothing older than a book goes: so far back means that our clock was set back.
-    if (Math.abs(step - this.#newest) >= 2 * KEPT) {
-      steps.fill(0);
-      this.#newest = step;
-    }
-    for (; this.#newest < step; this.#newest += 1) {
-      const at = ((this.#newest + 1) % KEPT) * COLUMNS;
-      steps.fill(0, at, at + COLUMNS);
-    }
-    return step <= this.#newest - KEPT ? -1 : (step % KEPT) * COLUMNS;
-  }
-
-  #put(step: number, counts: Counts, share: number): void {
-    const at = this.#open(step);
-    if (at < 0) return;
-    const steps = this.#steps!;
-    steps[at]! += share * counts.requests;
-    steps[at + 1]! += share * counts.samples;
-    steps[at + 2]! += share * counts.errors;
-    steps[at + 3]! += share * counts.streams;
-    steps[at + 4]! += share * counts.reports;
+  #cover(fromMs: UnixMs, toMs: UnixMs): void {
+    if (fromMs < this.firstMs) this.firstMs = fromMs;
+    if (toMs > this.lastMs) this.lastMs = toMs;
+    // Callers pass nothing older than a book goes: twice as far back means that our clock was set back.
+    const oldestMs = Math.max(Math.min(fromMs, toMs), toMs - KEPT_MS);
+    if (this.#ring.isTooOld(oldestMs + KEPT_MS)) this.#ring.clear();
   }
 }

@@ -4,7 +4,7 @@ import { REQUEST_STEP_MS, type Values } from '../../domain/series.ts';
 
 const MAX_CHANGES = 180;
 /** A detector repeats unchanged evidence once a minute. After a longer silence the value is unknown. */
-const VALID_MS = 90_000;
+export const VALID_MS = 90_000;
 
 interface Change {
   readonly atMs: UnixMs;
@@ -15,11 +15,6 @@ interface Change {
 export class MeasureHistory {
   #changes: Change[] = [];
   #validUntilMs: UnixMs = 0;
-
-  /** Returns whether the detector has stopped reporting for a time. */
-  isSilentFor(ms: number, nowMs: UnixMs): boolean {
-    return nowMs - this.#validUntilMs > ms;
-  }
 
   /** @param value `null`: unknown */
   add(value: number | null, nowMs: UnixMs): void {

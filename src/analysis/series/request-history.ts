@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 import type { UnixMs } from '../../domain/clock.ts';
 import { REQUEST_STEP_MS, type Series, timesOf } from '../../domain/series.ts';
+import { Ring } from '../core/ring.ts';
 import type { Tally } from '../histograms/tally.ts';
 import type { Slice } from '../requests/traffic/slices.ts';
 import { SliceReader } from '../symptoms/slice-reader.ts';
@@ -10,21 +11,20 @@ import { P95 } from '../symptoms/statistics.ts';
 const KEPT = 180;
 
 /** Sums of the requests that ended in one step. Each quantity has the number of requests that report it. */
-const SUMS = { calls: 0, withStatus: 1, errors: 2, timed: 3, latencyMs: 4 } as const;
-const WIDTH = Object.keys(SUMS).length;
+const SUMS = { calls: 0, withStatus: 1, errors: 2, timed: 3, latencyMs: 4, slices: 5 } as const;
+const SHAPE = { stepMs: REQUEST_STEP_MS, buckets: KEPT, columns: Object.keys(SUMS).length };
 
-const sumsOf = (requests: Tally): readonly number[] => {
+const sumsOf = (requests: Tally): Float64Array => {
   const { calls, errors, tellsErrors, isTimed } = requests;
   const p95Ms = isTimed ? P95.shownMs(requests) : null;
-  return [calls, tellsErrors ? calls : 0, errors, p95Ms === null ? 0 : calls, calls * (p95Ms ?? 0)];
+  const [withStatus, timed] = [tellsErrors ? calls : 0, p95Ms === null ? 0 : calls];
+  return Float64Array.of(calls, withStatus, errors, timed, calls * (p95Ms ?? 0), 1);
 };
 
 /** Rate, errors and latency of one workload over the last half hour, in 5 KiB. */
 export class RequestHistory {
   readonly #reader = new SliceReader();
-  /** Number of the step in each slot. */
-  readonly #steps = new Uint32Array(KEPT);
-  readonly #sums = new Float32Array(KEPT * WIDTH);
+  readonly #ring = new Ring(SHAPE);
   /** The period whose requests have all been reported. A step at its edge would look like a drop. */
   #completeFromMs: UnixMs = Number.POSITIVE_INFINITY;
   #completeUntilMs: UnixMs = 0;
@@ -36,16 +36,11 @@ export class RequestHistory {
       if (!(fromMs <= toMs && toMs - fromMs < KEPT * REQUEST_STEP_MS)) continue;
       this.#completeFromMs = Math.min(this.#completeFromMs, fromMs);
       this.#completeUntilMs = toMs - lengthMs;
-      const sums = sumsOf(whole);
-      for (
-        let step = Math.floor(fromMs / REQUEST_STEP_MS);
-        step * REQUEST_STEP_MS <= toMs;
-        step++
-      ) {
-        const startMs = step * REQUEST_STEP_MS;
-        const overlapMs = Math.min(toMs, startMs + REQUEST_STEP_MS) - Math.max(fromMs, startMs);
-        this.#addTo(step, sums, toMs > fromMs ? overlapMs / (toMs - fromMs) : 1);
-      }
+      // Slices are recent, so the clock was set back.
+      if (this.#ring.isTooOld(toMs)) this.#ring.clear();
+      this.#ring.spread(fromMs, toMs, sumsOf(whole));
+      // A slice that ends where a step begins has seen that step too.
+      this.#ring.add(toMs, 1, SUMS.slices);
     }
   }
 
@@ -53,35 +48,22 @@ export class RequestHistory {
   series(nowMs: UnixMs): Series {
     const fromMs = (Math.floor(nowMs / REQUEST_STEP_MS) - KEPT + 1) * REQUEST_STEP_MS;
     const grid = { fromMs, stepMs: REQUEST_STEP_MS, points: KEPT };
-    const offsets = timesOf(grid).map((timeMs) => {
-      const step = timeMs / REQUEST_STEP_MS;
-      const isComplete =
-        timeMs >= this.#completeFromMs && timeMs + REQUEST_STEP_MS <= this.#completeUntilMs;
-      return isComplete && this.#steps[step % KEPT] === step ? (step % KEPT) * WIDTH : null;
-    });
-    const ratios = (sum: number, divisor: (offset: number) => number) =>
-      offsets.map((offset) =>
-        offset === null || divisor(offset) === 0 ? null : this.#at(offset + sum) / divisor(offset),
+    const ring = this.#ring;
+    const isKnown = (timeMs: UnixMs): boolean =>
+      timeMs >= this.#completeFromMs &&
+      timeMs + REQUEST_STEP_MS <= this.#completeUntilMs &&
+      ring.get(timeMs, SUMS.slices) > 0;
+    const ratios = (column: number, divisor: (timeMs: UnixMs) => number) =>
+      timesOf(grid).map((ms) =>
+        isKnown(ms) && divisor(ms) !== 0 ? ring.get(ms, column) / divisor(ms) : null,
       );
     return {
       ...grid,
       lines: [
         { quantity: 'rate', values: ratios(SUMS.calls, () => REQUEST_STEP_MS / 1_000) },
-        { quantity: 'errors', values: ratios(SUMS.errors, (at) => this.#at(at + SUMS.withStatus)) },
-        { quantity: 'latency', values: ratios(SUMS.latencyMs, (at) => this.#at(at + SUMS.timed)) },
+        { quantity: 'errors', values: ratios(SUMS.errors, (ms) => ring.get(ms, SUMS.withStatus)) },
+        { quantity: 'latency', values: ratios(SUMS.latencyMs, (ms) => ring.get(ms, SUMS.timed)) },
       ],
     };
-  }
-
-  #at(index: number): number {
-    return this.#sums[index] ?? 0;
-  }
-
-  #addTo(step: number, sums: readonly number[], share: number): void {
-    const offset = (step % KEPT) * WIDTH;
-    if (this.#steps[step % KEPT] !== step) this.#sums.fill(0, offset, offset + WIDTH);
-    this.#steps[step % KEPT] = step;
-    for (const [index, sum] of sums.entries())
-      this.#sums[offset + index] = this.#at(offset + index) + share * sum;
   }
 }

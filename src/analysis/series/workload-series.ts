@@ -17,14 +17,16 @@ import {
   type SeriesQuery,
   timesOf,
 } from '../../domain/series.ts';
+import { OnDemand } from '../core/on-demand.ts';
 import { PodDirectory } from '../core/pod-directory.ts';
 import type { Use } from '../core/stores.ts';
+import { throttle } from '../core/throttle.ts';
 import { SLICE_MS } from '../requests/traffic/slices.ts';
 import { TrafficStore } from '../requests/traffic/traffic-store.ts';
 import { MEMORY_PREFERENCE } from '../windows/memory-source.ts';
 import { WindowStore } from '../windows/window-store.ts';
 import { WorkloadBook } from '../workloads/workload-store.ts';
-import { MeasureHistory } from './measure-history.ts';
+import { MeasureHistory, VALID_MS } from './measure-history.ts';
 import { RequestHistory } from './request-history.ts';
 
 type WorkloadName = SeriesQuery['workload'];
@@ -37,20 +39,21 @@ const keyOf = ({ namespace, kind, name }: WorkloadName): string => `${namespace}
 interface Followed {
   readonly workload: WorkloadName;
   readonly history: RequestHistory;
-  untilMs: UnixMs;
 }
 
 /** Reads memory from the windows of the detectors, and keeps a history of requests and of evidence, which they do not. */
 export class WorkloadSeries {
   readonly #use: Use;
   readonly #pods: PodDirectory;
-  readonly #followed = new Map<string, Followed>();
-  /** By workload. */
-  readonly #measures = new Map<string, Map<LineQuantity, MeasureHistory>>();
+  readonly #followed = new OnDemand<string, Followed>(QUERIED_MS);
+  /** By workload. Evidence renews them, not queries. */
+  readonly #measures = new OnDemand<string, Map<LineQuantity, MeasureHistory>>(
+    VALID_MS + QUERIED_MS,
+  );
   /** Container keys of the triggers that read requests, until they are resolved to workloads. */
   #selected: readonly (readonly string[])[] | null = null;
   #selectedWorkloads: readonly WorkloadName[] = [];
-  #sampledMs: UnixMs = 0;
+  readonly #isSampleDue = throttle(SLICE_MS);
 
   constructor(use: Use) {
     this.#use = use;
@@ -67,10 +70,9 @@ export class WorkloadSeries {
     for (const { detector, subject, classification, measures } of evidence) {
       const line = DETECTOR_LINES.get(detector);
       if (line === undefined || subject.workload === null) continue;
-      const histories =
-        this.#measures.get(keyOf(subject.workload)) ?? new Map<LineQuantity, MeasureHistory>();
+      const histories = this.#measures.read(keyOf(subject.workload), nowMs, () => new Map());
       const history = histories.get(line.quantity) ?? new MeasureHistory();
-      this.#measures.set(keyOf(subject.workload), histories.set(line.quantity, history));
+      histories.set(line.quantity, history);
       const isZero = line.isZeroIfAbsent === true && classification !== 'unknown';
       history.add(measures[line.measure] ?? (isZero ? 0 : null), nowMs);
     }
@@ -78,17 +80,13 @@ export class WorkloadSeries {
 
   /** Adds the newest requests to each history. Slices are kept briefly, so call it every few seconds. */
   sample(nowMs: UnixMs): void {
-    if (Math.abs(nowMs - this.#sampledMs) < SLICE_MS) return;
-    this.#sampledMs = nowMs;
-    for (const [key, histories] of this.#measures)
-      if ([...histories.values()].every((each) => each.isSilentFor(QUERIED_MS, nowMs)))
-        this.#measures.delete(key);
+    if (!this.#isSampleDue(nowMs)) return;
+    this.#measures.expire(nowMs);
     for (const workload of this.#resolveSelection()) this.#follow(workload, nowMs);
-    for (const [key, { workload, history, untilMs }] of this.#followed) {
-      if (nowMs > untilMs) this.#followed.delete(key);
+    this.#followed.expire(nowMs, ({ workload, history }) => {
       const ref = this.#refOf(workload);
       history.add(ref ? this.#use(TrafficStore).served(ref, nowMs) : [], nowMs);
-    }
+    });
   }
 
   /** Returns at most {@link MAX_POINTS} points. A workload's requests are counted from its first query on. */
@@ -98,11 +96,11 @@ export class WorkloadSeries {
     const pods = this.#pods.podsOf(workload);
     // Only workloads that exist are followed, so queries cannot make the map grow.
     if (pods.length > 0 && podUids === undefined) this.#follow(workload, nowMs);
-    const requests = this.#followed.get(keyOf(workload))?.history.series(nowMs);
+    const requests = this.#followed.peek(keyOf(workload))?.history.series(nowMs);
     const containers = pods
       .filter((uid) => podUids?.includes(uid) ?? true)
       .flatMap((uid) => this.#pods.containersOf(uid));
-    const measured = [...(this.#measures.get(keyOf(workload)) ?? [])].map(
+    const measured = [...(this.#measures.peek(keyOf(workload)) ?? [])].map(
       ([quantity, history]): Line => ({ quantity, values: history.at(timesOf(grid), nowMs) }),
     );
     const rollout = this.#use(WorkloadBook).rolloutOf(this.#refOf(workload)?.uid ?? '');
@@ -145,10 +143,8 @@ export class WorkloadSeries {
   }
 
   #follow(workload: WorkloadName, nowMs: UnixMs): void {
-    const known = this.#followed.get(keyOf(workload));
-    const untilMs = nowMs + QUERIED_MS;
-    if (known !== undefined) known.untilMs = untilMs;
-    else this.#followed.set(keyOf(workload), { workload, history: new RequestHistory(), untilMs });
+    const create = () => ({ workload, history: new RequestHistory() });
+    this.#followed.read(keyOf(workload), nowMs, create);
   }
 
   /** Bindings change with every pod, so they are resolved only when they are needed. */

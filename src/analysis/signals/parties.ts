@@ -10,7 +10,7 @@ import type { WorkloadRef } from '../../domain/entity.ts';
 import { type IdentityClaim, saidByOf } from '../../domain/identity-claim.ts';
 import type { GraphNode, Said } from '../../domain/service-graph.ts';
 import type { PodDirectory } from '../core/pod-directory.ts';
-import { FairRoom } from '../core/sender-quota.ts';
+import { Quota } from '../core/sender-quota.ts';
 
 const MAX_PARTIES = 2_048;
 /** Names of services by which one workload is found. */
@@ -69,7 +69,7 @@ const homeOf = ({ namespace, speaksFor }: IdentityClaim): string =>
 /** Holds the parties; bounded. */
 export class Parties {
   readonly #pods: Pods;
-  readonly #room = new FairRoom(MAX_PARTIES);
+  readonly #room = new Quota(MAX_PARTIES);
   readonly #all = new Map<string, KnownParty>();
   /** Workloads by the services that spoke from their pods. */
   readonly #named = new Map<string, Set<KnownParty>>();

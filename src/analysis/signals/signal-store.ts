@@ -22,6 +22,7 @@ import { type Visit, visitsOf } from '../../theory/flow/path.ts';
 import { SLOT_MS } from '../../theory/inference/shift.ts';
 import { type HashValue, valueHasher } from '../core/hash-value.ts';
 import { fingerprint, withoutTexts } from '../core/statement-fingerprint.ts';
+import { throttle } from '../core/throttle.ts';
 import { REQUEST_METRICS } from '../requests/definition.ts';
 import type { RequestLedger } from '../requests/ledger.ts';
 import type { CountedStep } from '../requests/read-ledger.ts';
@@ -111,7 +112,7 @@ export class FlowKnowledge {
   readonly #lines = new Map<KnownParty, number>();
   #hasCalls = false;
   #nowMs: UnixMs = 0;
-  #sweptMs: UnixMs = 0;
+  readonly #isSweepDue = throttle(SWEEP_MS);
 
   constructor(options: FlowOptions) {
     this.#options = options;
@@ -187,8 +188,7 @@ export class FlowKnowledge {
     this.#nowMs = nowMs;
     this.#open.close(nowMs, (trace, spans) => this.#observe(trace, spans));
     this.#observeVisits();
-    if (Math.abs(nowMs - this.#sweptMs) < SWEEP_MS) return;
-    this.#sweptMs = nowMs;
+    if (!this.#isSweepDue(nowMs)) return;
     this.#lines.clear();
     for (const each of [this.parties, this.signals, this.logs]) each.expire(nowMs);
     for (const party of this.parties.all()) {

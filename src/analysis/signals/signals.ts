@@ -12,7 +12,7 @@ import {
   SLOT_EVIDENCE,
   type Tally,
 } from '../../theory/inference/shift.ts';
-import { FairRoom } from '../core/sender-quota.ts';
+import { Quota } from '../core/sender-quota.ts';
 import type { Rollout } from '../workloads/templates.ts';
 import { IDLE_MS, idOf, type KnownParty } from './parties.ts';
 
@@ -291,7 +291,7 @@ interface Book {
 
 export class Signals {
   readonly #books = new Map<KnownParty, Book>();
-  readonly #room = new FairRoom(ROOM.all);
+  readonly #room = new Quota(ROOM.all);
   /** Times that something found no room. */
   overflows = 0;
 

@@ -5,6 +5,7 @@
  */
 import type { UnixMs } from '../../domain/clock.ts';
 import type { ContainerFacts, ObjectDelta, WorkloadRef } from '../../domain/entity.ts';
+import { throttle } from '../core/throttle.ts';
 import { PodHistory } from './pod-history.ts';
 import { type Rollout, type SavedTemplates, Templates } from './templates.ts';
 
@@ -25,7 +26,7 @@ export class WorkloadBook {
   readonly #workloads = new Map<string, Workload>();
   readonly #byPod = new Map<string, Workload>();
   #byNamespace: ReadonlyMap<string, readonly WorkloadRef[]> | null = null;
-  #sweptMs: UnixMs = 0;
+  readonly #isSweepDue = throttle(SWEEP_MS);
   /** Changes of pods come without a time, and {@link expire} is called every second. */
   #nowMs: UnixMs = 0;
 
@@ -98,8 +99,7 @@ export class WorkloadBook {
   /** Forgets workloads that are gone. */
   expire(nowMs: UnixMs): void {
     this.#nowMs = nowMs;
-    if (Math.abs(nowMs - this.#sweptMs) < SWEEP_MS) return;
-    this.#sweptMs = nowMs;
+    if (!this.#isSweepDue(nowMs)) return;
     for (const [uid, workload] of this.#workloads) {
       const { pods } = workload;
       workload.emptyMs = pods.size > 0 ? null : (workload.emptyMs ?? nowMs);

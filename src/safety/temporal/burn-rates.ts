@@ -6,6 +6,8 @@
  * A window that was observed only in part is taken to have had the same traffic and no errors for the rest. So an
  * outage right after a restart is reported about as soon as at any other time, and a few errors are not.
  */
+
+import { Ring } from '../../analysis/core/ring.ts';
 import { durationText } from '../../domain/duration.ts';
 import { significant } from '../../domain/format.ts';
 import type { RequestMinute } from '../../domain/measured.ts';
@@ -17,6 +19,7 @@ const MINUTE_MS = 60_000;
 /** Adding up this many buckets costs about as much as a step of CEL. */
 const BUCKETS_PER_STEP = 20;
 const NOT_SEEN = -1;
+const [REQUESTS, ERRORS] = [0, 1];
 
 /** The error budget must not burn faster than `rate` over both windows. They are in minutes. */
 export interface BurnLimit {
@@ -58,25 +61,22 @@ export class BurnRateTracker implements Tracker {
   readonly bytes: number;
   readonly #budget: number;
   readonly #limits: readonly BurnLimit[];
-  readonly #size: number;
+  readonly #ring: Ring;
   readonly #timeline = new Timeline();
-  /** Rings by minute, allocated with the first sample. */
-  #requests = new Float32Array();
-  #errors = new Float32Array();
-  #newest = Number.NEGATIVE_INFINITY;
   /** The last minute with an entry in the timeline. */
-  #noted = Number.NEGATIVE_INFINITY;
+  #notedMs = Number.NEGATIVE_INFINITY;
 
   /** @param budget the share of requests that may fail */
   constructor(budget: number, limits: readonly BurnLimit[]) {
     this.#budget = budget;
     this.#limits = limits;
-    this.#size = Math.max(...limits.map(({ long }) => long)) + 1;
-    this.bytes = TRACKER_BYTES + 2 * Float32Array.BYTES_PER_ELEMENT * this.#size;
+    const buckets = Math.max(...limits.map(({ long }) => long)) + 1;
+    this.#ring = new Ring({ stepMs: MINUTE_MS, buckets, columns: 2, empty: NOT_SEEN });
+    this.bytes = TRACKER_BYTES + 2 * Float32Array.BYTES_PER_ELEMENT * buckets;
   }
 
   observe({ atMs, facts: { requestMinutes: fact } }: Sample, budget: StepBudget): InvariantResult {
-    this.#advance(Math.floor(atMs / MINUTE_MS));
+    this.#ring.advance(atMs);
     const minutes = fact?.kind === 'known' ? fact.value : [];
     const missing =
       fact?.kind !== 'known'
@@ -97,37 +97,20 @@ export class BurnRateTracker implements Tracker {
     return this.#timeline.unknown({ values, isObserving: true });
   }
 
-  #advance(minute: number): void {
-    if (this.#requests.length === 0) {
-      this.#requests = new Float32Array(this.#size);
-      this.#errors = new Float32Array(this.#size);
-    }
-    for (let each = Math.max(this.#newest, minute - this.#size) + 1; each <= minute; each += 1) {
-      this.#requests[this.#slot(each)] = NOT_SEEN;
-      this.#errors[this.#slot(each)] = 0;
-    }
-    this.#newest = Math.max(this.#newest, minute);
-  }
-
-  #slot(minute: number): number {
-    return ((minute % this.#size) + this.#size) % this.#size;
-  }
-
   #take(atMs: number, minutes: readonly RequestMinute[]): void {
+    const ring = this.#ring;
+    const { newestMs } = ring;
     // Pods that send telemetry and report no request have served none.
-    for (const { minute, requests, errors } of [
-      ...minutes,
-      { minute: this.#newest, requests: 0, errors: 0 },
-    ]) {
-      const slot = this.#slot(minute);
+    const current = { minute: newestMs / MINUTE_MS, requests: 0, errors: 0 };
+    for (const { minute, requests, errors } of [...minutes, current]) {
+      const timeMs = minute * MINUTE_MS;
       // A count that shrinks has lost a pod's account, or the whole ledger.
-      const isKept = minute <= this.#newest && minute > this.#newest - this.#size;
-      if (!isKept || Math.fround(requests) < (this.#requests[slot] ?? 0)) continue;
-      this.#requests[slot] = requests;
-      this.#errors[slot] = errors ?? 0;
+      if (timeMs > newestMs || Math.fround(requests) < ring.get(timeMs, REQUESTS)) continue;
+      ring.set(timeMs, requests, REQUESTS);
+      ring.set(timeMs, errors ?? 0, ERRORS);
     }
-    if (this.#noted === this.#newest) return;
-    this.#noted = this.#newest;
+    if (this.#notedMs === newestMs) return;
+    this.#notedMs = newestMs;
     const shortest = Math.min(...this.#limits.map(({ short }) => short));
     this.#timeline.add(atMs, `the error budget burns at ${windowText(this.#window(shortest))}`);
   }
@@ -135,11 +118,12 @@ export class BurnRateTracker implements Tracker {
   /** The current minute and so many before it. */
   #window(minutes: number): Window {
     let [requests, errors, observed] = [0, 0, 0];
-    for (let minute = this.#newest - minutes; minute <= this.#newest; minute += 1) {
-      const slot = this.#slot(minute);
-      if (this.#requests[slot] === NOT_SEEN) continue;
-      requests += this.#requests[slot] ?? 0;
-      errors += this.#errors[slot] ?? 0;
+    for (let age = minutes; age >= 0; age -= 1) {
+      const timeMs = this.#ring.newestMs - age * MINUTE_MS;
+      const counted = this.#ring.get(timeMs, REQUESTS);
+      if (counted === NOT_SEEN) continue;
+      requests += counted;
+      errors += this.#ring.get(timeMs, ERRORS);
       observed += 1;
     }
     const seen = observed / (minutes + 1);

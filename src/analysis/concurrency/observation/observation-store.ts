@@ -7,6 +7,7 @@ import type { UnixMs } from '../../../domain/clock.ts';
 import type { ContainerRef, ObjectDelta, WorkloadRef } from '../../../domain/entity.ts';
 import { PEER_KIND, SPAN_KIND, SPAN_TRAIT, type SpanRows } from '../../../domain/telemetry.ts';
 import { valueHasher } from '../../core/hash-value.ts';
+import { OnDemand } from '../../core/on-demand.ts';
 import type { PodDirectory } from '../../core/pod-directory.ts';
 import type { RequestLedger } from '../../requests/ledger.ts';
 import { ClockOffsets } from './clock-offsets.ts';
@@ -62,7 +63,7 @@ export class ConcurrencyBook {
   readonly #memory: SharedMemory;
   readonly #reader: SpanReader;
   readonly #traceKey: SpanTraceKey;
-  readonly #workloads = new Map<string, WorkloadRequests>();
+  readonly #workloads = new OnDemand<string, WorkloadRequests>(UNREAD_MS);
   /** The senders of the current batch; `null` for one that is not observed. */
   #senders: readonly (Sender | null)[] = [];
   #nowMs: UnixMs = 0;
@@ -83,9 +84,8 @@ export class ConcurrencyBook {
     { uid, namespace }: Pick<WorkloadRef, 'uid' | 'namespace'>,
     nowMs: UnixMs,
   ): WorkloadRequests {
-    const workload =
-      this.#workloads.get(uid) ?? new WorkloadRequests(namespace, this.#memory, nowMs);
-    this.#workloads.set(uid, workload);
+    const create = () => new WorkloadRequests(namespace, this.#memory, nowMs);
+    const workload = this.#workloads.read(uid, nowMs, create);
     workload.readMs = nowMs;
     workload.advance(nowMs);
     return workload;
@@ -100,7 +100,7 @@ export class ConcurrencyBook {
 
   /** Lists the workloads that are observed. */
   observed(): readonly WorkloadRequests[] {
-    return [...this.#workloads.values()];
+    return this.#workloads.values();
   }
 
   /** True while some workload is observed. */
@@ -111,7 +111,7 @@ export class ConcurrencyBook {
   /** Notes how long after the caller's span that of the callee began. Another namespace's clock does not count. */
   noteCall(caller: ContainerRef, { pod, workload }: ContainerRef, gapMs: number): void {
     if (caller.pod.namespace !== pod.namespace || caller.pod.uid === pod.uid) return;
-    if (this.#workloads.has(workload?.uid ?? '')) this.clocks.note(pod.uid, gapMs, this.#nowMs);
+    if (this.#workloads.peek(workload?.uid ?? '')) this.clocks.note(pod.uid, gapMs, this.#nowMs);
   }
 
   /** Begins a batch. */
@@ -121,7 +121,7 @@ export class ConcurrencyBook {
     if (this.#workloads.size === 0) return;
     this.#senders = spans.senders.map(({ claim, language = '' }) => {
       const [facts] = this.#pods.containersOf(this.#pods.podUid(claim) ?? '');
-      const workload = this.#workloads.get(facts?.ref.workload?.uid ?? '');
+      const workload = this.#workloads.peek(facts?.ref.workload?.uid ?? '');
       if (facts === undefined || workload === undefined) return null;
       const pod = workload.pod(facts.ref.pod.uid);
       const sources = this.#options.requests?.find(pod.podUid)?.sources.get('requests');
@@ -171,13 +171,10 @@ export class ConcurrencyBook {
   /** Delivers what has settled, and stops observing workloads that nobody reads. */
   expire(nowMs: UnixMs): void {
     this.#nowMs = nowMs;
-    for (const [uid, workload] of this.#workloads) {
-      if (nowMs - workload.readMs <= UNREAD_MS) workload.advance(nowMs);
-      else {
-        workload.close();
-        this.#workloads.delete(uid);
-      }
-    }
+    this.#workloads.expire(nowMs, (workload, isDropped) => {
+      if (isDropped) workload.close();
+      else workload.advance(nowMs);
+    });
   }
 
   #noteStatement(

@@ -5,6 +5,7 @@
  */
 import type { UnixMs } from '../../../domain/clock.ts';
 import type { Sent } from '../../../domain/concurrency-coverage.ts';
+import { throttle } from '../../core/throttle.ts';
 import type { FinishedRequests, Observation, ObservedRequest, PodActivity } from './observed.ts';
 import { PodTrace, type ReadSpan, SETTLE_MS, UNITS, unitsOf } from './pod-trace.ts';
 import type { SharedMemory } from './shared-memory.ts';
@@ -71,7 +72,7 @@ export class WorkloadRequests implements Observation {
   #offered = { spans: 0, sinceMs: 0 };
   #sampledMs = Number.NEGATIVE_INFINITY;
   #raisedMs = Number.NEGATIVE_INFINITY;
-  #sweptMs: UnixMs = 0;
+  readonly #isSweepDue = throttle(SWEEP_MS);
 
   constructor(namespace: string, memory: SharedMemory, nowMs: UnixMs) {
     this.#namespace = namespace;
@@ -185,8 +186,7 @@ export class WorkloadRequests implements Observation {
     const fresh = this.#finished.findIndex(({ atMs }) => nowMs - atMs < FINISHED_MS);
     const old = this.#finished.splice(0, fresh < 0 ? this.#finished.length : fresh);
     for (const { request } of old) this.#account(-sizeOf(request));
-    if (Math.abs(nowMs - this.#sweptMs) < SWEEP_MS) return;
-    this.#sweptMs = nowMs;
+    if (!this.#isSweepDue(nowMs)) return;
     for (const pod of this.#pods.values()) this.#sweep(pod, nowMs);
     this.#adjustShare(nowMs);
   }

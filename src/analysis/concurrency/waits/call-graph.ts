@@ -4,6 +4,7 @@
  * still waits for it. A cycle in the service graph is not enough: its calls may belong to different requests.
  */
 import type { UnixMs } from '../../../domain/clock.ts';
+import { throttle } from '../../core/throttle.ts';
 import type { ObservedRequest } from '../observation/observed.ts';
 import { addCallee, type UsualSteps } from './usual-steps.ts';
 
@@ -45,7 +46,7 @@ class LowestTraces {
 export class CallGraph {
   readonly #samples = new Map<Caller, LowestTraces>();
   readonly #cycles = new Map<string, { readonly members: readonly string[]; seenMs: UnixMs }>();
-  #roundMs: UnixMs = 0;
+  readonly #isRoundDue = throttle(ROUND_MS);
 
   /** Lists the uids of the workloads on each cycle, in the order of the calls. */
   cycles(): readonly (readonly string[])[] {
@@ -62,8 +63,7 @@ export class CallGraph {
 
   /** Links the sampled requests if a round is over. */
   learn(nowMs: UnixMs): void {
-    if (Math.abs(nowMs - this.#roundMs) < ROUND_MS) return;
-    this.#roundMs = nowMs;
+    if (!this.#isRoundDue(nowMs)) return;
     const all = [...this.#samples].flatMap(([by, { requests }]) =>
       requests.map((request) => ({ by, request })),
     );

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /** What one pod has finished lately, by its spans. Requests count by when they were read, steps by when they ended. */
 import type { UnixMs } from '../../../domain/clock.ts';
+import type { Ring } from '../../core/ring.ts';
 import type { ObservedRequest } from '../observation/observed.ts';
-import { Recent } from './recent.ts';
-import type { TakenStep, UsualRoute, UsualStep } from './usual-steps.ts';
+import { recentSums, type TakenStep, type UsualRoute, type UsualStep } from './usual-steps.ts';
 
 const KEPT_MS = 300_000;
 /** Statements that end after such a pause begin a new run. */
@@ -12,15 +12,15 @@ const PAUSE_MS = 10_000;
 const TIMEOUT_MS = 500;
 
 export class Progress {
-  readonly requests = new Recent(KEPT_MS);
+  readonly requests = recentSums(KEPT_MS);
   /** Requests that succeeded in their usual time. */
-  readonly ordinary = new Recent(KEPT_MS);
-  readonly byRoute = new Map<UsualRoute, Recent>();
+  readonly ordinary = recentSums(KEPT_MS);
+  readonly byRoute = new Map<UsualRoute, Ring>();
   /** Requests that succeeded after an unusually long time. */
-  readonly released = new Recent(KEPT_MS);
+  readonly released = recentSums(KEPT_MS);
   /** Milliseconds that requests took. */
-  readonly succeededMs = new Recent(KEPT_MS);
-  readonly failedMs = new Recent(KEPT_MS);
+  readonly succeededMs = recentSums(KEPT_MS);
+  readonly failedMs = recentSums(KEPT_MS);
   /** When each step last ended in its usual time, and when it last failed after a wait. */
   readonly answeredMs = new WeakMap<UsualStep, UnixMs>();
   readonly timedOutMs = new WeakMap<UsualStep, UnixMs>();
@@ -46,7 +46,7 @@ export class Progress {
     this.firstMs ??= nowMs;
     this.lastMs = nowMs;
     if (route === null) return true;
-    const counts = this.byRoute.get(route) ?? new Recent(KEPT_MS);
+    const counts = this.byRoute.get(route) ?? recentSums(KEPT_MS);
     this.byRoute.set(route, counts);
     counts.add(nowMs);
     return true;

@@ -4,8 +4,8 @@
  * way to know what a stuck request waits for.
  */
 import type { UnixMs } from '../../../domain/clock.ts';
+import { Ring } from '../../core/ring.ts';
 import type { ObservedRequest, Step } from '../observation/observed.ts';
-import { Recent } from './recent.ts';
 
 const MAX_STEPS = 512;
 const MAX_ROUTES = 64;
@@ -52,7 +52,7 @@ export interface UsualStep {
   /** When it last ended in its usual time, in any replica. */
   answeredMs: UnixMs;
   /** Of calls: those that got a response, and those that failed after a wait. */
-  readonly calls: { readonly answered: Recent; readonly timedOut: Recent } | null;
+  readonly calls: { readonly answered: Ring; readonly timedOut: Ring } | null;
   readonly duration: UsualDuration;
   /** The longest recent time for which a request that succeeded did something untraced after it, as a job does. */
   pause: { readonly ms: number; readonly atMs: UnixMs };
@@ -73,6 +73,10 @@ export interface UsualRoute {
 
 /** For so long calls are counted. */
 export const CALLS_MS = 30_000;
+
+/** A ring that covers `keptMs` before the current bucket of five seconds. */
+export const recentSums = (keptMs: number): Ring =>
+  new Ring({ stepMs: 5_000, buckets: keptMs / 5_000 + 1 });
 
 const effectOf = (step: Step): StepEffect | null => {
   if (step.kind !== 'database') return 'call';
@@ -109,7 +113,7 @@ const create = (step: Step, effect: StepEffect, nowMs: UnixMs): UsualStep => {
     callees: new Set(),
     answeredMs: 0,
     seenMs: nowMs,
-    calls: isCall ? { answered: new Recent(CALLS_MS), timedOut: new Recent(CALLS_MS) } : null,
+    calls: isCall ? { answered: recentSums(CALLS_MS), timedOut: recentSums(CALLS_MS) } : null,
     duration: new UsualDuration(),
     pause: { ms: 0, atMs: nowMs },
   };

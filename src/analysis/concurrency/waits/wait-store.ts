@@ -4,6 +4,7 @@
  * needs to select, so a whole namespace is followed once a detector reads it. Nothing crosses namespaces.
  */
 import type { UnixMs } from '../../../domain/clock.ts';
+import { OnDemand } from '../../core/on-demand.ts';
 import { SLICE_MS } from '../../requests/traffic/slices.ts';
 import { ABSENCE_MS } from '../../workloads/workload-store.ts';
 import { CallGraph } from './call-graph.ts';
@@ -24,7 +25,7 @@ export interface Waits {
 interface Followed {
   readonly workloads: Map<string, WorkloadWaits>;
   readonly calls: CallGraph;
-  waits: Waits | null;
+  readonly waits: Waits;
 }
 
 const countCalls = (workloads: Waits['workloads'], nowMs: UnixMs): void => {
@@ -50,7 +51,7 @@ const countCalls = (workloads: Waits['workloads'], nowMs: UnixMs): void => {
 
 export class WaitBook {
   readonly #sources: WaitSources;
-  readonly #followed = new Map<string, Followed>();
+  readonly #followed = new OnDemand<string, Followed>(UNREAD_MS);
 
   constructor(sources: WaitSources) {
     this.#sources = sources;
@@ -58,29 +59,25 @@ export class WaitBook {
 
   /** Returns a namespace, updated at most once in an analysis interval. */
   read(namespace: string, nowMs: UnixMs): Waits {
-    const followed = this.#followed.get(namespace) ?? {
-      workloads: new Map(),
-      calls: new CallGraph(),
-      waits: null,
-    };
-    this.#followed.set(namespace, followed);
-    if (followed.waits === null || Math.abs(nowMs - followed.waits.nowMs) >= 0.8 * SLICE_MS)
-      followed.waits = this.#update(namespace, followed, nowMs);
-    return followed.waits;
+    const known = this.#followed.peek(namespace);
+    if (known && Math.abs(nowMs - known.waits.nowMs) < 0.8 * SLICE_MS) return known.waits;
+    const { workloads = new Map(), calls = new CallGraph() } = known ?? {};
+    const waits = this.#update(namespace, { workloads, calls }, nowMs);
+    this.#followed.set(namespace, nowMs, { workloads, calls, waits });
+    return waits;
   }
 
   /** Returns a namespace as it was last read; `null`: it is not followed. */
   newest(namespace: string): Waits | null {
-    return this.#followed.get(namespace)?.waits ?? null;
+    return this.#followed.peek(namespace)?.waits ?? null;
   }
 
   /** Forgets namespaces that nobody reads. */
   expire(nowMs: UnixMs): void {
-    for (const [namespace, { waits }] of this.#followed)
-      if (nowMs - (waits?.nowMs ?? 0) > UNREAD_MS) this.#followed.delete(namespace);
+    this.#followed.expire(nowMs);
   }
 
-  #update(namespace: string, { workloads, calls }: Followed, nowMs: UnixMs): Waits {
+  #update(namespace: string, { workloads, calls }: Omit<Followed, 'waits'>, nowMs: UnixMs): Waits {
     for (const ref of this.#sources.workloads.inNamespace(namespace))
       if (!workloads.has(ref.uid)) workloads.set(ref.uid, new WorkloadWaits(ref, this.#sources));
     for (const [uid, workload] of workloads) {

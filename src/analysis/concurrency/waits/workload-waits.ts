@@ -2,6 +2,7 @@
 import type { UnixMs } from '../../../domain/clock.ts';
 import type { ContainerFacts, WorkloadRef } from '../../../domain/entity.ts';
 import type { PodDirectory } from '../../core/pod-directory.ts';
+import { throttle } from '../../core/throttle.ts';
 import { containerEntity, podEntity } from '../../metrics/entity.ts';
 import type { MetricView } from '../../metrics/metric-view.ts';
 import type { RequestLedger } from '../../requests/ledger.ts';
@@ -13,8 +14,7 @@ import type { CallGraph } from './call-graph.ts';
 import { Gauges, type Level } from './gauges.ts';
 import { Levels, median } from './levels.ts';
 import { PodWaits } from './pod-waits.ts';
-import { Recent } from './recent.ts';
-import { UsualSteps } from './usual-steps.ts';
+import { recentSums, UsualSteps } from './usual-steps.ts';
 
 /** One timeout is an accident. */
 const LEAST_TIMEOUTS = 3;
@@ -55,13 +55,13 @@ export class WorkloadWaits {
   /** When it last had a pod. */
   presentMs: UnixMs = 0;
   readonly #sources: WaitSources;
-  readonly #requests = new Recent(SAMPLING_MS);
+  readonly #requests = recentSums(SAMPLING_MS);
   readonly #usual = new Map<Level, number>();
   /** The timeouts of each caller at the last sweeps. */
   #pastTimeouts: ReadonlyMap<string, readonly number[]> = new Map();
   #observation: Observation | null = null;
   #cursor = 0;
-  #sweptMs: UnixMs = 0;
+  readonly #isSweepDue = throttle(SWEEP_MS);
   #sampling = { atMs: 0, isSampled: false };
 
   constructor(ref: WorkloadRef, sources: WaitSources) {
@@ -109,7 +109,7 @@ export class WorkloadWaits {
     }
     const unfinished = Map.groupBy(observation.unfinished(), ({ podUid }) => podUid);
     for (const [uid, pod] of this.pods) pod.leave(unfinished.get(uid) ?? [], nowMs);
-    if (Math.abs(nowMs - this.#sweptMs) >= SWEEP_MS) this.#sweep(nowMs);
+    if (this.#isSweepDue(nowMs)) this.#sweep(nowMs);
   }
 
   /** Decides which of its pods are stuck; {@link callers} must be up to date. */
@@ -144,7 +144,6 @@ export class WorkloadWaits {
   }
 
   #sweep(nowMs: UnixMs): void {
-    this.#sweptMs = nowMs;
     const pods = [...this.pods.values()];
     // What stuck requests need is not taken any more, and must not be forgotten for that.
     if (pods.some(({ stall }) => stall !== null)) return;

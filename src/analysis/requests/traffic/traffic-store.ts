@@ -4,9 +4,11 @@ import type { UnixMs } from '../../../domain/clock.ts';
 import type { WorkloadRef } from '../../../domain/entity.ts';
 import type { MetricPoint } from '../../../domain/metrics.ts';
 import { PEER_KIND, type SpanRows } from '../../../domain/telemetry.ts';
+import { OnDemand } from '../../core/on-demand.ts';
 import type { PodDirectory } from '../../core/pod-directory.ts';
 import { endMs } from '../../core/span-kinds.ts';
 import { fingerprint } from '../../core/statement-fingerprint.ts';
+import { throttle } from '../../core/throttle.ts';
 import type { Workload, WorkloadBook } from '../../workloads/workload-store.ts';
 import type { RolloutRequests } from './rollout-requests.ts';
 import type { Slice } from './slices.ts';
@@ -16,19 +18,14 @@ const UNREAD_MS = 600_000;
 const SWEEP_MS = 60_000;
 const FINGERPRINTS = 512;
 
-type Calls = 'served' | 'statements';
-
-interface Followed {
-  readonly traffic: Traffic;
-  readonly readMs: Map<Calls, UnixMs>;
-}
-
 export class TrafficStore {
   readonly #pods: PodDirectory;
   readonly #workloads: WorkloadBook;
-  readonly #followed = new Map<Workload | undefined, Followed>();
+  readonly #followed = new OnDemand<Workload | undefined, Traffic>(UNREAD_MS);
+  /** Those of them whose statements are read. */
+  readonly #withStatements = new OnDemand<Workload | undefined, Traffic>(UNREAD_MS);
   readonly #fingerprints = new Map<string, string>();
-  #sweptMs: UnixMs = 0;
+  readonly #isSweepDue = throttle(SWEEP_MS);
 
   constructor(pods: PodDirectory, workloads: WorkloadBook) {
     this.#pods = pods;
@@ -37,27 +34,29 @@ export class TrafficStore {
 
   /** The requests that a workload served in the last slices, by spans or by metrics, never by both. */
   served(workload: WorkloadRef, nowMs: UnixMs): readonly Slice[] {
-    return this.#read(workload, 'served', nowMs).served(nowMs);
+    return this.#read(workload, nowMs).served(nowMs);
   }
 
   /** When the last of its pods that have begun to work is warm; 0: none has begun. */
   warmAtMs(workload: WorkloadRef, nowMs: UnixMs): UnixMs {
-    return this.#read(workload, 'served', nowMs).warmUps.lastMs;
+    return this.#read(workload, nowMs).warmUps.lastMs;
   }
 
   /** The statements that it sent to databases in the last slices. */
   statements(workload: WorkloadRef, nowMs: UnixMs): readonly Slice[] {
-    return this.#read(workload, 'statements', nowMs).statements(nowMs);
+    const traffic = this.#read(workload, nowMs);
+    this.#withStatements.set(this.#workloads.find(workload.uid), nowMs, traffic);
+    return traffic.statements(nowMs);
   }
 
   /** Undefined: nothing reads the workload's requests. */
   aroundRolloutOf(workloadUid: string): RolloutRequests | undefined {
-    return this.#followed.get(this.#workloads.find(workloadUid))?.traffic.aroundRollout;
+    return this.#followed.peek(this.#workloads.find(workloadUid))?.aroundRollout;
   }
 
   /** Where a pod's requests go; `null`: nothing reads them. */
   trafficOf(podUid: string): Traffic | null {
-    return this.#followed.get(this.#workloads.ofPod(podUid))?.traffic ?? null;
+    return this.#followed.peek(this.#workloads.ofPod(podUid)) ?? null;
   }
 
   /** Returns what counts the statements of a pod; `null`: nothing reads them. */
@@ -82,29 +81,21 @@ export class TrafficStore {
   }
 
   expire(nowMs: UnixMs): void {
-    if (Math.abs(nowMs - this.#sweptMs) < SWEEP_MS) return;
-    this.#sweptMs = nowMs;
-    for (const [workload, { readMs }] of this.#followed) {
-      for (const [calls, atMs] of readMs) if (nowMs - atMs > UNREAD_MS) readMs.delete(calls);
-      if (readMs.size === 0) this.#followed.delete(workload);
-    }
+    if (!this.#isSweepDue(nowMs)) return;
+    this.#followed.expire(nowMs);
+    this.#withStatements.expire(nowMs);
   }
 
-  #read({ uid }: WorkloadRef, calls: Calls, nowMs: UnixMs): Traffic {
+  #read({ uid }: WorkloadRef, nowMs: UnixMs): Traffic {
     const workload = this.#workloads.open(uid);
-    const followed = this.#followed.get(workload) ?? {
-      traffic: new Traffic(workload.pods, workload.templates, nowMs),
-      readMs: new Map(),
-    };
-    this.#followed.set(workload, followed);
-    followed.readMs.set(calls, nowMs);
-    return followed.traffic;
+    const create = () => new Traffic(workload.pods, workload.templates, nowMs);
+    return this.#followed.read(workload, nowMs, create);
   }
 
   #statementsOf(podUid: string) {
     const workload = this.#workloads.ofPod(podUid);
-    const [pod, followed] = [workload?.pods.get(podUid), this.#followed.get(workload)];
-    return pod && followed?.readMs.has('statements') ? { pod, traffic: followed.traffic } : null;
+    const [pod, traffic] = [workload?.pods.get(podUid), this.#withStatements.peek(workload)];
+    return pod && traffic ? { pod, traffic } : null;
   }
 
   #statementOf(spans: SpanRows, row: number): string {

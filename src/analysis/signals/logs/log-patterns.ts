@@ -9,7 +9,7 @@ import {
   SLOT_EVIDENCE,
   SLOT_MS,
 } from '../../../theory/inference/shift.ts';
-import { FairRoom } from '../../core/sender-quota.ts';
+import { Quota } from '../../core/sender-quota.ts';
 import { IDLE_MS, type KnownParty } from '../parties.ts';
 import type { Witness } from '../signals.ts';
 import { isAlike, merged, wordsOf } from './template.ts';
@@ -108,7 +108,7 @@ export class LogPatterns {
   readonly books = new Map<KnownParty, LogBook>();
   /** Of workloads that have logged, by their uids. */
   readonly ofWorkloads = new Map<string, LogBook>();
-  readonly #room = new FairRoom(ROOM.all);
+  readonly #room = new Quota(ROOM.all);
   /** Lines whose template found no room. */
   overflows = 0;
 
