@@ -4,6 +4,7 @@
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
+import { Histogram } from '../../src/analysis/histograms/histogram.ts';
 import { serviceEntity } from '../../src/analysis/metrics/entity.ts';
 import type { MetricPoint } from '../../src/domain/metrics.ts';
 import { Columns } from '../../src/monitor/otlp/decode/columns.ts';
@@ -77,17 +78,15 @@ describe('etcd by the prometheus receiver', () => {
       const [entity] = [...store.metrics.entities()].filter((key) => key.startsWith('service/'));
       expect(entity).toBe(serviceEntity({ namespace: '', name: 'etcd' }));
       const of = (quantity: string) => ({ entity: entity ?? '', quantity });
-      expect(store.metrics.level(of('etcd_server_has_leader'), nowMs)).toMatchObject({
-        known: true,
-        value: 1,
-      });
+      expect(store.metrics.levels(of('etcd_server_has_leader'), nowMs)).toMatchObject([
+        { known: true, value: 1 },
+      ]);
       const window = { fromMs: nowMs - 120_000, toMs: nowMs };
       const fsync = of('etcd_disk_wal_fsync_duration_seconds');
       expect(store.metrics.rate(fsync, window)).toMatchObject({ known: true });
       // A bucket of etcd's is at most twice as wide as the one before it.
-      const half = store.metrics.quantile(fsync, 0.5, window);
+      const half = Histogram.of(store.metrics.distributions(fsync, window)).percentile(0.5);
       expect(half).toMatchObject({
-        known: true,
         low: expect.any(Number),
         high: expect.any(Number),
       });

@@ -62,15 +62,6 @@ export class BucketFrame {
     return (windowBuckets + SPARE) * Float64Array.BYTES_PER_ELEMENT * columns;
   }
 
-  get isEmpty(): boolean {
-    return this.#empty;
-  }
-
-  /** Number of the newest bucket; meaningless while empty. */
-  get newest(): number {
-    return this.#newest;
-  }
-
   /** Reads the figure of a column in a slot. */
   get(column: number, slot: number): number {
     return this.#cells[column * this.#capacity + slot] as number;

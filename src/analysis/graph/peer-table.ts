@@ -86,11 +86,6 @@ export class PeerTable {
     this.#cluster = parts.cluster;
   }
 
-  /** Peers known now. */
-  get size(): number {
-    return this.#ids.size;
-  }
-
   /** Begins a batch. */
   begin(spans: SpanRows): void {
     this.#cache.begin(spans.generation);

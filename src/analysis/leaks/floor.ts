@@ -19,8 +19,6 @@ export interface Floor {
   readonly peak: Float64Array;
   /** Buckets in a point. */
   readonly width: number;
-  /** Buckets of the segment that hold samples, before any cut. */
-  readonly filled: number;
 }
 
 /** Requests per bucket, [points] each. */
@@ -161,6 +159,5 @@ export const measureFloor = (input: {
       Math.max(...run),
     ),
     width,
-    filled: rows.x.length,
   };
 };

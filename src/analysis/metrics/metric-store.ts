@@ -355,6 +355,6 @@ const attributesIn = (
     : series.attributes;
 
 /** Goes through all series of an entity. */
-export function* allSeries(record: EntityRecord): Generator<StoredSeries> {
+function* allSeries(record: EntityRecord): Generator<StoredSeries> {
   for (const byAttributes of record.quantities.values()) yield* byAttributes.values();
 }

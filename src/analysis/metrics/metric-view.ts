@@ -4,11 +4,9 @@
  * is not; a gap is never filled, and silence is not zero: only what a sender leaves out of an export is.
  */
 import type { UnixMs } from '../../domain/clock.ts';
-import type { Distribution, Exemplar } from '../../domain/metrics.ts';
-import { Histogram } from '../histograms/histogram.ts';
-import type { Percentile } from '../histograms/percentile.ts';
+import type { Distribution } from '../../domain/metrics.ts';
 import type { EntityKey } from './entity.ts';
-import { allSeries, type MetricStore } from './metric-store.ts';
+import type { MetricStore } from './metric-store.ts';
 import type { TimedValue } from './number-ring.ts';
 import type { Increment, StoredSeries } from './stored-series.ts';
 
@@ -18,18 +16,8 @@ import type { Increment, StoredSeries } from './stored-series.ts';
  *   value any more.
  * - `gap`: nothing came around that time, though it did before or later.
  * - `contested`: two senders contradict each other, so neither is believed.
- * - `ambiguous`: several series fit, and their levels cannot be added up.
- * - `no_values`: nothing was measured in the window; `no_buckets`: how many is known, their sizes not.
  */
-export type UnknownReason =
-  | 'absent'
-  | 'stale'
-  | 'closed'
-  | 'gap'
-  | 'contested'
-  | 'ambiguous'
-  | 'no_values'
-  | 'no_buckets';
+export type UnknownReason = 'absent' | 'stale' | 'closed' | 'gap' | 'contested';
 
 /** An answer, or why there is none. */
 export type Reading<Answer> =
@@ -127,15 +115,6 @@ export class MetricView {
     });
   }
 
-  /** Returns the level at a time: the newest value before it, if that is recent enough. */
-  level(selector: Selector, atMs: UnixMs): Reading<TimedValue> {
-    const matching = this.#matching(selector).filter(({ levels }) => levels !== undefined);
-    const [only] = matching;
-    if (only === undefined) return unknown('absent');
-    if (matching.length > 1) return unknown('ambiguous');
-    return levelOf(only, atMs);
-  }
-
   /** Returns the level of each series that fits. */
   levels(
     selector: Selector,
@@ -176,25 +155,6 @@ export class MetricView {
     return { known: true, count, perSecond, coveredMs, series: matching.length, silent };
   }
 
-  /**
-   * Returns a quantile (0..1) of what was measured in a window, over all series that fit. It says
-   * between which bounds the true one lies: the width of a bucket.
-   */
-  quantile(selector: Selector, quantile: number, window: Window): Reading<Percentile> {
-    const matching = this.#matching(selector);
-    const reason = reasonOf(matching, window.toMs);
-    if (reason !== null) return unknown(reason);
-    const parts = matching.flatMap((series) => partsIn(series, window));
-    const hasBuckets = parts.every(({ count, buckets }) => count === 0 || buckets !== null);
-    const estimate = hasBuckets ? Histogram.of(parts).percentile(quantile) : null;
-    if (estimate !== null) return { known: true, ...estimate };
-    const sent = sentQuantile(matching, quantile, window);
-    if (sent !== null) return sent;
-    const isIdle =
-      parts.length === 0 && matching.some((each) => grownIn(each, window).coveredMs > 0);
-    return unknown(isIdle ? 'no_values' : whyNoQuantile(parts));
-  }
-
   /** Returns how much came in a window in each series that fits, and on demand its distributions. */
   counts(
     selector: Selector,
@@ -227,26 +187,9 @@ export class MetricView {
     return this.#matching(selector).flatMap((series) => partsIn(series, window));
   }
 
-  /** Returns measurements of a window that name their span, largest first. */
-  exemplars(selector: Selector, { fromMs, toMs }: Window): readonly Exemplar[] {
-    return this.#matching(selector)
-      .flatMap(({ exemplars }) => exemplars)
-      .filter(({ timeMs }) => timeMs > fromMs && timeMs <= toMs)
-      .sort((left, right) => right.value - left.value);
-  }
-
   /** Returns the key of the service that an entity reports for; `null`: it names none. */
   serviceOf(entity: EntityKey): EntityKey | null {
     return this.#store.record(entity)?.service ?? null;
-  }
-
-  /** When an entity was heard last, whatever it reported; `null`: not lately. */
-  heardMs(entity: EntityKey): UnixMs | null {
-    const record = this.#store.record(entity);
-    if (record === undefined) return null;
-    let newest = Number.NEGATIVE_INFINITY;
-    for (const { freshness } of allSeries(record)) newest = Math.max(newest, freshness.newestMs);
-    return Number.isFinite(newest) ? newest : null;
   }
 
   #matching({ entity, quantity, attributes = {} }: Selector): readonly StoredSeries[] {
@@ -284,23 +227,3 @@ const grownIn = (
 
 const partsIn = (series: StoredSeries, { fromMs, toMs }: Window): readonly Distribution[] =>
   series.distributions?.between(fromMs, toMs).parts ?? [];
-
-/** The quantile that a sender computed, if one series has just that: quantiles cannot be added up. */
-const sentQuantile = (
-  matching: readonly StoredSeries[],
-  quantile: number,
-  { fromMs, toMs }: Window,
-): Reading<Percentile> | null => {
-  const sent = matching.filter(({ quantiles }) => quantiles !== undefined);
-  const only = sent[0]?.quantiles;
-  if (sent.length !== 1 || only === undefined) return null;
-  if (only.timeMs <= fromMs || only.timeMs > toMs) return null;
-  const found = only.quantiles.find(([each]) => each === quantile);
-  if (found === undefined) return null;
-  return { known: true, value: found[1], low: found[1], high: found[1] };
-};
-
-const whyNoQuantile = (parts: readonly Distribution[]): UnknownReason => {
-  if (parts.length === 0) return 'gap';
-  return parts.some(({ count }) => count > 0) ? 'no_buckets' : 'no_values';
-};

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 import type { UnixMs } from '../../domain/clock.ts';
-import type { Exemplar, MetricPoint } from '../../domain/metrics.ts';
+import type { MetricPoint } from '../../domain/metrics.ts';
 import type { WindowSpec } from '../core/bucket-frame.ts';
 import { Speaker } from '../windows/sender-conflicts.ts';
 import { CoveredTime } from './covered-time.ts';
@@ -9,20 +9,12 @@ import { Freshness } from './freshness.ts';
 import { CounterRing, LevelRing } from './number-ring.ts';
 import type { SenderExports } from './sender-exports.ts';
 
-/** Exemplars kept of a series, the newest. */
-const MAX_EXEMPLARS = 16;
 /** Increments kept one by one, where somebody asks for them. */
 const MAX_TRAIL = 16;
 /** Bytes of a series without its rings, about. */
 const BASE_BYTES = 1_024;
 /** An increment of which nobody says since when it grew: it came at once. */
 const UNKNOWN_SPAN_MS = 1_000;
-
-/** Quantiles as a sender computed them. */
-export interface SentQuantiles {
-  readonly timeMs: UnixMs;
-  readonly quantiles: readonly (readonly [quantile: number, value: number])[];
-}
 
 /** Why a point did not enter its series. */
 export type PointFate = 'accepted' | 'late' | 'rival';
@@ -55,8 +47,8 @@ export class StoredSeries {
   #levels: LevelRing | undefined;
   #counts: CounterRing | undefined;
   #distributions: DistributionRing | undefined;
-  #quantiles: SentQuantiles | undefined;
-  #exemplars: Exemplar[] = [];
+  /** Of the quantiles that a sender computed only the time is kept: they cannot be added up. */
+  #quantilesMs: UnixMs = 0;
   #trail: readonly Increment[] | undefined;
 
   constructor(attributes: StoredSeries['attributes'], spec: WindowSpec) {
@@ -90,14 +82,6 @@ export class StoredSeries {
     return this.#distributions;
   }
 
-  get quantiles(): SentQuantiles | undefined {
-    return this.#quantiles;
-  }
-
-  get exemplars(): readonly Exemplar[] {
-    return this.#exemplars;
-  }
-
   /** When two senders last contradicted each other about a level; `null`: never. */
   get contestedMs(): UnixMs | null {
     return this.#speaker.contestedMs;
@@ -121,7 +105,6 @@ export class StoredSeries {
     if (fate !== 'accepted') return fate;
     if (point.kind === 'closed') this.freshness.close(point.timeMs);
     else this.freshness.heard(point.timeMs, point.series.sender);
-    if ('exemplars' in point && point.exemplars) this.#keep(point.exemplars);
     return fate;
   }
 
@@ -132,10 +115,7 @@ export class StoredSeries {
     this.#distributions?.beginLife(startMs);
     this.#speaker.forget();
     this.exports = undefined;
-    this.#exemplars = this.#exemplars.filter(({ timeMs }) => timeMs >= startMs);
-    if (this.#quantiles !== undefined && this.#quantiles.timeMs < startMs) {
-      this.#quantiles = undefined;
-    }
+    if (this.#quantilesMs < startMs) this.#quantilesMs = 0;
     if (this.freshness.newestMs < startMs) this.freshness.forget();
   }
 
@@ -148,8 +128,8 @@ export class StoredSeries {
       case 'distribution':
         return this.#addDistribution(point);
       case 'quantiles':
-        if (point.timeMs < (this.#quantiles?.timeMs ?? 0)) return 'late';
-        this.#quantiles = { timeMs: point.timeMs, quantiles: point.quantiles };
+        if (point.timeMs < this.#quantilesMs) return 'late';
+        this.#quantilesMs = point.timeMs;
         return 'accepted';
       default:
         return 'accepted';
@@ -211,19 +191,5 @@ export class StoredSeries {
     if (!isTooLong) return this.#covered.add(Math.min(begin, timeMs), timeMs);
     if (!isDelta || !Number.isFinite(newestMs)) return null;
     return this.#covered.add(Math.min(newestMs, timeMs), timeMs);
-  }
-
-  #keep(exemplars: readonly Exemplar[]): void {
-    for (const exemplar of exemplars) {
-      const isKnown = this.#exemplars.some(
-        ({ spanId, traceId }) => spanId === exemplar.spanId && traceId === exemplar.traceId,
-      );
-      if (!isKnown) this.#exemplars.push(exemplar);
-    }
-    if (this.#exemplars.length > MAX_EXEMPLARS) {
-      this.#exemplars = this.#exemplars
-        .sort((left, right) => left.timeMs - right.timeMs)
-        .slice(-MAX_EXEMPLARS);
-    }
   }
 }

@@ -9,8 +9,6 @@ export const STUCK_MS = 30_000;
 const KEPT_MS = 600_000;
 /** Samples before the window only say what is usual, so fewer are enough. */
 const OLD_SPACING_MS = 19_000;
-/** SDKs export every minute unless they are told otherwise. */
-const DEFAULT_INTERVAL_MS = 60_000;
 
 /** A level that has stayed above its usual value. */
 export interface Excess {
@@ -46,12 +44,6 @@ export class Levels {
   /** The sample before it. */
   get previous(): Sample | undefined {
     return this.#samples.at(-2);
-  }
-
-  /** Time between two samples. */
-  get intervalMs(): number {
-    const { newest, previous } = this;
-    return newest && previous ? newest.timeMs - previous.timeMs : DEFAULT_INTERVAL_MS;
   }
 
   /** Adds a sample unless it is known. */

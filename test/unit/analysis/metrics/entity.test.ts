@@ -7,7 +7,18 @@ import {
   workloadEntity,
 } from '../../../../src/analysis/metrics/entity.ts';
 import type { MetricSeries } from '../../../../src/domain/metrics.ts';
-import { facts, level, NOW, series, storeOf, THREADS, take, upsert, WEB } from './one-pod.ts';
+import {
+  facts,
+  level,
+  levelOf,
+  NOW,
+  series,
+  storeOf,
+  THREADS,
+  take,
+  upsert,
+  WEB,
+} from './one-pod.ts';
 
 describe('entities', () => {
   const place = (change: Partial<MetricSeries>, store = storeOf()): string[] => {
@@ -82,7 +93,7 @@ describe('entities', () => {
     const node = series({ scope: 'node', claim: { nodeName: 'node-1' } });
     take(store, [level(series(), NOW, 1), level(node, NOW, 1)]);
     store.apply([{ kind: 'delete', podUid: 'uid-1' }]);
-    expect(store.metrics.level(THREADS, NOW)).toEqual({ known: false, reason: 'absent' });
+    expect(levelOf(store, THREADS, NOW)).toEqual({ known: false, reason: 'absent' });
     take(store, [
       level(series({ claim: { podUid: 'uid-1' } }), NOW + 1, 1),
       level(node, NOW + 1, 1),
@@ -98,9 +109,11 @@ describe('entities', () => {
       entity: serviceEntity({ namespace: '', name: 'shop' }),
       quantity: 'jvm.thread.count',
     };
-    expect(store.metrics.level(shop, NOW)).toEqual({ known: false, reason: 'ambiguous' });
-    expect(
-      store.metrics.level({ ...shop, attributes: { 'service.instance.id': 'b' } }, NOW),
-    ).toEqual({ known: true, timeMs: NOW, value: 2 });
+    expect(store.metrics.levels(shop, NOW)).toMatchObject([{ value: 1 }, { value: 2 }]);
+    expect(levelOf(store, { ...shop, attributes: { 'service.instance.id': 'b' } }, NOW)).toEqual({
+      known: true,
+      timeMs: NOW,
+      value: 2,
+    });
   });
 });

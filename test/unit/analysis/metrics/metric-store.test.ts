@@ -1,12 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
+import { Histogram } from '../../../../src/analysis/histograms/histogram.ts';
 import { redByMetrics, redOfEntities } from '../../../../src/analysis/metrics/service-red.ts';
 import type { Distribution, MetricPoint, MetricSeries } from '../../../../src/domain/metrics.ts';
 import {
   CLAIM,
   facts,
   level,
+  levelOf,
   NOW,
   STEP,
   series,
@@ -25,11 +27,11 @@ describe('levels', () => {
       take(store, [level(of, NOW + index * 10_000, index)], NOW + index * 10_000);
     }
     const end = NOW + 40_000;
-    const at = (timeMs: number) => store.metrics.level(THREADS, timeMs);
+    const at = (timeMs: number) => levelOf(store, THREADS, timeMs);
     expect(at(end + 30_000)).toEqual({ known: true, timeMs: end, value: 4 });
     expect(at(end + 30_001)).toEqual({ known: false, reason: 'stale' });
     expect(at(NOW - 1)).toEqual({ known: false, reason: 'gap' });
-    expect(store.metrics.level({ ...THREADS, quantity: 'other' }, NOW)).toMatchObject({
+    expect(levelOf(store, { ...THREADS, quantity: 'other' }, NOW)).toMatchObject({
       reason: 'absent',
     });
   });
@@ -41,7 +43,7 @@ describe('levels', () => {
     for (const after of [0, 10_000, 20_000, 300_000]) {
       take(store, [level(of, start + after, after)], start + after);
     }
-    const at = (after: number) => store.metrics.level(THREADS, start + after);
+    const at = (after: number) => levelOf(store, THREADS, start + after);
     expect(at(45_000)).toMatchObject({ known: true, value: 20_000 });
     expect(at(150_000)).toEqual({ known: false, reason: 'gap' });
     expect(at(305_000)).toMatchObject({ known: true, value: 300_000 });
@@ -58,7 +60,7 @@ describe('levels', () => {
       take(store, [level(series({ sender: 'a' }), timeMs, 100)], timeMs);
       take(store, [level(series({ sender: 'b' }), timeMs + 1, 9_000)], timeMs + 1);
     }
-    expect(store.metrics.level(THREADS, NOW + 5_500)).toEqual({
+    expect(levelOf(store, THREADS, NOW + 5_500)).toEqual({
       known: false,
       reason: 'contested',
     });
@@ -104,11 +106,11 @@ describe('levels', () => {
     take(store, [level(of, NOW - 60_000, 5), level(of, NOW - 50_000, 6)]);
     const restarted = facts('web', { restartCount: 1, startedAtMs: NOW });
     upsert(store, [restarted]);
-    expect(store.metrics.level(THREADS, NOW)).toEqual({ known: false, reason: 'absent' });
+    expect(levelOf(store, THREADS, NOW)).toEqual({ known: false, reason: 'absent' });
     take(store, [level(of, NOW - 1, 7)]);
     expect(store.counters().metrics.dropped).toEqual({ before_start: 1 });
     take(store, [level(of, NOW + STEP, 1)], NOW + STEP);
-    expect(store.metrics.level(THREADS, NOW + STEP)).toMatchObject({ known: true, value: 1 });
+    expect(levelOf(store, THREADS, NOW + STEP)).toMatchObject({ known: true, value: 1 });
     expect(store.metrics.levelsOver(THREADS, { fromMs: 0, toMs: NOW + STEP })).toMatchObject([
       { values: [{ value: 1 }] },
     ]);
@@ -282,27 +284,14 @@ describe('distributions', () => {
       point(served('500'), NOW, distribution([0, 2, 0])),
     ]);
     const http = { entity: WEB, quantity: HTTP };
-    expect(store.metrics.quantile(http, 0.5, window)).toMatchObject({
+    const quantile = (share: number) =>
+      Histogram.of(store.metrics.distributions(http, window)).percentile(share);
+    expect(quantile(0.5)).toMatchObject({
       low: 0,
       high: 0.1,
       value: null,
     });
-    expect(store.metrics.quantile(http, 0.99, window)).toMatchObject({ low: 0.1, high: 1 });
-    const bare = { ...distribution([]), count: 3, buckets: null };
-    take(store, [point(served('200'), NOW, bare)]);
-    expect(store.metrics.quantile(http, 0.5, window)).toEqual({
-      known: false,
-      reason: 'no_buckets',
-    });
-  });
-
-  it('give the quantiles that a sender computed when that is all there is', () => {
-    const store = storeOf();
-    const of = series({ quantity: 'etcd_disk_wal_fsync_duration_seconds' });
-    take(store, [{ kind: 'quantiles', series: of, timeMs: NOW, quantiles: [[0.99, 0.2]] }]);
-    const fsync = { entity: WEB, quantity: of.quantity };
-    expect(store.metrics.quantile(fsync, 0.99, window)).toMatchObject({ known: true, value: 0.2 });
-    expect(store.metrics.quantile(fsync, 0.5, window)).toMatchObject({ known: false });
+    expect(quantile(0.99)).toMatchObject({ low: 0.1, high: 1 });
   });
 
   it('are RED of a service over all its containers and instances', () => {
@@ -354,25 +343,6 @@ describe('distributions', () => {
       requests: 1,
       errors: null,
     });
-  });
-
-  it('keep exemplars, each once, the newest of them', () => {
-    const store = storeOf();
-    const of = served('200');
-    const exemplar = (id: number) => ({
-      timeMs: NOW - 1_000 + id,
-      value: id,
-      traceId: String(id).padStart(32, '0'),
-      spanId: String(id).padStart(16, '0'),
-    });
-    for (let id = 0; id < 40; id += 1) {
-      const exemplars = [exemplar(id), exemplar(id)];
-      take(store, [{ ...point(of, NOW, distribution([1, 0, 0])), exemplars } as MetricPoint]);
-    }
-    const found = store.metrics.exemplars({ entity: WEB, quantity: HTTP }, window);
-    expect(found.map(({ value }) => value)).toEqual(
-      Array.from({ length: 16 }, (_, index) => 39 - index),
-    );
   });
 });
 

@@ -6,6 +6,7 @@ import {
   DEFAULT_METRIC_LIMITS,
   type MetricLimits,
 } from '../../../../src/analysis/metrics/metric-store.ts';
+import type { Selector } from '../../../../src/analysis/metrics/metric-view.ts';
 import type { ContainerFacts } from '../../../../src/domain/entity.ts';
 import type { IdentityClaim } from '../../../../src/domain/identity-claim.ts';
 import type { MetricPoint, MetricSeries } from '../../../../src/domain/metrics.ts';
@@ -93,3 +94,9 @@ export const take = (store: TestEngine, metrics: readonly MetricPoint[], nowMs =
 
 /** What {@link series} is asked for by. */
 export const THREADS = { entity: WEB, quantity: 'jvm.thread.count' };
+
+/** The level of the first series that fits. */
+export const levelOf = (store: TestEngine, selector: Selector, atMs: number) => {
+  const [first] = store.metrics.levels(selector, atMs);
+  return first ? { ...first, attributes: undefined } : { known: false, reason: 'absent' };
+};

@@ -51,10 +51,6 @@ describe('a delta counter that is left out', () => {
     expect(program.rate(4, 9)).toMatchObject(idle);
     const toMs = NOW + 10 * MINUTE;
     const window = { fromMs: toMs - 3 * MINUTE, toMs };
-    expect(program.store.metrics.quantile(HTTP, 0.5, window)).toEqual({
-      known: false,
-      reason: 'no_values',
-    });
     const red = redOfEntities(program.store, program.store.metrics.entities(), window);
     expect(red).toMatchObject({ known: true, requests: 0, silent: 0 });
   });
