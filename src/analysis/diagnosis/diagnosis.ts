@@ -1,15 +1,42 @@
 // SPDX-License-Identifier: Apache-2.0
+import { setNewest } from '../../domain/bounded-cache.ts';
 import type { UnixMs } from '../../domain/clock.ts';
-import type { Disturbance } from '../../domain/disturbance.ts';
+import type { Disturbance, Suspect } from '../../domain/disturbance.ts';
 import type { Evidence } from '../../domain/evidence.ts';
 import { disturbancesOf } from './disturbances.ts';
-import { RememberedAlternatives } from './release/remembered.ts';
 import type { Situation } from './situation.ts';
 
 /** Signals move in slots of 5 s. */
 const KEPT_MS = 2_500;
 /** In an outage of hundreds of services a diagnosis takes seconds, and must leave time for the detectors. */
 const MANY = { findings: 2_000, keptMs: 20_000 };
+
+/** The releases that were suspects last. */
+const MAX_RELEASES = 1_024;
+
+/**
+ * Keeps the changes that have competed with a release. A surge leaves the window in which it shows, and a dependency
+ * recovers before its callers do: neither is evidence against the release.
+ */
+class RememberedAlternatives {
+  readonly #byRelease = new Map<string, readonly string[]>();
+
+  addTo(disturbance: Disturbance): Disturbance {
+    const [first, ...others] = disturbance.suspects;
+    return { ...disturbance, suspects: [this.#of(first), ...others.map((each) => this.#of(each))] };
+  }
+
+  #of(suspect: Suspect): Suspect {
+    const { party, release } = suspect;
+    if (release === undefined || release.kind === 'Pending') return suspect;
+    const key = `${party.workload?.uid} ${release.template}`;
+    const alternatives =
+      release.alternatives.length > 0 ? release.alternatives : this.#byRelease.get(key);
+    if (alternatives === undefined) return suspect;
+    setNewest(this.#byRelease, key, alternatives, MAX_RELEASES);
+    return { ...suspect, release: { ...release, alternatives } };
+  }
+}
 
 /** Keeps the newest diagnosis for a moment, as long as the same evidence fires. */
 export class NewestDiagnosis {

@@ -19,7 +19,6 @@ import { podFindings } from './pod-findings.ts';
 import { isCleared } from './release/evidence.ts';
 import { type ReleaseFacts, releaseFactsOf } from './release/facts.ts';
 import { logFindings, signalFinding } from './signal-findings.ts';
-import { mayOnlyWait } from './waiting.ts';
 
 /** Any other detector with a symptom tells that its workload is failing. */
 const FAMILY_OF_DETECTOR: Readonly<Record<string, Family>> = {
@@ -59,6 +58,30 @@ export interface Situation {
   /** When signals were restored, while they may not all have shown their changes again. */
   readonly restoredMs?: UnixMs;
 }
+
+/** By then its waiters are stuck, or the request has only lost its last spans. */
+const HELD_MS = 120_000;
+
+/**
+ * Returns whether a workload may only be waiting. Known only where a `deadlock` trigger watches its namespace.
+ * A workload that waits for a lock looks like a slow one, or like one whose pool is exhausted, and restarting it makes
+ * the wait worse. Symptoms fire before a deadlock is confirmed, so its first signs must already count.
+ */
+const mayOnlyWait = ({ workload }: Party, book: WaitBook, nowMs: UnixMs): boolean => {
+  const workloads = book.newest(workload?.namespace ?? '')?.workloads;
+  const own = workloads?.get(workload?.uid ?? '');
+  if (workloads === undefined || own === undefined) return false;
+  const serving = own.servingPods();
+  if (serving.length > 0 && serving.every(({ stall }) => stall !== null)) return true;
+  const written = own.steps.all().filter(({ effect }) => effect === 'lock');
+  return [...workloads.values()]
+    .flatMap(({ pods }) => [...pods.values()].flatMap(({ stopped }) => stopped))
+    .filter(({ stoppedMs }) => nowMs - stoppedMs < HELD_MS)
+    .flatMap(({ locks }) => locks)
+    .some((lock) =>
+      written.some((step) => step.table === lock.table && step.database === lock.database),
+    );
+};
 
 const firingFindings = (firing: readonly Evidence[], flows: FlowKnowledge): readonly Finding[] => {
   const unheard = new Map<string, Party>();

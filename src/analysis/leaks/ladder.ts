@@ -3,6 +3,7 @@
  * Looks at several resolutions at once, so that nobody has to know how fast a leak is: the coarse ones tell of hours
  * and days, the fine one of minutes. Most containers are far from their limit, and cost one glance a minute.
  */
+
 import type { UnixMs } from '../../domain/clock.ts';
 import { humanDuration } from '../../domain/duration.ts';
 import { type ContainerFacts, containerKey } from '../../domain/entity.ts';
@@ -13,7 +14,6 @@ import type { ContainerView, KnowledgeView } from '../core/view.ts';
 import { chooseMemorySource, isFresh, type MemorySource } from '../windows/memory-source.ts';
 import { BurstWatch } from './burst-watch.ts';
 import { BROKEN_SHARE, usualHigh } from './earlier-highs.ts';
-import { FirstStarts } from './first-starts.ts';
 import { hiddenPeaks } from './hidden-peaks.ts';
 import { lastChance, straightRun } from './last-chance.ts';
 import { type Case, isContested, Level, MINIMUM_AGE_BUCKETS, type Setting } from './level.ts';
@@ -96,6 +96,27 @@ interface Watched {
   told: Look | null;
   readonly bursts: BurstWatch;
   readonly growth: Growth;
+}
+
+/**
+ * The API server shows only when a pod last became Ready. After a failed probe or a lost node that would make a new pod
+ * seem to need far longer than it does, and healthy growth seem urgent.
+ */
+class FirstStarts {
+  #readyAfterMs = new Map<string, number>();
+
+  /** Gives the facts with the shortest time to Ready that was seen of each pod. */
+  of(containers: readonly ContainerFacts[]): readonly ContainerFacts[] {
+    const known = this.#readyAfterMs;
+    this.#readyAfterMs = new Map();
+    return containers.map((facts) => {
+      const { uid } = facts.ref.pod;
+      const readyAfterMs = Math.min(facts.readyAfterMs ?? Infinity, known.get(uid) ?? Infinity);
+      if (readyAfterMs === Infinity) return facts;
+      this.#readyAfterMs.set(uid, readyAfterMs);
+      return readyAfterMs === facts.readyAfterMs ? facts : { ...facts, readyAfterMs };
+    });
+  }
 }
 
 const ageOf = ({ fine: { facts }, nowMs }: Subject): number => nowMs - (facts.startedAtMs ?? nowMs);

@@ -5,12 +5,19 @@
  * Nothing here grows with what is sent: entities, series of one entity and of all, and bytes are
  * bounded, and what is dropped is counted. It reads no clock; `nowMs` comes with every call.
  */
+
 import type { UnixMs } from '../../domain/clock.ts';
 import type { MetricPoint, MetricSeries } from '../../domain/metrics.ts';
 import type { PodChange, PodDirectory } from '../core/pod-directory.ts';
 import { throttle } from '../core/throttle.ts';
-import { type Entity, type EntityKey, entityOf, podEntity, serviceEntityOf } from './entity.ts';
-import { addDrop, type MetricDrop, type MetricDrops } from './metric-drops.ts';
+import {
+  type Entity,
+  type EntityKey,
+  type EntityRefusal,
+  entityOf,
+  podEntity,
+  serviceEntityOf,
+} from './entity.ts';
 import { SenderExports } from './sender-exports.ts';
 import { StoredSeries } from './stored-series.ts';
 
@@ -83,6 +90,27 @@ export interface MetricStoreCounters {
   readonly series: number;
   readonly bytes: number;
 }
+
+/** Why a point of a canonical series was not kept. */
+type MetricDrop =
+  | EntityRefusal
+  | 'future'
+  | 'late'
+  | 'before_start'
+  | 'rival'
+  /** The entity has as many series as one may have. */
+  | 'cardinality'
+  /** There are as many entities as there may be. */
+  | 'capacity'
+  | 'memory';
+
+/** How many points were dropped, by reason; a missing reason is 0. */
+type MetricDrops = Partial<Record<MetricDrop, number>>;
+
+/** Counts drops. */
+const addDrop = (drops: MetricDrops, reason: MetricDrop, count = 1): void => {
+  drops[reason] = (drops[reason] ?? 0) + count;
+};
 
 /** Holds the canonical series. */
 export class MetricStore {

@@ -2,6 +2,8 @@
 
 import { z } from 'zod';
 import type { UnixMs } from '../../../domain/clock.ts';
+import type { ConcurrencyFinding } from '../../../domain/concurrency.ts';
+import { counted, latencyText } from '../../../domain/format.ts';
 import type { RecordedFault } from '../../../domain/open-fault.ts';
 import { CONCURRENCY_ATTRIBUTES } from '../../../domain/telemetry.ts';
 import { observedFor, TWO_EXPORTS_MS } from '../../symptoms/rechecks.ts';
@@ -14,12 +16,10 @@ import {
 } from '../../triggers/symptom.ts';
 import { ConcurrencyBook } from '../observation/observation-store.ts';
 import type { ObservedRequest } from '../observation/observed.ts';
-import { databaseSteps } from '../request-order.ts';
+import { databaseSteps, interleavingOf } from '../request-order.ts';
 import { NO_STATEMENTS, StatementReader } from '../statement-reader.ts';
 import { decisive, type EarlyRead, EarlyReads, MARGIN_MS } from './early-reads.ts';
-import type { Replica } from './replica-lags.ts';
-import { ReplicaLags } from './replica-lags.ts';
-import { findingOf, type Lagging } from './report.ts';
+import { type Replica, ReplicaLags } from './replica-lags.ts';
 import { type ReadTarget, Topology } from './topology.ts';
 
 const MAX_LAG_SECONDS = 30;
@@ -36,6 +36,55 @@ interface Episode {
   readonly reads: number;
   readonly example: EarlyRead;
 }
+
+/** What is wrong with one replica: stale reads, a broken bound, or both. */
+interface Lagging {
+  readonly replica: Replica;
+  /** The address that the workload reads from. */
+  readonly server: string;
+  readonly lagMs: number;
+  /** `null`: the lag is within it. */
+  readonly brokenBoundMs: number | null;
+  readonly reads: number;
+  readonly example: EarlyRead | null;
+}
+
+const REMEDIES = [
+  'Keep readers off the replica until it has caught up. A restart would only add to its lag.',
+  'Find what delays replay: a long query on the replica, slow storage, or recovery_min_apply_delay.',
+  'Read from the primary after a write, or commit such writes with synchronous_commit = remote_apply.',
+];
+
+/** Returns the finding of a replica. @param podNames by uid */
+const findingOf = (
+  { replica, server, lagMs, brokenBoundMs, reads, example }: Lagging,
+  isSampled: boolean,
+  podNames: ReadonlyMap<string, string>,
+): ConcurrencyFinding => {
+  const name = replica.pod?.pod.name ?? replica.address;
+  const bound =
+    brokenBoundMs === null ? '' : `, more than the allowed ${latencyText(brokenBoundMs)}`;
+  const lags = `replica ${name}, which is read at ${server}, lags by ${latencyText(lagMs)}${bound}`;
+  const certainty = brokenBoundMs === null ? 'Suspected' : 'Proven';
+  const finding = { kind: 'StaleRead', subject: name, certainty, remedies: REMEDIES } as const;
+  if (example === null) return { ...finding, summary: lags };
+  const { write, read, ageMs } = example;
+  const table = read.step.form.tables[0];
+  return {
+    ...finding,
+    summary: `${lags}; ${counted(reads, 'read')} came sooner after a write, such as one of ${table} after ${latencyText(ageMs)}`,
+    caveat: `Spans carry no values, so stale reads are inferred from the lag.${isSampled ? ' Traces are sampled, so most are not seen.' : ''}`,
+    interleaving: interleavingOf(
+      [write.request, read.request],
+      [
+        { lane: 0, step: write.step },
+        // The write came first, even if the clock of the reader is behind.
+        { lane: 1, step: { ...read.step, startMs: write.at.timeMs + ageMs }, isConflict: true },
+      ],
+      podNames,
+    ),
+  };
+};
 
 const lagOf = ({ samples }: Replica): number => samples.at(-1)?.lagMs ?? 0;
 

@@ -10,20 +10,23 @@ import { durationFrom } from '../../../api/scalars.ts';
 import type { UnixMs } from '../../../domain/clock.ts';
 import { durationMs } from '../../../domain/duration.ts';
 import type { ContainerFacts } from '../../../domain/entity.ts';
+import type { RecordedFault } from '../../../domain/open-fault.ts';
 import { text } from '../../core/saved-schemas.ts';
 import { TrafficStore } from '../../requests/traffic/traffic-store.ts';
-import { Crashes, looksSince } from '../../symptoms/crashes.ts';
-import { gravest } from '../../symptoms/excess.ts';
+import { Crashes, hasOutlived, looksSince } from '../../symptoms/crashes.ts';
+import { gravest, WORSE } from '../../symptoms/excess.ts';
+import { shareFalls } from '../../symptoms/rechecks.ts';
 import { SliceReader } from '../../symptoms/slice-reader.ts';
+import { MEAN, P95 } from '../../symptoms/statistics.ts';
 import {
   defineSymptom,
   type Finding,
+  type Recheck,
   type Watch,
   type WorkloadView,
 } from '../../triggers/symptom.ts';
 import type { Rollout } from '../../workloads/templates.ts';
 import { Conduct, conductSchema } from './conduct.ts';
-import { recheckOf } from './recheck.ts';
 import { Trial } from './trial.ts';
 
 const WITHIN = '5m';
@@ -59,6 +62,37 @@ interface Case {
 }
 
 const savedSchema = z.object({ template: text, former: text, yardstick: conductSchema });
+
+/**
+ * A new process has not seen the previous template at work, and compares nothing. So the recorded template is checked
+ * against the recorded values; once it has no pods, the one that replaced it is.
+ */
+const recheckOf = (fault: RecordedFault): Recheck | null => {
+  const { classification, key, measures } = fault;
+  const podsOf = ({ containers }: WorkloadView) =>
+    containers.filter(({ templateHash }) => key === undefined || templateHash === key);
+  if (classification === 'crashes' || classification === 'never-ready') {
+    return ({ view }, nowMs) => {
+      const own = podsOf(view);
+      if (own.length === 0) return view.containers.some(({ podReady }) => podReady);
+      if (classification === 'crashes') return hasOutlived(fault, own, nowMs);
+      return own[key === undefined ? 'every' : 'some'](({ podReady }) => podReady);
+    };
+  }
+  const { boundMs, errorShare, slowShare, formerErrorShare = 0 } = measures;
+  // Earlier versions recorded no limit.
+  const usualLimit =
+    boundMs === undefined ? 2 * formerErrorShare + WORSE.errorPercent / 100 : P95.limit;
+  return shareFalls({
+    boundMs,
+    share: errorShare ?? slowShare,
+    limit: measures['limitShare'] ?? usualLimit,
+    statistic: 'meanMs' in measures ? MEAN : P95,
+    // The pods of the previous template must not dilute a canary.
+    calls: ({ parts, whole }, view) =>
+      key !== undefined && podsOf(view).length > 0 ? parts.get(key) : whole,
+  });
+};
 
 /** Compares each new template of one workload. The verdicts on releases use it too. */
 export class RolloutWatch implements Watch {
