@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 import { constants as cryptoConstants } from 'node:crypto';
+import { once } from 'node:events';
 import {
   constants,
   createSecureServer,
@@ -98,14 +99,9 @@ export class PeerServer {
   }
 
   /** Starts to listen. @returns the port. @throws what the system says */
-  listen(host: string, port: number): Promise<number> {
-    return new Promise((resolve, reject) => {
-      this.#server.once('error', reject);
-      this.#server.listen({ host, port }, () => {
-        this.#server.off('error', reject);
-        resolve((this.#server.address() as AddressInfo).port);
-      });
-    });
+  async listen(host: string, port: number): Promise<number> {
+    await once(this.#server.listen({ host, port }), 'listening');
+    return (this.#server.address() as AddressInfo).port;
   }
 
   /** Says who may connect; connections of others are cut. */

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+import { once } from 'node:events';
 import { type AddressInfo, createServer, type Server, type Socket } from 'node:net';
 import { createServer as createSecureServer, type TLSSocket } from 'node:tls';
 import type { TlsCredentials } from '../trust/tls-credentials.ts';
@@ -124,15 +125,10 @@ export class OtlpPort {
   }
 
   /** Starts to listen. @returns the port. @throws what the system says */
-  listen(host: string, port: number): Promise<number> {
-    return new Promise((resolve, reject) => {
-      this.#server.once('error', reject);
-      this.#server.listen({ host, port }, () => {
-        this.#server.off('error', reject);
-        this.#server.on('error', ignore);
-        resolve((this.#server.address() as AddressInfo).port);
-      });
-    });
+  async listen(host: string, port: number): Promise<number> {
+    await once(this.#server.listen({ host, port }), 'listening');
+    this.#server.on('error', ignore);
+    return (this.#server.address() as AddressInfo).port;
   }
 
   /** Stops to listen and waits until the last connection has ended; those that are silent are ended. */
