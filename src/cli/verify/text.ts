@@ -136,9 +136,9 @@ export const printResult = (page: Page, result: Result, isWide: boolean): void =
   const open = workloads.filter(({ isCutShort }) => isCutShort).length;
   const ifAny = (count: number, what: string) => (count === 0 ? [] : [counted(count, what)]);
   const wrong = [
-    ...counted(faults.length, 'problem'),
-    ...counted(findings.length - notes, 'warning'),
-    ...counted(open, 'inconclusive workload'),
+    ...ifAny(faults.length, 'problem'),
+    ...ifAny(findings.length - notes, 'warning'),
+    ...ifAny(open, 'inconclusive workload'),
     ...(isRulesAlone
       ? []
       : ifAny(new Set(unchecked.map(({ object }) => object)).size, 'unchecked object')),
@@ -148,7 +148,7 @@ export const printResult = (page: Page, result: Result, isWide: boolean): void =
     ...(wrong.length > 0
       ? wrong
       : [isRulesAlone ? 'no problems found in the rules themselves' : clean]),
-    ...counted(notes, 'note'),
+    ...ifAny(notes, 'note'),
   ];
   const source = files === 0 ? 'the cluster' : counted(files, 'file');
   page.line(`${counted(objects, 'object')} in ${source}: ${summary.join(', ')}`);
