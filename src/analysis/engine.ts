@@ -58,7 +58,7 @@ export class AnalysisEngine {
   readonly #stores = new Stores();
   readonly use = this.#stores.use;
   readonly #modules: readonly Hooks[];
-  readonly #onSpan: Hooks['span'];
+  readonly #spanHooks: Pick<Hooks, 'senders' | 'span'>;
   readonly #answers: Answers;
   readonly #triggers: Triggers;
   /** Items of which something entered a window or a series. */
@@ -72,8 +72,13 @@ export class AnalysisEngine {
       return hooks;
     });
     const spanHooks = this.#modules.flatMap(({ span }) => span ?? []);
-    this.#onSpan = (spans, row, peer) => {
-      for (const hook of spanHooks) hook(spans, row, peer);
+    this.#spanHooks = {
+      senders: (senders, nowMs) => {
+        for (const each of this.#modules) each.senders?.(senders, nowMs);
+      },
+      span: (span) => {
+        for (const hook of spanHooks) hook(span);
+      },
     };
     this.#answers = Object.assign(
       checkpointQueries(this.#modules.flatMap(({ saved }) => saved ?? [])),
@@ -92,7 +97,8 @@ export class AnalysisEngine {
     // A point that is kept as a sample of a window and in a series is one item.
     this.#kept += Math.min(batch.items, Math.max(accepted, metrics.accepted - points));
     // Last, and unable to fail: nothing may refuse a batch whose spans were counted.
-    if (batch.spans !== undefined) this.use(TraceKnowledge).apply(batch.spans, nowMs, this.#onSpan);
+    if (batch.spans !== undefined)
+      this.use(TraceKnowledge).apply(batch.spans, nowMs, this.#spanHooks);
     return { accepted, dropped };
   }
 

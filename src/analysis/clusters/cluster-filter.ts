@@ -7,6 +7,7 @@
  * one of its pods. Proven reports show which labels this cluster has. Any other report counts only if nothing suggests
  * another cluster: see {@link objectionTo}.
  */
+
 import type { UnixMs } from '../../domain/clock.ts';
 import {
   ADDRESS,
@@ -18,8 +19,9 @@ import {
   REPORTER,
 } from '../../domain/cluster-labels.ts';
 import type { IdentityClaim } from '../../domain/identity-claim.ts';
-import type { Batch, SpanRows } from '../../domain/telemetry.ts';
+import type { Batch } from '../../domain/telemetry.ts';
 import type { PodDirectory } from '../core/pod-directory.ts';
+import { dropSpansOf } from '../core/span.ts';
 import { throttle } from '../core/throttle.ts';
 import { NamespaceOrigins, ORIGIN_LABELS, PRESENT_MS } from './namespace-origins.ts';
 
@@ -72,17 +74,10 @@ const claimsOf = ({ gauges, rivals = [], metrics = [], spans, lines = [] }: Batc
   return claims;
 };
 
-/** Spans are columns that the decoder reuses, so they are marked in place. */
-const dropSpans = (spans: SpanRows, ignored: ReadonlySet<IdentityClaim>): void => {
-  const isIgnored = spans.senders.map(({ claim }) => ignored.has(claim));
-  for (let row = 0; row < spans.rows; row += 1)
-    if (isIgnored[spans.sender[row] ?? 0]) spans.isUsable[row] = 0;
-};
-
 const without = (batch: Batch, ignored: ReadonlySet<IdentityClaim>): Batch => {
   const { gauges, rivals, metrics, spans, lines, presence } = batch;
   const isKept = ({ claim }: { readonly claim: IdentityClaim }): boolean => !ignored.has(claim);
-  if (spans !== undefined) dropSpans(spans, ignored);
+  if (spans !== undefined) dropSpansOf(spans, ignored);
   return {
     ...batch,
     gauges: gauges.filter(isKept),

@@ -25,7 +25,9 @@ export const concurrency: Module<ConcurrencyOptions> = {
   detectors: [deadlock, livelock, race, staleRead],
   start: (use, options) => {
     const [pods, requests, graph] = [use(PodDirectory), use(RequestLedger), use(TraceKnowledge)];
-    const observed = new ConcurrencyBook(pods, { ...options, requests });
+    const observed = new ConcurrencyBook({ ...options, requests }, (peer) =>
+      graph.workloadOfPeer(peer),
+    );
     const waits = new WaitBook({
       pods,
       requests,
@@ -42,11 +44,11 @@ export const concurrency: Module<ConcurrencyOptions> = {
       objects: (changes) => {
         for (const change of changes) observed.apply(change);
       },
-      batch: ({ metrics, spans }, nowMs) => {
+      batch: ({ metrics }, nowMs) => {
         if (metrics !== undefined) replicas.take(metrics, nowMs);
-        if (spans !== undefined) observed.begin(spans, nowMs, (peer) => graph.workloadOfPeer(peer));
       },
-      span: (spans, row, peer) => observed.takeSpan(spans, row, peer),
+      senders: (senders, nowMs) => observed.takeSenders(senders, nowMs),
+      span: (span) => observed.takeSpan(span),
       expire: (nowMs) => {
         for (const store of [observed, waits, contested, replicas, recent]) store.expire(nowMs);
       },

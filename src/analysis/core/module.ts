@@ -4,15 +4,17 @@
  * engine calls the hooks of all modules in the order of `registry.ts`, so a module sees each event after the modules
  * that it uses. No hook reads a clock or does I/O. See docs/howto/add-a-detector.md.
  */
+
 import type { Answers, Binding } from '../../domain/analysis.ts';
 import type { UnixMs } from '../../domain/clock.ts';
 import type { ServiceDelta } from '../../domain/entity.ts';
 import type { Evidence } from '../../domain/evidence.ts';
-import type { Batch, SpanRows } from '../../domain/telemetry.ts';
+import type { Batch } from '../../domain/telemetry.ts';
 import type { Detector } from './detector.ts';
 import type { DropCounts } from './drop-reason.ts';
 import type { PodChange } from './pod-directory.ts';
 import type { SavedState } from './saved-state.ts';
+import type { Sender, Span } from './span.ts';
 import type { Use } from './stores.ts';
 
 export interface Module<Options = { readonly seed?: number }> {
@@ -29,9 +31,11 @@ export interface Hooks {
   /** Returns what all modules may see of a batch. */
   admit?(batch: Batch, nowMs: UnixMs): Batch;
   /** Takes everything in a batch but its spans. Adds what it drops to `dropped`, and must not throw. */
-  batch?(batch: Batch, nowMs: UnixMs, dropped: DropCounts): void;
-  /** Called once for each span of the last batch, however often the span is sent. Must not throw. */
-  span?(spans: SpanRows, row: number, peer: number): void;
+  batch?(batch: Omit<Batch, 'spans'>, nowMs: UnixMs, dropped: DropCounts): void;
+  /** Called before the spans of a batch. What a module looks up here, it can find again by `span.sender.index`. */
+  senders?(senders: readonly Sender[], nowMs: UnixMs): void;
+  /** Called once for each span, however often the span is sent. Must not throw. */
+  span?(span: Span): void;
   /** Called about once a second, also when no telemetry arrives. */
   expire?(nowMs: UnixMs): void;
   /** Called with all triggers whenever one changes. */

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/** What the kind of a span says of its place in a call, and when it ended. */
-import type { UnixMs } from '../../domain/clock.ts';
-import { SPAN_KIND, type SpanRows } from '../../domain/telemetry.ts';
+/** What the kind of a span says of its place in a call. */
+import { SPAN_KIND } from '../../domain/telemetry.ts';
 
 /** True for the end that calls or sends. */
 export const isCaller = (kind: number): boolean =>
@@ -14,9 +13,3 @@ export const isCallee = (kind: number): boolean =>
 /** True for spans that may stand between two client spans without being calls themselves. */
 export const isTransparent = (kind: number): boolean =>
   kind === SPAN_KIND.internal || kind === SPAN_KIND.unspecified;
-
-/** When a span ended. */
-export const endMs = (spans: SpanRows, row: number): UnixMs => {
-  const startNs = spans.startHi[row]! * 2 ** 32 + spans.startLo[row]!;
-  return (startNs + Math.max(0, spans.durationNs[row]!)) / 1e6;
-};

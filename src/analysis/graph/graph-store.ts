@@ -11,15 +11,13 @@
 
 import type { UnixMs } from '../../domain/clock.ts';
 import type { ObjectDelta, ServiceDelta, WorkloadRef } from '../../domain/entity.ts';
-import type { IdentityClaim } from '../../domain/identity-claim.ts';
 import type { GraphNode, ServiceId } from '../../domain/service-graph.ts';
-import { PEER_KIND, SPAN_KIND, SPAN_STATUS, type SpanRows } from '../../domain/telemetry.ts';
-import { LinkCursor } from '../core/link-cursor.ts';
+import { PEER_KIND, SPAN_KIND, type SpanRows } from '../../domain/telemetry.ts';
 import type { Hooks } from '../core/module.ts';
-import { endMs } from '../core/span-kinds.ts';
+import type { PodDirectory } from '../core/pod-directory.ts';
+import { type Sender, Span } from '../core/span.ts';
 import { throttle } from '../core/throttle.ts';
 import { HistogramPool } from '../histograms/histogram-pool.ts';
-import { PeerCalls } from '../quorum/peer-calls.ts';
 import type { RequestLedger } from '../requests/ledger.ts';
 import { Calls, type PairingCounters } from './calls.ts';
 import { ClusterAddresses } from './cluster-addresses.ts';
@@ -49,10 +47,6 @@ const SWEEP_MS = 30_000;
 const WAITING_SHARE = 15 / 16;
 /** Rows kept free for the links of one span. */
 const ROOM = MAX_LINKS + 1;
-
-/** Flags of OTLP: whether the parent is remote is known; and whether it is. */
-const REMOTE_KNOWN = 0x100;
-const REMOTE = 0x200;
 
 /** What the knowledge of traces may hold. */
 export interface TraceLimits {
@@ -126,20 +120,14 @@ export interface TraceCounters {
   };
 }
 
-/** Is shown each span once, however often that is sent. */
-export type SpanReader = (spans: SpanRows, row: number) => void;
-
 /** What a {@link TraceKnowledge} is made with. */
 export interface TraceOptions {
   readonly limits?: TraceLimits;
   /** Seed of the hash of ids; one that senders cannot guess. */
   readonly seed?: number;
-  /** Finds the pod that a claim speaks for, as the API server knows it; `null`: the claim does not stand. */
-  readonly podUid: (claim: IdentityClaim) => string | null;
+  readonly pods: Pick<PodDirectory, 'podUid' | 'containersOf'>;
   /** Counts the requests of pods; missing: nobody does. */
   readonly requests?: RequestLedger;
-  /** Finds who else reads the spans of a pod; `null`: nobody. */
-  readonly readerOf?: (podUid: string, nowMs: UnixMs) => SpanReader | null;
 }
 
 /** Holds RED and the service graph. */
@@ -151,9 +139,7 @@ export class TraceKnowledge {
   readonly edges: EdgeStore;
   readonly pool: HistogramPool;
   readonly #requests: RequestSpans;
-  readonly #readerOfSender: (SpanReader | null | undefined)[] = [];
-  readonly peerCalls = new PeerCalls();
-  readonly #takerOfSender: ReturnType<PeerCalls['takerOf']>[] = [];
+  readonly #span: Span;
   readonly #options: TraceOptions;
   readonly #ring: SpanRing;
   readonly #maxSpans: number;
@@ -201,6 +187,7 @@ export class TraceKnowledge {
   constructor(options: TraceOptions) {
     const limits = options.limits ?? DEFAULT_TRACE_LIMITS;
     this.#options = options;
+    this.#span = new Span(options.seed ?? 0);
     this.#maxSpans = limits.maxSpans;
     this.#ring = new SpanRing(limits.maxSpans, options.seed ?? 0);
     this.pool = new HistogramPool(limits.maxHistograms);
@@ -241,24 +228,26 @@ export class TraceKnowledge {
   }
 
   /** Counts the spans of a batch, and passes on those that are new; cannot fail. @returns how many were new */
-  apply(spans: SpanRows, nowMs: UnixMs, onSpan?: Hooks['span']): number {
+  apply(spans: SpanRows, nowMs: UnixMs, hooks: Pick<Hooks, 'senders' | 'span'> = {}): number {
     this.#begin(nowMs);
     const before = this.#spans;
     this.#ring.load(spans);
     this.red.begin(spans, this.#nowMs);
     this.#peers.begin(spans);
-    this.#readSenders(spans, nowMs);
-    const links = new LinkCursor(spans);
+    const span = this.#span;
+    const senders = this.#readSenders(spans);
+    hooks.senders?.(senders, nowMs);
+    span.begin(spans, senders);
+    this.#requests.begin(spans, span, senders, nowMs);
     for (let row = 0; row < spans.rows; row += 1) {
       if (row % BLOCK === 0) this.#ring.prepare(row, Math.min(BLOCK, spans.rows - row));
       if (spans.isUsable[row] === 0) continue;
+      span.moveTo(row);
       const sequence = this.#take(spans, row);
       if (sequence < 0) continue;
-      onSpan?.(spans, row, this.#facts.peer);
-      if (spans.links > 0 && takesMessages(spans, row)) {
-        const count = links.seek(row);
-        if (count > 0) this.#pairing.arriveLinks(spans, links.first, count, sequence);
-      }
+      hooks.span?.(span);
+      if (spans.links > 0 && takesMessages(span))
+        this.#pairing.arriveLinks(spans, span.firstLink, span.linkCount, sequence);
       this.#makeRoom();
     }
     this.#requests.end();
@@ -271,7 +260,6 @@ export class TraceKnowledge {
     this.#begin(nowMs);
     this.#settle();
     if (!this.#isSweepDue(this.#nowMs)) return;
-    this.peerCalls.expire(this.#nowMs);
     this.red.expire(this.#nowMs - SERIES_IDLE_MS);
     this.edges.expire(this.#nowMs - EDGE_IDLE_MS);
     this.#peers.expire(this.#nowMs - SERIES_IDLE_MS);
@@ -351,62 +339,59 @@ export class TraceKnowledge {
     this.nodes.age(this.#nowMs);
   }
 
-  #readSenders(spans: SpanRows, nowMs: UnixMs): void {
-    const { senders } = spans;
+  #readSenders({ senders }: SpanRows): readonly Sender[] {
+    const { pods } = this.#options;
     if (senders.length > this.#serviceOfSender.length) {
       this.#serviceOfSender = new Uint32Array(2 * senders.length);
       this.#homeOfSender = new Uint32Array(2 * senders.length);
     }
     const known = this.services.size;
-    const podUids = senders.map(({ claim }) => this.#options.podUid(claim));
-    this.#requests.begin(spans, podUids, nowMs);
-    for (let index = 0; index < senders.length; index += 1) {
-      const sender = senders[index]!;
-      const podUid = podUids[index] ?? null;
+    const resolved = senders.map((sender, index) => {
+      const { claim, language = '' } = sender;
+      const podUid = pods.podUid(claim);
       const named = sender.service.name === '' ? this.#addresses.serviceOf(podUid) : null;
       const speaker = named === null ? sender : { ...sender, service: named };
       const home = this.#addresses.namespaceOf(podUid);
       const service = this.services.id(speaker, home, this.#nowMs);
       this.#serviceOfSender[index] = service;
-      this.#readerOfSender[index] =
-        podUid === null ? null : this.#options.readerOf?.(podUid, nowMs);
-      this.#takerOfSender[index] = this.peerCalls.takerOf(podUid);
       this.#homeOfSender[index] = this.#peers.namespaceId(home);
       if (podUid !== null && service !== 0) {
         this.#addresses.speaks(podUid, this.services.nodeOf(service));
       }
-    }
+      return { index, claim, language, podUid, pod: pods.containersOf(podUid ?? '')[0] };
+    });
     if (this.services.size !== known) this.#peers.servicesChanged();
+    return resolved;
   }
 
   /** Counts one span. @returns its sequence number; -1: it was counted before */
   #take(spans: SpanRows, row: number): number {
     const ring = this.#ring;
     const facts = this.#facts;
+    const span = this.#span;
     facts.ownHash = ring.ownHashOf(row);
-    const sender = spans.sender[row]!;
+    const sender = span.sender.index;
     facts.service = this.#serviceOfSender[sender]!;
-    const kind = spans.kind[row]!;
-    facts.flags = kind | flagsOf(spans, row);
+    const { kind } = span;
+    facts.flags = kind | flagsOf(span);
     if (ring.findSame(facts.ownHash, row, kind, this.#isSaidAlike) >= 0) {
       this.#duplicates += 1;
       return -1;
     }
     facts.parentHash = ring.parentHashOf(row);
     facts.series = this.red.seriesOf(row, facts.service);
-    const bucket = endBucket(endMs(spans, row), this.#nowMs);
+    const bucket = endBucket(span.endMs, this.#nowMs);
     this.red.record(row, facts.series, bucket);
-    this.#readerOfSender[sender]?.(spans, row);
-    facts.flags |= this.#requests.flagsOf(spans, row, facts.service);
+    facts.flags |= this.#requests.flagsOf(span, facts.service);
     facts.account = this.#requests.accountId(sender);
-    this.#takerOfSender[sender]?.(spans, row);
     facts.bucket = bucket + 1;
     facts.peer = this.#peers.peerOf(spans, row, this.#homeOfSender[sender]!, this.#nowMs);
+    span.peerId = facts.peer;
     facts.arrival = (this.#nowMs - this.#startMs) >>> 0;
     const sequence = ring.push(row, facts);
     this.#spans += 1;
     this.#pairing.arrive(spans, row, sequence, facts);
-    this.#requests.count(spans, row, sequence);
+    this.#requests.count(span, sequence);
     return sequence;
   }
 
@@ -478,18 +463,16 @@ export class TraceKnowledge {
 }
 
 /** True for a client span that takes messages, as the newer conventions have it. */
-const isReceiver = ({ kind, peerKind }: SpanRows, row: number): boolean =>
-  peerKind[row] === PEER_KIND.source && kind[row] === SPAN_KIND.client;
+const isReceiver = ({ kind, peerKind }: Span): boolean =>
+  peerKind === PEER_KIND.source && kind === SPAN_KIND.client;
 
-const takesMessages = (spans: SpanRows, row: number): boolean =>
-  spans.kind[row] === SPAN_KIND.consumer || isReceiver(spans, row);
+const takesMessages = (span: Span): boolean => span.kind === SPAN_KIND.consumer || isReceiver(span);
 
-const flagsOf = (spans: SpanRows, row: number): number => {
-  const said = spans.flags[row]!;
-  let flags = 0;
-  if (spans.status[row] === SPAN_STATUS.error) flags |= FLAG.error;
-  if (spans.peerKind[row] === PEER_KIND.database) flags |= FLAG.database;
-  else if (isReceiver(spans, row)) flags |= FLAG.receives;
-  if ((said & REMOTE_KNOWN) !== 0) flags |= said & REMOTE ? FLAG.remoteParent : FLAG.localParent;
+const flagsOf = (span: Span): number => {
+  let flags = span.isError ? FLAG.error : 0;
+  if (span.isDatabaseCall) flags |= FLAG.database;
+  else if (isReceiver(span)) flags |= FLAG.receives;
+  if (span.isParentRemote) flags |= FLAG.remoteParent;
+  else if (span.isParentLocal) flags |= FLAG.localParent;
   return flags;
 };

@@ -3,7 +3,6 @@
 import type { Module } from '../core/module.ts';
 import { PodDirectory } from '../core/pod-directory.ts';
 import { RequestLedger } from '../requests/ledger.ts';
-import { TrafficStore } from '../requests/traffic/traffic-store.ts';
 import { TraceKnowledge, type TraceLimits } from './graph-store.ts';
 import { traceMetricsText } from './prometheus-text.ts';
 import { readGraph } from './read-graph.ts';
@@ -11,13 +10,11 @@ import { readGraph } from './read-graph.ts';
 /** Deduplicates and pairs spans, and keeps the service graph and the totals of each operation. */
 export const graph: Module<{ readonly seed?: number; readonly traceLimits?: TraceLimits }> = {
   start: (use, { seed = 0, traceLimits }) => {
-    const [pods, traffic] = [use(PodDirectory), use(TrafficStore)];
     const store = new TraceKnowledge({
       ...(traceLimits && { limits: traceLimits }),
       seed,
-      podUid: (claim) => pods.podUid(claim),
+      pods: use(PodDirectory),
       requests: use(RequestLedger),
-      readerOf: (podUid, nowMs) => traffic.readerOf(podUid, nowMs),
     });
     return {
       stores: [store],

@@ -5,18 +5,14 @@
  * that the request failed. So can the caller's span: Node.js records a request that its caller gave up on as 200.
  * The totals by span name are corrected in the same way, also for senders that are no pods.
  */
+
 import type { UnixMs } from '../../domain/clock.ts';
 import type { ContainerRef } from '../../domain/entity.ts';
 import { SPAN_KIND, SPAN_TRAIT, type SpanRows } from '../../domain/telemetry.ts';
-import { endMs, isCallee } from '../core/span-kinds.ts';
-import { type Account, familyOf, isFailure } from '../requests/account.ts';
-import {
-  GAVE_UP_MS,
-  kindOfSpan,
-  learnRoute,
-  NO_POD,
-  type RequestKind,
-} from '../requests/definition.ts';
+import { GAVE_UP_MS, isRequest, type RequestKind, type Sender, type Span } from '../core/span.ts';
+import { isCallee } from '../core/span-kinds.ts';
+import { type Account, familyOf } from '../requests/account.ts';
+import { kindOfSpan, learnRoute, NO_POD } from '../requests/definition.ts';
 import type { RequestLedger } from '../requests/ledger.ts';
 import type { Counts } from '../requests/request-counts.ts';
 import { Routes } from '../requests/routes.ts';
@@ -45,8 +41,7 @@ export class RequestSpans {
   readonly #routes = new WeakMap<ServiceEntry, Routes>();
   #accounts: readonly (Account | null)[] = [];
   #nowMs: UnixMs = 0;
-  /** Of the span that is arriving: what it is, and the counted spans of its request that it has met. */
-  #kind: RequestKind = 'none';
+  /** Of the span that is arriving: the counted spans of its request that it has met. */
   #below = false;
   #above = -1;
   #hasFailedBefore = false;
@@ -66,15 +61,15 @@ export class RequestSpans {
     this.#ledger = ledger;
   }
 
-  /** Begins a batch. @param podUids of its senders */
-  begin(spans: SpanRows, podUids: readonly (string | null)[], nowMs: UnixMs): void {
+  /** Begins a batch. */
+  begin(spans: SpanRows, span: Span, senders: readonly Sender[], nowMs: UnixMs): void {
     this.#nowMs = nowMs;
-    this.#accounts = podUids.map((uid) => this.#ledger?.open(uid) ?? null);
-    const newest = new Float64Array(podUids.length);
+    this.#accounts = senders.map(({ podUid }) => this.#ledger?.open(podUid) ?? null);
+    const newest = new Float64Array(senders.length);
     for (let row = 0; row < spans.rows; row += 1) {
       if (spans.isUsable[row] === 0 || !isCallee(spans.kind[row]!)) continue;
-      const sender = spans.sender[row]!;
-      newest[sender] = Math.max(newest[sender]!, endMs(spans, row));
+      span.moveTo(row);
+      newest[span.sender.index] = Math.max(newest[span.sender.index]!, span.endMs);
     }
     const ofPods = new Map<Account | null, UnixMs>();
     for (const [sender, account] of this.#accounts.entries()) {
@@ -93,23 +88,22 @@ export class RequestSpans {
     return this.#accounts[sender]?.id ?? 0;
   }
 
-  /** Begins a span that is new, and returns the flags for its row in the ring. */
-  flagsOf(spans: SpanRows, row: number, service: number): number {
-    const account = this.#accounts[spans.sender[row]!];
-    this.#kind = 'none';
+  /** Begins a span that is new, sets its request kind, and returns the flags for its row in the ring. */
+  flagsOf(span: Span, service: number): number {
+    const account = this.#accounts[span.sender.index];
     this.#below = false;
     this.#above = -1;
     this.#hasFailedBefore = false;
     this.#own = 0;
     this.#hasOwnFailed = false;
-    if (!account || !isCallee(spans.kind[row]!)) {
-      if (isCallee(spans.kind[row]!)) this.#kind = this.#kindWithoutPod(spans, row, service);
-      return (spans.traits[row]! & SPAN_TRAIT.unanswered) === 0 ? 0 : FLAG.unanswered;
+    if (!account || !isCallee(span.kind)) {
+      if (isCallee(span.kind)) span.requestKind = this.#kindWithoutPod(span, service);
+      return span.has(SPAN_TRAIT.unanswered) ? FLAG.unanswered : 0;
     }
-    const kind = account.learn(spans, row);
-    this.#kind = kind;
-    if (kind !== 'work' && kind !== 'stream') return 0;
-    const failure = isFailure(spans, row, kind) ? FLAG.requestFailed : 0;
+    const kind = account.learn(span);
+    span.requestKind = kind;
+    if (!isRequest(kind)) return 0;
+    const failure = span.isFailed ? FLAG.requestFailed : 0;
     return FLAG.request | failure | (kind === 'stream' ? FLAG.stream : 0);
   }
 
@@ -145,43 +139,43 @@ export class RequestSpans {
   }
 
   /** Ends the span that is arriving, after it has met its parent and its children. */
-  count(spans: SpanRows, row: number, sequence: number): void {
-    const kind = this.#kind;
+  count(span: Span, sequence: number): void {
+    const kind = span.requestKind;
     const above = this.#above;
-    const isRequest = kind === 'work' || kind === 'stream';
-    if (isCallee(spans.kind[row]!)) this.#countByName(spans, row, sequence);
-    const isNews = isRequest && isFailure(spans, row, kind) && !this.#hasFailedBefore;
+    const counts = isRequest(kind);
+    if (isCallee(span.kind)) this.#countByName(span, sequence);
+    const isNews = counts && span.isFailed && !this.#hasFailedBefore;
     // It joins two spans that were both counted.
-    if (above >= 0 && (this.#below || !isRequest)) {
-      if (this.#own > Number(isRequest)) this.#leaveOut(above, LEFT_OUT.repeated, false);
+    if (above >= 0 && (this.#below || !counts)) {
+      if (this.#own > Number(counts)) this.#leaveOut(above, LEFT_OUT.repeated, false);
       this.#amend(above, { requests: -this.#ring.weight(above), samples: -1 });
-      if (isNews) this.#amend(sequence, { errors: spans.weight[row]! });
-    } else if (isRequest && (above >= 0 || this.#below)) {
-      if (isNews) this.#amend(sequence, { errors: spans.weight[row]! });
-    } else if (kind !== 'none') this.#accounts[spans.sender[row]!]?.enter(spans, row, kind);
+      if (isNews) this.#amend(sequence, { errors: span.weight });
+    } else if (counts && (above >= 0 || this.#below)) {
+      if (isNews) this.#amend(sequence, { errors: span.weight });
+    } else if (kind !== 'none') this.#accounts[span.sender.index]?.enter(span);
   }
 
-  #kindWithoutPod(spans: SpanRows, row: number, service: number): RequestKind {
-    if (spans.kind[row] !== SPAN_KIND.server) return kindOfSpan(spans, row, NO_POD, null);
+  #kindWithoutPod(span: Span, service: number): RequestKind {
+    if (span.kind !== SPAN_KIND.server) return kindOfSpan(span, NO_POD, null);
     const entry = this.#services.get(service);
     let routes = this.#routes.get(entry);
     if (routes === undefined) {
       routes = new Routes();
       this.#routes.set(entry, routes);
     }
-    const route = routes.ofSpan(spans, row);
-    return learnRoute(spans, row, kindOfSpan(spans, row, NO_POD, route), route);
+    const route = routes.of(span.name);
+    return learnRoute(span, kindOfSpan(span, NO_POD, route), route);
   }
 
   /** A proxy and its program are two services, and each has served the request. */
-  #countByName(spans: SpanRows, row: number, sequence: number): void {
-    const kind = this.#kind;
+  #countByName(span: Span, sequence: number): void {
+    const kind = span.requestKind;
     const isFlagged = this.#ring.has(sequence, FLAG.error);
-    if (kind !== 'work' && kind !== 'stream') {
+    if (!isRequest(kind)) {
       this.#leaveOut(sequence, kind === 'none' ? LEFT_OUT.repeated : LEFT_OUT.noRequest, isFlagged);
       return;
     }
-    const isError = isFailure(spans, row, kind);
+    const isError = span.isFailed;
     if (isError && !isFlagged) this.#failOperation(sequence);
     if (this.#own > 0) this.#leaveOut(sequence, LEFT_OUT.repeated, isError && this.#hasOwnFailed);
     else if (kind === 'stream') this.#leaveOut(sequence, LEFT_OUT.stream, false);

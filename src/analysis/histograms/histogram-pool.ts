@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
+
 import type { SpanRows } from '../../domain/telemetry.ts';
+import { hex } from '../core/hash-value.ts';
 import { BUCKETS, bucketOf } from './log-linear.ts';
 
 const FIRST_PAGES = 64;
@@ -14,15 +16,6 @@ export interface PageExemplars {
   readonly slowest: readonly [traceId: string, spanId: string];
   readonly error: readonly [traceId: string, spanId: string] | null;
 }
-
-/** Writes the words of an id. */
-export const hex = (words: Uint32Array, first: number, count: number): string => {
-  let text = '';
-  for (let word = first; word < first + count; word += 1) {
-    text += words[word]!.toString(16).padStart(8, '0');
-  }
-  return text;
-};
 
 /**
  * Histograms of one time bucket each, with a slow and a failed trace as examples, in one block of

@@ -11,7 +11,8 @@ export const queues: Module = {
     return {
       stores: [store],
       batch: (batch, nowMs) => store.ingest(batch, nowMs),
-      span: (spans, row) => store.takeSpan(spans, row),
+      senders: (senders, nowMs) => store.takeSenders(senders, nowMs),
+      span: (span) => store.takeSpan(span),
       expire: (nowMs) => store.expire(nowMs),
     };
   },

@@ -8,17 +8,11 @@ import type { UnixMs } from '../../domain/clock.ts';
 import type { ContainerFacts, WorkloadRef } from '../../domain/entity.ts';
 import type { IdentityClaim } from '../../domain/identity-claim.ts';
 import type { MetricPoint } from '../../domain/metrics.ts';
-import {
-  type Batch,
-  PEER_KIND,
-  SPAN_KIND,
-  SPAN_STATUS,
-  SPAN_TRAIT,
-  type SpanRows,
-} from '../../domain/telemetry.ts';
+import { type Batch, PEER_KIND, SPAN_KIND, SPAN_TRAIT } from '../../domain/telemetry.ts';
+import { fold } from '../core/hash-value.ts';
+import type { Sender, Span } from '../core/span.ts';
 import { OnDemand } from '../core/on-demand.ts';
 import { throttle } from '../core/throttle.ts';
-import { hex } from '../histograms/histogram-pool.ts';
 import { type Consumer, type Consumption, consumptionsOf } from './consumption.ts';
 import { LAG_METRICS } from './group-lag.ts';
 import { NamespaceQueues, type Source } from './namespace-queues.ts';
@@ -50,44 +44,25 @@ interface Followed {
 }
 
 /** A pod of a namespace that is followed. */
-interface Sender {
+interface FollowedPod {
   readonly followed: Followed;
   readonly pod: ContainerFacts;
 }
 
-/** Packs a span's identity into 53 bits. */
-const idOf = (traceIds: Uint32Array, spanIds: Uint32Array, row: number): number =>
-  ((spanIds[2 * row] ?? 0) >>> 11) * 2 ** 32 +
-  (((spanIds[2 * row + 1] ?? 0) ^ Math.imul(traceIds[4 * row + 3] ?? 0, 0x9e3779b1)) >>> 0);
-
-/** Links are sorted by their span. */
-const firstLinkOf = ({ linkSpan, links }: SpanRows, row: number): number => {
-  let [low, high] = [0, links];
-  while (low < high) {
-    const middle = (low + high) >>> 1;
-    if ((linkSpan[middle] ?? 0) < row) low = middle + 1;
-    else high = middle;
-  }
-  return low;
-};
+/** Messages of all traces share one table, and some senders number the spans of each trace from 1. */
+const messageId = (spanId: number, traceWord: number): number =>
+  fold(spanId / 2 ** 32, (spanId ^ Math.imul(traceWord, 0x9e3779b1)) >>> 0);
 
 const shortened = (name: string): string => name.slice(0, MAX_NAME_CHARS).replace(/\p{C}/gu, ' ');
 
 /** The name of the span stands in for a destination that it does not name. */
-const destinationOf = (spans: SpanRows, row: number): string =>
-  shortened(spans.name(spans.peer[row] ?? 0) || spans.operationText(row));
+const destinationOf = (span: Span): string => shortened(span.peerName || span.name);
 
 /** A message that was processed and failed has left the queue; one that could not be received has not. */
-const isConsumption = (
-  { kind, peerKind, peer, status, traits }: SpanRows,
-  row: number,
-): boolean => {
-  const hasFailed = status[row] === SPAN_STATUS.error;
+const isConsumption = (span: Span): boolean => {
   // A span that only acknowledges names no destination.
-  if (peerKind[row] === PEER_KIND.source) return peer[row] !== 0 && !hasFailed;
-  return (
-    kind[row] === SPAN_KIND.consumer && !(hasFailed && (traits[row] ?? 0) & SPAN_TRAIT.receives)
-  );
+  if (span.peerKind === PEER_KIND.source) return span.peerName !== '' && !span.isError;
+  return span.kind === SPAN_KIND.consumer && !(span.isError && span.has(SPAN_TRAIT.receives));
 };
 
 export class QueueBook {
@@ -96,7 +71,7 @@ export class QueueBook {
   readonly #pods: Pods;
   readonly #followed = new OnDemand<string, Followed>(UNREAD_MS);
   /** Those of the batch that is being taken in. */
-  #senders: readonly (Sender | null)[] = [];
+  #senders: readonly (FollowedPod | null)[] = [];
   #nowMs: UnixMs = 0;
   readonly #isSweepDue = throttle(SWEEP_MS);
 
@@ -116,41 +91,40 @@ export class QueueBook {
     return consumer ? consumptionsOf(consumer, followed.queues.queues.values(), nowMs) : [];
   }
 
-  /** Takes in the metrics of a batch and who sent it; its spans follow by {@link takeSpan}. */
-  ingest({ signal, spans, metrics = [] }: Batch, nowMs: UnixMs): void {
+  ingest({ signal, metrics = [] }: Batch, nowMs: UnixMs): void {
     this.#nowMs = nowMs;
-    this.#senders = [];
-    if (this.#followed.size === 0) return;
-    this.#senders = spans?.senders.map(({ claim }) => this.#senderOf(claim)) ?? [];
-    for (const sender of this.#senders) {
-      const consumer = sender?.followed.consumers.get(sender.pod.ref.workload?.uid ?? '');
-      if (consumer !== undefined) consumer.spansMs = nowMs;
-    }
-    if (signal !== 'metrics') return;
-    let last: { claim: IdentityClaim; sender: Sender | null } | undefined;
+    if (this.#followed.size === 0 || signal !== 'metrics') return;
+    let last: { claim: IdentityClaim; sender: FollowedPod | null } | undefined;
     for (const point of metrics) {
       const { claim } = point.series;
-      if (last?.claim !== claim) last = { claim, sender: this.#senderOf(claim) };
+      if (last?.claim !== claim) {
+        const [pod] = this.#pods.containersOf(this.#pods.podUid(claim) ?? '');
+        last = { claim, sender: this.#senderOf(pod) };
+      }
       const field = LAG_METRICS.get(point.series.quantity);
       if (field !== undefined) this.#takeLag(point, field, last.sender);
       else if (last.sender !== null) this.#takeMetric(point, last.sender);
     }
   }
 
-  /** Takes in a span of that batch that has not come before. */
-  takeSpan(spans: SpanRows, row: number): void {
-    const kind = spans.kind[row] ?? 0;
-    if (kind < SPAN_KIND.producer && spans.peerKind[row] !== PEER_KIND.source) return;
-    const sender = this.#senders[spans.sender[row] ?? 0];
+  takeSenders(senders: readonly Sender[], nowMs: UnixMs): void {
+    this.#senders = senders.map(({ pod }) => this.#senderOf(pod));
+    for (const sender of this.#senders) {
+      const consumer = sender?.followed.consumers.get(sender.pod.ref.workload?.uid ?? '');
+      if (consumer !== undefined) consumer.spansMs = nowMs;
+    }
+  }
+
+  takeSpan(span: Span): void {
+    const { kind } = span;
+    if (kind < SPAN_KIND.producer && span.peerKind !== PEER_KIND.source) return;
+    const sender = this.#senders[span.sender.index];
     if (!sender) return;
-    if (isConsumption(spans, row)) this.#takeConsumption(spans, row, sender);
-    else if (kind === SPAN_KIND.producer && spans.status[row] !== SPAN_STATUS.error) {
-      const message = {
-        id: idOf(spans.traceId, spans.spanId, row),
-        weight: spans.weight[row] ?? 1,
-        traceId: () => hex(spans.traceId, 4 * row, 4),
-      };
-      sender.followed.queues.publish(destinationOf(spans, row), message, this.#nowMs);
+    if (isConsumption(span)) this.#takeConsumption(span, sender);
+    else if (kind === SPAN_KIND.producer && !span.isError) {
+      const { weight, traceId } = span;
+      const message = { id: messageId(span.id, span.traceWord(3)), weight, traceId };
+      sender.followed.queues.publish(destinationOf(span), message, this.#nowMs);
     }
   }
 
@@ -166,13 +140,12 @@ export class QueueBook {
     });
   }
 
-  #senderOf(claim: IdentityClaim): Sender | null {
-    const [pod] = this.#pods.containersOf(this.#pods.podUid(claim) ?? '');
+  #senderOf(pod: ContainerFacts | undefined): FollowedPod | null {
     const followed = pod && this.#followed.peek(pod.ref.pod.namespace);
     return pod && followed ? { followed, pod } : null;
   }
 
-  #sourceOf({ followed, pod }: Sender, name: string): Source | undefined {
+  #sourceOf({ followed, pod }: FollowedPod, name: string): Source | undefined {
     const { workload } = pod.ref;
     if (workload === null) return undefined;
     if (!followed.consumers.has(workload.uid)) {
@@ -181,25 +154,22 @@ export class QueueBook {
     return followed.queues.source(workload.uid, name, this.#nowMs);
   }
 
-  #takeConsumption(spans: SpanRows, row: number, sender: Sender): void {
-    const source = this.#sourceOf(sender, destinationOf(spans, row));
+  #takeConsumption(span: Span, sender: FollowedPod): void {
+    const source = this.#sourceOf(sender, destinationOf(span));
     if (source === undefined) return;
     const { queues } = sender.followed;
     const nowMs = this.#nowMs;
-    if (((spans.parentId[2 * row] ?? 0) | (spans.parentId[2 * row + 1] ?? 0)) !== 0) {
-      queues.trace(source, idOf(spans.traceId, spans.parentId, row), true, nowMs);
-    }
-    const first = firstLinkOf(spans, row);
-    const links = Math.min(MAX_LINKS, firstLinkOf(spans, row + 1) - first);
-    for (let link = first; link < first + links; link += 1) {
-      queues.trace(source, idOf(spans.linkTraceId, spans.linkSpanId, link), false, nowMs);
-    }
+    if (span.hasParent)
+      queues.trace(source, messageId(span.parentId, span.traceWord(3)), true, nowMs);
+    const links = Math.min(MAX_LINKS, span.linkCount);
+    for (let link = 0; link < links; link += 1)
+      queues.trace(source, messageId(span.linkId(link), span.linkTraceWord(link, 3)), false, nowMs);
     for (const each of queues.subscriptionsOf(source, nowMs)) {
       each.consume(1, sender.pod.startedAtMs ?? nowMs, nowMs);
     }
   }
 
-  #takeMetric(point: MetricPoint, sender: Sender): void {
+  #takeMetric(point: MetricPoint, sender: FollowedPod): void {
     const { quantity } = point.series;
     if (CONSUMED_METRICS.includes(quantity)) this.#takeCount(point, sender);
     const consumer = sender.followed.consumers.get(sender.pod.ref.workload?.uid ?? '');
@@ -213,7 +183,7 @@ export class QueueBook {
     consumer.metrics = { atMs: this.#nowMs, intervalMs: longestMs };
   }
 
-  #takeCount(point: MetricPoint, sender: Sender): void {
+  #takeCount(point: MetricPoint, sender: FollowedPod): void {
     if (point.kind !== 'increment' && point.kind !== 'distribution') return;
     const count = point.kind === 'increment' ? point.value : point.distribution.count;
     const attributes = new Map(point.series.attributes);
@@ -229,7 +199,7 @@ export class QueueBook {
   }
 
   /** A Collector that reads the broker from elsewhere names the namespace, and must be allowed to speak for it. */
-  #takeLag(point: MetricPoint, field: 'lag' | 'offset', sender: Sender | null): void {
+  #takeLag(point: MetricPoint, field: 'lag' | 'offset', sender: FollowedPod | null): void {
     const { claim } = point.series;
     const { namespace = '', speaksFor = [namespace] } = claim;
     const named =

@@ -3,12 +3,15 @@
 import { dropOldest } from '../../domain/bounded-cache.ts';
 import type { UnixMs } from '../../domain/clock.ts';
 import type { CalledPod, PeerCall } from '../../domain/group-standing.ts';
-import { SPAN_KIND, SPAN_STATUS, type SpanRows } from '../../domain/telemetry.ts';
+import { SPAN_KIND } from '../../domain/telemetry.ts';
+import type { Span } from '../core/span.ts';
 import { OnDemand } from '../core/on-demand.ts';
+import { throttle } from '../core/throttle.ts';
 import { canonicalHost } from '../graph/host-text.ts';
 
 /** Older calls say nothing, and a member that nobody asks about for so long is forgotten. */
 const WINDOW_MS = 15_000;
+const SWEEP_MS = 30_000;
 const AHEAD_MS = 500;
 /** So many calls must have ended alike. */
 const ATTEMPTS = 3;
@@ -16,7 +19,7 @@ const ATTEMPTS = 3;
 const [MAX_CALLS, MAX_SERVED] = [64, 1_024];
 
 interface Call {
-  readonly id: string;
+  readonly id: number;
   readonly isFailed: boolean;
   readonly endMs: UnixMs;
 }
@@ -26,27 +29,21 @@ interface Member {
   /** By name of the callee. */
   readonly sent: Map<string, readonly Call[]>;
   /** Whether it failed, by the id of the caller's span. */
-  readonly served: Map<string, boolean>;
+  readonly served: Map<number, boolean>;
 }
 
-const idAt = (ids: Uint32Array, row: number): string => `${ids[2 * row]} ${ids[2 * row + 1]}`;
-
-const take = ({ peers, sent, served }: Member, spans: SpanRows, row: number): void => {
-  const isFailed = spans.status[row] === SPAN_STATUS.error;
-  if (spans.kind[row] === SPAN_KIND.server) {
+const take = ({ peers, sent, served }: Member, span: Span): void => {
+  const isFailed = span.isError;
+  if (span.kind === SPAN_KIND.server) {
     dropOldest(served, MAX_SERVED - 1);
-    served.set(idAt(spans.parentId, row), isFailed);
+    served.set(span.parentId, isFailed);
   }
-  if (spans.kind[row] !== SPAN_KIND.client) return;
-  const host = canonicalHost(spans.name(spans.peerAddress[row] || spans.peer[row]!));
+  if (span.kind !== SPAN_KIND.client) return;
+  const host = canonicalHost(span.peerAddress || span.peerName);
   const to = peers.find(({ name, ips }) => ips.includes(host) || host.split('.')[0] === name)?.name;
   if (to === undefined) return;
-  const endMs =
-    (spans.startHi[row]! * 2 ** 32 + spans.startLo[row]! + spans.durationNs[row]!) / 1e6;
-  sent.set(
-    to,
-    [...(sent.get(to) ?? []), { id: idAt(spans.spanId, row), isFailed, endMs }].slice(-MAX_CALLS),
-  );
+  const call = { id: span.id, isFailed, endMs: span.endMs };
+  sent.set(to, [...(sent.get(to) ?? []), call].slice(-MAX_CALLS));
 };
 
 const fateOf = (
@@ -65,11 +62,11 @@ const fateOf = (
 /** Spans of pods that nobody asks about cost nothing. */
 export class PeerCalls {
   readonly #members = new OnDemand<string, Member>(WINDOW_MS);
+  readonly #isSweepDue = throttle(SWEEP_MS);
 
-  /** Gives what takes the spans of a pod in; `null`: it is no member. */
-  takerOf(podUid: string | null): ((spans: SpanRows, row: number) => void) | null {
-    const member = this.#members.peek(podUid ?? '');
-    return member === undefined ? null : (spans, row) => take(member, spans, row);
+  takeSpan(span: Span): void {
+    const member = this.#members.size > 0 && this.#members.peek(span.sender.podUid ?? '');
+    if (member) take(member, span);
   }
 
   /** Tells of each direction that has had enough calls of late. */
@@ -97,6 +94,6 @@ export class PeerCalls {
 
   /** Forgets the members that nobody asks about. */
   expire(nowMs: UnixMs): void {
-    this.#members.expire(nowMs);
+    if (this.#isSweepDue(nowMs)) this.#members.expire(nowMs);
   }
 }

@@ -3,16 +3,9 @@
 import type { UnixMs } from '../../domain/clock.ts';
 import type { ContainerFacts } from '../../domain/entity.ts';
 import { DEMAND_STEP_MS } from '../../domain/scaling.ts';
-import { SPAN_KIND, SPAN_STATUS, SPAN_TRAIT, type SpanRows } from '../../domain/telemetry.ts';
-import { endMs } from '../core/span-kinds.ts';
-import {
-  GAVE_UP_MS,
-  isOnProbePath,
-  kindOfSpan,
-  learnRoute,
-  type RequestKind,
-  type Server,
-} from './definition.ts';
+import { SPAN_KIND } from '../../domain/telemetry.ts';
+import { isRequest, type RequestKind, type Span } from '../core/span.ts';
+import { isOnProbePath, kindOfSpan, learnRoute, type Server } from './definition.ts';
 import { Precedent } from './precedent.ts';
 import { type Counts, KEPT_MS } from './request-counts.ts';
 import { type Route, Routes } from './routes.ts';
@@ -107,8 +100,8 @@ export class Account implements Server {
   }
 
   /** Returns what one of its spans is. */
-  kindOf(spans: SpanRows, row: number, route = this.#routeOf(spans, row)): RequestKind {
-    return kindOfSpan(spans, row, this, route);
+  kindOf(span: Span, route = this.#routeOf(span)): RequestKind {
+    return kindOfSpan(span, this, route);
   }
 
   /** Begins a batch of spans. @param newestMs the latest end of its server and consumer spans; 0: it has none */
@@ -122,41 +115,36 @@ export class Account implements Server {
   }
 
   /** Learns from a new server or consumer span, and returns what it is. */
-  learn(spans: SpanRows, row: number): RequestKind {
-    const route = this.#routeOf(spans, row);
-    if (route !== null && isOnProbePath(spans, row, this)) this.#noteProbePath(endMs(spans, row));
-    const kind = this.kindOf(spans, row, route);
+  learn(span: Span): RequestKind {
+    const route = this.#routeOf(span);
+    if (route !== null && isOnProbePath(span, this)) this.#noteProbePath(span.endMs);
+    const kind = this.kindOf(span, route);
     this.isProcessing ||= route === null && kind === 'work';
-    return learnRoute(spans, row, kind, route);
+    return learnRoute(span, kind, route);
   }
 
   /** Enters a span. Of a probe or a wait only that it came: it shows that spans arrive when nothing else does. */
-  enter(spans: SpanRows, row: number, kind: RequestKind): void {
+  enter(span: Span): void {
     const nowMs = this.#nowMs;
-    const stampMs = Math.round(endMs(spans, row));
+    const stampMs = Math.round(span.endMs);
     const timeMs = this.clock.correct(stampMs, nowMs);
     if (nowMs - timeMs > MAX_DELAY_MS) this.lateMs = nowMs;
     else this.clock.noteDelay(nowMs - timeMs, nowMs);
     if (nowMs - timeMs >= KEPT_MS) return;
-    const sources = this.sourcesOf(familyOf(spans.kind[row]!), nowMs);
+    const sources = this.sourcesOf(familyOf(span.kind), nowMs);
     const book = sources.spans;
-    const isRequest = kind === 'work' || kind === 'stream';
-    const weight = isRequest ? spans.weight[row]! : 0;
-    const isError = isFailure(spans, row, kind);
-    const isStream = kind === 'stream';
+    const counts = isRequest(span.requestKind);
+    const weight = counts ? span.weight : 0;
+    const isStream = span.requestKind === 'stream';
     book.hasStatus = true;
-    if (isRequest) {
-      book.addRequest(timeMs, weight, isError, isStream);
+    if (counts) {
+      book.addRequest(timeMs, weight, span.isFailed, isStream);
       const durations = book.durationsAt(timeMs, this.group.durationsMs(nowMs));
-      (isStream ? durations.streams : durations.work).addDuration(spans.durationNs[row]!, weight);
+      (isStream ? durations.streams : durations.work).addDuration(span.durationNs, weight);
     } else book.add(timeMs, timeMs, REPORT);
     if (!sources.passesSpan(timeMs, nowMs)) return;
-    if (isRequest && this.#traffic !== null) {
-      this.#traffic.addRequest(
-        this.facts,
-        callOf(spans, row, timeMs, { isError, isStream }),
-        nowMs,
-      );
+    if (counts && this.#traffic !== null) {
+      this.#traffic.addRequest(this.facts, callOf(span, timeMs), nowMs);
     }
     if (!isLoad(sources)) return;
     const second = Math.floor(stampMs / LOAD_MS) - Math.floor(nowMs / LOAD_MS);
@@ -200,9 +188,8 @@ export class Account implements Server {
     addLoad?.(stampMs, uncounted ?? counts.requests);
   };
 
-  #routeOf(spans: SpanRows, row: number): Route | null {
-    if (spans.kind[row] !== SPAN_KIND.server) return null;
-    return this.group.routes.ofSpan(spans, row);
+  #routeOf(span: Span): Route | null {
+    return span.kind === SPAN_KIND.server ? this.group.routes.of(span.name) : null;
   }
 
   /** A leaky bucket: a probe may use a route of the application, such as `/`. */
@@ -222,10 +209,3 @@ const isLoad = (sources: Sources): boolean =>
 /** The family of a server or consumer span. */
 export const familyOf = (spanKind: number): Family =>
   spanKind === SPAN_KIND.server ? 'requests' : 'messages';
-
-/** Returns whether a request failed by its own span. A stream normally ends when its client leaves. */
-export const isFailure = (spans: SpanRows, row: number, kind: RequestKind): boolean =>
-  spans.status[row] === SPAN_STATUS.error ||
-  (kind === 'work' &&
-    (spans.traits[row]! & SPAN_TRAIT.abandoned) !== 0 &&
-    spans.durationNs[row]! >= 1e6 * GAVE_UP_MS);

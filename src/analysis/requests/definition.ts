@@ -1,20 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 /** What a request is. The ledger applies these rules for every reader; docs/reference/requests.md explains them. */
+
 import type { ContainerFacts } from '../../domain/entity.ts';
 import type { Distribution, MetricPoint, MetricSeries } from '../../domain/metrics.ts';
-import { SPAN_KIND, SPAN_STATUS, SPAN_TRAIT, type SpanRows } from '../../domain/telemetry.ts';
+import { SPAN_KIND, SPAN_TRAIT } from '../../domain/telemetry.ts';
+import { GAVE_UP_MS, isRequest, type RequestKind, type Span } from '../core/span.ts';
 import { servesPath } from './probe.ts';
 import type { Route } from './routes.ts';
 import { CLIENT_CLOSED, grpcStatusOf, isServerError, responseCode } from './status-codes.ts';
-
-/**
- * - `work`: a request or a consumed message.
- * - `probe`: a health check.
- * - `stream`: a request that is held open on purpose. Its failure counts, its duration does not.
- * - `waiting`: a consumer waits for messages, or acknowledges them.
- * - `none`: no request to this pod, or one that a span around it reports.
- */
-export type RequestKind = 'work' | 'probe' | 'stream' | 'waiting' | 'none';
 
 /** `abandoned`: the caller left first. `unknown`: nothing in the series could report a failure. */
 export type RequestOutcome = 'success' | 'failure' | 'abandoned' | 'unknown';
@@ -65,64 +58,43 @@ export const REQUEST_METRICS: ReadonlyMap<string, string> = new Map([
   [MESSAGE_METRIC, 'messaging.destination.name'],
 ]);
 
-/** A caller that leaves sooner has changed its mind, or had its answer from another replica. */
-export const GAVE_UP_MS = 250;
 /** Mean duration of probes, at most. */
 const PROBE_SECONDS = 0.05;
-/** Bits 8 and 9 of a span's flags: it is known whether the parent is remote, and it is. */
-const REMOTE = 0x300;
-const LOCAL = 0x100;
-
-const hasParent = ({ parentId }: SpanRows, row: number): boolean =>
-  ((parentId[2 * row] ?? 0) | (parentId[2 * row + 1] ?? 0)) !== 0;
 
 /** Returns whether a span may be the kubelet's by its path. The kubelet sends no trace context. */
-export const isOnProbePath = (spans: SpanRows, row: number, { facts }: Server): boolean =>
+export const isOnProbePath = (span: Span, { facts }: Server): boolean =>
   facts.probePaths !== undefined &&
-  ((spans.traits[row] ?? 0) & (SPAN_TRAIT.otherAgent | SPAN_TRAIT.prober)) === 0 &&
-  !hasParent(spans, row) &&
-  facts.probePaths.some((path) => spans.hasPath?.(row, path));
+  !span.has(SPAN_TRAIT.otherAgent | SPAN_TRAIT.prober) &&
+  !span.hasParent &&
+  facts.probePaths.some((path) => span.hasPath(path));
 
-const isProbeSpan = (spans: SpanRows, row: number, server: Server, route: Route): boolean =>
-  ((spans.traits[row] ?? 0) & SPAN_TRAIT.prober) !== 0 ||
+const isProbeSpan = (span: Span, server: Server, route: Route): boolean =>
+  span.has(SPAN_TRAIT.prober) ||
   route.isProbe ||
   server.isStarting ||
-  (!server.isProbePathShared && isOnProbePath(spans, row, server));
+  (!server.isProbePathShared && isOnProbePath(span, server));
 
 /** Returns what a span is. @param route needed for server spans only */
-export const kindOfSpan = (
-  spans: SpanRows,
-  row: number,
-  server: Server,
-  route: Route | null,
-): RequestKind => {
-  const kind = spans.kind[row];
-  const traits = spans.traits[row] ?? 0;
-  const parent = (spans.flags[row] ?? 0) & REMOTE;
-  if ((traits & SPAN_TRAIT.receives) !== 0) {
+export const kindOfSpan = (span: Span, server: Server, route: Route | null): RequestKind => {
+  const { kind } = span;
+  if (span.has(SPAN_TRAIT.receives)) {
     // One that continues the producer's trace got a message, but may have waited for it first.
-    return kind === SPAN_KIND.consumer && parent === REMOTE && !server.isProcessing
+    return kind === SPAN_KIND.consumer && span.isParentRemote && !server.isProcessing
       ? 'stream'
       : 'waiting';
   }
   if (kind === SPAN_KIND.consumer) return 'work';
   // With a local parent it is a framework's span below that of its HTTP server.
-  if (route === null || (parent === LOCAL && hasParent(spans, row))) return 'none';
-  if (isProbeSpan(spans, row, server, route)) return 'probe';
-  return (traits & SPAN_TRAIT.stream) !== 0 || route.isHeld ? 'stream' : 'work';
+  if (route === null || (span.isParentLocal && span.hasParent)) return 'none';
+  if (isProbeSpan(span, server, route)) return 'probe';
+  return span.has(SPAN_TRAIT.stream) || route.isHeld ? 'stream' : 'work';
 };
 
 /** Teaches its route how long the request of a new span took. @returns what the span is by then */
-export const learnRoute = (
-  spans: SpanRows,
-  row: number,
-  kind: RequestKind,
-  route: Route | null,
-): RequestKind => {
-  const isRequest = kind === 'work' || kind === 'stream';
-  if (route === null || !isRequest || spans.status[row] === SPAN_STATUS.error) return kind;
-  if (((spans.traits[row] ?? 0) & SPAN_TRAIT.stream) !== 0) return kind;
-  route.observe((spans.durationNs[row] ?? 0) / 1e6, spans.weight[row] ?? 1);
+export const learnRoute = (span: Span, kind: RequestKind, route: Route | null): RequestKind => {
+  if (route === null || !isRequest(kind) || span.isError) return kind;
+  if (span.has(SPAN_TRAIT.stream)) return kind;
+  route.observe(span.durationNs / 1e6, span.weight);
   return route.isHeld ? 'stream' : 'work';
 };
 

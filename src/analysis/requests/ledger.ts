@@ -4,13 +4,15 @@
  * and the diagnosis all read it. Requests count by the pod that reported them, never by `service.name`, which staging
  * and production share. It grows with the pods of the API server, not with what is sent.
  */
+
 import type { UnixMs } from '../../domain/clock.ts';
 import type { ContainerFacts } from '../../domain/entity.ts';
 import type { IdentityClaim } from '../../domain/identity-claim.ts';
 import type { RequestMinute } from '../../domain/measured.ts';
 import type { MetricPoint, MetricSeries } from '../../domain/metrics.ts';
-import { SPAN_KIND, type SpanRows } from '../../domain/telemetry.ts';
+import { SPAN_KIND } from '../../domain/telemetry.ts';
 import type { PodChange } from '../core/pod-directory.ts';
+import type { RequestKind, Span } from '../core/span.ts';
 import { Account, type Family, Group, type Readers } from './account.ts';
 import {
   type Histogram,
@@ -21,7 +23,6 @@ import {
   type MeasuredRequests,
   NO_POD,
   REQUEST_METRICS,
-  type RequestKind,
   readHistogram,
   readPoint,
 } from './definition.ts';
@@ -110,12 +111,13 @@ export class RequestLedger {
     return account;
   }
 
-  /** Returns what a span is. @param podUid its sender; `null`: no pod that the API server has */
-  kindOfSpan(spans: SpanRows, row: number, podUid: string | null): RequestKind {
-    const isServer = spans.kind[row] === SPAN_KIND.server;
-    const account = isServer || spans.kind[row] === SPAN_KIND.consumer ? this.open(podUid) : null;
-    if (account !== null) return account.kindOf(spans, row);
-    return kindOfSpan(spans, row, NO_POD, isServer ? new Route(spans.operationText(row)) : null);
+  /** Returns what a span is. */
+  kindOfSpan(span: Span): RequestKind {
+    const isServer = span.kind === SPAN_KIND.server;
+    const account =
+      isServer || span.kind === SPAN_KIND.consumer ? this.open(span.sender.podUid) : null;
+    if (account !== null) return account.kindOf(span);
+    return kindOfSpan(span, NO_POD, isServer ? new Route(span.name) : null);
   }
 
   /** Returns what the requests of a point are, and how they ended; `none` for any other metric. */

@@ -7,7 +7,7 @@ import { WorkloadBook } from '../workloads/workload-store.ts';
 import { RequestLedger } from './ledger.ts';
 import { TrafficStore } from './traffic/traffic-store.ts';
 
-/** Counts the requests that pods serve, for all other modules. `graph` passes spans in, once it has paired them. */
+/** Counts the requests that pods serve, for all other modules. `graph` passes spans to the ledger as it pairs them. */
 export const requests: Module = {
   start: (use) => {
     const [pods, windows] = [use(PodDirectory), use(WindowStore)];
@@ -27,6 +27,8 @@ export const requests: Module = {
         if (signal === 'metrics') ledger.takePoints(metrics, nowMs);
         traffic.take(metrics, nowMs);
       },
+      senders: (senders, nowMs) => traffic.takeSenders(senders, nowMs),
+      span: (span) => traffic.takeSpan(span),
       expire: (nowMs) => {
         ledger.expire(nowMs);
         traffic.expire(nowMs);

@@ -3,7 +3,6 @@
  * Nothing in the telemetry of a long poll or of most event streams says what it is, and its duration alone looks like
  * a fault. The difference is the past: a route that was ever quick has become slow; one that never was is held open.
  */
-import type { SpanRows } from '../../domain/telemetry.ts';
 import { isProbe } from './probe.ts';
 
 const STREAM_NAME =
@@ -80,12 +79,6 @@ export class Routes {
   readonly #routes = new Map<string, Route>();
   readonly #workload = { short: 0 };
   #misses = 0;
-
-  /** Finds or makes the route of a server span. */
-  ofSpan(spans: SpanRows, row: number): Route {
-    const symbol = spans.operation[row] ?? 0;
-    return this.of(symbol === 0 ? spans.operationText(row) : spans.name(symbol));
-  }
 
   /** Finds or makes a route. One that finds no room has no past. */
   of(name: string): Route {

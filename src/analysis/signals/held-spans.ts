@@ -4,7 +4,7 @@
  * old generation of the heap, whose collections cost more than analyzing them.
  */
 import type { Step } from '../../theory/flow/path.ts';
-import type { RequestKind } from '../requests/definition.ts';
+import type { RequestKind } from '../core/span.ts';
 import type { KnownParty } from './parties.ts';
 import type { Release } from './signals.ts';
 

@@ -25,7 +25,8 @@ export const signals: Module = {
     return {
       stores: [store, logs],
       batch: (batch, nowMs) => store.ingest(batch, nowMs),
-      span: (spans, row, peer) => store.takeSpan(spans, row, peer),
+      senders: (_, nowMs) => store.resumption.hear(nowMs),
+      span: (span) => store.takeSpan(span),
       expire: (nowMs) => store.expire(nowMs),
     };
   },

@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 /** What the calls of a visit show: whom they go to, how long they take, and which fail. */
+
 import type { Call } from '../../theory/flow/path.ts';
+import { CONNECTION_WAIT } from '../core/connection-wait.ts';
 import type { FlowSpan } from './held-spans.ts';
 import { idOf, type KnownParty } from './parties.ts';
 import { PRESUMED, type Scene } from './scene.ts';
 
-/** How instrumentations of pools name the wait for a connection. */
-const CONNECT = /(?:connect|getConnection|acquire)$/i;
 /** Enough for failures of half the calls to show, and too few for a usual few percent. */
 const EXPERIENCED = { count: 50, odd: 0 };
 /** The step that stands for all statements to a database. */
@@ -67,7 +67,7 @@ export const observeCall = (
     operation.observe({ measure: 'gap', callee: to }, gapMs, { ...witness, podUid: answer.podUid });
   } else if (callee?.isDatabase && answer === null) {
     // Only the caller's own span names a statement: that of the callee may be another tenant's.
-    const measure = CONNECT.test(step.name) ? 'connect' : 'query';
+    const measure = CONNECTION_WAIT.inDiagnosis.test(step.name) ? 'connect' : 'query';
     operation.observe({ measure, callee, step: step.name }, step.durationMs, witness);
     // A new statement has no past but that of the others.
     if (measure === 'query')

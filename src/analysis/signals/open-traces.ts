@@ -6,6 +6,7 @@
 
 import type { UnixMs } from '../../domain/clock.ts';
 import { isUnderWay } from '../../theory/flow/path.ts';
+import type { SpanIds } from '../core/span.ts';
 import { type FlowSpan, HeldSpans, NO_ROW } from './held-spans.ts';
 
 /** A trace is complete when nothing of it has come for two exports of an SDK; or after the longest wait. */
@@ -38,15 +39,11 @@ export interface OpenTrace {
   touchedMs: UnixMs;
 }
 
-/** Makes one number of an id of two words; 0 only of none. */
-export const idAt = (words: Uint32Array, at: number): number => {
-  const high = words[at] ?? 0;
-  return ((high ^ (high >>> 21)) & 0x1fffff) * 2 ** 32 + (words[at + 1] ?? 0);
-};
+export const traceWordsOf = (ids: SpanIds): number[] => [0, 1, 2, 3].map((at) => ids.traceWord(at));
 
 const sizeOf = ({ spans, lines }: OpenTrace): number => spans + lines.length;
 
-const mix = (hash: number, word = 0): number => {
+const mix = (hash: number, word: number): number => {
   const mixed = Math.imul(hash ^ word, 0x9e3779b1);
   return mixed ^ (mixed >>> 15);
 };
@@ -66,19 +63,18 @@ export class OpenTraces {
     this.#seed = seed;
   }
 
-  /** Finds or opens the trace of a row, for one more span or line. @returns `null`: it is not collected */
-  admit(ids: Uint32Array, row: number, nowMs: UnixMs): OpenTrace | null {
-    const at = 4 * row;
-    const hash = mix(mix(mix(mix(this.#seed, ids[at]), ids[at + 1]), ids[at + 2]), ids[at + 3]);
+  /** Finds or opens a trace, for one more span or line. @returns `null`: it is not collected */
+  admit(ids: SpanIds, nowMs: UnixMs): OpenTrace | null {
+    let hash = this.#seed;
+    for (let at = 0; at < 4; at += 1) hash = mix(hash, ids.traceWord(at));
     const lot = (hash >>> 0) / 2 ** 32;
     while (this.#held >= MAX_HELD) this.#halve(nowMs);
     if (lot >= this.#collected) return null;
-    const key = lot + ((ids[at + 3] ?? 0) & 0xfffff);
+    const key = lot + (ids.traceWord(3) & 0xfffff);
     let trace = this.#open.get(key);
     if (trace === undefined) {
-      const id = [ids[at] ?? 0, ids[at + 1] ?? 0, ids[at + 2] ?? 0, ids[at + 3] ?? 0];
       trace = {
-        id,
+        id: traceWordsOf(ids),
         newestRow: NO_ROW,
         spans: 0,
         startMs: 0,

@@ -100,8 +100,7 @@ export class Parties {
   }
 
   /** Finds or makes a sender. @returns `null`: it names nothing, or there is no room */
-  ofClaim(claim: IdentityClaim, nowMs: UnixMs): Origin | null {
-    const podUid = this.#pods.podUid(claim);
+  ofClaim(claim: IdentityClaim, nowMs: UnixMs, podUid = this.#pods.podUid(claim)): Origin | null {
     const workload = this.#workloadOf(podUid);
     const saidBy = saidByOf(claim);
     const said = saidBy === undefined ? {} : { saidBy };

@@ -4,23 +4,15 @@
  * signals. It needs no policy. Until a span, a counted call or a log line has come it holds nothing.
  */
 
-import { BoundedCache } from '../../domain/bounded-cache.ts';
 import type { UnixMs } from '../../domain/clock.ts';
 import type { WorkloadRef } from '../../domain/entity.ts';
 import type { IdentityClaim } from '../../domain/identity-claim.ts';
 import { CALL_METRIC, type MetricPoint } from '../../domain/metrics.ts';
 import type { GraphNode } from '../../domain/service-graph.ts';
-import {
-  type Batch,
-  type LogLine,
-  PEER_KIND,
-  SPAN_STATUS,
-  SPAN_TRAIT,
-  type SpanRows,
-} from '../../domain/telemetry.ts';
+import { type Batch, type LogLine, SPAN_TRAIT } from '../../domain/telemetry.ts';
 import { type Visit, visitsOf } from '../../theory/flow/path.ts';
 import { SLOT_MS } from '../../theory/inference/shift.ts';
-import { type HashValue, valueHasher } from '../core/hash-value.ts';
+import { idsOfLine, isRequest, type Span } from '../core/span.ts';
 import { fingerprint, withoutTexts } from '../core/statement-fingerprint.ts';
 import { throttle } from '../core/throttle.ts';
 import { REQUEST_METRICS } from '../requests/definition.ts';
@@ -41,7 +33,7 @@ import {
   WATCHED,
 } from './observe-metric.ts';
 import { observeVisit } from './observe-visit.ts';
-import { idAt, type OpenTrace, OpenTraces } from './open-traces.ts';
+import { type OpenTrace, OpenTraces, traceWordsOf } from './open-traces.ts';
 import { type KnownParty, type Origin, Parties, type Pods } from './parties.ts';
 import { Resumption } from './resumption.ts';
 import type { Scene } from './scene.ts';
@@ -56,14 +48,7 @@ const ID = /\b(?:[0-9a-f-]{16,}|\d+)\b/gi;
 const LINES_OF_SLOT = 100;
 const SWEEP_MS = 2 * SLOT_MS;
 
-/** Some drivers name a span after its whole statement, and names are shown in Incidents and notices. */
-const stepName = (spans: SpanRows, row: number): string => {
-  const text = spans.operationText(row);
-  const bare = spans.peerKind[row] === PEER_KIND.database ? withoutTexts(text) : text;
-  return bare.slice(0, MAX_NAME).replace(ID, '*');
-};
-
-/** Masking a name or a statement is slow, so this many results are kept. */
+/** Masking a name is slow, so this many results are kept. */
 const KEPT_NAMES = 1_024;
 /** Only statements that may be shown are read. */
 const SLOW_STATEMENT_NS = 20e6;
@@ -73,6 +58,13 @@ const ROLLOUT_MS = 900_000;
 /** Visits that are observed together, by operation: the signals of one then stay in the processor's cache. */
 const VISITS_AT_ONCE = 1_024;
 const NO_LINES: Scene['lines'] = new Map();
+
+/** The words of a span's error, or its statement if that was slow. */
+const detailOf = (span: Span): string | undefined => {
+  if (span.isError) return span.errorText() || undefined;
+  const text = span.isDatabaseCall && span.durationNs >= SLOW_STATEMENT_NS && span.statementText;
+  return text ? span.readStatement(fingerprint, text) : undefined;
+};
 
 type Sender = Origin & { readonly release: Release | undefined };
 
@@ -104,9 +96,6 @@ export class FlowKnowledge {
   readonly #origins = new Map<IdentityClaim, Sender | null>();
   /** Masked names by span name, of database calls and of other spans. */
   readonly #names = { database: new Map<string, string>(), other: new Map<string, string>() };
-  /** Masked statements, by a hash: the text itself has values. */
-  readonly #statements = new BoundedCache<{ readonly text: string }, number>(KEPT_NAMES);
-  readonly #hash: HashValue;
   #visits: (Scene & { readonly visit: Visit<FlowSpan> })[] = [];
   /** Warnings and errors since the last sweep. */
   readonly #lines = new Map<KnownParty, number>();
@@ -118,7 +107,6 @@ export class FlowKnowledge {
     this.#options = options;
     this.logs = options.logs;
     this.parties = new Parties(options.pods);
-    this.#hash = valueHasher(options.seed);
     this.#open = new OpenTraces(options.seed);
   }
 
@@ -137,7 +125,6 @@ export class FlowKnowledge {
   ingest(batch: Batch, nowMs: UnixMs): void {
     this.#nowMs = nowMs;
     this.#origins.clear();
-    if (batch.spans !== undefined) this.resumption.hear(nowMs);
     for (const { claim, timeMs, ...change } of batch.changes ?? []) {
       const party = this.#originOf(claim)?.party;
       if (party !== undefined) this.changes.tell(party, change, Math.min(timeMs, nowMs));
@@ -147,30 +134,29 @@ export class FlowKnowledge {
   }
 
   /** Takes in a span of the present batch that has not come before. */
-  takeSpan(spans: SpanRows, row: number, peer: number): void {
-    const trace = this.#open.admit(spans.traceId, row, this.#nowMs);
+  takeSpan(span: Span): void {
+    const trace = this.#open.admit(span, this.#nowMs);
     if (trace === null) return;
-    const origin = this.#originOf(spans.senders[spans.sender[row] ?? 0]?.claim ?? {});
+    const origin = this.#originOf(span.sender.claim, span.sender.podUid);
     if (origin === null) return;
     this.#hasCalls = true;
     origin.party.isTraced = true;
     origin.party.aliveMs = this.#nowMs;
     this.#open.add(trace, {
-      id: idAt(spans.spanId, 2 * row),
-      parentId: idAt(spans.parentId, 2 * row),
+      id: span.id,
+      parentId: span.parentId,
       place: origin.party,
       podUid: origin.podUid,
       release: origin.release,
-      kind: this.#options.requests.kindOfSpan(spans, row, origin.podUid),
-      role: ROLES[spans.kind[row] ?? 0] ?? 'works',
-      name: this.#nameOf(spans, row),
-      startMs: ((spans.startHi[row] ?? 0) * 2 ** 32 + (spans.startLo[row] ?? 0)) / 1e6,
-      durationMs: Math.max(0, spans.durationNs[row] ?? 0) / 1e6,
-      isFailed: spans.status[row] === SPAN_STATUS.error,
-      detail: this.#detailOf(spans, row),
-      rejection:
-        (spans.traits[row] ?? 0) & SPAN_TRAIT.rejected ? spans.errorText?.(row) : undefined,
-      peer,
+      kind: this.#options.requests.kindOfSpan(span),
+      role: ROLES[span.kind] ?? 'works',
+      name: this.#nameOf(span),
+      startMs: span.startMs,
+      durationMs: span.durationNs / 1e6,
+      isFailed: span.isError,
+      detail: detailOf(span),
+      rejection: span.has(SPAN_TRAIT.rejected) ? span.errorText() : undefined,
+      peer: span.peerId,
     });
   }
 
@@ -214,36 +200,21 @@ export class FlowKnowledge {
     }
   }
 
-  /** The words of a span's error, or its statement if that was slow. */
-  #detailOf(spans: SpanRows, row: number): string | undefined {
-    if (spans.status[row] === SPAN_STATUS.error) return spans.errorText?.(row) || undefined;
-    const isSlow = (spans.durationNs[row] ?? 0) >= SLOW_STATEMENT_NS;
-    if (spans.peerKind[row] !== PEER_KIND.database || !isSlow) return undefined;
-    const text = spans.statementText?.(row) ?? '';
-    if (text === '') return undefined;
-    const name = spans.operationText(row);
-    const key = this.#hash(`${name.length} ${name}${text}`);
-    return this.#statements.get(key, () => ({ text: fingerprint(text, name) })).text;
-  }
-
-  #nameOf(spans: SpanRows, row: number): string {
-    const symbol = spans.operation[row] ?? 0;
-    if (symbol === 0) return stepName(spans, row);
-    const names =
-      spans.peerKind[row] === PEER_KIND.database ? this.#names.database : this.#names.other;
-    const text = spans.name(symbol);
-    const known = names.get(text);
+  #nameOf({ name, isDatabaseCall }: Span): string {
+    const names = isDatabaseCall ? this.#names.database : this.#names.other;
+    const known = names.get(name);
     if (known !== undefined) return known;
     if (names.size >= KEPT_NAMES) names.clear();
-    const name = stepName(spans, row);
-    names.set(text, name);
-    return name;
+    // Some drivers name a span after its whole statement, and names are shown in Incidents and notices.
+    const masked = (isDatabaseCall ? withoutTexts(name) : name).slice(0, MAX_NAME).replace(ID, '*');
+    names.set(name, masked);
+    return masked;
   }
 
-  #originOf(claim: IdentityClaim): Sender | null {
+  #originOf(claim: IdentityClaim, podUid?: string | null): Sender | null {
     const known = this.#origins.get(claim);
     if (known !== undefined) return known;
-    const origin = this.parties.ofClaim(claim, this.#nowMs);
+    const origin = this.parties.ofClaim(claim, this.#nowMs, podUid);
     const sender = origin && { ...origin, release: this.#releaseOf(origin) };
     this.#origins.set(claim, sender);
     return sender;
@@ -273,27 +244,27 @@ export class FlowKnowledge {
       return;
     }
     const measured = requests.kindOfPoint(point, podUid);
-    if (measured.kind === 'work' || measured.kind === 'stream')
-      observeRequests(point, measured, operation, witness);
+    if (isRequest(measured.kind)) observeRequests(point, measured, operation, witness);
   }
 
   #takeLine(line: LogLine): void {
     const origin = this.#originOf(line.claim);
     if (origin === null) return;
     const { party, podUid } = origin;
-    const { level, ids, row } = line;
+    const { level } = line;
+    const ids = idsOfLine(line);
     const timeMs = Math.min(line.timeMs, this.#nowMs);
     this.logs.hearLine(party, timeMs);
-    const trace = ids === null ? null : this.#open.admit(ids.traceId, row, this.#nowMs);
+    const trace = ids === null ? null : this.#open.admit(ids, this.#nowMs);
     if (trace === null && (level === 'info' || !this.#mayRead(party))) return;
     const text = line.text();
     if (text === '') return;
-    const traceId = ids === null ? null : Array.from(ids.traceId.subarray(4 * row, 4 * row + 4));
+    const traceId = ids === null ? null : traceWordsOf(ids);
     const pattern = this.logs.add(party, level, text, { timeMs, podUid, traceId });
     const name = placeOf(text) ?? pattern?.name;
     if (ids === null || name === undefined) return;
     trace?.lines.push({
-      spanId: idAt(ids.spanId, 2 * row),
+      spanId: ids.id,
       name: `the log line "${name}"`,
       namespace: party.workload?.namespace,
     });

@@ -5,16 +5,15 @@
  */
 import type { UnixMs } from '../../../domain/clock.ts';
 import type { ContainerRef, ObjectDelta, WorkloadRef } from '../../../domain/entity.ts';
-import { PEER_KIND, SPAN_KIND, SPAN_TRAIT, type SpanRows } from '../../../domain/telemetry.ts';
+import { SPAN_KIND, SPAN_TRAIT } from '../../../domain/telemetry.ts';
 import { valueHasher } from '../../core/hash-value.ts';
+import type { Sender, Span } from '../../core/span.ts';
 import { OnDemand } from '../../core/on-demand.ts';
-import type { PodDirectory } from '../../core/pod-directory.ts';
 import type { RequestLedger } from '../../requests/ledger.ts';
 import { ClockOffsets } from './clock-offsets.ts';
 import type { DatabaseStep, ObservedRequest } from './observed.ts';
 import { SharedMemory } from './shared-memory.ts';
-import { type CalleeOf, idAt, SpanReader } from './span-reader.ts';
-import { SpanTraceKey } from './trace-key.ts';
+import { type CalleeOf, SpanReader } from './span-reader.ts';
 import { type PodState, WorkloadRequests } from './workload-requests.ts';
 
 /** About 36 MiB of heap. */
@@ -23,8 +22,6 @@ const DEFAULT_UNITS = 250_000;
 export const UNREAD_MS = 120_000;
 const MAX_LANGUAGES = 4;
 const STABLE_NAME = ['db.system.name'];
-/** Flags of OTLP: the parent is known to be remote. */
-const REMOTE_PARENT = 0x300;
 
 /** How a {@link ConcurrencyBook} is set up. */
 export interface ConcurrencyOptions {
@@ -38,7 +35,7 @@ export interface ConcurrencyOptions {
   readonly units?: number;
 }
 
-interface Sender {
+interface ObservedPod {
   readonly workload: WorkloadRequests;
   readonly pod: PodState;
   readonly probePaths: readonly string[];
@@ -46,37 +43,26 @@ interface Sender {
 }
 
 /** Returns the kind of request that a span encloses; `null`: none. */
-const requestKind = (spans: SpanRows, row: number): ObservedRequest['kind'] | null => {
-  const kind = spans.kind[row];
-  if (kind === SPAN_KIND.server) return 'server';
-  if (kind === SPAN_KIND.consumer && (spans.traits[row]! & SPAN_TRAIT.receives) === 0)
-    return 'consumer';
-  const isFirst =
-    idAt(spans.parentId, row) === 0 || (spans.flags[row]! & REMOTE_PARENT) === REMOTE_PARENT;
-  return isFirst ? 'background' : null;
+const requestKind = (span: Span): ObservedRequest['kind'] | null => {
+  if (span.kind === SPAN_KIND.server) return 'server';
+  if (span.kind === SPAN_KIND.consumer && !span.has(SPAN_TRAIT.receives)) return 'consumer';
+  return !span.hasParent || span.isParentRemote ? 'background' : null;
 };
 
 export class ConcurrencyBook {
   readonly clocks = new ClockOffsets();
-  readonly #pods: Pick<PodDirectory, 'podUid' | 'containersOf'>;
   readonly #options: ConcurrencyOptions;
   readonly #memory: SharedMemory;
   readonly #reader: SpanReader;
-  readonly #traceKey: SpanTraceKey;
   readonly #workloads = new OnDemand<string, WorkloadRequests>(UNREAD_MS);
   /** The senders of the current batch; `null` for one that is not observed. */
-  #senders: readonly (Sender | null)[] = [];
+  #senders: readonly (ObservedPod | null)[] = [];
   #nowMs: UnixMs = 0;
 
-  constructor(
-    pods: Pick<PodDirectory, 'podUid' | 'containersOf'>,
-    options: ConcurrencyOptions = {},
-  ) {
-    this.#pods = pods;
+  constructor(options: ConcurrencyOptions, calleeOf: CalleeOf) {
     this.#options = options;
     this.#memory = new SharedMemory(options.units ?? DEFAULT_UNITS);
-    this.#traceKey = new SpanTraceKey(options.seed ?? 0);
-    this.#reader = new SpanReader(valueHasher(options.seed ?? 0));
+    this.#reader = new SpanReader(valueHasher(options.seed ?? 0), calleeOf);
   }
 
   /** Returns the requests of a workload. They are observed from the first call on. */
@@ -84,7 +70,7 @@ export class ConcurrencyBook {
     { uid, namespace }: Pick<WorkloadRef, 'uid' | 'namespace'>,
     nowMs: UnixMs,
   ): WorkloadRequests {
-    const create = () => new WorkloadRequests(namespace, this.#memory, nowMs);
+    const create = () => new WorkloadRequests(namespace, this.#memory, nowMs, this.#options.seed);
     const workload = this.#workloads.read(uid, nowMs, create);
     workload.readMs = nowMs;
     workload.advance(nowMs);
@@ -114,13 +100,9 @@ export class ConcurrencyBook {
     if (this.#workloads.peek(workload?.uid ?? '')) this.clocks.note(pod.uid, gapMs, this.#nowMs);
   }
 
-  /** Begins a batch. */
-  begin(spans: SpanRows, nowMs: UnixMs, calleeOf: CalleeOf): void {
+  takeSenders(senders: readonly Sender[], nowMs: UnixMs): void {
     this.#nowMs = nowMs;
-    this.#senders = [];
-    if (this.#workloads.size === 0) return;
-    this.#senders = spans.senders.map(({ claim, language = '' }) => {
-      const [facts] = this.#pods.containersOf(this.#pods.podUid(claim) ?? '');
+    this.#senders = senders.map(({ claim, language, pod: facts }) => {
       const workload = this.#workloads.peek(facts?.ref.workload?.uid ?? '');
       if (facts === undefined || workload === undefined) return null;
       const pod = workload.pod(facts.ref.pod.uid);
@@ -136,36 +118,26 @@ export class ConcurrencyBook {
           this.#options.authenticatesSenders === true || claim.speaksFor !== undefined,
       };
     });
-    this.#reader.begin(spans, calleeOf);
   }
 
-  /** Takes a span of the current batch that has not come before. */
-  takeSpan(spans: SpanRows, row: number, peer: number): void {
-    if (this.#senders.length === 0) return;
-    const sender = this.#senders[spans.sender[row]!];
-    if (sender) this.#take(sender, spans, row, peer);
-  }
-
-  #take(sender: Sender, spans: SpanRows, row: number, peer: number): void {
+  takeSpan(span: Span): void {
+    const sender = this.#senders[span.sender.index];
+    if (!sender) return;
     const { workload, pod, probePaths, isAuthenticated } = sender;
     const nowMs = this.#nowMs;
-    const trace = workload.open(pod, this.#traceKey.of(spans, row), nowMs);
-    const kind = requestKind(spans, row);
+    const trace = workload.open(pod, span, nowMs);
+    const kind = requestKind(span);
     pod.activity.spanMs = nowMs;
     if (trace === null) {
-      this.#noteSkipped(pod, spans, row, kind);
+      this.#noteSkipped(pod, span, kind);
       return;
     }
-    const head = kind === null ? null : this.#reader.head(row, kind, probePaths);
-    const step = this.#reader.step(row, peer);
+    const head = kind === null ? null : this.#reader.head(span, kind, probePaths);
+    const step = this.#reader.step(span);
     if (head !== null && kind !== 'background' && !head.isProbe) pod.activity.requestMs = nowMs;
-    if (step?.kind === 'database') this.#noteStatement(pod, step, spans, row);
-    const [spanId, parentId] = [idAt(spans.spanId, row), idAt(spans.parentId, row)];
-    workload.add(
-      trace,
-      { spanId, parentId, head, step, weight: spans.weight[row]!, isAuthenticated },
-      nowMs,
-    );
+    if (step?.kind === 'database') this.#noteStatement(pod, step, span);
+    const { id: spanId, parentId, weight } = span;
+    workload.add(trace, { spanId, parentId, head, step, weight, isAuthenticated }, nowMs);
   }
 
   /** Delivers what has settled, and stops observing workloads that nobody reads. */
@@ -177,36 +149,25 @@ export class ConcurrencyBook {
     });
   }
 
-  #noteStatement(
-    { activity, sent }: PodState,
-    step: DatabaseStep,
-    spans: SpanRows,
-    row: number,
-  ): void {
+  #noteStatement({ activity, sent }: PodState, step: DatabaseStep, span: Span): void {
     const { effect, tables } = step.form;
     if (effect === 'read' || effect === 'write') activity.statementMs = this.#nowMs;
     if (effect === 'acquire') sent.add('acquisitions');
     if (effect === 'commit' && step.system !== 'redis') sent.add('commits');
     if (tables.length === 0) return;
     // Few senders change their conventions while they run.
-    if (!sent.has('sql') && spans.attributeText?.(row, STABLE_NAME)) sent.add('stableConventions');
+    if (!sent.has('sql') && span.attribute(STABLE_NAME)) sent.add('stableConventions');
     sent.add('sql');
     if (step.keys.size > 0) sent.add('keys');
   }
 
   /** A trace that is not kept still shows that its pod makes progress. */
-  #noteSkipped(
-    { activity }: PodState,
-    spans: SpanRows,
-    row: number,
-    kind: ObservedRequest['kind'] | null,
-  ): void {
-    if (spans.peerKind[row] === PEER_KIND.database) {
+  #noteSkipped({ activity }: PodState, span: Span, kind: ObservedRequest['kind'] | null): void {
+    if (span.isDatabaseCall) {
       if (activity.statementMs === this.#nowMs) return;
-      if (this.#reader.name(row).form.effect !== 'acquire') activity.statementMs = this.#nowMs;
+      if (this.#reader.name(span).form.effect !== 'acquire') activity.statementMs = this.#nowMs;
     } else if ((kind === 'server' || kind === 'consumer') && activity.requestMs !== this.#nowMs) {
-      const isProbe =
-        (spans.traits[row]! & SPAN_TRAIT.prober) !== 0 || this.#reader.name(row).isProbe;
+      const isProbe = span.has(SPAN_TRAIT.prober) || this.#reader.name(span).isProbe;
       if (!isProbe) activity.requestMs = this.#nowMs;
     }
   }

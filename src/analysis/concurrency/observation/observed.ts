@@ -117,8 +117,6 @@ export interface ObservedRequest {
   /** HTTP status code; 0: none. */
   readonly status: number;
   readonly failed: boolean;
-  /** Bits of `SPAN_TRAIT`. */
-  readonly traits: number;
   /** A health check, by user agent or route. */
   readonly isProbe: boolean;
   readonly message: Message | null;

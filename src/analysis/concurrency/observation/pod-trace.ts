@@ -53,7 +53,6 @@ const UNKNOWN: Omit<RequestHead, 'startMs'> = {
   endMs: null,
   status: 0,
   failed: false,
-  traits: 0,
   isProbe: false,
   message: null,
 };
@@ -239,7 +238,6 @@ export class PodTrace {
       endMs: known.endMs,
       status: known.status,
       failed: known.failed,
-      traits: known.traits,
       isProbe: known.isProbe,
       message: known.message,
       podUid: this.podUid,

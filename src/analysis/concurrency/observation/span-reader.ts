@@ -6,13 +6,11 @@ import {
   CONCURRENCY_ATTRIBUTE as ATTRIBUTE,
   PEER_KIND,
   SPAN_KIND,
-  SPAN_STATUS,
   SPAN_TRAIT,
-  type SpanRows,
 } from '../../../domain/telemetry.ts';
-import { fold, type HashValue } from '../../core/hash-value.ts';
-import { LinkCursor } from '../../core/link-cursor.ts';
-import { endMs } from '../../core/span-kinds.ts';
+import { CONNECTION_WAIT } from '../../core/connection-wait.ts';
+import type { HashValue } from '../../core/hash-value.ts';
+import type { Span } from '../../core/span.ts';
 import { fingerprint } from '../../core/statement-fingerprint.ts';
 import { isProbe } from '../../requests/probe.ts';
 import type { Conflict, Message, ObservedRequest, StatementForm, Step } from './observed.ts';
@@ -54,7 +52,7 @@ interface SpanName {
 }
 
 const NAMED_EFFECTS: readonly (readonly [RegExp, StatementForm['effect']])[] = [
-  [/(?:pool\.(?:connect|acquire)|\.getConnection|^connect)$/i, 'acquire'],
+  [CONNECTION_WAIT.inConcurrency, 'acquire'],
   [/^(?:\S*(?:transaction|tx)\.)?commit\b/i, 'commit'],
   [/^(?:\S*(?:transaction|tx)\.)?rollback\b/i, 'rollback'],
   [/^(?:begin\b|\S*\.begin_?tx$)/i, 'begin'],
@@ -89,13 +87,6 @@ const NONE: readonly never[] = [];
 const CACHED = 2_048;
 const MAX_LINKS = 8;
 
-/** Folds the span id at a row of a column to a number. */
-export const idAt = (ids: Uint32Array, row: number): number =>
-  fold(ids[2 * row]!, ids[2 * row + 1]!);
-
-const startMs = (spans: SpanRows, row: number): number =>
-  (spans.startHi[row]! * 2 ** 32 + spans.startLo[row]!) / 1e6;
-
 const readName = (name: string): SpanName => {
   const text = fingerprint('', name);
   const operation = text.split(' ', 1)[0]!.toUpperCase();
@@ -117,105 +108,78 @@ const readName = (name: string): SpanName => {
   };
 };
 
-/** Reads the spans of one batch after another. */
 export class SpanReader {
   readonly #hash: HashValue;
-  readonly #statements = new BoundedCache<Statement, number>(CACHED);
+  readonly #calleeOf: CalleeOf;
   /** So that the requests to a route share its texts. */
   readonly #routes = new BoundedCache<Pick<RequestHead, 'method' | 'route'>>(CACHED);
   readonly #names = new BoundedCache<SpanName>(CACHED);
-  readonly #namesBySymbol = new Map<number, SpanName>();
-  #generation = -1;
-  #spans!: SpanRows;
-  #links!: LinkCursor;
-  #calleeOf!: CalleeOf;
+  readonly #readSql = (text: string): Statement => this.#hashValues(parseSql(text));
+  readonly #readRedis = (text: string): Statement => this.#hashValues(parseRedis(text));
 
-  constructor(hash: HashValue) {
+  constructor(hash: HashValue, calleeOf: CalleeOf) {
     this.#hash = hash;
-  }
-
-  /** Begins a batch. Its rows must be read in order. */
-  begin(spans: SpanRows, calleeOf: CalleeOf): void {
     this.#calleeOf = calleeOf;
-    this.#spans = spans;
-    this.#links = new LinkCursor(spans);
-    if (spans.generation !== this.#generation || this.#namesBySymbol.size > CACHED) {
-      this.#namesBySymbol.clear();
-    }
-    this.#generation = spans.generation;
   }
 
   /** Classifies the name of a span; cheap enough for every span. */
-  name(row: number): SpanName {
-    const symbol = this.#spans.operation[row]!;
-    const known = this.#namesBySymbol.get(symbol);
-    if (known !== undefined) return known;
-    const text = this.#spans.operationText(row);
-    const name = this.#names.get(text, () => readName(text));
-    if (symbol !== 0) this.#namesBySymbol.set(symbol, name);
-    return name;
+  name({ name }: Span): SpanName {
+    return this.#names.get(name, () => readName(name));
   }
 
   /** Returns `null` for a span that is no step. */
-  step(row: number, peer: number): Step | null {
-    const spans = this.#spans;
-    const [kind, peerKind] = [spans.kind[row]!, spans.peerKind[row]!];
-    if (peerKind === PEER_KIND.database || this.name(row).isStep)
-      return this.#databaseStep(row, peer);
+  step(span: Span): Step | null {
+    const { kind, peerKind } = span;
+    if (span.isDatabaseCall || this.name(span).isStep) return this.#databaseStep(span);
     const isCall =
       kind === SPAN_KIND.client && peerKind !== PEER_KIND.none && peerKind !== PEER_KIND.source;
     if (!isCall && kind !== SPAN_KIND.producer) return null;
     return {
       kind: isCall && peerKind !== PEER_KIND.messaging ? 'call' : 'publish',
-      startMs: startMs(spans, row),
-      endMs: endMs(spans, row),
-      failed: spans.status[row] === SPAN_STATUS.error,
-      spanId: idAt(spans.spanId, row),
-      peer: this.#symbol(spans.peer[row]! || spans.peerAddress[row]!),
-      callee: this.#calleeOf(peer),
-      isUnanswered: (spans.traits[row]! & SPAN_TRAIT.unanswered) !== 0,
+      startMs: span.startMs,
+      endMs: span.endMs,
+      failed: span.isError,
+      spanId: span.id,
+      peer: span.peerName || span.peerAddress,
+      callee: this.#calleeOf(span.peerId),
+      isUnanswered: span.has(SPAN_TRAIT.unanswered),
     };
   }
 
   /** Reads the span that encloses a request. */
-  head(row: number, kind: RequestHead['kind'], probePaths: readonly string[]): RequestHead {
-    const spans = this.#spans;
+  head(span: Span, kind: RequestHead['kind'], probePaths: readonly string[]): RequestHead {
     const isHttp = kind === 'server';
-    const template = isHttp ? this.#text(row, ATTRIBUTE.route) : '';
+    const template = isHttp ? span.attribute(ATTRIBUTE.route) : '';
     const { method, route } = this.#route(
-      row,
-      isHttp ? this.#text(row, ATTRIBUTE.method) : '',
+      span,
+      isHttp ? span.attribute(ATTRIBUTE.method) : '',
       template,
     );
-    const path = isHttp ? pathOf(this.#text(row, ATTRIBUTE.path)) : '';
-    const traits = spans.traits[row]!;
-    const count = Math.min(MAX_LINKS, this.#links.seek(row));
-    const linked = (_: unknown, at: number): number =>
-      idAt(spans.linkSpanId, this.#links.first + at);
+    const path = isHttp ? pathOf(span.attribute(ATTRIBUTE.path)) : '';
+    const count = Math.min(MAX_LINKS, span.linkCount);
     return {
       kind,
       route,
       method,
       path: path === '' ? null : this.#hash(path),
       pathIds: path === '' ? NONE : this.#pathIds(path, template),
-      parentId: idAt(spans.parentId, row),
-      links: count === 0 ? NONE : Array.from({ length: count }, linked),
-      startMs: startMs(spans, row),
-      endMs: endMs(spans, row),
-      status: (isHttp && Number(this.#text(row, ATTRIBUTE.status))) || 0,
-      failed: spans.status[row] === SPAN_STATUS.error,
-      traits,
+      parentId: span.parentId,
+      links: count === 0 ? NONE : Array.from({ length: count }, (_, link) => span.linkId(link)),
+      startMs: span.startMs,
+      endMs: span.endMs,
+      status: (isHttp && Number(span.attribute(ATTRIBUTE.status))) || 0,
+      failed: span.isError,
       isProbe:
-        (traits & SPAN_TRAIT.prober) !== 0 ||
-        this.name(row).isProbe ||
-        ((traits & SPAN_TRAIT.otherAgent) === 0 && probePaths.includes(path)),
-      message: kind === 'consumer' ? this.#message(row) : null,
+        span.has(SPAN_TRAIT.prober) ||
+        this.name(span).isProbe ||
+        (!span.has(SPAN_TRAIT.otherAgent) && probePaths.includes(path)),
+      message: kind === 'consumer' ? this.#message(span) : null,
     };
   }
 
-  #route(row: number, sent: string, template: string): Pick<RequestHead, 'method' | 'route'> {
+  #route(span: Span, sent: string, template: string): Pick<RequestHead, 'method' | 'route'> {
     const method = sent.slice(0, 16).toUpperCase();
-    const route = routeOf(method, template, template === '' ? this.#spans.operationText(row) : '');
+    const route = routeOf(method, template, template === '' ? span.name : '');
     const shared = this.#routes.get(route, () => ({ method, route }));
     return shared.method === method ? shared : { method, route };
   }
@@ -225,65 +189,62 @@ export class SpanReader {
     return ids.length === 0 ? NONE : ids.map(this.#hash);
   }
 
-  #message(row: number): Message {
-    const offset = this.#text(row, ATTRIBUTE.offset);
+  #message(span: Span): Message {
+    const offset = span.attribute(ATTRIBUTE.offset);
     return {
-      system: this.#symbol(this.#spans.peerSystem[row]!),
-      group: this.#text(row, ATTRIBUTE.group),
-      topic: this.#symbol(this.#spans.peer[row]!),
-      partition: this.#text(row, ATTRIBUTE.partition),
+      system: span.peerSystem,
+      group: span.attribute(ATTRIBUTE.group),
+      topic: span.peerName,
+      partition: span.attribute(ATTRIBUTE.partition),
       offset: /^\d{1,16}$/.test(offset) ? Number(offset) : null,
     };
   }
 
-  #databaseStep(row: number, peer: number): Step {
-    const spans = this.#spans;
-    const isDatabase = spans.peerKind[row] === PEER_KIND.database;
-    const product = isDatabase ? this.#symbol(spans.peerSystem[row]!) : '';
+  #databaseStep(span: Span): Step {
+    const isDatabase = span.isDatabaseCall;
+    const product = isDatabase ? span.peerSystem : '';
     const system = product === 'valkey' ? 'redis' : product;
-    const statement = this.#statement(row, system === 'redis');
-    const host = isDatabase ? this.#symbol(spans.peerHost[row]! || spans.peerAddress[row]!) : '';
-    const port = host === '' ? '' : this.#text(row, ATTRIBUTE.port);
-    const failed = spans.status[row] === SPAN_STATUS.error;
+    const statement = this.#statement(span, system === 'redis');
+    const host = isDatabase ? span.peerHost || span.peerAddress : '';
+    const port = host === '' ? '' : span.attribute(ATTRIBUTE.port);
+    const failed = span.isError;
     return {
       kind: 'database',
-      startMs: startMs(spans, row),
-      endMs: endMs(spans, row),
+      startMs: span.startMs,
+      endMs: span.endMs,
       failed,
-      form: statement?.form ?? this.name(row).form,
+      form: statement?.form ?? this.name(span).form,
       system,
       server: port === '' ? host : `${host}:${port}`,
-      callee: isDatabase ? this.#calleeOf(peer) : null,
-      database: this.#text(row, ATTRIBUTE.database),
-      keys: statement === null ? NO_KEYS : this.#keys(row, statement),
-      conflict: failed ? this.#conflict(row) : null,
+      callee: isDatabase ? this.#calleeOf(span.peerId) : null,
+      database: span.attribute(ATTRIBUTE.database),
+      keys: statement === null ? NO_KEYS : this.#keys(span, statement),
+      conflict: failed ? this.#conflict(span) : null,
     };
   }
 
-  #statement(row: number, isRedis: boolean): Statement | null {
-    const text =
-      this.#spans.statementText?.(row) || (isRedis ? this.#spans.operationText(row) : '');
-    if (text === '') return null;
-    const read = (): Statement => {
-      const parsed = isRedis ? parseRedis(text) : parseSql(text);
-      const values = [...(parsed?.values ?? [])];
-      const literals = values.filter(([, { type }]) => type === 'literal');
-      return {
-        form: parsed?.form ?? null,
-        literals:
-          literals.length === 0
-            ? NO_KEYS
-            : new Map(literals.map(([column, value]) => [column, this.#hash(value.text)])),
-        parameters: values.flatMap(([column, { position }]) =>
-          position < 0 ? [] : [[column, position]],
-        ),
-      };
-    };
-    return this.#statements.get(isRedis ? -this.#hash(text) : this.#hash(text), read);
+  #statement(span: Span, isRedis: boolean): Statement | null {
+    const text = span.statementText || (isRedis ? span.name : '');
+    return text === '' ? null : span.readStatement(isRedis ? this.#readRedis : this.#readSql, text);
   }
 
-  #keys(row: number, { literals, parameters }: Statement): ReadonlyMap<string, number> {
-    const values = parameters.length === 0 ? NONE : (this.#spans.parameters?.(row) ?? NONE);
+  #hashValues(parsed: ReturnType<typeof parseSql>): Statement {
+    const values = [...(parsed?.values ?? [])];
+    const literals = values.filter(([, { type }]) => type === 'literal');
+    return {
+      form: parsed?.form ?? null,
+      literals:
+        literals.length === 0
+          ? NO_KEYS
+          : new Map(literals.map(([column, value]) => [column, this.#hash(value.text)])),
+      parameters: values.flatMap(([column, { position }]) =>
+        position < 0 ? [] : [[column, position]],
+      ),
+    };
+  }
+
+  #keys(span: Span, { literals, parameters }: Statement): ReadonlyMap<string, number> {
+    const values = parameters.length === 0 ? NONE : span.parameters();
     if (values.length === 0) return literals;
     const keys = new Map(literals);
     for (const [column, position] of parameters) {
@@ -294,21 +255,13 @@ export class SpanReader {
   }
 
   /** Most SDKs send no error code yet, only the driver's exception. */
-  #conflict(row: number): Conflict | null {
-    const code = this.#text(row, ATTRIBUTE.errorCode);
-    const text = this.#spans.exceptionText?.(row) ?? '';
+  #conflict(span: Span): Conflict | null {
+    const code = span.attribute(ATTRIBUTE.errorCode);
+    const text = span.exceptionText();
     // The text first: MySQL reports a deadlock as 40001, and 1205 is one in SQL Server.
     const found =
       CONFLICTS.find(([, , words]) => words.test(text)) ??
       CONFLICTS.find(([, codes]) => codes.test(code));
     return found?.[0] ?? null;
-  }
-
-  #text(row: number, names: readonly string[]): string {
-    return this.#spans.attributeText?.(row, names) ?? '';
-  }
-
-  #symbol(symbol: number): string {
-    return symbol === 0 ? '' : this.#spans.name(symbol);
   }
 }

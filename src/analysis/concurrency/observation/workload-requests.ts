@@ -5,11 +5,12 @@
  */
 import type { UnixMs } from '../../../domain/clock.ts';
 import type { Sent } from '../../../domain/concurrency-coverage.ts';
+import { mix } from '../../core/hash-value.ts';
+import type { Span } from '../../core/span.ts';
 import { throttle } from '../../core/throttle.ts';
 import type { FinishedRequests, Observation, ObservedRequest, PodActivity } from './observed.ts';
 import { PodTrace, type ReadSpan, SETTLE_MS, UNITS, unitsOf } from './pod-trace.ts';
 import type { SharedMemory } from './shared-memory.ts';
-import type { TraceKey } from './trace-key.ts';
 
 const FINISHED_MS = 15_000;
 const UNFINISHED_MS = 600_000;
@@ -58,6 +59,7 @@ export class WorkloadRequests implements Observation {
   readMs: UnixMs;
   readonly #namespace: string;
   readonly #memory: SharedMemory;
+  readonly #seed: number;
   readonly #pods = new Map<string, PodState>();
   /** Traces to settle, each with the time from which it waits; oldest first. */
   readonly #waiting = new Map<PodTrace, UnixMs>();
@@ -74,7 +76,8 @@ export class WorkloadRequests implements Observation {
   #raisedMs = Number.NEGATIVE_INFINITY;
   readonly #isSweepDue = throttle(SWEEP_MS);
 
-  constructor(namespace: string, memory: SharedMemory, nowMs: UnixMs) {
+  constructor(namespace: string, memory: SharedMemory, nowMs: UnixMs, seed = 0) {
+    this.#seed = seed;
     this.#namespace = namespace;
     this.#memory = memory;
     this.sinceMs = this.readMs = this.#gapMs = this.#offered.sinceMs = nowMs;
@@ -143,11 +146,13 @@ export class WorkloadRequests implements Observation {
   }
 
   /** Finds or opens the trace of a span. Returns `null` if it is not kept. */
-  open(pod: PodState, id: TraceKey, nowMs: UnixMs): PodTrace | null {
-    const { key, lot } = id;
+  open(pod: PodState, span: Pick<Span, 'traceWord' | 'traceId'>, nowMs: UnixMs): PodTrace | null {
+    const lot = mix(span.traceWord(3) ^ mix(span.traceWord(1) ^ this.#seed)) | 0;
     this.#offered.spans += 1;
     const isChosen = partOf(lot) < this.#share;
     if (!isChosen && partOf(lot) > pod.highestLot) return null;
+    // A signed word: a map finds no other key as fast.
+    const key = mix(lot ^ mix(span.traceWord(2) ^ mix(span.traceWord(0)))) | 0;
     const known = pod.traces.get(key);
     // Once in billions of pairs, two traces have one key. The second is left out, as by sampling.
     if (known !== undefined) return known.lot === lot ? known : null;
@@ -156,7 +161,7 @@ export class WorkloadRequests implements Observation {
       this.droppedMs = this.#gapMs = nowMs;
       return null;
     }
-    const trace = new PodTrace(pod.podUid, id.text(), lot, this.#gapMs);
+    const trace = new PodTrace(pod.podUid, span.traceId(), lot, this.#gapMs);
     pod.traces.set(key, trace);
     pod.highestLot = Math.max(pod.highestLot, partOf(lot));
     this.#account(trace.units);

@@ -1,12 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 /** The requests and statements of workloads in slices of time. They are kept only while something reads them. */
 import type { UnixMs } from '../../../domain/clock.ts';
-import type { WorkloadRef } from '../../../domain/entity.ts';
+import type { ContainerFacts, WorkloadRef } from '../../../domain/entity.ts';
 import type { MetricPoint } from '../../../domain/metrics.ts';
-import { PEER_KIND, type SpanRows } from '../../../domain/telemetry.ts';
 import { OnDemand } from '../../core/on-demand.ts';
 import type { PodDirectory } from '../../core/pod-directory.ts';
-import { endMs } from '../../core/span-kinds.ts';
+import type { Sender, Span } from '../../core/span.ts';
 import { fingerprint } from '../../core/statement-fingerprint.ts';
 import { throttle } from '../../core/throttle.ts';
 import type { Workload, WorkloadBook } from '../../workloads/workload-store.ts';
@@ -16,7 +15,6 @@ import { callOf, Traffic } from './traffic.ts';
 
 const UNREAD_MS = 600_000;
 const SWEEP_MS = 60_000;
-const FINGERPRINTS = 512;
 
 export class TrafficStore {
   readonly #pods: PodDirectory;
@@ -24,8 +22,10 @@ export class TrafficStore {
   readonly #followed = new OnDemand<Workload | undefined, Traffic>(UNREAD_MS);
   /** Those of them whose statements are read. */
   readonly #withStatements = new OnDemand<Workload | undefined, Traffic>(UNREAD_MS);
-  readonly #fingerprints = new Map<string, string>();
   readonly #isSweepDue = throttle(SWEEP_MS);
+  /** Where the statements of each sender of the current batch go. */
+  #targets: readonly ({ pod: ContainerFacts; traffic: Traffic } | null)[] = [];
+  #nowMs: UnixMs = 0;
 
   constructor(pods: PodDirectory, workloads: WorkloadBook) {
     this.#pods = pods;
@@ -59,15 +59,17 @@ export class TrafficStore {
     return this.#followed.peek(this.#workloads.ofPod(podUid)) ?? null;
   }
 
-  /** Returns what counts the statements of a pod; `null`: nothing reads them. */
-  readerOf(podUid: string, nowMs: UnixMs): ((spans: SpanRows, row: number) => void) | null {
-    const target = this.#statementsOf(podUid);
-    if (target === null) return null;
-    return (spans, row) => {
-      if (spans.peerKind[row] !== PEER_KIND.database) return;
-      const call = callOf(spans, row, Math.min(nowMs, Math.round(endMs(spans, row))));
-      target.traffic.addStatement(target.pod, this.#statementOf(spans, row), call, nowMs);
-    };
+  takeSenders(senders: readonly Sender[], nowMs: UnixMs): void {
+    this.#nowMs = nowMs;
+    this.#targets = senders.map(({ podUid }) => this.#statementsOf(podUid ?? ''));
+  }
+
+  /** Counts a span that reports a statement. */
+  takeSpan(span: Span): void {
+    const target = span.isDatabaseCall && this.#targets[span.sender.index];
+    if (!target) return;
+    const call = callOf(span, Math.min(this.#nowMs, Math.round(span.endMs)));
+    target.traffic.addStatement(target.pod, span.readStatement(fingerprint), call, this.#nowMs);
   }
 
   /** Counts the points that report statements. */
@@ -96,17 +98,5 @@ export class TrafficStore {
     const workload = this.#workloads.ofPod(podUid);
     const [pod, traffic] = [workload?.pods.get(podUid), this.#withStatements.peek(workload)];
     return pod && traffic ? { pod, traffic } : null;
-  }
-
-  #statementOf(spans: SpanRows, row: number): string {
-    const text = spans.statementText?.(row) ?? '';
-    const name = spans.operationText(row);
-    const key = `${name}\0${text}`;
-    const known = this.#fingerprints.get(key);
-    if (known !== undefined) return known;
-    if (this.#fingerprints.size >= FINGERPRINTS) this.#fingerprints.clear();
-    const made = fingerprint(text, name);
-    this.#fingerprints.set(key, made);
-    return made;
   }
 }

@@ -1,9 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 import type { UnixMs } from '../../../domain/clock.ts';
 import type { ContainerFacts } from '../../../domain/entity.ts';
-import { SPAN_STATUS, type SpanRows } from '../../../domain/telemetry.ts';
+import type { Span } from '../../core/span.ts';
 import { fingerprint } from '../../core/statement-fingerprint.ts';
-import { hex } from '../../histograms/histogram-pool.ts';
 import type { Call } from '../../histograms/tally.ts';
 import type { Templates } from '../../workloads/templates.ts';
 import { type Measured, outcomeOf } from '../definition.ts';
@@ -31,19 +30,14 @@ export interface PodCall extends Call {
 }
 
 /** Makes the call of a span that ended at a time by our clock. */
-export const callOf = (
-  spans: SpanRows,
-  row: number,
-  endMs: UnixMs,
-  { isError, isStream } = { isError: spans.status[row] === SPAN_STATUS.error, isStream: false },
-): PodCall => ({
+export const callOf = (span: Span, endMs: UnixMs): PodCall => ({
   endMs,
-  durationNs: Math.max(0, spans.durationNs[row] ?? 0),
-  weight: spans.weight[row] ?? 1,
-  isError,
-  isStream,
-  traceHash: (spans.traceId[4 * row] ?? 0) ^ Math.imul(31, spans.traceId[4 * row + 3] ?? 0),
-  traceId: () => hex(spans.traceId, 4 * row, 4),
+  durationNs: span.durationNs,
+  weight: span.weight,
+  isError: span.isFailed,
+  isStream: span.requestKind === 'stream',
+  traceHash: span.traceWord(0) ^ Math.imul(31, span.traceWord(3)),
+  traceId: span.traceId,
 });
 
 const noteCall = (slice: Slice, pod: ContainerFacts, call: PodCall): void => {

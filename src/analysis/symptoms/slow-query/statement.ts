@@ -4,6 +4,7 @@ import type { UnixMs } from '../../../domain/clock.ts';
 import { latencyText, percent } from '../../../domain/format.ts';
 import type { RecordedFault } from '../../../domain/open-fault.ts';
 import { ShareAlarm } from '../../../theory/series/alarm.ts';
+import { CONNECTION_WAIT } from '../../core/connection-wait.ts';
 import type { Tally } from '../../histograms/tally.ts';
 import type { Slice } from '../../requests/traffic/slices.ts';
 import { TrafficStore } from '../../requests/traffic/traffic-store.ts';
@@ -20,8 +21,6 @@ const LIMIT = 0.2;
 const MEMORY = 720;
 /** It is no longer sent when it has missed so many of its turns, and for so long. */
 const GONE = { turns: 4, ms: 20_000 } as const;
-/** Names of spans in which a client waits for a connection. */
-const CONNECTS = /^\S*(?:connect|connection|acquire)$/i;
 
 /** Commands of Redis and MongoDB that wait for news, as the worker of a queue does all day. */
 const LISTENS = /^(?:\S*[.\-:])?(?:b[lrz]m?(?:pop|move)\w*|xread(?:group)?|getmore)(?: |$)/i;
@@ -99,7 +98,7 @@ export class Statement {
     this.#toldMs = slice.openedMs;
     if (calls.isTimed) this.#time(slice, calls);
     const runs = [...(slice.runs.get(this.#text)?.values() ?? [])];
-    if (runs.length === 0 || CONNECTS.test(this.#text)) return;
+    if (runs.length === 0 || CONNECTION_WAIT.inSlowQuery.test(this.#text)) return;
     const many = runs.filter((count) => count >= this.#bounds.repeats);
     this.#repeated.observe(many.length / runs.length, runs.length, LIMIT, slice);
     if (many.length === 0) return;
@@ -125,7 +124,7 @@ export class Statement {
     const { most, traceIds } = this.#repeats;
     const usually = usualMs === null ? '' : `, usually ${latencyText(usualMs)}`;
     const failing = this.#failedShare > 0 ? `, and ${percent(this.#failedShare)} fail` : '';
-    const waits = CONNECTS.test(this.#text);
+    const waits = CONNECTION_WAIT.inSlowQuery.test(this.#text);
     return [
       {
         ...this.#slow.found,

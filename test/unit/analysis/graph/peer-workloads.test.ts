@@ -20,7 +20,7 @@ const cluster = () => {
   let id = 0;
   const symbols = new TestSymbols();
   const traces = new TraceKnowledge({
-    podUid: ({ podUid }) => podUid ?? null,
+    pods: { podUid: ({ podUid }) => podUid ?? null, containersOf: () => [] },
   });
   traces.applyObjects(
     [
@@ -51,8 +51,10 @@ const cluster = () => {
     id += 1;
     const database = { peerKind: 'database', system: 'postgresql', peer: 'orders' } as const;
     const span = { trace: id, id, kind: 'client', podUid: 'web', ...database, ...said } as const;
-    traces.apply(spanRows([span], symbols), NOW_MS, (_, __, found) => {
-      peer = found;
+    traces.apply(spanRows([span], symbols), NOW_MS, {
+      span: ({ peerId }) => {
+        peer = peerId;
+      },
     });
     const workload = traces.workloadOfPeer(peer);
     return workload && `${workload.namespace}/${workload.name}`;

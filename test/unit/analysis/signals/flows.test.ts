@@ -24,7 +24,9 @@ describe('the knowledge of flows', () => {
     const open = new OpenTraces(1);
     for (const spanId of [1, 2, 3]) {
       for (let id = 0; id < MAX_HELD; id += 1)
-        open.admit(Uint32Array.of(0, 0, 0, id), 0, 0)?.lines.push({ spanId, name: '' });
+        open
+          .admit({ id: 1, traceWord: (at) => (at === 3 ? id : 0) }, 0)
+          ?.lines.push({ spanId, name: '' });
     }
     const closed: OpenTrace[] = [];
     open.close(10_000, (trace) => closed.push(trace));

@@ -208,13 +208,18 @@ it('learns from request metrics that spans are sampled', () => {
 });
 
 describe('the memory for requests', () => {
+  const traceOf = (id: number) => ({
+    traceWord: (at: number) => (at === 3 ? id : 0),
+    traceId: () => '',
+  });
+
   it('divides a rate of spans between the busy workloads of one namespace only', () => {
     const memory = new SharedMemory(1e6);
     const all = ['a', 'a', 'b'].map((namespace) => new WorkloadRequests(namespace, memory, 0));
     for (const nowMs of [10_000, 20_000]) {
       for (const workload of all) {
         for (let span = 0; span < 10_000; span += 1)
-          workload.open(workload.pod('p'), { key: 1, lot: 1, text: () => '' }, nowMs);
+          workload.open(workload.pod('p'), traceOf(1), nowMs);
         workload.advance(nowMs);
       }
     }
@@ -231,7 +236,7 @@ describe('the memory for requests', () => {
     const serve = (workload: WorkloadRequests, nowMs: number): void => {
       key += 0x9e3779b1;
       for (const spanId of [2, 1]) {
-        const trace = workload.open(workload.pod('a'), { key, lot: key, text: () => '' }, nowMs);
+        const trace = workload.open(workload.pod('a'), traceOf(key), nowMs);
         const head = spanId === 1 ? ({ kind: 'server', startMs: nowMs } as never) : null;
         const span = {
           spanId,

@@ -1,0 +1,277 @@
+// SPDX-License-Identifier: Apache-2.0
+/**
+ * The one view of a span: a cursor over the decoder's columns. A single object serves for all spans, so a module may
+ * keep the values that it reads, but never the span. Texts are decoded only when they are read.
+ */
+import { BoundedCache } from '../../domain/bounded-cache.ts';
+import type { UnixMs } from '../../domain/clock.ts';
+import type { ContainerFacts } from '../../domain/entity.ts';
+import type { IdentityClaim } from '../../domain/identity-claim.ts';
+import {
+  type LogLine,
+  PEER_KIND,
+  SPAN_STATUS,
+  SPAN_TRAIT,
+  type SpanRows,
+} from '../../domain/telemetry.ts';
+import { fold, type HashValue, hex, valueHasher } from './hash-value.ts';
+
+/**
+ * - `work`: a request or a consumed message.
+ * - `probe`: a health check.
+ * - `stream`: a request that is held open on purpose. Its failure counts, its duration does not.
+ * - `waiting`: a consumer waits for messages, or acknowledges them.
+ * - `none`: no request to this pod, or one that a span around it reports.
+ */
+export type RequestKind = 'work' | 'probe' | 'stream' | 'waiting' | 'none';
+
+export const isRequest = (kind: RequestKind): boolean => kind === 'work' || kind === 'stream';
+
+/** A caller that leaves sooner has changed its mind, or had its answer from another replica. */
+export const GAVE_UP_MS = 250;
+
+/** One resource of a batch of spans. */
+export interface Sender {
+  /** Its position among the senders of the batch. */
+  readonly index: number;
+  readonly claim: IdentityClaim;
+  readonly language: string;
+  /** `null`: the API server has no such pod, or the sender may not report on it. */
+  readonly podUid: string | null;
+  /** The first container of that pod. */
+  readonly pod: ContainerFacts | undefined;
+}
+
+/** The ids of a span, or of the span that a log line was written in. */
+export interface SpanIds {
+  /** The span id folded to a number; 0: none. */
+  readonly id: number;
+  /** One of the four words of the trace id. */
+  traceWord(at: number): number;
+}
+
+type StatementReader<Value> = (text: string, spanName: string) => Value;
+
+/** Bits 8 and 9 of OTLP's flags: whether it is known where the parent is, and whether it is remote. */
+const PARENT = { mask: 0x300, local: 0x100, remote: 0x300 } as const;
+const KEPT_STATEMENTS = 2_048;
+
+const idAt = (ids: Uint32Array, row: number): number => fold(ids[2 * row]!, ids[2 * row + 1]!);
+
+export class Span implements SpanIds {
+  sender!: Sender;
+  /** One of `SPAN_KIND`. */
+  kind = 0;
+  /** One of {@link PEER_KIND}. */
+  peerKind = 0;
+  /** What the ledger made of a server or consumer span. */
+  requestKind: RequestKind = 'none';
+  /** The service graph's number for its other end, which outlives the batch. */
+  peerId = 0;
+  #rows!: SpanRows;
+  #senders: readonly Sender[] = [];
+  #row = 0;
+  #firstLink = 0;
+  #name: string | null = null;
+  readonly #hash: HashValue;
+  /** By a hash, because the text of a statement has values. */
+  readonly #statements = new BoundedCache<Map<unknown, unknown>, number>(KEPT_STATEMENTS);
+
+  constructor(seed: number) {
+    this.#hash = valueHasher(seed);
+  }
+
+  /** Begins a batch, whose rows must be visited in order. */
+  begin(rows: SpanRows, senders: readonly Sender[]): void {
+    this.#rows = rows;
+    this.#senders = senders;
+    this.#firstLink = 0;
+  }
+
+  moveTo(row: number): void {
+    const rows = this.#rows;
+    this.#row = row;
+    this.#name = null;
+    this.sender = this.#senders[rows.sender[row]!]!;
+    this.kind = rows.kind[row]!;
+    this.peerKind = rows.peerKind[row]!;
+    this.requestKind = 'none';
+  }
+
+  get id(): number {
+    return idAt(this.#rows.spanId, this.#row);
+  }
+
+  /** 0: it is a root. */
+  get parentId(): number {
+    return idAt(this.#rows.parentId, this.#row);
+  }
+
+  get hasParent(): boolean {
+    const { parentId } = this.#rows;
+    return (parentId[2 * this.#row]! | parentId[2 * this.#row + 1]!) !== 0;
+  }
+
+  /** Many senders say neither this nor {@link isParentLocal}. */
+  get isParentRemote(): boolean {
+    return (this.#rows.flags[this.#row]! & PARENT.mask) === PARENT.remote;
+  }
+
+  get isParentLocal(): boolean {
+    return (this.#rows.flags[this.#row]! & PARENT.mask) === PARENT.local;
+  }
+
+  traceWord(at: number): number {
+    return this.#rows.traceId[4 * this.#row + at]!;
+  }
+
+  /** Returns 32 hexadecimal digits. */
+  readonly traceId = (): string => hex(this.#rows.traceId, 4 * this.#row, 4);
+
+  /** The position of its first link among those of the batch, which are sorted by span. */
+  get firstLink(): number {
+    const { linkSpan, links } = this.#rows;
+    while (this.#firstLink < links && linkSpan[this.#firstLink]! < this.#row) this.#firstLink += 1;
+    return this.#firstLink;
+  }
+
+  get linkCount(): number {
+    const { linkSpan, links } = this.#rows;
+    let end = this.firstLink;
+    while (end < links && linkSpan[end] === this.#row) end += 1;
+    return end - this.#firstLink;
+  }
+
+  linkId(link: number): number {
+    return idAt(this.#rows.linkSpanId, this.firstLink + link);
+  }
+
+  linkTraceWord(link: number, at: number): number {
+    return this.#rows.linkTraceId[4 * (this.firstLink + link) + at]!;
+  }
+
+  get startMs(): UnixMs {
+    return this.#startNs / 1e6;
+  }
+
+  get endMs(): UnixMs {
+    return (this.#startNs + this.durationNs) / 1e6;
+  }
+
+  /** 0 for a span that ends before it starts. */
+  get durationNs(): number {
+    return Math.max(0, this.#rows.durationNs[this.#row]!);
+  }
+
+  /** How many spans it stands for, by its sampling threshold. */
+  get weight(): number {
+    return this.#rows.weight[this.#row]!;
+  }
+
+  /** Returns whether it has any of some bits of {@link SPAN_TRAIT}. */
+  has(traits: number): boolean {
+    return (this.#rows.traits[this.#row]! & traits) !== 0;
+  }
+
+  /** Its status code, or else its own flag, reports an error. */
+  get isError(): boolean {
+    return this.#rows.status[this.#row] === SPAN_STATUS.error;
+  }
+
+  /** It is an error, or a request that its caller gave up on. A stream normally ends when its client leaves. */
+  get isFailed(): boolean {
+    return (
+      this.isError ||
+      (this.requestKind === 'work' &&
+        this.has(SPAN_TRAIT.abandoned) &&
+        this.durationNs >= 1e6 * GAVE_UP_MS)
+    );
+  }
+
+  /** It may contain values. */
+  get name(): string {
+    const rows = this.#rows;
+    this.#name ??= this.#text(rows.operation) || rows.operationText(this.#row);
+    return this.#name;
+  }
+
+  get isDatabaseCall(): boolean {
+    return this.peerKind === PEER_KIND.database;
+  }
+
+  /** The service, database, queue or address at its other end. Like the next three, it may be empty. */
+  get peerName(): string {
+    return this.#text(this.#rows.peer);
+  }
+
+  /** Such as `postgresql` or `kafka`. */
+  get peerSystem(): string {
+    return this.#text(this.#rows.peerSystem);
+  }
+
+  get peerAddress(): string {
+    return this.#text(this.#rows.peerAddress);
+  }
+
+  get peerHost(): string {
+    return this.#text(this.#rows.peerHost);
+  }
+
+  /** With its values; empty: not sent, or not among the wanted attributes. */
+  get statementText(): string {
+    return this.#rows.statementText?.(this.#row) ?? '';
+  }
+
+  /** Returns what a pure function, such as `fingerprint`, makes of its statement. Parsing is slow, so results are cached. */
+  readStatement<Value>(read: StatementReader<Value>, text = this.statementText): Value {
+    const { name } = this;
+    const key = this.#hash(`${name.length} ${name}${text}`);
+    const results = this.#statements.get(key, () => new Map());
+    if (!results.has(read)) results.set(read, read(text, name));
+    return results.get(read) as Value;
+  }
+
+  /** The parameters of its statement by position. */
+  parameters(): readonly string[] {
+    return this.#rows.parameters?.(this.#row) ?? [];
+  }
+
+  /** The first of some wanted attributes that it has, as text. */
+  attribute(names: readonly string[]): string {
+    return this.#rows.attributeText?.(this.#row, names) ?? '';
+  }
+
+  /** Returns whether its request went to a URL path, whatever the query. */
+  hasPath(path: string): boolean {
+    return this.#rows.hasPath?.(this.#row, path) === true;
+  }
+
+  /** Why it failed, with values masked: `HTTP 500, KeyError`. Slow. */
+  errorText(): string {
+    return this.#rows.errorText?.(this.#row) ?? '';
+  }
+
+  /** Its exception and status message with their values: to be matched, never kept. */
+  exceptionText(): string {
+    return this.#rows.exceptionText?.(this.#row) ?? '';
+  }
+
+  get #startNs(): number {
+    return this.#rows.startHi[this.#row]! * 2 ** 32 + this.#rows.startLo[this.#row]!;
+  }
+
+  #text(symbols: Uint32Array): string {
+    const symbol = symbols[this.#row]!;
+    return symbol === 0 ? '' : this.#rows.name(symbol);
+  }
+}
+
+export const idsOfLine = ({ ids, row }: LogLine): SpanIds | null =>
+  ids && { id: idAt(ids.spanId, row), traceWord: (at) => ids.traceId[4 * row + at]! };
+
+/** The decoder reuses its columns, so spans are dropped by marking them in place. */
+export const dropSpansOf = (rows: SpanRows, claims: ReadonlySet<IdentityClaim>): void => {
+  const isDropped = rows.senders.map(({ claim }) => claims.has(claim));
+  for (let row = 0; row < rows.rows; row += 1)
+    if (isDropped[rows.sender[row]!]) rows.isUsable[row] = 0;
+};
