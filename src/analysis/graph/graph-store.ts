@@ -17,7 +17,7 @@ import type { Hooks } from '../core/module.ts';
 import type { PodDirectory } from '../core/pod-directory.ts';
 import { type Sender, Span } from '../core/span.ts';
 import { throttle } from '../core/throttle.ts';
-import { HistogramPool } from '../histograms/histogram-pool.ts';
+import { HistogramPool } from './histogram-pool.ts';
 import type { RequestLedger } from '../requests/ledger.ts';
 import { Calls, type PairingCounters } from './calls.ts';
 import { ClusterAddresses } from './cluster-addresses.ts';

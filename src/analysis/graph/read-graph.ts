@@ -13,7 +13,7 @@ import type {
   SpanRedRow,
 } from '../../domain/service-graph.ts';
 import { isCallee } from '../core/span-kinds.ts';
-import type { HistogramPool, PageExemplars } from '../histograms/histogram-pool.ts';
+import type { HistogramPool, PageExemplars } from './histogram-pool.ts';
 import { BUCKETS, meanNs, quantileNs } from '../histograms/log-linear.ts';
 import { EDGE_HISTOGRAM, EDGE_SUM } from './edge-store.ts';
 import type { TraceKnowledge } from './graph-store.ts';

@@ -11,7 +11,7 @@
 import type { UnixMs } from '../../domain/clock.ts';
 import { SPAN_STATUS, type SpanRows } from '../../domain/telemetry.ts';
 import { Quota } from '../core/sender-quota.ts';
-import type { HistogramPool } from '../histograms/histogram-pool.ts';
+import type { HistogramPool } from './histogram-pool.ts';
 import type { ServiceTable } from './service-table.ts';
 import { SymbolCache } from './symbol-cache.ts';
 import { type BucketShape, bucketNumber, TimeBuckets } from './time-buckets.ts';

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 import type { UnixMs } from '../../domain/clock.ts';
-import type { HistogramPool } from '../histograms/histogram-pool.ts';
+import type { HistogramPool } from './histogram-pool.ts';
 
 /** Length of a time bucket in ms. */
 export const BUCKET_MS = 10_000;

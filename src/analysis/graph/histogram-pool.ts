@@ -2,7 +2,7 @@
 
 import type { SpanRows } from '../../domain/telemetry.ts';
 import { hex } from '../core/hash-value.ts';
-import { BUCKETS, bucketOf } from './log-linear.ts';
+import { BUCKETS, bucketOf } from '../histograms/log-linear.ts';
 
 const FIRST_PAGES = 64;
 /** Words of the ids of one exemplar: trace id and span id. */
