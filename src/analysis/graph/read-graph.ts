@@ -13,10 +13,10 @@ import type {
   SpanRedRow,
 } from '../../domain/service-graph.ts';
 import { isCallee } from '../core/span-kinds.ts';
-import type { HistogramPool, PageExemplars } from './histogram-pool.ts';
 import { BUCKETS, meanNs, quantileNs } from '../histograms/log-linear.ts';
 import { EDGE_HISTOGRAM, EDGE_SUM } from './edge-store.ts';
 import type { TraceKnowledge } from './graph-store.ts';
+import type { HistogramPool, PageExemplars } from './histogram-pool.ts';
 import { LEFT_OUT, RED_SUM } from './red-store.ts';
 import { OVERFLOW_SERVICE } from './service-table.ts';
 import { bucketNumber, type TimeBuckets } from './time-buckets.ts';

@@ -4,8 +4,8 @@ import { dropOldest } from '../../domain/bounded-cache.ts';
 import type { UnixMs } from '../../domain/clock.ts';
 import type { CalledPod, PeerCall } from '../../domain/group-standing.ts';
 import { SPAN_KIND } from '../../domain/telemetry.ts';
-import type { Span } from '../core/span.ts';
 import { OnDemand } from '../core/on-demand.ts';
+import type { Span } from '../core/span.ts';
 import { throttle } from '../core/throttle.ts';
 import { canonicalHost } from '../graph/host-text.ts';
 

@@ -1,0 +1,61 @@
+// SPDX-License-Identifier: Apache-2.0
+import fc from 'fast-check';
+import { describe, expect, it } from 'vitest';
+import type { Span } from '../../../../src/analysis/core/span.ts';
+import { knowledge } from '../../../fixtures/traces/graph-view.ts';
+import { NOW_MS, spanRows, type TestSpan } from '../../../fixtures/traces/span-rows.ts';
+
+const read = <Value>(spans: readonly TestSpan[], pick: (span: Span) => Value): Value[] => {
+  const values: Value[] = [];
+  knowledge().apply(spanRows(spans), NOW_MS, { span: (span) => values.push(pick(span)) });
+  return values;
+};
+
+describe('the view of a span', () => {
+  it('shows each span its own sender, name and links, whichever spans are read', () => {
+    const arbitrary = fc.record({
+      podUid: fc.constantFrom('a', 'b'),
+      name: fc.constantFrom('GET /', 'SELECT'),
+      linked: fc.array(fc.integer({ min: 1, max: 99 }), { maxLength: 3 }),
+      usable: fc.boolean(),
+    });
+    fc.assert(
+      fc.property(fc.array(arbitrary), (all) => {
+        const spans = all.map((each, at) => ({
+          ...each,
+          trace: 1,
+          id: at + 1,
+          links: each.linked.map((trace) => [trace, 1] as const),
+        }));
+        const seen = read(spans, (span) => ({
+          podUid: span.sender.podUid,
+          name: span.name,
+          linked: Array.from({ length: span.linkCount }, (_, link) => span.linkTraceWord(link, 3)),
+          usable: true,
+        }));
+        expect(seen).toEqual(all.filter(({ usable }) => usable));
+      }),
+      { seed: 1, numRuns: 30 },
+    );
+  });
+
+  it('parses a statement once for each reader', () => {
+    let calls = 0;
+    const length = (text: string): number => {
+      calls += 1;
+      return text.length;
+    };
+    const upper = (text: string): string => text.toUpperCase();
+    const spans = ['begin', 'commit', 'begin'].map((statement, at) => ({
+      trace: 1,
+      id: at + 1,
+      statement,
+    }));
+    const results = read(
+      spans,
+      (span) => `${span.readStatement(length)} ${span.readStatement(upper)}`,
+    );
+    expect(results).toEqual(['5 BEGIN', '6 COMMIT', '5 BEGIN']);
+    expect(calls).toBe(2);
+  });
+});
