@@ -169,8 +169,8 @@ module.exports = {
     {
       name: 'domain-imports-nothing',
       severity: 'error',
-      from: { path: '^src/domain/' },
-      to: { pathNot: '^src/domain/|^(node:)?crypto$' },
+      from: { path: '^src/base/domain/' },
+      to: { pathNot: '^src/base/domain/|^(node:)?crypto$' },
     },
     {
       name: 'theory-knows-no-package',
@@ -181,13 +181,16 @@ module.exports = {
     {
       name: 'client-node-only-in-kube',
       severity: 'error',
-      from: { path: '^src/', pathNot: '^src/kube/|^src/monitor/prometheus/http-api\\.ts$' },
+      from: {
+        path: '^src/',
+        pathNot: '^src/kubernetes/client/|^src/monitor/prometheus/http-api\\.ts$',
+      },
       to: { path: 'node_modules/(@kubernetes/client-node|undici)/' },
     },
     {
       name: 'cel-only-in-expression',
       severity: 'error',
-      from: { path: '^src/', pathNot: '^src/expression/' },
+      from: { path: '^src/', pathNot: '^src/control/expression/' },
       to: { path: '(^|/)@bufbuild/' },
     },
     {
@@ -196,7 +199,8 @@ module.exports = {
       severity: 'error',
       from: { path: '^src/console/page/' },
       to: {
-        pathNot: '^src/console/(page|model)/|^src/domain/|(^|/)(preact|uplot|@dagrejs/dagre)(/|$)',
+        pathNot:
+          '^src/console/(page|model)/|^src/base/domain/|(^|/)(preact|uplot|@dagrejs/dagre)(/|$)',
       },
     },
     {

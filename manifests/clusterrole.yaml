@@ -9,7 +9,7 @@ metadata:
     app.kubernetes.io/part-of: homeostat
     app.kubernetes.io/version: "0.1.0"
 rules:
-  # Generated from src/rbac.ts and the registered actions by `npm run gen`; do not edit.
+  # Generated from src/operator/rbac.ts and the registered actions by `npm run gen`; do not edit.
   # Who else scaled, evicted or restarted: kept for `kubectl homeostat why`.
   - apiGroups: [""]
     resources: [events]
@@ -189,7 +189,7 @@ metadata:
     app.kubernetes.io/part-of: homeostat
     app.kubernetes.io/version: "0.1.0"
 rules:
-  # Generated from src/rbac.ts and the registered actions by `npm run gen`; do not edit.
+  # Generated from src/operator/rbac.ts and the registered actions by `npm run gen`; do not edit.
   # Watched by the control loop. Read live before each decision.
   - apiGroups: [""]
     resources: [namespaces]
@@ -208,7 +208,7 @@ rules:
     resources: [validatingadmissionpolicybindings]
     resourceNames: [homeostat-system-homeostat-approvals]
     verbs: [get]
-  # Generated from src/rbac.ts and the registered actions by `npm run gen`; do not edit.
+  # Generated from src/operator/rbac.ts and the registered actions by `npm run gen`; do not edit.
   # Watched by the control loop. Read live before each decision.
   - apiGroups: [homeostat.dev]
     resources: [clusterhealingpolicies]

@@ -34,7 +34,7 @@ metadata:
     app.kubernetes.io/part-of: homeostat
     app.kubernetes.io/version: "0.1.0"
 rules:
-  # Generated from src/rbac.ts and the registered actions by `npm run gen`; do not edit.
+  # Generated from src/operator/rbac.ts and the registered actions by `npm run gen`; do not edit.
   # Each replica publishes its address on its own pod, and discovers the others that way.
   - apiGroups: [""]
     resources: [pods]
@@ -53,7 +53,7 @@ rules:
   - apiGroups: [events.k8s.io]
     resources: [events]
     verbs: [create, patch]
-  # Generated from src/rbac.ts and the registered actions by `npm run gen`; do not edit.
+  # Generated from src/operator/rbac.ts and the registered actions by `npm run gen`; do not edit.
   # The checkpoint of baselines and open faults, written with server-side apply.
   - apiGroups: [""]
     resources: [configmaps]

@@ -9,7 +9,7 @@ metadata:
     app.kubernetes.io/part-of: homeostat
     app.kubernetes.io/version: "0.1.0"
 spec:
-  # Generated from src/change/approval/admission-policy.ts by `npm run gen`; do not edit, nor change what is
+  # Generated from src/control/change/approval/admission-policy.ts by `npm run gen`; do not edit, nor change what is
   # installed: no approval counts when anything differs.
   failurePolicy: Fail
   matchConstraints:

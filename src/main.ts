@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** The operator's process, as the image starts it. */
-import { operatorCommand } from './operator-command.ts';
+import { operatorCommand } from './operator/command.ts';
 
 const argv = process.argv.slice(2);
 const [first = '-'] = argv;

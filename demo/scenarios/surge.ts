@@ -2,7 +2,7 @@
 import { fork } from 'node:child_process';
 import { once } from 'node:events';
 import { join } from 'node:path';
-import { ratesOf } from '../../src/simulate/scaling/trace/read-trace.ts';
+import { ratesOf } from '../../src/offline/simulate/scaling/trace/read-trace.ts';
 import type { AuditEvent } from '../../test/rig/control-plane/audit.ts';
 import { apply, namespaceObject } from '../../test/rig/operator/objects.ts';
 import { type Answer, arrivalsOf, isServed, secondsAbove } from '../../test/rig/surge/load.ts';

@@ -11,13 +11,13 @@ import type {
   Answers,
   Binding,
   QueryKind,
-} from '../domain/analysis.ts';
-import type { Clock, UnixMs } from '../domain/clock.ts';
-import type { ObjectDelta, ServiceDelta } from '../domain/entity.ts';
-import type { Evidence } from '../domain/evidence.ts';
-import type { IdentityClaim } from '../domain/identity-claim.ts';
-import type { OpenFault } from '../domain/open-fault.ts';
-import type { Batch, ResourceReading, Sink, SinkAnswer } from '../domain/telemetry.ts';
+} from '../base/domain/analysis.ts';
+import type { Clock, UnixMs } from '../base/domain/clock.ts';
+import type { ObjectDelta, ServiceDelta } from '../base/domain/entity.ts';
+import type { Evidence } from '../base/domain/evidence.ts';
+import type { IdentityClaim } from '../base/domain/identity-claim.ts';
+import type { OpenFault } from '../base/domain/open-fault.ts';
+import type { Batch, ResourceReading, Sink, SinkAnswer } from '../base/domain/telemetry.ts';
 import { ClusterFilter } from './clusters/cluster-filter.ts';
 import { checkpointQueries } from './core/checkpoint.ts';
 import type { Detector } from './core/detector.ts';

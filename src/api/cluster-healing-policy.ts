@@ -5,9 +5,9 @@
  * Where a namespace has a policy of its own for a workload, that one alone counts.
  */
 import { z } from 'zod';
-import { selectorMatches } from '../domain/label-selector.ts';
-import { isNeverHealed, protectingMark } from '../domain/marks.ts';
-import { MAX_SHARDS } from '../domain/shards.ts';
+import { selectorMatches } from '../base/domain/label-selector.ts';
+import { isNeverHealed, protectingMark } from '../base/domain/marks.ts';
+import { MAX_SHARDS } from '../base/domain/shards.ts';
 import {
   type HealingPolicy,
   healingPolicyStatusSchema,

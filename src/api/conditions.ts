@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-import { timeText, type UnixMs } from '../domain/clock.ts';
-import type { ConditionReason } from '../domain/reasons/status.ts';
+import { timeText, type UnixMs } from '../base/domain/clock.ts';
+import type { ConditionReason } from '../base/domain/reasons/status.ts';
 import type { Condition, ObjectMeta } from './scalars.ts';
 
 /** A condition before it is stored. */

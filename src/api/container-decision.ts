@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import type { Evidence } from '../domain/evidence.ts';
-import type { IncidentReason } from '../domain/reasons/status.ts';
+import type { Evidence } from '../base/domain/evidence.ts';
+import type { IncidentReason } from '../base/domain/reasons/status.ts';
 import type { HealingAction } from './healing-action.ts';
 import type { Incident } from './incident.ts';
 

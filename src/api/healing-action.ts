@@ -5,9 +5,9 @@
  */
 
 import { z } from 'zod';
-import { MAX_TOGETHER } from '../domain/deadlock.ts';
-import { namesOf, RESULT_REASONS } from '../domain/reasons/actions.ts';
-import { BLOCK_REASONS } from '../domain/verdict.ts';
+import { MAX_TOGETHER } from '../base/domain/deadlock.ts';
+import { namesOf, RESULT_REASONS } from '../base/domain/reasons/actions.ts';
+import { BLOCK_REASONS } from '../base/domain/verdict.ts';
 import { type Choosable, choiceFields, exactlyOne } from './choice.ts';
 import { policyRefSchema } from './policy-ref.ts';
 import { atomicList, immutable, mapOf, transitionRuled } from './rule.ts';

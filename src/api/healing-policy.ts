@@ -5,8 +5,8 @@
  */
 
 import { z } from 'zod';
-import { COVERAGE_STATES } from '../domain/coverage.ts';
-import { durationMs } from '../domain/duration.ts';
+import { COVERAGE_STATES } from '../base/domain/coverage.ts';
+import { durationMs } from '../base/domain/duration.ts';
 import { autoscale } from './autoscale.ts';
 import {
   type Choosable,

@@ -5,8 +5,8 @@
  */
 
 import { z } from 'zod';
-import { MAX_FAULT_KEY } from '../domain/open-fault.ts';
-import type { IncidentReason } from '../domain/reasons/status.ts';
+import { MAX_FAULT_KEY } from '../base/domain/open-fault.ts';
+import type { IncidentReason } from '../base/domain/reasons/status.ts';
 import { workloadRefSchema } from './healing-action.ts';
 import { incidentConcurrencySchema } from './incident-concurrency.ts';
 import { incidentDiagnosisSchema } from './incident-diagnosis.ts';

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import type { WorkloadFacts } from '../domain/healing.ts';
+import type { WorkloadFacts } from '../base/domain/healing.ts';
 import { autoscale } from './autoscale.ts';
 import {
   detectorOf,

@@ -2,7 +2,7 @@
 /** The actions `replaceMember` and `recoverQuorum`, and their record in a QuorumGroup. */
 
 import { z } from 'zod';
-import type { ControllerReason } from '../domain/reasons/controllers.ts';
+import type { ControllerReason } from '../base/domain/reasons/controllers.ts';
 import { atomicList } from './rule.ts';
 import { durationFrom, reasonSchema, timeSchema } from './scalars.ts';
 

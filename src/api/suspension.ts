@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /** The part of a HealingAction about reconciliation by Argo CD or Flux that a rollback suspends. */
 import { z } from 'zod';
-import { namesOf } from '../domain/reasons/actions.ts';
-import { RESUME_REASONS } from '../domain/reasons/status.ts';
+import { namesOf } from '../base/domain/reasons/actions.ts';
+import { RESUME_REASONS } from '../base/domain/reasons/status.ts';
 import { durationSchema, objectNameSchema, uidSchema } from './scalars.ts';
 
 /** Schema of `HealingAction.spec.suspension`. */

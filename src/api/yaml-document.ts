@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 import { type Document, type LineCounter, visit } from 'yaml';
-import type { YamlFault } from '../domain/yaml-fault.ts';
+import type { YamlFault } from '../base/domain/yaml-fault.ts';
 
 /** Finds what keeps a document from being read: also an alias without its anchor or inside it, which the parser lets pass. */
 export const firstYamlFault = (document: Document, lines: LineCounter): YamlFault | undefined => {

@@ -1,22 +1,29 @@
 // SPDX-License-Identifier: Apache-2.0
 /** The cluster as a subcommand sees it: through the API server, with the rights of whoever calls. */
-import { HomeostatError } from '../errors.ts';
-import { systemClock } from '../instrumentation/system-clock.ts';
-import { ApiError, isNotFound } from '../kube/api-error.ts';
+import { HomeostatError } from '../base/errors.ts';
+import { systemClock } from '../base/instrumentation/system-clock.ts';
+import { VERSION } from '../base/version.ts';
+import { ApiError, isNotFound } from '../kubernetes/client/api-error.ts';
 import {
   BUILT_IN,
   type KubeObject,
   type ObjectName,
   objectPath,
   type ResourceType,
-} from '../kube/resource.ts';
-import type { Endpoint } from '../kube/transport/credentials.ts';
-import { inClusterEndpoint, kubeconfigEndpoint } from '../kube/transport/kubeconfig.ts';
-import type { PortForwarding } from '../kube/transport/port-forward.ts';
-import { type ApiRequest, createTransport, type Transport } from '../kube/transport/transport.ts';
-import { type ListQuery, listPages } from '../kube/watch/list.ts';
-import { at, textAt } from '../objects/raw-json.ts';
-import { VERSION } from '../version.ts';
+} from '../kubernetes/client/resource.ts';
+import type { Endpoint } from '../kubernetes/client/transport/credentials.ts';
+import {
+  inClusterEndpoint,
+  kubeconfigEndpoint,
+} from '../kubernetes/client/transport/kubeconfig.ts';
+import type { PortForwarding } from '../kubernetes/client/transport/port-forward.ts';
+import {
+  type ApiRequest,
+  createTransport,
+  type Transport,
+} from '../kubernetes/client/transport/transport.ts';
+import { type ListQuery, listPages } from '../kubernetes/client/watch/list.ts';
+import { at, textAt } from '../kubernetes/objects/raw-json.ts';
 import { EXIT, Failure } from './exit.ts';
 
 /** A person waits: an API server that has not answered by then is away, in ms. */

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Approves or rejects one request, in the name of the caller. */
-import { systemClock } from '../instrumentation/system-clock.ts';
-import { collectionPath, type KubeObject } from '../kube/resource.ts';
+import { systemClock } from '../base/instrumentation/system-clock.ts';
+import { collectionPath, type KubeObject } from '../kubernetes/client/resource.ts';
 import {
   type ApprovalRequest,
   approvalObject,
@@ -10,8 +10,8 @@ import {
   isPendingRequest,
   type RequestKind,
   requestOf,
-} from '../objects/approval-request.ts';
-import { listAt, textAt } from '../objects/raw-json.ts';
+} from '../kubernetes/objects/approval-request.ts';
+import { listAt, textAt } from '../kubernetes/objects/raw-json.ts';
 import { type Cluster, expectNamespace, whoAmI } from './cluster.ts';
 import { EXIT, Failure } from './exit.ts';
 import { KINDS } from './kinds.ts';

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 import type { StoredFinding } from '../api/incident-concurrency.ts';
-import { drawingsOf } from '../incidents/concurrency-drawing.ts';
-import { findingHeadline } from '../incidents/concurrency-text.ts';
-import { covers } from '../incidents/text/words.ts';
+import { drawingsOf } from '../control/incidents/concurrency-drawing.ts';
+import { findingHeadline } from '../control/incidents/concurrency-text.ts';
+import { covers } from '../control/incidents/text/words.ts';
 import type { Page, Span } from './page.ts';
 
 /** Where the lines go: the column of their text, and how a label before it is written. */

@@ -1,15 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Reads everything that may say who did something to a workload, with the rights of whoever asks. */
 
+import { selectorText } from '../base/domain/label-selector.ts';
+import type { ToldEvent } from '../base/domain/told-event.ts';
 import type { WhyFacts } from '../console/timeline/activity.ts';
 import { holders } from '../console/views/policy-state.ts';
-import { selectorText } from '../domain/label-selector.ts';
-import type { ToldEvent } from '../domain/told-event.ts';
-import { BUILT_IN, type KubeObject, type ResourceType } from '../kube/resource.ts';
-import { parseReleaseVerdict, parseReplicaHold } from '../objects/parse-kinds.ts';
-import { at, listAt, textAt } from '../objects/raw-json.ts';
-import { selectorAt } from '../objects/selecting-facts.ts';
-import { TELLING_EVENTS, toldEvent } from '../objects/told-event.ts';
+import { BUILT_IN, type KubeObject, type ResourceType } from '../kubernetes/client/resource.ts';
+import { parseReleaseVerdict, parseReplicaHold } from '../kubernetes/objects/parse-kinds.ts';
+import { at, listAt, textAt } from '../kubernetes/objects/raw-json.ts';
+import { selectorAt } from '../kubernetes/objects/selecting-facts.ts';
+import { TELLING_EVENTS, toldEvent } from '../kubernetes/objects/told-event.ts';
 import type { Cluster } from './cluster.ts';
 import { KINDS } from './kinds.ts';
 import type { OperatorReply } from './operator-pages.ts';

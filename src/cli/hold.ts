@@ -4,10 +4,15 @@
  * everybody else find it; so it also works while the operator is away.
  */
 
+import { FREEZE } from '../base/domain/marks.ts';
 import { holders } from '../console/views/policy-state.ts';
-import { FREEZE } from '../domain/marks.ts';
-import { BUILT_IN, type KubeObject, objectPath, type ResourceType } from '../kube/resource.ts';
-import { at } from '../objects/raw-json.ts';
+import {
+  BUILT_IN,
+  type KubeObject,
+  objectPath,
+  type ResourceType,
+} from '../kubernetes/client/resource.ts';
+import { at } from '../kubernetes/objects/raw-json.ts';
 import { type Cluster, whoAmI } from './cluster.ts';
 import { EXIT, Failure } from './exit.ts';
 import { KINDS } from './kinds.ts';

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import type { ResourceType } from '../kube/resource.ts';
+import type { ResourceType } from '../kubernetes/client/resource.ts';
 
 const type = (
   group: string,

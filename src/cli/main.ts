@@ -8,7 +8,7 @@ const [, file = '', command, ...rest] = process.argv;
 
 if (command === 'run') {
   // Loaded only here: asking needs nothing of it.
-  const { operatorCommand } = await import('../operator-command.ts');
+  const { operatorCommand } = await import('../operator/command.ts');
   await operatorCommand(rest);
 } else {
   await start({

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /** The section of `status` about open Incidents. */
 import { PARSERS } from '../console/views/objects.ts';
-import { factsOf } from '../incidents/text/facts.ts';
-import { summaryOf } from '../incidents/text/summary.ts';
-import type { KubeObject } from '../kube/resource.ts';
-import { textAt } from '../objects/raw-json.ts';
+import { factsOf } from '../control/incidents/text/facts.ts';
+import { summaryOf } from '../control/incidents/text/summary.ts';
+import type { KubeObject } from '../kubernetes/client/resource.ts';
+import { textAt } from '../kubernetes/objects/raw-json.ts';
 import type { Page } from './page.ts';
 import type { Asked } from './subcommand.ts';
 import { printSummary } from './summary.ts';

@@ -5,10 +5,10 @@
  * goes to its owner, and any other to all shards.
  */
 
-import { shellQuoted } from '../domain/shell-quote.ts';
-import { ApiError } from '../kube/api-error.ts';
-import { BUILT_IN, type KubeObject, objectPath } from '../kube/resource.ts';
-import { textAt } from '../objects/raw-json.ts';
+import { shellQuoted } from '../base/domain/shell-quote.ts';
+import { ApiError } from '../kubernetes/client/api-error.ts';
+import { BUILT_IN, type KubeObject, objectPath } from '../kubernetes/client/resource.ts';
+import { textAt } from '../kubernetes/objects/raw-json.ts';
 import { type Cluster, whoAmI } from './cluster.ts';
 import { mergePages } from './merge-pages.ts';
 import { isReady, queryListenerOf, settingOf } from './operator-pod.ts';

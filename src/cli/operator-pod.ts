@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** The settings of an operator, read from its pod: they are there for every version, also while it is down. */
-import { countAt, listAt, textAt } from '../objects/raw-json.ts';
+import { countAt, listAt, textAt } from '../kubernetes/objects/raw-json.ts';
 
 /** Port of a pod that does not name one. */
 const HTTP_PORT = 8080;

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Who leads, and how many replicas there are, from the operator's own objects: it need not answer for that. */
-import { shardObjectName } from '../domain/shards.ts';
-import { systemClock } from '../instrumentation/system-clock.ts';
-import { EPOCH_ANNOTATION, readLease } from '../kube/lease/lease-record.ts';
-import { BUILT_IN, type KubeObject } from '../kube/resource.ts';
-import { timeAt } from '../objects/raw-json.ts';
+import { shardObjectName } from '../base/domain/shards.ts';
+import { systemClock } from '../base/instrumentation/system-clock.ts';
+import { EPOCH_ANNOTATION, readLease } from '../kubernetes/client/lease/lease-record.ts';
+import { BUILT_IN, type KubeObject } from '../kubernetes/client/resource.ts';
+import { timeAt } from '../kubernetes/objects/raw-json.ts';
 import type { Cluster } from './cluster.ts';
 import { OWN_PODS } from './operator-pages.ts';
 import { isReady, newestOf } from './operator-pod.ts';

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Finds the requests that wait for an approval. */
-import { type RequestKind, requestOf } from '../objects/approval-request.ts';
+import { type RequestKind, requestOf } from '../kubernetes/objects/approval-request.ts';
 import type { Cluster } from './cluster.ts';
 import { KINDS } from './kinds.ts';
 

@@ -2,10 +2,10 @@
 /** The command line: flags, help, form of the output and exit codes, the same for every subcommand. */
 import { Command, CommanderError, Option } from 'commander';
 import { stringify } from 'yaml';
-import { redact } from '../domain/redact.ts';
-import { HomeostatError } from '../errors.ts';
-import { ApiError } from '../kube/api-error.ts';
-import { BUILT_IN } from '../kube/resource.ts';
+import { redact } from '../base/domain/redact.ts';
+import { HomeostatError } from '../base/errors.ts';
+import { ApiError } from '../kubernetes/client/api-error.ts';
+import { BUILT_IN } from '../kubernetes/client/resource.ts';
 import { type Cluster, connect } from './cluster.ts';
 import { EXIT, type ExitCode, Failure } from './exit.ts';
 import { Page, visible, visibleLines } from './page.ts';

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /** The shards of an installation, as its pods and its claims show them. */
-import { type Claim, claimsName, installationName, parseClaims } from '../domain/shards.ts';
-import { BUILT_IN } from '../kube/resource.ts';
-import { textsAt } from '../objects/raw-json.ts';
+import { type Claim, claimsName, installationName, parseClaims } from '../base/domain/shards.ts';
+import { BUILT_IN } from '../kubernetes/client/resource.ts';
+import { textsAt } from '../kubernetes/objects/raw-json.ts';
 import type { Cluster } from './cluster.ts';
 import { newestOf, settingOf } from './operator-pod.ts';
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import { labeledLines, type Summary } from '../incidents/text/summary.ts';
+import { labeledLines, type Summary } from '../control/incidents/text/summary.ts';
 import type { Page } from './page.ts';
 
 /** Prints the four lines of an Incident, with the labels before the column `margin`. */

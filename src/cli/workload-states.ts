@@ -1,14 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 /** The state of each selected workload, for `status`. */
+
+import type { UnixMs } from '../base/domain/clock.ts';
+import type { WatchedCoverage } from '../base/domain/coverage.ts';
+import { humanDuration } from '../base/domain/duration.ts';
 import type { WorkloadId } from '../console/model/parts.ts';
 import type { StateName, WorkloadState } from '../console/model/workload-state.ts';
 import { isFailure, isUnresolved, PARSERS } from '../console/views/objects.ts';
 import { worstStateFirst } from '../console/views/workload-state.ts';
 import { isWatched, statesFrom } from '../console/views/workloads.ts';
-import type { UnixMs } from '../domain/clock.ts';
-import type { WatchedCoverage } from '../domain/coverage.ts';
-import { humanDuration } from '../domain/duration.ts';
-import { countAt, listAt } from '../objects/raw-json.ts';
+import { countAt, listAt } from '../kubernetes/objects/raw-json.ts';
 import type { Cluster, Reading } from './cluster.ts';
 import { KINDS } from './kinds.ts';
 import { askOneReplica, type PodReply } from './operator-pages.ts';

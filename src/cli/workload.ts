@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Finds the workload that a person means. */
-import { BUILT_IN, type KubeObject, type ResourceType } from '../kube/resource.ts';
-import { controllerOf } from '../objects/pod-facts.ts';
+import { BUILT_IN, type KubeObject, type ResourceType } from '../kubernetes/client/resource.ts';
+import { controllerOf } from '../kubernetes/objects/pod-facts.ts';
 import { type Cluster, expectNamespace } from './cluster.ts';
 import { EXIT, Failure } from './exit.ts';
 import { KINDS } from './kinds.ts';

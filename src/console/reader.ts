@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Where the console's data comes from: a cluster now, or a recording at one time. No read throws; it says what is missing. */
-import type { UnixMs } from '../domain/clock.ts';
-import type { WatchedCoverage } from '../domain/coverage.ts';
-import type { Series, SeriesQuery } from '../domain/series.ts';
-import type { ServiceGraph, ServiceWorkload } from '../domain/service-graph.ts';
-import type { KubeObject } from '../kube/resource.ts';
-import type { GuardedAction } from '../safety/guard-table.ts';
+import type { UnixMs } from '../base/domain/clock.ts';
+import type { WatchedCoverage } from '../base/domain/coverage.ts';
+import type { Series, SeriesQuery } from '../base/domain/series.ts';
+import type { ServiceGraph, ServiceWorkload } from '../base/domain/service-graph.ts';
+import type { GuardedAction } from '../control/safety/guard-table.ts';
+import type { KubeObject } from '../kubernetes/client/resource.ts';
 import type { Missing, ObjectId, Part, Permission, Rows, WorkloadId } from './model/parts.ts';
 import type { SessionView } from './model/session.ts';
 import type { WhyFacts } from './timeline/activity.ts';

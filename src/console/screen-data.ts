@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-import { counted } from '../domain/format.ts';
-import type { KubeObject } from '../kube/resource.ts';
+import { counted } from '../base/domain/format.ts';
+import type { KubeObject } from '../kubernetes/client/resource.ts';
 import type { Missing, Part, ViewBase } from './model/parts.ts';
 import type { ConsoleSettings, ListName, Reader } from './reader.ts';
 import { type PendingRequest, pendingRequests } from './views/approvals.ts';

@@ -5,8 +5,8 @@
  * [--svg FILE] [--json FILE]`.
  */
 import { readFileSync, writeFileSync } from 'node:fs';
-import { simulate } from '../../src/simulate/autoscale.ts';
-import type { Score } from '../../src/simulate/scaling/run.ts';
+import { simulate } from '../../src/offline/simulate/autoscale.ts';
+import type { Score } from '../../src/offline/simulate/scaling/run.ts';
 import { EMPTY_DEMAND } from '../../src/theory/control/demand.ts';
 import { coverageOn } from './autoscale/band.ts';
 import { burstyDemands } from './autoscale/bursts.ts';

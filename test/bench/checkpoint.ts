@@ -8,10 +8,10 @@
 import { type AnalysisEngine, createEngine } from '../../src/analysis/engine.ts';
 import { DETECTORS } from '../../src/analysis/registry.ts';
 import { saveBuckets } from '../../src/analysis/windows/restored-buckets.ts';
-import { encode } from '../../src/checkpoint/format.ts';
-import { restore, save } from '../../src/checkpoint/transfer.ts';
-import type { Analysis } from '../../src/domain/analysis.ts';
-import { VirtualClock } from '../../src/simulate/virtual-clock.ts';
+import type { Analysis } from '../../src/base/domain/analysis.ts';
+import { VirtualClock } from '../../src/offline/simulate/virtual-clock.ts';
+import { encode } from '../../src/operator/checkpoint/format.ts';
+import { restore, save } from '../../src/operator/checkpoint/transfer.ts';
 import { Random } from '../../src/theory/series/random.ts';
 import { NOW_MS } from '../fixtures/traces/span-rows.ts';
 import { savedBy } from '../unit/analysis/recorded.ts';

@@ -9,10 +9,10 @@ import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { monitorEventLoopDelay } from 'node:perf_hooks';
 import { isMainThread, parentPort, Worker, workerData } from 'node:worker_threads';
-import { systemClock } from '../../src/instrumentation/system-clock.ts';
-import { BUILT_IN } from '../../src/kube/resource.ts';
-import { createTransport } from '../../src/kube/transport/transport.ts';
-import { Reflector } from '../../src/kube/watch/reflector.ts';
+import { systemClock } from '../../src/base/instrumentation/system-clock.ts';
+import { BUILT_IN } from '../../src/kubernetes/client/resource.ts';
+import { createTransport } from '../../src/kubernetes/client/transport/transport.ts';
+import { Reflector } from '../../src/kubernetes/client/watch/reflector.ts';
 import { benchFlags, COMMON_FLAGS } from './bench-flags.ts';
 
 const PAGE = 500;

@@ -5,7 +5,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { parse } from 'yaml';
-import { createMetrics } from '../../src/instrumentation/metrics.ts';
+import { createMetrics } from '../../src/base/instrumentation/metrics.ts';
 import { textOf } from '../docs/markdown.ts';
 import { ensureBinaries } from '../rig/toolchain/ensure-binaries.ts';
 import { runCommand } from '../rig/toolchain/run-command.ts';

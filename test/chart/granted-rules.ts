@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // What a ServiceAccount may do in a namespace, as the API server answers `kubectl auth can-i --list`.
-import { type Grant, LEASE_NAME, OPERATOR_NAMESPACE } from '../../src/rbac.ts';
+import { type Grant, LEASE_NAME, OPERATOR_NAMESPACE } from '../../src/operator/rbac.ts';
 import type { ControlPlane } from '../rig/control-plane/control-plane.ts';
 
 interface Rule {

@@ -4,7 +4,7 @@ import { copyFile, mkdtemp, readFile, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { VERSION } from '../../src/version.ts';
+import { VERSION } from '../../src/base/version.ts';
 import { packImageArchive } from '../../tools/image/build-image.ts';
 import { THREAD_ENTRIES } from '../../tools/image/bundle.ts';
 import type { PackedArchive } from '../../tools/image/oci-archive.ts';

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 // Makes the operator's Lease anew as the operator does, with the rights that the chart grants.
-import { systemClock } from '../../src/instrumentation/system-clock.ts';
-import { LeaseClient } from '../../src/kube/lease/lease-client.ts';
-import { leaseOrigin } from '../../src/kube/lease/lease-origin.ts';
-import { kubeconfigEndpoint } from '../../src/kube/transport/kubeconfig.ts';
+import { systemClock } from '../../src/base/instrumentation/system-clock.ts';
+import { LeaseClient } from '../../src/kubernetes/client/lease/lease-client.ts';
+import { leaseOrigin } from '../../src/kubernetes/client/lease/lease-origin.ts';
+import { kubeconfigEndpoint } from '../../src/kubernetes/client/transport/kubeconfig.ts';
 import { connect } from '../cluster/kube/connect.ts';
 import type { ControlPlane } from '../rig/control-plane/control-plane.ts';
 import { NAMESPACE } from './helm.ts';

@@ -3,7 +3,7 @@
 // of the test node does not enforce policies.
 import { describe, expect, it } from 'vitest';
 import { parseAllDocuments } from 'yaml';
-import { at, listAt, textAt } from '../../src/objects/raw-json.ts';
+import { at, listAt, textAt } from '../../src/kubernetes/objects/raw-json.ts';
 import { NAMESPACE, template } from './helm.ts';
 
 interface Client {

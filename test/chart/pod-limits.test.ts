@@ -2,13 +2,13 @@
 // What the operator may do to pods with the account and the admission policy of the chart, on a real API server
 // with the real controllers: a pod leaves its ReplicaSet and comes back, and nothing else of it can be changed.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import type { ApiReply, ClusterPort } from '../../src/domain/cluster.ts';
-import { RELEASED, SERVING, WITHDRAWN } from '../../src/domain/marks.ts';
-import { FORCE } from '../../src/domain/repair-site.ts';
-import { actions } from '../../src/healing/actions/index.ts';
-import { recoverPod } from '../../src/healing/recover.ts';
-import { systemClock } from '../../src/instrumentation/system-clock.ts';
-import { PEER_ANNOTATION } from '../../src/manager/peer-view.ts';
+import type { ApiReply, ClusterPort } from '../../src/base/domain/cluster.ts';
+import { RELEASED, SERVING, WITHDRAWN } from '../../src/base/domain/marks.ts';
+import { FORCE } from '../../src/base/domain/repair-site.ts';
+import { systemClock } from '../../src/base/instrumentation/system-clock.ts';
+import { actions } from '../../src/control/healing/actions/index.ts';
+import { recoverPod } from '../../src/control/healing/recover.ts';
+import { PEER_ANNOTATION } from '../../src/operator/manager/peer-view.ts';
 import type { ControlPlane } from '../rig/control-plane/control-plane.ts';
 import { startControlPlane } from '../rig/control-plane/start-control-plane.ts';
 import {

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Pods and users of a tenant that ask the operator's query routes on a real node.
 import { expect } from 'vitest';
-import { textAt } from '../../src/objects/raw-json.ts';
+import { textAt } from '../../src/kubernetes/objects/raw-json.ts';
 import { apply, namespaceObject, webDeployment } from '../rig/operator/objects.ts';
 import type { RealNodeCluster } from '../rig/real-node/real-node-cluster.ts';
 import { NAMESPACE } from './helm.ts';

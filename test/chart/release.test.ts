@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { parse, parseAllDocuments } from 'yaml';
-import { VERSION } from '../../src/version.ts';
+import { VERSION } from '../../src/base/version.ts';
 import { bundlePlugin } from '../../tools/package/plugin.ts';
 import { releaseChart } from '../../tools/release/chart.ts';
 import { licenseFiles, recordPackages, stampVersion } from '../../tools/release/release-bundle.ts';

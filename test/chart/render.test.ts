@@ -6,11 +6,14 @@ import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { parse, parseAllDocuments } from 'yaml';
 import { MODES } from '../../src/api/healing-policy.ts';
-import { admissionPlace, admissionSpecs } from '../../src/change/approval/admission-policy.ts';
-import { flagOf, readConfig, SETTINGS } from '../../src/config.ts';
-import { LOG_LEVELS } from '../../src/instrumentation/log.ts';
-import { at } from '../../src/objects/raw-json.ts';
-import { VERSION } from '../../src/version.ts';
+import { LOG_LEVELS } from '../../src/base/instrumentation/log.ts';
+import { VERSION } from '../../src/base/version.ts';
+import {
+  admissionPlace,
+  admissionSpecs,
+} from '../../src/control/change/approval/admission-policy.ts';
+import { at } from '../../src/kubernetes/objects/raw-json.ts';
+import { flagOf, readConfig, SETTINGS } from '../../src/operator/config.ts';
 import { chartValues } from '../../tools/generate/chart-readme.ts';
 import { MANIFESTS_FOLDER, renderManifests } from '../../tools/manifests/render.ts';
 import { CHART, helm, mustHelm, releasedChart, template } from './helm.ts';

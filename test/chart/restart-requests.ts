@@ -1,10 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 // Takes a pod out of its ReplicaSet as the action `restart` does, with the operator's own client.
-import type { ApiReply, ClusterPort } from '../../src/domain/cluster.ts';
-import { restart } from '../../src/healing/actions/restart/action.ts';
-import { createClusterPort } from '../../src/kube/cluster-port.ts';
-import { kubeconfigEndpoint } from '../../src/kube/transport/kubeconfig.ts';
-import { type ObservedPod, observedPod, workloadFacts } from '../../src/objects/pod-facts.ts';
+import type { ApiReply, ClusterPort } from '../../src/base/domain/cluster.ts';
+import { restart } from '../../src/control/healing/actions/restart/action.ts';
+import { createClusterPort } from '../../src/kubernetes/client/cluster-port.ts';
+import { kubeconfigEndpoint } from '../../src/kubernetes/client/transport/kubeconfig.ts';
+import {
+  type ObservedPod,
+  observedPod,
+  workloadFacts,
+} from '../../src/kubernetes/objects/pod-facts.ts';
 import { connect, OPEN_GUARD } from '../cluster/kube/connect.ts';
 import type { ControlPlane } from '../rig/control-plane/control-plane.ts';
 import { NAMESPACE } from './helm.ts';

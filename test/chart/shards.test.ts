@@ -2,9 +2,9 @@
 // The chart with shards, without a cluster. test/cluster/shards runs what it renders.
 import { describe, expect, it } from 'vitest';
 import { parseAllDocuments } from 'yaml';
-import { readConfig } from '../../src/config.ts';
-import { claimsName, installationName, SHARD_LABEL } from '../../src/domain/shards.ts';
-import { at, listAt, textAt, textsAt } from '../../src/objects/raw-json.ts';
+import { claimsName, installationName, SHARD_LABEL } from '../../src/base/domain/shards.ts';
+import { at, listAt, textAt, textsAt } from '../../src/kubernetes/objects/raw-json.ts';
+import { readConfig } from '../../src/operator/config.ts';
 import { template } from './helm.ts';
 
 const SHARDS = ['--set-json', 'shards.names=["a","7"]', '--set', 'crds.enabled=false'];

@@ -9,8 +9,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { createEngine, engineSink } from '../../src/analysis/engine.ts';
-import { Ingest } from '../../src/monitor/otlp/ingest.ts';
-import { Normaliser } from '../../src/monitor/otlp/semantics/normalise.ts';
+import { Ingest } from '../../src/ingestion/otlp/ingest.ts';
+import { Normaliser } from '../../src/ingestion/otlp/semantics/normalise.ts';
 import { CONNECTOR_CASES } from '../fixtures/traces/connector-cases.ts';
 import {
   type ConnectorFigures,

@@ -3,7 +3,7 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
-import { requestsOf, surveyRecording } from '../../src/backtest/recording.ts';
+import { requestsOf, surveyRecording } from '../../src/offline/backtest/recording.ts';
 import { readRecording } from '../rig/cascade/recordings.ts';
 import { startCollector } from '../rig/collector/collector.ts';
 

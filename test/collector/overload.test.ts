@@ -4,8 +4,8 @@
  * back, by UNAVAILABLE with RetryInfo or by 429 with Retry-After, and in the end nothing is lost.
  */
 import { afterEach, describe, expect, vi } from 'vitest';
-import { systemClock } from '../../src/instrumentation/system-clock.ts';
-import { startTelemetryThreads } from '../../src/threads/telemetry-threads.ts';
+import { systemClock } from '../../src/base/instrumentation/system-clock.ts';
+import { startTelemetryThreads } from '../../src/operator/threads/telemetry-threads.ts';
 import { conformance } from '../fixtures/otlp/conformance.ts';
 import { startRig } from '../fixtures/otlp/receiver-rig.ts';
 import { DEADLINE } from '../patience.ts';

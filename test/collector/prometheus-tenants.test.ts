@@ -1,17 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Namespaces in a real Prometheus that speak for another one, or have too many series. */
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
-import type { Report } from '../../src/backtest/backtest.ts';
-import { Ingest } from '../../src/monitor/otlp/ingest.ts';
-import { readHistory } from '../../src/monitor/prometheus/history.ts';
-import { HttpApi } from '../../src/monitor/prometheus/http-api.ts';
+import { Ingest } from '../../src/ingestion/otlp/ingest.ts';
+import { readHistory } from '../../src/ingestion/prometheus/history.ts';
+import { HttpApi } from '../../src/ingestion/prometheus/http-api.ts';
+import type { Report } from '../../src/offline/backtest/backtest.ts';
 import { PolledWorld } from '../contract/prometheus/polled-world.ts';
 import { growing, histogram, openMetrics, series } from '../fixtures/prometheus/series.ts';
 import { IS_LONG } from '../length.ts';
 import { type Prometheus, startPrometheus } from '../rig/prometheus.ts';
 
 // Responses of the real limit's size take seconds each. The mock needs a project whose files share no modules.
-vi.mock('../../src/monitor/prometheus/promql.ts', async (original) => ({
+vi.mock('../../src/ingestion/prometheus/promql.ts', async (original) => ({
   ...(await original<object>()),
   MAX_ROWS: 100,
 }));

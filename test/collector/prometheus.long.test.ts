@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** The names in the table of sources, against what a real Collector's connectors expose to a real Prometheus. */
 import { afterAll, expect, it, vi } from 'vitest';
-import { HttpApi } from '../../src/monitor/prometheus/http-api.ts';
+import { HttpApi } from '../../src/ingestion/prometheus/http-api.ts';
 import { PolledWorld } from '../contract/prometheus/polled-world.ts';
 import { nano } from '../fixtures/otlp/samples.ts';
 import { PATIENCE_MS } from '../patience.ts';

@@ -2,14 +2,14 @@
 /** What every registered action must hold, whatever it does. */
 import { existsSync } from 'node:fs';
 import { beforeAll, describe, expect, it } from 'vitest';
-import { BudgetLedger } from '../../src/change/budget-ledger.ts';
-import type { ApiRequest } from '../../src/domain/cluster.ts';
-import type { Action, ActionFacts, Intent, RbacRule } from '../../src/healing/action.ts';
-import { actions } from '../../src/healing/actions/index.ts';
-import type { ExecutionPorts } from '../../src/healing/executor-ports.ts';
-import { gather } from '../../src/healing/gather/gather.ts';
-import { rbac } from '../../src/rbac.ts';
-import type { ModelObject } from '../../src/simulate/api-server.ts';
+import type { ApiRequest } from '../../src/base/domain/cluster.ts';
+import { BudgetLedger } from '../../src/control/change/budget-ledger.ts';
+import type { Action, ActionFacts, Intent, RbacRule } from '../../src/control/healing/action.ts';
+import { actions } from '../../src/control/healing/actions/index.ts';
+import type { ExecutionPorts } from '../../src/control/healing/executor-ports.ts';
+import { gather } from '../../src/control/healing/gather/gather.ts';
+import type { ModelObject } from '../../src/offline/simulate/api-server.ts';
+import { rbac } from '../../src/operator/rbac.ts';
 import { isWrite } from '../model/fault-port.ts';
 import { settle } from '../model/history.ts';
 import { ModelLeadership } from '../model/lease.ts';

@@ -3,11 +3,11 @@
 import { describe, expect, it } from 'vitest';
 import { createEngine, engineSink } from '../../src/analysis/engine.ts';
 import { DETECTORS } from '../../src/analysis/registry.ts';
-import type { Binding } from '../../src/domain/analysis.ts';
-import type { ContainerFacts } from '../../src/domain/entity.ts';
-import type { Evidence } from '../../src/domain/evidence.ts';
-import type { Batch } from '../../src/domain/telemetry.ts';
-import { inProcessAnalysis } from '../../src/simulate/in-process-analysis.ts';
+import type { Binding } from '../../src/base/domain/analysis.ts';
+import type { ContainerFacts } from '../../src/base/domain/entity.ts';
+import type { Evidence } from '../../src/base/domain/evidence.ts';
+import type { Batch } from '../../src/base/domain/telemetry.ts';
+import { inProcessAnalysis } from '../../src/offline/simulate/in-process-analysis.ts';
 
 const MIB = 2 ** 20;
 const LIMIT = 256 * MIB;

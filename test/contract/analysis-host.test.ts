@@ -3,15 +3,18 @@
 import { Worker } from 'node:worker_threads';
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import { DEFAULT_STORE_LIMITS } from '../../src/analysis/windows/window-store.ts';
-import type { Binding } from '../../src/domain/analysis.ts';
-import type { ContainerFacts, ObjectDelta } from '../../src/domain/entity.ts';
-import type { Evidence } from '../../src/domain/evidence.ts';
-import { systemClock } from '../../src/instrumentation/system-clock.ts';
-import { AnalysisHost, type AnalysisHostOptions } from '../../src/threads/analysis-host.ts';
-import type { AnalysisWorkerData } from '../../src/threads/analysis-messages.ts';
+import type { Binding } from '../../src/base/domain/analysis.ts';
+import type { ContainerFacts, ObjectDelta } from '../../src/base/domain/entity.ts';
+import type { Evidence } from '../../src/base/domain/evidence.ts';
+import { systemClock } from '../../src/base/instrumentation/system-clock.ts';
+import {
+  AnalysisHost,
+  type AnalysisHostOptions,
+} from '../../src/operator/threads/analysis-host.ts';
+import type { AnalysisWorkerData } from '../../src/operator/threads/analysis-messages.ts';
 import { DEADLINE } from '../patience.ts';
 
-const ENTRY = new URL('../../src/threads/analysis-worker.ts', import.meta.url);
+const ENTRY = new URL('../../src/operator/threads/analysis-worker.ts', import.meta.url);
 
 const trigger = { policyUid: 'p', policyNamespace: 'shop', policyName: 'policy', trigger: 't' };
 

@@ -7,7 +7,7 @@ import { describe, expect, it } from 'vitest';
 import { createEngine } from '../../src/analysis/engine.ts';
 import { DETECTORS } from '../../src/analysis/registry.ts';
 import { DEFAULT_STORE_LIMITS } from '../../src/analysis/windows/window-store.ts';
-import { Normaliser } from '../../src/monitor/otlp/semantics/normalise.ts';
+import { Normaliser } from '../../src/ingestion/otlp/semantics/normalise.ts';
 import { feed, point, WORKING_SET } from '../fixtures/otlp/feed.ts';
 import { gauge, metricsRequest, POD } from '../fixtures/otlp/samples.ts';
 

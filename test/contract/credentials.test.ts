@@ -6,20 +6,24 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import fc from 'fast-check';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
-import { readConfig } from '../../src/config.ts';
-import { redact } from '../../src/domain/redact.ts';
-import { Connection } from '../../src/gitops/hosts/connection.ts';
-import { createLog } from '../../src/instrumentation/log.ts';
-import { systemClock } from '../../src/instrumentation/system-clock.ts';
-import { createTransport } from '../../src/kube/transport/transport.ts';
-import { HttpApi } from '../../src/monitor/prometheus/http-api.ts';
-import { queryAt } from '../../src/monitor/prometheus/query-api.ts';
-import { post } from '../../src/notices/mail-room.ts';
-import { authenticate, STATUS } from '../../src/quorum/adapters/etcd/calls.ts';
-import { EtcdGateway } from '../../src/quorum/adapters/etcd/gateway.ts';
+import { redact } from '../../src/base/domain/redact.ts';
+import { createLog } from '../../src/base/instrumentation/log.ts';
+import { systemClock } from '../../src/base/instrumentation/system-clock.ts';
+import { Connection } from '../../src/control/gitops/hosts/connection.ts';
+import { post } from '../../src/control/notifications/mail-room.ts';
+import { authenticate, STATUS } from '../../src/control/quorum/adapters/etcd/calls.ts';
+import { EtcdGateway } from '../../src/control/quorum/adapters/etcd/gateway.ts';
+import { HttpApi } from '../../src/ingestion/prometheus/http-api.ts';
+import { queryAt } from '../../src/ingestion/prometheus/query-api.ts';
+import { createTransport } from '../../src/kubernetes/client/transport/transport.ts';
+import { readConfig } from '../../src/operator/config.ts';
 import { ofLength } from '../length.ts';
 import { PATIENCE_MS } from '../patience.ts';
-import { json, type ScriptedServer, startScriptedServer } from '../unit/kube/scripted-server.ts';
+import {
+  json,
+  type ScriptedServer,
+  startScriptedServer,
+} from '../unit/kubernetes/client/scripted-server.ts';
 
 let server: ScriptedServer;
 let folder: string;

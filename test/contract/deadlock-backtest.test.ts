@@ -3,7 +3,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import type { Report } from '../../src/backtest/backtest.ts';
+import type { Report } from '../../src/offline/backtest/backtest.ts';
 import { CannedTransport, say } from '../unit/cli/canned-cluster.ts';
 
 const ROOT = join(import.meta.dirname, '../..');

@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { deadlock } from '../../src/analysis/concurrency/deadlock/detector.ts';
 import { livelock } from '../../src/analysis/concurrency/livelock/detector.ts';
-import type { Report } from '../../src/backtest/backtest.ts';
+import type { Report } from '../../src/offline/backtest/backtest.ts';
 import { replayRecording, type Said } from '../rig/concurrency-replay.ts';
 import { CannedTransport, say } from '../unit/cli/canned-cluster.ts';
 

@@ -3,8 +3,8 @@
 // virtual clock, the traces leave by the real exporter and arrive at an independent gRPC server.
 import { Server, ServerCredentials } from '@grpc/grpc-js';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { createTracer, type DecisionTracer } from '../../src/instrumentation/trace.ts';
-import type { ModelObject } from '../../src/simulate/api-server.ts';
+import { createTracer, type DecisionTracer } from '../../src/base/instrumentation/trace.ts';
+import type { ModelObject } from '../../src/offline/simulate/api-server.ts';
 import { decode, REQUEST_TYPES } from '../fixtures/otlp/oracle.ts';
 import { LoopWorld, type LoopWorldOptions } from '../model/loop-world.ts';
 

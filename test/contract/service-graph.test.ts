@@ -2,16 +2,16 @@
 /** Spans through the real receiver and the real worker to the pages over HTTP. */
 import { Worker } from 'node:worker_threads';
 import { afterEach, describe, expect, it, vi } from 'vitest';
-import { ClusterIndex } from '../../src/cache/cluster-index.ts';
-import type { ServiceGraph } from '../../src/domain/service-graph.ts';
-import { systemClock } from '../../src/instrumentation/system-clock.ts';
-import { Bindings } from '../../src/manager/bindings.ts';
-import { startHttp } from '../../src/serve/http.ts';
-import { serveTelemetry } from '../../src/serve/telemetry.ts';
+import type { ServiceGraph } from '../../src/base/domain/service-graph.ts';
+import { systemClock } from '../../src/base/instrumentation/system-clock.ts';
+import { ClusterIndex } from '../../src/kubernetes/cache/cluster-index.ts';
+import { Bindings } from '../../src/operator/manager/bindings.ts';
+import { startHttp } from '../../src/operator/serve/http.ts';
+import { serveTelemetry } from '../../src/operator/serve/telemetry.ts';
 import {
   startTelemetryThreads,
   type TelemetryThreads,
-} from '../../src/threads/telemetry-threads.ts';
+} from '../../src/operator/threads/telemetry-threads.ts';
 import { podDelta } from '../fixtures/traces/cluster-objects.ts';
 import { type OtlpSpan, otlpSpans } from '../fixtures/traces/otlp-spans.ts';
 import { DEADLINE } from '../patience.ts';
@@ -33,7 +33,7 @@ const start = async () => {
     onIncident: () => undefined,
     receiver: { bodyBytes: 2 ** 20, budgetBytes: 2 ** 24 },
     spawnAnalysis: (workerData) => {
-      const entry = new URL('../../src/threads/analysis-worker.ts', import.meta.url);
+      const entry = new URL('../../src/operator/threads/analysis-worker.ts', import.meta.url);
       workers.push(new Worker(entry, { workerData }));
       return workers.at(-1)!;
     },

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /** The detectors of workloads on what real programs sent from the real node. */
 import { expect, it, vi } from 'vitest';
-import { requestsOf } from '../../src/backtest/recording.ts';
-import { Replay } from '../../src/backtest/replay.ts';
-import { hasCleared, subjectKey } from '../../src/domain/evidence.ts';
-import { healingPolicySpecSchema } from '../../src/registered.ts';
+import { hasCleared, subjectKey } from '../../src/base/domain/evidence.ts';
+import { healingPolicySpecSchema } from '../../src/control/registered.ts';
+import { requestsOf } from '../../src/offline/backtest/recording.ts';
+import { Replay } from '../../src/offline/backtest/replay.ts';
 import { ofLength } from '../length.ts';
 import { readRecording } from '../rig/cascade/recordings.ts';
 

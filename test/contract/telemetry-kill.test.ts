@@ -8,16 +8,16 @@ import { Agent } from 'node:http';
 import type { ClientHttp2Session } from 'node:http2';
 import { Worker } from 'node:worker_threads';
 import { afterEach, describe, expect, it, vi } from 'vitest';
-import type { ObjectDelta } from '../../src/domain/entity.ts';
-import type { SignalKind } from '../../src/domain/telemetry.ts';
-import { systemClock } from '../../src/instrumentation/system-clock.ts';
-import { startReceiverThread } from '../../src/monitor/otlp/server/receiver-handle.ts';
+import type { ObjectDelta } from '../../src/base/domain/entity.ts';
+import type { SignalKind } from '../../src/base/domain/telemetry.ts';
+import { systemClock } from '../../src/base/instrumentation/system-clock.ts';
+import { startReceiverThread } from '../../src/ingestion/otlp/server/receiver-handle.ts';
 import {
   startTelemetryThreads,
   type TelemetryIncident,
   type TelemetryThreads,
   type TelemetryThreadsOptions,
-} from '../../src/threads/telemetry-threads.ts';
+} from '../../src/operator/threads/telemetry-threads.ts';
 import { call, frame, GRPC_PATHS, open } from '../fixtures/otlp/grpc-client.ts';
 import { send } from '../fixtures/otlp/http-client.ts';
 import { encode, type Message, REQUEST_TYPES } from '../fixtures/otlp/oracle.ts';
@@ -59,7 +59,7 @@ const startThreads = async (change: Partial<TelemetryThreadsOptions> = {}): Prom
     receiver: { bodyBytes: MIB, budgetBytes: 8 * MIB },
     onIncident: (incident) => incidents.push(incident),
     spawnAnalysis: (workerData) => {
-      const entry = new URL('../../src/threads/analysis-worker.ts', import.meta.url);
+      const entry = new URL('../../src/operator/threads/analysis-worker.ts', import.meta.url);
       const worker = new Worker(entry, { workerData });
       workers.push(worker);
       return worker;

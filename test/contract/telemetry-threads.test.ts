@@ -6,20 +6,20 @@ import { OTLPMetricExporter } from '@opentelemetry/exporter-metrics-otlp-grpc';
 import { resourceFromAttributes } from '@opentelemetry/resources';
 import { MeterProvider, PeriodicExportingMetricReader } from '@opentelemetry/sdk-metrics';
 import { afterEach, describe, expect, it, vi } from 'vitest';
-import type { Binding } from '../../src/domain/analysis.ts';
-import type { ContainerFacts, ObjectDelta } from '../../src/domain/entity.ts';
-import type { Evidence } from '../../src/domain/evidence.ts';
-import { systemClock } from '../../src/instrumentation/system-clock.ts';
-import { createPeerKeys } from '../../src/monitor/otlp/peers/peer-keys.ts';
-import type { PeerView } from '../../src/monitor/otlp/peers/peer-messages.ts';
-import type { ReceiverHandle } from '../../src/monitor/otlp/server/receiver-handle.ts';
-import type { IssuerKeys } from '../../src/monitor/otlp/trust/issuer-keys.ts';
+import type { Binding } from '../../src/base/domain/analysis.ts';
+import type { ContainerFacts, ObjectDelta } from '../../src/base/domain/entity.ts';
+import type { Evidence } from '../../src/base/domain/evidence.ts';
+import { systemClock } from '../../src/base/instrumentation/system-clock.ts';
+import { createPeerKeys } from '../../src/ingestion/otlp/peers/peer-keys.ts';
+import type { PeerView } from '../../src/ingestion/otlp/peers/peer-messages.ts';
+import type { ReceiverHandle } from '../../src/ingestion/otlp/server/receiver-handle.ts';
+import type { IssuerKeys } from '../../src/ingestion/otlp/trust/issuer-keys.ts';
 import {
   startTelemetryThreads,
   type TelemetryIncident,
   type TelemetryThreads,
   type TelemetryThreadsOptions,
-} from '../../src/threads/telemetry-threads.ts';
+} from '../../src/operator/threads/telemetry-threads.ts';
 import { call, frame, GRPC_PATHS, open } from '../fixtures/otlp/grpc-client.ts';
 import { encode, REQUEST_TYPES } from '../fixtures/otlp/oracle.ts';
 import { gauge, metricsRequest, nano } from '../fixtures/otlp/samples.ts';
@@ -47,7 +47,7 @@ interface Rig extends Pick<TelemetryThreads, 'analysis' | 'ports'> {
 
 const start = async (
   change: Partial<TelemetryThreadsOptions> = {},
-  entry = new URL('../../src/threads/analysis-worker.ts', import.meta.url),
+  entry = new URL('../../src/operator/threads/analysis-worker.ts', import.meta.url),
 ): Promise<Rig> => {
   const evidence: Evidence[] = [];
   const incidents: TelemetryIncident[] = [];
@@ -440,7 +440,7 @@ describe('telemetry threads', () => {
       grpc: { host: '127.0.0.1', port: rig.ports.grpc, setting: '--otlp-grpc-address' },
       spawnAnalysis: (workerData) => {
         const worker = new Worker(
-          new URL('../../src/threads/analysis-worker.ts', import.meta.url),
+          new URL('../../src/operator/threads/analysis-worker.ts', import.meta.url),
           {
             workerData,
           },

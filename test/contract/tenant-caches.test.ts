@@ -4,12 +4,12 @@ import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { createEngine, engineSink } from '../../src/analysis/engine.ts';
 import { DETECTORS } from '../../src/analysis/registry.ts';
-import { visibleIn } from '../../src/domain/disturbance.ts';
-import { CONCURRENCY_ATTRIBUTES, SPAN_KIND } from '../../src/domain/telemetry.ts';
-import { Ingest } from '../../src/monitor/otlp/ingest.ts';
-import { Normaliser } from '../../src/monitor/otlp/semantics/normalise.ts';
-import { inProcessAnalysis } from '../../src/simulate/in-process-analysis.ts';
-import { VirtualClock } from '../../src/simulate/virtual-clock.ts';
+import { visibleIn } from '../../src/base/domain/disturbance.ts';
+import { CONCURRENCY_ATTRIBUTES, SPAN_KIND } from '../../src/base/domain/telemetry.ts';
+import { Ingest } from '../../src/ingestion/otlp/ingest.ts';
+import { Normaliser } from '../../src/ingestion/otlp/semantics/normalise.ts';
+import { inProcessAnalysis } from '../../src/offline/simulate/in-process-analysis.ts';
+import { VirtualClock } from '../../src/offline/simulate/virtual-clock.ts';
 import { bodyOf, type Item, line, span } from '../bench/rca/stage.ts';
 import { ofLength } from '../length.ts';
 

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 import { afterEach, describe, expect, it } from 'vitest';
-import { systemClock } from '../../src/instrumentation/system-clock.ts';
+import { systemClock } from '../../src/base/instrumentation/system-clock.ts';
 import {
   startTelemetryThreads,
   type TelemetryThreads,
-} from '../../src/threads/telemetry-threads.ts';
+} from '../../src/operator/threads/telemetry-threads.ts';
 import { textOf } from './markdown.ts';
 
 const ANY = { host: '127.0.0.1', port: 0, setting: 'any port' };

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 import { describe, expect, it } from 'vitest';
 import { parse } from 'yaml';
-import { formats } from '../../src/notices/formats/index.ts';
-import type { Notification } from '../../src/notices/notification.ts';
-import { parseReceivers } from '../../src/notices/receivers.ts';
+import { formats } from '../../src/control/notifications/formats/index.ts';
+import type { Notification } from '../../src/control/notifications/notification.ts';
+import { parseReceivers } from '../../src/control/notifications/receivers.ts';
 import { codeBlocks, textOf } from './markdown.ts';
 
 const blocks = ['docs/howto/get-notifications.md', 'docs/reference/notifications.md'].flatMap(

@@ -19,7 +19,7 @@ it('each adds a folder, a test and a line, nothing else', () => {
     [
       'src/healing/actions/remove-first/action.ts',
       'test/unit/healing/actions/remove-first/action.test.ts',
-      'src/healing/actions/index.ts',
+      'src/control/healing/actions/index.ts',
     ],
   ]);
 });

@@ -6,8 +6,8 @@ import { clusterPolicySpecSchema } from '../../src/api/cluster-healing-policy.ts
 import { structuralSchema } from '../../src/api/crd-schema.ts';
 import { invariantSpecSchema } from '../../src/api/invariant-spec.ts';
 import { parseHealingPolicy } from '../../src/api/parse.ts';
-import { healingPolicySpecSchema, registered } from '../../src/registered.ts';
-import { faultOf } from '../../src/safety/evaluate-invariants.ts';
+import { healingPolicySpecSchema, registered } from '../../src/control/registered.ts';
+import { faultOf } from '../../src/control/safety/evaluate-invariants.ts';
 import { ruleRows } from '../../tools/generate/schema-rows.ts';
 import { textOf } from './markdown.ts';
 import { examples } from './yaml-examples.ts';

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 import { describe, expect, it } from 'vitest';
 import { parse } from 'yaml';
-import { VERSION } from '../../src/version.ts';
+import { VERSION } from '../../src/base/version.ts';
 import { textOf } from './markdown.ts';
 
 describe('the version', () => {
-  it('is the same in src/version.ts, package.json, the lock, the chart and the Dockerfile', () => {
+  it('is the same in src/base/version.ts, package.json, the lock, the chart and the Dockerfile', () => {
     const manifest = JSON.parse(textOf('package.json')) as { version: string };
     const lock = JSON.parse(textOf('package-lock.json')) as { version: string };
     const chart = parse(textOf('charts/homeostat/Chart.yaml')) as Record<string, unknown>;

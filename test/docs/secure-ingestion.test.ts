@@ -2,9 +2,9 @@
 /** The list of senders in the page is one that the operator takes. */
 import { describe, expect, it } from 'vitest';
 import { parse } from 'yaml';
-import { createReceiverCounters } from '../../src/monitor/otlp/server/counters.ts';
-import { readSenderList } from '../../src/monitor/otlp/trust/sender-list.ts';
-import { flatCounters } from '../../src/threads/telemetry-counters.ts';
+import { createReceiverCounters } from '../../src/ingestion/otlp/server/counters.ts';
+import { readSenderList } from '../../src/ingestion/otlp/trust/sender-list.ts';
+import { flatCounters } from '../../src/operator/threads/telemetry-counters.ts';
 import { codeBlocks, textOf } from './markdown.ts';
 
 const page = textOf('docs/howto/secure-ingestion.md');

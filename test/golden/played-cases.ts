@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Cases in which the whole operator runs: backtests of the recordings, and episodes of the soak. */
 import { join } from 'node:path';
-import { backtest } from '../../src/backtest/backtest.ts';
 import { questionOf } from '../../src/cli/backtest/question.ts';
+import { backtest } from '../../src/offline/backtest/backtest.ts';
 import { drawEpisode } from '../soak/draw.ts';
 import { START_MS } from '../soak/episode.ts';
 import { play } from '../soak/play.ts';

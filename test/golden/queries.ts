@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** The queries that are put to every engine at fixed times, about all that it knows. */
-import type { AnalysisQuery, Binding, QueryKind } from '../../src/domain/analysis.ts';
-import type { ObjectDelta, WorkloadRef } from '../../src/domain/entity.ts';
+import type { AnalysisQuery, Binding, QueryKind } from '../../src/base/domain/analysis.ts';
+import type { ObjectDelta, WorkloadRef } from '../../src/base/domain/entity.ts';
 
 export type Pod = Extract<ObjectDelta, { kind: 'upsert' }>;
 

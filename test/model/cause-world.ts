@@ -4,20 +4,20 @@
  * and diagnosis find, so that they can be late, unsure or wrong.
  */
 
-import { watchedState } from '../../src/backtest/watched-state.ts';
-import type { Analysis, Binding } from '../../src/domain/analysis.ts';
-import type { WorkloadCoverage } from '../../src/domain/coverage.ts';
-import { isConcurrencyDetector } from '../../src/domain/deadlock.ts';
-import type { Disturbance, Suspect } from '../../src/domain/disturbance.ts';
-import type { Evidence } from '../../src/domain/evidence.ts';
-import type { Livelock } from '../../src/domain/livelock.ts';
-import type { ServedRequests } from '../../src/domain/measured.ts';
-import type { Metrics } from '../../src/instrumentation/metrics.ts';
-import { noTracer } from '../../src/instrumentation/trace.ts';
-import type { Notifier } from '../../src/notices/mail-room.ts';
-import { healingPolicySpecSchema } from '../../src/registered.ts';
-import { ModelApiServer } from '../../src/simulate/api-server.ts';
-import { VirtualClock } from '../../src/simulate/virtual-clock.ts';
+import type { Analysis, Binding } from '../../src/base/domain/analysis.ts';
+import type { WorkloadCoverage } from '../../src/base/domain/coverage.ts';
+import { isConcurrencyDetector } from '../../src/base/domain/deadlock.ts';
+import type { Disturbance, Suspect } from '../../src/base/domain/disturbance.ts';
+import type { Evidence } from '../../src/base/domain/evidence.ts';
+import type { Livelock } from '../../src/base/domain/livelock.ts';
+import type { ServedRequests } from '../../src/base/domain/measured.ts';
+import type { Metrics } from '../../src/base/instrumentation/metrics.ts';
+import { noTracer } from '../../src/base/instrumentation/trace.ts';
+import type { Notifier } from '../../src/control/notifications/mail-room.ts';
+import { healingPolicySpecSchema } from '../../src/control/registered.ts';
+import { watchedState } from '../../src/offline/backtest/watched-state.ts';
+import { ModelApiServer } from '../../src/offline/simulate/api-server.ts';
+import { VirtualClock } from '../../src/offline/simulate/virtual-clock.ts';
 import { answerBy } from './answer-by.ts';
 import { contrastAgainst, disturbanceAt, errorsIn } from './disturbances.ts';
 import type { FaultPlan } from './fault-port.ts';

@@ -6,24 +6,24 @@
  */
 
 import { ResourceMetricsStore } from '../../src/analysis/windows/resource-metrics.ts';
-import { watchedState } from '../../src/backtest/watched-state.ts';
-import { BudgetLedger } from '../../src/change/budget-ledger.ts';
-import type { Analysis, Binding } from '../../src/domain/analysis.ts';
-import { containerKey } from '../../src/domain/entity.ts';
-import type { Evidence } from '../../src/domain/evidence.ts';
-import { Executor } from '../../src/healing/executor.ts';
-import { strategies } from '../../src/healing/strategies/index.ts';
-import { noTracer } from '../../src/instrumentation/trace.ts';
-import { Loop } from '../../src/manager/loop.ts';
-import { createDatabases } from '../../src/quorum/adapters/databases.ts';
-import { healingPolicySpecSchema } from '../../src/registered.ts';
+import type { Analysis, Binding } from '../../src/base/domain/analysis.ts';
+import { containerKey } from '../../src/base/domain/entity.ts';
+import type { Evidence } from '../../src/base/domain/evidence.ts';
+import { noTracer } from '../../src/base/instrumentation/trace.ts';
+import { BudgetLedger } from '../../src/control/change/budget-ledger.ts';
+import { Executor } from '../../src/control/healing/executor.ts';
+import { strategies } from '../../src/control/healing/strategies/index.ts';
+import { createDatabases } from '../../src/control/quorum/adapters/databases.ts';
+import { healingPolicySpecSchema } from '../../src/control/registered.ts';
+import { watchedState } from '../../src/offline/backtest/watched-state.ts';
 import {
   ModelApiServer,
   type ModelChange,
   type ModelObject,
   PODS,
-} from '../../src/simulate/api-server.ts';
-import { VirtualClock } from '../../src/simulate/virtual-clock.ts';
+} from '../../src/offline/simulate/api-server.ts';
+import { VirtualClock } from '../../src/offline/simulate/virtual-clock.ts';
+import { Loop } from '../../src/operator/manager/loop.ts';
 import { seededRandom } from '../rig/seeded-random.ts';
 import { silentLog } from '../rig/silent-log.ts';
 import { answerBy } from './answer-by.ts';

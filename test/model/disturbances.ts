@@ -1,7 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
-import type { Disturbance, Party, ReleaseEvidence, Suspect } from '../../src/domain/disturbance.ts';
-import type { ContainerRef } from '../../src/domain/entity.ts';
-import type { Evidence, TriggerRef } from '../../src/domain/evidence.ts';
+import type {
+  Disturbance,
+  Party,
+  ReleaseEvidence,
+  Suspect,
+} from '../../src/base/domain/disturbance.ts';
+import type { ContainerRef } from '../../src/base/domain/entity.ts';
+import type { Evidence, TriggerRef } from '../../src/base/domain/evidence.ts';
 
 /** The trace that every made-up sign names. */
 export const TRACE = '4bf92f3577b34da6a3ce929d0e0e4736';

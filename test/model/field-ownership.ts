@@ -3,11 +3,11 @@
  * Field ownership on an HPA, which the model of the API server leaves out: for its minimum and our two marks.
  * test/cluster/autoscale checks the same against a real API server.
  */
-import { FIELD_MANAGER } from '../../src/domain/cluster.ts';
-import { FLOOR, HELD } from '../../src/domain/marks.ts';
-import { at, listAt, textAt } from '../../src/objects/raw-json.ts';
-import type { ModelApiServer, ModelObject } from '../../src/simulate/api-server.ts';
-import { mergePatch } from '../../src/simulate/patches.ts';
+import { FIELD_MANAGER } from '../../src/base/domain/cluster.ts';
+import { FLOOR, HELD } from '../../src/base/domain/marks.ts';
+import { at, listAt, textAt } from '../../src/kubernetes/objects/raw-json.ts';
+import type { ModelApiServer, ModelObject } from '../../src/offline/simulate/api-server.ts';
+import { mergePatch } from '../../src/offline/simulate/patches.ts';
 import { HPAS, WEB } from './scaling-world.ts';
 
 type Path = readonly string[];

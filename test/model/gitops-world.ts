@@ -3,9 +3,9 @@
  * A {@link CauseWorld} whose workloads one application deploys from Git. The tool heals drift once a second, unless it
  * is suspended in a way that the real one honours; test/cluster/gitops shows that with the real ones.
  */
-import { GITOPS_KINDS } from '../../src/gitops/application.ts';
-import { at } from '../../src/objects/raw-json.ts';
-import type { ModelObject } from '../../src/simulate/api-server.ts';
+import { GITOPS_KINDS } from '../../src/control/gitops/application.ts';
+import { at } from '../../src/kubernetes/objects/raw-json.ts';
+import type { ModelObject } from '../../src/offline/simulate/api-server.ts';
 import { CauseWorld, CHAIN } from './cause-world.ts';
 import { contrastAgainst, disturbanceAt } from './disturbances.ts';
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 import { OPEN_PHASES } from '../../src/api/healing-action.ts';
-import type { AuditEntry } from '../../src/simulate/api-server.ts';
+import type { AuditEntry } from '../../src/offline/simulate/api-server.ts';
 import { type Call, type Fault, type FaultPlan, isWrite } from './fault-port.ts';
 import { OperatorProcess, type ProcessOptions } from './operator-process.ts';
 import { ACTIONS, Shop, type ShopOptions } from './shop.ts';

@@ -5,18 +5,18 @@
  * containers really hold, sampled as an SDK would.
  */
 
-import { OPTIONAL, WATCHED } from '../../src/cache/cluster-state.ts';
-import type { ApiReply, ClusterPort, EventSink } from '../../src/domain/cluster.ts';
-import type { MetricPoint } from '../../src/domain/metrics.ts';
-import type { GaugePoint } from '../../src/domain/telemetry.ts';
-import type { Metrics } from '../../src/instrumentation/metrics.ts';
-import { type DecisionTracer, noTracer } from '../../src/instrumentation/trace.ts';
-import type { Loop } from '../../src/manager/loop.ts';
-import type { Notifier } from '../../src/notices/mail-room.ts';
-import { healingPolicySpecSchema } from '../../src/registered.ts';
-import { ModelApiServer, type ModelObject } from '../../src/simulate/api-server.ts';
-import { VirtualClock } from '../../src/simulate/virtual-clock.ts';
-import type { Verifier } from '../../src/status/ports.ts';
+import type { ApiReply, ClusterPort, EventSink } from '../../src/base/domain/cluster.ts';
+import type { MetricPoint } from '../../src/base/domain/metrics.ts';
+import type { GaugePoint } from '../../src/base/domain/telemetry.ts';
+import type { Metrics } from '../../src/base/instrumentation/metrics.ts';
+import { type DecisionTracer, noTracer } from '../../src/base/instrumentation/trace.ts';
+import type { Notifier } from '../../src/control/notifications/mail-room.ts';
+import { healingPolicySpecSchema } from '../../src/control/registered.ts';
+import type { Verifier } from '../../src/control/status/ports.ts';
+import { OPTIONAL, WATCHED } from '../../src/kubernetes/cache/cluster-state.ts';
+import { ModelApiServer, type ModelObject } from '../../src/offline/simulate/api-server.ts';
+import { VirtualClock } from '../../src/offline/simulate/virtual-clock.ts';
+import type { Loop } from '../../src/operator/manager/loop.ts';
 import type { FaultPlan } from './fault-port.ts';
 import { OperatorLife } from './operator-life.ts';
 import { approvalsChangedOn } from './people.ts';

@@ -1,16 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Notifications follow from Incidents alone: here those, the receivers and whole nights are made up. */
-import { watchedState } from '../../src/backtest/watched-state.ts';
-import type { ApiRequest } from '../../src/domain/cluster.ts';
-import { noTracer } from '../../src/instrumentation/trace.ts';
-import type { LoopPorts } from '../../src/manager/ports.ts';
-import { NotificationController } from '../../src/notices/controller.ts';
-import type { Post, PostReply } from '../../src/notices/notification.ts';
-import { parseReceivers } from '../../src/notices/receivers.ts';
-import { ModelApiServer } from '../../src/simulate/api-server.ts';
-import { VirtualClock } from '../../src/simulate/virtual-clock.ts';
+
+import type { ApiRequest } from '../../src/base/domain/cluster.ts';
+import { noTracer } from '../../src/base/instrumentation/trace.ts';
+import { NotificationController } from '../../src/control/notifications/controller.ts';
+import type { Post, PostReply } from '../../src/control/notifications/notification.ts';
+import { parseReceivers } from '../../src/control/notifications/receivers.ts';
+import { watchedState } from '../../src/offline/backtest/watched-state.ts';
+import { ModelApiServer } from '../../src/offline/simulate/api-server.ts';
+import { VirtualClock } from '../../src/offline/simulate/virtual-clock.ts';
+import type { LoopPorts } from '../../src/operator/manager/ports.ts';
 import { silentLog } from '../rig/silent-log.ts';
-import { record } from '../unit/healing/protocol/records.ts';
+import { record } from '../unit/control/healing/protocol/records.ts';
 
 export const SECOND = 1_000;
 export const MINUTE = 60 * SECOND;

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { BudgetLedger } from '../../src/change/budget-ledger.ts';
-import type { ClusterPort, Leadership } from '../../src/domain/cluster.ts';
-import { Executor } from '../../src/healing/executor.ts';
-import type { ExecutionPorts, Submission } from '../../src/healing/executor-ports.ts';
-import { highestRecordEpoch } from '../../src/healing/protocol/adopt.ts';
-import { isOpen } from '../../src/objects/healing-action.ts';
+import type { ClusterPort, Leadership } from '../../src/base/domain/cluster.ts';
+import { BudgetLedger } from '../../src/control/change/budget-ledger.ts';
+import { Executor } from '../../src/control/healing/executor.ts';
+import type { ExecutionPorts, Submission } from '../../src/control/healing/executor-ports.ts';
+import { highestRecordEpoch } from '../../src/control/healing/protocol/adopt.ts';
+import { isOpen } from '../../src/kubernetes/objects/healing-action.ts';
 import { type FaultPlan, FaultPort } from './fault-port.ts';
 import { ModelLeadership } from './lease.ts';
 import { ACTIONS, type Shop } from './shop.ts';

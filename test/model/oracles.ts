@@ -4,8 +4,8 @@
  * the audit log and the objects, nothing from the operator.
  */
 import { TERMINAL_PHASES } from '../../src/api/healing-action.ts';
-import type { AuditEntry, ModelObject } from '../../src/simulate/api-server.ts';
-import { PODS } from '../../src/simulate/api-server.ts';
+import type { AuditEntry, ModelObject } from '../../src/offline/simulate/api-server.ts';
+import { PODS } from '../../src/offline/simulate/api-server.ts';
 import { ACTIONS, type Shop } from './shop.ts';
 
 const TERMINAL: ReadonlySet<string> = new Set(TERMINAL_PHASES);

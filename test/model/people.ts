@@ -1,11 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 /** People who approve, on a modelled API server, and the admission policy that proves who they are. */
 
-import { admissionPlace, admissionSpecs } from '../../src/change/approval/admission-policy.ts';
-import type { Clock } from '../../src/domain/clock.ts';
-import type { ExecutionPorts } from '../../src/healing/executor-ports.ts';
-import { requestOf } from '../../src/objects/approval-request.ts';
-import type { ModelApiServer, ModelObject } from '../../src/simulate/api-server.ts';
+import type { Clock } from '../../src/base/domain/clock.ts';
+import {
+  admissionPlace,
+  admissionSpecs,
+} from '../../src/control/change/approval/admission-policy.ts';
+import type { ExecutionPorts } from '../../src/control/healing/executor-ports.ts';
+import { requestOf } from '../../src/kubernetes/objects/approval-request.ts';
+import type { ModelApiServer, ModelObject } from '../../src/offline/simulate/api-server.ts';
 
 const GROUP = 'admissionregistration.k8s.io';
 /** Where approvals live. */

@@ -6,14 +6,14 @@ import {
   type QuorumGroupStatus,
   quorumGroupStatusSchema,
 } from '../../src/api/quorum-group.ts';
-import type { EventSink } from '../../src/domain/cluster.ts';
-import type { MetricPoint } from '../../src/domain/metrics.ts';
-import type { Metrics } from '../../src/instrumentation/metrics.ts';
-import { noTracer } from '../../src/instrumentation/trace.ts';
-import type { Notifier } from '../../src/notices/mail-room.ts';
-import { healingPolicySpecSchema } from '../../src/registered.ts';
-import { ModelApiServer, type ModelObject, PODS } from '../../src/simulate/api-server.ts';
-import { VirtualClock } from '../../src/simulate/virtual-clock.ts';
+import type { EventSink } from '../../src/base/domain/cluster.ts';
+import type { MetricPoint } from '../../src/base/domain/metrics.ts';
+import type { Metrics } from '../../src/base/instrumentation/metrics.ts';
+import { noTracer } from '../../src/base/instrumentation/trace.ts';
+import type { Notifier } from '../../src/control/notifications/mail-room.ts';
+import { healingPolicySpecSchema } from '../../src/control/registered.ts';
+import { ModelApiServer, type ModelObject, PODS } from '../../src/offline/simulate/api-server.ts';
+import { VirtualClock } from '../../src/offline/simulate/virtual-clock.ts';
 import { EtcdGroup, idOf } from './etcd-group.ts';
 import type { FaultPlan } from './fault-port.ts';
 import { OperatorLife } from './operator-life.ts';

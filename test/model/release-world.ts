@@ -4,18 +4,18 @@
  * test plays the workload's controller.
  */
 import { VERDICTS } from '../../src/api/release-verdict.ts';
-import { watchedState } from '../../src/backtest/watched-state.ts';
-import { Targets } from '../../src/cache/targets.ts';
+import type { EventSink } from '../../src/base/domain/cluster.ts';
+import { collectionOf } from '../../src/base/domain/workload-kinds.ts';
 import { Cluster } from '../../src/cli/cluster.ts';
 import { type GateRequest, waitForVerdict } from '../../src/cli/gate/wait.ts';
-import type { EventSink } from '../../src/domain/cluster.ts';
-import { collectionOf } from '../../src/domain/workload-kinds.ts';
-import type { ApiRequest } from '../../src/kube/transport/transport.ts';
-import { healingPolicySpecSchema } from '../../src/registered.ts';
-import { ModelApiServer, type ModelObject } from '../../src/simulate/api-server.ts';
-import { inProcessAnalysis } from '../../src/simulate/in-process-analysis.ts';
-import { VirtualClock } from '../../src/simulate/virtual-clock.ts';
-import { ReleaseVerdicts } from '../../src/status/release-verdicts.ts';
+import { healingPolicySpecSchema } from '../../src/control/registered.ts';
+import { ReleaseVerdicts } from '../../src/control/status/release-verdicts.ts';
+import { Targets } from '../../src/kubernetes/cache/targets.ts';
+import type { ApiRequest } from '../../src/kubernetes/client/transport/transport.ts';
+import { watchedState } from '../../src/offline/backtest/watched-state.ts';
+import { ModelApiServer, type ModelObject } from '../../src/offline/simulate/api-server.ts';
+import { inProcessAnalysis } from '../../src/offline/simulate/in-process-analysis.ts';
+import { VirtualClock } from '../../src/offline/simulate/virtual-clock.ts';
 import { silentLog } from '../rig/silent-log.ts';
 import { type Behaviour, type Setting, Watched } from '../unit/analysis/watched.ts';
 import { CannedTransport, type Refusal } from '../unit/cli/canned-cluster.ts';

@@ -4,10 +4,10 @@
  * empty joins only as etcd does: as a listed learner, told of exactly the members that there are; and as no client writes,
  * it answers only once it is woken.
  */
-import type { MemberAddress, QuorumAdapter } from '../../src/domain/quorum.ts';
-import { FORCE } from '../../src/domain/repair-site.ts';
-import { textAt } from '../../src/objects/raw-json.ts';
-import { type ModelObject, PODS } from '../../src/simulate/api-server.ts';
+import type { MemberAddress, QuorumAdapter } from '../../src/base/domain/quorum.ts';
+import { FORCE } from '../../src/base/domain/repair-site.ts';
+import { textAt } from '../../src/kubernetes/objects/raw-json.ts';
+import { type ModelObject, PODS } from '../../src/offline/simulate/api-server.ts';
 import { idOf } from './etcd-group.ts';
 import { installAdmission, say } from './people.ts';
 import { ETCD, QuorumWorld } from './quorum-world.ts';

@@ -8,15 +8,15 @@ import {
   type ReplicaHoldStatus,
   replicaHoldStatusSchema,
 } from '../../src/api/replica-hold.ts';
-import type { EventSink } from '../../src/domain/cluster.ts';
-import type { MetricPoint } from '../../src/domain/metrics.ts';
-import type { Metrics } from '../../src/instrumentation/metrics.ts';
-import { noTracer } from '../../src/instrumentation/trace.ts';
-import type { Notifier } from '../../src/notices/mail-room.ts';
-import { SCALERS } from '../../src/objects/replica-owner.ts';
-import { healingPolicySpecSchema } from '../../src/registered.ts';
-import { ModelApiServer, type ModelObject, PODS } from '../../src/simulate/api-server.ts';
-import { VirtualClock } from '../../src/simulate/virtual-clock.ts';
+import type { EventSink } from '../../src/base/domain/cluster.ts';
+import type { MetricPoint } from '../../src/base/domain/metrics.ts';
+import type { Metrics } from '../../src/base/instrumentation/metrics.ts';
+import { noTracer } from '../../src/base/instrumentation/trace.ts';
+import type { Notifier } from '../../src/control/notifications/mail-room.ts';
+import { healingPolicySpecSchema } from '../../src/control/registered.ts';
+import { SCALERS } from '../../src/kubernetes/objects/replica-owner.ts';
+import { ModelApiServer, type ModelObject, PODS } from '../../src/offline/simulate/api-server.ts';
+import { VirtualClock } from '../../src/offline/simulate/virtual-clock.ts';
 import { waitingShare } from '../../src/theory/control/queue.ts';
 import { spanRows, type TestSpan, TestSymbols } from '../fixtures/traces/span-rows.ts';
 import type { FaultPlan } from './fault-port.ts';

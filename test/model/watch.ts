@@ -1,5 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-import type { ModelApiServer, ModelChange, ModelObject } from '../../src/simulate/api-server.ts';
+import type {
+  ModelApiServer,
+  ModelChange,
+  ModelObject,
+} from '../../src/offline/simulate/api-server.ts';
 
 /** The watches of one operator. They are never late, unless a test makes them lag. */
 export class ModelWatch {

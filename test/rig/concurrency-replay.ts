@@ -4,14 +4,14 @@ import { existsSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Detector } from '../../src/analysis/core/detector.ts';
 import { type AnalysisEngine, createEngine, engineSink } from '../../src/analysis/engine.ts';
-import { MAX_REQUEST_BYTES } from '../../src/backtest/exporter-file.ts';
-import { requestsOf, surveyRecording } from '../../src/backtest/recording.ts';
-import { type ContainerFacts, containerKey } from '../../src/domain/entity.ts';
-import type { Evidence } from '../../src/domain/evidence.ts';
-import type { OpenFault } from '../../src/domain/open-fault.ts';
-import { Ingest } from '../../src/monitor/otlp/ingest.ts';
-import { Normaliser } from '../../src/monitor/otlp/semantics/normalise.ts';
-import type { ExportJob } from '../../src/monitor/otlp/server/port-messages.ts';
+import { type ContainerFacts, containerKey } from '../../src/base/domain/entity.ts';
+import type { Evidence } from '../../src/base/domain/evidence.ts';
+import type { OpenFault } from '../../src/base/domain/open-fault.ts';
+import { Ingest } from '../../src/ingestion/otlp/ingest.ts';
+import { Normaliser } from '../../src/ingestion/otlp/semantics/normalise.ts';
+import type { ExportJob } from '../../src/ingestion/otlp/server/port-messages.ts';
+import { MAX_REQUEST_BYTES } from '../../src/offline/backtest/exporter-file.ts';
+import { requestsOf, surveyRecording } from '../../src/offline/backtest/recording.ts';
 
 const STEP_MS = 1_000;
 /** A recorded pod exists from this long before its first export. */

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import type { VirtualClock } from '../../src/simulate/virtual-clock.ts';
+import type { VirtualClock } from '../../src/offline/simulate/virtual-clock.ts';
 
 /** Turns of the event loop that running code gets before time moves on: enough for chains of promises. */
 const TURNS = 6;

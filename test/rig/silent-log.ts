@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import type { Log } from '../../src/instrumentation/log.ts';
+import type { Log } from '../../src/base/instrumentation/log.ts';
 
 /** Discards everything. */
 export const silentLog: Log = {

@@ -10,7 +10,7 @@ import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vites
 import { parse } from 'yaml';
 import type { HealingAction } from '../../src/api/healing-action.ts';
 import type { Incident } from '../../src/api/incident.ts';
-import type { Report } from '../../src/backtest/backtest.ts';
+import type { Report } from '../../src/offline/backtest/backtest.ts';
 import { IS_LONG, ofLength } from '../length.ts';
 import { BAD_SETTING, type Fault, SCENARIOS, SERIES } from '../rig/cascade/faults.ts';
 import { RECORDINGS, readTruth } from '../rig/cascade/recordings.ts';

@@ -5,9 +5,9 @@
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { FLOOR } from '../../src/domain/marks.ts';
-import type { Floor } from '../../src/domain/scaling.ts';
-import { ratesOf } from '../../src/simulate/scaling/trace/read-trace.ts';
+import { FLOOR } from '../../src/base/domain/marks.ts';
+import type { Floor } from '../../src/base/domain/scaling.ts';
+import { ratesOf } from '../../src/offline/simulate/scaling/trace/read-trace.ts';
 import { ofLength } from '../length.ts';
 import type { AuditEvent } from '../rig/control-plane/audit.ts';
 import { bundleOperator } from '../rig/operator/bundle-operator.ts';

@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Shows an episode in the console, at any of its times. */
-import { Tape } from '../../src/backtest/tape.ts';
+
+import { timeText } from '../../src/base/domain/clock.ts';
 import { recordingBackend } from '../../src/cli/ui/recording.ts';
 import { pageAssets } from '../../src/console/page-assets.ts';
 import { MAP_WINDOW_MS } from '../../src/console/reader.ts';
 import { type Backend, startConsole } from '../../src/console/server.ts';
-import { timeText } from '../../src/domain/clock.ts';
+import { Tape } from '../../src/offline/backtest/tape.ts';
 import { type Episode, START_MS } from './episode.ts';
 import type { Examined } from './examine.ts';
 import { timeOf } from './oracles/oracle.ts';

@@ -4,23 +4,23 @@ import { isDeepStrictEqual } from 'node:util';
 import { createEngine, engineSink } from '../../src/analysis/engine.ts';
 import { DETECTORS } from '../../src/analysis/registry.ts';
 import { ResourceMetricsStore } from '../../src/analysis/windows/resource-metrics.ts';
-import { watchedState } from '../../src/backtest/watched-state.ts';
-import { chargesIn } from '../../src/cache/charges.ts';
-import { BudgetLedger } from '../../src/change/budget-ledger.ts';
-import type { ClusterPort } from '../../src/domain/cluster.ts';
-import { Executor } from '../../src/healing/executor.ts';
-import { strategies } from '../../src/healing/strategies/index.ts';
-import type { Log } from '../../src/instrumentation/log.ts';
-import { noTracer } from '../../src/instrumentation/trace.ts';
-import { Loop } from '../../src/manager/loop.ts';
-import { Ingest } from '../../src/monitor/otlp/ingest.ts';
-import { Normaliser } from '../../src/monitor/otlp/semantics/normalise.ts';
-import type { Notifier } from '../../src/notices/mail-room.ts';
-import { createDatabases } from '../../src/quorum/adapters/databases.ts';
+import type { ClusterPort } from '../../src/base/domain/cluster.ts';
+import type { Log } from '../../src/base/instrumentation/log.ts';
+import { noTracer } from '../../src/base/instrumentation/trace.ts';
+import { BudgetLedger } from '../../src/control/change/budget-ledger.ts';
+import { Executor } from '../../src/control/healing/executor.ts';
+import { strategies } from '../../src/control/healing/strategies/index.ts';
+import type { Notifier } from '../../src/control/notifications/mail-room.ts';
+import { createDatabases } from '../../src/control/quorum/adapters/databases.ts';
+import { Ingest } from '../../src/ingestion/otlp/ingest.ts';
+import { Normaliser } from '../../src/ingestion/otlp/semantics/normalise.ts';
+import { chargesIn } from '../../src/kubernetes/cache/charges.ts';
+import { watchedState } from '../../src/offline/backtest/watched-state.ts';
 import {
   type InProcessAnalysis,
   inProcessAnalysis,
-} from '../../src/simulate/in-process-analysis.ts';
+} from '../../src/offline/simulate/in-process-analysis.ts';
+import { Loop } from '../../src/operator/manager/loop.ts';
 import { FaultPort } from '../model/fault-port.ts';
 import { ModelLeadership } from '../model/lease.ts';
 import { APPROVALS } from '../model/people.ts';

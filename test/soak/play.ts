@@ -2,9 +2,9 @@
 /** Plays an episode to the real operator. */
 import { readFileSync } from 'node:fs';
 import { parse } from 'yaml';
-import type { Tape } from '../../src/backtest/tape.ts';
-import type { ApiRequest } from '../../src/domain/cluster.ts';
-import { healingPolicySpecSchema } from '../../src/registered.ts';
+import type { ApiRequest } from '../../src/base/domain/cluster.ts';
+import { healingPolicySpecSchema } from '../../src/control/registered.ts';
+import type { Tape } from '../../src/offline/backtest/tape.ts';
 import { installAdmission, say } from '../model/people.ts';
 import { QUIET_S } from './draw.ts';
 import { type Episode, type Event, NAMESPACE, START_MS } from './episode.ts';

@@ -2,10 +2,10 @@
 /** Writes down what the operator does, and beside each action what was true at that moment. */
 import type { HealingAction } from '../../src/api/healing-action.ts';
 import type { Incident } from '../../src/api/incident.ts';
-import type { ApiRequest } from '../../src/domain/cluster.ts';
-import type { Notifier } from '../../src/notices/mail-room.ts';
-import { parseReceivers } from '../../src/notices/receivers.ts';
-import type { ModelChange } from '../../src/simulate/api-server.ts';
+import type { ApiRequest } from '../../src/base/domain/cluster.ts';
+import type { Notifier } from '../../src/control/notifications/mail-room.ts';
+import { parseReceivers } from '../../src/control/notifications/receivers.ts';
+import type { ModelChange } from '../../src/offline/simulate/api-server.ts';
 import { APPROVALS } from '../model/people.ts';
 import type { Program, World } from './world/world.ts';
 

@@ -1,11 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 import { stringify } from 'yaml';
-import { admissionPlace, admissionSpecs } from '../../src/change/approval/admission-policy.ts';
-import { LEASE_NAME, OPERATOR_NAMESPACE } from '../../src/rbac.ts';
+import {
+  admissionPlace,
+  admissionSpecs,
+} from '../../src/control/change/approval/admission-policy.ts';
+import { LEASE_NAME, OPERATOR_NAMESPACE } from '../../src/operator/rbac.ts';
 import type { Generator } from './generator.ts';
 
 const HEADER =
-  '# Generated from src/change/approval/admission-policy.ts by `npm run gen`; do not edit, nor change what is\n# installed: no approval counts when anything differs.\n';
+  '# Generated from src/control/change/approval/admission-policy.ts by `npm run gen`; do not edit, nor change what is\n# installed: no approval counts when anything differs.\n';
 
 const specYaml = (spec: object): string => HEADER + stringify(spec, { lineWidth: 0 });
 

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 import { stringify } from 'yaml';
-import { type Grant, rbac } from '../../src/rbac.ts';
+import { type Grant, rbac } from '../../src/operator/rbac.ts';
 import type { Generator } from './generator.ts';
 
 const HEADER =
-  '# Generated from src/rbac.ts and the registered actions by `npm run gen`; do not edit.';
+  '# Generated from src/operator/rbac.ts and the registered actions by `npm run gen`; do not edit.';
 
 const inLine = (list: readonly string[]): string =>
   stringify(list, {

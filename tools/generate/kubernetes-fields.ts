@@ -96,7 +96,7 @@ ${rows().join('\n')}
 /** Generates what expressions know of the fields of Kubernetes' own kinds. */
 export const kubernetesFields: Generator = {
   id: 'kubernetes-fields',
-  folder: 'src/expression',
+  folder: 'src/control/expression',
   suffix: 'kubernetes-fields.ts',
   files: () => new Map([['kubernetes-fields.ts', page()]]),
 };

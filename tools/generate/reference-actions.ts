@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import type { Action } from '../../src/healing/action.ts';
-import { actions } from '../../src/healing/actions/index.ts';
-import { strategies } from '../../src/healing/strategies/index.ts';
-import { guardedActions } from '../../src/registered.ts';
+import type { Action } from '../../src/control/healing/action.ts';
+import { actions } from '../../src/control/healing/actions/index.ts';
+import { strategies } from '../../src/control/healing/strategies/index.ts';
+import { guardedActions } from '../../src/control/registered.ts';
 import type { Generator } from './generator.ts';
 import { code, kebab, page, table } from './markdown.ts';
 
@@ -42,7 +42,7 @@ const section = (action: Action): string =>
         rule.verbs.map(code).join(', '),
       ]),
     ),
-    `File: [src/healing/actions/${kebab(action.id)}/action.ts](../../src/healing/actions/${kebab(action.id)}/action.ts).`,
+    `File: [src/control/healing/actions/${kebab(action.id)}/action.ts](../../src/control/healing/actions/${kebab(action.id)}/action.ts).`,
   ].join('\n\n');
 
 /** Generates the page of actions. */
@@ -61,6 +61,6 @@ export const referenceActions: Generator = {
         strategies.map(({ id, title }) => [code(id), `${title}.`]),
       ),
     ];
-    return new Map([['actions.md', page('src/healing/actions', 'Actions', parts)]]);
+    return new Map([['actions.md', page('src/control/healing/actions', 'Actions', parts)]]);
   },
 };

@@ -2,10 +2,13 @@
 import {
   ATTRIBUTE_RENAMES,
   VALUE_RENAMES,
-} from '../../src/monitor/otlp/semantics/metrics/attribute-names.ts';
-import { AREAS } from '../../src/monitor/otlp/semantics/metrics/metric-names.ts';
-import type { OldName, Quantity } from '../../src/monitor/otlp/semantics/metrics/names/quantity.ts';
-import { CANONICAL_UNIT } from '../../src/monitor/otlp/semantics/metrics/units.ts';
+} from '../../src/ingestion/otlp/semantics/metrics/attribute-names.ts';
+import { AREAS } from '../../src/ingestion/otlp/semantics/metrics/metric-names.ts';
+import type {
+  OldName,
+  Quantity,
+} from '../../src/ingestion/otlp/semantics/metrics/names/quantity.ts';
+import { CANONICAL_UNIT } from '../../src/ingestion/otlp/semantics/metrics/units.ts';
 import type { Generator } from './generator.ts';
 import { code, page, table } from './markdown.ts';
 
@@ -89,7 +92,7 @@ export const referenceCanonicalNames: Generator = {
       renames(),
       values(),
     ];
-    const source = 'src/monitor/otlp/semantics';
+    const source = 'src/ingestion/otlp/semantics';
     return new Map([['canonical-names.md', page(source, 'Canonical names', parts)]]);
   },
 };

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import { flagOf, SETTINGS, variableOf } from '../../src/config.ts';
+import { flagOf, SETTINGS, variableOf } from '../../src/operator/config.ts';
 import type { Generator } from './generator.ts';
 import { code, page, table } from './markdown.ts';
 
@@ -22,6 +22,6 @@ export const referenceConfiguration: Generator = {
       SETTINGS[name].help,
     ]);
     const parts = [INTRO, table(['Flag', 'Variable', 'Default', 'Meaning'], rows)];
-    return new Map([['configuration.md', page('src/config.ts', 'Configuration', parts)]]);
+    return new Map([['configuration.md', page('src/operator/config.ts', 'Configuration', parts)]]);
   },
 };

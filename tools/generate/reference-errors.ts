@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import { ERRORS } from '../../src/errors.ts';
+import { ERRORS } from '../../src/base/errors.ts';
 import type { Generator } from './generator.ts';
 import { code, page, table } from './markdown.ts';
 
@@ -24,6 +24,6 @@ export const referenceErrors: Generator = {
       INTRO,
       table(['Code', 'Message', 'Retryable', 'Exit code', 'HTTP status'], rows),
     ];
-    return new Map([['errors.md', page('src/errors.ts', 'Errors', parts)]]);
+    return new Map([['errors.md', page('src/base/errors.ts', 'Errors', parts)]]);
   },
 };

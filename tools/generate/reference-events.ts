@@ -1,20 +1,20 @@
 // SPDX-License-Identifier: Apache-2.0
 import { OPEN_PHASES, PHASES } from '../../src/api/healing-action.ts';
-import { GUARD_REASONS, RESULT_REASONS } from '../../src/domain/reasons/actions.ts';
+import { GUARD_REASONS, RESULT_REASONS } from '../../src/base/domain/reasons/actions.ts';
 import {
   QUORUM_REASONS,
   QUORUM_VERDICTS,
   SCALING_REASONS,
-} from '../../src/domain/reasons/controllers.ts';
-import { EVENT_REASONS } from '../../src/domain/reasons/events.ts';
-import { RELEASE_REASONS } from '../../src/domain/reasons/releases.ts';
+} from '../../src/base/domain/reasons/controllers.ts';
+import { EVENT_REASONS } from '../../src/base/domain/reasons/events.ts';
+import { RELEASE_REASONS } from '../../src/base/domain/reasons/releases.ts';
 import {
   ACTION_PHASES,
   CONDITION_REASONS,
   INCIDENT_REASONS,
   INCIDENT_STATE_MEANINGS,
   RESUME_REASONS,
-} from '../../src/domain/reasons/status.ts';
+} from '../../src/base/domain/reasons/status.ts';
 import type { Generator } from './generator.ts';
 import { code, page, table } from './markdown.ts';
 
@@ -81,7 +81,7 @@ export const referenceEvents: Generator = {
         ],
       ),
     ];
-    const text = page('src/domain/reasons/', 'Events and reasons', parts);
+    const text = page('src/base/domain/reasons/', 'Events and reasons', parts);
     return new Map([['events-and-reasons.md', text]]);
   },
 };

@@ -3,17 +3,17 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { structuralSchema } from '../../src/api/crd-schema.ts';
-import { BLOCK_REASONS } from '../../src/domain/verdict.ts';
-import type { Action } from '../../src/healing/action.ts';
-import { actions as registered } from '../../src/healing/actions/index.ts';
-import { guardedActions, healingPolicySpecSchema } from '../../src/registered.ts';
-import type { GuardedAction } from '../../src/safety/guard-table.ts';
-import { type GuardId, guards } from '../../src/safety/guards/index.ts';
+import { BLOCK_REASONS } from '../../src/base/domain/verdict.ts';
+import type { Action } from '../../src/control/healing/action.ts';
+import { actions as registered } from '../../src/control/healing/actions/index.ts';
+import { guardedActions, healingPolicySpecSchema } from '../../src/control/registered.ts';
+import type { GuardedAction } from '../../src/control/safety/guard-table.ts';
+import { type GuardId, guards } from '../../src/control/safety/guards/index.ts';
 import type { Generator } from './generator.ts';
 import { code, kebab, page, table } from './markdown.ts';
 import { fieldRows } from './schema-rows.ts';
 
-const FOLDER = join(import.meta.dirname, '../../src/safety/guards');
+const FOLDER = join(import.meta.dirname, '../../src/control/safety/guards');
 
 /** Fields of the policy that a guard reads, beside targets, triggers and actions. */
 const FIELDS: Readonly<Record<GuardId, readonly string[]>> = {
@@ -104,7 +104,7 @@ export const referenceGuards: Generator = {
     const fields = checkedFields();
     const rows = guards.map(({ id, title }, index) => [
       String(index + 1),
-      `[${id}](../../src/safety/guards/${kebab(id)}.ts)`,
+      `[${id}](../../src/control/safety/guards/${kebab(id)}.ts)`,
       title,
       (fields.get(id) ?? []).map(code).join(', '),
       reasonsOf(id).map(code).join(', '),
@@ -122,6 +122,6 @@ export const referenceGuards: Generator = {
       '## Own rules and exemptions',
       ...guardedActions.map(sectionOf),
     ];
-    return new Map([['guards.md', page('src/safety/guards', 'Guards', parts)]]);
+    return new Map([['guards.md', page('src/control/safety/guards', 'Guards', parts)]]);
   },
 };

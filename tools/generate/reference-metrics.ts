@@ -2,12 +2,12 @@
 
 import { DROP_REASONS } from '../../src/analysis/core/drop-reason.ts';
 import { createEngine } from '../../src/analysis/engine.ts';
-import { createMetrics } from '../../src/instrumentation/metrics.ts';
-import { createPeerCounters } from '../../src/monitor/otlp/peers/peer-counters.ts';
-import { createNormaliserCounters } from '../../src/monitor/otlp/semantics/normaliser-counters.ts';
-import { createReceiverCounters } from '../../src/monitor/otlp/server/counters.ts';
-import type { ReceiverAnswer } from '../../src/monitor/otlp/server/port-messages.ts';
-import { flatCounters } from '../../src/threads/telemetry-counters.ts';
+import { createMetrics } from '../../src/base/instrumentation/metrics.ts';
+import { createPeerCounters } from '../../src/ingestion/otlp/peers/peer-counters.ts';
+import { createNormaliserCounters } from '../../src/ingestion/otlp/semantics/normaliser-counters.ts';
+import { createReceiverCounters } from '../../src/ingestion/otlp/server/counters.ts';
+import type { ReceiverAnswer } from '../../src/ingestion/otlp/server/port-messages.ts';
+import { flatCounters } from '../../src/operator/threads/telemetry-counters.ts';
 import type { Generator } from './generator.ts';
 import { code, page, table } from './markdown.ts';
 
@@ -86,7 +86,7 @@ export const referenceMetrics: Generator = {
         .map((name) => `- ${code(name)}`)
         .join('\n'),
     ];
-    const sources = 'src/instrumentation/metrics.ts and the counters';
+    const sources = 'src/base/instrumentation/metrics.ts and the counters';
     return new Map([['metrics.md', page(sources, 'Metrics', parts)]]);
   },
 };

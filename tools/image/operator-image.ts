@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // The operator's image: what is in it and how it starts. The Dockerfile says the same for those who
 // build with an engine; a test compares the two.
-import { VERSION } from '../../src/version.ts';
+import { VERSION } from '../../src/base/version.ts';
 import { bundle } from './bundle.ts';
 import { NODE_PATH, nodeRuntime } from './node-runtime.ts';
 import type { OciImage } from './oci-archive.ts';

@@ -7,12 +7,12 @@ import type { TarEntry } from '../image/tar.ts';
 
 const root = join(import.meta.dirname, '../..');
 
-/** Makes the bundled program report this version, in place of the one in src/version.ts. */
+/** Makes the bundled program report this version, in place of the one in src/base/version.ts. */
 export const stampVersion = (version: string): Plugin => ({
   name: 'stamp-version',
   setup: (build) =>
     build.onLoad({ filter: /version\.ts$/ }, ({ path }) =>
-      path === join(root, 'src/version.ts')
+      path === join(root, 'src/base/version.ts')
         ? { contents: `export const VERSION = ${JSON.stringify(version)};` }
         : undefined,
     ),

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import { VERSION } from '../../src/version.ts';
+import { VERSION } from '../../src/base/version.ts';
 
 /** Says which release is built, and where it will be published. */
 export interface Release {

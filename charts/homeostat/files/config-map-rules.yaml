@@ -1,4 +1,4 @@
-# Generated from src/rbac.ts and the registered actions by `npm run gen`; do not edit.
+# Generated from src/operator/rbac.ts and the registered actions by `npm run gen`; do not edit.
 # When those used by an Incident's root cause were edited, and whether those that a rollback needs exist; their data is not kept.
 - apiGroups: [""]
   resources: [configmaps]

@@ -1,4 +1,4 @@
-# Generated from src/rbac.ts and the registered actions by `npm run gen`; do not edit.
+# Generated from src/operator/rbac.ts and the registered actions by `npm run gen`; do not edit.
 # Which commit a bad release came from, and whether Argo CD leaves the replicas to others.
 - apiGroups: [argoproj.io]
   resources: [applications]

@@ -1,4 +1,4 @@
-# Generated from src/rbac.ts and the registered actions by `npm run gen`; do not edit.
+# Generated from src/operator/rbac.ts and the registered actions by `npm run gen`; do not edit.
 # Each replica publishes its address on its own pod, and discovers the others that way.
 - apiGroups: [""]
   resources: [pods]

@@ -1,4 +1,4 @@
-# Generated from src/rbac.ts and the registered actions by `npm run gen`; do not edit.
+# Generated from src/operator/rbac.ts and the registered actions by `npm run gen`; do not edit.
 # Which shard owns which namespace. The chart creates it; the operator recreates it if it is deleted.
 - apiGroups: [""]
   resources: [configmaps]

@@ -1,4 +1,4 @@
-# Generated from src/rbac.ts and the registered actions by `npm run gen`; do not edit.
+# Generated from src/operator/rbac.ts and the registered actions by `npm run gen`; do not edit.
 # Who else scaled, evicted or restarted: kept for `kubectl homeostat why`.
 - apiGroups: [""]
   resources: [events]

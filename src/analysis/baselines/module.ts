@@ -5,7 +5,7 @@
  */
 
 import { z } from 'zod';
-import type { UnixMs } from '../../domain/clock.ts';
+import type { UnixMs } from '../../base/domain/clock.ts';
 import type { Module } from '../core/module.ts';
 import { list, text, timeMs } from '../core/saved-schemas.ts';
 import type { KnownParty } from '../signals/parties.ts';

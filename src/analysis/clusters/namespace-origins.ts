@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Which clusters report on one namespace. It is kept for each, so that no tenant's labels affect another's telemetry. */
-import type { UnixMs } from '../../domain/clock.ts';
+import type { UnixMs } from '../../base/domain/clock.ts';
 import {
   ADDRESS,
   CLUSTER_LABELS,
@@ -8,7 +8,7 @@ import {
   differingLabel,
   NAMING_LABELS,
   SCRAPER,
-} from '../../domain/cluster-labels.ts';
+} from '../../base/domain/cluster-labels.ts';
 
 /** Another cluster counts as present for this long after its last report. */
 export const PRESENT_MS = 300_000;

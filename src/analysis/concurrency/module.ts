@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { subjectKey } from '../../domain/evidence.ts';
-import { CONCURRENCY_ATTRIBUTES } from '../../domain/telemetry.ts';
+import { subjectKey } from '../../base/domain/evidence.ts';
+import { CONCURRENCY_ATTRIBUTES } from '../../base/domain/telemetry.ts';
 import type { Module } from '../core/module.ts';
 import { PodDirectory } from '../core/pod-directory.ts';
 import { TraceKnowledge } from '../graph/graph-store.ts';

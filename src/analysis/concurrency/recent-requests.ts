@@ -5,14 +5,14 @@
  * seen as a whole. Those of other namespaces are never read.
  */
 
-import type { UnixMs } from '../../domain/clock.ts';
-import type { WorkloadRef } from '../../domain/entity.ts';
+import type { UnixMs } from '../../base/domain/clock.ts';
+import type { WorkloadRef } from '../../base/domain/entity.ts';
 import {
   type DatabaseUse,
   type RecentRequests,
   shapeOf,
   type TracedRequest,
-} from '../../domain/traced-requests.ts';
+} from '../../base/domain/traced-requests.ts';
 import { PodDirectory } from '../core/pod-directory.ts';
 import { fingerprint } from '../core/statement-fingerprint.ts';
 import type { Use } from '../core/stores.ts';

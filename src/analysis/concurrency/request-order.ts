@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Orders and draws the database steps of two requests. */
-import type { UnixMs } from '../../domain/clock.ts';
-import type { Interleaving } from '../../domain/concurrency.ts';
+import type { UnixMs } from '../../base/domain/clock.ts';
+import type { Interleaving } from '../../base/domain/concurrency.ts';
 import { CausalOrder, type Moment, type SkewBound } from '../../theory/causality/causal-order.ts';
 import type { DatabaseStep, ObservedRequest } from './observation/observed.ts';
 

@@ -13,10 +13,10 @@
  * (docs/howto/add-a-detector.md).
  */
 import type { z } from 'zod';
-import type { UnixMs } from '../../domain/clock.ts';
-import type { Evidence, TriggerRef } from '../../domain/evidence.ts';
-import type { OpenFault } from '../../domain/open-fault.ts';
-import type { SignalKind } from '../../domain/telemetry.ts';
+import type { UnixMs } from '../../base/domain/clock.ts';
+import type { Evidence, TriggerRef } from '../../base/domain/evidence.ts';
+import type { OpenFault } from '../../base/domain/open-fault.ts';
+import type { SignalKind } from '../../base/domain/telemetry.ts';
 import type { WindowSpec } from './bucket-frame.ts';
 import type { KnowledgeView } from './view.ts';
 

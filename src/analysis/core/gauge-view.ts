@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** A gauge as detectors read it. */
-import type { UnixMs } from '../../domain/clock.ts';
+import type { UnixMs } from '../../base/domain/clock.ts';
 
 /** Bytes, one figure for each bucket. */
 export type Figures = Float32Array | Float64Array;

@@ -3,15 +3,15 @@
  * Identity: which container a resource really is. Telemetry claims, the API server knows; a claim
  * that does not fit is refused and never guessed right.
  */
-import { dropOldest } from '../../domain/bounded-cache.ts';
-import type { UnixMs } from '../../domain/clock.ts';
+import { dropOldest } from '../../base/domain/bounded-cache.ts';
+import type { UnixMs } from '../../base/domain/clock.ts';
 import {
   type ContainerFacts,
   type ContainerRef,
   containerKey,
   type ObjectDelta,
-} from '../../domain/entity.ts';
-import type { IdentityClaim } from '../../domain/identity-claim.ts';
+} from '../../base/domain/entity.ts';
+import type { IdentityClaim } from '../../base/domain/identity-claim.ts';
 import type { DropReason } from './drop-reason.ts';
 
 /** A claim that stands, with the key of the container; or why it does not. */

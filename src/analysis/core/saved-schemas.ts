@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Parts of the saved state that several detectors share. Whatever is read is checked: it comes from outside the process. */
 import { z } from 'zod';
-import { MAX_FAULT_KEY } from '../../domain/open-fault.ts';
+import { MAX_FAULT_KEY } from '../../base/domain/open-fault.ts';
 
 /** A count, a duration or a time. */
 export const amount = z.number().min(0).max(Number.MAX_SAFE_INTEGER);

@@ -4,7 +4,7 @@
  * Other versions ignore kinds and fields that they do not know. A change that they would misread needs a new `FORMAT`
  * in `checkpoint/format.ts`.
  */
-import type { UnixMs } from '../../domain/clock.ts';
+import type { UnixMs } from '../../base/domain/clock.ts';
 
 /** When the checkpoint is full, the last are left out. */
 export const PRIORITIES = ['fault', 'baseline', 'samples'] as const;

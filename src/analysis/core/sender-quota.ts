@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import type { Said } from '../../domain/service-graph.ts';
+import type { Said } from '../../base/domain/service-graph.ts';
 
 /**
  * A capacity that tenants share by dynamic thresholds: a tenant may hold no more than is still free. So one takes at

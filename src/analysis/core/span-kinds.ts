@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** What the kind of a span says of its place in a call. */
-import { SPAN_KIND } from '../../domain/telemetry.ts';
+import { SPAN_KIND } from '../../base/domain/telemetry.ts';
 
 /** True for the end that calls or sends. */
 export const isCaller = (kind: number): boolean =>

@@ -3,17 +3,17 @@
  * The one view of a span: a cursor over the decoder's columns. A single object serves for all spans, so a module may
  * keep the values that it reads, but never the span. Texts are decoded only when they are read.
  */
-import { BoundedCache } from '../../domain/bounded-cache.ts';
-import type { UnixMs } from '../../domain/clock.ts';
-import type { ContainerFacts } from '../../domain/entity.ts';
-import type { IdentityClaim } from '../../domain/identity-claim.ts';
+import { BoundedCache } from '../../base/domain/bounded-cache.ts';
+import type { UnixMs } from '../../base/domain/clock.ts';
+import type { ContainerFacts } from '../../base/domain/entity.ts';
+import type { IdentityClaim } from '../../base/domain/identity-claim.ts';
 import {
   type LogLine,
   PEER_KIND,
   SPAN_STATUS,
   SPAN_TRAIT,
   type SpanRows,
-} from '../../domain/telemetry.ts';
+} from '../../base/domain/telemetry.ts';
 import { fold, type HashValue, hex, valueHasher } from './hash-value.ts';
 
 /**

@@ -10,9 +10,9 @@
  * `p30[i]` is the 30th percentile of bucket `i`, a floor that a short peak cannot lift.
  */
 
-import type { UnixMs } from '../../domain/clock.ts';
-import type { ContainerFacts, WorkloadRef } from '../../domain/entity.ts';
-import type { GaugeQuantity } from '../../domain/telemetry.ts';
+import type { UnixMs } from '../../base/domain/clock.ts';
+import type { ContainerFacts, WorkloadRef } from '../../base/domain/entity.ts';
+import type { GaugeQuantity } from '../../base/domain/telemetry.ts';
 import type { GaugeView } from './gauge-view.ts';
 import type { Use } from './stores.ts';
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import type { UnixMs } from '../../domain/clock.ts';
+import type { UnixMs } from '../../base/domain/clock.ts';
 import {
   COVERAGE_SIGNALS,
   type CoverageSignal,
@@ -7,8 +7,8 @@ import {
   LISTEN_MS,
   type SignalCoverage,
   type WorkloadCoverage,
-} from '../../domain/coverage.ts';
-import type { ObjectDelta, WorkloadRef } from '../../domain/entity.ts';
+} from '../../base/domain/coverage.ts';
+import type { ObjectDelta, WorkloadRef } from '../../base/domain/entity.ts';
 
 /** Whatever a sender's rhythm is, this young is lately. */
 const LATELY_MS = 60_000;

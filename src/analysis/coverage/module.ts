@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import type { UnixMs } from '../../domain/clock.ts';
+import type { UnixMs } from '../../base/domain/clock.ts';
 import { ClusterFilter } from '../clusters/cluster-filter.ts';
 import type { Module } from '../core/module.ts';
 import { PodDirectory } from '../core/pod-directory.ts';

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-import type { UnixMs } from '../../domain/clock.ts';
-import type { SpanLimit } from '../../domain/coverage.ts';
+import type { UnixMs } from '../../base/domain/clock.ts';
+import type { SpanLimit } from '../../base/domain/coverage.ts';
 
 /** Load comes in bursts, and each change of a condition is a write to every policy. */
 const REPORTED_MS = 300_000;

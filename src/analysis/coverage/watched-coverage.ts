@@ -1,7 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-import type { TriggerFinding, WatchedCoverage, WorkloadCoverage } from '../../domain/coverage.ts';
-import type { Evidence } from '../../domain/evidence.ts';
-import { EXHAUSTION } from '../../domain/exhaustion.ts';
+import type {
+  TriggerFinding,
+  WatchedCoverage,
+  WorkloadCoverage,
+} from '../../base/domain/coverage.ts';
+import type { Evidence } from '../../base/domain/evidence.ts';
+import { EXHAUSTION } from '../../base/domain/exhaustion.ts';
 import { LEAK_CLASSES } from '../leaks/assess.ts';
 import type { BoundTrigger } from '../triggers/bound-trigger.ts';
 

@@ -4,9 +4,13 @@
  * compared, so it takes the newest that each has, and the higher counts, unless sampling explains the difference.
  */
 
-import type { UnixMs } from '../../domain/clock.ts';
-import { type Fact, known, unknown } from '../../domain/fact.ts';
-import { DEMAND_STEP_MS, type DemandFigure, type DemandQuestion } from '../../domain/scaling.ts';
+import type { UnixMs } from '../../base/domain/clock.ts';
+import { type Fact, known, unknown } from '../../base/domain/fact.ts';
+import {
+  DEMAND_STEP_MS,
+  type DemandFigure,
+  type DemandQuestion,
+} from '../../base/domain/scaling.ts';
 import { PodDirectory } from '../core/pod-directory.ts';
 import type { Use } from '../core/stores.ts';
 import { Tally } from '../histograms/tally.ts';

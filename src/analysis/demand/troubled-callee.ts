@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Finds the troubled workload that a workload calls. A service name alone identifies nothing in a shared cluster. */
 
-import type { DemandQuestion, TroubledWorkload } from '../../domain/scaling.ts';
-import type { GraphNode } from '../../domain/service-graph.ts';
+import type { DemandQuestion, TroubledWorkload } from '../../base/domain/scaling.ts';
+import type { GraphNode } from '../../base/domain/service-graph.ts';
 import { PodDirectory } from '../core/pod-directory.ts';
 import type { Use } from '../core/stores.ts';
 import { TraceKnowledge } from '../graph/graph-store.ts';

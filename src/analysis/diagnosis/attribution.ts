@@ -3,7 +3,7 @@
  * Decides whose evidence a finding is. A call has two ends, and what is seen inside a service can be a mere reaction.
  * Each rule is a pure function from findings to findings, so that the benchmark can leave it out.
  */
-import type { Party } from '../../domain/disturbance.ts';
+import type { Party } from '../../base/domain/disturbance.ts';
 import { GOOD_START, isBehind } from './blame.ts';
 import {
   type Family,

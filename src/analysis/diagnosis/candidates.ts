@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Finds the parties that could be a root cause, each with its features and its rivals. No weight enters here. */
-import type { Party } from '../../domain/disturbance.ts';
+import type { Party } from '../../base/domain/disturbance.ts';
 import { RULES, type Rule } from './attribution.ts';
 import { DISCOUNTS, type Discount, unexplained } from './explained.ts';
 import { type ByFeature, featuresOf, type Weighed } from './features.ts';

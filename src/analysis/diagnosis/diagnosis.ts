@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-import { setNewest } from '../../domain/bounded-cache.ts';
-import type { UnixMs } from '../../domain/clock.ts';
-import type { Disturbance, Suspect } from '../../domain/disturbance.ts';
-import type { Evidence } from '../../domain/evidence.ts';
+import { setNewest } from '../../base/domain/bounded-cache.ts';
+import type { UnixMs } from '../../base/domain/clock.ts';
+import type { Disturbance, Suspect } from '../../base/domain/disturbance.ts';
+import type { Evidence } from '../../base/domain/evidence.ts';
 import { disturbancesOf } from './disturbances.ts';
 import type { Situation } from './situation.ts';
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** From a situation to its faults: each with its likeliest cause, the other suspects, and the victims. */
-import { type Disturbance, type Party, SURE, type Suspect } from '../../domain/disturbance.ts';
+import { type Disturbance, type Party, SURE, type Suspect } from '../../base/domain/disturbance.ts';
 import { ESTABLISHED } from '../../theory/inference/shift.ts';
 import { type Candidate, candidatesOf, namespaceOf } from './candidates.ts';
 import { DOUBTS, type Doubt, type DoubtCheck } from './doubt.ts';

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** When a suspect is not named as the root cause, however it ranks. These are safety rules, and none is fitted. */
 
-import type { FaultKind, Party } from '../../domain/disturbance.ts';
+import type { FaultKind, Party } from '../../base/domain/disturbance.ts';
 import { isBehind } from './blame.ts';
 import type { Candidate } from './candidates.ts';
 import { waitsOf } from './explained.ts';

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** The common form of everything that may point to a root cause. */
-import type { UnixMs } from '../../domain/clock.ts';
-import type { FaultKind, Party, Sign } from '../../domain/disturbance.ts';
+import type { UnixMs } from '../../base/domain/clock.ts';
+import type { FaultKind, Party, Sign } from '../../base/domain/disturbance.ts';
 import { ESTABLISHED } from '../../theory/inference/shift.ts';
 
 /**

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** In which way a candidate has failed. The kind decides which action may be taken. */
-import { type FaultKind, FROM_OUTSIDE } from '../../domain/disturbance.ts';
+import { type FaultKind, FROM_OUTSIDE } from '../../base/domain/disturbance.ts';
 import type { Change } from '../signals/changes.ts';
 import { changesBehind, isBehind } from './blame.ts';
 import { FAMILIES, type Family, type Finding } from './finding.ts';

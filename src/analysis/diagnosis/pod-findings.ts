@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /** What the API server says of a party's pods, as findings. Pure. */
-import type { UnixMs } from '../../domain/clock.ts';
-import type { Party } from '../../domain/disturbance.ts';
-import type { ContainerFacts } from '../../domain/entity.ts';
+import type { UnixMs } from '../../base/domain/clock.ts';
+import type { Party } from '../../base/domain/disturbance.ts';
+import type { ContainerFacts } from '../../base/domain/entity.ts';
 import { ESTABLISHED } from '../../theory/inference/shift.ts';
 import { type Family, type Finding, LIVED_WITH_MS } from './finding.ts';
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Along which calls trouble passes from a callee to its callers. */
-import type { Party } from '../../domain/disturbance.ts';
+import type { Party } from '../../base/domain/disturbance.ts';
 import { type Finding, isEstablished, isSymptom, natureOf, only } from './finding.ts';
 import type { Situation } from './situation.ts';
 

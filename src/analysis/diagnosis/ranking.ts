@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Turns the features of candidates into probabilities. */
-import type { Party } from '../../domain/disturbance.ts';
+import type { Party } from '../../base/domain/disturbance.ts';
 import { probabilitiesOf, scoreOf } from '../../theory/inference/choice.ts';
 import type { Candidate } from './candidates.ts';
 import type { ByFeature } from './features.ts';

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import type { Party } from '../../domain/disturbance.ts';
+import type { Party } from '../../base/domain/disturbance.ts';
 
 /** Gives all that can be reached from a party, without itself, the nearest first. Circles do no harm. */
 export const reachedFrom = (

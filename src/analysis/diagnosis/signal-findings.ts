@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Turns changed signals and new log templates into findings, with their text. */
-import type { UnixMs } from '../../domain/clock.ts';
-import type { Party } from '../../domain/disturbance.ts';
-import { significant, wholePercent } from '../../domain/format.ts';
+import type { UnixMs } from '../../base/domain/clock.ts';
+import type { Party } from '../../base/domain/disturbance.ts';
+import { significant, wholePercent } from '../../base/domain/format.ts';
 import { hasCeased, SLOT_MS } from '../../theory/inference/shift.ts';
 import { evidenceOfRun, isGoingOn, type LogBook } from '../signals/logs/log-patterns.ts';
 import {

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Gathers all that a diagnosis is made of: signals, logs, what detectors and the API server say, and changes. */
 
-import type { UnixMs } from '../../domain/clock.ts';
-import type { Party } from '../../domain/disturbance.ts';
-import type { ContainerFacts } from '../../domain/entity.ts';
-import type { Evidence } from '../../domain/evidence.ts';
+import type { UnixMs } from '../../base/domain/clock.ts';
+import type { Party } from '../../base/domain/disturbance.ts';
+import type { ContainerFacts } from '../../base/domain/entity.ts';
+import type { Evidence } from '../../base/domain/evidence.ts';
 import { ESTABLISHED } from '../../theory/inference/shift.ts';
 import { WaitBook } from '../concurrency/waits/wait-store.ts';
 import { PodDirectory } from '../core/pod-directory.ts';

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** What is said of a candidate: its kind of fault, its pod, and the evidence. */
-import type { Party, Sign, Suspect } from '../../domain/disturbance.ts';
+import type { Party, Sign, Suspect } from '../../base/domain/disturbance.ts';
 import { changesBehind } from './blame.ts';
 import {
   type Family,

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** A party with findings, in its place in the call graph. */
-import type { UnixMs } from '../../domain/clock.ts';
-import type { Party } from '../../domain/disturbance.ts';
+import type { UnixMs } from '../../base/domain/clock.ts';
+import type { Party } from '../../base/domain/disturbance.ts';
 import { type Finding, isSymptom } from './finding.ts';
 import type { Way } from './propagation.ts';
 import type { Situation } from './situation.ts';

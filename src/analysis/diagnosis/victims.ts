@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Whose trouble a root cause explains. */
-import type { Party, Victim } from '../../domain/disturbance.ts';
+import type { Party, Victim } from '../../base/domain/disturbance.ts';
 import { type Finding, isSymptom } from './finding.ts';
 import type { Ranked } from './ranking.ts';
 import { clearest, plain } from './suspect.ts';

@@ -5,7 +5,7 @@ import {
   type ServiceFacts,
   serviceKey,
   type WorkloadRef,
-} from '../../domain/entity.ts';
+} from '../../base/domain/entity.ts';
 import { canonicalHost } from './host-text.ts';
 import type { NodeTable } from './node-table.ts';
 import type { PodAddresses } from './pod-addresses.ts';

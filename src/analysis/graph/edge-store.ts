@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-import type { UnixMs } from '../../domain/clock.ts';
-import { CONNECTION_TYPES, type ConnectionType } from '../../domain/service-graph.ts';
+import type { UnixMs } from '../../base/domain/clock.ts';
+import { CONNECTION_TYPES, type ConnectionType } from '../../base/domain/service-graph.ts';
 import type { HistogramPool } from './histogram-pool.ts';
 import { OVERFLOW_NODE } from './node-table.ts';
 import { SymbolCache } from './symbol-cache.ts';

@@ -9,10 +9,10 @@
  * decided; forgotten last.
  */
 
-import type { UnixMs } from '../../domain/clock.ts';
-import type { ObjectDelta, ServiceDelta, WorkloadRef } from '../../domain/entity.ts';
-import type { GraphNode, ServiceId } from '../../domain/service-graph.ts';
-import { PEER_KIND, SPAN_KIND, type SpanRows } from '../../domain/telemetry.ts';
+import type { UnixMs } from '../../base/domain/clock.ts';
+import type { ObjectDelta, ServiceDelta, WorkloadRef } from '../../base/domain/entity.ts';
+import type { GraphNode, ServiceId } from '../../base/domain/service-graph.ts';
+import { PEER_KIND, SPAN_KIND, type SpanRows } from '../../base/domain/telemetry.ts';
 import type { Hooks } from '../core/module.ts';
 import type { PodDirectory } from '../core/pod-directory.ts';
 import { type Sender, Span } from '../core/span.ts';

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import type { SpanRows } from '../../domain/telemetry.ts';
+import type { SpanRows } from '../../base/domain/telemetry.ts';
 import { hex } from '../core/hash-value.ts';
 import { BUCKETS, bucketOf } from '../histograms/log-linear.ts';
 

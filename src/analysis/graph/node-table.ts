@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-import type { UnixMs } from '../../domain/clock.ts';
-import type { GraphNode } from '../../domain/service-graph.ts';
+import type { UnixMs } from '../../base/domain/clock.ts';
+import type { GraphNode } from '../../base/domain/service-graph.ts';
 import { Quota } from '../core/sender-quota.ts';
 
 /** The node that stands for all beyond the limit. */

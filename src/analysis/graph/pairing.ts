@@ -12,7 +12,7 @@
  * {@link Settling} after a fixed time, so that the order in which spans arrive within that time changes
  * nothing.
  */
-import { SPAN_KIND, type SpanRows } from '../../domain/telemetry.ts';
+import { SPAN_KIND, type SpanRows } from '../../base/domain/telemetry.ts';
 import { isCallee, isCaller, isTransparent } from '../core/span-kinds.ts';
 import type { Calls } from './calls.ts';
 import { FLAG } from './span-flags.ts';

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-import type { UnixMs } from '../../domain/clock.ts';
-import type { WorkloadRef } from '../../domain/entity.ts';
-import { PEER_KIND, type SpanRows } from '../../domain/telemetry.ts';
+import type { UnixMs } from '../../base/domain/clock.ts';
+import type { WorkloadRef } from '../../base/domain/entity.ts';
+import { PEER_KIND, type SpanRows } from '../../base/domain/telemetry.ts';
 import type { ClusterAddresses } from './cluster-addresses.ts';
 import { canonicalHost } from './host-text.ts';
 import type { NodeTable } from './node-table.ts';

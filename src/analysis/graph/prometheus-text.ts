@@ -5,8 +5,8 @@
  * other.
  */
 
-import type { ConnectionType, GraphNode, Said } from '../../domain/service-graph.ts';
-import { SPAN_KIND, SPAN_STATUS } from '../../domain/telemetry.ts';
+import type { ConnectionType, GraphNode, Said } from '../../base/domain/service-graph.ts';
+import { SPAN_KIND, SPAN_STATUS } from '../../base/domain/telemetry.ts';
 import type { TraceKnowledge } from './graph-store.ts';
 import { TOTAL_BOUNDS_MS, type TotalDurations } from './totals.ts';
 

@@ -8,8 +8,8 @@
  * Series count every span, as the Collector's connector does. The few server and consumer spans that are no plain
  * requests are counted again in a second series, which readers of requests subtract.
  */
-import type { UnixMs } from '../../domain/clock.ts';
-import { SPAN_STATUS, type SpanRows } from '../../domain/telemetry.ts';
+import type { UnixMs } from '../../base/domain/clock.ts';
+import { SPAN_STATUS, type SpanRows } from '../../base/domain/telemetry.ts';
 import { Quota } from '../core/sender-quota.ts';
 import type { HistogramPool } from './histogram-pool.ts';
 import type { ServiceTable } from './service-table.ts';

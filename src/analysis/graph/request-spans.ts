@@ -6,9 +6,9 @@
  * The totals by span name are corrected in the same way, also for senders that are no pods.
  */
 
-import type { UnixMs } from '../../domain/clock.ts';
-import type { ContainerRef } from '../../domain/entity.ts';
-import { SPAN_KIND, SPAN_TRAIT, type SpanRows } from '../../domain/telemetry.ts';
+import type { UnixMs } from '../../base/domain/clock.ts';
+import type { ContainerRef } from '../../base/domain/entity.ts';
+import { SPAN_KIND, SPAN_TRAIT, type SpanRows } from '../../base/domain/telemetry.ts';
 import { GAVE_UP_MS, isRequest, type RequestKind, type Sender, type Span } from '../core/span.ts';
 import { isCallee } from '../core/span-kinds.ts';
 import { type Account, familyOf } from '../requests/account.ts';

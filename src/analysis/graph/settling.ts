@@ -5,7 +5,7 @@
  * host); for a server without parent the user. What had to be decided earlier for lack of room is counted
  * as not known rather than guessed.
  */
-import { PEER_KIND, SPAN_KIND } from '../../domain/telemetry.ts';
+import { PEER_KIND, SPAN_KIND } from '../../base/domain/telemetry.ts';
 import { isCallee, isCaller, isTransparent } from '../core/span-kinds.ts';
 import type { Calls } from './calls.ts';
 import { CONNECTION } from './edge-store.ts';

@@ -12,7 +12,7 @@
  *
  * Cost of a span: one row, and one cell of the indexes.
  */
-import type { SpanRows } from '../../domain/telemetry.ts';
+import type { SpanRows } from '../../base/domain/telemetry.ts';
 import { FLAG } from './span-flags.ts';
 
 const WORDS = 24;

@@ -5,7 +5,7 @@ import type {
   ExplicitBuckets,
   ExponentialBuckets,
   ExponentialSide,
-} from '../../domain/metrics.ts';
+} from '../../base/domain/metrics.ts';
 import { mergeExplicit, subtractExplicit } from './explicit-buckets.ts';
 import { boundAt, mergeExponential, subtractExponential } from './exponential-buckets.ts';
 import type { Mass } from './percentile.ts';

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import type { ExplicitBuckets } from '../../domain/metrics.ts';
+import type { ExplicitBuckets } from '../../base/domain/metrics.ts';
 
 const isSame = (left: Float64Array, right: Float64Array): boolean =>
   left === right ||

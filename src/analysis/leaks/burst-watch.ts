@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Watches one container run for growth in bursts (`bursts.ts`), and reports when the next ones could be the last. */
-import { humanDuration } from '../../domain/duration.ts';
-import type { Evidence } from '../../domain/evidence.ts';
-import type { GaugeQuantity } from '../../domain/telemetry.ts';
+import { humanDuration } from '../../base/domain/duration.ts';
+import type { Evidence } from '../../base/domain/evidence.ts';
+import type { GaugeQuantity } from '../../base/domain/telemetry.ts';
 import type { BucketSeries } from '../core/gauge-view.ts';
 import type { MemorySource } from '../windows/memory-source.ts';
 import { type Bursts, findBursts } from './bursts.ts';

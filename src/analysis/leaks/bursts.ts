@@ -4,7 +4,7 @@
  * So it gets the margin of its fastest stretch. Only growth counts that rose above everything before it and was never
  * given back, which rules out garbage collection, spikes and memory that follows the load.
  */
-import type { UnixMs } from '../../domain/clock.ts';
+import type { UnixMs } from '../../base/domain/clock.ts';
 import { at } from '../../theory/series/element.ts';
 import type { BucketSeries } from '../core/gauge-view.ts';
 import { figuresSince } from './pace.ts';

@@ -9,12 +9,16 @@
  * This wraps the analysis of the trend, and changes nothing for a container without a ceiling.
  */
 
-import type { UnixMs } from '../../domain/clock.ts';
-import { humanDuration } from '../../domain/duration.ts';
-import { type ContainerFacts, containerKey } from '../../domain/entity.ts';
-import type { Evidence } from '../../domain/evidence.ts';
-import { mib } from '../../domain/format.ts';
-import { HEAP_RUNTIMES, type HeapCeiling, type HeapRuntime } from '../../domain/heap-ceiling.ts';
+import type { UnixMs } from '../../base/domain/clock.ts';
+import { humanDuration } from '../../base/domain/duration.ts';
+import { type ContainerFacts, containerKey } from '../../base/domain/entity.ts';
+import type { Evidence } from '../../base/domain/evidence.ts';
+import { mib } from '../../base/domain/format.ts';
+import {
+  HEAP_RUNTIMES,
+  type HeapCeiling,
+  type HeapRuntime,
+} from '../../base/domain/heap-ceiling.ts';
 import type { WindowSpec } from '../core/bucket-frame.ts';
 import type { BoundDetector } from '../core/detector.ts';
 import type { ContainerView, KnowledgeView } from '../core/view.ts';

@@ -5,10 +5,10 @@
  * Without a `resolution` it looks at several at once (`ladder.ts`) and finds the time to act by itself. With one it
  * judges by that alone, and every duration is a multiple of it.
  */
-import type { UnixMs } from '../../domain/clock.ts';
-import { durationMs } from '../../domain/duration.ts';
-import { containerKey } from '../../domain/entity.ts';
-import type { Evidence } from '../../domain/evidence.ts';
+import type { UnixMs } from '../../base/domain/clock.ts';
+import { durationMs } from '../../base/domain/duration.ts';
+import { containerKey } from '../../base/domain/entity.ts';
+import type { Evidence } from '../../base/domain/evidence.ts';
 import { type BoundDetector, defineDetector } from '../core/detector.ts';
 import type { KnowledgeView } from '../core/view.ts';
 import { chooseMemorySource } from '../windows/memory-source.ts';

@@ -4,7 +4,7 @@
  * jump by its whole height. The trend analysis takes that for steps and plateaus, and the peaks stay unseen for
  * minutes. But the jumps show how far above the samples the peaks can be.
  */
-import type { ContainerFacts } from '../../domain/entity.ts';
+import type { ContainerFacts } from '../../base/domain/entity.ts';
 import { at } from '../../theory/series/element.ts';
 import { fitLine } from '../../theory/series/least-squares.ts';
 import { median, quantile } from '../../theory/series/quantile.ts';

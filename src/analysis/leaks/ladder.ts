@@ -4,10 +4,10 @@
  * and days, the fine one of minutes. Most containers are far from their limit, and cost one glance a minute.
  */
 
-import type { UnixMs } from '../../domain/clock.ts';
-import { humanDuration } from '../../domain/duration.ts';
-import { type ContainerFacts, containerKey } from '../../domain/entity.ts';
-import type { Evidence } from '../../domain/evidence.ts';
+import type { UnixMs } from '../../base/domain/clock.ts';
+import { humanDuration } from '../../base/domain/duration.ts';
+import { type ContainerFacts, containerKey } from '../../base/domain/entity.ts';
+import type { Evidence } from '../../base/domain/evidence.ts';
 import type { WindowSpec } from '../core/bucket-frame.ts';
 import type { BoundDetector } from '../core/detector.ts';
 import type { ContainerView, KnowledgeView } from '../core/view.ts';

@@ -3,8 +3,8 @@
  * Shortly before the end it does not matter any more what growth is like, or what it follows: a container that goes on
  * at its present pace is out of memory before its replacement is there. The pace of a long trend is another one.
  */
-import type { UnixMs } from '../../domain/clock.ts';
-import type { ContainerFacts } from '../../domain/entity.ts';
+import type { UnixMs } from '../../base/domain/clock.ts';
+import type { ContainerFacts } from '../../base/domain/entity.ts';
 import { at } from '../../theory/series/element.ts';
 import { fitLine } from '../../theory/series/least-squares.ts';
 import type { GaugeView } from '../core/gauge-view.ts';

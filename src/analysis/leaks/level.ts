@@ -3,9 +3,9 @@
  * One look at one container at one resolution: may it be judged, what does its memory do, and do enough looks
  * agree? Every duration inside is a multiple of the resolution.
  */
-import type { UnixMs } from '../../domain/clock.ts';
-import { type ContainerFacts, containerKey } from '../../domain/entity.ts';
-import type { Evidence, TriggerRef } from '../../domain/evidence.ts';
+import type { UnixMs } from '../../base/domain/clock.ts';
+import { type ContainerFacts, containerKey } from '../../base/domain/entity.ts';
+import type { Evidence, TriggerRef } from '../../base/domain/evidence.ts';
 import { at } from '../../theory/series/element.ts';
 import { Random, seedOf } from '../../theory/series/random.ts';
 import type { BucketSeries, GaugeView } from '../core/gauge-view.ts';

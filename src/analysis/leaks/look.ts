@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** What looks at one container at several resolutions say together, and what each still says a while later. */
-import type { UnixMs } from '../../domain/clock.ts';
-import type { Evidence } from '../../domain/evidence.ts';
+import type { UnixMs } from '../../base/domain/clock.ts';
+import type { Evidence } from '../../base/domain/evidence.ts';
 import type { GaugeView } from '../core/gauge-view.ts';
 import type { ContainerView } from '../core/view.ts';
 import type { MemorySource } from '../windows/memory-source.ts';

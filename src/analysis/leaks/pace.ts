@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-import type { UnixMs } from '../../domain/clock.ts';
-import type { Evidence } from '../../domain/evidence.ts';
+import type { UnixMs } from '../../base/domain/clock.ts';
+import type { Evidence } from '../../base/domain/evidence.ts';
 import { at } from '../../theory/series/element.ts';
 import type { BucketSeries } from '../core/gauge-view.ts';
 

@@ -7,7 +7,7 @@
 import { z } from 'zod';
 import { ruled } from '../../api/rule.ts';
 import { celIsDuration, durationFrom } from '../../api/scalars.ts';
-import { durationMs } from '../../domain/duration.ts';
+import { durationMs } from '../../base/domain/duration.ts';
 
 /** What counts where a person has set nothing; the horizon only beside a resolution. */
 export const LEFT_OUT = { horizon: '30m', minSlopeBytesPerHour: 0 } as const;

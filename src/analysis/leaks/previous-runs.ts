@@ -3,10 +3,10 @@
  * What former lives teach. A leak that fills its limit in minutes leaves too few figures for a verdict of its own;
  * but the next life of the same program that grows as fast as one that ended out of memory needs no long proof.
  */
-import type { UnixMs } from '../../domain/clock.ts';
-import { humanDuration } from '../../domain/duration.ts';
-import type { ContainerFacts } from '../../domain/entity.ts';
-import type { Evidence } from '../../domain/evidence.ts';
+import type { UnixMs } from '../../base/domain/clock.ts';
+import { humanDuration } from '../../base/domain/duration.ts';
+import type { ContainerFacts } from '../../base/domain/entity.ts';
+import type { Evidence } from '../../base/domain/evidence.ts';
 import { at } from '../../theory/series/element.ts';
 import { fitLine } from '../../theory/series/least-squares.ts';
 import type { GaugeView } from '../core/gauge-view.ts';

@@ -2,10 +2,10 @@
 /**
  * Turns an assessment into evidence: figures with units, and one sentence for a person.
  */
-import type { UnixMs } from '../../domain/clock.ts';
-import { humanDuration } from '../../domain/duration.ts';
-import type { ContainerFacts } from '../../domain/entity.ts';
-import { mib } from '../../domain/format.ts';
+import type { UnixMs } from '../../base/domain/clock.ts';
+import { humanDuration } from '../../base/domain/duration.ts';
+import type { ContainerFacts } from '../../base/domain/entity.ts';
+import { mib } from '../../base/domain/format.ts';
 import { studentTQuantile } from '../../theory/series/distributions.ts';
 import type { Assessment } from './assess.ts';
 

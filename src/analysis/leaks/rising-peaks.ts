@@ -3,7 +3,7 @@
  * It is a peak that ends a life. Where garbage is collected about as often as figures are taken, these make no clean floor,
  * and show only some of the peaks. So near the limit it is enough that both the highs and the lows keep rising.
  */
-import type { ContainerFacts } from '../../domain/entity.ts';
+import type { ContainerFacts } from '../../base/domain/entity.ts';
 import { at } from '../../theory/series/element.ts';
 import { fitLine } from '../../theory/series/least-squares.ts';
 import type { GaugeView } from '../core/gauge-view.ts';

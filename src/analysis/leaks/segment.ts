@@ -3,7 +3,7 @@
  * Cuts the life of one container out of a window. Never fit across a restart: the old life's memory
  * is gone.
  */
-import type { UnixMs } from '../../domain/clock.ts';
+import type { UnixMs } from '../../base/domain/clock.ts';
 import { at, tabulate } from '../../theory/series/element.ts';
 import { quantile } from '../../theory/series/quantile.ts';
 import type { BucketSeries } from '../core/gauge-view.ts';

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-import type { UnixMs } from '../../domain/clock.ts';
-import type { ContainerFacts } from '../../domain/entity.ts';
+import type { UnixMs } from '../../base/domain/clock.ts';
+import type { ContainerFacts } from '../../base/domain/entity.ts';
 import { at } from '../../theory/series/element.ts';
 import type { GaugeView } from '../core/gauge-view.ts';
 

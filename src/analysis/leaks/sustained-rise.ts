@@ -4,7 +4,7 @@
  * sample a minute. But memory that has steadily gained a large part of its limit, beyond all earlier peaks, is neither
  * garbage nor noise.
  */
-import type { ContainerFacts } from '../../domain/entity.ts';
+import type { ContainerFacts } from '../../base/domain/entity.ts';
 import { at } from '../../theory/series/element.ts';
 import { fitLine } from '../../theory/series/least-squares.ts';
 import type { GaugeView } from '../core/gauge-view.ts';

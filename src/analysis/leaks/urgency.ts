@@ -3,8 +3,8 @@
  * When to act. Time tells leaks from caches and warm-ups, and a replacement costs little: so the right moment is
  * the last safe one, and the nearer it comes, the fewer looks must agree.
  */
-import type { ContainerFacts } from '../../domain/entity.ts';
-import type { Evidence } from '../../domain/evidence.ts';
+import type { ContainerFacts } from '../../base/domain/entity.ts';
+import type { Evidence } from '../../base/domain/evidence.ts';
 import { CONFIRMATIONS } from '../triggers/confirmations.ts';
 import type { Assessment } from './assess.ts';
 

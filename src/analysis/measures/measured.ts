@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Answers what a metric, or a count of logs, says of some pods. */
-import type { AnalysisAnswer, AnalysisQuery } from '../../domain/analysis.ts';
-import { type Fact, known, unknown } from '../../domain/fact.ts';
-import type { Figures } from '../../domain/measured.ts';
-import { isLogCount, LOG_COUNTS } from '../../domain/metrics.ts';
+import type { AnalysisAnswer, AnalysisQuery } from '../../base/domain/analysis.ts';
+import { type Fact, known, unknown } from '../../base/domain/fact.ts';
+import type { Figures } from '../../base/domain/measured.ts';
+import { isLogCount, LOG_COUNTS } from '../../base/domain/metrics.ts';
 import type { CoverageBook } from '../coverage/coverage-store.ts';
 import { countLogs, measure } from '../metrics/measure.ts';
 import type { MetricView } from '../metrics/metric-view.ts';

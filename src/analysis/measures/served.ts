@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import type { AnalysisAnswer, AnalysisQuery } from '../../domain/analysis.ts';
-import type { HeardTime } from '../../domain/coverage.ts';
-import { type ObservedRate, rateOf, type ServedRequests } from '../../domain/measured.ts';
-import type { RequestTotals } from '../../domain/service-graph.ts';
+import type { AnalysisAnswer, AnalysisQuery } from '../../base/domain/analysis.ts';
+import type { HeardTime } from '../../base/domain/coverage.ts';
+import { type ObservedRate, rateOf, type ServedRequests } from '../../base/domain/measured.ts';
+import type { RequestTotals } from '../../base/domain/service-graph.ts';
 import type { Use } from '../core/stores.ts';
 import { CoverageBook } from '../coverage/coverage-store.ts';
 import { TraceKnowledge } from '../graph/graph-store.ts';

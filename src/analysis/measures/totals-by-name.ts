@@ -4,13 +4,13 @@
  * these are added up from the series of spans and metrics, without what the ledger leaves out.
  */
 
-import type { AnalysisQuery } from '../../domain/analysis.ts';
+import type { AnalysisQuery } from '../../base/domain/analysis.ts';
 import type {
   MetricRedRow,
   RequestTotals,
   ServiceRedRow,
   WorkloadRedRow,
-} from '../../domain/service-graph.ts';
+} from '../../base/domain/service-graph.ts';
 import type { TraceKnowledge } from '../graph/graph-store.ts';
 import { readSent, readServed } from '../graph/read-graph.ts';
 import { type EntityKey, type ServiceName, serviceEntity } from '../metrics/entity.ts';

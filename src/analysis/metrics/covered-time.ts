@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import type { UnixMs } from '../../domain/clock.ts';
+import type { UnixMs } from '../../base/domain/clock.ts';
 
 /** Gaps that are remembered; an older one cannot be filled any more. */
 const MAX_SPANS = 4;

@@ -4,10 +4,10 @@
  * highest value without that of the pod which fell silent would be wrong just when it matters.
  */
 
-import type { UnixMs } from '../../domain/clock.ts';
-import { type Fact, known, unknown } from '../../domain/fact.ts';
-import { countFigure, type Figures, isLongEnough, rateOf } from '../../domain/measured.ts';
-import type { Distribution } from '../../domain/metrics.ts';
+import type { UnixMs } from '../../base/domain/clock.ts';
+import { type Fact, known, unknown } from '../../base/domain/fact.ts';
+import { countFigure, type Figures, isLongEnough, rateOf } from '../../base/domain/measured.ts';
+import type { Distribution } from '../../base/domain/metrics.ts';
 import { Histogram } from '../histograms/histogram.ts';
 import type { EntityKey } from './entity.ts';
 import type { MetricView, Selector, Window } from './metric-view.ts';

@@ -6,8 +6,8 @@
  * bounded, and what is dropped is counted. It reads no clock; `nowMs` comes with every call.
  */
 
-import type { UnixMs } from '../../domain/clock.ts';
-import type { MetricPoint, MetricSeries } from '../../domain/metrics.ts';
+import type { UnixMs } from '../../base/domain/clock.ts';
+import type { MetricPoint, MetricSeries } from '../../base/domain/metrics.ts';
 import type { PodChange, PodDirectory } from '../core/pod-directory.ts';
 import { throttle } from '../core/throttle.ts';
 import {

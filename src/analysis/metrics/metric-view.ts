@@ -3,8 +3,8 @@
  * The read side of the metrics: what a detector may ask. Every answer is either known, or says why it
  * is not; a gap is never filled, and silence is not zero: only what a sender leaves out of an export is.
  */
-import type { UnixMs } from '../../domain/clock.ts';
-import type { Distribution } from '../../domain/metrics.ts';
+import type { UnixMs } from '../../base/domain/clock.ts';
+import type { Distribution } from '../../base/domain/metrics.ts';
 import type { EntityKey } from './entity.ts';
 import type { MetricStore } from './metric-store.ts';
 import type { TimedValue } from './number-ring.ts';

@@ -8,7 +8,7 @@
  * from the process, nothing is known.
  * Source: OpenTelemetry metrics data model, "Resets and gaps".
  */
-import type { UnixMs } from '../../domain/clock.ts';
+import type { UnixMs } from '../../base/domain/clock.ts';
 import type { WindowSpec } from '../core/bucket-frame.ts';
 import { CoveredTime } from './covered-time.ts';
 import { Freshness } from './freshness.ts';

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Finds what an alert is about. Its labels are claims: they count only for objects of the alert's own namespace. */
 
-import type { Alert } from '../../domain/polled.ts';
+import type { Alert } from '../../base/domain/polled.ts';
 import { PodDirectory } from '../core/pod-directory.ts';
 import type { Use } from '../core/stores.ts';
 import { TraceKnowledge } from '../graph/graph-store.ts';

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /** The past of workloads, on its way from Prometheus to whoever asks for it. It is held only until they have taken it. */
-import type { UnixMs } from '../../domain/clock.ts';
-import type { WorkloadRef } from '../../domain/entity.ts';
-import type { HistoryRequest, WorkloadHistory } from '../../domain/polled.ts';
+import type { UnixMs } from '../../base/domain/clock.ts';
+import type { WorkloadRef } from '../../base/domain/entity.ts';
+import type { HistoryRequest, WorkloadHistory } from '../../base/domain/polled.ts';
 import { OnDemand } from '../core/on-demand.ts';
 import type { Account } from '../requests/account.ts';
 

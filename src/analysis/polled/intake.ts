@@ -4,10 +4,10 @@
  * counted again, or contradicted.
  */
 
-import type { UnixMs } from '../../domain/clock.ts';
-import type { IdentityClaim } from '../../domain/identity-claim.ts';
-import { CALL_METRIC, type MetricPoint } from '../../domain/metrics.ts';
-import type { Batch } from '../../domain/telemetry.ts';
+import type { UnixMs } from '../../base/domain/clock.ts';
+import type { IdentityClaim } from '../../base/domain/identity-claim.ts';
+import { CALL_METRIC, type MetricPoint } from '../../base/domain/metrics.ts';
+import type { Batch } from '../../base/domain/telemetry.ts';
 import { PodDirectory } from '../core/pod-directory.ts';
 import type { Use } from '../core/stores.ts';
 import { REQUEST_METRICS } from '../requests/definition.ts';

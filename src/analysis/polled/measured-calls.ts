@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Enters the calls that a mesh, an ingress controller or a connector counts: in the service graph, and for the diagnosis. */
 
-import type { UnixMs } from '../../domain/clock.ts';
-import type { WorkloadRef } from '../../domain/entity.ts';
-import type { IdentityClaim } from '../../domain/identity-claim.ts';
-import type { Distribution, MetricPoint } from '../../domain/metrics.ts';
-import type { GraphNode } from '../../domain/service-graph.ts';
+import type { UnixMs } from '../../base/domain/clock.ts';
+import type { WorkloadRef } from '../../base/domain/entity.ts';
+import type { IdentityClaim } from '../../base/domain/identity-claim.ts';
+import type { Distribution, MetricPoint } from '../../base/domain/metrics.ts';
+import type { GraphNode } from '../../base/domain/service-graph.ts';
 import { PodDirectory } from '../core/pod-directory.ts';
 import type { Use } from '../core/stores.ts';
 import { CONNECTION } from '../graph/edge-store.ts';

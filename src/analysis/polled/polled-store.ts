@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-import type { UnixMs } from '../../domain/clock.ts';
-import type { Alert, AlertReading } from '../../domain/polled.ts';
+import type { UnixMs } from '../../base/domain/clock.ts';
+import type { Alert, AlertReading } from '../../base/domain/polled.ts';
 import { Histories } from './histories.ts';
 
 /** A call is known for this long. */

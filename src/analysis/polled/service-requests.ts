@@ -4,9 +4,9 @@
  * evenly among its Ready pods, but only where that cannot hide a difference between pods or releases.
  */
 
-import type { UnixMs } from '../../domain/clock.ts';
-import type { ContainerFacts } from '../../domain/entity.ts';
-import type { Distribution, MetricPoint, MetricSeries } from '../../domain/metrics.ts';
+import type { UnixMs } from '../../base/domain/clock.ts';
+import type { ContainerFacts } from '../../base/domain/entity.ts';
+import type { Distribution, MetricPoint, MetricSeries } from '../../base/domain/metrics.ts';
 import { PodDirectory } from '../core/pod-directory.ts';
 import type { Use } from '../core/stores.ts';
 import { TraceKnowledge } from '../graph/graph-store.ts';

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import type { UnixMs } from '../../domain/clock.ts';
+import type { UnixMs } from '../../base/domain/clock.ts';
 
 const STEP_MS = 15_000;
 /** Half an hour, or two hours of a metric that comes once a minute. */

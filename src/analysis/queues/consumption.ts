@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** The read side of the queues: what is known of one workload as a consumer of one destination. */
-import type { UnixMs } from '../../domain/clock.ts';
-import type { WorkloadRef } from '../../domain/entity.ts';
+import type { UnixMs } from '../../base/domain/clock.ts';
+import type { WorkloadRef } from '../../base/domain/entity.ts';
 import type { BacklogSample } from './backlog.ts';
 import type { GroupLag } from './group-lag.ts';
 import type { Queue } from './namespace-queues.ts';

@@ -3,8 +3,8 @@
  * The destinations of one namespace, and the workloads that consume them. A consumer is tied to a destination by its
  * name, or by a few remembered messages: a RabbitMQ exchange or an SNS topic is consumed under another name.
  */
-import { dropOldest } from '../../domain/bounded-cache.ts';
-import type { UnixMs } from '../../domain/clock.ts';
+import { dropOldest } from '../../base/domain/bounded-cache.ts';
+import type { UnixMs } from '../../base/domain/clock.ts';
 import { GroupLag } from './group-lag.ts';
 import { isSameSlice, type Message, Subscription } from './subscription.ts';
 

@@ -4,11 +4,11 @@
  * and its own limits, and telemetry counts in the namespace of the pod that sent it. Only namespaces that a detector
  * reads are followed.
  */
-import type { UnixMs } from '../../domain/clock.ts';
-import type { ContainerFacts, WorkloadRef } from '../../domain/entity.ts';
-import type { IdentityClaim } from '../../domain/identity-claim.ts';
-import type { MetricPoint } from '../../domain/metrics.ts';
-import { type Batch, PEER_KIND, SPAN_KIND, SPAN_TRAIT } from '../../domain/telemetry.ts';
+import type { UnixMs } from '../../base/domain/clock.ts';
+import type { ContainerFacts, WorkloadRef } from '../../base/domain/entity.ts';
+import type { IdentityClaim } from '../../base/domain/identity-claim.ts';
+import type { MetricPoint } from '../../base/domain/metrics.ts';
+import { type Batch, PEER_KIND, SPAN_KIND, SPAN_TRAIT } from '../../base/domain/telemetry.ts';
 import { fold } from '../core/hash-value.ts';
 import { OnDemand } from '../core/on-demand.ts';
 import type { Sender, Span } from '../core/span.ts';

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Puts the answers of the members and their metrics together. Where identities do not fit, nothing is believed. */
 import { MAX_MEMBERS } from '../../api/quorum-group.ts';
-import type { UnixMs } from '../../domain/clock.ts';
-import type { PeerCall, PeerSample } from '../../domain/group-standing.ts';
-import type { Answer, CommitProof, Membership, MemberView } from '../../domain/quorum.ts';
+import type { UnixMs } from '../../base/domain/clock.ts';
+import type { PeerCall, PeerSample } from '../../base/domain/group-standing.ts';
+import type { Answer, CommitProof, Membership, MemberView } from '../../base/domain/quorum.ts';
 import { type Sight, type Voter, votersIn } from '../../theory/quorum/classify.ts';
 import { Matrix, type Report } from '../../theory/quorum/matrix.ts';
 import { beatOf, checkedByPulse } from './heartbeats.ts';

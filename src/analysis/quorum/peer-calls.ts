@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Calls between the members of a group, pod by pod: in the service graph they are all one node. */
-import { dropOldest } from '../../domain/bounded-cache.ts';
-import type { UnixMs } from '../../domain/clock.ts';
-import type { CalledPod, PeerCall } from '../../domain/group-standing.ts';
-import { SPAN_KIND } from '../../domain/telemetry.ts';
+import { dropOldest } from '../../base/domain/bounded-cache.ts';
+import type { UnixMs } from '../../base/domain/clock.ts';
+import type { CalledPod, PeerCall } from '../../base/domain/group-standing.ts';
+import { SPAN_KIND } from '../../base/domain/telemetry.ts';
 import { OnDemand } from '../core/on-demand.ts';
 import type { Span } from '../core/span.ts';
 import { throttle } from '../core/throttle.ts';

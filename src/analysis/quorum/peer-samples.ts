@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import type { UnixMs } from '../../domain/clock.ts';
-import type { PeerSample } from '../../domain/group-standing.ts';
+import type { UnixMs } from '../../base/domain/clock.ts';
+import type { PeerSample } from '../../base/domain/group-standing.ts';
 import type { MetricView } from '../metrics/metric-view.ts';
 import type { Speaker } from '../metrics/speakers.ts';
 import type { Increment } from '../metrics/stored-series.ts';

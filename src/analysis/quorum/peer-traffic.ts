@@ -4,7 +4,7 @@
  * buffer. So a link on which messages are due is up only while they arrive. They are due between the leader and every
  * member, and from a member without a leader, which asks all others for their votes again and again.
  */
-import type { PeerSample } from '../../domain/group-standing.ts';
+import type { PeerSample } from '../../base/domain/group-standing.ts';
 import type { Sight } from '../../theory/quorum/classify.ts';
 
 /** Five of etcd's usual heartbeats. */

@@ -4,8 +4,8 @@
  * comes from the workload's controller and not from its pods, which do not show a return until it has finished.
  */
 
-import type { UnixMs } from '../../domain/clock.ts';
-import type { ContainerFacts } from '../../domain/entity.ts';
+import type { UnixMs } from '../../base/domain/clock.ts';
+import type { ContainerFacts } from '../../base/domain/entity.ts';
 import {
   isSameRelease,
   mayReplace,
@@ -13,7 +13,7 @@ import {
   type ReleaseResult,
   type RequestSummary,
   type WatchedRelease,
-} from '../../domain/release.ts';
+} from '../../base/domain/release.ts';
 import type { Tally } from '../histograms/tally.ts';
 import { TrafficStore } from '../requests/traffic/traffic-store.ts';
 import { SliceReader } from '../symptoms/slice-reader.ts';

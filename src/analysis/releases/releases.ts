@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import type { AnalysisAnswer, AnalysisQuery } from '../../domain/analysis.ts';
-import type { UnixMs } from '../../domain/clock.ts';
-import type { ComparedRelease, WatchedRelease } from '../../domain/release.ts';
+import type { AnalysisAnswer, AnalysisQuery } from '../../base/domain/analysis.ts';
+import type { UnixMs } from '../../base/domain/clock.ts';
+import type { ComparedRelease, WatchedRelease } from '../../base/domain/release.ts';
 import { PodDirectory } from '../core/pod-directory.ts';
 import type { Use } from '../core/stores.ts';
 import { SLICE_MS } from '../requests/traffic/slices.ts';

@@ -3,9 +3,9 @@
  * Turns the state of a comparison into a verdict. Pure. The detector only has to stay quiet without evidence; Good
  * needs evidence of its own: enough requests on both sides, for long enough, that still arrive.
  */
-import type { ReleaseReason } from '../../domain/reasons/releases.ts';
-import type { ReleaseResult } from '../../domain/release.ts';
-import { WARM_UP } from '../../domain/warm-up.ts';
+import type { ReleaseReason } from '../../base/domain/reasons/releases.ts';
+import type { ReleaseResult } from '../../base/domain/release.ts';
+import { WARM_UP } from '../../base/domain/warm-up.ts';
 import type { Tally } from '../histograms/tally.ts';
 import type { Finding } from '../triggers/symptom.ts';
 import type { Trial } from './regression/trial.ts';

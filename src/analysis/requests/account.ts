@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Enters the spans of one pod in its books, and passes each request on to the readers once. */
-import type { UnixMs } from '../../domain/clock.ts';
-import type { ContainerFacts } from '../../domain/entity.ts';
-import { DEMAND_STEP_MS } from '../../domain/scaling.ts';
-import { SPAN_KIND } from '../../domain/telemetry.ts';
+import type { UnixMs } from '../../base/domain/clock.ts';
+import type { ContainerFacts } from '../../base/domain/entity.ts';
+import { DEMAND_STEP_MS } from '../../base/domain/scaling.ts';
+import { SPAN_KIND } from '../../base/domain/telemetry.ts';
 import { isRequest, type RequestKind, type Span } from '../core/span.ts';
 import { isOnProbePath, kindOfSpan, learnRoute, type Server } from './definition.ts';
 import { Precedent } from './precedent.ts';

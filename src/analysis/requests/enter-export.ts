@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Enters what one process reports in one export of its request histograms. */
-import type { UnixMs } from '../../domain/clock.ts';
-import type { MetricPoint } from '../../domain/metrics.ts';
+import type { UnixMs } from '../../base/domain/clock.ts';
+import type { MetricPoint } from '../../base/domain/metrics.ts';
 import { masses } from '../histograms/distribution.ts';
 import { Tally } from '../histograms/tally.ts';
 import type { Account } from './account.ts';

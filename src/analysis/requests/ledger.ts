@@ -5,12 +5,12 @@
  * and production share. It grows with the pods of the API server, not with what is sent.
  */
 
-import type { UnixMs } from '../../domain/clock.ts';
-import type { ContainerFacts } from '../../domain/entity.ts';
-import type { IdentityClaim } from '../../domain/identity-claim.ts';
-import type { RequestMinute } from '../../domain/measured.ts';
-import type { MetricPoint, MetricSeries } from '../../domain/metrics.ts';
-import { SPAN_KIND } from '../../domain/telemetry.ts';
+import type { UnixMs } from '../../base/domain/clock.ts';
+import type { ContainerFacts } from '../../base/domain/entity.ts';
+import type { IdentityClaim } from '../../base/domain/identity-claim.ts';
+import type { RequestMinute } from '../../base/domain/measured.ts';
+import type { MetricPoint, MetricSeries } from '../../base/domain/metrics.ts';
+import { SPAN_KIND } from '../../base/domain/telemetry.ts';
 import type { PodChange } from '../core/pod-directory.ts';
 import type { RequestKind, Span } from '../core/span.ts';
 import { Account, type Family, Group, type Readers } from './account.ts';

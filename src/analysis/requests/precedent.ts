@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import type { UnixMs } from '../../domain/clock.ts';
+import type { UnixMs } from '../../base/domain/clock.ts';
 
 /** A metric that no pod has sent for this long was removed. */
 const REMOVED_MS = 300_000;

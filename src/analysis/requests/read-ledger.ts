@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Adds up what the books of some pods say. */
-import type { UnixMs } from '../../domain/clock.ts';
-import type { RequestTotals } from '../../domain/service-graph.ts';
+import type { UnixMs } from '../../base/domain/clock.ts';
+import type { RequestTotals } from '../../base/domain/service-graph.ts';
 import { Tally } from '../histograms/tally.ts';
 import type { Account, Group } from './account.ts';
 import type { Basis } from './precedent.ts';

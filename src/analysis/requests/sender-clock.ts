@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import type { UnixMs } from '../../domain/clock.ts';
+import type { UnixMs } from '../../base/domain/clock.ts';
 
 /** Export intervals and queues explain a lag of this much. */
 const TOLERANCE_MS = 10_000;

@@ -3,7 +3,7 @@
  * Decides which source counts the requests of a pod: the one that sees more. Spans come sooner and name traces, so
  * they count until an export of the metric shows requests or errors that they missed.
  */
-import type { UnixMs } from '../../domain/clock.ts';
+import type { UnixMs } from '../../base/domain/clock.ts';
 import type { Tally } from '../histograms/tally.ts';
 import { MetricBook } from './metric-counts.ts';
 import type { Precedent } from './precedent.ts';

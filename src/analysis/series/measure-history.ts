@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-import type { UnixMs } from '../../domain/clock.ts';
-import { REQUEST_STEP_MS, type Values } from '../../domain/series.ts';
+import type { UnixMs } from '../../base/domain/clock.ts';
+import { REQUEST_STEP_MS, type Values } from '../../base/domain/series.ts';
 
 const MAX_CHANGES = 180;
 /** A detector repeats unchanged evidence once a minute. After a longer silence the value is unknown. */

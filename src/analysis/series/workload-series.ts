@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Answers the query `series`. Telemetry counts by the pod that sent it, so a series never mixes namespaces. */
 
-import type { UnixMs } from '../../domain/clock.ts';
-import type { ContainerFacts } from '../../domain/entity.ts';
-import type { Evidence } from '../../domain/evidence.ts';
+import type { UnixMs } from '../../base/domain/clock.ts';
+import type { ContainerFacts } from '../../base/domain/entity.ts';
+import type { Evidence } from '../../base/domain/evidence.ts';
 import {
   DETECTOR_LINES,
   hasValues,
@@ -16,7 +16,7 @@ import {
   type Series,
   type SeriesQuery,
   timesOf,
-} from '../../domain/series.ts';
+} from '../../base/domain/series.ts';
 import { OnDemand } from '../core/on-demand.ts';
 import { PodDirectory } from '../core/pod-directory.ts';
 import type { Use } from '../core/stores.ts';

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /** What was done to a party besides rollouts: its configuration, its flags, its replicas. */
-import type { UnixMs } from '../../domain/clock.ts';
-import type { Party } from '../../domain/disturbance.ts';
-import type { ToldChange } from '../../domain/telemetry.ts';
+import type { UnixMs } from '../../base/domain/clock.ts';
+import type { Party } from '../../base/domain/disturbance.ts';
+import type { ToldChange } from '../../base/domain/telemetry.ts';
 
 const MAX_CHANGES = 8;
 const MAX_VARIANTS = 32;

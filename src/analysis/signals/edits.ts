@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-import { setNewest } from '../../domain/bounded-cache.ts';
-import type { Edit } from '../../domain/disturbance.ts';
+import { setNewest } from '../../base/domain/bounded-cache.ts';
+import type { Edit } from '../../base/domain/disturbance.ts';
 import type { Change } from './changes.ts';
 
 const MAX_WORKLOADS = 256;

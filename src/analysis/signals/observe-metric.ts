@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Turns points of metrics into observations of signals. */
-import type { ContainerFacts } from '../../domain/entity.ts';
-import type { MetricPoint } from '../../domain/metrics.ts';
+import type { ContainerFacts } from '../../base/domain/entity.ts';
+import type { MetricPoint } from '../../base/domain/metrics.ts';
 import type { MeasuredRequests } from '../requests/definition.ts';
 import type { KnownParty } from './parties.ts';
 import type { Measure, Operation, Witness } from './signals.ts';

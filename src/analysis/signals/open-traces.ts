@@ -4,7 +4,7 @@
  * collected, chosen by their ids, so that each is there whole or not at all.
  */
 
-import type { UnixMs } from '../../domain/clock.ts';
+import type { UnixMs } from '../../base/domain/clock.ts';
 import { isUnderWay } from '../../theory/flow/path.ts';
 import type { SpanIds } from '../core/span.ts';
 import { type FlowSpan, HeldSpans, NO_ROW } from './held-spans.ts';

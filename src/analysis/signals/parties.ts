@@ -4,11 +4,11 @@
  * services and versions are called: a baseline outlives a rollout, and spans, logs and metrics meet.
  */
 
-import type { UnixMs } from '../../domain/clock.ts';
-import type { Party } from '../../domain/disturbance.ts';
-import type { WorkloadRef } from '../../domain/entity.ts';
-import { type IdentityClaim, saidByOf } from '../../domain/identity-claim.ts';
-import type { GraphNode, Said } from '../../domain/service-graph.ts';
+import type { UnixMs } from '../../base/domain/clock.ts';
+import type { Party } from '../../base/domain/disturbance.ts';
+import type { WorkloadRef } from '../../base/domain/entity.ts';
+import { type IdentityClaim, saidByOf } from '../../base/domain/identity-claim.ts';
+import type { GraphNode, Said } from '../../base/domain/service-graph.ts';
 import type { PodDirectory } from '../core/pod-directory.ts';
 import { Quota } from '../core/sender-quota.ts';
 

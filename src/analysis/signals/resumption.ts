@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import type { UnixMs } from '../../domain/clock.ts';
+import type { UnixMs } from '../../base/domain/clock.ts';
 
 /** Two exports of metrics at the default interval; and the longest wait for the first trace. */
 const SETTLE_MS = { heard: 120_000, most: 600_000 } as const;

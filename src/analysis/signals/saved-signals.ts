@@ -2,7 +2,7 @@
 /** What was learned of one party, as plain data. It names its callees in full, so it can be restored alone. */
 
 import { z } from 'zod';
-import type { UnixMs } from '../../domain/clock.ts';
+import type { UnixMs } from '../../base/domain/clock.ts';
 import { amount, list, text, timeMs } from '../core/saved-schemas.ts';
 import type { Rollout } from '../workloads/templates.ts';
 import type { Change } from './changes.ts';

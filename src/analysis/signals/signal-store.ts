@@ -4,12 +4,12 @@
  * signals. It needs no policy. Until a span, a counted call or a log line has come it holds nothing.
  */
 
-import type { UnixMs } from '../../domain/clock.ts';
-import type { WorkloadRef } from '../../domain/entity.ts';
-import type { IdentityClaim } from '../../domain/identity-claim.ts';
-import { CALL_METRIC, type MetricPoint } from '../../domain/metrics.ts';
-import type { GraphNode } from '../../domain/service-graph.ts';
-import { type Batch, type LogLine, SPAN_TRAIT } from '../../domain/telemetry.ts';
+import type { UnixMs } from '../../base/domain/clock.ts';
+import type { WorkloadRef } from '../../base/domain/entity.ts';
+import type { IdentityClaim } from '../../base/domain/identity-claim.ts';
+import { CALL_METRIC, type MetricPoint } from '../../base/domain/metrics.ts';
+import type { GraphNode } from '../../base/domain/service-graph.ts';
+import { type Batch, type LogLine, SPAN_TRAIT } from '../../base/domain/telemetry.ts';
 import { type Visit, visitsOf } from '../../theory/flow/path.ts';
 import { SLOT_MS } from '../../theory/inference/shift.ts';
 import { idsOfLine, isRequest, type Span } from '../core/span.ts';

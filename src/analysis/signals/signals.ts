@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** What is watched of each party for a change, and whom it calls. Bounded; what finds no room is counted. */
 
-import type { UnixMs } from '../../domain/clock.ts';
+import type { UnixMs } from '../../base/domain/clock.ts';
 import { type Departure, Form, type SavedForm } from '../../theory/flow/form.ts';
 import { GoodStart } from '../../theory/inference/good-start.ts';
 import {

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Crashes of containers, from what the API server says: a count, and the time of the last one only. */
-import type { UnixMs } from '../../domain/clock.ts';
-import { type ContainerFacts, containerKey } from '../../domain/entity.ts';
-import type { RecordedFault } from '../../domain/open-fault.ts';
+import type { UnixMs } from '../../base/domain/clock.ts';
+import { type ContainerFacts, containerKey } from '../../base/domain/entity.ts';
+import type { RecordedFault } from '../../base/domain/open-fault.ts';
 import { SLICE_MS } from '../requests/traffic/slices.ts';
 import type { Seen } from '../triggers/symptom.ts';
 

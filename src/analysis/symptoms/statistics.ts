@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** The statistics by which the durations of requests are compared. */
-import { WARM_UP } from '../../domain/warm-up.ts';
+import { WARM_UP } from '../../base/domain/warm-up.ts';
 import type { Tally } from '../histograms/tally.ts';
 
 /** What is usual for a statistic, and above which duration a request is slow. */

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /** What the warm-up allowance covers of a detector's finding. */
 
-import type { UnixMs } from '../../domain/clock.ts';
-import { WARMING_UP } from '../../domain/warm-up.ts';
+import type { UnixMs } from '../../base/domain/clock.ts';
+import { WARMING_UP } from '../../base/domain/warm-up.ts';
 import { TrafficStore } from '../requests/traffic/traffic-store.ts';
 import type { Finding, WorkloadView } from '../triggers/symptom.ts';
 

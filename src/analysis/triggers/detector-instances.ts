@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-import type { UnixMs } from '../../domain/clock.ts';
-import type { OpenFault } from '../../domain/open-fault.ts';
+import type { UnixMs } from '../../base/domain/clock.ts';
+import type { OpenFault } from '../../base/domain/open-fault.ts';
 import type { BoundDetector } from '../core/detector.ts';
 
 /** One detector at work on one workload, for all who ask the same of it. */

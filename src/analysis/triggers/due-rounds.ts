@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-import type { UnixMs } from '../../domain/clock.ts';
-import type { Evidence } from '../../domain/evidence.ts';
+import type { UnixMs } from '../../base/domain/clock.ts';
+import type { Evidence } from '../../base/domain/evidence.ts';
 import type { BoundTrigger } from './bound-trigger.ts';
 
 /** The round of one trigger, from when it is due to its end. */

@@ -5,10 +5,10 @@
  */
 
 import { z } from 'zod';
-import type { UnixMs } from '../../domain/clock.ts';
-import type { ContainerFacts, ContainerRef, WorkloadRef } from '../../domain/entity.ts';
-import type { Evidence, Symptom, TriggerRef } from '../../domain/evidence.ts';
-import { MAX_FAULT_KEY, type OpenFault, type RecordedFault } from '../../domain/open-fault.ts';
+import type { UnixMs } from '../../base/domain/clock.ts';
+import type { ContainerFacts, ContainerRef, WorkloadRef } from '../../base/domain/entity.ts';
+import type { Evidence, Symptom, TriggerRef } from '../../base/domain/evidence.ts';
+import { MAX_FAULT_KEY, type OpenFault, type RecordedFault } from '../../base/domain/open-fault.ts';
 import { type BoundDetector, type Detector, defineDetector } from '../core/detector.ts';
 import { faultSchema } from '../core/saved-schemas.ts';
 import type { Use } from '../core/stores.ts';

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 import { z } from 'zod';
 import { durationFrom } from '../../api/scalars.ts';
-import type { UnixMs } from '../../domain/clock.ts';
-import { durationMs, humanDuration } from '../../domain/duration.ts';
-import { percent } from '../../domain/format.ts';
-import type { RecordedFault } from '../../domain/open-fault.ts';
+import type { UnixMs } from '../../base/domain/clock.ts';
+import { durationMs, humanDuration } from '../../base/domain/duration.ts';
+import { percent } from '../../base/domain/format.ts';
+import type { RecordedFault } from '../../base/domain/open-fault.ts';
 import { amount, text as textSchema } from '../core/saved-schemas.ts';
 import { type PodLevel, podLevels } from '../metrics/pod-levels.ts';
 import { observedFor, TWO_EXPORTS_MS } from '../symptoms/rechecks.ts';

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import type { UnixMs } from '../../domain/clock.ts';
+import type { UnixMs } from '../../base/domain/clock.ts';
 import { BucketFrame, type WindowSpec } from '../core/bucket-frame.ts';
 
 /** Buckets over which one increment is spread at most; the ring takes late samples for longer. */

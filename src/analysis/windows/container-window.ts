@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-import type { UnixMs } from '../../domain/clock.ts';
-import type { GaugeQuantity } from '../../domain/telemetry.ts';
+import type { UnixMs } from '../../base/domain/clock.ts';
+import type { GaugeQuantity } from '../../base/domain/telemetry.ts';
 import { RequestRing } from './bucket-ring.ts';
 import { GaugeSeries, type WindowSpecs } from './gauge-series.ts';
 import type { EarlierBuckets } from './restored-buckets.ts';

@@ -3,7 +3,7 @@
  * Why figures of a pod came and did not count, in words for whoever reads a policy's status: "none has arrived" would
  * send them to look at the wrong end. Holds at most one row for each pod that the API server has.
  */
-import type { IdentityClaim } from '../../domain/identity-claim.ts';
+import type { IdentityClaim } from '../../base/domain/identity-claim.ts';
 import type { DropReason } from '../core/drop-reason.ts';
 
 /** Names of containers, as Kubernetes has them; whatever else a sender writes is not repeated. */

@@ -3,7 +3,7 @@
  * The buckets of a gauge at one resolution. A sample is kept once: first among the recent raw ones, where those that
  * come late find their place, then in its bucket. Whoever looks gets both put together.
  */
-import type { UnixMs } from '../../domain/clock.ts';
+import type { UnixMs } from '../../base/domain/clock.ts';
 import type { WindowSpec } from '../core/bucket-frame.ts';
 import type { BucketSeries } from '../core/gauge-view.ts';
 import { BucketSample, FIGURES, sampleCap } from './bucket-sample.ts';

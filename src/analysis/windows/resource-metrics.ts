@@ -3,9 +3,9 @@
  * The independent witness: what metrics.k8s.io said of each container, kept as a series so that a
  * forged history that ends at the true value is still found out.
  */
-import type { UnixMs } from '../../domain/clock.ts';
-import { containerKey } from '../../domain/entity.ts';
-import type { ResourceReading } from '../../domain/telemetry.ts';
+import type { UnixMs } from '../../base/domain/clock.ts';
+import { containerKey } from '../../base/domain/entity.ts';
+import type { ResourceReading } from '../../base/domain/telemetry.ts';
 import { SampleColumn } from './sample-column.ts';
 
 /** One reading of one container's memory. */

@@ -3,7 +3,7 @@
  * The memory of a container as an earlier process saw it. A slow leak takes days of it to show, and a daily peak a day
  * of it to be known as usual. It is put before the live buckets when a detector reads them, until they fill the window.
  */
-import type { UnixMs } from '../../domain/clock.ts';
+import type { UnixMs } from '../../base/domain/clock.ts';
 import type { WindowSpec } from '../core/bucket-frame.ts';
 import type { BucketSeries, GaugeView } from '../core/gauge-view.ts';
 

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /** The memory samples in the checkpoint: one line for each container. */
 import { z } from 'zod';
-import type { UnixMs } from '../../domain/clock.ts';
-import { type ContainerFacts, containerKey } from '../../domain/entity.ts';
+import type { UnixMs } from '../../base/domain/clock.ts';
+import { type ContainerFacts, containerKey } from '../../base/domain/entity.ts';
 import { lifeStartMs, type PodDirectory } from '../core/pod-directory.ts';
 import { amount, list, text, timeMs } from '../core/saved-schemas.ts';
 import type { SavedState } from '../core/saved-state.ts';

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /** What has happened to the pods of a workload. The API server shows only their present state, and forgets deleted ones. */
-import { backoffMs } from '../../domain/backoff.ts';
-import { dropOldest } from '../../domain/bounded-cache.ts';
-import type { UnixMs } from '../../domain/clock.ts';
-import type { ContainerFacts, ObjectDelta } from '../../domain/entity.ts';
+import { backoffMs } from '../../base/domain/backoff.ts';
+import { dropOldest } from '../../base/domain/bounded-cache.ts';
+import type { UnixMs } from '../../base/domain/clock.ts';
+import type { ContainerFacts, ObjectDelta } from '../../base/domain/entity.ts';
 
 const KEPT = { runs: 24, losses: 8, templates: 4 } as const;
 /** The kubelet's waits between restarts. */

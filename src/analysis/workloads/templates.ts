@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-import type { UnixMs } from '../../domain/clock.ts';
-import type { ContainerFacts } from '../../domain/entity.ts';
+import type { UnixMs } from '../../base/domain/clock.ts';
+import type { ContainerFacts } from '../../base/domain/entity.ts';
 
 /** As many as a Deployment keeps revisions. */
 const KEPT = 10;

@@ -3,8 +3,8 @@
  * What is known of workloads, beyond the lives of their pods. Telemetry counts by the pod that sent it, never by
  * `service.name`, which staging and production share. Only the API server and policies make it grow.
  */
-import type { UnixMs } from '../../domain/clock.ts';
-import type { ContainerFacts, ObjectDelta, WorkloadRef } from '../../domain/entity.ts';
+import type { UnixMs } from '../../base/domain/clock.ts';
+import type { ContainerFacts, ObjectDelta, WorkloadRef } from '../../base/domain/entity.ts';
 import { throttle } from '../core/throttle.ts';
 import { PodHistory } from './pod-history.ts';
 import { type Rollout, type SavedTemplates, Templates } from './templates.ts';

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /** The verdict on a history, as data and as text. */
-import { countedWithCommas } from '../../domain/format.ts';
+import { countedWithCommas } from '../../base/domain/format.ts';
+import type { RecordedOperation } from '../../offline/consistency/history-operations.ts';
 import type { Linearizability } from '../../offline/consistency/linearizability.ts';
 import type { Page } from '../page.ts';
-import type { RecordedOperation } from './history-operations.ts';
 
 /** One line of a counterexample. */
 interface Row {

@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /** `analyze --history`: reads the file and checks it. */
-import { unpack } from '../../backtest/unpack.ts';
+import { unpack } from '../../offline/backtest/unpack.ts';
+import { type Datum, EdnReader, HistoryError } from '../../offline/consistency/edn.ts';
+import { eventsOf, type HistoryEvent } from '../../offline/consistency/history-events.ts';
+import { operationsOf } from '../../offline/consistency/history-operations.ts';
 import {
   checkLinearizability,
   DEFAULT_MAX_STEPS,
@@ -8,9 +11,6 @@ import {
 import { EXIT, Failure } from '../exit.ts';
 import type { Answer, Asked } from '../subcommand.ts';
 import { budgetOf } from './budget.ts';
-import { type Datum, EdnReader, HistoryError } from './edn.ts';
-import { eventsOf, type HistoryEvent } from './history-events.ts';
-import { operationsOf } from './history-operations.ts';
 import { historyReport, printHistoryReport } from './history-report.ts';
 
 const MAX_MIB = 128;

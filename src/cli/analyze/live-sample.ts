@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Reads the requests of a workload from the operator, for a while. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { durationMs } from '../../domain/duration.ts';
-import { countedWithCommas } from '../../domain/format.ts';
-import type { RecentRequests } from '../../domain/traced-requests.ts';
-import { at } from '../../objects/raw-json.ts';
+import { durationMs } from '../../base/domain/duration.ts';
+import { countedWithCommas } from '../../base/domain/format.ts';
+import type { RecentRequests } from '../../base/domain/traced-requests.ts';
+import { at } from '../../kubernetes/objects/raw-json.ts';
 import { RequestSample } from '../../offline/hazards/sample.ts';
 import { EXIT, Failure } from '../exit.ts';
 import { askOneReplica, DEFAULT_PLACE } from '../operator-pages.ts';

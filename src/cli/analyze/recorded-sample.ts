@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Reads the requests of a workload from a recording. */
 
-import type { History } from '../../backtest/history.ts';
-import { recordedRequests } from '../../backtest/recorded-requests.ts';
+import type { History } from '../../offline/backtest/history.ts';
+import { recordedRequests } from '../../offline/backtest/recorded-requests.ts';
 import { RequestSample } from '../../offline/hazards/sample.ts';
 import { pastOf } from '../backtest/question.ts';
 import { EXIT, Failure } from '../exit.ts';

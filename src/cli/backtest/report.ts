@@ -2,18 +2,18 @@
 /** The answer of a backtest for people. Times are UTC: it is read in pull requests, by people elsewhere. */
 import type { StoredFinding } from '../../api/incident-concurrency.ts';
 import type { IncidentDiagnosis } from '../../api/incident-diagnosis.ts';
-import type { Difference, Report } from '../../backtest/backtest.ts';
-import type { Blocked, Episode, Planned } from '../../backtest/journal.ts';
-import { humanDuration } from '../../domain/duration.ts';
-import { countedWithCommas } from '../../domain/format.ts';
-import { repeats } from '../../incidents/concurrency-text.ts';
+import { humanDuration } from '../../base/domain/duration.ts';
+import { countedWithCommas } from '../../base/domain/format.ts';
+import { repeats } from '../../control/incidents/concurrency-text.ts';
 import {
   adviceLines,
   suspectsOf,
   suspectText,
   withoutSubject,
-} from '../../incidents/text/diagnosis.ts';
-import { covers } from '../../incidents/text/words.ts';
+} from '../../control/incidents/text/diagnosis.ts';
+import { covers } from '../../control/incidents/text/words.ts';
+import type { Difference, Report } from '../../offline/backtest/backtest.ts';
+import type { Blocked, Episode, Planned } from '../../offline/backtest/journal.ts';
 import { printFindings } from '../findings.ts';
 import type { Page, Span } from '../page.ts';
 

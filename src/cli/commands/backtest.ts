@@ -25,7 +25,7 @@ const replay = async (asked: Asked, notes: readonly string[] = []): Promise<Answ
   // Loaded only here: it is most of the operator.
   const [{ questionOf }, { backtest: played }, { printReport }] = await Promise.all([
     import('../backtest/question.ts'),
-    import('../../backtest/backtest.ts'),
+    import('../../offline/backtest/backtest.ts'),
     import('../backtest/report.ts'),
   ]);
   const data = await played(await questionOf(asked, notes));

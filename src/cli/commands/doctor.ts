@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import { ApiError } from '../../kube/api-error.ts';
+import { ApiError } from '../../kubernetes/client/api-error.ts';
 import type { Check, Finding, Patient } from '../doctor/check.ts';
 import { EXIT } from '../exit.ts';
 import { DEFAULT_PLACE } from '../operator-pages.ts';

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { factsOf } from '../../incidents/text/facts.ts';
+import { factsOf } from '../../control/incidents/text/facts.ts';
 import { EXIT, Failure } from '../exit.ts';
 import { printIncident } from '../explain/page.ts';
 import { completeIncident, readIncident } from '../explain/read-incident.ts';

@@ -8,7 +8,7 @@ import {
   locationText,
   patchCommand,
   pullRequestText,
-} from '../../gitops/source-text.ts';
+} from '../../control/gitops/source-text.ts';
 import { EXIT, Failure } from '../exit.ts';
 import { completeIncident, readIncident } from '../explain/read-incident.ts';
 import type { Page } from '../page.ts';

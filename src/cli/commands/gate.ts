@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-import { durationMs } from '../../domain/duration.ts';
-import { ROLLOUTS } from '../../domain/workload-kinds.ts';
-import { systemClock } from '../../instrumentation/system-clock.ts';
-import { BUILT_IN, type ResourceType } from '../../kube/resource.ts';
+import { durationMs } from '../../base/domain/duration.ts';
+import { ROLLOUTS } from '../../base/domain/workload-kinds.ts';
+import { systemClock } from '../../base/instrumentation/system-clock.ts';
+import { BUILT_IN, type ResourceType } from '../../kubernetes/client/resource.ts';
 import { EXIT, Failure } from '../exit.ts';
 import { objectSaid } from '../said.ts';
 import type { Asked, Subcommand } from '../subcommand.ts';

@@ -6,7 +6,7 @@ import {
   commandsOfStep,
   isStopReason,
   isUnfinished,
-} from '../../quorum/decide/repair/unfinished.ts';
+} from '../../control/quorum/decide/repair/unfinished.ts';
 import { expectNamespace } from '../cluster.ts';
 import { EXIT, Failure } from '../exit.ts';
 import { KINDS } from '../kinds.ts';
@@ -81,7 +81,7 @@ export const quorum: Subcommand = {
   examples: [['Locate a network partition', 'quorum etcd -n db']],
   more: 'Each row is what one member reports of its peers; ? means no current report. The exit code is 0 only for Healthy.',
   run: async (asked) => {
-    const { parseQuorumGroup } = await import('../../objects/parse-kinds.ts');
+    const { parseQuorumGroup } = await import('../../kubernetes/objects/parse-kinds.ts');
     const { HEARTBEAT_MS } = await import('../../api/quorum-group.ts');
     const cluster = await asked.cluster();
     const { namespace } = cluster;

@@ -64,8 +64,8 @@ startup time and behavior; an HPA or ScaledObject in the same file provides its 
     const settings = await settingsOf(asked);
     const bytes = await demandOf(asked);
     const [{ simulate: played }, { TraceError }] = await Promise.all([
-      import('../../simulate/autoscale.ts'),
-      import('../../simulate/scaling/trace/figures.ts'),
+      import('../../offline/simulate/autoscale.ts'),
+      import('../../offline/simulate/scaling/trace/figures.ts'),
     ]);
     try {
       const { trace, contestants, svg } = played({ file: bytes, ...settings });

@@ -7,10 +7,13 @@ import {
   neededToAct,
   problemOf,
 } from '../../console/views/policy-state.ts';
-import { dueMs, urgencyText } from '../../incidents/text/action.ts';
-import { BUILT_IN, type KubeObject } from '../../kube/resource.ts';
-import { type ApprovalRequest, decisionArguments } from '../../objects/approval-request.ts';
-import { textAt } from '../../objects/raw-json.ts';
+import { dueMs, urgencyText } from '../../control/incidents/text/action.ts';
+import { BUILT_IN, type KubeObject } from '../../kubernetes/client/resource.ts';
+import {
+  type ApprovalRequest,
+  decisionArguments,
+} from '../../kubernetes/objects/approval-request.ts';
+import { textAt } from '../../kubernetes/objects/raw-json.ts';
 import { expectNamespace } from '../cluster.ts';
 import { EXIT } from '../exit.ts';
 import { KINDS } from '../kinds.ts';

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import { VERSION } from '../../version.ts';
+import { VERSION } from '../../base/version.ts';
 import type { Subcommand } from '../subcommand.ts';
 
 /** Prints the version of this program. */

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import type { UnixMs } from '../../base/domain/clock.ts';
+import { durationMs } from '../../base/domain/duration.ts';
 import { type ActivityRow, type Story, storyOf } from '../../console/timeline/story.ts';
-import type { UnixMs } from '../../domain/clock.ts';
-import { durationMs } from '../../domain/duration.ts';
 import { EXIT, Failure } from '../exit.ts';
 import { gatherWhy } from '../gather-why.ts';
 import { askOperator, DEFAULT_PLACE } from '../operator-pages.ts';

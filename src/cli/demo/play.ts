@@ -3,8 +3,8 @@
 import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
-import { backtest } from '../../backtest/backtest.ts';
-import { simulate } from '../../simulate/autoscale.ts';
+import { backtest } from '../../offline/backtest/backtest.ts';
+import { simulate } from '../../offline/simulate/autoscale.ts';
 import { questionOf } from '../backtest/question.ts';
 import { printReport, printTimeline } from '../backtest/report.ts';
 import { EXIT, Failure } from '../exit.ts';

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-import { admissionPlace, checkAdmissionPolicy } from '../../change/approval/admission-policy.ts';
+import {
+  admissionPlace,
+  checkAdmissionPolicy,
+} from '../../control/change/approval/admission-policy.ts';
 import { KINDS } from '../kinds.ts';
 import { DEFAULT_NAME } from '../operator-pages.ts';
 import type { Check } from './check.ts';

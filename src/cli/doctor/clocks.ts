@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Samples are judged by their times: a clock that is wrong makes them stale, or comes from the future. */
-import { systemClock } from '../../instrumentation/system-clock.ts';
-import { BUILT_IN } from '../../kube/resource.ts';
-import { timeAt } from '../../objects/raw-json.ts';
+import { systemClock } from '../../base/instrumentation/system-clock.ts';
+import { BUILT_IN } from '../../kubernetes/client/resource.ts';
+import { timeAt } from '../../kubernetes/objects/raw-json.ts';
 import type { Check, Finding } from './check.ts';
 
 /** The API server tells whole seconds, and an answer takes time, in ms. */

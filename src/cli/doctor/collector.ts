@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import { countAt } from '../../objects/raw-json.ts';
+import { countAt } from '../../kubernetes/objects/raw-json.ts';
 import { KINDS } from '../kinds.ts';
 import type { Check } from './check.ts';
 import { installationOf } from './installation.ts';

@@ -7,13 +7,16 @@
 import { policyIn, selectsNamespace } from '../../api/cluster-healing-policy.ts';
 import type { HealingPolicy } from '../../api/healing-policy.ts';
 import { quorumTargetOf } from '../../api/policy-target.ts';
-import { durationText } from '../../domain/duration.ts';
-import { typeOf } from '../../domain/workload-kinds.ts';
-import { BUILT_IN, type KubeObject } from '../../kube/resource.ts';
-import { parseClusterHealingPolicy, parseHealingPolicy } from '../../objects/parse-kinds.ts';
-import { workloadFacts } from '../../objects/pod-facts.ts';
-import { at, listAt, textAt, textsAt } from '../../objects/raw-json.ts';
-import { repairSettingsOf } from '../../quorum/decide/repair/guards.ts';
+import { durationText } from '../../base/domain/duration.ts';
+import { typeOf } from '../../base/domain/workload-kinds.ts';
+import { repairSettingsOf } from '../../control/quorum/decide/repair/guards.ts';
+import { BUILT_IN, type KubeObject } from '../../kubernetes/client/resource.ts';
+import {
+  parseClusterHealingPolicy,
+  parseHealingPolicy,
+} from '../../kubernetes/objects/parse-kinds.ts';
+import { workloadFacts } from '../../kubernetes/objects/pod-facts.ts';
+import { at, listAt, textAt, textsAt } from '../../kubernetes/objects/raw-json.ts';
 import type { Cluster } from '../cluster.ts';
 import { KINDS } from '../kinds.ts';
 import type { Check, Finding, Patient } from './check.ts';

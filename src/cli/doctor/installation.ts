@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-import { BUILT_IN } from '../../kube/resource.ts';
-import { textAt } from '../../objects/raw-json.ts';
+import { BUILT_IN } from '../../kubernetes/client/resource.ts';
+import { textAt } from '../../kubernetes/objects/raw-json.ts';
 import type { Installation } from '../manifests/rights.ts';
 import { DEFAULT_NAME, DEFAULT_PLACE, OWN_PODS } from '../operator-pages.ts';
 import { settingOf } from '../operator-pod.ts';

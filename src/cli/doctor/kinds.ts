@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import { hasResource } from '../../kube/discovery.ts';
+import { hasResource } from '../../kubernetes/client/discovery.ts';
 import { KINDS } from '../kinds.ts';
 import type { Check } from './check.ts';
 

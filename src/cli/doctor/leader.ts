@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-import { SHARD_LABEL } from '../../domain/shards.ts';
-import { BUILT_IN, type KubeObject } from '../../kube/resource.ts';
-import { at } from '../../objects/raw-json.ts';
+import { SHARD_LABEL } from '../../base/domain/shards.ts';
+import { BUILT_IN, type KubeObject } from '../../kubernetes/client/resource.ts';
+import { at } from '../../kubernetes/objects/raw-json.ts';
 import { DEFAULT_NAME, OWN_PODS } from '../operator-pages.ts';
 import { leaderlessShards, operatorSentence, operatorState } from '../operator-state.ts';
 import type { Check, Patient } from './check.ts';

@@ -1,17 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Finds what `autoscale` changed and no operator undoes: none runs, or it no longer watches the namespace. */
 import { HOLDS, heldReplicas, type ReplicaHold } from '../../api/replica-hold.ts';
-import { HELD } from '../../domain/marks.ts';
-import { undoCommand } from '../../domain/scaling.ts';
-import type { ResourceType } from '../../kube/resource.ts';
-import { parseReplicaHold } from '../../objects/parse-kinds.ts';
+import { HELD } from '../../base/domain/marks.ts';
+import { undoCommand } from '../../base/domain/scaling.ts';
+import type { ResourceType } from '../../kubernetes/client/resource.ts';
+import { parseReplicaHold } from '../../kubernetes/objects/parse-kinds.ts';
 import {
   groupVersionOf,
   isKedasOwn,
   SCALERS,
   type Scaler,
   scalerAsOwner,
-} from '../../objects/replica-owner.ts';
+} from '../../kubernetes/objects/replica-owner.ts';
 import type { Cluster, Reading } from '../cluster.ts';
 import type { Check, Finding } from './check.ts';
 import { installationOf } from './installation.ts';

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** The second source of memory figures: nothing is healed on the word of telemetry alone. */
-import { ApiError } from '../../kube/api-error.ts';
+import { ApiError } from '../../kubernetes/client/api-error.ts';
 import type { Check } from './check.ts';
 
 const INSTALL =

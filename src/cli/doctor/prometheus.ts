@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Whether the operator can read Prometheus and Alertmanager, and what the metrics there allow. */
-import { type PollingStatus, type PrometheusStatus, problemOf } from '../../domain/polled.ts';
-import { BUILT_IN } from '../../kube/resource.ts';
+import { type PollingStatus, type PrometheusStatus, problemOf } from '../../base/domain/polled.ts';
+import { BUILT_IN } from '../../kubernetes/client/resource.ts';
 import { askEachShard, OWN_PODS, type PodReply } from '../operator-pages.ts';
 import { settingOf } from '../operator-pod.ts';
 import type { Check, Finding } from './check.ts';

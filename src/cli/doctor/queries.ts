@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import { BUILT_IN, type KubeObject } from '../../kube/resource.ts';
+import { BUILT_IN, type KubeObject } from '../../kubernetes/client/resource.ts';
 import { DEFAULT_NAME, OWN_PODS } from '../operator-pages.ts';
 import { queryListenerOf, settingOf } from '../operator-pod.ts';
 import type { Check } from './check.ts';

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Asks the API server for each right of the operator's account whether it has it. */
 import { conditionOf, neededToAct } from '../../console/views/policy-state.ts';
-import type { KubeObject } from '../../kube/resource.ts';
-import { at, textAt } from '../../objects/raw-json.ts';
-import type { Grant } from '../../rbac.ts';
+import type { KubeObject } from '../../kubernetes/client/resource.ts';
+import { at, textAt } from '../../kubernetes/objects/raw-json.ts';
+import type { Grant } from '../../operator/rbac.ts';
 import { KINDS } from '../kinds.ts';
 import { grantsOf, type Installation, resourceNames } from '../manifests/rights.ts';
 import type { Check, Finding, Patient } from './check.ts';

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-import { type Claim, SHARD_LABEL, shardFor } from '../../domain/shards.ts';
-import { BUILT_IN, type ObjectMeta } from '../../kube/resource.ts';
+import { type Claim, SHARD_LABEL, shardFor } from '../../base/domain/shards.ts';
+import { BUILT_IN, type ObjectMeta } from '../../kubernetes/client/resource.ts';
 import { OWN_PODS } from '../operator-pages.ts';
 import { readClaims, shardNamesOf } from '../shards.ts';
 import type { Check, Finding } from './check.ts';

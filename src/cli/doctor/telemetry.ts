@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Whether the workloads that policies watch send what is needed to judge them, as the statuses of the policies say. */
 
-import { TELEMETRY_IGNORED } from '../../domain/cluster-labels.ts';
-import { counted } from '../../domain/format.ts';
-import { BUILT_IN, type KubeObject } from '../../kube/resource.ts';
-import { at, listAt, textAt } from '../../objects/raw-json.ts';
+import { TELEMETRY_IGNORED } from '../../base/domain/cluster-labels.ts';
+import { counted } from '../../base/domain/format.ts';
+import { BUILT_IN, type KubeObject } from '../../kubernetes/client/resource.ts';
+import { at, listAt, textAt } from '../../kubernetes/objects/raw-json.ts';
 import type { Cluster } from '../cluster.ts';
 import { KINDS } from '../kinds.ts';
 import type { Check, Finding, Patient } from './check.ts';

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Whether the watched workloads send traces, if a policy has a trigger that reads them. */
-import type { WatchedCoverage } from '../../domain/coverage.ts';
-import type { KubeObject } from '../../kube/resource.ts';
-import { at, listAt, textAt } from '../../objects/raw-json.ts';
+import type { WatchedCoverage } from '../../base/domain/coverage.ts';
+import type { KubeObject } from '../../kubernetes/client/resource.ts';
+import { at, listAt, textAt } from '../../kubernetes/objects/raw-json.ts';
 import { KINDS } from '../kinds.ts';
 import { askOneReplica } from '../operator-pages.ts';
 import type { Check, Finding } from './check.ts';

@@ -3,19 +3,19 @@
  * Finds work that Homeostat began and nobody continues. An operator has no permission left in a namespace that was
  * taken out of `watchNamespaces`, so only a user's own permissions can find what it left there.
  */
-import { RELEASED, SERVING, WITHDRAWN } from '../../domain/marks.ts';
-import { FORCE } from '../../domain/repair-site.ts';
-import type { Unfinished } from '../../domain/unfinished.ts';
-import { unfinishedAction } from '../../healing/unfinished-action.ts';
-import { BUILT_IN, type KubeObject } from '../../kube/resource.ts';
-import { parseHealingAction, parseQuorumGroup } from '../../objects/parse-kinds.ts';
-import { textAt, textsAt } from '../../objects/raw-json.ts';
+import { RELEASED, SERVING, WITHDRAWN } from '../../base/domain/marks.ts';
+import { FORCE } from '../../base/domain/repair-site.ts';
+import type { Unfinished } from '../../base/domain/unfinished.ts';
+import { unfinishedAction } from '../../control/healing/unfinished-action.ts';
 import {
   forcedPodReport,
   isStopReason,
   isUnfinished,
   unfinishedRepair,
-} from '../../quorum/decide/repair/unfinished.ts';
+} from '../../control/quorum/decide/repair/unfinished.ts';
+import { BUILT_IN, type KubeObject } from '../../kubernetes/client/resource.ts';
+import { parseHealingAction, parseQuorumGroup } from '../../kubernetes/objects/parse-kinds.ts';
+import { textAt, textsAt } from '../../kubernetes/objects/raw-json.ts';
 import { KINDS } from '../kinds.ts';
 import { OWN_PODS } from '../operator-pages.ts';
 import type { Check, Finding } from './check.ts';

@@ -2,13 +2,13 @@
 /** An Incident as a person reads it in half a minute: four lines, then what happened when, and the evidence. */
 
 import type { IncidentDiagnosis } from '../../api/incident-diagnosis.ts';
+import type { UnixMs } from '../../base/domain/clock.ts';
 import { branchesOf } from '../../console/views/chain.ts';
-import type { UnixMs } from '../../domain/clock.ts';
-import { suspectsOf } from '../../incidents/text/diagnosis.ts';
-import type { IncidentFacts } from '../../incidents/text/facts.ts';
-import { stateText } from '../../incidents/text/response.ts';
-import { furtherEvidence, summaryOf } from '../../incidents/text/summary.ts';
-import { timelineOf } from '../../incidents/text/timeline.ts';
+import { suspectsOf } from '../../control/incidents/text/diagnosis.ts';
+import type { IncidentFacts } from '../../control/incidents/text/facts.ts';
+import { stateText } from '../../control/incidents/text/response.ts';
+import { furtherEvidence, summaryOf } from '../../control/incidents/text/summary.ts';
+import { timelineOf } from '../../control/incidents/text/timeline.ts';
 import { printFindings } from '../findings.ts';
 import { printMatrix } from '../matrix.ts';
 import type { Page, Span } from '../page.ts';

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Reads the Incident that the arguments of a subcommand name. */
-import { at } from '../../objects/raw-json.ts';
+import { at } from '../../kubernetes/objects/raw-json.ts';
 import { expectNamespace } from '../cluster.ts';
 import { EXIT, Failure } from '../exit.ts';
 import { KINDS } from '../kinds.ts';

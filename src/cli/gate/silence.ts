@@ -2,10 +2,13 @@
 /** Finds out why the operator reports nothing about a workload, as far as the caller's permissions allow. */
 import { policyIn, selectsNamespace } from '../../api/cluster-healing-policy.ts';
 import { selectingTarget, type Targetable } from '../../api/policy-target.ts';
-import { hasResource } from '../../kube/discovery.ts';
-import { BUILT_IN } from '../../kube/resource.ts';
-import { parseClusterHealingPolicy, parseHealingPolicy } from '../../objects/parse-kinds.ts';
-import { textsAt } from '../../objects/raw-json.ts';
+import { hasResource } from '../../kubernetes/client/discovery.ts';
+import { BUILT_IN } from '../../kubernetes/client/resource.ts';
+import {
+  parseClusterHealingPolicy,
+  parseHealingPolicy,
+} from '../../kubernetes/objects/parse-kinds.ts';
+import { textsAt } from '../../kubernetes/objects/raw-json.ts';
 import type { Cluster } from '../cluster.ts';
 import { KINDS } from '../kinds.ts';
 

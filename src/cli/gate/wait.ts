@@ -1,12 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Waits for the verdict on one release. It only reads, and needs `get` on the workload and on its ReleaseVerdict. */
 import { HEARTBEAT_MS, type Release, verdictName } from '../../api/release-verdict.ts';
-import type { Clock, MonoMs } from '../../domain/clock.ts';
-import { releaseText } from '../../domain/release.ts';
-import { ApiError } from '../../kube/api-error.ts';
-import { apiVersionOf, type KubeObject, type ResourceType } from '../../kube/resource.ts';
-import { parseReleaseVerdict } from '../../objects/parse-kinds.ts';
-import { at, textsAt } from '../../objects/raw-json.ts';
+import type { Clock, MonoMs } from '../../base/domain/clock.ts';
+import { releaseText } from '../../base/domain/release.ts';
+import { ApiError } from '../../kubernetes/client/api-error.ts';
+import {
+  apiVersionOf,
+  type KubeObject,
+  type ResourceType,
+} from '../../kubernetes/client/resource.ts';
+import { parseReleaseVerdict } from '../../kubernetes/objects/parse-kinds.ts';
+import { at, textsAt } from '../../kubernetes/objects/raw-json.ts';
 import type { Cluster } from '../cluster.ts';
 import { EXIT, type ExitCode } from '../exit.ts';
 import { KINDS } from '../kinds.ts';

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Every right of the operator as roles beside those of its installation, which may be older than it. */
-import { shardObjectName } from '../../domain/shards.ts';
-import { type Grant, LEASE_NAME, OPERATOR_NAMESPACE, rbac } from '../../rbac.ts';
+import { shardObjectName } from '../../base/domain/shards.ts';
+import { type Grant, LEASE_NAME, OPERATOR_NAMESPACE, rbac } from '../../operator/rbac.ts';
 
 /** How the operator was installed. */
 export interface Installation {

@@ -2,8 +2,8 @@
 import { stringify } from 'yaml';
 import { customResourceDefinition } from '../../api/crd.ts';
 import { kinds } from '../../api/kinds.ts';
-import { admissionPlace, admissionSpecs } from '../../change/approval/admission-policy.ts';
-import { registered } from '../../registered.ts';
+import { admissionPlace, admissionSpecs } from '../../control/change/approval/admission-policy.ts';
+import { registered } from '../../control/registered.ts';
 import { DEFAULT_NAME, DEFAULT_PLACE } from '../operator-pages.ts';
 import { COLLECTOR } from './collector.ts';
 import { rightsObjects } from './rights.ts';

@@ -7,20 +7,24 @@ import { join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import { createGzip } from 'node:zlib';
 import type { z } from 'zod';
-import { timeText } from '../../domain/clock.ts';
-import { durationMs } from '../../domain/duration.ts';
-import { REQUEST_SOURCES, readClusterLabel, readDemand } from '../../monitor/prometheus/history.ts';
-import { ApiFailure, HttpApi } from '../../monitor/prometheus/http-api.ts';
-import { type Omissions, pastRequests } from '../../monitor/prometheus/past-scrapes.ts';
+import { timeText } from '../../base/domain/clock.ts';
+import { durationMs } from '../../base/domain/duration.ts';
+import {
+  REQUEST_SOURCES,
+  readClusterLabel,
+  readDemand,
+} from '../../ingestion/prometheus/history.ts';
+import { ApiFailure, HttpApi } from '../../ingestion/prometheus/http-api.ts';
+import { type Omissions, pastRequests } from '../../ingestion/prometheus/past-scrapes.ts';
 import {
   apiUrl,
   headerValue,
   labelValues,
   namespaceNames,
   TRUSTED_NAMESPACES,
-} from '../../monitor/prometheus/settings.ts';
-import type { SeriesFilter } from '../../monitor/prometheus/source.ts';
-import { SOURCES } from '../../monitor/prometheus/sources.ts';
+} from '../../ingestion/prometheus/settings.ts';
+import type { SeriesFilter } from '../../ingestion/prometheus/source.ts';
+import { SOURCES } from '../../ingestion/prometheus/sources.ts';
 import { EXIT, Failure } from '../exit.ts';
 import type { Asked } from '../subcommand.ts';
 

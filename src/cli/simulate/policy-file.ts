@@ -3,10 +3,10 @@
 import { type Autoscale, autoscale, scalingStepOf } from '../../api/autoscale.ts';
 import { clusterPolicySpecSchema } from '../../api/cluster-healing-policy.ts';
 import { parseHealingPolicy, parseObject, problemText } from '../../api/parse.ts';
-import type { ReplicaOwner } from '../../domain/scaling.ts';
-import { at, countAt, listAt, textAt } from '../../objects/raw-json.ts';
-import { SCALERS, scalerAsOwner } from '../../objects/replica-owner.ts';
-import { healingPolicySpecSchema, registered } from '../../registered.ts';
+import type { ReplicaOwner } from '../../base/domain/scaling.ts';
+import { healingPolicySpecSchema, registered } from '../../control/registered.ts';
+import { at, countAt, listAt, textAt } from '../../kubernetes/objects/raw-json.ts';
+import { SCALERS, scalerAsOwner } from '../../kubernetes/objects/replica-owner.ts';
 import { EXIT, Failure } from '../exit.ts';
 import { type Place, readManifests, type Written } from '../verify/documents.ts';
 

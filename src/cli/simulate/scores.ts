@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import type { Contestant } from '../../simulate/autoscale.ts';
+import type { Contestant } from '../../offline/simulate/autoscale.ts';
 import type { Page } from '../page.ts';
 import { type Settings, settingsText } from './settings.ts';
 

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /** What is simulated: flags first, then the file of the policy, then what is usual. */
-import { durationMs } from '../../domain/duration.ts';
-import { significant } from '../../domain/format.ts';
-import { boundsWithin, goalOf, rulesOf } from '../../scaling/decide/rules.ts';
-import type { SimulateOptions } from '../../simulate/autoscale.ts';
+import { durationMs } from '../../base/domain/duration.ts';
+import { significant } from '../../base/domain/format.ts';
+import { boundsWithin, goalOf, rulesOf } from '../../control/scaling/decide/rules.ts';
+import type { SimulateOptions } from '../../offline/simulate/autoscale.ts';
 import { EXIT, Failure } from '../exit.ts';
 import type { Asked } from '../subcommand.ts';
 import { type PolicyFile, readPolicyFile } from './policy-file.ts';

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 import type { Missing, WorkloadId } from '../../console/model/parts.ts';
 import type { ListName } from '../../console/reader.ts';
-import { BUILT_IN, type ResourceType } from '../../kube/resource.ts';
+import { BUILT_IN, type ResourceType } from '../../kubernetes/client/resource.ts';
 import { KINDS } from '../kinds.ts';
 
 /** The resource behind each list of the console. */

@@ -1,5 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Reads a cluster for the console, with the user's own credentials. */
+
+import type { UnixMs } from '../../base/domain/clock.ts';
+import type { WatchedCoverage } from '../../base/domain/coverage.ts';
+import type { ReadCache } from '../../base/domain/read-cache.ts';
+import type { Series, SeriesQuery } from '../../base/domain/series.ts';
+import { systemClock } from '../../base/instrumentation/system-clock.ts';
 import type { Missing, Part, Permission, WorkloadId } from '../../console/model/parts.ts';
 import type { SessionView } from '../../console/model/session.ts';
 import {
@@ -12,13 +18,8 @@ import {
   type WithGap,
 } from '../../console/reader.ts';
 import { mapPart, missingIn } from '../../console/views/parts.ts';
-import type { UnixMs } from '../../domain/clock.ts';
-import type { WatchedCoverage } from '../../domain/coverage.ts';
-import type { ReadCache } from '../../domain/read-cache.ts';
-import type { Series, SeriesQuery } from '../../domain/series.ts';
-import { systemClock } from '../../instrumentation/system-clock.ts';
-import { BUILT_IN, type KubeObject } from '../../kube/resource.ts';
-import { at } from '../../objects/raw-json.ts';
+import { BUILT_IN, type KubeObject } from '../../kubernetes/client/resource.ts';
+import { at } from '../../kubernetes/objects/raw-json.ts';
 import { type Cluster, isAllowed, whoAmI } from '../cluster.ts';
 import { gatherWhy } from '../gather-why.ts';
 import { askOneReplica } from '../operator-pages.ts';

@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
+
+import { ReadCache } from '../../base/domain/read-cache.ts';
+import { systemClock } from '../../base/instrumentation/system-clock.ts';
+import { VERSION } from '../../base/version.ts';
 import type { ConsoleSettings } from '../../console/reader.ts';
 import type { Backend } from '../../console/server.ts';
-import { ReadCache } from '../../domain/read-cache.ts';
-import { systemClock } from '../../instrumentation/system-clock.ts';
-import { guardedActions } from '../../registered.ts';
-import { VERSION } from '../../version.ts';
+import { guardedActions } from '../../control/registered.ts';
 import type { Cluster } from '../cluster.ts';
 import { LiveReader } from './live-reader.ts';
 import { WatchedLists } from './watched-lists.ts';

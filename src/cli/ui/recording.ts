@@ -1,15 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 /** The console on replayed recordings: the same screens at any time of the past, without a cluster. */
-import { backtest, type Question, type Report } from '../../backtest/backtest.ts';
-import { placeOf } from '../../backtest/past-cluster.ts';
-import { Tape } from '../../backtest/tape.ts';
+
+import type { UnixMs } from '../../base/domain/clock.ts';
+import { VERSION } from '../../base/version.ts';
 import type { RecordingInfo } from '../../console/model/session.ts';
 import { MAP_WINDOW_MS, type Reader } from '../../console/reader.ts';
 import { Refused } from '../../console/request-checks.ts';
 import type { Backend } from '../../console/server.ts';
-import type { UnixMs } from '../../domain/clock.ts';
-import { guardedActions } from '../../registered.ts';
-import { VERSION } from '../../version.ts';
+import { guardedActions } from '../../control/registered.ts';
+import { backtest, type Question, type Report } from '../../offline/backtest/backtest.ts';
+import { placeOf } from '../../offline/backtest/past-cluster.ts';
+import { Tape } from '../../offline/backtest/tape.ts';
 import type { Cluster } from '../cluster.ts';
 import { gatherWhy } from '../gather-why.ts';
 import { DEFAULT_PLACE } from '../operator-pages.ts';

@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Explains a failed request to the API server, with the command that helps. */
+
+import { shellQuoted } from '../../base/domain/shell-quote.ts';
 import type { Missing } from '../../console/model/parts.ts';
-import { shellQuoted } from '../../domain/shell-quote.ts';
-import { ApiError } from '../../kube/api-error.ts';
-import type { ResourceType } from '../../kube/resource.ts';
+import { ApiError } from '../../kubernetes/client/api-error.ts';
+import type { ResourceType } from '../../kubernetes/client/resource.ts';
 
 /** What commands are made of. */
 export interface Caller {

@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
+
+import { systemClock } from '../../base/instrumentation/system-clock.ts';
 import type { ListName } from '../../console/reader.ts';
-import { systemClock } from '../../instrumentation/system-clock.ts';
-import type { KubeObject } from '../../kube/resource.ts';
-import type { Transport } from '../../kube/transport/transport.ts';
-import { listPages } from '../../kube/watch/list.ts';
-import { Reflector } from '../../kube/watch/reflector.ts';
+import type { KubeObject } from '../../kubernetes/client/resource.ts';
+import type { Transport } from '../../kubernetes/client/transport/transport.ts';
+import { listPages } from '../../kubernetes/client/watch/list.ts';
+import { Reflector } from '../../kubernetes/client/watch/reflector.ts';
 import { LISTED } from './kinds.ts';
 
 const LIST_DEADLINE_MS = 15_000;

@@ -1,12 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 /** The console's writes. Each runs the subcommand of the same name, so the two cannot differ in what they send or say. */
+
+import { systemClock } from '../../base/instrumentation/system-clock.ts';
 import type { PauseTarget } from '../../console/model/parts.ts';
 import type { WriteResult } from '../../console/model/protocol.ts';
 import type { Writers } from '../../console/server.ts';
-import { systemClock } from '../../instrumentation/system-clock.ts';
-import { ApiError } from '../../kube/api-error.ts';
-import { isPendingRequest, requestOf } from '../../objects/approval-request.ts';
-import { textAt } from '../../objects/raw-json.ts';
+import { ApiError } from '../../kubernetes/client/api-error.ts';
+import { isPendingRequest, requestOf } from '../../kubernetes/objects/approval-request.ts';
+import { textAt } from '../../kubernetes/objects/raw-json.ts';
 import { pause } from '../commands/pause.ts';
 import { resume } from '../commands/resume.ts';
 import { decide } from '../decide.ts';

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Reads the input of `verify --cluster`. */
-import { ROLLOUTS } from '../../domain/workload-kinds.ts';
-import { apiVersionOf, BUILT_IN, type ResourceType } from '../../kube/resource.ts';
-import { objectText } from '../../verify/finding.ts';
-import { manifestOf } from '../../verify/manifest.ts';
+import { ROLLOUTS } from '../../base/domain/workload-kinds.ts';
+import { objectText } from '../../control/verify/finding.ts';
+import { manifestOf } from '../../control/verify/manifest.ts';
+import { apiVersionOf, BUILT_IN, type ResourceType } from '../../kubernetes/client/resource.ts';
 import { type Cluster, expectNamespace } from '../cluster.ts';
 import { EXIT, Failure } from '../exit.ts';
 import { KINDS } from '../kinds.ts';

@@ -5,9 +5,9 @@ import { join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
 import { type Document, LineCounter, parseAllDocuments, type Tags } from 'yaml';
 import { firstYamlFault } from '../../api/yaml-document.ts';
-import { decodeText } from '../../domain/decode-text.ts';
-import { yamlFaultText } from '../../domain/yaml-fault.ts';
-import { listAt, textAt } from '../../objects/raw-json.ts';
+import { decodeText } from '../../base/domain/decode-text.ts';
+import { yamlFaultText } from '../../base/domain/yaml-fault.ts';
+import { listAt, textAt } from '../../kubernetes/objects/raw-json.ts';
 import { EXIT, Failure } from '../exit.ts';
 import { firstPasteFault } from './pasted-text.ts';
 

@@ -8,10 +8,10 @@ import {
   objectText,
   pathText,
   type Unchecked,
-} from '../../verify/finding.ts';
-import { isUsable } from '../../verify/inventory.ts';
-import type { Manifest } from '../../verify/manifest.ts';
-import type { Report } from '../../verify/report.ts';
+} from '../../control/verify/finding.ts';
+import { isUsable } from '../../control/verify/inventory.ts';
+import type { Manifest } from '../../control/verify/manifest.ts';
+import type { Report } from '../../control/verify/report.ts';
 import type { Fault, Place, Written } from './documents.ts';
 
 /** A field with its place. Objects of a cluster have line 0, and their kind and name as the file. */

@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Runs `verify`: reads the input, checks each object and then all together, and chooses the exit code. */
 import { durationSchema } from '../../api/scalars.ts';
-import { durationMs } from '../../domain/duration.ts';
-import { systemClock } from '../../instrumentation/system-clock.ts';
-import { objectText } from '../../verify/finding.ts';
-import { manifestOf } from '../../verify/manifest.ts';
-import { type Budget, checkManifests } from '../../verify/report.ts';
-import { isRulesAlone } from '../../verify/unchecked.ts';
+import { durationMs } from '../../base/domain/duration.ts';
+import { systemClock } from '../../base/instrumentation/system-clock.ts';
+import { objectText } from '../../control/verify/finding.ts';
+import { manifestOf } from '../../control/verify/manifest.ts';
+import { type Budget, checkManifests } from '../../control/verify/report.ts';
+import { isRulesAlone } from '../../control/verify/unchecked.ts';
 import { EXIT, type ExitCode, Failure } from '../exit.ts';
 import { DEFAULT_PLACE } from '../operator-pages.ts';
 import type { Answer, Asked } from '../subcommand.ts';

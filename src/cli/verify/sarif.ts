@@ -2,8 +2,8 @@
 /** The output of `verify` as SARIF 2.1.0, which code scanning shows next to the lines of a pull request. */
 import { isAbsolute, sep } from 'node:path';
 import { pathToFileURL } from 'node:url';
-import { objectText, RULES } from '../../verify/finding.ts';
-import { VERSION } from '../../version.ts';
+import { VERSION } from '../../base/version.ts';
+import { objectText, RULES } from '../../control/verify/finding.ts';
 import type { Place } from './documents.ts';
 import { generalGaps, type LocatedFinding, type Result } from './result.ts';
 

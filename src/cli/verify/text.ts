@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /** The output of `verify` for a terminal. */
-import { counted } from '../../domain/format.ts';
-import { objectText } from '../../verify/finding.ts';
-import { ANY_NAME } from '../../verify/inventory.ts';
-import { OVERDUE } from '../../verify/model-check.ts';
-import { modelVerdictOf, type WorkloadResult } from '../../verify/report.ts';
+import { counted } from '../../base/domain/format.ts';
+import { objectText } from '../../control/verify/finding.ts';
+import { ANY_NAME } from '../../control/verify/inventory.ts';
+import { OVERDUE } from '../../control/verify/model-check.ts';
+import { modelVerdictOf, type WorkloadResult } from '../../control/verify/report.ts';
 import type { Page } from '../page.ts';
 import type { Place } from './documents.ts';
 import { generalGaps, type LocatedFinding, type Result } from './result.ts';

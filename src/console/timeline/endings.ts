@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Who ended pods and containers, besides rollouts and scaling. */
-import type { ToldEvent } from '../../domain/told-event.ts';
-import type { KubeObject } from '../../kube/resource.ts';
-import { countAt, listAt, textAt, timeAt } from '../../objects/raw-json.ts';
+import type { ToldEvent } from '../../base/domain/told-event.ts';
+import type { KubeObject } from '../../kubernetes/client/resource.ts';
+import { countAt, listAt, textAt, timeAt } from '../../kubernetes/objects/raw-json.ts';
 import type { Activity, WhyFacts } from './activity.ts';
 
 type Description = Pick<Activity, 'who' | 'did' | 'because' | 'mark'>;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-import type { UnixMs } from '../../domain/clock.ts';
-import type { KubeObject } from '../../kube/resource.ts';
-import { at, listAt, textAt, timeAt } from '../../objects/raw-json.ts';
+import type { UnixMs } from '../../base/domain/clock.ts';
+import type { KubeObject } from '../../kubernetes/client/resource.ts';
+import { at, listAt, textAt, timeAt } from '../../kubernetes/objects/raw-json.ts';
 
 /** The API server writes whole seconds, and controllers act a moment later. */
 const NEAR_MS = 5_000;

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 /** What Homeostat did, requested or refused, from the HealingActions and Incidents in the cluster. */
-import { changesWorkload, isStopgap } from '../../domain/healing.ts';
-import { urgencyText } from '../../incidents/text/action.ts';
-import { observedText } from '../../incidents/text/exhaustion.ts';
-import type { KubeObject } from '../../kube/resource.ts';
-import { decisionArguments, requestOf } from '../../objects/approval-request.ts';
-import { at, listAt, textAt, textsAt, timeAt } from '../../objects/raw-json.ts';
+import { changesWorkload, isStopgap } from '../../base/domain/healing.ts';
+import { urgencyText } from '../../control/incidents/text/action.ts';
+import { observedText } from '../../control/incidents/text/exhaustion.ts';
+import type { KubeObject } from '../../kubernetes/client/resource.ts';
+import { decisionArguments, requestOf } from '../../kubernetes/objects/approval-request.ts';
+import { at, listAt, textAt, textsAt, timeAt } from '../../kubernetes/objects/raw-json.ts';
 import type { Activity, WhyFacts } from './activity.ts';
 
 const WHO = 'homeostat';

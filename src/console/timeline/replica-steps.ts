@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** The steps in which the Deployment controller scaled ReplicaSets, from its Events. */
-import type { UnixMs } from '../../domain/clock.ts';
-import type { ToldEvent } from '../../domain/told-event.ts';
+import type { UnixMs } from '../../base/domain/clock.ts';
+import type { ToldEvent } from '../../base/domain/told-event.ts';
 
 /** One change of the size of a ReplicaSet. */
 export interface Step {

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** New versions of a workload, from the ReplicaSets that a Deployment keeps of them. */
-import type { KubeObject } from '../../kube/resource.ts';
-import { listAt, textAt, textsAt, timeAt } from '../../objects/raw-json.ts';
+import type { KubeObject } from '../../kubernetes/client/resource.ts';
+import { listAt, textAt, textsAt, timeAt } from '../../kubernetes/objects/raw-json.ts';
 import type { Activity, WhyFacts } from './activity.ts';
 import { changedBy } from './managers.ts';
 import { stepsOf } from './replica-steps.ts';

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Puts together what everybody did to a workload. Pure: the same facts give the same story. */
 
-import type { UnixMs } from '../../domain/clock.ts';
-import type { KubeObject } from '../../kube/resource.ts';
-import { countAt, listAt, textAt } from '../../objects/raw-json.ts';
+import type { UnixMs } from '../../base/domain/clock.ts';
+import type { KubeObject } from '../../kubernetes/client/resource.ts';
+import { countAt, listAt, textAt } from '../../kubernetes/objects/raw-json.ts';
 import type { Lane } from '../model/workload.ts';
 import type { Activity, WhyFacts } from './activity.ts';
 import { endings } from './endings.ts';

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 import { verdictName } from '../../api/release-verdict.ts';
-import { beforeAndAfter, releaseName } from '../../domain/release.ts';
+import { beforeAndAfter, releaseName } from '../../base/domain/release.ts';
 import type { Activity, WhyFacts } from './activity.ts';
 
 const SHOWN = {

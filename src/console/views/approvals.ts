@@ -3,15 +3,15 @@ import type { HealingAction } from '../../api/healing-action.ts';
 import type { HealingApproval } from '../../api/healing-approval.ts';
 import type { QuorumGroup } from '../../api/quorum-group.ts';
 import type { ReplicaHold } from '../../api/replica-hold.ts';
-import { dueMs, urgencyText } from '../../incidents/text/action.ts';
-import { observedText } from '../../incidents/text/exhaustion.ts';
-import { sentence } from '../../incidents/text/words.ts';
+import { dueMs, urgencyText } from '../../control/incidents/text/action.ts';
+import { observedText } from '../../control/incidents/text/exhaustion.ts';
+import { sentence } from '../../control/incidents/text/words.ts';
 import {
   decisionArguments,
   isPendingRequest,
   type RequestKind,
   requestOf,
-} from '../../objects/approval-request.ts';
+} from '../../kubernetes/objects/approval-request.ts';
 import type { ApprovalDetail, ApprovalRow, DecisionRow } from '../model/approvals.ts';
 import { msOf } from './parts.ts';
 

@@ -7,7 +7,7 @@ import {
   nodeTypeText,
   offsetText,
   type StoredGraph,
-} from '../../incidents/concurrency-text.ts';
+} from '../../control/incidents/concurrency-text.ts';
 import type { FindingView, TraceLink, WaitForView } from '../model/finding.ts';
 
 const waitForView = (graph: StoredGraph): WaitForView => ({

@@ -6,11 +6,11 @@
  */
 import type { HealingAction } from '../../api/healing-action.ts';
 import type { IncidentStatus } from '../../api/incident.ts';
-import type { GuardReason } from '../../domain/reasons/actions.ts';
-import { isRefusalReason } from '../../domain/verdict.ts';
-import { actionIdOf, isOpen } from '../../objects/healing-action.ts';
-import { DRY_RUN_GUARD, type GuardedAction } from '../../safety/guard-table.ts';
-import { type GuardId, guards } from '../../safety/guards/index.ts';
+import type { GuardReason } from '../../base/domain/reasons/actions.ts';
+import { isRefusalReason } from '../../base/domain/verdict.ts';
+import { DRY_RUN_GUARD, type GuardedAction } from '../../control/safety/guard-table.ts';
+import { type GuardId, guards } from '../../control/safety/guards/index.ts';
+import { actionIdOf, isOpen } from '../../kubernetes/objects/healing-action.ts';
 import type { GuardRow, IncidentDetail } from '../model/incident.ts';
 
 /** The guards that refuse with each reason, in evaluation order. Any guard can lack a fact. */

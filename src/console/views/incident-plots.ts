@@ -2,9 +2,9 @@
 /** The plots that show an Incident's failure, and whether its action helped. */
 import type { HealingAction } from '../../api/healing-action.ts';
 import type { Incident } from '../../api/incident.ts';
-import type { UnixMs } from '../../domain/clock.ts';
-import { DETECTOR_LINES, endOf, type Series, timesOf } from '../../domain/series.ts';
-import { detectorLineOf, isAboutMemory, onsetOf } from '../../objects/plot-query.ts';
+import type { UnixMs } from '../../base/domain/clock.ts';
+import { DETECTOR_LINES, endOf, type Series, timesOf } from '../../base/domain/series.ts';
+import { detectorLineOf, isAboutMemory, onsetOf } from '../../kubernetes/objects/plot-query.ts';
 import type { Plot, PlotSeries } from '../model/plot.ts';
 import { msOf } from './parts.ts';
 import {

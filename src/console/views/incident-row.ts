@@ -2,10 +2,10 @@
 
 import type { HealingAction } from '../../api/healing-action.ts';
 import type { IncidentState } from '../../api/incident.ts';
-import type { UnixMs } from '../../domain/clock.ts';
-import { detectorOf, factsOf } from '../../incidents/text/facts.ts';
-import { stateText } from '../../incidents/text/response.ts';
-import { summaryOf } from '../../incidents/text/summary.ts';
+import type { UnixMs } from '../../base/domain/clock.ts';
+import { detectorOf, factsOf } from '../../control/incidents/text/facts.ts';
+import { stateText } from '../../control/incidents/text/response.ts';
+import { summaryOf } from '../../control/incidents/text/summary.ts';
 import type { Health, IncidentRow } from '../model/parts.ts';
 import type { AnyIncident } from './objects.ts';
 import { msOf, worstFirst } from './parts.ts';

@@ -1,16 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 import type { HealingAction, Phase } from '../../api/healing-action.ts';
 import type { IncidentDiagnosis } from '../../api/incident-diagnosis.ts';
-import type { UnixMs } from '../../domain/clock.ts';
-import type { WorkloadRef } from '../../domain/entity.ts';
-import { ACTION_PHASES } from '../../domain/reasons/status.ts';
-import type { Series } from '../../domain/series.ts';
-import { factsOf } from '../../incidents/text/facts.ts';
-import { furtherEvidence, summaryOf } from '../../incidents/text/summary.ts';
-import { timelineOf } from '../../incidents/text/timeline.ts';
-import { requestOf } from '../../objects/approval-request.ts';
-import { phaseOf } from '../../objects/healing-action.ts';
-import { onsetOf } from '../../objects/plot-query.ts';
+import type { UnixMs } from '../../base/domain/clock.ts';
+import type { WorkloadRef } from '../../base/domain/entity.ts';
+import { ACTION_PHASES } from '../../base/domain/reasons/status.ts';
+import type { Series } from '../../base/domain/series.ts';
+import { factsOf } from '../../control/incidents/text/facts.ts';
+import { furtherEvidence, summaryOf } from '../../control/incidents/text/summary.ts';
+import { timelineOf } from '../../control/incidents/text/timeline.ts';
+import { requestOf } from '../../kubernetes/objects/approval-request.ts';
+import { phaseOf } from '../../kubernetes/objects/healing-action.ts';
+import { onsetOf } from '../../kubernetes/objects/plot-query.ts';
 import type { ApprovalRow } from '../model/approvals.ts';
 import type { ActionRow, IncidentDetail } from '../model/incident.ts';
 import type { Health, Missing, Part } from '../model/parts.ts';

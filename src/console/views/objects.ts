@@ -2,16 +2,16 @@
 /** Parses the objects of the screens, each version of an object once. */
 import type { HealingAction } from '../../api/healing-action.ts';
 import { type Incident, REQUEST_CAUSES, type Violation } from '../../api/incident.ts';
-import { oncePer } from '../../domain/once-per.ts';
-import { detectorOf, factsOf } from '../../incidents/text/facts.ts';
-import type { KubeObject } from '../../kube/resource.ts';
-import { parseIncident, parseViolation } from '../../objects/parse-incident.ts';
+import { oncePer } from '../../base/domain/once-per.ts';
+import { detectorOf, factsOf } from '../../control/incidents/text/facts.ts';
+import type { KubeObject } from '../../kubernetes/client/resource.ts';
+import { parseIncident, parseViolation } from '../../kubernetes/objects/parse-incident.ts';
 import {
   parseHealingAction,
   parseHealingApproval,
   parseQuorumGroup,
   parseReplicaHold,
-} from '../../objects/parse-kinds.ts';
+} from '../../kubernetes/objects/parse-kinds.ts';
 
 /** An Incident of any kind. */
 export type AnyIncident = Incident | Violation;

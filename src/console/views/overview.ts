@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 import type { HealingAction } from '../../api/healing-action.ts';
-import type { WatchedCoverage } from '../../domain/coverage.ts';
-import { counted } from '../../domain/format.ts';
-import type { KubeObject } from '../../kube/resource.ts';
+import type { WatchedCoverage } from '../../base/domain/coverage.ts';
+import { counted } from '../../base/domain/format.ts';
+import type { KubeObject } from '../../kubernetes/client/resource.ts';
 import type { ApprovalRow } from '../model/approvals.ts';
 import type { OverviewView, WorkloadRow } from '../model/overview.ts';
 import type { Badge, IncidentRow, Missing, Part, Rows, ViewBase } from '../model/parts.ts';

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Turns series into plots. */
 import type { HealingAction } from '../../api/healing-action.ts';
-import type { UnixMs } from '../../domain/clock.ts';
-import { significant, wholeMib } from '../../domain/format.ts';
+import type { UnixMs } from '../../base/domain/clock.ts';
+import { significant, wholeMib } from '../../base/domain/format.ts';
 import {
   gridOver,
   type Line,
@@ -11,8 +11,8 @@ import {
   type Series,
   timesOf,
   type Values,
-} from '../../domain/series.ts';
-import { actionIdOf } from '../../objects/healing-action.ts';
+} from '../../base/domain/series.ts';
+import { actionIdOf } from '../../kubernetes/objects/healing-action.ts';
 import type { Plot, PlotUnit } from '../model/plot.ts';
 import { msOf } from './parts.ts';
 

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /** How a policy is doing, for `kubectl homeostat status` and the console alike. Raw JSON, so any version can be read. */
-import { FREEZE } from '../../domain/marks.ts';
-import { BUILT_IN, type KubeObject, type ResourceType } from '../../kube/resource.ts';
-import { listAt, textAt } from '../../objects/raw-json.ts';
+import { FREEZE } from '../../base/domain/marks.ts';
+import { BUILT_IN, type KubeObject, type ResourceType } from '../../kubernetes/client/resource.ts';
+import { listAt, textAt } from '../../kubernetes/objects/raw-json.ts';
 
 /** Finds a condition of an object. */
 export const conditionOf = (object: KubeObject, type: string): unknown =>

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 /** An Incident as a Markdown document: the facts of a post-mortem, with an empty section for its authors. */
 import type { StoredFinding } from '../../api/incident-concurrency.ts';
-import { humanDuration } from '../../domain/duration.ts';
-import { drawingsOf } from '../../incidents/concurrency-drawing.ts';
-import { findingHeadline } from '../../incidents/concurrency-text.ts';
-import { labeledLines, type Summary } from '../../incidents/text/summary.ts';
-import { covers } from '../../incidents/text/words.ts';
+import { humanDuration } from '../../base/domain/duration.ts';
+import { drawingsOf } from '../../control/incidents/concurrency-drawing.ts';
+import { findingHeadline } from '../../control/incidents/concurrency-text.ts';
+import { labeledLines, type Summary } from '../../control/incidents/text/summary.ts';
+import { covers } from '../../control/incidents/text/words.ts';
 import type { IncidentDetail, Suspect } from '../model/incident.ts';
 
 type Detail = Omit<IncidentDetail, 'postMortem'>;

@@ -6,7 +6,7 @@ import {
   type QuorumGroupStatus,
 } from '../../api/quorum-group.ts';
 import type { Repair } from '../../api/repair.ts';
-import type { UnixMs } from '../../domain/clock.ts';
+import type { UnixMs } from '../../base/domain/clock.ts';
 import type { ApprovalRow } from '../model/approvals.ts';
 import type { Badge, Health } from '../model/parts.ts';
 import type { QuorumMatrix, QuorumRow } from '../model/quorum.ts';

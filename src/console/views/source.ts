@@ -8,7 +8,7 @@ import {
   patchCommand,
   pullRequestText,
   shortCommit,
-} from '../../gitops/source-text.ts';
+} from '../../control/gitops/source-text.ts';
 import type { SourceView } from '../model/incident.ts';
 
 /** Describes where in Git a bad release came from. */

@@ -4,11 +4,11 @@
  * Healthy needs evidence: telemetry arrives, a trigger evaluates it, and no source claims anything else.
  */
 import type { ReplicaHold } from '../../api/replica-hold.ts';
-import type { UnixMs } from '../../domain/clock.ts';
-import type { TriggerFinding, WatchedCoverage } from '../../domain/coverage.ts';
-import { EXHAUSTION } from '../../domain/exhaustion.ts';
-import { detectorOf } from '../../incidents/text/facts.ts';
-import { inWords } from '../../incidents/text/words.ts';
+import type { UnixMs } from '../../base/domain/clock.ts';
+import type { TriggerFinding, WatchedCoverage } from '../../base/domain/coverage.ts';
+import { EXHAUSTION } from '../../base/domain/exhaustion.ts';
+import { detectorOf } from '../../control/incidents/text/facts.ts';
+import { inWords } from '../../control/incidents/text/words.ts';
 import { type StateName, WORKLOAD_STATES, type WorkloadState } from '../model/workload-state.ts';
 import type { Involvement } from './involvement.ts';
 import type { AnyIncident } from './objects.ts';

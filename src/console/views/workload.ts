@@ -1,6 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 /** The timeline and the plots of one workload. */
-import { endOf, type Line, type LineQuantity, type Series, timesOf } from '../../domain/series.ts';
+import {
+  endOf,
+  type Line,
+  type LineQuantity,
+  type Series,
+  timesOf,
+} from '../../base/domain/series.ts';
 import type { Plot, PlotSeries, PlotUnit } from '../model/plot.ts';
 import type { TimelineEntry, WorkloadView } from '../model/workload.ts';
 import type { WhyFacts } from '../timeline/activity.ts';

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Sorts objects and telemetry by workload, and lists each workload with its state. */
 import type { ReplicaHold } from '../../api/replica-hold.ts';
-import type { WatchedCoverage } from '../../domain/coverage.ts';
-import type { KubeObject } from '../../kube/resource.ts';
-import { listAt, textAt } from '../../objects/raw-json.ts';
+import type { WatchedCoverage } from '../../base/domain/coverage.ts';
+import type { KubeObject } from '../../kubernetes/client/resource.ts';
+import { listAt, textAt } from '../../kubernetes/objects/raw-json.ts';
 import type { WorkloadRow } from '../model/overview.ts';
 import type { WorkloadId } from '../model/parts.ts';
 import type { WorkloadState } from '../model/workload-state.ts';

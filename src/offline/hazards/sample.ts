@@ -1,6 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Collects the overlapping answers of the query for recent requests, from a cluster or a recording, in bounded memory. */
-import { type RecentRequests, shapeOf, type TracedRequest } from '../../domain/traced-requests.ts';
+import {
+  type RecentRequests,
+  shapeOf,
+  type TracedRequest,
+} from '../../base/domain/traced-requests.ts';
 
 /** More traces of one path through a route show nothing new. */
 const LIMITS = { tracesOfPath: 200, rows: 500_000 } as const;

@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Autoscalers with their settings, and what each makes of a demand. */
-import { play, type Score } from '../../../src/simulate/scaling/run.ts';
+import { play, type Score } from '../../../src/offline/simulate/scaling/run.ts';
 import {
   hpaScaler,
   kpaScaler,
   type OwnSettings,
   ownScaler,
   type Scaler,
-} from '../../../src/simulate/scaling/scalers.ts';
+} from '../../../src/offline/simulate/scaling/scalers.ts';
 import { podsFor } from '../../../src/theory/control/queue.ts';
 import { USUAL_RULES } from '../../../src/theory/control/scale.ts';
 import type { Demand } from './demands.ts';

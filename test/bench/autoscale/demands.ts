@@ -4,8 +4,8 @@
  * is never reported: it has other seeds, other times or other systems.
  */
 import { readFileSync } from 'node:fs';
-import type { PodModel } from '../../../src/simulate/scaling/service.ts';
-import { ratesOf, readTrace } from '../../../src/simulate/scaling/trace/read-trace.ts';
+import type { PodModel } from '../../../src/offline/simulate/scaling/service.ts';
+import { ratesOf, readTrace } from '../../../src/offline/simulate/scaling/trace/read-trace.ts';
 import type { LatencyGoal } from '../../../src/theory/control/queue.ts';
 import { Random } from '../../../src/theory/series/random.ts';
 

@@ -3,8 +3,8 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { gunzipSync } from 'node:zlib';
-import { TraceError } from '../../../src/simulate/scaling/trace/figures.ts';
-import { ratesOf, readTrace } from '../../../src/simulate/scaling/trace/read-trace.ts';
+import { TraceError } from '../../../src/offline/simulate/scaling/trace/figures.ts';
+import { ratesOf, readTrace } from '../../../src/offline/simulate/scaling/trace/read-trace.ts';
 import { type Demand, inSizes } from './demands.ts';
 
 const LONGEST_SECONDS = 2 * 86_400;

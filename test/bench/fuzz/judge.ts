@@ -2,12 +2,12 @@
 /** Decodes, normalises and applies one input of a fuzz run, and says what is wrong with what came of it. */
 
 import { deepStrictEqual } from 'node:assert';
-import type { Batch, SignalKind, Sink, SinkAnswer } from '../../../src/domain/telemetry.ts';
-import { Columns } from '../../../src/monitor/otlp/decode/columns.ts';
-import { type DecodeOutcome, decodeRequest } from '../../../src/monitor/otlp/decode/decode.ts';
-import { Ingest } from '../../../src/monitor/otlp/ingest.ts';
-import { Normaliser } from '../../../src/monitor/otlp/semantics/normalise.ts';
-import type { ReceiverAnswer } from '../../../src/monitor/otlp/server/port-messages.ts';
+import type { Batch, SignalKind, Sink, SinkAnswer } from '../../../src/base/domain/telemetry.ts';
+import { Columns } from '../../../src/ingestion/otlp/decode/columns.ts';
+import { type DecodeOutcome, decodeRequest } from '../../../src/ingestion/otlp/decode/decode.ts';
+import { Ingest } from '../../../src/ingestion/otlp/ingest.ts';
+import { Normaliser } from '../../../src/ingestion/otlp/semantics/normalise.ts';
+import type { ReceiverAnswer } from '../../../src/ingestion/otlp/server/port-messages.ts';
 import type { Input } from '../../fixtures/otlp/mutations.ts';
 import { measuredIn } from '../../fixtures/otlp/new-requests.ts';
 import { decode, REQUEST_TYPES } from '../../fixtures/otlp/oracle.ts';

@@ -2,17 +2,20 @@
 /** A worker in the place of the analysis: decompresses and decodes each request, and counts its items. */
 import { type MessagePort, parentPort, workerData } from 'node:worker_threads';
 import { createEngine } from '../../../src/analysis/engine.ts';
-import { Columns } from '../../../src/monitor/otlp/decode/columns.ts';
-import { decodeRequest } from '../../../src/monitor/otlp/decode/decode.ts';
-import { Normaliser } from '../../../src/monitor/otlp/semantics/normalise.ts';
-import { wantedSpanAttributes } from '../../../src/monitor/otlp/semantics/spans/wanted-attributes.ts';
-import { serveExports } from '../../../src/monitor/otlp/server/analysis-link.ts';
-import type { ExportJob, ReceiverAnswer } from '../../../src/monitor/otlp/server/port-messages.ts';
+import { Columns } from '../../../src/ingestion/otlp/decode/columns.ts';
+import { decodeRequest } from '../../../src/ingestion/otlp/decode/decode.ts';
+import { Normaliser } from '../../../src/ingestion/otlp/semantics/normalise.ts';
+import { wantedSpanAttributes } from '../../../src/ingestion/otlp/semantics/spans/wanted-attributes.ts';
+import { serveExports } from '../../../src/ingestion/otlp/server/analysis-link.ts';
+import type {
+  ExportJob,
+  ReceiverAnswer,
+} from '../../../src/ingestion/otlp/server/port-messages.ts';
 import type {
   AnalysisCommand,
   AnalysisCounters,
   AnalysisReport,
-} from '../../../src/threads/analysis-messages.ts';
+} from '../../../src/operator/threads/analysis-messages.ts';
 
 /** What it is started with. */
 export interface CountingWorkerData {

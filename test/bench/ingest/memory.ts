@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { DEFAULT_STORE_LIMITS } from '../../../src/analysis/windows/window-store.ts';
-import { processMemoryBytes } from '../../../src/threads/telemetry-memory.ts';
+import { processMemoryBytes } from '../../../src/operator/threads/telemetry-memory.ts';
 import { type Contender, startOurs } from './contender.ts';
 import { sendLoad, successes, writeBodies } from './load.ts';
 import { residentMemory } from './process-figures.ts';

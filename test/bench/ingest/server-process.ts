@@ -14,10 +14,10 @@ import { createInterface } from 'node:readline';
 import { parseArgs } from 'node:util';
 import { Worker } from 'node:worker_threads';
 import { DETECTORS } from '../../../src/analysis/registry.ts';
-import { isConcurrencyDetector } from '../../../src/domain/deadlock.ts';
-import { containerKey } from '../../../src/domain/entity.ts';
-import { systemClock } from '../../../src/instrumentation/system-clock.ts';
-import { startTelemetryThreads } from '../../../src/threads/telemetry-threads.ts';
+import { isConcurrencyDetector } from '../../../src/base/domain/deadlock.ts';
+import { containerKey } from '../../../src/base/domain/entity.ts';
+import { systemClock } from '../../../src/base/instrumentation/system-clock.ts';
+import { startTelemetryThreads } from '../../../src/operator/threads/telemetry-threads.ts';
 import type { CountingWorkerData } from './counting-worker.ts';
 import { NAMESPACE, objectDeltas } from './shop.ts';
 

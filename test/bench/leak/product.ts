@@ -8,11 +8,11 @@ import { createEngine } from '../../../src/analysis/engine.ts';
 import { neededMs, usualReplacementMs } from '../../../src/analysis/leaks/urgency.ts';
 import { DETECTORS } from '../../../src/analysis/registry.ts';
 import type { HealingPolicy } from '../../../src/api/healing-policy.ts';
-import type { ContainerFacts } from '../../../src/domain/entity.ts';
-import type { Evidence } from '../../../src/domain/evidence.ts';
-import { diagnosisOf } from '../../../src/domain/healing.ts';
-import { healLeaking } from '../../../src/healing/strategies/heal-leaking.ts';
-import { healingPolicySpecSchema } from '../../../src/registered.ts';
+import type { ContainerFacts } from '../../../src/base/domain/entity.ts';
+import type { Evidence } from '../../../src/base/domain/evidence.ts';
+import { diagnosisOf } from '../../../src/base/domain/healing.ts';
+import { healLeaking } from '../../../src/control/healing/strategies/heal-leaking.ts';
+import { healingPolicySpecSchema } from '../../../src/control/registered.ts';
 import { requestPoint } from '../../fixtures/otlp/new-requests.ts';
 import type { Course } from './course.ts';
 

@@ -7,7 +7,7 @@ import {
   type FaultKind,
   isSure,
   type Suspect,
-} from '../../../src/domain/disturbance.ts';
+} from '../../../src/base/domain/disturbance.ts';
 import { ESTABLISHED } from '../../../src/theory/inference/shift.ts';
 
 /** What the engine knew at one time. */

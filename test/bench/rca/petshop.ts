@@ -3,7 +3,7 @@
 // of requests, each edge one pair of spans. Six healthy hours come first; a set that has none borrows them.
 import { existsSync } from 'node:fs';
 import { relative } from 'node:path';
-import { SPAN_KIND } from '../../../src/domain/telemetry.ts';
+import { SPAN_KIND } from '../../../src/base/domain/telemetry.ts';
 import { type Case, cpuMs } from './case.ts';
 import { foldersWith, jsonOf, rowsOf } from './files.ts';
 import { attributesOf, type Item, nano, type Sender, Stage, span } from './stage.ts';

@@ -3,8 +3,8 @@
 
 import { basename } from 'node:path';
 import { situationOf } from '../../../src/analysis/diagnosis/situation.ts';
-import { requestsOf } from '../../../src/backtest/recording.ts';
-import { Replay } from '../../../src/backtest/replay.ts';
+import { requestsOf } from '../../../src/offline/backtest/recording.ts';
+import { Replay } from '../../../src/offline/backtest/replay.ts';
 import { RECORDINGS, readRecording } from '../../rig/cascade/recordings.ts';
 import { cpuMs } from './case.ts';
 import { foldersWith } from './files.ts';

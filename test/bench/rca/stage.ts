@@ -4,12 +4,12 @@
 import { situationOf } from '../../../src/analysis/diagnosis/situation.ts';
 import { createEngine, engineSink } from '../../../src/analysis/engine.ts';
 import { DETECTORS } from '../../../src/analysis/registry.ts';
-import type { Disturbance } from '../../../src/domain/disturbance.ts';
-import type { ContainerFacts } from '../../../src/domain/entity.ts';
-import { subjectKey } from '../../../src/domain/evidence.ts';
-import type { SignalKind } from '../../../src/domain/telemetry.ts';
-import { Ingest } from '../../../src/monitor/otlp/ingest.ts';
-import { Normaliser } from '../../../src/monitor/otlp/semantics/normalise.ts';
+import type { Disturbance } from '../../../src/base/domain/disturbance.ts';
+import type { ContainerFacts } from '../../../src/base/domain/entity.ts';
+import { subjectKey } from '../../../src/base/domain/evidence.ts';
+import type { SignalKind } from '../../../src/base/domain/telemetry.ts';
+import { Ingest } from '../../../src/ingestion/otlp/ingest.ts';
+import { Normaliser } from '../../../src/ingestion/otlp/semantics/normalise.ts';
 import { type Case, cpuMs } from './case.ts';
 
 /** As an SDK exports. */

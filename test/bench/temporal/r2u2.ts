@@ -2,7 +2,7 @@
 /** R2U2's vectors. Their conditions run in our CEL. */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { compile, evaluate } from '../../../src/expression/expression.ts';
+import { compile, evaluate } from '../../../src/control/expression/expression.ts';
 import { reachOf } from '../../../src/theory/temporal/formula.ts';
 import type { Truth } from '../../../src/theory/temporal/monitor.ts';
 import { confined, parsed, type Result, resultOf, verdictsOf } from './run.ts';

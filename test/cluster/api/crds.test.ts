@@ -14,7 +14,7 @@ import {
 import { incidentSpecSchema, incidentStatusSchema } from '../../../src/api/incident.ts';
 import { invariantSpecSchema } from '../../../src/api/invariant-spec.ts';
 import { parseHealingPolicy } from '../../../src/api/parse.ts';
-import { healingPolicySpecSchema, registered } from '../../../src/registered.ts';
+import { healingPolicySpecSchema, registered } from '../../../src/control/registered.ts';
 import { badInvariants, goodInvariants } from '../../fixtures/api/invariants.ts';
 import {
   badPolicies,

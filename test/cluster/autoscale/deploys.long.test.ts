@@ -4,9 +4,9 @@
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { ReplicaHold } from '../../../src/api/replica-hold.ts';
-import { FLOOR, HELD } from '../../../src/domain/marks.ts';
-import { at, textAt } from '../../../src/objects/raw-json.ts';
-import { managersOf } from '../../../src/objects/replica-owner.ts';
+import { FLOOR, HELD } from '../../../src/base/domain/marks.ts';
+import { at, textAt } from '../../../src/kubernetes/objects/raw-json.ts';
+import { managersOf } from '../../../src/kubernetes/objects/replica-owner.ts';
 import { PATIENCE_MS } from '../../patience.ts';
 import type { ControlPlane } from '../../rig/control-plane/control-plane.ts';
 import { startControlPlane } from '../../rig/control-plane/start-control-plane.ts';

@@ -8,7 +8,7 @@
 import { EventEmitter, once } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { Hpa, type HpaPod, type HpaSpec } from '../../../src/simulate/scaling/hpa.ts';
+import { Hpa, type HpaPod, type HpaSpec } from '../../../src/offline/simulate/scaling/hpa.ts';
 import type { Pace } from '../../../src/theory/control/pace.ts';
 import { ofLength } from '../../length.ts';
 import { PATIENCE_MS } from '../../patience.ts';

@@ -7,8 +7,11 @@ import { join } from 'node:path';
 import type { Browser, Page } from 'playwright-core';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { parse } from 'yaml';
-import { admissionPlace, admissionSpecs } from '../../../src/change/approval/admission-policy.ts';
-import { at, listAt, textAt } from '../../../src/objects/raw-json.ts';
+import {
+  admissionPlace,
+  admissionSpecs,
+} from '../../../src/control/change/approval/admission-policy.ts';
+import { at, listAt, textAt } from '../../../src/kubernetes/objects/raw-json.ts';
 import { bundlePlugin } from '../../../tools/package/plugin.ts';
 import {
   accessibilityViolations,

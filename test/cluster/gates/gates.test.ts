@@ -4,7 +4,10 @@
 // else can happen to invariants and approvals, test/contract/loop shows on a virtual clock.
 import { dirname, join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { admissionPlace, admissionSpecs } from '../../../src/change/approval/admission-policy.ts';
+import {
+  admissionPlace,
+  admissionSpecs,
+} from '../../../src/control/change/approval/admission-policy.ts';
 import type { ControlPlane } from '../../rig/control-plane/control-plane.ts';
 import { type MetricsApi, registerMetricsApi } from '../../rig/control-plane/metrics-api.ts';
 import { LEAK } from '../../rig/leaky-shop/leak.ts';

@@ -3,7 +3,7 @@
 // application have the same name.
 import type { HealingAction } from '../../../src/api/healing-action.ts';
 import type { Incident } from '../../../src/api/incident.ts';
-import { at, textAt } from '../../../src/objects/raw-json.ts';
+import { at, textAt } from '../../../src/kubernetes/objects/raw-json.ts';
 import type { AuditEvent } from '../../rig/control-plane/audit.ts';
 import type { ControlPlane } from '../../rig/control-plane/control-plane.ts';
 import { type ArgoCd, application, applicationPath } from '../../rig/gitops/argo-cd.ts';

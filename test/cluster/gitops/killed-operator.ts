@@ -5,7 +5,7 @@ import { readFile, writeFile } from 'node:fs/promises';
 import { createServer, request, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
-import { at, listAt, textAt } from '../../../src/objects/raw-json.ts';
+import { at, listAt, textAt } from '../../../src/kubernetes/objects/raw-json.ts';
 import { NAMESPACE } from '../../chart/helm.ts';
 import type { ControlPlane } from '../../rig/control-plane/control-plane.ts';
 import { readConnection, writeKubeconfig } from '../../rig/control-plane/kubeconfig.ts';

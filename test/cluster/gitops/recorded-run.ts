@@ -2,7 +2,7 @@
 // Keeps the objects of a run for test/contract/gitops/recorded-runs.test.ts, if HOMEOSTAT_RECORD is set.
 import { mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { at, textAt } from '../../../src/objects/raw-json.ts';
+import { at, textAt } from '../../../src/kubernetes/objects/raw-json.ts';
 import type { AuditEvent } from '../../rig/control-plane/audit.ts';
 import type { ControlPlane } from '../../rig/control-plane/control-plane.ts';
 import { type DeployedShop, isChange, versionOf } from './deployed-shop.ts';

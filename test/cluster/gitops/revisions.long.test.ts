@@ -2,14 +2,14 @@
 // The commits of a release, read from what the real Flux and Argo CD record, and the command that `fix` prints for it.
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import type { IncidentSource } from '../../../src/api/incident-source.ts';
-import { type ReadPorts, readList } from '../../../src/gather/reads.ts';
-import { readWorkload } from '../../../src/gather/workloads.ts';
-import { holdsBadTemplate } from '../../../src/gitops/bad-template.ts';
-import { findRelease } from '../../../src/healing/source/find-release.ts';
-import { recordSource } from '../../../src/incidents/writer.ts';
-import { systemClock } from '../../../src/instrumentation/system-clock.ts';
-import { createClusterPort } from '../../../src/kube/cluster-port.ts';
-import { parseMeta } from '../../../src/objects/parse-kinds.ts';
+import { systemClock } from '../../../src/base/instrumentation/system-clock.ts';
+import { type ReadPorts, readList } from '../../../src/control/gather/reads.ts';
+import { readWorkload } from '../../../src/control/gather/workloads.ts';
+import { holdsBadTemplate } from '../../../src/control/gitops/bad-template.ts';
+import { findRelease } from '../../../src/control/healing/source/find-release.ts';
+import { recordSource } from '../../../src/control/incidents/writer.ts';
+import { createClusterPort } from '../../../src/kubernetes/client/cluster-port.ts';
+import { parseMeta } from '../../../src/kubernetes/objects/parse-kinds.ts';
 import type { ControlPlane } from '../../rig/control-plane/control-plane.ts';
 import { startControlPlane } from '../../rig/control-plane/start-control-plane.ts';
 import { application, startArgoCd } from '../../rig/gitops/argo-cd.ts';

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import { at } from '../../../src/objects/raw-json.ts';
+import { at } from '../../../src/kubernetes/objects/raw-json.ts';
 import type { AuditEvent } from '../../rig/control-plane/audit.ts';
 
 /** Names a field of `spec`. */

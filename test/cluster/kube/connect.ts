@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 import { readFile } from 'node:fs/promises';
-import { systemClock } from '../../../src/instrumentation/system-clock.ts';
+import { systemClock } from '../../../src/base/instrumentation/system-clock.ts';
 import {
   apiVersionOf,
   collectionPath,
@@ -8,12 +8,15 @@ import {
   type ObjectName,
   objectPath,
   type ResourceType,
-} from '../../../src/kube/resource.ts';
-import type { Endpoint } from '../../../src/kube/transport/credentials.ts';
-import { kubeconfigEndpoint } from '../../../src/kube/transport/kubeconfig.ts';
-import { createTransport, type Transport } from '../../../src/kube/transport/transport.ts';
-import { type ListQuery, listPages } from '../../../src/kube/watch/list.ts';
-import type { Guard } from '../../../src/kube/write-guard.ts';
+} from '../../../src/kubernetes/client/resource.ts';
+import type { Endpoint } from '../../../src/kubernetes/client/transport/credentials.ts';
+import { kubeconfigEndpoint } from '../../../src/kubernetes/client/transport/kubeconfig.ts';
+import {
+  createTransport,
+  type Transport,
+} from '../../../src/kubernetes/client/transport/transport.ts';
+import { type ListQuery, listPages } from '../../../src/kubernetes/client/watch/list.ts';
+import type { Guard } from '../../../src/kubernetes/client/write-guard.ts';
 import type { ControlPlane } from '../../rig/control-plane/control-plane.ts';
 import { type FaultProxy, startFaultProxy } from '../../rig/fault-proxy/fault-proxy.ts';
 

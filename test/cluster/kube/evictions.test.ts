@@ -4,14 +4,14 @@
  * they answer, what is left of the pod and what the PodDisruptionBudgets still allow must be the same.
  */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import type { ApiReply, ApiRequest, ClusterPort } from '../../../src/domain/cluster.ts';
-import { refusalCause } from '../../../src/domain/refusal-cause.ts';
-import { createClusterPort } from '../../../src/kube/cluster-port.ts';
-import { BUILT_IN, objectPath } from '../../../src/kube/resource.ts';
-import type { Transport } from '../../../src/kube/transport/transport.ts';
-import { at, countAt, listAt, textAt } from '../../../src/objects/raw-json.ts';
-import { ModelApiServer } from '../../../src/simulate/api-server.ts';
-import { VirtualClock } from '../../../src/simulate/virtual-clock.ts';
+import type { ApiReply, ApiRequest, ClusterPort } from '../../../src/base/domain/cluster.ts';
+import { refusalCause } from '../../../src/base/domain/refusal-cause.ts';
+import { createClusterPort } from '../../../src/kubernetes/client/cluster-port.ts';
+import { BUILT_IN, objectPath } from '../../../src/kubernetes/client/resource.ts';
+import type { Transport } from '../../../src/kubernetes/client/transport/transport.ts';
+import { at, countAt, listAt, textAt } from '../../../src/kubernetes/objects/raw-json.ts';
+import { ModelApiServer } from '../../../src/offline/simulate/api-server.ts';
+import { VirtualClock } from '../../../src/offline/simulate/virtual-clock.ts';
 import { sharedControlPlane } from '../shared-control-plane.ts';
 import { connectAdmin, createObject, OPEN_GUARD, unscheduled } from './connect.ts';
 

@@ -1,18 +1,21 @@
 // SPDX-License-Identifier: Apache-2.0
 // Election, fence and Events on a real API server, with times shortened in proportion.
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest';
-import { systemClock } from '../../../src/instrumentation/system-clock.ts';
-import { isNotFound } from '../../../src/kube/api-error.ts';
-import { createClusterPort } from '../../../src/kube/cluster-port.ts';
-import { EventRecorder } from '../../../src/kube/events/events.ts';
-import { LeaseElection } from '../../../src/kube/lease/lease.ts';
-import type { LeaseOptions, StopReason } from '../../../src/kube/lease/lease-options.ts';
-import { leaseOrigin } from '../../../src/kube/lease/lease-origin.ts';
-import { readLease } from '../../../src/kube/lease/lease-record.ts';
-import { getObject } from '../../../src/kube/object-requests.ts';
-import { BUILT_IN } from '../../../src/kube/resource.ts';
-import { kubeconfigEndpoint } from '../../../src/kube/transport/kubeconfig.ts';
-import type { Transport } from '../../../src/kube/transport/transport.ts';
+import { systemClock } from '../../../src/base/instrumentation/system-clock.ts';
+import { isNotFound } from '../../../src/kubernetes/client/api-error.ts';
+import { createClusterPort } from '../../../src/kubernetes/client/cluster-port.ts';
+import { EventRecorder } from '../../../src/kubernetes/client/events/events.ts';
+import { LeaseElection } from '../../../src/kubernetes/client/lease/lease.ts';
+import type {
+  LeaseOptions,
+  StopReason,
+} from '../../../src/kubernetes/client/lease/lease-options.ts';
+import { leaseOrigin } from '../../../src/kubernetes/client/lease/lease-origin.ts';
+import { readLease } from '../../../src/kubernetes/client/lease/lease-record.ts';
+import { getObject } from '../../../src/kubernetes/client/object-requests.ts';
+import { BUILT_IN } from '../../../src/kubernetes/client/resource.ts';
+import { kubeconfigEndpoint } from '../../../src/kubernetes/client/transport/kubeconfig.ts';
+import type { Transport } from '../../../src/kubernetes/client/transport/transport.ts';
 import type { ControlPlane } from '../../rig/control-plane/control-plane.ts';
 import { waitFor } from '../../rig/control-plane/wait-for.ts';
 import type { FaultProxy } from '../../rig/fault-proxy/fault-proxy.ts';

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // What the real scheduler and node controller write into a pod is read as the right trouble.
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { observedPod } from '../../../src/objects/pod-facts.ts';
-import { trimmed } from '../../../src/objects/trimmed.ts';
+import { observedPod } from '../../../src/kubernetes/objects/pod-facts.ts';
+import { trimmed } from '../../../src/kubernetes/objects/trimmed.ts';
 import type { ControlPlane } from '../../rig/control-plane/control-plane.ts';
 import { startControlPlane } from '../../rig/control-plane/start-control-plane.ts';
 

@@ -1,12 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 // What informers usually get wrong, on a real API server; the proxy before it makes the faults.
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest';
-import { systemClock } from '../../../src/instrumentation/system-clock.ts';
-import { mergePatch } from '../../../src/kube/object-requests.ts';
-import { BUILT_IN, type KubeObject, objectKey } from '../../../src/kube/resource.ts';
-import type { Transport } from '../../../src/kube/transport/transport.ts';
-import { Reflector } from '../../../src/kube/watch/reflector.ts';
-import type { ReflectorNote, ReflectorOptions } from '../../../src/kube/watch/reflector-options.ts';
+import { systemClock } from '../../../src/base/instrumentation/system-clock.ts';
+import { mergePatch } from '../../../src/kubernetes/client/object-requests.ts';
+import { BUILT_IN, type KubeObject, objectKey } from '../../../src/kubernetes/client/resource.ts';
+import type { Transport } from '../../../src/kubernetes/client/transport/transport.ts';
+import { Reflector } from '../../../src/kubernetes/client/watch/reflector.ts';
+import type {
+  ReflectorNote,
+  ReflectorOptions,
+} from '../../../src/kubernetes/client/watch/reflector-options.ts';
 import type { ControlPlane } from '../../rig/control-plane/control-plane.ts';
 import { waitFor } from '../../rig/control-plane/wait-for.ts';
 import type { FaultProxy } from '../../rig/fault-proxy/fault-proxy.ts';

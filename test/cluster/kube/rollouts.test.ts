@@ -1,12 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 /** What the real controllers leave in a status when a template changes that people hold back from the pods. */
 import { afterAll, beforeAll, describe, type ExpectStatic, expect, it } from 'vitest';
-import { readPods, readWorkload } from '../../../src/gather/workloads.ts';
-import { blockingRollout } from '../../../src/healing/actions/restart/rollout.ts';
-import { systemClock } from '../../../src/instrumentation/system-clock.ts';
-import { createClusterPort } from '../../../src/kube/cluster-port.ts';
-import { BUILT_IN, objectPath, type ResourceType } from '../../../src/kube/resource.ts';
-import type { Transport } from '../../../src/kube/transport/transport.ts';
+import { systemClock } from '../../../src/base/instrumentation/system-clock.ts';
+import { readPods, readWorkload } from '../../../src/control/gather/workloads.ts';
+import { blockingRollout } from '../../../src/control/healing/actions/restart/rollout.ts';
+import { createClusterPort } from '../../../src/kubernetes/client/cluster-port.ts';
+import {
+  BUILT_IN,
+  objectPath,
+  type ResourceType,
+} from '../../../src/kubernetes/client/resource.ts';
+import type { Transport } from '../../../src/kubernetes/client/transport/transport.ts';
 import { sharedControlPlane } from '../shared-control-plane.ts';
 import { connectAdmin, createObject, deleteObject, OPEN_GUARD } from './connect.ts';
 

@@ -2,22 +2,28 @@
 // What the API server really answers to guarded writes.
 import { readFile } from 'node:fs/promises';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import type { ApiReply, ApiRequest } from '../../../src/domain/cluster.ts';
-import { restart } from '../../../src/healing/actions/restart/action.ts';
-import { deletion } from '../../../src/incidents/retention.ts';
-import { systemClock } from '../../../src/instrumentation/system-clock.ts';
-import { ApiError } from '../../../src/kube/api-error.ts';
-import { createClusterPort } from '../../../src/kube/cluster-port.ts';
-import { hasResource, serverVersion } from '../../../src/kube/discovery.ts';
-import { getObject, mergePatch } from '../../../src/kube/object-requests.ts';
+import type { ApiReply, ApiRequest } from '../../../src/base/domain/cluster.ts';
+import { systemClock } from '../../../src/base/instrumentation/system-clock.ts';
+import { restart } from '../../../src/control/healing/actions/restart/action.ts';
+import { deletion } from '../../../src/control/incidents/retention.ts';
+import { ApiError } from '../../../src/kubernetes/client/api-error.ts';
+import { createClusterPort } from '../../../src/kubernetes/client/cluster-port.ts';
+import { hasResource, serverVersion } from '../../../src/kubernetes/client/discovery.ts';
+import { getObject, mergePatch } from '../../../src/kubernetes/client/object-requests.ts';
 import {
   BUILT_IN,
   type KubeObject,
   type ObjectState,
   objectPath,
-} from '../../../src/kube/resource.ts';
-import { inClusterEndpoint, kubeconfigEndpoint } from '../../../src/kube/transport/kubeconfig.ts';
-import { createTransport, type Transport } from '../../../src/kube/transport/transport.ts';
+} from '../../../src/kubernetes/client/resource.ts';
+import {
+  inClusterEndpoint,
+  kubeconfigEndpoint,
+} from '../../../src/kubernetes/client/transport/kubeconfig.ts';
+import {
+  createTransport,
+  type Transport,
+} from '../../../src/kubernetes/client/transport/transport.ts';
 import type { ControlPlane } from '../../rig/control-plane/control-plane.ts';
 import { sharedControlPlane } from '../shared-control-plane.ts';
 import {

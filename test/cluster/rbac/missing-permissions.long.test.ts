@@ -7,7 +7,7 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { isNeededToHeal, WATCHED } from '../../../src/cache/cluster-state.ts';
+import { isNeededToHeal, WATCHED } from '../../../src/kubernetes/cache/cluster-state.ts';
 import { ofLength } from '../../length.ts';
 import type { AuditEvent } from '../../rig/control-plane/audit.ts';
 import type { ControlPlane } from '../../rig/control-plane/control-plane.ts';

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // A leaking pod among so many that no answer holds them all, nor all records of earlier terms: every list
 // must come in pages. A few huge pods stand for ten thousand usual ones, which `npm run bench:scale` has.
-// The short forms: test/unit/kube/cluster-port.test.ts and test/cluster/kube/reflector.long.test.ts.
+// The short forms: test/unit/kubernetes/client/cluster-port.test.ts and test/cluster/kube/reflector.long.test.ts.
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { healingAction, healingActionStatus } from '../../fixtures/api/records.ts';

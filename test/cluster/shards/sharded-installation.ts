@@ -5,7 +5,7 @@ import { once } from 'node:events';
 import { type AddressInfo, connect, createServer, type Server } from 'node:net';
 import { join } from 'node:path';
 import { parse } from 'yaml';
-import { listAt, textAt } from '../../../src/objects/raw-json.ts';
+import { listAt, textAt } from '../../../src/kubernetes/objects/raw-json.ts';
 import { CHART, mustHelm, NAMESPACE } from '../../chart/helm.ts';
 import { type Collector, startCollector } from '../../rig/collector/collector.ts';
 import type { ControlPlane } from '../../rig/control-plane/control-plane.ts';

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // Runs a script on the soak's cluster, and records each state with the inputs that led to it.
 import { isDeepStrictEqual } from 'node:util';
-import type { ModelChange, ModelObject } from '../../../src/simulate/api-server.ts';
-import { VirtualClock } from '../../../src/simulate/virtual-clock.ts';
+import type { ModelChange, ModelObject } from '../../../src/offline/simulate/api-server.ts';
+import { VirtualClock } from '../../../src/offline/simulate/virtual-clock.ts';
 import { Cluster } from '../../soak/cluster/cluster.ts';
 import { conditionOf, DEPLOYMENTS, isReady, type Json, NODES } from '../../soak/cluster/objects.ts';
 import { imageOf, type State, stateOf } from './state.ts';

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Gives the inputs of a recording to the real controllers. It stands in for the scheduler and the kubelets, and ends
 // each timeout when the recording does, so that nothing depends on the speed of the machine.
-import type { ModelObject } from '../../../src/simulate/api-server.ts';
+import type { ModelObject } from '../../../src/offline/simulate/api-server.ts';
 import type { ControlPlane, ControlPlaneOptions } from '../../rig/control-plane/control-plane.ts';
 import { isReady, type Json } from '../../soak/cluster/objects.ts';
 import type { Input, Recording } from './recording.ts';

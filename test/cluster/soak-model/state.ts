@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // What is compared between the soak's cluster and a real one: everything that the controllers decide about a
 // Deployment, without names and times.
-import type { ModelObject } from '../../../src/simulate/api-server.ts';
+import type { ModelObject } from '../../../src/offline/simulate/api-server.ts';
 import { conditionOf, isReady, type Json, REVISION } from '../../soak/cluster/objects.ts';
 
 /** The objects of one Deployment, from either cluster. */

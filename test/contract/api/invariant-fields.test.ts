@@ -4,11 +4,11 @@
 import { describe, expect, it } from 'vitest';
 import { structuralSchema } from '../../../src/api/crd-schema.ts';
 import { invariantSpecSchema } from '../../../src/api/invariant-spec.ts';
-import { invariants } from '../../../src/safety/invariants/index.ts';
-import type { ModelObject } from '../../../src/simulate/api-server.ts';
+import { invariants } from '../../../src/control/safety/invariants/index.ts';
+import type { ModelObject } from '../../../src/offline/simulate/api-server.ts';
 import { fieldRows } from '../../../tools/generate/schema-rows.ts';
 import { LoopWorld, NAMESPACE } from '../../model/loop-world.ts';
-import type { SpecPatch } from '../../unit/safety/valid-input.ts';
+import type { SpecPatch } from '../../unit/control/safety/valid-input.ts';
 
 const INVARIANTS = { group: 'homeostat.dev', resource: 'invariantspecs' } as const;
 const SECOND = 1_000;
@@ -174,7 +174,7 @@ describe('every field of an InvariantSpec changes what happens', () => {
     const leaves = all.filter(
       (path) => !all.some((each) => each.startsWith(`${path}.`) || each.startsWith(`${path}[]`)),
     );
-    // Those about voters have theirs in test/unit/safety/invariants.
+    // Those about voters have theirs in test/unit/control/safety/invariants.
     const others = ['quorumMaintained.spare', 'votersSpread.topologyKey'];
     // So have the rules over time. Their bindings are those of `cel`, with a case in test/contract/loop/temporal.test.ts.
     const overTime = [

@@ -8,16 +8,16 @@ import { DETECTORS } from '../../../src/analysis/registry.ts';
 import { fieldOf } from '../../../src/api/choice.ts';
 import { structuralSchema } from '../../../src/api/crd-schema.ts';
 import { actionOf, type HealingPolicy } from '../../../src/api/healing-policy.ts';
-import type { ActionSummary } from '../../../src/domain/healing.ts';
-import { resize } from '../../../src/healing/actions/resize/action.ts';
-import { restart } from '../../../src/healing/actions/restart/action.ts';
-import { healLeaking } from '../../../src/healing/strategies/heal-leaking.ts';
-import { healingPolicySpecSchema, registered } from '../../../src/registered.ts';
-import { highestBudgetUsage } from '../../../src/safety/budget-usage.ts';
-import { maintenanceWindow } from '../../../src/safety/guards/maintenance-window.ts';
-import { sameTarget } from '../../../src/safety/guards/same-target.ts';
+import type { ActionSummary } from '../../../src/base/domain/healing.ts';
+import { resize } from '../../../src/control/healing/actions/resize/action.ts';
+import { restart } from '../../../src/control/healing/actions/restart/action.ts';
+import { healLeaking } from '../../../src/control/healing/strategies/heal-leaking.ts';
+import { healingPolicySpecSchema, registered } from '../../../src/control/registered.ts';
+import { highestBudgetUsage } from '../../../src/control/safety/budget-usage.ts';
+import { maintenanceWindow } from '../../../src/control/safety/guards/maintenance-window.ts';
+import { sameTarget } from '../../../src/control/safety/guards/same-target.ts';
 import { fieldRows } from '../../../tools/generate/schema-rows.ts';
-import { objectionTo, released } from '../../unit/healing/actions/rollback/released.ts';
+import { objectionTo, released } from '../../unit/control/healing/actions/rollback/released.ts';
 import {
   actFacts,
   afterStorm,
@@ -35,7 +35,7 @@ import {
   type SpecPatch,
   valid,
   workload,
-} from '../../unit/safety/valid-input.ts';
+} from '../../unit/control/safety/valid-input.ts';
 import {
   detectorMeasures,
   detectorSays,

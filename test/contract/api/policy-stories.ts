@@ -6,14 +6,17 @@
 import { memoryLeak } from '../../../src/analysis/leaks/detector.ts';
 import type { HealingAction } from '../../../src/api/healing-action.ts';
 import { detectorOf, type HealingPolicy } from '../../../src/api/healing-policy.ts';
-import { known } from '../../../src/domain/fact.ts';
-import { restart } from '../../../src/healing/actions/restart/action.ts';
-import { begin, step } from '../../../src/healing/protocol/protocol.ts';
-import { recordCreation } from '../../../src/healing/protocol/record.ts';
-import type { ProtocolRequest, ProtocolTransition } from '../../../src/healing/protocol/state.ts';
-import { expire } from '../../../src/incidents/retention.ts';
-import type { GuardInput } from '../../../src/safety/guard.ts';
-import { firstRefusal } from '../../../src/safety/guard-table.ts';
+import { known } from '../../../src/base/domain/fact.ts';
+import { restart } from '../../../src/control/healing/actions/restart/action.ts';
+import { begin, step } from '../../../src/control/healing/protocol/protocol.ts';
+import { recordCreation } from '../../../src/control/healing/protocol/record.ts';
+import type {
+  ProtocolRequest,
+  ProtocolTransition,
+} from '../../../src/control/healing/protocol/state.ts';
+import { expire } from '../../../src/control/incidents/retention.ts';
+import type { GuardInput } from '../../../src/control/safety/guard.ts';
+import { firstRefusal } from '../../../src/control/safety/guard-table.ts';
 import { bucketsOf, factsOf, sliceBuckets, viewOf } from '../../unit/analysis/view-of.ts';
 import {
   actFacts,
@@ -23,7 +26,7 @@ import {
   SECOND,
   valid,
   workload,
-} from '../../unit/safety/valid-input.ts';
+} from '../../unit/control/safety/valid-input.ts';
 
 const MIB = 2 ** 20;
 const iso = (ms: number): string => new Date(ms).toISOString();

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 import { expect, it } from 'vitest';
-import { guardedActions, registered } from '../../../src/registered.ts';
+import { guardedActions, registered } from '../../../src/control/registered.ts';
 import { FIXTURES } from './fixtures/index.ts';
 import { SCENARIOS } from './matrix.ts';
 

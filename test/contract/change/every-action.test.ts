@@ -2,9 +2,9 @@
 // Every action against every guard, through the whole operator on a virtual clock.
 
 import { describe, expect, it } from 'vitest';
-import { guardedActions } from '../../../src/registered.ts';
-import { isExempt } from '../../../src/safety/guard-table.ts';
-import { guards } from '../../../src/safety/guards/index.ts';
+import { guardedActions } from '../../../src/control/registered.ts';
+import { isExempt } from '../../../src/control/safety/guard-table.ts';
+import { guards } from '../../../src/control/safety/guards/index.ts';
 import { controlOf } from './control.ts';
 import type { Fixture } from './fixture.ts';
 import { FIXTURES } from './fixtures/index.ts';

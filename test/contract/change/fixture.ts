@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-import type { Metrics } from '../../../src/instrumentation/metrics.ts';
-import type { Notifier } from '../../../src/notices/mail-room.ts';
-import type { ModelApiServer, ModelObject } from '../../../src/simulate/api-server.ts';
-import type { VirtualClock } from '../../../src/simulate/virtual-clock.ts';
+import type { Metrics } from '../../../src/base/instrumentation/metrics.ts';
+import type { Notifier } from '../../../src/control/notifications/mail-room.ts';
+import type { ModelApiServer, ModelObject } from '../../../src/offline/simulate/api-server.ts';
+import type { VirtualClock } from '../../../src/offline/simulate/virtual-clock.ts';
 import type { EtcdGroup } from '../../model/etcd-group.ts';
 import type { OperatorLife } from '../../model/operator-life.ts';
 

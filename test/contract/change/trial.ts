@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-import type { ApiRequest } from '../../../src/domain/cluster.ts';
-import { createMetrics } from '../../../src/instrumentation/metrics.ts';
-import type { Notification } from '../../../src/notices/notification.ts';
-import { parseReceivers } from '../../../src/notices/receivers.ts';
-import { healingPolicySpecSchema } from '../../../src/registered.ts';
-import { refuse } from '../../../src/simulate/answers.ts';
-import type { ModelObject } from '../../../src/simulate/api-server.ts';
+import type { ApiRequest } from '../../../src/base/domain/cluster.ts';
+import { createMetrics } from '../../../src/base/instrumentation/metrics.ts';
+import type { Notification } from '../../../src/control/notifications/notification.ts';
+import { parseReceivers } from '../../../src/control/notifications/receivers.ts';
+import { healingPolicySpecSchema } from '../../../src/control/registered.ts';
+import { refuse } from '../../../src/offline/simulate/answers.ts';
+import type { ModelObject } from '../../../src/offline/simulate/api-server.ts';
 import { isWrite } from '../../model/fault-port.ts';
 import { say } from '../../model/people.ts';
 import { ModelWorkload } from '../../model/workload.ts';

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // The pull request of an Incident: when there is one, and what a crash or a failing host does to it.
 import { describe, expect, it } from 'vitest';
-import { MAX_ATTEMPTS } from '../../../src/gitops/pull-request.ts';
+import { MAX_ATTEMPTS } from '../../../src/control/gitops/pull-request.ts';
 import { startGitHost, TOKEN } from '../../model/git-host.ts';
 import { BAD_FILES, manifest, SourceWorld, STOCK } from '../../model/source-world.ts';
 import { onEveryHost } from './every-host.ts';

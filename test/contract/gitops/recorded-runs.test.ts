@@ -2,20 +2,23 @@
 // Suspending and resuming, on the objects that real Flux and Argo CD wrote in test/cluster/gitops/healing.long.test.ts.
 import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
-import { GITOPS_KINDS, nameOf } from '../../../src/gitops/application.ts';
-import { holdsBadTemplate } from '../../../src/gitops/bad-template.ts';
-import { AUTOMATED, isInEffect, resumePatch } from '../../../src/gitops/suspension.ts';
-import type { ActionFacts } from '../../../src/healing/action.ts';
-import type { RollbackParams } from '../../../src/healing/actions/rollback/preconditions.ts';
-import { cannotSuspend, suspension } from '../../../src/healing/actions/rollback/suspend.ts';
-import { withoutPurpose } from '../../../src/healing/suspension/decide.ts';
-import { holdOf } from '../../../src/healing/suspension/resume.ts';
-import { revertedAtMs } from '../../../src/objects/healing-action.ts';
-import { at, textsAt } from '../../../src/objects/raw-json.ts';
-import { ModelApiServer } from '../../../src/simulate/api-server.ts';
-import { mergePatch } from '../../../src/simulate/patches.ts';
-import { VirtualClock } from '../../../src/simulate/virtual-clock.ts';
-import { actFacts } from '../../unit/safety/valid-input.ts';
+import { GITOPS_KINDS, nameOf } from '../../../src/control/gitops/application.ts';
+import { holdsBadTemplate } from '../../../src/control/gitops/bad-template.ts';
+import { AUTOMATED, isInEffect, resumePatch } from '../../../src/control/gitops/suspension.ts';
+import type { ActionFacts } from '../../../src/control/healing/action.ts';
+import type { RollbackParams } from '../../../src/control/healing/actions/rollback/preconditions.ts';
+import {
+  cannotSuspend,
+  suspension,
+} from '../../../src/control/healing/actions/rollback/suspend.ts';
+import { withoutPurpose } from '../../../src/control/healing/suspension/decide.ts';
+import { holdOf } from '../../../src/control/healing/suspension/resume.ts';
+import { revertedAtMs } from '../../../src/kubernetes/objects/healing-action.ts';
+import { at, textsAt } from '../../../src/kubernetes/objects/raw-json.ts';
+import { ModelApiServer } from '../../../src/offline/simulate/api-server.ts';
+import { mergePatch } from '../../../src/offline/simulate/patches.ts';
+import { VirtualClock } from '../../../src/offline/simulate/virtual-clock.ts';
+import { actFacts } from '../../unit/control/safety/valid-input.ts';
 
 describe.each(['flux', 'flux-wait', 'helm', 'argo', 'argo-ssa'])('the run %s', (name) => {
   const file = new URL(`../../fixtures/gitops-runs/${name}.json`, import.meta.url);

@@ -2,9 +2,9 @@
 // What an Incident says about a release from Git, without access to a Git host, and where that is shown.
 import { describe, expect, it } from 'vitest';
 import { sourceView } from '../../../src/console/views/source.ts';
-import { slack } from '../../../src/notices/formats/slack.ts';
-import type { Notification } from '../../../src/notices/notification.ts';
-import { parseReceivers } from '../../../src/notices/receivers.ts';
+import { slack } from '../../../src/control/notifications/formats/slack.ts';
+import type { Notification } from '../../../src/control/notifications/notification.ts';
+import { parseReceivers } from '../../../src/control/notifications/receivers.ts';
 import { GitHistory } from '../../model/git-history.ts';
 import { GitOpsWorld } from '../../model/gitops-world.ts';
 import { SourceWorld } from '../../model/source-world.ts';

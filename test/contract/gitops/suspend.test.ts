@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 // `rollback.git: Suspend` beside a tool that heals drift. The oracle is what that tool has deployed: the bad tag once.
 import { describe, expect, it } from 'vitest';
-import { finish } from '../../../src/finish.ts';
-import { expire } from '../../../src/incidents/retention.ts';
-import { requestOf } from '../../../src/objects/approval-request.ts';
-import { at } from '../../../src/objects/raw-json.ts';
-import { refuse } from '../../../src/simulate/answers.ts';
-import type { ModelObject } from '../../../src/simulate/api-server.ts';
+import { expire } from '../../../src/control/incidents/retention.ts';
+import { requestOf } from '../../../src/kubernetes/objects/approval-request.ts';
+import { at } from '../../../src/kubernetes/objects/raw-json.ts';
+import { refuse } from '../../../src/offline/simulate/answers.ts';
+import type { ModelObject } from '../../../src/offline/simulate/api-server.ts';
+import { finish } from '../../../src/operator/uninstall/finish.ts';
 import { ofLength } from '../../length.ts';
 import { type Call, isWrite } from '../../model/fault-port.ts';
 import { AUTOMATED, BAD, GitOpsWorld, GOOD } from '../../model/gitops-world.ts';

@@ -2,7 +2,7 @@
 // Mode Approve on a virtual clock: nothing is done before a person has said yes, and what people say
 // counts only once, in time, for this very record, and while it is proven who they are.
 import { afterEach, describe, expect, it } from 'vitest';
-import type { ModelObject } from '../../../src/simulate/api-server.ts';
+import type { ModelObject } from '../../../src/offline/simulate/api-server.ts';
 import { LoopWorld, type LoopWorldOptions } from '../../model/loop-world.ts';
 import { APPROVALS, installAdmission, PLACE, say } from '../../model/people.ts';
 

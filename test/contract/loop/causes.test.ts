@@ -1,17 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 // From symptoms to one Incident at their cause, and up the ladder there.
 import { describe, expect, it } from 'vitest';
+import type { Suspect } from '../../../src/base/domain/disturbance.ts';
 import { printIncident } from '../../../src/cli/explain/page.ts';
 import { Page } from '../../../src/cli/page.ts';
 import type { WhyFacts } from '../../../src/console/timeline/activity.ts';
 import { ownActivities } from '../../../src/console/timeline/own-activities.ts';
-import type { Suspect } from '../../../src/domain/disturbance.ts';
-import { factsOf } from '../../../src/incidents/text/facts.ts';
-import { problemsOf } from '../../../src/notices/problems.ts';
+import { factsOf } from '../../../src/control/incidents/text/facts.ts';
+import { problemsOf } from '../../../src/control/notifications/problems.ts';
 import { CauseWorld, CHAIN } from '../../model/cause-world.ts';
 import { approveAll, say } from '../../model/people.ts';
 import { ACTIONS } from '../../model/shop.ts';
-import { invariantOf } from '../../unit/safety/invariant-of.ts';
+import { invariantOf } from '../../unit/control/safety/invariant-of.ts';
 
 const afterRelease = async (policy: object = {}): Promise<CauseWorld> => {
   const world = new CauseWorld(policy);

@@ -5,8 +5,8 @@ import {
   clusterPolicySpecSchema,
   clusterPolicyStatusSchema,
 } from '../../../src/api/cluster-healing-policy.ts';
-import { registered } from '../../../src/registered.ts';
-import type { ModelObject } from '../../../src/simulate/api-server.ts';
+import { registered } from '../../../src/control/registered.ts';
+import type { ModelObject } from '../../../src/offline/simulate/api-server.ts';
 import { LoopWorld, type LoopWorldOptions } from '../../model/loop-world.ts';
 
 const MINUTE = 60_000;

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 // What a person reads over HTTP about each container, while the whole loop works.
 import { afterEach, describe, expect, it } from 'vitest';
-import { serveDecisions } from '../../../src/serve/decisions.ts';
-import { startHttp } from '../../../src/serve/http.ts';
-import type { ModelObject } from '../../../src/simulate/api-server.ts';
+import type { ModelObject } from '../../../src/offline/simulate/api-server.ts';
+import { serveDecisions } from '../../../src/operator/serve/decisions.ts';
+import { startHttp } from '../../../src/operator/serve/http.ts';
 import { LoopWorld } from '../../model/loop-world.ts';
 
 const MINUTE = 60_000;

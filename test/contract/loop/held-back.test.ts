@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // What holds everything back, and at which times: an action under way ends, and no other begins.
 import { afterEach, describe, expect, it } from 'vitest';
-import type { ModelObject } from '../../../src/simulate/api-server.ts';
+import type { ModelObject } from '../../../src/offline/simulate/api-server.ts';
 import { LoopWorld } from '../../model/loop-world.ts';
 
 const MINUTE = 60_000;

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 // InvariantSpecs of one namespace, in the whole loop: they neither delay another namespace nor reveal an object.
 import { afterEach, describe, expect, it, vi } from 'vitest';
-import type { ModelObject } from '../../../src/simulate/api-server.ts';
+import type { ModelObject } from '../../../src/offline/simulate/api-server.ts';
 import { LoopWorld } from '../../model/loop-world.ts';
-import { costly, invariantOf } from '../../unit/safety/invariant-of.ts';
-import type { SpecPatch } from '../../unit/safety/valid-input.ts';
+import { costly, invariantOf } from '../../unit/control/safety/invariant-of.ts';
+import type { SpecPatch } from '../../unit/control/safety/valid-input.ts';
 
 const INVARIANTS = { group: 'homeostat.dev', resource: 'invariantspecs' } as const;
 const DEPLOYMENTS = { group: 'apps', resource: 'deployments' } as const;

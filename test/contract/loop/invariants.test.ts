@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 // InvariantSpecs in the whole loop on a virtual clock: no action makes one worse, and everybody can read why.
 import { afterEach, describe, expect, it } from 'vitest';
-import { type ModelObject, PODS } from '../../../src/simulate/api-server.ts';
+import { type ModelObject, PODS } from '../../../src/offline/simulate/api-server.ts';
 import { LoopWorld, NAMESPACE } from '../../model/loop-world.ts';
-import { invariantOf } from '../../unit/safety/invariant-of.ts';
-import type { SpecPatch } from '../../unit/safety/valid-input.ts';
+import { invariantOf } from '../../unit/control/safety/invariant-of.ts';
+import type { SpecPatch } from '../../unit/control/safety/valid-input.ts';
 
 const MINUTE = 60_000;
 const INVARIANTS = { group: 'homeostat.dev', resource: 'invariantspecs' } as const;

@@ -2,8 +2,8 @@
 // A pod is out of its ReplicaSet, and whoever took it out is gone: the record was deleted, or the operator
 // uninstalled. The next one that leads finds the note on the pod.
 import { afterEach, describe, expect, it } from 'vitest';
-import { RELEASED } from '../../../src/domain/marks.ts';
-import type { ModelObject } from '../../../src/simulate/api-server.ts';
+import { RELEASED } from '../../../src/base/domain/marks.ts';
+import type { ModelObject } from '../../../src/offline/simulate/api-server.ts';
 import { LoopWorld, type LoopWorldOptions } from '../../model/loop-world.ts';
 
 const MINUTE = 60_000;

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 // What Homeostat leaves undone while a livelock lasts.
 import { describe, expect, it } from 'vitest';
-import type { ConcurrencyKind } from '../../../src/domain/concurrency.ts';
-import type { Livelock } from '../../../src/domain/livelock.ts';
-import { affectedWorkloadsIn } from '../../../src/scaling/affected-workloads.ts';
+import type { ConcurrencyKind } from '../../../src/base/domain/concurrency.ts';
+import type { Livelock } from '../../../src/base/domain/livelock.ts';
+import { affectedWorkloadsIn } from '../../../src/control/scaling/affected-workloads.ts';
 import { CauseWorld } from '../../model/cause-world.ts';
 import { DEPLOYMENTS, ScalingWorld, WEB } from '../../model/scaling-world.ts';
 

@@ -3,8 +3,8 @@
 import { afterEach, describe, expect, it } from 'vitest';
 import { createEngine } from '../../../src/analysis/engine.ts';
 import { DETECTORS } from '../../../src/analysis/registry.ts';
-import { SEND_MEMORY } from '../../../src/domain/coverage.ts';
-import type { ModelObject } from '../../../src/simulate/api-server.ts';
+import { SEND_MEMORY } from '../../../src/base/domain/coverage.ts';
+import type { ModelObject } from '../../../src/offline/simulate/api-server.ts';
 import { LoopWorld } from '../../model/loop-world.ts';
 import { factsOf } from '../../unit/analysis/view-of.ts';
 

@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 // A night on a virtual clock, with receivers that are real: what people hear of it.
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { createNotifier, type Notifier } from '../../../src/notices/mail-room.ts';
-import { requestOf } from '../../../src/objects/approval-request.ts';
-import { type ModelObject, PODS } from '../../../src/simulate/api-server.ts';
+import { createNotifier, type Notifier } from '../../../src/control/notifications/mail-room.ts';
+import { requestOf } from '../../../src/kubernetes/objects/approval-request.ts';
+import { type ModelObject, PODS } from '../../../src/offline/simulate/api-server.ts';
 import { LoopWorld, type LoopWorldOptions } from '../../model/loop-world.ts';
 import { installAdmission, say } from '../../model/people.ts';
 import { NoticeReceiver } from '../../rig/notice-receiver.ts';
-import { invariantOf } from '../../unit/safety/invariant-of.ts';
+import { invariantOf } from '../../unit/control/safety/invariant-of.ts';
 
 const SECOND = 1_000;
 const MINUTE = 60 * SECOND;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // A leak in the program, which every container run has: one Incident, exact counts, and a true ending.
 import { afterEach, describe, expect, it } from 'vitest';
-import { type ModelObject, PODS } from '../../../src/simulate/api-server.ts';
+import { type ModelObject, PODS } from '../../../src/offline/simulate/api-server.ts';
 import { LoopWorld } from '../../model/loop-world.ts';
 import { installAdmission } from '../../model/people.ts';
 

@@ -2,13 +2,13 @@
 // Causes that traces alone do not tell of.
 import { describe, expect, it } from 'vitest';
 import { incidentStatusSchema } from '../../../src/api/incident.ts';
+import { SPAN_KIND } from '../../../src/base/domain/telemetry.ts';
 import { printIncident } from '../../../src/cli/explain/page.ts';
 import { Page } from '../../../src/cli/page.ts';
-import { SPAN_KIND } from '../../../src/domain/telemetry.ts';
-import { factsOf } from '../../../src/incidents/text/facts.ts';
-import { Ingest } from '../../../src/monitor/otlp/ingest.ts';
-import { Normaliser } from '../../../src/monitor/otlp/semantics/normalise.ts';
-import { parseViolation } from '../../../src/objects/parse-incident.ts';
+import { factsOf } from '../../../src/control/incidents/text/facts.ts';
+import { Ingest } from '../../../src/ingestion/otlp/ingest.ts';
+import { Normaliser } from '../../../src/ingestion/otlp/semantics/normalise.ts';
+import { parseViolation } from '../../../src/kubernetes/objects/parse-incident.ts';
 import { bodyOf, span } from '../../bench/rca/stage.ts';
 import { installAdmission } from '../../model/people.ts';
 import { calmWorld, ETCD } from '../../model/quorum-world.ts';

@@ -2,7 +2,7 @@
 // The whole loop with `resize` beside `restart`, on a virtual clock. A pod that leaks is killed at its limit of
 // 256Mi after 163 s, and at 384Mi after 270 s.
 import { afterEach, describe, expect, it } from 'vitest';
-import { type ModelObject, PODS } from '../../../src/simulate/api-server.ts';
+import { type ModelObject, PODS } from '../../../src/offline/simulate/api-server.ts';
 import { ofLength } from '../../length.ts';
 import { isWrite } from '../../model/fault-port.ts';
 import { atWrite } from '../../model/history.ts';

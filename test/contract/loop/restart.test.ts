@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // The real detectors and the real loop, and an operator that restarts during a fault without a checkpoint.
 import { afterEach, describe, expect, it } from 'vitest';
-import type { ModelObject } from '../../../src/simulate/api-server.ts';
+import type { ModelObject } from '../../../src/offline/simulate/api-server.ts';
 import { LoopWorld, type LoopWorldOptions } from '../../model/loop-world.ts';
 
 const MINUTE = 60_000;

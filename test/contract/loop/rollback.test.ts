@@ -2,16 +2,16 @@
 // What a rollback reads before it acts, and the writes that follow its first, also when the leader dies.
 import { beforeAll, describe, expect, it } from 'vitest';
 import type { HealingAction } from '../../../src/api/healing-action.ts';
-import type { ApiRequest, ClusterPort } from '../../../src/domain/cluster.ts';
-import { rollback } from '../../../src/healing/actions/rollback/action.ts';
-import { handBack } from '../../../src/healing/actions/rollback/hand-back.ts';
-import { driveRecord } from '../../../src/healing/protocol/driver.ts';
-import { requestOf } from '../../../src/objects/approval-request.ts';
-import { parseHealingAction } from '../../../src/objects/parse-kinds.ts';
-import { at, listAt } from '../../../src/objects/raw-json.ts';
-import { refuse } from '../../../src/simulate/answers.ts';
-import { ModelApiServer, PODS } from '../../../src/simulate/api-server.ts';
-import { VirtualClock } from '../../../src/simulate/virtual-clock.ts';
+import type { ApiRequest, ClusterPort } from '../../../src/base/domain/cluster.ts';
+import { rollback } from '../../../src/control/healing/actions/rollback/action.ts';
+import { handBack } from '../../../src/control/healing/actions/rollback/hand-back.ts';
+import { driveRecord } from '../../../src/control/healing/protocol/driver.ts';
+import { requestOf } from '../../../src/kubernetes/objects/approval-request.ts';
+import { parseHealingAction } from '../../../src/kubernetes/objects/parse-kinds.ts';
+import { at, listAt } from '../../../src/kubernetes/objects/raw-json.ts';
+import { refuse } from '../../../src/offline/simulate/answers.ts';
+import { ModelApiServer, PODS } from '../../../src/offline/simulate/api-server.ts';
+import { VirtualClock } from '../../../src/offline/simulate/virtual-clock.ts';
 import { answerBy } from '../../model/answer-by.ts';
 import { CauseWorld } from '../../model/cause-world.ts';
 import { ModelLeadership } from '../../model/lease.ts';

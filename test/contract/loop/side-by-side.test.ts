@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // Several leaks at a time: what is being verified keeps nobody waiting.
 import { afterEach, describe, expect, it } from 'vitest';
-import { parseHealingAction } from '../../../src/objects/parse-kinds.ts';
-import type { ModelObject } from '../../../src/simulate/api-server.ts';
+import { parseHealingAction } from '../../../src/kubernetes/objects/parse-kinds.ts';
+import type { ModelObject } from '../../../src/offline/simulate/api-server.ts';
 import { LoopWorld, type LoopWorldOptions } from '../../model/loop-world.ts';
 
 const MINUTE = 60_000;

@@ -5,13 +5,13 @@ import { afterEach, describe, expect, it } from 'vitest';
 import { printIncident } from '../../../src/cli/explain/page.ts';
 import { Page } from '../../../src/cli/page.ts';
 import { readView } from '../../../src/console/screens.ts';
-import { factsOf } from '../../../src/incidents/text/facts.ts';
-import { parseViolation } from '../../../src/objects/parse-incident.ts';
-import { type ModelObject, PODS } from '../../../src/simulate/api-server.ts';
+import { factsOf } from '../../../src/control/incidents/text/facts.ts';
+import { parseViolation } from '../../../src/kubernetes/objects/parse-incident.ts';
+import { type ModelObject, PODS } from '../../../src/offline/simulate/api-server.ts';
 import { fixedReader, SETTINGS } from '../../fixtures/console/fixed-reader.ts';
 import { LoopWorld, type LoopWorldOptions, NAMESPACE } from '../../model/loop-world.ts';
-import { invariantOf } from '../../unit/safety/invariant-of.ts';
-import type { SpecPatch } from '../../unit/safety/valid-input.ts';
+import { invariantOf } from '../../unit/control/safety/invariant-of.ts';
+import type { SpecPatch } from '../../unit/control/safety/valid-input.ts';
 
 const INVARIANTS = { group: 'homeostat.dev', resource: 'invariantspecs' } as const;
 const READY = 'pods.filter(p, p.ready).size()';

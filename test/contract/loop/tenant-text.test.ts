@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 // Text stays in its namespace: from OTLP through the real diagnosis to everything that the operator writes.
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { SPAN_KIND } from '../../../src/domain/telemetry.ts';
-import { Ingest } from '../../../src/monitor/otlp/ingest.ts';
-import { Normaliser } from '../../../src/monitor/otlp/semantics/normalise.ts';
-import { at } from '../../../src/objects/raw-json.ts';
-import { healingPolicySpecSchema } from '../../../src/registered.ts';
+import { SPAN_KIND } from '../../../src/base/domain/telemetry.ts';
+import { healingPolicySpecSchema } from '../../../src/control/registered.ts';
+import { Ingest } from '../../../src/ingestion/otlp/ingest.ts';
+import { Normaliser } from '../../../src/ingestion/otlp/semantics/normalise.ts';
+import { at } from '../../../src/kubernetes/objects/raw-json.ts';
 import { bodyOf, type Item, line, span } from '../../bench/rca/stage.ts';
 import { calmWorld } from '../../model/quorum-world.ts';
 import { ModelWorkload } from '../../model/workload.ts';

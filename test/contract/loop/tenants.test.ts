@@ -3,7 +3,9 @@
 import fc from 'fast-check';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { invariantSpecSchema } from '../../../src/api/invariant-spec.ts';
-import { watchedState } from '../../../src/backtest/watched-state.ts';
+import { MAX_VIOLATIONS } from '../../../src/control/incidents/retention.ts';
+import { healingPolicySpecSchema } from '../../../src/control/registered.ts';
+import { invariants } from '../../../src/control/safety/invariants/index.ts';
 import {
   CHECKS_PER_CONTAINER,
   MAX_POLICIES,
@@ -11,13 +13,11 @@ import {
   MAX_TARGETS,
   MAX_TRIGGERS,
   MIN_CHECKS,
-} from '../../../src/cache/policy-limits.ts';
-import { Targets } from '../../../src/cache/targets.ts';
-import { MAX_VIOLATIONS } from '../../../src/incidents/retention.ts';
-import { at, listAt, textAt } from '../../../src/objects/raw-json.ts';
-import { healingPolicySpecSchema } from '../../../src/registered.ts';
-import { invariants } from '../../../src/safety/invariants/index.ts';
-import type { ModelObject } from '../../../src/simulate/api-server.ts';
+} from '../../../src/kubernetes/cache/policy-limits.ts';
+import { Targets } from '../../../src/kubernetes/cache/targets.ts';
+import { at, listAt, textAt } from '../../../src/kubernetes/objects/raw-json.ts';
+import { watchedState } from '../../../src/offline/backtest/watched-state.ts';
+import type { ModelObject } from '../../../src/offline/simulate/api-server.ts';
 import { ofLength } from '../../length.ts';
 import { type Fault, type FaultPlan, isWrite } from '../../model/fault-port.ts';
 import { LoopWorld, type LoopWorldOptions } from '../../model/loop-world.ts';

@@ -2,13 +2,13 @@
 // A rollback has written the previous template, and then its policy, its HealingAction or the operator goes away.
 import { beforeAll, describe, expect, it } from 'vitest';
 import type { HealingAction } from '../../../src/api/healing-action.ts';
-import { finish } from '../../../src/finish.ts';
-import { ActionRunner } from '../../../src/healing/action-runner.ts';
-import { unfinishedAction } from '../../../src/healing/unfinished-action.ts';
-import { noTracer } from '../../../src/instrumentation/trace.ts';
-import type { LoopPorts } from '../../../src/manager/ports.ts';
-import { ModelApiServer } from '../../../src/simulate/api-server.ts';
-import { VirtualClock } from '../../../src/simulate/virtual-clock.ts';
+import { noTracer } from '../../../src/base/instrumentation/trace.ts';
+import { ActionRunner } from '../../../src/control/healing/action-runner.ts';
+import { unfinishedAction } from '../../../src/control/healing/unfinished-action.ts';
+import { ModelApiServer } from '../../../src/offline/simulate/api-server.ts';
+import { VirtualClock } from '../../../src/offline/simulate/virtual-clock.ts';
+import type { LoopPorts } from '../../../src/operator/manager/ports.ts';
+import { finish } from '../../../src/operator/uninstall/finish.ts';
 import { CauseWorld } from '../../model/cause-world.ts';
 import { POLICIES } from '../../model/scaling-world.ts';
 import { ACTIONS } from '../../model/shop.ts';

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 // The condition `Verified`, with the whole loop on a virtual clock. The checker runs in this thread, but for the last test.
 import { describe, expect, it, onTestFinished } from 'vitest';
-import type { Verifier } from '../../../src/status/ports.ts';
-import { VerifyHost } from '../../../src/threads/verify-host.ts';
-import { type VerifyRequest, verifyNamespace } from '../../../src/verify/condition.ts';
+import type { Verifier } from '../../../src/control/status/ports.ts';
+import { type VerifyRequest, verifyNamespace } from '../../../src/control/verify/condition.ts';
+import { VerifyHost } from '../../../src/operator/threads/verify-host.ts';
 import {
   CIRCUMSTANCES,
   deployment,

@@ -2,9 +2,13 @@
 // Random rule sets that the model checker has verified run with the real loop against the model of the API server. No
 // invariant may break, and every leak must be healed. The test has its own arithmetic for invariants and budgets.
 import { describe, expect, it } from 'vitest';
-import { type ModelApiServer, type ModelObject, PODS } from '../../../src/simulate/api-server.ts';
+import { manifestOf } from '../../../src/control/verify/manifest.ts';
+import {
+  type ModelApiServer,
+  type ModelObject,
+  PODS,
+} from '../../../src/offline/simulate/api-server.ts';
 import { Random } from '../../../src/theory/series/random.ts';
-import { manifestOf } from '../../../src/verify/manifest.ts';
 import { deployment, hpa, invariant, pdb, reportOf } from '../../fixtures/verified-objects.ts';
 import { ofLength } from '../../length.ts';
 import { LoopWorld } from '../../model/loop-world.ts';

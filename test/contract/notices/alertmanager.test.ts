@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Two real Alertmanagers behind one name, as behind a headless Service. Only the answer of DNS is made up.
 import { expect, it, onTestFinished, vi } from 'vitest';
-import { post } from '../../../src/notices/mail-room.ts';
+import { post } from '../../../src/control/notifications/mail-room.ts';
 import { MINUTE, Night, SECOND } from '../../model/night.ts';
 import { DEADLINE } from '../../patience.ts';
 import { Alertmanager } from '../../rig/alertmanager.ts';

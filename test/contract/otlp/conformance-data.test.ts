@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /** The points of OTLP that concern what is sent, over both transports. */
 import { describe, expect } from 'vitest';
-import type { SignalKind } from '../../../src/domain/telemetry.ts';
-import { Columns } from '../../../src/monitor/otlp/decode/columns.ts';
-import { decodeRequest } from '../../../src/monitor/otlp/decode/decode.ts';
+import type { SignalKind } from '../../../src/base/domain/telemetry.ts';
+import { Columns } from '../../../src/ingestion/otlp/decode/columns.ts';
+import { decodeRequest } from '../../../src/ingestion/otlp/decode/decode.ts';
 import { conformance } from '../../fixtures/otlp/conformance.ts';
 import { histogram } from '../../fixtures/otlp/feed.ts';
 import { call, frame, GRPC_PATHS } from '../../fixtures/otlp/grpc-client.ts';

@@ -2,10 +2,13 @@
 /** The points of OTLP that concern gRPC, against a real server on a real socket. */
 import { gzipSync, zstdCompressSync } from 'node:zlib';
 import { describe, expect } from 'vitest';
-import { SETTINGS } from '../../../src/config.ts';
-import type { SinkAnswer } from '../../../src/domain/telemetry.ts';
-import { startReceiver } from '../../../src/monitor/otlp/server/receiver.ts';
-import { DEFAULT_LIMITS, type Forward } from '../../../src/monitor/otlp/server/receiver-context.ts';
+import type { SinkAnswer } from '../../../src/base/domain/telemetry.ts';
+import { startReceiver } from '../../../src/ingestion/otlp/server/receiver.ts';
+import {
+  DEFAULT_LIMITS,
+  type Forward,
+} from '../../../src/ingestion/otlp/server/receiver-context.ts';
+import { SETTINGS } from '../../../src/operator/config.ts';
 import { conformance } from '../../fixtures/otlp/conformance.ts';
 import {
   emptyRequests,

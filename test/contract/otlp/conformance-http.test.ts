@@ -3,9 +3,12 @@
 import { Agent } from 'node:http';
 import { gzipSync, zstdCompressSync } from 'node:zlib';
 import { describe, expect } from 'vitest';
-import { SETTINGS } from '../../../src/config.ts';
-import { startReceiver } from '../../../src/monitor/otlp/server/receiver.ts';
-import { DEFAULT_LIMITS, type Forward } from '../../../src/monitor/otlp/server/receiver-context.ts';
+import { startReceiver } from '../../../src/ingestion/otlp/server/receiver.ts';
+import {
+  DEFAULT_LIMITS,
+  type Forward,
+} from '../../../src/ingestion/otlp/server/receiver-context.ts';
+import { SETTINGS } from '../../../src/operator/config.ts';
 import { conformance } from '../../fixtures/otlp/conformance.ts';
 import {
   emptyRequests,

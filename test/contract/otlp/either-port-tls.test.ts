@@ -17,7 +17,7 @@ import {
   type PushMetricExporter,
 } from '@opentelemetry/sdk-metrics';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import type { ReceiverLimits } from '../../../src/monitor/otlp/server/receiver-context.ts';
+import type { ReceiverLimits } from '../../../src/ingestion/otlp/server/receiver-context.ts';
 import { conformance } from '../../fixtures/otlp/conformance.ts';
 import { call, frame, GRPC_PATHS } from '../../fixtures/otlp/grpc-client.ts';
 import { PROTOBUF } from '../../fixtures/otlp/http-client.ts';

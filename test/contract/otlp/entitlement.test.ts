@@ -6,11 +6,11 @@
 import { afterEach, describe, expect, it } from 'vitest';
 import { createEngine, engineSink } from '../../../src/analysis/engine.ts';
 import { DETECTORS } from '../../../src/analysis/registry.ts';
-import type { ObjectDelta } from '../../../src/domain/entity.ts';
-import { Ingest } from '../../../src/monitor/otlp/ingest.ts';
-import { Normaliser } from '../../../src/monitor/otlp/semantics/normalise.ts';
-import { startReceiver } from '../../../src/monitor/otlp/server/receiver.ts';
-import { DEFAULT_LIMITS } from '../../../src/monitor/otlp/server/receiver-context.ts';
+import type { ObjectDelta } from '../../../src/base/domain/entity.ts';
+import { Ingest } from '../../../src/ingestion/otlp/ingest.ts';
+import { Normaliser } from '../../../src/ingestion/otlp/semantics/normalise.ts';
+import { startReceiver } from '../../../src/ingestion/otlp/server/receiver.ts';
+import { DEFAULT_LIMITS } from '../../../src/ingestion/otlp/server/receiver-context.ts';
 import { point, WORKING_SET } from '../../fixtures/otlp/feed.ts';
 import { type HttpAnswer, PROTOBUF, send } from '../../fixtures/otlp/http-client.ts';
 import { mountSecret } from '../../fixtures/otlp/mounted-secret.ts';

@@ -3,7 +3,7 @@
 import { connect } from 'node:net';
 import { gzipSync } from 'node:zlib';
 import { describe, expect } from 'vitest';
-import type { ReceiverAnswer } from '../../../src/monitor/otlp/server/port-messages.ts';
+import type { ReceiverAnswer } from '../../../src/ingestion/otlp/server/port-messages.ts';
 import { conformance } from '../../fixtures/otlp/conformance.ts';
 import {
   begin,

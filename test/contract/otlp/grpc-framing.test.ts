@@ -4,7 +4,7 @@ import { constants } from 'node:http2';
 import { connect as connectSocket } from 'node:net';
 import { gzipSync } from 'node:zlib';
 import { describe, expect } from 'vitest';
-import type { Forward } from '../../../src/monitor/otlp/server/receiver-context.ts';
+import type { Forward } from '../../../src/ingestion/otlp/server/receiver-context.ts';
 import { mistake } from '../../fixtures/otlp/conformance.ts';
 import { begin, call, finish, frame, GRPC_PATHS } from '../../fixtures/otlp/grpc-client.ts';
 import { HeldAnalysis, receiverSuite, until } from '../../fixtures/otlp/receiver-suite.ts';

@@ -5,8 +5,8 @@ import { afterEach, describe, expect, it } from 'vitest';
 import {
   type ReceiverHandle,
   startReceiverThread,
-} from '../../../src/monitor/otlp/server/receiver-handle.ts';
-import type { Notice } from '../../../src/monitor/otlp/trust/reloaded-files.ts';
+} from '../../../src/ingestion/otlp/server/receiver-handle.ts';
+import type { Notice } from '../../../src/ingestion/otlp/trust/reloaded-files.ts';
 import { call, frame, GRPC_PATHS, open } from '../../fixtures/otlp/grpc-client.ts';
 import { send } from '../../fixtures/otlp/http-client.ts';
 import { mountSecret } from '../../fixtures/otlp/mounted-secret.ts';

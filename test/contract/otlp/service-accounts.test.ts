@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Pods that show the token of their ServiceAccount, over real sockets. */
 import { afterEach, describe, expect, it } from 'vitest';
-import { startReceiverThread } from '../../../src/monitor/otlp/server/receiver-handle.ts';
+import { startReceiverThread } from '../../../src/ingestion/otlp/server/receiver-handle.ts';
 import { call, frame, GRPC_PATHS, open } from '../../fixtures/otlp/grpc-client.ts';
 import { PROTOBUF, send, statusOf } from '../../fixtures/otlp/http-client.ts';
 import { mountSecret } from '../../fixtures/otlp/mounted-secret.ts';

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 import { expect, it } from 'vitest';
 import { engineSink } from '../../../src/analysis/engine.ts';
-import { Ingest } from '../../../src/monitor/otlp/ingest.ts';
-import { Normaliser } from '../../../src/monitor/otlp/semantics/normalise.ts';
+import { Ingest } from '../../../src/ingestion/otlp/ingest.ts';
+import { Normaliser } from '../../../src/ingestion/otlp/semantics/normalise.ts';
 import { Watched } from '../../unit/analysis/watched.ts';
 
 const attributes = (all: Record<string, string>) =>

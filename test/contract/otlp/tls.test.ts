@@ -18,7 +18,7 @@ import {
   type PushMetricExporter,
 } from '@opentelemetry/sdk-metrics';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
-import type { ReceiverLimits } from '../../../src/monitor/otlp/server/receiver-context.ts';
+import type { ReceiverLimits } from '../../../src/ingestion/otlp/server/receiver-context.ts';
 import { call, frame, GRPC_PATHS, open } from '../../fixtures/otlp/grpc-client.ts';
 import { send } from '../../fixtures/otlp/http-client.ts';
 import { type MountedSecret, mountSecret } from '../../fixtures/otlp/mounted-secret.ts';

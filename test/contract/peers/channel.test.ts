@@ -9,10 +9,10 @@ import {
   createPeerKeys,
   fingerprintOf,
   presharedKey,
-} from '../../../src/monitor/otlp/peers/peer-keys.ts';
-import type { PeerEndpoint } from '../../../src/monitor/otlp/peers/peer-messages.ts';
-import { CHANNEL } from '../../../src/monitor/otlp/peers/peer-wire.ts';
-import type { ReceiverAnswer } from '../../../src/monitor/otlp/server/port-messages.ts';
+} from '../../../src/ingestion/otlp/peers/peer-keys.ts';
+import type { PeerEndpoint } from '../../../src/ingestion/otlp/peers/peer-messages.ts';
+import { CHANNEL } from '../../../src/ingestion/otlp/peers/peer-wire.ts';
+import type { ReceiverAnswer } from '../../../src/ingestion/otlp/server/port-messages.ts';
 import { DEADLINE } from '../../patience.ts';
 import { behind, leading, Replica, type ReplicaOptions, send, Wire } from './replicas.ts';
 

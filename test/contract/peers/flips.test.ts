@@ -3,7 +3,7 @@
 // that change in the middle, wires that are cut. What was acknowledged is never lost.
 import fc from 'fast-check';
 import { afterEach, describe, expect, it, vi } from 'vitest';
-import type { PeerEndpoint } from '../../../src/monitor/otlp/peers/peer-messages.ts';
+import type { PeerEndpoint } from '../../../src/ingestion/otlp/peers/peer-messages.ts';
 import { ofLength } from '../../length.ts';
 import { DEADLINE, PATIENCE_MS } from '../../patience.ts';
 import { seededRandom } from '../../rig/seeded-random.ts';

@@ -2,7 +2,7 @@
 // Two and three replicas: where a request goes, who answers it, and what the sender is told.
 import { gzipSync } from 'node:zlib';
 import { afterEach, describe, expect, it, vi } from 'vitest';
-import type { ReceiverAnswer } from '../../../src/monitor/otlp/server/port-messages.ts';
+import type { ReceiverAnswer } from '../../../src/ingestion/otlp/server/port-messages.ts';
 import { call, frame, GRPC_PATHS, open } from '../../fixtures/otlp/grpc-client.ts';
 import { DEADLINE } from '../../patience.ts';
 import { behind, leaderless, leading, Replica, type ReplicaOptions, send } from './replicas.ts';

@@ -1,13 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Replicas in one process: real receivers and real channels, with a record in place of the analysis. */
 import { connect, createServer, type Server, type Socket } from 'node:net';
-import { PeerGroup } from '../../../src/monitor/otlp/peers/peer-group.ts';
-import { createPeerKeys, type PeerKeys } from '../../../src/monitor/otlp/peers/peer-keys.ts';
-import type { PeerLinkTimes } from '../../../src/monitor/otlp/peers/peer-link.ts';
-import type { PeerEndpoint, PeerRole } from '../../../src/monitor/otlp/peers/peer-messages.ts';
-import type { ExportJob, ReceiverAnswer } from '../../../src/monitor/otlp/server/port-messages.ts';
-import { type Receiver, startReceiver } from '../../../src/monitor/otlp/server/receiver.ts';
-import type { ReceiverLimits } from '../../../src/monitor/otlp/server/receiver-context.ts';
+import { PeerGroup } from '../../../src/ingestion/otlp/peers/peer-group.ts';
+import { createPeerKeys, type PeerKeys } from '../../../src/ingestion/otlp/peers/peer-keys.ts';
+import type { PeerLinkTimes } from '../../../src/ingestion/otlp/peers/peer-link.ts';
+import type { PeerEndpoint, PeerRole } from '../../../src/ingestion/otlp/peers/peer-messages.ts';
+import type {
+  ExportJob,
+  ReceiverAnswer,
+} from '../../../src/ingestion/otlp/server/port-messages.ts';
+import { type Receiver, startReceiver } from '../../../src/ingestion/otlp/server/receiver.ts';
+import type { ReceiverLimits } from '../../../src/ingestion/otlp/server/receiver-context.ts';
 
 const LOCAL = { host: '127.0.0.1', port: 0 };
 /** Far in the future of the shared clock. */

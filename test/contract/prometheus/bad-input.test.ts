@@ -9,10 +9,10 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { problemOf } from '../../../src/domain/polled.ts';
-import { ApiFailure, HttpApi, type JsonApi } from '../../../src/monitor/prometheus/http-api.ts';
-import { MAX_ROWS, PART } from '../../../src/monitor/prometheus/promql.ts';
-import { queryAt } from '../../../src/monitor/prometheus/query-api.ts';
+import { problemOf } from '../../../src/base/domain/polled.ts';
+import { ApiFailure, HttpApi, type JsonApi } from '../../../src/ingestion/prometheus/http-api.ts';
+import { MAX_ROWS, PART } from '../../../src/ingestion/prometheus/promql.ts';
+import { queryAt } from '../../../src/ingestion/prometheus/query-api.ts';
 import { createPki } from '../../rig/control-plane/pki.ts';
 import { PolledWorld } from './polled-world.ts';
 

@@ -6,10 +6,10 @@ import {
   REQUEST_SOURCES,
   readClusterLabel,
   readHistory,
-} from '../../../src/monitor/prometheus/history.ts';
-import { PART, queryOf } from '../../../src/monitor/prometheus/promql.ts';
-import { TRUSTED_NAMESPACES } from '../../../src/monitor/prometheus/settings.ts';
-import { SOURCES } from '../../../src/monitor/prometheus/sources.ts';
+} from '../../../src/ingestion/prometheus/history.ts';
+import { PART, queryOf } from '../../../src/ingestion/prometheus/promql.ts';
+import { TRUSTED_NAMESPACES } from '../../../src/ingestion/prometheus/settings.ts';
+import { SOURCES } from '../../../src/ingestion/prometheus/sources.ts';
 import { ModelPrometheus } from '../../soak/telemetry/model-prometheus.ts';
 import type { Labels } from '../../soak/telemetry/time-series.ts';
 import { PolledWorld } from './polled-world.ts';

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** A cluster that has series of every source, some of them awkward. */
-import type { JsonApi } from '../../../src/monitor/prometheus/http-api.ts';
+import type { JsonApi } from '../../../src/ingestion/prometheus/http-api.ts';
 import {
   growing,
   histogram,

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /** A new operator beside a real Prometheus that knows the last days, and one that is not given them. */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import type { HistoryRequest } from '../../../src/domain/polled.ts';
-import { readHistory } from '../../../src/monitor/prometheus/history.ts';
-import { HttpApi } from '../../../src/monitor/prometheus/http-api.ts';
+import type { HistoryRequest } from '../../../src/base/domain/polled.ts';
+import { readHistory } from '../../../src/ingestion/prometheus/history.ts';
+import { HttpApi } from '../../../src/ingestion/prometheus/http-api.ts';
 import { histogram, openMetrics, type Series } from '../../fixtures/prometheus/series.ts';
 import { type Prometheus, startPrometheus } from '../../rig/prometheus.ts';
 import { PolledWorld } from './polled-world.ts';

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /** The soak's Prometheus gives the rows of the real one, for the queries of the poller and of history. */
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { readHistory } from '../../../src/monitor/prometheus/history.ts';
-import { HttpApi, type JsonApi } from '../../../src/monitor/prometheus/http-api.ts';
+import { readHistory } from '../../../src/ingestion/prometheus/history.ts';
+import { HttpApi, type JsonApi } from '../../../src/ingestion/prometheus/http-api.ts';
 import { type Prometheus, startPrometheus } from '../../rig/prometheus.ts';
 import { ModelPrometheus } from '../../soak/telemetry/model-prometheus.ts';
 import { everySource, pollEverySource, START_MS } from './every-source.ts';

@@ -4,7 +4,7 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import type { Report } from '../../../src/backtest/backtest.ts';
+import type { Report } from '../../../src/offline/backtest/backtest.ts';
 import { growing, histogram, openMetrics, series } from '../../fixtures/prometheus/series.ts';
 import { webDeployment } from '../../rig/operator/objects.ts';
 import { type Prometheus, startPrometheus } from '../../rig/prometheus.ts';

@@ -3,13 +3,13 @@
 
 import { createEngine, engineSink } from '../../../src/analysis/engine.ts';
 import { DETECTORS } from '../../../src/analysis/registry.ts';
-import type { ContainerFacts } from '../../../src/domain/entity.ts';
-import type { Evidence } from '../../../src/domain/evidence.ts';
-import { Ingest } from '../../../src/monitor/otlp/ingest.ts';
-import { Normaliser } from '../../../src/monitor/otlp/semantics/normalise.ts';
-import type { JsonApi } from '../../../src/monitor/prometheus/http-api.ts';
-import { exportJobOf } from '../../../src/monitor/prometheus/otlp-form.ts';
-import { PrometheusPoller } from '../../../src/monitor/prometheus/poller.ts';
+import type { ContainerFacts } from '../../../src/base/domain/entity.ts';
+import type { Evidence } from '../../../src/base/domain/evidence.ts';
+import { Ingest } from '../../../src/ingestion/otlp/ingest.ts';
+import { Normaliser } from '../../../src/ingestion/otlp/semantics/normalise.ts';
+import type { JsonApi } from '../../../src/ingestion/prometheus/http-api.ts';
+import { exportJobOf } from '../../../src/ingestion/prometheus/otlp-form.ts';
+import { PrometheusPoller } from '../../../src/ingestion/prometheus/poller.ts';
 
 const POLL_MS = 30_000;
 

@@ -3,9 +3,9 @@
 
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { MetricView } from '../../../src/analysis/metrics/metric-view.ts';
-import { Normaliser } from '../../../src/monitor/otlp/semantics/normalise.ts';
-import { HttpApi } from '../../../src/monitor/prometheus/http-api.ts';
-import { SOURCES } from '../../../src/monitor/prometheus/sources.ts';
+import { Normaliser } from '../../../src/ingestion/otlp/semantics/normalise.ts';
+import { HttpApi } from '../../../src/ingestion/prometheus/http-api.ts';
+import { SOURCES } from '../../../src/ingestion/prometheus/sources.ts';
 import { feed, point } from '../../fixtures/otlp/feed.ts';
 import { gauge, metricsRequest } from '../../fixtures/otlp/samples.ts';
 import { type Prometheus, startPrometheus } from '../../rig/prometheus.ts';

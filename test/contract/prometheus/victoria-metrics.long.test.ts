@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /** VictoriaMetrics has a query engine of its own. Prometheus, with the same samples, is the oracle. */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { readHistory } from '../../../src/monitor/prometheus/history.ts';
-import { HttpApi } from '../../../src/monitor/prometheus/http-api.ts';
+import { readHistory } from '../../../src/ingestion/prometheus/history.ts';
+import { HttpApi } from '../../../src/ingestion/prometheus/http-api.ts';
 import { histogram, openMetrics } from '../../fixtures/prometheus/series.ts';
 import { startPrometheus } from '../../rig/prometheus.ts';
 import { startVictoriaMetrics } from '../../rig/victoria-metrics.ts';

@@ -4,7 +4,7 @@
  * ends. Of the two writes of a replacement that comes first: replacement-first.test.ts.
  */
 import { describe, expect, it } from 'vitest';
-import { MachineClock } from '../../../src/simulate/virtual-clock.ts';
+import { MachineClock } from '../../../src/offline/simulate/virtual-clock.ts';
 import { isWrite } from '../../model/fault-port.ts';
 import { atWrite, isOver, settle } from '../../model/history.ts';
 import { OperatorProcess, type ProcessOptions } from '../../model/operator-process.ts';

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // An approval decides the request that it was made for, with the plugin and with plain kubectl.
 import { describe, expect, it } from 'vitest';
-import { requestOf } from '../../../src/objects/approval-request.ts';
+import { requestOf } from '../../../src/kubernetes/objects/approval-request.ts';
 import { APPROVALS, installAdmission, say } from '../../model/people.ts';
 import { afterCut, ETCD, type QuorumWorld } from '../../model/quorum-world.ts';
 import { afterLoss, type RepairWorld } from '../../model/repair-world.ts';

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 import { expect, it } from 'vitest';
-import { createMetrics } from '../../../src/instrumentation/metrics.ts';
+import { createMetrics } from '../../../src/base/instrumentation/metrics.ts';
 import { installAdmission } from '../../model/people.ts';
 import { afterCut, calmWorld, ETCD, type QuorumWorld } from '../../model/quorum-world.ts';
 import { POLICIES } from '../../model/scaling-world.ts';

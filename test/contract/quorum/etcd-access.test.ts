@@ -4,8 +4,8 @@ import { once } from 'node:events';
 import { createServer, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { expect, it, onTestFinished, vi } from 'vitest';
-import type { GroupAccess } from '../../../src/domain/quorum.ts';
-import { createEtcdAdapter } from '../../../src/quorum/adapters/etcd/adapter.ts';
+import type { GroupAccess } from '../../../src/base/domain/quorum.ts';
+import { createEtcdAdapter } from '../../../src/control/quorum/adapters/etcd/adapter.ts';
 import { PATIENCE_MS } from '../../patience.ts';
 
 type Reply = (response: ServerResponse) => unknown;

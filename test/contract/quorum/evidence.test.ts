@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 import { describe, expect, it } from 'vitest';
-import { PODS } from '../../../src/simulate/api-server.ts';
+import { PODS } from '../../../src/offline/simulate/api-server.ts';
 import { spanRows, type TestSpan, TestSymbols } from '../../fixtures/traces/span-rows.ts';
 import type { EtcdGroup } from '../../model/etcd-group.ts';
 import { calmWorld, ETCD, type QuorumWorld } from '../../model/quorum-world.ts';

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 import { expect, it } from 'vitest';
-import { REVISION_LABEL } from '../../../src/domain/healing.ts';
-import { type ModelObject, PODS } from '../../../src/simulate/api-server.ts';
+import { REVISION_LABEL } from '../../../src/base/domain/healing.ts';
+import { type ModelObject, PODS } from '../../../src/offline/simulate/api-server.ts';
 import { APPROVALS, installAdmission, say } from '../../model/people.ts';
 import { calmWorld, ETCD, type QuorumWorld, TARGET } from '../../model/quorum-world.ts';
 

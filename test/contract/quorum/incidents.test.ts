@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 import { expect, it } from 'vitest';
 import { anyIncidentSpecSchema, incidentStatusSchema } from '../../../src/api/incident.ts';
-import type { Notification } from '../../../src/notices/notification.ts';
+import type { Notification } from '../../../src/control/notifications/notification.ts';
 import type { EtcdGroup } from '../../model/etcd-group.ts';
 import { installAdmission, say } from '../../model/people.ts';
 import { calmWorld, ETCD, type QuorumWorld, TARGET } from '../../model/quorum-world.ts';

@@ -2,9 +2,9 @@
 // What real etcd answered and counted during each fault of the lab, replayed before the whole loop on a virtual clock.
 // The recorded group does not react, so only the first move is judged.
 import { expect, it } from 'vitest';
-import type { MetricPoint } from '../../../src/domain/metrics.ts';
-import type { MemberAddress, QuorumAdapter } from '../../../src/domain/quorum.ts';
-import { PODS } from '../../../src/simulate/api-server.ts';
+import type { MetricPoint } from '../../../src/base/domain/metrics.ts';
+import type { MemberAddress, QuorumAdapter } from '../../../src/base/domain/quorum.ts';
+import { PODS } from '../../../src/offline/simulate/api-server.ts';
 import { ETCD, QuorumWorld } from '../../model/quorum-world.ts';
 import { CONTAINER } from '../../model/workload.ts';
 import { type Frame, type Recording, readRecording } from '../../rig/lab/recording.ts';

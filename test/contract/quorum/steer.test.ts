@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 import { describe, expect, it } from 'vitest';
 import { GROUPS } from '../../../src/api/quorum-group.ts';
-import { PROTECTED, SERVING } from '../../../src/domain/marks.ts';
-import { finish } from '../../../src/finish.ts';
-import { PODS } from '../../../src/simulate/api-server.ts';
+import { PROTECTED, SERVING } from '../../../src/base/domain/marks.ts';
+import { PODS } from '../../../src/offline/simulate/api-server.ts';
+import { finish } from '../../../src/operator/uninstall/finish.ts';
 import { installAdmission, say } from '../../model/people.ts';
 import { calmWorld, ETCD, type QuorumWorld } from '../../model/quorum-world.ts';
 import { POLICIES } from '../../model/scaling-world.ts';

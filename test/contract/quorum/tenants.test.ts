@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // The quorum groups of one namespace, however many and however broken, delay none of another.
 import { expect, it } from 'vitest';
-import { PROBES_PER_SECOND } from '../../../src/quorum/controller.ts';
-import { healingPolicySpecSchema } from '../../../src/registered.ts';
+import { PROBES_PER_SECOND } from '../../../src/control/quorum/controller.ts';
+import { healingPolicySpecSchema } from '../../../src/control/registered.ts';
 import type { Fault } from '../../model/fault-port.ts';
 import { QuorumWorld } from '../../model/quorum-world.ts';
 import { POLICIES } from '../../model/scaling-world.ts';

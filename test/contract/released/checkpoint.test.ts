@@ -5,10 +5,10 @@ import { expect, it } from 'vitest';
 import { createEngine } from '../../../src/analysis/engine.ts';
 import type { SavedFlows } from '../../../src/analysis/signals/saved-signals.ts';
 import type { SavedTemplates } from '../../../src/analysis/workloads/templates.ts';
-import { type Checkpoint, decode, expand } from '../../../src/checkpoint/format.ts';
-import { restore, save } from '../../../src/checkpoint/transfer.ts';
-import { inProcessAnalysis } from '../../../src/simulate/in-process-analysis.ts';
-import { VirtualClock } from '../../../src/simulate/virtual-clock.ts';
+import { inProcessAnalysis } from '../../../src/offline/simulate/in-process-analysis.ts';
+import { VirtualClock } from '../../../src/offline/simulate/virtual-clock.ts';
+import { type Checkpoint, decode, expand } from '../../../src/operator/checkpoint/format.ts';
+import { restore, save } from '../../../src/operator/checkpoint/transfer.ts';
 import { releasedCheckpoint } from '../../fixtures/released/read-released.ts';
 
 const INSTALLATION = '3b2495a4-0480-40b3-ac92-ae03cf6a210c/homeostat';

@@ -3,8 +3,9 @@
 import { describe, expect, it } from 'vitest';
 import { detectorOf } from '../../../src/api/healing-policy.ts';
 import type { StructuralSchema } from '../../../src/api/structural-schema.ts';
-import { isOpen, summarise } from '../../../src/objects/healing-action.ts';
-import { parseIncident, parseViolation } from '../../../src/objects/parse-incident.ts';
+import { healingPolicySpecSchema } from '../../../src/control/registered.ts';
+import { isOpen, summarise } from '../../../src/kubernetes/objects/healing-action.ts';
+import { parseIncident, parseViolation } from '../../../src/kubernetes/objects/parse-incident.ts';
 import {
   parseClusterHealingPolicy,
   parseHealingAction,
@@ -14,8 +15,7 @@ import {
   parseQuorumGroup,
   parseReleaseVerdict,
   parseReplicaHold,
-} from '../../../src/objects/parse-kinds.ts';
-import { healingPolicySpecSchema } from '../../../src/registered.ts';
+} from '../../../src/kubernetes/objects/parse-kinds.ts';
 import { fieldRows } from '../../../tools/generate/schema-rows.ts';
 import { RELEASES, releasedCrds, releasedObjects } from '../../fixtures/released/read-released.ts';
 

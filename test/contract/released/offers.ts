@@ -2,9 +2,9 @@
 /** Lists what this checkout offers to programs, in the form in which `offered.json` has it for a release. */
 import { globSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { ERRORS } from '../../../src/base/errors.ts';
 import { commands } from '../../../src/cli/commands/index.ts';
 import { EXIT } from '../../../src/cli/exit.ts';
-import { ERRORS } from '../../../src/errors.ts';
 import { jsonFields } from './json-fields.ts';
 
 const ROOT = join(import.meta.dirname, '../../..');

@@ -3,10 +3,14 @@
  * Today's operator on a virtual clock, just after it has taken over a namespace that a release left in the middle of some
  * work. The objects are loaded unchanged, with their uids and times; simple controllers keep their pods.
  */
-import type { GaugePoint } from '../../../src/domain/telemetry.ts';
-import { noTracer } from '../../../src/instrumentation/trace.ts';
-import { ModelApiServer, type ModelObject, PODS } from '../../../src/simulate/api-server.ts';
-import { VirtualClock } from '../../../src/simulate/virtual-clock.ts';
+import type { GaugePoint } from '../../../src/base/domain/telemetry.ts';
+import { noTracer } from '../../../src/base/instrumentation/trace.ts';
+import {
+  ModelApiServer,
+  type ModelObject,
+  PODS,
+} from '../../../src/offline/simulate/api-server.ts';
+import { VirtualClock } from '../../../src/offline/simulate/virtual-clock.ts';
 import { releasedSnapshot, type StoredObject } from '../../fixtures/released/read-released.ts';
 import { spanRows, type TestSpan, TestSymbols } from '../../fixtures/traces/span-rows.ts';
 import { OperatorLife } from '../../model/operator-life.ts';

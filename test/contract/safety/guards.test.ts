@@ -4,15 +4,15 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { unknown } from '../../../src/domain/fact.ts';
-import type { GuardInput } from '../../../src/safety/guard.ts';
-import { guards } from '../../../src/safety/guards/index.ts';
-import { deepFreeze, randomInput } from '../../unit/safety/random-input.ts';
-import { FACTS, valid } from '../../unit/safety/valid-input.ts';
+import { unknown } from '../../../src/base/domain/fact.ts';
+import type { GuardInput } from '../../../src/control/safety/guard.ts';
+import { guards } from '../../../src/control/safety/guards/index.ts';
+import { deepFreeze, randomInput } from '../../unit/control/safety/random-input.ts';
+import { FACTS, valid } from '../../unit/control/safety/valid-input.ts';
 
 const kebab = (id: string): string =>
   id.replaceAll(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`);
-const UNIT = join(import.meta.dirname, '../../unit/safety/guards');
+const UNIT = join(import.meta.dirname, '../../unit/control/safety/guards');
 const knowingNothing = Object.fromEntries(
   FACTS.map((name) => [name, unknown(`${name} could not be read`)]),
 ) as Partial<GuardInput>;

@@ -5,15 +5,21 @@ import { join } from 'node:path';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { fieldOf } from '../../../src/api/choice.ts';
-import { known } from '../../../src/domain/fact.ts';
-import { evaluateInvariant } from '../../../src/safety/evaluate-invariants.ts';
-import { invariants } from '../../../src/safety/invariants/index.ts';
+import { known } from '../../../src/base/domain/fact.ts';
+import { evaluateInvariant } from '../../../src/control/safety/evaluate-invariants.ts';
+import { invariants } from '../../../src/control/safety/invariants/index.ts';
 import { goodInvariants } from '../../fixtures/api/invariants.ts';
-import { factsOf, invariantOf, node, podsOn, served } from '../../unit/safety/invariant-of.ts';
-import { deepFreeze } from '../../unit/safety/random-input.ts';
-import { NOW } from '../../unit/safety/valid-input.ts';
+import {
+  factsOf,
+  invariantOf,
+  node,
+  podsOn,
+  served,
+} from '../../unit/control/safety/invariant-of.ts';
+import { deepFreeze } from '../../unit/control/safety/random-input.ts';
+import { NOW } from '../../unit/control/safety/valid-input.ts';
 
-const UNIT = join(import.meta.dirname, '../../unit/safety/invariants');
+const UNIT = join(import.meta.dirname, '../../unit/control/safety/invariants');
 const kebab = (id: string): string => id.replaceAll(/([a-z])([A-Z])/g, '$1-$2').toLowerCase();
 
 const nodes = [node('a', 'zone-a'), node('b', 'zone-b', { isOpen: false }), node('mute', null)];

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 import { expect, it } from 'vitest';
 import { HOLDS } from '../../../src/api/replica-hold.ts';
-import type { Notification } from '../../../src/notices/notification.ts';
-import { parseReceivers } from '../../../src/notices/receivers.ts';
-import type { ModelObject } from '../../../src/simulate/api-server.ts';
+import type { Notification } from '../../../src/control/notifications/notification.ts';
+import { parseReceivers } from '../../../src/control/notifications/receivers.ts';
+import type { ModelObject } from '../../../src/offline/simulate/api-server.ts';
 import { APPROVALS, installAdmission, say } from '../../model/people.ts';
 import { ScalingWorld } from '../../model/scaling-world.ts';
 

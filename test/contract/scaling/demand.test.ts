@@ -4,8 +4,8 @@
 import { describe, expect, it } from 'vitest';
 import { HOLDS } from '../../../src/api/replica-hold.ts';
 import { holdActivities, holdsNow } from '../../../src/console/timeline/holds.ts';
-import { parseReplicaHold } from '../../../src/objects/parse-kinds.ts';
-import { PODS } from '../../../src/simulate/api-server.ts';
+import { parseReplicaHold } from '../../../src/kubernetes/objects/parse-kinds.ts';
+import { PODS } from '../../../src/offline/simulate/api-server.ts';
 import { healingAction } from '../../fixtures/api/records.ts';
 import type { TestSpan } from '../../fixtures/traces/span-rows.ts';
 import { afterSurge, ScalingWorld, WEB } from '../../model/scaling-world.ts';

@@ -2,15 +2,19 @@
 // Objects as the real Flux and Argo CD wrote them; test/cluster/gitops/ownership.long.test.ts records them.
 import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
-import type { ApiReply } from '../../../src/domain/cluster.ts';
-import { FLOOR } from '../../../src/domain/marks.ts';
-import { GITOPS_KINDS } from '../../../src/gitops/application.ts';
-import { leavesFieldAlone } from '../../../src/gitops/ignored-fields.ts';
-import { at, countAt } from '../../../src/objects/raw-json.ts';
-import { SCALERS, scalerAsOwner, workloadAsOwner } from '../../../src/objects/replica-owner.ts';
-import { handBackRequest } from '../../../src/scaling/owner/hand-back.ts';
-import { SharedFields } from '../../../src/scaling/owner/shared-fields.ts';
-import type { ModelObject } from '../../../src/simulate/api-server.ts';
+import type { ApiReply } from '../../../src/base/domain/cluster.ts';
+import { FLOOR } from '../../../src/base/domain/marks.ts';
+import { GITOPS_KINDS } from '../../../src/control/gitops/application.ts';
+import { leavesFieldAlone } from '../../../src/control/gitops/ignored-fields.ts';
+import { handBackRequest } from '../../../src/control/scaling/owner/hand-back.ts';
+import { SharedFields } from '../../../src/control/scaling/owner/shared-fields.ts';
+import { at, countAt } from '../../../src/kubernetes/objects/raw-json.ts';
+import {
+  SCALERS,
+  scalerAsOwner,
+  workloadAsOwner,
+} from '../../../src/kubernetes/objects/replica-owner.ts';
+import type { ModelObject } from '../../../src/offline/simulate/api-server.ts';
 import {
   DEPLOYERS,
   type Deployer,

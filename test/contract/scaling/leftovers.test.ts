@@ -2,8 +2,8 @@
 // What was changed is undone, or reported with the command that undoes it, whatever goes away.
 import { describe, expect, it } from 'vitest';
 import { HOLDS } from '../../../src/api/replica-hold.ts';
-import { finish } from '../../../src/finish.ts';
-import { refuse } from '../../../src/simulate/answers.ts';
+import { refuse } from '../../../src/offline/simulate/answers.ts';
+import { finish } from '../../../src/operator/uninstall/finish.ts';
 import {
   HPAS,
   POLICIES,

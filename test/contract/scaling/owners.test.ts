@@ -2,8 +2,8 @@
 // What is written to whom, and that it is given back.
 import { describe, expect, it } from 'vitest';
 import { HOLDS } from '../../../src/api/replica-hold.ts';
-import { FLOOR } from '../../../src/domain/marks.ts';
-import type { ModelObject } from '../../../src/simulate/api-server.ts';
+import { FLOOR } from '../../../src/base/domain/marks.ts';
+import type { ModelObject } from '../../../src/offline/simulate/api-server.ts';
 import { ofLength } from '../../length.ts';
 import type { Fault } from '../../model/fault-port.ts';
 import { installAdmission, say } from '../../model/people.ts';

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Pauses that users set on their own autoscaler.
 import { describe, expect, it } from 'vitest';
-import type { ModelObject } from '../../../src/simulate/api-server.ts';
+import type { ModelObject } from '../../../src/offline/simulate/api-server.ts';
 import { DEPLOYMENTS, HPAS, SCALED_OBJECTS, ScalingWorld, WEB } from '../../model/scaling-world.ts';
 
 type Owner = 'HPA' | 'KEDA';

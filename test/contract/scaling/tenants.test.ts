@@ -3,11 +3,11 @@
 import { describe, expect, it } from 'vitest';
 import { invariantSpecSchema } from '../../../src/api/invariant-spec.ts';
 import { HOLDS } from '../../../src/api/replica-hold.ts';
-import type { ApiReply, ApiRequest } from '../../../src/domain/cluster.ts';
-import { healingPolicySpecSchema } from '../../../src/registered.ts';
-import { invariants } from '../../../src/safety/invariants/index.ts';
-import { MAX_POLICIES } from '../../../src/scaling/claims.ts';
-import { refuse } from '../../../src/simulate/answers.ts';
+import type { ApiReply, ApiRequest } from '../../../src/base/domain/cluster.ts';
+import { healingPolicySpecSchema } from '../../../src/control/registered.ts';
+import { invariants } from '../../../src/control/safety/invariants/index.ts';
+import { MAX_POLICIES } from '../../../src/control/scaling/claims.ts';
+import { refuse } from '../../../src/offline/simulate/answers.ts';
 import { HPAS, POLICIES, ScalingWorld, SLO, WEB } from '../../model/scaling-world.ts';
 import { ModelWorkload } from '../../model/workload.ts';
 

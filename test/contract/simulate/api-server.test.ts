@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 import { describe, expect, it } from 'vitest';
-import type { ApiRequest } from '../../../src/domain/cluster.ts';
-import { ModelApiServer, type ModelObject } from '../../../src/simulate/api-server.ts';
-import { VirtualClock } from '../../../src/simulate/virtual-clock.ts';
+import type { ApiRequest } from '../../../src/base/domain/cluster.ts';
+import { ModelApiServer, type ModelObject } from '../../../src/offline/simulate/api-server.ts';
+import { VirtualClock } from '../../../src/offline/simulate/virtual-clock.ts';
 import { BUDGETS } from '../../model/shop.ts';
 import { CONTAINER, ModelWorkload } from '../../model/workload.ts';
 

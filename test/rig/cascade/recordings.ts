@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 import { readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { historyOf } from '../../../src/backtest/history.ts';
-import { livesOf } from '../../../src/backtest/lives.ts';
-import { surveyRecording } from '../../../src/backtest/recording.ts';
 import { documentsOf } from '../../../src/cli/backtest/question.ts';
+import { historyOf } from '../../../src/offline/backtest/history.ts';
+import { livesOf } from '../../../src/offline/backtest/lives.ts';
+import { surveyRecording } from '../../../src/offline/backtest/recording.ts';
 import type { Fault } from './faults.ts';
 
 /** Where the recordings lie, each in a folder of its name. */

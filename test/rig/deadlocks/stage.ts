@@ -15,7 +15,10 @@
 import { createHash, randomUUID } from 'node:crypto';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { admissionPlace, admissionSpecs } from '../../../src/change/approval/admission-policy.ts';
+import {
+  admissionPlace,
+  admissionSpecs,
+} from '../../../src/control/change/approval/admission-policy.ts';
 import type { ControlPlane } from '../control-plane/control-plane.ts';
 import { bundleOperator } from '../operator/bundle-operator.ts';
 import {

@@ -3,9 +3,16 @@ import { mkdtemp, readFile, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { systemClock } from '../../../src/instrumentation/system-clock.ts';
-import { createTransport, type Transport } from '../../../src/kube/transport/transport.ts';
-import { json, type ScriptedServer, startScriptedServer } from '../../unit/kube/scripted-server.ts';
+import { systemClock } from '../../../src/base/instrumentation/system-clock.ts';
+import {
+  createTransport,
+  type Transport,
+} from '../../../src/kubernetes/client/transport/transport.ts';
+import {
+  json,
+  type ScriptedServer,
+  startScriptedServer,
+} from '../../unit/kubernetes/client/scripted-server.ts';
 import { createPki } from '../control-plane/pki.ts';
 import { type FaultProxy, startFaultProxy } from './fault-proxy.ts';
 import { readRequest } from './request-info.ts';

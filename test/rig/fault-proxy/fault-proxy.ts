@@ -11,7 +11,7 @@ import http, { type IncomingMessage, type ServerResponse } from 'node:http';
 import https from 'node:https';
 import type { AddressInfo, Socket } from 'node:net';
 import { TLSSocket } from 'node:tls';
-import type { Endpoint } from '../../../src/kube/transport/credentials.ts';
+import type { Endpoint } from '../../../src/kubernetes/client/transport/credentials.ts';
 import { seededRandom } from '../seeded-random.ts';
 import { FaultRules, type RequestFault } from './fault-rules.ts';
 import { type RequestInfo, readRequest } from './request-info.ts';

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import { LineReader } from '../../../src/kube/transport/line-reader.ts';
+import { LineReader } from '../../../src/kubernetes/client/transport/line-reader.ts';
 import type { LineFault } from './fault-rules.ts';
 
 /** What a stream of lines acts on. */

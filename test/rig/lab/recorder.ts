@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Runs in the network of the observer's worker, and prints a frame a second of the members whose addresses it is given.
-import { createEtcdAdapter } from '../../../src/quorum/adapters/etcd/adapter.ts';
+import { createEtcdAdapter } from '../../../src/control/quorum/adapters/etcd/adapter.ts';
 import { type Frame, toText } from './recording.ts';
 
 const KEPT = /^etcd_network_(active_peers|peer_received_bytes_total)\{/;

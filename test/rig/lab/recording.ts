@@ -3,7 +3,12 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { gunzipSync, gzipSync } from 'node:zlib';
-import type { Answer, CommitProof, Membership, MemberView } from '../../../src/domain/quorum.ts';
+import type {
+  Answer,
+  CommitProof,
+  Membership,
+  MemberView,
+} from '../../../src/base/domain/quorum.ts';
 import type { Cast } from './scenarios.ts';
 
 /** One look at all members. */

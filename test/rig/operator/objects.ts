@@ -3,7 +3,7 @@
 // workloads and policies for it. Several operators live in one cluster, each with namespaces of its own.
 import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
-import { type Grant, LEASE_NAME, OPERATOR_NAMESPACE, rbac } from '../../../src/rbac.ts';
+import { type Grant, LEASE_NAME, OPERATOR_NAMESPACE, rbac } from '../../../src/operator/rbac.ts';
 import type { ControlPlane } from '../control-plane/control-plane.ts';
 
 const CRDS = join(import.meta.dirname, '../../../crds');

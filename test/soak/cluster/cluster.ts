@@ -8,8 +8,8 @@ import {
   ModelApiServer,
   type ModelChange,
   type ModelObject,
-} from '../../../src/simulate/api-server.ts';
-import type { VirtualClock } from '../../../src/simulate/virtual-clock.ts';
+} from '../../../src/offline/simulate/api-server.ts';
+import type { VirtualClock } from '../../../src/offline/simulate/virtual-clock.ts';
 import { hashOf, isOverdue, syncDeployment } from './deployments.ts';
 import { RunningPod, type Startup } from './kubelet.ts';
 import { Nodes } from './nodes.ts';

@@ -4,7 +4,7 @@
  *
  * Left out: `paused`, `minReadySeconds`, the history limit, and proportional scaling during a rollout.
  */
-import { type ModelObject, PODS } from '../../../src/simulate/api-server.ts';
+import { type ModelObject, PODS } from '../../../src/offline/simulate/api-server.ts';
 import {
   type Api,
   conditionOf,

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** What a kubelet does with a pod that has one container, and perhaps an init container. */
-import { type ModelObject, PODS } from '../../../src/simulate/api-server.ts';
+import { type ModelObject, PODS } from '../../../src/offline/simulate/api-server.ts';
 import { type Api, type Json, setCondition, timestamp } from './objects.ts';
 
 /** How the program of a template starts and ends. */

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Nodes, with the scheduler, the node lifecycle controller, `kubectl drain` and a node autoscaler. */
-import { type ModelObject, PODS } from '../../../src/simulate/api-server.ts';
+import { type ModelObject, PODS } from '../../../src/offline/simulate/api-server.ts';
 import type { RunningPod } from './kubelet.ts';
 import { type Api, type Json, markDeleted, NODES, setCondition, timestamp } from './objects.ts';
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** What the modelled controllers share: the kinds, and how the API server writes times and conditions. */
-import type { Clock } from '../../../src/domain/clock.ts';
-import type { ModelApiServer, ModelObject } from '../../../src/simulate/api-server.ts';
+import type { Clock } from '../../../src/base/domain/clock.ts';
+import type { ModelApiServer, ModelObject } from '../../../src/offline/simulate/api-server.ts';
 
 export const DEPLOYMENTS = { group: 'apps', resource: 'deployments' } as const;
 export const REPLICA_SETS = { group: 'apps', resource: 'replicasets' } as const;

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** The ReplicaSet and disruption controllers. Source: kubernetes, pkg/controller/{replicaset,disruption}. */
-import { type ModelObject, PODS } from '../../../src/simulate/api-server.ts';
+import { type ModelObject, PODS } from '../../../src/offline/simulate/api-server.ts';
 import { seedOf } from '../../../src/theory/series/random.ts';
 import {
   type Api,

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** A Prometheus in memory. It evaluates the operator's queries in process, and has no clock of its own. */
-import type { UnixMs } from '../../../src/domain/clock.ts';
-import { ApiFailure, type JsonApi } from '../../../src/monitor/prometheus/http-api.ts';
+import type { UnixMs } from '../../../src/base/domain/clock.ts';
+import { ApiFailure, type JsonApi } from '../../../src/ingestion/prometheus/http-api.ts';
 import { compile, type Query, type Storage } from './promql-engine.ts';
 import { parsePromql } from './promql-syntax.ts';
 import { type Labels, TimeSeries } from './time-series.ts';

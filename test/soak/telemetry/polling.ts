@@ -1,15 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 /** What the polling worker and its host do in the operator, in process and on any clock. */
 import type { AnalysisEngine } from '../../../src/analysis/engine.ts';
-import type { Clock } from '../../../src/domain/clock.ts';
-import type { PrometheusStatus } from '../../../src/domain/polled.ts';
-import type { Ingest } from '../../../src/monitor/otlp/ingest.ts';
-import { readHistory } from '../../../src/monitor/prometheus/history.ts';
-import { ApiFailure, type JsonApi } from '../../../src/monitor/prometheus/http-api.ts';
-import { exportJobOf } from '../../../src/monitor/prometheus/otlp-form.ts';
-import { PrometheusPoller } from '../../../src/monitor/prometheus/poller.ts';
-import { TRUSTED_NAMESPACES } from '../../../src/monitor/prometheus/settings.ts';
-import type { SeriesFilter } from '../../../src/monitor/prometheus/source.ts';
+import type { Clock } from '../../../src/base/domain/clock.ts';
+import type { PrometheusStatus } from '../../../src/base/domain/polled.ts';
+import type { Ingest } from '../../../src/ingestion/otlp/ingest.ts';
+import { readHistory } from '../../../src/ingestion/prometheus/history.ts';
+import { ApiFailure, type JsonApi } from '../../../src/ingestion/prometheus/http-api.ts';
+import { exportJobOf } from '../../../src/ingestion/prometheus/otlp-form.ts';
+import { PrometheusPoller } from '../../../src/ingestion/prometheus/poller.ts';
+import { TRUSTED_NAMESPACES } from '../../../src/ingestion/prometheus/settings.ts';
+import type { SeriesFilter } from '../../../src/ingestion/prometheus/source.ts';
 
 /** The parts of one run of the operator. What is optional has the default of its flag. */
 export interface PollingParts extends Partial<SeriesFilter> {

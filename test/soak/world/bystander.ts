@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import { type ModelApiServer, PODS } from '../../../src/simulate/api-server.ts';
+import { type ModelApiServer, PODS } from '../../../src/offline/simulate/api-server.ts';
 import {
   DEPLOYMENTS,
   HASH,

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** The objects of a service, as its team would write them. */
-import type { ModelApiServer } from '../../../src/simulate/api-server.ts';
+import type { ModelApiServer } from '../../../src/offline/simulate/api-server.ts';
 import { BUDGETS, DEPLOYMENTS, type Json, noteWrite } from '../cluster/objects.ts';
 import { type Ceiling, NAMESPACE, type Service } from '../episode.ts';
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** The truth of an episode: a cluster, the programs in it, and what is wrong with them. The operator never reads it. */
-import { VirtualClock } from '../../../src/simulate/virtual-clock.ts';
+import { VirtualClock } from '../../../src/offline/simulate/virtual-clock.ts';
 import { Cluster } from '../cluster/cluster.ts';
 import type { Process, RunningPod, Startup } from '../cluster/kubelet.ts';
 import type { Json } from '../cluster/objects.ts';

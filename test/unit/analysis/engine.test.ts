@@ -8,11 +8,11 @@ import {
 } from '../../../src/analysis/core/detector.ts';
 import { type AnalysisEngine, createEngine, engineSink } from '../../../src/analysis/engine.ts';
 import { BoundTrigger } from '../../../src/analysis/triggers/bound-trigger.ts';
-import type { Binding } from '../../../src/domain/analysis.ts';
-import type { ContainerFacts, ObjectDelta } from '../../../src/domain/entity.ts';
-import type { Evidence } from '../../../src/domain/evidence.ts';
-import type { Batch } from '../../../src/domain/telemetry.ts';
-import { inProcessAnalysis } from '../../../src/simulate/in-process-analysis.ts';
+import type { Binding } from '../../../src/base/domain/analysis.ts';
+import type { ContainerFacts, ObjectDelta } from '../../../src/base/domain/entity.ts';
+import type { Evidence } from '../../../src/base/domain/evidence.ts';
+import type { Batch } from '../../../src/base/domain/telemetry.ts';
+import { inProcessAnalysis } from '../../../src/offline/simulate/in-process-analysis.ts';
 
 const NOW = 1_700_000_000_000;
 const STEP = 1_000;

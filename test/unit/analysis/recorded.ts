@@ -2,11 +2,11 @@
 import type { AnalysisEngine } from '../../../src/analysis/engine.ts';
 import type { Incident } from '../../../src/api/incident.ts';
 import { incidentStatusSchema } from '../../../src/api/incident.ts';
-import { timeText } from '../../../src/domain/clock.ts';
-import { beganAtMs, type Evidence } from '../../../src/domain/evidence.ts';
-import type { OpenFault } from '../../../src/domain/open-fault.ts';
-import { evidenceRow } from '../../../src/incidents/evidence.ts';
-import { openFaults } from '../../../src/incidents/open-faults.ts';
+import { timeText } from '../../../src/base/domain/clock.ts';
+import { beganAtMs, type Evidence } from '../../../src/base/domain/evidence.ts';
+import type { OpenFault } from '../../../src/base/domain/open-fault.ts';
+import { evidenceRow } from '../../../src/control/incidents/evidence.ts';
+import { openFaults } from '../../../src/control/incidents/open-faults.ts';
 
 /** What a new process reads in the Incident that firing evidence has opened. */
 export const recorded = (evidence: Evidence | null | undefined): readonly OpenFault[] => {

@@ -3,8 +3,8 @@ import { describe, expect, it } from 'vitest';
 import { z } from 'zod';
 import { defineDetector } from '../../../src/analysis/core/detector.ts';
 import { createEngine } from '../../../src/analysis/engine.ts';
-import { Ingest } from '../../../src/monitor/otlp/ingest.ts';
-import { Normaliser } from '../../../src/monitor/otlp/semantics/normalise.ts';
+import { Ingest } from '../../../src/ingestion/otlp/ingest.ts';
+import { Normaliser } from '../../../src/ingestion/otlp/semantics/normalise.ts';
 import { sampleBytes } from '../../fixtures/otlp/samples.ts';
 
 const NOW = 1_800_000_000_000;

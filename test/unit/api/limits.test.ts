@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 import { describe, expect, it } from 'vitest';
 import { limitsFor, lookBackMs } from '../../../src/api/limits.ts';
-import { HOUR, policy, type SpecPatch, valid } from '../safety/valid-input.ts';
+import { HOUR, policy, type SpecPatch, valid } from '../control/safety/valid-input.ts';
 
 const safety = (patch: SpecPatch = {}) => policy({ safety: patch }).spec.safety;
 const [record] = (
-  valid.records as { value: readonly import('../../../src/domain/healing.ts').ActionSummary[] }
+  valid.records as { value: readonly import('../../../src/base/domain/healing.ts').ActionSummary[] }
 ).value;
 const harmless = { ...record!, disrupts: false };
 

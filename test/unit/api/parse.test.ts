@@ -2,7 +2,7 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { parseHealingPolicy, problemText } from '../../../src/api/parse.ts';
-import { healingPolicySpecSchema } from '../../../src/registered.ts';
+import { healingPolicySpecSchema } from '../../../src/control/registered.ts';
 import {
   badPolicies,
   fullPolicy,

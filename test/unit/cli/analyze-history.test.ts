@@ -5,9 +5,9 @@ import { join } from 'node:path';
 import { gzipSync, zstdCompressSync } from 'node:zlib';
 import fc from 'fast-check';
 import { afterAll, describe, expect, it } from 'vitest';
-import { EdnReader, HistoryError } from '../../../src/cli/analyze/edn.ts';
-import { eventsOf } from '../../../src/cli/analyze/history-events.ts';
-import { operationsOf } from '../../../src/cli/analyze/history-operations.ts';
+import { EdnReader, HistoryError } from '../../../src/offline/consistency/edn.ts';
+import { eventsOf } from '../../../src/offline/consistency/history-events.ts';
+import { operationsOf } from '../../../src/offline/consistency/history-operations.ts';
 import { ofLength } from '../../length.ts';
 import { CannedTransport, say } from './canned-cluster.ts';
 

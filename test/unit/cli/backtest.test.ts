@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
 import { stringify } from 'yaml';
-import type { Report } from '../../../src/backtest/backtest.ts';
+import type { Report } from '../../../src/offline/backtest/backtest.ts';
 import {
   list,
   marked,
@@ -14,7 +14,7 @@ import {
   replicaSet,
   START_MS,
   workload,
-} from '../backtest/past.ts';
+} from '../offline/backtest/past.ts';
 import { CannedTransport, say } from './canned-cluster.ts';
 
 const nobody = new CannedTransport([], [{ path: /./, code: 0, message: 'asked a cluster' }]);

@@ -3,9 +3,13 @@
 import { type Cluster, Cluster as RealCluster } from '../../../src/cli/cluster.ts';
 import { commands } from '../../../src/cli/commands/index.ts';
 import { runCommandLine, type Surroundings } from '../../../src/cli/program.ts';
-import { ApiError } from '../../../src/kube/api-error.ts';
-import type { ApiRequest, ApiResponse, Transport } from '../../../src/kube/transport/transport.ts';
-import { textAt } from '../../../src/objects/raw-json.ts';
+import { ApiError } from '../../../src/kubernetes/client/api-error.ts';
+import type {
+  ApiRequest,
+  ApiResponse,
+  Transport,
+} from '../../../src/kubernetes/client/transport/transport.ts';
+import { textAt } from '../../../src/kubernetes/objects/raw-json.ts';
 
 /** An object with the plural name of its collection. */
 export interface Canned {

@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 import { describe, expect, it } from 'vitest';
+import { RELEASED, SERVING } from '../../../src/base/domain/marks.ts';
+import { FORCE } from '../../../src/base/domain/repair-site.ts';
 import { Cluster } from '../../../src/cli/cluster.ts';
 import type { Check } from '../../../src/cli/doctor/check.ts';
 import { etcdTokens } from '../../../src/cli/doctor/etcd-tokens.ts';
 import { checks } from '../../../src/cli/doctor/index.ts';
 import { unfinished } from '../../../src/cli/doctor/unfinished.ts';
-import { RELEASED, SERVING } from '../../../src/domain/marks.ts';
-import { FORCE } from '../../../src/domain/repair-site.ts';
 import { afterLoss } from '../../model/repair-world.ts';
 import { type Canned, CannedTransport, type Refusal } from './canned-cluster.ts';
 

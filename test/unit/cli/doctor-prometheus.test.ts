@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 import { describe, expect, it } from 'vitest';
+import type { PollingStatus, SourceStatus } from '../../../src/base/domain/polled.ts';
 import type { Finding } from '../../../src/cli/doctor/check.ts';
-import type { PollingStatus, SourceStatus } from '../../../src/domain/polled.ts';
 import { CannedTransport, say } from './canned-cluster.ts';
 
 const source = (provides: string, change: Partial<SourceStatus> = {}): SourceStatus => ({

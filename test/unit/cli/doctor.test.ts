@@ -3,9 +3,12 @@
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { parseAllDocuments } from 'yaml';
+import type { ConcurrencyCoverage } from '../../../src/base/domain/concurrency-coverage.ts';
 import type { Finding } from '../../../src/cli/doctor/check.ts';
-import type { ConcurrencyCoverage } from '../../../src/domain/concurrency-coverage.ts';
-import type { ApiRequest, ApiResponse } from '../../../src/kube/transport/transport.ts';
+import type {
+  ApiRequest,
+  ApiResponse,
+} from '../../../src/kubernetes/client/transport/transport.ts';
 import { type Canned, CannedTransport, say } from './canned-cluster.ts';
 
 const silent = (workload: string, resources: string) => ({

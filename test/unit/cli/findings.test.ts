@@ -3,8 +3,8 @@ import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { printFindings } from '../../../src/cli/findings.ts';
 import { Page } from '../../../src/cli/page.ts';
-import { drawingsOf } from '../../../src/incidents/concurrency-drawing.ts';
-import { isCycle, isOnCycle, mainPathOf } from '../../../src/incidents/concurrency-text.ts';
+import { drawingsOf } from '../../../src/control/incidents/concurrency-drawing.ts';
+import { isCycle, isOnCycle, mainPathOf } from '../../../src/control/incidents/concurrency-text.ts';
 import { LOST_UPDATE, POOL_DEADLOCK } from '../../fixtures/console/findings.ts';
 
 it('draws a wait-for cycle and an interleaving, and says how sure each finding is', () => {

@@ -4,8 +4,8 @@ import { describe, expect, it } from 'vitest';
 import { Cluster } from '../../../src/cli/cluster.ts';
 import { queries } from '../../../src/cli/doctor/queries.ts';
 import { askOneReplica, askOperator } from '../../../src/cli/operator-pages.ts';
-import { ApiError } from '../../../src/kube/api-error.ts';
-import type { ForwardedRequest } from '../../../src/kube/transport/port-forward.ts';
+import { ApiError } from '../../../src/kubernetes/client/api-error.ts';
+import type { ForwardedRequest } from '../../../src/kubernetes/client/transport/port-forward.ts';
 import { CannedTransport, say } from './canned-cluster.ts';
 
 const NAMESPACE = 'homeostat-system';

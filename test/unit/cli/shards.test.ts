@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 import { describe, expect, it, onTestFinished } from 'vitest';
+import { SHARD_LABEL } from '../../../src/base/domain/shards.ts';
 import { Cluster } from '../../../src/cli/cluster.ts';
 import { collector } from '../../../src/cli/doctor/collector.ts';
 import { installationOf } from '../../../src/cli/doctor/installation.ts';
@@ -11,9 +12,8 @@ import { askOneReplica, askOperator } from '../../../src/cli/operator-pages.ts';
 import { operatorState } from '../../../src/cli/operator-state.ts';
 import { liveBackend } from '../../../src/cli/ui/live.ts';
 import { readView } from '../../../src/console/screens.ts';
-import { SHARD_LABEL } from '../../../src/domain/shards.ts';
-import { ApiError } from '../../../src/kube/api-error.ts';
-import type { ForwardedRequest } from '../../../src/kube/transport/port-forward.ts';
+import { ApiError } from '../../../src/kubernetes/client/api-error.ts';
+import type { ForwardedRequest } from '../../../src/kubernetes/client/transport/port-forward.ts';
 import { SETTINGS } from '../../fixtures/console/fixed-reader.ts';
 import { type Canned, CannedTransport, say } from './canned-cluster.ts';
 

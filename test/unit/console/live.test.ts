@@ -4,8 +4,8 @@ import { Cluster } from '../../../src/cli/cluster.ts';
 import { liveBackend } from '../../../src/cli/ui/live.ts';
 import { grantCommand } from '../../../src/cli/ui/remedies.ts';
 import { readView } from '../../../src/console/screens.ts';
-import { ApiError } from '../../../src/kube/api-error.ts';
-import { BUILT_IN } from '../../../src/kube/resource.ts';
+import { ApiError } from '../../../src/kubernetes/client/api-error.ts';
+import { BUILT_IN } from '../../../src/kubernetes/client/resource.ts';
 import { SETTINGS } from '../../fixtures/console/fixed-reader.ts';
 import { CannedTransport } from '../cli/canned-cluster.ts';
 

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 import { join } from 'node:path';
 import { beforeAll, expect, it } from 'vitest';
-import { backtest } from '../../../src/backtest/backtest.ts';
 import { questionOf } from '../../../src/cli/backtest/question.ts';
 import type { Asked } from '../../../src/cli/subcommand.ts';
 import {
@@ -11,6 +10,7 @@ import {
 } from '../../../src/cli/ui/recording.ts';
 import type { ViewName } from '../../../src/console/model/protocol.ts';
 import { readView } from '../../../src/console/screens.ts';
+import { backtest } from '../../../src/offline/backtest/backtest.ts';
 import { CannedTransport, say } from '../cli/canned-cluster.ts';
 
 const LEAK = join(import.meta.dirname, '../../fixtures/leak');

@@ -2,12 +2,12 @@
 // The views of objects that released operators have stored, and of variations of them.
 import { describe, expect, it } from 'vitest';
 import { encodePlot } from '../../../src/api/incident-plot.ts';
+import type { CoverageState, WatchedCoverage } from '../../../src/base/domain/coverage.ts';
 import type { ViewName } from '../../../src/console/model/protocol.ts';
 import type { Reader } from '../../../src/console/reader.ts';
 import { readView } from '../../../src/console/screens.ts';
-import type { CoverageState, WatchedCoverage } from '../../../src/domain/coverage.ts';
-import { requestOf } from '../../../src/objects/approval-request.ts';
-import { guards } from '../../../src/safety/guards/index.ts';
+import { guards } from '../../../src/control/safety/guards/index.ts';
+import { requestOf } from '../../../src/kubernetes/objects/approval-request.ts';
 import * as records from '../../fixtures/api/records.ts';
 import { LOST_UPDATE } from '../../fixtures/console/findings.ts';
 import { fixedReader, NO_OPERATOR, SETTINGS } from '../../fixtures/console/fixed-reader.ts';

@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 import { describe, expect, it } from 'vitest';
 import { findingsIn } from '../../../src/analysis/coverage/watched-coverage.ts';
+import type { TriggerFinding, WatchedCoverage } from '../../../src/base/domain/coverage.ts';
+import type { Evidence } from '../../../src/base/domain/evidence.ts';
 import { Cluster } from '../../../src/cli/cluster.ts';
 import { Page } from '../../../src/cli/page.ts';
 import { printStates, readStates } from '../../../src/cli/workload-states.ts';
 import { type FleetFacts, statesFrom } from '../../../src/console/views/workloads.ts';
-import type { TriggerFinding, WatchedCoverage } from '../../../src/domain/coverage.ts';
-import type { Evidence } from '../../../src/domain/evidence.ts';
 import * as records from '../../fixtures/api/records.ts';
 import { CannedTransport } from '../cli/canned-cluster.ts';
 

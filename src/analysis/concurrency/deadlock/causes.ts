@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** From the knots of the wait-for graph to the deadlocks of one workload. */
-import type { UnixMs } from '../../../domain/clock.ts';
-import type { Deadlock } from '../../../domain/deadlock.ts';
+import type { UnixMs } from '../../../base/domain/clock.ts';
+import type { Deadlock } from '../../../base/domain/deadlock.ts';
 import type { StoppedRequest } from '../waits/stopped.ts';
 import type { Waits } from '../waits/wait-store.ts';
 import type { WorkloadWaits } from '../waits/workload-waits.ts';

@@ -4,8 +4,8 @@
  * Nothing is stuck afterwards, so there is no blocker to restart.
  */
 
-import type { UnixMs } from '../../../domain/clock.ts';
-import type { ConcurrencyFinding } from '../../../domain/concurrency.ts';
+import type { UnixMs } from '../../../base/domain/clock.ts';
+import type { ConcurrencyFinding } from '../../../base/domain/concurrency.ts';
 import { looksSince } from '../../symptoms/crashes.ts';
 import type { Finding, WorkloadView } from '../../triggers/symptom.ts';
 import { ConcurrencyBook } from '../observation/observation-store.ts';

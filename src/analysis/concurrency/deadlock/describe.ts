@@ -1,7 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 /** A deadlock in words and as a picture. */
-import type { UnixMs } from '../../../domain/clock.ts';
-import type { ConcurrencyFinding, WaitForGraph, WaitNode } from '../../../domain/concurrency.ts';
+import type { UnixMs } from '../../../base/domain/clock.ts';
+import type {
+  ConcurrencyFinding,
+  WaitForGraph,
+  WaitNode,
+} from '../../../base/domain/concurrency.ts';
 import type { Stall } from '../waits/stall.ts';
 import type { Replica } from './awaited.ts';
 import { type Cause, onsetOf } from './causes.ts';

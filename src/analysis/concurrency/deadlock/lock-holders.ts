@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** The stopped requests that hold row locks, and whether one of them hangs by itself or waits in turn. */
-import type { UnixMs } from '../../../domain/clock.ts';
+import type { UnixMs } from '../../../base/domain/clock.ts';
 import { STUCK_MS } from '../waits/levels.ts';
 import type { StoppedRequest } from '../waits/stopped.ts';
 import type { UsualStep } from '../waits/usual-steps.ts';

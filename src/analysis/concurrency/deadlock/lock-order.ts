@@ -8,7 +8,7 @@ import type {
   ConcurrencyFinding,
   Interleaving,
   WaitForGraph,
-} from '../../../domain/concurrency.ts';
+} from '../../../base/domain/concurrency.ts';
 import type { DatabaseStep, ObservedRequest } from '../observation/observed.ts';
 
 /** How far from the victim's abort the other statement may end: the clocks of two pods differ, and it has work to do. */

@@ -4,7 +4,7 @@
  * records the pod, the level, and the value below which most of its requests are free again.
  */
 
-import type { RecordedFault } from '../../../domain/open-fault.ts';
+import type { RecordedFault } from '../../../base/domain/open-fault.ts';
 import { observedFor } from '../../symptoms/rechecks.ts';
 import type { Finding, Recheck } from '../../triggers/symptom.ts';
 import type { Level } from '../waits/gauges.ts';

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import type { UnixMs } from '../../../domain/clock.ts';
-import type { ContainerRef } from '../../../domain/entity.ts';
+import type { UnixMs } from '../../../base/domain/clock.ts';
+import type { ContainerRef } from '../../../base/domain/entity.ts';
 import { SLICE_MS } from '../../requests/traffic/slices.ts';
 import type { Finding, Seen, Watch, WorkloadView } from '../../triggers/symptom.ts';
 import { CALLS_MS } from '../waits/usual-steps.ts';

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-import type { UnixMs } from '../../../domain/clock.ts';
-import type { FieldRevert } from '../../../domain/livelock.ts';
+import type { UnixMs } from '../../../base/domain/clock.ts';
+import type { FieldRevert } from '../../../base/domain/livelock.ts';
 
 /** A revert is forgotten after this time. Tools that reconcile only every ten minutes must fit into it. */
 export const REVERT_MEMORY_MS = 1_800_000;

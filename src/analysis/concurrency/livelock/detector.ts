@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { z } from 'zod';
-import type { UnixMs } from '../../../domain/clock.ts';
-import type { ConcurrencyKind } from '../../../domain/concurrency.ts';
-import type { RecordedFault } from '../../../domain/open-fault.ts';
-import { CONCURRENCY_ATTRIBUTES } from '../../../domain/telemetry.ts';
+import type { UnixMs } from '../../../base/domain/clock.ts';
+import type { ConcurrencyKind } from '../../../base/domain/concurrency.ts';
+import type { RecordedFault } from '../../../base/domain/open-fault.ts';
+import { CONCURRENCY_ATTRIBUTES } from '../../../base/domain/telemetry.ts';
 import { looksSince } from '../../symptoms/crashes.ts';
 import { observedFor } from '../../symptoms/rechecks.ts';
 import {

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Two controllers that keep reverting one field of a workload. */
-import type { UnixMs } from '../../../domain/clock.ts';
-import { REPLICAS_FIELD } from '../../../domain/livelock.ts';
+import type { UnixMs } from '../../../base/domain/clock.ts';
+import { REPLICAS_FIELD } from '../../../base/domain/livelock.ts';
 import { type ContestedField, REVERT_MEMORY_MS } from './contested-fields.ts';
 import type { Loop } from './loop.ts';
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-import type { UnixMs } from '../../../domain/clock.ts';
-import type { ConcurrencyFinding } from '../../../domain/concurrency.ts';
+import type { UnixMs } from '../../../base/domain/clock.ts';
+import type { ConcurrencyFinding } from '../../../base/domain/concurrency.ts';
 
 /** Work that repeats without progress, as each of the three checks reports it. */
 export interface Loop {

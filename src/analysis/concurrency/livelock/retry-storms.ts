@@ -6,9 +6,9 @@
  * seldom repeats, its requests must overlap, and they must differ in their attempts, as winners and losers do.
  */
 
-import { setNewest } from '../../../domain/bounded-cache.ts';
-import type { UnixMs } from '../../../domain/clock.ts';
-import type { RecordedFault } from '../../../domain/open-fault.ts';
+import { setNewest } from '../../../base/domain/bounded-cache.ts';
+import type { UnixMs } from '../../../base/domain/clock.ts';
+import type { RecordedFault } from '../../../base/domain/open-fault.ts';
 import { observedFor } from '../../symptoms/rechecks.ts';
 import { faultKey, type Recheck } from '../../triggers/symptom.ts';
 import { ConcurrencyBook } from '../observation/observation-store.ts';

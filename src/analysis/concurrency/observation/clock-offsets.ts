@@ -4,7 +4,7 @@
  * smallest gap between their starts is the offset plus the shortest time in transit. Ends prove nothing: a server span
  * often ends after its caller has the response.
  */
-import type { UnixMs } from '../../../domain/clock.ts';
+import type { UnixMs } from '../../../base/domain/clock.ts';
 
 /** Node.js sends starts in whole milliseconds. */
 const RESOLUTION_MS = 1;

@@ -3,9 +3,9 @@
  * Assembles requests from spans, only for the workloads that a concurrency detector reads. The span ring cannot serve
  * for this: it holds no attributes, and forgets the oldest spans first, which here matter most.
  */
-import type { UnixMs } from '../../../domain/clock.ts';
-import type { ContainerRef, ObjectDelta, WorkloadRef } from '../../../domain/entity.ts';
-import { SPAN_KIND, SPAN_TRAIT } from '../../../domain/telemetry.ts';
+import type { UnixMs } from '../../../base/domain/clock.ts';
+import type { ContainerRef, ObjectDelta, WorkloadRef } from '../../../base/domain/entity.ts';
+import { SPAN_KIND, SPAN_TRAIT } from '../../../base/domain/telemetry.ts';
 import { valueHasher } from '../../core/hash-value.ts';
 import { OnDemand } from '../../core/on-demand.ts';
 import type { Sender, Span } from '../../core/span.ts';

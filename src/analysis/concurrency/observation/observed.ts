@@ -5,8 +5,8 @@
  * Times are those of the sending pod's clock, in ms with fractions. Keys, parameters and paths are hashes; equal
  * values give equal hashes within one process. Requests and steps are never changed and may be kept.
  */
-import type { UnixMs } from '../../../domain/clock.ts';
-import type { WorkloadRef } from '../../../domain/entity.ts';
+import type { UnixMs } from '../../../base/domain/clock.ts';
+import type { WorkloadRef } from '../../../base/domain/entity.ts';
 
 /** A statement or Redis command without its values. */
 export interface StatementForm {

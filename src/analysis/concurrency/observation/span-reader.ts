@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Turns single spans into steps, and into the head of a request. Values are hashed here and go no further. */
-import { BoundedCache } from '../../../domain/bounded-cache.ts';
-import type { WorkloadRef } from '../../../domain/entity.ts';
+import { BoundedCache } from '../../../base/domain/bounded-cache.ts';
+import type { WorkloadRef } from '../../../base/domain/entity.ts';
 import {
   CONCURRENCY_ATTRIBUTE as ATTRIBUTE,
   PEER_KIND,
   SPAN_KIND,
   SPAN_TRAIT,
-} from '../../../domain/telemetry.ts';
+} from '../../../base/domain/telemetry.ts';
 import { CONNECTION_WAIT } from '../../core/connection-wait.ts';
 import type { HashValue } from '../../core/hash-value.ts';
 import type { Span } from '../../core/span.ts';

@@ -3,8 +3,8 @@
  * The requests of one workload. When it sends more than fits, whole traces are sampled by their id: a missing span
  * would make a request look stuck or unguarded.
  */
-import type { UnixMs } from '../../../domain/clock.ts';
-import type { Sent } from '../../../domain/concurrency-coverage.ts';
+import type { UnixMs } from '../../../base/domain/clock.ts';
+import type { Sent } from '../../../base/domain/concurrency-coverage.ts';
 import { mix } from '../../core/hash-value.ts';
 import type { Span } from '../../core/span.ts';
 import { throttle } from '../../core/throttle.ts';

@@ -3,8 +3,8 @@
  * Finds reads that reached a replica before the write of the same row did. A read counts if it followed the write by
  * less than the lag both before and after it.
  */
-import { setNewest } from '../../../domain/bounded-cache.ts';
-import type { UnixMs } from '../../../domain/clock.ts';
+import { setNewest } from '../../../base/domain/bounded-cache.ts';
+import type { UnixMs } from '../../../base/domain/clock.ts';
 import type { Moment, SkewBound } from '../../../theory/causality/causal-order.ts';
 import type { DatabaseStep, ObservedRequest } from '../observation/observed.ts';
 import { momentOf, orderOf, outline, visibleMs } from '../request-order.ts';

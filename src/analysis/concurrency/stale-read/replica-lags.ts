@@ -3,10 +3,10 @@
  * The replay lag of PostgreSQL replicas, as the Collector's receiver reads it from their primary. The metric store
  * cannot serve here: it keeps one sample for each bucket, and none from a Collector that names no pod or service.
  */
-import type { UnixMs } from '../../../domain/clock.ts';
-import type { ContainerRef } from '../../../domain/entity.ts';
-import { saidByOf } from '../../../domain/identity-claim.ts';
-import type { MetricPoint } from '../../../domain/metrics.ts';
+import type { UnixMs } from '../../../base/domain/clock.ts';
+import type { ContainerRef } from '../../../base/domain/entity.ts';
+import { saidByOf } from '../../../base/domain/identity-claim.ts';
+import type { MetricPoint } from '../../../base/domain/metrics.ts';
 import type { PodDirectory } from '../../core/pod-directory.ts';
 
 /** The least that the lag was at a time. */

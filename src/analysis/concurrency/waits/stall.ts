@@ -6,7 +6,7 @@
  * durations add up to the time that they were in progress. In a stuck pod that time is missing. Long polls look the same
  * until they end, so there must also be harm: usual requests no longer finish, callers time out, or a probe fails.
  */
-import type { UnixMs } from '../../../domain/clock.ts';
+import type { UnixMs } from '../../../base/domain/clock.ts';
 import { DEFAULT_METRIC_LIMITS } from '../../metrics/metric-store.ts';
 import type { FullPool, Gauges } from './gauges.ts';
 import { type Excess, type Levels, STUCK_MS } from './levels.ts';

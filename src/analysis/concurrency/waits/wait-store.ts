@@ -3,7 +3,7 @@
  * What waits in the pods of a namespace. A deadlock spans workloads, and its witnesses are callers that no policy
  * needs to select, so a whole namespace is followed once a detector reads it. Nothing crosses namespaces.
  */
-import type { UnixMs } from '../../../domain/clock.ts';
+import type { UnixMs } from '../../../base/domain/clock.ts';
 import { OnDemand } from '../../core/on-demand.ts';
 import { SLICE_MS } from '../../requests/traffic/slices.ts';
 import { ABSENCE_MS } from '../../workloads/workload-store.ts';

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-import type { UnixMs } from '../../../domain/clock.ts';
-import type { ContainerFacts, WorkloadRef } from '../../../domain/entity.ts';
+import type { UnixMs } from '../../../base/domain/clock.ts';
+import type { ContainerFacts, WorkloadRef } from '../../../base/domain/entity.ts';
 import type { PodDirectory } from '../../core/pod-directory.ts';
 import { throttle } from '../../core/throttle.ts';
 import { containerEntity, podEntity } from '../../metrics/entity.ts';

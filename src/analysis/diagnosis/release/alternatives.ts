@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** The other changes that could explain a fault of a release's pods. Each check gives clauses. Pure. */
-import type { UnixMs } from '../../../domain/clock.ts';
+import type { UnixMs } from '../../../base/domain/clock.ts';
 import type { CountedStep } from '../../requests/read-ledger.ts';
 import type { Change } from '../../signals/changes.ts';
 import type { Loss } from '../../workloads/pod-history.ts';

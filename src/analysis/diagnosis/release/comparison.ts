@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Compares the pods of a release with the previous ones: by their crashes, their readiness, or their requests. Pure. */
-import type { UnixMs } from '../../../domain/clock.ts';
-import { humanDuration } from '../../../domain/duration.ts';
-import type { ContainerFacts } from '../../../domain/entity.ts';
-import { latencyText, percent } from '../../../domain/format.ts';
-import { WARM_UP } from '../../../domain/warm-up.ts';
+import type { UnixMs } from '../../../base/domain/clock.ts';
+import { humanDuration } from '../../../base/domain/duration.ts';
+import type { ContainerFacts } from '../../../base/domain/entity.ts';
+import { latencyText, percent } from '../../../base/domain/format.ts';
+import { WARM_UP } from '../../../base/domain/warm-up.ts';
 import { type Contrast, contrastOf, shareOf } from '../../../theory/inference/contrast.ts';
 import type { FaultSeries } from '../../requests/traffic/rollout-requests.ts';
 import type { PodShare } from '../../requests/traffic/slices.ts';

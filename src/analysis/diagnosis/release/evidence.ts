@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** The rule by which a release is blamed: a contrast that points at its template, and no other change that explains it. */
-import type { ReleaseEvidence } from '../../../domain/disturbance.ts';
-import { percent } from '../../../domain/format.ts';
+import type { ReleaseEvidence } from '../../../base/domain/disturbance.ts';
+import { percent } from '../../../base/domain/format.ts';
 import type { Finding } from '../finding.ts';
 import { alternativesTo, type Inquiry } from './alternatives.ts';
 import { type Comparison, compare, EXPECTED, isYoung } from './comparison.ts';

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { z } from 'zod';
-import type { UnixMs } from '../../../domain/clock.ts';
+import type { UnixMs } from '../../../base/domain/clock.ts';
 import {
   defineSymptom,
   type Finding,

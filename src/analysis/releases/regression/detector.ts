@@ -7,10 +7,10 @@
 
 import { z } from 'zod';
 import { durationFrom } from '../../../api/scalars.ts';
-import type { UnixMs } from '../../../domain/clock.ts';
-import { durationMs } from '../../../domain/duration.ts';
-import type { ContainerFacts } from '../../../domain/entity.ts';
-import type { RecordedFault } from '../../../domain/open-fault.ts';
+import type { UnixMs } from '../../../base/domain/clock.ts';
+import { durationMs } from '../../../base/domain/duration.ts';
+import type { ContainerFacts } from '../../../base/domain/entity.ts';
+import type { RecordedFault } from '../../../base/domain/open-fault.ts';
 import { text } from '../../core/saved-schemas.ts';
 import { TrafficStore } from '../../requests/traffic/traffic-store.ts';
 import { Crashes, hasOutlived, looksSince } from '../../symptoms/crashes.ts';

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-import type { UnixMs } from '../../../domain/clock.ts';
-import { humanDuration } from '../../../domain/duration.ts';
-import type { ContainerFacts } from '../../../domain/entity.ts';
-import { latencyText, percent } from '../../../domain/format.ts';
-import { PROGRESS_DEADLINE_MS } from '../../../domain/workload-kinds.ts';
+import type { UnixMs } from '../../../base/domain/clock.ts';
+import { humanDuration } from '../../../base/domain/duration.ts';
+import type { ContainerFacts } from '../../../base/domain/entity.ts';
+import { latencyText, percent } from '../../../base/domain/format.ts';
+import { PROGRESS_DEADLINE_MS } from '../../../base/domain/workload-kinds.ts';
 import type { Tally } from '../../histograms/tally.ts';
 import type { Slice } from '../../requests/traffic/slices.ts';
 import { BLOCK } from '../../symptoms/blocks.ts';

@@ -3,7 +3,7 @@
  * Calls of a workload in slices, by when they were told. A closed slice never changes, so a detector reads
  * each once and waits for no straggler.
  */
-import type { UnixMs } from '../../../domain/clock.ts';
+import type { UnixMs } from '../../../base/domain/clock.ts';
 import { Tally } from '../../histograms/tally.ts';
 
 /** Length of a slice of spans: SDKs export as often. */

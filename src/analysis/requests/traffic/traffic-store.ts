@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /** The requests and statements of workloads in slices of time. They are kept only while something reads them. */
-import type { UnixMs } from '../../../domain/clock.ts';
-import type { ContainerFacts, WorkloadRef } from '../../../domain/entity.ts';
-import type { MetricPoint } from '../../../domain/metrics.ts';
+import type { UnixMs } from '../../../base/domain/clock.ts';
+import type { ContainerFacts, WorkloadRef } from '../../../base/domain/entity.ts';
+import type { MetricPoint } from '../../../base/domain/metrics.ts';
 import { OnDemand } from '../../core/on-demand.ts';
 import type { PodDirectory } from '../../core/pod-directory.ts';
 import type { Sender, Span } from '../../core/span.ts';

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-import type { UnixMs } from '../../../domain/clock.ts';
-import type { ContainerFacts } from '../../../domain/entity.ts';
-import { WARM_UP } from '../../../domain/warm-up.ts';
+import type { UnixMs } from '../../../base/domain/clock.ts';
+import type { ContainerFacts } from '../../../base/domain/entity.ts';
+import { WARM_UP } from '../../../base/domain/warm-up.ts';
 
 /** One restart may be a dependency that was late; a pod that keeps crashing is not warming up. */
 const CRASHES = 2;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** The templates of what each party logs, and when each came. No line is kept. Bounded. */
-import type { UnixMs } from '../../../domain/clock.ts';
-import type { LogLevel } from '../../../domain/telemetry.ts';
+import type { UnixMs } from '../../../base/domain/clock.ts';
+import type { LogLevel } from '../../../base/domain/telemetry.ts';
 import {
   ESTABLISHED,
   evidenceOfChange,

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { z } from 'zod';
-import type { UnixMs } from '../../../domain/clock.ts';
-import { percent } from '../../../domain/format.ts';
-import type { RecordedFault } from '../../../domain/open-fault.ts';
+import type { UnixMs } from '../../../base/domain/clock.ts';
+import { percent } from '../../../base/domain/format.ts';
+import type { RecordedFault } from '../../../base/domain/open-fault.ts';
 import { SeasonalBaseline } from '../../../theory/series/seasonal-baseline.ts';
 import { baselineSchema } from '../../core/saved-schemas.ts';
 import { TrafficStore } from '../../requests/traffic/traffic-store.ts';

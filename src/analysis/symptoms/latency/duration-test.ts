@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-import type { UnixMs } from '../../../domain/clock.ts';
-import { latencyText, percent } from '../../../domain/format.ts';
+import type { UnixMs } from '../../../base/domain/clock.ts';
+import { latencyText, percent } from '../../../base/domain/format.ts';
 import { SeasonalBaseline } from '../../../theory/series/seasonal-baseline.ts';
 import type { Tally } from '../../histograms/tally.ts';
 import type { Slice } from '../../requests/traffic/slices.ts';

@@ -4,9 +4,9 @@
  * found from what the producers and the broker report.
  */
 
-import type { UnixMs } from '../../../domain/clock.ts';
-import { humanDuration } from '../../../domain/duration.ts';
-import type { ContainerFacts } from '../../../domain/entity.ts';
+import type { UnixMs } from '../../../base/domain/clock.ts';
+import { humanDuration } from '../../../base/domain/duration.ts';
+import type { ContainerFacts } from '../../../base/domain/entity.ts';
 import type { BacklogSample } from '../../queues/backlog.ts';
 import type { Consumption } from '../../queues/consumption.ts';
 import { QueueBook } from '../../queues/queue-store.ts';

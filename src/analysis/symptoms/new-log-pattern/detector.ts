@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { z } from 'zod';
-import type { UnixMs } from '../../../domain/clock.ts';
-import type { RecordedFault } from '../../../domain/open-fault.ts';
+import type { UnixMs } from '../../../base/domain/clock.ts';
+import type { RecordedFault } from '../../../base/domain/open-fault.ts';
 import { ESTABLISHED, evidenceOfChange, SLOT_MS } from '../../../theory/inference/shift.ts';
 import {
   evidenceOfRun,

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import type { UnixMs } from '../../../domain/clock.ts';
-import { latencyText, percent } from '../../../domain/format.ts';
-import type { RecordedFault } from '../../../domain/open-fault.ts';
+import type { UnixMs } from '../../../base/domain/clock.ts';
+import { latencyText, percent } from '../../../base/domain/format.ts';
+import type { RecordedFault } from '../../../base/domain/open-fault.ts';
 import { ShareAlarm } from '../../../theory/series/alarm.ts';
 import { CONNECTION_WAIT } from '../../core/connection-wait.ts';
 import type { Tally } from '../../histograms/tally.ts';

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** The limits of `spec.safety`, and other work on the same workload. */
-import { PODS } from '../../../../src/simulate/api-server.ts';
+import { PODS } from '../../../../src/offline/simulate/api-server.ts';
 import { SLO } from '../../../model/scaling-world.ts';
 import { controlOf, MARGIN_SECONDS } from '../control.ts';
 import { resize, restart, rollback } from '../fixtures/healing.ts';

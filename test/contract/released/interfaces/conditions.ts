@@ -8,20 +8,20 @@ import { quorumGroupStatusSchema } from '../../../../src/api/quorum-group.ts';
 import { groupConditions } from '../../../../src/api/quorum-group-conditions.ts';
 import { holdConditions } from '../../../../src/api/replica-hold-conditions.ts';
 import type { Condition } from '../../../../src/api/scalars.ts';
-import { COVERAGE_SIGNALS, COVERAGE_STATES } from '../../../../src/domain/coverage.ts';
-import { QUORUM_VERDICTS } from '../../../../src/domain/reasons/controllers.ts';
-import { conditionsFor } from '../../../../src/healing/protocol/conditions.ts';
-import { withoutLeader } from '../../../../src/manager/leader-events.ts';
-import { quorumCondition } from '../../../../src/quorum/condition.ts';
-import { clusterPolicyStatus } from '../../../../src/status/cluster-policy-status.ts';
-import { invariantStatus } from '../../../../src/status/invariant-status.ts';
-import { policyStatus } from '../../../../src/status/policy-status.ts';
-import { conditionOf as supportOf } from '../../../../src/status/server-features.ts';
-import { shardPolicyStatus } from '../../../../src/status/shard-policy-status.ts';
-import { coverageStatus } from '../../../../src/status/telemetry-coverage.ts';
-import { Verifications } from '../../../../src/status/verifications.ts';
-import { conditionOf as verifiedOf } from '../../../../src/verify/condition.ts';
-import { SPEC } from '../../../unit/healing/protocol/records.ts';
+import { COVERAGE_SIGNALS, COVERAGE_STATES } from '../../../../src/base/domain/coverage.ts';
+import { QUORUM_VERDICTS } from '../../../../src/base/domain/reasons/controllers.ts';
+import { conditionsFor } from '../../../../src/control/healing/protocol/conditions.ts';
+import { quorumCondition } from '../../../../src/control/quorum/condition.ts';
+import { clusterPolicyStatus } from '../../../../src/control/status/cluster-policy-status.ts';
+import { invariantStatus } from '../../../../src/control/status/invariant-status.ts';
+import { policyStatus } from '../../../../src/control/status/policy-status.ts';
+import { conditionOf as supportOf } from '../../../../src/control/status/server-features.ts';
+import { shardPolicyStatus } from '../../../../src/control/status/shard-policy-status.ts';
+import { coverageStatus } from '../../../../src/control/status/telemetry-coverage.ts';
+import { Verifications } from '../../../../src/control/status/verifications.ts';
+import { conditionOf as verifiedOf } from '../../../../src/control/verify/condition.ts';
+import { withoutLeader } from '../../../../src/operator/manager/leader-events.ts';
+import { SPEC } from '../../../unit/control/healing/protocol/records.ts';
 import {
   MINUTE,
   NOW,
@@ -30,7 +30,7 @@ import {
   recordAged,
   WORKLOAD,
   workload,
-} from '../../../unit/safety/valid-input.ts';
+} from '../../../unit/control/safety/valid-input.ts';
 import { placeOf, UpgradedWorld } from '../upgraded-world.ts';
 
 type Written = readonly [subject: string, conditions: readonly Condition[] | undefined];

@@ -4,19 +4,19 @@ import { globSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Option } from 'commander';
 import { parse } from 'yaml';
+import { GUARD_REASONS, RESULT_REASONS } from '../../../../src/base/domain/reasons/actions.ts';
+import * as controllers from '../../../../src/base/domain/reasons/controllers.ts';
+import { EVENT_REASONS } from '../../../../src/base/domain/reasons/events.ts';
+import { RELEASE_REASONS } from '../../../../src/base/domain/reasons/releases.ts';
+import * as status from '../../../../src/base/domain/reasons/status.ts';
+import { ERRORS } from '../../../../src/base/errors.ts';
+import { createMetrics } from '../../../../src/base/instrumentation/metrics.ts';
 import { commands } from '../../../../src/cli/commands/index.ts';
 import { EXIT } from '../../../../src/cli/exit.ts';
 import { exitCodeOf } from '../../../../src/cli/gate/outcome.ts';
 import { COMMON } from '../../../../src/cli/program.ts';
-import { flagOf, SETTINGS, variableOf } from '../../../../src/config.ts';
-import { GUARD_REASONS, RESULT_REASONS } from '../../../../src/domain/reasons/actions.ts';
-import * as controllers from '../../../../src/domain/reasons/controllers.ts';
-import { EVENT_REASONS } from '../../../../src/domain/reasons/events.ts';
-import { RELEASE_REASONS } from '../../../../src/domain/reasons/releases.ts';
-import * as status from '../../../../src/domain/reasons/status.ts';
-import { ERRORS } from '../../../../src/errors.ts';
-import { createMetrics } from '../../../../src/instrumentation/metrics.ts';
-import { guards } from '../../../../src/safety/guards/index.ts';
+import { guards } from '../../../../src/control/safety/guards/index.ts';
+import { flagOf, SETTINGS, variableOf } from '../../../../src/operator/config.ts';
 import { counterNames, type HeldMetric } from '../../../../tools/generate/reference-metrics.ts';
 import { telemetryAnswers } from '../json-fields.ts';
 
@@ -68,7 +68,7 @@ export const flagEntries = (): readonly string[] => [
     (name) =>
       `operator ${flagOf(name)} ${variableOf(name)} default ${JSON.stringify(SETTINGS[name].default)}`,
   ),
-  ...matches(readAll('src/operator-command.ts').join(), /'(--[a-z-]+)'/g).map(
+  ...matches(readAll('src/operator/command.ts').join(), /'(--[a-z-]+)'/g).map(
     (flag) => `operator ${flag}`,
   ),
   ...COMMON.flatMap((option) => optionEntries('*', option)),

@@ -2,7 +2,7 @@
 /** OTLP of several clusters. Prometheus has the same rule: see test/contract/prometheus/clusters.test.ts. */
 import { describe, expect, it } from 'vitest';
 import { createEngine } from '../../../../src/analysis/engine.ts';
-import { Normaliser } from '../../../../src/monitor/otlp/semantics/normalise.ts';
+import { Normaliser } from '../../../../src/ingestion/otlp/semantics/normalise.ts';
 import { feed, NOW } from '../../../fixtures/otlp/feed.ts';
 import { serverSpan, tracesRequest } from '../../../fixtures/otlp/samples.ts';
 import { podDelta } from '../../../fixtures/traces/cluster-objects.ts';

@@ -2,8 +2,8 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { CoverageBook } from '../../../../src/analysis/coverage/coverage-store.ts';
-import { COVERAGE_SIGNALS, type CoverageSignal } from '../../../../src/domain/coverage.ts';
-import type { ContainerFacts, ObjectDelta } from '../../../../src/domain/entity.ts';
+import { COVERAGE_SIGNALS, type CoverageSignal } from '../../../../src/base/domain/coverage.ts';
+import type { ContainerFacts, ObjectDelta } from '../../../../src/base/domain/entity.ts';
 
 const START_MS = 1_000_000_000;
 const MINUTE_MS = 60_000;

@@ -3,7 +3,7 @@
 import { disturbancesOf } from '../../../../src/analysis/diagnosis/disturbances.ts';
 import type { Family, Finding } from '../../../../src/analysis/diagnosis/finding.ts';
 import type { Situation } from '../../../../src/analysis/diagnosis/situation.ts';
-import { isSure, type Party } from '../../../../src/domain/disturbance.ts';
+import { isSure, type Party } from '../../../../src/base/domain/disturbance.ts';
 
 export const party = (name: string, namespace = 'shop'): Party => ({
   name,

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 import { describe, expect, it } from 'vitest';
 import { TraceKnowledge } from '../../../../src/analysis/graph/graph-store.ts';
-import type { ObjectDelta } from '../../../../src/domain/entity.ts';
+import type { ObjectDelta } from '../../../../src/base/domain/entity.ts';
 import { podDelta, serviceDelta } from '../../../fixtures/traces/cluster-objects.ts';
 import {
   NOW_MS,

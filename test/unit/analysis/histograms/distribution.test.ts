@@ -12,7 +12,7 @@ import type {
   Distribution,
   ExplicitBuckets,
   ExponentialBuckets,
-} from '../../../../src/domain/metrics.ts';
+} from '../../../../src/base/domain/metrics.ts';
 
 const quantileOf = (parts: readonly Distribution[], share: number) =>
   Histogram.of(parts).percentile(share);

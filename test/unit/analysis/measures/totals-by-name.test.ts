@@ -2,11 +2,11 @@
 /** What `/telemetry/services` says of requests that come by metrics, by spans, or by both. */
 import { describe, expect, it } from 'vitest';
 import { createEngine } from '../../../../src/analysis/engine.ts';
-import type { ContainerFacts } from '../../../../src/domain/entity.ts';
-import type { IdentityClaim } from '../../../../src/domain/identity-claim.ts';
-import type { MetricPoint } from '../../../../src/domain/metrics.ts';
-import type { Batch } from '../../../../src/domain/telemetry.ts';
-import { serveTelemetry } from '../../../../src/serve/telemetry.ts';
+import type { ContainerFacts } from '../../../../src/base/domain/entity.ts';
+import type { IdentityClaim } from '../../../../src/base/domain/identity-claim.ts';
+import type { MetricPoint } from '../../../../src/base/domain/metrics.ts';
+import type { Batch } from '../../../../src/base/domain/telemetry.ts';
+import { serveTelemetry } from '../../../../src/operator/serve/telemetry.ts';
 import { NOW_MS, spanRows, type TestSpan } from '../../../fixtures/traces/span-rows.ts';
 import { facts, series } from '../metrics/one-pod.ts';
 

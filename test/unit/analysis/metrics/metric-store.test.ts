@@ -3,7 +3,11 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { Histogram } from '../../../../src/analysis/histograms/histogram.ts';
 import { redByMetrics, redOfEntities } from '../../../../src/analysis/metrics/service-red.ts';
-import type { Distribution, MetricPoint, MetricSeries } from '../../../../src/domain/metrics.ts';
+import type {
+  Distribution,
+  MetricPoint,
+  MetricSeries,
+} from '../../../../src/base/domain/metrics.ts';
 import {
   CLAIM,
   facts,

@@ -3,8 +3,8 @@
 
 import { describe, expect, it } from 'vitest';
 import { redOfEntities } from '../../../../src/analysis/metrics/service-red.ts';
-import type { MetricPoint } from '../../../../src/domain/metrics.ts';
-import { Normaliser } from '../../../../src/monitor/otlp/semantics/normalise.ts';
+import type { MetricPoint } from '../../../../src/base/domain/metrics.ts';
+import { Normaliser } from '../../../../src/ingestion/otlp/semantics/normalise.ts';
 import { feed, histogram } from '../../../fixtures/otlp/feed.ts';
 import type { Message } from '../../../fixtures/otlp/oracle.ts';
 import { gauge, logsRequest, metricsRequest, nano, POD } from '../../../fixtures/otlp/samples.ts';

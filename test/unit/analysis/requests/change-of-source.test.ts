@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** The load is steady throughout; only what reports it changes. */
 import { describe, expect, it } from 'vitest';
-import { learn, NOTHING_LEARNED } from '../../../../src/scaling/decide/learned.ts';
+import { learn, NOTHING_LEARNED } from '../../../../src/control/scaling/decide/learned.ts';
 import { Shop as Services } from '../../../bench/rca/shop.ts';
 import { Shop } from './shop.ts';
 

@@ -3,7 +3,7 @@
 import { describe, expect, it } from 'vitest';
 import { containerEntity } from '../../../../src/analysis/metrics/entity.ts';
 import { redOfEntities } from '../../../../src/analysis/metrics/service-red.ts';
-import { Normaliser } from '../../../../src/monitor/otlp/semantics/normalise.ts';
+import { Normaliser } from '../../../../src/ingestion/otlp/semantics/normalise.ts';
 import { feed } from '../../../fixtures/otlp/feed.ts';
 import { metricsRequest, nano } from '../../../fixtures/otlp/samples.ts';
 import { Shop } from './shop.ts';

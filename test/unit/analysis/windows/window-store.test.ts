@@ -8,9 +8,13 @@ import {
   DEFAULT_STORE_LIMITS,
   type StoreLimits,
 } from '../../../../src/analysis/windows/window-store.ts';
-import type { ContainerFacts } from '../../../../src/domain/entity.ts';
-import type { MetricPoint } from '../../../../src/domain/metrics.ts';
-import { type Batch, type GaugePoint, RESOURCE_METRICS } from '../../../../src/domain/telemetry.ts';
+import type { ContainerFacts } from '../../../../src/base/domain/entity.ts';
+import type { MetricPoint } from '../../../../src/base/domain/metrics.ts';
+import {
+  type Batch,
+  type GaugePoint,
+  RESOURCE_METRICS,
+} from '../../../../src/base/domain/telemetry.ts';
 import { requestPoint } from '../../../fixtures/otlp/new-requests.ts';
 import { TestEngine } from '../test-engine.ts';
 

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // These objects are stored past every check of the API server, so they are checked here.
 import { describe, expect, it } from 'vitest';
-import { ClusterIndex } from '../../../../src/cache/cluster-index.ts';
-import type { WatchedResource } from '../../../../src/cache/cluster-state.ts';
+import { ClusterIndex } from '../../../../src/kubernetes/cache/cluster-index.ts';
+import type { WatchedResource } from '../../../../src/kubernetes/cache/cluster-state.ts';
 import { makeCrowd } from '../../../bench/scale/crowd.ts';
 import { shortPolicy } from '../../../bench/scale/leaks.ts';
 

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 import { describe, expect, it } from 'vitest';
 import { autoscale } from '../../../../src/api/autoscale.ts';
-import { rulesOf } from '../../../../src/scaling/decide/rules.ts';
-import { play } from '../../../../src/simulate/scaling/run.ts';
+import { rulesOf } from '../../../../src/control/scaling/decide/rules.ts';
+import { play } from '../../../../src/offline/simulate/scaling/run.ts';
 import { type Reactive, react, reactiveWith } from '../../../../src/theory/control/reactive.ts';
 import {
   decideScale,

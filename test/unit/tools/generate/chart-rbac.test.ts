@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 import { describe, expect, it } from 'vitest';
 import { parse } from 'yaml';
-import { rbac } from '../../../../src/rbac.ts';
+import { rbac } from '../../../../src/operator/rbac.ts';
 import { chartRbac, rulesYaml } from '../../../../tools/generate/chart-rbac.ts';
 
 describe('rulesYaml', () => {

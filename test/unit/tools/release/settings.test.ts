@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 import { describe, expect, it } from 'vitest';
-import { VERSION } from '../../../../src/version.ts';
+import { VERSION } from '../../../../src/base/version.ts';
 import { NODE_PACKAGES, NODE_VERSION } from '../../../../tools/release/node-binary.ts';
 import { ReleaseError, readRelease } from '../../../../tools/release/settings.ts';
 import { textOf } from '../../../docs/markdown.ts';

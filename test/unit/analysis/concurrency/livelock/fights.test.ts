@@ -5,10 +5,10 @@ import { readFileSync } from 'node:fs';
 import { gunzipSync } from 'node:zlib';
 import { describe, expect, it } from 'vitest';
 import { situationOf } from '../../../../../src/analysis/diagnosis/situation.ts';
-import { ClusterIndex } from '../../../../../src/cache/cluster-index.ts';
-import { JsonReader } from '../../../../../src/kube/transport/read-json.ts';
-import { ObjectStore } from '../../../../../src/kube/watch/store.ts';
-import { watchedForm } from '../../../../../src/objects/trimmed.ts';
+import { ClusterIndex } from '../../../../../src/kubernetes/cache/cluster-index.ts';
+import { JsonReader } from '../../../../../src/kubernetes/client/transport/read-json.ts';
+import { ObjectStore } from '../../../../../src/kubernetes/client/watch/store.ts';
+import { watchedForm } from '../../../../../src/kubernetes/objects/trimmed.ts';
 import { Watched } from '../../watched.ts';
 
 type Write = readonly [manager: string, value: number | string];

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 import { describe, expect, it } from 'vitest';
-import { isSure } from '../../../../../src/domain/disturbance.ts';
-import { readAlerts } from '../../../../../src/monitor/prometheus/alerts.ts';
-import { ApiFailure } from '../../../../../src/monitor/prometheus/http-api.ts';
+import { isSure } from '../../../../../src/base/domain/disturbance.ts';
+import { readAlerts } from '../../../../../src/ingestion/prometheus/alerts.ts';
+import { ApiFailure } from '../../../../../src/ingestion/prometheus/http-api.ts';
 import { Watched } from '../../watched.ts';
 
 type Labels = Readonly<Record<string, string>>;

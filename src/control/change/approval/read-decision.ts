@@ -1,0 +1,47 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import type { ApprovalRequest } from '../../../kubernetes/objects/approval-request.ts';
+import { parseHealingApproval } from '../../../kubernetes/objects/parse-kinds.ts';
+import { bothFacts, mapFact, type ReadPorts, readList, readObject } from '../../gather/reads.ts';
+import { type AdmissionPlace, checkAdmissionPolicy } from './admission-policy.ts';
+import { type ApprovalDecision, decisionOf } from './decision.ts';
+
+const ADMISSION = { group: 'admissionregistration.k8s.io', version: 'v1' } as const;
+const APPROVALS = {
+  group: 'homeostat.dev',
+  version: 'v1alpha1',
+  resource: 'healingapprovals',
+} as const;
+
+/** Reads the approvals of a request and the admission policy live. No approval counts if a read fails. */
+export const readApprovalDecision = async (
+  ports: ReadPorts,
+  request: ApprovalRequest,
+  place: AdmissionPlace,
+): Promise<ApprovalDecision> => {
+  const { name } = place;
+  const { namespace } = request;
+  const [policy, binding, approvals] = await Promise.all([
+    readObject(ports, { ...ADMISSION, resource: 'validatingadmissionpolicies', name }),
+    readObject(ports, { ...ADMISSION, resource: 'validatingadmissionpolicybindings', name }),
+    readList(ports, { ...APPROVALS, namespace }),
+  ]);
+  const admission = bothFacts(policy, binding, (policyRead, bindingRead) =>
+    checkAdmissionPolicy(place, { policy: policyRead, binding: bindingRead }),
+  );
+  const proven = admission.kind === 'known' ? admission.value : null;
+  if (proven?.kind === 'inForce' && ports.clock.wallMs() < proven.sinceMs) {
+    // Do not request an approval that would not count.
+    const problem = `no approval counts before ${new Date(proven.sinceMs).toISOString()}: the admission policy has just changed`;
+    return { kind: 'nothing', problem, canBeApproved: false };
+  }
+  const readable = mapFact(approvals, (all) =>
+    all.map(parseHealingApproval).filter((each) => each !== null),
+  );
+  const decision = bothFacts(admission, readable, (checked, all) =>
+    decisionOf(request, all, checked),
+  );
+  if (decision.kind === 'known') return decision.value;
+  const problem = `no approval counts while this cannot be read: ${decision.missing}`;
+  return { kind: 'nothing', problem, canBeApproved: false };
+};

@@ -1,0 +1,83 @@
+// SPDX-License-Identifier: Apache-2.0
+/** GitLab's REST API v4, below `/projects/ID`. */
+import { at, countAt, listAt, textAt } from '../../../kubernetes/objects/raw-json.ts';
+import type { GitRepository, PullRequest } from '../git-host.ts';
+import type { Connection } from './connection.ts';
+import {
+  FILES_PER_PAGE,
+  fileOf,
+  hashAt,
+  pathsOf,
+  pullRequest,
+  segments,
+  subjectOf,
+} from './responses.ts';
+
+/** GitLab takes a path as one segment. */
+const encoded = (path: string): string => segments(path).replaceAll('/', '%2F');
+
+const mergeRequestOf = (body: unknown): PullRequest => {
+  const state = textAt(body, 'state');
+  const ended = state === 'merged' ? 'Merged' : 'Closed';
+  // It is `locked` while a merge is in progress.
+  const isOpen = state === 'opened' || state === 'locked';
+  return pullRequest(countAt(body, 0, 'iid'), textAt(body, 'web_url'), isOpen ? 'Open' : ended);
+};
+
+/** A project on GitLab. */
+export const gitlab = (api: Connection): GitRepository => ({
+  commit: async (sha) => {
+    const body = await api.find(`/repository/commits/${sha}?stats=false`);
+    if (body === null) return null;
+    const diff = await api.send(
+      'GET',
+      `/repository/commits/${sha}/diff?per_page=${FILES_PER_PAGE}`,
+    );
+    return {
+      sha: hashAt(body, 'id'),
+      parent: listAt(body, 'parent_ids').length === 0 ? null : hashAt(body, 'parent_ids', '0'),
+      author: { name: textAt(body, 'author_name'), email: textAt(body, 'author_email') },
+      subject: subjectOf(textAt(body, 'message')),
+      files: pathsOf(listAt(diff), 'old_path', 'new_path'),
+    };
+  },
+  file: async (sha, path) =>
+    fileOf(await api.find(`/repository/files/${encoded(path)}?ref=${sha}`), 'blob_id'),
+  defaultBranch: async () => textAt(await api.send('GET', ''), 'default_branch'),
+  branchHead: async (branch) => {
+    const body = await api.find(`/repository/branches/${encoded(branch)}`);
+    return body === null ? null : hashAt(body, 'commit', 'id');
+  },
+  createBranch: async ({ name, base, message, changes }) => {
+    await api.send('POST', '/repository/commits', {
+      branch: name,
+      start_sha: base.sha,
+      commit_message: message,
+      actions: changes.map(({ path, from, to }) => ({
+        action: to === null ? 'delete' : from === null ? 'create' : 'update',
+        file_path: path,
+        ...(to !== null && { content: to.base64, encoding: 'base64' }),
+      })),
+    });
+  },
+  findPullRequest: async ({ head }) => {
+    const query = new URLSearchParams({ state: 'all', source_branch: head });
+    // A fork may have a branch of the same name.
+    const found = listAt(await api.send('GET', `/merge_requests?${query}`)).find(
+      (each) => at(each, 'source_project_id') === at(each, 'target_project_id'),
+    );
+    return found === undefined ? null : mergeRequestOf(found);
+  },
+  openPullRequest: async ({ head, base, title, body }) =>
+    mergeRequestOf(
+      await api.send('POST', '/merge_requests', {
+        source_branch: head,
+        target_branch: base,
+        title,
+        description: body,
+      }),
+    ),
+  closePullRequest: async (number) => {
+    await api.send('PUT', `/merge_requests/${number}`, { state_event: 'close' });
+  },
+});

@@ -1,0 +1,63 @@
+// SPDX-License-Identifier: Apache-2.0
+/** Parses the administrator's list of repositories. It contains tokens, so an error names a field, never a value. */
+import { LineCounter, parseDocument } from 'yaml';
+import { z } from 'zod';
+import { nameSchema } from '../../../api/scalars.ts';
+import { firstYamlFault } from '../../../api/yaml-document.ts';
+import { yamlFaultText } from '../../../base/domain/yaml-fault.ts';
+import { projectOf } from '../repository-url.ts';
+
+const isWebUrl = (text: string): boolean => {
+  const url = URL.parse(text);
+  return (
+    url !== null && /^https?:$/.test(url.protocol) && url.href === `${url.origin}${url.pathname}`
+  );
+};
+
+const webUrl = z.string().max(512).refine(isWebUrl);
+
+const entrySchema = z.strictObject({
+  url: webUrl.refine((text) => projectOf(text).includes('/')),
+  provider: z.enum(['GitHub', 'GitLab', 'Gitea']),
+  api: webUrl.optional(),
+  token: z
+    .string()
+    .trim()
+    .regex(/^[\x21-\x7e]{8,4096}$/)
+    .optional(),
+  namespaces: z.array(nameSchema.or(z.literal('*'))).min(1),
+});
+
+/** One repository of the file. */
+export type RepositoryEntry = z.output<typeof entrySchema>;
+
+const EXPECTED: Readonly<Record<string, string>> = {
+  url: 'a URL such as https://git.example.com/shop/deploy, without credentials',
+  provider: 'GitHub, GitLab or Gitea',
+  api: 'an HTTP or HTTPS URL without credentials',
+  token: 'a token of at least 8 characters, without spaces',
+  namespaces: 'a list of namespaces, or ["*"] for all',
+};
+
+/**
+ * Parses the text of the file.
+ * @throws an error that names the invalid field
+ */
+export const parseRepositories = (text: string): readonly RepositoryEntry[] => {
+  const lineCounter = new LineCounter();
+  const document = parseDocument(text, { lineCounter });
+  const fault = firstYamlFault(document, lineCounter);
+  if (fault !== undefined) throw new Error(yamlFaultText(fault));
+  const parsed = z
+    .strictObject({ repositories: z.array(entrySchema).max(256) })
+    .safeParse(document.toJS({ maxAliasCount: 256 }));
+  if (parsed.success) return parsed.data.repositories;
+  const [, index, field] = parsed.error.issues[0]?.path.map(String) ?? [];
+  if (index === undefined)
+    throw new Error('the file must have only `repositories`, a list of at most 256');
+  throw new Error(
+    field === undefined
+      ? `repositories.${index} must have only ${Object.keys(EXPECTED).join(', ')}`
+      : `repositories.${index}.${field} must be ${EXPECTED[field]}`,
+  );
+};

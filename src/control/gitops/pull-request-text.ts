@@ -1,0 +1,44 @@
+// SPDX-License-Identifier: Apache-2.0
+/** The title and description of a pull request. Pure. */
+import type { Incident } from '../../api/incident.ts';
+import type { IncidentSource } from '../../api/incident-source.ts';
+import { applicationText, commitText, publicChangeText, shortCommit } from './source-text.ts';
+
+/**
+ * Sets foreign text as code on one line. Backslashes would not do: the hosts find mentions and references after
+ * rendering. GitLab looks for `closes #1` even in code, and runs a line that begins with a slash.
+ */
+const literal = (text: string): string =>
+  `\` ${text
+    .replaceAll(/[\s\p{C}]+/gu, ' ')
+    .replaceAll('`', "'")
+    .replaceAll(/#|:(?=\/\/)/g, '$&\u200b')} \``;
+
+const section = (title: string, items: readonly string[]): readonly string[] =>
+  items.length === 0 ? [] : ['', `### ${title}`, '', ...items.map((item) => `- ${literal(item)}`)];
+
+/** Writes the texts. The title and the commit message have only hashes and names that Kubernetes has validated. */
+export const pullRequestTexts = ({ metadata, spec, status }: Incident, source: IncidentSource) => {
+  const { kind, name } = spec.subject.workload;
+  const { namespace } = metadata;
+  const reverted = (source.commits ?? []).filter(({ isSuspect }) => isSuspect);
+  const title = `Revert the release of ${kind} ${namespace}/${name} (${shortCommit(source.badRevision ?? '')})`;
+  const evidence =
+    status?.diagnosis?.evidence.map(({ text }) => text) ??
+    status?.evidence?.map(({ summary }) => summary);
+  const body = [
+    `Homeostat found that ${kind} \`${namespace}/${name}\` began to fail after this release, at ${spec.since ?? status?.openedAt}.`,
+    '',
+    `- Application: ${literal(applicationText(source))}`,
+    `- Last good revision: ${source.goodRevision}`,
+    `- Bad revision: ${source.badRevision}`,
+    `- Details: \`kubectl homeostat explain incident/${metadata.name} -n ${namespace}\``,
+    ...section('Evidence', evidence ?? []),
+    ...section('Reverted commits', reverted.map(commitText)),
+    ...section('Effect on the pod template', source.changes.map(publicChangeText)),
+    '',
+    'Homeostat never merges this pull request. It closes it if the release is undone in another way.',
+  ].join('\n');
+  const trailer = reverted.map(({ revision }) => `This reverts commit ${revision}.`).join('\n');
+  return { title, body, message: `${title}\n\n${trailer}\n` };
+};

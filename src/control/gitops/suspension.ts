@@ -1,0 +1,178 @@
+// SPDX-License-Identifier: Apache-2.0
+/**
+ * How reconciliation is suspended and resumed, as patches. Pure.
+ *
+ * Flux skips an object that has a label or an annotation. We set the label: a Deployment copies its annotations to
+ * ReplicaSets, from where `kubectl rollout undo` would bring a suspension back, and the annotation stays free for users.
+ *
+ * An Application loses `spec.syncPolicy.automated`, which every version of Argo CD understands and which keeps its sync
+ * status current. Each HealingAction adds an annotation of its own with the removed value, and the last restores it.
+ */
+import type { Suspension } from '../../api/suspension.ts';
+import { hashName } from '../../base/domain/hash-name.ts';
+import { SUSPENDED_BY, SUSPENDED_PREFIX } from '../../base/domain/marks.ts';
+import { collectionOf } from '../../base/domain/workload-kinds.ts';
+import { type PreviousManager, previousManagers } from '../../kubernetes/objects/field-managers.ts';
+import { at, listAt, textAt, textsAt } from '../../kubernetes/objects/raw-json.ts';
+import type { Place } from '../gather/reads.ts';
+import { GITOPS_KINDS } from './application.ts';
+
+/** The label that makes each controller of Flux skip an object. */
+export const FLUX_SWITCHES = {
+  Kustomization: 'kustomize.toolkit.fluxcd.io/reconcile',
+  HelmRelease: 'helm.toolkit.fluxcd.io/driftDetection',
+} as const;
+/** The value of such a label. */
+export const DISABLED = 'disabled';
+/** The path of the automated sync settings in an Application. */
+export const AUTOMATED = ['spec', 'syncPolicy', 'automated'] as const;
+
+/** One HealingAction's share in a suspension. */
+export interface Hold extends Pick<Suspension, 'object' | 'label' | 'previous'> {
+  readonly action: { readonly namespace: string; readonly name: string };
+}
+
+/** Returns where the suspended object is. */
+export const placeOf = ({ kind, namespace, name }: Omit<Suspension['object'], 'uid'>): Place => ({
+  ...(kind === 'Application' ? GITOPS_KINDS.Application : collectionOf(kind)),
+  namespace,
+  name,
+});
+
+/** Identifies the pod template of a workload. */
+export const templateHashOf = (workload: unknown): string =>
+  hashName('template', [JSON.stringify(at(workload, 'spec', 'template') ?? null)]);
+
+const labelsOf = (raw: unknown) => textsAt(raw, 'metadata', 'labels');
+const isDisabled = (value: string | undefined): boolean => value?.toLowerCase() === DISABLED;
+
+/** Returns whether Flux already skips a workload. */
+export const isSkippedByFlux = (workload: unknown, label: string): boolean =>
+  isDisabled(labelsOf(workload)[label]) ||
+  isDisabled(textsAt(workload, 'metadata', 'annotations')[label]);
+
+const parsed = (text = ''): unknown => {
+  try {
+    return JSON.parse(text);
+  } catch {
+    return undefined;
+  }
+};
+
+/** Our annotations on an Application, as the name of the HealingAction and the value. */
+const notesOf = (application: unknown): readonly (readonly [string, string])[] =>
+  Object.entries(textsAt(application, 'metadata', 'annotations')).flatMap(([key, value]) =>
+    key.startsWith(SUSPENDED_PREFIX) ? [[key.slice(SUSPENDED_PREFIX.length), value] as const] : [],
+  );
+
+/**
+ * Returns the annotation that a HealingAction of a namespace adds to an Application; `null` if automated sync is off
+ * by a user's choice, so that there is nothing to suspend and nothing to resume.
+ */
+export const noteFor = (application: unknown, namespace: string): string | null => {
+  const automated = at(application, ...AUTOMATED) ?? null;
+  if (automated === null) {
+    const shared = parsed(notesOf(application)[0]?.[1]);
+    return shared instanceof Object ? JSON.stringify({ ...shared, namespace }) : null;
+  }
+  if (at(automated, 'enabled') === false) return null;
+  const managers = previousManagers(application, AUTOMATED)
+    .slice(0, 1)
+    .map(({ manager, operation, apiVersion }) => ({ manager, operation, apiVersion }));
+  return JSON.stringify({ namespace, automated, managers });
+};
+
+/** The field managers that get the restored settings back. */
+export const managersIn = ({ previous }: Hold): readonly PreviousManager[] =>
+  listAt(parsed(previous), 'managers').map((each) => ({
+    manager: textAt(each, 'manager'),
+    operation: textAt(each, 'operation'),
+    apiVersion: textAt(each, 'apiVersion'),
+  }));
+
+/** The merge patch that suspends an Application, or joins its suspension. */
+export const suspendPatch = (application: unknown, action: string, note: string): object => {
+  // If a user has switched automated sync on again, the earlier annotations must not become valid again.
+  const outdated = at(application, ...AUTOMATED) === undefined ? [] : notesOf(application);
+  const notes = [...outdated.map(([name]) => [name, null]), [action, note]];
+  return {
+    metadata: {
+      annotations: Object.fromEntries(
+        notes.map(([name, value]) => [SUSPENDED_PREFIX + name, value]),
+      ),
+    },
+    spec: { syncPolicy: { automated: null } },
+  };
+};
+
+/** Reads the holds on an object from the object alone, since their HealingActions may be gone. */
+export const holdsOn = (kind: Suspension['object']['kind'], raw: unknown): readonly Hold[] => {
+  const meta = (field: string): string => textAt(raw, 'metadata', field);
+  const object = { kind, namespace: meta('namespace'), name: meta('name'), uid: meta('uid') };
+  if (kind === 'Application') {
+    return notesOf(raw).map(([name, previous]) => ({
+      object,
+      previous,
+      action: { namespace: textAt(parsed(previous), 'namespace'), name },
+    }));
+  }
+  const labels = labelsOf(raw);
+  const name = labels[SUSPENDED_BY];
+  const label = Object.values(FLUX_SWITCHES).find((each) => isDisabled(labels[each]));
+  return name === undefined
+    ? []
+    : [{ object, action: { namespace: object.namespace, name }, ...(label && { label }) }];
+};
+
+const isMarked = ({ object, action }: Hold, raw: unknown): boolean =>
+  holdsOn(object.kind, raw).some((each) => each.action.name === action.name);
+
+/** Returns whether a hold is in effect. It is not if a user has changed the switch, or has removed our marker. */
+export const isInEffect = (hold: Hold, raw: unknown): boolean =>
+  isMarked(hold, raw) &&
+  (hold.object.kind === 'Application'
+    ? at(raw, ...AUTOMATED) === undefined
+    : isDisabled(labelsOf(raw)[hold.label ?? '']));
+
+/** Returns whether other HealingActions keep an Application suspended too. */
+export const isShared = (hold: Hold, raw: unknown): boolean =>
+  isInEffect(hold, raw) && holdsOn(hold.object.kind, raw).length > 1;
+
+const removal = (hold: Hold, restores: boolean): { metadata: object; spec?: object } => {
+  const { object, action, label = '', previous } = hold;
+  if (object.kind !== 'Application') {
+    const labels = { [SUSPENDED_BY]: null, ...(restores && { [label]: previous ?? null }) };
+    return { metadata: { labels } };
+  }
+  const automated = at(parsed(previous), 'automated');
+  return {
+    metadata: { annotations: { [SUSPENDED_PREFIX + action.name]: null } },
+    ...(restores && automated !== undefined && { spec: { syncPolicy: { automated } } }),
+  };
+};
+
+/** The merge patch that ends a hold on exactly this version of the object; `null` if nothing of it is left. */
+export const resumePatch = (hold: Hold, raw: unknown): object | null => {
+  if (!isMarked(hold, raw)) return null;
+  const patch = removal(hold, isInEffect(hold, raw) && !isShared(hold, raw));
+  const resourceVersion = textAt(raw, 'metadata', 'resourceVersion');
+  return { ...patch, metadata: { ...patch.metadata, resourceVersion } };
+};
+
+/** Names what is suspended, for a message. */
+export const suspendedText = ({
+  object: { kind, namespace, name },
+}: Pick<Hold, 'object'>): string =>
+  `${kind === 'Application' ? 'automated sync' : 'reconciliation by Flux'} of ${kind} ${namespace}/${name}`;
+
+/** The command with which a user resumes. The operator then removes its own marker. */
+export const resumeCommand = ({ object, label, previous }: Omit<Hold, 'action'>): string => {
+  const { kind, namespace, name } = object;
+  if (kind !== 'Application') {
+    const labels = [label, SUSPENDED_BY].flatMap((each) => (each === undefined ? [] : `${each}-`));
+    return `kubectl label ${kind.toLowerCase()}/${name} -n ${namespace} ${labels.join(' ')}`;
+  }
+  const automated = at(parsed(previous), 'automated') ?? {};
+  const patch = JSON.stringify({ spec: { syncPolicy: { automated } } }).replaceAll("'", '');
+  return `kubectl patch applications.argoproj.io/${name} -n ${namespace} --type=merge -p '${patch}'`;
+};

@@ -1,0 +1,82 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import type { PodFacts } from '../../../../base/domain/healing.ts';
+import { parseQuantity } from '../../../../base/domain/quantity-text.ts';
+import { textAt } from '../../../../kubernetes/objects/raw-json.ts';
+import type { Action, ActionFacts } from '../../action.ts';
+import { guards } from './guards.ts';
+import { settleResize, verifyResize } from './outcome.ts';
+import { preconditions } from './preconditions.ts';
+import {
+  changeFor,
+  changeIn,
+  memoryOf,
+  type ResizeParams,
+  raisedBytes,
+  resizeParams,
+} from './size.ts';
+
+const raised = (pod: PodFacts, facts: ActionFacts<ResizeParams>): PodFacts => ({
+  ...pod,
+  containers: pod.containers.map((each) =>
+    each.name === facts.container ? { ...each, memoryLimitBytes: raisedBytes(facts) } : each,
+  ),
+});
+
+/**
+ * Gives one running container more memory, so that it survives until it is replaced. The template is unchanged: no
+ * rollout starts, GitOps tools see no drift, and the replacement has the usual limit.
+ */
+export const resize: Action<'resize', ResizeParams> = {
+  id: 'resize',
+  title: 'Raises the memory limit of one container in place.',
+  params: resizeParams,
+  rbac: [{ apiGroups: [''], resources: ['pods/resize'], verbs: ['patch'] }],
+  requires: { resource: 'pods/resize', kubernetes: '1.33' },
+  guards,
+  preconditions,
+  predict: (facts) => {
+    const { peers, target, workload } = facts;
+    const after = peers.map((pod) => (pod.uid === target.uid ? raised(pod, facts) : pod));
+    return [peers, after].map((pods) => ({ pods, desiredReplicas: workload.desiredReplicas }));
+  },
+  intents: (facts) => {
+    const { namespace, name, uid, resourceVersion } = facts.target;
+    const path = `/api/v1/namespaces/${namespace}/pods/${name}/resize`;
+    const body = JSON.stringify(changeFor(facts));
+    return [{ seq: 0, verb: 'resize', path, preconditions: { uid, resourceVersion }, body }];
+  },
+  request: (intent, { namespace, name }, { preconditions, dryRun }) => {
+    const { pointer, from, to, of } = changeIn(intent);
+    const memory = (amounts: string): string => `${pointer}/resources/${amounts}/memory`;
+    return {
+      group: '',
+      version: 'v1',
+      resource: 'pods',
+      subresource: 'resize',
+      namespace,
+      name,
+      verb: 'patch',
+      patchType: 'json',
+      dryRun,
+      body: [
+        { op: 'test', path: '/metadata/uid', value: preconditions.uid },
+        { op: 'test', path: '/metadata/resourceVersion', value: preconditions.resourceVersion },
+        // An approval may come hours later, and a limit that was set meanwhile must not be overwritten.
+        { op: 'test', path: memory('limits'), value: from },
+        ...of.map((amounts) => ({ op: 'replace', path: memory(amounts), value: to })),
+      ],
+    };
+  },
+  probe: (intent, rawTarget) => {
+    const change = changeIn(intent);
+    const isSame = textAt(rawTarget, 'metadata', 'uid') === intent.preconditions.uid;
+    const { limitBytes } = memoryOf({ rawTarget, container: change.container });
+    return isSame && limitBytes === parseQuantity(change.to) ? 'done' : 'notDone';
+  },
+  settle: settleResize,
+  verify: verifyResize,
+  undo: {
+    reason: 'Lowering the limit could kill the container. The higher limit ends with the pod.',
+  },
+};

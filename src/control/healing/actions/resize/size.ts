@@ -1,0 +1,118 @@
+// SPDX-License-Identifier: Apache-2.0
+/** The current and the new memory limit of a container. */
+import { z } from 'zod';
+import { parseQuantity } from '../../../../base/domain/quantity-text.ts';
+import { at, listAt, textAt } from '../../../../kubernetes/objects/raw-json.ts';
+import type { ActionFacts, Intent } from '../../action.ts';
+
+const MIB = 2 ** 20;
+/** With a steady leak, the container then runs at least 50% longer. */
+const DEFAULT_PERCENT = 50;
+
+/** Schema of the field `resize` of a step. */
+export const resizeParams = z
+  .object({
+    byPercent: z
+      .int32()
+      .min(1)
+      .max(400)
+      .optional()
+      .describe(`How much the limit is raised. Defaults to ${DEFAULT_PERCENT}.`),
+    maxMemory: z
+      .string()
+      .max(16)
+      .regex(/^[0-9]+(\.[0-9]+)?[MG]i?$/, {
+        error: 'must be an amount of memory such as 512Mi or 2Gi',
+      })
+      .optional()
+      .describe('Maximum memory limit, such as 2Gi. If omitted, `byPercent` is the only ceiling.'),
+  })
+  .describe(
+    'Raises the memory limit of the container in place, once, when it would run out of memory before it is replaced.',
+  );
+
+/** The field `resize` of a step. */
+export type ResizeParams = z.output<typeof resizeParams>;
+
+/** The memory of one container. */
+export interface ContainerMemory {
+  /** JSON pointer to the container in the pod. */
+  readonly pointer: string;
+  /** The container's limit as written in the pod spec. */
+  readonly limitText: string;
+  /** `null` if the container has no limit of its own. */
+  readonly limitBytes: number | null;
+  /** The actual limit that the kubelet reports; `null` if it reports none. */
+  readonly actualBytes: number | null;
+  /** Whether its `resizePolicy` restarts it when its memory changes. */
+  readonly wouldRestart: boolean;
+}
+
+const limitOf = (holder: unknown): string => textAt(holder, 'resources', 'limits', 'memory');
+
+/** Reads the memory of a container, or of a native sidecar, from a raw pod. */
+export const memoryOf = ({
+  rawTarget,
+  container,
+}: Pick<ActionFacts, 'rawTarget' | 'container'>): ContainerMemory => {
+  const isTarget = (each: unknown): boolean => textAt(each, 'name') === container;
+  const kind = listAt(rawTarget, 'spec', 'initContainers').some(isTarget)
+    ? 'initContainer'
+    : 'container';
+  const specs = listAt(rawTarget, 'spec', `${kind}s`);
+  const spec = specs.find(isTarget);
+  return {
+    pointer: `/spec/${kind}s/${specs.indexOf(spec)}`,
+    limitText: limitOf(spec),
+    limitBytes: parseQuantity(limitOf(spec)) || null,
+    actualBytes: parseQuantity(
+      limitOf(listAt(rawTarget, 'status', `${kind}Statuses`).find(isTarget)),
+    ),
+    wouldRestart: listAt(spec, 'resizePolicy').some(
+      (each) =>
+        textAt(each, 'resourceName') === 'memory' &&
+        textAt(each, 'restartPolicy') !== 'NotRequired',
+    ),
+  };
+};
+
+/** Computes the new limit in bytes: whole MiB, within `maxMemory` and the limit of the whole pod. */
+export const raisedBytes = (facts: ActionFacts<ResizeParams>): number => {
+  const { byPercent = DEFAULT_PERCENT, maxMemory = '' } = facts.params;
+  const bytes = Math.min(
+    ((memoryOf(facts).limitBytes ?? 0) * (100 + byPercent)) / 100,
+    parseQuantity(maxMemory) ?? Number.POSITIVE_INFINITY,
+    parseQuantity(limitOf(at(facts.rawTarget, 'spec'))) || Number.POSITIVE_INFINITY,
+  );
+  return Math.floor(bytes / MIB) * MIB;
+};
+
+/** What the record stores about a resize; the request, the probe and the verification derive from it. */
+export interface ResizeChange {
+  readonly container: string;
+  readonly pointer: string;
+  readonly from: string;
+  readonly to: string;
+  /** The fields to set. A resize must not change the QoS class, so a Guaranteed pod's request is raised too. */
+  readonly of: readonly ('limits' | 'requests')[];
+  readonly restartCount: number;
+}
+
+/** Computes the change that raises the limit. */
+export const changeFor = (facts: ActionFacts<ResizeParams>): ResizeChange => {
+  const { container, target, rawTarget } = facts;
+  const { pointer, limitText: from } = memoryOf(facts);
+  const isGuaranteed = textAt(rawTarget, 'status', 'qosClass') === 'Guaranteed';
+  return {
+    container,
+    pointer,
+    from,
+    to: `${raisedBytes(facts) / MIB}Mi`,
+    of: isGuaranteed ? ['limits', 'requests'] : ['limits'],
+    restartCount: target.containers.find(({ name }) => name === container)?.restartCount ?? 0,
+  };
+};
+
+/** Parses the change from the only intent of a record. */
+export const changeIn = (intent: Intent | undefined): ResizeChange =>
+  JSON.parse(intent?.body ?? '{}');

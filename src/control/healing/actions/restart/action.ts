@@ -1,0 +1,122 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import type { UnixMs } from '../../../../base/domain/clock.ts';
+import { DEADLOCK } from '../../../../base/domain/deadlock.ts';
+import type { PodFacts, PredictedState } from '../../../../base/domain/healing.ts';
+import type { SeenWorkload } from '../../../gather/workloads.ts';
+import type { Action, ActionFacts, Intent } from '../../action.ts';
+import { checkSymptom } from '../../symptom-check.ts';
+import {
+  evict,
+  evictedBy,
+  eviction,
+  guardedPatch,
+  probeEviction,
+  replacementOf,
+} from '../../writes.ts';
+import { check } from './check.ts';
+import { checkDeadlock } from './check-deadlock.ts';
+import { evictedPods, unconfirmedDeadlock } from './deadlock.ts';
+import { guards } from './guards.ts';
+import { type RestartParams, resolveOrder, restartParams } from './order.ts';
+import { preconditions } from './preconditions.ts';
+import { giveBack, probeRelease, release, releaseAnnotationOf } from './release.ts';
+import { settleRelease, settleRestart } from './settle.ts';
+
+/** Terminated and terminating pods have been replaced already. */
+const isActive = ({ phase, deleting }: PodFacts): boolean =>
+  !deleting && phase !== 'Succeeded' && phase !== 'Failed';
+
+const isReplacementFirst = ({ params }: ActionFacts<RestartParams>): boolean =>
+  params.order === 'ReplacementFirst';
+
+const predict = (facts: ActionFacts<RestartParams>): readonly PredictedState[] => {
+  const { peers, workload } = facts;
+  const { desiredReplicas } = workload;
+  const evicted = evictedPods(facts);
+  const others = peers.filter(({ uid }) => evicted.every((pod) => pod.uid !== uid));
+  const missing = Math.max(0, desiredReplicas - others.filter(isActive).length);
+  const replacement = evicted.slice(0, missing).map(replacementOf);
+  const after = [...others, ...replacement];
+  const between = isReplacementFirst(facts)
+    ? [
+        [...peers, ...replacement.map((pod) => ({ ...pod, ready: false }))],
+        [...peers, ...replacement],
+      ]
+    : [others];
+  return [peers, ...between, after].map((pods) => ({ pods, desiredReplicas }));
+};
+
+const undo = (facts: ActionFacts<RestartParams>): readonly Intent[] => {
+  const { target } = facts;
+  const hash = target.templateHash;
+  return isReplacementFirst(facts) && target.controller !== null
+    ? [giveBack(target, { hash, owner: target.controller })]
+    : [];
+};
+
+/** Evicts or gives back a released pod whose record no longer exists, by the same rules as with a record. */
+const recover = (
+  pod: PodFacts,
+  seen: SeenWorkload,
+  { nowMs, isLast }: { readonly nowMs: UnixMs; readonly isLast: boolean },
+): Intent | null => {
+  const annotation = releaseAnnotationOf(pod);
+  const servedBefore = seen.workload?.desiredReplicas ?? 0;
+  const settled = settleRelease({ uid: pod.uid, servedBefore }, seen, nowMs);
+  if (pod.deleting) return null;
+  if (annotation === null || settled.kind === 'settled') return evict({ target: pod }, 0);
+  const isOver = isLast || nowMs > Date.parse(annotation.until);
+  const isDue = settled.kind === 'obsolete' || (!settled.keepWaiting && isOver);
+  return isDue ? giveBack(pod, annotation) : null;
+};
+
+/**
+ * Replaces one pod. Where a second pod is harmless, the replacement starts first and the pod is evicted once that
+ * is Ready: no ready replica is lost, and a PodDisruptionBudget allows it even with a single replica. Otherwise
+ * the pod is evicted first. An eviction respects PodDisruptionBudgets and the grace period, and its preconditions
+ * restrict it to the pod that the guards evaluated.
+ */
+export const restart: Action<'restart', RestartParams> = {
+  id: 'restart',
+  title: 'Evicts one pod, so that its workload replaces it.',
+  params: restartParams,
+  rbac: [
+    { apiGroups: [''], resources: ['pods'], verbs: ['patch'] },
+    { apiGroups: [''], resources: ['pods/eviction'], verbs: ['create'] },
+    // The probe, the verification and the search for the replacement.
+    { apiGroups: [''], resources: ['pods'], verbs: ['get', 'list'] },
+    { apiGroups: ['apps'], resources: ['replicasets'], verbs: ['list'] },
+  ],
+  guards,
+  preconditions,
+  approvalReason: unconfirmedDeadlock,
+  resolve: resolveOrder,
+  predict,
+  intents: (facts) =>
+    isReplacementFirst(facts)
+      ? [release(facts), evict(facts, 1)]
+      : [facts.target, ...(facts.together ?? [])].map((target, seq) => evict({ target }, seq)),
+  request: (intent, { namespace, name }, sending) =>
+    intent.verb === 'evict'
+      ? eviction({ namespace, name: evictedBy(intent) }, sending)
+      : guardedPatch(
+          { group: '', version: 'v1', resource: 'pods', namespace, name },
+          intent,
+          sending,
+        ),
+  probe: (intent, pod) =>
+    intent.verb === 'evict' ? probeEviction(intent, pod) : probeRelease(intent, pod),
+  settle: settleRestart,
+  recover,
+  verify: (input) => {
+    const { type, since } = input.record.spec.cause;
+    if (type === DEADLOCK) return checkDeadlock(input);
+    return since === undefined ? check(input) : checkSymptom(input);
+  },
+  undo: {
+    reason:
+      'An eviction cannot be undone. The workload creates a replacement from the same template.',
+    intents: undo,
+  },
+};

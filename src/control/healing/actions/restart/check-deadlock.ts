@@ -1,0 +1,172 @@
+// SPDX-License-Identifier: Apache-2.0
+/**
+ * Verifies a restart for a deadlock. A stuck pod looks healthy, so the verdict comes from its callers. While other
+ * replicas are still stuck the callers cannot recover, and the new pod alone decides whether the next may follow.
+ */
+import type { HealingAction } from '../../../../api/healing-action.ts';
+import { blocksReplacement, isLasting } from '../../../../base/domain/deadlock.ts';
+import { type Evidence, hasCleared } from '../../../../base/domain/evidence.ts';
+import { otherPartsOf } from '../../../../kubernetes/objects/healing-action.ts';
+import { observedPod } from '../../../../kubernetes/objects/pod-facts.ts';
+import type { VerifyInput, VerifyRequest, VerifyResult } from '../../action.ts';
+import { triggerOf } from '../../protocol/plan-of-record.ts';
+import { evaluatePod } from './verify.ts';
+
+type End = Extract<VerifyResult, { kind: 'end' }>;
+
+/** Time in which the detector would find the new pod stuck too, unless telemetry is sent less often. */
+const TRIAL_MS = 60_000;
+const TRIAL_INTERVALS = 3;
+/** The detector needs time to clear its finding, and the window may be shorter than that. */
+const OVERTIME_MS = 60_000;
+/** For so long a finding may still rest on telemetry from before the restart. */
+const STALE_FINDING_MS = 15_000;
+/** Fraction of the calls that may time out or fail for other reasons. */
+const MAX_BAD_SHARE = 0.1;
+
+const CONTINUE: VerifyResult = { kind: 'continue' };
+const ask = (as: string, question: VerifyRequest): VerifyResult => ({ kind: 'ask', as, question });
+const failed = (message: string): End => ({
+  kind: 'end',
+  phase: 'Failed',
+  reason: 'Ineffective',
+  message,
+});
+const inconclusive = (message: string): End => ({
+  kind: 'end',
+  phase: 'Inconclusive',
+  reason: 'TooFewSamples',
+  message,
+});
+
+const succeeded = (message: string, count: number, { spec }: HealingAction): End => {
+  const samples = Math.min(2 ** 31 - 1, Math.round(count));
+  const { minSamples } = spec.limits.verify;
+  return samples >= minSamples
+    ? { kind: 'end', phase: 'Succeeded', reason: 'Effective', message, measurements: { samples } }
+    : inconclusive(`${samples} requests finished, \`verify.minSamples\` is ${minSamples}`);
+};
+
+const atCallers = (part: HealingAction, evidence: Evidence | null): End => {
+  const { name } = part.spec.workload;
+  if (evidence === null)
+    return inconclusive(`trigger ${part.spec.cause.trigger} has no data about ${name}`);
+  const { deadlock, firing, summary, newestSampleMs, measures } = evidence;
+  if (!(newestSampleMs > Date.parse(part.status?.verification?.startedAt ?? '')))
+    return inconclusive(`no telemetry from ${name} since verification began`);
+  if (firing && isLasting(deadlock)) return failed(`the deadlock persists: ${summary}`);
+  // Deadlocks that the database breaks are another problem.
+  if (!firing && !hasCleared(evidence)) return inconclusive(summary);
+  const { callsFinished, callsStuck = 0, requestsFinished = 0 } = measures;
+  if (callsFinished === undefined)
+    return succeeded(
+      `${name} finishes requests again; no caller sends spans that could confirm it`,
+      requestsFinished,
+      part,
+    );
+  const calls = `${Math.round(callsFinished)} of ${Math.round(callsFinished + callsStuck)} recent calls to ${name} got a response`;
+  return callsStuck > MAX_BAD_SHARE * (callsFinished + callsStuck)
+    ? failed(`only ${calls}`)
+    : succeeded(calls, callsFinished, part);
+};
+
+/** Finds a pod that this restart created and that is stuck too. Of a call cycle, no stuck pod was left. */
+const stuckAgain = ({ spec, status }: HealingAction, evidence: Evidence | null) => {
+  const evicted = spec.intents.map(({ preconditions }) => preconditions.uid);
+  const blockers = evidence?.firing === true ? (evidence.deadlock?.blockers ?? []) : [];
+  return blockers.find(({ pod: { uid } }) =>
+    spec.together === undefined ? uid === status?.replacement?.uid : !evicted.includes(uid),
+  )?.pod;
+};
+
+const hasOtherBlockers = (
+  { spec }: HealingAction,
+  evidence: Evidence | null,
+): evidence is Evidence =>
+  spec.together === undefined &&
+  evidence?.firing === true &&
+  evidence.deadlock?.blockers.some(({ pod }) => pod.uid !== spec.target.uid) === true;
+
+const atNewPod = (input: VerifyInput, { sampleIntervalMs }: Evidence): VerifyResult => {
+  const { record, answers, elapsedMs, watchedMs, windowMs, nowMs } = input;
+  const trialMs = Math.max(TRIAL_MS, TRIAL_INTERVALS * sampleIntervalMs);
+  if (Math.min(elapsedMs, watchedMs) < trialMs) return CONTINUE;
+  const { name, uid = '' } = record.status?.replacement ?? {};
+  const { served } = answers;
+  if (served === undefined) {
+    const range = { podUids: [uid], besides: null, sinceMs: nowMs - trialMs, untilMs: nowMs };
+    return ask('served', { kind: 'query', query: { kind: 'served', ...range } });
+  }
+  const all = served.kind === 'served' ? served.all : null;
+  const [requests, errors] = [all?.requests ?? 0, all?.errors ?? 0];
+  const result =
+    errors > MAX_BAD_SHARE * requests
+      ? failed(
+          `${Math.round(errors)} of ${Math.round(requests)} requests to the new pod ${name} failed`,
+        )
+      : succeeded(
+          `the new pod ${name} serves requests; other replicas are still stuck`,
+          requests,
+          record,
+        );
+  return result.phase === 'Succeeded' || elapsedMs >= windowMs + trialMs ? result : CONTINUE;
+};
+
+/** The new pod waits for the blocker that is named now, so it would fail its trial without saying anything about that one. */
+const blockedElsewhere = ({ elapsedMs }: VerifyInput, { summary }: Evidence): VerifyResult =>
+  elapsedMs < STALE_FINDING_MS
+    ? CONTINUE
+    : { ...failed(`another pod is the blocker now: ${summary}`), reason: 'TargetChanged' };
+
+const checkReplacement = ({ record, answers: { pod: read } }: VerifyInput): VerifyResult | null => {
+  const { name = '', uid = '', readyAt = '' } = record.status?.replacement ?? {};
+  if (read === undefined) {
+    const { namespace } = record.metadata;
+    const place = { group: '', version: 'v1', resource: 'pods', namespace, name };
+    return ask('pod', { kind: 'read', request: { verb: 'get', ...place } });
+  }
+  const pod = read.kind === 'object' ? observedPod(read.object) : null;
+  return evaluatePod({
+    spec: record.spec,
+    pod,
+    replacement: { uid, readyAtMs: Date.parse(readyAt) },
+  });
+};
+
+/** The worst result among the sides counts. */
+const conclude = (
+  { elapsedMs, watchedMs, windowMs }: VerifyInput,
+  results: readonly End[],
+): VerifyResult => {
+  const seenMs = Math.min(elapsedMs, watchedMs);
+  const bad = ['Failed', 'Inconclusive'].flatMap((phase) =>
+    results.filter((each) => each.phase === phase),
+  );
+  const endsAfterMs = windowMs + (bad.length > 0 ? OVERTIME_MS : 0);
+  return seenMs < endsAfterMs ? CONTINUE : (bad[0] ?? results[0] ?? CONTINUE);
+};
+
+/** Evaluates one check, or requests the data that is still missing. A new leader watches a whole window itself. */
+export const checkDeadlock = (input: VerifyInput): VerifyResult => {
+  const { record, answers } = input;
+  const ofPod = checkReplacement(input);
+  if (ofPod !== null) return ofPod;
+  const results: End[] = [];
+  const sides = new Map(
+    [record, ...otherPartsOf(record)].map((part) => [part.spec.workload.uid, part]),
+  );
+  for (const [workloadUid, part] of sides) {
+    const answer = answers[workloadUid];
+    if (answer === undefined) {
+      const query = { kind: 'symptom', trigger: triggerOf(part), workloadUid } as const;
+      return ask(workloadUid, { kind: 'query', query });
+    }
+    const evidence = answer.kind === 'symptom' ? answer.evidence : null;
+    const stuck = stuckAgain(record, evidence);
+    if (stuck !== undefined) return failed(`the deadlock came back in pod ${stuck.name}`);
+    if (hasOtherBlockers(record, evidence))
+      return (blocksReplacement(evidence.deadlock) ? blockedElsewhere : atNewPod)(input, evidence);
+    results.push(atCallers(part, evidence));
+  }
+  return conclude(input, results);
+};

@@ -1,0 +1,60 @@
+// SPDX-License-Identifier: Apache-2.0
+/** What a restart does differently for a deadlock. */
+import { isLasting } from '../../../../base/domain/deadlock.ts';
+import type { PodFacts } from '../../../../base/domain/healing.ts';
+import { selectorMatches } from '../../../../base/domain/label-selector.ts';
+import { observedPod } from '../../../../kubernetes/objects/pod-facts.ts';
+import { at, listAt, textAt } from '../../../../kubernetes/objects/raw-json.ts';
+import type { ActionFacts } from '../../action.ts';
+
+/** A pod that is starting, on a lost node, or not Ready because of a gate or a sidecar confirms nothing. */
+const failsProbe = ({ rawTarget, container }: ActionFacts): boolean =>
+  observedPod(rawTarget)?.trouble?.state === 'NotReady' &&
+  !listAt(rawTarget, 'status', 'containerStatuses').some(
+    (status) => textAt(status, 'name') === container && at(status, 'ready') === true,
+  );
+
+/** Says why the restart of a deadlocked pod needs approval in every mode; `null`: it does not. */
+export const unconfirmedDeadlock = (facts: ActionFacts): string | null => {
+  const { evidence, target, workload, isTelemetryAuthenticated } = facts;
+  const deadlock = evidence?.deadlock;
+  if (!isLasting(deadlock)) return null;
+  if (deadlock.kind === 'Cycle') {
+    const pods = deadlock.blockers.map(({ pod }) => pod.name).join(', ');
+    return `a call cycle is only suspected, and ending it evicts these pods at once: ${pods}`;
+  }
+  if (failsProbe(facts)) return null;
+  const unconfirmed = `no probe of pod ${target.name} fails`;
+  if (isTelemetryAuthenticated !== true)
+    return `${unconfirmed}, and the senders of telemetry are not authenticated`;
+  const witnesses = new Set(deadlock.witnesses);
+  return witnesses.has(workload.ref.uid) && witnesses.size > 1
+    ? null
+    : `${unconfirmed}, and the deadlock does not show in the telemetry of both ${workload.ref.name} and another workload`;
+};
+
+/** Returns the pods of the workload that the restart evicts. */
+export const evictedPods = ({ evidence, target, peers }: ActionFacts): readonly PodFacts[] => {
+  const blockers = evidence?.deadlock?.kind === 'Cycle' ? evidence.deadlock.blockers : [];
+  const others = peers.filter(
+    ({ uid }) => uid !== target.uid && blockers.some(({ pod }) => pod.uid === uid),
+  );
+  return [target, ...others];
+};
+
+/** Names a PodDisruptionBudget that does not allow evicting the target and the pods that go with it right now. */
+export const exceededBudget = ({
+  surroundings,
+  target,
+  together = [],
+}: ActionFacts): string | null => {
+  if (surroundings.kind === 'unknown') return null;
+  for (const { name, selector, disruptionsAllowed = Infinity } of surroundings.value.selecting) {
+    const needed = [target, ...together].filter(
+      ({ ready, labels }) => ready && selectorMatches(selector, labels),
+    ).length;
+    if (needed > disruptionsAllowed)
+      return `PodDisruptionBudget ${name} allows ${disruptionsAllowed} evictions, and this restart needs ${needed}`;
+  }
+  return null;
+};

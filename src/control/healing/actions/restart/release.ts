@@ -1,0 +1,113 @@
+// SPDX-License-Identifier: Apache-2.0
+/**
+ * Releases a pod from its ReplicaSet, which then creates a replacement, and gives it back.
+ *
+ * One patch removes the label that the ReplicaSet selects by, makes the Deployment the pod's owner, and saves the
+ * previous values in an annotation. Services therefore still route to the pod, it is deleted with its Deployment,
+ * and a drain, an autoscaler or a GitOps tool finds an owner. The annotation explains the state to users and to
+ * the next leader.
+ */
+import type { Controller, PodFacts } from '../../../../base/domain/healing.ts';
+import { RELEASED } from '../../../../base/domain/marks.ts';
+import { at, textAt } from '../../../../kubernetes/objects/raw-json.ts';
+import type { ActionFacts, Intent, ProbeResult } from '../../action.ts';
+import { HASH } from './order.ts';
+
+const LABEL = `/metadata/labels/${HASH}`;
+const OWNER = '/metadata/ownerReferences/0';
+const ANNOTATIONS = '/metadata/annotations';
+const ANNOTATION = `${ANNOTATIONS}/${RELEASED.replace('/', '~1')}`;
+
+/** The content of the annotation on a released pod. */
+export interface ReleaseAnnotation {
+  /** Name of the record, in the pod's namespace. */
+  readonly record: string;
+  /** The deadline for evicting the pod or giving it back. */
+  readonly until: string;
+  /** The previous label value and owner. */
+  readonly hash: string;
+  readonly owner: Controller;
+}
+
+const parsed = (text: string): unknown => {
+  try {
+    return JSON.parse(text);
+  } catch {
+    return null;
+  }
+};
+
+/** Parses the annotation; `null` if the pod is not released or the annotation is corrupt. */
+export const releaseAnnotationOf = ({
+  annotations,
+}: Pick<PodFacts, 'annotations'>): ReleaseAnnotation | null => {
+  const annotation = parsed(annotations[RELEASED] ?? '');
+  const isValid = textAt(annotation, 'hash') !== '' && textAt(annotation, 'owner', 'uid') !== '';
+  return isValid ? (annotation as ReleaseAnnotation) : null;
+};
+
+const ownerReference = ({ apiVersion, kind, name, uid }: Controller) => ({
+  apiVersion,
+  kind,
+  name,
+  uid,
+  controller: true,
+});
+
+const intent = (
+  { namespace, name, uid, resourceVersion }: PodFacts,
+  verb: string,
+  operations: readonly object[],
+): Intent => ({
+  seq: 0,
+  verb,
+  path: `/api/v1/namespaces/${namespace}/pods/${name}`,
+  preconditions: { uid, resourceVersion },
+  body: JSON.stringify(operations),
+});
+
+/** The write that takes the target out of its ReplicaSet. */
+export const release = ({ target, workload, record }: ActionFacts): Intent => {
+  const hash = target.labels[HASH] ?? '';
+  const owner = target.controller as Controller;
+  const until = new Date(record.untilMs).toISOString();
+  const text = JSON.stringify({
+    record: record.name,
+    until,
+    hash,
+    owner,
+  } satisfies ReleaseAnnotation);
+  const hasAnnotations = Object.keys(target.annotations).length > 0;
+  return intent(target, 'release', [
+    { op: 'test', path: LABEL, value: hash },
+    { op: 'remove', path: LABEL },
+    { op: 'test', path: `${OWNER}/uid`, value: owner.uid },
+    { op: 'replace', path: OWNER, value: ownerReference(workload.ref) },
+    ...(hasAnnotations
+      ? [{ op: 'add', path: ANNOTATION, value: text }]
+      : [
+          // An annotation that was added meanwhile must not be overwritten.
+          { op: 'test', path: ANNOTATIONS, value: null },
+          { op: 'add', path: ANNOTATIONS, value: { [RELEASED]: text } },
+        ]),
+  ]);
+};
+
+/** The write that returns a pod to its ReplicaSet, restoring the label and the owner. */
+export const giveBack = (
+  target: PodFacts,
+  { hash, owner }: Pick<ReleaseAnnotation, 'hash' | 'owner'>,
+): Intent =>
+  intent(target, 'giveBack', [
+    { op: 'add', path: LABEL, value: hash },
+    { op: 'replace', path: OWNER, value: ownerReference(owner) },
+    { op: 'remove', path: ANNOTATION },
+  ]);
+
+/** Determines from the annotation whether a release or its undo took effect. */
+export const probeRelease = ({ verb, preconditions }: Intent, pod: unknown): ProbeResult => {
+  // A pod that no longer exists was not released; the guards report that.
+  if (textAt(pod, 'metadata', 'uid') !== preconditions.uid) return 'notDone';
+  const isReleased = at(pod, 'metadata', 'annotations', RELEASED) !== undefined;
+  return isReleased === (verb === 'release') ? 'done' : 'notDone';
+};

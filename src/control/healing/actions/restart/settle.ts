@@ -1,0 +1,140 @@
+// SPDX-License-Identifier: Apache-2.0
+import type { HealingAction } from '../../../../api/healing-action.ts';
+import type { UnixMs } from '../../../../base/domain/clock.ts';
+import { DEADLOCK } from '../../../../base/domain/deadlock.ts';
+import { durationMs } from '../../../../base/domain/duration.ts';
+import type { ObservedPod } from '../../../../kubernetes/objects/pod-facts.ts';
+import type { SeenWorkload } from '../../../gather/workloads.ts';
+import type { SettleInput, SettleResult } from '../../action.ts';
+import { releaseAnnotationOf } from './release.ts';
+
+/** How far our clock may be ahead of the API server's, in ms. */
+const MAX_CLOCK_SKEW_MS = 15_000;
+
+/**
+ * The earliest creation time of a replacement. The API server stamps both the record and the pod, in whole
+ * seconds. In mode Approve, other pods may have been created during the wait, and only our clock has the time of
+ * admission.
+ */
+const beganAtMs = ({ metadata, spec, status }: HealingAction): UnixMs => {
+  const createdAtMs = Date.parse(metadata.creationTimestamp);
+  if (spec.mode !== 'Approve' || status?.admittedAt === undefined) return createdAtMs;
+  return Math.max(createdAtMs, Date.parse(status.admittedAt) - MAX_CLOCK_SKEW_MS);
+};
+
+/**
+ * Finds the replacement: a pod of the same workload that was created after the record, and for a StatefulSet has
+ * the same name. A Ready pod is preferred, then the oldest.
+ */
+export const findReplacement = (
+  record: HealingAction,
+  pods: readonly ObservedPod[],
+): ObservedPod | null => {
+  const { target, peersBefore, workload } = record.spec;
+  const sinceMs = beganAtMs(record);
+  const candidates = pods.filter(
+    (pod) =>
+      pod.facts.uid !== target.uid &&
+      !peersBefore.includes(pod.facts.uid) &&
+      !pod.facts.deleting &&
+      pod.facts.createdAtMs >= sinceMs &&
+      (workload.kind !== 'StatefulSet' || pod.facts.name === target.name),
+  );
+  const order = candidates.toSorted(
+    (a, b) =>
+      Number(b.readySinceMs !== null) - Number(a.readySinceMs !== null) ||
+      a.facts.createdAtMs - b.facts.createdAtMs,
+  );
+  return order[0] ?? null;
+};
+
+/** Returns why the replacement is not usable yet; `null` if it is Ready. */
+const notReadyReason = (found: ObservedPod | null): string | null => {
+  if (found === null) return 'no replacement';
+  return found.readySinceMs === null ? `replacement ${found.facts.name} is not Ready` : null;
+};
+
+/** A released pod, and how many replicas served before. */
+interface Released {
+  readonly uid: string;
+  readonly servedBefore: number;
+}
+
+/**
+ * Decides what happens to a released pod. It is evicted once as many other pods serve as the workload wants, or as
+ * served before. Until then it can be given back only to the current ReplicaSet: an older one would delete it at
+ * once, bypassing any PodDisruptionBudget. If the Deployment is scaled to 0, it is given back to be deleted.
+ */
+export const settleRelease = (
+  { uid, servedBefore }: Released,
+  { pods, workload, templateHash }: SeenWorkload,
+  nowMs: UnixMs,
+): SettleResult => {
+  const released = pods.find(({ facts }) => facts.uid === uid);
+  if (released === undefined || released.facts.deleting) return { kind: 'settled' };
+  if (workload === null)
+    return { kind: 'waiting', what: 'the Deployment was deleted', keepWaiting: true };
+  if (workload.desiredReplicas === 0) {
+    return { kind: 'obsolete', what: `Deployment ${workload.ref.name} was scaled to 0` };
+  }
+  const availableMs = (workload.rollout?.minReadySeconds ?? 0) * 1000;
+  const serving = pods.filter(
+    ({ facts, readySinceMs }) =>
+      facts.uid !== released.facts.uid &&
+      !facts.deleting &&
+      readySinceMs !== null &&
+      // Without minReadySeconds our clock is not consulted, because it may be wrong.
+      (availableMs === 0 || nowMs - readySinceMs >= availableMs),
+  );
+  const wanted = Math.min(workload.desiredReplicas, Math.max(1, servedBefore));
+  if (serving.length >= wanted) return { kind: 'settled' };
+  const what = `${serving.length} of ${wanted} replicas are Ready beside ${released.facts.name}`;
+  const isCurrent =
+    templateHash !== null && releaseAnnotationOf(released.facts)?.hash === templateHash;
+  return { kind: 'waiting', what, keepWaiting: !isCurrent };
+};
+
+/** The evictions of a call cycle follow each other at once. One that comes much later would be a single restart. */
+const nextOfCycle = ({ record: { spec, status }, done, nowMs }: SettleInput): SettleResult =>
+  nowMs - Date.parse(status?.actedAt ?? '') >= durationMs(spec.limits.timeout)
+    ? {
+        kind: 'obsolete',
+        reason: 'Refused',
+        what: `only ${done} of ${spec.intents.length} pods could be evicted within \`timeout\` (${spec.limits.timeout})`,
+      }
+    : { kind: 'settled' };
+
+/**
+ * How many pods must serve before the released one goes. The workload may have changed during a wait for approval,
+ * so the recorded number says nothing then: its replacement must be among those that serve.
+ */
+const servedBefore = ({ record, pods }: SettleInput): number => {
+  const { mode, predicted, target } = record.spec;
+  if (mode !== 'Approve') return predicted.readyReplicas.at(-1) ?? predicted.desiredReplicas;
+  if (notReadyReason(findReplacement(record, pods)) !== null) return Number.POSITIVE_INFINITY;
+  return pods.filter(({ facts }) => facts.uid !== target.uid && facts.ready && !facts.deleting)
+    .length;
+};
+
+/** A restart has settled when the replacement is Ready; a released pod, when enough other pods serve. */
+export const settleRestart = (observation: SettleInput): SettleResult => {
+  const { record, pods, done, nowMs } = observation;
+  const { target, intents, together, cause } = record.spec;
+  if (done < intents.length) {
+    if (together !== undefined) return nextOfCycle(observation);
+    return settleRelease(
+      { uid: target.uid, servedBefore: servedBefore(observation) },
+      observation,
+      nowMs,
+    );
+  }
+  // A stuck process often ignores SIGTERM, and keeps its locks until the kubelet kills it.
+  if (cause.type === DEADLOCK && pods.some(({ facts }) => facts.uid === target.uid))
+    return { kind: 'waiting', what: `pod ${target.name} is still terminating` };
+  const found = findReplacement(record, pods);
+  const what = notReadyReason(found);
+  if (found === null || what !== null) return { kind: 'waiting', what: what ?? '' };
+  const { name, uid } = found.facts;
+  const readyAt = new Date(found.readySinceMs ?? 0).toISOString();
+  return { kind: 'settled', replacement: { name, uid, readyAt } };
+};

@@ -1,0 +1,188 @@
+// SPDX-License-Identifier: Apache-2.0
+/**
+ * Verifies a restart: the replacement stays Ready, is not OOM-killed, and starts with the headroom that the
+ * previous pod started with. That the same code leaks again is not a failure of the restart; the `recurrence`
+ * guard limits how soon that may happen.
+ *
+ * A fast leak is watched for only a quarter of its time to OOM, so that the next restart does not interrupt the
+ * verification. Too few samples never count as success.
+ */
+import type { HealingActionSpec } from '../../../../api/healing-action.ts';
+import type { UnixMs } from '../../../../base/domain/clock.ts';
+import { durationMs, humanDuration } from '../../../../base/domain/duration.ts';
+import { wholeMib } from '../../../../base/domain/format.ts';
+import type { ObservedPod } from '../../../../kubernetes/objects/pod-facts.ts';
+
+/** A signal is fresh within this many ms, or three observed intervals if that is more. */
+const FRESH_MS = 60_000;
+/** Fraction of the previous headroom that the replacement needs, since no two starts are alike. */
+const MIN_HEADROOM = 0.8;
+/** Fraction of the sampled time after which a steady leak reaches its 30th percentile. */
+const BASELINE_REACHED = 0.3;
+/** The replacement is watched for at most this fraction of its expected time to OOM. */
+const WATCHED_RUN_FRACTION = 0.25;
+
+/** Samples of the replacement since the effect. */
+export interface SampleFacts {
+  readonly count: number;
+  readonly newestMs: UnixMs;
+  /** 30th percentile in bytes. */
+  readonly floorBytes: number;
+}
+
+/** What one check of the verification has found. */
+export interface ReplacementFacts {
+  readonly spec: HealingActionSpec;
+  readonly replacement: { readonly uid: string; readonly readyAtMs: UnixMs };
+  /** The replacement as read now; `null`: it is gone. */
+  readonly pod: ObservedPod | null;
+  /** `null` if there is no sample since the restart, or the analysis was unavailable. */
+  readonly samples: SampleFacts | null;
+  /** Time since the verification began in ms, by the monotonic clock. */
+  readonly elapsedMs: number;
+  /** Time in ms since this process began to watch it; less than `elapsedMs` after a restart. */
+  readonly watchedMs: number;
+  readonly actedAtMs: UnixMs;
+  readonly nowMs: UnixMs;
+}
+
+/** What a check concludes. */
+export type ReplacementResult =
+  | { readonly kind: 'continue' }
+  | {
+      readonly kind: 'end';
+      readonly phase: 'Succeeded' | 'Failed' | 'Inconclusive';
+      readonly reason:
+        | 'Effective'
+        | 'Ineffective'
+        | 'OOMKilled'
+        | 'ReplacementLost'
+        | 'ReplacementNotReady'
+        | 'TooFewSamples';
+      readonly message: string;
+      readonly afterTimeToOomMs: number | null;
+    };
+
+/** Reads a measurement of the evidence; `null` if it is absent. */
+export const measure = (spec: HealingActionSpec, name: string): number | null => {
+  const text = spec.cause.measures[name];
+  const value = text === undefined ? Number.NaN : Number(text);
+  return Number.isNaN(value) ? null : value;
+};
+
+type PodState = Pick<ReplacementFacts, 'spec' | 'pod' | 'replacement'>;
+
+const container = ({ spec, pod }: PodState) =>
+  pod?.facts.containers.find(({ name }) => name === spec.target.container);
+
+/** Memory left below the limit before and after the restart, and the rate of the leak. */
+interface Headroom {
+  /** Headroom of the previous pod when its trend began, in bytes. */
+  readonly before: number;
+  readonly now: number;
+  /** Bytes that have leaked again since the restart, which do not count against it. */
+  readonly leakedAgain: number;
+  readonly bytesPerMs: number;
+}
+
+/** Compares both pods, with the same allowance for peaks above the baseline; `null` if a value is missing. */
+const headroom = (facts: ReplacementFacts): Headroom | null => {
+  const { spec, samples } = facts;
+  const value = (name: string): number => measure(spec, name) ?? Number.NaN;
+  const [limit, floor] = [value('limitBytes'), value('floorBytes')];
+  const bytesPerMs = value('slopeBytesPerSecond') / 1000;
+  const peak = Math.max(0, limit - floor - value('headroomBytes'));
+  // A leak can be younger than the fitted window, and its line then starts below any memory that the pod had.
+  const began = Math.max(
+    measure(spec, 'lowestFloorBytes') ?? 0,
+    floor - Math.max(0, bytesPerMs) * value('trendAgeMs'),
+  );
+  const limitNow = container(facts)?.memoryLimitBytes ?? limit;
+  const sinceMs = Math.max(facts.actedAtMs, container(facts)?.startedAtMs ?? 0);
+  const sampledMs = Math.max(0, (samples?.newestMs ?? Number.NaN) - sinceMs);
+  const found = {
+    // A resize of the previous pod does not carry over to the replacement.
+    before: Math.min(limit, limitNow) - began - peak,
+    now: limitNow - (samples?.floorBytes ?? Number.NaN) - peak,
+    leakedAgain: Math.max(0, bytesPerMs) * BASELINE_REACHED * sampledMs,
+    bytesPerMs,
+  };
+  return Object.values(found).some(Number.isNaN) ? null : found;
+};
+
+const lastsMs = (bytes: number, { bytesPerMs }: Headroom): number =>
+  bytesPerMs > 0 ? Math.max(0, bytes) / bytesPerMs : Number.POSITIVE_INFINITY;
+
+const end = (
+  phase: 'Succeeded' | 'Failed' | 'Inconclusive',
+  reason: Extract<ReplacementResult, { kind: 'end' }>['reason'],
+  message: string,
+  afterTimeToOomMs: number | null = null,
+): ReplacementResult => ({ kind: 'end', phase, reason, message, afterTimeToOomMs });
+
+/** Checks the status of the replacement, regardless of telemetry; `null` if nothing is wrong. */
+export const evaluatePod = (facts: PodState): ReplacementResult | null => {
+  const { pod, replacement } = facts;
+  if (pod === null || pod.facts.uid !== replacement.uid) {
+    return end(
+      'Inconclusive',
+      'ReplacementLost',
+      'the replacement was deleted before it was verified',
+    );
+  }
+  const name = `pod ${pod.facts.namespace}/${pod.facts.name}`;
+  // The pod is new, so any OOM kill happened after the restart.
+  if (container(facts)?.lastTermination?.reason === 'OOMKilled') {
+    return end('Failed', 'OOMKilled', `${name} was OOM-killed during verification`);
+  }
+  if (pod.facts.deleting) {
+    return end('Inconclusive', 'ReplacementLost', `${name} is being deleted`);
+  }
+  // A later transition than the recorded one means that it was not Ready in between.
+  if (pod.readySinceMs === null || pod.readySinceMs > replacement.readyAtMs) {
+    return end('Failed', 'ReplacementNotReady', `${name} did not stay Ready`);
+  }
+  return null;
+};
+
+const isFresh = ({ samples, actedAtMs, nowMs }: ReplacementFacts): boolean => {
+  if (samples === null) return false;
+  const intervalMs = (samples.newestMs - actedAtMs) / Math.max(1, samples.count);
+  return nowMs - samples.newestMs <= Math.max(FRESH_MS, 3 * intervalMs);
+};
+
+/** Returns which data is missing for a verdict; `null` if there is enough. */
+const missingData = (facts: ReplacementFacts, found: Headroom | null): string | null => {
+  const { minSamples } = facts.spec.limits.verify;
+  const count = facts.samples?.count ?? 0;
+  if (count < minSamples || !isFresh(facts)) {
+    return `${count} samples of ${facts.spec.cause.quantity} since the action, but ${minSamples} fresh samples are required`;
+  }
+  return found === null ? 'the headroom cannot be computed: a measurement is missing' : null;
+};
+
+/** Evaluates one verification check. */
+export const evaluateReplacement = (facts: ReplacementFacts): ReplacementResult => {
+  const wrong = evaluatePod(facts);
+  if (wrong !== null) return wrong;
+  const { initialDelay, window } = facts.spec.limits.verify;
+  const found = headroom(facts);
+  const missing = missingData(facts, found);
+  const wholeMs = durationMs(window);
+  const runMs = found === null ? Number.POSITIVE_INFINITY : lastsMs(found.before, found);
+  const windowMs = missing === null ? Math.min(wholeMs, WATCHED_RUN_FRACTION * runMs) : wholeMs;
+  const endsAfterMs = durationMs(initialDelay) + windowMs;
+  if (facts.elapsedMs < endsAfterMs) return { kind: 'continue' };
+  const leftMs = found === null ? null : lastsMs(found.now, found);
+  if (missing !== null || found === null) {
+    // Samples sent before this process started are lost, so it watches a whole window itself.
+    if (facts.watchedMs < endsAfterMs) return { kind: 'continue' };
+    return end('Inconclusive', 'TooFewSamples', missing ?? '', leftMs);
+  }
+  const lasts =
+    leftMs !== null && Number.isFinite(leftMs) ? `, enough for ${humanDuration(leftMs)}` : '';
+  const compared = `${wholeMib(found.now)} below its limit${lasts}; the previous pod started with ${wholeMib(found.before)}`;
+  return found.now + found.leakedAgain >= MIN_HEADROOM * found.before
+    ? end('Succeeded', 'Effective', `Ready throughout, with ${compared}`, leftMs)
+    : end('Failed', 'Ineffective', `the replacement has only ${compared}`, leftMs);
+};

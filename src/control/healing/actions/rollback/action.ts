@@ -1,0 +1,121 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import { collectionOf } from '../../../../base/domain/workload-kinds.ts';
+import { textAt } from '../../../../kubernetes/objects/raw-json.ts';
+import type { Action, ActionFacts, Intent } from '../../action.ts';
+import { checkSymptom } from '../../symptom-check.ts';
+import { evict, evictedBy, eviction, guardedPatch, probeEviction } from '../../writes.ts';
+import { dependencies, unreadableDependencies } from './dependencies.ts';
+import { hasChange, type PatchOperation } from './difference.ts';
+import { doubtAboutRelease } from './evidence.ts';
+import { guards } from './guards.ts';
+import { handBack, handBackRequest, probeHandBack } from './hand-back.ts';
+import { preconditions, type RollbackParams, rollbackParams } from './preconditions.ts';
+import { predict, settle, stuckPods } from './progress.ts';
+import { planRollback, reads } from './revisions.ts';
+import {
+  fluxChanges,
+  probeSuspend,
+  revertPreconditions,
+  suspendIntent,
+  suspendRequest,
+  suspension,
+  suspensionReads,
+} from './suspend.ts';
+
+/** The most intents that a record stores; further pods are evicted while the rollback settles. */
+const MAX_INTENTS = 8;
+
+const intents = (facts: ActionFacts<RollbackParams>): readonly Intent[] => {
+  const plan = planRollback(facts);
+  if (typeof plan === 'string') return [];
+  const { kind, namespace, name, uid } = facts.workload.ref;
+  const { group, version, resource } = collectionOf(kind);
+  const path = `/apis/${group}/${version}/namespaces/${namespace}/${resource}/${name}`;
+  const patch = {
+    seq: 0,
+    ...(kind === 'Rollout' ? { verb: 'abort', path: `${path}/status` } : { verb: 'revert', path }),
+    preconditions: { uid, resourceVersion: textAt(plan.raw, 'metadata', 'resourceVersion') },
+    body: JSON.stringify([...plan.changes, ...fluxChanges(facts)]),
+  };
+  if (kind === 'Rollout') return [patch];
+  const patches = [suspendIntent(facts), patch, handBack(patch, plan.raw)].filter(
+    (each) => each !== null,
+  );
+  const stuck = kind === 'StatefulSet' ? stuckPods(facts.workload, facts.peers, plan.to.hash) : [];
+  return [...patches, ...stuck.map((target) => evict({ target }, 0))]
+    .slice(0, MAX_INTENTS)
+    .map((intent, seq) => ({ ...intent, seq }));
+};
+
+/**
+ * Rolls back like `kubectl rollout undo`: the workload's controller replaces the pods with its own strategy.
+ * Whether and when there was a rollout is read from the API server, not from telemetry.
+ */
+export const rollback: Action<'rollback', RollbackParams> = {
+  id: 'rollback',
+  title: 'Returns a workload to the template that it had before a bad rollout.',
+  params: rollbackParams,
+  rbac: [
+    { apiGroups: ['apps'], resources: ['controllerrevisions', 'replicasets'], verbs: ['list'] },
+    { apiGroups: ['argoproj.io'], resources: ['rollouts'], verbs: ['get', 'list', 'watch'] },
+    { apiGroups: [''], resources: ['pods/eviction'], verbs: ['create'] },
+  ],
+  // Permission to write a template allows running anything under any ServiceAccount of the namespace.
+  rbacOnRequest: [
+    { apiGroups: ['apps'], resources: ['deployments', 'statefulsets'], verbs: ['patch'] },
+    { apiGroups: ['argoproj.io'], resources: ['rollouts/status'], verbs: ['patch'] },
+    { apiGroups: [''], resources: ['serviceaccounts'], verbs: ['get'] },
+  ],
+  reads,
+  dependencies: (facts) => ({ ...dependencies(facts), ...suspensionReads(facts) }),
+  approvalReason: (facts) =>
+    [doubtAboutRelease(facts), unreadableDependencies(facts)]
+      .filter((each) => each !== null)
+      .join('; ') || null,
+  guards,
+  preconditions,
+  predict,
+  intents,
+  suspension,
+  request: (intent, target, sending) => {
+    const {
+      namespace,
+      workload: { kind, name },
+    } = target;
+    if (intent.verb === 'suspend') return suspendRequest(intent, sending);
+    if (intent.verb === 'evict') return eviction({ namespace, name: evictedBy(intent) }, sending);
+    const place = { ...collectionOf(kind), namespace, name };
+    if (intent.verb === 'handBack') return handBackRequest(place, intent, sending);
+    return guardedPatch(
+      intent.verb === 'abort' ? { ...place, subresource: 'status' } : place,
+      intent,
+      { ...sending, preconditions: revertPreconditions(intent, target, sending) },
+    );
+  },
+  probe: (intent, object) => {
+    if (intent.verb === 'evict') return probeEviction(intent, object);
+    if (intent.verb === 'suspend') return probeSuspend(intent, object);
+    if (intent.verb === 'handBack') return probeHandBack(intent, object);
+    // The API server adds its defaults to the strategy.
+    const changes = (JSON.parse(intent.body ?? '[]') as readonly PatchOperation[]).filter(
+      ({ path }) => !path.startsWith('/spec/updateStrategy/'),
+    );
+    const isSame = textAt(object, 'metadata', 'uid') === intent.preconditions.uid;
+    return isSame && changes.every((change) => hasChange(object, change)) ? 'done' : 'notDone';
+  },
+  settle,
+  verify: checkSymptom,
+  undo: {
+    reason:
+      'The operator never redeploys a suspect release. It stays in the rollout history of the workload.',
+    command: (facts) => {
+      const plan = planRollback(facts);
+      const { kind, namespace, name } = facts.workload.ref;
+      if (typeof plan === 'string') return undefined;
+      return kind === 'Rollout'
+        ? `kubectl argo rollouts retry rollout ${name} -n ${namespace}`
+        : `kubectl rollout undo ${kind.toLowerCase()}/${name} -n ${namespace} --to-revision=${plan.from.number}`;
+    },
+  },
+};

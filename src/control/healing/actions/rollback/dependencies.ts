@@ -1,0 +1,88 @@
+// SPDX-License-Identifier: Apache-2.0
+/** Whether the objects that only the previous template refers to still exist. Deployers prune them with the release. */
+
+import { at } from '../../../../kubernetes/objects/raw-json.ts';
+import {
+  type Reference,
+  referenceKey,
+  referencesOf,
+} from '../../../../kubernetes/objects/template-references.ts';
+import type { Place } from '../../../gather/reads.ts';
+import type { ActionFacts } from '../../action.ts';
+import { planRollback } from './revisions.ts';
+
+/** The kinds that the operator may be permitted to read. Secrets are not among them, whatever RBAC says. */
+const RESOURCES: Readonly<Record<string, string>> = {
+  ConfigMap: 'configmaps',
+  PersistentVolumeClaim: 'persistentvolumeclaims',
+  ServiceAccount: 'serviceaccounts',
+};
+/** Limit of reads for one decision; further objects count as unreadable. */
+const MAX_READS = 32;
+const MAX_NAMED = 5;
+
+/** A rollback does not make things worse for objects that the current template needs too. */
+const onlyOfPrevious = (facts: ActionFacts): readonly Reference[] => {
+  const plan = planRollback(facts);
+  if (typeof plan === 'string') return [];
+  const present = new Set(referencesOf(plan.from.template).map(referenceKey));
+  return referencesOf(plan.to.template).filter((each) => !present.has(referenceKey(each)));
+};
+
+const objectKey = ({ kind, name }: Reference): string => referenceKey({ kind, name });
+
+/** Returns where to read the objects that only the previous template refers to. */
+export const dependencies = (facts: ActionFacts): Readonly<Record<string, Place>> => {
+  const { namespace } = facts.workload.ref;
+  const places = new Map(
+    onlyOfPrevious(facts).flatMap((each) => {
+      const resource = RESOURCES[each.kind];
+      if (resource === undefined) return [];
+      return [
+        [objectKey(each), { group: '', version: 'v1', resource, namespace, name: each.name }],
+      ];
+    }),
+  );
+  return Object.fromEntries([...places].slice(0, MAX_READS));
+};
+
+const stateOf = (
+  reference: Reference,
+  facts: ActionFacts,
+): 'present' | 'missing' | 'unreadable' => {
+  const object = at(facts.dependencies, objectKey(reference));
+  if (object === undefined) return 'unreadable';
+  if (object === null || at(object, 'metadata', 'deletionTimestamp') !== undefined)
+    return 'missing';
+  const { key } = reference;
+  const hasKey =
+    key === undefined || (at(object, 'data', key) ?? at(object, 'binaryData', key)) !== undefined;
+  return hasKey ? 'present' : 'missing';
+};
+
+/** Lists the references in a state; keys are omitted if their object is listed itself. */
+const namesOf = (state: 'missing' | 'unreadable', facts: ActionFacts): string => {
+  const found = onlyOfPrevious(facts).filter((each) => stateOf(each, facts) === state);
+  const whole = new Set(found.map(referenceKey));
+  const names = found
+    .filter((each) => each.key === undefined || !whole.has(objectKey(each)))
+    .map(({ kind, name, key }) => `${key === undefined ? '' : `key ${key} of `}${kind} ${name}`);
+  const more = names.length > MAX_NAMED ? ` and ${names.length - MAX_NAMED} more` : '';
+  return names.slice(0, MAX_NAMED).join(', ') + more;
+};
+
+/** Describes the missing objects, as a clause about the workload; `null` if none is known to be missing. */
+export const missingDependencies = (facts: ActionFacts): string | null => {
+  const names = namesOf('missing', facts);
+  return names === ''
+    ? null
+    : `cannot start pods of its previous template, because this no longer exists: ${names}. Deploy the previous release as a whole, or restore what is missing`;
+};
+
+/** Says what a user has to check because the operator cannot; `null`: nothing. */
+export const unreadableDependencies = (facts: ActionFacts): string | null => {
+  const names = namesOf('unreadable', facts);
+  return names === ''
+    ? null
+    : `the previous template needs ${names}, which the operator cannot read: check that it still exists`;
+};

@@ -1,0 +1,41 @@
+// SPDX-License-Identifier: Apache-2.0
+/** Computes the JSON patch between two templates, so that the record shows exactly what is rolled back. */
+import { at } from '../../../../kubernetes/objects/raw-json.ts';
+
+/** One operation of a JSON patch. */
+export interface PatchOperation {
+  readonly op: 'add' | 'replace' | 'remove';
+  readonly path: string;
+  readonly value?: unknown;
+}
+
+const isTree = (value: unknown): value is object => typeof value === 'object' && value !== null;
+
+/** In lists of different lengths, the same index does not mean the same item. */
+const isComparable = (a: object, b: object): boolean =>
+  Array.isArray(a) ? Array.isArray(b) && a.length === b.length : !Array.isArray(b);
+
+/** Lists the operations that turn one value into another. As in the API server, `null` equals absent. */
+export const difference = (from: unknown, to: unknown, path = ''): readonly PatchOperation[] => {
+  if ((from ?? null) === (to ?? null)) return [];
+  if (to === undefined || to === null) return [{ op: 'remove', path }];
+  if (from === undefined) return [{ op: 'add', path, value: to }];
+  if (!isTree(from) || !isTree(to) || !isComparable(from, to))
+    return [{ op: 'replace', path, value: to }];
+  return [...new Set([...Object.keys(from), ...Object.keys(to)])].flatMap((key) =>
+    difference(
+      at(from, key),
+      at(to, key),
+      `${path}/${key.replaceAll('~', '~0').replaceAll('/', '~1')}`,
+    ),
+  );
+};
+
+/** Returns whether an operation is already applied to an object. */
+export const hasChange = (object: unknown, { path, value }: PatchOperation): boolean => {
+  const keys = path
+    .split('/')
+    .slice(1)
+    .map((key) => key.replaceAll('~1', '/').replaceAll('~0', '~'));
+  return difference(at(object, ...keys), value).length === 0;
+};

@@ -1,0 +1,275 @@
+// SPDX-License-Identifier: Apache-2.0
+import { z } from 'zod';
+import { durationFrom } from '../../../../api/scalars.ts';
+import { durationMs, humanDuration } from '../../../../base/domain/duration.ts';
+import { isMarked, NO_ROLLBACK } from '../../../../base/domain/marks.ts';
+import { controllerOf } from '../../../../kubernetes/objects/pod-facts.ts';
+import { at, listAt, textAt, textsAt } from '../../../../kubernetes/objects/raw-json.ts';
+import { gitToolOf } from '../../../../kubernetes/objects/replica-owner.ts';
+import type { ActionFacts, Precondition } from '../../action.ts';
+import { missingDependencies } from './dependencies.ts';
+import { evidenceToCome } from './evidence.ts';
+import { couldBeCause } from './relevance.ts';
+import { planRollback, type RollbackPlan } from './revisions.ts';
+import {
+  cannotSuspend,
+  fluxChanges,
+  revisionsMissing,
+  SUSPEND_FOR,
+  suspensionChanged,
+} from './suspend.ts';
+
+const WITHIN = '1h';
+/** An onset is the start of a bucket, and comes from a different clock than the API server's. */
+const ONSET_SLACK_MS = 60_000;
+/** The longest request body that a record stores. */
+const MAX_PATCH = 8192;
+
+/** Schema of `rollback` in a step. */
+export const rollbackParams = z
+  .object({
+    within: durationFrom('1s')
+      .optional()
+      .describe(
+        `A failure that begins later than this after a rollout is not attributed to it. Defaults to ${WITHIN}.`,
+      ),
+    git: z
+      .enum(['Advise', 'Override', 'Suspend'])
+      .optional()
+      .describe(
+        'What to do when Argo CD or Flux owns the template. Advise (the default): report what to revert. Override: roll back anyway, which lasts until the next sync. Suspend: suspend reconciliation, roll back, and resume when Git no longer holds the bad template.',
+      ),
+    suspendFor: durationFrom('1s')
+      .optional()
+      .describe(
+        `With \`git: Suspend\`: the Incident is escalated if Git still holds the bad template after this long. Reconciliation stays suspended. Defaults to ${SUSPEND_FOR}.`,
+      ),
+    pullRequest: z
+      .boolean()
+      .optional()
+      .describe(
+        'Opens a pull request that reverts the release, if the administrator has listed its repository for this namespace. Defaults to false.',
+      ),
+  })
+  .describe(
+    'Returns to the template before a rollout that is the cause; aborts the update of an Argo Rollout. In Approve and Auto it needs the chart value `rbac.rollback`.',
+  );
+
+/** `rollback` in a step. */
+export type RollbackParams = z.output<typeof rollbackParams>;
+type Facts = ActionFacts<RollbackParams>;
+
+const sentence = ({ workload: { ref } }: Facts, clause: string | null): string | null =>
+  clause === null ? null : `${ref.kind} ${ref.namespace}/${ref.name} ${clause}`;
+
+/** Wraps a check that needs the rollback plan; it fails with the reason if there is no plan. */
+const withPlan = (ask: (plan: RollbackPlan, facts: Facts) => string | null) => (facts: Facts) => {
+  const plan = planRollback(facts);
+  return sentence(facts, typeof plan === 'string' ? plan : ask(plan, facts));
+};
+
+const isAbort = ({ workload }: Facts): boolean => workload.ref.kind === 'Rollout';
+
+const controllerBlocked = ({ workload, read }: Facts): string | null => {
+  const { generation, observedGeneration, update, ref } = workload;
+  const isSame = at(read, 'workload', 'metadata', 'generation') === generation;
+  if (!isSame || !(observedGeneration >= generation))
+    return 'has a change that its controller has not seen yet';
+  if (update.mode === 'Paused') return 'is paused: resume it first';
+  return update.mode === 'OnDelete'
+    ? `has \`updateStrategy: OnDelete\`, so its pods are not replaced automatically. To roll back manually: \`kubectl rollout undo statefulset/${ref.name} -n ${ref.namespace}\``
+    : null;
+};
+
+const ineffective = ({ from, to, changes }: RollbackPlan, facts: Facts): string | null => {
+  const wasRolledBack = facts.history.some(
+    ({ name, action, phase, actedAtMs, createdAtMs }) =>
+      action === 'rollback' &&
+      name !== facts.record.name &&
+      phase !== 'Blocked' &&
+      actedAtMs !== null &&
+      createdAtMs >= from.createdAtMs,
+  );
+  if (from.isReused || wasRolledBack)
+    return `was already rolled back, or returned to the template of revision ${from.number}: the operator does not override that decision`;
+  if (!isAbort(facts) && !couldBeCause(from.template, to.template)) {
+    return 'had the same containers before, so a rollback would only restart them: check what they read at startup, such as a ConfigMap, a Secret or an image tag that has moved';
+  }
+  return JSON.stringify([...changes, ...fluxChanges(facts)]).length > MAX_PATCH
+    ? 'has a template change that is too large to record in a HealingAction: use `kubectl rollout undo`'
+    : null;
+};
+
+/**
+ * A stuck release is often followed by a fix that is bad too. Returning to the stuck template would replace
+ * serving pods with pods that never start. The revision before it may have the defect that it was meant to fix, so
+ * a user has to choose.
+ */
+const neverRolledOut = ({ from, to, revisions }: RollbackPlan, facts: Facts): string | null => {
+  const { peers, workload, nowMs } = facts;
+  const serves = ({ hash }: RollbackPlan['to']): boolean =>
+    peers.some(({ templateHash, ready, deleting }) => templateHash === hash && ready && !deleting);
+  if (isAbort(facts) || workload.update.partition > 0 || serves(to)) return null;
+  const older = revisions
+    .filter(({ number, createdAtMs }) => number < to.number && createdAtMs < to.createdAtMs)
+    .find(
+      (each) => serves(each) || (each.scaledAtMs >= from.createdAtMs && each.scaledAtMs <= nowMs),
+    );
+  const { kind, name, namespace } = workload.ref;
+  return older === undefined
+    ? null
+    : `never finished the rollout of revision ${to.number}, so that revision is not known to work. To return to an older one: \`kubectl rollout undo ${kind.toLowerCase()}/${name} -n ${namespace} --to-revision=${older.number}\``;
+};
+
+const mistimed = (
+  { from }: RollbackPlan,
+  { sinceMs = Number.NaN, release, params: { within = WITHIN } }: Facts,
+): string | null => {
+  const afterMs = sinceMs - from.createdAtMs;
+  // An onset in metrics is the start of an export, and a contrast shows that the previous pods were well during that.
+  const slackMs = release?.kind === 'Contrast' ? 2 * ONSET_SLACK_MS : ONSET_SLACK_MS;
+  // Written so that NaN is refused.
+  if (!(afterMs >= -slackMs))
+    return `was already failing before the rollout of revision ${from.number}`;
+  return afterMs <= durationMs(within)
+    ? null
+    : `rolled out revision ${from.number} ${humanDuration(afterMs)} before the failure began, but \`rollback.within\` is ${within}`;
+};
+
+/** The least time before a rollout that must have been free of deadlocks. */
+const MIN_QUIET_MS = 60_000;
+
+/**
+ * Many programs have an occasional deadlock in the database, so one that follows a rollout proves little. The previous
+ * release must have been observed without any, for longer than the new one took to have its first.
+ */
+const notNew = (
+  { from }: RollbackPlan,
+  { evidence, sinceMs = Number.NaN }: Facts,
+): string | null => {
+  if (evidence?.deadlock === undefined) return null;
+  const afterMs = Math.max(0, sinceMs - from.createdAtMs);
+  const quietMs = (evidence.measures['quietBeforeMs'] ?? 0) - afterMs;
+  const neededMs = Math.max(MIN_QUIET_MS, afterMs);
+  return quietMs >= neededMs
+    ? null
+    : `is not known to have been free of deadlocks for ${humanDuration(neededMs)} before the rollout of revision ${from.number}`;
+};
+
+const annotationsOf = (object: unknown) => textsAt(object, 'metadata', 'annotations');
+
+/** A rollback restores only the template, not the data or anything else that was released with it. */
+const risky = ({ raw, from, to, revisions }: RollbackPlan, facts: Facts): string | null => {
+  const left = [from, ...revisions.filter(({ number }) => number > to.number)];
+  if (
+    [raw, ...left.map(({ template }) => template)].some((each) =>
+      isMarked(annotationsOf(each), NO_ROLLBACK),
+    )
+  )
+    return `has the annotation \`${NO_ROLLBACK}\``;
+  if (facts.needsApproval === true || isAbort(facts)) return null;
+  const ask = 'a rollback requires `mode: Approve`';
+  if (
+    facts.peers.some(
+      ({ claims, templateHash, phase }) =>
+        claims.length > 0 && templateHash === from.hash && phase !== 'Pending',
+    )
+  ) {
+    return `has persistent data that revision ${from.number} may have changed: ${ask}`;
+  }
+  const sum = Object.entries(annotationsOf(from.template)).find(
+    ([name, value]) => /checksum/i.test(name) && annotationsOf(to.template)[name] !== value,
+  );
+  return sum === undefined
+    ? null
+    : `also has a changed configuration (\`${sum[0]}\`), which would not be reverted: ${ask}`;
+};
+
+const ownedByGit = ({ raw, from, to }: RollbackPlan, facts: Facts): string | null => {
+  const tool = gitToolOf(raw, 'template');
+  if (tool === null || facts.params.git === 'Override' || isAbort(facts)) return null;
+  if (facts.params.git === 'Suspend') return cannotSuspend(facts);
+  const [now, before] = [from, to].map(({ template }) =>
+    listAt(template, 'spec', 'containers')
+      .map((each) => textAt(each, 'image'))
+      .join(', '),
+  );
+  const images = now === before ? '' : ` (${now}, previously ${before})`;
+  return `gets its template from ${tool}: revert the Git commit that created revision ${from.number}${images}, or set \`rollback.git\` to Suspend or Override`;
+};
+
+/** An owning operator would rewrite the template at once, and knows what else belongs to a release. */
+const controlled = ({ read }: Facts): string | null => {
+  const owner = controllerOf(at(read, 'workload'));
+  return owner === null
+    ? null
+    : `is controlled by ${owner.kind} ${owner.name} (${owner.apiVersion}), which would overwrite a rollback: revert the release there`;
+};
+
+/** What must hold before a template is rolled back. */
+export const preconditions: readonly Precondition<RollbackParams>[] = [
+  {
+    title: 'Is the workload free of an owning controller?',
+    reason: 'OwnedByController',
+    objection: (facts) => sentence(facts, controlled(facts)),
+  },
+  {
+    title: "Would the workload's controller carry out the rollback?",
+    reason: 'TargetBusy',
+    objection: (facts) => sentence(facts, controllerBlocked(facts)),
+  },
+  {
+    title:
+      'Is there a previous, rolled-out template with different containers, and is the current template in use for the first time?',
+    reason: 'NoWayBack',
+    objection: withPlan((plan, facts) => ineffective(plan, facts) ?? neverRolledOut(plan, facts)),
+  },
+  {
+    title: 'Is the current revision still the one that was to be rolled back?',
+    reason: 'TargetChanged',
+    objection: withPlan(({ from }, { history, record }) =>
+      history.some(
+        ({ name, createdAtMs }) => name === record.name && createdAtMs < from.createdAtMs,
+      )
+        ? `has been updated to revision ${from.number} since the rollback was planned`
+        : null,
+    ),
+  },
+  {
+    title:
+      'Does the API server show a rollout shortly before the failure? For deadlocks in the database: was the previous release free of them?',
+    reason: 'NotCorroborated',
+    objection: withPlan((plan, facts) => mistimed(plan, facts) ?? notNew(plan, facts)),
+  },
+  {
+    title: 'Would Argo CD or Flux keep the rollback, or may they be suspended?',
+    reason: 'OwnedByGit',
+    objection: withPlan(ownedByGit),
+  },
+  {
+    title: 'Is what would be suspended still as it was when the rollback was planned?',
+    reason: 'TargetChanged',
+    objection: (facts) => sentence(facts, suspensionChanged(facts)),
+  },
+  {
+    title: 'Does everything that only the previous template refers to still exist?',
+    reason: 'NoWayBack',
+    objection: (facts) => sentence(facts, missingDependencies(facts)),
+  },
+  {
+    title: 'Did the release change only the template, or does the rollback require approval?',
+    reason: 'NoWayBack',
+    objection: withPlan(risky),
+  },
+  {
+    title:
+      'Without approval: is the evidence complete, and has a new pod had the time that its manifest gives it?',
+    reason: 'NotCorroborated',
+    objection: (facts) => sentence(facts, evidenceToCome(facts)),
+  },
+  {
+    title: 'Before a suspension: has the Incident recorded the revisions of the release?',
+    reason: 'FactMissing',
+    objection: (facts) => sentence(facts, revisionsMissing(facts)),
+  },
+];

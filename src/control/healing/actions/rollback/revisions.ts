@@ -1,0 +1,160 @@
+// SPDX-License-Identifier: Apache-2.0
+/** The templates that a workload has had, and the one to return to. */
+import type { UnixMs } from '../../../../base/domain/clock.ts';
+import type { WorkloadFacts } from '../../../../base/domain/healing.ts';
+import { collectionOf } from '../../../../base/domain/workload-kinds.ts';
+import { controllerOf } from '../../../../kubernetes/objects/pod-facts.ts';
+import {
+  at,
+  countAt,
+  listAt,
+  textAt,
+  textsAt,
+  timeAt,
+} from '../../../../kubernetes/objects/raw-json.ts';
+import { managersOf } from '../../../../kubernetes/objects/replica-owner.ts';
+import type { Place } from '../../../gather/reads.ts';
+import { labelled } from '../../../gather/workloads.ts';
+import type { ActionFacts } from '../../action.ts';
+import { difference, type PatchOperation } from './difference.ts';
+
+/** A template that was replaced sooner was one step of a release, such as `set image` before `set env`. */
+const MIN_REVISION_AGE_MS = 60_000;
+
+/** What `kubectl rollout history` shows of a revision. */
+export const CHANGE_CAUSE = 'kubernetes.io/change-cause';
+
+interface Revision {
+  readonly number: number;
+  /** What its pods have as their `templateHash`. */
+  readonly hash: string;
+  readonly createdAtMs: UnixMs;
+  /** When its replicas were last set; 0 if unknown, as for a StatefulSet. */
+  readonly scaledAtMs: UnixMs;
+  /** Whether the workload left this revision and later returned to it. */
+  readonly isReused: boolean;
+  readonly template: unknown;
+  readonly changeCause: string | undefined;
+}
+
+/** The source and target revisions of a rollback, and the patch between them. */
+export interface RollbackPlan {
+  /** The workload as the API server returned it. */
+  readonly raw: unknown;
+  readonly from: Revision;
+  readonly to: Revision;
+  /** All revisions that the workload keeps, newest first. */
+  readonly revisions: readonly Revision[];
+  readonly changes: readonly PatchOperation[];
+}
+
+/** The objects that planning a rollback needs. */
+export const reads = ({
+  ref: { kind, namespace, name },
+  podLabels,
+}: WorkloadFacts): Record<string, Place> => ({
+  workload: { ...collectionOf(kind), namespace, name },
+  revisions: {
+    group: 'apps',
+    version: 'v1',
+    namespace,
+    isWhole: true,
+    ...labelled(podLabels),
+    resource: kind === 'StatefulSet' ? 'controllerrevisions' : 'replicasets',
+  },
+});
+
+/** Removes what a controller adds to its copy of the template. */
+const asWritten = (template: unknown): unknown => {
+  const { 'pod-template-hash': _, ...labels } = textsAt(template, 'metadata', 'labels');
+  return {
+    metadata: { ...(at(template, 'metadata') as object), labels },
+    spec: at(template, 'spec'),
+  };
+};
+
+const revisionOf = (raw: unknown): Revision => {
+  const [annotations, labels] = [
+    textsAt(raw, 'metadata', 'annotations'),
+    textsAt(raw, 'metadata', 'labels'),
+  ];
+  const annotated =
+    annotations['deployment.kubernetes.io/revision'] ?? annotations['rollout.argoproj.io/revision'];
+  return {
+    number: countAt(raw, Number(annotated), 'revision'),
+    hash:
+      labels['pod-template-hash'] ??
+      labels['rollouts-pod-template-hash'] ??
+      textAt(raw, 'metadata', 'name'),
+    createdAtMs: timeAt(raw, 'metadata', 'creationTimestamp') ?? Number.NaN,
+    scaledAtMs: Math.max(
+      0,
+      ...managersOf(raw, 'replicas').map((each) => timeAt(each, 'time') ?? 0),
+    ),
+    isReused: Object.keys(annotations).some((name) => name.endsWith('/revision-history')),
+    template: asWritten(at(at(raw, 'data') ?? raw, 'spec', 'template')),
+    changeCause: annotations[CHANGE_CAUSE],
+  };
+};
+
+/** Argo Rollouts rolls back by itself on an abort, and GitOps tools do not manage a status. */
+const abort = (raw: unknown, revisions: readonly Revision[]): RollbackPlan | string => {
+  const [from, to] = ['currentPodHash', 'stableRS'].map((field) =>
+    revisions.find(({ hash }) => hash === textAt(raw, 'status', field)),
+  );
+  if (at(raw, 'status', 'abort') === true) return 'is already aborted';
+  if (from === undefined || to === undefined || from === to)
+    return 'has no update in progress that could be aborted: revert its template';
+  return { raw, from, to, revisions, changes: [{ op: 'add', path: '/status/abort', value: true }] };
+};
+
+/** The controller copies the Deployment's annotations to the ReplicaSet that it returns to. */
+const changeCauseBack = (raw: unknown, to: Revision): readonly PatchOperation[] => {
+  const annotations = at(raw, 'metadata', 'annotations');
+  const path = `/metadata/annotations/${CHANGE_CAUSE.replace('/', '~1')}`;
+  return annotations === undefined
+    ? []
+    : difference(at(annotations, CHANGE_CAUSE), to.changeCause, path);
+};
+
+/**
+ * Without a `rollingUpdate` section a StatefulSet recreates a pod from `status.currentRevision`, which is the bad
+ * one once its rollout has finished. The default partition, written out, makes it use the template.
+ */
+const recreateFromTemplate = (raw: unknown, to: Revision): readonly PatchOperation[] => {
+  const strategy = at(raw, 'spec', 'updateStrategy');
+  return textAt(strategy, 'type') === 'RollingUpdate' &&
+    at(strategy, 'rollingUpdate') === undefined &&
+    textAt(raw, 'status', 'currentRevision') !== to.hash
+    ? [{ op: 'add', path: '/spec/updateStrategy/rollingUpdate', value: { partition: 0 } }]
+    : [];
+};
+
+/** Plans the rollback, or returns why there is none, as a clause about the workload. */
+export const planRollback = ({
+  read,
+  workload: { ref },
+}: Pick<ActionFacts, 'read'> & { readonly workload: Pick<WorkloadFacts, 'ref'> }):
+  | RollbackPlan
+  | string => {
+  const raw = at(read, 'workload');
+  const revisions = listAt(read, 'revisions')
+    .filter((each) => controllerOf(each)?.uid === ref.uid)
+    .map(revisionOf)
+    .filter(({ number, template }) => number > 0 && at(template, 'spec') !== undefined)
+    .toSorted((a, b) => b.number - a.number);
+  if (ref.kind === 'Rollout') return abort(raw, revisions);
+  const [newest, ...previous] = revisions;
+  const hasLasted = ({ createdAtMs }: Revision, index: number): boolean =>
+    (revisions[index]?.createdAtMs ?? 0) - createdAtMs >= MIN_REVISION_AGE_MS;
+  const to = previous.find(hasLasted) ?? previous[0];
+  if (newest === undefined || to === undefined)
+    return 'has no previous revision (see `revisionHistoryLimit`)';
+  const isReused =
+    newest.isReused || previous.some(({ createdAtMs }) => createdAtMs > newest.createdAtMs);
+  const changes = [
+    ...difference(at(raw, 'spec', 'template'), to.template, '/spec/template'),
+    ...(ref.kind === 'StatefulSet' ? recreateFromTemplate(raw, to) : changeCauseBack(raw, to)),
+  ];
+  return { raw, from: { ...newest, isReused }, to, revisions, changes };
+};

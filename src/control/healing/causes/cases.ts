@@ -1,0 +1,201 @@
+// SPDX-License-Identifier: Apache-2.0
+/** Groups symptoms by fault, and matches each group to its Incident. Pure. */
+import type { Incident, Violation } from '../../../api/incident.ts';
+import type { UnixMs } from '../../../base/domain/clock.ts';
+import { isConcurrencyDetector } from '../../../base/domain/deadlock.ts';
+import {
+  type Disturbance,
+  disturbanceOf,
+  isRootOf,
+  isSure,
+} from '../../../base/domain/disturbance.ts';
+import type { WorkloadRef } from '../../../base/domain/entity.ts';
+import { beganAtMs, type Evidence, subjectKey } from '../../../base/domain/evidence.ts';
+import { occurredAtMs, openedAtMs } from '../../incidents/occurrences.ts';
+import { isUnresolved } from '../../incidents/status.ts';
+
+/** Affected workloads recover a little later than the root cause does. */
+export const RECOVERY_LAG_MS = 120_000;
+/** A crash loop is reported until a container has run for ten minutes, after a back-off of up to five. */
+const KILL_AFTERMATH_MS = 900_000;
+/** What the root cause analysis makes of a workload whose containers are killed. A leak often comes with a release. */
+const OF_KILLS: ReadonlySet<string> = new Set([
+  'Crash',
+  'Memory',
+  'Rollout',
+  'Silent',
+  'Unavailable',
+]);
+
+/** One fault and the symptoms that it causes, across all policies. */
+export interface FaultCase {
+  /** `null` if the diagnosis does not explain the symptoms. */
+  readonly disturbance: Disturbance | null;
+  /** The Incident is about the workload of the first. The others are sorted by distance from the root cause. */
+  readonly symptoms: readonly [Evidence, ...Evidence[]];
+  /** `null` until an Incident is opened. */
+  readonly incident: Incident | null;
+  /** The Incident of the quorum group that causes the symptoms. */
+  readonly group?: Violation;
+  /** The Incident of the deadlock that causes the symptoms. */
+  readonly deadlock?: Incident;
+}
+
+/** Returns the uid of the workload that the Incident of a case is about. */
+export const workloadUidOf = ({ symptoms }: Pick<FaultCase, 'symptoms'>): string =>
+  subjectKey(symptoms[0]);
+
+/** Returns whether a case is a concurrency finding, which needs no root cause analysis. */
+export const isFinding = ({ symptoms: [first] }: FaultCase): boolean =>
+  isConcurrencyDetector(first.detector);
+
+/** Returns whether the workload that a case is about is known to be where the fault is. */
+export const isAtCause = (found: FaultCase): boolean =>
+  isFinding(found) ||
+  ((found.group ?? found.deadlock) === undefined &&
+    found.disturbance !== null &&
+    isSure(found.disturbance) &&
+    isRootOf(found.disturbance, workloadUidOf(found)));
+
+/** Returns the symptoms of one namespace. Those of other tenants must not be quoted there. */
+export const symptomsIn = (namespace: string, { symptoms }: FaultCase): readonly Evidence[] =>
+  symptoms.filter(({ subject }) => subject.pod.namespace === namespace);
+
+/** False if the case only remains attached to the Incident of its root cause, or has joined that of a leak. */
+export const ownsIncident = (found: FaultCase): boolean =>
+  found.incident?.spec.since !== undefined &&
+  found.incident.spec.subject.workload.uid === workloadUidOf(found);
+
+/** Returns when an Incident was closed, or Infinity if it is open. */
+export const closedAtMs = ({ status }: Incident | Violation): UnixMs =>
+  status?.closedAt === undefined ? Number.POSITIVE_INFINITY : Date.parse(status.closedAt);
+
+const grouped = (
+  firing: readonly Evidence[],
+  disturbances: readonly Disturbance[],
+): readonly Omit<FaultCase, 'incident'>[] =>
+  [
+    ...Map.groupBy(
+      firing,
+      (each) => disturbanceOf(disturbances, subjectKey(each), beganAtMs(each)) ?? subjectKey(each),
+    ),
+  ].map(([key, symptoms]) => {
+    const disturbance = typeof key === 'string' ? null : key;
+    const distance = (each: Evidence): number =>
+      disturbance === null || isRootOf(disturbance, subjectKey(each))
+        ? -1
+        : disturbance.victims.findIndex(({ party }) => party.workload?.uid === subjectKey(each));
+    symptoms.sort((a, b) => distance(a) - distance(b) || beganAtMs(a) - beganAtMs(b));
+    return { disturbance, symptoms: symptoms as [Evidence, ...Evidence[]] };
+  });
+
+/** Returns whether the symptoms of a case follow from the leak of an Incident: from full memory, or from its kills. */
+const isCausedBy = (
+  leak: Incident,
+  { disturbance, symptoms }: Omit<FaultCase, 'incident'>,
+  nowMs: UnixMs,
+): boolean => {
+  if (leak.spec.since !== undefined || !isUnresolved(leak)) return false;
+  const { kind = '' } = disturbance?.suspects[0] ?? {};
+  const isRoot = disturbance !== null && isRootOf(disturbance, leak.spec.subject.workload.uid);
+  if (isRoot && kind === 'Memory') return true;
+  const killedMs = Date.parse(leak.status?.occurrences?.lastKilledAt ?? '');
+  const followsKill =
+    nowMs - killedMs < KILL_AFTERMATH_MS && beganAtMs(symptoms[0]) < killedMs + RECOVERY_LAG_MS;
+  return (
+    followsKill && (disturbance === null || !isSure(disturbance) || (isRoot && OF_KILLS.has(kind)))
+  );
+};
+
+/** A fast leak is killed a few times before it is established, so its crash loop may have got an Incident first. */
+const isAboutKills = ({ spec, status }: Incident): boolean =>
+  status?.actions === undefined &&
+  (spec.detector === 'CrashLoop' ||
+    ['Crash', 'Memory'].includes(status?.diagnosis?.cause?.kind ?? ''));
+
+/**
+ * Where the root cause has no symptom, nothing can be done at any of its victims. So the first of them that has an
+ * Incident about this cause keeps it, even if a nearer one shows the fault later.
+ */
+const withOwnerFirst = (
+  found: Omit<FaultCase, 'incident'>,
+  about: (workload: WorkloadRef | null) => readonly Incident[],
+): Omit<FaultCase, 'incident'> => {
+  const { disturbance, symptoms } = found;
+  if (disturbance === null || isRootOf(disturbance, workloadUidOf(found))) return found;
+  const isAboutCause = (each: Incident): boolean =>
+    isUnresolved(each) &&
+    each.spec.since !== undefined &&
+    each.status?.foldedInto === undefined &&
+    each.metadata.namespace === symptoms[0].subject.pod.namespace &&
+    each.status?.diagnosis?.cause?.name === disturbance.suspects[0].party.name;
+  const owner = symptoms.find(({ subject }) => about(subject.workload).some(isAboutCause));
+  return owner === undefined
+    ? found
+    : { disturbance, symptoms: [owner, ...symptoms.filter((each) => each !== owner)] };
+};
+
+interface CaseContext {
+  readonly incidents: readonly Incident[];
+  readonly mayRollBack: (found: Omit<FaultCase, 'incident'>) => boolean;
+  readonly nowMs: UnixMs;
+}
+
+/** Groups symptoms into cases, and finds the existing Incident of each. */
+export const casesOf = (
+  firing: readonly Evidence[],
+  disturbances: readonly Disturbance[],
+  { incidents, mayRollBack, nowMs }: CaseContext,
+): readonly FaultCase[] => {
+  // The key includes the namespace: an Incident that was copied to another one keeps the uid of the original workload.
+  const byWorkload = Map.groupBy(
+    incidents,
+    ({ metadata, spec }) => `${metadata.namespace}/${spec.subject.workload.uid}`,
+  );
+  const about = (workload: WorkloadRef | null | undefined): readonly Incident[] =>
+    byWorkload.get(`${workload?.namespace}/${workload?.uid}`) ?? [];
+  const firingByWorkload = Map.groupBy(firing, subjectKey);
+  const healed = incidents.filter(
+    (each) =>
+      (isUnresolved(each) || nowMs - closedAtMs(each) < RECOVERY_LAG_MS) &&
+      each.status?.reason !== 'NoData' &&
+      !firingByWorkload.has(each.spec.subject.workload.uid),
+  );
+  return grouped(firing, disturbances).map((group) => {
+    const found = withOwnerFirst(group, about);
+    const { disturbance, symptoms } = found;
+    const workloadUid = workloadUidOf(found);
+    const lasting = about(symptoms[0].subject.workload).filter(
+      (each) => each.spec.since !== undefined && isUnresolved(each),
+    );
+    // An older problem of the same workload keeps its own Incident, and does not hide a new one.
+    const otherSymptoms = (firingByWorkload.get(workloadUid) ?? []).filter(
+      (each) => !symptoms.includes(each),
+    );
+    const own = lasting.find(
+      ({ spec }) =>
+        !otherSymptoms.some(
+          ({ trigger }) =>
+            trigger.trigger === spec.trigger && trigger.policyName === spec.policyRef.name,
+        ),
+    );
+    const leak = [
+      ...about(disturbance?.suspects[0].party.workload),
+      ...about(symptoms[0].subject.workload),
+    ].find((each) => isCausedBy(each, found, nowMs));
+    // A release that leaks may be rolled back for its symptoms, but not for its leak.
+    const keepsOwn = (own !== undefined && !isAboutKills(own)) || mayRollBack(found);
+    const incident =
+      (keepsOwn ? own : (leak ?? own)) ??
+      healed.find(
+        (each) =>
+          each.status?.diagnosis?.chain.some((row) => row.workloadUid === workloadUid) === true &&
+          beganAtMs(symptoms[0]) <
+            Math.min(
+              closedAtMs(each),
+              (each.spec.since ? occurredAtMs(each) : openedAtMs(each)) + RECOVERY_LAG_MS,
+            ),
+      );
+    return { ...found, incident: incident ?? null };
+  });
+};

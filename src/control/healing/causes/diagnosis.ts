@@ -1,0 +1,231 @@
+// SPDX-License-Identifier: Apache-2.0
+/** Builds `status.diagnosis` of an Incident. Pure. */
+
+import type { Violation } from '../../../api/incident.ts';
+import {
+  type IncidentDiagnosis,
+  DIAGNOSIS_LIMITS as MAX,
+} from '../../../api/incident-diagnosis.ts';
+import { timeText } from '../../../base/domain/clock.ts';
+import {
+  type Disturbance,
+  isSure,
+  percentOf,
+  SURE,
+  type Suspect,
+  visibleIn,
+} from '../../../base/domain/disturbance.ts';
+import { beganAtMs, type Evidence } from '../../../base/domain/evidence.ts';
+import { withoutNumbers } from '../../../kubernetes/client/write-status.ts';
+import { withoutSubject } from '../../incidents/text/diagnosis.ts';
+import { type AdviceFacts, adviceFor } from './advice.ts';
+import { type FaultCase, symptomsIn } from './cases.ts';
+
+/**
+ * How far an Incident has come, which decides whether a newer diagnosis replaces the stored one.
+ * - `early`: if it is better, or has new evidence: probes and metrics are later than traces.
+ * - `open`: if it is better.
+ * - `acting`: always, because an action has just been recorded on it.
+ * - `settled`: no, the Incident keeps the diagnosis that led to the action.
+ * - `refuted`: a rollback did not help, so a diagnosis that blames the release is replaced by any other.
+ */
+export type Stage = 'early' | 'open' | 'acting' | 'settled' | 'refuted';
+
+/** Signs end with a full stop, and the summaries of triggers do not. */
+const clause = (text: string): string => text.replace(/\.$/, '').slice(0, MAX.text);
+
+const suspectRow = (suspect: Suspect) => ({
+  name: suspect.party.name.slice(0, MAX.name),
+  ...(suspect.party.workload && { workloadUid: suspect.party.workload.uid }),
+  kind: suspect.kind,
+  percent: percentOf(suspect),
+});
+
+const uniqueBy = <T>(rows: readonly T[], keyOf: (row: T) => string, max: number): T[] =>
+  [...Map.groupBy(rows, keyOf).values()].flatMap((same) => same.slice(0, 1)).slice(0, max);
+
+/** Says why the first suspect is not confirmed as the root cause; `null`: it is. */
+export const doubtAbout = (disturbance: Disturbance | null): string | null => {
+  if (disturbance === null) return 'no other telemetry points to a root cause';
+  if (isSure(disturbance)) return null;
+  return disturbance.doubt ?? `no suspect has a probability of ${100 * SURE} % or more`;
+};
+
+/** Names a piece of evidence apart from its values, which change all the time. */
+const factOf = ({ text }: { readonly text: string }): string => withoutNumbers(clause(text));
+
+const buildDiagnosis = (
+  namespace: string,
+  found: FaultCase,
+  podsOf: AdviceFacts['podsOf'],
+): IncidentDiagnosis => {
+  const { symptoms } = found;
+  const disturbance = found.disturbance && visibleIn(namespace, found.disturbance);
+  const suspects = (disturbance?.suspects ?? []).filter(
+    (each, at) => at === 0 || percentOf(each) > 0,
+  );
+  const [cause, ...others] = suspects;
+  const doubt = doubtAbout(disturbance);
+  const visible = symptomsIn(namespace, found);
+  // The advice refers to the statement, so the limit on evidence must not drop it.
+  const isFirst = ({ detector }: Evidence): number =>
+    Number(cause?.kind === 'SlowQuery' && detector === 'SlowQuery');
+  const own = cause?.signs.slice(0, MAX.signs - 1) ?? [];
+  const isRepeated = ({ detector, subject, summary }: Evidence): boolean => {
+    // The comparison of a release has the same share of errors.
+    if (detector === 'ErrorRate')
+      return visible.some(
+        (each) =>
+          each.detector === 'RolloutRegression' &&
+          each.classification === 'errors' &&
+          each.subject.workload?.uid === subject.workload?.uid,
+      );
+    // The database and its client report the same statement.
+    const fact = factOf({ text: withoutSubject(subject.workload?.name ?? '', summary) });
+    return detector === 'SlowQuery' && own.some((sign) => factOf(sign).endsWith(fact));
+  };
+  const signs = [
+    ...own,
+    ...visible
+      .filter((each) => !isRepeated(each))
+      .toSorted((a, b) => isFirst(b) - isFirst(a))
+      .map(({ summary, symptom }) => ({ text: summary, traceIds: symptom?.traceIds ?? [] })),
+  ];
+  const advice = adviceFor(suspects, doubt === null, {
+    symptoms: visible,
+    podsOf: (workload) => (workload.namespace === namespace ? podsOf(workload) : null),
+  });
+  return {
+    since: timeText(disturbance?.onsetMs ?? beganAtMs(symptoms[0])),
+    ...(cause && { cause: suspectRow(cause) }),
+    ...(doubt !== null && { doubt: doubt.slice(0, MAX.text) }),
+    others: others.slice(0, MAX.others).map((each) => ({
+      ...suspectRow(each),
+      ...(each.signs[0] && { evidence: clause(each.signs[0].text) }),
+    })),
+    chain: (disturbance?.victims ?? []).map(({ party, through, text }) => ({
+      name: party.name.slice(0, MAX.name),
+      ...(party.workload && { workloadUid: party.workload.uid }),
+      through: through.slice(0, MAX.name),
+      suffers: text.slice(0, MAX.text),
+    })),
+    evidence: uniqueBy(
+      signs,
+      (sign) => `${sign.text.split(':', 1)} ${factOf(sign)}`,
+      MAX.signs,
+    ).map(({ text, traceIds }) => ({
+      text: clause(text),
+      traceIds: traceIds.slice(0, MAX.traces),
+    })),
+    symptoms: symptoms.map(({ subject, detector }) => ({
+      workload: `${subject.pod.namespace}/${subject.workload?.name}`,
+      detector,
+    })),
+    advice: advice.slice(0, MAX.text),
+  };
+};
+
+const isOfChange = ({ cause }: IncidentDiagnosis): boolean =>
+  cause?.kind === 'Rollout' || cause?.kind === 'Configuration';
+
+/**
+ * Values change all the time, and the evidence of a fault fades as it ends, so only a better diagnosis replaces one.
+ */
+const isBetter = (now: IncidentDiagnosis, before: IncidentDiagnosis, stage: Stage): boolean => {
+  if ((now.doubt === undefined) !== (before.doubt === undefined)) return now.doubt === undefined;
+  const gain = (now.cause?.percent ?? 0) - (before.cause?.percent ?? 0);
+  if (now.cause?.name !== before.cause?.name) return now.doubt === undefined || gain > 0;
+  // A change that was reverted is no longer a suspect, but it was still the cause.
+  if (isOfChange(before) && !isOfChange(now)) return false;
+  const isFading = now.symptoms.length < before.symptoms.length;
+  if (gain > 0 || (now.doubt !== before.doubt && !isFading)) return true;
+  const known = new Set(before.evidence.map(factOf));
+  const addsEvidence =
+    stage === 'early' &&
+    !isFading &&
+    now.evidence.length >= before.evidence.length &&
+    now.evidence.some((each) => !known.has(factOf(each)));
+  return (
+    gain === 0 &&
+    (addsEvidence ||
+      now.cause?.kind !== before.cause?.kind ||
+      now.symptoms.length > before.symptoms.length)
+  );
+};
+
+const replaces = (now: IncidentDiagnosis, before: IncidentDiagnosis, stage: Stage): boolean => {
+  if (stage === 'acting' || (stage === 'refuted' && before.cause?.kind === 'Rollout')) return true;
+  // No action follows from a doubt: the write that went with the action was lost.
+  if (stage === 'settled') return before.doubt !== undefined && now.doubt === undefined;
+  return isBetter(now, before, stage);
+};
+
+/**
+ * Updates the diagnosis of an Incident. Workloads that were affected by the same cause stay in it.
+ * @param namespace of the Incident; text from other namespaces is omitted
+ */
+export const updateDiagnosis = (
+  namespace: string,
+  found: FaultCase,
+  before: IncidentDiagnosis | undefined,
+  {
+    stage,
+    podsOf = () => null,
+  }: { readonly stage: Stage; readonly podsOf?: AdviceFacts['podsOf'] },
+): IncidentDiagnosis => {
+  const latest = buildDiagnosis(namespace, found, podsOf);
+  const symptomsOf = (rows: IncidentDiagnosis['symptoms']) =>
+    uniqueBy(rows, ({ workload, detector }) => `${workload} ${detector}`, MAX.rows);
+  const now = { ...latest, symptoms: symptomsOf(latest.symptoms) };
+  const [kept, other] =
+    before === undefined || replaces(now, before, stage) ? [now, before] : [before, now];
+  const both =
+    other !== undefined && other.cause?.name === kept.cause?.name ? [kept, other] : [kept];
+  // The advice follows the pods, which change while the diagnosis stays.
+  const isSame =
+    now.cause?.name === kept.cause?.name &&
+    now.cause?.kind === kept.cause?.kind &&
+    now.doubt === kept.doubt;
+  return {
+    ...kept,
+    ...(isSame && kept.cause?.kind !== 'SlowQuery' && { advice: now.advice }),
+    chain: uniqueBy(
+      both.flatMap(({ chain }) => chain),
+      ({ name }) => name,
+      MAX.rows,
+    ),
+    symptoms: symptomsOf(both.flatMap(({ symptoms }) => symptoms)),
+  };
+};
+
+/**
+ * Updates the diagnosis of a quorum group, which its clients may know by several names. The members were probed
+ * directly, so the cause is certain.
+ */
+export const updateGroupDiagnosis = (
+  { metadata, spec, status }: Violation,
+  cases: readonly FaultCase[],
+): IncidentDiagnosis | undefined => {
+  const { name } = spec.subject.workload;
+  const advice = `No action is taken on its clients. Check the group: kubectl describe quorumgroup/${name} -n ${metadata.namespace}`;
+  return cases.reduce((before, found) => {
+    const { disturbance } = found;
+    if (disturbance === null) return before;
+    const cause: Suspect = {
+      ...disturbance.suspects[0],
+      party: { name, workload: null },
+      probability: 1,
+      kind: status?.cause?.type === 'NetworkPartition' ? 'Network' : 'Silent',
+    };
+    const attributed: FaultCase = {
+      ...found,
+      disturbance: { ...disturbance, suspects: [cause], doubt: null },
+    };
+    return Object.assign(
+      updateDiagnosis(metadata.namespace, attributed, before, { stage: 'settled' }),
+      {
+        advice,
+      },
+    );
+  }, status?.diagnosis);
+};

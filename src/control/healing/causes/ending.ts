@@ -1,0 +1,107 @@
+// SPDX-License-Identifier: Apache-2.0
+/** Decides who ended a fault whose symptoms have cleared. Pure. */
+import type { HealingAction } from '../../../api/healing-action.ts';
+import type { Incident, IncidentOutcome } from '../../../api/incident.ts';
+import { FROM_OUTSIDE } from '../../../base/domain/disturbance.ts';
+import type { PodFacts } from '../../../base/domain/healing.ts';
+import { actedOn, actionIdOf, phaseOf } from '../../../kubernetes/objects/healing-action.ts';
+import { hasActed, hasRolledBack, occurredAtMs } from '../../incidents/occurrences.ts';
+import { RECOVERY_LAG_MS } from './cases.ts';
+
+/** A workload as it is now, and what Homeostat has done to it for any Incident. */
+export interface WorkloadHistory {
+  /** Those that are not being deleted. */
+  readonly pods: readonly PodFacts[];
+  /** Oldest first. */
+  readonly actions: readonly HealingAction[];
+}
+
+/** Returns the history of a workload in the Incident's namespace. */
+export type HistoryLookup = (workloadUid: string) => WorkloadHistory;
+
+interface Ending {
+  readonly outcome: IncidentOutcome;
+  /** What ended the fault; empty if nothing is known to have. */
+  readonly cause: string;
+}
+
+/** Detectors look back this far, so a symptom may show for so long after its fault has ended. */
+const AFTERMATH_MS = 600_000;
+
+/** Names an action and its object. */
+export const describeAction = (record: HealingAction): string =>
+  `${actionIdOf(record)} of ${actedOn(record).kind} ${actedOn(record).name}`;
+
+const finishedMs = ({ status }: HealingAction): number =>
+  Date.parse(status?.finishedAt ?? '') || Number.POSITIVE_INFINITY;
+
+/** Returns the workloads in which a change may have ended the fault: not that of a mere victim. */
+const suspectsOf = ({ spec, status }: Incident): ReadonlySet<string> => {
+  const { cause, doubt } = status?.diagnosis ?? {};
+  const own = spec.subject.workload.uid;
+  if (cause === undefined || doubt !== undefined || status?.actions !== undefined)
+    return new Set([cause?.workloadUid ?? own, own]);
+  const isExternal = FROM_OUTSIDE.some((kind) => kind === cause.kind);
+  return new Set(isExternal || cause.workloadUid === undefined ? [] : [cause.workloadUid]);
+};
+
+/** What the kills and the full memory of a leak are diagnosed as. */
+const OF_LEAKS: ReadonlySet<string | undefined> = new Set([
+  'Crash',
+  'Memory',
+  'Silent',
+  'Unavailable',
+]);
+
+/** A restart for a leak is no reason why an unrelated fault has ended. */
+const mayCure = (record: HealingAction, { spec, status }: Incident): boolean =>
+  hasRolledBack(record) ||
+  status?.actions?.includes(record.metadata.name) === true ||
+  spec.detector === 'CrashLoop' ||
+  OF_LEAKS.has(status?.diagnosis?.cause?.kind);
+
+/** Returns the change of one workload that ended the fault: one after which the symptoms did not go on. */
+const endingIn = (incident: Incident, uid: string, history: WorkloadHistory): Ending | null => {
+  const { pods, actions } = history;
+  const { current = incident.spec.subject, diagnosis, occurrences } = incident.status ?? {};
+  const occurredMs = occurredAtMs(incident);
+  const lastSeenMs = Date.parse(occurrences?.lastSeenAt ?? '') || occurredMs;
+  const isOwn = uid === incident.spec.subject.workload.uid;
+  const template = isOwn && occurrences?.template;
+  const isTemplateGone = Boolean(template) && pods.every((pod) => pod.templateHash !== template);
+  const acted = actions.filter((each) => hasActed(each) && finishedMs(each) >= occurredMs);
+  const cure = acted.findLast(
+    (each) =>
+      mayCure(each, incident) &&
+      finishedMs(each) >= lastSeenMs - RECOVERY_LAG_MS &&
+      each.status?.reason !== 'Ineffective' &&
+      (phaseOf(each) !== 'Failed' || (hasRolledBack(each) && isTemplateGone)),
+  );
+  if (cure !== undefined) return { outcome: 'Healed', cause: `the ${describeAction(cure)} helped` };
+  const fromMs = Math.max(
+    occurredMs - RECOVERY_LAG_MS,
+    lastSeenMs - AFTERMATH_MS,
+    ...acted.map(finishedMs),
+  );
+  const hasNewPod = pods.some(({ createdAtMs }) => createdAtMs >= fromMs);
+  const isOfRelease = diagnosis?.cause?.kind === 'Rollout' && !acted.some(hasRolledBack);
+  const outcome = 'FixedBySomeone';
+  if (isTemplateGone && (hasNewPod || isOfRelease))
+    return { outcome, cause: 'another pod template was rolled out' };
+  const isFaulty = (pod: PodFacts): boolean =>
+    isOwn ? pod.uid === current.pod.uid : pod.createdAtMs < occurredMs;
+  if (!hasNewPod || pods.some(isFaulty)) return null;
+  const what = isOwn ? `pod ${current.pod.name} was` : `the pods of ${diagnosis?.cause?.name} were`;
+  return { outcome, cause: `${what} replaced` };
+};
+
+/** Returns how a fault ended. */
+export const endingOf = (incident: Incident, historyOf: HistoryLookup): Ending => {
+  const endings = [...suspectsOf(incident)].flatMap(
+    (uid) => endingIn(incident, uid, historyOf(uid)) ?? [],
+  );
+  return (
+    endings.find(({ outcome }) => outcome === 'Healed') ??
+    endings[0] ?? { outcome: 'GoneByItself', cause: '' }
+  );
+};

@@ -1,0 +1,331 @@
+// SPDX-License-Identifier: Apache-2.0
+/**
+ * Computes the status of an Incident about the symptoms of a workload.
+ *
+ * ```
+ *   Open --a step is taken--> Mitigating --the symptoms are over--> Resolved --they return--> Flapping (open again)
+ *    ^ |                        |   `--they go on, and no step is left--> Escalated --they are over--> Resolved
+ *    `-+-----the next step------'
+ *      `--the symptoms are over--> Resolved
+ * ```
+ */
+
+import type { Refusal } from '../../../api/container-decision.ts';
+import type { HealingAction } from '../../../api/healing-action.ts';
+import type { Incident, IncidentState, IncidentStatus, Violation } from '../../../api/incident.ts';
+import type { IncidentDiagnosis } from '../../../api/incident-diagnosis.ts';
+import type { UnixMs } from '../../../base/domain/clock.ts';
+import { isRootOf, isSure } from '../../../base/domain/disturbance.ts';
+import { type Evidence, hasCleared } from '../../../base/domain/evidence.ts';
+import type { IncidentReason } from '../../../base/domain/reasons/status.ts';
+import { relearned } from '../../../base/domain/relearned.ts';
+import { withoutNumbers } from '../../../kubernetes/client/write-status.ts';
+import {
+  isAwaitingApproval,
+  isOpen,
+  isSuspending,
+  phaseOf,
+} from '../../../kubernetes/objects/healing-action.ts';
+import { workloadOfEvidence } from '../../../kubernetes/objects/released-text.ts';
+import { updateConcurrency } from '../../incidents/concurrency.ts';
+import { evidenceRow } from '../../incidents/evidence.ts';
+import {
+  areCountsDue,
+  countOccurrences,
+  hasActed,
+  occurredAtMs,
+  type PodContainer,
+} from '../../incidents/occurrences.ts';
+import { type IncidentReport, mergedInto, refused } from '../../incidents/status.ts';
+import { withoutSubject } from '../../incidents/text/diagnosis.ts';
+import type { AdviceFacts } from './advice.ts';
+import { type FaultCase, isFinding, symptomsIn, workloadUidOf } from './cases.ts';
+import { listingCoincidences } from './coincidence.ts';
+import { doubtAbout, type Stage, updateDiagnosis } from './diagnosis.ts';
+import { describeAction, endingOf, type HistoryLookup } from './ending.ts';
+import { causeOfFinding, whyNoRemedy } from './findings.ts';
+import { needlessRollback, withMistake } from './needless-rollback.ts';
+
+/** Everything that the status is computed from. */
+export interface FaultCaseInput extends Pick<AdviceFacts, 'podsOf'> {
+  readonly incident: Incident;
+  /** The case with the symptoms of its workload, which may belong to another Incident; `null` without symptoms. */
+  readonly found: FaultCase | null;
+  /** The newest evidence of the trigger that opened the Incident, if any. */
+  readonly evidence: Evidence | null;
+  /** False if the workload, policy or trigger no longer exists. */
+  readonly isWatched: boolean;
+  /** Unexplained cases of other workloads that began at the same time. */
+  readonly coinciding: readonly FaultCase[];
+  /** The containers of its workload. */
+  readonly containers: readonly PodContainer[];
+  readonly historyOf: HistoryLookup;
+  /** The HealingActions of its newest occurrence, oldest first. */
+  readonly actions: readonly HealingAction[];
+  /** Whether a step remains to be tried; `observed` if no policy may act. */
+  readonly ladder: 'step' | 'none' | 'observed';
+  readonly refusal: Refusal | null;
+  readonly nowMs: UnixMs;
+}
+
+interface Standing extends Refusal {
+  readonly state: IncidentState;
+  readonly foldedInto?: string | undefined;
+  readonly blockedUntil?: string | undefined;
+  readonly outcome?: IncidentStatus['outcome'];
+}
+
+const open = (reason: IncidentReason, message: string): Standing => ({
+  state: 'Open',
+  reason,
+  message,
+});
+
+/** Builds the refusal for an affected workload, which points to the Incident of the root cause. */
+export const inhibitedBy = ({
+  metadata: { name, namespace },
+  spec,
+  status,
+}: Incident | Violation): Refusal => ({
+  reason: 'Inhibited',
+  message: `affected by ${status?.diagnosis?.cause?.name ?? (status?.concurrency ? spec.subject.workload.name : 'a fault elsewhere')}: kubectl homeostat explain incident/${name} -n ${namespace}`,
+});
+
+/** After this long a higher latency is the new baseline, even for an operator process that saw it begin. */
+const NEW_BASELINE_MS = 3 * 86_400_000;
+
+/** Explains why a cleared signal is not a recovery, by comparing it with the evidence stored in the Incident. */
+const stillSlow = (
+  { incident: { spec, status }, nowMs }: FaultCaseInput,
+  now: Evidence,
+): string | null => {
+  const first = status?.evidence?.find(
+    (row) =>
+      row.quantity === now.quantity && workloadOfEvidence(row) === spec.subject.workload.name,
+  );
+  if (first === undefined || nowMs - Date.parse(first.observedAt) > NEW_BASELINE_MS) return null;
+  return relearned(first.measures, now);
+};
+
+const withoutSymptom = (input: FaultCaseInput): Standing => {
+  const { evidence, isWatched, actions } = input;
+  const suspending = actions.find(isSuspending);
+  if (suspending !== undefined) {
+    const { error, message = 'reconciliation is suspended' } = suspending.status?.suspension ?? {};
+    return { state: 'Mitigating', reason: 'AwaitingRevert', message: error ?? message };
+  }
+  if (!isWatched)
+    return {
+      state: 'Resolved',
+      reason: 'SubjectGone',
+      message: 'the workload was deleted or is no longer watched',
+    };
+  if (evidence === null || evidence.classification === 'unknown')
+    return open(
+      'NoData',
+      `cannot determine whether the problem is over: ${evidence?.summary ?? 'no telemetry yet'}`,
+    );
+  if (!hasCleared(evidence)) return open('Detected', evidence.summary);
+  const lasting = stillSlow(input, evidence);
+  if (lasting !== null) return open('Detected', lasting);
+  const { incident, historyOf } = input;
+  const state = 'Resolved';
+  const { outcome, cause } = endingOf(incident, historyOf);
+  // How the fault ended is told by the Incident of its root cause.
+  if (incident.status?.foldedInto !== undefined && !actions.some(hasActed))
+    return { state, reason: 'SignalCleared', outcome: 'Merged', message: evidence.summary };
+  const message = [cause, evidence.summary].filter(Boolean).join(': ');
+  return { state, reason: outcome === 'Healed' ? 'Effective' : 'SignalCleared', outcome, message };
+};
+
+/** The evidence of a fault fades as it ends. An Incident that keeps its diagnosis keeps its reason too. */
+const inDoubt = (
+  { incident, disturbance }: FaultCase,
+  shown: IncidentDiagnosis | null,
+): Standing => {
+  const { reason, message = '', foldedInto } = incident?.status ?? {};
+  if (reason === 'NoRemedy' || (reason === 'Inhibited' && foldedInto === undefined))
+    return open(reason, message);
+  return open(
+    'NotConfident',
+    shown?.doubt === undefined
+      ? `no action is taken, because the newest telemetry no longer confirms the root cause: ${doubtAbout(disturbance)}`
+      : `no action is taken, because the root cause is not confirmed: ${shown.doubt}`,
+  );
+};
+
+const whyNoStep = (found: FaultCase, shown: IncidentDiagnosis | null): Standing => {
+  if (isFinding(found)) return open('NoRemedy', whyNoRemedy(found.symptoms[0]));
+  const { disturbance } = found;
+  if (disturbance === null || !isSure(disturbance)) return inDoubt(found, shown);
+  const { name, workload } = disturbance.suspects[0].party;
+  const unwatched =
+    workload === null ? '' : '; no trigger fires there, so nothing is done there either';
+  return isRootOf(disturbance, workloadUidOf(found))
+    ? open('NoRemedy', 'no action of the policy fixes this kind of fault')
+    : open(
+        'Inhibited',
+        `no action on this workload would help, because the root cause is ${name}${unwatched}`,
+      );
+};
+
+const UNSUCCESSFUL: ReadonlySet<string> = new Set(['Failed', 'Undone', 'Inconclusive']);
+
+const withSymptom = (
+  { actions, ladder, refusal }: FaultCaseInput,
+  found: FaultCase,
+  shown: IncidentDiagnosis | null,
+): Standing => {
+  if (ladder === 'observed') return open('Observed', 'mode Observe: nothing is done');
+  if (ladder === 'step') {
+    if (refusal === null) return open('Detected', 'a step is about to be taken');
+    return { state: refusal.reason === 'Recurrence' ? 'Escalated' : 'Open', ...refused(refusal) };
+  }
+  const last = actions.at(-1);
+  if (last?.status === undefined) return whyNoStep(found, shown);
+  const { phase, reason = phase, message = '', suspension } = last.status;
+  if (suspension?.reason === 'Redeployed')
+    return { state: 'Escalated', reason: suspension.reason, message: suspension.message };
+  if (UNSUCCESSFUL.has(phase))
+    return {
+      state: 'Escalated',
+      reason,
+      message: `no step is left after the ${describeAction(last)}: ${message}`,
+    };
+  return phase === 'Simulated' || phase === 'Rejected'
+    ? open(reason, `${describeAction(last)}: ${message}`)
+    : whyNoStep(found, shown);
+};
+
+/** @param shown the diagnosis in the Incident, which the message must agree with */
+const standingOf = (input: FaultCaseInput, shown: IncidentDiagnosis | null): Standing => {
+  const { incident, found, actions } = input;
+  const record = actions.find(isOpen);
+  if (record !== undefined) {
+    const reason = phaseOf(record);
+    return isAwaitingApproval(record)
+      ? {
+          ...open(reason, record.status?.message ?? ''),
+          blockedUntil: record.status?.approval?.blockedUntil,
+          leaderToMove: record.status?.approval?.leaderToMove,
+        }
+      : { state: 'Mitigating', reason, message: `the ${describeAction(record)} is in progress` };
+  }
+  if (found === null) return withoutSymptom(input);
+  const cause = found.group ?? found.deadlock ?? found.incident;
+  if (cause === null) return open('Detected', 'the root cause appears to be in another workload');
+  const { uid, namespace, name } = cause.metadata;
+  return uid === incident.metadata.uid
+    ? withSymptom(input, found, shown)
+    : { state: 'Open', ...inhibitedBy(cause), foldedInto: `${namespace}/${name}` };
+};
+
+const causeOf = ({ cause, doubt, evidence }: IncidentDiagnosis) => {
+  const seen = evidence[0]?.text ?? '';
+  if (cause === undefined) return { type: 'Unknown', summary: `The cause is not known: ${seen}` };
+  const { name, kind, percent } = cause;
+  const fact = withoutSubject(name, seen);
+  return doubt === undefined
+    ? { type: kind, summary: `The cause is ${name} (${kind}, ${percent} %): ${fact}` }
+    : {
+        type: 'Unknown',
+        summary: `The cause is not confirmed. The first suspect is ${name} (${kind}): ${fact}`,
+      };
+};
+
+/** For so long after an Incident is opened, evidence that arrives late is added to its diagnosis. */
+const EARLY_MS = 180_000;
+
+const stageOf = ({ incident, found, actions, ladder, refusal, nowMs }: FaultCaseInput): Stage => {
+  if (ladder === 'step' && refusal === null) return 'acting';
+  if (needlessRollback(actions, found) !== undefined) return 'refuted';
+  const hasLedToAction = actions.some(
+    (each) => isOpen(each) || phaseOf(each) === 'Simulated' || each.status?.actedAt !== undefined,
+  );
+  if (hasLedToAction) return 'settled';
+  return incident.status && nowMs - occurredAtMs(incident) < EARLY_MS ? 'early' : 'open';
+};
+
+/** An escalation lasts until the fault is over. That of an overdue suspension is ended by the suspension controller. */
+const withHistory = (standing: Standing, before: Partial<IncidentStatus>): Standing => {
+  const { state, reason = standing.reason, message = '', occurrences } = before;
+  if (state === 'Escalated' && (standing.state !== 'Resolved' || reason === 'SuspensionOverdue'))
+    return { state, reason, message };
+  const hasReturned = (occurrences?.count ?? 1) > 1;
+  return standing.state === 'Open' && hasReturned ? { ...standing, state: 'Flapping' } : standing;
+};
+
+/** `lastSeenAt` alone is worth a write this often. */
+const SEEN_MS = 300_000;
+
+const countsOf = (input: FaultCaseInput, isWrittenAnyway: boolean) => {
+  const { incident, found, containers, historyOf, nowMs } = input;
+  const showing = (found?.symptoms ?? []).flatMap(({ subject }) =>
+    containers.filter(
+      ({ pod, container }) => pod.uid === subject.pod.uid && container.name === subject.container,
+    ),
+  );
+  const { actions } = historyOf(incident.spec.subject.workload.uid);
+  const counts = countOccurrences({ incident, containers, showing, actions, nowMs });
+  const before = incident.status?.occurrences;
+  const isDue =
+    isWrittenAnyway ||
+    areCountsDue(before, counts.occurrences, nowMs) ||
+    Date.parse(counts.occurrences.lastSeenAt) - Date.parse(before?.lastSeenAt ?? '') >= SEEN_MS;
+  return isDue ? counts : {};
+};
+
+/** A message in which only the numbers change is not worth a write. */
+const messageOf = (standing: Standing, { incident, found, actions }: FaultCaseInput): string => {
+  const { state, reason, message: stored = '' } = incident.status ?? {};
+  if (state === 'Escalated' && standing.state === state) return stored;
+  const message = withMistake(standing.message, needlessRollback(actions, found));
+  const isUnchanged =
+    reason === standing.reason &&
+    !actions.some((each) => isOpen(each) || isSuspending(each)) &&
+    withoutNumbers(stored) === withoutNumbers(message);
+  return isUnchanged ? stored : message;
+};
+
+const ownReport = (input: FaultCaseInput): IncidentReport => {
+  const { incident, found, podsOf } = input;
+  const before: Partial<IncidentStatus> = incident.status ?? {};
+  const { namespace } = incident.metadata;
+  const stage = stageOf(input);
+  const finding = found !== null && isFinding(found) ? found.symptoms[0] : null;
+  const diagnosis =
+    found && !finding
+      ? updateDiagnosis(namespace, found, before.diagnosis, { stage, podsOf })
+      : null;
+  const known = diagnosis ?? before.diagnosis;
+  const symptoms = found && symptomsIn(namespace, found);
+  const findings = symptoms?.flatMap(({ concurrency = [] }) => concurrency) ?? [];
+  const standing = withHistory(standingOf(input, diagnosis), before);
+  return {
+    evidence: before.evidence ?? symptoms?.slice(0, 4).map(evidenceRow),
+    concurrency: updateConcurrency(namespace, before.concurrency, findings, stage === 'settled'),
+    foldedInto: found === null ? before.foldedInto : undefined,
+    ...standing,
+    message: messageOf(standing, input),
+    ...(diagnosis && { cause: causeOf(diagnosis) }),
+    diagnosis:
+      known &&
+      listingCoincidences(
+        known,
+        known.cause?.name ?? incident.spec.subject.workload.name,
+        input.coinciding,
+      ),
+    ...(finding && { cause: causeOfFinding(finding, before.cause) }),
+    ...countsOf(input, before.reason !== standing.reason),
+  };
+};
+
+/** Computes the report on an Incident that is not Resolved. One whose symptoms follow from a leak joins its Incident. */
+export const caseReport = (input: FaultCaseInput): IncidentReport => {
+  const { incident, found, actions } = input;
+  const covering = found?.incident;
+  const isOfLeak =
+    covering?.metadata.namespace === incident.metadata.namespace &&
+    covering.spec.since === undefined;
+  return isOfLeak && !actions.some(isOpen) ? mergedInto(covering.metadata) : ownReport(input);
+};

@@ -1,0 +1,379 @@
+// SPDX-License-Identifier: Apache-2.0
+/**
+ * Turns firing evidence into HealingActions: makes sure that the Incident exists, collects the plans of
+ * the strategies and submits them. A refused plan is reported once and proposed again later.
+ */
+
+import type { HealingAction } from '../../api/healing-action.ts';
+import { actionOf, type HealingPolicy } from '../../api/healing-policy.ts';
+import { policyUidOf } from '../../api/policy-ref.ts';
+import type { Evidence } from '../../base/domain/evidence.ts';
+import {
+  type Diagnosis,
+  diagnosisOf,
+  isStopgap,
+  type Plan,
+  type PodFacts,
+} from '../../base/domain/healing.ts';
+import { oncePer } from '../../base/domain/once-per.ts';
+import { stackOf } from '../../base/domain/tasks.ts';
+import { WorkerPool } from '../../base/domain/worker-pool.ts';
+import type { WatchedPolicy } from '../../kubernetes/cache/targets.ts';
+import {
+  isAwaitingApproval,
+  isStopgapRecord,
+  phaseOf,
+  summarise,
+} from '../../kubernetes/objects/healing-action.ts';
+import { modeOf } from '../change/watched-facts.ts';
+import { isUnresolved } from '../incidents/status.ts';
+import { IncidentWriter } from '../incidents/writer.ts';
+import type { ActionRunner } from './action-runner.ts';
+import { fixesInProgress, fixKey } from './decisions.ts';
+import type { EvidenceStore } from './evidence-store.ts';
+import {
+  leakIncidents,
+  leakKey,
+  nextName,
+  ongoingOf,
+  recurringOf,
+} from './leak-incident/identity.ts';
+import { hasTriggerFor } from './leaks.ts';
+import type { HealingOptions, HealingPorts } from './ports.ts';
+import { type Refusals, refusalKey, runKey, stopgapKey } from './refusals.ts';
+import { Submissions } from './submissions.ts';
+
+/** Refusals that do not apply to the other pods of the workload. */
+const ABOUT_ONE_TARGET: ReadonlySet<string> = new Set([
+  'NotCorroborated',
+  'StaleData',
+  'TargetChanged',
+  'Protected',
+  'Rejected',
+  'Recurrence',
+  'DryRunRefused',
+  'FactMissing',
+  // With a spread invariant, another pod may be the surplus one in its zone.
+  'InvariantViolated',
+]);
+
+/** Refusals for lack of capacity, which another plan could take as soon as it is available. */
+const WAITS_FOR_CAPACITY: ReadonlySet<string> = new Set([
+  'BudgetExhausted',
+  'Cooldown',
+  'BreakerOpen',
+  'StormActive',
+]);
+
+/** How long a round waits for its submissions. Slower ones continue in the background. */
+const ROUND_WAIT_MS = 1_000;
+/** Pending approval requests per workload: users will not read a hundred of them. */
+const MAX_PENDING_APPROVALS = 5;
+/** Policies that are reconciled concurrently. Each makes about a dozen API requests. */
+const WORKERS = 8;
+/** A slower reconcile continues but releases its worker, because a hanging webhook could block them all. */
+const DEADLINE_MS = 5_000;
+
+/** State that the healing controller shares with the rest of the control loop. */
+export interface HealingParts {
+  readonly evidenceStore: EvidenceStore;
+  readonly refusals: Refusals;
+  readonly runner: ActionRunner;
+}
+
+/** One container run that leaks, identified by the restart count that the API server reports. */
+interface LeakingRun {
+  readonly evidence: Evidence;
+  readonly pod: PodFacts;
+  readonly restartCount: number;
+}
+
+const hasStopgap = oncePer(({ spec }: HealingPolicy): boolean =>
+  spec.actions.some((step) => isStopgap(actionOf(step).type)),
+);
+
+/** A policy that waits for a worker, with the promise that resolves once it is reconciled. */
+interface QueuedPolicy {
+  readonly watched: WatchedPolicy;
+  readonly signal: AbortSignal;
+  readonly promise: Promise<void>;
+  readonly resolve: () => void;
+}
+
+/** Returns the uids of the workloads that have reached the limit of pending approval requests. */
+const atApprovalLimit = (records: Iterable<HealingAction>): readonly string[] => {
+  const pending = [...records].filter(isAwaitingApproval);
+  const byWorkload = Map.groupBy(pending, ({ spec }) => spec.workload.uid);
+  return [...byWorkload]
+    .filter(([, all]) => all.length >= MAX_PENDING_APPROVALS)
+    .map(([uid]) => uid);
+};
+
+/** Turns evidence into Incidents and HealingActions. Runs only on the leader. */
+export class HealingController {
+  readonly #ports: HealingPorts;
+  readonly #options: HealingOptions;
+  readonly #parts: HealingParts;
+  readonly #incidents: IncidentWriter;
+  readonly #submissions: Submissions;
+  readonly #workers: WorkerPool;
+  /** Queued and running policies by `namespace/uid`, as of the newest round. */
+  readonly #due = new Map<string, QueuedPolicy>();
+  /** Caches the leaking runs of each policy for one version of its evidence. */
+  readonly #leaking = new WeakMap<
+    WatchedPolicy,
+    { version: number; runs: readonly LeakingRun[] }
+  >();
+
+  constructor(ports: HealingPorts, options: HealingOptions, parts: HealingParts) {
+    this.#ports = ports;
+    this.#options = options;
+    this.#parts = parts;
+    this.#incidents = new IncidentWriter(ports);
+    this.#submissions = new Submissions(ports, parts);
+    this.#workers = new WorkerPool(ports.clock, { workers: WORKERS, deadlineMs: DEADLINE_MS });
+  }
+
+  /**
+   * Runs one round over all policies with firing evidence. Each is reconciled independently: one whose submissions hang
+   * is skipped until they end, and does not delay the others.
+   */
+  async round(watched: readonly WatchedPolicy[], signal: AbortSignal): Promise<void> {
+    this.begin(watched, signal);
+    if (this.#due.size === 0) return;
+    const over = new AbortController();
+    await Promise.race([this.idle(), this.#ports.clock.sleep(ROUND_WAIT_MS, over.signal)]);
+    over.abort('over');
+  }
+
+  /** Starts a round without waiting for it. */
+  begin(watched: readonly WatchedPolicy[], signal: AbortSignal): void {
+    const affected = watched.filter((each) => {
+      try {
+        return this.#needsHealing(each);
+      } catch (error) {
+        this.#logFailure(each, error);
+        return false;
+      }
+    });
+    for (const each of this.#inTurn(affected)) {
+      const { namespace, uid } = each.policy.metadata;
+      const key = `${namespace}/${uid}`;
+      const { promise: healed, resolve: end } = this.#due.get(key) ?? Promise.withResolvers<void>();
+      if (!this.#due.has(key)) this.#workers.add(namespace, () => this.#heal(key));
+      this.#due.set(key, { watched: each, signal, promise: healed, resolve: end });
+    }
+  }
+
+  /** Resolves when no submission is in progress. */
+  async idle(): Promise<void> {
+    await Promise.all([...this.#due.values()].map(({ promise }) => promise));
+  }
+
+  /** Also false when everything that fires is being healed: evidence keeps firing until the replacement is Ready. */
+  #needsHealing(watched: WatchedPolicy): boolean {
+    const { uid, namespace } = watched.policy.metadata;
+    if (!this.#parts.evidenceStore.isFiring(uid)) return false;
+    if (hasStopgap(watched.policy)) return true;
+    const { state } = this.#ports;
+    const inProgress = fixesInProgress(state.actions(namespace));
+    const known = leakIncidents(state.incidents(namespace));
+    return this.#runs(watched).some(
+      ({ evidence }) =>
+        !inProgress.has(fixKey(evidence)) || !known.get(leakKey(evidence))?.some(isUnresolved),
+    );
+  }
+
+  /** The policy that acted most recently comes last, so that it cannot keep a shared budget to itself. */
+  #inTurn(policies: readonly WatchedPolicy[]): readonly WatchedPolicy[] {
+    const lastAt = new Map<string, string>();
+    const namespaces = new Set(policies.map(({ policy }) => policy.metadata.namespace));
+    for (const namespace of namespaces) {
+      for (const record of this.#ports.state.actions(namespace)) {
+        const uid = policyUidOf(record);
+        const time = record.metadata.creationTimestamp;
+        if (time > (lastAt.get(uid) ?? '')) lastAt.set(uid, time);
+      }
+    }
+    const turnOf = ({ policy }: WatchedPolicy): string => lastAt.get(policy.metadata.uid) ?? '';
+    return policies.toSorted(
+      (a, b) => Number(turnOf(a) > turnOf(b)) - Number(turnOf(a) < turnOf(b)),
+    );
+  }
+
+  async #heal(key: string): Promise<void> {
+    const due = this.#due.get(key);
+    if (due === undefined) return;
+    try {
+      if (!due.signal.aborted) await this.#healPolicy(due.watched, due.signal);
+    } catch (error) {
+      this.#logFailure(due.watched, error);
+    } finally {
+      this.#due.delete(key);
+      due.resolve();
+    }
+  }
+
+  #logFailure({ policy: { metadata } }: WatchedPolicy, error: unknown): void {
+    const entity = `${metadata.namespace}/${metadata.name}`;
+    this.#ports.log.error('a healing pass failed', { entity, error: stackOf(error) });
+  }
+
+  #runs(watched: WatchedPolicy): readonly LeakingRun[] {
+    const version = this.#parts.evidenceStore.versionOf(watched.policy.metadata.uid);
+    const before = this.#leaking.get(watched);
+    if (before?.version === version) return before.runs;
+    const runs = this.#findRuns(watched);
+    this.#leaking.set(watched, { version, runs });
+    return runs;
+  }
+
+  #findRuns({ policy, targets }: WatchedPolicy): readonly LeakingRun[] {
+    const firing = this.#parts.evidenceStore
+      .firing(policy.metadata.uid)
+      .filter((evidence) => evidence.symptom === undefined && hasTriggerFor(policy, evidence));
+    const uids = new Set(firing.map(({ subject }) => subject.pod.uid));
+    const subjects = targets.pods.filter(({ pod }) => uids.has(pod.facts.uid));
+    const pods = new Map(subjects.map(({ pod }) => [pod.facts.uid, pod.facts]));
+    return firing.flatMap((evidence) => {
+      const { pod, container, workload } = evidence.subject;
+      const facts = pods.get(pod.uid);
+      const restartCount = facts?.containers.find(({ name }) => name === container)?.restartCount;
+      if (facts === undefined || restartCount === undefined || workload === null) return [];
+      // Evidence counts only once the API server reports the same container run.
+      const isThisRun = (evidence.measures['restartCount'] ?? restartCount) === restartCount;
+      return isThisRun ? [{ evidence, pod: facts, restartCount }] : [];
+    });
+  }
+
+  async #healPolicy(watched: WatchedPolicy, signal: AbortSignal): Promise<void> {
+    const { policy } = watched;
+    const inProgress = fixesInProgress(this.#ports.state.actions(policy.metadata.namespace));
+    // A pod that is being replaced by Homeostat still makes the others wait.
+    const runs = this.#runs(watched).filter(
+      ({ pod, evidence }) => !pod.deleting || inProgress.has(fixKey(evidence)),
+    );
+    const diagnoses: Diagnosis[] = [];
+    for (const own of Map.groupBy(runs, ({ evidence }) => leakKey(evidence)).values()) {
+      const incident = await this.#ensureIncident(policy, own);
+      if (incident !== null)
+        diagnoses.push(...own.map(({ evidence }) => diagnosisOf(incident, evidence)));
+    }
+    if (diagnoses.length === 0) return;
+    const fixes = this.#propose(policy, diagnoses).filter(({ step }) => !isStopgap(step.action));
+    const begun = await this.#submitDue(policy, fixes, signal);
+    if (!hasStopgap(policy)) return;
+    const leaving = new Set(runs.filter(({ pod }) => pod.deleting).map(({ pod }) => pod.uid));
+    // The watch does not show the HealingActions that were just created yet.
+    const left = diagnoses.filter(
+      ({ subject }) => !begun.has(subject.workload?.uid ?? '') && !leaving.has(subject.pod.uid),
+    );
+    await this.#gainTime(policy, left, signal);
+  }
+
+  #propose(policy: HealingPolicy, diagnoses: readonly Diagnosis[]): readonly Plan[] {
+    const { clock, state, strategies } = this.#ports;
+    const affected = new Set(diagnoses.map(({ subject }) => subject.workload?.uid));
+    const records = state
+      .actions(policy.metadata.namespace)
+      .filter(({ spec }) => affected.has(spec.workload.uid))
+      .map(summarise);
+    const { refusals } = this.#parts;
+    const blockers = new Map(
+      diagnoses.map(({ evidence }) => [
+        evidence,
+        refusals.blocker(runKey(evidence), clock.monoMs()),
+      ]),
+    );
+    const mode = modeOf(this.#ports, this.#options, policy);
+    const input = { nowMs: clock.wallMs(), policy, mode, diagnoses, records, blockers };
+    return strategies.flatMap((strategy) => strategy.plan(input));
+  }
+
+  /** Submits stopgaps after the guards have evaluated the fixes. */
+  async #gainTime(policy: HealingPolicy, diagnoses: readonly Diagnosis[], signal: AbortSignal) {
+    const { clock, state } = this.#ports;
+    const { refusals } = this.#parts;
+    const { namespace, generation } = policy.metadata;
+    const plans = this.#propose(policy, diagnoses).filter(({ step }) => isStopgap(step.action));
+    const due = new Set(plans.map(refusalKey));
+    for (const key of diagnoses.map(({ evidence }) => stopgapKey(runKey(evidence))))
+      if (!due.has(key)) refusals.clear(key);
+    const busyWorkloads = new Set(
+      atApprovalLimit(state.actions(namespace).filter(isStopgapRecord)),
+    );
+    for (const plan of plans) {
+      if (signal.aborted) return;
+      const { uid } = plan.target.workload;
+      if (
+        busyWorkloads.has(uid) ||
+        refusals.isBackingOff(refusalKey(plan), generation, clock.monoMs())
+      )
+        continue;
+      if (await this.#submissions.submit(policy, plan, signal)) busyWorkloads.add(uid);
+    }
+  }
+
+  /**
+   * Submits plans, the most urgent first, up to the last one whose backoff has expired.
+   * @returns uids of the workloads for which a HealingAction was created
+   */
+  async #submitDue(policy: HealingPolicy, plans: readonly Plan[], signal: AbortSignal) {
+    const { refusals } = this.#parts;
+    const { namespace, generation } = policy.metadata;
+    const inProgress = fixesInProgress(this.#ports.state.actions(namespace));
+    const recordOf = ({ diagnosis }: Plan) => inProgress.get(fixKey(diagnosis.evidence));
+    const isDue = (plan: Plan): boolean =>
+      recordOf(plan) === undefined &&
+      !refusals.isBackingOff(refusalKey(plan), generation, this.#ports.clock.monoMs());
+    // A more urgent plan that waits for capacity is submitted first, so that a later one cannot take it.
+    const isWaiting = (plan: Plan): boolean =>
+      recordOf(plan) === undefined &&
+      WAITS_FOR_CAPACITY.has(refusals.of(refusalKey(plan))?.reason ?? '');
+    const busyWorkloads = new Set(atApprovalLimit(inProgress.values()));
+    const begun = new Set<string>();
+    for (const plan of plans.slice(0, plans.findLastIndex(isDue) + 1)) {
+      if (signal.aborted) break;
+      const { uid } = plan.target.workload;
+      if (busyWorkloads.has(uid)) continue;
+      const isItsTurn = isDue(plan) || isWaiting(plan);
+      if (isItsTurn && (await this.#submissions.submit(policy, plan, signal))) begun.add(uid);
+      if (this.#blocksWorkload(plan, recordOf(plan))) busyWorkloads.add(uid);
+    }
+    return begun;
+  }
+
+  /**
+   * Returns whether the other pods of the workload must wait, since pods are healed one at a time. They need not wait
+   * for a refusal that concerns only this pod (such as a forged history), for a replacement that is only being
+   * verified, or for a pending approval.
+   */
+  #blocksWorkload(plan: Plan, record: HealingAction | undefined): boolean {
+    if (record !== undefined) return !isAwaitingApproval(record) && phaseOf(record) !== 'Verifying';
+    const refusal = this.#parts.refusals.of(refusalKey(plan));
+    return refusal === null || !ABOUT_ONE_TARGET.has(refusal.reason);
+  }
+
+  /** Returns the name of the Incident that the runs of one leak belong to; `null` if it could not be created. */
+  async #ensureIncident(
+    policy: HealingPolicy,
+    runs: readonly LeakingRun[],
+  ): Promise<string | null> {
+    const { state, clock } = this.#ports;
+    const { namespace } = policy.metadata;
+    const [{ evidence, restartCount }] = runs as [LeakingRun];
+    const earlier = leakIncidents(state.incidents(namespace)).get(leakKey(evidence)) ?? [];
+    const pods = runs.map(({ pod }) => pod);
+    const found =
+      ongoingOf(earlier, state.actions(namespace)) ?? recurringOf(earlier, pods, clock.wallMs());
+    if (found !== undefined) return found.metadata.name;
+    const diagnosis = diagnosisOf(nextName(evidence, earlier), evidence);
+    const isOpened = await this.#incidents.open({
+      kind: 'trigger',
+      policy,
+      diagnosis,
+      restartCount,
+    });
+    return isOpened ? diagnosis.incident : null;
+  }
+}

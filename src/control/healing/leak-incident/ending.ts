@@ -1,0 +1,180 @@
+// SPDX-License-Identifier: Apache-2.0
+/** Decides whether a leak that does not fire now is over, and who ended it. Pure. */
+
+import type { HealingAction } from '../../../api/healing-action.ts';
+import type { IncidentStatus } from '../../../api/incident.ts';
+import type { Occurrences } from '../../../api/incident-occurrences.ts';
+import type { UnixMs } from '../../../base/domain/clock.ts';
+import { humanDuration } from '../../../base/domain/duration.ts';
+import type { Evidence } from '../../../base/domain/evidence.ts';
+import { hasRolledBack, type PodContainer } from '../../incidents/occurrences.ts';
+import type { IncidentReport } from '../../incidents/status.ts';
+import { growsLike, isFreeOf, mayGrowLike, probationMs } from './recovery.ts';
+import { isLeakUnseen } from './unseen-leak.ts';
+
+/** The present run of the leaking container in one pod. */
+export interface Run extends PodContainer {
+  /** The newest evidence about this run, of any classification. */
+  readonly evidence: Evidence | null;
+}
+
+/** What decides how a leak ends. */
+export interface EndingInput {
+  /** With the newest counts. */
+  readonly status: IncidentStatus & { readonly occurrences: Occurrences };
+  /** Those of pods that are not being deleted. */
+  readonly runs: readonly Run[];
+  /** The HealingAction that replaced the last leaking pod, if it was verified. */
+  readonly cure: HealingAction | undefined;
+  /** HealingActions on the workload since the Incident opened. */
+  readonly workloadActions: readonly HealingAction[];
+  readonly desiredReplicas: number;
+  readonly nowMs: UnixMs;
+}
+
+/** The state, with its reason and message. */
+export type Standing = Pick<
+  IncidentReport,
+  'state' | 'reason' | 'outcome' | 'leaderToMove' | 'blockedUntil'
+> & { readonly message: string };
+
+/** Without telemetry, containers that last this long and twice the probation end the Incident, but prove nothing. */
+const SILENCE_MS = 3_600_000;
+
+const ageMs = ({ container }: Run, nowMs: UnixMs): number =>
+  nowMs - (container.startedAtMs ?? nowMs);
+
+const isSilent = ({ evidence }: Run): boolean =>
+  evidence === null || evidence.classification === 'unknown';
+
+/** Returns the restart count of the last run in which a pod leaked. */
+const leakedRunOf = ({ pod }: Run, { status }: EndingInput): number | undefined =>
+  status.occurrences.containers?.find(({ podUid }) => podUid === pod.uid)?.run;
+
+const isOldProgram = ({ pod }: Run, { status }: EndingInput): boolean =>
+  pod.templateHash === status.occurrences.template;
+
+const provesRecovery = (run: Run, input: EndingInput): boolean => {
+  const { status, nowMs } = input;
+  const [row] = status.evidence ?? [];
+  const { startedAtMs, restartCount } = run.container;
+  const leaked = leakedRunOf(run, input);
+  if (startedAtMs === null) return false;
+  if (status.current?.pod.uid === run.pod.uid && isLeakUnseen(row, run.evidence)) return false;
+  // A leak that has recurred, or was ended by a kill, may begin at any time in the next run.
+  const isExpectedBack =
+    leaked !== restartCount &&
+    isOldProgram(run, input) &&
+    (leaked !== undefined ||
+      status.occurrences.count > status.occurrences.pods ||
+      status.needsCodeFixSince !== undefined);
+  if (isExpectedBack && ageMs(run, nowMs) < probationMs(status)) return false;
+  return isFreeOf(row, run.evidence, { startedMs: startedAtMs, nowMs });
+};
+
+const unconfirmed = (waiting: Run | undefined, input: EndingInput): Standing => {
+  if (waiting === undefined) {
+    const message = 'the leaking pod is gone, and its replacement has not started yet';
+    return { state: 'Open', reason: 'RecoveryUnconfirmed', message };
+  }
+  const { pod, container, evidence } = waiting;
+  const name = `container ${container.name} of pod ${pod.name}`;
+  const leaked = leakedRunOf(waiting, input);
+  const hasEnded =
+    leaked !== undefined && (leaked < container.restartCount || container.startedAtMs === null);
+  if (isSilent(waiting) && leaked !== undefined && !hasEnded) {
+    const message = `cannot determine whether ${name} still leaks: ${evidence?.summary ?? 'no telemetry yet'}`;
+    return { state: 'Open', reason: 'NoData', message };
+  }
+  const end = container.lastTermination?.reason === 'OOMKilled' ? 'was OOM-killed' : 'has crashed';
+  const message = hasEnded
+    ? `${name} ${end}, which freed its memory but does not fix the leak`
+    : `the memory of ${name} does not show yet that the leak has stopped`;
+  return { state: 'Open', reason: 'RecoveryUnconfirmed', message };
+};
+
+const resolved = (witness: Run | undefined, input: EndingInput): Standing => {
+  const { status, workloadActions, nowMs } = input;
+  const { removedBy } = status.occurrences;
+  const state = 'Resolved';
+  const isOurs = removedBy === 'Homeostat';
+  if (witness === undefined) {
+    return isOurs
+      ? {
+          state,
+          reason: 'Effective',
+          outcome: 'Healed',
+          message: 'Homeostat replaced the leaking pod',
+        }
+      : {
+          state,
+          reason: 'SubjectGone',
+          message: 'the leaking pod is gone, and no other pod leaks',
+        };
+  }
+  const proof = `pod ${witness.pod.name} has run for ${humanDuration(ageMs(witness, nowMs))} without the leak`;
+  const leaked = leakedRunOf(witness, input);
+  if (leaked !== undefined) {
+    const message =
+      leaked === witness.container.restartCount
+        ? `the memory of pod ${witness.pod.name} has stopped growing`
+        : `the leaking container terminated before it was replaced; since then ${proof}`;
+    return { state, reason: 'SignalCleared', outcome: 'GoneByItself', message };
+  }
+  const isNewProgram = status.occurrences.template !== undefined && !isOldProgram(witness, input);
+  if (isNewProgram && workloadActions.some(hasRolledBack)) {
+    const message = `Homeostat rolled the workload back; ${proof}`;
+    return { state, reason: 'Effective', outcome: 'Healed', message };
+  }
+  if (isOurs && !(isNewProgram && status.needsCodeFixSince !== undefined)) {
+    const message = `Homeostat replaced the leaking pod; ${proof}`;
+    return { state, reason: 'Effective', outcome: 'Healed', message };
+  }
+  const change = isNewProgram ? 'a new pod template was rolled out' : 'the leaking pod was deleted';
+  return {
+    state,
+    reason: 'SubjectGone',
+    outcome: 'FixedBySomeone',
+    message: `${change}; ${proof}`,
+  };
+};
+
+/** Returns how the leak has ended, or why it is not known to be over. */
+export const endingOf = (input: EndingInput): Standing => {
+  const { status, runs, cure, desiredReplicas, nowMs } = input;
+  const [row] = status.evidence ?? [];
+  const leaked = runs.filter((run) => leakedRunOf(run, input) !== undefined);
+  const openedMs = Date.parse(status.openedAt);
+  const successors = runs
+    .filter((run) => !leaked.includes(run) && run.pod.createdAtMs >= openedMs - 1_000)
+    .sort((a, b) => ageMs(b, nowMs) - ageMs(a, nowMs));
+  const growing = runs.filter(({ evidence }) => growsLike(row, evidence));
+  // During a rollout the replacements leave before they have shown anything.
+  const isInDoubt =
+    growing.length > 0 ||
+    new Set(runs.flatMap(({ pod }) => pod.templateHash || [])).size > 1 ||
+    successors.some(({ evidence }) => mayGrowLike(row, evidence));
+  const isFirstCure = cure !== undefined && status.needsCodeFixSince === undefined;
+  if (isFirstCure && leaked.length === 0 && !isInDoubt) {
+    const message = cure.status?.message ?? '';
+    return { state: 'Resolved', reason: 'Effective', outcome: 'Healed', message };
+  }
+  // Pods that never leaked prove nothing, unless they came after those that did.
+  const lastMs = Date.parse(status.occurrences.lastOccurredAt ?? status.openedAt);
+  const next = successors.find(({ pod }) => pod.createdAtMs >= lastMs - 1_000);
+  const witnesses = leaked.length > 0 || next === undefined ? leaked : [next];
+  const waiting = [...witnesses.filter((run) => !provesRecovery(run, input)), ...growing];
+  if (waiting.length === 0) {
+    const isIncomplete = witnesses.length === 0 && runs.length < desiredReplicas;
+    return isIncomplete ? unconfirmed(undefined, input) : resolved(witnesses[0], input);
+  }
+  const silenceMs = Math.max(SILENCE_MS, 2 * probationMs(status));
+  const isLostSightOf =
+    nowMs - Date.parse(status.occurrences.lastSeenAt) >= silenceMs &&
+    waiting.every(
+      (run) => isSilent(run) && run.evidence !== null && ageMs(run, nowMs) >= silenceMs,
+    );
+  if (!isLostSightOf) return unconfirmed(waiting[0], input);
+  const message = `no container was killed for ${humanDuration(silenceMs)}, but whether the leak has stopped is unknown: ${waiting[0]?.evidence?.summary}`;
+  return { state: 'Resolved', reason: 'NoData', outcome: 'NoLongerObserved', message };
+};

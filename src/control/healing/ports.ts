@@ -1,0 +1,60 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import type { ResourceMetricsStore } from '../../analysis/windows/resource-metrics.ts';
+import type { HealingAction } from '../../api/healing-action.ts';
+import type { Analysis } from '../../base/domain/analysis.ts';
+import type { Leadership } from '../../base/domain/cluster.ts';
+import type { GroupLookup } from '../../base/domain/group-standing.ts';
+import type { Plan } from '../../base/domain/healing.ts';
+import type { DecisionTracer } from '../../base/instrumentation/trace.ts';
+import type { ControllerPorts } from '../../kubernetes/cache/ports.ts';
+import type { ObservedPod } from '../../kubernetes/objects/pod-facts.ts';
+import type { ChangeObserver } from '../change/reporter.ts';
+import type { OperatorSettings } from '../change/watched-facts.ts';
+import type { GitHosts } from '../gitops/git-host.ts';
+import type { IncidentObserver } from '../incidents/ports.ts';
+import type { DriveEnd, Submission } from './executor-ports.ts';
+import type { Adoption } from './protocol/adopt.ts';
+import type { Strategy } from './strategy.ts';
+
+/** The executor, as the controller uses it. */
+export interface Execution {
+  /** Gathers the facts, evaluates the guards, makes the dry run and records one plan. Never rejects. */
+  submit(plan: Plan): Promise<Submission>;
+  /** Runs one HealingAction to its end. Never rejects. */
+  drive(record: HealingAction, signal: AbortSignal): Promise<DriveEnd>;
+  /** Writes this leader's epoch into all open HealingActions, or those of one namespace, to fence earlier leaders. */
+  adopt(namespace?: string): Promise<Adoption>;
+  /** Recovers a pod that was detached from its ReplicaSet and has no HealingAction. Returns what was done. */
+  recover(pod: ObservedPod): Promise<string | null>;
+}
+
+/** Counts what healing does; must not block and must not throw. */
+export interface HealingObserver extends ChangeObserver, IncidentObserver {
+  /** A HealingAction has a higher epoch, so this process is not the leader, regardless of the Lease. */
+  fenced?(epoch: number): void;
+}
+
+/** What the healing controller uses. */
+export interface HealingPorts extends ControllerPorts {
+  readonly analysis: Analysis;
+  readonly execution: Execution;
+  readonly leadership: Leadership;
+  readonly group: GroupLookup;
+  readonly metrics: ResourceMetricsStore;
+  readonly strategies: readonly Strategy[];
+  readonly tracer: DecisionTracer;
+  /** Absent if the administrator has listed no repositories. */
+  readonly git?: GitHosts;
+  readonly observer?: HealingObserver;
+}
+
+/** Settings of the healing controller. */
+export interface HealingOptions extends OperatorSettings {
+  /** Time between two polls of metrics.k8s.io in ms. */
+  readonly resourceMetricsIntervalMs: number;
+  /** Where Argo CD runs. Absent in a replay, which does not look for the source of a release. */
+  readonly argocdNamespace?: string;
+  /** The Applications that a rollback may suspend, as `NAMESPACE/NAME`. */
+  readonly argocdSuspendable?: readonly string[];
+}

@@ -1,0 +1,298 @@
+// SPDX-License-Identifier: Apache-2.0
+/**
+ * Keeps `Incident.status.source`. Recording a release reads only the cluster, and has a queue of its own: a rollback
+ * that suspends reconciliation waits for it, and must not wait for a Git host.
+ */
+import type { HealingAction } from '../../../api/healing-action.ts';
+import { isActingMode } from '../../../api/healing-policy.ts';
+import type { Incident } from '../../../api/incident.ts';
+import type { IncidentSource, PullRequestStatus } from '../../../api/incident-source.ts';
+import { GROUP, VERSION } from '../../../api/scalars.ts';
+import type { UnixMs } from '../../../base/domain/clock.ts';
+import type { Task } from '../../../base/domain/tasks.ts';
+import type { WatchedPolicy } from '../../../kubernetes/cache/targets.ts';
+import { isSameStatus } from '../../../kubernetes/client/write-status.ts';
+import { modeOf } from '../../change/watched-facts.ts';
+import { holdsBadTemplate } from '../../gitops/bad-template.ts';
+import { isKnown, type KnownRelease, readRange } from '../../gitops/commit-range.ts';
+import { GitHostError, type GitRepository } from '../../gitops/git-host.ts';
+import { advancePullRequest, branchFor } from '../../gitops/pull-request.ts';
+import { pullRequestText, revertCommand } from '../../gitops/source-text.ts';
+import { recordSource } from '../../incidents/writer.ts';
+import type { HealingOptions } from '../ports.ts';
+import { actionsByIncident } from '../workload-history.ts';
+import { findRelease } from './find-release.ts';
+import {
+  asksForPullRequest,
+  isLiveRollback,
+  isRevertDue,
+  objectionToOpening,
+  type SourcePorts,
+  type Subject,
+} from './pull-request-checks.ts';
+
+/** Time between two reads for one Incident: a tenth of its age, within these bounds. */
+const POLL_MS = { least: 5_000, most: 300_000 } as const;
+
+interface Tracked {
+  /** What this process last stored, which the watch may not show yet. */
+  source?: IncidentSource;
+  /** The generation of the workload for which nothing more is to be found. */
+  settledFor?: number;
+  recordAtMs: UnixMs;
+  hostAtMs: UnixMs;
+}
+
+type Known = IncidentSource & KnownRelease;
+
+/** Deadlocks in the database have no diagnosis: only the guards of a rollback attribute them to a release. */
+const isAboutRelease = ({ spec, status }: Incident, actions: readonly HealingAction[]): boolean =>
+  spec.since !== undefined &&
+  (status?.cause?.type === 'Rollout' ||
+    status?.reason === 'OwnedByGit' ||
+    (status?.reason === 'FactMissing' && status.cause?.type === 'DatabaseDeadlock') ||
+    actions.some(isLiveRollback));
+
+/** An application's history moves on, so what is complete stays, unless a second step of the release follows it. */
+const replaces = (
+  found: IncidentSource,
+  before: IncidentSource | undefined,
+  isRolledBack: boolean,
+) => {
+  if (before === undefined) return true;
+  if (found.templateHash !== before.templateHash) return !isRolledBack;
+  return before.missing !== undefined && found.missing !== before.missing;
+};
+
+const isUnfinished = (status: PullRequestStatus | undefined): status is PullRequestStatus =>
+  status?.state === 'Pending' || status?.state === 'Open';
+
+/** Adds the commits, and the command that names them. A host that fails is asked again later. */
+const withCommits = async (repository: GitRepository, source: Known): Promise<Known> => {
+  if (source.commits !== undefined) return source;
+  const range = await readRange(repository, source).catch((error) => {
+    if (error instanceof GitHostError) return null;
+    throw error;
+  });
+  if (range === null || range.commits.length === 0) return source;
+  const commits = range.commits.map((commit) => ({
+    revision: commit.sha,
+    author: commit.author.name.slice(0, 128),
+    subject: commit.subject.slice(0, 128),
+    isSuspect: range.suspects.includes(commit),
+  }));
+  const suspects = range.isComplete ? range.suspects.map(({ sha }) => sha) : [];
+  return { ...source, commits, revert: revertCommand(source, suspects) };
+};
+
+/** A leader that stops must not wait for a slow host before it releases the Lease. Without it, nothing more is written. */
+const untilAborted = (work: Promise<void>, signal: AbortSignal): Promise<void> =>
+  new Promise((resolve, reject) => {
+    const stop = (): void => resolve();
+    signal.addEventListener('abort', stop);
+    work.then(resolve, reject).finally(() => signal.removeEventListener('abort', stop));
+  });
+
+/** Lists the background tasks of the leader. */
+export class SourceController {
+  readonly #ports: SourcePorts;
+  readonly #options: HealingOptions;
+  readonly #tracked = new Map<string, Tracked>();
+
+  constructor(ports: SourcePorts, options: HealingOptions) {
+    this.#ports = ports;
+    this.#options = options;
+  }
+
+  /** Lists the Incidents whose release is not recorded yet, or not completely. */
+  recordTasks(): readonly Task[] {
+    const { argocdNamespace } = this.#options;
+    if (argocdNamespace === undefined) return [];
+    const incidents = this.#ports.state.incidents();
+    if (this.#tracked.size > 0) {
+      const present = new Set(incidents.map(({ metadata }) => metadata.uid));
+      for (const uid of this.#tracked.keys()) if (!present.has(uid)) this.#tracked.delete(uid);
+    }
+    const nowMs = this.#ports.clock.wallMs();
+    return incidents
+      .filter(
+        (each) => each.status?.state !== 'Resolved' && isAboutRelease(each, this.#actionsOf(each)),
+      )
+      .filter((each) => this.#track(each).recordAtMs <= nowMs)
+      .map((incident) => ({
+        namespace: incident.metadata.namespace,
+        run: () => this.#record(incident, argocdNamespace),
+      }));
+  }
+
+  /** Lists the Incidents for which a Git host is to be asked. */
+  hostTasks(watched: readonly WatchedPolicy[], signal: AbortSignal): readonly Task[] {
+    if (this.#options.argocdNamespace === undefined) return [];
+    const nowMs = this.#ports.clock.wallMs();
+    return this.#ports.state
+      .incidents()
+      .filter((incident) => {
+        const source = this.#sourceOf(incident);
+        if (source === undefined) return false;
+        const { pullRequest } = source;
+        return pullRequest === undefined
+          ? incident.status?.state !== 'Resolved' || this.#actionsOf(incident).some(isLiveRollback)
+          : isUnfinished(pullRequest) && !(Date.parse(pullRequest.retryAt ?? '') > nowMs);
+      })
+      .map((incident) => ({
+        namespace: incident.metadata.namespace,
+        run: () => untilAborted(this.#askHost(incident, watched), signal),
+      }));
+  }
+
+  #track({ metadata }: Incident): Tracked {
+    const tracked = this.#tracked.get(metadata.uid) ?? { recordAtMs: 0, hostAtMs: 0 };
+    this.#tracked.set(metadata.uid, tracked);
+    return tracked;
+  }
+
+  #sourceOf({ metadata, status }: Incident): IncidentSource | undefined {
+    return this.#tracked.get(metadata.uid)?.source ?? status?.source;
+  }
+
+  #actionsOf({ metadata }: Incident): readonly HealingAction[] {
+    return (
+      actionsByIncident(this.#ports.state.actions(metadata.namespace)).get(metadata.name) ?? []
+    );
+  }
+
+  #nextPollMs({ metadata }: Incident): UnixMs {
+    const nowMs = this.#ports.clock.wallMs();
+    const ageMs = nowMs - Date.parse(metadata.creationTimestamp);
+    return nowMs + Math.min(POLL_MS.most, Math.max(POLL_MS.least, ageMs / 10));
+  }
+
+  async #record(incident: Incident, argocdNamespace: string): Promise<void> {
+    const { metadata, spec } = incident;
+    const tracked = this.#track(incident);
+    const before = this.#sourceOf(incident);
+    const isRolledBack = this.#actionsOf(incident).some(isLiveRollback);
+    const workload = this.#ports.state
+      .workloads(metadata.namespace)
+      .find(({ ref }) => ref.uid === spec.subject.workload.uid);
+    const isComplete = before !== undefined && before.missing === undefined;
+    if (workload === undefined || tracked.settledFor === workload.generation) return;
+    if (isComplete && (isRolledBack || before.pullRequest !== undefined)) return;
+    const sinceMs = Date.parse(spec.since ?? '');
+    const found = await findRelease(this.#ports, {
+      workload,
+      sinceMs,
+      isRolledBack,
+      argocdNamespace,
+    });
+    const isNew = typeof found !== 'string' && replaces(found, before, isRolledBack);
+    const isStored = !isNew || (await this.#store(incident, before, found));
+    const isFinal =
+      typeof found === 'string'
+        ? found === 'none'
+        : this.#sourceOf(incident)?.missing === undefined;
+    // Until its controller has seen a change, the newest template has no ReplicaSet.
+    if (isStored && isFinal && workload.observedGeneration >= workload.generation)
+      tracked.settledFor = workload.generation;
+    else tracked.recordAtMs = this.#nextPollMs(incident);
+  }
+
+  /** The policy that asks for a pull request in a mode that acts. */
+  #subjectOf({ metadata, spec }: Incident, watched: readonly WatchedPolicy[]) {
+    return watched
+      .filter(({ policy }) => policy.metadata.namespace === metadata.namespace)
+      .filter(({ policy }) => policy.spec.actions.some(asksForPullRequest))
+      .filter(({ policy }) => isActingMode(modeOf(this.#ports, this.#options, policy)))
+      .flatMap(({ policy, targets }) =>
+        targets.workloads
+          .filter(({ ref }) => ref.uid === spec.subject.workload.uid)
+          .map((workload) => ({ policy, workload })),
+      )[0];
+  }
+
+  async #askHost(incident: Incident, watched: readonly WatchedPolicy[]): Promise<void> {
+    const { git } = this.#ports;
+    const before = this.#sourceOf(incident);
+    if (before === undefined) return;
+    const subject = this.#subjectOf(incident, watched);
+    if (
+      before.pullRequest === undefined &&
+      subject &&
+      isRevertDue(incident, this.#actionsOf(incident))
+    ) {
+      const state = isKnown(before)
+        ? { state: 'Pending' as const }
+        : { state: 'NotOpened' as const, message: before.missing };
+      const pullRequest = { ...state, branch: branchFor(incident, before) };
+      // The next round sends it.
+      const isStored = await this.#store(incident, before, { ...before, pullRequest });
+      this.#track(incident).hostAtMs = isStored ? 0 : this.#nextPollMs(incident);
+      return;
+    }
+    const status = before.pullRequest;
+    const tracked = this.#track(incident);
+    if (tracked.hostAtMs > this.#ports.clock.wallMs()) return;
+    tracked.hostAtMs = this.#nextPollMs(incident);
+    if (!isKnown(before) || (status === undefined && before.commits !== undefined)) return;
+    const { namespace } = incident.metadata;
+    const repository = await git?.repository(before.repository, namespace);
+    const source = repository ? await withCommits(repository, before) : before;
+    if (!isUnfinished(status)) return void (await this.#store(incident, before, source));
+    const message = `the administrator has not listed ${source.repository} with a token for namespace ${namespace}`;
+    const pullRequest = repository?.hasToken
+      ? await advancePullRequest({
+          incident,
+          source,
+          status,
+          repository,
+          ...this.#checks(incident, source, subject),
+        })
+      : { ...status, message };
+    await this.#store(incident, before, { ...source, pullRequest });
+  }
+
+  #checks({ metadata, spec }: Incident, source: IncidentSource, subject: Subject | undefined) {
+    const { clock, leadership } = this.#ports;
+    const workload = { ...spec.subject.workload, namespace: metadata.namespace };
+    return {
+      nowMs: () => clock.wallMs(),
+      holdsBadTemplate: () => holdsBadTemplate(this.#ports, source, workload, null),
+      objection: async (write: 'open' | 'close'): Promise<string | null> => {
+        // Closing undoes a change of ours, which no pause holds back.
+        if (write === 'close')
+          return leadership.mayWrite(metadata.namespace) ? null : 'this replica is not the leader';
+        return subject === undefined
+          ? 'no policy in mode Approve or Auto asks for it any more'
+          : objectionToOpening(this.#ports, this.#options, subject);
+      },
+    };
+  }
+
+  /** Returns whether the Incident now has this source. @param before what it was computed from */
+  async #store(incident: Incident, before: IncidentSource | undefined, source: IncidentSource) {
+    const { cluster, events } = this.#ports;
+    if (!isSameStatus(this.#sourceOf(incident), before)) return false;
+    if (isSameStatus(before, source)) return true;
+    if (!(await recordSource(cluster, incident.metadata, source))) return false;
+    this.#track(incident).source = source;
+    const { pullRequest } = source;
+    if (
+      pullRequest &&
+      pullRequest.state !== 'Pending' &&
+      pullRequest.state !== before?.pullRequest?.state
+    ) {
+      const { namespace, name, uid } = incident.metadata;
+      events.emit({
+        type: pullRequest.state === 'NotOpened' ? 'Warning' : 'Normal',
+        reason: 'PullRequestChanged',
+        action: 'rollback',
+        note: `pull request ${pullRequest.url ?? 'to revert the release'}: ${pullRequestText(pullRequest)}`.slice(
+          0,
+          1024,
+        ),
+        regarding: { apiVersion: `${GROUP}/${VERSION}`, kind: 'Incident', namespace, name, uid },
+      });
+    }
+    return true;
+  }
+}

@@ -1,0 +1,74 @@
+// SPDX-License-Identifier: Apache-2.0
+/** Finds the release that an Incident is about, if Flux or Argo CD deployed it. */
+import type { IncidentSource } from '../../../api/incident-source.ts';
+import type { UnixMs } from '../../../base/domain/clock.ts';
+import type { WorkloadFacts } from '../../../base/domain/healing.ts';
+import { gitToolOf } from '../../../kubernetes/objects/replica-owner.ts';
+import { type Place, type ReadPorts, readList, readObject } from '../../gather/reads.ts';
+import { readApplication } from '../../gitops/application.ts';
+import { readOrigin } from '../../gitops/read-release.ts';
+import { revertCommand } from '../../gitops/source-text.ts';
+import { planRollback, type RollbackPlan, reads } from '../actions/rollback/revisions.ts';
+import { templateChanges } from './template-changes.ts';
+
+/** An onset is the start of a bucket, and comes from a different clock than the API server's. */
+const ONSET_SLACK_MS = 60_000;
+
+/** What is known about the failure. */
+export interface ReleaseQuery {
+  readonly workload: WorkloadFacts;
+  readonly sinceMs: UnixMs;
+  /** Whether Homeostat has rolled the workload back for this Incident. */
+  readonly isRolledBack: boolean;
+  readonly argocdNamespace: string;
+}
+
+const templatesOf = ({ from, to, revisions }: RollbackPlan, query: ReleaseQuery) => {
+  // Whoever else returned to an earlier template, it is not known which of the two is the bad one.
+  const [good, bad] = from.isReused ? (query.isRolledBack ? revisions : []) : [to, from];
+  if (good === undefined || bad === undefined) return null;
+  if (!(bad.createdAtMs <= query.sinceMs + ONSET_SLACK_MS)) return null;
+  const steps = revisions.filter(({ number }) => number > good.number && number < bad.number);
+  return { good, bad, firstMs: Math.min(...[bad, ...steps].map((each) => each.createdAtMs)) };
+};
+
+/** Returns `none` if Git did not deploy a release before the failure, and `unknown` if a read failed. */
+export const findRelease = async (
+  ports: ReadPorts,
+  query: ReleaseQuery,
+): Promise<IncidentSource | 'none' | 'unknown'> => {
+  const { workload, argocdNamespace } = query;
+  const places = reads(workload) as Record<'workload' | 'revisions', Place>;
+  const raw = await readObject(ports, places.workload);
+  if (raw.kind === 'unknown') return 'unknown';
+  const found = await readApplication(ports, raw.value, argocdNamespace);
+  if (found.kind === 'unknown') return 'unknown';
+  const application = found.value;
+  if (typeof application === 'string' && gitToolOf(raw.value, 'template') === null) return 'none';
+  const revisions = await readList(ports, places.revisions);
+  if (revisions.kind === 'unknown') return 'unknown';
+  // An Argo Rollout is rolled back by an abort, but Git needs the previous template as for a Deployment.
+  const plan = planRollback({
+    read: { workload: raw.value, revisions: revisions.value },
+    workload: { ref: { ...workload.ref, kind: 'Deployment' } },
+  });
+  const templates = typeof plan === 'string' ? null : templatesOf(plan, query);
+  if (templates === null) return 'none';
+  const { good, bad, firstMs } = templates;
+  const origin =
+    typeof application === 'string'
+      ? { missing: application }
+      : await readOrigin(
+          ports,
+          application,
+          { previousMs: good.createdAtMs, firstMs, lastMs: bad.createdAtMs },
+          argocdNamespace,
+        );
+  const release = {
+    ...origin,
+    templateHash: bad.hash,
+    ...templateChanges(good.template, bad.template),
+  };
+  const revert = revertCommand(release);
+  return { ...release, ...(revert !== undefined && { revert }) };
+};

@@ -1,0 +1,48 @@
+// SPDX-License-Identifier: Apache-2.0
+import { type ActionSummary, isStopgap } from '../../../base/domain/healing.ts';
+import { isDisturbing, stopgapOn } from '../../safety/counted-records.ts';
+import { type Leak, leaksFor } from '../leaks.ts';
+import type { Strategy, StrategyInput } from '../strategy.ts';
+
+/** The first half of the horizon is left to the fix, because most refusals clear on their own. */
+const HORIZON_SHARE = 0.5;
+/** With less time left than this, plus the wait for the next sample, a replacement may come too late. */
+const MIN_REMAINING_MS = 60_000;
+/** Refusals of the fix that apply to a stopgap too. When they clear, the fix has priority. */
+const BLOCKS_BOTH: ReadonlySet<string> = new Set(['Paused', 'StaleData', 'NotCorroborated']);
+
+/** The fix is about to write to the pod, which must not change meanwhile; or, in a dry run, would have replaced it. */
+const claimsPod = ({ open, phase, actedAtMs }: ActionSummary): boolean =>
+  (open && actedAtMs === null) || phase === 'Executing' || phase === 'Simulated';
+
+const isDue = (
+  { plan, timeToOomMs, horizonMs }: Leak,
+  { records = [], blockers }: StrategyInput,
+): boolean => {
+  const { target, diagnosis } = plan;
+  // A higher limit does not enlarge a heap that has its own ceiling.
+  if (diagnosis.evidence.measures['fullHeapBytes'] !== undefined) return false;
+  const blocker = blockers?.get(diagnosis.evidence);
+  if (BLOCKS_BOTH.has(blocker?.reason ?? '')) return false;
+  const own = records.filter(
+    ({ live, workloadUid }) => live === plan.live && workloadUid === target.workload.uid,
+  );
+  if (stopgapOn(target, own) !== undefined) return false;
+  const fixes = own.filter(({ action }) => !isStopgap(action));
+  if (fixes.some((each) => each.targetUid === target.pod.uid && claimsPod(each))) return false;
+  // While pods of the workload are being replaced, this one's turn may come at any moment.
+  const waitMs = fixes.some(isDisturbing) ? 0 : (blocker?.leftMs ?? Number.POSITIVE_INFINITY);
+  const neededMs = waitMs + MIN_REMAINING_MS + (diagnosis.evidence.sampleIntervalMs || 0);
+  return timeToOomMs < Math.min(HORIZON_SHARE * horizonMs, neededMs);
+};
+
+/** Proposes the policy's stopgap for each leaking pod whose fix would come too late, the most urgent first. */
+export const gainTime: Strategy<'gainTime'> = {
+  id: 'gainTime',
+  title:
+    'A resize of each leaking pod that would run out of memory before its replacement is allowed or Ready',
+  plan: (input) =>
+    leaksFor(input, isStopgap)
+      .filter((leak) => isDue(leak, input))
+      .map(({ plan }) => plan),
+};

@@ -1,0 +1,164 @@
+// SPDX-License-Identifier: Apache-2.0
+/**
+ * Watches over the suspensions that rollbacks have made. All state is in the HealingActions, so a new leader continues
+ * them, and they outlast their policy.
+ *
+ * ```
+ *   Suspended --`suspendFor`--> Overdue, and the Incident is Escalated
+ *       `---------------------------`--Git is fixed--> Resuming --the write--> Resumed
+ * ```
+ */
+import type { HealingAction } from '../../../api/healing-action.ts';
+import type { Incident } from '../../../api/incident.ts';
+import type { Suspension, SuspensionStatus } from '../../../api/suspension.ts';
+import type { MonoMs } from '../../../base/domain/clock.ts';
+import type { Fact } from '../../../base/domain/fact.ts';
+import type { Task } from '../../../base/domain/tasks.ts';
+import { collectionOf } from '../../../base/domain/workload-kinds.ts';
+import { isSameStatus } from '../../../kubernetes/client/write-status.ts';
+import { isOpen, isSuspending, revertedAtMs } from '../../../kubernetes/objects/healing-action.ts';
+import { readObject } from '../../gather/reads.ts';
+import { type BadTemplateAnswer, holdsBadTemplate } from '../../gitops/bad-template.ts';
+import { placeOf } from '../../gitops/suspension.ts';
+import { IncidentWriter } from '../../incidents/writer.ts';
+import type { HealingPorts } from '../ports.ts';
+import { afterAnswer, isOverdue, type SuspensionFacts, withoutPurpose } from './decide.ts';
+import type { SuspensionScope } from './holds.ts';
+import { reportOrphans } from './orphans.ts';
+import { holdOf, recordSuspension, resume, resumeFailure } from './resume.ts';
+
+const INTERVAL_MS = 5_000;
+const ORPHANS_INTERVAL_MS = 300_000;
+
+/** A fix in Git need not wait for the verification, but it must not race with a write to the workload. */
+const isWritten = (record: HealingAction): boolean =>
+  !isOpen(record) ||
+  record.spec.intents.slice(record.status?.doneAt?.length).every(({ verb }) => verb === 'evict');
+
+const objectIn = (fact: Fact<unknown>): unknown => (fact.kind === 'known' ? fact.value : undefined);
+
+export class SuspensionController {
+  readonly #ports: HealingPorts;
+  readonly #scope: SuspensionScope;
+  readonly #incidents: IncidentWriter;
+  #dueAtMs: MonoMs = Number.NEGATIVE_INFINITY;
+  #orphansDueAtMs: MonoMs;
+
+  constructor(ports: HealingPorts, scope: SuspensionScope) {
+    this.#ports = ports;
+    this.#scope = scope;
+    this.#incidents = new IncidentWriter(ports);
+    this.#orphansDueAtMs = ports.clock.monoMs() + ORPHANS_INTERVAL_MS;
+  }
+
+  /** Lists what is due. Without a suspension or a listed Application, it sends no request. */
+  tasks(): readonly Task[] {
+    const { clock, state } = this.#ports;
+    const nowMs = clock.monoMs();
+    if (nowMs < this.#dueAtMs) return [];
+    this.#dueAtMs = nowMs + INTERVAL_MS;
+    const tasks = state.actions().flatMap((record): Task[] => {
+      const { metadata, spec } = record;
+      const { suspension } = spec;
+      if (suspension === undefined) return [];
+      const run = async (): Promise<void> => {
+        await this.#reportOnIncident(record);
+        if (isSuspending(record) && isWritten(record)) await this.#reconcile(record, suspension);
+      };
+      return [{ namespace: metadata.namespace, run }];
+    });
+    if (nowMs < this.#orphansDueAtMs) return tasks;
+    this.#orphansDueAtMs = nowMs + ORPHANS_INTERVAL_MS;
+    return [...tasks, { namespace: '', run: () => reportOrphans(this.#ports, this.#scope) }];
+  }
+
+  #incidentOf({ metadata, spec }: HealingAction): Incident | undefined {
+    return this.#ports.state
+      .incidents(metadata.namespace)
+      .find((each) => each.metadata.name === spec.incidentRef.name);
+  }
+
+  /** Escalates the Incident, and resolves it again. Until then the root cause controller reports on it. */
+  async #reportOnIncident(record: HealingAction): Promise<void> {
+    const { state, message, error } = record.status?.suspension ?? {};
+    const incident = state === undefined || isOpen(record) ? undefined : this.#incidentOf(record);
+    if (incident?.status === undefined) return;
+    const isOurs = incident.status.reason === 'SuspensionOverdue';
+    const isLate =
+      state === 'Overdue' || (error !== undefined && isOverdue(record, this.#ports.clock.wallMs()));
+    if (isLate && (isOurs || incident.status.state !== 'Escalated')) {
+      const report = { state: 'Escalated', reason: 'SuspensionOverdue' } as const;
+      await this.#incidents.report(incident, { ...report, message: error ?? message });
+    }
+    if (state === 'Resumed' && isOurs)
+      await this.#incidents.report(incident, {
+        state: 'Resolved',
+        reason: 'Resumed',
+        outcome: 'Healed',
+        message,
+      });
+  }
+
+  async #askGit(record: HealingAction): Promise<BadTemplateAnswer> {
+    const release = this.#incidentOf(record)?.status?.source;
+    if (release === undefined)
+      return { answer: 'Unknown', message: 'the Incident with the bad revision was deleted' };
+    const workload = { ...record.spec.workload, namespace: record.metadata.namespace };
+    return holdsBadTemplate(this.#ports, release, workload, revertedAtMs(record));
+  }
+
+  async #reconcile(record: HealingAction, suspension: Suspension): Promise<void> {
+    const ports = this.#ports;
+    const { kind, name } = record.spec.workload;
+    const { namespace } = record.metadata;
+    // Read before Git is asked: if an Application fetches another revision meanwhile, the write conflicts.
+    const object = await readObject(ports, placeOf(suspension.object));
+    const workload = await readObject(ports, { ...collectionOf(kind), namespace, name });
+    const read = { object: objectIn(object), workload: objectIn(workload) };
+    const facts = { record, suspension, ...read, nowMs: ports.clock.wallMs() };
+    const before = record.status?.suspension;
+    if (object.kind === 'unknown') {
+      await this.#store(
+        record,
+        before?.state === 'Resuming'
+          ? { ...before, error: resumeFailure(suspension, object.missing) }
+          : afterAnswer(facts, { answer: 'Unknown', message: object.missing }),
+      );
+      return;
+    }
+    const next = withoutPurpose(facts) ?? afterAnswer(facts, await this.#askGit(record));
+    if (next.state === 'Resuming') await this.#resume(facts, next);
+    else await this.#store(record, next);
+  }
+
+  async #resume(
+    { record, suspension, object }: SuspensionFacts,
+    { error: _, ...next }: SuspensionStatus,
+  ): Promise<void> {
+    const error = record.status?.suspension?.error;
+    const stored = await this.#store(record, { ...next, ...(error && { error }) });
+    if (stored === null) return;
+    const reply = await resume(this.#ports, holdOf(record, suspension), object);
+    if (reply.kind === 'ok') await this.#store(stored, { ...next, state: 'Resumed' });
+    else if (reply.kind === 'refused' && reply.status !== 409)
+      await this.#store(stored, { ...next, error: resumeFailure(suspension, reply.message) });
+  }
+
+  async #store(record: HealingAction, next: SuspensionStatus): Promise<HealingAction | null> {
+    const before = record.status?.suspension;
+    if (isSameStatus(before, next)) return record;
+    const stored = await recordSuspension(this.#ports, record, next);
+    if (stored === null || before?.state === next.state || next.state === 'Resuming') return stored;
+    const { namespace, name } = record.metadata;
+    const detail = next.message;
+    this.#ports.log.info('a suspension has changed', { entity: `${namespace}/${name}`, detail });
+    this.#ports.events.emit({
+      type: next.state === 'Overdue' ? 'Warning' : 'Normal',
+      reason: 'SuspensionChanged',
+      action: 'rollback',
+      note: detail.slice(0, 1024),
+      regarding: { ...record.spec.workload, namespace },
+    });
+    return stored;
+  }
+}

@@ -1,0 +1,82 @@
+// SPDX-License-Identifier: Apache-2.0
+/** Decides whether a suspension goes on. Pure. It never ends one in a way that would redeploy the bad template. */
+import type { HealingAction } from '../../../api/healing-action.ts';
+import type { Suspension, SuspensionStatus } from '../../../api/suspension.ts';
+import type { UnixMs } from '../../../base/domain/clock.ts';
+import { durationMs } from '../../../base/domain/duration.ts';
+import { revertedAtMs } from '../../../kubernetes/objects/healing-action.ts';
+import type { BadTemplateAnswer } from '../../gitops/bad-template.ts';
+import {
+  isInEffect,
+  isShared,
+  resumeCommand,
+  suspendedText,
+  templateHashOf,
+} from '../../gitops/suspension.ts';
+import { holdOf } from './resume.ts';
+
+/** What was read live about one suspension. */
+export interface SuspensionFacts {
+  readonly record: HealingAction;
+  readonly suspension: Suspension;
+  /** The suspended object and the workload; `null` if it is gone, `undefined` if it could not be read. */
+  readonly object: unknown;
+  readonly workload: unknown;
+  readonly nowMs: UnixMs;
+}
+
+const resuming = (
+  { record, suspension, object }: SuspensionFacts,
+  reason: NonNullable<SuspensionStatus['reason']>,
+  why: string,
+): SuspensionStatus => {
+  const outcome = isShared(holdOf(record, suspension), object)
+    ? 'stays suspended only for another Incident'
+    : 'is resumed';
+  return { state: 'Resuming', reason, message: `${suspendedText(suspension)} ${outcome}: ${why}` };
+};
+
+/** Returns the end of a suspension that protects nothing any more; `null` if Git decides. */
+export const withoutPurpose = (facts: SuspensionFacts): SuspensionStatus | null => {
+  const { record, suspension, object, workload } = facts;
+  const before = record.status?.suspension;
+  const isHeld = isInEffect(holdOf(record, suspension), object);
+  if (!isHeld && before?.state === 'Resuming') return before;
+  if (revertedAtMs(record) === null)
+    return resuming(facts, 'NotRolledBack', 'the rollback was not carried out');
+  if (!isHeld) {
+    const message = `${suspendedText(suspension)} is no longer the operator's to resume: somebody has changed or deleted it`;
+    return { state: 'Resuming', reason: 'ChangedByUser', message };
+  }
+  return templateHashOf(workload) === suspension.badTemplate
+    ? resuming(
+        facts,
+        'Redeployed',
+        'a manual sync or an upgrade has deployed the bad template again',
+      )
+    : null;
+};
+
+/** Returns whether a suspension has lasted longer than its policy allows. */
+export const isOverdue = ({ spec, status, metadata }: HealingAction, nowMs: UnixMs): boolean =>
+  nowMs - Date.parse(status?.actedAt ?? metadata.creationTimestamp) >=
+  durationMs(spec.suspension?.escalateAfter ?? '0s');
+
+/** Returns the state of a suspension that follows from Git. An unknown answer keeps it, and so does the deadline. */
+export const afterAnswer = (
+  facts: SuspensionFacts,
+  { answer, message: whole }: BadTemplateAnswer,
+): SuspensionStatus => {
+  const { record, suspension, nowMs } = facts;
+  const message = whole.slice(0, 1024);
+  if (answer === 'No') return resuming(facts, 'FixedInGit', message);
+  const what = suspendedText(suspension);
+  const why = answer === 'Yes' ? message : `it is not known whether Git is fixed: ${message}`;
+  const { escalateAfter } = suspension;
+  if (!isOverdue(record, nowMs))
+    return { state: 'Suspended', message: `${what} is suspended until Git is fixed; ${why}` };
+  return {
+    state: 'Overdue',
+    message: `${what} has been suspended for more than ${escalateAfter}. Revert the bad release in Git. To resume regardless, which deploys what Git has: \`${resumeCommand(suspension)}\`. Now ${why}`,
+  };
+};

@@ -1,0 +1,87 @@
+// SPDX-License-Identifier: Apache-2.0
+/** Finds holds by their markers, for those whose HealingAction was deleted, and ends all of them at uninstall. */
+import type { HealingAction } from '../../../api/healing-action.ts';
+import { SUSPENDED_BY } from '../../../base/domain/marks.ts';
+import { collectionOf } from '../../../base/domain/workload-kinds.ts';
+import type { Log } from '../../../base/instrumentation/log.ts';
+import { isSuspending, RECORDS } from '../../../kubernetes/objects/healing-action.ts';
+import { parseHealingAction } from '../../../kubernetes/objects/parse-kinds.ts';
+import { listAt } from '../../../kubernetes/objects/raw-json.ts';
+import { type ReadPorts, readIfPermitted, readList, readObject } from '../../gather/reads.ts';
+import { type Hold, holdsOn, placeOf, suspendedText } from '../../gitops/suspension.ts';
+import { holdOf, recordSuspension, resume, resumeFailure } from './resume.ts';
+
+/** The part of the cluster that one installation is responsible for. */
+export interface SuspensionScope {
+  /** Applications as `NAMESPACE/NAME`. */
+  readonly argocdSuspendable?: readonly string[];
+  /** Empty or missing: all. */
+  readonly watchNamespaces?: readonly string[];
+}
+
+/** Holds, and what could not be read. */
+interface FoundHolds {
+  readonly holds: readonly Hold[];
+  readonly unread: readonly string[];
+}
+
+/** Reads the holds on the listed Applications, except those of another installation's namespaces. */
+export const readApplicationHolds = async (
+  ports: ReadPorts,
+  { argocdSuspendable = [], watchNamespaces = [] }: SuspensionScope,
+): Promise<FoundHolds> => {
+  const holds: Hold[] = [];
+  const unread: string[] = [];
+  for (const [namespace = '', name = ''] of argocdSuspendable.map((each) => each.split('/'))) {
+    const read = await readIfPermitted(ports, placeOf({ kind: 'Application', namespace, name }));
+    if (read.kind === 'unknown') unread.push(read.missing);
+    else holds.push(...holdsOn('Application', read.value));
+  }
+  const isOwn = ({ action }: Hold): boolean =>
+    watchNamespaces.length === 0 || watchNamespaces.includes(action.namespace);
+  return { holds: holds.filter(isOwn), unread };
+};
+
+type Ports = ReadPorts & { readonly log: Log };
+
+/** @returns what is still to do */
+const release = async (ports: Ports, hold: Hold, record?: HealingAction): Promise<string[]> => {
+  const what = suspendedText(hold);
+  const status = {
+    reason: 'Uninstalled',
+    message: `${what} is resumed: the operator was uninstalled`,
+  } as const;
+  // The suspension must end even if its record cannot be written.
+  const announced =
+    record && (await recordSuspension(ports, record, { ...status, state: 'Resuming' }));
+  const read = await readObject(ports, placeOf(hold.object));
+  if (read.kind === 'unknown') return [resumeFailure(hold, read.missing)];
+  const reply = await resume(ports, hold, read.value);
+  if (reply.kind !== 'ok') return [resumeFailure(hold, reply.message)];
+  ports.log.warn('reconciliation was resumed, and deploys whatever Git has', { entity: what });
+  if (announced) await recordSuspension(ports, announced, { ...status, state: 'Resumed' });
+  return [];
+};
+
+/** Ends every suspension once, whatever Git has: nothing would end it later. @returns what is still to do */
+export const releaseSuspensions = async (
+  ports: Ports,
+  scope: SuspensionScope,
+): Promise<readonly string[]> => {
+  const left: string[] = [];
+  const reply = await ports.cluster.send({ verb: 'list', ...RECORDS });
+  const items = reply.kind === 'ok' ? listAt(reply.body, 'items') : [];
+  for (const record of items.map(parseHealingAction)) {
+    if (record?.spec.suspension !== undefined && isSuspending(record))
+      left.push(...(await release(ports, holdOf(record, record.spec.suspension), record)));
+  }
+  const found = await readApplicationHolds(ports, scope);
+  const holds = [...found.holds];
+  for (const kind of ['Deployment', 'StatefulSet'] as const) {
+    const list = await readList(ports, { ...collectionOf(kind), labelSelector: SUSPENDED_BY });
+    if (list.kind === 'unknown') left.push(list.missing);
+    else holds.push(...list.value.flatMap((each) => holdsOn(kind, each)));
+  }
+  for (const hold of holds) left.push(...(await release(ports, hold)));
+  return [...found.unread, ...left];
+};

@@ -1,0 +1,59 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import { SUSPENDED_BY } from '../../../base/domain/marks.ts';
+import type { ControllerPorts } from '../../../kubernetes/cache/ports.ts';
+import { RECORDS } from '../../../kubernetes/objects/healing-action.ts';
+import { readObject } from '../../gather/reads.ts';
+import {
+  type Hold,
+  holdsOn,
+  isInEffect,
+  placeOf,
+  resumeCommand,
+  suspendedText,
+} from '../../gitops/suspension.ts';
+import { readApplicationHolds, type SuspensionScope } from './holds.ts';
+import { resume } from './resume.ts';
+
+const workloadHolds = ({ state }: ControllerPorts): readonly Hold[] =>
+  [...new Set(state.policies().map(({ metadata }) => metadata.namespace))]
+    .flatMap((namespace) => state.workloads(namespace))
+    .filter(({ labels }) => Object.hasOwn(labels, SUSPENDED_BY))
+    .flatMap(({ ref, labels }) =>
+      ref.kind === 'Deployment' || ref.kind === 'StatefulSet'
+        ? holdsOn(ref.kind, { metadata: { ...ref, labels } })
+        : [],
+    );
+
+/**
+ * Reports the holds whose HealingAction was deleted. Without it nothing says what was bad, so resuming is left to a
+ * user; the marker is removed once they have.
+ */
+export const reportOrphans = async (
+  ports: ControllerPorts,
+  scope: SuspensionScope,
+): Promise<void> => {
+  const { holds } = await readApplicationHolds(ports, scope);
+  for (const hold of [...holds, ...workloadHolds(ports)]) {
+    const { namespace, name } = hold.action;
+    if (ports.shard?.namespaces().has(namespace) === false) continue;
+    if (ports.state.actions(namespace).some(({ metadata }) => metadata.name === name)) continue;
+    const record = await readObject(ports, { ...RECORDS, namespace, name });
+    const place = placeOf(hold.object);
+    const object = await readObject(ports, place);
+    if (record.kind === 'unknown' || record.value !== null || object.kind === 'unknown') continue;
+    if (!isInEffect(hold, object.value)) {
+      await resume(ports, hold, object.value);
+      continue;
+    }
+    const note = `${suspendedText(hold)} stays suspended, because its HealingAction was deleted. Once Git is fixed, run: ${resumeCommand(hold)}`;
+    ports.log.warn('a suspension has no HealingAction', { detail: note });
+    ports.events.emit({
+      type: 'Warning',
+      reason: 'SuspensionLeftOver',
+      action: 'rollback',
+      note: note.slice(0, 1024),
+      regarding: { ...hold.object, apiVersion: `${place.group}/${place.version}` },
+    });
+  }
+};

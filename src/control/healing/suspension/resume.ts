@@ -1,0 +1,66 @@
+// SPDX-License-Identifier: Apache-2.0
+/** Ends a suspension. As with every undo of the operator's own change, no guard and no pause holds it back. */
+import type { HealingAction } from '../../../api/healing-action.ts';
+import type { Suspension, SuspensionStatus } from '../../../api/suspension.ts';
+import type { ApiReply } from '../../../base/domain/cluster.ts';
+import { handBackPatch } from '../../../kubernetes/objects/field-managers.ts';
+import { RECORDS } from '../../../kubernetes/objects/healing-action.ts';
+import { parseHealingAction } from '../../../kubernetes/objects/parse-kinds.ts';
+import type { ReadPorts } from '../../gather/reads.ts';
+import {
+  AUTOMATED,
+  type Hold,
+  managersIn,
+  placeOf,
+  resumeCommand,
+  resumePatch,
+  suspendedText,
+} from '../../gitops/suspension.ts';
+
+/** The hold that a HealingAction has recorded. */
+export const holdOf = ({ metadata }: HealingAction, suspension: Suspension): Hold => ({
+  ...suspension,
+  action: { namespace: metadata.namespace, name: metadata.name },
+});
+
+/** Stores the state of a suspension. @returns the new record; `null` if it was not stored, or the given one is outdated */
+export const recordSuspension = async (
+  { cluster }: ReadPorts,
+  { metadata: { namespace, name, uid, resourceVersion } }: HealingAction,
+  status: SuspensionStatus,
+): Promise<HealingAction | null> => {
+  const suspension = { reason: null, error: null, ...status };
+  const reply = await cluster.send({
+    ...RECORDS,
+    namespace,
+    name,
+    verb: 'patch',
+    subresource: 'status',
+    patchType: 'merge',
+    body: { metadata: { uid, resourceVersion }, status: { suspension } },
+  });
+  return reply.kind === 'ok' ? parseHealingAction(reply.body) : null;
+};
+
+/**
+ * Removes a hold, and returns the restored fields to their manager. It can be repeated after a crash.
+ * @param object the suspended object as it was evaluated; `null` if it is gone
+ * @returns the response to the last write; `ok`: it is done
+ */
+export const resume = async (
+  { cluster }: ReadPorts,
+  hold: Hold,
+  object: unknown,
+): Promise<ApiReply> => {
+  const patch = (body: object | null, unchanged: unknown): Promise<ApiReply> =>
+    body === null
+      ? Promise.resolve({ kind: 'ok', status: 200, body: unchanged })
+      : cluster.send({ ...placeOf(hold.object), verb: 'patch', patchType: 'merge', body });
+  const resumed = await patch(resumePatch(hold, object), object);
+  if (resumed.kind !== 'ok') return resumed;
+  return patch(handBackPatch(resumed.body, AUTOMATED, managersIn(hold)), null);
+};
+
+/** Describes a resume that has failed. */
+export const resumeFailure = (hold: Omit<Hold, 'action'>, why: string): string =>
+  `${suspendedText(hold)} could not be resumed (${why.slice(0, 300)}). Run: ${resumeCommand(hold)}`;

@@ -1,0 +1,50 @@
+// SPDX-License-Identifier: Apache-2.0
+/** Reads from the watches what has happened to the workload of an Incident. */
+import type { HealingAction } from '../../api/healing-action.ts';
+import type { Incident } from '../../api/incident.ts';
+import { oncePer } from '../../base/domain/once-per.ts';
+import type { ClusterState } from '../../kubernetes/cache/cluster-state.ts';
+import type { PodContainer } from '../incidents/occurrences.ts';
+
+const byWorkload = oncePer(
+  (actions: readonly HealingAction[]): ReadonlyMap<string, readonly HealingAction[]> =>
+    Map.groupBy(
+      [...actions].sort(
+        (a, b) =>
+          Date.parse(a.metadata.creationTimestamp) - Date.parse(b.metadata.creationTimestamp) ||
+          a.spec.step.attempt - b.spec.step.attempt,
+      ),
+      ({ spec }) => spec.workload.uid,
+    ),
+);
+
+/** Returns the HealingActions on a workload, oldest first. */
+export const actionsOn = (
+  state: ClusterState,
+  namespace: string,
+  workloadUid: string,
+): readonly HealingAction[] => byWorkload(state.actions(namespace)).get(workloadUid) ?? [];
+
+/** Groups the HealingActions of one namespace by the name of their Incident, once for each version of the list. */
+export const actionsByIncident = oncePer(
+  (actions: readonly HealingAction[]): ReadonlyMap<string, readonly HealingAction[]> =>
+    Map.groupBy(actions, ({ spec }) => spec.incidentRef.name),
+);
+
+/**
+ * Returns the containers of an Incident's workload, with those of a counted pod that a restart has taken out of its
+ * ReplicaSet. A copy of the Incident in another namespace has none.
+ */
+export const containersOf = (
+  state: ClusterState,
+  { metadata, spec, status }: Incident,
+): readonly PodContainer[] => {
+  const counted = (status?.occurrences?.containers ?? []).map(({ podUid }) => podUid);
+  const pods = [
+    ...state.podsOf(spec.subject.workload.uid),
+    ...[spec.subject.pod.uid, ...counted].flatMap((uid) => state.pod(uid) ?? []),
+  ];
+  return [...new Map(pods.map(({ facts }) => [facts.uid, facts])).values()]
+    .filter(({ namespace }) => namespace === metadata.namespace)
+    .flatMap((pod) => pod.containers.map((container) => ({ pod, container })));
+};

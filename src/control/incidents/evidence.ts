@@ -1,0 +1,30 @@
+// SPDX-License-Identifier: Apache-2.0
+import { timeText } from '../../base/domain/clock.ts';
+import type { Evidence } from '../../base/domain/evidence.ts';
+
+/** Formats measured values as decimal text, which is how an Incident stores them. */
+export const measuresText = (measures: Readonly<Record<string, number>>): Record<string, string> =>
+  Object.fromEntries(
+    Object.entries(measures)
+      .slice(0, 48)
+      .map(([name, value]) => [name, String(value)]),
+  );
+
+/** Builds one row of `status.evidence`. */
+export const evidenceRow = (evidence: Evidence) => ({
+  quantity: evidence.quantity,
+  ...(evidence.subject.workload && { workload: evidence.subject.workload.name }),
+  classification: evidence.classification,
+  observedAt: timeText(evidence.newestSampleMs),
+  summary: evidence.summary.slice(0, 1024),
+  ...(evidence.symptom?.key !== undefined && { key: evidence.symptom.key }),
+  measures: measuresText(evidence.measures),
+});
+
+/** Reads the values that {@link measuresText} has written. */
+export const measuresOf = (text: Readonly<Record<string, string>>): Record<string, number> =>
+  Object.fromEntries(
+    Object.entries(text)
+      .map(([name, value]) => [name, Number(value)] as const)
+      .filter(([, value]) => Number.isFinite(value)),
+  );

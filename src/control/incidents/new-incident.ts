@@ -1,0 +1,153 @@
+// SPDX-License-Identifier: Apache-2.0
+/**
+ * What an Incident can be about, and the object that is created for it. Every name follows from what was found, so a
+ * crash or a change of leader cannot open a second Incident for the same problem.
+ */
+import type { HealingPolicy } from '../../api/healing-policy.ts';
+import { REQUEST_CAUSES, type Violation } from '../../api/incident.ts';
+import type { InvariantSpec } from '../../api/invariant-spec.ts';
+import { policyRefOf } from '../../api/policy-ref.ts';
+import type { ReplicaHold } from '../../api/replica-hold.ts';
+import { API_VERSION } from '../../api/scalars.ts';
+import { timeText } from '../../base/domain/clock.ts';
+import type { WorkloadRef } from '../../base/domain/entity.ts';
+import { beganAtMs } from '../../base/domain/evidence.ts';
+import { hashName } from '../../base/domain/hash-name.ts';
+import type { Diagnosis } from '../../base/domain/healing.ts';
+
+/** A trigger fires for one run of a container, or for a whole workload. */
+interface TriggerFired {
+  readonly kind: 'trigger';
+  readonly policy: HealingPolicy;
+  readonly diagnosis: Diagnosis;
+  readonly restartCount: number;
+}
+
+/** An InvariantSpec does not hold for a workload. */
+interface InvariantViolated {
+  readonly kind: 'invariant';
+  readonly invariant: InvariantSpec;
+  readonly workload: WorkloadRef;
+  readonly since: string;
+}
+
+/** A quorum group has a fault, or an action on it waits for an approval. */
+interface GroupProblem {
+  readonly kind: 'group';
+  readonly policy: HealingPolicy;
+  readonly workload: WorkloadRef;
+  readonly cause: string;
+  readonly trigger: string | undefined;
+  /** The last Incident of the same group and cause. */
+  readonly previous: Violation | undefined;
+}
+
+/** The settings of `autoscale` wait for an approval. */
+interface HoldAwaitsApproval {
+  readonly kind: 'hold';
+  readonly hold: ReplicaHold;
+  /** The last Incident of the same ReplicaHold. */
+  readonly previous: Violation | undefined;
+}
+
+/** Something that needs an Incident. */
+export type Detection = TriggerFired | InvariantViolated | GroupProblem | HoldAwaitsApproval;
+
+const labelsOf = (policyUid: string, detector: string) => ({
+  'homeostat.dev/policy-uid': policyUid,
+  'homeostat.dev/detector': detector,
+});
+
+const workloadOf = ({ apiVersion = '', kind = '', name = '', uid = '' }: Partial<WorkloadRef>) => ({
+  apiVersion,
+  kind,
+  name,
+  uid,
+});
+
+const forTrigger = ({ policy, diagnosis, restartCount }: TriggerFired) => {
+  const { subject, evidence, incident } = diagnosis;
+  const policyRef = policyRefOf(policy);
+  return {
+    metadata: {
+      name: incident,
+      namespace: policy.metadata.namespace,
+      labels: labelsOf(policyRef.uid, evidence.detector),
+    },
+    spec: {
+      policyRef,
+      detector: evidence.detector,
+      trigger: evidence.trigger.trigger,
+      ...(evidence.symptom !== undefined && { since: timeText(beganAtMs(evidence)) }),
+      subject: {
+        workload: workloadOf(subject.workload ?? {}),
+        pod: { name: subject.pod.name, uid: subject.pod.uid },
+        container: subject.container,
+        restartCount,
+      },
+    },
+  };
+};
+
+const forInvariant = ({ invariant, workload, since }: InvariantViolated) => {
+  const { name, namespace, uid } = invariant.metadata;
+  return {
+    metadata: {
+      name: hashName('InvariantViolated', [uid, workload.uid, since]),
+      namespace,
+      ownerReferences: [{ apiVersion: API_VERSION, kind: 'InvariantSpec', name, uid }],
+    },
+    spec: { invariantRef: { name, uid }, subject: { workload: workloadOf(workload) } },
+  };
+};
+
+const forGroup = ({ policy, workload, cause, trigger, previous }: GroupProblem) => {
+  const policyRef = policyRefOf(policy);
+  return {
+    metadata: {
+      name: hashName(cause, [workload.uid, previous?.metadata.uid ?? '']),
+      namespace: workload.namespace,
+      labels: labelsOf(policyRef.uid, cause),
+    },
+    spec: {
+      groupRef: { name: workload.name },
+      policyRef,
+      detector: cause,
+      trigger,
+      subject: { workload: workloadOf(workload) },
+    },
+  };
+};
+
+const forHold = ({ hold: { metadata, spec }, previous }: HoldAwaitsApproval) => {
+  const { policyRef, workload } = spec;
+  const detector = REQUEST_CAUSES.hold;
+  return {
+    metadata: {
+      name: hashName(detector, [policyRef.uid, workload.uid, previous?.metadata.uid ?? '']),
+      namespace: metadata.namespace,
+      labels: labelsOf(policyRef.uid, detector),
+    },
+    spec: { holdRef: { name: metadata.name }, policyRef, detector, subject: { workload } },
+  };
+};
+
+const contentOf = (detection: Detection) => {
+  switch (detection.kind) {
+    case 'trigger':
+      return forTrigger(detection);
+    case 'invariant':
+      return forInvariant(detection);
+    case 'group':
+      return forGroup(detection);
+    case 'hold':
+      return forHold(detection);
+  }
+};
+
+/** Builds the object to create. It has no status yet. */
+export const newIncident = (detection: Detection) => ({
+  apiVersion: API_VERSION,
+  kind: 'Incident',
+  ...contentOf(detection),
+});

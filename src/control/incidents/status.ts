@@ -1,0 +1,103 @@
+// SPDX-License-Identifier: Apache-2.0
+/** The rules that the status of every Incident follows, whoever reports on it. */
+import type { Refusal } from '../../api/container-decision.ts';
+import type { HealingAction } from '../../api/healing-action.ts';
+import {
+  type Incident,
+  type IncidentStatus,
+  MAX_ACTIONS,
+  NOT_WATCHED,
+} from '../../api/incident.ts';
+import { timeText, type UnixMs } from '../../base/domain/clock.ts';
+import { isRefusalReason } from '../../base/domain/verdict.ts';
+
+/** The longest message that an Incident can store. */
+export const MAX_MESSAGE = 2048;
+
+type Optional<T> = { readonly [K in keyof T]?: T[K] | undefined };
+
+/**
+ * What a controller knows about an Incident now. A field that is left out keeps its value, and `undefined` removes it.
+ * `openedAt` counts only in the first report.
+ */
+export type IncidentReport = Pick<IncidentStatus, 'state' | 'reason'> &
+  Optional<
+    Omit<
+      IncidentStatus,
+      | 'state'
+      | 'reason'
+      | 'closedAt'
+      | 'observedGeneration'
+      | 'notices'
+      | 'plot'
+      | 'source'
+      | 'previousRefusal'
+      | 'conditions'
+    >
+  >;
+
+/** Returns whether the problem of an Incident goes on. That of an Escalated one does, although it has `closedAt`. */
+export const isUnresolved = ({ status }: Optional<Pick<Incident, 'status'>>): boolean =>
+  status?.state !== 'Resolved';
+
+/** Builds the report that closes an Incident because another one covers its problem. */
+export const mergedInto = ({ namespace, name }: Incident['metadata']): IncidentReport => ({
+  state: 'Resolved',
+  reason: 'Merged',
+  outcome: 'Merged',
+  foldedInto: `${namespace}/${name}`,
+  message: `the problem is part of Incident ${name}: kubectl homeostat explain incident/${name} -n ${namespace}`,
+});
+
+/** Builds the fields that report a refusal. */
+export const refused = ({ until, ...refusal }: Refusal) => ({ ...refusal, blockedUntil: until });
+
+/** Builds `status.actions`. */
+export const actionNames = (actions: readonly HealingAction[]): Pick<IncidentReport, 'actions'> =>
+  actions.length === 0
+    ? {}
+    : { actions: actions.slice(-MAX_ACTIONS).map(({ metadata }) => metadata.name) };
+
+const closedAtOf = (
+  before: IncidentStatus | undefined,
+  { state, reason }: IncidentReport,
+  nowMs: UnixMs,
+): string | undefined => {
+  if (state !== 'Resolved' && state !== 'Escalated') return undefined;
+  const isSameEnd = before?.state === state && (state === 'Escalated' || before.reason === reason);
+  return (isSameEnd ? before.closedAt : undefined) ?? timeText(nowMs);
+};
+
+const outcomeOf = ({ state, reason, outcome }: IncidentReport): IncidentStatus['outcome'] => {
+  if (state !== 'Resolved') return undefined;
+  return reason === 'SubjectGone' || reason === NOT_WATCHED
+    ? (outcome ?? 'NoLongerObserved')
+    : outcome;
+};
+
+/** Computes the status that follows from a report. */
+export const nextStatus = (
+  { metadata, status: before }: Pick<Incident, 'metadata'> & Optional<Pick<Incident, 'status'>>,
+  report: IncidentReport,
+  nowMs: UnixMs,
+): IncidentStatus => {
+  const merged = { ...before, ...report };
+  const status = {
+    ...merged,
+    message: merged.message?.slice(0, MAX_MESSAGE),
+    // It makes the quorum controller transfer leadership, so it must not outlast the refusal that set it.
+    leaderToMove: report.leaderToMove,
+    blockedUntil: report.blockedUntil,
+    outcome: outcomeOf(report),
+    previousRefusal:
+      isRefusalReason(before?.reason) && !isRefusalReason(merged.reason)
+        ? { reason: before.reason, message: before.message ?? '' }
+        : before?.previousRefusal,
+    openedAt: before?.openedAt ?? report.openedAt ?? timeText(nowMs),
+    closedAt: closedAtOf(before, report, nowMs),
+    observedGeneration: metadata.generation,
+  };
+  return Object.fromEntries(
+    Object.entries(status).filter(([, value]) => value !== undefined),
+  ) as IncidentStatus;
+};

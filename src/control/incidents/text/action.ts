@@ -1,0 +1,62 @@
+// SPDX-License-Identifier: Apache-2.0
+/** A HealingAction and its approval request in words. */
+import type { HealingAction } from '../../../api/healing-action.ts';
+import type { ApprovalRequest } from '../../../kubernetes/objects/approval-request.ts';
+import { actedOn, actionIdOf, phaseOf } from '../../../kubernetes/objects/healing-action.ts';
+import { clockText, deadlineText, type Reading } from './time.ts';
+import { sentences } from './words.ts';
+
+const PAST: ReadonlyMap<string, string> = new Map([
+  ['restart', 'replaced'],
+  ['rollback', 'rolled back'],
+  ['resize', 'raised the memory limit of'],
+]);
+
+const objectText = (action: HealingAction): string =>
+  `${actedOn(action).kind} ${actedOn(action).name}`;
+
+/** Such as `restart of pod web-1`. */
+export const actionText = (action: HealingAction): string =>
+  `${actionIdOf(action)} of ${objectText(action)}`;
+
+/** Such as `replaced pod web-1`. */
+export const appliedText = (action: HealingAction): string =>
+  `${PAST.get(actionIdOf(action)) ?? `applied ${actionIdOf(action)} to`} ${objectText(action)}`;
+
+/** Returns whether an action has changed something that was not undone. */
+export const isApplied = (action: HealingAction): boolean =>
+  action.spec.mode !== 'DryRun' &&
+  action.status?.actedAt !== undefined &&
+  !['Undoing', 'Undone'].includes(phaseOf(action));
+
+/** The times of a request, as {@link ApprovalRequest} has them. */
+type Deadlines = Pick<ApprovalRequest, 'deadline' | 'decideBy'>;
+
+/** Returns when a decision is needed at the latest; Infinity if that is not known. */
+export const dueMs = ({ deadline, decideBy }: Deadlines): number =>
+  Math.min(...[deadline, decideBy ?? deadline].map(Date.parse).filter(Number.isFinite), Infinity);
+
+/** A later expiry is no deadline: the failure goes on, or comes again, long before it. */
+const NEAR_EXPIRY_MS = 3_600_000;
+
+/** Says how long is left to decide, such as `decide within about 4 minutes (by 02:14)`. */
+export const urgencyText = (request: Deadlines, reading: Reading): string => {
+  const atMs = dueMs(request);
+  if (atMs <= reading.nowMs) return 'decide now';
+  const isReal = request.decideBy !== undefined || atMs - reading.nowMs <= NEAR_EXPIRY_MS;
+  return isReal ? `decide ${deadlineText(atMs, reading)}` : 'decide as soon as you can';
+};
+
+/** Gives the real deadline of a request, and then its expiry. */
+export const decisionText = (request: Deadlines, reading: Reading): string => {
+  const [atMs, expiresMs] = [dueMs(request), Date.parse(request.deadline)];
+  const urgency = urgencyText(request, reading);
+  const why =
+    atMs > reading.nowMs
+      ? ' to prevent the failure'
+      : ': it may be too late to prevent the next failure';
+  return sentences(
+    atMs < expiresMs ? `${urgency}${why}` : urgency,
+    expiresMs > reading.nowMs && `the request expires at ${clockText(expiresMs, reading)}`,
+  );
+};

@@ -1,0 +1,62 @@
+// SPDX-License-Identifier: Apache-2.0
+import type { HealingAction } from '../../../api/healing-action.ts';
+import type { Incident, IncidentStatus, Violation } from '../../../api/incident.ts';
+import { withoutSubject } from './diagnosis.ts';
+
+/** What the text about an Incident is written from. */
+export interface IncidentFacts {
+  readonly metadata: Pick<Incident['metadata'], 'name' | 'namespace'>;
+  readonly spec: (Incident | Violation)['spec'];
+  readonly status: IncidentStatus;
+  /** Its HealingActions, oldest first. Old ones may have been deleted. */
+  readonly actions: readonly HealingAction[];
+}
+
+/**
+ * Collects the facts of an Incident, which may not have a status yet. It picks its own from the given HealingActions,
+ * including those that it took over from a merged Incident.
+ */
+export const factsOf = (
+  { metadata, spec, status }: Incident | Violation,
+  actions: readonly HealingAction[],
+): IncidentFacts => ({
+  metadata,
+  spec,
+  status: status ?? { state: 'Open', openedAt: metadata.creationTimestamp },
+  actions: actions
+    .filter(
+      (each) =>
+        each.metadata.namespace === metadata.namespace &&
+        (each.spec.incidentRef.name === metadata.name ||
+          status?.actions?.includes(each.metadata.name)),
+    )
+    .sort((a, b) => a.metadata.creationTimestamp.localeCompare(b.metadata.creationTimestamp)),
+});
+
+/** The detector that opened an Incident, or its counterpart for an invariant. */
+export const detectorOf = ({ spec }: Pick<IncidentFacts, 'spec'>): string =>
+  'detector' in spec ? spec.detector : 'InvariantViolated';
+
+/** Returns whether an Incident is about the memory of a container. */
+export const isLeak = (facts: Pick<IncidentFacts, 'spec'>): boolean =>
+  detectorOf(facts) === 'MemoryLeak';
+
+/** Returns the pod and container in which the problem shows now; `undefined` if it is not about pods. */
+export const placeOf = ({ spec: { subject }, status }: IncidentFacts) =>
+  status.current ?? ('pod' in subject ? subject : undefined);
+
+/** Returns whether the root cause is in the workload of the Incident itself. */
+export const isOwnFault = ({ spec, status }: Pick<IncidentFacts, 'spec' | 'status'>): boolean =>
+  status.diagnosis?.cause?.workloadUid === spec.subject.workload.uid;
+
+/** Returns whether the cause is a crash loop that `occurrences` counts. The evidence has the count of its own time. */
+export const isCountedCrash = (facts: Pick<IncidentFacts, 'spec' | 'status'>): boolean =>
+  isOwnFault(facts) &&
+  detectorOf(facts) === 'CrashLoop' &&
+  facts.status.diagnosis?.cause?.kind === 'Crash';
+
+/** Drops the name before a sentence about the workload at fault, which the title and the cause have. */
+export const withoutOwnName = (
+  facts: Pick<IncidentFacts, 'spec' | 'status'>,
+  text: string,
+): string => (isOwnFault(facts) ? withoutSubject(facts.spec.subject.workload.name, text) : text);

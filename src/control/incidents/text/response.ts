@@ -1,0 +1,128 @@
+// SPDX-License-Identifier: Apache-2.0
+/** The third line about an Incident: what was done, and why nothing more is. */
+import type { HealingAction } from '../../../api/healing-action.ts';
+import type { IncidentOutcome, IncidentStatus } from '../../../api/incident.ts';
+import { counted } from '../../../base/domain/format.ts';
+import { isRefusalReason } from '../../../base/domain/verdict.ts';
+import {
+  actionIdOf,
+  isAwaitingApproval,
+  isOpen,
+  phaseOf,
+} from '../../../kubernetes/objects/healing-action.ts';
+import { actionText, appliedText, isApplied } from './action.ts';
+import { withoutSubject } from './diagnosis.ts';
+import { type IncidentFacts, isLeak } from './facts.ts';
+import { clockText, type Reading } from './time.ts';
+import { covers, sentences } from './words.ts';
+
+const OUTCOMES: Readonly<Record<IncidentOutcome, string>> = {
+  Healed: 'Healed by Homeostat',
+  FixedBySomeone: 'Fixed by someone else',
+  GoneByItself: 'Gone by itself',
+  NoLongerObserved: 'No longer observed',
+  Merged: 'Merged into another Incident',
+};
+
+/** Names how an Incident stands: its outcome once it is resolved. An earlier release stored none. */
+export const stateText = ({ state, outcome }: Pick<IncidentStatus, 'state' | 'outcome'>): string =>
+  state === 'Resolved' && outcome !== undefined ? OUTCOMES[outcome] : state;
+
+/** The last change of each kind. Replacements are counted by the Incident, because it outlasts their HealingActions. */
+const changesText = ({ status, actions }: IncidentFacts, reading: Reading): string => {
+  const { replacements = 0, replacementsAfterKill: late = 0 } = status.occurrences ?? {};
+  const isDone = (action: HealingAction): boolean =>
+    isApplied(action) &&
+    (!isOpen(action) || phaseOf(action) === 'Verifying') &&
+    // A restart that failed may have left its pod in place.
+    (actionIdOf(action) !== 'restart' || phaseOf(action) !== 'Failed' || replacements > 0);
+  const last = new Map(actions.filter(isDone).map((each) => [actionIdOf(each), each]));
+  const at = (action: HealingAction): string =>
+    clockText(Date.parse(action.status?.actedAt ?? ''), reading);
+  const texts = new Map([...last].map(([id, each]) => [id, `${appliedText(each)} at ${at(each)}`]));
+  const restart = last.get('restart');
+  if (replacements > (restart === undefined ? 0 : 1 + (restart.spec.together?.length ?? 0))) {
+    const when =
+      restart === undefined || restart !== actions.findLast(isApplied)
+        ? ''
+        : `, the last at ${at(restart)}`;
+    texts.set('restart', `replaced ${counted(replacements, 'pod')}${when}`);
+  }
+  if (texts.size === 0) return '';
+  const which = replacements > 1 ? `${late} of the replacements` : 'The replacement';
+  const lateness = late === 0 ? '' : `. ${which} came only after an OOM kill`;
+  return `Homeostat ${[...texts.values()].join(', and ')}${lateness}`;
+};
+
+const waitingText = (waiting: readonly HealingAction[]): string => {
+  const [first] = waiting as readonly [HealingAction];
+  const { approvalReason, suspension } = first.spec;
+  const more = waiting.length > 1 ? `, and of ${counted(waiting.length - 1, 'other action')}` : '';
+  const suspends = suspension && `${suspension.object.kind} ${suspension.object.name}`;
+  return sentences(
+    `waiting for approval of the ${actionText(first)}${more}`,
+    suspends && `it would suspend ${suspends}`,
+    approvalReason,
+    first.status?.approval?.problem,
+  );
+};
+
+/** These messages say themselves that nothing is done. */
+const SELF_EXPLAINING: readonly string[] = ['Inhibited', 'NotConfident', 'Rejected'];
+
+/** The message of the Incident, without what its cause says already. */
+const reasonText = ({ status }: IncidentFacts): string => {
+  const { reason, message = '', cause, evidence = [], quorum, foldedInto, diagnosis } = status;
+  if (foldedInto !== undefined) return 'nothing here: the Incident of the root cause handles it';
+  if (diagnosis?.doubt !== undefined && message.endsWith(diagnosis.doubt))
+    return 'no action is taken while the root cause is not confirmed';
+  const known = [cause?.summary ?? '', ...evidence.map(({ summary }) => summary)];
+  if (known.some((each) => covers(each, message))) return '';
+  if (quorum !== undefined)
+    return message.replace(`${withoutSubject(quorum.verdict, cause?.summary ?? '')}; `, '');
+  return isRefusalReason(reason) && !SELF_EXPLAINING.includes(reason)
+    ? `the next action is blocked: ${message}`
+    : message;
+};
+
+const presentText = (facts: IncidentFacts): string => {
+  const { spec, status, actions } = facts;
+  if ('invariantRef' in spec) return 'Nothing: Homeostat reports a violation, and does not fix it';
+  if (status.quorum?.question) return `waiting for approval of ${status.quorum.question.what}`;
+  if ('holdRef' in spec) return 'waiting for approval of the settings';
+  const running = actions.findLast((each) => isOpen(each) && !isAwaitingApproval(each));
+  if (running !== undefined && status.state === 'Mitigating')
+    return phaseOf(running) === 'Verifying'
+      ? 'it is checking whether that helped'
+      : `the ${actionText(running)} is in progress`;
+  const waiting = actions.filter(isAwaitingApproval);
+  if (waiting.length > 0) return waitingText(waiting);
+  if (status.reason === 'AwaitingApproval') return 'waiting for approval';
+  const simulated = actions.findLast((each) => phaseOf(each) === 'Simulated');
+  if (status.reason === 'DryRunPassed' && simulated !== undefined)
+    return `nothing, because the mode is DryRun. Homeostat would have ${appliedText(simulated)}`;
+  // For a leak, this message is the newest evidence, which the cause and the impact have.
+  return isLeak(facts) && status.reason === 'Detected' ? '' : reasonText(facts);
+};
+
+const blockText = ({ status: { blockedUntil } }: IncidentFacts, reading: Reading): string => {
+  const untilMs = Date.parse(blockedUntil ?? '');
+  return untilMs > reading.nowMs ? `the block ends by ${clockText(untilMs, reading)}` : '';
+};
+
+const endText = ({ status }: IncidentFacts, reading: Reading): string => {
+  const { closedAt, foldedInto } = status;
+  // That message only repeats the command of the next line.
+  const message = foldedInto === undefined ? status.message : '';
+  const when = closedAt === undefined ? '' : ` at ${clockText(Date.parse(closedAt), reading)}`;
+  return [`${stateText(status)}${when}`, message].filter(Boolean).join(': ');
+};
+
+/** Says what Homeostat has changed, and what it does now or how the problem ended. */
+export const responseText = (facts: IncidentFacts, reading: Reading): string => {
+  const changes = changesText(facts, reading);
+  if (facts.status.state === 'Resolved') return sentences(changes, endText(facts, reading));
+  const present = presentText(facts);
+  const lead = changes === '' && present.startsWith('no action ') ? 'Nothing: ' : '';
+  return sentences(changes, lead + present, blockText(facts, reading)) || 'Nothing yet.';
+};

@@ -1,0 +1,49 @@
+// SPDX-License-Identifier: Apache-2.0
+/** Times in sentences. Facts carry absolute times, and only a text that is read at once says how long is left. */
+import type { UnixMs } from '../../../base/domain/clock.ts';
+import { counted } from '../../../base/domain/format.ts';
+
+/** When and where a text is read. */
+export interface Reading {
+  readonly nowMs: UnixMs;
+  /**
+   * - `screen`: at once, in the reader's time zone.
+   * - `message`: soon, and anywhere, so in UTC.
+   * - `stored`: at any later time, so in UTC and without "in 4 minutes".
+   */
+  readonly medium: 'screen' | 'message' | 'stored';
+}
+
+const MINUTE_MS = 60_000;
+const HOUR_MS = 60 * MINUTE_MS;
+const MONTHS = 'Jan Feb Mar Apr May Jun Jul Aug Sep Oct Nov Dec'.split(' ');
+
+/** Such as `02:10 UTC`, with the date if it is 12 hours or more away. */
+export const clockText = (atMs: UnixMs, { nowMs, medium }: Reading): string => {
+  const isLocal = medium === 'screen';
+  const at = new Date(atMs - (isLocal ? new Date(atMs).getTimezoneOffset() * MINUTE_MS : 0));
+  if (Number.isNaN(at.getTime())) return 'an unknown time';
+  const isNear = Math.abs(atMs - nowMs) < 12 * HOUR_MS;
+  const day = isNear ? '' : ` on ${at.getUTCDate()} ${MONTHS[at.getUTCMonth()]}`;
+  return `${at.toISOString().slice(-13, -8)}${isLocal ? '' : ' UTC'}${day}`;
+};
+
+/** Such as `about 4 minutes`. Minutes are rounded down, because the reader relies on having them. */
+const spanText = (ms: number): string => {
+  if (ms < MINUTE_MS) return 'less than a minute';
+  if (ms < 2 * HOUR_MS) return `about ${counted(Math.floor(ms / MINUTE_MS), 'minute')}`;
+  const hours = Math.round(ms / HOUR_MS);
+  return `about ${hours < 48 ? counted(hours, 'hour') : counted(Math.round(hours / 24), 'day')}`;
+};
+
+/** An estimated future time: `in about 4 minutes (02:14)`, or `at about 02:14 UTC`. */
+export const estimateText = (atMs: UnixMs, reading: Reading): string =>
+  reading.medium === 'stored'
+    ? `at about ${clockText(atMs, reading)}`
+    : `in ${spanText(atMs - reading.nowMs)} (${clockText(atMs, reading)})`;
+
+/** A future deadline: `within about 4 minutes (by 02:14)`, or `by 02:14 UTC`. */
+export const deadlineText = (atMs: UnixMs, reading: Reading): string =>
+  reading.medium === 'stored'
+    ? `by ${clockText(atMs, reading)}`
+    : `within ${spanText(atMs - reading.nowMs).replace('less than ', '')} (by ${clockText(atMs, reading)})`;

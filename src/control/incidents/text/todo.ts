@@ -1,0 +1,144 @@
+// SPDX-License-Identifier: Apache-2.0
+/** The fourth line about an Incident: what a user should do. It advises only what can help. */
+import { decisionArguments, requestOf } from '../../../kubernetes/objects/approval-request.ts';
+import {
+  actionIdOf,
+  isAwaitingApproval,
+  phaseOf,
+} from '../../../kubernetes/objects/healing-action.ts';
+import { decisionText, dueMs } from './action.ts';
+import { adviceLines } from './diagnosis.ts';
+import { type IncidentFacts, isLeak, withoutOwnName } from './facts.ts';
+import type { Reading } from './time.ts';
+import { covers, sentences } from './words.ts';
+
+/** How the plugin is called, unless a reader knows better. */
+export const PROGRAM = 'kubectl homeostat';
+
+/** Something to do, and the commands that do it. */
+interface Step {
+  readonly text: string;
+  readonly commands?: readonly string[];
+}
+
+const stepOf = (advice: string): Step => {
+  const [text = '', ...command] = adviceLines(advice);
+  return {
+    text: text.replace(/:$/, ''),
+    commands: command.length === 0 ? [] : [command.join(' ')],
+  };
+};
+
+const decisionStep = (facts: IncidentFacts, reading: Reading, program: string): Step | null => {
+  const { metadata, spec, status, actions } = facts;
+  const requests = actions
+    .filter((each) => isAwaitingApproval(each) && !each.status?.conditions?.some(isApproved))
+    .map((each) => requestOf('healingaction', each))
+    .toSorted((a, b) => dueMs(a) - dueMs(b));
+  if (requests[0] !== undefined)
+    return {
+      text: decisionText(requests[0], reading),
+      commands: requests.map((each) => `${program} ${decisionArguments(each)}`),
+    };
+  const question = status.quorum?.question;
+  if (question?.request !== undefined && 'groupRef' in spec) {
+    const group = { ...metadata, kind: 'quorumgroup', name: spec.groupRef.name } as const;
+    return {
+      text: decisionText(question, reading),
+      commands: [`${program} ${decisionArguments({ ...group, id: question.request })}`],
+    };
+  }
+  if (status.reason !== 'AwaitingApproval' || actions.some(isAwaitingApproval)) return null;
+  // The object that asks is not at hand, but its message ends with the command.
+  return { ...stepOf(status.message ?? ''), text: 'approve or reject the request' };
+};
+
+const isApproved = ({ type, status }: { readonly type: string; readonly status: string }) =>
+  type === 'Approved' && status === 'True';
+
+const codeStep = (facts: IncidentFacts): Step | null => {
+  if (facts.status.needsCodeFixSince !== undefined)
+    return {
+      text: `the code needs a fix: the ${isLeak(facts) ? 'leak' : 'problem'} came back after Homeostat had cured it`,
+    };
+  return isLeak(facts) ? { text: 'look for the leak: a new pod only gains time' } : null;
+};
+
+const causeStep = (facts: IncidentFacts, program: string): Step | null => {
+  const { metadata, status } = facts;
+  const { diagnosis, concurrency, source } = status;
+  const advice = diagnosis?.advice ?? concurrency?.[0]?.remedies[0];
+  if (source !== undefined)
+    return {
+      text: 'revert the release in Git',
+      commands: [`${program} fix incident/${metadata.name} -n ${metadata.namespace}`],
+    };
+  if (advice === undefined) return null;
+  if (diagnosis === undefined) return { text: advice };
+  // Advice about a pod starts with its state, which the cause may have already.
+  const strongest = diagnosis.evidence[0]?.text ?? '';
+  return stepOf(
+    withoutOwnName(facts, advice).replace(/its (pod [^;]+); /, (whole, state) =>
+      covers(strongest, state) ? '' : whole,
+    ),
+  );
+};
+
+const groupStep = ({ metadata, spec }: IncidentFacts, program: string): Step | null => {
+  const place = `-n ${metadata.namespace}`;
+  if ('invariantRef' in spec)
+    return {
+      text: 'change the workload so that the rule holds',
+      commands: [`kubectl describe invariantspec/${spec.invariantRef.name} ${place}`],
+    };
+  if (!('groupRef' in spec)) return null;
+  return {
+    text: 'check the members and the links between them',
+    commands: [`${program} quorum ${spec.groupRef.name} ${place}`],
+  };
+};
+
+const openSteps = (facts: IncidentFacts, reading: Reading, program: string) => {
+  const decision = decisionStep(facts, reading, program);
+  const code = codeStep(facts);
+  // A decision is urgent, and other advice would distract from it.
+  if (decision !== null) return [decision, facts.status.needsCodeFixSince ? code : null];
+  const isSimulated = facts.status.reason === 'DryRunPassed';
+  return [
+    groupStep(facts, program) ?? causeStep(facts, program),
+    code,
+    isSimulated ? { text: 'to let Homeostat act, set the mode to Approve or Auto' } : null,
+  ];
+};
+
+/** A restart or a rollback ends a failure, but leaves its cause in the code or in Git. */
+const closedSteps = (facts: IncidentFacts, program: string) => {
+  const { outcome, reason } = facts.status;
+  if (outcome === 'NoLongerObserved')
+    return [{ text: 'it is not known to be over: if the workload still runs, check it yourself' }];
+  if (outcome === undefined ? reason !== 'Effective' : outcome !== 'Healed') return [];
+  const cure = facts.actions.findLast((each) => phaseOf(each) === 'Succeeded');
+  const isCauseLeft = facts.status.concurrency || (cure && actionIdOf(cure) === 'rollback');
+  return [isCauseLeft ? causeStep(facts, program) : null, codeStep(facts)];
+};
+
+const stepsOf = (facts: IncidentFacts, reading: Reading, program: string) => {
+  const [namespace, name] = facts.status.foldedInto?.split('/') ?? [];
+  if (name !== undefined) {
+    const command = `${program} explain incident/${name} -n ${namespace}`;
+    return [{ text: 'follow the Incident that covers this problem', commands: [command] }];
+  }
+  return facts.status.state === 'Resolved'
+    ? closedSteps(facts, program)
+    : openSteps(facts, reading, program);
+};
+
+/** Says what to do, and gives the commands apart, so that they can be copied. */
+export const todoOf = (facts: IncidentFacts, reading: Reading, program: string) => {
+  const steps = stepsOf(facts, reading, program).filter((each): each is Step => each !== null);
+  const otherwise = facts.status.state === 'Resolved' ? 'Nothing.' : 'Check the workload.';
+  return {
+    todo: sentences(...steps.map(({ text }) => text)) || otherwise,
+    commands: steps.flatMap(({ commands = [] }) => commands),
+  };
+};

@@ -1,0 +1,177 @@
+// SPDX-License-Identifier: Apache-2.0
+/**
+ * The only code that creates an Incident or changes its status. Controllers say what they found; the writer adds the
+ * times and the text, skips writes that change nothing, and emits the Event, the log line and the metric.
+ */
+import type { Incident, IncidentStatus, Told, Violation } from '../../api/incident.ts';
+import type { IncidentPlot } from '../../api/incident-plot.ts';
+import type { IncidentSource } from '../../api/incident-source.ts';
+import { GROUP, VERSION } from '../../api/scalars.ts';
+import type { MonoMs } from '../../base/domain/clock.ts';
+import type { ApiReply, ClusterPort } from '../../base/domain/cluster.ts';
+import { isSameStatus, writeStatus } from '../../kubernetes/client/write-status.ts';
+import { at } from '../../kubernetes/objects/raw-json.ts';
+import { eventFor } from './events.ts';
+import { type Detection, newIncident } from './new-incident.ts';
+import type { IncidentPorts } from './ports.ts';
+import { type IncidentReport, nextStatus } from './status.ts';
+import { factsOf } from './text/facts.ts';
+import { withText } from './text/stored.ts';
+
+const INCIDENTS = { group: GROUP, version: VERSION, resource: 'incidents' } as const;
+
+/** Backoff for a namespace that refused an Incident, for example because of a quota. */
+const RETRY_MS = 60_000;
+
+/** A CRD that was not upgraded drops the counts, which must not be written again in every round. */
+const countsRetryAtMs = new WeakMap<ClusterPort, MonoMs>();
+
+const withoutCounts = ({ occurrences: _, current: __, ...status }: IncidentStatus) => status;
+
+/** Opens, updates and closes Incidents for one controller. */
+export class IncidentWriter {
+  readonly #ports: IncidentPorts;
+  /** By namespace, oldest first. */
+  readonly #retryAtMs = new Map<string, MonoMs>();
+
+  constructor(ports: IncidentPorts) {
+    this.#ports = ports;
+  }
+
+  /**
+   * Creates an Incident; its status follows with the first report.
+   * @returns false if it could not be created, or exists already: then it may be closed, which the watch will show
+   */
+  async open(detection: Detection): Promise<boolean> {
+    const { cluster, clock, log } = this.#ports;
+    const body = newIncident(detection);
+    const { namespace, name } = body.metadata;
+    if (this.#isBackingOff(namespace)) return false;
+    const reply = await cluster.send({ verb: 'create', ...INCIDENTS, namespace, body });
+    if (reply.kind === 'ok') return true;
+    if (reply.kind === 'refused' && reply.status === 409) return false;
+    log.warn('an Incident could not be created', {
+      incident: name,
+      entity: namespace,
+      error: reply.message,
+    });
+    // Healing waits for its Incident, and a leak may not have a minute.
+    if (detection.kind !== 'trigger') this.#retryAtMs.set(namespace, clock.monoMs() + RETRY_MS);
+    return false;
+  }
+
+  /** Records the state of an Incident, which may resolve or escalate it. A failed write is repeated by the next report. */
+  report(incident: Incident | Violation, report: IncidentReport): Promise<void> {
+    return this.#write(incident, nextStatus(incident, report, this.#ports.clock.wallMs()));
+  }
+
+  /** Changes details of an Incident, and leaves its state as it is. */
+  async amend(
+    incident: Incident | Violation,
+    details: Pick<IncidentStatus, 'diagnosis' | 'quorum'>,
+  ): Promise<void> {
+    if (incident.status !== undefined)
+      await this.#write(incident, { ...incident.status, ...details });
+  }
+
+  #isBackingOff(namespace: string): boolean {
+    for (const [each, atMs] of this.#retryAtMs) {
+      if (this.#ports.clock.monoMs() < atMs) break;
+      this.#retryAtMs.delete(each);
+    }
+    return this.#retryAtMs.has(namespace);
+  }
+
+  async #write(incident: Incident | Violation, next: IncidentStatus): Promise<void> {
+    const { cluster, clock, events, log, observer, state } = this.#ports;
+    // A CRD that was not upgraded drops the text, so its absence is no reason to write.
+    if (incident.status?.summary === undefined && isSameStatus(incident.status, next)) return;
+    const isCountOnly = isSameStatus(incident.status, withoutCounts(next));
+    if (isCountOnly && clock.monoMs() < (countsRetryAtMs.get(cluster) ?? -Infinity)) return;
+    const facts = factsOf(
+      { ...incident, status: next },
+      state.actions(incident.metadata.namespace),
+    );
+    const status = withText(facts, clock.wallMs());
+    if (isSameStatus(incident.status, status)) return;
+    const reply = await writeStatus(cluster, INCIDENTS.resource, incident, status);
+    if (reply.kind !== 'ok') return;
+    if (status.occurrences && at(reply.body, 'status', 'occurrences') === undefined)
+      countsRetryAtMs.set(cluster, clock.monoMs() + RETRY_MS);
+    if (incident.status?.state !== status.state) observer?.incident?.(status.state);
+    const event = eventFor(incident, status);
+    if (event === null) return;
+    log.info('an Incident has changed its state', {
+      incident: incident.metadata.name,
+      reason: `${status.state} ${status.reason ?? ''}`.trim(),
+      detail: status.message ?? '',
+    });
+    events.emit(event);
+  }
+}
+
+/** A merge patch removes only what it sets to null. */
+const EMPTY_ENTRY = {
+  news: null,
+  asked: null,
+  thread: null,
+  isBack: null,
+  kills: null,
+  needsCodeFixSince: null,
+  failure: null,
+  firing: null,
+  resolved: null,
+};
+
+/** Stores some fields without touching the rest of the status, which another controller writes. */
+const mergeStatus = (
+  cluster: ClusterPort,
+  { name, namespace, uid }: Incident['metadata'],
+  status: object,
+): Promise<ApiReply> =>
+  cluster.send({
+    ...INCIDENTS,
+    verb: 'patch',
+    patchType: 'merge',
+    subresource: 'status',
+    namespace,
+    name,
+    body: { metadata: { uid }, status },
+  });
+
+/** Stores what one receiver was sent. */
+export const recordNotification = (
+  cluster: ClusterPort,
+  metadata: Incident['metadata'],
+  receiver: string,
+  sent: Told,
+): Promise<ApiReply> =>
+  mergeStatus(cluster, metadata, { notices: { [receiver]: { ...EMPTY_ENTRY, ...sent } } });
+
+/** Stores the plot. */
+export const recordPlot = (
+  cluster: ClusterPort,
+  metadata: Incident['metadata'],
+  plot: IncidentPlot,
+): Promise<ApiReply> => mergeStatus(cluster, metadata, { plot });
+
+/** Replaces the source. Returns false unless it was stored: a CRD that was not upgraded drops the field. */
+export const recordSource = async (
+  cluster: ClusterPort,
+  { name, namespace, uid }: Incident['metadata'],
+  source: IncidentSource,
+): Promise<boolean> => {
+  const reply = await cluster.send({
+    ...INCIDENTS,
+    namespace,
+    name,
+    verb: 'patch',
+    patchType: 'json',
+    subresource: 'status',
+    body: [
+      { op: 'test', path: '/metadata/uid', value: uid },
+      { op: 'add', path: '/status/source', value: source },
+    ],
+  });
+  return reply.kind === 'ok' && at(reply.body, 'status', 'source') !== undefined;
+};

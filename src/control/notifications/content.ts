@@ -1,0 +1,131 @@
+// SPDX-License-Identifier: Apache-2.0
+/** Builds the content of a notification. Pure. */
+
+import type { HealingAction } from '../../api/healing-action.ts';
+import type { IncidentStatus } from '../../api/incident.ts';
+import type { IncidentSource } from '../../api/incident-source.ts';
+import type { UnixMs } from '../../base/domain/clock.ts';
+import { publicChangeText } from '../gitops/source-text.ts';
+import { factsOf, type IncidentFacts } from '../incidents/text/facts.ts';
+import { furtherEvidence, summaryOf } from '../incidents/text/summary.ts';
+import type { DueMessage } from './due.ts';
+import type { ApprovalPrompt, Notification, NotifiedSource } from './notification.ts';
+import { promptOf } from './pending-requests.ts';
+import { causeNamespaceOf, type TrackedIncident } from './problems.ts';
+
+/** Returns the fields that identify a problem to a receiver. They stay the same until it is resolved. */
+export const subjectOf = ({ metadata, spec }: TrackedIncident) => ({
+  namespace: metadata.namespace,
+  workload: { kind: spec.subject.workload.kind, name: spec.subject.workload.name },
+  foundBy:
+    'policyRef' in spec
+      ? `${spec.policyRef.kind ?? 'HealingPolicy'} ${spec.policyRef.name}`
+      : `InvariantSpec ${spec.invariantRef.name}`,
+  cause: 'policyRef' in spec ? spec.detector : 'InvariantViolated',
+});
+
+/** The namespaces and workloads that a receiver covers. */
+export interface Route {
+  readonly covers: (namespace: string) => boolean;
+  /** @param uid `undefined` for a service that is not a known workload */
+  readonly coversWorkload: (uid: string | undefined) => boolean;
+}
+
+const notified = ({
+  changes,
+  patch: _,
+  commits: __,
+  ...source
+}: IncidentSource): NotifiedSource => ({
+  ...source,
+  changes: changes.map(publicChangeText),
+});
+
+/** Returns the status without anything of the namespaces that a receiver does not cover. */
+const visibleStatus = (
+  tracked: TrackedIncident,
+  { covers, coversWorkload }: Route,
+): IncidentStatus => {
+  const { status, metadata } = tracked;
+  const { state, reason, openedAt, closedAt, outcome, diagnosis } = status;
+  if (!covers(causeNamespaceOf(tracked) ?? metadata.namespace)) {
+    const cause = { type: 'Elsewhere', summary: 'The root cause is in another namespace.' };
+    return { state, reason, openedAt, closedAt, outcome, cause };
+  }
+  if (diagnosis === undefined) return status;
+  const chain = diagnosis.chain.filter(({ workloadUid }) => coversWorkload(workloadUid));
+  const symptoms = diagnosis.symptoms.filter(({ workload }) =>
+    covers(workload.split('/')[0] ?? ''),
+  );
+  return { ...status, diagnosis: { ...diagnosis, chain, symptoms } };
+};
+
+const detailsOf = (facts: IncidentFacts, questions: readonly ApprovalPrompt[], nowMs: UnixMs) => {
+  const { reason, message, outcome, occurrences, diagnosis, concurrency, source } = facts.status;
+  const { title, cause, commands, ...lines } = summaryOf(facts, { nowMs, medium: 'message' });
+  return {
+    headline: title,
+    summary: cause,
+    ...lines,
+    commands: commands.filter((each) => !questions.some(({ approve }) => approve.includes(each))),
+    evidence: furtherEvidence(facts, { cause, ...lines }).flatMap(({ text }) => text || []),
+    ...(outcome && { outcome }),
+    ...(occurrences && { oomKills: occurrences.oomKills, crashes: occurrences.crashes }),
+    ...(diagnosis && { diagnosis }),
+    ...(concurrency && { concurrency }),
+    ...(source && { source: notified(source) }),
+    doing: [reason, message].filter(Boolean).join(': '),
+  };
+};
+
+const podsOf = ({ spec, status }: TrackedIncident): readonly string[] =>
+  !('since' in spec) && 'pod' in spec.subject
+    ? (status.occurrences?.podNames ?? [spec.subject.pod.name])
+    : (status.quorum?.about ?? []);
+
+/** What a notification is written from, besides its Incidents. */
+interface Context {
+  readonly cluster: string;
+  readonly route: Route;
+  /** Those of the problem's namespace. */
+  readonly actions: readonly HealingAction[];
+  readonly nowMs: UnixMs;
+}
+
+/** Builds the notification for a message. */
+export const notificationOf = (
+  { problem, episode, news, alerts }: DueMessage,
+  { cluster, route, actions, nowMs }: Context,
+): Notification => {
+  const { incidents, sinceMs, endMs, isBack } = episode;
+  const last =
+    incidents.findLast(({ status }) => status.state === news) ??
+    incidents.findLast(({ status }) => status.state !== 'Resolved') ??
+    (incidents.at(-1) as TrackedIncident);
+  const questions = news === 'Resolved' ? [] : problem.waiting.map(promptOf);
+  const { needsCodeFixSince, ...rest } = visibleStatus(last, route);
+  // One message says that the code needs a fix. An alert is a state, so it keeps saying it.
+  const status = news === 'Recurring' || alerts ? { ...rest, needsCodeFixSince } : rest;
+  const facts = factsOf({ ...last, status }, actions);
+  return {
+    id: problem.id,
+    news,
+    cluster,
+    isBack,
+    ...subjectOf(last),
+    ...detailsOf(facts, questions, nowMs),
+    // The message of an Incident that awaits approval only repeats the command in `questions`.
+    ...(news === 'Asked' && questions.length > 0 && { doing: '' }),
+    pods: [...new Set(incidents.flatMap(podsOf))],
+    incidents: incidents.map((each) => each.metadata.name),
+    startedAtMs: sinceMs,
+    endedAtMs: Number.isFinite(endMs) ? endMs : null,
+    questions,
+    ...(alerts && {
+      alerts: [
+        ...alerts.firing.map((kind) => ({ kind, endedAtMs: null })),
+        ...alerts.resolved.map(({ alert, time }) => ({ kind: alert, endedAtMs: Date.parse(time) })),
+      ],
+    }),
+  };
+};

@@ -1,0 +1,139 @@
+// SPDX-License-Identifier: Apache-2.0
+/** Decides which message about a problem is due for a receiver, and what is recorded afterwards. Pure. */
+import type { AlertKind, News, Told, Update } from '../../api/incident.ts';
+import type { UnixMs } from '../../base/domain/clock.ts';
+import { timeText } from '../../base/domain/clock.ts';
+import { isSameStatus } from '../../kubernetes/client/write-status.ts';
+import { type Alerts, alertsOf, nextAlerts } from './alerts.ts';
+import {
+  type Episode,
+  episodeOf,
+  killsIn,
+  needsCodeFixSince,
+  newsOf,
+  type Problem,
+  type Timing,
+} from './problems.ts';
+
+/** A message that cannot be delivered for this long is dropped. */
+const GIVE_UP_MS = 24 * 3_600_000;
+
+/** Something to send to one receiver. */
+export interface DueMessage {
+  readonly problem: Problem;
+  readonly episode: Episode;
+  readonly news: News | Update;
+  /** Only for a receiver that keeps alerts. */
+  readonly alerts?: Alerts;
+  /** The receiver already has this content, so nothing is recorded. */
+  readonly isRenewal: boolean;
+}
+
+/** Returns the message for a receiver that gets each update once; `null` if none is due. */
+export const dueMessage = (
+  problem: Problem,
+  lastSent: Told | null,
+  timing: Timing,
+): DueMessage | null => {
+  const episode = episodeOf(problem, lastSent, timing);
+  const news = episode && newsOf(problem, episode, timing);
+  return episode === null || news === null ? null : { problem, episode, news, isRenewal: false };
+};
+
+/** Further input for the alerts of a problem. */
+export interface AlertContext {
+  /** An approval request was pending a moment ago. An expired request is soon followed by the next. */
+  readonly wasAsking: boolean;
+  readonly isShared: (alert: AlertKind) => boolean;
+}
+
+/** Rebuilds a resolved episode, so that its resolution can be repeated. */
+const endedEpisode = ({ incidents }: Problem, lastSent: Told): Episode => ({
+  incidents,
+  lastSent,
+  isBack: lastSent.isBack === true,
+  sinceMs: Date.parse(lastSent.since),
+  endMs: Date.parse(lastSent.time),
+});
+
+/** Returns the message, possibly only a renewal, for a receiver that keeps alerts; `null` if it has none. */
+export const dueAlerts = (
+  problem: Problem,
+  lastSent: Told | null,
+  timing: Timing,
+  { wasAsking, isShared }: AlertContext,
+): DueMessage | null => {
+  const { nowMs } = timing;
+  const fresh = dueMessage(problem, lastSent, timing);
+  const news = fresh?.news ?? lastSent?.news;
+  if (news === undefined) return null;
+  const episode =
+    fresh?.episode ??
+    (lastSent?.news === 'Resolved'
+      ? endedEpisode(problem, lastSent)
+      : episodeOf(problem, lastSent, timing));
+  if (episode === null) return null;
+  const before = alertsOf(lastSent, nowMs);
+  // An alert that the previous release let expire fires again only if something changes.
+  if (fresh === null && lastSent?.firing === undefined && before.firing.length === 0) return null;
+  const isAsking = problem.waiting.length > 0 || (wasAsking && before.firing.includes('Asked'));
+  const alerts = nextAlerts(before, { episode, news, isAsking, isShared, nowMs });
+  const isRenewal = fresh === null && isSameStatus(alerts.firing, lastSent?.firing);
+  return isRenewal && isEmpty(alerts) ? null : { problem, episode, news, alerts, isRenewal };
+};
+
+/** Returns whether there is nothing to send. An alert that ended before it fired is only recorded. */
+export const isEmpty = ({ firing, resolved }: Alerts): boolean =>
+  firing.length + resolved.length === 0;
+
+/** Whether a message has failed for so long that it is not tried again. */
+export const isPastDeadline = ({ since }: NonNullable<Told['failure']>, nowMs: UnixMs): boolean =>
+  nowMs - Date.parse(since) >= GIVE_UP_MS;
+
+/** The result of sending a message. */
+export type SendOutcome =
+  | { readonly kind: 'taken'; readonly thread: string }
+  | { readonly kind: 'failed'; readonly message: string };
+
+/** An update leaves the problem at its stage, and an approval request does not end an escalation. */
+const recordedNews = (news: News | Update, before: News | undefined): News => {
+  if (news === 'Killed' || news === 'Recurring') return before ?? 'Found';
+  return news === 'Asked' && before === 'Escalated' ? before : news;
+};
+
+/** Computes the state to record after a message. A dropped message counts as sent. */
+export const stateAfter = (
+  { problem, episode, news, alerts }: DueMessage,
+  outcome: SendOutcome,
+  nowMs: UnixMs,
+): Told => {
+  const { lastSent, sinceMs, isBack, toldOfCodeFix } = episode;
+  const now = timeText(nowMs);
+  const before = {
+    time: now,
+    since: timeText(sinceMs),
+    ...(isBack ? { isBack } : {}),
+    ...(toldOfCodeFix && { needsCodeFixSince: toldOfCodeFix }),
+    ...lastSent,
+  };
+  const failure =
+    outcome.kind === 'taken'
+      ? undefined
+      : { since: lastSent?.failure?.since ?? now, message: outcome.message };
+  if (failure !== undefined && !isPastDeadline(failure, nowMs)) return { ...before, failure };
+  const { failure: _, ...rest } = before;
+  const thread = lastSent?.thread ?? (outcome.kind === 'taken' ? outcome.thread : '');
+  const kills = killsIn(episode);
+  const asked = problem.waiting.map(({ key }) => key).slice(-16);
+  return {
+    ...rest,
+    time: now,
+    news: recordedNews(news, lastSent?.news),
+    ...(kills > 0 && { kills }),
+    ...(news === 'Recurring' && { needsCodeFixSince: needsCodeFixSince(episode) ?? now }),
+    ...alerts,
+    ...(asked.length === 0 ? {} : { asked }),
+    ...(thread === '' ? {} : { thread }),
+    ...(failure && { failure: { ...failure, message: `given up: ${failure.message}` } }),
+  };
+};

@@ -1,0 +1,81 @@
+// SPDX-License-Identifier: Apache-2.0
+/**
+ * Alerts for Alertmanager (API v2). It identifies an alert by its labels, so these never change, and it expires an
+ * alert that is not sent again. Anything that needs a user is a separate alert, because changed annotations would
+ * not be notified for hours. Its replicas do not share alerts, so each gets every message.
+ *
+ * Sources: prometheus/alertmanager, api/v2/openapi.yaml (`postableAlert`) and docs/alerts_api.md.
+ */
+
+import type { AlertKind } from '../../../api/incident.ts';
+import { ALERTS } from '../../../api/incident.ts';
+import { timeText } from '../../../base/domain/clock.ts';
+import { cutToBytes, escapeText } from '../../../kubernetes/client/events/event-text.ts';
+import type { Notification, NotificationFormat } from '../notification.ts';
+import { linesOf, titleOf } from '../text.ts';
+
+/** A replica that has restarted, or missed a message, is up to date again after this time. */
+const RENEW_MS = 60_000;
+/** How long an alert lasts without renewal: the operator may be down during an upgrade. */
+const LASTS_MS = 3_600_000;
+/** If `endsAt` is still in the future by Alertmanager's clock, it keeps the later end that it already has. */
+const CLOCK_SKEW_MS = 5_000;
+/** Alertmanager has no limit, but forwards annotations to services that do. */
+const MAX_LINE_BYTES = 1_024;
+
+const LABELS: Readonly<Record<AlertKind, object>> = {
+  Found: { alertname: 'HomeostatProblem', severity: 'warning' },
+  Asked: { alertname: 'HomeostatApprovalNeeded', severity: 'warning' },
+  Escalated: { alertname: 'HomeostatPersonNeeded', severity: 'critical' },
+};
+
+const line = (text: string): string => cutToBytes(escapeText(text), MAX_LINE_BYTES);
+
+const annotationsOf = (notification: Notification, kind: AlertKind) => {
+  const commands = notification.questions.flatMap(({ what, approve, reject }) => [
+    `# ${line(what)}`,
+    ...approve.slice(0, 1),
+    ...reject.slice(0, 1),
+  ]);
+  return {
+    summary: line(titleOf({ ...notification, news: kind })),
+    description: linesOf(notification)
+      .map(({ text }) => line(text))
+      .join('\n'),
+    ...(kind === 'Asked' && commands.length > 0 && { commands: commands.join('\n') }),
+  };
+};
+
+/** The format for Alertmanager and compatible services. */
+export const alertmanager: NotificationFormat = {
+  renewEveryMs: RENEW_MS,
+  post: (notification, { url, authorization }, _, nowMs) => {
+    const { news, cluster, namespace, workload, cause, foundBy } = notification;
+    const own = ALERTS.find((each) => each === news) ?? 'Found';
+    const { alerts = news === 'Resolved' ? [] : [{ kind: own, endedAtMs: null }] } = notification;
+    return {
+      url: `${url.replace(/\/+$/, '')}/api/v2/alerts`,
+      authorization,
+      toEveryAddress: true,
+      body: alerts.map(({ kind, endedAtMs }) => {
+        const endMs = endedAtMs === null ? nowMs + LASTS_MS : endedAtMs - CLOCK_SKEW_MS;
+        return {
+          labels: {
+            ...LABELS[kind],
+            // A race is a bug to fix in working hours: nothing that the on-call can do ends it.
+            ...(cause === 'Race' && { severity: 'info' }),
+            ...(cluster === '' ? {} : { cluster }),
+            namespace,
+            kind: workload.kind,
+            workload: workload.name,
+            cause,
+            found_by: foundBy,
+          },
+          annotations: annotationsOf(notification, kind),
+          startsAt: timeText(Math.min(notification.startedAtMs, nowMs, endMs)),
+          endsAt: timeText(endMs),
+        };
+      }),
+    };
+  },
+};

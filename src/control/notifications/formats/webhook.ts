@@ -1,0 +1,26 @@
+// SPDX-License-Identifier: Apache-2.0
+import { timeText } from '../../../base/domain/clock.ts';
+import type { NotificationFormat } from '../notification.ts';
+import { linesOf, titleOf } from '../text.ts';
+
+/** Plain JSON. Receivers can group the notifications of one problem by `id`. */
+export const webhook: NotificationFormat = {
+  post: (notification, { url, authorization }) => {
+    const { startedAtMs, endedAtMs, ...rest } = notification;
+    return {
+      url,
+      authorization,
+      body: {
+        version: '1',
+        status: notification.news === 'Resolved' ? 'resolved' : 'firing',
+        ...rest,
+        startedAt: timeText(startedAtMs),
+        ...(endedAtMs === null ? {} : { endedAt: timeText(endedAtMs) }),
+        title: titleOf(notification),
+        text: linesOf(notification)
+          .map(({ text }) => text)
+          .join('\n'),
+      },
+    };
+  },
+};

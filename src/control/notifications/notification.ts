@@ -1,0 +1,123 @@
+// SPDX-License-Identifier: Apache-2.0
+/**
+ * A notification about one problem, and how a format turns it into a request. A problem is everything that one
+ * policy finds wrong with one workload: seven leaking pods are one.
+ *
+ * A format is pure. It must escape all text that comes from users, such as names, messages and detector summaries.
+ */
+
+import type { AlertKind, IncidentOutcome, News, Update } from '../../api/incident.ts';
+import type { StoredFinding } from '../../api/incident-concurrency.ts';
+import type { IncidentDiagnosis } from '../../api/incident-diagnosis.ts';
+import type { IncidentSource } from '../../api/incident-source.ts';
+import type { UnixMs } from '../../base/domain/clock.ts';
+
+/** An action that waits for approval. */
+export interface ApprovalPrompt {
+  readonly action: string;
+  /** What it would do, such as `restart of pod web-1`. */
+  readonly what: string;
+  /** When the request expires. */
+  readonly until: string;
+  /** Until when an approval is expected to prevent the failure, if that is known. */
+  readonly decideBy?: string;
+  /** Alternative commands. The first needs the kubectl plugin. */
+  readonly approve: readonly string[];
+  readonly reject: readonly string[];
+}
+
+/** What to revert in Git. It leaves out commit messages, and values of the template that may be secret. */
+export interface NotifiedSource extends Omit<IncidentSource, 'changes' | 'patch' | 'commits'> {
+  /** How to undo each change of the pod template. */
+  readonly changes: readonly string[];
+}
+
+/** One notification. The webhook format sends these field names as JSON keys. */
+export interface Notification {
+  /** The same in all notifications about one problem. */
+  readonly id: string;
+  readonly news: News | Update;
+  /** Name of the cluster; empty if none is configured. */
+  readonly cluster: string;
+  readonly namespace: string;
+  readonly workload: { readonly kind: string; readonly name: string };
+  /** Kind and name of the object that detected the problem, such as `HealingPolicy leaks`. */
+  readonly foundBy: string;
+  readonly cause: string;
+  /** The problem, named by its cause. */
+  readonly headline: string;
+  /** The four lines: what is wrong, what it has done, what was done about it, and what to do. */
+  readonly summary: string;
+  readonly impact: string;
+  readonly response: string;
+  readonly todo: string;
+  /** Commands that belong to `todo`, except those in `questions`. */
+  readonly commands: readonly string[];
+  /** Evidence that the four lines do not have. */
+  readonly evidence: readonly string[];
+  /** Counted since the Incident was opened. */
+  readonly oomKills?: number;
+  readonly crashes?: number;
+  /** How a resolved problem ended. */
+  readonly outcome?: IncidentOutcome;
+  /** The root cause and the affected workloads. */
+  readonly diagnosis?: IncidentDiagnosis;
+  /** Deadlocks, livelocks, races and stale reads. */
+  readonly concurrency?: readonly StoredFinding[];
+  /** Set for a bad release from Flux or Argo CD. */
+  readonly source?: NotifiedSource;
+  /** The reason and the message of the Incident. */
+  readonly doing: string;
+  readonly pods: readonly string[];
+  readonly incidents: readonly string[];
+  /** The problem was resolved within the last hours and has recurred. */
+  readonly isBack: boolean;
+  readonly startedAtMs: UnixMs;
+  /** `null` while the problem lasts. */
+  readonly endedAtMs: UnixMs | null;
+  readonly questions: readonly ApprovalPrompt[];
+  /** For a format with alerts: those that fire and those that just ended. Defaults to one firing alert for `news`. */
+  readonly alerts?: readonly { readonly kind: AlertKind; readonly endedAtMs: UnixMs | null }[];
+}
+
+/** Where a receiver is reached. */
+export interface ReceiverAddress {
+  readonly url: string;
+  /** Value of the header `Authorization`. */
+  readonly authorization?: string | undefined;
+  /** For the Slack web API. */
+  readonly channel?: string | undefined;
+}
+
+/** The HTTP request for a notification: a POST with a JSON body. */
+export interface Post {
+  readonly url: string;
+  readonly authorization?: string | undefined;
+  readonly body: unknown;
+  /** Send it to every address of the host. It counts as delivered if one accepts it. */
+  readonly toEveryAddress?: boolean;
+}
+
+/** The result of a request. */
+export type PostReply =
+  | { readonly kind: 'taken'; readonly body: string }
+  | {
+      readonly kind: 'failed';
+      /** Never contains the URL or any text from the receiver. */
+      readonly message: string;
+      readonly retryAfterMs: number | null;
+    };
+
+/** One notification format. */
+export interface NotificationFormat {
+  /** @param thread what {@link NotificationFormat.threadOf} returned for the first message of the problem, or empty */
+  post(notification: Notification, address: ReceiverAddress, thread: string, nowMs: UnixMs): Post;
+  /** Returns what an address lacks, without quoting any of its values; `null` if it is valid. */
+  validate?(address: ReceiverAddress): string | null;
+  /** Reads the thread id from a successful response. Throws if the body reports an error. */
+  threadOf?(body: string): string;
+  /** How often alerts are sent again, for a receiver that lets them expire. */
+  readonly renewEveryMs?: number;
+  /** Minimum time between two messages to one receiver. */
+  readonly minGapMs?: number;
+}

@@ -1,0 +1,87 @@
+// SPDX-License-Identifier: Apache-2.0
+/** Which requests for approval belong to which Incident, and how a notification presents them. */
+import type { Incident, Violation } from '../../api/incident.ts';
+import { isAwaitingDecision } from '../../api/replica-hold.ts';
+import type { ObjectMeta } from '../../api/scalars.ts';
+import type { UnixMs } from '../../base/domain/clock.ts';
+import type { ClusterState } from '../../kubernetes/cache/cluster-state.ts';
+import {
+  type ApprovalRequest,
+  type Decision,
+  kubectlCommand,
+  pluginCommand,
+  type RequestKind,
+  requestOf,
+} from '../../kubernetes/objects/approval-request.ts';
+import { isAwaitingApproval } from '../../kubernetes/objects/healing-action.ts';
+import type { ApprovalPrompt } from './notification.ts';
+
+/** A request that waits for a decision. */
+export interface PendingApproval {
+  /** The key under which `Incident.status.notices` records that the request was sent. */
+  readonly key: string;
+  readonly sinceMs: UnixMs;
+  readonly request: ApprovalRequest;
+}
+
+/** Returns the pending requests of an Incident. */
+export type PendingLookup = (incident: Incident | Violation) => readonly PendingApproval[];
+
+const byName = <T extends { readonly metadata: ObjectMeta }>(records: readonly T[]) =>
+  new Map(records.map((each) => [`${each.metadata.namespace}/${each.metadata.name}`, each]));
+
+const lasting = (kind: RequestKind, record: object | undefined): readonly PendingApproval[] => {
+  if (record === undefined) return [];
+  const request = requestOf(kind, record);
+  return [{ key: request.id, sinceMs: Date.parse(request.since), request }];
+};
+
+/** Indexes the pending requests. They are read from the requesting objects, because the copy in an Incident may lag. */
+export const pendingRequests = (state: ClusterState): PendingLookup => {
+  const mergedInto = new Map(
+    [...byName(state.incidents().filter(({ status }) => status?.reason === 'Merged'))].map(
+      ([key, { status }]) => [key, status?.foldedInto],
+    ),
+  );
+  const actions = Map.groupBy(state.actions().filter(isAwaitingApproval), ({ metadata, spec }) => {
+    const key = `${metadata.namespace}/${spec.incidentRef.name}`;
+    return mergedInto.get(key) ?? key;
+  });
+  const groups = byName(
+    state.groups().filter(({ status }) => status?.phase === 'AwaitingApproval'),
+  );
+  const holds = byName(state.holds().filter(isAwaitingDecision));
+  return ({ metadata: { namespace, name }, spec, status }) => {
+    // Of a group's Incidents only one carries its request.
+    if ('groupRef' in spec)
+      return status?.quorum?.question === undefined
+        ? []
+        : lasting('quorumgroup', groups.get(`${namespace}/${spec.groupRef.name}`));
+    if ('holdRef' in spec)
+      return status?.state === 'Open'
+        ? lasting('replicahold', holds.get(`${namespace}/${spec.holdRef.name}`))
+        : [];
+    return (actions.get(`${namespace}/${name}`) ?? []).map((each) => ({
+      key: each.metadata.name,
+      sinceMs: Date.parse(each.metadata.creationTimestamp),
+      request: requestOf('healingaction', each),
+    }));
+  };
+};
+
+/** Formats an approval request for a notification. */
+export const promptOf = ({ request }: PendingApproval): ApprovalPrompt => {
+  const { kind, name, what, deadline, decideBy } = request;
+  const commands = (decision: Decision) => [
+    pluginCommand(request, decision),
+    kubectlCommand(request, decision),
+  ];
+  return {
+    action: kind === 'healingaction' ? name : `${kind}/${name}`,
+    what,
+    until: deadline,
+    ...(decideBy !== undefined && { decideBy }),
+    approve: commands('Approve'),
+    reject: commands('Reject'),
+  };
+};

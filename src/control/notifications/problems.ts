@@ -1,0 +1,237 @@
+// SPDX-License-Identifier: Apache-2.0
+/**
+ * Decides what to notify about, as a pure function of the Incidents and of what a receiver was sent. All Incidents of
+ * one policy, trigger and workload are one problem.
+ *
+ * ```
+ *   nothing --open--> Found --all closed, and quiet--> Resolved --open again--> Found (it is back) ...
+ *              \        |  \                              ^
+ *               \       |   `--a request waits--> Asked --+   (once for each request)
+ *                `------+-----a user is needed----> Escalated
+ * ```
+ *
+ * While a problem lasts there are two updates: Killed, ever more rarely, and Recurring, once.
+ *
+ * A leak recurs for as long as its cause is in the program. It is announced a second time, and then not again until
+ * it is fixed or has been absent for {@link RECURRENCE_WINDOW_MS}, to avoid ten messages in one night. Anything else,
+ * such as a lost quorum, is announced and resolved each time.
+ */
+
+import {
+  type Incident,
+  type News,
+  NOT_WATCHED,
+  REQUEST_CAUSES,
+  type Told,
+  type Update,
+  type Violation,
+} from '../../api/incident.ts';
+import type { UnixMs } from '../../base/domain/clock.ts';
+import { hashName } from '../../base/domain/hash-name.ts';
+import { occurredAtMs } from '../incidents/occurrences.ts';
+import type { PendingApproval, PendingLookup } from './pending-requests.ts';
+
+/** Batches Incidents that open together. By then it is often known whether an approval is needed. */
+const BATCH_MS = 30_000;
+/** Batches approval requests in the same way. */
+const BATCH_REQUESTS_MS = 5_000;
+/** A leak that recurs within this time is the same problem. */
+export const RECURRENCE_WINDOW_MS = 12 * 3_600_000;
+/** The first kill is announced at once. Further ones wait this long after the last message, by whether their number has doubled. */
+const KILLS_MS = { doubled: 3_600_000, other: 24 * 3_600_000 } as const;
+/** A problem that ended longer ago is not announced, for example to a new receiver. */
+const HISTORY_MS = 15 * 60_000;
+/** A deleted Incident is created again within this time if its cause is still there, and so is an expired request. */
+export const REPLACED_MS = 15_000;
+
+/** An Incident with a status. */
+export type TrackedIncident = (Incident | Violation) & {
+  readonly status: NonNullable<Incident['status']>;
+  /** It exists only in this process's memory. */
+  readonly isDeleted?: boolean;
+  readonly isPolicyDeleted?: boolean;
+};
+
+/** Incidents that belong together, the oldest first, and their pending requests. */
+export interface Problem {
+  readonly id: string;
+  readonly incidents: readonly [TrackedIncident, ...TrackedIncident[]];
+  readonly waiting: readonly PendingApproval[];
+}
+
+/** The current time, and how long all Incidents must stay closed before a problem counts as resolved. */
+export interface Timing {
+  readonly nowMs: UnixMs;
+  readonly quietMs: number;
+}
+
+/** One occurrence of a problem, from its start to its resolution. */
+export interface Episode {
+  readonly sinceMs: UnixMs;
+  /** Infinity while it lasts. */
+  readonly endMs: UnixMs;
+  readonly isBack: boolean;
+  readonly incidents: readonly TrackedIncident[];
+  /** What the receiver was already sent about it, if anything. */
+  readonly lastSent: Told | null;
+  /** The `needsCodeFixSince` that the receiver knows of, from this episode or an earlier one. */
+  readonly toldOfCodeFix?: string | undefined;
+}
+
+const openedMs = ({ status }: TrackedIncident): UnixMs => Date.parse(status.openedAt);
+
+/** Returns when an Incident was resolved, or Infinity while its problem lasts. */
+export const closedMs = ({ status }: TrackedIncident): UnixMs =>
+  status.state === 'Resolved' && status.closedAt !== undefined
+    ? Date.parse(status.closedAt)
+    : Number.POSITIVE_INFINITY;
+
+/** Returns whether an Incident needs manual intervention. */
+export const isEscalated = ({ status }: TrackedIncident): boolean => status.state === 'Escalated';
+
+/** Whether an Incident exists only to carry a request for approval: nothing is known to be wrong. */
+export const isRequestOnly = ({ spec }: TrackedIncident): boolean =>
+  'detector' in spec && Object.values<string>(REQUEST_CAUSES).includes(spec.detector);
+
+const isAboutContainer = ({ spec }: TrackedIncident): boolean =>
+  'pod' in spec.subject && !('since' in spec);
+
+const detectorOf = ({ spec }: TrackedIncident): string =>
+  'policyRef' in spec ? spec.detector : '';
+
+/** Returns whether a problem was found by the `race` trigger. */
+export const isRace = ({ incidents }: Problem): boolean => detectorOf(incidents[0]) === 'Race';
+
+/** What Incidents of one problem have in common. */
+const problemOf = ({ metadata, spec }: Incident | Violation): readonly string[] => {
+  const foundBy =
+    'invariantRef' in spec ? [spec.invariantRef.uid] : [spec.policyRef.uid, spec.trigger ?? ''];
+  return [metadata.namespace, ...foundBy, spec.subject.workload.uid];
+};
+
+/** Returns the namespace of the root cause's Incident; `undefined` if this Incident is not a symptom of another. */
+export const causeNamespaceOf = ({ status }: TrackedIncident): string | undefined =>
+  status.foldedInto?.split('/')[0];
+
+/** Groups Incidents into problems. */
+export const problemsOf = (
+  incidents: readonly (Incident | Violation)[],
+  pendingOf: PendingLookup,
+): readonly Problem[] => {
+  const known = incidents
+    .filter((each): each is TrackedIncident => each.status !== undefined)
+    // The root cause is announced instead, but a receiver that was notified of the symptom also gets its resolution.
+    .filter(
+      (each) =>
+        causeNamespaceOf(each) !== each.metadata.namespace || each.status.notices !== undefined,
+    );
+  const oldestFirst = known.toSorted((a, b) => openedMs(a) - openedMs(b));
+  return [...Map.groupBy(oldestFirst, (each) => problemOf(each).join(' ')).values()].flatMap(
+    (all) =>
+      // The cause is a label of the alerts. It differs where a trigger was edited, or two kinds ask for approval.
+      [...Map.groupBy(all, detectorOf)].flatMap(([detector, found], index) => {
+        const [first, ...rest] = found;
+        if (first === undefined) return [];
+        const id = hashName('problem', [...problemOf(first), ...(index === 0 ? [] : [detector])]);
+        const waiting = found.filter(({ isDeleted }) => !isDeleted).flatMap(pendingOf);
+        return [{ id, incidents: [first, ...rest] as const, waiting }];
+      }),
+  );
+};
+
+/** Returns the current episode of a problem, or `null` if there is none. */
+export const episodeOf = (
+  { incidents }: Problem,
+  before: Told | null,
+  { nowMs, quietMs }: Timing,
+): Episode | null => {
+  const resolvedMs = before?.news === 'Resolved' ? Date.parse(before.time) : null;
+  const lastSent = resolvedMs === null ? before : null;
+  const newMs = Math.max(resolvedMs ?? Number.NEGATIVE_INFINITY, nowMs - quietMs - HISTORY_MS);
+  const fromMs = lastSent === null ? newMs : Date.parse(lastSent.since) - 1;
+  // An earlier release announced the end of an Escalated Incident without resolving it.
+  const isToldOf = ({ spec, status }: TrackedIncident): boolean =>
+    'pod' in spec.subject &&
+    status.closedAt !== undefined &&
+    Date.parse(status.occurrences?.lastSeenAt ?? status.openedAt) < (resolvedMs ?? 0);
+  const recent = incidents.filter((each) => closedMs(each) > fromMs && !isToldOf(each));
+  const unmerged = recent.filter(({ status }) => status.outcome !== 'Merged');
+  const present = unmerged.length > 0 ? unmerged : recent;
+  if (present.length === 0) return null;
+  const beganMs = (each: TrackedIncident): UnixMs =>
+    resolvedMs === null || openedMs(each) > resolvedMs || each.status.occurrences === undefined
+      ? openedMs(each)
+      : Math.max(resolvedMs, occurredAtMs(each));
+  const sinceMs =
+    lastSent === null ? Math.min(...present.map(beganMs)) : Date.parse(lastSent.since);
+  const isBack =
+    lastSent === null
+      ? resolvedMs !== null &&
+        sinceMs - resolvedMs < RECURRENCE_WINDOW_MS &&
+        present.some(isAboutContainer)
+      : lastSent.isBack === true;
+  const endMs = Math.max(...present.map(closedMs));
+  const { needsCodeFixSince: toldOfCodeFix } = before ?? {};
+  return { sinceMs, endMs, isBack, incidents: present, lastSent, toldOfCodeFix };
+};
+
+/** Counts the OOM kills and crashes of the leaking containers in an episode. */
+export const killsIn = ({ incidents }: Episode): number =>
+  incidents
+    .filter(isAboutContainer)
+    .flatMap(({ status }) => status.occurrences ?? [])
+    .reduce((sum, { oomKills, crashes }) => sum + oomKills + crashes, 0);
+
+/** Returns since when the problem of an episode is known to need a fix in the code, if it is. */
+export const needsCodeFixSince = ({ incidents }: Episode): string | undefined =>
+  incidents.findLast(({ status }) => status.needsCodeFixSince)?.status.needsCodeFixSince;
+
+/** Returns the update that is due about a problem that goes on. */
+const updateOf = (episode: Episode, nowMs: UnixMs): Update | null => {
+  const { lastSent, toldOfCodeFix } = episode;
+  if ((needsCodeFixSince(episode) ?? toldOfCodeFix) !== toldOfCodeFix) return 'Recurring';
+  if (lastSent?.news === undefined) return null;
+  const [kills, told] = [killsIn(episode), lastSent.kills ?? 0];
+  const waitMs = kills >= 2 * told ? KILLS_MS.doubled : KILLS_MS.other;
+  const isDue = told === 0 || nowMs - Date.parse(lastSent.time) >= waitMs;
+  return kills > told && isDue ? 'Killed' : null;
+};
+
+/** A deleted pod has a successor, which may leak too. A deleted workload or policy has none. */
+const cannotComeBack = (tracked: TrackedIncident): boolean =>
+  tracked.isDeleted === true ||
+  tracked.status.reason === NOT_WATCHED ||
+  (tracked.status.reason === 'SubjectGone' &&
+    (!isAboutContainer(tracked) || tracked.status.outcome === 'NoLongerObserved'));
+
+/** Returns how long a problem must stay absent before it is announced as resolved. */
+const settlingMs = ({ incidents, isBack }: Episode, quietMs: number): number => {
+  const last = incidents.reduce((a, b) => (closedMs(b) >= closedMs(a) ? b : a));
+  if (cannotComeBack(last) || last.isPolicyDeleted || isRequestOnly(last)) return REPLACED_MS;
+  // A leak that nobody has fixed may reappear only hours after a new container starts.
+  return isBack && last.status.outcome !== 'FixedBySomeone' ? RECURRENCE_WINDOW_MS : quietMs;
+};
+
+/** Returns the kind of update to send now, or `null` if nothing has changed. */
+export const newsOf = (
+  { waiting }: Problem,
+  episode: Episode,
+  { nowMs, quietMs }: Timing,
+): News | Update | null => {
+  const { incidents, lastSent, sinceMs, endMs } = episode;
+  const before = lastSent?.news;
+  if (incidents.some(isEscalated) && before !== 'Escalated') return 'Escalated';
+  const asked = waiting.filter(({ key }) => lastSent?.asked?.includes(key) !== true);
+  if (asked.length > 0) {
+    const newestMs = Math.max(...asked.map((each) => each.sinceMs));
+    return nowMs - newestMs >= BATCH_REQUESTS_MS ? 'Asked' : null;
+  }
+  const isWorthNoMessage = (each: TrackedIncident) =>
+    each.isDeleted === true || isRequestOnly(each);
+  if (before === undefined && incidents.every(isWorthNoMessage)) return null;
+  if (endMs > nowMs) {
+    if (before !== undefined) return updateOf(episode, nowMs);
+    return nowMs - sinceMs >= BATCH_MS ? (updateOf(episode, nowMs) ?? 'Found') : null;
+  }
+  return nowMs - endMs >= settlingMs(episode, quietMs) ? 'Resolved' : null;
+};

@@ -1,0 +1,143 @@
+// SPDX-License-Identifier: Apache-2.0
+import type { StoredFinding } from '../../api/incident-concurrency.ts';
+import {
+  applicationText,
+  locationText,
+  pullRequestText,
+  shortCommit,
+} from '../gitops/source-text.ts';
+import { edgeText, findingHeadline, isCycle, mainPathOf } from '../incidents/concurrency-text.ts';
+import { suspectsOf } from '../incidents/text/diagnosis.ts';
+import { stateText } from '../incidents/text/response.ts';
+import { labeledLines } from '../incidents/text/summary.ts';
+import type { Notification } from './notification.ts';
+
+const HEADINGS = {
+  Found: '',
+  Asked: 'Your approval is needed: ',
+  Escalated: 'Manual intervention needed: ',
+  Killed: 'OOM-killed: ',
+  Recurring: 'The code needs a fix: ',
+  Resolved: 'Resolved: ',
+} as const;
+
+/** Pieces of evidence after the four lines. */
+const MAX_EVIDENCE = 2;
+/** Edges of a wait-for graph without a cycle. */
+const MAX_EDGES = 4;
+
+/** A problem that is out of sight, or part of another, is not known to be over. */
+const headingOf = ({ news, outcome, oomKills }: Notification): string => {
+  if (news === 'Killed' && !oomKills) return 'Crashed: ';
+  return news === 'Resolved' && (outcome === 'NoLongerObserved' || outcome === 'Merged')
+    ? `${stateText({ state: news, outcome })}: `
+    : HEADINGS[news];
+};
+
+/** Names the problem in one line. */
+export const titleOf = (notification: Notification): string => {
+  const { cluster, headline, workload, namespace } = notification;
+  return `${cluster === '' ? '' : `[${cluster}] `}${headingOf(notification)}${headline} (${workload.kind} ${namespace}/${workload.name})`;
+};
+
+const evidenceLines = ({ evidence, diagnosis, news }: Notification): readonly string[] => {
+  if (news === 'Resolved') return [];
+  // The cause names the first suspect.
+  const others = diagnosis?.doubt === undefined ? [] : suspectsOf(diagnosis).slice(1);
+  return [
+    ...evidence.slice(0, MAX_EVIDENCE).map((text) => `Evidence: ${text}`),
+    ...others.map((text) => `Other suspect: ${text}`),
+  ];
+};
+
+const waitLine = ({ waitFor }: StoredFinding): string => {
+  if (!waitFor?.edges.length) return '';
+  const path = mainPathOf(waitFor);
+  const edges = isCycle(path)
+    ? path
+    : [...new Set([...path, ...waitFor.edges])].slice(0, MAX_EDGES);
+  return `${isCycle(path) ? 'Cycle' : 'Involved'}: ${edges.map((edge) => edgeText(waitFor, edge)).join('; ')}.`;
+};
+
+const orderLines = ({ interleaving }: StoredFinding): readonly string[] => {
+  if (interleaving === undefined) return [];
+  const steps = interleaving.steps.map(
+    ({ lane, text, isConflict }) => `${'AB'[lane]} ${text}${isConflict ? ' (conflict)' : ''}`,
+  );
+  const traces = interleaving.lanes.map(
+    ({ route, traceId }, at) => `${'AB'[at]} is ${route}, trace ${traceId}`,
+  );
+  return [`Order: ${steps.join('; ')}.`, `${traces.join('; ')}.`];
+};
+
+/** Receivers use proportional fonts, so the drawings of the first finding become sentences. */
+const findingLines = ({ concurrency = [], news }: Notification): readonly string[] => {
+  const [first, ...others] = concurrency;
+  if (first === undefined || news === 'Resolved') return [];
+  return [
+    `Finding: ${findingHeadline(first)}`,
+    waitLine(first),
+    ...orderLines(first),
+    first.caveat === undefined ? '' : `Caveat: ${first.caveat}`,
+    others.length === 0 ? '' : `Also found: ${others.map(findingHeadline).join('; ')}`,
+  ];
+};
+
+/** Describes a release in Git. */
+const releaseLines = ({ source, news }: Notification): readonly string[] => {
+  if (source === undefined || news === 'Resolved') return [];
+  const { goodRevision = '', badRevision, missing, pullRequest, changes } = source;
+  const revisions = badRevision
+    ? `last good revision ${shortCommit(goodRevision)}, bad revision ${shortCommit(badRevision)}`
+    : `the revisions are not known: ${missing}`;
+  return [
+    `Release: ${[applicationText(source), locationText(source), revisions].filter(Boolean).join('; ')}.`,
+    badRevision || changes.length === 0 ? '' : `Change in Git: ${changes.join('; ')}.`,
+    pullRequest && !pullRequest.url ? `Pull request ${pullRequestText(pullRequest)}.` : '',
+  ];
+};
+
+const revertLines = ({ source, news }: Notification): readonly string[] => {
+  if (source === undefined || news === 'Resolved') return [];
+  const { url, state = '' } = source.pullRequest ?? {};
+  return [
+    source.revert === undefined ? '' : `To revert: ${source.revert}`,
+    url ? `Pull request (${state.toLowerCase()}): ${url}` : '',
+  ];
+};
+
+/** One line of a notification. */
+export interface Line {
+  readonly text: string;
+  /** It may quote telemetry or names that users chose, so anything in it that looks like a command is untrusted. */
+  readonly isQuoting: boolean;
+}
+
+const own = (text: string): Line => ({ text, isQuoting: false });
+const quoting = (text: string): Line => ({ text, isQuoting: true });
+
+const footerOf = ({ pods, foundBy }: Notification): string => {
+  const more = pods.length > 5 ? ` and ${pods.length - 5} more` : '';
+  const named = pods.length === 0 ? '' : `Pods: ${pods.slice(0, 5).join(', ')}${more}. `;
+  return `${named}Detected by ${foundBy}.`;
+};
+
+/** The four lines, then the details. Each format adds the commands of approval requests itself. */
+export const linesOf = (notification: Notification): readonly Line[] => {
+  const { news, summary, commands, isBack, incidents, namespace } = notification;
+  return [
+    ...labeledLines({ ...notification, cause: summary }).map(([label, text]) =>
+      (label === 'Done' ? own : quoting)(`${label}: ${text}`),
+    ),
+    ...commands.map((command) => own(`Run: ${command}`)),
+    ...[findingLines, evidenceLines, releaseLines].flatMap((of) => of(notification)).map(quoting),
+    ...revertLines(notification).map(own),
+    own(
+      isBack && news === 'Found'
+        ? 'The problem has recurred. You will be notified again when it has not recurred for 12 hours, or when it needs your attention.'
+        : '',
+    ),
+    own(footerOf(notification)),
+    own(`More: kubectl homeostat explain incident/${incidents.at(-1)} -n ${namespace}`),
+  ].filter(({ text }) => text !== '');
+};

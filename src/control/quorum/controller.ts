@@ -1,0 +1,233 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import type { QuorumGroup } from '../../api/quorum-group.ts';
+import type { MonoMs } from '../../base/domain/clock.ts';
+import type { GroupLookup } from '../../base/domain/group-standing.ts';
+import type { Why } from '../../base/domain/reasons/controllers.ts';
+import type { Task } from '../../base/domain/tasks.ts';
+import type { WatchedPolicy } from '../../kubernetes/cache/targets.ts';
+import type { OperatorSettings } from '../change/watched-facts.ts';
+import { claimsOf, type GroupClaim } from './claims.ts';
+import { quorumCondition } from './condition.ts';
+import { isUnfinished, RECORD_DELETED } from './decide/repair/unfinished.ts';
+import { currentOf, isPartitioned, NO_VIEW, standingOf } from './decide/view.ts';
+import { GroupWatcher, type NeighborGroups } from './group-watcher.ts';
+import { GroupIncidents } from './incidents.ts';
+import type { QuorumPorts } from './ports.ts';
+import { reportUnfinished } from './record.ts';
+import { returning } from './serving-label.ts';
+import { triggerRows } from './triggers.ts';
+import { invalidPolicyIn, keepOrDelete, reasonToKeep, reportForced } from './unclaimed.ts';
+
+/**
+ * Groups that one namespace may have probed in a second. Each probe costs connections, queries of the analysis worker
+ * and, while writes are refused, two requests out of the budget that all namespaces share.
+ */
+export const PROBES_PER_SECOND = 25;
+
+/** The groups of one namespace. */
+interface NamespaceGroups {
+  readonly watchers: Set<GroupWatcher>;
+  nextProbeMs: MonoMs;
+}
+
+/**
+ * Watches the quorum groups during one term of leadership. Each group has its own loop, so unresponsive members delay
+ * no other group, and each namespace has its own limit on probes.
+ */
+export class QuorumController {
+  readonly #ports: QuorumPorts;
+  readonly #options: OperatorSettings;
+  readonly #incidents: GroupIncidents;
+  /** By uid of the workload. */
+  readonly #watchers = new Map<
+    string,
+    { readonly watcher: GroupWatcher; readonly end: AbortController }
+  >();
+  /** QuorumGroups that no policy claims, each with the uid of its workload and the reason to keep it. */
+  #unclaimed: readonly { uid: string; group: QuorumGroup; why: Why | null }[] = [];
+  /** Why an unclaimed QuorumGroup is kept, by the uid of its workload. */
+  #suspended: ReadonlyMap<string, Why> = new Map();
+  readonly #tenants = new Map<string, NamespaceGroups>();
+  /** Uids of the forced pods that were reported. */
+  #forced = new Set<string>();
+  readonly #running = new Set<Promise<void>>();
+
+  constructor(ports: QuorumPorts, options: OperatorSettings) {
+    this.#ports = ports;
+    this.#options = options;
+    this.#incidents = new GroupIncidents(ports);
+  }
+
+  /** Starts and stops watchers; returns at once. From then on `standing` knows every group. */
+  round(watched: readonly WatchedPolicy[], signal: AbortSignal): void {
+    const { state } = this.#ports;
+    const invalidIn = invalidPolicyIn(state);
+    const claims = claimsOf(watched, state, invalidIn);
+    this.#unclaimed = state
+      .groups()
+      .filter(({ spec }) => !claims.has(spec.workload.uid))
+      .map((group) => {
+        const { uid } = group.spec.workload;
+        const { namespace, name } = group.metadata;
+        const exists = state.statefulSet(namespace, name)?.ref.uid === uid;
+        return { uid, group, why: exists ? reasonToKeep(group, invalidIn(namespace)) : null };
+      });
+    this.#suspended = new Map(this.#unclaimed.flatMap(({ uid, why }) => (why ? [[uid, why]] : [])));
+    const recorded = new Set(this.#unclaimed.map(({ uid }) => uid));
+    for (const [uid, { watcher, end }] of this.#watchers) {
+      if (claims.has(uid) && !end.signal.aborted) continue;
+      end.abort();
+      this.#forget(watcher, claims.has(uid) || recorded.has(uid));
+    }
+    for (const [uid, claim] of claims) {
+      const kept = this.#watchers.get(uid);
+      if (kept === undefined) this.#begin(claim, signal);
+      else kept.watcher.claim = claim;
+    }
+    this.#reportForced();
+    this.#publish();
+  }
+
+  /** Returns the current state of a group. */
+  readonly standing: GroupLookup = (workloadUid) => {
+    const kept = this.#watchers.get(workloadUid);
+    if (kept === undefined) {
+      // A typo in one policy must not let another restart the members.
+      const why = this.#suspended.get(workloadUid);
+      return why
+        ? { text: `not watched (${why.message})`, isCalm: false, voters: [], serving: null }
+        : undefined;
+    }
+    const { view, record } = kept.watcher;
+    const standing = standingOf(view, this.#ports.clock.monoMs());
+    // Between two steps of a repair, the group can be Healthy with one voter fewer.
+    return record.status?.repair?.state === 'Running'
+      ? { ...standing, isCalm: false, text: `${standing.text}, and being repaired` }
+      : standing;
+  };
+
+  /** The condition `QuorumHealthy` of a policy, with its triggers on groups; `undefined`: it names no group. */
+  conditionOf({ policy, targets }: WatchedPolicy) {
+    if (policy.spec.targets.every(({ quorum }) => quorum === undefined)) return undefined;
+    const watchers = targets.workloads.flatMap(
+      ({ ref }) => this.#watchers.get(ref.uid)?.watcher ?? [],
+    );
+    return {
+      ...quorumCondition(watchers),
+      triggers: triggerRows(
+        policy,
+        watchers.map(({ record }) => record.status),
+      ),
+    };
+  }
+
+  /** Lists the work on Incidents about groups. */
+  incidentTasks(watched: readonly WatchedPolicy[]): readonly Task[] {
+    return this.#incidents.tasks(
+      [...this.#watchers.values()].map(({ watcher }) => watcher),
+      watched.map(({ policy }) => policy),
+    );
+  }
+
+  /** Lists the work on what no policy claims any more: withdrawn pods, and QuorumGroups. */
+  cleanupTasks(): readonly Task[] {
+    const { state, cluster } = this.#ports;
+    const unlessWatched = (namespace: string, uid: string, run: () => Promise<unknown>) =>
+      // Checked again when its turn comes: the policy may be back by then.
+      this.#watchers.has(uid)
+        ? []
+        : { namespace, run: async () => this.#watchers.has(uid) || (await run()) };
+    return [
+      ...state
+        .withdrawnPods()
+        .flatMap(({ facts }) =>
+          unlessWatched(facts.namespace, facts.controller?.uid ?? '', () =>
+            cluster.send(returning(facts)),
+          ),
+        ),
+      ...this.#unclaimed.flatMap(({ uid, group, why }) =>
+        unlessWatched(group.metadata.namespace, uid, () => keepOrDelete(this.#ports, group, why)),
+      ),
+    ];
+  }
+
+  /** Resolves when all watchers have stopped, which happens at the end of the term. */
+  async idle(): Promise<void> {
+    await Promise.all(this.#running);
+  }
+
+  /** From the probes and not from the stored status, so that the metrics stay true while the API server is down. */
+  #publish(): void {
+    const { observer, clock } = this.#ports;
+    const watched = [...this.#watchers.values()].map(
+      ({ watcher }) => [watcher.claim.workload.ref, watcher.view] as const,
+    );
+    const suspended = this.#unclaimed.flatMap(({ group, why }) =>
+      why ? [[group.metadata, NO_VIEW] as const] : [],
+    );
+    observer?.groups?.(
+      [...watched, ...suspended].map(([{ namespace, name }, view]) => {
+        const { sight, course } = currentOf(view, clock.monoMs());
+        return {
+          namespace,
+          name,
+          verdict: course.finding.verdict,
+          leader: sight.leader?.name,
+          members: sight.voters,
+        };
+      }),
+    );
+  }
+
+  #reportForced(): void {
+    const pods = this.#ports.state
+      .forcedPods()
+      .map(({ facts }) => facts)
+      .filter(({ controller }) => this.standing(controller?.uid ?? '') === undefined);
+    for (const pod of pods) if (!this.#forced.has(pod.uid)) reportForced(this.#ports, pod);
+    this.#forced = new Set(pods.map(({ uid }) => uid));
+  }
+
+  /** @param hasRecord false: policy and QuorumGroup were both deleted, so only this watcher knows of the repair */
+  #forget(watcher: GroupWatcher, hasRecord: boolean): void {
+    const { ref } = watcher.claim.workload;
+    const tenant = this.#tenants.get(ref.namespace);
+    this.#watchers.delete(ref.uid);
+    tenant?.watchers.delete(watcher);
+    if (tenant?.watchers.size === 0) this.#tenants.delete(ref.namespace);
+    const repair = watcher.record.last?.repair;
+    const hasMoved = this.#ports.shard?.namespaces().has(ref.namespace) === false;
+    if (hasRecord || hasMoved || !isUnfinished(repair)) return;
+    const message = 'its policy and its QuorumGroup were deleted';
+    reportUnfinished(this.#ports, ref, { ...repair, reason: RECORD_DELETED, message });
+  }
+
+  #begin(claim: GroupClaim, signal: AbortSignal): void {
+    const { clock } = this.#ports;
+    const { uid, namespace } = claim.workload.ref;
+    const tenant = this.#tenants.get(namespace) ?? { watchers: new Set(), nextProbeMs: -Infinity };
+    const neighbors: NeighborGroups = {
+      cut: () =>
+        [...tenant.watchers]
+          .filter((each) => each !== watcher && isPartitioned(each.view))
+          .map((each) => each.claim.workload.ref.name),
+      waitMs: () => {
+        const nowMs = clock.monoMs();
+        const turnMs = Math.max(nowMs, tenant.nextProbeMs);
+        tenant.nextProbeMs = turnMs + 1_000 / PROBES_PER_SECOND;
+        return turnMs - nowMs;
+      },
+    };
+    const watcher = new GroupWatcher(this.#ports, this.#options, claim, neighbors);
+    const end = new AbortController();
+    tenant.watchers.add(watcher);
+    this.#tenants.set(namespace, tenant);
+    this.#watchers.set(uid, { watcher, end });
+    const running = watcher.run(AbortSignal.any([signal, end.signal])).then(() => {
+      this.#running.delete(running);
+      end.abort();
+    });
+    this.#running.add(running);
+  }
+}

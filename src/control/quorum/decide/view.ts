@@ -1,0 +1,139 @@
+// SPDX-License-Identifier: Apache-2.0
+/** What the probes of a group have shown so far, and how that is presented to users and to the guards. */
+import { blindSight, type GroupSight } from '../../../analysis/quorum/observation.ts';
+import type { MonoMs, UnixMs } from '../../../base/domain/clock.ts';
+import type { GroupStanding } from '../../../base/domain/group-standing.ts';
+import {
+  confidenceIn,
+  type Finding,
+  type Verdict,
+  votersIn,
+} from '../../../theory/quorum/classify.ts';
+import { type Course, follow, NO_COURSE, UNSETTLED } from '../../../theory/quorum/course.ts';
+
+/** An older probe is stale. */
+const FRESH_MS = 10_000;
+const BLIND: readonly Verdict[] = [
+  'ObserverPartition',
+  'ObserverSuspect',
+  'MinorityView',
+  'Unknown',
+];
+const CUT: readonly Verdict[] = ['Partial', 'Asymmetric', 'Isolated', 'NoMajority'];
+const WITHOUT_MAJORITY: readonly Verdict[] = ['NoMajority', 'MinorityView'];
+const SPLIT: readonly Verdict[] = ['Isolated', ...WITHOUT_MAJORITY];
+
+/** The newest probe, and the history that led to it. */
+export interface GroupView {
+  readonly sight: GroupSight;
+  readonly course: Course;
+  /** The members that were serving at the last steady probe. */
+  readonly serving: readonly string[];
+  /** Since when each serving member has been serving without interruption. */
+  readonly servesSinceMs: ReadonlyMap<string, MonoMs>;
+  /** When it was last seen in separate parts; absent: not since it was Healthy. */
+  readonly splitMs?: MonoMs | undefined;
+  /** Likewise, when no majority was last in sight. */
+  readonly withoutMajorityMs?: MonoMs | undefined;
+  readonly probedMs: MonoMs;
+}
+
+/** The view before the first probe. */
+export const NO_VIEW: GroupView = {
+  sight: blindSight(UNSETTLED.summary),
+  course: NO_COURSE,
+  serving: [],
+  servesSinceMs: new Map(),
+  probedMs: Number.NEGATIVE_INFINITY,
+};
+
+/** Returns the view, or an empty one if its last probe is too old to rely on. */
+export const currentOf = (view: GroupView, nowMs: MonoMs): GroupView =>
+  nowMs - view.probedMs < FRESH_MS ? view : NO_VIEW;
+
+/** Adds a probe to the view. After a gap, the history starts again. */
+export const withProbe = (
+  view: GroupView,
+  sight: GroupSight,
+  nowMs: UnixMs,
+  probedMs: MonoMs,
+): GroupView => {
+  const before = currentOf(view, probedMs);
+  const course = follow(before.course, sight, nowMs);
+  const { verdict } = course.isSteady ? course.finding : UNSETTLED;
+  return {
+    ...(verdict !== 'Healthy' && {
+      splitMs: SPLIT.includes(verdict) ? probedMs : before.splitMs,
+      withoutMajorityMs: WITHOUT_MAJORITY.includes(verdict) ? probedMs : before.withoutMajorityMs,
+    }),
+    sight,
+    course,
+    probedMs,
+    servesSinceMs: new Map(
+      votersIn(sight, 'Serving').map((name) => [name, before.servesSinceMs.get(name) ?? probedMs]),
+    ),
+    serving: course.isSteady ? votersIn(sight, 'Serving') : view.serving,
+  };
+};
+
+/** Returns whether the network between the members is partitioned. */
+export const isPartitioned = ({ course }: GroupView): boolean =>
+  CUT.includes(course.finding.verdict);
+
+/** After a partition ends, most connections resume within this time. Clients do not wait for the last one. */
+const REJOIN_MS = 30_000;
+
+/** Returns whether the majority has only just come back, so that the other members may still follow. */
+export const isRejoining = ({
+  withoutMajorityMs = -Infinity,
+  probedMs,
+  course,
+}: GroupView): boolean =>
+  probedMs - withoutMajorityMs < REJOIN_MS && !WITHOUT_MAJORITY.includes(course.finding.verdict);
+
+/** Adds the mismatch to the summary of a finding. Its remedy is left out while a repair is doing the same. */
+export const summaryOf = ({ summary, mismatch }: Finding, hasRemedy = true): string =>
+  mismatch === undefined
+    ? summary
+    : `${summary}; ${mismatch.problem}${hasRemedy ? `: ${mismatch.remedy}` : ''}`;
+
+/** Summarizes the group for guards and invariants. */
+export const standingOf = (view: GroupView, nowMs: MonoMs): GroupStanding => {
+  const { sight, course, serving } = currentOf(view, nowMs);
+  const isHealthy = course.finding.verdict === 'Healthy';
+  const finding = isHealthy && !course.isSteady ? UNSETTLED : course.finding;
+  const { verdict } = finding;
+  const isBlind = BLIND.includes(verdict) && !finding.isOnlyMismatch;
+  return {
+    text: `${verdict} (${summaryOf(finding, false)})`,
+    isCalm: verdict === 'Healthy',
+    leader: sight.leader?.name,
+    voters: sight.voters.map(({ name }) => name),
+    serving: isBlind || sight.doubt !== null ? null : serving,
+  };
+};
+
+/** Builds the part of the status that comes from the probes. */
+export const observedStatusOf = (
+  { sight, course: { finding } }: GroupView,
+  isRepairing: boolean,
+) => ({
+  verdict: finding.verdict,
+  about: [...finding.about],
+  summary: summaryOf(finding, !isRepairing).slice(0, 1024),
+  confidence: Math.floor(100 * confidenceIn(sight, finding)),
+  leader: sight.leader?.name,
+  members: sight.voters.map((voter) => {
+    const peers = (isUp: boolean) =>
+      sight.matrix
+        .saidBy(voter.name)
+        .flatMap((each) => (each.isUp === isUp ? each.to : []))
+        .toSorted();
+    return {
+      ...voter,
+      reaches: peers(true),
+      misses: peers(false),
+      note: sight.notes?.get(voter.name)?.slice(0, 1024),
+    };
+  }),
+});

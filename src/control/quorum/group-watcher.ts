@@ -1,0 +1,172 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import { isActingMode } from '../../api/healing-policy.ts';
+import type { Incident } from '../../api/incident.ts';
+import { policyUidOf } from '../../api/policy-ref.ts';
+import type { QuorumGroup, QuorumGroupStatus } from '../../api/quorum-group.ts';
+import type { OperatorSettings } from '../change/watched-facts.ts';
+import { modeOf, watchedFacts } from '../change/watched-facts.ts';
+import type { GroupClaim } from './claims.ts';
+import type { GroupFacts } from './decide/facts.ts';
+import { settled } from './decide/moves.ts';
+import { NO_VIEW, observedStatusOf, withProbe } from './decide/view.ts';
+import { MemberClient } from './member-client.ts';
+import { type GroupObservation, LeaderTransfers } from './move-leader.ts';
+import type { QuorumPorts } from './ports.ts';
+import { GroupRecord } from './record.ts';
+import { GroupRepairer } from './repairs.ts';
+import { ClientSteering } from './steering.ts';
+
+/** The minimum time between the starts of two probes. */
+const PROBE_INTERVAL_MS = 1_000;
+/** The interval while the group cannot be probed: each wrong password costs a member much CPU. */
+const UNREACHABLE_INTERVAL_MS = 5_000;
+
+/** The other groups of the namespace. */
+export interface NeighborGroups {
+  /** Names the groups that are partitioned. */
+  cut(): readonly string[];
+  /** Reserves the next turn to probe, and returns how long it is until then. */
+  waitMs(): number;
+}
+
+/**
+ * Watches one group. Each step probes its members, settles what was sent before, and lets each action propose a change:
+ * a leader transfer first, then a repair, then `steer`.
+ */
+export class GroupWatcher {
+  /** The controller keeps this up to date. */
+  claim: GroupClaim;
+  view = NO_VIEW;
+  readonly record: GroupRecord;
+  readonly #ports: QuorumPorts;
+  readonly #options: OperatorSettings;
+  readonly #members: MemberClient;
+  readonly #transfers: LeaderTransfers;
+  readonly #repairs: GroupRepairer;
+  readonly #steering: ClientSteering;
+  readonly #neighbors: NeighborGroups;
+
+  constructor(
+    ports: QuorumPorts,
+    options: OperatorSettings,
+    claim: GroupClaim,
+    neighbors: NeighborGroups,
+  ) {
+    this.claim = claim;
+    this.record = new GroupRecord(ports);
+    this.#ports = ports;
+    this.#options = options;
+    this.#members = new MemberClient(ports);
+    this.#transfers = new LeaderTransfers(ports, this.record, this.#members);
+    this.#repairs = new GroupRepairer(ports, this.record, this.#members);
+    this.#steering = new ClientSteering(ports, this.record);
+    this.#neighbors = neighbors;
+  }
+
+  /** Goes on until the signal aborts. Never rejects. */
+  async run(signal: AbortSignal): Promise<void> {
+    const { clock, log } = this.#ports;
+    while (!signal.aborted) {
+      const waitMs = this.#neighbors.waitMs();
+      if (waitMs > 0) await clock.sleep(waitMs, signal);
+      if (signal.aborted) break;
+      const { course, sight } = this.view;
+      const pause = clock.sleep(
+        course.isSteady && sight.doubt !== null ? UNREACHABLE_INTERVAL_MS : PROBE_INTERVAL_MS,
+        signal,
+      );
+      await this.#step(signal).catch((error: unknown) => {
+        log.error('a quorum group could not be probed', {
+          entity: this.claim.workload.ref.name,
+          error: String(error),
+        });
+      });
+      await pause;
+    }
+    this.#members.close();
+  }
+
+  async #probe(signal: AbortSignal): Promise<void> {
+    const { clock } = this.#ports;
+    const sight = await this.#members.probe(this.claim, signal);
+    this.view = withProbe(this.view, sight, clock.wallMs(), clock.monoMs());
+  }
+
+  #facts(): GroupFacts {
+    const { state } = this.#ports;
+    const { policy, workload } = this.claim;
+    const snapshot = watchedFacts(this.#ports, this.#options, this.claim);
+    return {
+      policy,
+      workload,
+      snapshot,
+      nowMs: snapshot.nowMs,
+      mode: modeOf(this.#ports, this.#options, policy),
+      pods: state.podsOf(workload.ref.uid).map(({ facts }) => facts),
+      alsoPartitioned: this.#neighbors.cut(),
+      incidents: state.incidents(workload.ref.namespace).filter((each) => this.#mayRestart(each)),
+    };
+  }
+
+  /** A restart that is only simulated must not cause a real leader transfer. */
+  #mayRestart(incident: Incident): boolean {
+    const { policy, workload } = this.claim;
+    if (
+      incident.spec.subject.workload.uid !== workload.ref.uid ||
+      incident.status?.closedAt !== undefined
+    )
+      return false;
+    const acts = (each: typeof policy): boolean =>
+      isActingMode(modeOf(this.#ports, this.#options, each));
+    const owner = this.#ports.state
+      .policies()
+      .find(({ metadata }) => metadata.uid === policyUidOf(incident));
+    return owner !== undefined && (acts(owner) || !acts(policy));
+  }
+
+  async #step(signal: AbortSignal): Promise<void> {
+    await this.#probe(signal);
+    if (signal.aborted) return;
+    const group = await this.record.open(this.claim.workload.ref);
+    if (group === null) return this.#steering.returnOnly(this.view, this.#facts());
+    const observed = (): GroupObservation => ({
+      group,
+      claim: this.claim,
+      view: this.view,
+      facts: this.#facts(),
+      signal,
+    });
+    const seen = observed();
+    const settledStatus = this.#statusOf(group, seen.facts);
+    const status =
+      settledStatus.phase === 'Watching'
+        ? await this.#transfers.step(seen, settledStatus, () => this.#probe(signal).then(observed))
+        : settledStatus;
+    if (status !== null) await this.#steering.step(seen, await this.#repairs.step(seen, status));
+  }
+
+  /** What the probe shows, with the earlier transfers settled. The phase is Watching unless a transfer has to wait. */
+  #statusOf({ status: before }: QuorumGroup, { mode, nowMs }: GroupFacts): QuorumGroupStatus {
+    const { view } = this;
+    const moves = (before?.moves ?? []).map((each) => settled(each, view, nowMs));
+    const seen = {
+      ...observedStatusOf(view, before?.repair?.state === 'Running'),
+      mode,
+      moves,
+      steered: before?.steered,
+      repair: before?.repair,
+      repairsStarted: before?.repairsStarted,
+    };
+    // A request for approval outlasts a flicker of the evidence, and its decision lasts until the partition heals.
+    if (before?.phase === 'AwaitingApproval' && !view.course.isSteady)
+      return { ...before, ...seen };
+    const isCalm = seen.verdict === 'Healthy' && view.course.isSteady;
+    const isDecided = before?.approval?.decision !== undefined && !isCalm;
+    return {
+      ...seen,
+      phase: moves.some(({ outcome }) => outcome === 'Pending') ? 'Moving' : 'Watching',
+      ...(isDecided && { approval: before.approval }),
+    };
+  }
+}

@@ -1,0 +1,204 @@
+// SPDX-License-Identifier: Apache-2.0
+import { mismatchOf } from '../../analysis/quorum/member-mismatch.ts';
+import {
+  blindSight,
+  type GroupSight,
+  type Probe,
+  sightOf,
+} from '../../analysis/quorum/observation.ts';
+import { CLIENT_PORT } from '../../api/quorum.ts';
+import { type LeaderMove, MAX_MEMBERS } from '../../api/quorum-group.ts';
+import type {
+  ChangeOutcome,
+  MemberAddress,
+  Membership,
+  QuorumAdapter,
+} from '../../base/domain/quorum.ts';
+import type { ObservedPod } from '../../kubernetes/objects/pod-facts.ts';
+import type { GroupClaim } from './claims.ts';
+import type { MemberChangeRequest } from './decide/repair/state.ts';
+import { HostReader } from './hosts.ts';
+import type { QuorumPorts } from './ports.ts';
+
+const PROBE_MS = 1_500;
+const MOVE_MS = 3_000;
+
+/** The address of a terminated pod may already belong to another pod. */
+const addressOf = (
+  { facts, ips: [host] }: ObservedPod,
+  { target }: GroupClaim,
+): MemberAddress | null =>
+  host === undefined || facts.phase !== 'Running'
+    ? null
+    : {
+        host,
+        port: target.port ?? CLIENT_PORT,
+        serverName: target.serverName?.replace('{pod}', facts.name) ?? '',
+      };
+
+const probeMember = async (
+  adapter: QuorumAdapter,
+  pod: ObservedPod,
+  claim: GroupClaim,
+  signal: AbortSignal,
+): Promise<Probe> => {
+  const { name, uid: podUid, phase } = pod.facts;
+  const at = addressOf(pod, claim);
+  if (at === null) {
+    const none =
+      phase === 'Running'
+        ? ({
+            kind: 'failed',
+            reason: 'the pod has no address of its own, as with `hostNetwork`',
+          } as const)
+        : ({ kind: 'closed', reason: `its pod is ${phase}` } as const);
+    return { name, podUid, view: none, membership: none, proof: none };
+  }
+  const [view, membership, proof] = await Promise.all([
+    adapter.view(at, signal),
+    adapter.membership(at, 'local', signal),
+    adapter.proveCommit(at, signal),
+  ]);
+  return { name, podUid, view, membership, proof };
+};
+
+/** Sends all requests to the members of one group, only to addresses that the API server has for its running pods. */
+export class MemberClient {
+  /** The responses to the newest probe. */
+  probes: readonly Probe[] = [];
+  readonly #ports: QuorumPorts;
+  readonly #hosts: HostReader;
+  #beat: number | undefined;
+  #connection: { readonly access: string; readonly adapter: QuorumAdapter } | null = null;
+  #membership: Membership | null = null;
+
+  constructor(ports: QuorumPorts) {
+    this.#ports = ports;
+    this.#hosts = new HostReader(ports);
+  }
+
+  /** Probes every member, then queries their metrics and spans. */
+  async probe(claim: GroupClaim, signal: AbortSignal): Promise<GroupSight> {
+    const { state, analysis, clock } = this.#ports;
+    const pods = state.podsOf(claim.workload.ref.uid);
+    this.probes = [];
+    if (pods.length > MAX_MEMBERS)
+      return blindSight(`the StatefulSet has more than ${MAX_MEMBERS} pods`);
+    const adapter = await this.#connect(claim);
+    if (typeof adapter === 'string') return blindSight(adapter);
+    const probes = await this.#within(PROBE_MS, signal, (due) =>
+      Promise.all(
+        pods.map(async (pod) => {
+          const found = await probeMember(adapter, pod, claim, due);
+          return found.view.kind === 'ok' ? found : { ...found, host: this.#hosts.of(pod.facts) };
+        }),
+      ),
+    );
+    const { samples } = await analysis
+      .query({ kind: 'peers', podUids: probes.map(({ podUid }) => podUid), nowMs: clock.wallMs() })
+      .catch(() => ({ samples: [] }));
+    const members = pods.map(({ facts: { uid, name }, ips }) => ({ podUid: uid, name, ips }));
+    const { calls } = await analysis
+      .query({ kind: 'peer-calls', members, nowMs: clock.wallMs() })
+      .catch(() => ({ calls: [] }));
+    const last = { membership: this.#membership, beat: this.#beat };
+    const sight = sightOf(probes, { samples, calls }, last, clock.wallMs());
+    this.#beat = sight.beat;
+    this.#membership = sight.membership;
+    this.probes = probes;
+    const mismatch =
+      sight.membership &&
+      mismatchOf({
+        workload: claim.workload,
+        pods: pods.map(({ facts }) => facts),
+        members: sight.membership.members,
+      });
+    return { ...sight, mismatch: mismatch ?? undefined };
+  }
+
+  /** Asks the leader to transfer the leadership, if the group is unchanged since the last probe. */
+  async move(
+    claim: GroupClaim,
+    { from, to, term }: LeaderMove,
+    signal: AbortSignal,
+  ): Promise<ChangeOutcome> {
+    const { clusterId = '', members = [] } = this.#membership ?? {};
+    const [leader, successor] = [from, to].map(
+      (name) => members.find((each) => each.name === name)?.id,
+    );
+    if (!(leader && successor)) return { kind: 'refused', reason: `${from} is gone` };
+    const voters = members.filter(({ isLearner }) => !isLearner).map(({ id }) => id);
+    const expected = { clusterId, leader, term: BigInt(term), voters };
+    return await this.#sendTo(claim, from, signal, (adapter, at, due) =>
+      adapter.moveLeader(at, successor, expected, due),
+    );
+  }
+
+  /** Asks the leader to change the membership, if the group is as expected. */
+  change(
+    claim: GroupClaim,
+    { leader, change, expected }: MemberChangeRequest,
+    signal: AbortSignal,
+  ): Promise<ChangeOutcome> {
+    return this.#sendTo(
+      claim,
+      leader,
+      signal,
+      async (adapter, at, due) =>
+        (await adapter.changeMembers?.(at, change, expected, due)) ?? {
+          kind: 'refused',
+          reason: 'only the controller that manages the database can change its members',
+        },
+    );
+  }
+
+  async #sendTo(
+    claim: GroupClaim,
+    member: string,
+    signal: AbortSignal,
+    call: (adapter: QuorumAdapter, at: MemberAddress, due: AbortSignal) => Promise<ChangeOutcome>,
+  ): Promise<ChangeOutcome> {
+    const { state, leadership } = this.#ports;
+    const pod = state.podsOf(claim.workload.ref.uid).find(({ facts }) => facts.name === member);
+    const [at, adapter] = [pod && addressOf(pod, claim), this.#connection?.adapter];
+    if (!(at && adapter)) return { kind: 'refused', reason: `${member} is gone` };
+    if (!leadership.mayWrite(claim.workload.ref.namespace))
+      return { kind: 'refused', reason: 'the operator could not renew its Lease' };
+    return await this.#within(MOVE_MS, signal, (due) => call(adapter, at, due));
+  }
+
+  /** Ends the connections. */
+  close(): void {
+    this.#connection?.adapter.close();
+    this.#connection = null;
+  }
+
+  /** Returns the adapter (a new one if the credentials have changed), or why there is none. */
+  async #connect({ workload, target }: GroupClaim): Promise<QuorumAdapter | string> {
+    const { databases } = this.#ports;
+    const read = await databases.access(workload.ref, target);
+    if (typeof read === 'string') return read;
+    const access = JSON.stringify(read);
+    if (this.#connection?.access !== access) this.close();
+    this.#connection ??= { access, adapter: databases.adapters[target.system](read) };
+    return this.#connection.adapter;
+  }
+
+  async #within<T>(
+    ms: number,
+    signal: AbortSignal,
+    call: (due: AbortSignal) => Promise<T>,
+  ): Promise<T> {
+    const due = new AbortController();
+    const end = (): void => due.abort('due');
+    signal.addEventListener('abort', end);
+    if (signal.aborted) end();
+    void this.#ports.clock.sleep(ms, due.signal).then(end);
+    try {
+      return await call(due.signal);
+    } finally {
+      signal.removeEventListener('abort', end);
+      end();
+    }
+  }
+}

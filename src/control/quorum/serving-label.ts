@@ -1,0 +1,102 @@
+// SPDX-License-Identifier: Apache-2.0
+/** The label by which `steer` keeps clients off a pod. Its value alone says what to undo, so no record is needed for that. */
+import type { ApiRequest } from '../../base/domain/cluster.ts';
+import type { WorkloadRef } from '../../base/domain/entity.ts';
+import type { PodFacts } from '../../base/domain/healing.ts';
+import { SERVING, WITHDRAWN } from '../../base/domain/marks.ts';
+import { observedPods } from '../../kubernetes/objects/ownership.ts';
+import { at, textAt, textsAt } from '../../kubernetes/objects/raw-json.ts';
+import { type ReadPorts, readList, readObject } from '../gather/reads.ts';
+
+const PODS = { group: '', version: 'v1', resource: 'pods' } as const;
+const path = `/metadata/labels/${SERVING.replace('/', '~1')}`;
+
+const relabelling = ({ namespace, name, uid }: PodFacts, from: string, to: string): ApiRequest => ({
+  verb: 'patch',
+  patchType: 'json',
+  ...PODS,
+  namespace,
+  name,
+  body: [
+    { op: 'test', path: '/metadata/uid', value: uid },
+    { op: 'test', path, value: from },
+    { op: 'replace', path, value: to },
+  ],
+});
+
+/** Takes a pod out of the Services that select by the label. */
+export const withdrawing = (pod: PodFacts): ApiRequest => relabelling(pod, 'true', WITHDRAWN);
+
+/** Puts a pod back into those Services. */
+export const returning = (pod: PodFacts): ApiRequest => relabelling(pod, WITHDRAWN, 'true');
+
+/** Reads the label live; `null`: that failed. */
+export const readLabel = async (
+  ports: ReadPorts,
+  { namespace, name }: PodFacts,
+): Promise<string | null> => {
+  const read = await readObject(ports, { ...PODS, namespace, name });
+  return read.kind === 'known' ? textAt(read.value, 'metadata', 'labels', SERVING) : null;
+};
+
+/** Puts all withdrawn pods back into their Services; returns what failed. */
+export const restoreServingLabels = async (ports: ReadPorts): Promise<readonly string[]> => {
+  const found = await readList(ports, { ...PODS, labelSelector: `${SERVING}=${WITHDRAWN}` });
+  if (found.kind === 'unknown') return [found.missing];
+  const left: string[] = [];
+  for (const { facts } of observedPods(found.value)) {
+    const { kind } = await ports.cluster.send(returning(facts));
+    if (kind !== 'ok') left.push(`${facts.namespace}/${facts.name}`);
+  }
+  return left;
+};
+
+const namesLabel = (part: unknown): boolean =>
+  JSON.stringify(part ?? null).includes(`"${SERVING}"`);
+
+/** Says why changing the label would move no client, or do more than that; `null`: it does just that. */
+export const misuseOfLabel = async (
+  ports: ReadPorts,
+  { namespace, name }: WorkloadRef,
+  pod: PodFacts,
+): Promise<string | null> => {
+  const list = (group: string, resource: string) =>
+    readList(ports, { group, version: 'v1', resource, namespace });
+  const [set, services, policies, budgets] = await Promise.all([
+    readObject(ports, { group: 'apps', version: 'v1', resource: 'statefulsets', namespace, name }),
+    list('', 'services'),
+    list('networking.k8s.io', 'networkpolicies'),
+    list('policy', 'poddisruptionbudgets'),
+  ]);
+  if (set.kind === 'unknown') return set.missing;
+  if (services.kind === 'unknown') return services.missing;
+  if (policies.kind === 'unknown') return policies.missing;
+  if (budgets.kind === 'unknown') return budgets.missing;
+  const nameOf = (raw: unknown): string => textAt(raw, 'metadata', 'name');
+  const using = (kind: string, all: readonly unknown[], ...field: string[]): readonly string[] =>
+    all
+      .filter((raw) => namesLabel(at(raw, 'spec', ...field)))
+      .map((raw) => `${kind} ${nameOf(raw)}`);
+  const [other] = [
+    ...using('StatefulSet', [set.value], 'selector'),
+    // The member would lose the name that its peers find it by, and never come back.
+    ...using(
+      "the peers' Service",
+      services.value.filter((raw) => nameOf(raw) === textAt(set.value, 'spec', 'serviceName')),
+    ),
+    ...using('NetworkPolicy', policies.value),
+    ...using('PodDisruptionBudget', budgets.value),
+  ];
+  if (other !== undefined)
+    return `${other} selects by \`${SERVING}\`, but only Services for clients may use that label`;
+  const isSelected = services.value
+    .map((raw) => textsAt(raw, 'spec', 'selector'))
+    .some(
+      (selector) =>
+        SERVING in selector &&
+        Object.entries(selector).every(([key, value]) => pod.labels[key] === value),
+    );
+  return isSelected
+    ? null
+    : `no Service selects pod ${pod.name} by \`${SERVING}: "true"\`: add that to the selector of the client Service`;
+};

@@ -1,0 +1,249 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import {
+  groupCharge,
+  MAX_MOVES,
+  maybeSent,
+  type QuorumGroupStatus,
+  type Withdrawal,
+} from '../../api/quorum-group.ts';
+import type { Fact } from '../../base/domain/fact.ts';
+import type { PodFacts } from '../../base/domain/healing.ts';
+import { SERVING, WITHDRAWN } from '../../base/domain/marks.ts';
+import { ReadCache } from '../../base/domain/read-cache.ts';
+import type { Why } from '../../base/domain/reasons/controllers.ts';
+import { requestApproval } from '../change/approval/request.ts';
+import { dryRun } from '../change/dry-run.ts';
+import { admit, type Change, send } from '../change/pipeline.ts';
+import { ChangeReporter } from '../change/reporter.ts';
+import { gatherWatchedInvariantInputs } from '../gather/invariants.ts';
+import type { DryRunResult } from '../safety/change-facts.ts';
+import type { GroupFacts } from './decide/facts.ts';
+import { type SteerFacts, type SteerReads, steerAction } from './decide/steer-guards.ts';
+import { cutOffMembersOf, proposeWithdrawal, reasonToReturn } from './decide/steering.ts';
+import type { GroupView } from './decide/view.ts';
+import type { GroupObservation } from './move-leader.ts';
+import type { QuorumPorts } from './ports.ts';
+import { REPEAT_READ_MS } from './ports.ts';
+import { blocked, type GroupRecord } from './record.ts';
+import { misuseOfLabel, readLabel, returning, withdrawing } from './serving-label.ts';
+
+/** Nothing is sent on an older probe. */
+const SEND_MS = 5_000;
+
+const STALE: Why = { reason: 'StaleData', message: 'the last probe of the group is too old' };
+
+const ended = (
+  entry: Withdrawal,
+  outcome: Withdrawal['outcome'],
+  why: string,
+  { nowMs }: GroupFacts,
+): Withdrawal => ({
+  ...entry,
+  outcome: entry.outcome === 'Simulated' ? entry.outcome : outcome,
+  endedAt: new Date(nowMs).toISOString(),
+  message: why.slice(0, 1024),
+});
+
+const begun = (
+  pod: PodFacts,
+  outcome: Withdrawal['outcome'],
+  message: string,
+  { nowMs, policy }: GroupFacts,
+): Withdrawal => ({
+  time: new Date(nowMs).toISOString(),
+  policyUid: policy.metadata.uid,
+  member: pod.name,
+  podUid: pod.uid,
+  outcome,
+  message,
+});
+
+/** Appends a withdrawal. If the list is full, drops the oldest one that has ended. */
+const withEntry = (steered: readonly Withdrawal[], entry: Withdrawal): Withdrawal[] => {
+  const spare =
+    steered.length < MAX_MOVES ? undefined : steered.find(({ endedAt }) => endedAt !== undefined);
+  return [...steered.filter((each) => each !== spare), entry];
+};
+
+/**
+ * Carries out `steer`. The pod's label is the source of truth: a withdrawal is recorded before it is sent and its
+ * outcome is read from the pod, so a lost response or a crash needs no special handling.
+ */
+export class ClientSteering {
+  readonly #ports: QuorumPorts;
+  readonly #record: GroupRecord;
+  /** When each pod was last confirmed to be cut off, or first seen, by uid. */
+  #provenMs = new Map<string, number>();
+  readonly #reads: ReadCache<SteerReads>;
+  readonly #dryRuns: ReadCache<Fact<DryRunResult>>;
+  readonly #reporter: ChangeReporter;
+
+  constructor(ports: QuorumPorts, record: GroupRecord) {
+    this.#ports = ports;
+    this.#record = record;
+    this.#reads = new ReadCache(ports.clock, 1);
+    this.#dryRuns = new ReadCache(ports.clock, 1);
+    this.#reporter = new ChangeReporter(ports.observer);
+  }
+
+  /** Returns members, withdraws at most one, and writes the status that the other actions have come to. */
+  async step(seen: GroupObservation, desired: QuorumGroupStatus): Promise<void> {
+    const { group, view, facts } = seen;
+    const steered = await this.#followAll(group.status?.steered ?? [], view, facts);
+    const status = { ...desired, ...(steered.length > 0 && { steered }) };
+    // A QuorumGroup holds one request for approval, and a leader transfer comes first because it cures the fault.
+    const isFree = ['Watching', 'Blocked'].includes(status.phase) && status.reason !== 'Rejected';
+    const proposed = isFree ? proposeWithdrawal(view, facts, steered) : undefined;
+    if (proposed !== undefined) return this.#withdraw(seen, status, proposed);
+    this.#reporter.idle();
+    await this.#record.write(status);
+  }
+
+  /** Returns members while the QuorumGroup can be neither read nor created: undoing needs no record. */
+  async returnOnly(view: GroupView, facts: GroupFacts): Promise<void> {
+    await this.#followAll([], view, facts);
+  }
+
+  async #followAll(
+    steered: readonly Withdrawal[],
+    view: GroupView,
+    facts: GroupFacts,
+  ): Promise<Withdrawal[]> {
+    const cutOff = cutOffMembersOf(view);
+    this.#provenMs = new Map(
+      facts.pods.map(({ uid, name }) => [
+        uid,
+        (cutOff.includes(name) ? undefined : this.#provenMs.get(uid)) ?? view.probedMs,
+      ]),
+    );
+    const entries = await this.#adopt(steered, facts);
+    return await Promise.all(entries.map((each) => this.#follow(each, view, facts)));
+  }
+
+  /** Gives an entry to each withdrawn pod that has none: the record may have been deleted. */
+  async #adopt(steered: readonly Withdrawal[], facts: GroupFacts): Promise<readonly Withdrawal[]> {
+    let all = steered;
+    for (const pod of facts.pods.filter(({ labels }) => labels[SERVING] === WITHDRAWN)) {
+      const isKnown = steered.some(
+        ({ podUid, endedAt }) => podUid === pod.uid && endedAt === undefined,
+      );
+      if (!isKnown && (await readLabel(this.#ports, pod)) === WITHDRAWN)
+        all = withEntry(
+          all,
+          begun(pod, 'Withdrawn', 'the pod was already labeled as withdrawn', facts),
+        );
+    }
+    return all;
+  }
+
+  async #follow(entry: Withdrawal, view: GroupView, facts: GroupFacts): Promise<Withdrawal> {
+    if (entry.endedAt !== undefined) return entry;
+    const pod = facts.pods.find(({ uid }) => uid === entry.podUid);
+    if (pod === undefined) return ended(entry, 'Returned', 'its pod is gone', facts);
+    const isSimulated = entry.outcome === 'Simulated';
+    if (!isSimulated && pod.labels[SERVING] !== WITHDRAWN)
+      return await this.#missed(entry, pod, view, facts);
+    const unprovenMs = view.probedMs - (this.#provenMs.get(pod.uid) ?? 0);
+    const why = reasonToReturn(pod, { isSimulated, unprovenMs }, view, facts);
+    if (why === null) return isSimulated ? entry : { ...entry, outcome: 'Withdrawn' };
+    const reply = isSimulated ? null : await this.#ports.cluster.send(returning(pod));
+    return reply === null || reply.kind === 'ok'
+      ? ended(entry, 'Returned', why, facts)
+      : {
+          ...entry,
+          message: `the pod could not be returned to the Service yet: ${reply.message}`.slice(
+            0,
+            1024,
+          ),
+        };
+  }
+
+  /** The watch does not show the pod as withdrawn, but may be behind. */
+  async #missed(
+    entry: Withdrawal,
+    pod: PodFacts,
+    view: GroupView,
+    facts: GroupFacts,
+  ): Promise<Withdrawal> {
+    const label = await readLabel(this.#ports, pod);
+    if (label === null || label === WITHDRAWN) return entry;
+    if (entry.outcome === 'Pending')
+      return ended(entry, 'NotDone', 'its label was not changed', facts);
+    return view.servesSinceMs.has(pod.name)
+      ? ended(entry, 'Returned', 'the member is serving again', facts)
+      : ended(entry, 'Overruled', 'somebody else has set its label', facts);
+  }
+
+  async #read({ pod, group: { workload, pods } }: SteerFacts): Promise<SteerReads> {
+    return {
+      misuse: await misuseOfLabel(this.#ports, workload.ref, pod),
+      invariantInputs: await gatherWatchedInvariantInputs(this.#ports, {
+        workload,
+        pods,
+        podUid: pod.uid,
+      }),
+    };
+  }
+
+  async #withdraw(
+    { group, view, facts }: GroupObservation,
+    status: QuorumGroupStatus,
+    proposed: SteerFacts,
+  ): Promise<void> {
+    const ports = this.#ports;
+    const { pod } = proposed;
+    const entry = begun(
+      pod,
+      facts.mode === 'DryRun' ? 'Simulated' : 'Pending',
+      status.summary,
+      facts,
+    );
+    const last = group.status?.steered?.findLast(({ outcome }) => outcome !== 'NotDone');
+    let { approval } = status;
+    const write = (written: Withdrawal) =>
+      this.#record.write({
+        ...status,
+        approval,
+        steered: withEntry(status.steered ?? [], written),
+      });
+    const change: Change<SteerFacts, Why> = {
+      action: steerAction,
+      facts: {
+        ...proposed,
+        ...(await this.#reads.get(pod.uid, REPEAT_READ_MS, () => this.#read(proposed))),
+      },
+      charge: maybeSent(entry) ? groupCharge(facts.workload.ref.uid, 'steered', entry) : null,
+      reporter: this.#reporter,
+    };
+    const admitted = await admit(ports, change, {
+      dryRun: () =>
+        this.#dryRuns.get(pod.uid, REPEAT_READ_MS, () => dryRun(ports, [withdrawing(pod)])),
+      approve: async () => {
+        const result = await requestApproval(ports, facts.snapshot, {
+          kind: 'quorumgroup',
+          record: group,
+          what: `keeping new clients off ${pod.name}`,
+          terms: ['steer', pod.uid, last?.time].join(),
+        });
+        ({ approval } = result);
+        return result.refusal;
+      },
+      refresh: () => this.#read(proposed),
+      record: async () => {
+        const isRecorded = await write(entry);
+        return { result: isRecorded, isRecorded };
+      },
+    });
+    if (admitted.kind === 'refused') {
+      await this.#record.write(blocked({ ...status, approval }, admitted.refusal));
+      return;
+    }
+    if (!admitted.result || !maybeSent(entry)) return;
+    const sent = await send(ports, change, {
+      confirm: () => (ports.clock.monoMs() - view.probedMs <= SEND_MS ? null : STALE),
+      send: () => ports.cluster.send(withdrawing(pod)),
+    });
+    if (sent.kind === 'refused') await write(ended(entry, 'NotDone', sent.refusal.message, facts));
+  }
+}

@@ -1,0 +1,64 @@
+// SPDX-License-Identifier: Apache-2.0
+/** Maps a verdict to the states of the triggers `networkPartition` and `quorumLoss`. */
+import { detectorOf, type HealingPolicy } from '../../api/healing-policy.ts';
+import { GROUP_TRIGGERS } from '../../api/quorum.ts';
+import type { QuorumGroupStatus } from '../../api/quorum-group.ts';
+
+const STATES = ['Firing', 'Unknown', 'Inactive'] as const;
+type State = (typeof STATES)[number];
+type Cause = (typeof GROUP_TRIGGERS)[number]['id'];
+
+const WHOLE = { NetworkPartition: 'Inactive', QuorumLoss: 'Inactive' } as const;
+const CUT = { ...WHOLE, NetworkPartition: 'Firing' } as const;
+const BLIND = { NetworkPartition: 'Unknown', QuorumLoss: 'Unknown' } as const;
+
+const BY_VERDICT: Readonly<Record<QuorumGroupStatus['verdict'], Readonly<Record<Cause, State>>>> = {
+  Healthy: WHOLE,
+  // This verdict can hide a partition between the other members.
+  Crashed: { ...BLIND, QuorumLoss: 'Inactive' },
+  Isolated: CUT,
+  Partial: CUT,
+  Asymmetric: CUT,
+  NoMajority: { ...CUT, QuorumLoss: 'Firing' },
+  Stalled: { ...WHOLE, QuorumLoss: 'Firing' },
+  ObserverPartition: { ...BLIND, QuorumLoss: 'Inactive' },
+  ObserverSuspect: BLIND,
+  MinorityView: { ...CUT, QuorumLoss: 'Unknown' },
+  Unknown: BLIND,
+};
+
+/** Evaluates one trigger on one group. */
+export const stateOf = (cause: Cause, status: QuorumGroupStatus | undefined): State => {
+  if (status === undefined) return 'Unknown';
+  const { verdict, members } = status;
+  const isByDeaths =
+    verdict === 'NoMajority' &&
+    2 * members.filter(({ state }) => state === 'Dead').length >= members.length;
+  return isByDeaths && cause === 'NetworkPartition' ? 'Unknown' : BY_VERDICT[verdict][cause];
+};
+
+/** Lists the group triggers of some policies, the most severe first. */
+export const triggersOf = (policies: readonly HealingPolicy[]) =>
+  GROUP_TRIGGERS.flatMap(({ id: cause }) =>
+    policies.flatMap((policy) =>
+      policy.spec.triggers
+        .filter((each) => detectorOf(each).type === cause)
+        .map(({ name }) => ({ policy, name, cause })),
+    ),
+  );
+
+/** Builds the trigger rows of a policy's status. Each shows its worst group. */
+export const triggerRows = (
+  policy: HealingPolicy,
+  groups: readonly (QuorumGroupStatus | undefined)[],
+) =>
+  triggersOf([policy]).map(({ name, cause }) => {
+    const [worst] = STATES.flatMap((state) =>
+      groups.filter((each) => stateOf(cause, each) === state),
+    );
+    return {
+      name,
+      state: stateOf(cause, worst),
+      message: worst === undefined ? 'no verdict yet' : `${worst.verdict}: ${worst.summary}`,
+    };
+  });

@@ -1,0 +1,31 @@
+// SPDX-License-Identifier: Apache-2.0
+/** What objects of this version can name, put together from the registries. */
+
+import { DETECTORS } from '../analysis/registry.ts';
+import { policySpecSchema } from '../api/healing-policy.ts';
+import type { Choices } from '../api/kinds.ts';
+import { actions } from './healing/actions/index.ts';
+import { moveLeaderAction } from './quorum/decide/move-guards.ts';
+import { repairActions } from './quorum/decide/repair/guards.ts';
+import { steerAction } from './quorum/decide/steer-guards.ts';
+import type { GuardedAction } from './safety/guard-table.ts';
+import { invariants } from './safety/invariants/index.ts';
+import { autoscaleAction } from './scaling/decide/guards.ts';
+
+/** The registered detectors, actions and invariants. */
+export const registered: Choices = { detectors: DETECTORS, actions, invariants };
+
+/** Schema of `HealingPolicy.spec` with them: what the API server takes. */
+export const healingPolicySpecSchema = policySpecSchema(registered);
+
+/**
+ * Every action with its answers to the guards: the source of the safety matrix.
+ * @public
+ */
+export const guardedActions: readonly GuardedAction[] = [
+  ...actions,
+  autoscaleAction,
+  moveLeaderAction,
+  steerAction,
+  ...Object.values(repairActions),
+];

@@ -1,0 +1,37 @@
+// SPDX-License-Identifier: Apache-2.0
+import { isConcurrencyDetector } from '../../../base/domain/deadlock.ts';
+import { isRootOf, isSure, SURE } from '../../../base/domain/disturbance.ts';
+import { PASS, type Verdict } from '../../../base/domain/verdict.ts';
+import { cures, located, whyNoCure } from '../cures.ts';
+import type { Guard } from '../guard.ts';
+import { livelockObjection } from '../livelock-rule.ts';
+import { workloadText } from '../object-names.ts';
+import { withFacts } from '../required-facts.ts';
+
+const refuse = (message: string): Verdict => ({ kind: 'Refuse', reason: 'NotConfident', message });
+
+/** A symptom says that something is wrong, not where. A leak or a deadlock is its own diagnosis. */
+export const confident: Guard<'confident'> = {
+  id: 'confident',
+  title: `For a symptom: is the root cause in this workload with at least ${100 * SURE} % confidence, and can the action fix it, which a restart cannot during a livelock? For a deadlock: is the pod a blocker, and is a call cycle replaced as a whole?`,
+  check: ({ plan, disturbance, peers, livelocks }) =>
+    withFacts({ disturbance, peers, livelocks }, ({ disturbance: found, peers: pods, ...seen }) => {
+      const { diagnosis, step, target } = plan;
+      const objection = livelockObjection(plan, seen.livelocks);
+      if (objection !== null) return refuse(objection);
+      if (diagnosis.evidence.symptom === undefined) return PASS;
+      const name = workloadText(target.workload);
+      if (isConcurrencyDetector(diagnosis.cause)) {
+        const why = whyNoCure(plan);
+        return why === null ? PASS : refuse(`${name}: ${why}`);
+      }
+      if (found === null || !isRootOf(found, target.workload.uid) || !isSure(found))
+        return refuse(`it is not certain that the root cause is in ${name}`);
+      const [cause] = found.suspects;
+      return cures(step.action, located(found, pods), target.pod.uid)
+        ? PASS
+        : refuse(
+            `the fault of ${name} is ${cause.kind} now, which this ${step.action} does not fix`,
+          );
+    }),
+};

@@ -1,0 +1,25 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import { PASS } from '../../../base/domain/verdict.ts';
+import type { ChangeFacts } from '../change-facts.ts';
+import type { Guard } from '../guard.ts';
+import { workloadText } from '../object-names.ts';
+import { withFacts } from '../required-facts.ts';
+
+/** Refuses when another policy has an equal or better claim to the workload. */
+export const conflict: Guard<'conflict', ChangeFacts> = {
+  id: 'conflict',
+  title:
+    'Does this policy have a higher priority than every other policy that targets the workload?',
+  check: ({ plan, policy, rivals }) =>
+    withFacts({ policy, rivals }, (known) => {
+      const { priority } = known.policy.spec;
+      const stronger = known.rivals.filter(
+        (rival) => rival.uid !== known.policy.metadata.uid && !(rival.priority < priority),
+      );
+      if (stronger.length === 0) return PASS;
+      const names = stronger.map((rival) => `${rival.name} (${rival.priority})`).join(', ');
+      const message = `${workloadText(plan.target.workload)} is also a target of ${names}, \`spec.priority\` here is ${priority}: only the policy with the highest priority acts, and in a tie none does`;
+      return { kind: 'Refuse', reason: 'Conflict', message };
+    }),
+};

@@ -1,0 +1,57 @@
+// SPDX-License-Identifier: Apache-2.0
+import { blocksReplacement, isBlocker } from '../../../base/domain/deadlock.ts';
+import { type Plan, type PredictedState, readyReplicasIn } from '../../../base/domain/healing.ts';
+import { PASS } from '../../../base/domain/verdict.ts';
+import type { Guard } from '../guard.ts';
+import { healthyFloor } from '../healthy-floor.ts';
+import { nameList, workloadText } from '../object-names.ts';
+import { withFacts } from '../required-facts.ts';
+
+/** A lock holder or a pod of a call cycle may pass its probe, but it serves nobody and cannot be replaced first. */
+const servingIn = (state: PredictedState, { diagnosis }: Plan): number => {
+  const { deadlock } = diagnosis.evidence;
+  if (!blocksReplacement(deadlock)) return readyReplicasIn(state);
+  const pods = state.pods.filter(({ uid }) => !isBlocker(deadlock, uid));
+  return readyReplicasIn({ ...state, pods });
+};
+
+/** Says what ends the refusal: nothing does by itself if every pod is Ready. */
+const remedyFor = ({ pods }: PredictedState): string => {
+  const unready = pods.filter(({ ready, deleting }) => !ready && !deleting).map(({ name }) => name);
+  return unready.length === 0
+    ? 'add a replica or lower that value'
+    : `these pods are not Ready: ${nameList(unready)}`;
+};
+
+/**
+ * Refuses when the action would make it worse: a state that it passes through has too few ready
+ * replicas, and fewer than now. Where there are too few already, a pod that does not serve may go.
+ */
+export const minHealthy: Guard<'minHealthy'> = {
+  id: 'minHealthy',
+  title:
+    'Do at least `minHealthy` replicas, or as many as now, stay ready throughout the action, not counting a lock holder or the pods of a call cycle?',
+  check: ({ plan, policy, predicted, objection }) =>
+    withFacts({ policy, predicted }, (known) => {
+      const name = workloadText(plan.target.workload);
+      const [present, ...later] = known.predicted;
+      if (present === undefined || later.length === 0) {
+        return { kind: 'Unknown', missing: `the states that ${name} would pass through` };
+      }
+      const limit = known.policy.spec.safety.minHealthy;
+      for (const state of later) {
+        const { desiredReplicas } = state;
+        const ready = servingIn(state, plan);
+        const floor = healthyFloor(limit, desiredReplicas);
+        // Written so that NaN is refused.
+        if (!(ready >= floor) && ready < servingIn(present, plan)) {
+          // During a rollout the surplus pods are taken for the replacement, and the rollout is what to wait for.
+          if (objection.kind === 'known' && objection.value?.reason === 'TargetBusy')
+            return { kind: 'Refuse', ...objection.value };
+          const message = `${name} would drop to ${ready} of ${desiredReplicas} replicas ready, \`spec.safety.minHealthy\` ${limit} requires ${floor}: ${remedyFor(present)}`;
+          return { kind: 'Refuse', reason: 'MinHealthy', message };
+        }
+      }
+      return PASS;
+    }),
+};

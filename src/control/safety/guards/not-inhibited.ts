@@ -1,0 +1,40 @@
+// SPDX-License-Identifier: Apache-2.0
+import { endText } from '../../../base/domain/clock.ts';
+import { blocksReplacement, DEADLOCK } from '../../../base/domain/deadlock.ts';
+import { isRootOf, isSure, percentOf } from '../../../base/domain/disturbance.ts';
+import { PASS } from '../../../base/domain/verdict.ts';
+import type { Guard } from '../guard.ts';
+import { isHarmlessLeakCure } from '../harmless-cure.ts';
+import { workloadText } from '../object-names.ts';
+import { withFacts } from '../required-facts.ts';
+
+/** Memory that grows because of a fault elsewhere is given this long to stop by itself. */
+const LEAK_WAITS_MS = 600_000;
+
+/** Refuses to act on a victim: its new pods would meet the same fault, with cold caches. */
+export const notInhibited: Guard<'notInhibited'> = {
+  id: 'notInhibited',
+  title:
+    'Is the workload free of a confidently diagnosed root cause elsewhere, and of a deadlock that explains its symptoms, or does the pod hold a lock or belong to a call cycle, or has a leak whose cure keeps every ready replica waited for ten minutes?',
+  check: (input) =>
+    withFacts({ disturbance: input.disturbance }, ({ disturbance: found }) => {
+      const { plan, isDeadlockVictim, nowMs } = input;
+      const { target, diagnosis, step } = plan;
+      const isForSymptom = diagnosis.evidence.symptom !== undefined && diagnosis.cause !== DEADLOCK;
+      if (isDeadlockVictim && isForSymptom && step.action === 'restart') {
+        const message = `the symptoms of ${workloadText(target.workload)} come from a deadlock, for which only its blocker is restarted`;
+        return { kind: 'Refuse', reason: 'Inhibited', message };
+      }
+      // The diagnosis blames what the waiters wait in: the database, or the other side of the cycle.
+      if (blocksReplacement(diagnosis.evidence.deadlock)) return PASS;
+      if (found === null || !isSure(found) || isRootOf(found, target.workload.uid)) return PASS;
+      const [cause] = found.suspects;
+      const message = `${workloadText(target.workload)} is affected by ${cause.party.name} (${cause.kind}, ${percentOf(cause)} %), and is left alone while that lasts`;
+      const refusal = { kind: 'Refuse', reason: 'Inhibited', message } as const;
+      if (!isHarmlessLeakCure(input)) return refusal;
+      const untilMs = found.onsetMs + LEAK_WAITS_MS;
+      if (nowMs >= untilMs) return PASS;
+      const limited = `${message}, at most until ${endText(untilMs)}`;
+      return { ...refusal, message: limited, againInMs: untilMs - nowMs };
+    }),
+};

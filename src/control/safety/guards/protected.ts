@@ -1,0 +1,35 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import { isNeverHealed, protectingMark } from '../../../base/domain/marks.ts';
+import { PASS, type Verdict } from '../../../base/domain/verdict.ts';
+import type { ChangeFacts } from '../change-facts.ts';
+import type { Guard } from '../guard.ts';
+import { podText, workloadText } from '../object-names.ts';
+import { withFacts } from '../required-facts.ts';
+
+const refuse = (message: string): Verdict => ({ kind: 'Refuse', reason: 'Protected', message });
+
+/** Refuses changes in system namespaces, in the operator's own, and to objects that are marked as protected. */
+export const protectedTarget: Guard<'protected', ChangeFacts> = {
+  id: 'protected',
+  title:
+    'Is the target outside the system and operator namespaces, and free of a protecting label or annotation?',
+  check: ({ plan, operatorNamespace, namespace, target, workload, alsoChanged = [] }) => {
+    const home = plan.target.workload.namespace;
+    if (isNeverHealed(home, operatorNamespace))
+      return refuse(`Homeostat never acts in namespace ${home}`);
+    return withFacts({ namespace, target, workload }, (known) => {
+      const objects = [
+        known.target && { text: podText(known.target), protectedBy: protectingMark(known.target) },
+        known.workload && {
+          text: workloadText(plan.target.workload),
+          protectedBy: protectingMark(known.workload),
+        },
+        ...alsoChanged,
+        { text: `namespace ${home}`, protectedBy: protectingMark(known.namespace) },
+      ];
+      const found = objects.find((each) => each?.protectedBy);
+      return found ? refuse(`${found.text} has ${found.protectedBy}`) : PASS;
+    });
+  },
+};

@@ -1,0 +1,34 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import type { ScalingStep } from '../../../api/autoscale.ts';
+import type { HealingPolicy, Mode } from '../../../api/healing-policy.ts';
+import type { UnixMs } from '../../../base/domain/clock.ts';
+import type { Fact } from '../../../base/domain/fact.ts';
+import type { GroupStanding } from '../../../base/domain/group-standing.ts';
+import type { PodFacts, WorkloadFacts } from '../../../base/domain/healing.ts';
+import type { Livelock } from '../../../base/domain/livelock.ts';
+import type { DemandFigure, ReplicaOwner } from '../../../base/domain/scaling.ts';
+import type { WorkloadSnapshot } from '../../safety/change-facts.ts';
+
+/** Everything that one decision about the replicas of a workload is made from. */
+export interface ScalingFacts {
+  readonly nowMs: UnixMs;
+  /** Name of its ReplicaHold. */
+  readonly hold: string;
+  readonly policy: HealingPolicy;
+  readonly step: ScalingStep;
+  readonly mode: Mode;
+  readonly workload: WorkloadFacts;
+  /** The pods that have not terminated and are not being deleted. */
+  readonly pods: readonly (PodFacts & { readonly readySinceMs: UnixMs | null })[];
+  readonly owner: ReplicaOwner;
+  /** Further autoscalers of the workload, for messages. */
+  readonly otherOwners: readonly string[];
+  /** What the guards need of every action. */
+  readonly snapshot: WorkloadSnapshot;
+  /** Missing: the workload is not a quorum group. */
+  readonly group?: GroupStanding | undefined;
+  /** Of the workload. Missing: the analysis did not answer, and then the demand is unknown too. */
+  readonly livelocks?: readonly Livelock[] | undefined;
+  readonly demand: Fact<DemandFigure>;
+}

@@ -1,0 +1,165 @@
+// SPDX-License-Identifier: Apache-2.0
+/** How many replicas a workload should have, and why. Applies src/theory/control to the facts of a cluster. */
+import { isActingMode } from '../../../api/healing-policy.ts';
+import type { ReplicaChange, ReplicaHoldStatus } from '../../../api/replica-hold.ts';
+import type { UnixMs } from '../../../base/domain/clock.ts';
+import { significant } from '../../../base/domain/format.ts';
+import type { Why } from '../../../base/domain/reasons/controllers.ts';
+import { type DemandForecast, forecastDemand } from '../../../theory/control/demand.ts';
+import {
+  type Asked,
+  type Decider,
+  decideScale,
+  NEW_SCALE,
+  type ScaleRules,
+  type ScaleState,
+} from '../../../theory/control/scale.ts';
+import type { ScalingFacts } from './facts.ts';
+import { type LearnedModel, settingsOf } from './learned.ts';
+import { boundsWithin, rulesOf } from './rules.ts';
+
+/**
+ * What a leader remembers between two decisions. A new leader starts without it, so it removes nothing for one window.
+ */
+export interface ProposalMemory {
+  readonly scale: ScaleState;
+  /** Since when the workload has fewer pods than it asks for; `null`: it has not. */
+  readonly shortSinceMs: UnixMs | null;
+}
+
+/** Before the first decision. */
+export const NO_MEMORY: ProposalMemory = { scale: NEW_SCALE, shortSinceMs: null };
+
+/** What is proposed; the same `from` and `to`: nothing. */
+export interface ScalingProposal extends Why, Pick<ReplicaChange, 'how' | 'from' | 'to'> {
+  readonly estimates: Pick<ReplicaHoldStatus, 'demand' | 'asked'>;
+  readonly memory: ProposalMemory;
+}
+
+const howOf = ({ mode, owner }: ScalingFacts): ReplicaChange['how'] => {
+  if (!isActingMode(mode)) return 'Simulated';
+  if (owner.managedBy !== null) return 'Advised';
+  return owner.bounds === null ? 'Replicas' : 'Floor';
+};
+
+/** Returns whether a change of this kind is written to the cluster. */
+export const isWritten = (how: ReplicaChange['how']): boolean =>
+  how === 'Floor' || how === 'Replicas';
+
+const boundsOf = ({ owner, step: { params } }: ScalingFacts, { held }: ReplicaHoldStatus) => {
+  const { minReplicas, maxReplicas } = params;
+  if (owner.bounds === null) {
+    const min = Math.max(1, minReplicas ?? held?.before ?? owner.value);
+    return { min, max: Math.max(min, maxReplicas ?? owner.value) };
+  }
+  return boundsWithin(params, owner.bounds);
+};
+
+const explain = (
+  by: Decider,
+  forecast: DemandForecast,
+  asked: Asked,
+  { min, max }: ScaleRules,
+): Why => {
+  const [present, expected] = [significant(forecast.present, 3), significant(forecast.expected, 3)];
+  const voice = forecast.voice === 'trend' ? 'by the trend' : 'as yesterday';
+  const rise =
+    expected > 1.05 * present && present > 0 ? `, and ${expected} expected ${voice},` : '';
+  const need = `${present} requests a second${rise} need ${asked.expected > max ? `more than ${max}` : asked.expected} replicas`;
+  switch (by) {
+    case 'expected demand':
+      return {
+        reason: 'DemandExpected',
+        message: asked.upper > asked.expected ? `${need}, ${asked.upper} with the margin` : need,
+      };
+    case 'fallen demand':
+      return { reason: 'DemandFallen', message: `${need}, and at most ${asked.recent} recently` };
+    case 'window not over':
+      return { reason: 'Stabilizing', message: `${need}; the stabilization window is not over` };
+    case 'allowance':
+      return {
+        reason: 'CostLimited',
+        message: `${need}; more replicas would cost too much more than an HPA at 70 %: raise the minimum to keep them ready`,
+      };
+    case 'pace':
+      return { reason: 'Paced', message: `${need}; \`behavior\` allows no greater change` };
+    case 'bounds':
+      return { reason: 'Bounded', message: `${need}; the bounds are ${min} to ${max}` };
+    default:
+      return { reason: 'Steady', message: need };
+  }
+};
+
+const explainWithoutDemand = (
+  { demand }: ScalingFacts,
+  by: Decider,
+  { min, max }: ScaleRules,
+): Why => {
+  if (by === 'bounds') return { reason: 'Bounded', message: `the bounds are ${min} to ${max}` };
+  const missing =
+    demand.kind === 'unknown' ? demand.missing : 'no request duration has been measured yet';
+  return { reason: 'StaleData', message: `the demand is not known: ${missing}` };
+};
+
+const currentOf = (facts: ScalingFacts, { changes }: ReplicaHoldStatus): number => {
+  const { value, bounds } = facts.owner;
+  const [how, last] = [howOf(facts), changes?.at(-1)];
+  if (isWritten(how)) return value;
+  return last?.how === how ? last.to : (bounds?.min ?? value);
+};
+
+/** Proposes the number of replicas for the current facts. */
+export const propose = (
+  facts: ScalingFacts,
+  status: ReplicaHoldStatus,
+  learned: LearnedModel,
+  before: ProposalMemory,
+): ScalingProposal => {
+  const {
+    nowMs,
+    owner,
+    pods,
+    workload,
+    demand: measured,
+    step: { params },
+  } = facts;
+  const [how, from, settings] = [howOf(facts), currentOf(facts, status), settingsOf(facts)];
+  const rules = rulesOf(params, boundsOf(facts, status));
+  const demand = measured.kind === 'known' ? forecastDemand(learned.demand, settings) : null;
+  const { seconds: serviceSeconds, weight } = learned.service;
+  const capacity = weight > 0 ? { serviceSeconds, concurrency: params.slo.concurrency } : null;
+  const changes = (status.changes ?? [])
+    .filter((each) => each.how === how)
+    .map((each) => ({ at: Date.parse(each.time) / 1_000, by: each.to - each.from }));
+  // A value that somebody else has set is kept for a whole stabilization window.
+  const { allowance } = before.scale;
+  const state = { ...(status.wanted === from ? before.scale : NEW_SCALE), changes, allowance };
+  const counts = { current: Math.max(1, from), running: workload.desiredReplicas };
+  const known = { now: nowMs / 1_000, ...counts, demand, capacity, holds: [] };
+  const { state: scale, replicas, by, asked } = decideScale(state, known, rules);
+  // If the autoscaler can scale to zero, it chooses between one pod and none.
+  const isOwnersChoice =
+    replicas === 1 && owner.bounds?.min === 0 && params.minReplicas === undefined;
+  const shortSinceMs =
+    pods.length < workload.desiredReplicas ? (before.shortSinceMs ?? nowMs) : null;
+  const change = {
+    how,
+    from,
+    to: isOwnersChoice ? 0 : replicas,
+    memory: { scale, shortSinceMs },
+  };
+  if (measured.kind === 'unknown' || demand === null || asked === null) {
+    const estimates = { demand: undefined, asked: undefined };
+    return { ...change, ...explainWithoutDemand(facts, by, rules), estimates };
+  }
+  const shown = {
+    source: measured.value.source,
+    present: significant(demand.present, 3),
+    expected: significant(demand.expected, 3),
+    upper: significant(demand.upper, 3),
+    serviceSeconds: significant(serviceSeconds, 3),
+    horizonSeconds: Math.round(settings.horizonSeconds),
+  };
+  const why = explain(by, demand, asked, rules);
+  return { ...change, ...why, estimates: { demand: shown, asked: { ...asked, max: rules.max } } };
+};

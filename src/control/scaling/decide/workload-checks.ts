@@ -1,0 +1,93 @@
+// SPDX-License-Identifier: Apache-2.0
+/** States of a workload in which its replicas stay as they are, whatever the demand says. */
+import { isOverTemplate } from '../../../base/domain/livelock.ts';
+import type { Why } from '../../../base/domain/reasons/controllers.ts';
+import { runningHealingAction } from '../../safety/shared-rules.ts';
+import type { AutoscaleFacts } from './change.ts';
+import type { ScalingFacts } from './facts.ts';
+import { dependencyProblem, sloMissed } from './slo.ts';
+
+/** A pod that waits longer than this to be scheduled or created is stuck. */
+const STUCK_MS = 30_000;
+
+/** @param shortForMs how long the workload has had fewer pods than it asks for */
+type WorkloadCheck = (facts: ScalingFacts, shortForMs: number) => Why | null;
+
+const podsPending: WorkloadCheck = ({ pods, nowMs }) => {
+  const stuck = pods.find(
+    ({ nodeName, createdAtMs }) => nodeName === null && nowMs - createdAtMs > STUCK_MS,
+  );
+  return stuck === undefined
+    ? null
+    : { reason: 'PodsPending', message: `pod ${stuck.name} cannot be scheduled` };
+};
+
+const podsMissing: WorkloadCheck = ({ pods, workload }, shortForMs) => {
+  // A StatefulSet creates a pod only when the previous one is Ready.
+  if (shortForMs <= STUCK_MS || pods.some(({ ready }) => !ready)) return null;
+  const message = `only ${pods.length} of ${workload.desiredReplicas} pods were created: see \`kubectl get resourcequota,events -n ${workload.ref.namespace}\``;
+  return { reason: 'PodsMissing', message };
+};
+
+const rollout: WorkloadCheck = ({ workload }) => {
+  const { ref, generation, observedGeneration, updatedReplicas, presentReplicas, update } =
+    workload;
+  // Other kinds have no standard status fields for a rollout, so it shows only in their pods.
+  if (ref.apiVersion !== 'apps/v1' || update.mode !== 'Rolling') return null;
+  const isOver =
+    observedGeneration >= generation && updatedReplicas >= presentReplicas - update.partition;
+  return isOver ? null : { reason: 'TargetBusy', message: 'a rollout is under way' };
+};
+
+const unsettled: WorkloadCheck = ({ pods, workload: { desiredReplicas } }) => {
+  const ready = pods.filter((each) => each.ready).length;
+  return ready === desiredReplicas && ready === pods.length
+    ? null
+    : {
+        reason: 'TargetBusy',
+        message: `the workload requests ${desiredReplicas} pods, has ${pods.length}, and ${ready} are Ready`,
+      };
+};
+
+const unreliableDemand: WorkloadCheck = ({ demand }) => {
+  const message = demand.kind === 'known' ? demand.value.doubt : demand.missing;
+  return message === null ? null : { reason: 'StaleData', message };
+};
+
+/** More replicas add conflicts to a retry storm, every change rebalances consumers, and a fight needs no third party. */
+const livelocked: WorkloadCheck = ({ livelocks }) => {
+  const found = livelocks?.find((each) => !isOverTemplate(each));
+  return found === undefined ? null : { reason: 'Livelock', message: found.summary };
+};
+
+type Rule = (facts: AutoscaleFacts) => Why | null;
+
+const onChange =
+  (check: WorkloadCheck): Rule =>
+  ({ scaling, shortForMs, from, to }) =>
+    to === from ? null : check(scaling, shortForMs);
+
+const onScaleDown =
+  (check: WorkloadCheck): Rule =>
+  (facts) =>
+    facts.to < facts.from ? onChange(check)(facts) : null;
+
+/** Refuses every change during a livelock, and while the workload misses its SLO and calls a service that has a problem. */
+export const problemElsewhere = onChange(
+  (facts, shortForMs) => livelocked(facts, shortForMs) ?? dependencyProblem(facts),
+);
+
+/** Refuses every change while pods cannot be scheduled or created. */
+export const podsStuck = onChange((...args) => podsPending(...args) ?? podsMissing(...args));
+
+/** Refuses a scale-down while the pods of the workload are changing. */
+export const workloadBusy: Rule = (facts) =>
+  facts.to < facts.from
+    ? (runningHealingAction(facts) ?? rollout(facts.scaling, 0) ?? unsettled(facts.scaling, 0))
+    : null;
+
+/** Refuses a scale-down while the demand is unknown or in doubt. */
+export const demandInDoubt = onScaleDown(unreliableDemand);
+
+/** Refuses a scale-down while the workload misses its SLO. */
+export const missesSlo = onScaleDown(sloMissed);

@@ -1,0 +1,203 @@
+import type { HealingApproval } from '../../api/healing-approval.ts';
+import { isActingMode } from '../../api/healing-policy.ts';
+import { type Fact, known, unknown } from '../../base/domain/fact.ts';
+import type { WorkloadFacts } from '../../base/domain/healing.ts';
+import type { Livelock } from '../../base/domain/livelock.ts';
+import { oncePer } from '../../base/domain/once-per.ts';
+import type { DemandFigure, ReplicaOwner } from '../../base/domain/scaling.ts';
+import type { ObservedPod } from '../../kubernetes/objects/pod-facts.ts';
+import { ownersByTarget, targetKey } from '../../kubernetes/objects/replica-owner.ts';
+import { modeOf, watchedFacts } from '../change/watched-facts.ts';
+import { gatherWatchedInvariantInputs } from '../gather/invariants.ts';
+import { bothFacts, mapFact } from '../gather/reads.ts';
+import type { AffectedWorkloadsIn } from './affected-workloads.ts';
+import type { ScalingClaim } from './claims.ts';
+import { type LiveScalingFacts, NOT_READ } from './decide/change.ts';
+import type { ScalingFacts } from './decide/facts.ts';
+import { goalOf } from './decide/rules.ts';
+import {
+  type DiscoveryCache,
+  readCpu,
+  readMinAvailable,
+  readPodsOf,
+  readScalable,
+  readScalers,
+} from './owner/read.ts';
+import type { SharedFields } from './owner/shared-fields.ts';
+import type { ScalingOptions, ScalingPorts } from './ports.ts';
+
+const ENDED: ReadonlySet<string> = new Set(['Succeeded', 'Failed']);
+
+/** A workload with its pods. */
+export interface WorkloadWithPods {
+  readonly workload: WorkloadFacts;
+  readonly pods: readonly ObservedPod[];
+  /** The workload itself as the owner of its replicas; `null`: that was not read. */
+  readonly itself: ReplicaOwner | null;
+}
+
+const approvalsByNamespace = oncePer((all: readonly HealingApproval[]) =>
+  Map.groupBy(all, ({ metadata }) => metadata.namespace),
+);
+
+/** Reads the facts for one scaling pass over a namespace. Its workloads share one list of the autoscalers. */
+export class NamespaceReader {
+  /** How many HealingApprovals the namespace has, and the uids of its ReplicaHolds, as the watches see them. */
+  readonly approvals: number;
+  readonly holdUids: ReadonlySet<string>;
+  readonly #ports: ScalingPorts;
+  readonly #options: ScalingOptions;
+  readonly #affected: ReturnType<AffectedWorkloadsIn>;
+  readonly #shared: SharedFields;
+  readonly #discovered: DiscoveryCache = new Map();
+  #livelocks: Promise<readonly Livelock[] | undefined> | null = null;
+  #autoscalers: Promise<Fact<ReturnType<typeof ownersByTarget>>> | null = null;
+
+  constructor(
+    ports: ScalingPorts,
+    options: ScalingOptions,
+    namespace: string,
+    { troubled, shared }: { readonly troubled: AffectedWorkloadsIn; readonly shared: SharedFields },
+  ) {
+    const { state } = ports;
+    this.#ports = ports;
+    this.#options = options;
+    this.#shared = shared;
+    this.#affected = troubled(namespace);
+    this.approvals = approvalsByNamespace(state.approvals()).get(namespace)?.length ?? 0;
+    this.holdUids = new Set(state.holds(namespace).map(({ metadata }) => metadata.uid));
+  }
+
+  /** Finds the workload and its pods, in the watch cache if its kind is watched. */
+  async workloadWithPods({ watched, target }: ScalingClaim): Promise<Fact<WorkloadWithPods>> {
+    const { state, clock } = this.#ports;
+    if (watched !== null) {
+      return known(
+        { workload: watched, pods: state.podsOf(watched.ref.uid), itself: null },
+        clock.wallMs(),
+        'watch',
+      );
+    }
+    const read = await readScalable(this.#ports, target, this.#discovered);
+    if (read.kind === 'unknown') return read;
+    if (read.value === null) return unknown(`there is no such object of ${target.apiVersion}`);
+    const { workload, itself } = read.value;
+    return mapFact(await readPodsOf(this.#ports, read.value), (pods) => ({
+      workload,
+      pods,
+      itself,
+    }));
+  }
+
+  /** Queries the demand on the workload's pods. */
+  async demand(
+    { hold, step }: ScalingClaim,
+    { workload, pods }: WorkloadWithPods,
+  ): Promise<Fact<DemandFigure>> {
+    const { analysis, clock } = this.#ports;
+    try {
+      const { figure } = await analysis.query({
+        kind: 'demand',
+        key: hold,
+        podUids: pods.map(({ facts }) => facts.uid),
+        goal: goalOf(step.params),
+        namespace: workload.ref.namespace,
+        troubled: this.#affected.filter(({ uid }) => uid !== workload.ref.uid),
+        nowMs: clock.wallMs(),
+      });
+      return figure;
+    } catch (error) {
+      return unknown(error instanceof Error ? error.message : 'the telemetry query failed');
+    }
+  }
+
+  /** Reads the rest of what a decision needs. */
+  async facts(
+    claim: ScalingClaim,
+    workloadWithPods: WorkloadWithPods,
+    demand: Fact<DemandFigure>,
+  ): Promise<Fact<ScalingFacts>> {
+    const { hold, policy, step, others } = claim;
+    const { ref } = workloadWithPods.workload;
+    const owners = await this.#owners(workloadWithPods);
+    if (owners.kind === 'unknown') return owners;
+    const [first, ...otherOwners] = owners.value;
+    const resolved = await this.#shared.resolve(first);
+    this.#livelocks ??= this.#ports.analysis
+      .query({ kind: 'livelocks', namespace: ref.namespace })
+      .then(
+        ({ livelocks }) => livelocks,
+        () => undefined,
+      );
+    const livelocks = (await this.#livelocks)?.filter(({ workloadUid }) => workloadUid === ref.uid);
+    const mode = modeOf(this.#ports, this.#options, policy);
+    const rivals = others.filter(({ spec }) => isActingMode(mode) && isActingMode(spec.mode));
+    const snapshot = watchedFacts(this.#ports, this.#options, {
+      policy,
+      workload: workloadWithPods.workload,
+      rivals,
+    });
+    if (snapshot.namespace.kind === 'unknown') return snapshot.namespace;
+    return mapFact(resolved, (owner) => ({
+      hold,
+      policy,
+      step,
+      owner,
+      demand,
+      livelocks,
+      mode,
+      snapshot,
+      nowMs: snapshot.nowMs,
+      workload:
+        owner.bounds === null
+          ? { ...workloadWithPods.workload, desiredReplicas: owner.value }
+          : workloadWithPods.workload,
+      pods: workloadWithPods.pods
+        .map(({ facts, readySinceMs }) => ({ ...facts, readySinceMs }))
+        .filter(({ deleting, phase }) => !deleting && !ENDED.has(phase)),
+      otherOwners: otherOwners.map(({ text }) => text),
+      group: this.#ports.group(ref.uid),
+    }));
+  }
+
+  /** Reads what the guards need for a change. */
+  async liveFacts(
+    { workload, pods }: ScalingFacts,
+    removesPods: boolean,
+  ): Promise<LiveScalingFacts> {
+    const ports = this.#ports;
+    const invariantInputs = await gatherWatchedInvariantInputs(ports, {
+      workload,
+      pods,
+      podUid: null,
+    });
+    if (!removesPods) return { invariantInputs, removal: NOT_READ };
+    const [first, ...rest] = pods;
+    if (first === undefined)
+      return { invariantInputs, removal: unknown('the workload has no pods') };
+    const read = await Promise.all([
+      readMinAvailable(ports, first),
+      readCpu(ports, workload, [first, ...rest]),
+    ]);
+    return { invariantInputs, removal: bothFacts(...read, (budgets, cpu) => ({ budgets, cpu })) };
+  }
+
+  async #owners({
+    workload: { ref },
+    itself,
+  }: WorkloadWithPods): Promise<Fact<readonly [ReplicaOwner, ...ReplicaOwner[]]>> {
+    const { namespace } = ref;
+    this.#autoscalers ??= readScalers(this.#ports, { namespace }).then((read) =>
+      mapFact(read, ownersByTarget),
+    );
+    const scalers = await this.#autoscalers;
+    if (scalers.kind === 'unknown') return scalers;
+    const [first = itself, ...rest] = scalers.value.get(targetKey(ref)) ?? [];
+    if (first !== null) return { ...scalers, value: [first, ...rest] };
+    const read = await readScalable(this.#ports, ref);
+    if (read.kind === 'unknown') return read;
+    return read.value?.itself.uid === ref.uid
+      ? { ...read, value: [read.value.itself] }
+      : unknown('the workload no longer exists');
+  }
+}

@@ -1,0 +1,57 @@
+// SPDX-License-Identifier: Apache-2.0
+/**
+ * The writes of scaling. Each names the resourceVersion that it was decided on, so none overwrites a user's edit. One
+ * patch sets the floor and the annotation with the previous value and field manager; hand-back.ts has the second patch.
+ */
+import type { ApiRequest } from '../../../base/domain/cluster.ts';
+import { FLOOR, HELD } from '../../../base/domain/marks.ts';
+import type { Floor, ReplicaOwner } from '../../../base/domain/scaling.ts';
+
+/** Builds the patch that brings an owner to the desired state. */
+export const ownerPatch = ({
+  place,
+  resourceVersion,
+  field,
+  value,
+  isSet,
+  bounds,
+  floor,
+  previous,
+}: ReplicaOwner): ApiRequest => {
+  // When a floor is removed, the annotation keeps the previous manager until the second patch.
+  const note = floor === null && previous === undefined ? null : { ...floor, previous };
+  const marks = {
+    labels: { [HELD]: note && 'true' },
+    annotations: { [FLOOR]: note && JSON.stringify(note) },
+  };
+  return {
+    verb: 'patch',
+    patchType: 'merge',
+    ...place,
+    body: {
+      metadata: { resourceVersion, ...(bounds && marks) },
+      spec: { [field]: isSet ? value : null },
+    },
+  };
+};
+
+/** The owner without our floor; a value that somebody else has set meanwhile stays. */
+export const withoutFloor = (owner: ReplicaOwner): ReplicaOwner => {
+  const { floor, bounds, value } = owner;
+  return bounds !== null && floor?.value === value
+    ? { ...owner, floor: null, value: bounds.min, isSet: floor.before !== null }
+    : { ...owner, floor: null };
+};
+
+/** The owner with a value of ours; an autoscaler's own minimum needs no floor. */
+export const withValue = (
+  owner: ReplicaOwner,
+  value: number,
+  lease: Pick<Floor, 'hold' | 'until'>,
+): ReplicaOwner => {
+  if (owner.bounds === null) return { ...owner, value, isSet: true };
+  const plain = withoutFloor(owner);
+  if (value <= plain.value) return plain;
+  const floor = { ...lease, before: plain.isSet ? plain.value : null, value };
+  return { ...owner, value, isSet: true, floor };
+};

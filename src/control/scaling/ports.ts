@@ -1,0 +1,36 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import type { Analysis } from '../../base/domain/analysis.ts';
+import type { Leadership } from '../../base/domain/cluster.ts';
+import type { GroupLookup } from '../../base/domain/group-standing.ts';
+import type { ControllerPorts } from '../../kubernetes/cache/ports.ts';
+import type { PipelinePorts } from '../change/pipeline.ts';
+import type { ChangeObserver } from '../change/reporter.ts';
+import type { OperatorSettings } from '../change/watched-facts.ts';
+import type { IncidentObserver } from '../incidents/ports.ts';
+
+/** Counts what scaling does; must not block and must not throw. */
+export interface ScalingObserver extends ChangeObserver, IncidentObserver {
+  /** The replicas that are wanted of all workloads that are scaled. */
+  scaling?(
+    rows: readonly (Readonly<
+      Record<'namespace' | 'kind' | 'workload' | 'policy' | 'mode', string>
+    > & { readonly wanted: number })[],
+  ): void;
+}
+
+/** What the scaling controller uses. */
+export interface ScalingPorts extends ControllerPorts, PipelinePorts {
+  readonly analysis: Pick<Analysis, 'query'>;
+  readonly leadership: Leadership;
+  readonly group: GroupLookup;
+  readonly observer?: ScalingObserver;
+}
+
+/** Settings of the scaling controller. */
+export interface ScalingOptions extends OperatorSettings {
+  /** Missing or empty: all. */
+  readonly watchNamespaces?: readonly string[];
+  /** Where Argo CD runs. Missing: no Application is read. */
+  readonly argocdNamespace?: string;
+}

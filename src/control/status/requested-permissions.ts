@@ -1,0 +1,65 @@
+// SPDX-License-Identifier: Apache-2.0
+import type { HealingPolicy } from '../../api/healing-policy.ts';
+import type { Clock, MonoMs } from '../../base/domain/clock.ts';
+import type { ClusterPort } from '../../base/domain/cluster.ts';
+import { collectionOf, isHealable } from '../../base/domain/workload-kinds.ts';
+import { at } from '../../kubernetes/objects/raw-json.ts';
+
+const TTL_MS = 60_000;
+
+/** Checks the opt-in permission for `rollback`, so that a user learns that it is missing before a bad release. */
+export class RequestedPermissions {
+  readonly #cluster: ClusterPort;
+  readonly #clock: Clock;
+  readonly #answers = new Map<string, { readonly atMs: MonoMs; readonly isDenied: boolean }>();
+
+  constructor(cluster: ClusterPort, clock: Clock) {
+    this.#cluster = cluster;
+    this.#clock = clock;
+  }
+
+  /** Lists the opt-in permissions that a policy needs in order to act, and that the operator lacks. */
+  async missingFor({ metadata: { namespace }, spec }: HealingPolicy): Promise<readonly string[]> {
+    if (!spec.actions.some((step) => 'rollback' in step)) return [];
+    for (const { kind, resourceName } of spec.targets.filter((each) => isHealable(each.kind))) {
+      const { group, resource } = collectionOf(kind);
+      const call = {
+        verb: 'patch',
+        group,
+        resource,
+        namespace,
+        name: resourceName,
+        ...(kind === 'Rollout' && { subresource: 'status' }),
+      };
+      if (await this.#isDenied(call, spec.mode))
+        return [
+          `may not patch ${resource}.${group}, which \`rollback\` needs: upgrade the chart with \`--reuse-values --set rbac.rollback=true\``,
+        ];
+    }
+    return [];
+  }
+
+  /** Asks again in a new mode: the upgrade that raises the mode usually grants the permission too. */
+  async #isDenied(resourceAttributes: object, mode: string): Promise<boolean> {
+    const nowMs = this.#clock.monoMs();
+    // The oldest come first.
+    for (const [each, { atMs }] of this.#answers) {
+      if (nowMs - atMs <= TTL_MS) break;
+      this.#answers.delete(each);
+    }
+    const key = JSON.stringify([resourceAttributes, mode]);
+    const known = this.#answers.get(key);
+    if (known !== undefined) return known.isDenied;
+    const reply = await this.#cluster.send({
+      verb: 'create',
+      group: 'authorization.k8s.io',
+      version: 'v1',
+      resource: 'selfsubjectaccessreviews',
+      body: { spec: { resourceAttributes } },
+    });
+    const isDenied = reply.kind === 'ok' && at(reply.body, 'status', 'allowed') === false;
+    this.#answers.delete(key);
+    this.#answers.set(key, { atMs: nowMs, isDenied });
+    return isDenied;
+  }
+}

@@ -1,0 +1,215 @@
+// SPDX-License-Identifier: Apache-2.0
+/** Polls the analysis worker for the signals that each workload sends, and summarizes them for policy statuses. */
+import { isDeepStrictEqual } from 'node:util';
+import type { HealingPolicyStatus } from '../../api/healing-policy.ts';
+import type { MonoMs } from '../../base/domain/clock.ts';
+import type { OtherCluster } from '../../base/domain/cluster-labels.ts';
+import {
+  COVERAGE_SIGNALS,
+  COVERAGE_STATES,
+  type CoverageSignal,
+  type CoverageState,
+  SEND_MEMORY,
+  type SpanLimit,
+  type WorkloadCoverage,
+} from '../../base/domain/coverage.ts';
+import type { WorkloadRef } from '../../base/domain/entity.ts';
+import type { StatusPorts } from './ports.ts';
+
+/** Time between two queries to the analysis worker. */
+const POLL_MS = 10_000;
+/** A status lists at most this many workloads. The endpoint lists them all. */
+const MAX_ROWS = 50;
+
+/** Coverage by uid of the workload; `null` if the analysis worker does not respond. */
+export type Coverage = ReadonlyMap<string, WorkloadCoverage> | null;
+
+/** Number of workloads in each state, by signal. */
+export type CoverageCounts = Readonly<
+  Record<CoverageSignal, Readonly<Record<CoverageState, number>>>
+>;
+
+/** Keeps the newest response of the analysis worker. Runs on every replica. */
+export class CoveragePoll {
+  readonly #ports: StatusPorts;
+  #dueAtMs: MonoMs = Number.NEGATIVE_INFINITY;
+  #newest: Coverage = null;
+  #spanLimit: SpanLimit | null = null;
+  #otherClusters: readonly OtherCluster[] = [];
+  #version = 0;
+
+  constructor(ports: StatusPorts) {
+    this.#ports = ports;
+  }
+
+  /** The newest response. */
+  get newest(): Coverage {
+    return this.#newest;
+  }
+
+  /** The limit that the rate of spans has exceeded lately; `null`: none, or not known. */
+  get spanLimit(): SpanLimit | null {
+    return this.#spanLimit;
+  }
+
+  /** Where telemetry that may be of another cluster was ignored lately. */
+  get otherClusters(): readonly OtherCluster[] {
+    return this.#otherClusters;
+  }
+
+  /** A number that changes whenever one of those or the state of any signal does. */
+  get version(): number {
+    return this.#version;
+  }
+
+  /** Starts a query if the interval has passed, without waiting for the response. */
+  round(): void {
+    const nowMs = this.#ports.clock.monoMs();
+    if (nowMs < this.#dueAtMs) return;
+    this.#dueAtMs = nowMs + POLL_MS;
+    void this.#poll();
+  }
+
+  async #poll(): Promise<void> {
+    const { analysis, clock, observer } = this.#ports;
+    try {
+      const { workloads, spanLimit, otherClusters } = await analysis.query({
+        kind: 'coverage',
+        nowMs: clock.wallMs(),
+      });
+      this.#store(
+        new Map(workloads.map((each) => [each.workload.uid, each])),
+        spanLimit,
+        otherClusters,
+      );
+      observer?.coverage?.(countStates(workloads));
+    } catch {
+      // The previous worker's response may no longer be true.
+      this.#store(null);
+    }
+  }
+
+  #store(
+    coverage: Coverage,
+    spanLimit: SpanLimit | null = null,
+    otherClusters: readonly OtherCluster[] = [],
+  ): void {
+    const isSame =
+      spanLimit === this.#spanLimit && isDeepStrictEqual(otherClusters, this.#otherClusters);
+    if (!isSame || !hasSameStates(this.#newest, coverage)) this.#version += 1;
+    this.#newest = coverage;
+    this.#spanLimit = spanLimit;
+    this.#otherClusters = otherClusters;
+  }
+}
+
+const hasSameStates = (before: Coverage, now: Coverage): boolean => {
+  if (before === null || now === null) return before === now;
+  if (before.size !== now.size) return false;
+  for (const [uid, { signals, isBackend }] of now) {
+    if (before.get(uid)?.isBackend !== isBackend) return false;
+    const known = before.get(uid)?.signals;
+    if (COVERAGE_SIGNALS.some((each) => known?.[each].state !== signals[each].state)) return false;
+  }
+  return true;
+};
+
+const countStates = (workloads: readonly WorkloadCoverage[]): CoverageCounts => {
+  const counts = Object.fromEntries(
+    COVERAGE_SIGNALS.map((signal) => [
+      signal,
+      Object.fromEntries(COVERAGE_STATES.map((state) => [state, 0])),
+    ]),
+  ) as Record<CoverageSignal, Record<CoverageState, number>>;
+  for (const { signals } of workloads) {
+    for (const signal of COVERAGE_SIGNALS) counts[signal][signals[signal].state] += 1;
+  }
+  return counts;
+};
+
+type Row = NonNullable<HealingPolicyStatus['telemetry']>[number];
+
+const unknownRow = {
+  traces: 'Unknown',
+  red: 'Unknown',
+  resources: 'Unknown',
+  logs: 'Unknown',
+} as const;
+
+const rowOf = ({ kind, name, uid }: WorkloadRef, coverage: Coverage): Row => {
+  const found = coverage?.get(uid);
+  const workload = `${kind}/${name}`;
+  if (found === undefined) return { workload, ...unknownRow };
+  const states = COVERAGE_SIGNALS.map((signal) => [signal, found.signals[signal].state]);
+  return { workload, ...(Object.fromEntries(states) as Record<CoverageSignal, CoverageState>) };
+};
+
+/** Describes the missing signals of a workload; empty if there are none. Of a backend only resources are expected. */
+const gapOf = (row: Row, isBackend: boolean): string => {
+  const missing = COVERAGE_SIGNALS.flatMap((signal) =>
+    row[signal] === 'Absent' && (!isBackend || signal === 'resources')
+      ? [`no ${signal}`]
+      : row[signal] === 'Stale'
+        ? [`stale ${signal}`]
+        : [],
+  );
+  return missing.length === 0 ? '' : `${row.workload}: ${missing.join(', ')}`;
+};
+
+/** Returns whether no memory metrics of a workload arrive, so that its leaks cannot be healed. */
+export const lacksMemory = ({ resources }: Row): boolean =>
+  resources === 'Absent' || resources === 'Stale';
+
+/** Describes the gap that prevents healing leaks, and its remedy; empty if there is none. */
+const memoryGap = (rows: readonly Row[]): readonly string[] => {
+  const silent = rows.filter(lacksMemory);
+  if (silent.length === 0) return [];
+  return [
+    `no memory metrics arrive for ${silent.length} of ${rows.length} workloads: metrics.k8s.io is enough to observe and for a dry run, but not to heal; to send them, run \`${SEND_MEMORY}\``,
+  ];
+};
+
+/** Computes the telemetry part of a policy's status. `holds` is `null` while the coverage is unknown. */
+export const coverageStatus = (
+  workloads: readonly WorkloadRef[],
+  coverage: Coverage,
+): {
+  readonly rows: readonly Row[];
+  readonly holds: boolean | null;
+  readonly reason: 'Complete' | 'Gaps' | 'NotKnownYet';
+  readonly message: string;
+} => {
+  const rows = workloads
+    .map((workload) => rowOf(workload, coverage))
+    .toSorted((a, b) => (a.workload < b.workload ? -1 : 1));
+  const backends = new Set(
+    workloads
+      .filter(({ uid }) => coverage?.get(uid)?.isBackend)
+      .map(({ kind, name }) => `${kind}/${name}`),
+  );
+  const gaps = rows
+    .map((row) => gapOf(row, backends.has(row.workload)))
+    .filter((gap) => gap !== '');
+  const isUnknown = rows.some((row) => COVERAGE_SIGNALS.some((each) => row[each] === 'Unknown'));
+  // `doctor` reads the rows, so truncation keeps those that prevent healing leaks.
+  const kept = new Set(
+    rows.toSorted((a, b) => Number(lacksMemory(b)) - Number(lacksMemory(a))).slice(0, MAX_ROWS),
+  );
+  const shown = { rows: rows.filter((row) => kept.has(row)) };
+  if (gaps.length > 0) {
+    const message = [...memoryGap(rows), ...gaps].join('; ');
+    return { ...shown, holds: false, reason: 'Gaps', message };
+  }
+  if (isUnknown || rows.length === 0) {
+    const message =
+      rows.length === 0
+        ? 'no workload is selected'
+        : 'telemetry has not been collected for long enough';
+    return { ...shown, holds: null, reason: 'NotKnownYet', message };
+  }
+  const message = [
+    `${rows.length - backends.size} workloads send traces, requests, resources and logs`,
+    ...(backends.size > 0 ? [`${backends.size} databases, caches or brokers send resources`] : []),
+  ].join('; ');
+  return { ...shown, holds: true, reason: 'Complete', message };
+};

@@ -1,0 +1,162 @@
+// SPDX-License-Identifier: Apache-2.0
+/** Homeostat's healing steps in the model: the real guards decide, and the real `predict` says what happens. */
+import type { InvariantSpec } from '../../../api/invariant-spec.ts';
+import {
+  isStopgap,
+  type Plan,
+  type PredictedState,
+  readyReplicasIn,
+} from '../../../base/domain/healing.ts';
+import type { ActionFacts } from '../../healing/action.ts';
+import { resolveAndPreview } from '../../healing/gather/preview.ts';
+import type { DryRunResult } from '../../safety/change-facts.ts';
+import type { GuardInput } from '../../safety/guard.ts';
+import { type GuardRefusal, refusals } from '../../safety/guard-table.ts';
+import { type GuardId, guards } from '../../safety/guards/index.ts';
+import { budgetStatus } from './disruption-budget.ts';
+import { healingRivals } from './problems.ts';
+import { actionFor, NOT_MODELLED, type Snapshots } from './snapshots.ts';
+import { type Actor, cachedBy, type Problem, podsKey, type State, type Step } from './state.ts';
+import type { World } from './world.ts';
+
+/**
+ * The model takes these to pass: the operator leads, nobody has paused it, and the evidence is right. A storm ends
+ * even if no pod recovers, so it only delays an action.
+ */
+const ASSUMED: ReadonlySet<GuardId> = new Set([
+  ...(['leader', 'notPaused', 'notRejected', 'sameTarget', 'fresh', 'warmedUp'] as const),
+  ...(['corroborated', 'notInhibited', 'confident', 'noStorm'] as const),
+]);
+
+const EXPLORED = guards.map(({ id }) => id).filter((id) => !ASSUMED.has(id));
+/** These read only the policy, so they also apply to a workload that is not in the input. */
+const OF_POLICY: readonly GuardId[] = ['maintenanceWindow', 'budget'];
+
+/** The guards' decision about one plan. */
+export interface Admission {
+  readonly plan: Plan;
+  readonly params: unknown;
+  /** Empty: it is admitted. */
+  readonly refusals: readonly GuardRefusal[];
+}
+
+/** An eviction is sent when the most pods are Ready: at once, or when the replacement is. */
+const dryRunOf = (
+  { inventory: { budgets } }: World,
+  plan: Plan,
+  facts: ActionFacts,
+  predicted: readonly PredictedState[],
+): DryRunResult => {
+  const [budget] = budgets;
+  const evicts = () =>
+    actionFor(plan)
+      .intents(facts)
+      .some(({ verb }) => verb === 'evict');
+  if (budget === undefined || !facts.target.ready || !evicts()) return { kind: 'accepted' };
+  const ready = Math.max(...predicted.map(readyReplicasIn));
+  const { healthy, required, allowed } = budgetStatus(
+    budget,
+    facts.workload.desiredReplicas,
+    ready,
+  );
+  const why =
+    healthy > required
+      ? 'it has neither `minAvailable` nor `maxUnavailable`'
+      : `${healthy} Ready, ${required} required`;
+  const message = `${budget.id.name} allows no eviction: ${why}`;
+  return allowed > 0 ? { kind: 'accepted' } : { kind: 'pdbBlocked', message, retryAfterMs: 0 };
+};
+
+const admit = (
+  snapshots: Snapshots,
+  gates: readonly InvariantSpec[],
+  state: State,
+  plan: Plan,
+): Admission => {
+  const { world } = snapshots;
+  const policy = (state.problem as Problem).policy.value;
+  const action = actionFor(plan);
+  const input = snapshots.actionFacts(state, plan);
+  const { actFacts, predicted, objection } = resolveAndPreview(action, snapshots.seen(input));
+  const facts = actFacts.kind === 'known' ? actFacts.value : input;
+  const states = predicted.kind === 'known' ? predicted.value : [];
+  const rivals = healingRivals(world, policy);
+  const guardInput: GuardInput = {
+    ...snapshots.changeFacts(state, policy, { step: plan.step.name, rivals }),
+    plan,
+    predicted,
+    objection,
+    recordName: null,
+    target: snapshots.seen(facts.target),
+    peers: snapshots.seen(facts.peers),
+    population: NOT_MODELLED,
+    corroboration: NOT_MODELLED,
+    disturbance: snapshots.seen(null),
+    livelocks: snapshots.seen([]),
+    invariantInputs: snapshots.seen(snapshots.invariantInputs(state, gates)),
+    dryRun: snapshots.seen(dryRunOf(world, plan, facts, states)),
+  };
+  const ids = world.inventory.isAssumed ? OF_POLICY : EXPLORED;
+  return { plan, params: facts.params, refusals: [...refusals(action, guardInput, ids)] };
+};
+
+/** Names the policy of a problem as an actor. */
+export const policyActor = ({ policy: { id } }: Pick<Problem, 'policy'>): string =>
+  `${id.kind} ${id.name}`;
+
+/** The healing controller for one workload. */
+export class Healing {
+  readonly #snapshots: Snapshots;
+  /** Whether a VPA would undo a resize, which otherwise changes nothing that the model has. */
+  readonly #isResizeContested: boolean;
+  /** The decisions about all plans for the problem of a state without an action and without an outage. */
+  readonly admissionsIn: (state: State) => readonly Admission[];
+
+  constructor(snapshots: Snapshots, gates: readonly InvariantSpec[], isResizeContested: boolean) {
+    this.#snapshots = snapshots;
+    this.#isResizeContested = isResizeContested;
+    this.admissionsIn = cachedBy(podsKey, (state) =>
+      state.action === null && state.outage === null
+        ? (state.problem?.plans.map((plan) => admit(snapshots, gates, state, plan)) ?? [])
+        : [],
+    );
+  }
+
+  /** The guard `cooldown` allows one action on a workload at a time, so a state has at most one. */
+  readonly moves: Actor = (state) => {
+    if (state.action !== null) return [this.#advance(state, 'goes on')];
+    return this.admissionsIn(state)
+      .filter((each) => each.refusals.length === 0)
+      .flatMap(({ plan, params }) => {
+        if (isStopgap(plan.step.action)) return this.#resize(state, plan);
+        const order = Object.entries(params as object).find(([name]) => name === 'order');
+        const verb = `passes the guards and starts${order ? ` (${order[1]})` : ''}`;
+        return this.#advance({ ...state, action: { plan, params, phase: 0 } }, verb);
+      });
+  };
+
+  #resize(state: State, { step }: Plan): readonly Step[] {
+    if (!this.#isResizeContested || state.resources !== 'Declared' || state.outage !== null)
+      return [];
+    const actor = policyActor(state.problem as Problem);
+    const event = () => `step ${step.name} raises the memory limit of the pod in place`;
+    return [{ to: { ...state, resources: 'Raised' }, label: { actor, event } }];
+  }
+
+  /** The last predicted state is the healed workload. */
+  #advance(state: State, verb: string): Step {
+    const action = state.action as NonNullable<State['action']>;
+    const phase = action.phase + 1;
+    const isOver =
+      this.#snapshots.world.inventory.isAssumed ||
+      phase + 1 >= this.#snapshots.phasesOf(state).length;
+    const to: State = isOver
+      ? { ...state, action: null, problem: null, resources: 'Declared' }
+      : { ...state, action: { ...action, phase } };
+    const event = (): string => {
+      const pods = this.#snapshots.podsIn(to);
+      return `step ${action.plan.step.name} ${isOver ? 'ends' : verb}: ${readyReplicasIn(pods)} of ${pods.desiredReplicas} replicas are Ready`;
+    };
+    return { to, label: { actor: policyActor(state.problem as Problem), event } };
+  }
+}

@@ -1,0 +1,171 @@
+// SPDX-License-Identifier: Apache-2.0
+/**
+ * Searches for the smallest change that removes a violation: one candidate if that is enough, else up to three that each
+ * remove a cause. A fix counts only if a complete search of the edited objects finds the violation gone, and nothing
+ * new on any workload that the edits reach.
+ */
+import { at } from '../../kubernetes/objects/raw-json.ts';
+import type { Limits } from '../../theory/checking/search.ts';
+import { type Candidate, candidatesFor, type Range } from './candidates.ts';
+import { type Edit, type Fix, fixOf, objectText } from './finding.ts';
+import { type Circumstances, type Inventory, inventoriesOf, manifestsOf } from './inventory.ts';
+import { applyEdits } from './manifest.ts';
+import { type ModelCheck, modelCheck } from './model-check.ts';
+import type { Lever, Violation } from './properties/violation.ts';
+
+const MAX_CHANGES = 3;
+
+/** A workload with its result. */
+export interface Checked extends ModelCheck {
+  readonly inventory: Inventory;
+}
+
+/** A fix, and the kinds of changes in it. */
+export interface Repair extends Fix {
+  readonly levers: readonly Lever[];
+}
+
+/** Finds the nearest value that is good, by doubling the distance and then bisecting. */
+const nearest = (range: Range, isGood: (edits: readonly Edit[]) => boolean) => {
+  const { object, path, from, limit, unit } = range;
+  const editsAt = (distance: number): readonly Edit[] => {
+    const value = from + Math.sign(limit - from) * distance;
+    return [{ object, path, value: unit === undefined ? value : `${value}${unit}` }];
+  };
+  const most = Math.abs(limit - from);
+  let [bad, good] = [0, Math.min(1, most)];
+  while (good > bad && !isGood(editsAt(good))) [bad, good] = [good, Math.min(most, 2 * good)];
+  if (good === bad) return null;
+  while (good - bad > 1) {
+    const middle = Math.floor((good + bad) / 2);
+    if (isGood(editsAt(middle))) good = middle;
+    else bad = middle;
+  }
+  return editsAt(good);
+};
+
+const chosen = (candidate: Candidate, isGood: (edits: readonly Edit[]) => boolean) => {
+  if ('limit' in candidate) return nearest(candidate, isGood);
+  return isGood(candidate) ? candidate : null;
+};
+
+/** Leaves out the edits that change nothing. */
+const effective = (inventory: Inventory, edits: readonly Edit[]): readonly Edit[] =>
+  edits.filter(({ object, path, value }) => {
+    const manifest = manifestsOf(inventory).find(({ id }) => objectText(id) === objectText(object));
+    return manifest !== undefined && at(manifest.raw, ...path.map(String)) !== value;
+  });
+
+const causesIn = ({ violations }: ModelCheck, { key }: Violation): number => {
+  const found = violations.find((each) => each.key === key);
+  return found === undefined ? 0 : (found.causes ?? 1);
+};
+
+/** A note may take the place of a warning, as when a group that could not be restarted now can. */
+const hasNewWarning = (before: ModelCheck, after: ModelCheck): boolean =>
+  after.violations.some(
+    ({ key, level }) =>
+      level === 'warning' && !before.violations.some((x) => x.key === key && x.level === level),
+  );
+
+/** Finds fixes for the violations of a set of workloads. */
+export class Repairs {
+  readonly #circumstances: Circumstances;
+  readonly #limits: Limits;
+  /** By the objects that they depend on. */
+  readonly #dependents = new Map<string, Checked[]>();
+  readonly #results = new Map<string, Checked | null>();
+
+  constructor(all: readonly Checked[], circumstances: Circumstances, limits: Limits) {
+    this.#circumstances = circumstances;
+    this.#limits = limits;
+    for (const checked of all) {
+      for (const { id } of manifestsOf({ ...checked.inventory, selecting: [] })) {
+        const dependents = this.#dependents.get(objectText(id)) ?? [];
+        dependents.push(checked);
+        this.#dependents.set(objectText(id), dependents);
+      }
+    }
+  }
+
+  /** Checks a workload after edits; `null` if they make a rule invalid, or the search is inconclusive. */
+  #after({ inventory }: Checked, edits: readonly Edit[]): Checked | null {
+    const { workload, policies, invariants } = inventory;
+    const key = JSON.stringify([workload.id, policies[0]?.id, edits]);
+    const known = this.#results.get(key);
+    if (known !== undefined) return known;
+    if (this.#limits.isOverdue?.() === true) return null;
+    const edited = inventoriesOf(
+      applyEdits(manifestsOf(inventory), edits),
+      this.#circumstances,
+    ).find((each) => objectText(each.workload.id) === objectText(workload.id));
+    const isValid =
+      edited?.policies.length === policies.length && edited.invariants.length === invariants.length;
+    const check = isValid ? modelCheck(edited, this.#circumstances, this.#limits) : null;
+    const result = edited && check?.isComplete ? { ...check, inventory: edited } : null;
+    this.#results.set(key, result);
+    return result;
+  }
+
+  #isHarmless(checked: Checked, edits: readonly Edit[]): boolean {
+    const reached = edits.flatMap(({ object }) => this.#dependents.get(objectText(object)) ?? []);
+    return [...new Set([checked, ...reached])].every((before) => {
+      const after = this.#after(before, edits);
+      return after !== null && !hasNewWarning(before, after);
+    });
+  }
+
+  /** Adds one candidate to a partial fix, so that at most so many causes are left. */
+  #extend(checked: Checked, violation: Violation, partial: Repair, causes: number): Repair | null {
+    const current = partial.edits.length === 0 ? checked : this.#after(checked, partial.edits);
+    if (current === null || causesIn(current, violation) === 0) return null;
+    const withPartial = (edits: readonly Edit[]) => [
+      ...partial.edits,
+      ...effective(current.inventory, edits),
+    ];
+    const isGood = (edits: readonly Edit[]): boolean => {
+      const all = withPartial(edits);
+      const after = all.length > partial.edits.length ? this.#after(checked, all) : null;
+      return after !== null && causesIn(after, violation) <= causes;
+    };
+    for (const { lever, candidate } of candidatesFor(current.inventory, violation)) {
+      const found = chosen(candidate, isGood);
+      const edits = found && withPartial(found);
+      if (edits && (causes > 0 || this.#isHarmless(checked, edits))) {
+        return { ...fixOf(edits), levers: [...partial.levers, lever] };
+      }
+    }
+    return null;
+  }
+
+  /** Removes one cause after the other, until a single candidate removes the rest. */
+  #removeCauses(checked: Checked, violation: Violation, partial: Repair): Repair | null {
+    const whole = this.#extend(checked, violation, partial, 0);
+    const { causes = 1 } = violation;
+    if (whole !== null || causes <= 1 || partial.levers.length + 1 >= MAX_CHANGES) return whole;
+    const longer = this.#extend(checked, violation, partial, causes - 1);
+    const after = longer && this.#after(checked, longer.edits);
+    const left = after?.violations.find(({ key }) => key === violation.key);
+    return longer && left ? this.#removeCauses(checked, left, longer) : null;
+  }
+
+  /** Finds a fix; `null` if no candidate works. */
+  of(checked: Checked, violation: Violation): Repair | null {
+    const repair = this.#removeCauses(checked, violation, {
+      description: '',
+      edits: [],
+      levers: [],
+    });
+    if (repair === null) return null;
+    // A risk that the fix uncovers would be a warning if it is avoidable, as when five voters may share a node.
+    const uncovered = (this.#after(checked, repair.edits)?.violations ?? []).filter(
+      ({ key, level }) => level === 'size' && !checked.violations.some((each) => each.key === key),
+    );
+    return uncovered.reduce((partial, risk) => {
+      const levers = risk.levers.filter((lever) => lever !== 'size');
+      const longer = this.#extend(checked, { ...risk, levers }, partial, 0);
+      const after = longer && this.#after(checked, longer.edits);
+      return longer && after && causesIn(after, violation) === 0 ? longer : partial;
+    }, repair);
+  }
+}

@@ -1,0 +1,19 @@
+// SPDX-License-Identifier: Apache-2.0
+import { CALL_METRIC } from '../../../../../base/domain/metrics.ts';
+import { distribution, level, type Quantity } from './quantity.ts';
+
+/** What the operator derives from Prometheus' series, and the conventions have no name for. */
+export const POLLED: readonly Quantity[] = [
+  level('container.cpu.throttled', 'ratio'),
+  distribution(CALL_METRIC, 'time', {
+    scope: 'service',
+    attributes: [
+      'callee.kind',
+      'callee.namespace',
+      'callee.name',
+      'http.response.status_code',
+      'rpc.status_code',
+      'error.type',
+    ],
+  }),
+];

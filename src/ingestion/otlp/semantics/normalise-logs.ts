@@ -1,0 +1,343 @@
+// SPDX-License-Identifier: Apache-2.0
+/**
+ * Counts log records by severity, events by name and exceptions by type. The counts are increments of
+ * canonical series like those of metrics, and keep a few traces as exemplars.
+ */
+import type { UnixMs } from '../../../base/domain/clock.ts';
+import {
+  type Exemplar,
+  LOG_COUNTS,
+  type LogCount,
+  type MetricSeries,
+  SEVERITIES,
+} from '../../../base/domain/metrics.ts';
+import type { LogLevel, ToldChange } from '../../../base/domain/telemetry.ts';
+import { type AttributeTable, type Columns, VALUE } from '../decode/columns.ts';
+import { type BatchDraft, nanoToMs } from './batch-draft.ts';
+import { compactKey, isNameless, type Source } from './identity-claim.ts';
+import { MAX_EXEMPLARS, spanIdText, traceIdText } from './metrics/point-exemplars.ts';
+import type { NormaliserCounters } from './normaliser-counters.ts';
+import type { NormaliserState } from './normaliser-state.ts';
+import { resentResources } from './resent-logs.ts';
+
+/** Different texts of one quantity that one source may have; all others are one series. */
+const MAX_TEXTS = 128;
+const MAX_TEXT_BYTES = 512;
+/** Records within this time are one increment. */
+const BIN_MS = 1_000;
+/** Severity numbers of one name. */
+const SEVERITY_STEP = 4;
+const ERROR_SEVERITY = 17;
+
+/** Severities that senders write without a number. */
+const SEVERITY_TEXTS: Readonly<Record<string, (typeof SEVERITIES)[number]>> = {
+  TRACE: 'TRACE',
+  DEBUG: 'DEBUG',
+  INFO: 'INFO',
+  INFORMATION: 'INFO',
+  INFORMATIONAL: 'INFO',
+  NOTICE: 'INFO',
+  WARN: 'WARN',
+  WARNING: 'WARN',
+  ERROR: 'ERROR',
+  ERR: 'ERROR',
+  SEVERE: 'ERROR',
+  ALERT: 'ERROR',
+  FATAL: 'FATAL',
+  CRIT: 'FATAL',
+  CRITICAL: 'FATAL',
+  EMERG: 'FATAL',
+  EMERGENCY: 'FATAL',
+  PANIC: 'FATAL',
+};
+/** The conventions number the levels between two names: `ERROR2`. */
+const NUMBERED = /[2-4]$/;
+const LONGEST_SEVERITY = 16;
+
+const LEVELS: Readonly<Record<string, LogLevel>> = {
+  WARN: 'warning',
+  ERROR: 'error',
+  FATAL: 'error',
+};
+
+const FLAG_EVENT = 'feature_flag.evaluation';
+/** The conventions have no event for a change of configuration: these are the names that people give it. */
+const CHANGE_EVENT =
+  /(?:^|\.)(?:config|configuration|feature_flag)\.(?:changed?|updated?|reload(?:ed)?)$/;
+
+interface Context {
+  readonly draft: BatchDraft;
+  readonly state: NormaliserState;
+  readonly counters: NormaliserCounters;
+}
+
+/** What is counted together. */
+interface Bin {
+  readonly series: MetricSeries;
+  timeMs: UnixMs;
+  count: number;
+  readonly exemplars: Exemplar[];
+}
+
+/** Adds counts up before they become points. */
+class Bins {
+  readonly #bins = new Map<MetricSeries, Map<number, Bin>>();
+
+  add(series: MetricSeries, timeMs: UnixMs, exemplar: Exemplar | undefined): void {
+    let ofSeries = this.#bins.get(series);
+    if (ofSeries === undefined) {
+      ofSeries = new Map();
+      this.#bins.set(series, ofSeries);
+    }
+    const second = Math.floor(timeMs / BIN_MS);
+    let bin = ofSeries.get(second);
+    if (bin === undefined) {
+      bin = { series, timeMs, count: 0, exemplars: [] };
+      ofSeries.set(second, bin);
+    }
+    bin.count += 1;
+    bin.timeMs = Math.max(bin.timeMs, timeMs);
+    if (exemplar !== undefined && bin.exemplars.length < MAX_EXEMPLARS) {
+      bin.exemplars.push(exemplar);
+    }
+  }
+
+  emit(draft: BatchDraft): void {
+    for (const ofSeries of this.#bins.values()) {
+      for (const { series, timeMs, count, exemplars } of ofSeries.values()) {
+        draft.metrics.push({
+          kind: 'increment',
+          series,
+          fromMs: null,
+          timeMs,
+          value: count,
+          ...(exemplars.length > 0 && { exemplars }),
+        });
+      }
+    }
+  }
+}
+
+/** Counts the log records of a request, but for those that came before. */
+export const normaliseLogs = (context: Context): void => {
+  const { draft, state, counters } = context;
+  const { logs, scopes } = draft.columns;
+  const resent = resentResources(draft, state.logBlocks);
+  const bins = new Bins();
+  for (let row = 0; row < logs.rows; row += 1) {
+    const scope = logs.scope[row]!;
+    const source = draft.source(scope);
+    const timeMs = logTime(draft, row);
+    if (resent.has(scopes.resource[scope]!)) counters.duplicates += 1;
+    else if (timeMs === undefined) counters.unused += 1;
+    else if (isNameless(source)) counters.unidentified += 1;
+    else countLog(context, bins, { row, source, timeMs });
+  }
+  bins.emit(draft);
+};
+
+/** When a record was made, else observed, else received; `undefined`: at no time that can be. */
+const logTime = (draft: BatchDraft, row: number): UnixMs | undefined => {
+  const { logs } = draft.columns;
+  const isTimed = (logs.timeLo[row]! | logs.timeHi[row]!) !== 0;
+  const lo = isTimed ? logs.timeLo[row]! : logs.observedLo[row]!;
+  const hi = isTimed ? logs.timeHi[row]! : logs.observedHi[row]!;
+  if ((lo | hi) === 0) return draft.receivedAtMs;
+  return draft.refusedTime(lo, hi) === undefined ? nanoToMs(lo, hi) : undefined;
+};
+
+const countLog = (
+  context: Context,
+  bins: Bins,
+  record: { readonly row: number; readonly source: Source; readonly timeMs: UnixMs },
+): void => {
+  const { columns } = context.draft;
+  const { logs } = columns;
+  const { row, source, timeMs } = record;
+  const severity = severityOf(columns, row);
+  const isFault = severity === 'ERROR' || severity === 'FATAL';
+  const link = linkOf(logs, row, timeMs, logs.severity[row]! || ERROR_SEVERITY);
+  const of = (quantity: LogCount, text: string) => seriesOf(source, quantity, text);
+  bins.add(of('log.records', severity), timeMs, isFault ? link : undefined);
+  const range = { first: logs.firstAttribute[row]!, count: logs.attributeCount[row]! };
+  const name =
+    boundedText(columns, logs.eventNameOffset[row]!, logs.eventNameLength[row]!) ??
+    attributeText(columns, columns.attributes, range, 'event.name');
+  if (name !== undefined) bins.add(of('log.events', name), timeMs, undefined);
+  const type = attributeText(columns, columns.attributes, range, 'exception.type');
+  const change = name && changeOf(columns, columns.attributes, range, name);
+  if (change) context.draft.changes.push({ ...change, claim: source.claim, timeMs });
+  context.draft.lines.push({
+    claim: source.claim,
+    timeMs,
+    level: LEVELS[severity] ?? 'info',
+    ids: link === undefined ? null : logs,
+    row,
+    text: () => bodyOf(columns, row) || (type ?? ''),
+  });
+  if (type === undefined || !isFirst(context, link, type)) return;
+  bins.add(of('exceptions', type), timeMs, link);
+};
+
+const bodyOf = (columns: Columns, row: number): string => {
+  const { logs, bodies } = columns;
+  const body = logs.body[row]! - 1;
+  if (body < 0 || bodies.kind[body] !== VALUE.string) return '';
+  return columns.text(bodies.offset[body]!, Math.min(MAX_TEXT_BYTES, bodies.length[body]!));
+};
+
+const changeOf = (
+  columns: Columns,
+  attributes: Columns['attributes'],
+  range: { readonly first: number; readonly count: number },
+  event: string,
+): ToldChange | undefined => {
+  const said = (key: string) => attributeText(columns, attributes, range, key);
+  if (CHANGE_EVENT.test(event)) return { flag: said('feature_flag.key') };
+  if (event !== FLAG_EVENT) return undefined;
+  const variant = said('feature_flag.result.variant');
+  return variant === undefined ? undefined : { flag: said('feature_flag.key'), variant };
+};
+
+/** Reads the flag evaluations that OpenFeature's hooks add to spans. Every request may have some, so repeats are dropped. */
+export const normaliseSpanFlags = ({ draft }: Context): void => {
+  const { columns } = draft;
+  const { events, spans } = columns;
+  const seen = new Set<string>();
+  for (let row = 0; row < events.rows; row += 1) {
+    if (!isText(columns, events.nameOffset[row]!, events.nameLength[row]!, FLAG_EVENT)) continue;
+    const range = { first: events.firstAttribute[row]!, count: events.attributeCount[row]! };
+    const change = changeOf(columns, columns.detailAttributes, range, FLAG_EVENT);
+    const [scope, lo, hi] = [
+      spans.scope[events.span[row]!]!,
+      events.timeLo[row]!,
+      events.timeHi[row]!,
+    ];
+    const key = `${scope} ${change?.flag} ${change?.variant}`;
+    if (change === undefined || seen.has(key) || draft.refusedTime(lo, hi) !== undefined) continue;
+    seen.add(key);
+    draft.changes.push({ ...change, claim: draft.source(scope).claim, timeMs: nanoToMs(lo, hi) });
+  }
+};
+
+/** Counts the exceptions that spans tell of in events; the same one in a log record counts once. */
+export const normaliseSpanExceptions = (context: Context): void => {
+  const { draft, counters } = context;
+  const { columns } = draft;
+  const { events, spans } = columns;
+  const bins = new Bins();
+  for (let row = 0; row < events.rows; row += 1) {
+    if (!isText(columns, events.nameOffset[row]!, events.nameLength[row]!, 'exception')) continue;
+    const range = { first: events.firstAttribute[row]!, count: events.attributeCount[row]! };
+    const type = attributeText(columns, columns.detailAttributes, range, 'exception.type');
+    if (type === undefined) continue;
+    const [lo, hi] = [events.timeLo[row]!, events.timeHi[row]!];
+    if (draft.refusedTime(lo, hi) !== undefined) continue;
+    const span = events.span[row]!;
+    const source = draft.source(spans.scope[span]!);
+    const timeMs = nanoToMs(lo, hi);
+    const link = linkOf(spans, span, timeMs, ERROR_SEVERITY);
+    if (isNameless(source)) counters.unidentified += 1;
+    else if (isFirst(context, link, type)) {
+      bins.add(seriesOf(source, 'exceptions', type), timeMs, link);
+    }
+  }
+  bins.emit(draft);
+};
+
+/** False when an exception of this type was counted for the same span before. */
+const isFirst = (
+  { state, counters }: Context,
+  link: Exemplar | undefined,
+  type: string,
+): boolean => {
+  if (link === undefined) return true;
+  const key = compactKey(`${link.traceId}${link.spanId}${type}`);
+  if (state.exceptions.get(key) === true) {
+    counters.repeatedExceptions += 1;
+    return false;
+  }
+  state.exceptions.set(key, true);
+  return true;
+};
+
+interface Identified {
+  readonly traceId: Uint32Array;
+  readonly traceIdLength: Uint8Array;
+  readonly spanId: Uint32Array;
+  readonly spanIdLength: Uint8Array;
+}
+
+const NO_TRACE = '0'.repeat(32);
+const NO_SPAN = '0'.repeat(16);
+
+/** The span that a row belongs to, if it names one. */
+const linkOf = (
+  table: Identified,
+  row: number,
+  timeMs: UnixMs,
+  value: number,
+): Exemplar | undefined => {
+  if (table.traceIdLength[row] !== 16 || table.spanIdLength[row] !== 8) return undefined;
+  const traceId = traceIdText(table.traceId, row);
+  const spanId = spanIdText(table.spanId, row);
+  return traceId === NO_TRACE || spanId === NO_SPAN
+    ? undefined
+    : { timeMs, value, traceId, spanId };
+};
+
+const severityOf = (columns: Columns, row: number): string => {
+  const { logs } = columns;
+  const number = logs.severity[row]!;
+  const known = SEVERITIES[Math.floor((number - 1) / SEVERITY_STEP)];
+  if (known !== undefined) return known;
+  const length = logs.severityTextLength[row]!;
+  if (length === 0 || length > LONGEST_SEVERITY) return 'UNSPECIFIED';
+  const written = columns.text(logs.severityTextOffset[row]!, length).toUpperCase();
+  const text = written.replace(NUMBERED, '');
+  return Object.hasOwn(SEVERITY_TEXTS, text) ? SEVERITY_TEXTS[text]! : 'UNSPECIFIED';
+};
+
+const boundedText = (columns: Columns, offset: number, length: number): string | undefined =>
+  length === 0 || length > MAX_TEXT_BYTES ? undefined : compactKey(columns.text(offset, length));
+
+const isText = (columns: Columns, offset: number, length: number, text: string): boolean =>
+  length === text.length && columns.text(offset, length) === text;
+
+/** The value of a string attribute; of duplicates the last. */
+const attributeText = (
+  columns: Columns,
+  table: AttributeTable,
+  range: { readonly first: number; readonly count: number },
+  key: string,
+): string | undefined => {
+  for (let row = range.first + range.count - 1; row >= range.first; row -= 1) {
+    if (!isText(columns, table.keyOffset[row]!, table.keyLength[row]!, key)) continue;
+    if (table.kind[row] !== VALUE.string) return undefined;
+    return boundedText(columns, table.offset[row]!, table.length[row]!);
+  }
+  return undefined;
+};
+
+/** The canonical series of a text; beyond the limit all texts are one, which says so. */
+const seriesOf = (source: Source, quantity: LogCount, text: string): MetricSeries => {
+  const name = `${quantity} ${text}`;
+  const known = source.logSeries.get(name);
+  if (known !== undefined) return known;
+  const isOverflow = source.logSeries.size >= MAX_TEXTS;
+  const overflow = `${quantity}`;
+  const found = isOverflow ? source.logSeries.get(overflow) : undefined;
+  if (found !== undefined) return found;
+  const made: MetricSeries = {
+    claim: source.claim,
+    scope: 'container',
+    quantity,
+    attributes: isOverflow
+      ? [['otel.metric.overflow', 'true']]
+      : [[LOG_COUNTS[quantity].attribute, text]],
+    sender: source.digest,
+    instance: source.instance,
+  };
+  source.logSeries.set(isOverflow ? overflow : name, made);
+  return made;
+};

@@ -1,0 +1,112 @@
+// SPDX-License-Identifier: Apache-2.0
+/** Polls all sources, each at its own pace, so that a slow query of histograms delays no memory sample. */
+import type { UnixMs } from '../../base/domain/clock.ts';
+import type { PrometheusStatus, SourceReading } from '../../base/domain/polled.ts';
+import { ApiFailure, type JsonApi } from './http-api.ts';
+import { otlpRequests, type Resource } from './otlp-form.ts';
+import { bucketsPart, PART, surveyOf } from './promql.ts';
+import { queryAt } from './query-api.ts';
+import type { SeriesFilter } from './source.ts';
+import { SourceReader } from './source-reader.ts';
+import { SOURCES } from './sources.ts';
+
+/** Queries are evaluated this far back, so that a scrape has been stored whole, also through remote write. */
+const SETTLE_MS = 3_000;
+/** How often Prometheus is asked which sources it has. The others are not queried. */
+const SURVEY_MS = 60_000;
+const NOT_READ: SourceReading = { series: 0, problem: null, oversized: [], untrusted: [] };
+
+export class PrometheusPoller {
+  readonly #api: JsonApi;
+  readonly #filter: SeriesFilter;
+  readonly #send: (request: string) => Promise<unknown>;
+  readonly #readers: readonly SourceReader[];
+  readonly #readings = new Map<string, SourceReading>();
+  readonly #running = new Set<SourceReader | 'survey'>();
+  #found: ReadonlySet<string | undefined> | null = null;
+  #surveyedMs: UnixMs = Number.NEGATIVE_INFINITY;
+  #problem: string | null = null;
+  #sending: Promise<unknown> = Promise.resolve();
+
+  /** @param send takes one OTLP request in JSON; the next waits until it has ended */
+  constructor(api: JsonApi, filter: SeriesFilter, send: (request: string) => Promise<unknown>) {
+    this.#api = api;
+    this.#filter = filter;
+    this.#send = send;
+    this.#readers = SOURCES.map((source) => new SourceReader(source, api, filter));
+  }
+
+  /** Reads what is new in some namespaces. What an earlier call is still reading is skipped. */
+  async poll(namespaces: readonly string[], nowMs: UnixMs): Promise<void> {
+    const atMs = nowMs - SETTLE_MS;
+    const isLost = !this.#isReading && (this.#problem !== null || !this.#found?.size);
+    const isDue = isLost || Math.abs(nowMs - this.#surveyedMs) >= SURVEY_MS;
+    const survey = isDue ? this.#once('survey', () => this.#survey(atMs)) : null;
+    if (isLost) await survey;
+    const reads = this.#readers
+      .filter(({ source }) => this.#mayHave(source.id))
+      .map((reader) =>
+        this.#once(reader, async () => {
+          this.#readings.set(reader.source.id, await reader.read(namespaces, atMs, this.#deliver));
+        }),
+      );
+    await Promise.all([survey, ...reads]);
+  }
+
+  /** What was found, and what went wrong. */
+  status(): PrometheusStatus {
+    const found = SOURCES.filter(
+      ({ id }) => this.#found?.has(id) ?? this.#readings.get(id)?.series,
+    );
+    return {
+      isSurveyed: this.#found !== null || this.#isReading,
+      problem: this.#isReading ? null : this.#problem,
+      sources: found.map((source) => ({
+        id: source.id,
+        exporter: source.exporter,
+        provides: source.kind === 'requests' || source.kind === 'calls' ? source.kind : source.id,
+        hasBuckets: this.#mayHave(bucketsPart(source)),
+        ...(this.#readings.get(source.id) ?? NOT_READ),
+      })),
+    };
+  }
+
+  get #isReading(): boolean {
+    return [...this.#readings].some(([id, { series }]) => series > 0 && this.#mayHave(id));
+  }
+
+  /** The survey reads all namespaces, which may be too much for Prometheus. Until one succeeds, every source is tried. */
+  #mayHave(part: string): boolean {
+    return this.#found?.has(part) ?? this.#problem !== null;
+  }
+
+  async #once(key: SourceReader | 'survey', work: () => Promise<void>): Promise<void> {
+    if (this.#running.has(key)) return;
+    this.#running.add(key);
+    try {
+      await work();
+    } finally {
+      this.#running.delete(key);
+    }
+  }
+
+  async #survey(atMs: UnixMs): Promise<void> {
+    this.#surveyedMs = atMs;
+    try {
+      const rows = await queryAt(this.#api, surveyOf(SOURCES, this.#filter.matchLabels), atMs);
+      this.#found = new Set(rows.map(({ labels }) => labels[PART]));
+      this.#problem = null;
+    } catch (error) {
+      if (!(error instanceof ApiFailure)) throw error;
+      this.#problem = error.message;
+    }
+  }
+
+  /** One request at a time for all sources together: the analysis has OTLP to serve. */
+  readonly #deliver = async (resources: readonly Resource[]): Promise<void> => {
+    for (const request of otlpRequests(resources)) {
+      this.#sending = this.#sending.then(() => this.#send(request));
+      await this.#sending;
+    }
+  };
+}

@@ -1,0 +1,159 @@
+// SPDX-License-Identifier: Apache-2.0
+/**
+ * Writes the query of a source. It asks for totals as they were scraped, added up by Prometheus, and for the time of
+ * that scrape. `rate` would extrapolate, miss the first requests of a new status code, and hide a silent target.
+ */
+import {
+  CLUSTER_NAMES,
+  ENVIRONMENTS,
+  LOCATIONS,
+  SCRAPER,
+} from '../../base/domain/cluster-labels.ts';
+import type { Labels, Place, Selector, SeriesFilter, Source } from './source.ts';
+
+/** The label that says which of a source's series a row is. */
+export const PART = 'homeostat_part';
+/** The part whose value is the time of the scrape, in seconds. */
+export const TIME = 'time';
+/** The part whose rows name the pods of other rows. */
+export const INFO = 'info';
+/** The part whose rows name only an origin whose series were left out. */
+export const FOREIGN = 'foreign';
+const MAX_FOREIGN = 10;
+/** Rows of one response, at most. */
+export const MAX_ROWS = 30_000;
+/** The labels with which Prometheus itself says in which namespace it scraped a series. */
+export const ORIGINS = ['namespace', 'kubernetes_namespace'] as const;
+
+/** Series that differ in these may be of different clusters, and are never added up. */
+export const APART = [...CLUSTER_NAMES, ...ENVIRONMENTS, ...LOCATIONS];
+
+/** Series that differ in these alone are copies: of one target behind two Services, or of two Prometheus replicas. */
+const COPIES = ['service', 'endpoint', 'container', 'prometheus', 'prometheus_replica', 'replica'];
+
+/** Writes a string literal. PromQL reads every escape that JSON writes. */
+export const quoted = (text: string): string => JSON.stringify(text.toWellFormed());
+
+/** Writes a regular expression that matches only this text. */
+export const literally = (text: string): string => text.replace(/[\\.+*?()|[\]{}^$]/g, '\\$&');
+
+/** Writes matchers for labels with exactly these values. The names must be valid. */
+export const equalTo = (labels: Labels): readonly string[] =>
+  Object.entries(labels).map(([name, value]) => `${name}=${quoted(value)}`);
+
+const absentOrAnyOf = (names: readonly string[]): string =>
+  quoted(['', ...names].map(literally).join('|'));
+
+/** Writes matchers for the series that were scraped in one of some namespaces, or in none. */
+export const scrapedIn = (namespaces: readonly string[]): readonly string[] =>
+  ORIGINS.map((label) => `${label}=~${absentOrAnyOf(namespaces)}`);
+
+/** Adds matchers to a selector. */
+export const select = (selector: Selector, matchers: readonly (string | undefined)[]): string => {
+  const [name, own] = selector.split(/[{}]/);
+  return `${name}{${[own, ...matchers].filter(Boolean).join(',')}}`;
+};
+
+/** Marks the rows of an expression as one part. */
+export const asPart = (part: string, expression: string): string =>
+  `label_replace(${expression},"${PART}",${quoted(part)},"","")`;
+
+const labelsOf = (places: readonly Place[]): readonly string[] =>
+  places.flatMap(({ namespace, name }) => (namespace === undefined ? [name] : [namespace, name]));
+
+const unique = (labels: readonly string[]): readonly string[] => [...new Set(labels)];
+
+/** Returns whether all series of a target come with one timestamp. cAdvisor has one for each container. */
+export const isScrapedTogether = ({ kind }: Source): boolean =>
+  kind === 'requests' || kind === 'calls';
+
+/** The labels that tell apart what has its own scrape time. */
+export const targetLabels = (source: Source): readonly string[] =>
+  unique([
+    ...labelsOf([...source.subject, ...(source.reporter ?? [])]),
+    ...(isScrapedTogether(source) ? [] : Object.keys(source.labels)),
+    ...ORIGINS,
+    'job',
+    'instance',
+    ...APART,
+  ]);
+
+/** The labels that tell the series of one target apart. */
+export const seriesLabels = (source: Source): readonly string[] =>
+  unique([...Object.keys(source.labels), ...labelsOf('peer' in source ? source.peer : [])]);
+
+/** Removes the copies among some series of a source. */
+export const withoutCopies = (source: Source, series: string): string => {
+  const used = [...targetLabels(source), ...seriesLabels(source)];
+  return `max without(${COPIES.filter((label) => !used.includes(label))})(${series})`;
+};
+
+/** One list of matchers for each way to name a namespace. A series matches at most one. */
+const inNamespaces = ({ subject }: Source, namespaces: readonly string[]): string[][] => {
+  const labels = unique(subject.flatMap(({ namespace }) => namespace ?? []));
+  const absent = (some: readonly string[]): string[] => some.map((label) => `${label}=""`);
+  const names = namespaces.filter((name) => name !== '');
+  const pattern = quoted(names.map(literally).join('|'));
+  const named = labels.map((label, at) => [`${label}=~${pattern}`, ...absent(labels.slice(0, at))]);
+  return [...(names.length > 0 ? named : []), ...(namespaces.includes('') ? [absent(labels)] : [])];
+};
+
+/** Returns whether a source has series that name no namespace. They are read as the namespace `''`. */
+export const hasNameless = ({ subject }: Source): boolean =>
+  subject.some(({ namespace }) => namespace === undefined);
+
+/** Writes the query of a source for some namespaces. What untrusted others say of them takes none of their rows. */
+export const queryOf = (
+  source: Source,
+  namespaces: readonly string[],
+  { matchLabels, trustedNamespaces }: SeriesFilter,
+): string => {
+  const origins = [...namespaces, ...trustedNamespaces];
+  // A join loses the origin, so a series that may have set `namespace` itself is not read.
+  const scraped = [
+    ...scrapedIn(origins),
+    ...('join' in source ? [`${ORIGINS[1]}=~${absentOrAnyOf(trustedNamespaces)}`] : []),
+  ];
+  const all = (selector: Selector, wrap = (series: string) => series, from = scraped): string =>
+    inNamespaces(source, namespaces)
+      .map((own) =>
+        wrap(select(selector, [source.where, ...own, ...from, ...equalTo(matchLabels)])),
+      )
+      .join(' or ');
+  const target = targetLabels(source);
+  const join = 'join' in source ? source.join : undefined;
+  const by = (aggregation: string, labels: readonly string[], series: string): string =>
+    `${aggregation} by(${join ? [...join.on, ...APART] : labels})(${series})`;
+  const parts = Object.entries(source.series).map(([part, selector]) => {
+    const labels = unique([...target, ...seriesLabels(source), 'le']);
+    if (source.kind === 'levels') return asPart(part, by('max', labels, all(selector)));
+    return asPart(part, by('sum', labels, withoutCopies(source, all(selector))));
+  });
+  if (join) parts.push(asPart(INFO, `group by(${join.on},${APART},pod)(${all(join.info)})`));
+  const [first = ''] = Object.values(source.series);
+  const times = all(first, (series) => `timestamp(${series})`);
+  const foreign = ORIGINS.map((label) => {
+    const series = all(first, undefined, [`${label}!~${absentOrAnyOf(origins)}`]);
+    return asPart(FOREIGN, `topk(${MAX_FOREIGN},group by(${label})(${series}))`);
+  });
+  return `topk(${MAX_ROWS + 1},${[...parts, ...foreign, asPart(TIME, by('max', [...target, SCRAPER], times))].join(' or ')})`;
+};
+
+/** The part of the survey that says that a source's histogram has buckets. */
+export const bucketsPart = ({ id }: Source): string => `${id} buckets`;
+
+/** Writes the query whose rows say which sources Prometheus has, in any namespace. */
+export const surveyOf = (sources: readonly Source[], matchLabels: Labels): string =>
+  sources
+    .flatMap((source) => {
+      const has = (selector: Selector, ...more: readonly string[]): string =>
+        `group(${select(selector, [source.where, ...more, ...equalTo(matchLabels)])})`;
+      const [first = ''] = Object.values(source.series);
+      const info = 'join' in source && source.join ? ` and ${has(source.join.info)}` : '';
+      const bucket = source.kind === 'requests' ? source.series.bucket : undefined;
+      return [
+        asPart(source.id, has(first) + info),
+        ...(bucket === undefined ? [] : [asPart(bucketsPart(source), has(bucket, 'le="+Inf"'))]),
+      ];
+    })
+    .join(' or ');

@@ -1,0 +1,324 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import type { ClusterHealingPolicy, NamespaceFacts } from '../../api/cluster-healing-policy.ts';
+import type { HealingAction } from '../../api/healing-action.ts';
+import type { HealingApproval } from '../../api/healing-approval.ts';
+import type { HealingPolicy } from '../../api/healing-policy.ts';
+import type { Incident, Violation } from '../../api/incident.ts';
+import type { InvariantSpec } from '../../api/invariant-spec.ts';
+import type { QuorumGroup } from '../../api/quorum-group.ts';
+import type { ReleaseVerdict } from '../../api/release-verdict.ts';
+import type { ReplicaHold } from '../../api/replica-hold.ts';
+import type { ObjectMeta } from '../../api/scalars.ts';
+import type { ServiceFacts } from '../../base/domain/entity.ts';
+import type { WorkloadFacts } from '../../base/domain/healing.ts';
+import { oncePer } from '../../base/domain/once-per.ts';
+import type { ReleaseId } from '../../base/domain/release.ts';
+import { typeOf } from '../../base/domain/workload-kinds.ts';
+import { parseIncident, parseViolation } from '../objects/parse-incident.ts';
+import {
+  type FaultyPolicy,
+  faultyPolicy,
+  parseClusterHealingPolicy,
+  parseHealingAction,
+  parseHealingApproval,
+  parseHealingPolicy,
+  parseInvariantSpec,
+  parseQuorumGroup,
+  parseReleaseVerdict,
+  parseReplicaHold,
+} from '../objects/parse-kinds.ts';
+import {
+  controllerOf,
+  type ObservedPod,
+  observedPod,
+  workloadFacts,
+} from '../objects/pod-facts.ts';
+import { textAt, textsAt } from '../objects/raw-json.ts';
+import { serviceFacts } from '../objects/service-facts.ts';
+import type {
+  ClusterState,
+  StateChanges,
+  WatchedChange,
+  WatchedResource,
+} from './cluster-state.ts';
+import { FieldReverts } from './field-reverts.ts';
+import { ObjectStore } from './object-store.ts';
+import { PodIndex } from './pod-index.ts';
+import { PolicyExpansion } from './policy-expansion.ts';
+import { withinLimit } from './policy-limits.ts';
+import { RevisionIndex } from './revision-index.ts';
+
+const namespaceFacts = (raw: object): NamespaceFacts => ({
+  name: textAt(raw, 'metadata', 'name'),
+  labels: textsAt(raw, 'metadata', 'labels'),
+  annotations: textsAt(raw, 'metadata', 'annotations'),
+  deleting: textAt(raw, 'metadata', 'deletionTimestamp') !== '',
+});
+
+/** True when only the resourceVersion of a workload has changed. */
+const isUnchanged = (before: WorkloadFacts | undefined, now: WorkloadFacts): boolean =>
+  before !== undefined &&
+  JSON.stringify({ ...before, resourceVersion: '' }) ===
+    JSON.stringify({ ...now, resourceVersion: '' });
+
+const invariantKey = ({ metadata, spec }: Violation): string =>
+  `${metadata.namespace}/${'invariantRef' in spec ? spec.invariantRef.uid : ''}`;
+
+type Place = Pick<WatchedChange, 'namespace' | 'name'>;
+
+/**
+ * Updates the typed view of the watched objects one change at a time: each object is parsed once, when it
+ * changes, and no update scans a whole namespace.
+ */
+export class ClusterIndex implements ClusterState {
+  readonly #policies = new ObjectStore<HealingPolicy>();
+  readonly #clusterPolicies = new ObjectStore<ClusterHealingPolicy>();
+  readonly #invalid = new ObjectStore<FaultyPolicy>();
+  readonly #actions = new ObjectStore<HealingAction>();
+  readonly #incidents = new ObjectStore<Incident>();
+  readonly #approvals = new ObjectStore<HealingApproval>();
+  readonly #invariants = new ObjectStore<InvariantSpec>();
+  readonly #violations = new ObjectStore<Violation>();
+  /** The same, by `invariantKey` in the place of the namespace. */
+  readonly #byInvariant = new ObjectStore<Violation>();
+  readonly #groups = new ObjectStore<QuorumGroup>();
+  readonly #holds = new ObjectStore<ReplicaHold>();
+  readonly #verdicts = new ObjectStore<ReleaseVerdict>();
+  readonly #revisions = new RevisionIndex();
+  readonly #namespaces = new ObjectStore<NamespaceFacts>();
+  readonly #services = new ObjectStore<ServiceFacts>();
+  readonly #byKind = {
+    Deployment: new ObjectStore<WorkloadFacts>(),
+    StatefulSet: new ObjectStore<WorkloadFacts>(),
+    Rollout: new ObjectStore<WorkloadFacts>(),
+  };
+  readonly #replicaSets = new ObjectStore<string>();
+  readonly #pods = new ObjectStore<ObservedPod>();
+  readonly #owned = new PodIndex();
+  readonly #reverts = new FieldReverts();
+  readonly #expansion: PolicyExpansion;
+  #workloads = new Map<string, WorkloadFacts | null>();
+
+  /** The handler of each kind. It returns `false` when no field changed that the controllers read. */
+  readonly #handlers: Readonly<
+    Record<WatchedResource, (place: Place, object: object | null) => unknown>
+  > = {
+    namespaces: ({ name }, object) => {
+      this.#namespaces.set('', name, object && namespaceFacts(object));
+    },
+    services: ({ namespace, name }, object) => {
+      this.#services.set(namespace, name, object && serviceFacts(object));
+    },
+    healingactions: ({ namespace, name }, object) => {
+      this.#actions.set(namespace, name, object && parseHealingAction(object));
+    },
+    incidents: ({ namespace, name }, object) => {
+      const incident = object && parseIncident(object);
+      this.#incidents.set(namespace, name, incident);
+      const other = incident === null ? object : null;
+      const violation = other && parseViolation(other);
+      const before = this.#violations.set(namespace, name, violation);
+      if (before !== undefined) this.#byInvariant.set(invariantKey(before), name, null);
+      if (violation !== null) this.#byInvariant.set(invariantKey(violation), name, violation);
+    },
+    invariantspecs: ({ namespace, name }, object) => {
+      this.#invariants.set(namespace, name, object && parseInvariantSpec(object));
+    },
+    quorumgroups: ({ namespace, name }, object) => {
+      this.#groups.set(namespace, name, object && parseQuorumGroup(object));
+    },
+    releaseverdicts: ({ namespace, name }, object) => {
+      this.#verdicts.set(namespace, name, object && parseReleaseVerdict(object));
+    },
+    replicaholds: ({ namespace, name }, object) => {
+      this.#holds.set(namespace, name, object && parseReplicaHold(object));
+    },
+    healingapprovals: ({ namespace, name }, object) => {
+      this.#approvals.set(namespace, name, object && parseHealingApproval(object));
+    },
+    healingpolicies: ({ namespace, name }, object) => {
+      const policy = object && parseHealingPolicy(object);
+      this.#policies.set(namespace, name, policy);
+      this.#invalid.set(namespace, name, policy === null ? faultyPolicy(object) : null);
+    },
+    clusterhealingpolicies: ({ namespace, name }, object) => {
+      const policy = object && parseClusterHealingPolicy(object);
+      this.#clusterPolicies.set(namespace, name, policy);
+      this.#invalid.set(namespace, name, policy === null ? faultyPolicy(object) : null);
+    },
+    deployments: (place, object) => this.#applyWorkload('Deployment', place, object),
+    statefulsets: (place, object) => this.#applyWorkload('StatefulSet', place, object),
+    rollouts: (place, object) => this.#applyWorkload('Rollout', place, object),
+    replicasets: ({ namespace, name }, object) => {
+      const uid = object && textAt(object, 'metadata', 'uid');
+      const before = this.#replicaSets.set(namespace, name, uid);
+      if (before !== undefined && before !== uid) this.#owned.own(before, null);
+      if (object !== null && uid !== null) this.#owned.own(uid, controllerOf(object));
+      this.#revisions.see(namespace, name, object);
+    },
+    pods: ({ namespace, name }, object) => {
+      const pod = object && observedPod(object);
+      const before = this.#pods.set(namespace, name, pod);
+      if (before !== undefined && before.facts.uid !== pod?.facts.uid) this.#owned.delete(before);
+      return pod === null || this.#owned.put(pod);
+    },
+  };
+
+  /** @param operatorNamespace where no ClusterHealingPolicy works */
+  constructor(operatorNamespace = '') {
+    this.#expansion = new PolicyExpansion(operatorNamespace);
+  }
+
+  /** Applies one change. @returns false when no field that is read has changed, as in most pod updates */
+  apply({ resource, object, ...place }: WatchedChange): boolean {
+    return this.#handlers[resource](place, object) !== false;
+  }
+
+  policies(): readonly HealingPolicy[] {
+    return this.#expansion.list({
+      own: {
+        list: (namespace) =>
+          (namespace === undefined ? this.#limited() : withinLimit(this.#policies.list(namespace)))
+            .accepted,
+      },
+      cluster: this.#clusterPolicies.list(),
+      namespaces: this.#namespaces.list(),
+    });
+  }
+
+  clusterPolicies(): readonly ClusterHealingPolicy[] {
+    return this.#clusterPolicies.list();
+  }
+
+  invalidPolicies(): readonly FaultyPolicy[] {
+    const { refused } = this.#limited();
+    return refused.length === 0 ? this.#invalid.list() : [...this.#invalid.list(), ...refused];
+  }
+
+  /** The policies of all namespaces, split by the limit of each; the same arrays until a policy changes. */
+  #limited(): ReturnType<typeof withinLimit> {
+    return this.#splitAll(this.#policies.list());
+  }
+
+  readonly #splitAll = oncePer((_: readonly HealingPolicy[]) => {
+    const parts = this.#policies.namespaces().map((each) => withinLimit(this.#policies.list(each)));
+    return {
+      accepted: parts.flatMap(({ accepted }) => accepted),
+      refused: parts.flatMap(({ refused }) => refused),
+    };
+  });
+
+  actions(namespace?: string): readonly HealingAction[] {
+    return this.#actions.list(namespace);
+  }
+
+  incidents(namespace?: string): readonly Incident[] {
+    return this.#incidents.list(namespace);
+  }
+
+  approvals(): readonly HealingApproval[] {
+    return this.#approvals.list();
+  }
+
+  invariants(): readonly InvariantSpec[] {
+    return this.#invariants.list();
+  }
+
+  violations(namespace?: string): readonly Violation[] {
+    return this.#violations.list(namespace);
+  }
+
+  violationsOf({ namespace, uid }: Pick<ObjectMeta, 'namespace' | 'uid'>): readonly Violation[] {
+    return this.#byInvariant.list(`${namespace}/${uid}`);
+  }
+
+  holds(namespace?: string): readonly ReplicaHold[] {
+    return this.#holds.list(namespace);
+  }
+
+  groups(namespace?: string): readonly QuorumGroup[] {
+    return this.#groups.list(namespace);
+  }
+
+  verdicts(): readonly ReleaseVerdict[] {
+    return this.#verdicts.list();
+  }
+
+  releaseOf(workload: WorkloadFacts): ReleaseId | null {
+    return this.#revisions.releaseOf(workload);
+  }
+
+  namespace(name: string): NamespaceFacts | undefined {
+    return this.#namespaces.get('', name);
+  }
+
+  namespaceAnnotations(name: string): Readonly<Record<string, string>> | null {
+    return this.#namespaces.get('', name)?.annotations ?? null;
+  }
+
+  workloads(namespace: string): readonly WorkloadFacts[] {
+    return Object.values(this.#byKind).flatMap((store) => store.list(namespace));
+  }
+
+  statefulSet(namespace: string, name: string): WorkloadFacts | undefined {
+    return this.#byKind.StatefulSet.get(namespace, name);
+  }
+
+  pods(namespace: string): readonly ObservedPod[] {
+    return this.#pods.list(namespace);
+  }
+
+  pod(uid: string): ObservedPod | undefined {
+    return this.#owned.get(uid);
+  }
+
+  releasedPods(): readonly ObservedPod[] {
+    return this.#owned.released();
+  }
+
+  withdrawnPods(): readonly ObservedPod[] {
+    return this.#owned.withdrawn();
+  }
+
+  forcedPods(): readonly ObservedPod[] {
+    return this.#owned.forced();
+  }
+
+  podsOf(workloadUid: string): readonly ObservedPod[] {
+    return this.#owned.of(workloadUid);
+  }
+
+  services(): readonly ServiceFacts[] {
+    return this.#services.list();
+  }
+
+  takeChanges(): StateChanges {
+    const changes = {
+      ...this.#owned.takeChanges(),
+      workloads: this.#workloads,
+      reverts: this.#reverts.take(),
+    };
+    this.#workloads = new Map();
+    return changes;
+  }
+
+  #applyWorkload(
+    kind: 'Deployment' | 'StatefulSet' | 'Rollout',
+    place: Place,
+    object: object | null,
+  ): boolean {
+    const store = this.#byKind[kind];
+    const workload = object && workloadFacts(object, typeOf(kind));
+    const before = store.set(place.namespace, place.name, workload);
+    if (before !== undefined && before.ref.uid !== workload?.ref.uid) {
+      this.#workloads.set(before.ref.uid, null);
+      this.#reverts.forget(before.ref.uid);
+    }
+    if (object === null || workload === null) return true;
+    this.#reverts.see(workload.ref.uid, object);
+    if (isUnchanged(before, workload)) return false;
+    this.#workloads.set(workload.ref.uid, workload);
+    return true;
+  }
+}

@@ -1,0 +1,19 @@
+// SPDX-License-Identifier: Apache-2.0
+import type { Clock } from '../../base/domain/clock.ts';
+import type { ClusterPort, EventSink } from '../../base/domain/cluster.ts';
+import type { Shard } from '../../base/domain/shards.ts';
+import type { Log } from '../../base/instrumentation/log.ts';
+import type { ClusterState } from './cluster-state.ts';
+
+/** What every part of the control loop is given. Each adds what only it uses in its own `ports.ts`. */
+export interface ControllerPorts {
+  readonly clock: Clock;
+  /** The watch cache. */
+  readonly state: ClusterState;
+  /** The API server. Writes pass only while this replica holds the Lease. */
+  readonly cluster: ClusterPort;
+  readonly events: EventSink;
+  readonly log: Log;
+  /** Absent without shards. When a namespace leaves the shard, its objects vanish from `state` without being deleted. */
+  readonly shard?: Shard | undefined;
+}

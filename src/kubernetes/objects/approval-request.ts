@@ -1,0 +1,120 @@
+// SPDX-License-Identifier: Apache-2.0
+/**
+ * The request that a HealingAction, ReplicaHold or QuorumGroup wants approved, and the commands that decide it. The
+ * operator and the command line share this, so that they agree on what an approval names.
+ *
+ * The ID is computed from what the object holds, so a request that an earlier version left pending has one too. A
+ * HealingAction has one request, since its spec never changes. The other kinds last, and have one after another.
+ */
+import { hashName } from '../../base/domain/hash-name.ts';
+import { changesWorkload } from '../../base/domain/healing.ts';
+import { at, listAt, textAt } from './raw-json.ts';
+
+/** The kinds that ask for approvals, as kubectl spells them. */
+export type RequestKind = 'healingaction' | 'replicahold' | 'quorumgroup';
+
+/** `HealingApproval.spec.decision`. */
+export type Decision = 'Approve' | 'Reject';
+
+/** One request for approval. `name`, `namespace` and `uid` are those of the object that asks. */
+export interface ApprovalRequest {
+  readonly kind: RequestKind;
+  readonly name: string;
+  readonly namespace: string;
+  readonly uid: string;
+  /** What `HealingApproval.spec.request` names. */
+  readonly id: string;
+  /** What would be done, such as `restart of pod web-1`. */
+  readonly what: string;
+  /** Empty for a HealingAction: nobody knows its uid before it asks. */
+  readonly since: string;
+  /** When it expires. */
+  readonly deadline: string;
+  /** Until when an approval is expected to prevent the failure; missing: only the expiry counts. */
+  readonly decideBy?: string;
+  /** Then only an approval that names `id` counts. */
+  readonly deletesData: boolean;
+}
+
+/** 60 bits: an ID only has to differ from the other requests of the same object. */
+const ID_LENGTH = 12;
+
+const describeAction = (record: unknown): string => {
+  const [action = 'action'] = Object.keys(Object(at(record, 'spec', 'action')));
+  const workload = at(record, 'spec', 'workload');
+  const pods = [at(record, 'spec', 'target'), ...listAt(record, 'spec', 'together')];
+  const what = changesWorkload(action)
+    ? `${action} of ${textAt(workload, 'kind')} ${textAt(workload, 'name')}`
+    : `${action} of ${pods.length > 1 ? 'pods' : 'pod'} ${pods.map((pod) => textAt(pod, 'name')).join(', ')}`;
+  const reason = textAt(record, 'spec', 'approvalReason');
+  const suspended = (field: string): string =>
+    textAt(record, 'spec', 'suspension', 'object', field);
+  const suspends =
+    suspended('kind') === ''
+      ? ''
+      : `, suspending the reconciliation of ${suspended('kind')} ${suspended('name')}`;
+  return `${what}${suspends}${reason === '' ? '' : ` (${reason})`}`;
+};
+
+const deletesClaims = (repair: unknown): boolean =>
+  textAt(repair, 'state') === 'Asked' &&
+  listAt(repair, 'steps').some((step) => textAt(step, 'deed') === 'DeleteClaims');
+
+/** Reads the latest request of an object, raw or parsed, whether or not it is still pending. */
+export const requestOf = (kind: RequestKind, record: unknown): ApprovalRequest => {
+  const meta = (field: string): string => textAt(record, 'metadata', field);
+  const asked = (field: string): string => textAt(record, 'status', 'approval', field);
+  const decideBy = textAt(record, 'status', 'decideBy');
+  return {
+    kind,
+    name: meta('name'),
+    namespace: meta('namespace'),
+    uid: meta('uid'),
+    id: hashName('request', [meta('uid'), asked('terms'), asked('since')]).slice(-ID_LENGTH),
+    what:
+      kind === 'healingaction'
+        ? describeAction(record)
+        : asked('what') || `the request of ${kind}/${meta('name')}`,
+    since: asked('since'),
+    deadline: asked('deadline'),
+    ...(decideBy !== '' && { decideBy }),
+    deletesData: deletesClaims(at(record, 'status', 'repair')),
+  };
+};
+
+/** Returns whether an object waits for a decision. A ReplicaHold keeps its request while something else blocks it. */
+export const isPendingRequest = (record: unknown): boolean =>
+  textAt(record, 'status', 'phase') === 'AwaitingApproval' ||
+  (textAt(record, 'status', 'approval', 'since') !== '' &&
+    textAt(record, 'status', 'approval', 'decision') === '');
+
+/** The arguments of the plugin that decide exactly this request. */
+export const decisionArguments = (
+  { kind, name, namespace, id }: Pick<ApprovalRequest, 'kind' | 'name' | 'namespace' | 'id'>,
+  decision: Decision = 'Approve',
+): string => `${decision.toLowerCase()} ${kind}/${name} -n ${namespace} --request ${id}`;
+
+/** The command that decides exactly this request, with the plugin. */
+export const pluginCommand = (request: ApprovalRequest, decision: Decision = 'Approve'): string =>
+  `kubectl homeostat ${decisionArguments(request, decision)}`;
+
+/** The HealingApproval that decides exactly this request. */
+export const approvalObject = (
+  { name, namespace, uid, id }: ApprovalRequest,
+  said: { readonly decision: Decision; readonly approver: string; readonly reason?: string },
+) => ({
+  apiVersion: 'homeostat.dev/v1alpha1',
+  kind: 'HealingApproval',
+  metadata: { generateName: `${said.decision.toLowerCase()}-`, namespace },
+  spec: { actionRef: { name, uid }, request: id, ...said },
+});
+
+/** The same as {@link pluginCommand} with plain kubectl, in one line; the shell fills in the user's name. */
+export const kubectlCommand = (
+  request: ApprovalRequest,
+  decision: Decision = 'Approve',
+): string => {
+  const whoami = `'"$(kubectl auth whoami -o jsonpath='{.status.userInfo.username}')"'`;
+  const object = JSON.stringify(approvalObject(request, { decision, approver: 'APPROVER' }));
+  return `echo '${object.replace('APPROVER', whoami)}' | kubectl create -f -`;
+};

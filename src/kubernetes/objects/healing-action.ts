@@ -1,0 +1,105 @@
+// SPDX-License-Identifier: Apache-2.0
+/** Reads a HealingAction as limits, statuses and notifications see it. */
+import { type HealingAction, OPEN_PHASES, type Phase } from '../../api/healing-action.ts';
+import { policyUidOf } from '../../api/policy-ref.ts';
+import { type ActionSummary, changesWorkload, isStopgap } from '../../base/domain/healing.ts';
+
+/** Where records live in the API. */
+export const RECORDS = {
+  group: 'homeostat.dev',
+  version: 'v1alpha1',
+  resource: 'healingactions',
+} as const;
+
+/** The phase of a record; one that has no status yet is Planned. */
+export const phaseOf = (record: HealingAction): Phase => record.status?.phase ?? 'Planned';
+
+/** Returns whether something is still to be done about a record. */
+export const isOpen = (record: HealingAction): boolean =>
+  OPEN_PHASES.some((phase) => phase === phaseOf(record));
+
+/** Returns whether a record only waits for approval: it does nothing, and blocks no other action. */
+export const isAwaitingApproval = (record: HealingAction): boolean =>
+  phaseOf(record) === 'AwaitingApproval';
+
+/** API name of a record's action, which this version may not have. */
+export const actionIdOf = ({ spec }: HealingAction): string => Object.keys(spec.action)[0] ?? '';
+
+/** The object that a record acts on, for messages. */
+export const actedOn = (
+  record: HealingAction,
+): { readonly kind: string; readonly name: string } => {
+  const { workload, target, together = [] } = record.spec;
+  if (changesWorkload(actionIdOf(record))) return workload;
+  const name = [target, ...together].map((pod) => pod.name).join(', ');
+  return { kind: together.length === 0 ? 'pod' : 'pods', name };
+};
+
+/** Returns the record as it reads for each other pod of a call cycle, with that pod's workload and policy. */
+export const otherPartsOf = (record: HealingAction): readonly HealingAction[] => {
+  const { together = [], ...spec } = record.spec;
+  return together.map(({ workload, policyRef, trigger, step, ...pod }) => ({
+    ...record,
+    spec: {
+      ...spec,
+      workload,
+      policyRef,
+      target: { ...spec.target, ...pod },
+      step: { ...spec.step, name: step },
+      cause: { ...spec.cause, trigger },
+    },
+  }));
+};
+
+/** Returns whether a record only gains time for another; see {@link isStopgap}. */
+export const isStopgapRecord = (record: HealingAction): boolean => isStopgap(actionIdOf(record));
+
+const timeOrNull = (text: string | undefined): number | null => {
+  const ms = text === undefined ? Number.NaN : Date.parse(text);
+  return Number.isNaN(ms) ? null : ms;
+};
+
+/** Returns whether a record may have suspended Argo CD or Flux, and has not resumed it yet. */
+export const isSuspending = ({ spec, status }: HealingAction): boolean =>
+  spec.suspension !== undefined &&
+  status?.steps !== undefined &&
+  status.suspension?.state !== 'Resumed';
+
+/** Returns when a rollback restored the template; `null` if it has not. */
+export const revertedAtMs = ({ spec, status }: HealingAction): number | null =>
+  timeOrNull(status?.doneAt?.[spec.intents.findIndex(({ verb }) => verb === 'revert')]);
+
+/** Reduces a record to what budgets, breaker, recurrence and cooldown count. */
+export const summarise = (record: HealingAction): ActionSummary => {
+  const { spec, status, metadata } = record;
+  return {
+    name: metadata.name,
+    policyUid: policyUidOf(record),
+    policyName: spec.policyRef.name,
+    action: actionIdOf(record),
+    cause: spec.cause.type,
+    targetUid: spec.target.uid,
+    workloadUid: spec.workload.uid,
+    container: spec.target.container,
+    live: spec.mode !== 'DryRun',
+    phase: phaseOf(record),
+    reason: status?.reason ?? null,
+    open: isOpen(record) && !isAwaitingApproval(record),
+    lineageGeneration: spec.lineageGeneration,
+    attempt: spec.step.attempt,
+    // Records of the first release lack this field.
+    disrupts: spec.predicted.keepsReady !== true,
+    // A record without a readable creation time counts as just made: it holds back, it never frees.
+    createdAtMs: timeOrNull(metadata.creationTimestamp) ?? Number.MAX_SAFE_INTEGER,
+    actedAtMs: timeOrNull(status?.actedAt) ?? timeOrNull(status?.steps?.[0]?.sentAt),
+    replacedAtMs: timeOrNull(status?.replacement?.readyAt),
+    finishedAtMs: timeOrNull(status?.finishedAt),
+    ...(spec.together !== undefined && {
+      together: otherPartsOf(record).map((part) => ({
+        policyUid: policyUidOf(part),
+        workloadUid: part.spec.workload.uid,
+        container: part.spec.target.container,
+      })),
+    }),
+  };
+};

@@ -1,0 +1,107 @@
+// SPDX-License-Identifier: Apache-2.0
+/** Finds the ceiling that a container's manifest sets for its heap, by the rules of each runtime. */
+import { HEAP_RUNTIMES, type HeapCeiling } from '../../base/domain/heap-ceiling.ts';
+import { type ContainerSettings, containerSettings, wordsOf } from './container-settings.ts';
+import { at } from './raw-json.ts';
+
+type Setting = HeapCeiling['setting'];
+type Reader = (settings: ContainerSettings, limitBytes: number) => HeapCeiling | null;
+
+const ceiling = (setting: Setting, bytes: number): HeapCeiling | null =>
+  bytes > 0 ? { setting, bytes: Math.round(bytes) } : null;
+
+/** A number with an optional K, M, G or T, all of them powers of 1024; NaN without a match. */
+const sizeOf = (match: RegExpExecArray | null | undefined): number =>
+  Number(match?.[1]) * 1_024 ** ' KMGT'.indexOf(match?.[2]?.toUpperCase() || ' ');
+
+/** Of several options, the last one counts. */
+const last = (words: readonly string[], option: RegExp): number =>
+  sizeOf(option.exec(words.findLast((word) => option.test(word)) ?? ''));
+
+const go: Reader = ({ variables }) =>
+  ceiling('GOMEMLIMIT', sizeOf(/^(\d+)(?:([KMGT])iB|B)?$/.exec(variables.get('GOMEMLIMIT') ?? '')));
+
+/** Variables that start scripts pass to `java`, such as JAVA_OPTS, ES_JAVA_OPTS, CATALINA_OPTS and KAFKA_HEAP_OPTS. */
+const SCRIPT_OPTIONS = /(?:^|_)(?:JAVA|JVM|HEAP|CATALINA)_(?:\w+_)?(?:OPTS|OPTIONS|ARGS|FLAGS)/;
+const JVM_VARIABLES = ['JAVA_TOOL_OPTIONS', 'JDK_JAVA_OPTIONS', '_JAVA_OPTIONS'];
+
+/** The options of the JVM, in rising order of precedence. */
+const jvmOptions = ({ variables, words }: ContainerSettings): readonly string[] => {
+  const [tool = [], launcher = [], overriding = []] = JVM_VARIABLES.map((name) =>
+    wordsOf(variables.get(name)),
+  );
+  const java = words.findLastIndex((word) => /(?:^|\/)java$/.test(word));
+  // If the manifest runs `java` itself, no script adds anything. Scripts append the specific variable to the general one.
+  const ofScript = [...(java < 0 ? variables.keys() : [])]
+    .filter((name) => SCRIPT_OPTIONS.test(name) && !JVM_VARIABLES.includes(name))
+    .toSorted((a, b) => a.length - b.length)
+    .flatMap((name) => wordsOf(variables.get(name)));
+  // What follows the JAR file goes to the application.
+  const jar = words.indexOf('-jar', java + 1);
+  const line = words.slice(java + 1, jar < 0 ? undefined : firstOperand(words, jar));
+  return [...tool, ...launcher, ...ofScript, ...line, ...overriding];
+};
+
+const firstOperand = (words: readonly string[], from: number): number | undefined => {
+  const index = words.findIndex((word, i) => i > from && !word.startsWith('-'));
+  return index < 0 ? undefined : index;
+};
+
+const jvm: Reader = (settings, limitBytes) => {
+  const options = jvmOptions(settings);
+  const ramBytes = last(options, /^-XX:MaxRAM=(\d+)([kmgt]?)$/i) || limitBytes;
+  return (
+    ceiling('-Xmx', last(options, /^(?:-Xmx|-XX:MaxHeapSize=)(\d+)([kmgt]?)$/i)) ??
+    ceiling('MaxRAMPercentage', (ramBytes * last(options, /^-XX:MaxRAMPercentage=([\d.]+)$/)) / 100)
+  );
+};
+
+const node: Reader = ({ variables, words }, limitBytes) => {
+  const options = wordsOf(
+    [variables.get('NODE_OPTIONS') ?? '', ...words]
+      .join(' ')
+      .replaceAll('_', '-')
+      .replaceAll(/(?<=-size|-percentage) (?=\d)/g, '='),
+  );
+  const percent = last(options, /^--max-old-space-size-percentage=([\d.]+)$/);
+  const bytes = 2 ** 20 * last(options, /^--max-old-space-size=(\d+)$/);
+  return ceiling('--max-old-space-size', (limitBytes * percent) / 100 || bytes);
+};
+
+const dotnet: Reader = ({ variables }, limitBytes) => {
+  const hex = (name: string): number => {
+    const text = variables.get(`DOTNET_${name}`) ?? variables.get(`COMPlus_${name}`) ?? '';
+    return /^(?:0x)?[\da-f]+$/i.test(text) ? Number.parseInt(text, 16) : Number.NaN;
+  };
+  const percent = hex('GCHeapHardLimitPercent');
+  return ceiling('GCHeapHardLimit', hex('GCHeapHardLimit') || (limitBytes * percent) / 100);
+};
+
+/** The member in which a trimmed container keeps its ceiling, in place of its environment and command line. */
+const KEPT_CEILING = 'heapCeiling';
+
+const kept = (container: unknown): HeapCeiling | null => {
+  const [setting, bytes] = ['setting', 'bytes'].map((name) => at(container, KEPT_CEILING, name));
+  return Object.hasOwn(HEAP_RUNTIMES, String(setting)) && typeof bytes === 'number'
+    ? ceiling(setting as Setting, bytes)
+    : null;
+};
+
+/**
+ * Reads the ceiling of a container of the pod with this `spec`; `null`: it declares none below its limit. Of the settings
+ * of several runtimes the highest counts, because the manifest does not say which one runs.
+ */
+export const heapCeilingOf = (
+  container: unknown,
+  spec: unknown,
+  limitBytes: number | null,
+): HeapCeiling | null => {
+  if (limitBytes === null) return null;
+  if (at(container, KEPT_CEILING) !== undefined) return kept(container);
+  const settings = containerSettings(container, spec);
+  const [highest = null] = [go, jvm, node, dotnet]
+    .flatMap((read) => read(settings, limitBytes) ?? [])
+    .filter(({ bytes }) => bytes < limitBytes)
+    .toSorted((a, b) => b.bytes - a.bytes);
+  return highest;
+};

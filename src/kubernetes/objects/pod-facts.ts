@@ -1,0 +1,342 @@
+// SPDX-License-Identifier: Apache-2.0
+/** Raw objects of the API server, reduced to what decisions look at. Tolerant: nothing here throws. */
+import type { UnixMs } from '../../base/domain/clock.ts';
+import type { PodTrouble } from '../../base/domain/entity.ts';
+import type {
+  Controller,
+  PodFacts,
+  RolloutFacts,
+  UpdateFacts,
+  WorkloadFacts,
+} from '../../base/domain/healing.ts';
+import { isNotReadyYet } from '../../base/domain/healing.ts';
+import type { HeapCeiling } from '../../base/domain/heap-ceiling.ts';
+import { parseQuantity } from '../../base/domain/quantity-text.ts';
+import { heapCeilingOf } from './heap-ceiling.ts';
+import { placementOf } from './placement.ts';
+import { podCondition, podTrouble } from './pod-trouble.ts';
+import { at, countAt, listAt, textAt, textsAt, timeAt } from './raw-json.ts';
+
+/** A pod with the moment since which it is Ready without a break; `null`: it is not Ready. */
+export interface ObservedPod {
+  readonly facts: PodFacts;
+  readonly readySinceMs: UnixMs | null;
+  /** It is on its way to being Ready for the first time, and nothing in it has crashed. */
+  readonly isStarting?: true;
+  readonly trouble?: PodTrouble;
+  /** What it gets to end by itself; missing: the object does not say. */
+  readonly graceMs?: number;
+  /** Its HTTP probes; missing: it has none. */
+  readonly probes?: { readonly probePaths: readonly string[]; readonly probesPerSecond: number };
+  /** Why the kubelet has not carried out a resize: `Deferred`, `Infeasible` or `Error`; missing: it says nothing. */
+  readonly resizeObstacle?: { readonly reason: string; readonly message: string };
+  /** Its own addresses; empty with host network, where an address names no pod. */
+  readonly ips: readonly string[];
+}
+
+const MIRROR = 'kubernetes.io/config.mirror';
+
+const byName = (items: readonly unknown[], name: string): unknown =>
+  items.find((item) => textAt(item, 'name') === name);
+
+/** Reads a limit in force: what the kubelet reports, else what was asked for; 0 is none. */
+const limitOf = (resource: 'memory' | 'cpu', spec: unknown, status: unknown): number | null => {
+  for (const source of [status, spec]) {
+    const raw = at(source, 'resources', 'limits', resource);
+    if (raw === undefined) continue;
+    const limit = parseQuantity(String(raw));
+    if (limit !== null && limit > 0) return limit;
+  }
+  return null;
+};
+
+/** Reads the end of the container's newest ended run: the present state when it has not restarted yet. */
+const lastTermination = (status: unknown): PodFacts['containers'][number]['lastTermination'] => {
+  for (const state of ['state', 'lastState']) {
+    const terminated = at(status, state, 'terminated');
+    const finishedAtMs = timeAt(terminated, 'finishedAt');
+    if (finishedAtMs !== null) return { reason: textAt(terminated, 'reason'), finishedAtMs };
+  }
+  return null;
+};
+
+/** A native sidecar stands among the init containers, and runs as long as the pod. */
+export const isSidecar = (container: unknown): boolean =>
+  textAt(container, 'restartPolicy') === 'Always';
+
+const withStatus = (raw: unknown, specs: readonly unknown[], field: string) => {
+  const statuses = listAt(raw, 'status', field);
+  return specs.map((spec) => ({ spec, status: byName(statuses, textAt(spec, 'name')) }));
+};
+
+/** The containers that run as long as the pod, each with its status: what of it can leak. */
+const lasting = (raw: unknown) => [
+  ...withStatus(raw, listAt(raw, 'spec', 'containers'), 'containerStatuses'),
+  ...withStatus(
+    raw,
+    listAt(raw, 'spec', 'initContainers').filter(isSidecar),
+    'initContainerStatuses',
+  ),
+];
+
+/** Tells by its status whether an init container has failed, and not succeeded since: its pod cannot start. */
+const isFailingInit = (status: unknown): boolean =>
+  (lastTermination(status)?.reason ?? 'Completed') !== 'Completed';
+
+/** They are seen for their crashes alone: without a limit nothing counts down to their end. */
+export const failingInits = (raw: unknown) =>
+  withStatus(
+    raw,
+    listAt(raw, 'spec', 'initContainers').filter((each) => !isSidecar(each)),
+    'initContainerStatuses',
+  ).filter(({ status }) => isFailingInit(status));
+
+/** Reads the heap ceiling of one of a pod's containers, as a member of its facts or of its trimmed form. */
+export const ceilingIn = (raw: unknown, container: unknown): { heapCeiling?: HeapCeiling } => {
+  const spec = at(raw, 'spec');
+  const limitBytes = limitOf('memory', container, null) ?? limitOf('memory', spec, null);
+  const heapCeiling = heapCeilingOf(container, spec, limitBytes);
+  return heapCeiling === null ? {} : { heapCeiling };
+};
+
+const containers = (raw: unknown): PodFacts['containers'] => {
+  // The limit of the pod kills as well, whatever its containers may have.
+  const limit = (resource: 'memory' | 'cpu', spec: unknown, status: unknown): number | null =>
+    limitOf(resource, spec, status) ?? limitOf(resource, at(raw, 'spec'), at(raw, 'status'));
+  const cpuOf = (cpuLimitCores: number | null) => cpuLimitCores !== null && { cpuLimitCores };
+  const inits = failingInits(raw);
+  return [...lasting(raw), ...inits]
+    .filter(({ spec }) => textAt(spec, 'name') !== '')
+    .map(({ spec, status }) => ({
+      name: textAt(spec, 'name'),
+      restartCount: countAt(status, 0, 'restartCount'),
+      startedAtMs: timeAt(status, 'state', 'running', 'startedAt'),
+      memoryLimitBytes: inits.some((each) => each.spec === spec)
+        ? null
+        : limit('memory', spec, status),
+      ...ceilingIn(raw, spec),
+      ...cpuOf(limit('cpu', spec, status)),
+      lastTermination: lastTermination(status),
+    }));
+};
+
+/** Volumes that several pods can have at a time, or of which each pod gets its own. */
+const SHARED_VOLUMES: ReadonlySet<string> = new Set([
+  'configMap',
+  'secret',
+  'downwardAPI',
+  'projected',
+  'emptyDir',
+  'ephemeral',
+  'image',
+  'hostPath',
+  'nfs',
+  'cephfs',
+  'glusterfs',
+  'csi',
+  'persistentVolumeClaim',
+]);
+
+/** Tells whether several pods can have a volume at a time; what is no volume is nobody's. */
+export const isSharedVolume = (volume: unknown): boolean =>
+  typeof volume !== 'object' ||
+  Object.keys(volume ?? {}).every((key) => key === 'name' || SHARED_VOLUMES.has(key));
+
+/** What no second pod can have at the same time. */
+const exclusive = (raw: unknown): readonly string[] => {
+  const ports = lasting(raw)
+    .flatMap(({ spec }) => listAt(spec, 'ports'))
+    .map((port) => countAt(port, 0, 'hostPort'))
+    .filter((port) => port > 0);
+  const volumes = listAt(raw, 'spec', 'volumes').filter((volume) => !isSharedVolume(volume));
+  return [
+    ...(at(raw, 'spec', 'hostNetwork') === true ? ['the network of its node'] : []),
+    ...ports.map((port) => `host port ${port}`),
+    ...volumes.map((volume) => `volume ${textAt(volume, 'name')}`),
+  ];
+};
+
+/** What every object must have before anything is said about it; `null`: it has not. */
+const identity = (raw: unknown) => {
+  const namespace = textAt(raw, 'metadata', 'namespace');
+  const name = textAt(raw, 'metadata', 'name');
+  const uid = textAt(raw, 'metadata', 'uid');
+  const resourceVersion = textAt(raw, 'metadata', 'resourceVersion');
+  const isWhole = [namespace, name, uid, resourceVersion].every((text) => text !== '');
+  return isWhole ? { namespace, name, uid, resourceVersion } : null;
+};
+
+/** Reads a raw Pod; `null` when it has no identity or no creation time, and so proves nothing. */
+export const podFacts = (raw: unknown): PodFacts | null => {
+  const id = identity(raw);
+  const createdAtMs = timeAt(raw, 'metadata', 'creationTimestamp');
+  if (id === null || createdAtMs === null) return null;
+  const labels = textsAt(raw, 'metadata', 'labels');
+  const annotations = textsAt(raw, 'metadata', 'annotations');
+  const nodeName = textAt(raw, 'spec', 'nodeName');
+  const ready = textAt(podCondition(raw, 'Ready'), 'status') === 'True';
+  const notReadySinceMs = ready ? null : timeAt(podCondition(raw, 'Ready'), 'lastTransitionTime');
+  return {
+    ...id,
+    createdAtMs,
+    deleting: at(raw, 'metadata', 'deletionTimestamp') !== undefined,
+    ready,
+    ...(notReadySinceMs !== null && { notReadySinceMs }),
+    phase: textAt(raw, 'status', 'phase'),
+    labels,
+    annotations,
+    nodeName: nodeName === '' ? null : nodeName,
+    isStatic: Object.hasOwn(annotations, MIRROR),
+    containers: containers(raw),
+    templateHash:
+      textAt(labels, 'pod-template-hash') ||
+      textAt(labels, 'controller-revision-hash') ||
+      textAt(labels, 'rollouts-pod-template-hash'),
+    controller: controllerOf(raw),
+    claims: listAt(raw, 'spec', 'volumes')
+      .map((volume) => textAt(volume, 'persistentVolumeClaim', 'claimName'))
+      .filter((name) => name !== ''),
+    exclusive: exclusive(raw),
+    ...placementOf(raw),
+  };
+};
+
+/** Finds the owner that controls an object; `null`: nobody does. */
+export const controllerOf = (raw: unknown): Controller | null => {
+  const owner = listAt(raw, 'metadata', 'ownerReferences').find(
+    (each) => at(each, 'controller') === true,
+  );
+  const uid = textAt(owner, 'uid');
+  if (uid === '') return null;
+  return {
+    apiVersion: textAt(owner, 'apiVersion'),
+    kind: textAt(owner, 'kind'),
+    name: textAt(owner, 'name'),
+    uid,
+  };
+};
+
+const graceOf = (raw: unknown): Pick<ObservedPod, 'graceMs'> => {
+  const seconds = at(raw, 'spec', 'terminationGracePeriodSeconds');
+  return typeof seconds === 'number' && seconds >= 0 ? { graceMs: 1_000 * seconds } : {};
+};
+
+/** The fields of a container that hold a probe. */
+export const PROBE_FIELDS = ['livenessProbe', 'readinessProbe', 'startupProbe'] as const;
+
+const probesOf = (raw: unknown): Pick<ObservedPod, 'probes'> => {
+  const probes = lasting(raw)
+    .flatMap(({ spec }) => PROBE_FIELDS.map((field) => at(spec, field)))
+    .filter((probe) => at(probe, 'httpGet') !== undefined);
+  if (probes.length === 0) return {};
+  const paths = probes.map((probe) => textAt(probe, 'httpGet', 'path').replace(/^\/|\?.*/gs, ''));
+  const rates = probes.map((probe) => 1 / (countAt(probe, 0, 'periodSeconds') || 10));
+  return {
+    probes: {
+      probePaths: [...new Set(paths.map((path) => `/${path}`))],
+      probesPerSecond: rates.reduce((sum, each) => sum + each, 0),
+    },
+  };
+};
+
+/** Tells whether a condition of a pod says what keeps the kubelet from resizing it. */
+export const isResizeObstacle = (each: unknown): boolean =>
+  textAt(each, 'type').startsWith('PodResize') && textAt(each, 'reason') !== '';
+
+const resizeObstacleOf = (raw: unknown): Pick<ObservedPod, 'resizeObstacle'> => {
+  const found = listAt(raw, 'status', 'conditions').find(isResizeObstacle);
+  if (found === undefined) return {};
+  return { resizeObstacle: { reason: textAt(found, 'reason'), message: textAt(found, 'message') } };
+};
+
+const ownAddresses = (raw: unknown): readonly string[] => {
+  if (at(raw, 'spec', 'hostNetwork') === true) return [];
+  const all = [
+    textAt(raw, 'status', 'podIP'),
+    ...listAt(raw, 'status', 'podIPs').map((each) => textAt(each, 'ip')),
+  ];
+  return [...new Set(all.filter((ip) => ip !== ''))];
+};
+
+const isStarting = (pod: PodFacts): boolean => {
+  const hasCrashed = pod.containers.some(({ restartCount }) => restartCount > 0);
+  return !pod.deleting && !hasCrashed && isNotReadyYet(pod);
+};
+
+/** Reads a raw Pod with its owner and the beginning of its readiness; `null` as {@link podFacts}. */
+export const observedPod = (raw: unknown): ObservedPod | null => {
+  const facts = podFacts(raw);
+  if (facts === null) return null;
+  const starting = isStarting(facts);
+  const trouble = podTrouble(raw, facts, starting);
+  return {
+    facts,
+    // A Ready pod without a transition time counts as ready since it was made.
+    readySinceMs: facts.ready
+      ? (timeAt(podCondition(raw, 'Ready'), 'lastTransitionTime') ?? facts.createdAtMs)
+      : null,
+    ...(starting && { isStarting: true }),
+    ...(trouble !== null && { trouble }),
+    ...graceOf(raw),
+    ...probesOf(raw),
+    ...resizeObstacleOf(raw),
+    ips: ownAddresses(raw),
+  };
+};
+
+const rolloutFacts = (raw: unknown): RolloutFacts => {
+  const rolling = at(raw, 'spec', 'strategy', 'rollingUpdate');
+  // The API server writes its defaults into every Deployment.
+  const share = (name: string): string => String(at(rolling, name) ?? '25%');
+  return {
+    strategy: textAt(raw, 'spec', 'strategy', 'type') || 'RollingUpdate',
+    maxSurge: share('maxSurge'),
+    maxUnavailable: share('maxUnavailable'),
+    minReadySeconds: countAt(raw, 0, 'spec', 'minReadySeconds'),
+  };
+};
+
+const updateFacts = (raw: unknown): UpdateFacts => {
+  const isOnDelete = textAt(raw, 'spec', 'updateStrategy', 'type') === 'OnDelete';
+  const isPaused = at(raw, 'spec', 'paused') === true;
+  return {
+    mode: isPaused ? 'Paused' : isOnDelete ? 'OnDelete' : 'Rolling',
+    partition: countAt(raw, 0, 'spec', 'updateStrategy', 'rollingUpdate', 'partition'),
+    revision: textAt(raw, 'status', 'updateRevision') || textAt(raw, 'status', 'stableRS'),
+    ...(at(raw, 'status', 'abort') === true && { isAborted: true }),
+  };
+};
+
+/**
+ * Reads a raw Deployment, StatefulSet or Argo Rollout; `null` when it has no identity.
+ * @param type `apiVersion` and `kind`, which items of a list do not carry
+ */
+export const workloadFacts = (
+  raw: unknown,
+  type: { readonly apiVersion: string; readonly kind: string },
+): WorkloadFacts | null => {
+  const id = identity(raw);
+  if (id === null) return null;
+  return {
+    ref: { ...type, namespace: id.namespace, name: id.name, uid: id.uid },
+    resourceVersion: id.resourceVersion,
+    createdAtMs: timeAt(raw, 'metadata', 'creationTimestamp') ?? undefined,
+    desiredReplicas: countAt(raw, 1, 'spec', 'replicas'),
+    presentReplicas: countAt(raw, 0, 'status', 'replicas'),
+    readyReplicas: countAt(raw, 0, 'status', 'readyReplicas'),
+    updatedReplicas: countAt(raw, 0, 'status', 'updatedReplicas'),
+    update: updateFacts(raw),
+    generation: countAt(raw, 0, 'metadata', 'generation'),
+    // Argo Rollouts writes it as text.
+    observedGeneration: countAt(
+      raw,
+      Number(textAt(raw, 'status', 'observedGeneration')) || 0,
+      'status',
+      'observedGeneration',
+    ),
+    labels: textsAt(raw, 'metadata', 'labels'),
+    podLabels: textsAt(raw, 'spec', 'selector', 'matchLabels'),
+    annotations: textsAt(raw, 'metadata', 'annotations'),
+    rollout: type.kind === 'Deployment' ? rolloutFacts(raw) : null,
+  };
+};

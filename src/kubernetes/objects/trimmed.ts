@@ -1,0 +1,314 @@
+// SPDX-License-Identifier: Apache-2.0
+/**
+ * Raw objects without what nobody here reads: a pod of 9 KiB is mostly its environment and mounts.
+ * What a reader of `objects/` finds in a trimmed object is what it finds in the whole one. Effects are never
+ * computed from a trimmed object: their targets are read again.
+ */
+
+import { areTooLong, MAX_TESTS_LENGTH } from '../../api/invariant-spec.ts';
+import type { Unread } from '../../base/domain/unread.ts';
+import { nodeTermsOf, ownTolerations } from './placement.ts';
+import {
+  ceilingIn,
+  failingInits,
+  isResizeObstacle,
+  isSharedVolume,
+  isSidecar,
+  PROBE_FIELDS,
+} from './pod-facts.ts';
+import { isStuck, MAX_POD_MESSAGE, PROBE_TIMING, podCondition } from './pod-trouble.ts';
+import { at, listAt, textAt } from './raw-json.ts';
+import { writtenFieldsOf } from './written-fields.ts';
+
+/** Marks of ours are short; what is longer is somebody's data, such as the last applied configuration. */
+const MAX_NOTE = 256;
+const OWN_MARKS = 'homeostat.dev/';
+
+type Fields = Readonly<Record<string, unknown>>;
+
+interface Collection {
+  readonly group: string;
+  readonly resource: string;
+}
+
+const isFields = (value: unknown): value is Fields =>
+  typeof value === 'object' && value !== null && !Array.isArray(value);
+
+/** Picks fields that are there. */
+const pick = (value: unknown, ...names: readonly string[]): Fields => {
+  const picked: Record<string, unknown> = {};
+  for (const name of names) {
+    const found = at(value, name);
+    if (found !== undefined) picked[name] = found;
+  }
+  return picked;
+};
+
+/** Keeps every name, as it matters whether there are annotations at all, and no long value. */
+const shortNotes = (notes: unknown): unknown => {
+  if (!isFields(notes)) return notes;
+  const isKept = ([name, value]: readonly [string, unknown]): boolean =>
+    name.startsWith(OWN_MARKS) || typeof value !== 'string' || value.length <= MAX_NOTE;
+  const entries = Object.entries(notes);
+  if (entries.every(isKept)) return notes;
+  return Object.fromEntries(entries.map((each) => (isKept(each) ? each : [each[0], ''])));
+};
+
+const trimmedMeta = (raw: object): Fields => {
+  const meta = at(raw, 'metadata');
+  const { annotations, managedFields: _, ...rest } = isFields(meta) ? meta : {};
+  return {
+    ...rest,
+    ...(annotations === undefined ? {} : { annotations: shortNotes(annotations) }),
+  };
+};
+
+const limitsOf = (container: unknown): Fields => {
+  const limits = pick(at(container, 'resources', 'limits'), 'memory', 'cpu');
+  return Object.keys(limits).length === 0 ? {} : { resources: { limits } };
+};
+
+/** The reason of a condition or a container state, with the start of its message. */
+const reasonOf = (source: unknown): Fields => {
+  const message = textAt(source, 'message').slice(0, MAX_POD_MESSAGE);
+  return { ...pick(source, 'reason'), ...(message !== '' && { message }) };
+};
+
+/** The path and period of each HTTP probe, and what gives a container time to start. */
+const probesOf = (container: unknown): Fields =>
+  Object.fromEntries(
+    PROBE_FIELDS.flatMap((field) => {
+      const probe = at(container, field);
+      const httpGet = at(probe, 'httpGet');
+      const kept = {
+        ...(httpGet !== undefined && {
+          httpGet: pick(httpGet, 'path'),
+          ...pick(probe, 'periodSeconds'),
+        }),
+        ...(field === 'startupProbe' && pick(probe, ...PROBE_TIMING)),
+        ...(field === 'readinessProbe' && pick(probe, 'initialDelaySeconds')),
+      };
+      const isKept = field === 'startupProbe' ? probe !== undefined : Object.keys(kept).length > 0;
+      return isKept ? [[field, kept]] : [];
+    }),
+  );
+
+const trimmedContainer = (raw: object, container: unknown): Fields => {
+  const ports = listAt(container, 'ports').filter((port) => at(port, 'hostPort') !== undefined);
+  return {
+    ...pick(container, 'name', 'restartPolicy'),
+    ...limitsOf(container),
+    ...ceilingIn(raw, container),
+    ...probesOf(container),
+    ...(ports.length === 0 ? {} : { ports: ports.map((port) => pick(port, 'hostPort')) }),
+  };
+};
+
+const isTellingVolume = (volume: unknown): boolean =>
+  at(volume, 'persistentVolumeClaim') !== undefined || !isSharedVolume(volume);
+
+const trimmedState = (state: unknown): Fields => {
+  const [running, terminated] = [at(state, 'running'), at(state, 'terminated')];
+  return {
+    ...(running === undefined ? {} : { running: pick(running, 'startedAt') }),
+    ...(terminated === undefined ? {} : { terminated: pick(terminated, 'reason', 'finishedAt') }),
+  };
+};
+
+const trimmedContainerStatus = (status: unknown): Fields => ({
+  ...pick(status, 'name', 'restartCount'),
+  ...limitsOf(status),
+  state: {
+    ...trimmedState(at(status, 'state')),
+    ...(isStuck(status) && { waiting: reasonOf(at(status, 'state', 'waiting')) }),
+  },
+  lastState: trimmedState(at(status, 'lastState')),
+});
+
+/** Of a Ready pod only that condition is kept; of another, also those that say why it is not. */
+const trimmedConditions = (raw: object): readonly Fields[] => {
+  const ready = podCondition(raw, 'Ready');
+  const others = textAt(ready, 'status') === 'True' ? [] : ['ContainersReady', 'PodScheduled'];
+  return [ready, ...others.map((type) => podCondition(raw, type))]
+    .filter(isFields)
+    .map((each) => ({ ...pick(each, 'type', 'status', 'lastTransitionTime'), ...reasonOf(each) }))
+    .concat(listAt(raw, 'status', 'conditions').filter(isFields).filter(isResizeObstacle));
+};
+
+/** @param inits names of the init containers that are kept */
+const trimmedStatus = (raw: object, inits: ReadonlySet<string>): Fields => {
+  const status = at(raw, 'status');
+  const ofInits = listAt(status, 'initContainerStatuses').filter(
+    (each) => inits.has(textAt(each, 'name')) || isStuck(each),
+  );
+  return {
+    ...pick(status, 'phase', 'podIP', 'podIPs'),
+    ...limitsOf(status),
+    conditions: trimmedConditions(raw),
+    containerStatuses: listAt(status, 'containerStatuses').map(trimmedContainerStatus),
+    ...(ofInits.length > 0 && { initContainerStatuses: ofInits.map(trimmedContainerStatus) }),
+  };
+};
+
+/** What the pod asks of its node, where it asks for anything. */
+const trimmedPlacement = (raw: object): Fields => {
+  const tolerations = ownTolerations(raw);
+  const nodeSelectorTerms = nodeTermsOf(raw);
+  const required = { requiredDuringSchedulingIgnoredDuringExecution: { nodeSelectorTerms } };
+  return {
+    ...pick(at(raw, 'spec'), 'nodeSelector'),
+    ...(tolerations.length > 0 && { tolerations }),
+    ...(nodeSelectorTerms.length > 0 && { affinity: { nodeAffinity: required } }),
+  };
+};
+
+const trimmedPod = (raw: object): Fields => {
+  const spec = at(raw, 'spec');
+  const volumes = listAt(spec, 'volumes').filter(isTellingVolume);
+  const inits = [
+    ...listAt(spec, 'initContainers').filter(isSidecar),
+    ...failingInits(raw).map((each) => each.spec),
+  ];
+  return {
+    metadata: trimmedMeta(raw),
+    spec: {
+      ...pick(spec, 'nodeName', 'hostNetwork', 'terminationGracePeriodSeconds'),
+      ...trimmedPlacement(raw),
+      ...limitsOf(spec),
+      containers: listAt(spec, 'containers').map((each) => trimmedContainer(raw, each)),
+      ...(inits.length > 0 && { initContainers: inits.map((each) => trimmedContainer(raw, each)) }),
+      ...(volumes.length === 0 ? {} : { volumes }),
+    },
+    status: trimmedStatus(raw, new Set(inits.map((each) => textAt(each, 'name')))),
+  };
+};
+
+/** A workload or ReplicaSet without the pod that it would make. */
+const trimmedOwner = (raw: object): Fields => {
+  const spec = at(raw, 'spec');
+  const { template: _, ...rest } = isFields(spec) ? spec : {};
+  return { ...raw, metadata: trimmedMeta(raw), spec: rest };
+};
+
+/** A node without its images, addresses and heartbeats. */
+const trimmedNode = (raw: object): Fields => ({
+  metadata: pick(at(raw, 'metadata'), 'name', 'uid', 'resourceVersion', 'labels'),
+  spec: pick(at(raw, 'spec'), 'unschedulable', 'taints'),
+  status: {
+    conditions: listAt(raw, 'status', 'conditions').map((each) => pick(each, 'type', 'status')),
+  },
+});
+
+const TOO_LONG = { text: ' '.repeat(MAX_TESTS_LENGTH) };
+
+/** By rule: stands for all tests that are over the limit, and is refused as they are. */
+const TOO_LONG_TESTS = {
+  cel: [{ given: TOO_LONG, holds: true }],
+  temporal: [{ timeline: [{ at: '0s', given: TOO_LONG }], holds: true }],
+};
+
+/** Parsed, the `given` of one InvariantSpec can take 25 MB: a few dozen would fill the heap. */
+const trimmedInvariant = (raw: object): Fields => {
+  const spec = at(raw, 'spec');
+  const lean = { ...raw, metadata: trimmedMeta(raw) };
+  if (!isFields(spec)) return lean;
+  const replaced = Object.entries(TOO_LONG_TESTS).flatMap(([field, tests]) => {
+    const rule = spec[field];
+    return isFields(rule) && areTooLong(rule['tests']) ? [[field, { ...rule, tests }]] : [];
+  });
+  return { ...lean, spec: { ...spec, ...Object.fromEntries(replaced) } };
+};
+
+const members = (...names: readonly string[]): Unread =>
+  Object.fromEntries(names.map((name) => [name, true] as const));
+
+const META = members('managedFields');
+
+/** The bulk of a container. Its command line and `env` are parsed for the heap ceiling, and then dropped. */
+const CONTAINER = members(
+  'image',
+  'envFrom',
+  'volumeMounts',
+  'securityContext',
+  'lifecycle',
+  'terminationMessagePath',
+  'terminationMessagePolicy',
+);
+
+const CONTAINER_STATUS = members(
+  'image',
+  'imageID',
+  'containerID',
+  'volumeMounts',
+  'allocatedResources',
+  'user',
+);
+
+const OWNER: Unread = { metadata: META, spec: members('template') };
+
+/** What makes objects long, and is dropped by {@link trimmed} in any case: it need not even be parsed. */
+const BULK: Readonly<Record<string, Unread>> = {
+  '/pods': {
+    metadata: META,
+    spec: { containers: CONTAINER, initContainers: CONTAINER, ephemeralContainers: true },
+    status: {
+      containerStatuses: CONTAINER_STATUS,
+      initContainerStatuses: CONTAINER_STATUS,
+      ephemeralContainerStatuses: true,
+    },
+  },
+  'apps/deployments': OWNER,
+  'apps/replicasets': OWNER,
+  'apps/statefulsets': OWNER,
+  'argoproj.io/rollouts': OWNER,
+  // Their managed fields tell whether Git owns the minimum.
+  'autoscaling/horizontalpodautoscalers': {},
+  'keda.sh/scaledobjects': {},
+};
+
+/** Names the members of an object of this collection that need not be parsed. */
+export const bulkOf = ({ group, resource }: Collection): Unread =>
+  BULK[`${group}/${resource}`] ?? { metadata: META };
+
+/** Of a watched workload, the template and the managers of `spec` are parsed, to be summarized. */
+const WATCHED_WORKLOAD: Unread = {
+  metadata: { managedFields: { fieldsV1: members('f:metadata', 'f:status') } },
+  spec: {
+    template: {
+      metadata: true,
+      spec: {
+        ...members('volumes', 'initContainers', 'affinity'),
+        containers: members('command', 'args', 'env', 'envFrom', 'volumeMounts', ...PROBE_FIELDS),
+      },
+    },
+  },
+};
+
+const TRIMMERS: Readonly<Record<string, (raw: object) => Fields>> = {
+  '/nodes': trimmedNode,
+  '/pods': trimmedPod,
+  '/services': (raw) => ({ ...raw, metadata: trimmedMeta(raw) }),
+  'apps/deployments': trimmedOwner,
+  'apps/replicasets': trimmedOwner,
+  'apps/statefulsets': trimmedOwner,
+  'argoproj.io/rollouts': trimmedOwner,
+  'homeostat.dev/invariantspecs': trimmedInvariant,
+};
+
+/** Drops what nobody reads of an object of this collection; of others nothing is dropped. */
+export const trimmed = <T extends object>({ group, resource }: Collection, raw: T): T => {
+  const trim = TRIMMERS[`${group}/${resource}`];
+  return trim === undefined ? raw : (trim(raw) as T);
+};
+
+/** How a watch reads a collection: as {@link bulkOf} and {@link trimmed} say, but a workload keeps its `writtenFields`. */
+export const watchedForm = (type: Collection) => {
+  const isWorkload = bulkOf(type) === OWNER && type.resource !== 'replicasets';
+  return {
+    unread: isWorkload ? WATCHED_WORKLOAD : bulkOf(type),
+    trim: <T extends object>(raw: T): T =>
+      isWorkload
+        ? { ...trimmed(type, raw), writtenFields: writtenFieldsOf(raw) }
+        : trimmed(type, raw),
+  };
+};

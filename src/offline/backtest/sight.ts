@@ -1,0 +1,117 @@
+// SPDX-License-Identifier: Apache-2.0
+/** "It would not have acted" is good news only of a policy that could see. This tells where it could not. */
+
+import { scalingStepOf } from '../../api/autoscale.ts';
+import type { HealingPolicy } from '../../api/healing-policy.ts';
+import type { InvariantSpec } from '../../api/invariant-spec.ts';
+import type { OtherCluster } from '../../base/domain/cluster-labels.ts';
+import { type WorkloadCoverage, whyInapplicable } from '../../base/domain/coverage.ts';
+import type { Evidence } from '../../base/domain/evidence.ts';
+import { isTemporal } from '../../control/safety/evaluate-invariants.ts';
+import type { ClusterState } from '../../kubernetes/cache/cluster-state.ts';
+import { otherClusterNote } from './other-clusters.ts';
+
+/** So many workloads are named in a note. */
+const MAX_NAMED = 5;
+
+/** The detectors' own advice is about what to send over OTLP. */
+const NOT_IN_PROMETHEUS = {
+  requests:
+    'Prometheus has no request metrics that this trigger can use, or they count too few requests',
+  statements: 'database statements are not read from Prometheus: replay a recording with --otlp',
+} as const;
+
+/** Without this note, a rule that could not be evaluated would look like one that held. */
+const unknownNote = ({ metadata: { namespace, name }, status }: InvariantSpec): string[] =>
+  (status?.conditions ?? [])
+    .filter((each) => each.type === 'Holds' && each.status === 'Unknown')
+    .map(({ message }) => `InvariantSpec ${namespace}/${name} is Unknown at the end: ${message}`);
+
+export class Sight {
+  readonly #state: ClusterState;
+  /** By trigger and workload: the last evidence that knew nothing; `null`: some did, at some time. */
+  readonly #blind = new Map<string, Map<string, Evidence | null>>();
+  /** Triggers with the workloads that they do not apply to. */
+  readonly #inapplicable = new Set<string>();
+  /** By source and namespace. */
+  readonly #ignored = new Map<string, OtherCluster>();
+  readonly #faults = new Map<string, { readonly first: string; readonly times: number }>();
+
+  constructor(state: ClusterState) {
+    this.#state = state;
+  }
+
+  see(evidence: readonly Evidence[]): void {
+    for (const each of evidence) {
+      const { trigger, subject, classification } = each;
+      const [key, name] = [`${trigger.policyUid}/${trigger.trigger}`, subject.workload?.name ?? ''];
+      const workloads = this.#blind.get(key) ?? new Map<string, Evidence | null>();
+      if (workloads.get(name) === null) continue;
+      this.#blind.set(key, workloads.set(name, classification === 'unknown' ? each : null));
+    }
+  }
+
+  /** Counts something that went wrong. */
+  fault(what: string, detail: string): void {
+    const { first = detail, times = 0 } = this.#faults.get(what) ?? {};
+    this.#faults.set(what, { first, times: times + 1 });
+  }
+
+  /** Notes where telemetry that may be of another cluster is ignored. */
+  noteIgnored(all: readonly OtherCluster[]): void {
+    for (const each of all) this.#ignored.set(`${each.source} ${each.namespace}`, each);
+  }
+
+  /** Notes which triggers do not apply to a workload. What shows it may go with the workload's pods. */
+  cover(workloads: readonly WorkloadCoverage[]): void {
+    const coverage = new Map(workloads.map((each) => [each.workload.uid, each]));
+    for (const [key, ofTrigger] of this.#blind) {
+      for (const [name, last] of ofTrigger) {
+        if (last !== null && whyInapplicable(last, coverage) !== null)
+          this.#inapplicable.add(`${key}/${name}`);
+      }
+    }
+  }
+
+  /** @param hasPolicies false: only InvariantSpecs were given */
+  notes(hasPolicies: boolean, isFromPrometheus: boolean): readonly string[] {
+    const policies = this.#state.policies();
+    return [
+      ...(hasPolicies && policies.length === 0
+        ? ['No namespace among the objects is selected']
+        : []),
+      ...[...this.#ignored.values()].map(otherClusterNote),
+      ...policies.flatMap((policy) => this.#notesOn(policy, isFromPrometheus)),
+      ...this.#state.invariants().filter(isTemporal).flatMap(unknownNote),
+      ...[...this.#faults].map(([what, { first, times }]) => `${what} (${times} x): ${first}`),
+    ];
+  }
+
+  #notesOn(
+    { metadata, spec, cluster }: HealingPolicy,
+    isFromPrometheus: boolean,
+  ): readonly string[] {
+    const notes = spec.triggers.flatMap(({ name }) => {
+      const key = `${metadata.uid}/${name}`;
+      const workloads = [...(this.#blind.get(key) ?? [])].filter(
+        ([workload, last]) => last === null || !this.#inapplicable.has(`${key}/${workload}`),
+      );
+      if (workloads.length === 0) {
+        return cluster === undefined ? `trigger ${name} had nothing to evaluate` : [];
+      }
+      const blind = workloads.filter(([, last]) => last !== null);
+      return [...Map.groupBy(blind, ([, last]) => last?.lacks)].flatMap(([lacks, alike]) => {
+        const named = alike.slice(0, MAX_NAMED).map(([workload]) => workload);
+        const more = alike.length > MAX_NAMED ? ` and ${alike.length - MAX_NAMED} more` : '';
+        const why =
+          (isFromPrometheus && lacks && NOT_IN_PROMETHEUS[lacks]) || alike[0]?.[1]?.summary;
+        return why ? `trigger ${name} could never evaluate ${named.join(', ')}${more}: ${why}` : [];
+      });
+    });
+    if (scalingStepOf(spec.actions)) notes.push('autoscale is not evaluated here: use `simulate`');
+    if (spec.targets.some(({ quorum }) => quorum !== undefined)) {
+      notes.push('quorum is not evaluated: the past state of its members cannot be probed');
+    }
+    return notes.map((note) => `Policy ${metadata.namespace}/${metadata.name}: ${note}`);
+  }
+}

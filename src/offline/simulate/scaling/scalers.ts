@@ -1,0 +1,132 @@
+// SPDX-License-Identifier: Apache-2.0
+/** The autoscalers of a simulation, each fed as its controller is fed. */
+import {
+  type DemandSettings,
+  type DemandState,
+  EMPTY_DEMAND,
+  forecastDemand,
+  observeDemand,
+} from '../../../theory/control/demand.ts';
+import type { PodCapacity } from '../../../theory/control/queue.ts';
+import { decideScale, NEW_SCALE, type ScaleRules } from '../../../theory/control/scale.ts';
+import { type CpuSample, Hpa, type HpaSpec } from './hpa.ts';
+import { KPA_TICK, Kpa } from './kpa.ts';
+import type { SimulatedService } from './service.ts';
+
+/** Called after every second. @returns the replicas that it sets */
+export type Scaler = (now: number, service: SimulatedService, replicas: number) => number;
+
+/** Fewest and most replicas. */
+export interface ReplicaBounds {
+  readonly min: number;
+  readonly max: number;
+}
+
+/** Seconds between two syncs of an HPA, and between two scrapes of metrics-server: both defaults. */
+const HPA_SYNC = 15;
+const SCRAPE = 15;
+const REQUEST_MILLI_CPU = 1_000;
+
+/**
+ * An HPA on CPU utilisation. A pod asks for as much CPU as all its workers use.
+ * @param floor gives the replicas that somebody else holds as its minimum
+ */
+export const hpaScaler = (
+  capacity: PodCapacity,
+  targetUtilization: number,
+  { min, max }: ReplicaBounds,
+  floor: Scaler = () => 0,
+): Scaler => {
+  const hpa = new Hpa();
+  let busySeconds = 0;
+  let sample: CpuSample | null = null;
+  return (now, service, replicas) => {
+    const held = Math.min(max, Math.max(min, floor(now, service, replicas)));
+    busySeconds += service.ready === 0 ? 0 : service.busy / service.ready / capacity.concurrency;
+    if (now % SCRAPE === 0) {
+      const milliCpu = Math.round((busySeconds / SCRAPE) * REQUEST_MILLI_CPU);
+      sample = { milliCpu, at: now, windowSeconds: SCRAPE };
+      busySeconds = 0;
+    }
+    // Half an interval after the scrape, as it is on average.
+    if (now % HPA_SYNC !== 7) return replicas;
+    const spec: HpaSpec = { minReplicas: held, maxReplicas: max, targetUtilization };
+    const pods = service.pods.map(({ createdAt, readyAt }) => {
+      const isReady = readyAt <= now;
+      const isMeasured = sample !== null && sample.at >= createdAt + SCRAPE;
+      return {
+        phase: 'Running' as const,
+        startedAt: createdAt,
+        isReady,
+        readyChangedAt: isReady ? readyAt : createdAt,
+        requestMilliCpu: REQUEST_MILLI_CPU,
+        sample: isMeasured ? sample : null,
+      };
+    });
+    return hpa.sync(spec, replicas, pods, now);
+  };
+};
+
+/** Knative's autoscaler on the concurrency of the pods. @param share of the concurrency that is the target */
+export const kpaScaler = (
+  capacity: PodCapacity,
+  share: number,
+  { min, max }: ReplicaBounds,
+): Scaler => {
+  let kpa: Kpa | null = null;
+  return (now, service, replicas) => {
+    kpa ??= new Kpa(share * capacity.concurrency, service.ready, now);
+    kpa.observe(service.inFlight);
+    if (now % KPA_TICK !== 0) return replicas;
+    return Math.min(max, Math.max(min, kpa.decide(service.ready, now)));
+  };
+};
+
+/** What ours sees and how: as the operator does with its traces. */
+export interface OwnSettings {
+  readonly rules: ScaleRules;
+  readonly demand: DemandSettings;
+  /** Changes what is known after each figure: what a part of it is worth shows without it. */
+  readonly without?: (state: DemandState) => DemandState;
+}
+
+/** Seconds from the end of a step until its requests have all been reported. */
+const REPORTED_AFTER = 5;
+
+/** Our own decisions. */
+export const ownScaler = (
+  capacity: PodCapacity,
+  { rules, demand, without = (state) => state }: OwnSettings,
+): Scaler => {
+  const step = demand.stepSeconds;
+  let known = EMPTY_DEMAND;
+  let state = NEW_SCALE;
+  let counted = 0;
+  let ended = { at: 0, requests: 0 };
+  let held = Number.NaN;
+  return (now, service, replicas) => {
+    if (Number.isNaN(held)) held = replicas;
+    counted += service.arrivals;
+    if ((now + 1) % step === 0) {
+      ended = { at: now + 1, requests: counted };
+      counted = 0;
+    }
+    if (ended.at === 0 || now + 1 - ended.at !== REPORTED_AFTER) return held;
+    known = without(observeDemand(known, ended.at, ended.requests / step, demand));
+    const decision = decideScale(
+      state,
+      {
+        now,
+        current: held,
+        running: replicas,
+        demand: forecastDemand(known, demand),
+        capacity,
+        holds: [],
+      },
+      rules,
+    );
+    state = decision.state;
+    held = decision.replicas;
+    return held;
+  };
+};

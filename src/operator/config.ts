@@ -1,0 +1,513 @@
+// SPDX-License-Identifier: Apache-2.0
+/**
+ * The configuration of the operator: one table of settings, each a flag and an environment variable.
+ * The flag wins. What is wrong is reported with the row of the table it belongs to.
+ */
+import { isAbsolute } from 'node:path';
+import { parseArgs } from 'node:util';
+import { z } from 'zod';
+import { MODES } from '../api/healing-policy.ts';
+import { durationMs } from '../base/domain/duration.ts';
+import { redact, secretsOfUrl } from '../base/domain/redact.ts';
+import { MAX_SHARDS, shardObjectName } from '../base/domain/shards.ts';
+import { HomeostatError } from '../base/errors.ts';
+import { LOG_LEVELS } from '../base/instrumentation/log.ts';
+import { isOriginPattern } from '../ingestion/otlp/trust/origin-pattern.ts';
+import {
+  apiUrl,
+  headerValue,
+  labelValues,
+  TRUSTED_NAMESPACES,
+} from '../ingestion/prometheus/settings.ts';
+import type { Endpoint } from '../kubernetes/client/transport/credentials.ts';
+import {
+  inClusterEndpoint,
+  kubeconfigEndpoint,
+} from '../kubernetes/client/transport/kubeconfig.ts';
+
+const duration = z.string().transform((text, context) => {
+  try {
+    return durationMs(text);
+  } catch (error) {
+    context.addIssue({ code: 'custom', message: (error as Error).message });
+    return z.NEVER;
+  }
+});
+
+const BYTE_UNITS: Readonly<Record<string, number>> = {
+  '': 1,
+  Ki: 2 ** 10,
+  Mi: 2 ** 20,
+  Gi: 2 ** 30,
+};
+
+const bytes = z.string().transform((text, context) => {
+  const match = /^([0-9]{1,9})(Ki|Mi|Gi|)$/.exec(text);
+  if (match === null) {
+    context.addIssue({ code: 'custom', message: 'must be a size such as 64Mi' });
+    return z.NEVER;
+  }
+  return Number(match[1]) * (BYTE_UNITS[match[2] as string] as number);
+});
+
+const address = z.string().transform((text, context) => {
+  const match = /^(\[[0-9a-fA-F:.]+\]|[^:[\]]*):([0-9]{1,5})$/.exec(text);
+  const port = Number(match?.[2]);
+  if (match === null || port > 65_535) {
+    context.addIssue({ code: 'custom', message: 'must be host:port, for example 0.0.0.0:4317' });
+    return z.NEVER;
+  }
+  const host = (match[1] as string).replace(/^\[|\]$/g, '');
+  return { host: host === '' ? '::' : host, port };
+});
+
+const optionalAddress = z
+  .string()
+  .transform((text) => (text === '' ? null : text))
+  .pipe(address.nullable());
+
+const list = z.string().transform((text) =>
+  text
+    .split(',')
+    .map((each) => each.trim())
+    .filter((each) => each !== ''),
+);
+
+const MAX_CONNECTIONS = 20_000;
+
+const connections = z.string().transform((text, context) => {
+  const count = /^[0-9]{1,5}$/.test(text) ? Number(text) : 0;
+  if (count >= 1 && count <= MAX_CONNECTIONS) return count;
+  context.addIssue({ code: 'custom', message: `must be a number from 1 to ${MAX_CONNECTIONS}` });
+  return z.NEVER;
+});
+
+const file = z
+  .string()
+  .refine(
+    (text) => text === '' || isAbsolute(text),
+    'must be empty or an absolute path such as /etc/homeostat/tls/tls.crt',
+  );
+
+const origins = list.refine(
+  (all) => all.every(isOriginPattern),
+  'must be origins such as https://shop.example.com or https://*.example.com, without a path; `*` alone is not allowed',
+);
+
+const headerNames = list.refine(
+  (all) => all.every((name) => /^[A-Za-z0-9!#$%&'+.^_`|~-]+$/.test(name)),
+  'must be a comma-separated list of header names',
+);
+
+const namespaces = list.refine(
+  (all) => all.every((name) => /^[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?$/.test(name)),
+  'must be a comma-separated list of namespaces',
+);
+
+const applications = list.refine(
+  (all) => all.every((name) => /^[a-z0-9][-a-z0-9]*\/[a-z0-9][-a-z0-9.]*$/.test(name)),
+  'must be a comma-separated list of NAMESPACE/NAME',
+);
+
+const shardNames = list.refine(
+  (all) =>
+    all.length <= MAX_SHARDS &&
+    new Set(all).size === all.length &&
+    all.every((name) => /^[a-z0-9]([-a-z0-9]{0,18}[a-z0-9])?$/.test(name)),
+  `must be at most ${MAX_SHARDS} different names of up to 20 lower-case letters, digits and dashes, separated by commas`,
+);
+
+const optionalUrl = z
+  .string()
+  .refine(
+    (text) => text === '' || URL.canParse(text),
+    'must be empty or a URL such as http://collector:4317',
+  );
+
+/** Every setting: how it is read, its default as text, and what it means. */
+export const SETTINGS = {
+  maxMode: { schema: z.enum(MODES), default: 'Auto', help: 'caps the mode of every policy' },
+  namespace: {
+    schema: z.string().max(63),
+    default: 'homeostat-system',
+    help: "the operator's namespace, which contains its Lease and is never healed",
+  },
+  watchNamespaces: {
+    schema: namespaces,
+    default: '',
+    help: 'namespaces to watch, separated by commas; empty: all',
+  },
+  shards: {
+    schema: shardNames,
+    default: '',
+    help: 'names of all shards, separated by commas; the first owns the namespaces whose label names no other. Empty: no shards',
+  },
+  shard: {
+    schema: z.string(),
+    default: '',
+    help: 'the shard that this replica belongs to; the name of its Lease must end with `-shard-NAME`',
+  },
+  kubeconfig: {
+    schema: z.string(),
+    default: '',
+    help: 'kubeconfig file; empty: the in-cluster configuration if available, otherwise KUBECONFIG or the default file',
+  },
+  context: {
+    schema: z.string(),
+    default: '',
+    help: 'kubeconfig context; empty: the current context',
+  },
+  otlpGrpcAddress: {
+    schema: address,
+    default: '0.0.0.0:4317',
+    help: 'listen address for OTLP/gRPC',
+  },
+  otlpHttpAddress: {
+    schema: address,
+    default: '0.0.0.0:4318',
+    help: 'listen address for OTLP/HTTP',
+  },
+  otlpMaxBody: {
+    schema: bytes,
+    default: '64Mi',
+    help: 'maximum request size, before and after decompression',
+  },
+  otlpInFlight: {
+    schema: bytes,
+    default: '128Mi',
+    help: 'maximum bytes of requests in flight across all senders; above it, senders are asked to retry',
+  },
+  otlpConnections: {
+    schema: connections,
+    default: '1024',
+    help: 'maximum concurrent connections per OTLP port; each may use 20 KiB, or 80 KiB with TLS',
+  },
+  otlpTlsCert: {
+    schema: file,
+    default: '',
+    help: 'PEM file with the TLS certificate of the OTLP ports, reloaded when it changes; empty: plaintext',
+  },
+  otlpTlsKey: {
+    schema: file,
+    default: '',
+    help: 'PEM file with the key of that certificate',
+  },
+  otlpClientCa: {
+    schema: file,
+    default: '',
+    help: 'PEM file with the CAs for client certificates, which every sender must then present',
+  },
+  otlpSenders: {
+    schema: file,
+    default: '',
+    help: 'YAML file that lists the allowed senders and their namespaces; empty: anyone may send for any namespace',
+  },
+  otlpCorsOrigins: {
+    schema: origins,
+    default: '',
+    help: 'CORS origins that may send to OTLP/HTTP, separated by commas; `https://*.example.com` matches any subdomain',
+  },
+  otlpCorsHeaders: {
+    schema: headerNames,
+    default: '',
+    help: 'additional request headers that CORS allows, separated by commas',
+  },
+  otlpCorsMaxAge: {
+    schema: duration,
+    default: '10m',
+    help: 'how long a browser may cache a CORS preflight response',
+  },
+  prometheusUrl: {
+    schema: apiUrl,
+    default: '',
+    help: 'URL of a Prometheus-compatible query API to read metrics from; empty: none',
+  },
+  prometheusAccess: {
+    schema: file,
+    default: '',
+    help: 'directory with any of `token`, `username`, `password`, `ca.crt`, `tls.crt` and `tls.key` for Prometheus',
+  },
+  prometheusTenant: {
+    schema: headerValue,
+    default: '',
+    help: 'tenant to query, for Mimir, Cortex or Thanos; empty: no tenant header',
+  },
+  prometheusTenantHeader: {
+    schema: z.string().regex(/^[A-Za-z0-9-]+$/, 'must be a header name'),
+    default: 'X-Scope-OrgID',
+    help: 'header that names the tenant',
+  },
+  prometheusMatchLabels: {
+    schema: labelValues,
+    default: '',
+    help: 'labels that every series must have, such as `cluster=prod`, separated by commas',
+  },
+  prometheusTrustedNamespaces: {
+    schema: namespaces,
+    default: TRUSTED_NAMESPACES.join(),
+    help: 'namespaces whose exporters may speak for other namespaces, separated by commas',
+  },
+  prometheusInterval: {
+    schema: duration.refine((ms) => ms >= 1_000 && ms <= 60_000, 'must be from 1s to 1m'),
+    default: '15s',
+    help: 'interval between polls of Prometheus and Alertmanager',
+  },
+  alertmanagerUrl: {
+    schema: apiUrl,
+    default: '',
+    help: 'URL of the Alertmanager whose alerts `alert` triggers read; empty: none',
+  },
+  alertmanagerAccess: {
+    schema: file,
+    default: '',
+    help: 'directory with credentials for Alertmanager, with the same files as for Prometheus',
+  },
+  alertmanagerTenant: {
+    schema: headerValue,
+    default: '',
+    help: 'tenant whose alerts are read, in the same header as for Prometheus; empty: no tenant header',
+  },
+  alertmanagerMatchLabels: {
+    schema: labelValues,
+    default: '',
+    help: 'labels that every alert must have, such as `cluster=prod`, separated by commas',
+  },
+  notices: {
+    schema: file,
+    default: '',
+    help: 'YAML file that lists the notification receivers, reloaded when it changes; empty: no notifications',
+  },
+  quorumAccess: {
+    schema: file,
+    default: '',
+    help: 'directory with certificates and passwords for the databases of quorum targets; empty: no credentials',
+  },
+  gitRepositories: {
+    schema: file,
+    default: '',
+    help: 'YAML file that lists the Git repositories, their tokens and the namespaces that may use them, reloaded when it changes; empty: no Git host is contacted',
+  },
+  argocdNamespace: {
+    schema: z.string().max(63),
+    default: 'argocd',
+    help: 'the namespace in which Argo CD runs',
+  },
+  argocdSuspendable: {
+    schema: applications,
+    default: '',
+    help: 'Argo CD Applications that a rollback may suspend, as NAMESPACE/NAME separated by commas; empty: none',
+  },
+  httpAddress: {
+    schema: address,
+    default: '0.0.0.0:8080',
+    help: 'listen address for /healthz, /readyz and /metrics, and for the query routes unless they have their own address',
+  },
+  queryAddress: {
+    schema: optionalAddress,
+    default: '',
+    help: 'separate listen address for /decisions, /history and /telemetry; with 127.0.0.1:8081 they need a port-forward. Empty: the HTTP address',
+  },
+  peerAddress: {
+    schema: address,
+    default: '0.0.0.0:4319',
+    help: 'listen address for telemetry forwarded by other replicas; used only with a pod name',
+  },
+  leaseName: {
+    schema: z.string().min(1).max(253),
+    default: 'homeostat',
+    help: 'name of the Lease for leader election',
+  },
+  leaseDuration: {
+    schema: duration,
+    default: '15s',
+    help: 'a standby takes over when the Lease has not been renewed for this long',
+  },
+  renewDeadline: {
+    schema: duration,
+    default: '10s',
+    help: 'the leader exits if it cannot renew the Lease for this long',
+  },
+  retryPeriod: {
+    schema: duration,
+    default: '2s',
+    help: 'interval between attempts to acquire or renew the Lease',
+  },
+  checkpointInterval: {
+    schema: duration.refine(
+      (ms) => ms === 0 || (ms >= 1_000 && ms <= 1_800_000),
+      'must be 0s, or from 1s to 30m',
+    ),
+    default: '2m',
+    help: "interval at which the leader saves baselines and open faults to ConfigMaps in the operator's namespace; 0s: no checkpoint is written or read",
+  },
+  identity: {
+    schema: z.string().max(200),
+    default: '',
+    help: 'identity of this replica in the Lease; empty: the pod or host name with a random suffix',
+  },
+  podName: {
+    schema: z.string().max(253),
+    default: '',
+    help: "name of this replica's pod, on which it publishes its address for other replicas; empty: no other replicas",
+  },
+  resourceMetricsInterval: {
+    schema: duration,
+    default: '10s',
+    help: 'interval between polls of metrics.k8s.io',
+  },
+  traceEndpoint: {
+    schema: optionalUrl,
+    default: '',
+    help: "OTLP/gRPC endpoint for the operator's own traces; empty: none. Must not be the operator's own receiver",
+  },
+  logLevel: {
+    schema: z.enum(LOG_LEVELS),
+    default: 'info',
+    help: 'minimum log level',
+  },
+} as const satisfies Record<string, { schema: z.ZodType; default: string; help: string }>;
+
+type Settings = typeof SETTINGS;
+
+/** The configuration of one process; durations in ms, sizes in bytes. */
+export type Config = { readonly [K in keyof Settings]: z.output<Settings[K]['schema']> };
+
+const kebab = (name: string): string =>
+  name.replace(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`);
+
+/** Flag of a setting, for example `--max-mode`. */
+export const flagOf = (name: keyof Settings): string => `--${kebab(name)}`;
+
+/** Environment variable of a setting, for example `HOMEOSTAT_MAX_MODE`. */
+export const variableOf = (name: keyof Settings): string =>
+  `HOMEOSTAT_${kebab(name).replaceAll('-', '_').toUpperCase()}`;
+
+const NAMES = Object.keys(SETTINGS) as (keyof Settings)[];
+
+const row = (name: keyof Settings): string =>
+  `${flagOf(name).padEnd(28)} ${variableOf(name).padEnd(38)} ${(SETTINGS[name].default || '""').padEnd(18)} ${SETTINGS[name].help}`;
+
+/** The table of settings as text, for `--help`. */
+export const settingsTable = (): string =>
+  [
+    `${'flag'.padEnd(28)} ${'variable'.padEnd(38)} ${'default'.padEnd(18)} meaning`,
+    ...NAMES.map(row),
+  ].join('\n');
+
+const invalid = (detail: string): HomeostatError =>
+  new HomeostatError('HOMEO_CONFIG_INVALID', { details: { detail } });
+
+const readFlags = (
+  argv: readonly string[],
+): Readonly<Record<string, string | boolean | undefined>> => {
+  const options = Object.fromEntries(
+    NAMES.map((name) => [kebab(name), { type: 'string' as const }]),
+  );
+  try {
+    return parseArgs({ args: [...argv], options, strict: true, allowPositionals: false }).values;
+  } catch (error) {
+    throw invalid(`${redact((error as Error).message)}\nknown settings:\n${settingsTable()}`);
+  }
+};
+
+const CROSS_CHECKS: readonly ((config: Config) => string | null)[] = [
+  ({ leaseDuration, renewDeadline }) =>
+    leaseDuration > renewDeadline
+      ? null
+      : `${row('renewDeadline')}\n  must be shorter than ${flagOf('leaseDuration')}`,
+  ({ renewDeadline, retryPeriod }) =>
+    renewDeadline > retryPeriod * 1.2
+      ? null
+      : `${row('retryPeriod')}\n  must be shorter than 5/6 of ${flagOf('renewDeadline')}`,
+  ({ shard, shards }) =>
+    shards.includes(shard) || (shard === '' && shards.length === 0)
+      ? null
+      : `${row('shard')}\n  must be one of ${flagOf('shards')}`,
+  ({ shard, leaseName }) =>
+    shard === '' || leaseName.slice(1).endsWith(shardObjectName('', shard))
+      ? null
+      : `${row('leaseName')}\n  must be the name of the installation with the shard, such as ${shardObjectName('homeostat', shard)}`,
+  ({ shards, watchNamespaces }) =>
+    shards.length > 0 && watchNamespaces.length > 0
+      ? `${row('watchNamespaces')}\n  cannot be combined with ${flagOf('shards')}: shards choose their namespaces by label`
+      : null,
+  ({ otlpInFlight, otlpMaxBody }) =>
+    otlpInFlight >= otlpMaxBody
+      ? null
+      : `${row('otlpInFlight')}\n  must be at least ${flagOf('otlpMaxBody')}, or a valid request could never be accepted`,
+  ({ otlpTlsCert, otlpTlsKey }) =>
+    otlpTlsCert === '' && otlpTlsKey !== ''
+      ? `${row('otlpTlsKey')}\n  is a key without a certificate: set ${flagOf('otlpTlsCert')} too`
+      : null,
+  ({ otlpTlsCert, otlpTlsKey }) =>
+    otlpTlsCert !== '' && otlpTlsKey === ''
+      ? `${row('otlpTlsCert')}\n  is a certificate without its key: set ${flagOf('otlpTlsKey')} too`
+      : null,
+  ({ otlpClientCa, otlpTlsCert }) =>
+    otlpClientCa !== '' && otlpTlsCert === ''
+      ? `${row('otlpClientCa')}\n  needs TLS: set ${flagOf('otlpTlsCert')} and ${flagOf('otlpTlsKey')} too`
+      : null,
+  ({ otlpCorsHeaders, otlpCorsOrigins }) =>
+    otlpCorsHeaders.length > 0 && otlpCorsOrigins.length === 0
+      ? `${row('otlpCorsHeaders')}\n  has no effect without ${flagOf('otlpCorsOrigins')}: set it, or remove this setting`
+      : null,
+  ({ traceEndpoint, otlpGrpcAddress }) =>
+    traceEndpoint !== '' && isOwnReceiver(new URL(traceEndpoint), otlpGrpcAddress.port)
+      ? `${row('traceEndpoint')}\n  must not be the operator's own receiver: it would act on its own telemetry`
+      : null,
+];
+
+const isOwnReceiver = (url: URL, ownPort: number): boolean =>
+  Number(url.port) === ownPort &&
+  /^(localhost|127\..*|\[::1\]|0\.0\.0\.0|homeostat(\..*)?)$/.test(url.hostname);
+
+/**
+ * Reads the configuration.
+ * @throws HomeostatError `HOMEO_CONFIG_INVALID` (exit code 2) naming every wrong row of the table
+ */
+export const readConfig = (
+  argv: readonly string[],
+  environment: Readonly<Record<string, string | undefined>>,
+): Config => {
+  const flags = readFlags(argv);
+  const problems: string[] = [];
+  const entries = NAMES.map((name) => {
+    const flag = flags[kebab(name)];
+    const text =
+      typeof flag === 'string' ? flag : (environment[variableOf(name)] ?? SETTINGS[name].default);
+    const parsed = SETTINGS[name].schema.safeParse(text);
+    if (!parsed.success) {
+      const why = parsed.error.issues.map((issue) => issue.message).join('; ');
+      // The tenant header may be one that authenticates.
+      const secrets = name === 'prometheusTenant' ? [text] : secretsOfUrl(text);
+      problems.push(`${row(name)}\n  got ${JSON.stringify(redact(text, secrets))}: ${why}`);
+    }
+    return [name, parsed.data];
+  });
+  if (problems.length > 0) throw invalid(problems.join('\n'));
+  const config = Object.fromEntries(entries) as Config;
+  const contradictions = CROSS_CHECKS.map((check) => check(config)).filter((each) => each !== null);
+  if (contradictions.length > 0) throw invalid(contradictions.join('\n'));
+  return config;
+};
+
+/** Reads the configuration of this process from its arguments and environment. */
+export const readProcessConfig = (argv: readonly string[]): Config => readConfig(argv, process.env);
+
+/**
+ * Finds the API server: the kubeconfig that is named, else the pod's own ServiceAccount, else the
+ * default kubeconfig.
+ * @throws HomeostatError `HOMEO_KUBE_CONFIG`
+ */
+export const readProcessEndpoint = (config: Config): Promise<Endpoint> => {
+  const { kubeconfig, context } = config;
+  const host = process.env['KUBERNETES_SERVICE_HOST'] ?? '';
+  if (kubeconfig === '' && context === '' && host !== '') {
+    return inClusterEndpoint({ host, port: process.env['KUBERNETES_SERVICE_PORT'] ?? '443' });
+  }
+  return kubeconfigEndpoint({
+    path: kubeconfig === '' ? undefined : kubeconfig,
+    context: context === '' ? undefined : context,
+    environment: process.env,
+  });
+};

@@ -1,0 +1,276 @@
+// SPDX-License-Identifier: Apache-2.0
+/**
+ * The MAPE loop: one round after the other, on an injected clock and injected ports.
+ *
+ * - Every replica keeps the analysis worker and the samples from metrics.k8s.io up to date.
+ * - The leader adopts the open records first, then heals: evidence becomes incidents and plans, plans
+ *   become records, records are driven to their end, incidents and policies say what happened.
+ *
+ * A round never overlaps another; records are driven beside the rounds, and so is whatever takes long.
+ */
+
+import type { ContainerDecision, DecisionFilter } from '../../api/container-decision.ts';
+import { CONCERNS } from '../../api/policy-target.ts';
+import type { GroupLookup } from '../../base/domain/group-standing.ts';
+import { oncePer } from '../../base/domain/once-per.ts';
+import { stackOf } from '../../base/domain/tasks.ts';
+import { approvalTasks } from '../../control/change/approval/status.ts';
+import { ActionRunner } from '../../control/healing/action-runner.ts';
+import { RootCauseController } from '../../control/healing/causes/causes.ts';
+import { HealingController } from '../../control/healing/controller.ts';
+import { Decisions } from '../../control/healing/decisions.ts';
+import { EvidenceStore } from '../../control/healing/evidence-store.ts';
+import { leakIncidentTasks } from '../../control/healing/leak-incident/tasks.ts';
+import { OrphanedPods } from '../../control/healing/orphaned-pods.ts';
+import { Refusals } from '../../control/healing/refusals.ts';
+import { ResourceMetricsPoll } from '../../control/healing/resource-metrics-poll.ts';
+import { SourceController } from '../../control/healing/source/controller.ts';
+import { SuspensionController } from '../../control/healing/suspension/controller.ts';
+import { Takeover } from '../../control/healing/takeover.ts';
+import { HistoryCleaner } from '../../control/incidents/expiry.ts';
+import { IncidentPlots } from '../../control/incidents/plots.ts';
+import { unwatchedTasks } from '../../control/incidents/unwatched.ts';
+import { NotificationController } from '../../control/notifications/controller.ts';
+import { QuorumController } from '../../control/quorum/controller.ts';
+import { ScalingController } from '../../control/scaling/controller.ts';
+import { HoldIncidents } from '../../control/scaling/incidents.ts';
+import { InvariantStatuses } from '../../control/status/invariants.ts';
+import { PolicyStatuses } from '../../control/status/policies.ts';
+import { ReleaseVerdicts } from '../../control/status/release-verdicts.ts';
+import { CoveragePoll } from '../../control/status/telemetry-coverage.ts';
+import { Verifications } from '../../control/status/verifications.ts';
+import type { WatchedPolicy } from '../../kubernetes/cache/targets.ts';
+import { BackgroundTasks } from './background-tasks.ts';
+import { Bindings } from './bindings.ts';
+import type { LoopOptions, LoopPorts } from './ports.ts';
+
+/** How long a round waits for what is written about decisions; what takes longer goes on beside the next rounds. */
+const MAX_WAIT_MS = 500;
+
+/** One term of leadership. */
+interface Term {
+  readonly signal: AbortSignal;
+  readonly takeover: Takeover;
+}
+
+const subjectsOf = oncePer(({ policy, targets }: WatchedPolicy) => ({
+  subjects: new Set([...targets.containers, ...targets.workloads.map(({ ref }) => ref.uid)]),
+  triggers: new Set(policy.spec.triggers.map(({ name }) => name)),
+}));
+
+/** Runs rounds. */
+export class Loop {
+  readonly #ports: LoopPorts;
+  readonly #options: LoopOptions;
+  readonly #bindings = new Bindings();
+  readonly #evidenceStore = new EvidenceStore();
+  readonly #refusals = new Refusals();
+  readonly #decisions: Decisions;
+  readonly #runner: ActionRunner;
+  readonly #healing: HealingController;
+  readonly #causes: RootCauseController;
+  readonly #scaling: ScalingController;
+  readonly #groups: QuorumController;
+  readonly #coverage: CoveragePoll;
+  readonly #metricsPoll: ResourceMetricsPoll;
+  readonly #verifications: Verifications | undefined;
+  readonly #releases: ReleaseVerdicts | undefined;
+  readonly #background: BackgroundTasks;
+  readonly #notices: NotificationController;
+  #term: Term | null = null;
+  #round: Promise<void> | null = null;
+
+  /** Returns the quorum state of a workload. */
+  readonly group: GroupLookup = (uid) => this.#groups.standing(uid);
+
+  /** Returns whether a deadlock explains the symptoms of a workload. */
+  readonly isDeadlockVictim = (uid: string): boolean => this.#causes.isDeadlockVictim(uid);
+
+  /** Returns whether an Incident has recorded where in Git its release came from. */
+  readonly hasSource = (namespace: string, name: string): boolean =>
+    this.#ports.state
+      .incidents(namespace)
+      .some(({ metadata, status }) => metadata.name === name && status?.source !== undefined);
+
+  constructor(world: Omit<LoopPorts, 'group'>, options: LoopOptions) {
+    const ports = { ...world, group: this.group };
+    this.#groups = new QuorumController(ports, options);
+    this.#ports = ports;
+    this.#options = options;
+    this.#runner = new ActionRunner(ports);
+    const parts = {
+      evidenceStore: this.#evidenceStore,
+      refusals: this.#refusals,
+      runner: this.#runner,
+    };
+    this.#causes = new RootCauseController(ports, options, parts);
+    this.#decisions = new Decisions(ports.state, { ...parts, causes: this.#causes });
+    this.#healing = new HealingController(ports, options, parts);
+    this.#scaling = new ScalingController(ports, options);
+    this.#coverage = new CoveragePoll(ports);
+    this.#metricsPoll = new ResourceMetricsPoll(ports, options);
+    this.#verifications =
+      ports.verifier && new Verifications(ports, ports.verifier, options.operatorNamespace);
+    this.#releases = options.comparesReleases === true ? new ReleaseVerdicts(ports) : undefined;
+    this.#background = this.#createBackgroundTasks();
+    this.#notices = new NotificationController(ports);
+    ports.analysis.onEvidence((evidence) => {
+      this.#evidenceStore.add(evidence);
+      if (evidence.some(({ firing }) => firing)) this.#healMeanwhile();
+    });
+  }
+
+  /** A round may be waiting for other policies, or for metrics.k8s.io: what fires does not wait for its end. */
+  #healMeanwhile(): void {
+    const term = this.#term;
+    if (this.#round === null || term?.takeover.isDone !== true || term.signal.aborted) return;
+    try {
+      this.#healing.begin(this.#watch(), term.signal);
+    } catch (error) {
+      this.#logFailure(error);
+    }
+  }
+
+  /** Begins a term; `signal` aborts when it ends. Nothing is done before the next round. */
+  lead(signal: AbortSignal): void {
+    const namespaces = this.#options.watchNamespaces ?? [];
+    this.#term = {
+      signal,
+      takeover: new Takeover(this.#ports, this.#runner, { signal, namespaces }),
+    };
+  }
+
+  /** Returns what was observed and decided about containers; `isLeading` false: what is refused is not known here. */
+  decisions(filter: DecisionFilter): {
+    readonly isLeading: boolean;
+    readonly rows: readonly ContainerDecision[];
+  } {
+    const isLeading = this.#term !== null && !this.#term.signal.aborted;
+    return { isLeading, rows: this.#decisions.query(filter) };
+  }
+
+  /** Number of records that this process drives now. */
+  get driving(): number {
+    return this.#runner.size;
+  }
+
+  /** Runs one round; while one is running the same promise is returned. Never rejects. */
+  round(): Promise<void> {
+    this.#round ??= this.#run().finally(() => {
+      this.#round = null;
+    });
+    return this.#round;
+  }
+
+  /** Resolves when no record is driven any more: after the end of a term, before the Lease is released. */
+  async idle(): Promise<void> {
+    await this.#round;
+    await this.#healing.idle();
+    await this.#causes.idle();
+    await this.#scaling.idle();
+    await this.#groups.idle();
+    await this.#background.idle();
+    await this.#verifications?.idle();
+    await this.#term?.takeover.idle();
+    await this.#runner.idle();
+    await this.#notices.idle();
+  }
+
+  async #run(): Promise<void> {
+    try {
+      const watched = this.#watch();
+      // A ClusterHealingPolicy may select a hundred namespaces without a single target.
+      const targeting = watched.filter(
+        ({ policy, targets }) =>
+          CONCERNS.heals(policy) && (policy.cluster === undefined || targets.workloads.length > 0),
+      );
+      await this.#metricsPoll.round(
+        new Set(targeting.map(({ policy }) => policy.metadata.namespace)),
+      );
+      this.#coverage.round();
+      this.#releases?.round(watched);
+      const term = this.#term;
+      if (term === null || term.signal.aborted) {
+        this.#ports.observer?.groups?.([]);
+        return this.#notices.standBy();
+      }
+      // Before any record is driven: its guards must know what is a group.
+      this.#groups.round(watched, term.signal);
+      await term.takeover.round();
+      if (!term.takeover.isDone || term.signal.aborted) return;
+      await this.#leadRound(watched, term.signal);
+    } catch (error) {
+      this.#logFailure(error);
+    }
+  }
+
+  #logFailure(error: unknown): void {
+    this.#ports.log.error('a reconcile pass failed', { error: stackOf(error) });
+  }
+
+  #watch(): readonly WatchedPolicy[] {
+    const { state, analysis } = this.#ports;
+    const { watched, isRebound } = this.#bindings.refresh(state, analysis);
+    if (!isRebound) return watched;
+    this.#evidenceStore.retain(
+      new Map(watched.map((each) => [each.policy.metadata.uid, subjectsOf(each)])),
+    );
+    return watched;
+  }
+
+  async #leadRound(watched: readonly WatchedPolicy[], signal: AbortSignal): Promise<void> {
+    const records = this.#ports.state.actions();
+    this.#runner.retain(new Set(records.map(({ metadata }) => metadata.uid)));
+    for (const record of records) this.#runner.start(record, signal);
+    this.#causes.round(watched, signal);
+    this.#scaling.round(watched, signal);
+    await this.#healing.round(watched, signal);
+    this.#notices.round(signal);
+    this.#verifications?.round(watched, signal);
+    // Hundreds of statuses and deletions may be due at once: no leak waits until they are written.
+    const background = this.#background.round(watched, signal);
+    const over = new AbortController();
+    await Promise.race([background, this.#ports.clock.sleep(MAX_WAIT_MS, over.signal)]);
+    over.abort('over');
+  }
+
+  /** What reports the decisions, and cleans up. */
+  #createBackgroundTasks(): BackgroundTasks {
+    const ports = this.#ports;
+    const [decisions, groups] = [this.#decisions, this.#groups];
+    const parts = { decisions, groups, coverage: this.#coverage, scaling: this.#scaling };
+    const policies = new PolicyStatuses(ports, this.#options, {
+      ...parts,
+      verifications: this.#verifications,
+    });
+    const invariants = new InvariantStatuses(ports);
+    const orphanedPods = new OrphanedPods(ports);
+    const suspensions = new SuspensionController(ports, this.#options);
+    const holdIncidents = new HoldIncidents(ports);
+    const historyCleaner = new HistoryCleaner(ports);
+    const plots = this.#options.storesPlots === true ? new IncidentPlots(ports) : null;
+    const sources = new SourceController(ports, this.#options);
+    return new BackgroundTasks(ports, [
+      (watched) =>
+        leakIncidentTasks(
+          ports,
+          { evidenceStore: this.#evidenceStore, refusals: this.#refusals },
+          watched,
+        ),
+      (watched) => groups.incidentTasks(watched),
+      () => holdIncidents.tasks(),
+      () => unwatchedTasks(ports),
+      () => plots?.tasks() ?? [],
+      () => sources.recordTasks(),
+      (watched, signal) => sources.hostTasks(watched, signal),
+      () => approvalTasks(ports),
+      (watched) => policies.tasks(watched),
+      (_, signal) => invariants.tasks(signal),
+      (watched) => this.#releases?.tasks(watched) ?? [],
+      () => orphanedPods.tasks(),
+      () => suspensions.tasks(),
+      () => historyCleaner.tasks(),
+      () => groups.cleanupTasks(),
+    ]);
+  }
+}

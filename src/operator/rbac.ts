@@ -1,0 +1,389 @@
+// SPDX-License-Identifier: Apache-2.0
+/**
+ * Every right that the operator needs, with the call that needs it. The chart's roles are generated
+ * from this; a call that is not listed here is refused by the API server and reported as a denial.
+ *
+ * Four scopes: what is granted in each watched namespace (or in all), what is granted cluster-wide in
+ * any case, what besides where all namespaces are watched, and what in the operator's own namespace.
+ */
+
+import { BOUND_KINDS } from '../api/binding.ts';
+import { GROUPS } from '../api/quorum-group.ts';
+import { VERDICTS } from '../api/release-verdict.ts';
+import { HOLDS } from '../api/replica-hold.ts';
+import { claimsName } from '../base/domain/shards.ts';
+import { admissionPlace } from '../control/change/approval/admission-policy.ts';
+import { GITOPS_KINDS } from '../control/gitops/application.ts';
+import type { RbacRule } from '../control/healing/action.ts';
+import { actions } from '../control/healing/actions/index.ts';
+import { rollback } from '../control/healing/actions/rollback/action.ts';
+import { VERTICAL_AUTOSCALERS } from '../control/status/verification-input.ts';
+import {
+  APPROVALS,
+  CLUSTER_POLICIES,
+  INVARIANTS,
+  WATCHED,
+} from '../kubernetes/cache/cluster-state.ts';
+import { EVENTS } from '../kubernetes/cache/watches/event-watch.ts';
+import { SCALERS } from '../kubernetes/objects/replica-owner.ts';
+import { checkpointNames } from './checkpoint/config-maps.ts';
+
+/** A rule with its reason. */
+export interface Grant extends RbacRule {
+  /** Objects that it is limited to; absent: all. */
+  readonly resourceNames?: readonly string[];
+  /** The call that needs it, for whoever reviews the roles. */
+  readonly why: string;
+}
+
+/** Stands for the name of the Lease and of the Deployment, which the chart knows. */
+export const LEASE_NAME = 'LEASE_NAME';
+/** Stands for the namespace of the operator, likewise. */
+export const OPERATOR_NAMESPACE = 'OPERATOR_NAMESPACE';
+
+const OWN = ['homeostat.dev'];
+
+const watches = (isNamespaced: boolean): readonly Grant[] =>
+  WATCHED.filter(({ namespaced }) => namespaced === isNamespaced).map(({ group, resource }) => ({
+    apiGroups: [group],
+    resources: [resource],
+    verbs: ['list', 'watch'],
+    why: 'Watched by the control loop.',
+  }));
+
+const whileGathering = 'Read live before each decision.';
+
+const scaling: readonly Grant[] = [
+  {
+    apiGroups: OWN,
+    resources: [HOLDS.resource],
+    verbs: ['get', 'list', 'watch', 'create', 'delete'],
+    why: 'One for each workload that is scaled.',
+  },
+  {
+    apiGroups: OWN,
+    resources: [`${HOLDS.resource}/status`],
+    verbs: ['patch'],
+    why: 'Each scaling change is recorded before it is sent.',
+  },
+  ...SCALERS.map(({ place: { group, resource } }) => ({
+    apiGroups: [group],
+    resources: [resource],
+    verbs: ['list', 'patch'],
+    why: 'The autoscale action raises their minimum.',
+  })),
+  {
+    apiGroups: ['apps'],
+    resources: ['deployments/scale', 'statefulsets/scale'],
+    verbs: ['patch'],
+    why: 'The autoscale action, where no autoscaler owns the replicas.',
+  },
+];
+
+const gitops: readonly Grant[] = Object.values(GITOPS_KINDS).map(({ group, resource }) => ({
+  apiGroups: [group],
+  resources: [resource],
+  verbs: ['get'],
+  why: 'Which commit a bad release came from, and whether Argo CD leaves the replicas to others.',
+}));
+
+/** Granted in each watched namespace. */
+const watched: readonly Grant[] = [
+  ...watches(true),
+  ...scaling,
+  ...gitops,
+  {
+    apiGroups: [VERTICAL_AUTOSCALERS.group],
+    resources: [VERTICAL_AUTOSCALERS.resource],
+    verbs: ['list'],
+    why: 'The condition Verified of a policy: whether a VPA conflicts with it or with an HPA.',
+  },
+  {
+    apiGroups: OWN,
+    resources: [GROUPS.resource],
+    verbs: ['get', 'list', 'watch', 'create', 'delete'],
+    why: 'One for each quorum target.',
+  },
+  {
+    apiGroups: OWN,
+    resources: [`${GROUPS.resource}/status`],
+    verbs: ['patch'],
+    why: 'The observed state; each leader transfer is recorded before it is sent.',
+  },
+  {
+    apiGroups: OWN,
+    resources: [VERDICTS.resource],
+    verbs: ['list', 'watch', 'create', 'delete'],
+    why: 'One for each selected workload.',
+  },
+  {
+    apiGroups: OWN,
+    resources: [`${VERDICTS.resource}/status`],
+    verbs: ['patch'],
+    why: 'The verdict on each release.',
+  },
+  { apiGroups: [''], resources: ['pods'], verbs: ['patch'], why: 'The steer action.' },
+  { apiGroups: [''], resources: ['pods'], verbs: ['get', 'list'], why: whileGathering },
+  {
+    apiGroups: ['apps'],
+    resources: ['deployments', 'replicasets', 'statefulsets'],
+    verbs: ['get', 'list'],
+    why: whileGathering,
+  },
+  {
+    apiGroups: [''],
+    resources: ['services'],
+    verbs: ['list'],
+    why: whileGathering,
+  },
+  {
+    apiGroups: ['networking.k8s.io'],
+    resources: ['networkpolicies'],
+    verbs: ['list'],
+    why: whileGathering,
+  },
+  {
+    apiGroups: ['policy'],
+    resources: ['poddisruptionbudgets'],
+    verbs: ['list'],
+    why: whileGathering,
+  },
+  ...Object.values(BOUND_KINDS).map(({ group, resource }) => ({
+    apiGroups: [group],
+    resources: [resource],
+    verbs: ['get', 'list'],
+    why: 'Objects that InvariantSpecs bind; read only for those.',
+  })),
+  {
+    apiGroups: [''],
+    resources: ['persistentvolumeclaims'],
+    verbs: ['get'],
+    why: 'The PersistentVolumeClaims of the pod that a decision is about.',
+  },
+  {
+    apiGroups: OWN,
+    resources: ['healingactions', 'healingpolicies'],
+    verbs: ['get', 'list'],
+    why: whileGathering,
+  },
+  {
+    apiGroups: OWN,
+    resources: ['healingactions'],
+    verbs: ['create'],
+    why: 'Each action is recorded before it is carried out.',
+  },
+  {
+    apiGroups: OWN,
+    resources: ['healingactions/status'],
+    verbs: ['patch'],
+    why: 'The progress of an action; the epoch of a new leader.',
+  },
+  {
+    apiGroups: OWN,
+    resources: ['incidents'],
+    verbs: ['create'],
+    why: 'One for each detected problem.',
+  },
+  {
+    apiGroups: OWN,
+    resources: ['healingpolicies/status', 'incidents/status'],
+    verbs: ['patch'],
+    why: 'The observed state.',
+  },
+  {
+    apiGroups: OWN,
+    resources: ['healingactions', 'incidents'],
+    verbs: ['delete'],
+    why: 'Finished ones are deleted when they expire.',
+  },
+  {
+    apiGroups: OWN,
+    resources: [APPROVALS.resource],
+    verbs: ['list', 'watch'],
+    why: 'Decisions on actions that are waiting for approval.',
+  },
+  {
+    apiGroups: OWN,
+    resources: [`${APPROVALS.resource}/status`],
+    verbs: ['patch'],
+    why: 'Whether an approval was counted.',
+  },
+  {
+    apiGroups: OWN,
+    resources: [APPROVALS.resource],
+    verbs: ['delete'],
+    why: 'Old ones are deleted after the object that they refer to.',
+  },
+  {
+    apiGroups: OWN,
+    resources: [INVARIANTS.resource],
+    verbs: ['list', 'watch'],
+    why: `Watched by the control loop. ${whileGathering}`,
+  },
+  {
+    apiGroups: OWN,
+    resources: [`${INVARIANTS.resource}/status`],
+    verbs: ['patch'],
+    why: 'The observed state.',
+  },
+  {
+    apiGroups: ['metrics.k8s.io'],
+    resources: ['pods'],
+    verbs: ['list'],
+    why: 'An independent source of memory metrics.',
+  },
+  {
+    apiGroups: [EVENTS.group],
+    resources: [EVENTS.resource],
+    verbs: ['list', 'watch'],
+    why: 'Who else scaled, evicted or restarted: kept for `kubectl homeostat why`.',
+  },
+  {
+    apiGroups: ['events.k8s.io'],
+    resources: ['events'],
+    verbs: ['create', 'patch'],
+    why: 'Emitted on the target and the Incident; repeats become a series.',
+  },
+  ...actions.flatMap(({ id, rbac }) => rbac.map((rule) => ({ ...rule, why: `The ${id} action.` }))),
+];
+
+/** Granted cluster-wide whatever is watched. */
+const cluster: readonly Grant[] = [
+  ...watches(false),
+  { apiGroups: [''], resources: ['namespaces'], verbs: ['get'], why: whileGathering },
+  {
+    apiGroups: ['admissionregistration.k8s.io'],
+    resources: ['validatingadmissionpolicies', 'validatingadmissionpolicybindings'],
+    resourceNames: [admissionPlace(OPERATOR_NAMESPACE, LEASE_NAME).name],
+    verbs: ['get'],
+    why: 'Approvals count only if the admission policy verifies the approver.',
+  },
+  {
+    apiGroups: [''],
+    resources: ['nodes'],
+    verbs: ['list'],
+    why: 'Where replicas are and could be; read only for InvariantSpecs that ask for spread.',
+  },
+  {
+    apiGroups: [''],
+    resources: ['nodes'],
+    verbs: ['get'],
+    why: 'Those of the members of a quorum target.',
+  },
+];
+
+/** Granted cluster-wide besides, unless only some namespaces are watched: then nothing needs it. */
+const everywhere: readonly Grant[] = [
+  {
+    apiGroups: OWN,
+    resources: [CLUSTER_POLICIES.resource],
+    verbs: ['list', 'watch'],
+    why: `Watched by the control loop. ${whileGathering}`,
+  },
+  {
+    apiGroups: OWN,
+    resources: [`${CLUSTER_POLICIES.resource}/status`],
+    verbs: ['patch'],
+    why: 'The observed state.',
+  },
+];
+
+/** Granted in the operator's own namespace. */
+const own: readonly Grant[] = [
+  {
+    apiGroups: ['coordination.k8s.io'],
+    resources: ['leases'],
+    resourceNames: [LEASE_NAME],
+    verbs: ['get', 'create', 'update', 'patch', 'watch'],
+    // RBAC limits `create` to a name only where the request has one: an update of a Lease that is not there.
+    why: 'Leader election. The chart creates the Lease; the operator recreates it if it is deleted.',
+  },
+  {
+    apiGroups: ['apps'],
+    resources: ['deployments'],
+    resourceNames: [LEASE_NAME],
+    verbs: ['get'],
+    why: "The operator's own Deployment, which has the same name as the Lease and owns a recreated Lease.",
+  },
+  {
+    apiGroups: ['events.k8s.io'],
+    resources: ['events'],
+    verbs: ['create', 'patch'],
+    why: "Emitted on the operator's own Deployment: which replica is the leader, or that there is none.",
+  },
+  {
+    apiGroups: [''],
+    resources: ['pods'],
+    verbs: ['list', 'watch', 'patch'],
+    why: 'Each replica publishes its address on its own pod, and discovers the others that way.',
+  },
+];
+
+/** The order in which people read verbs. */
+const VERBS = ['get', 'list', 'watch', 'create', 'update', 'patch', 'delete'];
+
+/** Makes one rule of each resource, with every verb and every reason, sorted by group and resource. */
+const merged = (grants: readonly Grant[]): readonly Grant[] => {
+  const rows = grants.flatMap(({ apiGroups, resources, ...rest }) =>
+    apiGroups.flatMap((group) => resources.map((resource) => ({ group, resource, ...rest }))),
+  );
+  const byResource = Map.groupBy(rows, ({ group, resource, resourceNames = [] }) =>
+    [group, resource, ...resourceNames].join(' '),
+  );
+  return [...byResource]
+    .toSorted(([a], [b]) => (a < b ? -1 : 1))
+    .map(([, same]) => {
+      const { group, resource, resourceNames } = same[0] as (typeof same)[number];
+      const verbs = new Set(same.flatMap((row) => row.verbs));
+      return {
+        apiGroups: [group],
+        resources: [resource],
+        ...(resourceNames === undefined ? {} : { resourceNames }),
+        verbs: [...verbs].toSorted((a, b) => VERBS.indexOf(a) - VERBS.indexOf(b)),
+        why: [...new Set(same.map(({ why }) => why))].join(' '),
+      };
+    });
+};
+
+/** The rules of the operator by scope, one for each resource. */
+export const rbac = {
+  watched: merged(watched),
+  cluster: merged(cluster),
+  everywhere: merged(everywhere),
+  own: merged(own),
+  /** In the operator's own namespace, with the chart value `checkpoint.enabled`. */
+  checkpoint: merged([
+    {
+      apiGroups: [''],
+      resources: ['configmaps'],
+      resourceNames: checkpointNames(LEASE_NAME),
+      verbs: ['get', 'create', 'patch'],
+      why: 'The checkpoint of baselines and open faults, written with server-side apply.',
+    },
+  ]),
+  /** Part of `watched`, and granted in the namespaces of the chart value `gitops.namespaces` too. */
+  gitops: merged(gitops),
+  /** In the operator's own namespace, where there are shards. Here the name stands for that of the installation. */
+  shards: merged([
+    {
+      apiGroups: [''],
+      resources: ['configmaps'],
+      resourceNames: [claimsName(LEASE_NAME)],
+      verbs: ['get', 'create', 'patch'],
+      why: 'Which shard owns which namespace. The chart creates it; the operator recreates it if it is deleted.',
+    },
+  ]),
+  /** In each watched namespace, with the chart value `rbac.rollback`. */
+  rollback: merged(
+    (rollback.rbacOnRequest ?? []).map((rule) => ({ ...rule, why: 'The rollback action.' })),
+  ),
+  /** Likewise with `rbac.configMaps`. */
+  configMaps: merged([
+    {
+      apiGroups: [''],
+      resources: ['configmaps'],
+      verbs: ['get'],
+      why: "When those used by an Incident's root cause were edited, and whether those that a rollback needs exist; their data is not kept.",
+    },
+  ]),
+} as const satisfies Record<string, readonly Grant[]>;

@@ -1,0 +1,76 @@
+// SPDX-License-Identifier: Apache-2.0
+/**
+ * Trades memory for CPU time: a large process that is calm saves memory, and a busy one collects less often.
+ *
+ * V8 keeps the pages that garbage has left, in every thread. Told to favour size, it compacts and gives them back: with
+ * ten thousand pods about a tenth less memory for a sixth more CPU time. A small process would pay that for nothing.
+ */
+import type { Clock } from '../../base/domain/clock.ts';
+
+const MIB = 2 ** 20;
+/** Apart by more than what is saved, or saving would end itself. */
+const BEGIN_BYTES = 400 * MIB;
+const END_BYTES = 320 * MIB;
+const LOOK_MS = 2_000;
+/** With the main thread at work for more of its time, decisions wait for the collector. */
+const BUSY_SHARE = 0.4;
+/** Saving is work itself: it begins only well below that. */
+const CALM_SHARE = 0.2;
+
+/** What is needed of the process. */
+export interface TuningPorts {
+  readonly clock: Pick<Clock, 'sleep'>;
+  /** May throw: it opens a file. */
+  readonly residentBytes: () => number;
+  /** For how long the main thread has been at work so far, in ms. */
+  readonly workedMs: () => number;
+  /** Sets a flag of V8. */
+  readonly setFlag: (flag: string) => void;
+}
+
+/** V8 lets a heap grow to four times what lives in it before it collects, and nearly all here lives long. */
+export const TIGHT_HEAP = '--heap-growing-percent=15';
+/** With a tight heap, a storm of leaks among ten thousand pods causes a full collection almost every second. */
+const ROOMY_HEAP = '--heap-growing-percent=60';
+/** Busy intervals in a row before the heap may grow: one large list must not raise the memory of a calm process. */
+const SUSTAINED = 3;
+
+const readOrNull = (read: () => number): number | null => {
+  try {
+    return read();
+  } catch {
+    // There is no /proc, or no free file descriptor.
+    return null;
+  }
+};
+
+/** Follows the size and the load of the process until the signal aborts. It must start with {@link TIGHT_HEAP}. */
+export const tuneGarbageCollection = async (
+  { clock, residentBytes, workedMs, setFlag }: TuningPorts,
+  signal: AbortSignal,
+): Promise<void> => {
+  const toggle = (on: string, off: string) => ({
+    isOn: false,
+    set(isOn: boolean): void {
+      if (isOn !== this.isOn) setFlag(isOn ? on : off);
+      this.isOn = isOn;
+    },
+  });
+  const saving = toggle('--optimize-for-size', '--no-optimize-for-size');
+  const roomy = toggle(ROOMY_HEAP, TIGHT_HEAP);
+  let [beforeMs, busyIntervals] = [workedMs(), 0];
+  while (!signal.aborted) {
+    const share = (workedMs() - beforeMs) / LOOK_MS;
+    beforeMs = workedMs();
+    const [isBusy, isCalm] = [share >= BUSY_SHARE, share < CALM_SHARE];
+    busyIntervals = isBusy ? busyIntervals + 1 : 0;
+    roomy.set(roomy.isOn ? !isCalm : busyIntervals >= SUSTAINED);
+    const bytes = readOrNull(residentBytes);
+    saving.set(
+      saving.isOn
+        ? !isBusy && (bytes === null || bytes > END_BYTES)
+        : isCalm && bytes !== null && bytes > BEGIN_BYTES,
+    );
+    await clock.sleep(LOOK_MS, signal);
+  }
+};

@@ -1,0 +1,34 @@
+// SPDX-License-Identifier: Apache-2.0
+/** The messages between the main thread and the polling worker. Its port to the analysis is like the receiver's. */
+import type { MessagePort } from 'node:worker_threads';
+import type {
+  AlertReading,
+  HistoryRequest,
+  PollingStatus,
+  WorkloadHistory,
+} from '../../base/domain/polled.ts';
+import type { ApiAddress } from '../../ingestion/prometheus/http-api.ts';
+import type { SeriesFilter } from '../../ingestion/prometheus/source.ts';
+
+/** What a polling worker is started with. */
+export interface PollingWorkerData {
+  readonly intervalMs: number;
+  readonly prometheus: (ApiAddress & SeriesFilter) | null;
+  readonly alertmanager: (ApiAddress & Pick<SeriesFilter, 'matchLabels'>) | null;
+}
+
+/** From the main thread to the polling worker. */
+export type PollingCommand =
+  /** Replaces the namespaces that are read. */
+  | { readonly kind: 'namespaces'; readonly namespaces: readonly string[] }
+  /** Answered with `history` or `no-history`. */
+  | { readonly kind: 'history'; readonly request: HistoryRequest }
+  /** Replaces the port to the analysis worker; the port must be in the transfer list. */
+  | { readonly kind: 'analysis'; readonly port: MessagePort };
+
+/** From the polling worker to the main thread. */
+export type PollingReport =
+  | { readonly kind: 'status'; readonly status: Partial<PollingStatus> }
+  | { readonly kind: 'alerts'; readonly reading: AlertReading }
+  | { readonly kind: 'history'; readonly workloadUid: string; readonly history: WorkloadHistory }
+  | { readonly kind: 'no-history'; readonly workload: string; readonly error: string };

@@ -1,0 +1,80 @@
+// SPDX-License-Identifier: Apache-2.0
+/**
+ * Entry of the thread that polls Prometheus and Alertmanager. Their responses are large, and neither the Lease nor OTLP
+ * may wait for them.
+ */
+import { parentPort, workerData } from 'node:worker_threads';
+import { type HistoryRequest, problemOf } from '../../base/domain/polled.ts';
+import { systemClock } from '../../base/instrumentation/system-clock.ts';
+import { AnalysisLink } from '../../ingestion/otlp/server/analysis-link.ts';
+import { readAlerts } from '../../ingestion/prometheus/alerts.ts';
+import { readHistory } from '../../ingestion/prometheus/history.ts';
+import { ApiFailure, HttpApi } from '../../ingestion/prometheus/http-api.ts';
+import { exportJobOf } from '../../ingestion/prometheus/otlp-form.ts';
+import { PrometheusPoller } from '../../ingestion/prometheus/poller.ts';
+import type { PollingCommand, PollingReport, PollingWorkerData } from './polling-messages.ts';
+
+const HISTORY_TIMEOUT_MS = 60_000;
+
+const port = parentPort;
+if (port === null) throw new Error('must run as a worker thread');
+const { intervalMs, prometheus, alertmanager } = workerData as PollingWorkerData;
+const report = (message: PollingReport): void => port.postMessage(message);
+const link = new AnalysisLink();
+let namespaces: readonly string[] = [];
+
+// A request that the analysis does not take is dropped: its time is then unknown, as if nothing had been scraped.
+const poller =
+  prometheus &&
+  new PrometheusPoller(new HttpApi(prometheus), prometheus, (request) =>
+    link.forward(exportJobOf(request, systemClock.wallMs())),
+  );
+
+const pollMetrics = async (from: PrometheusPoller): Promise<void> => {
+  await from.poll(namespaces, systemClock.wallMs());
+  report({ kind: 'status', status: { prometheus: from.status() } });
+};
+
+const pollAlerts = async (api: HttpApi): Promise<void> => {
+  try {
+    const byNamespace = await readAlerts(api, namespaces, alertmanager?.matchLabels ?? {});
+    const mayLackAlerts = poller !== null && problemOf(poller.status()) !== null;
+    report({ kind: 'alerts', reading: { byNamespace, intervalMs, mayLackAlerts } });
+    report({ kind: 'status', status: { alertmanager: { isRead: true, problem: null } } });
+  } catch (error) {
+    if (!(error instanceof ApiFailure)) throw error;
+    report({ kind: 'status', status: { alertmanager: { isRead: false, problem: error.message } } });
+  }
+};
+
+// With connections of its own, so that the present never waits for the past.
+const archive = prometheus && new HttpApi(prometheus, HISTORY_TIMEOUT_MS);
+
+const sendHistory = async (api: HttpApi, request: HistoryRequest): Promise<void> => {
+  const { namespace, name, uid } = request.workload;
+  const { matchLabels = {}, trustedNamespaces = [] } = prometheus ?? {};
+  try {
+    const history = await readHistory(api, request, {
+      matchLabels,
+      trustedNamespaces,
+      nowMs: systemClock.wallMs(),
+    });
+    report({ kind: 'history', workloadUid: uid, history });
+  } catch (error) {
+    if (!(error instanceof ApiFailure)) throw error;
+    report({ kind: 'no-history', workload: `${namespace}/${name}`, error: error.message });
+  }
+};
+
+port.on('message', (command: PollingCommand) => {
+  if (command.kind === 'analysis') link.attach(command.port);
+  else if (command.kind === 'namespaces') namespaces = command.namespaces;
+  else if (archive !== null) void sendHistory(archive, command.request);
+});
+if (poller !== null) {
+  void pollMetrics(poller);
+  setInterval(() => void pollMetrics(poller), intervalMs);
+}
+for (const api = alertmanager && new HttpApi(alertmanager); api !== null; ) {
+  await Promise.all([pollAlerts(api), systemClock.sleep(intervalMs)]);
+}

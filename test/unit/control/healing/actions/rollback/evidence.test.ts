@@ -1,0 +1,167 @@
+// SPDX-License-Identifier: Apache-2.0
+import { describe, expect, it } from 'vitest';
+import type { ReleaseEvidence } from '../../../../../../src/base/domain/disturbance.ts';
+import { rollback } from '../../../../../../src/control/healing/actions/rollback/action.ts';
+import { listAt } from '../../../../../../src/kubernetes/objects/raw-json.ts';
+import { objectionTo, released } from './released.ts';
+
+type Facts = ReturnType<typeof released>;
+// biome-ignore lint/suspicious/noExplicitAny: raw objects
+type Json = any;
+
+const outcome = (facts: Facts): 'waits' | 'asks' | 'acts' => {
+  if (objectionTo(facts) !== '') return 'waits';
+  return rollback.approvalReason?.(facts) ? 'asks' : 'acts';
+};
+
+const withEvidence = (change: Partial<ReleaseEvidence>, facts = released()): Facts => ({
+  ...facts,
+  release: { ...facts.release!, ...change },
+});
+
+describe('the evidence against a release', () => {
+  it.each([
+    [{}, 'acts'],
+    [{ kind: 'Pending' }, 'waits'],
+    [{ kind: 'None' }, 'asks'],
+    [{ alternatives: ['a flag changed'] }, 'asks'],
+    [{ template: 'an earlier one' }, 'asks'],
+  ] as const)('%j: it %s', (change, expected) => {
+    expect(outcome(withEvidence(change))).toBe(expected);
+  });
+
+  it('is not assumed where the diagnosis has none', () => {
+    expect(outcome({ ...released(), release: undefined })).toBe('asks');
+  });
+
+  it('is shown with what competes with it', () => {
+    const facts = withEvidence({ text: 'for', alternatives: ['against'] });
+    expect(rollback.approvalReason?.(facts)).toMatch(/\bfor\b.*\bagainst\b/);
+  });
+
+  it('outweighs an onset that is one export of metrics before the rollout', () => {
+    const facts = { ...released(), sinceMs: released().nowMs - 210_000 };
+    const refused = [facts, withEvidence({ kind: 'None' }, facts)].map(
+      (each) => objectionTo(each) !== '',
+    );
+    expect(refused).toEqual([false, true]);
+  });
+
+  it('is not waited for if a user decides anyway', () => {
+    expect(objectionTo({ ...withEvidence({ kind: 'Pending' }), needsApproval: true })).toBe('');
+  });
+});
+
+interface NewPod {
+  readonly minutes: number;
+  readonly status: (startedAt: string) => object;
+  /** What the release changed in its container, and in the rest of its pods. */
+  readonly container?: object;
+  readonly spec?: object;
+  readonly deadlineSeconds?: number;
+  readonly isOutage?: boolean;
+  readonly alternatives?: readonly string[];
+}
+
+const notReady = (pod: NewPod): Facts => {
+  const { minutes, container, spec, deadlineSeconds, isOutage, alternatives = [] } = pod;
+  const facts: Json = structuredClone(withEvidence({ kind: 'NotReady', alternatives }));
+  const [previous, present] = listAt(facts.read, 'revisions').map((each: Json) => each.spec);
+  previous.template.spec.containers[0].name = 'app';
+  Object.assign(present.template.spec.containers[0], { name: 'app' }, container);
+  Object.assign(present.template.spec, spec);
+  Object.assign(facts.read.workload.spec, { progressDeadlineSeconds: deadlineSeconds });
+  const createdAtMs = facts.nowMs - minutes * 60_000;
+  return {
+    ...facts,
+    peers: isOutage ? [] : [...facts.peers, ...facts.peers],
+    target: { ...facts.target, templateHash: 'two', createdAtMs },
+    rawTarget: {
+      spec: present.template.spec,
+      status: pod.status(new Date(createdAtMs).toISOString()),
+    },
+  };
+};
+
+const waiting =
+  (reason: string, message = '') =>
+  () => ({
+    containerStatuses: [{ name: 'app', state: { waiting: { reason, message } } }],
+  });
+const running = (startedAt: string) => ({
+  containerStatuses: [{ name: 'app', state: { running: { startedAt } } }],
+});
+const MIGRATING = {
+  spec: { initContainers: [{ name: 'migrate' }] },
+  status: (startedAt: string) => ({
+    initContainerStatuses: [{ name: 'migrate', state: { running: { startedAt } } }],
+  }),
+};
+const PROBED = {
+  container: { startupProbe: { periodSeconds: 10, failureThreshold: 90 } },
+  status: running,
+};
+const UNSCHEDULED = { status: () => ({ conditions: [{ type: 'PodScheduled', status: 'False' }] }) };
+const NO_SECRET = waiting('CreateContainerConfigError', 'secret "token" not found');
+
+describe('a release of which no pod has been Ready', () => {
+  it.each<[string, NewPod, string]>([
+    ['its image is missing', { minutes: 3, status: waiting('ErrImagePull', 'not found') }, 'acts'],
+    [
+      'also while a node is lost',
+      { minutes: 3, status: waiting('ErrImagePull'), alternatives: ['lost'] },
+      'acts',
+    ],
+    [
+      'the registry throttles',
+      { minutes: 3, status: waiting('ErrImagePull', 'toomanyrequests') },
+      'asks',
+    ],
+    [
+      'the previous image is missing',
+      { minutes: 3, status: waiting('ErrImagePull'), container: { image: 'one', args: ['-v'] } },
+      'asks',
+    ],
+    [
+      'its new Secret is missing',
+      { minutes: 3, status: NO_SECRET, container: { envFrom: [{ secretRef: { name: 'token' } }] } },
+      'acts',
+    ],
+    ['a Secret that it did not add is missing', { minutes: 3, status: NO_SECRET }, 'asks'],
+    ['it migrates', { ...MIGRATING, minutes: 9 }, 'waits'],
+    ['it migrates past the deadline', { ...MIGRATING, minutes: 11 }, 'asks'],
+    [
+      'it migrates within a longer deadline',
+      { ...MIGRATING, minutes: 11, deadlineSeconds: 1_200 },
+      'waits',
+    ],
+    ['it migrates, and nothing serves', { ...MIGRATING, minutes: 2, isOutage: true }, 'asks'],
+    ['its startup probe allows more', { ...PROBED, minutes: 14 }, 'waits'],
+    ['its startup probe has run out', { ...PROBED, minutes: 16 }, 'acts'],
+    ['it waits for a node', { ...UNSCHEDULED, minutes: 9 }, 'waits'],
+    ['no node has come', { ...UNSCHEDULED, minutes: 11 }, 'asks'],
+    [
+      'no node has its new label',
+      { ...UNSCHEDULED, spec: { nodeSelector: { a: 'b' } }, minutes: 11 },
+      'acts',
+    ],
+    ['it runs', { status: running, minutes: 9 }, 'waits'],
+    ['it runs past the deadline', { status: running, minutes: 11 }, 'acts'],
+    ['its dependency is down', { status: running, minutes: 11, alternatives: ['down'] }, 'asks'],
+    [
+      'it fails a new readiness probe',
+      { status: running, minutes: 2, container: { readinessProbe: { tcpSocket: { port: 1 } } } },
+      'acts',
+    ],
+  ])('%s', (_, pod, expected) => {
+    expect(outcome(notReady(pod))).toBe(expected);
+  });
+
+  it('gets `readyWithin` in place of the deadline, but not of its startup probe', () => {
+    const evidence = { measures: { readyWithinMs: 60_000 } };
+    const outcomes = [{ status: running }, PROBED].map((pod) =>
+      outcome({ ...notReady({ ...pod, minutes: 2 }), evidence }),
+    );
+    expect(outcomes).toEqual(['acts', 'waits']);
+  });
+});

@@ -1,0 +1,66 @@
+// SPDX-License-Identifier: Apache-2.0
+import type { ActionFacts } from '../../../../../../src/control/healing/action.ts';
+import {
+  preconditions,
+  type RollbackParams,
+} from '../../../../../../src/control/healing/actions/rollback/preconditions.ts';
+import { contrastAgainst } from '../../../../../model/disturbances.ts';
+import { actFacts } from '../../../safety/valid-input.ts';
+
+/** An image, how many minutes ago its ReplicaSet was made, and how many ago it was last scaled. */
+type Release = readonly [
+  image: string,
+  minutesAgo: number,
+  annotations?: object,
+  scaledMinutesAgo?: number,
+];
+
+/** A Deployment with these releases, the oldest first, whose trouble began a minute ago. */
+export const released = ({
+  releases = [
+    ['one', 600],
+    ['two', 2],
+  ],
+  manager = 'kubectl',
+}: {
+  releases?: readonly Release[];
+  manager?: string;
+} = {}): ActionFacts<RollbackParams> => {
+  const { nowMs, workload } = actFacts;
+  const ago = (minutes: number): string => new Date(nowMs - minutes * 60_000).toISOString();
+  const revisions = releases.map(
+    ([image, minutesAgo, annotations, scaled = minutesAgo], index) => ({
+      metadata: {
+        creationTimestamp: ago(minutesAgo),
+        managedFields: [
+          { time: ago(scaled), fieldsV1: { 'f:spec': { 'f:replicas': {} } } },
+          { time: ago(0), fieldsV1: { 'f:status': { 'f:replicas': {} } } },
+        ],
+        labels: { 'pod-template-hash': image },
+        annotations: { 'deployment.kubernetes.io/revision': String(index + 1) },
+        ownerReferences: [{ ...workload.ref, controller: true }],
+      },
+      spec: {
+        template: {
+          metadata: { labels: { app: 'web' }, annotations },
+          spec: { containers: [{ image }] },
+        },
+      },
+    }),
+  );
+  const metadata = {
+    generation: workload.generation,
+    managedFields: [{ manager, fieldsV1: { 'f:spec': { 'f:template': {} } } }],
+  };
+  return {
+    ...actFacts,
+    params: {},
+    sinceMs: nowMs - 60_000,
+    release: contrastAgainst(releases.at(-1)?.[0] ?? ''),
+    read: { revisions, workload: { metadata, spec: revisions.at(-1)?.spec } },
+  };
+};
+
+/** The first objection; empty: none. */
+export const objectionTo = (facts: ActionFacts<RollbackParams>): string =>
+  preconditions.flatMap(({ objection }) => objection(facts) ?? [])[0] ?? '';

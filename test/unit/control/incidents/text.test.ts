@@ -1,0 +1,136 @@
+// SPDX-License-Identifier: Apache-2.0
+import fc from 'fast-check';
+import { expect, it } from 'vitest';
+import type { HealingAction } from '../../../../src/api/healing-action.ts';
+import {
+  INCIDENT_OUTCOMES,
+  type IncidentStatus,
+  incidentStatusSchema,
+} from '../../../../src/api/incident.ts';
+import { timeText } from '../../../../src/base/domain/clock.ts';
+import type { IncidentFacts } from '../../../../src/control/incidents/text/facts.ts';
+import { stateText } from '../../../../src/control/incidents/text/response.ts';
+import { withText } from '../../../../src/control/incidents/text/stored.ts';
+import { furtherEvidence, summaryOf } from '../../../../src/control/incidents/text/summary.ts';
+import { timelineOf } from '../../../../src/control/incidents/text/timeline.ts';
+import { SPEC } from '../healing/protocol/records.ts';
+
+const OPENED_MS = Date.parse('2026-03-01T02:10:00Z');
+const at = (minute: number): string => timeText(OPENED_MS + minute * 60_000);
+const read = (facts: IncidentFacts, minute: number) =>
+  summaryOf(facts, { nowMs: OPENED_MS + minute * 60_000, medium: 'message' });
+
+const COUNTDOWN = 'app: out of memory in about 30m';
+const COUNTS = { count: 1, pods: 1, crashes: 0, replacements: 0, replacementsAfterKill: 0 };
+
+/** A leak that was seen at minute 100, with 30 minutes left. */
+const leak = (status: Partial<IncidentStatus>, actions: HealingAction[] = []): IncidentFacts => ({
+  metadata: { name: 'incident-1', namespace: 'shop' },
+  spec: {
+    policyRef: SPEC.policyRef,
+    detector: 'MemoryLeak',
+    trigger: 'leak',
+    subject: { workload: SPEC.workload, pod: SPEC.target, container: 'app', restartCount: 0 },
+  },
+  status: {
+    state: 'Open',
+    openedAt: at(0),
+    cause: { type: 'MemoryLeak', summary: COUNTDOWN },
+    evidence: [
+      {
+        quantity: 'memory',
+        classification: 'leak',
+        observedAt: at(100),
+        summary: COUNTDOWN,
+        measures: { ...SPEC.cause.measures, ttoMedianTimeToOomMs: '1800000' },
+      },
+    ],
+    ...status,
+  },
+  actions,
+});
+
+it('gives the count of kills, the outcome, and an estimate only while it holds', () => {
+  const outcomes = fc.option(fc.constantFrom(...INCIDENT_OUTCOMES), { nil: undefined });
+  const [killed, now] = [fc.integer({ min: 1, max: 110 }), fc.integer({ min: 110, max: 160 })];
+  fc.assert(
+    fc.property(
+      fc.integer({ min: 2, max: 500 }),
+      killed,
+      now,
+      outcomes,
+      (oomKills, killedAt, minute, outcome) => {
+        const facts = leak({
+          occurrences: { ...COUNTS, oomKills, lastKilledAt: at(killedAt), lastSeenAt: at(100) },
+          ...(outcome && { state: 'Resolved', outcome, closedAt: at(110) }),
+        });
+        const summary = read(facts, minute);
+        const holds = outcome === undefined && killedAt < 100;
+        const left = /in about (\d+) minute/.exec(summary.impact)?.[1];
+        expect(left).toBe(holds && minute < 130 ? String(130 - minute) : undefined);
+        expect(summary.impact).toContain(`OOM-killed ${oomKills} times since 02:10`);
+        if (outcome) expect(summary.response).toContain(stateText(facts.status));
+        expect(furtherEvidence(facts, summary)).toEqual([]);
+
+        const stored = incidentStatusSchema.parse(withText(facts, Date.parse(at(minute))));
+        expect(JSON.stringify(stored.summary)).not.toMatch(/in about|undefined|NaN/);
+        expect(stored.cause?.summary === COUNTDOWN).toBe(holds);
+        expect(withText({ ...facts, status: stored }, Date.parse(at(minute)))).toEqual(stored);
+        const times = timelineOf({ ...facts, status: stored }).map(({ atMs }) => timeText(atMs));
+        expect(times).toContain(at(killedAt));
+      },
+    ),
+  );
+});
+
+it.each([
+  [at(104), /^Decide within about 4 minutes /],
+  [at(99), /^Decide now/],
+  [undefined, /^Decide as soon as you can\. The request expires at 02:10 UTC on 2 Mar/],
+])('gives the real deadline of a request: %s', (decideBy, text) => {
+  const request = {
+    metadata: { name: 'restart-1', namespace: 'shop', uid: 'u', creationTimestamp: at(0) },
+    spec: { ...SPEC, mode: 'Approve' },
+    status: { phase: 'AwaitingApproval', approval: { deadline: at(1_440) }, decideBy },
+  } as HealingAction;
+  const { todo, commands } = read(leak({ reason: 'AwaitingApproval' }, [request]), 100);
+  expect(todo).toMatch(text);
+  expect(commands).toEqual([expect.stringContaining('approve healingaction/restart-1')]);
+});
+
+it('says when a refusal ends, and when a replacement came after the kill', () => {
+  const late = { replacements: 1, replacementsAfterKill: 1, oomKills: 1, lastSeenAt: at(100) };
+  const facts = leak({
+    reason: 'Cooldown',
+    message: 'a pod was just replaced',
+    blockedUntil: at(105),
+    occurrences: { ...COUNTS, ...late },
+  });
+  expect(read(facts, 100).response).toMatch(/after an OOM kill.*03:55 UTC/);
+  expect(read(facts, 106).response).not.toContain('03:55');
+});
+
+it('names the cause in the title, and gives no evidence twice', () => {
+  const texts = [
+    'redis: pod redis-0 is Pending',
+    'web: 9 % of requests fail',
+    'web: 11 % of requests fail',
+  ];
+  const facts = leak({
+    evidence: [],
+    diagnosis: {
+      cause: { name: 'redis', kind: 'Unavailable', percent: 99 },
+      since: at(0),
+      chain: [],
+      others: [],
+      symptoms: [],
+      evidence: texts.map((text) => ({ text, traceIds: [] })),
+      advice: 'redis: its pod redis-0 is Pending; add capacity.',
+    },
+  });
+  const symptom = { ...facts, spec: { ...facts.spec, detector: 'ErrorRate' } };
+  const summary = read(symptom, 1);
+  expect(summary.title).toContain('redis');
+  const all = JSON.stringify([summary, furtherEvidence(symptom, summary)]);
+  expect([all.match(/Pending/g)?.length, all.match(/requests fail/g)?.length]).toEqual([1, 1]);
+});

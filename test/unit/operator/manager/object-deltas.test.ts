@@ -1,0 +1,110 @@
+// SPDX-License-Identifier: Apache-2.0
+import { describe, expect, it } from 'vitest';
+import type { KnownPod } from '../../../../src/kubernetes/cache/pod-index.ts';
+import { observedPod } from '../../../../src/kubernetes/objects/pod-facts.ts';
+import { ObjectDeltas } from '../../../../src/operator/manager/object-deltas.ts';
+
+interface PodSpec {
+  readonly uid?: string;
+  readonly ip?: string;
+  readonly hostNetwork?: boolean;
+  readonly restarts?: number;
+  readonly phase?: string;
+}
+
+const rawPod = ({
+  uid = 'u1',
+  ip = '10.0.0.1',
+  hostNetwork = false,
+  restarts = 0,
+  phase = 'Running',
+}: PodSpec) => ({
+  metadata: {
+    namespace: 'shop',
+    name: `pod-${uid}`,
+    uid,
+    resourceVersion: '1',
+    creationTimestamp: '2026-01-01T00:00:00Z',
+    labels: { app: 'cart' },
+  },
+  spec: { nodeName: 'node-1', hostNetwork, containers: [{ name: 'app' }, { name: 'proxy' }] },
+  status: {
+    phase,
+    podIP: ip,
+    podIPs: [{ ip }, { ip: 'fd00::1' }],
+    containerStatuses: [{ name: 'app', restartCount: restarts }],
+  },
+});
+
+const known = (spec: PodSpec, owner: KnownPod['owner'] = null): KnownPod => {
+  const pod = observedPod(rawPod(spec));
+  if (pod === null) throw new Error('the pod of the test is not whole');
+  return { pod, owner };
+};
+
+/** Changes as the index tells them; a uid alone: that pod is gone. */
+const changes = (...found: readonly (KnownPod | string)[]) =>
+  new Map(
+    found.map((each) =>
+      typeof each === 'string' ? ([each, null] as const) : ([each.pod.facts.uid, each] as const),
+    ),
+  );
+
+describe('ObjectDeltas', () => {
+  it('sends every container of a pod, with where it runs', () => {
+    const deltas = new ObjectDeltas();
+    const pod = known({});
+    const [delta, ...rest] = deltas.next(changes(pod));
+    expect(rest).toEqual([]);
+    expect(delta).toMatchObject({
+      kind: 'upsert',
+      podUid: 'u1',
+      placement: { nodeName: 'node-1', ips: ['10.0.0.1', 'fd00::1'] },
+      labels: { app: 'cart' },
+    });
+    if (delta?.kind !== 'upsert') throw new Error('not an upsert');
+    expect(delta.containers.map(({ ref }) => ref.container)).toEqual(['app', 'proxy']);
+    expect(delta.containers.map(({ ref }) => ref.workload)).toEqual([null, null]);
+  });
+
+  it('sends nothing for what did not change, be it the same object or an equal one', () => {
+    const deltas = new ObjectDeltas();
+    const pod = known({});
+    deltas.next(changes(pod));
+    expect(deltas.next(changes(pod))).toEqual([]);
+    expect(deltas.next(changes(known({})))).toEqual([]);
+  });
+
+  it('sends a change, a new owner and a deletion', () => {
+    const deltas = new ObjectDeltas();
+    deltas.next(changes(known({})));
+    expect(deltas.next(changes(known({ restarts: 1 })))).toMatchObject([{ kind: 'upsert' }]);
+    const pod = known({ restarts: 1 });
+    deltas.next(changes(pod));
+    const owner = {
+      apiVersion: 'apps/v1',
+      kind: 'DaemonSet',
+      namespace: 'shop',
+      name: 'd',
+      uid: 'o',
+    };
+    expect(deltas.next(changes({ ...pod, owner }))).toMatchObject([
+      { kind: 'upsert', containers: [{ ref: { workload: owner } }, {}] },
+    ]);
+    expect(deltas.next(changes('u1'))).toEqual([{ kind: 'delete', podUid: 'u1' }]);
+    expect(deltas.next(changes('u1', 'never-told'))).toEqual([]);
+  });
+
+  it('gives a pod with host network no address: it is shared', () => {
+    const [delta] = new ObjectDeltas().next(changes(known({ hostNetwork: true })));
+    expect(delta).toMatchObject({ placement: { nodeName: 'node-1', ips: [] } });
+  });
+
+  it.each(['Succeeded', 'Failed'])('takes addresses and labels from a pod that %s', (phase) => {
+    const deltas = new ObjectDeltas();
+    deltas.next(changes(known({})));
+    expect(deltas.next(changes(known({ phase })))).toMatchObject([
+      { kind: 'upsert', placement: { nodeName: 'node-1', ips: [] }, labels: {} },
+    ]);
+  });
+});
