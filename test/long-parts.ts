@@ -11,7 +11,7 @@ interface Part {
 }
 
 export const PARTS: Readonly<Record<string, Part>> = {
-  analysis: { files: /^unit\/(analy[sz]|knowledge)/ },
+  analysis: { files: /^unit\/analysis\// },
   unit: { files: /^unit\// },
   'control-loop': { files: /^contract\/(loop|protocol|safety)\// },
   contract: { files: /^contract\// },

@@ -98,7 +98,7 @@ describe('the registry of actions', () => {
 
   it.each(actions.map(({ id }) => id))('has a folder and a test for %s', (id) => {
     const root = new URL('../../', import.meta.url);
-    const place = `healing/actions/${kebab(id)}`;
+    const place = `control/healing/actions/${kebab(id)}`;
     expect(existsSync(new URL(`src/${place}/action.ts`, root))).toBe(true);
     expect(existsSync(new URL(`test/unit/${place}/action.test.ts`, root))).toBe(true);
   });

@@ -43,65 +43,70 @@ const cruise = (folder: string): Promise<Report> => {
 
 /** One planted file for each rule: the rule, the file, what it holds. */
 const PLANTED = [
-  ['no-cycle', 'src/safety/planted-a.ts', "import './planted-b.ts';\nexport const a = 1;\n"],
+  [
+    'no-cycle',
+    'src/control/safety/planted-a.ts',
+    "import './planted-b.ts';\nexport const a = 1;\n",
+  ],
   [
     'pure',
-    'src/safety/planted-clock.ts',
+    'src/control/safety/planted-clock.ts',
     "import { readFileSync } from 'node:fs';\nexport { readFileSync };\n",
   ],
   [
     'domain-imports-nothing',
-    'src/domain/planted-zod.ts',
+    'src/base/domain/planted-zod.ts',
     "import { z } from 'zod';\nexport { z };\n",
   ],
   [
     'theory-knows-no-package',
     'src/theory/series/planted-domain.ts',
-    "import { durationMs } from '../../domain/duration.ts';\nexport { durationMs };\n",
+    "import { durationMs } from '../../base/domain/duration.ts';\nexport { durationMs };\n",
   ],
   [
-    'client-node-only-in-kube',
-    'src/serve/planted-undici.ts',
+    'client-node-only-in-the-client',
+    'src/operator/serve/planted-undici.ts',
     "import { Agent } from 'undici';\nexport { Agent };\n",
   ],
   [
-    'client-node-only-in-kube',
-    'src/serve/planted-client.ts',
+    'client-node-only-in-the-client',
+    'src/operator/serve/planted-client.ts',
     "import { KubeConfig } from '@kubernetes/client-node';\nexport { KubeConfig };\n",
   ],
   [
     'cel-only-in-expression',
-    'src/safety/planted-cel.ts',
+    'src/control/safety/planted-cel.ts',
     "import { parse } from '@bufbuild/cel';\nexport { parse };\n",
   ],
   [
     'product-does-not-import-tests',
-    'src/serve/planted-test.ts',
-    "import { virtual } from '../../test/planted.ts';\nexport { virtual };\n",
+    'src/operator/serve/planted-test.ts',
+    "import { virtual } from '../../../test/planted.ts';\nexport { virtual };\n",
   ],
   [
     'direction:analysis',
     'src/analysis/planted-kube.ts',
-    "import type { Transport } from '../kube/transport/transport.ts';\nexport type Planted = Transport;\n",
+    "import type { Transport } from '../kubernetes/client/transport/transport.ts';\nexport type Planted = Transport;\n",
   ],
   [
     'order:analysis/requests',
     'src/analysis/requests/planted-later-module.ts',
     "import type { Situation } from '../diagnosis/situation.ts';\nexport type Planted = Situation;\n",
   ],
+  ['direction:operator', 'src/operator/planted-offline.ts', "import '../offline/nets/net.ts';\n"],
   [
-    'direction:scaling',
-    'src/scaling/planted-quorum.ts',
+    'direction:control/scaling',
+    'src/control/scaling/planted-quorum.ts',
     "export const later = () => import('../quorum/controller.ts');\n",
   ],
   [
     'decide-is-pure',
-    'src/scaling/decide/planted-reads.ts',
+    'src/control/scaling/decide/planted-reads.ts',
     "import { readList } from '../../gather/reads.ts';\nexport { readList };\n",
   ],
   [
-    'leaf:safety/guards',
-    'src/safety/guards/planted-sibling.ts',
+    'leaf:control/safety/guards',
+    'src/control/safety/guards/planted-sibling.ts',
     "import { fresh } from './fresh.ts';\nexport { fresh };\n",
   ],
 ] as const;
@@ -116,7 +121,7 @@ beforeAll(async () => {
   await symlink(join(ROOT, 'node_modules'), join(copy, 'node_modules'));
   const files = [
     ...PLANTED.map(([, path, text]) => [path, text] as const),
-    ['src/safety/planted-b.ts', "import './planted-a.ts';\nexport const b = 1;\n"] as const,
+    ['src/control/safety/planted-b.ts', "import './planted-a.ts';\nexport const b = 1;\n"] as const,
     ['test/planted.ts', 'export const virtual = 1;\n'] as const,
   ];
   for (const [path, text] of files) {

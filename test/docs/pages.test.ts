@@ -120,27 +120,23 @@ const mayImport = (): Readonly<Record<string, readonly string[]>> => {
   );
 };
 
-describe('docs/architecture.md', () => {
-  const page = textOf('docs/architecture.md');
+describe('the folders of src', () => {
+  const topOf = (path: string): string => path.split('/')[0] ?? '';
+  const entries = new Set(projectFiles(/^src\//).map((path) => topOf(path.slice('src/'.length))));
+  const folders = [...entries].filter((name) => name !== 'main.ts');
 
-  it('ends with a table from concept to file, and every file exists', () => {
-    const rows = [...page.matchAll(/^\| (.+) \| `([^`|]+\.\w+)` \|$/gm)];
-    expect(rows.length).toBeGreaterThan(20);
-    const paths = rows.map(([, , path]) => path ?? '');
-    expect(paths.filter((path) => !existsSync(join(ROOT, path)))).toEqual([]);
-    expect(new Set(rows.map(([, concept]) => concept)).size).toBe(rows.length);
-  });
-
-  it('says of every folder of the product what it may import, as the checked rules do', () => {
-    const rows = [...page.matchAll(/^\| `([\w/]+)` \| [^|]+ \| (.*)\|$/gm)];
-    const shown = rows.map(([, folder, names = '']) => [
-      folder,
-      [...names.matchAll(/`([^`]+)`/g)].map(([, name]) => name),
-    ]);
-    const folders = projectFiles(/^src\/[^/]+\//).map((path) => path.split('/')[1]);
-    expect(new Set(rows.map(([, folder = '']) => folder.split('/')[0]))).toEqual(new Set(folders));
-    expect(Object.fromEntries(shown)).toEqual(mayImport());
-  });
+  it.each(folders)(
+    '%s is on the map, and its README says what the rules let it import',
+    (folder) => {
+      expect(textOf('docs/architecture.md')).toContain(`(../src/${folder}/README.md)`);
+      const allowed = Object.entries(mayImport())
+        .flatMap(([from, to]) => (topOf(from) === folder ? to.map(topOf) : []))
+        .filter((each) => each !== folder);
+      const [sentence = ''] = /^May import[^.]*/m.exec(textOf(`src/${folder}/README.md`)) ?? [];
+      expect(sentence).not.toBe('');
+      expect(new Set(sentence.match(/(?<=`)\w+(?=`)/g))).toEqual(new Set(allowed));
+    },
+  );
 });
 
 describe('docs/failure-modes.md', () => {

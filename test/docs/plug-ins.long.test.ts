@@ -17,8 +17,8 @@ it('each adds a folder, a test and a line, nothing else', () => {
       'src/analysis/registry.ts',
     ],
     [
-      'src/healing/actions/remove-first/action.ts',
-      'test/unit/healing/actions/remove-first/action.test.ts',
+      'src/control/healing/actions/remove-first/action.ts',
+      'test/unit/control/healing/actions/remove-first/action.test.ts',
       'src/control/healing/actions/index.ts',
     ],
   ]);

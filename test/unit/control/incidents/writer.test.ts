@@ -105,18 +105,20 @@ it('is the only code that addresses Incidents, besides what reads or deletes the
   const root = new URL('../../../../src/', import.meta.url);
   const naming = globSync('**/*.ts', { cwd: root }).filter(
     (file) =>
-      !/^(api|backtest|cli|console|simulate)\//.test(file) &&
+      !/^(api|cli|console|offline)\//.test(file) &&
       readFileSync(new URL(file, root), 'utf8').includes("'incidents'"),
   );
-  expect(naming.toSorted()).toEqual([
-    // The watch.
-    'cache/cluster-state.ts',
-    // These two delete them when their retention ends.
-    'incidents/expiry.ts',
-    'incidents/retention.ts',
-    'incidents/writer.ts',
-    // The type of the resources that have a status.
-    'kube/write-status.ts',
-    'rbac.ts',
-  ]);
+  expect(naming.toSorted()).toEqual(
+    [
+      // The watch.
+      'kubernetes/cache/cluster-state.ts',
+      // These two delete them when their retention ends.
+      'control/incidents/expiry.ts',
+      'control/incidents/retention.ts',
+      'control/incidents/writer.ts',
+      // The type of the resources that have a status.
+      'kubernetes/client/write-status.ts',
+      'operator/rbac.ts',
+    ].sort(),
+  );
 });
