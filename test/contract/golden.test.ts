@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 /** The analysis produces exactly what test/golden/expected says. CONTRIBUTING.md says when to update it. */
+
 import { readdirSync } from 'node:fs';
 import { expect, it } from 'vitest';
-import { DETECTORS } from '../../src/analysis/registry.ts';
 import { WORSE } from '../../src/analysis/symptoms/excess.ts';
 import { CASES, SHORT } from '../golden/cases.ts';
 import { differences, EXPECTED, expectedOf, parseGolden } from '../golden/compare.ts';
+import { DETECTOR_IDS } from '../golden/detectors.ts';
 import { errors } from '../golden/generated-cases.ts';
 import { QUERY_KINDS } from '../golden/queries.ts';
 import { record } from '../golden/record.ts';
@@ -30,7 +31,5 @@ it('each case has a golden file, and together they have every query and every de
   const sections = new Set(files.flatMap((file) => [...file.sections.keys()]));
   const decisions = files.flatMap((file) => file.decisions).join('\n');
   expect(QUERY_KINDS.filter((kind) => !sections.has(`query/${kind}`))).toEqual([]);
-  expect(DETECTORS.map(({ id }) => id).filter((id) => !decisions.includes(` ${id} fires`))).toEqual(
-    [],
-  );
+  expect(DETECTOR_IDS.filter((id) => !decisions.includes(` ${id} fires`))).toEqual([]);
 });

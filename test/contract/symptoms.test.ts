@@ -1,7 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 /** What every detector of workloads must hold. */
+
+import { globSync, readFileSync } from 'node:fs';
+import { dirname } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { DETECTORS } from '../../src/analysis/registry.ts';
+import { detectorFile } from '../../tools/generate/detector-files.ts';
 import { type Behaviour, stateOf, volumeAt, Watched } from '../unit/analysis/watched.ts';
 
 const QUERY = { text: 'SELECT * FROM orders WHERE id = #', ms: 3 };
@@ -57,12 +61,18 @@ const PARAMETERS: Readonly<Record<string, readonly [unknown, Story?]>> = {
   'VolumeFilling.fullPercent': [99],
 };
 
-/**
- * A livelock is known only by lasting, and races and stale reads are reported for a while after the last one, so these do
- * not fire and clear in 30 s. They have their own simulations, and so have alerts, which are no telemetry.
- */
-const UNTIMED = ['Alert', 'Livelock', 'Race', 'StaleRead'];
-const TIMED = DETECTORS.filter(({ id, isOfWorkloads }) => isOfWorkloads && !UNTIMED.includes(id));
+const OF_WORKLOADS = DETECTORS.filter(({ isOfWorkloads }) => isOfWorkloads);
+const TIMED = OF_WORKLOADS.filter(({ id }) => id in FAULTS);
+
+// Not all fire and clear in 30 s: a livelock is known only by lasting, and a race is reported for a while after the last one.
+it.each(OF_WORKLOADS.filter((each) => !TIMED.includes(each)))(
+  '$id has a test of its own for each parameter',
+  ({ id, params }) => {
+    const folder = dirname(detectorFile(id)).replace(/^src/, 'test/unit');
+    const tests = globSync(`${folder}/*.test.ts`).map((file) => readFileSync(file, 'utf8'));
+    expect(Object.keys(params.shape).filter((name) => !tests.join().includes(name))).toEqual([]);
+  },
+);
 
 describe.each(TIMED)('$id', ({ id, params, needs }) => {
   const settled = (given = {}) => new Watched(id, { params: given }).run(90, HEALTHY);

@@ -53,13 +53,23 @@ export interface Followed {
   remove(): Promise<void>;
 }
 
+/** Inserts each added line of a diff after the line above it. */
+const patched = (text: string, diff: string): string =>
+  diff.split('\n').reduce((result, line, at, lines) => {
+    if (!line.startsWith('+')) return result;
+    const above = `\n${lines[at - 1]?.slice(1)}\n`;
+    if (!result.includes(above)) throw new Error(`the file has no line ${above.trim()}`);
+    return result.replace(above, `${above}${line.slice(1)}\n`);
+  }, text);
+
 /** Writes the files of a page into the copy; returns their paths. */
 const writeFiles = async (copy: string, blocks: readonly CodeBlock[]): Promise<string[]> => {
   const written: string[] = [];
-  for (const { title, body } of blocks) {
+  for (const { title, body, language } of blocks) {
     if (title === null) continue;
     await mkdir(dirname(join(copy, title)), { recursive: true });
-    await writeFile(join(copy, title), body);
+    const path = join(copy, title);
+    await writeFile(path, language === 'diff' ? patched(await readFile(path, 'utf8'), body) : body);
     written.push(title);
   }
   return written;

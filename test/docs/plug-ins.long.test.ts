@@ -12,9 +12,11 @@ afterAll(() => followed?.remove());
 it('each adds a folder, a test and a line, nothing else', () => {
   expect(followed.files).toEqual([
     [
-      'src/analyze/detectors/memory-near-limit/detector.ts',
-      'test/unit/analyze/detectors/memory-near-limit/detector.test.ts',
+      'src/analysis/new-statement/statement-store.ts',
+      'src/analysis/new-statement/detector.ts',
+      'src/analysis/new-statement/module.ts',
       'src/analysis/registry.ts',
+      'test/unit/analysis/new-statement/detector.test.ts',
     ],
     [
       'src/control/healing/actions/remove-first/action.ts',
@@ -27,10 +29,10 @@ it('each adds a folder, a test and a line, nothing else', () => {
 it('docs/howto/add-a-detector.md makes a detector that passes its test, the contract suite and the checks', async () => {
   const { output, textOf } = followed;
   // The suites really ran: the test of the page, and the contract suite over the new detector.
-  expect(output).toContain('memoryNearLimit > uses the percentage from the policy');
-  expect(output).toContain('MemoryNearLimit > gives no evidence for an empty view');
-  expect(await textOf('crds/healingpolicies.homeostat.dev.yaml')).toContain('percentOfLimit:');
-  expect(await textOf('docs/reference/detectors.md')).toContain('## MemoryNearLimit');
+  expect(output).toContain('NewStatement > knows the same statements after a restart');
+  expect(output).toContain('has a folder and a test for NewStatement');
+  expect(await textOf('crds/healingpolicies.homeostat.dev.yaml')).toContain('learnMinutes:');
+  expect(await textOf('docs/reference/detectors.md')).toContain('## NewStatement');
 });
 
 it('docs/howto/add-an-action.md makes an action that passes its test, the contract suite and the checks', async () => {

@@ -10,6 +10,7 @@ import { type ContainerFacts, containerKey } from '../../src/base/domain/entity.
 import type { MetricPoint } from '../../src/base/domain/metrics.ts';
 import { Random } from '../../src/theory/series/random.ts';
 import { NOW_MS, spanRows, type TestSpan, TestSymbols } from '../fixtures/traces/span-rows.ts';
+import { DETECTOR_IDS } from './detectors.ts';
 
 const STEP_MS = 5_000;
 const NAMESPACES = ['shop', 'other'];
@@ -158,7 +159,7 @@ export const playCrowd = (options: Omit<EngineOptions, 'detectors'>): void => {
     engine.apply([{ kind: 'upsert', podUid: facts.ref.pod.uid, containers: [facts], placement }]);
     engine.bind(
       [...Map.groupBy(pods, ({ ref }) => ref.pod.namespace)].flatMap(([namespace, own]) =>
-        DETECTORS.map(({ id }) => ({
+        DETECTOR_IDS.map((id) => ({
           trigger: {
             policyUid: namespace,
             policyNamespace: namespace,

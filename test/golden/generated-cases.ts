@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Cases in which the seeded generators of the unit tests and benchmarks feed the engine what no recording has. */
-import { DETECTORS } from '../../src/analysis/registry.ts';
+
 import { BURSTY_HEALTHY, BURSTY_LEAKS } from '../bench/leak/bursty.ts';
 import { drawCourse, LEAKING } from '../bench/leak/course.ts';
 import { NEGATIVE } from '../bench/leak/families.ts';
@@ -18,9 +18,8 @@ import { recorded } from '../unit/analysis/recorded.ts';
 import { Broker, type Instrumentation } from '../unit/analysis/symptoms/latency/broker.ts';
 import { BY_METRICS, type Setting, volumeAt, Watched } from '../unit/analysis/watched.ts';
 import { playCrowd, SMALL_LIMITS } from './crowd.ts';
+import { DETECTOR_IDS } from './detectors.ts';
 import type { Case } from './record.ts';
-
-const ALL = DETECTORS.map(({ id }) => id);
 
 /** One symptom after the other, each followed by a calm time. */
 const symptoms = (setting: Setting, stepS: number) => (): void => {
@@ -28,7 +27,7 @@ const symptoms = (setting: Setting, stepS: number) => (): void => {
     logs: { error: 'no user 17' },
     queries: [{ text: 'SELECT a FROM b WHERE c = #', ms: 3 }],
   };
-  const web = new Watched(ALL, { notesPresence: true, ...setting }).run(2 * stepS, usual);
+  const web = new Watched(DETECTOR_IDS, { notesPresence: true, ...setting }).run(2 * stepS, usual);
   for (const fault of [
     { errorShare: 0.3 },
     { delayMs: 400 },

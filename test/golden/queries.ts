@@ -51,7 +51,7 @@ const now = ({ nowMs }: Known) => [{ nowMs }];
 
 /** `null`: it changes the engine or needs a cursor, so a case or the recorder sends it. */
 const ARGUMENTS: {
-  readonly [Kind in QueryKind]: ((known: Known) => Omit<AnalysisQuery<Kind>, 'kind'>[]) | null;
+  readonly [Kind in QueryKind]?: ((known: Known) => Omit<AnalysisQuery<Kind>, 'kind'>[]) | null;
 } = {
   alerts: null,
   edited: null,

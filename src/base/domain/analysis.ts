@@ -64,8 +64,8 @@ export interface PodsRange {
   readonly untilMs: UnixMs;
 }
 
-/** What the main thread may ask of the telemetry that the worker holds, and what it is answered. */
-interface Queries {
+/** What the main thread may ask of the telemetry that the worker holds, and what it is answered. A module can add its own kinds. */
+export interface Queries {
   /** A quantity's value at given times by linear interpolation between accepted samples. */
   readonly interpolate: {
     readonly asks: ContainerId & {
