@@ -52,41 +52,46 @@ export class Ring {
     this.#newest = 0;
   }
 
-  /** Lets time pass without a write. */
-  advance(timeMs: UnixMs): void {
-    this.#open(timeMs);
+  /** Advances to a time, and returns the offset of its bucket for {@link addAt}; -1: it is too old. */
+  open(timeMs: UnixMs): number {
+    const bucket = this.#bucketOf(timeMs);
+    this.#cells ??= new Float32Array(this.#buckets * this.#columns).fill(this.#empty);
+    if (bucket > this.#newest) {
+      const reused = Math.min(bucket - this.#newest, this.#buckets);
+      for (let age = 0; age < reused; age += 1) {
+        const at = this.#offsetOf(bucket - age);
+        this.#cells.fill(this.#empty, at, at + this.#columns);
+      }
+      this.#newest = bucket;
+    }
+    return bucket > this.#newest - this.#buckets ? this.#offsetOf(bucket) : -1;
+  }
+
+  /** For hot paths that write several columns of one bucket. */
+  addAt(offset: number, value: number, column: number): void {
+    if (offset >= 0) this.#cells![offset + column]! += value;
   }
 
   add(timeMs: UnixMs, value = 1, column = 0): void {
-    const at = this.#open(timeMs);
-    if (at >= 0) this.#cells![at + column]! += value;
+    this.addAt(this.open(timeMs), value, column);
   }
 
   set(timeMs: UnixMs, value: number, column = 0): void {
-    const at = this.#open(timeMs);
+    const at = this.open(timeMs);
     if (at >= 0) this.#cells![at + column] = value;
   }
 
-  /** Adds a share of one value to each column. */
-  addRow(timeMs: UnixMs, row: Float64Array, share = 1): void {
-    const at = this.#open(timeMs);
-    if (at < 0) return;
-    const cells = this.#cells!;
-    for (let column = 0; column < row.length; column += 1)
-      cells[at + column]! += share * row[column]!;
-  }
-
-  /** Spreads a row evenly over a period. A period without length counts at its end. */
-  spread(fromMs: UnixMs, toMs: UnixMs, row: Float64Array): void {
+  /** Spreads one value for each column evenly over a period. A period without length counts at its end. */
+  spread(fromMs: UnixMs, toMs: UnixMs, row: readonly number[]): void {
     if (toMs <= fromMs) {
-      this.addRow(toMs, row);
+      this.#addRow(toMs, row, 1);
       return;
     }
     const stepMs = this.#stepMs;
     const first = this.#bucketOf(Math.max(fromMs, toMs - this.#buckets * stepMs));
     for (let startMs = first * stepMs; startMs < toMs; startMs += stepMs) {
       const overlapMs = Math.min(toMs, startMs + stepMs) - Math.max(fromMs, startMs);
-      this.addRow(startMs, row, overlapMs / (toMs - fromMs));
+      this.#addRow(startMs, row, overlapMs / (toMs - fromMs));
     }
   }
 
@@ -106,6 +111,12 @@ export class Ring {
     return this.#sum(this.#bucketOf(fromMs), Math.ceil(toMs / this.#stepMs) - 1, column, start);
   }
 
+  #addRow(timeMs: UnixMs, row: readonly number[], share: number): void {
+    const at = this.open(timeMs);
+    for (let column = 0; column < row.length; column += 1)
+      this.addAt(at, share * row[column]!, column);
+  }
+
   #sum(from: number, to: number, column: number, start: number): number {
     const cells = this.#cells;
     const first = Math.max(from, this.#newest - this.#buckets + 1);
@@ -118,21 +129,6 @@ export class Ring {
       if (at >= cells.length) at = column;
     }
     return sum;
-  }
-
-  /** Returns the offset of the bucket of a time; -1: it is too old. */
-  #open(timeMs: UnixMs): number {
-    const bucket = this.#bucketOf(timeMs);
-    this.#cells ??= new Float32Array(this.#buckets * this.#columns).fill(this.#empty);
-    if (bucket > this.#newest) {
-      const reused = Math.min(bucket - this.#newest, this.#buckets);
-      for (let age = 0; age < reused; age += 1) {
-        const at = this.#offsetOf(bucket - age);
-        this.#cells.fill(this.#empty, at, at + this.#columns);
-      }
-      this.#newest = bucket;
-    }
-    return bucket > this.#newest - this.#buckets ? this.#offsetOf(bucket) : -1;
   }
 
   #bucketOf(timeMs: UnixMs): number {

@@ -9,8 +9,6 @@ const KEPT = 128;
 /** How far back a book goes. */
 export const KEPT_MS = KEPT * SLICE_MS;
 const [REQUESTS, SAMPLES, ERRORS, STREAMS, REPORTS] = [0, 1, 2, 3, 4];
-/** Reused, so that counting a span allocates nothing. */
-const ROW = new Float64Array(5);
 
 /** Requests, added up. */
 export interface Counts {
@@ -58,7 +56,7 @@ export class Book {
   /** The earliest and the latest time that it has reported on. */
   firstMs: UnixMs = Number.POSITIVE_INFINITY;
   lastMs: UnixMs = Number.NEGATIVE_INFINITY;
-  readonly #ring = new Ring({ stepMs: SLICE_MS, buckets: KEPT, columns: ROW.length });
+  readonly #ring = new Ring({ stepMs: SLICE_MS, buckets: KEPT, columns: 5 });
   #durations: Durations[] = [];
 
   get isEmpty(): boolean {
@@ -68,23 +66,20 @@ export class Book {
   /** Spreads requests evenly over the time in which they ended. */
   add(fromMs: UnixMs, toMs: UnixMs, counts: Counts): void {
     this.#cover(fromMs, toMs);
-    ROW[REQUESTS] = counts.requests;
-    ROW[SAMPLES] = counts.samples;
-    ROW[ERRORS] = counts.errors;
-    ROW[STREAMS] = counts.streams;
-    ROW[REPORTS] = counts.reports;
-    this.#ring.spread(fromMs, toMs, ROW);
+    const { requests, samples, errors, streams, reports } = counts;
+    this.#ring.spread(fromMs, toMs, [requests, samples, errors, streams, reports]);
   }
 
   /** Adds one request. It runs for every server span, so it makes no object. */
   addRequest(timeMs: UnixMs, weight: number, isError: boolean, isStream: boolean): void {
     this.#cover(timeMs, timeMs);
-    ROW[REQUESTS] = weight;
-    ROW[SAMPLES] = 1;
-    ROW[ERRORS] = isError ? weight : 0;
-    ROW[STREAMS] = isStream ? weight : 0;
-    ROW[REPORTS] = 1;
-    this.#ring.addRow(timeMs, ROW);
+    const ring = this.#ring;
+    const at = ring.open(timeMs);
+    ring.addAt(at, weight, REQUESTS);
+    ring.addAt(at, 1, SAMPLES);
+    if (isError) ring.addAt(at, weight, ERRORS);
+    if (isStream) ring.addAt(at, weight, STREAMS);
+    ring.addAt(at, 1, REPORTS);
   }
 
   /** Adds up all steps that overlap a time. */

@@ -14,11 +14,11 @@ const KEPT = 180;
 const SUMS = { calls: 0, withStatus: 1, errors: 2, timed: 3, latencyMs: 4, slices: 5 } as const;
 const SHAPE = { stepMs: REQUEST_STEP_MS, buckets: KEPT, columns: Object.keys(SUMS).length };
 
-const sumsOf = (requests: Tally): Float64Array => {
+const sumsOf = (requests: Tally): readonly number[] => {
   const { calls, errors, tellsErrors, isTimed } = requests;
   const p95Ms = isTimed ? P95.shownMs(requests) : null;
   const [withStatus, timed] = [tellsErrors ? calls : 0, p95Ms === null ? 0 : calls];
-  return Float64Array.of(calls, withStatus, errors, timed, calls * (p95Ms ?? 0), 1);
+  return [calls, withStatus, errors, timed, calls * (p95Ms ?? 0), 1];
 };
 
 /** Rate, errors and latency of one workload over the last half hour, in 5 KiB. */

@@ -76,7 +76,7 @@ export class BurnRateTracker implements Tracker {
   }
 
   observe({ atMs, facts: { requestMinutes: fact } }: Sample, budget: StepBudget): InvariantResult {
-    this.#ring.advance(atMs);
+    this.#ring.open(atMs);
     const minutes = fact?.kind === 'known' ? fact.value : [];
     const missing =
       fact?.kind !== 'known'

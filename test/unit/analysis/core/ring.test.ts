@@ -38,7 +38,7 @@ const value = fc.integer({ min: -1e6, max: 1e6 }).map((each) => each / 7);
 /** Each write moves on from the last, a little or by more than the ring holds, forwards or back. */
 const writes = fc.array(
   fc.record({
-    kind: fc.constantFrom('add', 'set', 'advance', 'spread'),
+    kind: fc.constantFrom('add', 'set', 'open', 'spread'),
     jumpMs: fc.oneof(fc.integer({ min: -15, max: 25 }), fc.integer({ min: -150, max: 200 })),
     lengthMs: fc.integer({ min: -5, max: 120 }),
     column: fc.constantFrom(...COLUMNS),
@@ -50,11 +50,11 @@ type Write = typeof writes extends fc.Arbitrary<(infer Each)[]> ? Each : never;
 
 const apply = (ring: Ring, oracle: Oracle, ms: number, write: Write): void => {
   const { kind, lengthMs, column, row } = write;
-  if (kind === 'advance') {
-    ring.advance(ms);
+  if (kind === 'open') {
+    ring.open(ms);
     oracle.write(bucketOf(ms), column, (before) => before);
   } else if (kind === 'spread') {
-    ring.spread(ms - lengthMs, ms, Float64Array.from(row));
+    ring.spread(ms - lengthMs, ms, row);
     const each =
       lengthMs > 0 ? Array.from({ length: lengthMs }, (_, at) => ms - lengthMs + at) : [ms];
     for (const [bucket, { length }] of Map.groupBy(each, bucketOf))
