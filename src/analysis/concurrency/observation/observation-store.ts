@@ -126,15 +126,10 @@ export class ConcurrencyBook {
     const { workload, pod, probePaths, isAuthenticated } = sender;
     const nowMs = this.#nowMs;
     const trace = workload.open(pod, span, nowMs);
+    if (trace === null) return;
     const kind = requestKind(span);
-    pod.activity.spanMs = nowMs;
-    if (trace === null) {
-      this.#noteSkipped(pod, span, kind);
-      return;
-    }
     const head = kind === null ? null : this.#reader.head(span, kind, probePaths);
     const step = this.#reader.step(span);
-    if (head !== null && kind !== 'background' && !head.isProbe) pod.activity.requestMs = nowMs;
     if (step?.kind === 'database') this.#noteStatement(pod, step, span);
     const { id: spanId, parentId, weight } = span;
     workload.add(trace, { spanId, parentId, head, step, weight, isAuthenticated }, nowMs);
@@ -149,9 +144,8 @@ export class ConcurrencyBook {
     });
   }
 
-  #noteStatement({ activity, sent }: PodState, step: DatabaseStep, span: Span): void {
+  #noteStatement({ sent }: PodState, step: DatabaseStep, span: Span): void {
     const { effect, tables } = step.form;
-    if (effect === 'read' || effect === 'write') activity.statementMs = this.#nowMs;
     if (effect === 'acquire') sent.add('acquisitions');
     if (effect === 'commit' && step.system !== 'redis') sent.add('commits');
     if (tables.length === 0) return;
@@ -159,16 +153,5 @@ export class ConcurrencyBook {
     if (!sent.has('sql') && span.attribute(STABLE_NAME)) sent.add('stableConventions');
     sent.add('sql');
     if (step.keys.size > 0) sent.add('keys');
-  }
-
-  /** A trace that is not kept still shows that its pod makes progress. */
-  #noteSkipped({ activity }: PodState, span: Span, kind: ObservedRequest['kind'] | null): void {
-    if (span.isDatabaseCall) {
-      if (activity.statementMs === this.#nowMs) return;
-      if (this.#reader.name(span).form.effect !== 'acquire') activity.statementMs = this.#nowMs;
-    } else if ((kind === 'server' || kind === 'consumer') && activity.requestMs !== this.#nowMs) {
-      const isProbe = span.has(SPAN_TRAIT.prober) || this.#reader.name(span).isProbe;
-      if (!isProbe) activity.requestMs = this.#nowMs;
-    }
   }
 }

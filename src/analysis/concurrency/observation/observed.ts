@@ -134,15 +134,6 @@ export interface ObservedRequest {
   readonly arrivedMs: UnixMs;
 }
 
-/** When spans of a pod last arrived, by the operator's clock; 0: never. */
-export interface PodActivity {
-  readonly spanMs: UnixMs;
-  /** A read or write that ended. */
-  readonly statementMs: UnixMs;
-  /** A server or consumer span that is no health check. */
-  readonly requestMs: UnixMs;
-}
-
 /** The result of {@link Observation.finished}. */
 export interface FinishedRequests {
   readonly requests: readonly ObservedRequest[];
@@ -168,5 +159,4 @@ export interface Observation {
    * ten minutes after their last span, while their pod exists. Healthy requests are here too for a few seconds.
    */
   unfinished(): readonly ObservedRequest[];
-  activity(podUid: string): PodActivity;
 }

@@ -122,15 +122,14 @@ export class SpanReader {
     this.#calleeOf = calleeOf;
   }
 
-  /** Classifies the name of a span; cheap enough for every span. */
-  name({ name }: Span): SpanName {
+  #nameOf({ name }: Span): SpanName {
     return this.#names.get(name, () => readName(name));
   }
 
   /** Returns `null` for a span that is no step. */
   step(span: Span): Step | null {
     const { kind, peerKind } = span;
-    if (span.isDatabaseCall || this.name(span).isStep) return this.#databaseStep(span);
+    if (span.isDatabaseCall || this.#nameOf(span).isStep) return this.#databaseStep(span);
     const isCall =
       kind === SPAN_KIND.client && peerKind !== PEER_KIND.none && peerKind !== PEER_KIND.source;
     if (!isCall && kind !== SPAN_KIND.producer) return null;
@@ -171,7 +170,7 @@ export class SpanReader {
       failed: span.isError,
       isProbe:
         span.has(SPAN_TRAIT.prober) ||
-        this.name(span).isProbe ||
+        this.#nameOf(span).isProbe ||
         (!span.has(SPAN_TRAIT.otherAgent) && probePaths.includes(path)),
       message: kind === 'consumer' ? this.#message(span) : null,
     };
@@ -213,7 +212,7 @@ export class SpanReader {
       startMs: span.startMs,
       endMs: span.endMs,
       failed,
-      form: statement?.form ?? this.name(span).form,
+      form: statement?.form ?? this.#nameOf(span).form,
       system,
       server: port === '' ? host : `${host}:${port}`,
       callee: isDatabase ? this.#calleeOf(span.peerId) : null,

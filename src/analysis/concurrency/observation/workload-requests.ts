@@ -8,7 +8,7 @@ import type { Sent } from '../../../base/domain/concurrency-coverage.ts';
 import { mix } from '../../core/hash-value.ts';
 import type { Span } from '../../core/span.ts';
 import { throttle } from '../../core/throttle.ts';
-import type { FinishedRequests, Observation, ObservedRequest, PodActivity } from './observed.ts';
+import type { FinishedRequests, Observation, ObservedRequest } from './observed.ts';
 import { PodTrace, type ReadSpan, SETTLE_MS, UNITS, unitsOf } from './pod-trace.ts';
 import type { SharedMemory } from './shared-memory.ts';
 
@@ -27,7 +27,6 @@ const SPANS_PER_SECOND = { shared: 1_500, least: 100 } as const;
 /** Load comes in bursts, so the highest of so many rates counts. */
 const RATES = 6;
 const SAMPLED_MS = 300_000;
-const NEVER: PodActivity = { spanMs: 0, statementMs: 0, requestMs: 0 };
 
 /** What is held of one pod. */
 export interface PodState {
@@ -36,7 +35,6 @@ export interface PodState {
   readonly traces: Map<number, PodTrace>;
   /** None of them has a higher lot, so most spans that are sampled out need not be looked up. */
   highestLot: number;
-  readonly activity: { -readonly [Key in keyof PodActivity]: UnixMs };
   readonly sent: Set<Sent>;
   /** Of the SDKs in its containers. */
   readonly languages: Set<string>;
@@ -122,10 +120,6 @@ export class WorkloadRequests implements Observation {
     return requests.sort((a, b) => a.startMs - b.startMs);
   }
 
-  activity(podUid: string): PodActivity {
-    return { ...(this.#pods.get(podUid)?.activity ?? NEVER) };
-  }
-
   /** Notes that a sender leaves traces out. */
   noteSampled(nowMs: UnixMs): void {
     this.#sampledMs = nowMs;
@@ -137,7 +131,6 @@ export class WorkloadRequests implements Observation {
       podUid,
       traces: new Map(),
       highestLot: 0,
-      activity: { ...NEVER },
       sent: new Set(),
       languages: new Set(),
     };
