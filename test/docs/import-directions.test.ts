@@ -1,154 +1,118 @@
 // SPDX-License-Identifier: Apache-2.0
-/**
- * The tool that checks import directions can see no module at all and still end well. So: it must
- * see every file of src, and each of its rules must find a violation that is planted for it.
- */
-import { execFile } from 'node:child_process';
+// dependency-cruiser also succeeds when it sees no module, or when a rule names a folder that has moved. So it must
+// see every file of src, and every rule must reject an import. The rules come from its configuration.
 import { cp, mkdir, mkdtemp, rm, symlink, writeFile } from 'node:fs/promises';
+import { createRequire } from 'node:module';
 import { tmpdir } from 'node:os';
-import { dirname, join } from 'node:path';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { dirname, join, relative } from 'node:path';
+import { describe, expect, it, onTestFinished } from 'vitest';
+import { runCommand } from '../rig/toolchain/run-command.ts';
 import { projectFiles, ROOT } from './markdown.ts';
 
-interface Report {
-  readonly modules: readonly { readonly source: string }[];
-  readonly summary: {
-    readonly totalCruised: number;
-    readonly violations: readonly {
-      readonly from: string;
-      readonly rule: { readonly name: string; readonly severity: string };
-    }[];
-  };
+interface Side {
+  readonly path?: string | readonly string[];
+  readonly pathNot?: string | readonly string[];
+  readonly dependencyTypes?: readonly string[];
+  readonly circular?: boolean;
 }
 
-/** Runs the tool as `npm run check:imports` does, in a folder. */
-const cruise = (folder: string): Promise<Report> => {
-  const tool = join(ROOT, 'node_modules/.bin/depcruise');
-  const args = [tool, 'src', '--config', '.dependency-cruiser.cjs', '--output-type', 'json'];
-  return new Promise((resolve, reject) => {
-    execFile(
-      process.execPath,
-      args,
-      { cwd: folder, maxBuffer: 1 << 28 },
-      (error, stdout, stderr) => {
-        try {
-          resolve(JSON.parse(stdout) as Report);
-        } catch {
-          reject(new Error(`${error?.message ?? ''}\n${stderr}\n${stdout.slice(0, 1_000)}`));
-        }
-      },
-    );
-  });
+interface Rule {
+  readonly name: string;
+  readonly from: Side;
+  readonly to: Side;
+}
+
+const CONFIG = '.dependency-cruiser.cjs';
+const rules: readonly Rule[] = createRequire(import.meta.url)(join(ROOT, CONFIG)).forbidden;
+const sources = projectFiles(/^src\/.*\.tsx?$/);
+const PACKAGES = ['undici', '@bufbuild/cel'];
+
+/** Runs `npm run check:imports` on a project that has only these files. */
+const check = async (files: Readonly<Record<string, string>>) => {
+  const cwd = await mkdtemp(join(tmpdir(), 'homeostat-imports-'));
+  onTestFinished(() => rm(cwd, { recursive: true, force: true }));
+  for (const each of ['package.json', 'tsconfig.json', CONFIG])
+    await cp(join(ROOT, each), join(cwd, each));
+  await symlink(join(ROOT, 'node_modules'), join(cwd, 'node_modules'));
+  for (const each of ['src', 'test', 'demo', 'tools']) await mkdir(join(cwd, each));
+  for (const [path, text] of Object.entries(files)) {
+    await mkdir(dirname(join(cwd, path)), { recursive: true });
+    await writeFile(join(cwd, path), text);
+  }
+  const env = { ...process.env, NO_COLOR: '1' };
+  return runCommand('npm', ['run', '-s', 'check:imports'], { cwd, env });
 };
 
-/** One planted file for each rule: the rule, the file, what it holds. */
-const PLANTED = [
-  [
-    'no-cycle',
-    'src/control/safety/planted-a.ts',
-    "import './planted-b.ts';\nexport const a = 1;\n",
-  ],
-  [
-    'pure',
-    'src/control/safety/planted-clock.ts',
-    "import { readFileSync } from 'node:fs';\nexport { readFileSync };\n",
-  ],
-  [
-    'domain-imports-nothing',
-    'src/base/domain/planted-zod.ts',
-    "import { z } from 'zod';\nexport { z };\n",
-  ],
-  [
-    'theory-knows-no-package',
-    'src/theory/series/planted-domain.ts',
-    "import { durationMs } from '../../base/domain/duration.ts';\nexport { durationMs };\n",
-  ],
-  [
-    'client-node-only-in-the-client',
-    'src/operator/serve/planted-undici.ts',
-    "import { Agent } from 'undici';\nexport { Agent };\n",
-  ],
-  [
-    'client-node-only-in-the-client',
-    'src/operator/serve/planted-client.ts',
-    "import { KubeConfig } from '@kubernetes/client-node';\nexport { KubeConfig };\n",
-  ],
-  [
-    'cel-only-in-expression',
-    'src/control/safety/planted-cel.ts',
-    "import { parse } from '@bufbuild/cel';\nexport { parse };\n",
-  ],
-  [
-    'product-does-not-import-tests',
-    'src/operator/serve/planted-test.ts',
-    "import { virtual } from '../../../test/planted.ts';\nexport { virtual };\n",
-  ],
-  [
-    'direction:analysis',
-    'src/analysis/planted-kube.ts',
-    "import type { Transport } from '../kubernetes/client/transport/transport.ts';\nexport type Planted = Transport;\n",
-  ],
-  [
-    'order:analysis/requests',
-    'src/analysis/requests/planted-later-module.ts',
-    "import type { Situation } from '../diagnosis/situation.ts';\nexport type Planted = Situation;\n",
-  ],
-  ['direction:operator', 'src/operator/planted-offline.ts', "import '../offline/nets/net.ts';\n"],
-  [
-    'direction:control/scaling',
-    'src/control/scaling/planted-quorum.ts',
-    "export const later = () => import('../quorum/controller.ts');\n",
-  ],
-  [
-    'decide-is-pure',
-    'src/control/scaling/decide/planted-reads.ts',
-    "import { readList } from '../../gather/reads.ts';\nexport { readList };\n",
-  ],
-  [
-    'leaf:control/safety/guards',
-    'src/control/safety/guards/planted-sibling.ts',
-    "import { fresh } from './fresh.ts';\nexport { fresh };\n",
-  ],
-] as const;
+/** `group` stands for `$1`. */
+const matches = ({ path = '', pathNot = [] }: Side, file: string, group = ''): boolean => {
+  const isIn = (patterns: string | readonly string[]): boolean =>
+    [patterns].flat().some((pattern) => new RegExp(pattern.replaceAll('$1', group)).test(file));
+  return isIn(path) && !isIn(pathNot);
+};
 
-let copy: string;
-let report: Report;
-beforeAll(async () => {
-  copy = await mkdtemp(join(tmpdir(), 'homeostat-imports-'));
-  for (const each of ['src', 'package.json', 'tsconfig.json', '.dependency-cruiser.cjs']) {
-    await cp(join(ROOT, each), join(copy, each), { recursive: true });
+/** Finds a file of the project, and something that the rule forbids it to import. */
+const violationOf = ({ name, from, to }: Rule) => {
+  for (const file of sources.filter((each) => matches(from, each))) {
+    if (to.dependencyTypes?.includes('core')) return { name, file, specifier: 'node:fs' };
+    const group = new RegExp([from.path ?? ''].flat().join('|')).exec(file)?.[1];
+    const target = [...sources, 'test/length.ts'].find(
+      (each) => each !== file && matches(to, each, group),
+    );
+    if (target) return { name, file, target, specifier: `./${relative(dirname(file), target)}` };
+    const specifier = PACKAGES.find((each) => matches(to, `node_modules/${each}/`, group));
+    if (specifier) return { name, file, specifier };
   }
-  await symlink(join(ROOT, 'node_modules'), join(copy, 'node_modules'));
-  const files = [
-    ...PLANTED.map(([, path, text]) => [path, text] as const),
-    ['src/control/safety/planted-b.ts', "import './planted-a.ts';\nexport const b = 1;\n"] as const,
-    ['test/planted.ts', 'export const virtual = 1;\n'] as const,
-  ];
-  for (const [path, text] of files) {
-    await mkdir(dirname(join(copy, path)), { recursive: true });
-    await writeFile(join(copy, path), text);
-  }
-  report = await cruise(copy);
-});
-afterAll(() => rm(copy, { recursive: true, force: true }));
+  throw new Error(`The rule ${name} forbids nothing. Has a folder that it names moved?`);
+};
 
-describe('dependency-cruiser', () => {
-  it('sees every file of src, and finds nothing there', () => {
-    const files = projectFiles(/^src\/.*\.tsx?$/);
-    const { modules, summary } = report;
-    expect(summary.totalCruised).toBeGreaterThanOrEqual(files.length);
-    const seen = new Set(modules.map(({ source }) => source));
-    expect(files.filter((path) => !seen.has(path))).toEqual([]);
-    expect(summary.violations.filter(({ from }) => !from.includes('/planted-'))).toEqual([]);
+describe('`npm run check:imports`', () => {
+  it('sees every file of src', async () => {
+    const args = ['src', '--config', CONFIG, '--output-type', 'json'];
+    const tool = join(ROOT, 'node_modules/.bin/depcruise');
+    const { stdout } = await runCommand(process.execPath, [tool, ...args], { cwd: ROOT });
+    const { modules } = JSON.parse(stdout) as { modules: readonly { source: string }[] };
+    expect(modules.map(({ source }) => source)).toEqual(expect.arrayContaining([...sources]));
   });
 
-  it('finds each planted violation as an error', () => {
-    const { summary } = report;
-    for (const [rule, path] of PLANTED) {
-      const found = summary.violations.find(
-        ({ from, rule: { name } }) => from === path && name === rule,
-      );
-      expect(found?.rule.severity, `${rule} in ${path}`).toBe('error');
+  it('accepts an allowed import, without a warning', async () => {
+    expect(await check({ 'src/cli/a.ts': "import '../api/b.ts';", 'src/api/b.ts': '' })).toEqual({
+      code: 0,
+      stdout: expect.stringMatching(/^\s*✔ no dependency violations found \(2 modules.*\s*$/),
+      stderr: '',
+    });
+  });
+
+  it('fails for a forbidden import in each form, also of a type', async () => {
+    const forms = Object.entries({
+      'src/api/value.ts': "import { a } from '../cli/a.ts';",
+      'src/api/type.ts': "import type { A } from '../cli/a.ts';",
+      'src/api/inline-type.ts': "import { type A } from '../cli/a.ts';",
+      'src/api/exported-type.ts': "export type { A } from '../cli/a.ts';",
+      'src/api/annotation.ts': "export let a: import('../cli/a.ts').A;",
+      'src/api/dynamic.ts': "export const load = () => import('../cli/a.ts');",
+    });
+    const { code, stdout } = await check({ ...Object.fromEntries(forms), 'src/cli/a.ts': '' });
+    expect(code).toBeGreaterThan(0);
+    for (const [file] of forms) expect(stdout).toMatch(new RegExp(`error \\S+: ${file} →`));
+  });
+
+  it('fails for a cycle of types', async () => {
+    const { code, stdout } = await check({
+      'src/api/a.ts': "import type { B } from './b.ts';",
+      'src/api/b.ts': "import type { A } from './a.ts';",
+    });
+    expect(code).toBeGreaterThan(0);
+    expect(stdout).toContain('error no-cycle: src/api/');
+  });
+
+  it('has no rule that an import cannot break', async () => {
+    const violations = rules.filter(({ to }) => !to.circular).map(violationOf);
+    const files: Record<string, string> = {};
+    for (const { file, target, specifier } of violations) {
+      files[file] = `${files[file] ?? ''}import type {} from '${specifier}';\n`;
+      if (target) files[target] ??= '';
     }
+    const { stdout } = await check(files);
+    for (const { name, file } of violations) expect(stdout).toContain(`error ${name}: ${file} →`);
   });
 });
