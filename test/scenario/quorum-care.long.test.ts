@@ -1,9 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // Modes, invariants, crashes of the operator and both repairs, on real etcd on real nodes. The tests share one group, and
 // the last three change it for good. Their short forms run on the model, in test/contract/quorum.
-import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { afterAll, beforeAll, describe, expect, it, onTestFailed, onTestFinished } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { PATIENCE_MS } from '../patience.ts';
 import { waitFor } from '../rig/control-plane/wait-for.ts';
 import { startClients } from '../rig/lab/clients.ts';
@@ -29,6 +28,13 @@ import {
   withdrawnPods,
 } from '../rig/lab/observer.ts';
 import { flawsOf, play, settle } from '../rig/lab/play.ts';
+import {
+  corruptMember,
+  expectRepaired,
+  KEPT,
+  kubectl,
+  REPAIR_PERMISSIONS,
+} from '../rig/lab/repair.ts';
 import { SCENARIOS } from '../rig/lab/scenarios.ts';
 import { apply } from '../rig/operator/objects.ts';
 import { reasonToSkipRealNode } from '../rig/real-node/requirements.ts';
@@ -36,12 +42,10 @@ import { reasonToSkipRealNode } from '../rig/real-node/requirements.ts';
 const skip = await reasonToSkipRealNode();
 if (skip !== undefined) console.warn(skip);
 
-const RIGHTS = join(import.meta.dirname, '../../examples/repair/rights.yaml');
 const SPARE = 4;
 const TIMES = { deadlineMs: PATIENCE_MS, holdMs: 0 };
 /** Twice what the operator takes to move a leader: the time in which a wrong act would show. */
 const UNRECORDED_MS = 20_000;
-const KEPT = { key: btoa('kept'), value: btoa('from before') };
 
 let lab: ObservedLab;
 beforeAll(async () => {
@@ -49,12 +53,6 @@ beforeAll(async () => {
     lab = await startObservedLab({ size: 3, electionTimeoutMs: 3000, hasSpare: true });
 });
 afterAll(() => lab?.stop());
-
-const kubectl = async (...args: readonly string[]): Promise<string> => {
-  const { code, stdout, stderr } = await lab.cluster.kubectl(['-n', DB, ...args]);
-  expect(code, stderr).toBe(0);
-  return stdout;
-};
 
 const untilIncident = (state: string, words: string) =>
   waitFor(`the Incident is ${state}`, async () => {
@@ -139,33 +137,6 @@ describe.skipIf(skip !== undefined)('in a cut', () => {
   });
 });
 
-const expectWhole = async (): Promise<void> => {
-  // The record says only that a member does not come; why, the member knows.
-  onTestFailed(async () => {
-    console.log(await kubectl('get', 'pods,pvc', '-o', 'wide'));
-    console.log(
-      await kubectl('logs', '-l', 'app=etcd', '--prefix', '--tail=60', '--ignore-errors'),
-    );
-  });
-  await untilSaid(
-    lab,
-    'it is repaired',
-    ({ repair, verdict }) => repair?.state === 'Done' && verdict === 'Healthy',
-  );
-  const hosts = await hostsOf(lab, 3);
-  await wholeGroup(hosts);
-  for (const host of hosts)
-    expect(await askMember(host, 'kv/range', { key: KEPT.key })).toMatchObject({ kvs: [KEPT] });
-};
-
-/** Overwrites the database file, so that the member cannot start again. */
-const ruin = async (index: number): Promise<void> => {
-  const worker = lab.workers[index]!;
-  const script = 'cd /var/lib/volume-*/etcd/member/snap && echo ruined >new && mv new db';
-  expect(await worker.run(['sh', '-c', script])).toMatchObject({ code: 0 });
-  await (await signallerOf(worker))('SIGKILL');
-};
-
 describe.skipIf(skip !== undefined)('after a loss', () => {
   it('the member of a dead node is replaced on the spare one, with a crash of the operator at every step', async () => {
     await settle(lab, { actions: [{ name: 'replace', replaceMember: { after: '10s' } }] });
@@ -179,6 +150,7 @@ describe.skipIf(skip !== undefined)('after a loss', () => {
     // In place of the node controller, which waits ten minutes in this rig.
     const status = { conditions: [{ type: 'Ready', status: 'Unknown' }] };
     await kubectl(
+      lab,
       'patch',
       'node',
       dead.nodeName,
@@ -189,23 +161,31 @@ describe.skipIf(skip !== undefined)('after a loss', () => {
     await untilSaid(lab, 'rights are missed', ({ repair }) =>
       repair?.message?.includes('forbidden'),
     );
-    await kubectl('apply', '-f', RIGHTS);
+    await kubectl(lab, 'apply', '-f', REPAIR_PERMISSIONS);
     await untilSaid(lab, 'the node is missed', ({ repair }) => repair?.reason === 'NotFenced');
-    await kubectl('taint', 'node', dead.nodeName, 'node.kubernetes.io/out-of-service:NoExecute');
+    await kubectl(
+      lab,
+      'taint',
+      'node',
+      dead.nodeName,
+      'node.kubernetes.io/out-of-service:NoExecute',
+    );
     await addVolume(lab, SPARE, 2);
     const asked = await untilSaid(lab, 'it asks', ({ repair }) => repair?.state === 'Asked');
     expect(await clusterWrites(lab)).toEqual(before);
-    expect(await kubectl('get', 'pvc', 'data-etcd-2')).toContain('Bound');
+    expect(await kubectl(lab, 'get', 'pvc', 'data-etcd-2')).toContain('Bound');
     await approve(lab);
     for (const step of asked.repair!.steps.keys()) {
       await untilSaid(lab, `step ${step} is done`, ({ repair }) => repair!.done > step);
       await killOperator(lab);
     }
-    await expectWhole();
+    await expectRepaired(lab);
     await clients.stop();
     expect(violationOf(clients.history)).toBeUndefined();
-    expect(await kubectl('get', 'pod', 'etcd-2', '-o', 'wide')).toContain(`worker-${SPARE}`);
-    expect(await kubectl('get', 'pv', ...asked.repair!.members[2]!.volumes)).toContain('Released');
+    expect(await kubectl(lab, 'get', 'pod', 'etcd-2', '-o', 'wide')).toContain(`worker-${SPARE}`);
+    expect(await kubectl(lab, 'get', 'pv', ...asked.repair!.members[2]!.volumes)).toContain(
+      'Released',
+    );
   });
 
   it('a group whose majority has lost its data starts anew from the survivor, with a crash of the operator between every two steps', async () => {
@@ -217,7 +197,7 @@ describe.skipIf(skip !== undefined)('after a loss', () => {
       [0, 0],
       [SPARE, 2],
     ] as const) {
-      await ruin(worker);
+      await corruptMember(lab, worker);
       await addVolume(lab, worker, member);
     }
     const { repair } = await untilSaid(lab, 'it asks', (said) => said.repair?.state === 'Asked');
@@ -233,8 +213,8 @@ describe.skipIf(skip !== undefined)('after a loss', () => {
       await untilSaid(lab, `step ${step} is done`, (said) => said.repair!.done > step);
       await killOperator(lab);
     }
-    await expectWhole();
-    expect(await kubectl('get', 'pod', 'etcd-1', '-o', 'jsonpath={.metadata}')).not.toContain(
+    await expectRepaired(lab);
+    expect(await kubectl(lab, 'get', 'pod', 'etcd-1', '-o', 'jsonpath={.metadata}')).not.toContain(
       'force-new',
     );
   });
@@ -246,7 +226,7 @@ describe.skipIf(skip !== undefined)('before a restart', () => {
     await untilSaid(lab, 'it is healthy', ({ verdict }) => verdict === 'Healthy');
     const before = await wholeGroup(await hostsOf(lab, 3));
     const from = `etcd-${before.leader}`;
-    await kubectl('delete', 'pod', from);
+    await kubectl(lab, 'delete', 'pod', from);
     const after = await wholeGroup(await hostsOf(lab, 3));
     const { moves } = await untilSaid(lab, 'it is whole', ({ verdict }) => verdict === 'Healthy');
     expect(moves?.at(-1)).toMatchObject({

@@ -122,6 +122,7 @@ interface SeenIncident {
 
 interface SeenPolicy {
   readonly status?: {
+    readonly conditions?: readonly { readonly type: string; readonly status: string }[];
     readonly triggers?: readonly { readonly state: string; readonly message: string }[];
     readonly telemetry?: readonly { readonly workload: string; readonly resources: string }[];
   };
@@ -350,6 +351,17 @@ describe.skipIf(skip !== undefined)('ten lines for a namespace full of leaks', (
       message: expect.stringContaining('from 128Mi to 192Mi without a restart'),
       lostRequests: [],
     });
+  });
+
+  it('heals with only the permissions that the chart grants by default, and is denied nothing', async () => {
+    const own = audit.filter(({ user }) => user.username === OPERATOR);
+    const denied = own.filter(({ responseStatus }) => responseStatus?.code === 403);
+    expect(own).not.toEqual([]);
+    expect(denied.map(({ verb, requestURI }) => `${verb} ${requestURI}`)).toEqual([]);
+    // The audit log has no reads; a denied one shows in this condition.
+    expect((await readPolicy()).status?.conditions).toContainEqual(
+      expect.objectContaining({ type: 'RBACSatisfied', status: 'True' }),
+    );
   });
 
   it('touches no healthy neighbour', () => {

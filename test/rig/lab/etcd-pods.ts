@@ -258,7 +258,8 @@ const readMember = async (host: string) => {
   return {
     term: Number(header.raft_term),
     leads: sumOf(metrics, /^etcd_server_is_leader /) === 1,
-    peers: sumOf(metrics, /^etcd_network_active_peers/),
+    // Series, not their sum: a member that has just joined can count one peer twice.
+    peers: metrics.match(/^etcd_network_active_peers\S* [1-9]/gm)?.length ?? 0,
     changes: sumOf(metrics, CHANGES),
     leadersSeen: sumOf(metrics, /^etcd_server_leader_changes_seen_total /),
   };
