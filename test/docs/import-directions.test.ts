@@ -23,7 +23,7 @@ interface Rule {
 }
 
 const CONFIG = '.dependency-cruiser.cjs';
-const rules: readonly Rule[] = createRequire(import.meta.url)(join(ROOT, CONFIG)).forbidden;
+const config: { forbidden: readonly Rule[] } = createRequire(import.meta.url)(join(ROOT, CONFIG));
 const sources = projectFiles(/^src\/.*\.tsx?$/);
 const PACKAGES = ['undici', '@bufbuild/cel'];
 
@@ -31,8 +31,9 @@ const PACKAGES = ['undici', '@bufbuild/cel'];
 const check = async (files: Readonly<Record<string, string>>) => {
   const cwd = await mkdtemp(join(tmpdir(), 'homeostat-imports-'));
   onTestFinished(() => rm(cwd, { recursive: true, force: true }));
-  for (const each of ['package.json', 'tsconfig.json', CONFIG])
-    await cp(join(ROOT, each), join(cwd, each));
+  for (const each of ['package.json', 'tsconfig.json']) await cp(join(ROOT, each), join(cwd, each));
+  // Not a copy: it derives some rules from files of src.
+  await writeFile(join(cwd, CONFIG), `module.exports = ${JSON.stringify(config)};`);
   await symlink(join(ROOT, 'node_modules'), join(cwd, 'node_modules'));
   for (const each of ['src', 'test', 'demo', 'tools']) await mkdir(join(cwd, each));
   for (const [path, text] of Object.entries(files)) {
@@ -106,7 +107,7 @@ describe('`npm run check:imports`', () => {
   });
 
   it('has no rule that an import cannot break', async () => {
-    const violations = rules.filter(({ to }) => !to.circular).map(violationOf);
+    const violations = config.forbidden.filter(({ to }) => !to.circular).map(violationOf);
     const files: Record<string, string> = {};
     for (const { file, target, specifier } of violations) {
       files[file] = `${files[file] ?? ''}import type {} from '${specifier}';\n`;
