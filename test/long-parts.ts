@@ -14,7 +14,7 @@ export const PARTS: Readonly<Record<string, Part>> = {
   analysis: { files: /^unit\/analysis\// },
   unit: { files: /^unit\// },
   'control-loop': { files: /^contract\/(loop|protocol|safety)\// },
-  contract: { files: /^contract\// },
+  contract: { files: /^contract\/(?!golden)/ },
   gitops: { files: /^cluster\/gitops\//, tools: 'gitops' },
   'kill-sweep': { files: /^cluster\/kill-sweep\//, tools: 'cluster' },
   'cluster-faults': { files: /^cluster\/(bad-input|kube|rbac)\//, tools: 'cluster' },
