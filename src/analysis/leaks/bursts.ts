@@ -4,8 +4,10 @@
  * So it gets the margin of its fastest stretch. Only growth counts that rose above everything before it and was never
  * given back, which rules out garbage collection, spikes and memory that follows the load.
  */
+
 import type { UnixMs } from '../../base/domain/clock.ts';
 import { at } from '../../theory/series/element.ts';
+import { median } from '../../theory/series/quantile.ts';
 import type { BucketSeries } from '../core/gauge-view.ts';
 import { figuresSince } from './pace.ts';
 
@@ -21,6 +23,8 @@ const KEPT_UP = 0.4;
 const SETBACK = 0.12;
 /** Growth is even if its fastest stretch is less than this many times its mean. */
 const EVEN = 1.25;
+/** Samples are missing where two are more than this many usual intervals apart. */
+const GAP = 2.5;
 const SHORT_PAUSE_MS = 20_000;
 /** The kubelet's figures and our buckets shift samples by up to this much. The trend has room for steps so small. */
 const STALE_MS = 30_000;
@@ -59,8 +63,17 @@ const historyOf = (windows: readonly BucketSeries[], bornMs: UnixMs): History =>
     const samples = figuresSince(window, bornMs);
     const untilMs = (x[0] ?? Number.POSITIVE_INFINITY) - window.stepMs;
     const older = samples.x.findLastIndex((timeMs) => timeMs <= untilMs) + 1;
-    x.unshift(...samples.x.subarray(0, older));
-    y.unshift(...samples.y.subarray(0, older));
+    const usualMs = median(samples.x.subarray(1).map((timeMs, i) => timeMs - at(samples.x, i)));
+    for (let i = older - 1; i >= 0; i -= 1) {
+      const [timeMs, bytes] = [at(samples.x, i), at(samples.y, i)];
+      const [nextMs = timeMs, nextBytes = bytes] = [x[0], y[0]];
+      // Growth during a gap in the samples counts as even, or it would look like a burst.
+      const steps = nextMs - timeMs > GAP * usualMs ? Math.round((nextMs - timeMs) / usualMs) : 1;
+      for (let step = steps - 1; step >= 0; step -= 1) {
+        x.unshift(timeMs + ((nextMs - timeMs) * step) / steps);
+        y.unshift(bytes + ((nextBytes - bytes) * step) / steps);
+      }
+    }
   }
   const [highest, kept] = [[...y], [...y]];
   for (let i = 1, back = y.length - 2; i < y.length; i += 1, back -= 1) {

@@ -49,6 +49,31 @@ describe('findBursts', () => {
     },
   );
 
+  it('takes no gap in the samples for a burst', () => {
+    const gap = fc.record({
+      from: fc.integer({ min: 40, max: 70 }),
+      length: fc.integer({ min: 3, max: 40 }),
+      after: fc.integer({ min: 1, max: 10 }),
+    });
+    fc.assert(
+      fc.property(gap, ({ from, length, after }) => {
+        const steps = Array.from({ length: from + length + after }, (_, i) => i).filter(
+          (i) => i < from || i >= from + length,
+        );
+        const samples = {
+          timeMs: steps.map((i) => i * STEP_MS),
+          value: steps.map((i) => 200 + 6 * Math.max(0, i - 25)),
+        };
+        const window = {
+          resolutionMs: STEP_MS,
+          windowBuckets: 120,
+          nowMs: (from + length + after) * STEP_MS,
+        };
+        expect(findBursts([gaugeOf(samples, window).buckets], ABOUT)).toBeNull();
+      }),
+    );
+  });
+
   it('notes bursts that shrink, as those of an allocator that keeps its highest demand', () => {
     expect(burstsIn(jumping([200, 120, 60, 30]))?.keepsUp).toBe(false);
     expect(burstsIn(jumping([60, 120, 80, 100]))?.keepsUp).toBe(true);
