@@ -35,14 +35,14 @@ import { Triggers } from './triggers/triggers.ts';
 import { type StoreLimits, WindowStore } from './windows/window-store.ts';
 
 export interface EngineOptions {
-  /** Those that triggers may name. */
+  /** The detectors that triggers may name. */
   readonly detectors: readonly Detector[];
   readonly limits?: StoreLimits;
   readonly metricLimits?: MetricLimits;
   readonly traceLimits?: TraceLimits;
   /** Seed of hashes that senders must not be able to guess. */
   readonly seed?: number;
-  /** The receiver refuses senders that do not prove who they are. */
+  /** The receiver refuses unauthenticated senders. */
   readonly authenticatesSenders?: boolean;
 }
 
@@ -61,7 +61,7 @@ export class AnalysisEngine {
   readonly #spanHooks: Pick<Hooks, 'senders' | 'span'>;
   readonly #answers: Answers;
   readonly #triggers: Triggers;
-  /** Items of which something entered a window or a series. */
+  /** Items that were stored, at least in part, in a window or a series. */
   #kept = 0;
 
   constructor(options: EngineOptions) {
@@ -102,7 +102,7 @@ export class AnalysisEngine {
     return { accepted, dropped };
   }
 
-  /** Takes what metrics.k8s.io reports. It counts only for containers whose memory nobody sends. */
+  /** Takes readings from metrics.k8s.io. They count only for containers without memory telemetry. */
   observe(readings: readonly ResourceReading[], nowMs: UnixMs): void {
     for (const reading of readings) this.use(WindowStore).observe(reading, nowMs);
   }
@@ -152,7 +152,7 @@ export class AnalysisEngine {
     return found;
   }
 
-  /** What is not known is `null` or left out of the answer, never invented. */
+  /** Unknown values are `null` or left out of the answer, never invented. */
   query<Kind extends QueryKind>(query: AnalysisQuery<Kind>): AnalysisAnswer<Kind> {
     return this.#answers[query.kind](query);
   }
@@ -161,7 +161,7 @@ export class AnalysisEngine {
     return this.#triggers.all().flatMap((trigger) => trigger.failure() ?? []);
   }
 
-  /** Items that were kept and spans that were counted, so far. */
+  /** Running total of stored items and counted spans. */
   get accepted(): number {
     return this.#kept + this.use(TraceKnowledge).accepted;
   }
@@ -187,7 +187,7 @@ export class AnalysisEngine {
 
 export const createEngine = (options: EngineOptions): AnalysisEngine => new AnalysisEngine(options);
 
-/** Feeds an engine, and tells the sender of the dropped rows that it can do something about. */
+/** Feeds an engine, and reports to the sender the drops that it can fix. */
 export const engineSink = (engine: AnalysisEngine, clock: Pick<Clock, 'wallMs'>): Sink => ({
   offer: (batch): Promise<SinkAnswer> => {
     const { dropped } = engine.ingest(batch, clock.wallMs());

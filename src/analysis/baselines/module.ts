@@ -15,7 +15,7 @@ import type { Shard, Shards } from '../triggers/detector-instances.ts';
 import { Triggers } from '../triggers/triggers.ts';
 import { WorkloadBook } from '../workloads/workload-store.ts';
 
-/** The state of a detector waits so long for its trigger to run. */
+/** How long the restored state of a detector waits for its trigger to run. */
 const WAIT_MS = 600_000;
 
 const templates = z.object({
@@ -28,17 +28,17 @@ const schema = z.object({
   uid: text,
   templates: templates.optional(),
   flows: savedFlowsSchema.optional(),
-  /** By the question of their shard; each checks its own data. */
+  /** By the key of their instance. Each detector validates its own data. */
   detectors: list(z.tuple([text, z.unknown()])),
 });
 
-interface Learners {
+interface LearningStores {
   readonly workloads: WorkloadBook;
   readonly flows: FlowKnowledge;
-  readonly shards: Pick<Shards<unknown>, 'all' | 'of' | 'onOpen'>;
+  readonly instances: Pick<Shards<unknown>, 'all' | 'of' | 'onOpen'>;
 }
 
-/** No baseline is sure of more than three digits, which take a quarter of the room. The share of a volume needs four. */
+/** Three digits are precise enough for baselines, and take a quarter of the space. A volume's usage needs four. */
 const rounded = (_: string, value: unknown): unknown => {
   if (typeof value !== 'number' || Number.isInteger(value)) return value;
   return Math.abs(value) >= 100
@@ -49,83 +49,81 @@ const rounded = (_: string, value: unknown): unknown => {
 interface Workload {
   readonly uid: string;
   readonly namespace: string;
-  readonly shards: readonly Shard<unknown>[];
-  readonly party?: KnownParty;
+  readonly instances: readonly Shard<unknown>[];
+  readonly service?: KnownParty;
 }
 
-const workloadsOf = ({ flows, shards }: Learners): readonly Workload[] => {
-  const watched = Map.groupBy(shards.all(), ({ workload }) => workload.uid);
-  const heard = [...flows.parties.all()].map((party) => {
-    const { uid = '', namespace = party.saidBy ?? '' } = party.workload ?? {};
+const workloadsOf = ({ flows, instances }: LearningStores): readonly Workload[] => {
+  const watched = Map.groupBy(instances.all(), ({ workload }) => workload.uid);
+  const withTelemetry = [...flows.parties.all()].map((service) => {
+    const { uid = '', namespace = service.saidBy ?? '' } = service.workload ?? {};
     const own = watched.get(uid) ?? [];
     watched.delete(uid);
-    return { uid, namespace, shards: own, party };
+    return { uid, namespace, instances: own, service };
   });
-  const unheard = [...watched].map(([uid, own]) => ({
+  const withoutTelemetry = [...watched].map(([uid, own]) => ({
     uid,
     namespace: own[0]?.workload.namespace ?? '',
-    shards: own,
+    instances: own,
   }));
-  return [...heard, ...unheard];
+  return [...withTelemetry, ...withoutTelemetry];
 };
 
-const hasFault = ({ flows }: Learners, { shards, party }: Workload): boolean =>
-  shards.some(({ detector }) => detector.hasFault === true) ||
-  [...(party === undefined ? [] : flows.signals.of(party).values())].some(({ signals }) =>
+const hasFault = ({ flows }: LearningStores, { instances, service }: Workload): boolean =>
+  instances.some(({ detector }) => detector.hasFault === true) ||
+  [...(service === undefined ? [] : flows.signals.of(service).values())].some(({ signals }) =>
     signals.some(({ watch }) => watch.save().onsetMs !== undefined),
   );
 
-const save = (learners: Learners, workload: Workload) => {
-  const { uid, shards, party } = workload;
-  const detectors = shards.flatMap(({ question, detector }) => {
+const save = (stores: LearningStores, workload: Workload) => {
+  const { uid, instances, service } = workload;
+  const detectors = instances.flatMap(({ instanceKey, detector }) => {
     const saved = detector.save?.();
-    return saved === undefined ? [] : [[question, saved]];
+    return saved === undefined ? [] : [[instanceKey, saved]];
   });
-  if (party === undefined && detectors.length === 0) return undefined;
-  // A rollout must not be blamed for a fault that begins later, by a process that has not seen its good start.
-  const templates = hasFault(learners, workload)
-    ? learners.workloads.saveTemplates(uid)
-    : undefined;
-  return { uid, templates, flows: party && saveFlows(learners.flows, party), detectors };
+  if (service === undefined && detectors.length === 0) return undefined;
+  // Otherwise a process that has not seen a rollout start well could blame it for a fault that begins later.
+  const templates = hasFault(stores, workload) ? stores.workloads.saveTemplates(uid) : undefined;
+  return { uid, templates, flows: service && saveFlows(stores.flows, service), detectors };
 };
 
 export const baselines: Module = {
   start: (use) => {
-    const learners = {
+    const stores = {
       workloads: use(WorkloadBook),
       flows: use(FlowKnowledge),
-      shards: use(Triggers).shards,
+      instances: use(Triggers).instances,
     };
-    const { workloads, flows, shards } = learners;
-    /** By question. */
+    const { workloads, flows, instances } = stores;
+    /** Restored state, by the key of its detector instance. */
     const waiting = new Map<string, unknown>();
     let restoredMs: UnixMs = 0;
-    shards.onOpen = (question, detector) => {
-      const saved = waiting.get(question);
+    instances.onOpen = (instanceKey, detector) => {
+      const saved = waiting.get(instanceKey);
       try {
-        if (waiting.delete(question)) detector.restore?.(saved);
+        if (waiting.delete(instanceKey)) detector.restore?.(saved);
       } catch {
-        // The detector stays as it is, and learns again.
+        // Invalid state: the detector learns again.
       }
     };
     const lines = (nowMs: UnixMs) => {
       if (nowMs - restoredMs > WAIT_MS) waiting.clear();
-      return workloadsOf(learners).map((each) => ({
+      return workloadsOf(stores).map((each) => ({
         namespace: each.namespace,
-        priority: hasFault(learners, each) ? ('fault' as const) : ('baseline' as const),
-        data: () => save(learners, each),
+        priority: hasFault(stores, each) ? ('fault' as const) : ('baseline' as const),
+        data: () => save(stores, each),
       }));
     };
     const restore = (data: unknown, nowMs: UnixMs): void => {
-      const { uid, templates, flows: ofFlows, detectors } = schema.parse(data);
+      const { uid, templates, flows: savedFlows, detectors } = schema.parse(data);
       restoredMs = nowMs;
       if (templates !== undefined) workloads.restoreTemplates(uid, templates);
       const rollout = workloads.rolloutOf(uid);
-      if (ofFlows !== undefined)
-        restoreFlows(flows, ofFlows, rollout === templates?.rollout ? rollout : null, nowMs);
-      for (const [question, saved] of detectors) {
-        const running = shards.of(question);
-        if (running.length === 0) waiting.set(question, saved);
+      if (savedFlows !== undefined)
+        restoreFlows(flows, savedFlows, rollout === templates?.rollout ? rollout : null, nowMs);
+      for (const [instanceKey, saved] of detectors) {
+        const running = instances.of(instanceKey);
+        if (running.length === 0) waiting.set(instanceKey, saved);
         for (const { detector } of running) detector.restore?.(saved);
       }
     };

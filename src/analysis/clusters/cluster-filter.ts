@@ -5,7 +5,7 @@
  *
  * A report is *proven* if it has something that only this cluster has: the uid, the generated name or the IP address of
  * one of its pods. Proven reports show which labels this cluster has. Any other report counts only if nothing suggests
- * another cluster: see {@link objectionTo}.
+ * another cluster: see {@link reasonToIgnore}.
  */
 
 import type { UnixMs } from '../../base/domain/clock.ts';
@@ -30,31 +30,31 @@ const NO_LABELS: ClusterLabels = {};
 /** Workloads whose pods get random names. */
 const GENERATING = new Set(['Deployment', 'ReplicaSet', 'DaemonSet', 'Rollout', 'Job', 'CronJob']);
 
-/** A claim, with what the API server says of it. */
-interface Report {
+/** An identity claim, checked against the API server. */
+interface CheckedClaim {
   readonly claim: IdentityClaim;
   readonly namespace: string;
   readonly source: OtherCluster['source'];
   readonly labels: ClusterLabels;
   readonly origins: NamespaceOrigins;
-  /** The exporter and what it reports on; `null`: a pod that this cluster does not have. */
+  /** The exporter and the object that it reports on; `null`: a pod that this cluster does not have. */
   readonly object: string | null;
-  /** The exporter and the pod that proves it; `null`: it is not proven. */
+  /** The exporter and the pod that proves the report; `null`: not proven. */
   readonly proof: string | null;
-  /** It was counted by a pod that this cluster does not have. */
+  /** The pod that counted the requests is not in this cluster. */
   readonly hasForeignReporter: boolean;
 }
 
-/** Returns the label for which a report does not count; `undefined`: it counts. */
-const objectionTo = (report: Report): string | undefined => {
+/** Returns the label for which a report is ignored; `undefined`: the report is accepted. */
+const reasonToIgnore = (report: CheckedClaim): string | undefined => {
   const { labels, origins, object, proof } = report;
-  // A cluster that was restored from a backup of another has even its generated names.
+  // A cluster that was restored from another's backup even has the same generated names.
   if (proof !== null) return origins.contested(proof, labels, POD_WIDE_LABELS);
-  // Pipelines of OTLP differ in whether they add the cluster. The external labels of a Prometheus do not.
-  const unheardOf = report.source === 'prometheus' ? origins.unheardOf(labels) : undefined;
+  // Some OTLP pipelines add the cluster and others do not, but a Prometheus always has the same external labels.
+  const unknownName = report.source === 'prometheus' ? origins.unknownName(labels) : undefined;
   return (
     origins.contradicted(labels, CLUSTER_LABELS) ??
-    (origins.hasProof ? unheardOf : origins.ambiguous(labels)) ??
+    (origins.hasProof ? unknownName : origins.ambiguous(labels)) ??
     (object === null ? undefined : origins.contested(object, labels, ORIGIN_LABELS)) ??
     (report.hasForeignReporter ? REPORTER : undefined)
   );
@@ -64,7 +64,7 @@ const claimsOf = ({ gauges, rivals = [], metrics = [], spans, lines = [] }: Batc
   const claims = new Set<IdentityClaim>();
   let last: IdentityClaim | undefined;
   const add = ({ claim }: { readonly claim: IdentityClaim }): void => {
-    // A uid that comes without labels needs no check, and teaches nothing.
+    // A uid without labels needs no check, and has no labels to learn.
     if (claim !== last && (claim.podUid === undefined || claim.cluster)) claims.add(claim);
     last = claim;
   };
@@ -88,14 +88,13 @@ const without = (batch: Batch, ignored: ReadonlySet<IdentityClaim>): Batch => {
   };
 };
 
-/** Applies that rule to batches and alerts, and remembers what it ignored. Reads no clock. */
 export class ClusterFilter {
   readonly #pods: PodDirectory;
-  /** Both by source and namespace. */
+  /** Both maps are keyed by source and namespace. */
   readonly #origins = new Map<string, NamespaceOrigins>();
   readonly #found = new Map<string, OtherCluster & { readonly atMs: UnixMs }>();
   readonly #isSweepDue = throttle(SWEEP_MS);
-  /** Resources of requests that were ignored so far. */
+  /** Running total of ignored OTLP and Prometheus resources. */
   ignored = 0;
 
   constructor(pods: PodDirectory) {
@@ -113,7 +112,7 @@ export class ClusterFilter {
     }
     const ignored = new Set<IdentityClaim>();
     for (const report of reports) {
-      const label = report.claim.podUid && report.proof ? undefined : objectionTo(report);
+      const label = report.claim.podUid && report.proof ? undefined : reasonToIgnore(report);
       if (label === undefined) continue;
       ignored.add(report.claim);
       this.#report(report, label, nowMs);
@@ -124,7 +123,7 @@ export class ClusterFilter {
 
   /**
    * Returns whether an alert may be about this cluster. Alerts carry external labels that the series of a local
-   * Prometheus lack, so only another value of a label that those have counts against one.
+   * Prometheus lack, so an alert is rejected only if the series have one of its labels with another value.
    */
   admitsAlert(namespace: string, labels: ClusterLabels, nowMs: UnixMs): boolean {
     const origins = this.#origins.get(`prometheus ${namespace}`);
@@ -134,7 +133,7 @@ export class ClusterFilter {
     return false;
   }
 
-  /** The labels with which an exporter's series of a pod come from Prometheus. */
+  /** The Prometheus labels on an exporter's series about a pod. */
   labelsOf(namespace: string, exporter: string, podUid: string): ClusterLabels | undefined {
     const origins = this.#origins.get(`prometheus ${namespace}`);
     return (
@@ -142,14 +141,14 @@ export class ClusterFilter {
     );
   }
 
-  /** What was ignored lately, at most once for each source and namespace. */
+  /** The recently ignored clusters, at most one for each source and namespace. */
   found(nowMs: UnixMs): readonly OtherCluster[] {
     this.#sweep(nowMs);
     return [...this.#found.values()].map(({ atMs: _, ...found }) => found);
   }
 
-  /** `null`: it is about no namespace in which this cluster has pods. */
-  #read(claim: IdentityClaim, signal: Batch['signal']): Report | null {
+  /** `null`: this cluster has no pods in the claimed namespace. */
+  #read(claim: IdentityClaim, signal: Batch['signal']): CheckedClaim | null {
     const pods = this.#pods;
     const { polled, serviceName = '', cluster: labels = NO_LABELS } = claim;
     const pod = pods.containersOf(pods.podUid(claim) ?? '')[0]?.ref.pod;
@@ -162,8 +161,8 @@ export class ClusterFilter {
     const namesPod = claim.podUid !== undefined || claim.podName !== undefined;
     const subject = namesPod ? pod?.uid : `service ${serviceName}`;
     const reporter = this.#reporterOf(claim);
-    const witness = reporter?.uid ?? pod?.uid;
-    const isProven = witness !== undefined && this.#isProvenBy(witness, claim);
+    const provingPodUid = reporter?.uid ?? pod?.uid;
+    const isProven = provingPodUid !== undefined && this.#isProvenBy(provingPodUid, claim);
     return {
       claim,
       namespace,
@@ -171,12 +170,12 @@ export class ClusterFilter {
       labels,
       origins,
       object: subject === undefined ? null : `${exporter} ${subject}`,
-      proof: isProven ? `${exporter} by ${witness}` : null,
+      proof: isProven ? `${exporter} by ${provingPodUid}` : null,
       hasForeignReporter: reporter?.isForeign === true,
     };
   }
 
-  /** Pods are known only in watched namespaces, so elsewhere a missing one shows nothing. */
+  /** Pods are known only in watched namespaces, so elsewhere a missing pod proves nothing. */
   #reporterOf({ reporter, speaksFor }: IdentityClaim) {
     if (reporter === undefined || speaksFor !== undefined) return undefined;
     const [namespace = '', podName = ''] = reporter.split('/');
@@ -194,7 +193,7 @@ export class ClusterFilter {
   }
 
   #report(
-    { namespace, source, origins }: Pick<Report, 'namespace' | 'source' | 'origins'>,
+    { namespace, source, origins }: Pick<CheckedClaim, 'namespace' | 'source' | 'origins'>,
     label: string,
     atMs: UnixMs,
   ): void {

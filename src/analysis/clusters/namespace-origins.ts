@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Which clusters report on one namespace. It is kept for each, so that no tenant's labels affect another's telemetry. */
+/** Which clusters report on a namespace. Kept per namespace, so that one tenant's labels cannot affect another. */
 import type { UnixMs } from '../../base/domain/clock.ts';
 import {
   ADDRESS,
@@ -18,7 +18,7 @@ const OWN_MS = 86_400_000;
 const SUCCESSION_MS = 5_000;
 const MAX_VALUES = 16;
 const MAX_ORIGINS = 4;
-/** Objects other than pods, whose number the API server bounds. */
+/** Limits objects other than pods. The API server bounds the number of pods. */
 const MAX_OBJECTS = 4_096;
 
 interface Origin {
@@ -56,19 +56,19 @@ export class NamespaceOrigins {
 
   /**
    * Learns the labels of a report.
-   * @param isOfKubelet the labels are not copied from a pod, so they all describe the cluster
+   * @param isFromKubelet the labels are not copied from a pod, so they all describe the cluster
    */
-  learn(labels: ClusterLabels, isProven: boolean, isOfKubelet: boolean, nowMs: UnixMs): void {
+  learn(labels: ClusterLabels, isProven: boolean, isFromKubelet: boolean, nowMs: UnixMs): void {
     if (isProven) this.#provenMs = nowMs;
     for (const [label, value] of Object.entries(labels)) {
       const isName = NAMING_LABELS.includes(label);
       if (isName) remember(this.#seen, label, value, nowMs);
-      if (isProven && (isName || (isOfKubelet && label !== ADDRESS && label !== SCRAPER)))
+      if (isProven && (isName || (isFromKubelet && label !== ADDRESS && label !== SCRAPER)))
         remember(this.#own, label, value, nowMs);
     }
   }
 
-  /** Notes who reports on an object. */
+  /** Records the labels with which an object is reported. */
   note(object: string, isPod: boolean, labels: ClusterLabels, nowMs: UnixMs): void {
     const origins = this.#objects.get(object) ?? [];
     if (origins.length === 0 && !isPod && this.#objects.size >= MAX_OBJECTS) return;
@@ -92,7 +92,7 @@ export class NamespaceOrigins {
     return other === undefined ? only : undefined;
   }
 
-  /** Finds one of some labels whose value differs from those that this cluster is proven to have. */
+  /** Finds a label in `among` whose value differs from those that this cluster is proven to have. */
   contradicted(labels: ClusterLabels, among: readonly string[]): string | undefined {
     return among.find((label) => {
       const value = labels[label];
@@ -100,20 +100,20 @@ export class NamespaceOrigins {
     });
   }
 
-  /** Finds a label that names a cluster, if no such name of the report is proven to be this one's. */
-  unheardOf(labels: ClusterLabels): string | undefined {
+  /** Finds a label that names a cluster, unless one of the report's cluster names is proven to be ours. */
+  unknownName(labels: ClusterLabels): string | undefined {
     const names = NAMING_LABELS.filter((label) => label in labels);
     const isOwn = (label: string): boolean =>
       NAMING_LABELS.some((own) => this.#own.get(own)?.has(labels[label] ?? ''));
     return names.some(isOwn) ? undefined : names[0];
   }
 
-  /** Finds a label of a report that names a cluster, and has other values too. */
+  /** Finds a label that names a cluster and has been seen with several values. */
   ambiguous(labels: ClusterLabels): string | undefined {
     return Object.keys(labels).find((label) => (this.#seen.get(label)?.size ?? 0) > 1);
   }
 
-  /** Finds one of some labels in which another report on the same object differs. */
+  /** Finds a label in `among` on which another report about the same object differs. */
   contested(object: string, labels: ClusterLabels, among: readonly string[]): string | undefined {
     const origins = this.#objects.get(object) ?? [];
     const sinceMs = (originWith(origins, labels)?.firstMs ?? 0) + SUCCESSION_MS;
@@ -125,7 +125,7 @@ export class NamespaceOrigins {
     return undefined;
   }
 
-  /** Forgets what is old. @returns whether nothing is left */
+  /** Returns whether nothing is left. */
   expire(nowMs: UnixMs): boolean {
     forget(this.#own, nowMs - OWN_MS);
     forget(this.#seen, nowMs - PRESENT_MS);

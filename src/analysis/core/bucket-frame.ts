@@ -1,13 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 import type { UnixMs } from '../../base/domain/clock.ts';
 
-/**
- * How many of the newest buckets still take samples. A retry of a refused batch arrives behind its
- * successors; what is older than this is late.
- */
+/** How many of the newest buckets still accept samples: a retried batch arrives after its successors. */
 export const OPEN_BUCKETS = 16;
 
-/** Slots that are added at a time, and that a full frame has beyond its window. */
+/** Slots added at a time. A full frame has as many beyond its window. */
 const SPARE = 8;
 
 /** A window over time: buckets of `resolutionMs`, of which the newest `windowBuckets` are kept. */
@@ -26,16 +23,14 @@ export interface BucketRange {
 }
 
 /**
- * Keeps columns of a bucketed series as contiguous arrays that slide along time, so that a window is
- * a `subarray` and never a copy.
+ * Stores the columns of a bucketed series contiguously, so that a window is a `subarray` and never a copy.
  *
  * ```
  *   base        first                    newest     capacity
  *    | headroom   | the window             | free      |
  * ```
- * The arrays are somewhat longer than the window; when `newest` reaches their end the window moves
- * to the front. Buckets are aligned to multiples of the step since the
- * epoch. The columns lie one behind the other in one array: each array takes as much memory as fifty figures.
+ * When `newest` reaches the capacity, the window moves to the front. Buckets start at multiples of the step. All
+ * columns share one array, because each typed array has the overhead of fifty values.
  */
 export class BucketFrame {
   readonly stepMs: number;
@@ -49,7 +44,7 @@ export class BucketFrame {
   #newest = 0;
   #empty: boolean = true;
 
-  /** A bucket that nobody wrote holds 0 in each column. */
+  /** An unwritten bucket holds 0 in each column. */
   constructor(spec: WindowSpec, columns: number) {
     this.stepMs = spec.resolutionMs;
     this.windowBuckets = spec.windowBuckets;
@@ -62,33 +57,30 @@ export class BucketFrame {
     return (windowBuckets + SPARE) * Float64Array.BYTES_PER_ELEMENT * columns;
   }
 
-  /** Reads the figure of a column in a slot. */
   get(column: number, slot: number): number {
     return this.#cells[column * this.#capacity + slot] as number;
   }
 
-  /** Writes the figure of a column in a slot. */
   set(column: number, slot: number, value: number): void {
     this.#cells[column * this.#capacity + slot] = value;
   }
 
-  /** Returns a part of a column; valid until the next bucket is opened. */
+  /** The result is valid until the next bucket is opened. */
   column(column: number, { from, to }: BucketRange): Float64Array {
     const start = column * this.#capacity;
     return this.#cells.subarray(start + from, start + to);
   }
 
-  /** Returns the number of the bucket that covers a time. */
   bucketOf(timeMs: UnixMs): number {
     return Math.floor(timeMs / this.stepMs);
   }
 
-  /** True when the bucket still takes samples: it is new, or among the newest that are open. */
+  /** Whether the bucket still accepts samples: it is new, or among the newest. */
   isOpen(bucket: number): boolean {
     return this.#empty || bucket > this.#newest - this.#open;
   }
 
-  /** Makes room for an open bucket and returns its slot. */
+  /** Allocates the slot of an open bucket and returns it. */
   open(bucket: number): number {
     if (this.#empty) this.#restart(bucket);
     else if (bucket > this.#newest) this.#advance(bucket);
@@ -107,21 +99,20 @@ export class BucketFrame {
     };
   }
 
-  /** Forgets the buckets before one. */
   dropBefore(bucket: number): void {
     if (this.#empty || bucket <= this.#first) return;
     if (bucket > this.#newest) {
       this.#empty = true;
       return;
     }
-    // Emptied, not only hidden: an open bucket may come to life again.
-    this.#wipe(this.#first - this.#base, bucket - this.#base);
+    // Cleared, not only hidden: an open bucket may be written again.
+    this.#clear(this.#first - this.#base, bucket - this.#base);
     this.#first = bucket;
   }
 
   #restart(bucket: number): void {
     this.#empty = false;
-    // Headroom for the open buckets before the first one: they may still come, out of order.
+    // Headroom for the open buckets before the first one, which may still arrive out of order.
     this.#base = bucket - this.#open + 1;
     this.#first = bucket;
     this.#newest = bucket;
@@ -142,7 +133,7 @@ export class BucketFrame {
     this.#move(bucket - base + 1, shift);
   }
 
-  /** Drops the first `shift` slots, and sees to it that there are `needed` ones and some to spare. */
+  /** Drops the first `shift` slots, and ensures `needed` slots plus some spare ones. */
   #move(needed: number, shift: number): void {
     const cells = this.#cells;
     const before = this.#capacity;
@@ -153,10 +144,10 @@ export class BucketFrame {
       const start = part * before + shift;
       this.#cells.set(cells.subarray(start, start + kept), part * this.#capacity);
     }
-    this.#wipe(kept, this.#capacity);
+    this.#clear(kept, this.#capacity);
   }
 
-  #wipe(from: number, to: number): void {
+  #clear(from: number, to: number): void {
     for (let part = 0; part < this.#columns; part += 1) {
       const start = part * this.#capacity;
       this.#cells.fill(0, start + from, start + to);

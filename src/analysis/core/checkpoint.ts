@@ -6,32 +6,32 @@ import { dropOldest } from '../../base/domain/bounded-cache.ts';
 import type { UnixMs } from '../../base/domain/clock.ts';
 import { PRIORITIES, type SavedState } from './saved-state.ts';
 
-/** A piece ends after this many characters or lines. A longer line than the most is left out. */
-const PIECE = { characters: 2 ** 17, lines: 256, mostOfLine: 2 ** 21 } as const;
-/** The checkpoint and some replicas at once. A pass that is given up is never ended. */
+/** A piece ends after this many characters or lines. Lines longer than `maxLine` are left out. */
+const PIECE = { characters: 2 ** 17, lines: 256, maxLine: 2 ** 21 } as const;
+/** The checkpoint and a few replicas at once. An abandoned pass stays until it is evicted. */
 const MAX_PASSES = 4;
 
-interface Due {
+interface PendingLine {
   readonly namespace: string;
   readonly line: () => string;
 }
 
-/** The namespace that has taken the least room goes next, so none can crowd the others out. */
-function* inTurns(all: readonly Due[]): Generator<string> {
-  const queues = [...Map.groupBy(all, ({ namespace }) => namespace).values()].map((due) => ({
-    due: due.reverse(),
-    taken: 0,
+/** The namespace that has written the least goes next, so none can crowd the others out. */
+function* roundRobin(all: readonly PendingLine[]): Generator<string> {
+  const queues = [...Map.groupBy(all, ({ namespace }) => namespace).values()].map((pending) => ({
+    pending: pending.reverse(),
+    written: 0,
   }));
   while (queues.length > 0) {
-    const next = queues.reduce((least, each) => (each.taken < least.taken ? each : least));
-    const line = next.due.pop()?.line() ?? '';
-    next.taken += line.length;
-    if (next.due.length === 0) queues.splice(queues.indexOf(next), 1);
+    const next = queues.reduce((least, each) => (each.written < least.written ? each : least));
+    const line = next.pending.pop()?.line() ?? '';
+    next.written += line.length;
+    if (next.pending.length === 0) queues.splice(queues.indexOf(next), 1);
     yield line;
   }
 }
 
-/** The most important first. The engine may work between two lines. */
+/** Most important first. The engine may run between two lines. */
 function* savedLines(states: readonly SavedState[], nowMs: UnixMs): Generator<string> {
   const all = states.flatMap(({ kind, replacer, lines }) =>
     lines(nowMs).map(({ namespace, priority, data }) => {
@@ -43,7 +43,7 @@ function* savedLines(states: readonly SavedState[], nowMs: UnixMs): Generator<st
     }),
   );
   for (const priority of PRIORITIES)
-    yield* inTurns(all.filter((each) => each.priority === priority));
+    yield* roundRobin(all.filter((each) => each.priority === priority));
 }
 
 const restoreLine = (states: readonly SavedState[], line: string, nowMs: UnixMs): boolean => {
@@ -64,7 +64,7 @@ const nextPiece = (
   for (let count = 0; count < PIECE.lines && text.length < PIECE.characters; count += 1) {
     const { done, value } = lines.next();
     if (done) return { text, isLast: true };
-    if (value.length <= PIECE.mostOfLine) text += value;
+    if (value.length <= PIECE.maxLine) text += value;
   }
   return { text, isLast: false };
 };

@@ -1,16 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * The detector contract: a detector turns a view into evidence, and never does anything else.
+ * The detector contract: a detector turns a view into evidence, and does nothing else.
  *
- * - Same view, same `now`, same history of calls: same evidence. It reads no clock and does no I/O.
- * - No data, stale data: classification `unknown`, not firing. An empty view gives no evidence.
- * - Every duration is a multiple of the resolution it looks at; scaling time and resolution together leaves
- *   every verdict unchanged.
- * - State between calls (confirmation counters) belongs to the bound instance, and is bounded by the
- *   number of containers in the view.
+ * - The same view, `now` and history of calls give the same evidence. It reads no clock and does no I/O.
+ * - Missing or stale data gives the classification `unknown`, not firing. An empty view gives no evidence.
+ * - Every duration is a multiple of the resolution, so scaling time and resolution together changes no verdict.
+ * - State between calls belongs to the bound instance, and is bounded by the number of containers in the view.
  *
- * A new detector is one folder below `detectors/`, one test, one line in `detectors/index.ts`
- * (docs/howto/add-a-detector.md).
+ * See docs/howto/add-a-detector.md.
  */
 import type { z } from 'zod';
 import type { UnixMs } from '../../base/domain/clock.ts';
@@ -21,49 +18,47 @@ import type { WindowSpec } from './bucket-frame.ts';
 import type { KnowledgeView } from './view.ts';
 
 /**
- * A detector bound to one trigger, one instance for each workload that the policy selects; called
- * once per analysis interval with a fresh view. Between two workloads the worker takes requests in. Evidence
- * that says nothing new may be left out: the newest about a container stays.
+ * One instance for each trigger and workload, called once per analysis interval with a fresh view. Unchanged evidence
+ * may be left out: the newest about each container is kept.
  */
 export interface BoundDetector {
   /** Bucket length in ms that the view must have. */
   readonly resolutionMs: number;
-  /** Window length in buckets that the view should keep; 0: it reads no memory. */
+  /** Window length in buckets; 0: the detector reads no memory samples. */
   readonly windowBuckets: number;
   /** Further windows of the same containers, for {@link KnowledgeView.at}; missing: none. */
   readonly furtherWindows?: readonly WindowSpec[];
-  /** Time between two calls in ms. */
   readonly analysisIntervalMs: number;
-  /** @param faults those that open Incidents record of the workload */
+  /** @param faults the workload's faults that open Incidents record */
   detect(view: KnowledgeView, nowMs: UnixMs, faults?: readonly OpenFault[]): readonly Evidence[];
-  /** Returns what it has learned, as JSON data. */
+  /** Returns the learned state as JSON data. */
   save?(): unknown;
   /**
    * Continues from what `save` returned in another process. That alone must not make it fire.
    * @throws if the data is not valid
    */
   restore?(saved: unknown): void;
-  /** Whether it knows of a fault that has not ended. */
+  /** Whether a known fault has not ended yet. */
   readonly hasFault?: boolean;
 }
 
-/** A detector as registered: its parameters are erased, so that unlike detectors fit one list. */
+/** A registered detector. The type of its parameters is erased, so that all detectors fit in one list. */
 export interface Detector<Id extends string = string> {
-  /** API name, for example `MemoryLeak`; the file carries the kebab form. */
+  /** API name, such as `MemoryLeak`. */
   readonly id: Id;
   readonly title: string;
   /** Empty: the facts of the API server are enough. */
   readonly needs: readonly SignalKind[];
-  /** True: it judges whole workloads (`symptom.ts`), and its state outlives their pods. */
+  /** The detector evaluates whole workloads (`symptom.ts`), and its state outlives their pods. */
   readonly isOfWorkloads?: boolean;
   /** Attributes of spans and log records that it reads; others may not be decoded. */
   readonly wantedAttributes?: readonly string[];
   /**
-   * Schema of its field in the policy's trigger, in the CRD word for word. Without defaults, which the
-   * API server would write into stored policies: `bind` fills in what was left out.
+   * Schema of its field in a policy's trigger, copied to the CRD. It has no defaults, because the API server would
+   * write them into stored policies: `bind` fills them in.
    */
   readonly params: z.ZodObject;
-  /** Schema of the form that the first release had, `detector.params`: no new detector has one. */
+  /** Schema of the first release's `detector.params`. New detectors have none. */
   readonly releasedParams?: z.ZodType;
   /** Source of the algorithm. */
   readonly reference: string;
@@ -82,7 +77,7 @@ export const defineDetector = <Id extends string, P extends z.ZodObject>(definit
   readonly reference: string;
   readonly bind: (params: z.output<P>, trigger: TriggerRef) => BoundDetector;
 }): Detector<Id> => {
-  // A parameter that this version does not know may change what all the others mean.
+  // An unknown parameter may change the meaning of all others.
   const strict = definition.params.strict();
   return {
     ...definition,

@@ -2,7 +2,7 @@
 
 /** Why a sample did not enter a window: a label value of the drop counter. */
 export const DROP_REASONS = [
-  /** Not a number of bytes, or no usable time. */
+  /** Not a number of bytes, or no usable timestamp. */
   'invalid',
   /** The resource names no pod. */
   'no_identity',
@@ -10,7 +10,7 @@ export const DROP_REASONS = [
   'unknown_pod',
   /** It names the uid of one pod and the name or namespace of another. */
   'identity_conflict',
-  /** The sender proved to be one that may not speak for that namespace. */
+  /** The sender is not authorized for that namespace. */
   'not_entitled',
   /** The pod has no container of that name. */
   'unknown_container',
@@ -22,35 +22,33 @@ export const DROP_REASONS = [
   'before_start',
   /** Ahead of our clock by more than the tolerance. */
   'future',
-  /** Older than what can still be put in its place. */
+  /** Too old to be inserted. */
   'late',
-  /** This series has this value at this time. */
+  /** The series already has this value at this time. */
   'duplicate',
   /** This series has another value at this time; the first one stays. */
   'contradiction',
-  /** Another sender speaks for this quantity of the container, and has not fallen silent. */
+  /** Another sender reports this gauge of the container, and is still active. */
   'rival',
-  /** The container sends more samples per second than one container may. */
+  /** Above the limit on samples per second of one container. */
   'rate',
   /** The number of containers with windows is at its limit. */
   'capacity',
-  /** The object has as many canonical series as one object may have. */
+  /** The object has reached its limit on series. */
   'cardinality',
   /** The memory for windows is at its limit. */
   'memory',
 ] as const;
 
-/** One of {@link DROP_REASONS}. */
 export type DropReason = (typeof DROP_REASONS)[number];
 
-/** How many samples were dropped, by reason; a missing reason is 0. */
+/** A missing reason counts 0. */
 export type DropCounts = Partial<Record<DropReason, number>>;
 
 /**
- * What the sender is told of, since it can do something about it. A pod that nobody selected is no
- * fault of the sender, a duplicate is how a retry looks, and what we know of pods is not told to
- * whoever asks by guessing names: one that may not speak for a namespace hears the same of each name
- * in it, and uids cannot be guessed.
+ * The reasons that a sender can fix, and that are therefore reported to it. An unselected pod is not its fault, and a
+ * duplicate is a normal retry. Responses must not reveal which pods exist: an unauthorized sender gets the same one for
+ * every name in a namespace, and uids cannot be guessed.
  */
 const REPORTED: Partial<Record<DropReason, string>> = {
   not_entitled: 'from a namespace that this sender is not authorized for',
@@ -64,7 +62,6 @@ const REPORTED: Partial<Record<DropReason, string>> = {
   memory: 'no memory for another series',
 };
 
-/** Adds counts to a total. */
 export const addDrops = (total: DropCounts, more: DropCounts): void => {
   for (const reason of DROP_REASONS) {
     const count = more[reason];
@@ -72,7 +69,7 @@ export const addDrops = (total: DropCounts, more: DropCounts): void => {
   }
 };
 
-/** Returns what a sender must hear of the drops: their number, and a sentence; 0 and empty for none. */
+/** Returns the count and message for a partial success response; 0 and empty if there is nothing to report. */
 export const reportToSender = (
   dropped: DropCounts,
 ): { readonly rejected: number; readonly message: string } => {

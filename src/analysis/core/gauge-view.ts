@@ -2,7 +2,7 @@
 /** A gauge as detectors read it. */
 import type { UnixMs } from '../../base/domain/clock.ts';
 
-/** Bytes, one figure for each bucket. */
+/** Bytes, one value for each bucket. */
 export type Figures = Float32Array | Float64Array;
 
 /** One gauge in buckets of equal length; all arrays have `length` elements, oldest first. */
@@ -20,19 +20,18 @@ export interface BucketSeries {
   readonly max: Figures;
 }
 
-/** A gauge with what is known of its sampling. */
 export interface GaugeView {
   readonly buckets: BucketSeries;
   /** Time of the newest accepted sample. */
   readonly newestSampleMs: UnixMs;
   readonly newestValue: number;
-  /** Median distance between successive samples in ms; NaN below three samples. */
+  /** Median interval between samples; NaN with fewer than three samples. */
   readonly sampleIntervalMs: number;
   /** Accepted samples in the window. */
   readonly samples: number;
   /**
-   * When it was last seen that two senders speak for this gauge and contradict each other, or that
-   * samples were dropped because there were too many; missing: never. Nobody knows then which are true.
+   * When two senders last contradicted each other, or the rate limit last dropped samples; missing: never. The samples
+   * around that time cannot be trusted.
    */
   readonly contestedMs?: UnixMs;
 }

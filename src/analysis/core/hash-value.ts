@@ -13,7 +13,7 @@ export const mix = (word: number): number => {
 /** Folds two words to 53 bits, which a number holds exactly. */
 export const fold = (high: number, low: number): number => (high & 0x1fffff) * 2 ** 32 + low;
 
-/** Writes the words of an id in hexadecimal. */
+/** Formats the words of an id in hexadecimal. */
 export const hex = (words: Uint32Array, first: number, count: number): string => {
   let text = '';
   for (let word = first; word < first + count; word += 1)
@@ -21,7 +21,7 @@ export const hex = (words: Uint32Array, first: number, count: number): string =>
   return text;
 };
 
-/** Creates a hash of 53 bits. It is not cryptographic: its results never leave the analysis. */
+/** Creates a 53-bit hash. It need not be cryptographic: its results never leave the analysis. */
 export const valueHasher =
   (seed: number): HashValue =>
   (value) => {

@@ -28,11 +28,11 @@ export interface Hooks {
   readonly stores?: readonly object[];
   /** Called after the pod directory has applied the changes. */
   objects?(pods: readonly PodChange[], services: readonly ServiceDelta[]): void;
-  /** Returns what all modules may see of a batch. */
+  /** Returns the part of a batch that the modules may see. */
   admit?(batch: Batch, nowMs: UnixMs): Batch;
-  /** Takes everything in a batch but its spans. Adds what it drops to `dropped`, and must not throw. */
+  /** Receives a batch without its spans. Adds what it drops to `dropped`, and must not throw. */
   batch?(batch: Omit<Batch, 'spans'>, nowMs: UnixMs, dropped: DropCounts): void;
-  /** Called before the spans of a batch. What a module looks up here, it can find again by `span.sender.index`. */
+  /** Called before the spans of a batch, so that a module can cache lookups by `span.sender.index`. */
   senders?(senders: readonly Sender[], nowMs: UnixMs): void;
   /** Called once for each span, however often the span is sent. Must not throw. */
   span?(span: Span): void;
@@ -42,7 +42,7 @@ export interface Hooks {
   bind?(bindings: readonly Binding[]): void;
   /** Called with the result of each round of a trigger. */
   evidence?(evidence: readonly Evidence[], nowMs: UnixMs): void;
-  /** Span attributes that it needs now. Those that no module needs are not decoded. */
+  /** Span attributes that the module needs now. Attributes that no module needs are not decoded. */
   wantedAttributes?(): readonly string[];
   readonly queries?: Partial<Answers>;
   readonly saved?: SavedState;

@@ -3,7 +3,7 @@ import type { UnixMs } from '../../base/domain/clock.ts';
 
 /**
  * State that is kept only while something reads it. Detectors and queries call {@link read}. Ingestion calls
- * {@link peek}, so telemetry that nobody asks about costs one lookup and no memory.
+ * {@link peek}, so telemetry that nobody queries costs one lookup and no memory.
  */
 export class OnDemand<Key, Value> {
   readonly #keptMs: number;

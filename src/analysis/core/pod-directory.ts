@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * Identity: which container a resource really is. Telemetry claims, the API server knows; a claim
- * that does not fit is refused and never guessed right.
+ * Resolves the identity that telemetry claims against the pods of the API server. A mismatch is refused, not guessed.
  */
 import { dropOldest } from '../../base/domain/bounded-cache.ts';
 import type { UnixMs } from '../../base/domain/clock.ts';
@@ -14,14 +13,14 @@ import {
 import type { IdentityClaim } from '../../base/domain/identity-claim.ts';
 import type { DropReason } from './drop-reason.ts';
 
-/** A claim that stands, with the key of the container; or why it does not. */
+/** The container of a valid claim, or the reason for refusing it. */
 export type Identity =
   | { readonly kind: 'container'; readonly key: string; readonly facts: ContainerFacts }
   | { readonly kind: 'refused'; readonly reason: DropReason };
 
 /**
- * When the life of a container began, after which its samples count: its start; while it is not
- * running, the end of the life before; and never earlier than its pod.
+ * The time from which a container's samples count: its start or, while it is not running, the end of its previous run.
+ * Never earlier than its pod's creation.
  */
 export const lifeStartMs = (facts: ContainerFacts): UnixMs =>
   Math.max(
@@ -29,7 +28,6 @@ export const lifeStartMs = (facts: ContainerFacts): UnixMs =>
     facts.startedAtMs ?? facts.lastTermination?.finishedAtMs ?? facts.podCreatedAtMs,
   );
 
-/** A container run that is over. */
 export interface EndedRun {
   /** See `containerKey`. */
   readonly key: string;
@@ -64,7 +62,6 @@ interface Pod {
   readonly workload: string;
 }
 
-/** Names a workload as a sender may claim it. */
 interface WorkloadName {
   readonly namespace: string;
   readonly kind: string;
@@ -74,7 +71,7 @@ interface WorkloadName {
 const workloadKey = ({ namespace, kind, name }: WorkloadName): string =>
   `${namespace}/${kind}/${name}`;
 
-/** Counts by how many pods a name is used; one that no pod uses is not known. */
+/** Reference counts of the names that pods use. */
 class UseCounts {
   readonly #counts = new Map<string, number>();
 
@@ -90,16 +87,15 @@ class UseCounts {
   }
 }
 
-/** Uids and names of deleted pods that are remembered: their last telemetry comes after the deletion. */
+/** How many uids and names of deleted pods are remembered: a pod's last telemetry arrives after its deletion. */
 const MAX_DELETED = 4_096;
 
 const refused = (reason: DropReason): Identity => ({ kind: 'refused', reason });
 
-const isSaid = (text: string | undefined): text is string => text !== undefined && text !== '';
+const isSet = (text: string | undefined): text is string => text !== undefined && text !== '';
 
 const nameKey = (namespace: string, name: string): string => `${namespace}/${name}`;
 
-/** Holds what the API server says of pods, and checks claims against it. */
 export class PodDirectory {
   readonly #byUid = new Map<string, Pod>();
   readonly #byName = new Map<string, Pod>();
@@ -113,7 +109,6 @@ export class PodDirectory {
   /** Changes whenever a pod does. */
   generation = 0;
 
-  /** Number of pods known. */
   get size(): number {
     return this.#byUid.size;
   }
@@ -131,30 +126,30 @@ export class PodDirectory {
     return { ...delta, isNew: before === undefined, ended };
   }
 
-  /** Returns the facts of a container, or `null` when the API server has no such one. */
+  /** `null`: the API server has no such container. */
   facts(podUid: string, container: string): ContainerFacts | null {
     return this.#byUid.get(podUid)?.containers.get(container) ?? null;
   }
 
-  /** Finds the pod that a claim speaks for, whichever of its containers; `null`: the claim does not stand. */
+  /** Resolves a claim to its pod, ignoring the container; `null`: the claim is refused. */
   podUid(claim: IdentityClaim): string | null {
     const pod = this.#podOf(claim);
     return typeof pod === 'string' ? null : pod.uid;
   }
 
-  /** Finds the pod that a claim means, also when it does not stand; `null`: the API server has none like it. */
-  podMeant({ podUid, podName, namespace }: IdentityClaim): string | null {
-    const named = isSaid(podName) && isSaid(namespace) ? nameKey(namespace, podName) : '';
+  /** Finds the pod that a claim refers to, even if the claim is refused; `null`: there is none. */
+  podReferredTo({ podUid, podName, namespace }: IdentityClaim): string | null {
+    const named = isSet(podName) && isSet(namespace) ? nameKey(namespace, podName) : '';
     const pod = this.#byUid.get(podUid ?? '') ?? this.#byName.get(named);
     return pod?.uid ?? null;
   }
 
-  /** Finds the pod that a claim speaks for, or says why it does not stand. */
+  /** Resolves a claim to its pod, or returns why it is refused. */
   identifyPod(claim: IdentityClaim): Pick<Pod, 'uid' | 'createdAtMs'> | DropReason {
     return this.#podOf(claim);
   }
 
-  /** Finds the pod of a namespace that has an address. It searches all pods. */
+  /** Finds a pod by its IP address, with a linear search over all pods. */
   podAt(namespace: string, ip: string): ContainerRef | null {
     const pod = [...this.#byUid.values()].find(
       (each) => each.namespace === namespace && each.ips.includes(ip),
@@ -162,50 +157,47 @@ export class PodDirectory {
     return pod?.containers.values().next().value?.ref ?? null;
   }
 
-  /** True when some pod runs on the node. */
+  /** Whether any known pod runs on the node. */
   hasNode(name: string): boolean {
     return this.#nodes.has(name);
   }
 
-  /** True when the namespace is watched, and has a pod. */
   hasPodsIn(namespace: string): boolean {
     return this.#namespaces.has(namespace);
   }
 
-  /** True when the pod has this address. */
   hasIp(podUid: string, ip: string): boolean {
     return this.#byUid.get(podUid)?.ips.includes(ip) === true;
   }
 
-  /** True when the API server has the pod that a claim names, or had it lately. */
+  /** Whether the API server has the claimed pod, or had it recently. */
   hasHad({ podUid, namespace = '', podName = '' }: IdentityClaim): boolean {
-    const key = isSaid(podUid) ? podUid : nameKey(namespace, podName);
+    const key = isSet(podUid) ? podUid : nameKey(namespace, podName);
     return this.#byUid.has(key) || this.#byName.has(key) || this.#deleted.has(key);
   }
 
-  /** True when some pod belongs to the workload. */
   hasWorkload(workload: WorkloadName): boolean {
     return this.#workloads.has(workloadKey(workload));
   }
 
-  /** The uids of the pods of a workload. */
+  /** Returns pod uids. */
   podsOf(workload: WorkloadName): readonly string[] {
     return [...(this.#workloads.get(workloadKey(workload)) ?? [])];
   }
 
-  /** The containers of a pod; none: the API server does not have it. */
+  /** Empty if the API server does not have the pod. */
   containersOf(podUid: string): readonly ContainerFacts[] {
     return [...(this.#byUid.get(podUid)?.containers.values() ?? [])];
   }
 
   /**
-   * Checks a claim: the uid wins, else namespace and pod name; every other field must agree. The
-   * sender must be entitled to the namespace that the pod is really in, whatever the claim says.
+   * Resolves a claim by uid, or else by namespace and pod name. Every other field must agree, and the sender must be
+   * authorized for the pod's real namespace.
    */
   identify(claim: IdentityClaim): Identity {
     const pod = this.#podOf(claim);
     if (typeof pod === 'string') return refused(pod);
-    if (isSaid(claim.container)) {
+    if (isSet(claim.container)) {
       const facts = pod.containers.get(claim.container);
       if (facts === undefined) return refused('unknown_container');
       return { kind: 'container', key: containerKey(pod.uid, claim.container), facts };
@@ -218,19 +210,20 @@ export class PodDirectory {
 
   #podOf(claim: IdentityClaim): Pod | DropReason {
     const { speaksFor, namespace } = claim;
-    const mayNot = (name: string): boolean => speaksFor !== undefined && !speaksFor.includes(name);
-    // Decided before any look-up, so that the answer tells nothing about pods.
-    if (isSaid(namespace) && mayNot(namespace)) return 'not_entitled';
-    if (isSaid(claim.podUid)) {
+    const isForbidden = (name: string): boolean =>
+      speaksFor !== undefined && !speaksFor.includes(name);
+    // Checked before any lookup, so that the response does not reveal which pods exist.
+    if (isSet(namespace) && isForbidden(namespace)) return 'not_entitled';
+    if (isSet(claim.podUid)) {
       const pod = this.#byUid.get(claim.podUid);
       if (pod === undefined) return 'unknown_pod';
-      if (mayNot(pod.namespace)) return 'not_entitled';
+      if (isForbidden(pod.namespace)) return 'not_entitled';
       const agrees =
-        (!isSaid(claim.podName) || claim.podName === pod.name) &&
-        (!isSaid(namespace) || namespace === pod.namespace);
+        (!isSet(claim.podName) || claim.podName === pod.name) &&
+        (!isSet(namespace) || namespace === pod.namespace);
       return agrees ? pod : 'identity_conflict';
     }
-    if (!isSaid(claim.podName) || !isSaid(namespace)) return 'no_identity';
+    if (!isSet(claim.podName) || !isSet(namespace)) return 'no_identity';
     return this.#byName.get(nameKey(namespace, claim.podName)) ?? 'unknown_pod';
   }
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Parts of the saved state that several detectors share. Whatever is read is checked: it comes from outside the process. */
+/** Schemas of saved state that several detectors share. Restored data comes from outside the process. */
 import { z } from 'zod';
 import { MAX_FAULT_KEY } from '../../base/domain/open-fault.ts';
 
@@ -9,7 +9,7 @@ export const amount = z.number().min(0).max(Number.MAX_SAFE_INTEGER);
 export const text = z.string().max(8_192);
 
 export const timeMs = z.number().min(0).max(8.64e15);
-export const list = <T extends z.ZodType>(item: T, most = 2_048) => z.array(item).max(most);
+export const list = <T extends z.ZodType>(item: T, max = 2_048) => z.array(item).max(max);
 
 /** See `SavedBaseline`. */
 export const baselineSchema = z.object({

@@ -6,23 +6,23 @@
  */
 import type { UnixMs } from '../../base/domain/clock.ts';
 
-/** When the checkpoint is full, the last are left out. */
+/** When the checkpoint is full, lines of the last priorities are left out. */
 export const PRIORITIES = ['fault', 'baseline', 'samples'] as const;
 
 export interface SavedLine {
   /** Namespaces share the size of the checkpoint evenly. */
   readonly namespace: string;
   readonly priority: (typeof PRIORITIES)[number];
-  /** Called when its turn comes, which may be many batches later. Undefined: there is nothing to save. */
+  /** Called when the line is written, which may be many batches later. Undefined: nothing to save. */
   data(): object | undefined;
 }
 
 export interface SavedState {
-  /** Names its lines, in every release from now on. */
+  /** Identifies the module's lines. It must never change after a release. */
   readonly kind: string;
   /** Passed to `JSON.stringify`. */
   readonly replacer?: (key: string, value: unknown) => unknown;
   lines(nowMs: UnixMs): readonly SavedLine[];
-  /** @throws if the data is not valid, which must be checked: it comes from outside the process */
+  /** @throws if the data is invalid. Validate it: it comes from outside the process. */
   restore(data: unknown, nowMs: UnixMs): void;
 }

@@ -22,7 +22,7 @@ export class Quota {
     return this.#held.get(tenant) ?? 0;
   }
 
-  /** Takes units, or gives them back if negative. */
+  /** Takes units, or releases them if negative. */
   add(tenant: string | undefined, units: number): void {
     this.#free -= units;
     if (tenant === undefined) return;
@@ -31,7 +31,7 @@ export class Quota {
     else this.#held.delete(tenant);
   }
 
-  /** Whether a sender may add an entry. It has a share for each of its namespaces; an unrestricted one may take all. */
+  /** Whether a sender may add an entry. It gets one share for each of its namespaces, or all if it is unrestricted. */
   has({ saidBy }: Said): boolean {
     if (saidBy === undefined) return this.#free > 0;
     return this.heldBy(saidBy) < this.#free * saidBy.split(',').length;

@@ -27,7 +27,7 @@ export type RequestKind = 'work' | 'probe' | 'stream' | 'waiting' | 'none';
 
 export const isRequest = (kind: RequestKind): boolean => kind === 'work' || kind === 'stream';
 
-/** A caller that leaves sooner has changed its mind, or had its answer from another replica. */
+/** A caller that disconnects sooner has canceled, or got its response from another replica. */
 export const GAVE_UP_MS = 250;
 
 /** One resource of a batch of spans. */
@@ -52,7 +52,7 @@ export interface SpanIds {
 
 type StatementReader<Value> = (text: string, spanName: string) => Value;
 
-/** Bits 8 and 9 of OTLP's flags: whether it is known where the parent is, and whether it is remote. */
+/** Bits 8 and 9 of OTLP's flags: whether the parent's location is known, and whether the parent is remote. */
 const PARENT = { mask: 0x300, local: 0x100, remote: 0x300 } as const;
 const KEPT_STATEMENTS = 2_048;
 
@@ -64,9 +64,9 @@ export class Span implements SpanIds {
   kind = 0;
   /** One of {@link PEER_KIND}. */
   peerKind = 0;
-  /** What the ledger made of a server or consumer span. */
+  /** How the ledger classified a server or consumer span. */
   requestKind: RequestKind = 'none';
-  /** The service graph's number for its other end, which outlives the batch. */
+  /** The service graph's id for the peer. It outlives the batch. */
   peerId = 0;
   #rows!: SpanRows;
   #senders: readonly Sender[] = [];
@@ -74,7 +74,7 @@ export class Span implements SpanIds {
   #firstLink = 0;
   #name: string | null = null;
   readonly #hash: HashValue;
-  /** By a hash, because the text of a statement has values. */
+  /** Keyed by a hash, because the text of a statement contains values. */
   readonly #statements = new BoundedCache<Map<unknown, unknown>, number>(KEPT_STATEMENTS);
 
   constructor(seed: number) {
@@ -102,7 +102,7 @@ export class Span implements SpanIds {
     return idAt(this.#rows.spanId, this.#row);
   }
 
-  /** 0: it is a root. */
+  /** 0 for a root span. */
   get parentId(): number {
     return idAt(this.#rows.parentId, this.#row);
   }
@@ -112,7 +112,7 @@ export class Span implements SpanIds {
     return (parentId[2 * this.#row]! | parentId[2 * this.#row + 1]!) !== 0;
   }
 
-  /** Many senders say neither this nor {@link isParentLocal}. */
+  /** Many senders set neither this nor {@link isParentLocal}. */
   get isParentRemote(): boolean {
     return (this.#rows.flags[this.#row]! & PARENT.mask) === PARENT.remote;
   }
@@ -163,12 +163,12 @@ export class Span implements SpanIds {
     return Math.max(0, this.#rows.durationNs[this.#row]!);
   }
 
-  /** How many spans it stands for, by its sampling threshold. */
+  /** How many spans this one represents, by its sampling threshold. */
   get weight(): number {
     return this.#rows.weight[this.#row]!;
   }
 
-  /** Returns whether it has any of some bits of {@link SPAN_TRAIT}. */
+  /** Whether any of the given {@link SPAN_TRAIT} bits is set. */
   has(traits: number): boolean {
     return (this.#rows.traits[this.#row]! & traits) !== 0;
   }
@@ -178,7 +178,7 @@ export class Span implements SpanIds {
     return this.#rows.status[this.#row] === SPAN_STATUS.error;
   }
 
-  /** It is an error, or a request that its caller gave up on. A stream normally ends when its client leaves. */
+  /** An error, or a request that its caller gave up on. A stream normally ends when its client disconnects. */
   get isFailed(): boolean {
     return (
       this.isError ||
@@ -188,7 +188,7 @@ export class Span implements SpanIds {
     );
   }
 
-  /** It may contain values. */
+  /** May contain values, such as ids. */
   get name(): string {
     const rows = this.#rows;
     this.#name ??= this.#text(rows.operation) || rows.operationText(this.#row);
@@ -199,7 +199,7 @@ export class Span implements SpanIds {
     return this.peerKind === PEER_KIND.database;
   }
 
-  /** The service, database, queue or address at its other end. Like the next three, it may be empty. */
+  /** The service, database, queue or address at the other end. Like the next three, it may be empty. */
   get peerName(): string {
     return this.#text(this.#rows.peer);
   }
@@ -217,12 +217,12 @@ export class Span implements SpanIds {
     return this.#text(this.#rows.peerHost);
   }
 
-  /** With its values; empty: not sent, or not among the wanted attributes. */
+  /** Includes values; empty: not sent, or not among the wanted attributes. */
   get statementText(): string {
     return this.#rows.statementText?.(this.#row) ?? '';
   }
 
-  /** Returns what a pure function, such as `fingerprint`, makes of its statement. Parsing is slow, so results are cached. */
+  /** Applies a pure function, such as `fingerprint`, to the statement. Parsing is slow, so results are cached. */
   readStatement<Value>(read: StatementReader<Value>, text = this.statementText): Value {
     const { name } = this;
     const key = this.#hash(`${name.length} ${name}${text}`);
@@ -236,12 +236,12 @@ export class Span implements SpanIds {
     return this.#rows.parameters?.(this.#row) ?? [];
   }
 
-  /** The first of some wanted attributes that it has, as text. */
+  /** The first of the wanted attributes `names` that the span has, as text. */
   attribute(names: readonly string[]): string {
     return this.#rows.attributeText?.(this.#row, names) ?? '';
   }
 
-  /** Returns whether its request went to a URL path, whatever the query. */
+  /** Whether the request went to a URL path, ignoring the query string. */
   hasPath(path: string): boolean {
     return this.#rows.hasPath?.(this.#row, path) === true;
   }
@@ -251,7 +251,7 @@ export class Span implements SpanIds {
     return this.#rows.errorText?.(this.#row) ?? '';
   }
 
-  /** Its exception and status message with their values: to be matched, never kept. */
+  /** The exception and status message, unmasked: match against it, but never store it. */
   exceptionText(): string {
     return this.#rows.exceptionText?.(this.#row) ?? '';
   }

@@ -10,42 +10,39 @@ import {
 } from '../../base/domain/coverage.ts';
 import type { ObjectDelta, WorkloadRef } from '../../base/domain/entity.ts';
 
-/** Whatever a sender's rhythm is, this young is lately. */
-const LATELY_MS = 60_000;
-/** A signal that comes every `n` ms is late after this many times `n`. */
+/** Telemetry of this age is recent, whatever the sender's interval. */
+const RECENT_MS = 60_000;
+/** A signal is stale after this many of its intervals. */
 const INTERVALS = 3;
-/** A longer pause is an interruption and no rhythm. */
+/** A longer pause is an outage, and does not count toward the interval. */
 const LONGEST_INTERVAL_MS = 600_000;
-/** Weight of the newest pause in the rhythm. */
+/** Weight of the newest pause in the smoothed interval. */
 const WEIGHT = 0.25;
 
-interface Heard {
+interface SignalArrivals {
   readonly newestMs: UnixMs;
-  /** Smoothed pause between two times; 0: not known yet. */
+  /** Smoothed time between arrivals; 0: not known yet. */
   readonly intervalMs: number;
 }
 
 interface Pod {
   workload: WorkloadRef | null;
-  /** Since when it was listened to. */
+  /** Since when its telemetry has been expected. */
   sinceMs: UnixMs;
-  readonly heard: Map<CoverageSignal, Heard>;
-  /** When its memory or CPU last came over OTLP. */
+  readonly heard: Map<CoverageSignal, SignalArrivals>;
+  /** When its memory or CPU last arrived over OTLP. */
   sentMs?: UnixMs;
-  /** The newest, of all signals together. */
+  /** The newest uninterrupted period of telemetry, over all signals. */
   time?: HeardTime;
 }
 
-/**
- * Remembers when each pod was heard last, by signal. Holds one row for each pod that the API server
- * has, so nothing a sender writes makes it grow. Reads no clock.
- */
+/** Remembers when each pod last sent each signal. It has one entry per known pod, so senders cannot make it grow. */
 export class CoverageBook {
   readonly #pods = new Map<string, Pod>();
-  /** Pods that were met since the last call with a time. */
-  #fresh: Pod[] = [];
+  /** Pods added since the last {@link listen}. */
+  #added: Pod[] = [];
 
-  /** Applies changes of pods: a new one is listened to from the next call on, a deleted one is forgotten. */
+  /** Changes of pods have no time, so a new pod gets its start at the next {@link listen}. */
   apply(deltas: readonly ObjectDelta[]): void {
     for (const delta of deltas) {
       const [first] = delta.kind === 'upsert' ? delta.containers : [];
@@ -58,46 +55,46 @@ export class CoverageBook {
       else {
         const pod = { workload: first.ref.workload, sinceMs: 0, heard: new Map() };
         this.#pods.set(delta.podUid, pod);
-        this.#fresh.push(pod);
+        this.#added.push(pod);
       }
     }
   }
 
-  /** Says what the time is: whatever the clock is asked for, listening goes on. */
+  /** Starts the observation of new pods. */
   listen(nowMs: UnixMs): void {
-    for (const pod of this.#fresh) pod.sinceMs = nowMs;
-    this.#fresh = [];
+    for (const pod of this.#added) pod.sinceMs = nowMs;
+    this.#added = [];
   }
 
-  /** Notes that something came from a pod. One that the API server does not have is passed over. */
+  /** Records that a pod sent a signal. Pods that the API server does not have are ignored. */
   note(podUid: string, signal: CoverageSignal, nowMs: UnixMs, isPolled = false): void {
     const pod = this.#pods.get(podUid);
     if (pod === undefined) return;
     if (signal !== 'resources' || !isPolled) {
       const { fromMs = nowMs, untilMs = nowMs } = pod.time ?? {};
-      const goesOn = nowMs - untilMs <= LATELY_MS || this.isHeard([podUid], nowMs);
-      pod.time = { fromMs: goesOn ? Math.min(fromMs, nowMs) : nowMs, untilMs: nowMs };
+      const continues = nowMs - untilMs <= RECENT_MS || this.isHeard([podUid], nowMs);
+      pod.time = { fromMs: continues ? Math.min(fromMs, nowMs) : nowMs, untilMs: nowMs };
     }
     if (signal === 'resources' && !isPolled) pod.sentMs = nowMs;
     const before = pod.heard.get(signal);
     if (before === undefined) pod.heard.set(signal, { newestMs: nowMs, intervalMs: 0 });
-    else if (nowMs > before.newestMs) pod.heard.set(signal, heardAgain(before, nowMs));
+    else if (nowMs > before.newestMs) pod.heard.set(signal, withArrival(before, nowMs));
   }
 
   /**
-   * Tells whether anything came lately from any of these pods. Memory from Prometheus does not count: it is read by
-   * another query than requests, so it says nothing about their silence.
+   * Whether any of these pods recently sent anything. Memory from Prometheus does not count: it comes from another
+   * query than requests, so it does not show that missing requests mean zero.
    */
   isHeard(podUids: readonly string[], nowMs: UnixMs): boolean {
     return podUids.some((uid) => {
       const { heard = [], sentMs: newestMs = Number.NEGATIVE_INFINITY } = this.#pods.get(uid) ?? {};
       return [...heard].some(([signal, each]) =>
-        isLately(signal === 'resources' ? { ...each, newestMs } : each, nowMs),
+        isRecent(signal === 'resources' ? { ...each, newestMs } : each, nowMs),
       );
     });
   }
 
-  /** Returns the time in which the pods that still send were heard; `null`: none does. */
+  /** Returns the period of telemetry from the pods that still send; `null`: none does. */
   heardTime(podUids: readonly string[], nowMs: UnixMs): HeardTime | null {
     const times = podUids
       .filter((uid) => this.isHeard([uid], nowMs))
@@ -109,7 +106,7 @@ export class CoverageBook {
     };
   }
 
-  /** Tells whether these pods ever sent one of some signals, and still send something: then its silence is none of it. */
+  /** Whether these pods ever sent one of `signals` and still send something, so that its silence means zero. */
   isSending(
     podUids: readonly string[],
     signals: readonly CoverageSignal[],
@@ -122,21 +119,21 @@ export class CoverageBook {
   }
 
   /**
-   * Tells what each workload sends; pods that nobody controls belong to none and are left out.
+   * Returns what each workload sends. Pods without a controller are left out.
    * @param backends uids of the workloads that are called as databases, caches or brokers
    */
   workloads(nowMs: UnixMs, backends: ReadonlySet<string> = new Set()): readonly WorkloadCoverage[] {
     this.listen(nowMs);
-    const sums = new Map<string, Sum>();
+    const sums = new Map<string, WorkloadTotals>();
     for (const pod of this.#pods.values()) {
       if (pod.workload === null) continue;
-      const sum = sums.get(pod.workload.uid) ?? emptySum(pod.workload);
+      const sum = sums.get(pod.workload.uid) ?? emptyTotals(pod.workload);
       sum.pods += 1;
-      sum.isListenedTo ||= nowMs - pod.sinceMs >= LISTEN_MS;
+      sum.isObservedLongEnough ||= nowMs - pod.sinceMs >= LISTEN_MS;
       for (const [signal, heard] of pod.heard) {
         const { present, newestMs } = sum.heard.get(signal) ?? { present: 0, newestMs: 0 };
         sum.heard.set(signal, {
-          present: present + Number(isLately(heard, nowMs)),
+          present: present + Number(isRecent(heard, nowMs)),
           newestMs: Math.max(newestMs, heard.newestMs),
         });
       }
@@ -154,22 +151,22 @@ export class CoverageBook {
 }
 
 /** The pods of one workload together. */
-interface Sum {
+interface WorkloadTotals {
   readonly workload: WorkloadRef;
   pods: number;
-  /** True when silence of one of them means absence. */
-  isListenedTo: boolean;
+  /** Some pod has been observed long enough for silence to mean absence. */
+  isObservedLongEnough: boolean;
   readonly heard: Map<CoverageSignal, { readonly present: number; readonly newestMs: UnixMs }>;
 }
 
-const emptySum = (workload: WorkloadRef): Sum => ({
+const emptyTotals = (workload: WorkloadRef): WorkloadTotals => ({
   workload,
   pods: 0,
-  isListenedTo: false,
+  isObservedLongEnough: false,
   heard: new Map(),
 });
 
-const heardAgain = (before: Heard, nowMs: UnixMs): Heard => {
+const withArrival = (before: SignalArrivals, nowMs: UnixMs): SignalArrivals => {
   const pauseMs = nowMs - before.newestMs;
   if (pauseMs > LONGEST_INTERVAL_MS) return { ...before, newestMs: nowMs };
   const isFirst = before.intervalMs === 0;
@@ -177,14 +174,17 @@ const heardAgain = (before: Heard, nowMs: UnixMs): Heard => {
   return { newestMs: nowMs, intervalMs: before.intervalMs + step };
 };
 
-const coverageOf = ({ heard, isListenedTo }: Sum, signal: CoverageSignal): SignalCoverage => {
+const coverageOf = (
+  { heard, isObservedLongEnough }: WorkloadTotals,
+  signal: CoverageSignal,
+): SignalCoverage => {
   const found = heard.get(signal);
   if (found === undefined) {
-    return { state: isListenedTo ? 'Absent' : 'Unknown', pods: 0, newestMs: null };
+    return { state: isObservedLongEnough ? 'Absent' : 'Unknown', pods: 0, newestMs: null };
   }
   const { present, newestMs } = found;
   return { state: present > 0 ? 'Present' : 'Stale', pods: present, newestMs };
 };
 
-const isLately = ({ newestMs, intervalMs }: Heard, nowMs: UnixMs): boolean =>
-  nowMs - newestMs <= Math.max(LATELY_MS, INTERVALS * intervalMs);
+const isRecent = ({ newestMs, intervalMs }: SignalArrivals, nowMs: UnixMs): boolean =>
+  nowMs - newestMs <= Math.max(RECENT_MS, INTERVALS * intervalMs);

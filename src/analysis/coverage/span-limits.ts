@@ -5,7 +5,7 @@ import type { SpanLimit } from '../../base/domain/coverage.ts';
 /** Load comes in bursts, and each change of a condition is a write to every policy. */
 const REPORTED_MS = 300_000;
 
-/** Remembers when spans last came faster than they could be paired or followed. */
+/** Remembers when spans last arrived faster than they could be paired or followed. */
 export class SpanLimits {
   #early = 0;
   #pairingMs: UnixMs = Number.NEGATIVE_INFINITY;

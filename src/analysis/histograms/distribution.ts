@@ -20,7 +20,7 @@ const plus = (left: number, right: number): number => left + right;
 
 type Buckets = Distribution['buckets'];
 
-/** True when two distributions can be merged without a loss that the sender did not cause. */
+/** Whether two distributions can be merged without losing more precision than the sender did. */
 export const isMergeable = (left: Distribution, right: Distribution): boolean => {
   const [a, b] = [left.buckets, right.buckets];
   if (a === null || b === null) return a === b;
@@ -36,7 +36,7 @@ const mergeBuckets = (left: Buckets, right: Buckets): Buckets => {
   return null;
 };
 
-/** Merges what was measured in two times, or by two series; what only one of them knows is unknown. */
+/** Merges two periods or two series. A field that only one of them has becomes unknown. */
 export const merge = (left: Distribution, right: Distribution): Distribution => ({
   count: left.count + right.count,
   sum: both(left.sum, right.sum, plus),
@@ -56,8 +56,8 @@ const subtractBuckets = (now: Buckets, before: Buckets): Buckets | undefined => 
 };
 
 /**
- * Gives what was measured between two states of a cumulative distribution, or `null` when it began
- * anew. Minimum and maximum are of the whole time and say nothing about the difference.
+ * Returns the difference of two states of a cumulative distribution; `null`: it was reset. The cumulative minimum and
+ * maximum do not apply to the difference.
  */
 export const subtract = (now: Distribution, before: Distribution): Distribution | null => {
   if (now.count < before.count) return null;
@@ -74,7 +74,7 @@ export const subtract = (now: Distribution, before: Distribution): Distribution 
 
 const explicitMasses = ({ bounds, counts }: ExplicitBuckets): Mass[] =>
   Array.from(counts, (count, index) => ({
-    // Every canonical quantity that is distributed is an amount: no value lies below zero.
+    // No canonical quantity with a distribution can be negative.
     low: bounds[index - 1] ?? (bounds[0] === undefined || bounds[0] >= 0 ? 0 : -Infinity),
     high: bounds[index] ?? Infinity,
     count,
@@ -105,7 +105,7 @@ const exponentialMasses = (buckets: ExponentialBuckets): Mass[] => {
   ];
 };
 
-/** The buckets that hold anything, of whichever kind. */
+/** The non-empty buckets, explicit or exponential. */
 export const masses = ({
   buckets,
   min,

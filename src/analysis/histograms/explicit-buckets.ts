@@ -5,7 +5,7 @@ const isSame = (left: Float64Array, right: Float64Array): boolean =>
   left === right ||
   (left.length === right.length && left.every((bound, index) => bound === right[index]));
 
-/** Gives the bounds that both have, ascending. */
+/** Ascending. */
 const commonBounds = (left: Float64Array, right: Float64Array): Float64Array => {
   const common: number[] = [];
   let other = 0;
@@ -16,12 +16,12 @@ const commonBounds = (left: Float64Array, right: Float64Array): Float64Array => 
   return Float64Array.from(common);
 };
 
-/** Adds buckets up so that only some of their bounds are left. */
+/** Merges buckets so that only `bounds`, a subset of their bounds, are left. */
 const overBounds = (buckets: ExplicitBuckets, bounds: Float64Array): Float64Array => {
   const counts = new Float64Array(bounds.length + 1);
   let target = 0;
   buckets.counts.forEach((count, index) => {
-    // The last bucket has no bound above.
+    // The last bucket has no upper bound.
     const upper = buckets.bounds[index] ?? Number.POSITIVE_INFINITY;
     while (target < bounds.length && bounds[target]! < upper) target += 1;
     counts[target] = counts[target]! + count;
@@ -41,11 +41,11 @@ const combine = (left: ExplicitBuckets, right: ExplicitBuckets, sign: 1 | -1): E
   };
 };
 
-/** Merges two histograms, over the bounds that both have: nothing is guessed about what lies between. */
+/** Merges two histograms over their common bounds, without interpolation. */
 export const mergeExplicit = (left: ExplicitBuckets, right: ExplicitBuckets): ExplicitBuckets =>
   combine(left, right, 1);
 
-/** Gives what came in between two states of one histogram, or `null` when it began anew. */
+/** Returns the difference of two states of a histogram; `null`: it was reset. */
 export const subtractExplicit = (
   now: ExplicitBuckets,
   before: ExplicitBuckets,

@@ -5,19 +5,18 @@
  */
 import type { ExponentialBuckets, ExponentialSide } from '../../base/domain/metrics.ts';
 
-/** Above it neighbouring doubles fall into different buckets over most of the range. */
+/** Above this scale, neighbouring doubles fall into different buckets over most of the range. */
 const MAX_SCALE = 20;
 /** At this scale bucket 0 holds every double above 1, and bucket -1 every other positive one. */
 const MIN_SCALE = -11;
 /** Buckets kept on each side, as SDKs do by default. */
 export const MAX_BUCKETS = 160;
-/** Shifting an index of 33 bits by more changes nothing any more. */
+/** Shifting a 33-bit index any further has no effect. */
 const MAX_SHIFT = 64;
 
-/** An empty side. */
 export const NO_BUCKETS: ExponentialSide = { offset: 0, counts: new Float64Array(0) };
 
-/** Arithmetic shift to the right, of indexes that 32 bits may not hold. */
+/** Arithmetic right shift, for indexes that may not fit in 32 bits. */
 const shifted = (index: number, by: number): number => Math.floor(index / 2 ** by);
 
 /** Lower bound of an index; the upper one is that of the next index. */
@@ -34,7 +33,7 @@ const trimmed = ({ offset, counts }: ExponentialSide): ExponentialSide => {
     : { offset: offset + first, counts: counts.slice(first, end) };
 };
 
-/** How far a range of indexes must be shifted so that it has few enough of them. */
+/** The shift that fits a range of indexes into {@link MAX_BUCKETS}. */
 const shiftFor = (first: number, last: number): number => {
   let by = 0;
   while (shifted(last, by) - shifted(first, by) >= MAX_BUCKETS) by += 1;
@@ -75,7 +74,7 @@ const coarsest = (side: ExponentialSide): ExponentialSide => {
 
 const lastOf = ({ offset, counts }: ExponentialSide): number => offset + counts.length - 1;
 
-/** Brings buckets to a scale that is in use, without empty ends and with few enough buckets. */
+/** Clamps the scale, trims empty ends, and downscales to at most {@link MAX_BUCKETS}. */
 export const compact = (buckets: ExponentialBuckets): ExponentialBuckets => {
   const bare: ExponentialBuckets = {
     ...buckets,
@@ -99,8 +98,8 @@ export const compact = (buckets: ExponentialBuckets): ExponentialBuckets => {
   return small.scale < MIN_SCALE ? compact(small) : small;
 };
 
-/** Raises a threshold to the upper bound of a bucket with values that it cuts through. */
-const uncut = (threshold: number, scale: number, side: ExponentialSide): number => {
+/** If a threshold falls inside a non-empty bucket, raises it to that bucket's upper bound. */
+const raisedToBound = (threshold: number, scale: number, side: ExponentialSide): number => {
   for (let index = 0; index < side.counts.length; index += 1) {
     if (boundAt(scale, side.offset + index) >= threshold) break;
     const upper = boundAt(scale, side.offset + index + 1);
@@ -150,7 +149,7 @@ const aligned = (
   if (threshold > 0) {
     for (let before = Number.NaN; before !== threshold; ) {
       before = threshold;
-      for (const side of sides) threshold = uncut(threshold, scale, side);
+      for (const side of sides) threshold = raisedToBound(threshold, scale, side);
     }
   }
   return [widenZero(pair[0]!, threshold), widenZero(pair[1]!, threshold)];
@@ -174,7 +173,7 @@ const combineSides = (
   return { offset, counts };
 };
 
-/** How far both must be scaled down so that their union has few enough buckets. */
+/** The shift that fits the union of two sides into {@link MAX_BUCKETS}. */
 const shiftForUnion = (left: ExponentialSide, right: ExponentialSide): number =>
   left.counts.length === 0 || right.counts.length === 0
     ? 0
@@ -205,15 +204,15 @@ export const mergeExponential = (
   right: ExponentialBuckets,
 ): ExponentialBuckets => compact(combine(left, right, 1));
 
-/** Gives what came in between two states of one histogram, or `null` when it began anew. */
+/** Returns the difference of two states of a histogram; `null`: it was reset. */
 export const subtractExponential = (
   now: ExponentialBuckets,
   before: ExponentialBuckets,
 ): ExponentialBuckets | null => {
   const difference = combine(now, before, -1);
-  const isWhole =
+  const isValid =
     difference.zeroCount >= 0 &&
     difference.positive.counts.every((count) => count >= 0) &&
     difference.negative.counts.every((count) => count >= 0);
-  return isWhole ? compact(difference) : null;
+  return isValid ? compact(difference) : null;
 };

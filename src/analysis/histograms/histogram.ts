@@ -5,12 +5,12 @@ import type { DurationQuantiles } from '../../base/domain/service-graph.ts';
 import { masses } from './distribution.ts';
 import { type Mass, type Percentile, percentileOf } from './percentile.ts';
 
-/** Senders choose the bounds. Values in further buckets count as values of any size. */
+/** Senders choose the bounds, so their number is limited. Values in further buckets count as unbounded. */
 const MAX_BUCKETS = 1_024;
 
-/** Distributions with any buckets, or none, added up without losing what is known about their values. */
+/** The sum of distributions with any buckets, or none, without losing what is known about their values. */
 export class Histogram {
-  /** Low end, high end and count of each bucket that has values, in ascending order. The ledger holds many. */
+  /** Low bound, high bound and count of each non-empty bucket, ascending. Flat, because the ledger holds many. */
   readonly #buckets: number[] = [];
   #count = 0;
   #sum: number | null = 0;
@@ -67,7 +67,7 @@ export class Histogram {
     return p50 && p95 && p99 ? { p50, p95, p99 } : null;
   }
 
-  /** The same for durations, in ms. */
+  /** The percentiles of durations, in ms. */
   durations(): DurationQuantiles {
     const found = this.percentiles();
     if (found === null) return { p50: null, p95: null, p99: null };

@@ -1,15 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * Buckets of durations with a relative error of at most 1/17: each power of two is cut into eight equal
- * parts. The bucket of a duration is a part of its bits, so that finding it takes no logarithm.
+ * Duration buckets with a relative error of at most 1/17: each power of two is divided into eight equal parts. The
+ * bucket is read from the bits of the duration, so finding it needs no logarithm.
  *
- * Bucket 0 holds what is shorter than 1.024 µs, the last one what is longer than about an hour.
+ * Bucket 0 holds durations below 1.024 µs, and the last bucket those above about an hour.
  * Histograms merge by adding counts.
  *
  * Source: HdrHistogram (Tene); Masson, Rim, Lee, "DDSketch" (VLDB 2019), section 2, for the error.
  */
 
-/** Buckets of one histogram. */
 export const BUCKETS = 256;
 
 const PARTS = 8;
@@ -26,7 +25,7 @@ const halves = new Uint32Array(cell.buffer);
 /** Where the upper half of a double is on this machine. */
 const UPPER = new Uint8Array(new Uint32Array([1]).buffer)[0] === 1 ? 1 : 0;
 
-/** Finds the bucket of a duration; what is not a positive number goes to bucket 0. */
+/** Anything but a positive number goes to bucket 0. */
 export const bucketOf = (durationNs: number): number => {
   if (!(durationNs >= LOWEST_NS)) return 0;
   cell[0] = durationNs;
@@ -34,7 +33,6 @@ export const bucketOf = (durationNs: number): number => {
   return Math.min(bucket, BUCKETS - 1);
 };
 
-/** Gives the shortest duration of a bucket. */
 export const lowerBoundNs = (bucket: number): number => {
   if (bucket === 0) return 0;
   const index = bucket - 1;

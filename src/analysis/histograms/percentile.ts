@@ -5,26 +5,26 @@
  */
 import type { Bounds } from '../../base/domain/bounds.ts';
 
-/** A bucket is narrow if its ends differ by at most this factor, or by 5 ms. The usual ones differ by up to 2.5. */
+/** A bucket is narrow if its bounds differ by at most this factor, or by 5 ms. Default ones differ by up to 2.5. */
 const NARROW = { factor: 3.001, width: 0.005_001 } as const;
 /** Sums of many values, and their differences, have rounding errors. */
 const ROUNDING = 1e-9;
 
-/** Some values, all in (low, high]; durations are in seconds. */
+/** A bucket: `count` values in (low, high]. Durations are in seconds. */
 export interface Mass extends Bounds {
   readonly count: number;
 }
 
 /** The true percentile is within the bounds. */
 export interface Percentile extends Bounds {
-  /** Interpolated within its bucket; `null`: that is too wide. */
+  /** Interpolated within its bucket; `null`: the bucket is too wide. */
   readonly value: number | null;
 }
 
 const total = (all: readonly Mass[], of: (mass: Mass) => number): number =>
   all.reduce((sum, mass) => sum + mass.count * of(mass), 0);
 
-/** The value at a rank when every value lay at one end of its bucket. */
+/** The value at a rank if every value were at one end of its bucket. */
 const atRank = (all: readonly Mass[], rank: number, end: 'low' | 'high'): number => {
   const sorted = all.toSorted((a, b) => a[end] - b[end]);
   let before = 0;
@@ -58,7 +58,7 @@ const mirrored = ({ low, high, count }: Mass): Mass => ({ low: -high, high: -low
 /** How many values do not exceed `value` if those of each bucket are spread evenly over it. */
 const countUpTo = (all: readonly Mass[], value: number): number =>
   total(all, ({ low, high }) => {
-    // Where a bucket has no end, its values count at the end that it has.
+    // The values of an unbounded bucket count at its finite end.
     if (value >= high || (high === Infinity && value >= low)) return 1;
     return value > low && low !== -Infinity ? (value - low) / (high - low) : 0;
   });
@@ -94,7 +94,7 @@ export const percentileOf = (
   const rank = Math.min(count, Math.max(1, Math.ceil(share * count)));
   let [low, high] = [atRank(all, rank, 'low'), atRank(all, rank, 'high')];
   const isNarrow = high - low <= Math.max(NARROW.width, (NARROW.factor - 1) * Math.abs(low));
-  // A sum that contradicts the buckets says nothing.
+  // A sum that contradicts the buckets is ignored.
   if (
     sum !== null &&
     sum >= total(all, (each) => each.low) &&

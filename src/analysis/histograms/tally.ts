@@ -8,16 +8,16 @@ import type { Mass } from './percentile.ts';
 
 const NS_PER_MS = 1e6;
 const NS_PER_SECOND = 1e9;
-/** A range of durations is one number: the bucket of its upper end, then that of its lower end. */
+/** A range of durations is encoded as one number: upper bucket * RANGE + lower bucket. */
 const RANGE = 256;
 
-/** One request or statement, as its span tells it. */
+/** One request or statement, as its span reports it. */
 export interface Call {
   readonly durationNs: number;
-  /** Calls that it stands for. */
+  /** How many calls the span represents after sampling. */
   readonly weight: number;
   readonly isError: boolean;
-  /** It was held open on purpose, so its duration does not count. */
+  /** Held open on purpose, so its duration does not count. */
   readonly isStream?: boolean;
   traceId(): string;
 }
@@ -25,22 +25,22 @@ export interface Call {
 /** The counts of a tally, as plain data. */
 export interface SavedTally extends Pick<Tally, 'samples' | 'calls' | 'errors' | 'tellsErrors'> {
   readonly durations: readonly (readonly [range: number, count: number])[];
-  /** Only of durations from histograms. */
+  /** Only for durations from histograms. */
   readonly meanMs?: number | undefined;
 }
 
 /**
- * Calls, added up. A histogram shows only between which bounds a duration lies. For tests, {@link quantileMs} takes the
- * upper one and {@link shareAbove} the lower one, so that coarse buckets never make anything look slower than it was
- * before. What is shown to people comes from {@link estimateMs} and {@link durations}.
+ * Totals of calls. A histogram gives only bounds for a duration. For statistical tests, {@link quantileMs} uses the
+ * upper bound and {@link shareAbove} the lower one, so that coarse buckets never suggest a slowdown. Values shown to
+ * users come from {@link estimateMs} and {@link durations}.
  */
 export class Tally {
-  /** Calls that were seen: what certainty comes from. */
+  /** The observed calls, on which confidence is based. */
   samples = 0;
-  /** Calls that they stand for, and the failed ones of those. */
+  /** The calls that the samples represent, and how many of them failed. */
   calls = 0;
   errors = 0;
-  /** False: nothing in it could have told of a failure. */
+  /** False: none of the sources can report failures. */
   tellsErrors = false;
   failedTrace: string | null = null;
   slowestTrace: string | null = null;
@@ -55,20 +55,19 @@ export class Tally {
   /** All durations with the exact bounds of their buckets; `null`: all are from spans. */
   #histogram: Histogram | null = null;
 
-  /** Adds some tallies up in a new one. */
   static of(tallies: Iterable<Tally>): Tally {
     const sum = new Tally();
     for (const each of tallies) sum.merge(each);
     return sum;
   }
 
-  /** Has no traces. Of histograms it has the mean, and no percentiles to show. */
+  /** The result has no trace ids. For durations from histograms it has the mean, but no percentiles to show. */
   static from({ durations, meanMs, ...counts }: SavedTally): Tally {
     const tally = new Tally();
     const [count, sum] = [counts.calls, (counts.calls * (meanMs ?? 0)) / 1_000];
     if (meanMs !== undefined)
       tally.addMeasured({ count, sum, min: null, max: null, buckets: null }, null);
-    for (const [range, count] of durations) tally.#time(range, count);
+    for (const [range, count] of durations) tally.#addToRange(range, count);
     return Object.assign(tally, counts);
   }
 
@@ -93,7 +92,7 @@ export class Tally {
     return this.#histogram !== null;
   }
 
-  /** Its histograms have no buckets, or too wide ones for a median. */
+  /** The histograms have no buckets, or buckets too wide for a median. */
   get isCoarse(): boolean {
     return this.isMeasured && this.estimateMs(0.5) === null;
   }
@@ -110,7 +109,7 @@ export class Tally {
   /** Adds only a duration. */
   addDuration(durationNs: number, weight: number): void {
     const range = bucketOf(durationNs) * (RANGE + 1);
-    this.#time(range, weight);
+    this.#addToRange(range, weight);
     this.#histogram?.addMasses([massOf(range, weight)], (weight * durationNs) / NS_PER_SECOND);
     this.#summed += weight;
     this.#sumMs += (weight * Math.max(0, durationNs)) / NS_PER_MS;
@@ -132,7 +131,7 @@ export class Tally {
     this.slowestTrace = call.traceId();
   }
 
-  /** Adds calls whose durations do not count. @param isError `null`: their series does not say */
+  /** Adds calls without durations. @param isError `null`: their series does not report failures */
   addCounted(count: number, isError: boolean | null): void {
     this.samples += count;
     this.calls += count;
@@ -144,14 +143,17 @@ export class Tally {
   addMeasured(distribution: Distribution, isError: boolean | null): void {
     if (distribution.count === 0) return;
     this.addCounted(distribution.count, isError);
-    this.#histogram ??= this.#ofSpans();
+    this.#histogram ??= this.#spanHistogram();
     this.#histogram.add(distribution);
     if (distribution.sum !== null) {
       this.#summed += distribution.count;
       this.#sumMs += 1_000 * distribution.sum;
     }
     for (const { low, high, count } of closedMasses(distribution)) {
-      this.#time(bucketOf(high * NS_PER_SECOND) * RANGE + bucketOf(low * NS_PER_SECOND), count);
+      this.#addToRange(
+        bucketOf(high * NS_PER_SECOND) * RANGE + bucketOf(low * NS_PER_SECOND),
+        count,
+      );
     }
   }
 
@@ -161,17 +163,18 @@ export class Tally {
     this.errors += other.errors;
     this.tellsErrors ||= other.tellsErrors;
     this.failedTrace = other.failedTrace ?? this.failedTrace;
-    if (other.#histogram !== null) this.#histogram ??= this.#ofSpans();
-    this.#histogram?.merge(other.#histogram ?? other.#ofSpans());
+    if (other.#histogram !== null) this.#histogram ??= this.#spanHistogram();
+    this.#histogram?.merge(other.#histogram ?? other.#spanHistogram());
     this.#summed += other.#summed;
     this.#sumMs += other.#sumMs;
-    for (const [at, range] of other.#ranges.entries()) this.#time(range, other.#counts[at] ?? 0);
+    for (const [at, range] of other.#ranges.entries())
+      this.#addToRange(range, other.#counts[at] ?? 0);
     if (other.#slowestNs <= this.#slowestNs) return;
     this.#slowestNs = other.#slowestNs;
     this.slowestTrace = other.slowestTrace;
   }
 
-  /** The time within which a share of the calls had ended for sure; 0 without durations. */
+  /** The upper bound of a quantile; 0 without durations. */
   quantileMs(share: number): number {
     let left = share * this.#timed;
     for (const [at, range] of this.#ranges.entries()) {
@@ -203,7 +206,7 @@ export class Tally {
     return { p50, p95, p99, ...(this.meanMs !== null && { mean: this.meanMs }) };
   }
 
-  /** The share of the calls that took longer, to within an eighth of that time. */
+  /** The share of calls that took longer than `boundMs`, to within an eighth of that bound. */
   shareAbove(boundMs: number): number {
     const bound = bucketOf(boundMs * NS_PER_MS);
     let above = 0;
@@ -220,21 +223,21 @@ export class Tally {
     for (const [at, range] of this.#ranges.entries()) {
       const count = this.#counts[at] ?? 0;
       if (range % RANGE >= bound) continue;
-      rest.#time(range, count);
+      rest.#addToRange(range, count);
       rest.#summed += count;
       rest.#sumMs += count * middleMs(range);
     }
     return rest;
   }
 
-  #ofSpans(): Histogram {
+  #spanHistogram(): Histogram {
     const histogram = new Histogram();
     const all = this.#ranges.map((range, at) => massOf(range, this.#counts[at] ?? 0));
     histogram.addMasses(all, this.#summed > 0 ? this.#sumMs / 1_000 : null);
     return histogram;
   }
 
-  #time(range: number, count: number): void {
+  #addToRange(range: number, count: number): void {
     const ranges = this.#ranges;
     let at = 0;
     let end = ranges.length;
@@ -263,7 +266,7 @@ const middleMs = (range: number): number => {
   return 500 * (low + high);
 };
 
-/** The last bucket of a histogram has no upper bound, but the sum says where its values lie on average. */
+/** The last bucket has no upper bound, but the sum gives bounds for the mean of its values. */
 const closedMasses = (distribution: Distribution): Mass[] => {
   const all = masses(distribution);
   const [last, { sum }] = [all.at(-1), distribution];

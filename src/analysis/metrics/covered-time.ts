@@ -1,18 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 import type { UnixMs } from '../../base/domain/clock.ts';
 
-/** Gaps that are remembered; an older one cannot be filled any more. */
+/** How many intervals are remembered. An older gap can no longer be filled. */
 const MAX_SPANS = 4;
 
 /**
- * The time that the increments of one series cover, each part of it once: several processes may count
- * into one series, and reports may come in any order.
+ * The time that the increments of one series cover, without double counting: several processes may write to one series,
+ * and reports may arrive in any order.
  */
 export class CoveredTime {
-  /** Spans that do not touch, oldest first. */
+  /** Disjoint intervals, oldest first. */
   #spans: (readonly [from: UnixMs, to: UnixMs])[] = [];
 
-  /** Adds a span. @returns how much of it was not covered before */
+  /** Returns how much of the interval was not covered before. */
   add(from: UnixMs, to: UnixMs): number {
     let added = Math.max(0, to - from);
     let [start, end] = [from, to];

@@ -3,14 +3,14 @@ import type { Distribution } from '../../base/domain/metrics.ts';
 import { OPEN_BUCKETS, type WindowSpec } from '../core/bucket-frame.ts';
 import { isMergeable, merge } from '../histograms/distribution.ts';
 
-/** Distributions of one time that cannot be merged are kept beside each other up to this number. */
+/** How many distributions that cannot be merged one time bucket keeps side by side. */
 const MAX_PARTS = 3;
-/** Bytes of a distribution without its buckets, about. */
+/** Approximate size of a distribution without its buckets. */
 const BASE_BYTES = 160;
 
 interface Cell {
   parts: Distribution[];
-  /** Time in which the values came, in ms. */
+  /** The time over which the values were measured. */
   coveredMs: number;
 }
 
@@ -23,7 +23,7 @@ const bytesOf = ({ buckets }: Distribution): number => {
 const bytesOfCell = (cell: Cell | undefined): number =>
   cell === undefined ? 0 : cell.parts.reduce((sum, part) => sum + bytesOf(part), BASE_BYTES);
 
-/** The distributions of one series by time. Buckets of time that nothing came in take no memory. */
+/** The distributions of one series by time. Empty time buckets take no memory. */
 export class DistributionRing {
   readonly #stepMs: number;
   readonly #buckets: number;
@@ -36,12 +36,12 @@ export class DistributionRing {
     this.#buckets = spec.windowBuckets;
   }
 
-  /** Bytes held, about. */
+  /** Approximate. */
   get bytes(): number {
     return this.#bytes;
   }
 
-  /** True when a point still finds its place. */
+  /** Whether a point at this time would be accepted. */
   admits(timeMs: number): boolean {
     return Math.floor(timeMs / this.#stepMs) > this.#newest - OPEN_BUCKETS;
   }
@@ -81,7 +81,6 @@ export class DistributionRing {
     return { parts, coveredMs };
   }
 
-  /** Forgets the buckets before one. */
   dropBefore(first: number): void {
     for (const [bucket, cell] of this.#cells) {
       if (bucket >= first) continue;
@@ -90,8 +89,8 @@ export class DistributionRing {
     }
   }
 
-  /** Forgets what came before a time, by whole buckets. */
-  beginLife(startMs: number): void {
+  /** Drops everything before a new container run, by whole buckets. */
+  beginRun(startMs: number): void {
     this.dropBefore(Math.floor(startMs / this.#stepMs) + 1);
   }
 }

@@ -9,24 +9,19 @@ import type { DropReason } from '../core/drop-reason.ts';
 import type { PodDirectory } from '../core/pod-directory.ts';
 import { lifeStartMs } from '../core/pod-directory.ts';
 
-/** Names an entity in maps. */
 export type EntityKey = string;
 
-/** Key of a container. */
 export const containerEntity = (podUid: string, container: string): EntityKey =>
   `container/${containerKey(podUid, container)}`;
-/** Key of a pod. */
 export const podEntity = (podUid: string): EntityKey => `pod/${podUid}`;
-/** Key of a node. */
 export const nodeEntity = (name: string): EntityKey => `node/${name}`;
-/** Key of a workload. */
 export const workloadEntity = (namespace: string, kind: string, name: string): EntityKey =>
   `workload/${namespace}/${kind}/${name}`;
-/** Key of a service: all of its telemetry that names no object of the cluster. */
+/** The entity for all telemetry of a service that names no object of the cluster. */
 export const serviceEntity = ({ namespace, name, saidBy }: ServiceName): EntityKey =>
   `service/${JSON.stringify(saidBy === undefined ? [namespace, name] : [namespace, name, saidBy])}`;
 
-/** Gives the uid of the pod that a container or pod is; `null`: it is another entity. */
+/** Returns the pod uid of a container or pod entity; `null` for any other entity. */
 export const podUidOfEntity = (key: EntityKey): string | null => {
   const [kind, uid = ''] = key.split('/');
   return kind === 'container' || kind === 'pod' ? uid : null;
@@ -35,7 +30,7 @@ export const podUidOfEntity = (key: EntityKey): string | null => {
 /** A service as its resource attributes name it. */
 export type ServiceName = Omit<ServiceId, 'version'>;
 
-/** Reads what {@link serviceEntity} wrote. */
+/** The inverse of {@link serviceEntity}. */
 export const serviceOfEntity = (key: EntityKey): ServiceName => {
   const [namespace, name, saidBy] = JSON.parse(key.slice('service/'.length)) as [
     string,
@@ -45,7 +40,7 @@ export const serviceOfEntity = (key: EntityKey): ServiceName => {
   return { namespace, name, ...(saidBy !== undefined && { saidBy }) };
 };
 
-/** Key of the service that a claim names; `null`: it names none. */
+/** `null`: the claim names no service. */
 export const serviceEntityOf = (claim: IdentityClaim): EntityKey | null => {
   const { serviceName: name, serviceNamespace: namespace = '' } = claim;
   if (name === undefined) return null;
@@ -53,15 +48,14 @@ export const serviceEntityOf = (claim: IdentityClaim): EntityKey | null => {
   return serviceEntity({ namespace, name, ...(saidBy !== undefined && { saidBy }) });
 };
 
-/** An entity that a series belongs to. */
 export interface Entity {
   readonly key: EntityKey;
   readonly kind: EntityScope;
-  /** Points from before say nothing about it. */
+  /** Earlier points are dropped. */
   readonly lifeStartMs: UnixMs;
 }
 
-/** Why a series belongs to nothing. */
+/** Why a series has no entity. */
 export type EntityRefusal = DropReason | 'unknown_node' | 'unknown_workload';
 
 const serviceOf = (claim: IdentityClaim): Entity | null => {
@@ -115,10 +109,7 @@ const workloadOf = (series: MetricSeries, pods: PodDirectory): Entity | EntityRe
     : 'unknown_workload';
 };
 
-/**
- * Finds the entity of a series. What the API server does not have is no entity, whatever is claimed;
- * only services are known by their names alone.
- */
+/** An entity must exist on the API server, whatever the series claims. Only services are known by name alone. */
 export const entityOf = (series: MetricSeries, pods: PodDirectory): Entity | EntityRefusal => {
   switch (series.scope) {
     case 'container':

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * A few figures of what one metric says of some pods together. They are known only while nobody is missing: a
- * highest value without that of the pod which fell silent would be wrong just when it matters.
+ * Statistics of one metric over a set of pods. They are unknown while a pod is missing: a maximum without the pod that
+ * fell silent would be wrong just when it matters.
  */
 
 import type { UnixMs } from '../../base/domain/clock.ts';
@@ -13,12 +13,11 @@ import type { EntityKey } from './entity.ts';
 import type { MetricView, Selector, Window } from './metric-view.ts';
 import type { Speaker } from './speakers.ts';
 
-/** What is asked for. */
 export type Metric = Omit<Selector, 'entity'>;
 
 interface Levels {
   readonly kind: 'levels';
-  /** Of each series, oldest first. */
+  /** The values of each series, oldest first. */
   readonly series: readonly (readonly number[])[];
 }
 
@@ -30,14 +29,14 @@ interface Counts {
   readonly parts: readonly Distribution[];
 }
 
-/** `absent`: nothing ever came; `begun`: only the first total of a counter; `silent`: nothing comes any more. */
-type Said = Levels | Counts | { readonly kind: 'absent' | 'begun' | 'silent' | 'contested' };
+/** `absent`: never reported; `begun`: only the first total of a counter; `silent`: no longer reported. */
+type PodResult = Levels | Counts | { readonly kind: 'absent' | 'begun' | 'silent' | 'contested' };
 
-const levelsOf = (readings: ReturnType<MetricView['levelsOver']>): Said => {
+const levelsOf = (readings: ReturnType<MetricView['levelsOver']>): PodResult => {
   if (readings.some(({ last }) => !last.known && last.reason === 'contested')) {
     return { kind: 'contested' };
   }
-  // One series of several may have ended, as that of a connection that was closed.
+  // One of several series may have ended, such as that of a closed connection.
   const series = readings
     .filter(({ last, values }) => last.known && values.length > 0)
     .map(({ values }) => values.map(({ value }) => value));
@@ -49,19 +48,19 @@ const countsOf = (
   entities: readonly EntityKey[],
   metric: Metric,
   window: Window,
-): Said => {
+): PodResult => {
   const { quantity } = metric;
   let [isSilent, hasBegun] = [false, false];
-  const told = entities.flatMap((entity) => {
-    // By all its series: what never happened has none of its own, and is 0.
+  const reporting = entities.flatMap((entity) => {
+    // Check all series of the quantity: an event that never happened has no series of its own, and counts 0.
     const rate = view.rate({ entity, quantity }, window);
     if (rate.known) return [{ entity, coveredMs: rate.coveredMs }];
     hasBegun ||= rate.reason === 'gap';
     isSilent ||= rate.reason !== 'absent' && rate.reason !== 'gap';
     return [];
   });
-  if (told.length === 0) return { kind: isSilent ? 'silent' : hasBegun ? 'begun' : 'absent' };
-  const sums = told.map(({ entity, coveredMs }) => {
+  if (reporting.length === 0) return { kind: isSilent ? 'silent' : hasBegun ? 'begun' : 'absent' };
+  const sums = reporting.map(({ entity, coveredMs }) => {
     const counts = view.counts({ ...metric, entity }, window);
     const count = counts.reduce((sum, each) => sum + each.count, 0);
     return { count, perSecond: count / (coveredMs / 1_000) };
@@ -70,18 +69,23 @@ const countsOf = (
     kind: 'counts',
     count: sums.reduce((sum, each) => sum + each.count, 0),
     perSecond: sums.reduce((sum, each) => sum + each.perSecond, 0),
-    coveredMs: Math.max(...told.map(({ coveredMs }) => coveredMs)),
-    parts: told.flatMap(({ entity }) => view.distributions({ ...metric, entity }, window)),
+    coveredMs: Math.max(...reporting.map(({ coveredMs }) => coveredMs)),
+    parts: reporting.flatMap(({ entity }) => view.distributions({ ...metric, entity }, window)),
   };
 };
 
-const ask = (view: MetricView, { entities }: Speaker, metric: Metric, window: Window): Said => {
+const readPod = (
+  view: MetricView,
+  { entities }: Speaker,
+  metric: Metric,
+  window: Window,
+): PodResult => {
   const readings = entities.flatMap((entity) => view.levelsOver({ ...metric, entity }, window));
   return readings.length > 0 ? levelsOf(readings) : countsOf(view, entities, metric, window);
 };
 
-const figuresOfLevels = (said: readonly Levels[]): Figures => {
-  const series = said.flatMap((each) => each.series);
+const summarizeLevels = (result: readonly Levels[]): Figures => {
+  const series = result.flatMap((each) => each.series);
   let [min, max, total, count] = [Number.POSITIVE_INFINITY, Number.NEGATIVE_INFINITY, 0, 0];
   for (const value of series.flat()) {
     min = Math.min(min, value);
@@ -94,15 +98,19 @@ const figuresOfLevels = (said: readonly Levels[]): Figures => {
 };
 
 /**
- * Gives the figures of what was counted; without anything no percentile is above 0.
- * @param isPartial the counter of a pod has only begun
+ * With a count of 0, the mean and all percentiles are 0.
+ * @param isPartial some pod's counter has only just begun
  */
-const figuresOfCounts = (said: readonly Counts[], window: Window, isPartial: boolean): Figures => {
+const summarizeCounts = (
+  result: readonly Counts[],
+  window: Window,
+  isPartial: boolean,
+): Figures => {
   const windowMs = window.toMs - window.fromMs;
-  const observedMs = isPartial ? 0 : Math.max(...said.map(({ coveredMs }) => coveredMs));
-  const count = said.reduce((sum, each) => sum + each.count, 0);
-  const perSecond = said.reduce((sum, each) => sum + each.perSecond, 0);
-  const histogram = Histogram.of(said.flatMap((each) => each.parts));
+  const observedMs = isPartial ? 0 : Math.max(...result.map(({ coveredMs }) => coveredMs));
+  const count = result.reduce((sum, each) => sum + each.count, 0);
+  const perSecond = result.reduce((sum, each) => sum + each.perSecond, 0);
+  const histogram = Histogram.of(result.flatMap((each) => each.parts));
   const percentile = (share: number) => {
     const found = histogram.percentile(share);
     return count === 0 ? 0 : found && (found.value ?? { low: found.low, high: found.high });
@@ -117,28 +125,28 @@ const figuresOfCounts = (said: readonly Counts[], window: Window, isPartial: boo
   };
 };
 
-/** Adds up what a metric says of some pods in a window, or says who is missing. */
+/** Aggregates a metric over pods in a window, or returns why it is unknown. */
 export const measure = (
   view: MetricView,
-  speakers: readonly Speaker[],
+  pods: readonly Speaker[],
   metric: Metric,
   window: Window,
 ): Fact<Figures> => {
-  const answers = speakers.map((speaker) => ({
-    speaker,
-    said: ask(view, speaker, metric, window),
+  const answers = pods.map((pod) => ({
+    pod,
+    result: readPod(view, pod, metric, window),
   }));
-  const kinds = answers.map(({ said }) => said.kind);
-  const levels = answers.flatMap(({ said }) => (said.kind === 'levels' ? [said] : []));
-  const counts = answers.flatMap(({ said }) => (said.kind === 'counts' ? [said] : []));
-  const of = `of ${speakers.length} pods`;
+  const kinds = answers.map(({ result }) => result.kind);
+  const levels = answers.flatMap(({ result }) => (result.kind === 'levels' ? [result] : []));
+  const counts = answers.flatMap(({ result }) => (result.kind === 'counts' ? [result] : []));
+  const of = `of ${pods.length} pods`;
   if (kinds.includes('contested')) {
     return unknown(`senders report conflicting values for \`${metric.quantity}\``);
   }
   if (levels.length + counts.length === 0)
     return unknown(`\`${metric.quantity}\` is not received from any sender`);
   const missing = answers.filter(
-    ({ speaker: { isReady, isYoung }, said: { kind } }) =>
+    ({ pod: { isReady, isYoung }, result: { kind } }) =>
       isReady &&
       (kind === 'silent' ||
         ((kind === 'absent' || kind === 'begun') && levels.length > 0 && !isYoung)),
@@ -146,21 +154,21 @@ export const measure = (
   if (missing.length > 0) {
     return unknown(`\`${metric.quantity}\` is not received from ${missing.length} ${of}`);
   }
-  const isPartial = answers.some(({ speaker, said }) => speaker.isReady && said.kind === 'begun');
-  const figures =
-    levels.length > 0 ? figuresOfLevels(levels) : figuresOfCounts(counts, window, isPartial);
-  return known(figures, window.toMs, 'telemetry');
+  const isPartial = answers.some(({ pod, result }) => pod.isReady && result.kind === 'begun');
+  const summary =
+    levels.length > 0 ? summarizeLevels(levels) : summarizeCounts(counts, window, isPartial);
+  return known(summary, window.toMs, 'telemetry');
 };
 
-/** Adds up what was counted in the logs of some pods in a window. @param heardMs since when they are heard */
+/** Adds up the log records of pods in a window. @param heardMs since when their telemetry arrives */
 export const countLogs = (
   view: MetricView,
-  speakers: readonly Speaker[],
+  pods: readonly Speaker[],
   metric: Metric,
   { heardMs, ...window }: Window & { readonly heardMs: UnixMs },
 ): Figures => {
   const countIn = (within: Window): number =>
-    speakers
+    pods
       .flatMap(({ entities }) =>
         entities.flatMap((entity) => view.counts({ ...metric, entity }, within)),
       )

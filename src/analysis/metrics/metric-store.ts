@@ -1,9 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * What metrics and counts of logs say, by entity, quantity and canonical attributes.
- *
- * Nothing here grows with what is sent: entities, series of one entity and of all, and bytes are
- * bounded, and what is dropped is counted. It reads no clock; `nowMs` comes with every call.
+ * Metric series and counts of log records, by entity, quantity and canonical attributes. Entities, series and bytes are
+ * bounded, and dropped points are counted.
  */
 
 import type { UnixMs } from '../../base/domain/clock.ts';
@@ -21,9 +19,7 @@ import {
 import { SenderExports } from './sender-exports.ts';
 import { StoredSeries } from './stored-series.ts';
 
-/** Bounds of a {@link MetricStore}. */
 export interface MetricLimits {
-  /** Length of a bucket of time, in ms. */
   readonly stepMs: number;
   readonly windowBuckets: number;
   readonly maxEntities: number;
@@ -35,7 +31,7 @@ export interface MetricLimits {
   readonly futureToleranceMs: number;
 }
 
-/** Half an hour in steps of 15 s; room for about 18,000 series. */
+/** Half an hour in steps of 15 s, for about 18,000 series. */
 export const DEFAULT_METRIC_LIMITS: MetricLimits = {
   stepMs: 15_000,
   windowBuckets: 120,
@@ -47,9 +43,9 @@ export const DEFAULT_METRIC_LIMITS: MetricLimits = {
   futureToleranceMs: 5_000,
 };
 
-/** Processes of one entity whose silence can be told from idleness; an older one gives way. */
+/** How many processes of an entity are tracked, to distinguish idle from silent. The oldest is evicted. */
 const MAX_EXPORTERS = 16;
-/** Time between two looks for series that have been silent for a whole window. */
+/** How often to search for series that have been silent for a whole window. */
 const SWEEP_MS = 60_000;
 
 /** All series of one entity. */
@@ -57,11 +53,11 @@ export interface EntityRecord {
   readonly entity: Entity;
   /** Series by quantity, then by their attributes. */
   readonly quantities: Map<string, Map<string, StoredSeries>>;
-  /** Of processes that leave out what did not change, by sender. */
+  /** The exports of processes with delta temporality, by sender. */
   readonly exports: Map<string, SenderExports>;
   /**
-   * Key of the service that it reports for; `null`: it names none. Of several names the first by the
-   * alphabet, whatever came first: senders choose them, so they are not all kept.
+   * Key of the service that the entity reports for; `null`: none. Senders choose the names, so only one is kept: the
+   * alphabetically first, which does not depend on the order of arrival.
    */
   service: EntityKey | null;
   series: number;
@@ -75,14 +71,12 @@ interface Placement {
   readonly stored: StoredSeries;
 }
 
-/** How points came. */
 interface Arrival {
   readonly nowMs: UnixMs;
-  /** False: they were counted here, of log records or spans. */
+  /** False: the points are our own counts of log records or spans. */
   readonly areMetrics: boolean;
 }
 
-/** Running totals, and what is held now. */
 export interface MetricStoreCounters {
   readonly accepted: number;
   readonly dropped: MetricDrops;
@@ -98,21 +92,19 @@ type MetricDrop =
   | 'late'
   | 'before_start'
   | 'rival'
-  /** The entity has as many series as one may have. */
+  /** The entity has reached its limit on series. */
   | 'cardinality'
-  /** There are as many entities as there may be. */
+  /** The limit on entities is reached. */
   | 'capacity'
   | 'memory';
 
-/** How many points were dropped, by reason; a missing reason is 0. */
+/** A missing reason counts 0. */
 type MetricDrops = Partial<Record<MetricDrop, number>>;
 
-/** Counts drops. */
 const addDrop = (drops: MetricDrops, reason: MetricDrop, count = 1): void => {
   drops[reason] = (drops[reason] ?? 0) + count;
 };
 
-/** Holds the canonical series. */
 export class MetricStore {
   readonly limits: MetricLimits;
   readonly #entities = new Map<EntityKey, EntityRecord>();
@@ -129,44 +121,43 @@ export class MetricStore {
     this.limits = limits;
   }
 
-  /** Takes points in; what is dropped is counted by reason. */
+  /** Returns the number of dropped points by reason. */
   take(points: readonly MetricPoint[], pods: PodDirectory, arrival: Arrival): MetricDrops {
     const drops: MetricDrops = {};
     this.#sweep(arrival.nowMs);
     for (const point of points) {
-      const fate = this.#take(point, pods, arrival);
-      if (fate === 'accepted') this.#accepted += 1;
+      const outcome = this.#take(point, pods, arrival);
+      if (outcome === 'accepted') this.#accepted += 1;
       else {
-        addDrop(drops, fate);
-        addDrop(this.#dropped, fate);
+        addDrop(drops, outcome);
+        addDrop(this.#dropped, outcome);
       }
     }
     return drops;
   }
 
   apply({ kind, podUid, ended }: PodChange): void {
-    // Series find their entities again.
+    // Invalidates the cached placements.
     this.#generation += 1;
     if (kind === 'delete') this.forget(podEntity(podUid));
     for (const { key, nextMs } of ended) {
       if (nextMs === null) this.forget(`container/${key}`);
-      else this.beginLife(`container/${key}`, nextMs);
+      else this.beginRun(`container/${key}`, nextMs);
     }
   }
 
-  /** Begins the new life of an entity: what came before a time is forgotten. */
-  beginLife(key: EntityKey, startMs: UnixMs): void {
+  /** Drops everything before the start of an entity's new container run. */
+  beginRun(key: EntityKey, startMs: UnixMs): void {
     const record = this.#entities.get(key);
     if (record === undefined) return;
     for (const series of allSeries(record)) {
       const before = series.bytes;
-      series.beginLife(startMs);
+      series.beginRun(startMs);
       this.#account(record, series.bytes - before);
     }
     for (const sender of record.exports.keys()) this.#forgetExporter(record, sender);
   }
 
-  /** Forgets an entity that is gone. */
   forget(key: EntityKey): void {
     const record = this.#entities.get(key);
     if (record === undefined) return;
@@ -176,22 +167,19 @@ export class MetricStore {
     this.#generation += 1;
   }
 
-  /** Returns an entity with its series. */
   record(key: EntityKey): EntityRecord | undefined {
     return this.#entities.get(key);
   }
 
-  /** Returns the keys of all entities. */
   entities(): IterableIterator<EntityKey> {
     return this.#entities.keys();
   }
 
-  /** Points that entered a series so far. */
+  /** Running total of stored points. */
   get accepted(): number {
     return this.#accepted;
   }
 
-  /** Returns the running totals. */
   counters(): MetricStoreCounters {
     return {
       accepted: this.#accepted,
@@ -214,16 +202,19 @@ export class MetricStore {
     if (typeof place === 'string') return place;
     const { record, stored } = place;
     if (timeMs < record.entity.lifeStartMs) return 'before_start';
-    if (point.kind === 'distribution' && (this.#isFull(record, 0) || this.#isKeptForOtlp(point)))
+    if (
+      point.kind === 'distribution' &&
+      (this.#isFull(record, 0) || this.#isReservedForOtlp(point))
+    )
       return 'memory';
     const before = stored.bytes;
-    const fate = stored.add(point);
+    const outcome = stored.add(point);
     this.#account(record, stored.bytes - before);
-    if (areMetrics && fate === 'accepted') this.#noteExport(place, point);
-    return fate;
+    if (areMetrics && outcome === 'accepted') this.#noteExport(place, point);
+    return outcome;
   }
 
-  /** What a process exports tells of the counters that it leaves out. */
+  /** An export shows that the delta counters that it omits did not change. */
   #noteExport({ record, stored }: Placement, point: MetricPoint): void {
     const { sender } = point.series;
     const isDelta = 'isDelta' in point && point.isDelta === true;
@@ -244,10 +235,10 @@ export class MetricStore {
       this.#forgetExporter(record, oldest);
     }
     if (this.#isFull(record, bytes)) return undefined;
-    const made = new SenderExports({ resolutionMs, windowBuckets });
-    record.exports.set(sender, made);
+    const created = new SenderExports({ resolutionMs, windowBuckets });
+    record.exports.set(sender, created);
     this.#account(record, bytes);
-    return made;
+    return created;
   }
 
   #forgetExporter(record: EntityRecord, sender: string): void {
@@ -278,7 +269,7 @@ export class MetricStore {
     return placement;
   }
 
-  /** Finds or makes the record of an entity; its life may have begun anew. */
+  /** Finds or creates the record of an entity, which may have begun a new container run. */
   #recordOf(entity: Entity): EntityRecord | undefined {
     const known = this.#entities.get(entity.key);
     if (known?.entity.lifeStartMs === entity.lifeStartMs) return known;
@@ -308,19 +299,19 @@ export class MetricStore {
     if (record.series >= this.limits.maxSeriesPerEntity) return 'cardinality';
     const bytes = StoredSeries.maxBytes(this.limits.windowBuckets);
     if (this.#series >= this.limits.maxSeries || this.#isFull(record, bytes)) return 'memory';
-    if (this.#isKeptForOtlp(point)) return 'memory';
+    if (this.#isReservedForOtlp(point)) return 'memory';
     const { stepMs: resolutionMs, windowBuckets } = this.limits;
-    const made = new StoredSeries(attributes, { resolutionMs, windowBuckets });
-    if (quantity === undefined) record.quantities.set(series.quantity, new Map([[key, made]]));
-    else quantity.set(key, made);
+    const created = new StoredSeries(attributes, { resolutionMs, windowBuckets });
+    if (quantity === undefined) record.quantities.set(series.quantity, new Map([[key, created]]));
+    else quantity.set(key, created);
     record.series += 1;
     this.#series += 1;
-    this.#account(record, made.bytes);
-    return made;
+    this.#account(record, created.bytes);
+    return created;
   }
 
-  /** What is polled may use only the first half of the room. */
-  #isKeptForOtlp({ series }: MetricPoint): boolean {
+  /** Polled series may use only the first half of the capacity. */
+  #isReservedForOtlp({ series }: MetricPoint): boolean {
     const { maxSeries, maxBytes } = this.limits;
     const isHalfFull = 2 * this.#series >= maxSeries || 2 * this.#bytes >= maxBytes;
     return isHalfFull && series.claim.polled !== undefined;
@@ -353,7 +344,7 @@ export class MetricStore {
       for (const [quantity, byAttributes] of record.quantities) {
         for (const [attributes, series] of byAttributes) {
           if (series.freshness.newestMs > oldestMs) continue;
-          // One stays to tell that the quantity is idle, and not gone.
+          // Keep one series, to show that the quantity is idle and not gone.
           if (byAttributes.size === 1 && series.missing(nowMs) === null) continue;
           byAttributes.delete(attributes);
           record.series -= 1;
@@ -373,7 +364,7 @@ export class MetricStore {
   }
 }
 
-/** Attributes of a series inside of its entity: levels of several instances of one service stay apart. */
+/** A series' attributes within its entity. The gauges of different instances of a service are kept apart. */
 const attributesIn = (
   { kind }: Entity,
   { kind: point, series }: MetricPoint,
@@ -382,7 +373,6 @@ const attributesIn = (
     ? [...series.attributes, ['service.instance.id', series.instance || series.sender] as const]
     : series.attributes;
 
-/** Goes through all series of an entity. */
 function* allSeries(record: EntityRecord): Generator<StoredSeries> {
   for (const byAttributes of record.quantities.values()) yield* byAttributes.values();
 }

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * The read side of the metrics: what a detector may ask. Every answer is either known, or says why it
- * is not; a gap is never filled, and silence is not zero: only what a sender leaves out of an export is.
+ * Queries on the metric store. Every result is either known, or says why it is not. Gaps are never filled, and silence
+ * is not zero: only a counter that a sender omits from an export is.
  */
 import type { UnixMs } from '../../base/domain/clock.ts';
 import type { Distribution } from '../../base/domain/metrics.ts';
@@ -12,38 +12,36 @@ import type { Increment, StoredSeries } from './stored-series.ts';
 
 /**
  * - `absent`: never reported by this entity, or long ago.
- * - `stale`: silent for more than three times its interval; `closed`: the sender said that it has no
- *   value any more.
- * - `gap`: nothing came around that time, though it did before or later.
- * - `contested`: two senders contradict each other, so neither is believed.
+ * - `stale`: silent for more than three times its interval.
+ * - `closed`: the sender has marked the series as having no value.
+ * - `gap`: no point around that time, only earlier or later.
+ * - `contested`: two senders contradict each other, so neither is trusted.
  */
 export type UnknownReason = 'absent' | 'stale' | 'closed' | 'gap' | 'contested';
 
-/** An answer, or why there is none. */
 export type Reading<Answer> =
   | ({ readonly known: true } & Answer)
   | { readonly known: false; readonly reason: UnknownReason };
 
-/** Which series of an entity are meant: those that have at least these attributes. */
+/** Selects the series of an entity that have at least these attributes. */
 export interface Selector {
   readonly entity: EntityKey;
   readonly quantity: string;
   readonly attributes?: Readonly<Record<string, string>>;
 }
 
-/** A time, from exclusive to inclusive; counted by whole buckets of the store. */
+/** The period (fromMs, toMs], rounded to whole buckets of the store. */
 export interface Window {
   readonly fromMs: UnixMs;
   readonly toMs: UnixMs;
 }
 
-/** How much came. */
 export interface Rate {
   readonly count: number;
-  /** By the time that is known, idle times included, not by the length of the window. */
+  /** Over the covered time, including idle time, and not over the length of the window. */
   readonly perSecond: number;
   readonly coveredMs: number;
-  /** Series that fit, and those of them that are silent at the end of the window. */
+  /** The number of matching series, and how many of them are silent at the end of the window. */
   readonly series: number;
   readonly silent: number;
 }
@@ -53,7 +51,7 @@ export interface Presence {
   readonly quantity: string;
   readonly series: number;
   readonly newestMs: UnixMs;
-  /** Observed distance of two points of the series that reported last. */
+  /** The observed interval of the series that reported last. */
   readonly intervalMs: number;
   readonly isFresh: boolean;
 }
@@ -63,12 +61,12 @@ const unknown = (reason: UnknownReason): { known: false; reason: UnknownReason }
   reason,
 });
 
-const fits = (series: StoredSeries, wanted: Readonly<Record<string, string>>): boolean => {
+const matches = (series: StoredSeries, wanted: Readonly<Record<string, string>>): boolean => {
   const own = new Map(series.attributes);
   return Object.entries(wanted).every(([key, value]) => own.get(key) === value);
 };
 
-/** Why none of several series is known at a time: the reason of the one that was heard last. */
+/** Why all of the series are unknown at a time: the reason of the one that reported last. `null`: one is known. */
 const reasonOf = (series: readonly StoredSeries[], atMs: UnixMs): UnknownReason | null => {
   let newest: StoredSeries | undefined;
   for (const each of series) {
@@ -78,7 +76,7 @@ const reasonOf = (series: readonly StoredSeries[], atMs: UnixMs): UnknownReason 
   return newest?.missing(atMs) ?? 'absent';
 };
 
-/** Reads a {@link MetricStore}. Valid as long as the store; every answer is made anew. */
+/** Valid as long as the store. No result is cached. */
 export class MetricView {
   readonly #store: MetricStore;
 
@@ -86,12 +84,11 @@ export class MetricView {
     this.#store = store;
   }
 
-  /** Returns the keys of all entities that report something. */
   entities(): IterableIterator<EntityKey> {
     return this.#store.entities();
   }
 
-  /** Returns the attributes of the series that fit. */
+  /** Returns the attributes of the matching series. */
   series(selector: Selector): readonly StoredSeries['attributes'][] {
     return this.#matching(selector).map(({ attributes }) => attributes);
   }
@@ -115,7 +112,7 @@ export class MetricView {
     });
   }
 
-  /** Returns the level of each series that fits. */
+  /** Returns the gauge value of each matching series. */
   levels(
     selector: Selector,
     atMs: UnixMs,
@@ -125,7 +122,7 @@ export class MetricView {
       .map((series) => ({ ...levelOf(series, atMs), attributes: series.attributes }));
   }
 
-  /** Returns the level at the end of a window of each series that fits, and those before, at most one of each bucket. */
+  /** Returns each matching gauge's value at the end of a window, and its values within it, at most one per bucket. */
   levelsOver(
     selector: Selector,
     { fromMs, toMs }: Window,
@@ -136,7 +133,7 @@ export class MetricView {
     });
   }
 
-  /** Returns how much came in a window: the growth of counters, or the number of measurements. */
+  /** Returns the growth of counters, or the number of measurements, in a window. */
   rate(selector: Selector, window: Window): Reading<Rate> {
     const matching = this.#matching(selector);
     const reason = reasonOf(matching, window.toMs);
@@ -155,7 +152,7 @@ export class MetricView {
     return { known: true, count, perSecond, coveredMs, series: matching.length, silent };
   }
 
-  /** Returns how much came in a window in each series that fits, and on demand its distributions. */
+  /** Returns the count of each matching series in a window, and on demand its distributions. */
   counts(
     selector: Selector,
     window: Window,
@@ -171,18 +168,18 @@ export class MetricView {
     }));
   }
 
-  /** Returns the newest time in which a counter that fits grew; `null`: none was seen to. */
+  /** Returns the newest period in which a matching counter grew; `null`: no growth was seen. */
   lastGrowth(selector: Selector): Window | null {
     const times = this.#matching(selector).flatMap(({ grew }) => grew ?? []);
     return times.sort((left, right) => right.toMs - left.toMs)[0] ?? null;
   }
 
-  /** Returns the last increments of one counter since it was first asked for, newest first. */
+  /** Returns a counter's last increments, newest first. They are recorded from the first call on. */
   trail(selector: Selector): readonly Increment[] {
     return this.#matching(selector)[0]?.trail() ?? [];
   }
 
-  /** Returns the distributions of a window, as they are kept. */
+  /** Returns the stored distributions of a window, unmerged. */
   distributions(selector: Selector, window: Window): readonly Distribution[] {
     return this.#matching(selector).flatMap((series) => partsIn(series, window));
   }
@@ -194,7 +191,7 @@ export class MetricView {
 
   #matching({ entity, quantity, attributes = {} }: Selector): readonly StoredSeries[] {
     const all = this.#store.record(entity)?.quantities.get(quantity)?.values() ?? [];
-    return [...all].filter((series) => fits(series, attributes));
+    return [...all].filter((series) => matches(series, attributes));
   }
 }
 
@@ -214,7 +211,7 @@ const grownIn = (
   series: StoredSeries,
   { fromMs, toMs }: Window,
 ): { readonly count: number; readonly coveredMs: number } => {
-  // Idle times are known too, where the sender went on to export.
+  // Idle time counts as covered if the sender kept exporting.
   const knownMs = series.exports?.coveredMs(fromMs, toMs) ?? 0;
   if (series.counts !== undefined) {
     const { value, coveredMs } = series.counts.between(fromMs, toMs);

@@ -7,16 +7,15 @@ const GROWTH = 0;
 const COVERED = 1;
 const COLUMNS = 2;
 
-/** One number with its time. */
 export interface TimedValue {
   readonly timeMs: UnixMs;
   readonly value: number;
 }
 
-/** The levels of one series: of each bucket of time the newest value. */
+/** The values of one gauge: the newest of each time bucket. */
 export class LevelRing {
   readonly #spec: WindowSpec;
-  /** Only buckets that have a value: most senders leave every second one empty, or three of four. */
+  /** Only buckets with a value are stored: most senders leave half or three quarters of them empty. */
   readonly #levels: SampleColumn;
 
   constructor(spec: WindowSpec) {
@@ -24,19 +23,18 @@ export class LevelRing {
     this.#levels = new SampleColumn(spec.windowBuckets, false);
   }
 
-  /** Returns the most bytes that a ring may hold. */
   static maxBytes(windowBuckets: number): number {
     return SampleColumn.maxBytes(windowBuckets, false);
   }
 
-  /** True when a value still finds its place. */
+  /** Whether a value at this time would be accepted. */
   admits(timeMs: UnixMs): boolean {
     const { length } = this.#levels;
     const open = Math.min(OPEN_BUCKETS, this.#spec.windowBuckets);
     return length === 0 || timeMs >= this.#startOf(this.#levels.time(length - 1), 1 - open);
   }
 
-  /** Adds a value that {@link admits} has let pass. */
+  /** The caller must have checked {@link admits}. */
   add(timeMs: UnixMs, value: number): void {
     const levels = this.#levels;
     levels.dropOldest(levels.lowerBound(this.#startOf(timeMs, 1 - this.#spec.windowBuckets)));
@@ -48,7 +46,7 @@ export class LevelRing {
     levels.insert(index, timeMs, value);
   }
 
-  /** The newest value at or before a time that is kept, however old. */
+  /** The newest stored value at or before a time, however old. */
   before(timeMs: UnixMs): TimedValue | null {
     for (let index = this.#levels.length - 1; index >= 0; index -= 1) {
       const at = this.#levels.time(index);
@@ -68,12 +66,12 @@ export class LevelRing {
     return found;
   }
 
-  /** Forgets what came before a time, by whole buckets. */
-  beginLife(startMs: UnixMs): void {
+  /** Drops everything before a new container run, by whole buckets. */
+  beginRun(startMs: UnixMs): void {
     this.#levels.dropOldest(this.#levels.lowerBound(this.#startOf(startMs, 1)));
   }
 
-  /** When the bucket begins that lies so many after that of a time. */
+  /** The start of the bucket that is `later` buckets after that of `timeMs`. */
   #startOf(timeMs: UnixMs, later: number): UnixMs {
     const { resolutionMs } = this.#spec;
     return (Math.floor(timeMs / resolutionMs) + later) * resolutionMs;
@@ -84,7 +82,6 @@ export class LevelRing {
 export class CounterRing {
   readonly #frame: BucketFrame;
 
-  /** Returns the most bytes that a ring may hold. */
   static maxBytes(windowBuckets: number): number {
     return BucketFrame.maxBytes(windowBuckets, COLUMNS);
   }
@@ -93,19 +90,19 @@ export class CounterRing {
     this.#frame = new BucketFrame(spec, COLUMNS);
   }
 
-  /** True when an increment still finds its place. */
+  /** Whether an increment at this time would be accepted. */
   admits(timeMs: UnixMs): boolean {
     return this.#frame.isOpen(this.#frame.bucketOf(timeMs));
   }
 
-  /** Adds what came in the time up to `timeMs`. */
+  /** Adds the growth over a period that ends at `timeMs`. */
   add(timeMs: UnixMs, value: number, coveredMs: number): void {
     const slot = this.#frame.open(this.#frame.bucketOf(timeMs));
     this.#frame.set(GROWTH, slot, this.#frame.get(GROWTH, slot) + value);
     this.#frame.set(COVERED, slot, this.#frame.get(COVERED, slot) + coveredMs);
   }
 
-  /** What came in times that end in the buckets of a window, and how much time they cover. */
+  /** The sum of the increments that end in the buckets of a window, and the time that they cover. */
   between(fromMs: UnixMs, toMs: UnixMs): { readonly value: number; readonly coveredMs: number } {
     const range = this.#frame.range(this.#frame.windowBuckets);
     if (range === null) return { value: 0, coveredMs: 0 };
@@ -121,8 +118,8 @@ export class CounterRing {
     return { value, coveredMs };
   }
 
-  /** Forgets what came before a time, by whole buckets. */
-  beginLife(startMs: UnixMs): void {
+  /** Drops everything before a new container run, by whole buckets. */
+  beginRun(startMs: UnixMs): void {
     this.#frame.dropBefore(this.#frame.bucketOf(startMs) + 1);
   }
 }

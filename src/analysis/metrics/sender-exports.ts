@@ -1,11 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * When a process exported metrics, and so when its delta counters are known.
+ * Tracks when a process exported metrics, and so when its delta counters are known.
  *
- * With delta temporality an SDK leaves out what did not change. By itself such a gap is undefined: the
- * program was idle, or points were lost. But an SDK exports all of its metrics together, so an export
- * without a counter says that nothing came for it since the export before. While nothing at all comes
- * from the process, nothing is known.
+ * With delta temporality an SDK omits what did not change, so a gap may mean either idleness or lost points. But an SDK
+ * exports all its metrics together: an export without a counter shows that the counter did not grow since the previous
+ * export. While the process exports nothing at all, its counters are unknown.
  * Source: OpenTelemetry metrics data model, "Resets and gaps".
  */
 import type { UnixMs } from '../../base/domain/clock.ts';
@@ -14,15 +13,14 @@ import { CoveredTime } from './covered-time.ts';
 import { Freshness } from './freshness.ts';
 import { CounterRing } from './number-ring.ts';
 
-/** Points of one export have about the same time, also when they come in several requests. */
+/** The points of one export have about the same time, even if they arrive in several requests. */
 const SAME_EXPORT_MS = 500;
-/** Bytes without the ring, about. */
+/** Approximate size without the ring. */
 const BASE_BYTES = 512;
 
-/** See the head of the file. */
 export class SenderExports {
   readonly #windowMs: number;
-  /** Missing once it is forgotten. */
+  /** Missing after {@link forget}. */
   #ring: CounterRing | undefined;
   #covered = new CoveredTime();
   readonly #exports = new Freshness();
@@ -32,7 +30,6 @@ export class SenderExports {
     this.#ring = new CounterRing(spec);
   }
 
-  /** Returns the bytes that one takes at most. */
   static maxBytes(windowBuckets: number): number {
     return BASE_BYTES + CounterRing.maxBytes(windowBuckets);
   }
@@ -42,13 +39,13 @@ export class SenderExports {
     return this.#exports.newestMs;
   }
 
-  /** Notes that a counter says what came in (fromMs, timeMs]. */
+  /** Records that a counter covers (fromMs, timeMs]. */
   counted(fromMs: UnixMs, timeMs: UnixMs): void {
     if (timeMs - fromMs > this.#windowMs || !this.#ring?.admits(timeMs)) return;
     this.#ring.add(timeMs, 0, this.#covered.add(Math.min(fromMs, timeMs), timeMs));
   }
 
-  /** Notes that metrics came, whatever they were. */
+  /** Records an export of any metric. */
   exported(timeMs: UnixMs): void {
     const { newestMs } = this.#exports;
     if (timeMs - newestMs < SAME_EXPORT_MS) return;
@@ -56,17 +53,17 @@ export class SenderExports {
     this.#exports.heard(timeMs);
   }
 
-  /** True when the process was heard lately: what it left out did not come. */
+  /** Whether the process exported recently, so that the counters it omitted did not grow. */
   isKnown(atMs: UnixMs): boolean {
     return this.#exports.missing(atMs) === null;
   }
 
-  /** Time of a window for which its counters are known, by whole buckets. */
+  /** How much of a window its counters are known for, by whole buckets. */
   coveredMs(fromMs: UnixMs, toMs: UnixMs): number {
     return this.#ring?.between(fromMs, toMs).coveredMs ?? 0;
   }
 
-  /** Knows nothing from now on, and gives its memory back although series still refer to it. */
+  /** Makes everything unknown, and frees the memory even though series still refer to this object. */
   forget(): void {
     this.#ring = undefined;
     this.#covered = new CoveredTime();

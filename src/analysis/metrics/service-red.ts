@@ -20,20 +20,19 @@ import type { MetricView, Reading, Selector, UnknownReason, Window } from './met
 
 const SERVED = [...REQUEST_METRICS];
 
-/** Where the totals are read. */
 export interface RedSources {
   readonly metrics: MetricView;
   readonly requests: Pick<RequestLedger, 'classify'>;
 }
 
-/** RED of one service over a window. */
+/** Rate, errors and duration of one service over a window. */
 export interface ServiceRed {
   readonly requests: number;
   readonly perSecond: number;
-  /** `null`: nothing in its metrics tells of failures. */
+  /** `null`: its metrics do not report failures. */
   readonly errors: number | null;
   readonly duration: DurationQuantiles;
-  /** Entities (containers, instances) that report, and those of them that are silent now. */
+  /** The number of reporting entities (containers, instances), and how many of them are silent now. */
   readonly entities: number;
   readonly silent: number;
 }
@@ -42,12 +41,12 @@ interface Sum {
   requests: number;
   perSecond: number;
   errors: number;
-  tellsErrors: boolean;
+  reportsErrors: boolean;
   reporting: number;
   readonly parts: Distribution[];
 }
 
-/** Sums up what the server metrics of some entities say. @param route only of requests to this one */
+/** Adds up the server metrics of some entities. @param route count only the requests to this route */
 export const redOfEntities = (
   sources: RedSources,
   reporters: Iterable<EntityKey>,
@@ -58,7 +57,7 @@ export const redOfEntities = (
     requests: 0,
     perSecond: 0,
     errors: 0,
-    tellsErrors: false,
+    reportsErrors: false,
     reporting: 0,
     parts: [],
   };
@@ -69,18 +68,18 @@ export const redOfEntities = (
       const attributes = route === undefined ? {} : { [routeKey]: route };
       return addEntity(sources, { entity, quantity, attributes }, window, sum);
     });
-    const told = answers.filter((answer) => answer !== 'absent');
-    if (told.length === 0) continue;
+    const reported = answers.filter((answer) => answer !== 'absent');
+    if (reported.length === 0) continue;
     entities += 1;
-    if (told.includes(null)) sum.reporting += 1;
-    else reason = told[0] ?? reason;
+    if (reported.includes(null)) sum.reporting += 1;
+    else reason = reported[0] ?? reason;
   }
   if (sum.reporting === 0) return { known: false, reason };
   return {
     known: true,
     requests: sum.requests,
     perSecond: sum.perSecond,
-    errors: sum.tellsErrors ? sum.errors : null,
+    errors: sum.reportsErrors ? sum.errors : null,
     duration: Histogram.of(sum.parts).durations(),
     entities,
     silent: entities - sum.reporting,
@@ -90,9 +89,9 @@ export const redOfEntities = (
 const MS_PER_SECOND = 1_000;
 
 /** Finds the service whose spans come from a pod; `null`: none, or several. */
-export type SpokenFor = (podUid: string) => ServiceName | null;
+export type ServiceOfPod = (podUid: string) => ServiceName | null;
 
-/** Tells RED of all services, or of one by name, whose metrics say it; those with the most requests first. */
+/** Returns the totals of every service with request metrics, or of one by name, the busiest first. */
 export const redByMetrics = (
   sources: RedSources,
   range: {
@@ -101,11 +100,14 @@ export const redByMetrics = (
     readonly limit: number;
     readonly service: string | null;
   },
-  spokenFor: SpokenFor = () => null,
+  serviceOfPod: ServiceOfPod = () => null,
 ): readonly MetricRedRow[] => {
   const window = { fromMs: range.sinceMs, toMs: range.untilMs };
   const rows: MetricRedRow[] = [];
-  for (const { service, entities: reporting } of reportersByService(sources.metrics, spokenFor)) {
+  for (const { service, entities: reporting } of reportersByService(
+    sources.metrics,
+    serviceOfPod,
+  )) {
     if (range.service !== null && range.service !== service.name) continue;
     const red = redOfEntities(sources, reporting, window);
     if (!red.known) continue;
@@ -121,10 +123,10 @@ interface Reporters {
 }
 
 /**
- * The entities whose metrics tell requests, each under one service only: a program that is scraped has
- * the name of the scrape job there, and its own in what it sends itself.
+ * Groups the entities with request metrics, each under only one service: a scraped application has the name of the
+ * scrape job in those series, and its own name in the telemetry that it sends.
  */
-const reportersByService = (view: MetricView, spokenFor: SpokenFor): Iterable<Reporters> => {
+const reportersByService = (view: MetricView, serviceOfPod: ServiceOfPod): Iterable<Reporters> => {
   const serving = [...view.entities()].filter((entity) =>
     SERVED.some(([quantity]) => view.series({ entity, quantity }).length > 0),
   );
@@ -132,10 +134,10 @@ const reportersByService = (view: MetricView, spokenFor: SpokenFor): Iterable<Re
   const found = new Map<string, Reporters>();
   for (const entity of serving) {
     const podUid = podUidOfEntity(entity);
-    // A proxy beside the program counts the same requests: they stay apart.
+    // A sidecar proxy counts the same requests as the application, so they are kept apart.
     const isAlone = podUid !== null && perPod.get(podUid)?.length === 1;
-    const spoken = isAlone ? spokenFor(podUid) : null;
-    const name = spoken === null ? view.serviceOf(entity) : serviceEntity(spoken);
+    const traced = isAlone ? serviceOfPod(podUid) : null;
+    const name = traced === null ? view.serviceOf(entity) : serviceEntity(traced);
     if (name === null) continue;
     const known = found.get(name);
     if (known !== undefined) known.entities.push(entity);
@@ -144,7 +146,7 @@ const reportersByService = (view: MetricView, spokenFor: SpokenFor): Iterable<Re
   return found.values();
 };
 
-/** Adds one quantity of one entity; gives why it says nothing, or `null` when it does. */
+/** Adds one quantity of one entity to `sum`. Returns why it is unknown; `null`: it was added. */
 const addEntity = (
   { metrics, requests }: RedSources,
   selector: Selector,
@@ -162,7 +164,7 @@ const addEntity = (
       { series, distribution: { count, sum: seconds } },
       podUid,
     );
-    sum.tellsErrors ||= isError !== null;
+    sum.reportsErrors ||= isError !== null;
     if (kind === 'probe') continue;
     sum.requests += count;
     sum.perSecond += count / (rate.coveredMs / MS_PER_SECOND);

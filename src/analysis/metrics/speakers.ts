@@ -6,18 +6,17 @@ import { containerEntity, type EntityKey, podEntity } from './entity.ts';
 /** A pod may need this long for its first export. */
 const YOUNG_MS = 180_000;
 
-/** A pod that is asked. */
 export interface Speaker {
   readonly podUid: string;
   /** The pod and its containers. */
   readonly entities: readonly EntityKey[];
-  /** It serves: its silence is no end. */
+  /** A Ready pod is expected to report. */
   readonly isReady: boolean;
-  /** It may not have said anything yet. */
+  /** The pod may not have exported anything yet. */
   readonly isYoung: boolean;
 }
 
-/** Says where the metrics of some pods are kept; one that the API server does not have has none. */
+/** Returns the entities under which the metrics of pods are stored. Unknown pods are left out. */
 export const speakersOf = (
   pods: PodDirectory,
   podUids: readonly string[],

@@ -2,31 +2,30 @@
 import type { UnixMs } from '../../base/domain/clock.ts';
 import type { MetricPoint } from '../../base/domain/metrics.ts';
 import type { WindowSpec } from '../core/bucket-frame.ts';
-import { Speaker } from '../windows/sender-conflicts.ts';
+import { GaugeOwner } from '../windows/sender-conflicts.ts';
 import { CoveredTime } from './covered-time.ts';
 import { DistributionRing } from './distribution-ring.ts';
 import { Freshness } from './freshness.ts';
 import { CounterRing, LevelRing } from './number-ring.ts';
 import type { SenderExports } from './sender-exports.ts';
 
-/** Increments kept one by one, where somebody asks for them. */
+/** How many single increments are kept for a series that is queried for them. */
 const MAX_TRAIL = 16;
-/** Bytes of a series without its rings, about. */
+/** Approximate size of a series without its rings. */
 const BASE_BYTES = 1_024;
-/** An increment of which nobody says since when it grew: it came at once. */
+/** The assumed length of an increment without a start time. */
 const UNKNOWN_SPAN_MS = 1_000;
 
-/** Why a point did not enter its series. */
-export type PointFate = 'accepted' | 'late' | 'rival';
+export type PointOutcome = 'accepted' | 'late' | 'rival';
 
-/** The time that an increment speaks of. */
-interface Grown {
+/** The period that an increment covers. */
+interface IncrementPeriod {
   readonly fromMs: UnixMs | null;
   readonly timeMs: UnixMs;
   readonly isDelta?: boolean;
 }
 
-/** What a counter grew by between two reports. */
+/** The growth of a counter between two reports. */
 export interface Increment {
   readonly fromMs: UnixMs;
   readonly toMs: UnixMs;
@@ -37,17 +36,17 @@ export interface Increment {
 export class StoredSeries {
   readonly attributes: readonly (readonly [key: string, value: string])[];
   readonly freshness = new Freshness();
-  /** Of a counter whose sender leaves out what did not change: when that sender exported. */
+  /** For a delta counter: when its sender exported. */
   exports: SenderExports | undefined;
-  /** Of a counter: the newest time in which it grew, more exact than its buckets. */
+  /** For a counter: the newest period in which it grew, more precise than its buckets. */
   grew: { readonly fromMs: UnixMs; readonly toMs: UnixMs } | undefined;
   readonly #spec: WindowSpec;
-  readonly #speaker = new Speaker();
+  readonly #owner = new GaugeOwner();
   readonly #covered = new CoveredTime();
   #levels: LevelRing | undefined;
   #counts: CounterRing | undefined;
   #distributions: DistributionRing | undefined;
-  /** Of the quantiles that a sender computed only the time is kept: they cannot be added up. */
+  /** Quantiles that a sender computed cannot be added up, so only their time is kept. */
   #quantilesMs: UnixMs = 0;
   #trail: readonly Increment[] | undefined;
 
@@ -56,12 +55,12 @@ export class StoredSeries {
     this.#spec = spec;
   }
 
-  /** Returns the bytes that a series takes at most before its first distribution. */
+  /** The maximum size of a series before its first distribution. */
   static maxBytes(windowBuckets: number): number {
     return BASE_BYTES + CounterRing.maxBytes(windowBuckets);
   }
 
-  /** Bytes held, about: rings of numbers at their largest, distributions as they are. */
+  /** Approximate. Rings of numbers count at their maximum size, distributions at their current size. */
   get bytes(): number {
     const { windowBuckets } = this.#spec;
     const rings =
@@ -82,44 +81,43 @@ export class StoredSeries {
     return this.#distributions;
   }
 
-  /** When two senders last contradicted each other about a level; `null`: never. */
+  /** When two senders last contradicted each other about a gauge; `null`: never. */
   get contestedMs(): UnixMs | null {
-    return this.#speaker.contestedMs;
+    return this.#owner.contestedMs;
   }
 
-  /** Says why the series is not known at a time, or `null` when it is: it may be known to be idle. */
+  /** Returns why the series is unknown at a time; `null`: it is known, possibly as idle. */
   missing(atMs: UnixMs): ReturnType<Freshness['missing']> {
     const missing = this.freshness.missing(atMs);
     return missing === 'stale' && this.exports?.isKnown(atMs) === true ? null : missing;
   }
 
-  /** The last increments, newest first. They are kept from the first call on: other series pay nothing. */
+  /** The last increments, newest first. They are kept from the first call on, so other series pay nothing. */
   trail(): readonly Increment[] {
     this.#trail ??= [];
     return this.#trail;
   }
 
-  /** Takes a point in. */
-  add(point: MetricPoint): PointFate {
-    const fate = this.#put(point);
-    if (fate !== 'accepted') return fate;
+  add(point: MetricPoint): PointOutcome {
+    const outcome = this.#put(point);
+    if (outcome !== 'accepted') return outcome;
     if (point.kind === 'closed') this.freshness.close(point.timeMs);
     else this.freshness.heard(point.timeMs, point.series.sender);
-    return fate;
+    return outcome;
   }
 
-  /** Forgets what came before a time, by whole buckets: the entity's new life starts there. */
-  beginLife(startMs: UnixMs): void {
-    this.#levels?.beginLife(startMs);
-    this.#counts?.beginLife(startMs);
-    this.#distributions?.beginLife(startMs);
-    this.#speaker.forget();
+  /** Drops everything before a new container run, by whole buckets. */
+  beginRun(startMs: UnixMs): void {
+    this.#levels?.beginRun(startMs);
+    this.#counts?.beginRun(startMs);
+    this.#distributions?.beginRun(startMs);
+    this.#owner.forget();
     this.exports = undefined;
     if (this.#quantilesMs < startMs) this.#quantilesMs = 0;
     if (this.freshness.newestMs < startMs) this.freshness.forget();
   }
 
-  #put(point: MetricPoint): PointFate {
+  #put(point: MetricPoint): PointOutcome {
     switch (point.kind) {
       case 'level':
         return this.#addLevel(point);
@@ -136,7 +134,7 @@ export class StoredSeries {
     }
   }
 
-  #addLevel({ timeMs, value, series }: MetricPoint & { kind: 'level' }): PointFate {
+  #addLevel({ timeMs, value, series }: MetricPoint & { kind: 'level' }): PointOutcome {
     this.#levels ??= new LevelRing(this.#spec);
     const { freshness } = this;
     if (Number.isFinite(freshness.newestMs)) {
@@ -147,15 +145,15 @@ export class StoredSeries {
         intervalMs: () => freshness.intervalMs,
       };
       const { sender } = series;
-      if (!this.#speaker.admits({ timeMs, value, sender }, last)) return 'rival';
+      if (!this.#owner.admits({ timeMs, value, sender }, last)) return 'rival';
     }
     if (!this.#levels.admits(timeMs)) return 'late';
     this.#levels.add(timeMs, value);
-    this.#speaker.spoke(timeMs, series.sender);
+    this.#owner.record(timeMs, series.sender);
     return 'accepted';
   }
 
-  #addIncrement(point: MetricPoint & { kind: 'increment' }): PointFate {
+  #addIncrement(point: MetricPoint & { kind: 'increment' }): PointOutcome {
     this.#counts ??= new CounterRing(this.#spec);
     if (!this.#counts.admits(point.timeMs)) return 'late';
     const spanMs = this.#span(point);
@@ -171,7 +169,7 @@ export class StoredSeries {
     return 'accepted';
   }
 
-  #addDistribution(point: MetricPoint & { kind: 'distribution' }): PointFate {
+  #addDistribution(point: MetricPoint & { kind: 'distribution' }): PointOutcome {
     this.#distributions ??= new DistributionRing(this.#spec);
     if (!this.#distributions.admits(point.timeMs)) return 'late';
     const spanMs = this.#span(point);
@@ -180,11 +178,11 @@ export class StoredSeries {
   }
 
   /**
-   * Time in which an increment grew, and of which no other one tells; `null`: it grew for longer than what
-   * is kept, so it says nothing of now. A delta then grew since the one before it: many senders leave the start
-   * of their process in each.
+   * The part of an increment's period that no other increment covers; `null`: the period is longer than the window, so
+   * the increment is not recent. A delta with such a period counts from the previous point instead, because many
+   * senders put the start of their process in every point.
    */
-  #span({ fromMs, timeMs, isDelta = false }: Grown): number | null {
+  #span({ fromMs, timeMs, isDelta = false }: IncrementPeriod): number | null {
     const { newestMs } = this.freshness;
     const begin = fromMs ?? (Number.isFinite(newestMs) ? newestMs : timeMs - UNKNOWN_SPAN_MS);
     const isTooLong = timeMs - begin > this.#spec.resolutionMs * this.#spec.windowBuckets;

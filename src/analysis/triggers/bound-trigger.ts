@@ -15,10 +15,10 @@ import { ABSENCE_MS } from '../workloads/workload-store.ts';
 import { type Shard, Shards } from './detector-instances.ts';
 
 const MESSAGE_CHARS = 256;
-/** A workload of which nothing is heard is looked at again after this time: there is nothing new to say. */
+/** A workload without telemetry is evaluated only this often, since the result cannot change. */
 const SILENT_PAUSE_MS = 300_000;
 
-/** A detector that could not be bound or has thrown; it has given no evidence where it failed. */
+/** A detector that could not be bound, or threw. The failed evaluation gave no evidence. */
 export interface DetectorFailure {
   readonly trigger: TriggerRef;
   readonly detector: string;
@@ -50,22 +50,22 @@ const targetOf = (key: string): Target => {
 };
 
 /**
- * One trigger of a policy at work: its detector, one instance for each workload. So replicas of one
- * workload are seen together, a round can pause between workloads to let requests in, and a detector
- * that throws loses the state of one workload only. Triggers with the same question share those instances.
+ * Runs one trigger of a policy, with one detector instance for each workload. So the replicas of a workload are
+ * evaluated together, a round can pause between workloads for ingestion, and a detector that throws loses the state of
+ * only one workload. Triggers with the same detector and parameters share instances.
  */
 export class BoundTrigger {
   readonly #detector: Detector | undefined;
-  readonly #shards = new Map<string, Shard<BoundTrigger>>();
+  readonly #instances = new Map<string, Shard<BoundTrigger>>();
   readonly #shared: Shards<BoundTrigger>;
   /** By `subjectKey`. */
   readonly #newest = new Map<string, Evidence>();
-  /** What the detector asks for, the finest first; `null`: it could not be bound and never runs. */
+  /** The windows that the detector needs, the finest first; `null`: it could not be bound and never runs. */
   readonly windows: readonly [WindowSpec, ...WindowSpec[]] | null;
   readonly #intervalMs: number;
   #binding: Binding;
   #keys: ReadonlySet<string>;
-  /** State of the store's objects by which the workloads were told apart; `null`: other keys since. */
+  /** The generation of the pod directory from which `#targets` was built; `null`: the selection has changed. */
   #assignedAt: number | null = null;
   /** The selected containers by workload, as of its last round. */
   #targets: Targets = new Map();
@@ -91,7 +91,7 @@ export class BoundTrigger {
     return this.#binding.detector;
   }
 
-  /** Where its policy is at work. */
+  /** The namespace of the policy. */
   get namespace(): string {
     return this.#binding.trigger.policyNamespace;
   }
@@ -101,12 +101,11 @@ export class BoundTrigger {
     return this.#keys;
   }
 
-  /** Attributes of spans that its detector reads. */
   get wantedAttributes(): readonly string[] {
     return this.#detector?.wantedAttributes ?? [];
   }
 
-  /** True when a binding differs from this one in nothing but its containers. */
+  /** Whether a binding is the same except for its containers. */
   isSameAs(binding: Binding): boolean {
     return (
       binding.detector === this.#binding.detector &&
@@ -114,7 +113,7 @@ export class BoundTrigger {
     );
   }
 
-  /** Takes other containers over and keeps the state of those that stay. */
+  /** Replaces the selected containers, and keeps the state of those that stay. */
   reselect(binding: Binding): void {
     const { containers } = binding;
     const before = this.#binding.containers;
@@ -129,22 +128,20 @@ export class BoundTrigger {
     }
   }
 
-  /** Ends it; those who ask the same keep its detectors. */
+  /** Detector instances that other triggers share are kept. */
   unbind(): void {
-    for (const workload of this.#shards.keys()) this.#leave(workload);
+    for (const workload of this.#instances.keys()) this.#leave(workload);
   }
 
-  /** Returns its newest evidence about each subject. */
   evidence(): readonly Evidence[] {
     return [...this.#newest.values()];
   }
 
-  /** Returns its newest evidence that fires. */
   firing(): readonly Evidence[] {
     return this.evidence().filter(({ firing }) => firing);
   }
 
-  /** Lists the UID of each workload that it watches, and whether it has enough data to evaluate that. */
+  /** Lists the uid of each watched workload, and whether there is enough data to evaluate it. */
   *workloads(): Generator<readonly [uid: string, isEvaluated: boolean]> {
     const isKnown = (key: string): boolean =>
       (this.#newest.get(key)?.classification ?? 'unknown') !== 'unknown';
@@ -152,17 +149,16 @@ export class BoundTrigger {
       yield [uid, isKnown(uid) || targets.some(({ key }) => isKnown(key))];
   }
 
-  /** Forgets the evidence about a container whose life ended. */
+  /** Drops the evidence about a container whose run has ended. */
   forget(key: string): void {
     this.#newest.delete(key);
   }
 
-  /** Returns the newest evidence by its `subjectKey`, or `null`. */
+  /** @param key a `subjectKey` */
   newest(key: string): Evidence | null {
     return this.#newest.get(key) ?? null;
   }
 
-  /** Returns the failure to report, or `null` when there was none. */
   failure(): DetectorFailure | null {
     if (this.#failures === 0) return null;
     return {
@@ -173,22 +169,22 @@ export class BoundTrigger {
     };
   }
 
-  /** Time in ms until the analysis interval has passed since the last round; 0 too when the clock was set back. */
+  /** Time until the next round is due; also 0 if the clock was set back. */
   dueInMs(nowMs: UnixMs): number {
     if (this.windows === null) return Number.POSITIVE_INFINITY;
     if (this.#lastRunMs === null || nowMs < this.#lastRunMs) return 0;
     return Math.max(0, this.#lastRunMs + this.#intervalMs - nowMs);
   }
 
-  /** When the round that is due should have ended: before the next one is. */
+  /** A round should end before the next one is due. */
   deadlineMs(nowMs: UnixMs): UnixMs {
     const dueMs = Math.min(nowMs, (this.#lastRunMs ?? nowMs) + this.#intervalMs);
     return dueMs + this.#intervalMs;
   }
 
   /**
-   * Runs one round, and pauses after every workload; the store may change in a pause. A detector that
-   * throws loses its state for that workload and starts again in the next round.
+   * Runs one round, and yields after each workload; the stores may change meanwhile. A detector that throws loses its
+   * state for that workload, and starts again in the next round.
    */
   *round(use: Use, nowMs: UnixMs): Generator<void, readonly Evidence[]> {
     const { windows } = this;
@@ -200,54 +196,56 @@ export class BoundTrigger {
     const found: (readonly [BoundTrigger, Evidence])[] = [];
     for (const [workload, targets] of this.#targets) {
       found.push(...this.#join(workload, targets).map((each) => [this, each] as const));
-      const shard = this.#shards.get(workload);
-      if (shard === undefined || this.#runnerOf(shard, workload) !== this) continue;
-      if (this.#isSilent(shard, targets, store, nowMs)) continue;
-      shard.lookedAtMs = nowMs;
+      const instance = this.#instances.get(workload);
+      if (instance === undefined || this.#runnerOf(instance, workload) !== this) continue;
+      if (this.#isSilent(instance, targets, store, nowMs)) continue;
+      instance.evaluatedAtMs = nowMs;
       found.push(
-        ...this.#detect(shard, workload, new LiveView(windows, store.sources(targets), use)),
+        ...this.#detect(instance, workload, new LiveView(windows, store.sources(targets), use)),
       );
       yield;
     }
-    // One that has no shard was unbound during the round.
-    return found.filter(([asker]) => asker.#shards.size > 0).map(([, evidence]) => evidence);
+    // A trigger without instances was unbound during the round.
+    return found
+      .filter(([subscriber]) => subscriber.#instances.size > 0)
+      .map(([, evidence]) => evidence);
   }
 
-  /** Runs a detector, and gives what it found once for each who asks. */
+  /** Runs a detector, and returns its evidence once for each subscribed trigger. */
   #detect(
-    { detector, askers, lookedAtMs }: Shard<BoundTrigger>,
+    { detector, subscribers, evaluatedAtMs }: Shard<BoundTrigger>,
     workload: string,
     view: KnowledgeView,
   ): readonly (readonly [BoundTrigger, Evidence])[] {
     try {
       const faults = this.#shared.faultsOf(workload);
-      return detector.detect(view, lookedAtMs, faults).flatMap((evidence) => {
+      return detector.detect(view, evaluatedAtMs, faults).flatMap((evidence) => {
         const key = containerKey(evidence.subject.pod.uid, evidence.subject.container);
         if (!this.#keys.has(key)) {
           this.#fail('evidence about a container that the policy does not select');
         }
-        const selecting = [...askers].filter((asker) => asker.#keys.has(key));
-        return selecting.map((asker) => [asker, asker.#keep(evidence)] as const);
+        const selecting = [...subscribers].filter((subscriber) => subscriber.#keys.has(key));
+        return selecting.map((subscriber) => [subscriber, subscriber.#keep(evidence)] as const);
       });
     } catch (error) {
-      for (const asker of askers) {
-        asker.#fail(error);
-        asker.#leave(workload);
+      for (const subscriber of subscribers) {
+        subscriber.#fail(error);
+        subscriber.#leave(workload);
       }
       return [];
     }
   }
 
-  /** True when no telemetry of a workload has come, and that was said of each of its containers a while ago. */
+  /** Whether a workload has no telemetry, and recent evidence already says so for each of its containers. */
   #isSilent(
-    { lookedAtMs }: Shard<BoundTrigger>,
+    { evaluatedAtMs }: Shard<BoundTrigger>,
     targets: readonly Target[],
     store: WindowStore,
     nowMs: UnixMs,
   ): boolean {
     return (
-      nowMs >= lookedAtMs &&
-      nowMs - lookedAtMs < SILENT_PAUSE_MS &&
+      nowMs >= evaluatedAtMs &&
+      nowMs - evaluatedAtMs < SILENT_PAUSE_MS &&
       targets.every((target) => this.#newest.has(target.key) && store.isSilent(target))
     );
   }
@@ -259,54 +257,54 @@ export class BoundTrigger {
     return own;
   }
 
-  #runnerOf({ askers }: Shard<BoundTrigger>, workload: string): BoundTrigger | undefined {
-    return [...askers].find((asker) => asker.#targets.has(workload));
+  #runnerOf({ subscribers }: Shard<BoundTrigger>, workload: string): BoundTrigger | undefined {
+    return [...subscribers].find((subscriber) => subscriber.#targets.has(workload));
   }
 
-  /** Finds a workload its shard, another's if that sees the same containers. @returns what that had found */
+  /** Attaches a detector instance, another trigger's if that selects the same containers. Returns its evidence. */
   #join(workload: string, targets: readonly Target[]): readonly Evidence[] {
-    const fits = (shard: Shard<BoundTrigger>): boolean => {
-      const runner = this.#runnerOf(shard, workload) ?? this;
-      // By the keys of now: pods may have changed since the round began.
+    const fits = (instance: Shard<BoundTrigger>): boolean => {
+      const runner = this.#runnerOf(instance, workload) ?? this;
+      // Compare the current keys: pods may have changed since the round began.
       if (runner === this) return true;
       const keys = [...targets, ...(runner.#targets.get(workload) ?? [])].map(({ key }) => key);
-      const hasLetGo = !keys.some((key) => runner.#keys.has(key));
-      return hasLetGo || keys.every((key) => runner.#keys.has(key) === this.#keys.has(key));
+      const hasDeselected = !keys.some((key) => runner.#keys.has(key));
+      return hasDeselected || keys.every((key) => runner.#keys.has(key) === this.#keys.has(key));
     };
-    const own = this.#shards.get(workload);
+    const own = this.#instances.get(workload);
     if (own !== undefined && fits(own)) return [];
     this.#leave(workload);
-    const question = JSON.stringify([this.#binding.detector, this.#binding.params, workload]);
-    const shard = this.#shared.of(question).find(fits) ?? this.#open(question, workload);
-    if (shard === null) return [];
-    const runner = this.#runnerOf(shard, workload);
-    shard.askers.add(this);
-    this.#shards.set(workload, shard);
+    const instanceKey = JSON.stringify([this.#binding.detector, this.#binding.params, workload]);
+    const instance = this.#shared.of(instanceKey).find(fits) ?? this.#open(instanceKey, workload);
+    if (instance === null) return [];
+    const runner = this.#runnerOf(instance, workload);
+    instance.subscribers.add(this);
+    this.#instances.set(workload, instance);
     return [workload, ...targets.map(({ key }) => key)]
       .flatMap((key) => runner?.newest(key) ?? [])
       .map((evidence) => this.#keep(evidence));
   }
 
-  #open(question: string, uid: string): Shard<BoundTrigger> | null {
+  #open(instanceKey: string, uid: string): Shard<BoundTrigger> | null {
     const detector = this.#bindDetector();
     return detector === null
       ? null
-      : this.#shared.open(question, { uid, namespace: this.namespace }, detector);
+      : this.#shared.open(instanceKey, { uid, namespace: this.namespace }, detector);
   }
 
   #leave(workload: string): void {
-    const shard = this.#shards.get(workload);
-    if (shard !== undefined) this.#shared.leave(shard, this);
-    this.#shards.delete(workload);
+    const instance = this.#instances.get(workload);
+    if (instance !== undefined) this.#shared.leave(instance, this);
+    this.#instances.delete(workload);
     this.#newest.delete(workload);
   }
 
-  /** Lets the detectors of absent workloads go; those of whole workloads wait a while for new pods. */
+  /** Releases the detectors of absent workloads. Detectors of whole workloads wait a while for new pods. */
   #release(nowMs: UnixMs): void {
-    for (const [workload, { lookedAtMs }] of this.#shards) {
+    for (const [workload, { evaluatedAtMs }] of this.#instances) {
       if (this.#targets.has(workload)) continue;
       this.#newest.delete(workload);
-      const waits = this.#detector?.isOfWorkloads === true && nowMs - lookedAtMs < ABSENCE_MS;
+      const waits = this.#detector?.isOfWorkloads === true && nowMs - evaluatedAtMs < ABSENCE_MS;
       if (!waits) this.#leave(workload);
     }
   }

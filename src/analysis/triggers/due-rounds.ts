@@ -7,7 +7,7 @@ import type { BoundTrigger } from './bound-trigger.ts';
 export interface Round {
   readonly trigger: BoundTrigger;
   readonly deadlineMs: UnixMs;
-  /** Place of the trigger among all, which decides between equal deadlines. */
+  /** The trigger's position among all, which breaks ties between deadlines. */
   rank: number;
   /** `null`: not begun. */
   steps: Generator<void, readonly Evidence[]> | null;
@@ -16,8 +16,8 @@ export interface Round {
 const byUrgency = (a: Round, b: Round): number => a.deadlineMs - b.deadlineMs || a.rank - b.rank;
 
 /**
- * Decides whose round gets the next step. Triggers are scanned once for each time that is asked about, and a step
- * compares one round of each namespace: thousands of triggers in one must not make every step of the others slow.
+ * Decides which round gets the next step. Triggers are scanned once for each value of `nowMs`, and a step compares one
+ * round per namespace, so that thousands of triggers in one namespace do not slow the steps of the others.
  */
 export class DueRounds {
   #triggers: readonly BoundTrigger[] = [];
@@ -40,7 +40,7 @@ export class DueRounds {
     this.#scannedAtMs = null;
   }
 
-  /** Time in ms until a round is due; 0: one is. */
+  /** 0: a round is due now. */
   dueInMs(nowMs: UnixMs): number {
     if (this.#rounds.size > 0) return 0;
     let least = Number.POSITIVE_INFINITY;
@@ -48,7 +48,7 @@ export class DueRounds {
     return least;
   }
 
-  /** Picks the round with the first deadline; every other time, that of the namespace that has waited longest. */
+  /** Picks the round with the earliest deadline or, at every other step, the namespace that has waited longest. */
   next(nowMs: UnixMs): Round | undefined {
     if (nowMs !== this.#scannedAtMs) this.#scan(nowMs);
     const turnOf = ({ trigger }: Round): number =>
@@ -66,7 +66,7 @@ export class DueRounds {
     return first;
   }
 
-  /** Ends the round that {@link next} has just given. */
+  /** Ends the round that {@link next} has just returned. */
   end({ trigger }: Round, nowMs: UnixMs): void {
     this.#rounds.delete(trigger);
     this.#queues.get(trigger.namespace)?.pop();

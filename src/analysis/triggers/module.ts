@@ -5,7 +5,7 @@ import type { Detector } from '../core/detector.ts';
 import type { Module } from '../core/module.ts';
 import { Triggers } from './triggers.ts';
 
-/** Runs the detectors that policies ask for, and keeps their newest evidence. */
+/** Runs the detectors that policies name, and keeps their newest evidence. */
 export const triggers: Module<{ readonly detectors: readonly Detector[] }> = {
   start: (use, { detectors }) => {
     const store = new Triggers(detectors, use);

@@ -1,4 +1,6 @@
-// SPDX-License-Identifier: Apache-2.0
+// Faults that a previous process found. A detector that starts during a fault learns it as the baseline, or has not
+// seen its next occurrence yet. So its all-clear is withheld until telemetry, compared with the recorded values, shows
+// that the fault has ended. A recalled fault never fires: no action may rest on stored state alone.
 /**
  * Faults that an earlier process found. A detector that starts during one learns it as usual, or has not seen its
  * next occurrence yet, so its all-clear is withheld until telemetry shows the end by the values that were recorded.
@@ -7,15 +9,15 @@
 import type { UnixMs } from '../../base/domain/clock.ts';
 import type { OpenFault, RecordedFault } from '../../base/domain/open-fault.ts';
 
-/** After this time even a detector that saw the fault begin has learned it as usual. */
+/** After this time, even a detector that saw the fault begin has learned it as the baseline. */
 const NEW_BASELINE_MS = 3 * 86_400_000;
 
-/** Returns whether a fault has ended. Called once in each analysis. */
+/** Returns whether a fault has ended. Called once in each evaluation. */
 type Check<Input> = (input: Input, nowMs: UnixMs) => boolean;
 
 interface Recalled<Input> {
   readonly fault: RecordedFault;
-  /** `null`: it has ended, or this detector saw it. */
+  /** `null`: the fault has ended, or this detector has seen it itself. */
   check: Check<Input> | null;
 }
 
@@ -27,12 +29,12 @@ export class RecalledFaults<Input> {
   readonly #checkOf: (fault: RecordedFault) => Check<Input> | null;
   #all = new Map<string, Recalled<Input>>();
 
-  /** @param checkOf gives `null` for a fault of another detector */
+  /** @param checkOf returns `null` for a fault of another detector */
   constructor(checkOf: (fault: RecordedFault) => Check<Input> | null) {
     this.#checkOf = checkOf;
   }
 
-  /** Follows the open Incidents. @param firedMs when the detector last fired itself */
+  /** Syncs with the open Incidents. @param firedMs when the detector itself last fired */
   follow(faults: readonly OpenFault[], firedMs: UnixMs): void {
     if (faults.length + this.#all.size === 0) return;
     const restored = this.#all.get(RESTORED);
@@ -54,7 +56,6 @@ export class RecalledFaults<Input> {
     return check ? fault : undefined;
   }
 
-  /** Takes in the fault that another process knew of. */
   restore(fault: RecordedFault): void {
     this.#all.set(RESTORED, { fault, check: this.#checkOf(fault) ?? (() => true) });
   }

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * Detectors of whole workloads. Such a detector only says what it finds; which container stands for the
- * workload, and when evidence is worth sending, is the same for all and decided here.
+ * Base for detectors of whole workloads. Such a detector only returns findings. This file decides which container
+ * represents the workload, and when evidence is worth sending.
  */
 
 import { z } from 'zod';
@@ -19,20 +19,19 @@ import { WorkloadBook } from '../workloads/workload-store.ts';
 import { CONFIRMATIONS } from './confirmations.ts';
 import { RecalledFaults } from './recalled-faults.ts';
 
-/** So long after firing every analysis is told: the proof of an action reads them. */
-const AFTERMATH_MS = 900_000;
-/** Evidence that says the same as before is told again after this time. */
+/** For this long after firing, every evaluation is reported: the verification of an action reads them. */
+const AFTER_FIRING_MS = 900_000;
+/** Unchanged evidence is reported again after this time. */
 const RENEWAL_MS = 60_000;
 const CONFIRMED = { unknown: 0, fine: 0, suspect: 1, firing: CONFIRMATIONS } as const;
 
-/** One workload. */
 export interface WorkloadView {
   readonly workload: WorkloadRef;
-  /** The same object until the next one; `null`: none was seen. */
+  /** The same object until the next rollout; `null`: none was seen. */
   readonly rollout: Rollout | null;
   /** Returns the store of any module. */
   readonly use: Use;
-  /** Those that the policy selects, but for pods that leave while others stay; never empty. */
+  /** The selected containers, without those of terminating pods unless all terminate; never empty. */
   readonly containers: readonly ContainerFacts[];
 }
 
@@ -47,7 +46,7 @@ export const workloadView = (
   rollout: use(WorkloadBook).rolloutOf(workload.uid),
 });
 
-/** What a finding rests on. */
+/** The samples on which a finding is based. */
 export interface Seen {
   readonly fromMs: UnixMs;
   /** Time of the newest sample. */
@@ -56,13 +55,13 @@ export interface Seen {
   readonly intervalMs: number;
 }
 
-/** What a detector says of a workload. */
+/** The result of evaluating a workload. */
 export interface Finding {
-  /** `fine` ends an incident, so it must be known; `suspect` neither begins nor ends one. */
+  /** `fine` ends an incident, so it needs enough data; `suspect` neither begins nor ends one. */
   readonly state: keyof typeof CONFIRMED;
-  /** Of a fault; missing: `healthy` or `unknown`. */
+  /** The kind of fault; missing: `healthy` or `unknown`. */
   readonly classification?: string;
-  /** Follows the name of the workload. */
+  /** Shown after the name of the workload. */
   readonly summary: string;
   readonly seen?: Seen;
   readonly lacks?: NonNullable<Evidence['lacks']>;
@@ -73,22 +72,22 @@ export interface Finding {
   readonly concurrency?: NonNullable<Evidence['concurrency']>;
   readonly measures?: Evidence['measures'];
   readonly deadlock?: NonNullable<Evidence['deadlock']>;
-  /** How much it shows in a container, from 0. */
+  /** How strongly a container shows the symptom, 0 or more. */
   readonly blame?: (facts: ContainerFacts) => number;
 }
 
-/** Returns whether a recorded fault has ended, given what the detector finds itself. Called in each analysis. */
+/** Returns whether a recorded fault has ended, given the detector's own finding. Called in each evaluation. */
 export type Recheck = (
   seen: { readonly view: WorkloadView; readonly finding: Finding },
   nowMs: UnixMs,
 ) => boolean;
 
-/** Watches one workload for as long as that exists, whatever becomes of its pods. */
+/** Watches one workload for as long as it exists, across replacements of its pods. */
 export interface Watch extends Pick<BoundDetector, 'save' | 'restore'> {
   look(view: WorkloadView, nowMs: UnixMs): Finding;
   /**
-   * Says how to see the end of a fault that an earlier process found. Missing, or `null`: the first `fine` of a
-   * detector that knows nothing of the past already shows it.
+   * Returns the check for the end of a fault that a previous process found. Missing or `null`: the first `fine` is
+   * enough, even from a detector without history.
    */
   recheck?(fault: RecordedFault): Recheck | null;
 }
@@ -99,7 +98,7 @@ export const faultKey = (key: string): string => key.slice(0, MAX_FAULT_KEY).toW
 const isSame = (a: ContainerRef, b: ContainerRef | undefined): boolean =>
   a.pod.uid === b?.pod.uid && a.container === b.container;
 
-/** The subject stays until it shows twice as much elsewhere. Among equals: the first container of a pod. */
+/** The subject changes only if another container has over twice its blame. Ties go to a pod's first container. */
 const subjectOf = (
   containers: readonly ContainerFacts[],
   { blame = () => 0 }: Finding,
@@ -113,18 +112,18 @@ const subjectOf = (
   return kept !== undefined && 2 * blame(kept) >= blame(worst) ? kept : worst;
 };
 
-type About = Pick<Evidence, 'detector' | 'trigger' | 'quantity'>;
+type EvidenceSource = Pick<Evidence, 'detector' | 'trigger' | 'quantity'>;
 
 const evidenceOf = (
-  about: About,
+  source: EvidenceSource,
   finding: Finding & Pick<Symptom, 'isRecalled'>,
   { ref, restartCount }: ContainerFacts,
   nowMs: UnixMs,
 ): Evidence => {
   const { state, seen, sinceMs = null, traceIds = [], key, isRecalled } = finding;
-  const said = state === 'unknown' ? `unknown, ${finding.summary}` : finding.summary;
+  const summary = state === 'unknown' ? `unknown, ${finding.summary}` : finding.summary;
   return {
-    ...about,
+    ...source,
     subject: ref,
     symptom: {
       sinceMs,
@@ -141,7 +140,7 @@ const evidenceOf = (
     newestSampleMs: seen?.toMs ?? 0,
     sampleIntervalMs: seen?.intervalMs ?? 0,
     samples: Math.round(seen?.samples ?? 0),
-    summary: `${ref.workload?.name ?? ref.pod.name}: ${said}`,
+    summary: `${ref.workload?.name ?? ref.pod.name}: ${summary}`,
     measures: { ...finding.measures, restartCount, confirmations: CONFIRMED[state] },
   };
 };
@@ -175,16 +174,16 @@ class BoundWatch implements BoundDetector {
   readonly windowBuckets = 0;
   readonly analysisIntervalMs = SLICE_MS;
   readonly #watch: Watch;
-  readonly #about: About;
+  readonly #source: EvidenceSource;
   readonly #recalled = new RecalledFaults((fault) => this.#watch.recheck?.(fault) ?? null);
-  #told: { state: Finding['state']; subject: ContainerRef; atMs: UnixMs } | undefined;
+  #reported: { state: Finding['state']; subject: ContainerRef; atMs: UnixMs } | undefined;
   #firedMs = Number.NEGATIVE_INFINITY;
   /** The first finding that fired, until the next all-clear. */
   #fault: RecordedFault | undefined;
 
-  constructor(watch: Watch, about: About) {
+  constructor(watch: Watch, source: EvidenceSource) {
     this.#watch = watch;
-    this.#about = about;
+    this.#source = source;
   }
 
   detect(
@@ -197,15 +196,15 @@ class BoundWatch implements BoundDetector {
     const staying = all.filter(({ podLeaving }) => podLeaving !== true);
     const containers = staying.length > 0 ? staying : all;
     const finding = this.#find(workloadView(view.use, view.workload, containers), faults, nowMs);
-    const subject = subjectOf(containers, finding, this.#told?.subject);
+    const subject = subjectOf(containers, finding, this.#reported?.subject);
     if (finding.state === 'firing') this.#firedMs = nowMs;
     const isKnown =
-      finding.state === this.#told?.state &&
-      isSame(subject.ref, this.#told.subject) &&
-      Math.abs(nowMs - this.#told.atMs) < RENEWAL_MS;
-    if (isKnown && nowMs - this.#firedMs > AFTERMATH_MS) return [];
-    this.#told = { state: finding.state, subject: subject.ref, atMs: nowMs };
-    return [evidenceOf(this.#about, finding, subject, nowMs)];
+      finding.state === this.#reported?.state &&
+      isSame(subject.ref, this.#reported.subject) &&
+      Math.abs(nowMs - this.#reported.atMs) < RENEWAL_MS;
+    if (isKnown && nowMs - this.#firedMs > AFTER_FIRING_MS) return [];
+    this.#reported = { state: finding.state, subject: subject.ref, atMs: nowMs };
+    return [evidenceOf(this.#source, finding, subject, nowMs)];
   }
 
   get hasFault(): boolean {
@@ -226,7 +225,7 @@ class BoundWatch implements BoundDetector {
   #find(view: WorkloadView, faults: readonly OpenFault[], nowMs: UnixMs): Finding {
     const { pod, workload } = (view.containers[0] as ContainerFacts).ref;
     const isOwn = ({ namespace, quantity }: OpenFault): boolean =>
-      namespace === pod.namespace && quantity === this.#about.quantity;
+      namespace === pod.namespace && quantity === this.#source.quantity;
     this.#recalled.follow(faults.filter(isOwn), this.#firedMs);
     const finding = this.#watch.look(view, nowMs);
     const isFine = finding.state === 'fine';
@@ -236,7 +235,7 @@ class BoundWatch implements BoundDetector {
       return lasting ? recalledFinding(lasting, finding, workload?.name ?? '') : finding;
     }
     if (finding.state !== 'firing') return finding;
-    // With its first onset it stays the same fault, which an escalated Incident still covers.
+    // Keeping the original onset keeps it the same fault, which an escalated Incident still covers.
     const { restored } = this.#recalled;
     const found = restored ? { ...finding, sinceMs: restored.sinceMs } : finding;
     this.#fault ??= recordOf(found, nowMs);
@@ -251,7 +250,7 @@ export const defineSymptom = <Id extends string, P extends z.ZodObject>({
   ...described
 }: Omit<Detector<Id>, 'params' | 'bind'> & {
   readonly params: P;
-  /** Canonical name of what it looks at. */
+  /** Canonical name of the quantity that the detector evaluates. */
   readonly quantity: string;
   readonly watch: (params: z.output<P>) => Watch;
 }): Detector<Id> => ({

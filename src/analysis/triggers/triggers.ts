@@ -17,7 +17,7 @@ const keyOf = ({ policyUid, trigger }: TriggerRef): string => JSON.stringify([po
 /** The triggers of all policies, and the schedule on which their detectors run. */
 export class Triggers {
   readonly detectors: ReadonlyMap<string, Detector>;
-  readonly shards = new Shards<BoundTrigger>();
+  readonly instances = new Shards<BoundTrigger>();
   /** Span attributes that the bound detectors read. */
   wantedAttributes: readonly string[] = [];
   readonly #use: Use;
@@ -30,9 +30,9 @@ export class Triggers {
     this.#use = use;
   }
 
-  /** Replaces all triggers. One that stays the same but for its containers keeps its state. */
+  /** Replaces all triggers. A trigger keeps its state if only its containers change. */
   bind(bindings: readonly Binding[], faults: readonly OpenFault[]): void {
-    this.shards.recall(faults);
+    this.instances.recall(faults);
     const bound = new Map<string, BoundTrigger>();
     for (const binding of bindings) {
       const key = keyOf(binding.trigger);
@@ -43,7 +43,7 @@ export class Triggers {
       } else {
         bound.set(
           key,
-          new BoundTrigger(binding, this.detectors.get(binding.detector), this.shards),
+          new BoundTrigger(binding, this.detectors.get(binding.detector), this.instances),
         );
       }
     }
@@ -71,10 +71,10 @@ export class Triggers {
   }
 
   /**
-   * Evaluates one workload, for the trigger whose round should end first: one that runs every two seconds does not wait
-   * for hundreds that have ten. Every other step goes to the namespace that has waited longest instead, so that one with
-   * more work than there is time for cannot delay all others.
-   * @returns the evidence of that trigger, when this ends its round
+   * Evaluates one workload for the trigger with the earliest deadline, so that a trigger with an interval of two
+   * seconds does not wait for hundreds with ten. Every other step goes to the namespace that has waited longest
+   * instead, so that an overloaded namespace cannot delay all others.
+   * @returns the trigger's evidence, if this step ends its round
    */
   step(nowMs: UnixMs): readonly Evidence[] {
     const round = this.#due.next(nowMs);

@@ -2,8 +2,8 @@
 import type { UnixMs } from '../../base/domain/clock.ts';
 import { BucketFrame, type WindowSpec } from '../core/bucket-frame.ts';
 
-/** Buckets over which one increment is spread at most; the ring takes late samples for longer. */
-const MOST_SPREAD = 8;
+/** An increment is spread over at most this many buckets. The ring accepts late samples for longer. */
+const MAX_SPREAD = 8;
 
 /** Requests of one container per bucket, at one resolution; a bucket without a report counts 0. */
 export class RequestRing {
@@ -13,7 +13,6 @@ export class RequestRing {
     this.#frame = new BucketFrame(spec, 1);
   }
 
-  /** Returns the most bytes that a ring of this window may hold. */
   static maxBytes(windowBuckets: number): number {
     return BucketFrame.maxBytes(windowBuckets, 1);
   }
@@ -22,20 +21,19 @@ export class RequestRing {
     return this.#frame.windowBuckets;
   }
 
-  /** True when an increment of that time would be taken. */
+  /** Whether an increment at this time would be accepted. */
   admits(timeMs: UnixMs): boolean {
     return this.#frame.isOpen(this.#frame.bucketOf(timeMs));
   }
 
   /**
-   * Takes an increment that {@link admits} has let pass. It is spread evenly over the time since the
-   * report before it, at most {@link MOST_SPREAD} buckets back: a reader that comes a moment late must not
-   * look like a change of the load.
-   * @param sinceMs time of the report before; `null`: none, and all of it counts at `timeMs`
+   * Adds an increment that {@link admits} has accepted. It is spread evenly over the time since the previous report, at
+   * most {@link MAX_SPREAD} buckets back, so that a slightly late export does not look like a change in load.
+   * @param sinceMs time of the previous report; `null`: there is none, and everything counts at `timeMs`
    */
   add(timeMs: UnixMs, requests: number, sinceMs: UnixMs | null = null): void {
     const { stepMs } = this.#frame;
-    const fromMs = Math.max(sinceMs ?? timeMs, timeMs - MOST_SPREAD * stepMs);
+    const fromMs = Math.max(sinceMs ?? timeMs, timeMs - MAX_SPREAD * stepMs);
     const spanMs = timeMs - fromMs;
     const last = this.#frame.bucketOf(timeMs);
     if (!(spanMs > 0)) {
@@ -58,12 +56,11 @@ export class RequestRing {
     this.#frame.set(0, slot, this.#frame.get(0, slot) + requests);
   }
 
-  /** Forgets the buckets that end at or before a time. */
   dropBefore(timeMs: UnixMs): void {
     this.#frame.dropBefore(this.#frame.bucketOf(timeMs));
   }
 
-  /** Returns the newest buckets, or `null` when no increment ever came. */
+  /** Returns the newest buckets; `null`: there was never an increment. */
   series(
     windowBuckets: number,
   ): { readonly startMs: UnixMs; readonly stepMs: number; readonly count: Float64Array } | null {

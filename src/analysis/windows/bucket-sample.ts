@@ -2,26 +2,23 @@
 import { quantileInPlace } from '../../theory/series/quantile.ts';
 import { OPEN_BUCKETS } from '../core/bucket-frame.ts';
 
-const MOST_VALUES = 64;
+const MAX_VALUES = 64;
 
 /**
- * Values that a bucket keeps, of a window with so many open ones; up to this many its percentiles are exact. Where many
- * are open they are short, and hold few samples.
+ * How many values a bucket keeps; up to that number its percentiles are exact. A window with many open buckets has
+ * short ones, with few samples each.
  */
 export const sampleCap = (openBuckets: number): number =>
-  openBuckets > OPEN_BUCKETS ? 16 : MOST_VALUES;
+  openBuckets > OPEN_BUCKETS ? 16 : MAX_VALUES;
 
-/** Figures of a bucket: minimum, 30th percentile, median and maximum. 24 bits tell bytes well enough. */
-export const FIGURES = 4;
+/** Statistics of a bucket: minimum, 30th percentile, median and maximum. 24 bits are precise enough for bytes. */
+export const STATISTICS = 4;
 
-const SUMMARY = new Float32Array(FIGURES);
-/** Where any bucket orders its values, by their number. */
-const ORDERED = Array.from({ length: MOST_VALUES + 1 }, (_, length) => new Float64Array(length));
+const SUMMARY = new Float32Array(STATISTICS);
+/** Shared scratch arrays for sorting, indexed by length. */
+const SORTED = Array.from({ length: MAX_VALUES + 1 }, (_, length) => new Float64Array(length));
 
-/**
- * Mixes two 32-bit numbers into one in [0, 1).
- * Source: the finaliser of MurmurHash3.
- */
+/** Hashes two 32-bit numbers to [0, 1). Source: the finalizer of MurmurHash3. */
 const fraction = (a: number, b: number): number => {
   let h = Math.imul(a, 0x9e3779b1) ^ Math.imul(b, 0x85ebca6b);
   h = Math.imul(h ^ (h >>> 16), 0x85ebca6b);
@@ -30,9 +27,8 @@ const fraction = (a: number, b: number): number => {
 };
 
 /**
- * Keeps the values of one bucket at a time, at most `cap`. Beyond the cap it is a uniform
- * sample, and percentiles are estimates; the draw depends on nothing but the bucket's number and
- * the position of the value, so a replay gives the same figures.
+ * Keeps at most `cap` values of one bucket at a time. Beyond the cap they are a uniform sample, and percentiles are
+ * estimates. The draw depends only on the bucket's number and the value's position, so a replay gives the same result.
  * Source: Vitter, "Random Sampling with a Reservoir" (1985), algorithm R.
  */
 export class BucketSample {
@@ -56,12 +52,12 @@ export class BucketSample {
     return this.#count;
   }
 
-  /** True when it holds values of an earlier bucket. */
+  /** Whether the values belong to an earlier bucket. */
   endsBefore(bucket: number): boolean {
     return this.#count > 0 && this.#bucket < bucket;
   }
 
-  /** Takes a value in; one of a later bucket begins anew. */
+  /** A value of a later bucket discards the previous ones. */
   add(bucket: number, value: number): void {
     const seen = this.endsBefore(bucket) ? 0 : this.#count;
     this.#bucket = bucket;
@@ -72,7 +68,6 @@ export class BucketSample {
     if (place < this.#cap) this.#values[place] = seen === 0 ? Math.fround(value) : value;
   }
 
-  /** Returns one that goes on by itself. */
   copy(): BucketSample {
     const copy = new BucketSample(this.#cap);
     copy.#values = this.#values.slice();
@@ -83,9 +78,9 @@ export class BucketSample {
     return copy;
   }
 
-  /** Returns the {@link FIGURES}, valid until any bucket is asked again. */
-  figures(): Float32Array {
-    const values = ORDERED[Math.min(this.#count, this.#cap)] as Float64Array;
+  /** Returns the {@link STATISTICS} in a shared array, valid until the next call on any bucket. */
+  statistics(): Float32Array {
+    const values = SORTED[Math.min(this.#count, this.#cap)] as Float64Array;
     for (let at = 0; at < values.length; at += 1) values[at] = this.#values[at] as number;
     SUMMARY[0] = this.#min;
     SUMMARY[1] = quantileInPlace(values, 0.3);

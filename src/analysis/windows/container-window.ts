@@ -3,21 +3,21 @@ import type { UnixMs } from '../../base/domain/clock.ts';
 import type { GaugeQuantity } from '../../base/domain/telemetry.ts';
 import { RequestRing } from './bucket-ring.ts';
 import { GaugeSeries, type WindowSpecs } from './gauge-series.ts';
-import type { EarlierBuckets } from './restored-buckets.ts';
+import type { RestoredBuckets } from './restored-buckets.ts';
 
-/** The samples that one container may send: a token bucket, so that a flood costs only itself. */
+/** A token bucket for the samples of one container, so that a flood affects no other container. */
 export interface RateLimit {
   readonly samplesPerSecond: number;
-  /** How many may come at once, as in a replay after an outage. */
+  /** How many may arrive at once, as in a replay after an outage. */
   readonly burst: number;
 }
 
 const NO_REQUESTS: ReadonlyMap<number, RequestRing> = new Map();
 
-/** Everything kept of one container's life. */
+/** The memory samples and request counts of one container run. */
 export class ContainerWindow {
-  /** What an earlier process saw of this container run. */
-  earlier: EarlierBuckets | null = null;
+  /** What a previous operator process saved of this container run. */
+  restored: RestoredBuckets | null = null;
   #specs: WindowSpecs;
   readonly #gauges = new Map<GaugeQuantity, GaugeSeries>();
   #requests = NO_REQUESTS;
@@ -37,7 +37,7 @@ export class ContainerWindow {
     return this.#specs;
   }
 
-  /** When samples were last dropped because there were too many; `null`: never. */
+  /** When the rate limit last dropped samples; `null`: never. */
   get floodedMs(): UnixMs | null {
     return this.#floodedMs;
   }
@@ -59,24 +59,23 @@ export class ContainerWindow {
     return true;
   }
 
-  /** Returns a gauge, or `undefined` when no sample of it was ever accepted. */
+  /** `undefined`: no sample of the quantity was ever accepted. */
   gauge(quantity: GaugeQuantity): GaugeSeries | undefined {
     return this.#gauges.get(quantity);
   }
 
-  /** Adds an empty gauge; the caller has reserved {@link GaugeSeries.maxBytes}. */
+  /** The caller must have reserved {@link GaugeSeries.maxBytes}. */
   addGauge(quantity: GaugeQuantity): GaugeSeries {
     const series = new GaugeSeries(this.#specs);
     this.#gauges.set(quantity, series);
     return series;
   }
 
-  /** Forgets a gauge. @returns the bytes that were reserved for it */
+  /** Returns the bytes that were reserved for the gauge. */
   dropGauge(quantity: GaugeQuantity): number {
     return this.#gauges.delete(quantity) ? GaugeSeries.maxBytes(this.#specs) : 0;
   }
 
-  /** All gauges with at least one sample. */
   gauges(): ReadonlyMap<GaugeQuantity, GaugeSeries> {
     return this.#gauges;
   }
@@ -85,7 +84,7 @@ export class ContainerWindow {
     return this.#requests.size > 0;
   }
 
-  /** Adds the rings for requests that are missing; the caller has reserved {@link requestBytes}. */
+  /** Adds the missing request rings. The caller must have reserved {@link requestBytes}. */
   addRequests(): void {
     this.#requests = new Map(
       [...this.#specs].map(([resolutionMs, windowBuckets]) => {
@@ -96,7 +95,7 @@ export class ContainerWindow {
     );
   }
 
-  /** Adds requests to every resolution, or to none: they come too late. */
+  /** Adds requests at every resolution, or at none if they are too late for one. */
   addLoad(timeMs: UnixMs, requests: number): void {
     for (const ring of this.#requests.values()) if (!ring.admits(timeMs)) return;
     for (const ring of this.#requests.values()) ring.add(timeMs, requests, this.#countedUntilMs);
@@ -109,33 +108,31 @@ export class ContainerWindow {
     this.#countedUntilMs = null;
   }
 
-  /** Returns the requests at a resolution, or `undefined` when none were ever reported. */
+  /** `undefined`: no requests were ever reported. */
   requests(resolutionMs: number): RequestRing | undefined {
     return this.#requests.get(resolutionMs);
   }
 
-  /** Returns the bytes that rings for requests may hold. */
   static requestBytes(specs: WindowSpecs): number {
     let bytes = 0;
     for (const windowBuckets of specs.values()) bytes += RequestRing.maxBytes(windowBuckets);
     return bytes;
   }
 
-  /** Forgets what came before a time: the container's new life starts there. */
-  beginLife(startMs: UnixMs): void {
-    this.earlier = null;
-    for (const series of this.#gauges.values()) series.beginLife(startMs);
+  /** Drops everything before the start of a new container run. */
+  beginRun(startMs: UnixMs): void {
+    this.restored = null;
+    for (const series of this.#gauges.values()) series.beginRun(startMs);
     this.forgetLoad(startMs);
   }
 
-  /** Takes other window lengths over, keeping what stays the same. */
+  /** Switches to other window lengths, and keeps the windows that do not change. */
   adopt(specs: WindowSpecs): void {
     this.#specs = specs;
     for (const series of this.#gauges.values()) series.adopt(specs);
     if (this.countsRequests) this.addRequests();
   }
 
-  /** Returns the bytes reserved for this container. */
   reservedBytes(): number {
     const requests = this.countsRequests ? ContainerWindow.requestBytes(this.#specs) : 0;
     return this.#gauges.size * GaugeSeries.maxBytes(this.#specs) + requests;

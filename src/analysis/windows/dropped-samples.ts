@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * Why figures of a pod came and did not count, in words for whoever reads a policy's status: "none has arrived" would
- * send them to look at the wrong end. Holds at most one row for each pod that the API server has.
+ * Explains in a policy's status why a pod's samples were dropped: "none has arrived" would mislead the user. Holds at
+ * most one entry for each known pod.
  */
 import type { IdentityClaim } from '../../base/domain/identity-claim.ts';
 import type { DropReason } from '../core/drop-reason.ts';
 
-/** Names of containers, as Kubernetes has them; whatever else a sender writes is not repeated. */
+/** Valid container names. Any other text from a sender is not echoed. */
 const NAME = /^[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?$/;
 
 const TEXTS: Partial<Record<DropReason, string | ((claim: IdentityClaim) => string)>> = {
@@ -28,23 +28,22 @@ const TEXTS: Partial<Record<DropReason, string | ((claim: IdentityClaim) => stri
   memory: 'are dropped: raise the memory for windows',
 };
 
-export class UnusedFigures {
+export class DroppedSamples {
   readonly #texts = new Map<string, string>();
 
-  /** Remembers why a figure was dropped. @param podUid a pod that the API server has */
+  /** @param podUid a pod that the API server has */
   note(podUid: string, claim: IdentityClaim, reason: DropReason): void {
     const text = TEXTS[reason];
     if (text === undefined) return;
-    const said = typeof text === 'string' ? text : text(claim);
-    this.#texts.set(podUid, `metrics of this pod arrive, but ${said}`);
+    const explanation = typeof text === 'string' ? text : text(claim);
+    this.#texts.set(podUid, `metrics of this pod arrive, but ${explanation}`);
   }
 
-  /** Says why what came of a container's pod did not count; undefined: nothing was dropped. */
+  /** Undefined: nothing was dropped. */
   of(podUid: string): string | undefined {
     return this.#texts.get(podUid);
   }
 
-  /** Forgets a pod that is gone. */
   forget(podUid: string): void {
     this.#texts.delete(podUid);
   }

@@ -3,14 +3,14 @@ import type { UnixMs } from '../../base/domain/clock.ts';
 import { quantile } from '../../theory/series/quantile.ts';
 import { OPEN_BUCKETS, type WindowSpec } from '../core/bucket-frame.ts';
 import type { GaugeView } from '../core/gauge-view.ts';
-import { type Layout, newestBuckets, PastBuckets } from './gauge-buckets.ts';
-import { RawSamples, type SampleFate } from './raw-samples.ts';
-import { Speaker } from './sender-conflicts.ts';
+import { newestBuckets, PastBuckets, type WindowLayout } from './gauge-buckets.ts';
+import { RawSamples, type SampleOutcome } from './raw-samples.ts';
+import { GaugeOwner } from './sender-conflicts.ts';
 
-/** Window lengths by resolution in ms: what the bound detectors want of one container. */
+/** Window lengths in buckets by resolution in ms, as the detectors of one container need them. */
 export type WindowSpecs = ReadonlyMap<number, number>;
 
-/** How far back the longest of the windows reaches, in ms. */
+/** How far back the longest window reaches. */
 export const retentionMs = (specs: WindowSpecs): number => {
   let longest = 0;
   for (const [resolutionMs, windowBuckets] of specs) {
@@ -19,12 +19,12 @@ export const retentionMs = (specs: WindowSpecs): number => {
   return longest;
 };
 
-/** What a sender sends again after an outage comes this much later than its successors, in ms. */
+/** A retry after an outage may arrive this much later than its successors. */
 const LATENESS_MS = 300_000;
 
 /**
- * How many buckets of a window take samples. A sample enters all windows or none, so the coarser ones need
- * no more than cover the time for which the finest is open.
+ * How many buckets of a window accept samples. A sample enters all windows or none, so the coarser ones only need to
+ * stay open as long as the finest.
  */
 const openBuckets = (specs: WindowSpecs, resolutionMs: number): number => {
   const finestMs = Math.min(...specs.keys());
@@ -32,10 +32,10 @@ const openBuckets = (specs: WindowSpecs, resolutionMs: number): number => {
   return Math.min(2 * OPEN_BUCKETS, Math.ceil(openMs / resolutionMs) + 1);
 };
 
-const layouts = new WeakMap<WindowSpecs, readonly Layout[]>();
+const layouts = new WeakMap<WindowSpecs, readonly WindowLayout[]>();
 
-/** The windows as a list, which all containers with these share. */
-const layoutOf = (specs: WindowSpecs): readonly Layout[] => {
+/** The windows as a list, shared by all containers with the same specs. */
+const layoutOf = (specs: WindowSpecs): readonly WindowLayout[] => {
   const layout =
     layouts.get(specs) ??
     [...specs].map(([resolutionMs, windowBuckets]) => {
@@ -45,19 +45,19 @@ const layoutOf = (specs: WindowSpecs): readonly Layout[] => {
   return layout;
 };
 
-/** When the oldest of so many buckets begins, of which the newest covers a time. */
+/** The start of a window of `buckets` buckets whose newest covers `timeMs`. */
 const startOf = (buckets: number, resolutionMs: number, timeMs: UnixMs): UnixMs =>
   (Math.floor(timeMs / resolutionMs) - buckets + 1) * resolutionMs;
 
 /**
- * One gauge of one container: raw samples, and buckets for each resolution. Buckets are kept only of what the
- * recent raw samples no longer cover. At the usual intervals that spares the finest window for good.
+ * One gauge of one container: raw samples, and buckets for each resolution. Buckets are stored only for the time that
+ * the recent raw samples no longer cover, so at typical intervals the finest window needs none.
  */
 export class GaugeSeries {
   readonly #raw: RawSamples;
-  readonly #speaker = new Speaker();
-  #windows: readonly Layout[] = [];
-  /** As the windows; `null`: not kept. */
+  readonly #owner = new GaugeOwner();
+  #windows: readonly WindowLayout[] = [];
+  /** Parallel to `#windows`; `null`: not stored. */
   #past: (PastBuckets | null)[] = [];
 
   constructor(specs: WindowSpecs) {
@@ -65,7 +65,6 @@ export class GaugeSeries {
     this.adopt(specs);
   }
 
-  /** Returns the most bytes that a series with these windows may hold. */
   static maxBytes(specs: WindowSpecs): number {
     let bytes = RawSamples.maxBytes;
     for (const window of layoutOf(specs)) bytes += PastBuckets.maxBytes(window);
@@ -84,40 +83,39 @@ export class GaugeSeries {
   }
 
   /**
-   * Takes a sample in, everywhere or nowhere: an out-of-order one must still fit into the raw samples
-   * and into a bucket that is open at every resolution. Samples of two senders are never mixed. A
-   * repeated value is no new sample: it only keeps the series fresh.
+   * Adds a sample to all windows or to none: an out-of-order sample must still fit into the raw samples and into an
+   * open bucket at every resolution. Senders are never mixed. A repeated value only keeps the series fresh.
    */
-  add(timeMs: UnixMs, value: number, sender?: string): SampleFate | 'rival' {
+  add(timeMs: UnixMs, value: number, sender?: string): SampleOutcome | 'rival' {
     const last = {
-      timeMs: this.#raw.lastHeardMs,
+      timeMs: this.#raw.lastSeenMs,
       value: this.#raw.newestValue,
       intervalMs: () => this.#raw.intervalMs(),
     };
-    if (!this.#speaker.admits({ timeMs, value, sender }, last)) return 'rival';
-    const fate = this.#raw.fateOf(timeMs, value);
-    if (fate !== 'accepted') return fate;
+    if (!this.#owner.admits({ timeMs, value, sender }, last)) return 'rival';
+    const outcome = this.#raw.outcomeOf(timeMs, value);
+    if (outcome !== 'accepted') return outcome;
     if (this.#isLate(timeMs)) return 'late';
     if (this.#raw.isRepeat(timeMs, value)) {
       this.#raw.hold(timeMs);
     } else {
-      const leaving = this.#raw.leavingFor(timeMs, value);
-      if (leaving !== null)
-        this.#keep(leaving[0], leaving[1], Math.max(timeMs, this.#raw.newestMs));
+      const evicted = this.#raw.evictedBy(timeMs, value);
+      if (evicted !== null)
+        this.#keep(evicted[0], evicted[1], Math.max(timeMs, this.#raw.newestMs));
       this.#raw.add(timeMs, value);
     }
-    this.#speaker.spoke(timeMs, sender);
+    this.#owner.record(timeMs, sender);
     return 'accepted';
   }
 
-  /** Forgets what came before a time: the container's new life starts there. */
-  beginLife(startMs: UnixMs): void {
-    this.#speaker.forget();
+  /** Drops everything before the start of a new container run. */
+  beginRun(startMs: UnixMs): void {
+    this.#owner.forget();
     this.#raw.dropBefore(startMs);
     this.#past.fill(null);
   }
 
-  /** Returns what a detector may see, or `null` when there is no sample. */
+  /** `null`: there is no sample. */
   view(spec: WindowSpec): GaugeView | null {
     const index = this.#indexOf(spec.resolutionMs);
     const window = this.#windows[index];
@@ -132,25 +130,25 @@ export class GaugeSeries {
     for (let at = 0; at < buckets.length; at += 1) samples += buckets.count[at] as number;
     return {
       buckets,
-      newestSampleMs: this.#raw.lastHeardMs,
+      newestSampleMs: this.#raw.lastSeenMs,
       newestValue: this.#raw.newestValue,
       sampleIntervalMs: this.#raw.intervalMs(),
       samples,
-      ...(this.#speaker.contestedMs !== null && { contestedMs: this.#speaker.contestedMs }),
+      ...(this.#owner.contestedMs !== null && { contestedMs: this.#owner.contestedMs }),
     };
   }
 
-  /** When its newest sample was taken, a repeated one too; -Infinity: it has none. */
+  /** Includes repeated samples; -Infinity: there is none. */
   get newestSampleMs(): UnixMs {
-    return this.#raw.lastHeardMs;
+    return this.#raw.lastSeenMs;
   }
 
-  /** Returns the value at a time, as `RawSamples.at` says. */
+  /** See `RawSamples.at`. */
   at(timeMs: UnixMs): number | null {
     return this.#raw.at(timeMs);
   }
 
-  /** Sums up the kept samples newer than a time; `null` when there is none. */
+  /** Summarizes the stored samples after a time; `null`: there are none. */
   since(sinceMs: UnixMs): {
     readonly count: number;
     readonly newestMs: UnixMs;
@@ -162,7 +160,7 @@ export class GaugeSeries {
     if (values.length === 0) return null;
     return {
       count: values.length,
-      newestMs: this.#raw.lastHeardMs,
+      newestMs: this.#raw.lastSeenMs,
       newestValue: this.#raw.newestValue,
       floorBytes: quantile(Float64Array.from(values), 0.3),
     };
@@ -183,11 +181,11 @@ export class GaugeSeries {
     );
   }
 
-  /** Puts a sample that leaves the recent ones into each window that reaches back to it. */
+  /** Adds a sample that is evicted from the recent ones to each window that reaches back to it. */
   #keep(timeMs: UnixMs, value: number, newestMs: UnixMs): void {
     for (const [index, window] of this.#windows.entries()) {
       const startMs = startOf(window.windowBuckets, window.resolutionMs, newestMs);
-      // A window begins with a bucket of which nothing has left before.
+      // A window must start with a complete bucket: one from which nothing was evicted before.
       const beginsBucket = timeMs >= startOf(0, window.resolutionMs, this.#raw.completeAfterMs);
       if (timeMs < startMs) this.#past[index] = null;
       else if (beginsBucket) this.#past[index] ??= new PastBuckets(window);

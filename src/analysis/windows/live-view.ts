@@ -8,11 +8,11 @@ import type { Use } from '../core/stores.ts';
 import type { ContainerView, KnowledgeView } from '../core/view.ts';
 import type { ContainerWindow } from './container-window.ts';
 
-/** A container that a view shows: its facts, and its window once telemetry has come. */
+/** A container's facts, and its window once telemetry has arrived. */
 export interface ViewSource {
   readonly facts: ContainerFacts;
   readonly window: ContainerWindow | undefined;
-  /** Why figures of its pod did not count; undefined: none was dropped. */
+  /** Why samples of the pod were dropped; undefined: none were. */
   readonly unused?: string | undefined;
 }
 
@@ -31,7 +31,7 @@ export class LiveContainer implements ContainerView {
 
   gauge(quantity: GaugeQuantity): GaugeView | null {
     const live = this.#window?.gauge(quantity)?.view(this.#spec) ?? null;
-    const view = live && (this.#window?.earlier?.gauge(quantity, live, this.#spec) ?? live);
+    const view = live && (this.#window?.restored?.gauge(quantity, live, this.#spec) ?? live);
     const floodedMs = this.#window?.floodedMs ?? null;
     if (view === null || floodedMs === null) return view;
     return { ...view, contestedMs: Math.max(floodedMs, view.contestedMs ?? floodedMs) };
@@ -40,14 +40,13 @@ export class LiveContainer implements ContainerView {
   requests(): ReturnType<ContainerView['requests']> {
     const ring = this.#window?.requests(this.#spec.resolutionMs);
     const live = ring?.series(this.#spec.windowBuckets) ?? null;
-    return this.#window?.earlier?.requests(live, this.#spec) ?? live;
+    return this.#window?.restored?.requests(live, this.#spec) ?? live;
   }
 }
 
 /**
- * The read side over live windows: a series is laid out when it is asked for. A container
- * that the API server does not have (any more) is left out; one without telemetry is there, and its
- * gauges are `null`.
+ * A view of the live windows, which builds each series when it is read. Containers that the API server does not have
+ * are left out. Containers without telemetry are included, with `null` gauges.
  */
 export class LiveView implements KnowledgeView {
   readonly resolutionMs: number;
@@ -57,7 +56,7 @@ export class LiveView implements KnowledgeView {
   readonly #sources: readonly ViewSource[];
   readonly #containers: readonly ContainerView[];
 
-  /** `specs`: all windows that may be asked for, the one that is shown first. */
+  /** @param specs all windows that the detector may read, starting with the one that this view shows */
   constructor(
     specs: readonly [WindowSpec, ...WindowSpec[]],
     sources: readonly ViewSource[],

@@ -4,7 +4,7 @@ import { type GaugeQuantity, RESOURCE_METRICS } from '../../base/domain/telemetr
 import type { GaugeView } from '../core/gauge-view.ts';
 import type { ContainerView } from '../core/view.ts';
 
-/** In order of preference: what the kernel counts against the limit first. */
+/** In order of preference, starting with what the kernel counts against the limit. */
 export const MEMORY_PREFERENCE: readonly GaugeQuantity[] = [
   'container.memory.working_set',
   'container.memory.rss',
@@ -12,20 +12,20 @@ export const MEMORY_PREFERENCE: readonly GaugeQuantity[] = [
   RESOURCE_METRICS,
 ];
 
-/** The gauge that is judged. */
+/** The gauge that is evaluated. */
 export interface MemorySource {
   readonly quantity: GaugeQuantity;
   readonly gauge: GaugeView;
   /**
-   * Resident set beside a judged working set: the working set holds active page cache, which the
-   * kernel gives back, so only growth of both is a leak. `null`: none is reported.
+   * The resident set, if the working set is evaluated. The working set includes active page cache, which the kernel can
+   * reclaim, so only growth of both is a leak. `null`: not reported.
    */
   readonly resident: GaugeView | null;
 }
 
 const FRESH_MS = 60_000;
 
-/** Tells whether the newest sample is no older than max(60 s, 3 sampling intervals), and not ahead. */
+/** Whether the newest sample is within max(60 s, 3 sampling intervals) of now, in either direction. */
 export const isFresh = (gauge: GaugeView, nowMs: UnixMs): boolean => {
   const interval = Number.isFinite(gauge.sampleIntervalMs) ? gauge.sampleIntervalMs : 0;
   const age = nowMs - gauge.newestSampleMs;
@@ -43,7 +43,7 @@ export const chooseMemorySource = (
   });
   const chosen = known.find((each) => isFresh(each.gauge, nowMs)) ?? known[0];
   if (chosen === undefined) return null;
-  // Who sends figures that do not count must hear why, and not that all is judged.
+  // A user whose samples are dropped must see why, so the fallback must not hide it.
   if (chosen.quantity === RESOURCE_METRICS && container.unused !== undefined) return null;
   const resident =
     chosen.quantity === 'container.memory.working_set'

@@ -6,7 +6,7 @@ import { PodDirectory } from '../core/pod-directory.ts';
 import { savedWindows } from './saved-windows.ts';
 import { type StoreLimits, WindowStore } from './window-store.ts';
 
-/** Keeps the memory samples of containers, at the resolutions that triggers ask for. */
+/** Keeps the memory samples of containers, at the resolutions that triggers need. */
 export const windows: Module<{ readonly limits?: StoreLimits }> = {
   start: (use, { limits }) => {
     const store = new WindowStore(use(PodDirectory), limits);

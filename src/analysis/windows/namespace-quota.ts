@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/** What the windows of one namespace take. */
+/** The windows and bytes of one namespace. */
 interface Share {
   readonly namespace: string;
   readonly keys: Set<string>;
@@ -8,10 +8,10 @@ interface Share {
 }
 
 /**
- * Counts windows and their bytes by namespace. While there is room anybody may take it. When there is none, the
- * namespace that holds the most gives way to one that holds less, so no tenant can leave another without windows.
+ * Counts windows and their bytes by namespace. Any namespace may use free capacity. When there is none, the largest
+ * namespace loses a window to a smaller one, so no tenant can leave another without windows.
  */
-export class WindowShares {
+export class NamespaceQuota {
   readonly #byNamespace = new Map<string, Share>();
   readonly #byKey = new Map<string, Share>();
   #bytes = 0;
@@ -29,14 +29,13 @@ export class WindowShares {
     this.#byKey.set(key, share);
   }
 
-  /** Counts more bytes for a window, or fewer. */
+  /** `bytes` may be negative. */
   add(key: string, bytes: number): void {
     const share = this.#byKey.get(key);
     if (share !== undefined) share.bytes += bytes;
     this.#bytes += bytes;
   }
 
-  /** Forgets a window with the bytes that it has. */
   close(key: string, bytes: number): void {
     this.add(key, -bytes);
     const share = this.#byKey.get(key);
@@ -45,14 +44,14 @@ export class WindowShares {
     if (share?.keys.size === 0) this.#byNamespace.delete(share.namespace);
   }
 
-  /** The window that must go so that a namespace can open one; `undefined`: no other holds more. */
-  toMakeRoomIn(namespace: string): string | undefined {
+  /** The window to evict so that a namespace can open one; `undefined`: no other namespace has more. */
+  evictionToOpen(namespace: string): string | undefined {
     const own = this.#byNamespace.get(namespace)?.keys.size ?? 0;
     return this.#ofLargest(({ keys }) => keys.size, own + 1);
   }
 
-  /** The window that must go so that another can have more bytes; `undefined`: no other namespace holds more. */
-  toMakeRoomFor(key: string, bytes: number): string | undefined {
+  /** The window to evict so that window `key` can grow; `undefined`: no other namespace has more bytes. */
+  evictionToGrow(key: string, bytes: number): string | undefined {
     return this.#ofLargest((share) => share.bytes, (this.#byKey.get(key)?.bytes ?? 0) + bytes);
   }
 

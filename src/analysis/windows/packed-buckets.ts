@@ -1,22 +1,22 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * Buckets that no sample will enter any more, in about half the bytes of their figures, and without loss.
+ * Compresses closed buckets without loss, to about half their size.
  *
- * A bucket is its count and, unless that is 0, four figures. Each figure is written as the distance of its 32 bits from
- * those of the one before, in as few bytes as that takes (zigzag and varint, as in protobuf). Memory comes in pages, so
- * most distances end in zeros: two bits say how many times three of them are left out.
+ * A bucket is its count and, unless that is 0, four statistics. Each is written as the difference of its 32 bits from
+ * those of the previous one (zigzag and varint, as in protobuf). Memory comes in pages, so most differences end in
+ * zeros: two bits say how many groups of three zeros are left out.
  */
-import { FIGURES } from './bucket-sample.ts';
+import { STATISTICS } from './bucket-sample.ts';
 
-/** No number takes more than five. */
-const MOST_BUCKET_BYTES = 5 * (1 + FIGURES);
-/** Room is added in steps of this many bytes. */
+/** No varint takes more than five bytes. */
+const MAX_BUCKET_BYTES = 5 * (1 + STATISTICS);
+/** The buffer grows by this many bytes. */
 const STEP_BYTES = 256;
 const NO_BYTES = new Uint8Array(0);
 
-/** One figure, and the same as bits. */
-const FIGURE = new Float32Array(1);
-const BITS = new Int32Array(FIGURE.buffer);
+/** Two views of the same 32 bits. */
+const FLOAT = new Float32Array(1);
+const BITS = new Int32Array(FLOAT.buffer);
 
 const codeOf = (distance: number): number => {
   let threes = 0;
@@ -30,10 +30,10 @@ const distanceOf = (code: number): number => {
   return ((zigzag >>> 1) ^ -(zigzag & 1)) << (3 * (code & 3));
 };
 
-/** Takes a bucket by its number. The figures are valid during the call. */
-export type TakeBucket = (bucket: number, count: number, figures: Float32Array) => void;
+/** Receives a bucket by its number. The statistics are valid only during the call. */
+export type TakeBucket = (bucket: number, count: number, statistics: Float32Array) => void;
 
-const READ = new Float32Array(FIGURES);
+const READ = new Float32Array(STATISTICS);
 const READ_BITS = new Int32Array(READ.buffer);
 
 /** Successive buckets, oldest first. */
@@ -42,26 +42,24 @@ export class PackedBuckets {
   #used = 0;
   /** Where the next number is read. */
   #cursor = 0;
-  /** Number of the oldest bucket, and of that after the newest. */
+  /** The number of the oldest bucket, and the number after the newest. */
   #first = 0;
   #end = 0;
-  /** Bits from which the first figure of each bucket is measured. */
+  /** The bits to which the first statistic of each bucket is relative. */
   #origin = 0;
 
-  /** Returns the most bytes that so many buckets may take. */
   static maxBytes(buckets: number): number {
-    return buckets * MOST_BUCKET_BYTES + STEP_BYTES;
+    return buckets * MAX_BUCKET_BYTES + STEP_BYTES;
   }
 
-  /** Bytes held now. */
   get bytes(): number {
     return this.#bytes.length;
   }
 
-  /** Appends a bucket that is newer than all others; each that is left out between them takes a byte. */
-  push(bucket: number, count: number, figures: Float32Array): void {
+  /** Appends a bucket that is newer than all others. Each skipped bucket takes one byte. */
+  push(bucket: number, count: number, statistics: Float32Array): void {
     if (this.#used === 0) {
-      FIGURE[0] = figures[0] as number;
+      FLOAT[0] = statistics[0] as number;
       this.#origin = BITS[0] as number;
       this.#first = bucket;
       this.#end = bucket;
@@ -70,14 +68,13 @@ export class PackedBuckets {
     this.#end += 1;
     this.#write(count);
     let before = this.#origin;
-    for (const figure of figures) {
-      FIGURE[0] = figure;
+    for (const statistic of statistics) {
+      FLOAT[0] = statistic;
       this.#write(codeOf((BITS[0] as number) - before));
       before = BITS[0] as number;
     }
   }
 
-  /** Forgets the buckets before one. */
   dropBefore(bucket: number): void {
     this.#cursor = 0;
     for (; this.#first < Math.min(bucket, this.#end); this.#first += 1) this.#readBucket();
@@ -94,11 +91,11 @@ export class PackedBuckets {
     }
   }
 
-  /** Returns the count, and leaves the figures in {@link READ}. */
+  /** Returns the count, and leaves the statistics in {@link READ}. */
   #readBucket(): number {
     const count = this.#read();
     let bits = this.#origin;
-    for (let index = 0; count > 0 && index < FIGURES; index += 1) {
+    for (let index = 0; count > 0 && index < STATISTICS; index += 1) {
       bits = (bits + distanceOf(this.#read())) | 0;
       READ_BITS[index] = bits;
     }

@@ -3,48 +3,44 @@ import type { UnixMs } from '../../base/domain/clock.ts';
 import { quantileInPlace } from '../../theory/series/quantile.ts';
 import { SampleColumn } from './sample-column.ts';
 
-/** The newest samples of a series, all of them kept. */
+/** How many of the newest samples are kept without thinning. */
 export const RECENT_SAMPLES = 128;
 
 /** Older samples, thinned to at most one per `retainMs / THINNED_SAMPLES`. */
 export const THINNED_SAMPLES = 128;
 
-/** A gap longer than this many median intervals is not bridged: the guard `fresh` calls it stale too. */
+/** A gap longer than this many median intervals is not interpolated. The guard `fresh` has the same limit. */
 const GAP_INTERVALS = 3;
 
-/** Where any series works out its interval. */
+/** Shared scratch array for computing the median interval. */
 const DISTANCES = new Float64Array(RECENT_SAMPLES);
 
-/** What became, or would become, of a sample. */
-export type SampleFate = 'accepted' | 'duplicate' | 'contradiction' | 'late';
+export type SampleOutcome = 'accepted' | 'duplicate' | 'contradiction' | 'late';
 
 /**
- * Samples of one series in time order, for reading a value at a given time and for counting.
+ * The samples of one series in time order, for interpolation and counting.
  *
- * The newest {@link RECENT_SAMPLES} are all there. What leaves them is thinned to one sample per
- * cell of time (the first that arrives in it), and each kept one remembers the longest real distance
- * between neighbours since the one before, so that a hole in the sampling is never taken for a cell
- * that was merely thinned. A sample older than the recent part cannot be told from a duplicate any
- * more: it is late.
+ * The newest {@link RECENT_SAMPLES} are all kept. Older ones are thinned to the first of each time cell. Each thinned
+ * sample records the longest real interval since the previous one, so that thinning is never mistaken for a gap. A
+ * sample older than the recent part cannot be distinguished from a duplicate, and counts as late.
  */
 export class RawSamples {
   readonly #recent = new SampleColumn(RECENT_SAMPLES, false);
   readonly #thinned = new SampleColumn(THINNED_SAMPLES, true);
   #retainMs: number;
-  /** Time of the last sample that left the recent part, kept or not. */
-  #leftMs = Number.NEGATIVE_INFINITY;
-  /** Longest distance between neighbours since the newest thinned sample, up to `#leftMs`. */
+  /** Time of the last sample that was evicted from the recent part, whether thinning kept it or not. */
+  #evictedMs = Number.NEGATIVE_INFINITY;
+  /** Longest interval between samples since the newest thinned one, up to `#evictedMs`. */
   #pendingGapMs = 0;
   #intervalMs = Number.NaN;
   #isIntervalKnown: boolean = true;
-  /** Time of the newest repeat that was held back. */
-  #heldMs = Number.NEGATIVE_INFINITY;
+  /** Time of the newest repeat that was not stored. */
+  #repeatMs = Number.NEGATIVE_INFINITY;
 
   constructor(retainMs: number) {
     this.#retainMs = retainMs;
   }
 
-  /** The most bytes that one series may hold. */
   static readonly maxBytes =
     SampleColumn.maxBytes(RECENT_SAMPLES, false) + SampleColumn.maxBytes(THINNED_SAMPLES, true);
 
@@ -62,16 +58,16 @@ export class RawSamples {
     return this.isEmpty ? Number.NaN : this.#recent.time(this.#recent.length - 1);
   }
 
-  /** Returns the sample that would leave the recent part for one that comes, which may be that one; `null`: none. */
-  leavingFor(timeMs: UnixMs, value: number): readonly [timeMs: UnixMs, value: number] | null {
+  /** Returns the sample that adding this one would evict from the recent part, possibly itself; `null`: none. */
+  evictedBy(timeMs: UnixMs, value: number): readonly [timeMs: UnixMs, value: number] | null {
     const recent = this.#recent;
     if (!recent.isFull) return null;
     return timeMs < recent.time(0) ? [timeMs, value] : [recent.time(0), recent.value(0)];
   }
 
-  /** Time when the series was last heard of, a repeat included; NaN when there is no sample. */
-  get lastHeardMs(): UnixMs {
-    return this.#isHeld ? this.#heldMs : this.newestMs;
+  /** Time of the newest sample, including repeats; NaN when there is none. */
+  get lastSeenMs(): UnixMs {
+    return this.#hasRepeat ? this.#repeatMs : this.newestMs;
   }
 
   /** Value of the newest sample; NaN when there is none. */
@@ -79,69 +75,68 @@ export class RawSamples {
     return this.isEmpty ? Number.NaN : this.#recent.value(this.#recent.length - 1);
   }
 
-  /** The time up to which the recent part is not complete; minus infinity when nothing left it. */
+  /** The recent part has every sample after this time; -Infinity: nothing was evicted. */
   get completeAfterMs(): UnixMs {
-    return this.#leftMs;
+    return this.#evictedMs;
   }
 
-  get #isHeld(): boolean {
-    return this.#heldMs > this.newestMs;
+  get #hasRepeat(): boolean {
+    return this.#repeatMs > this.newestMs;
   }
 
   /**
-   * Tells whether a sample only repeats the newest one. Readers that ask more often than their source
-   * looks, such as the kubelet's, send every figure once or twice, each time as of now. What comes a
-   * third time is a figure that really stays: a constant series keeps every other sample.
+   * Whether a sample only repeats the newest one. Scrapers that poll faster than their source updates, as with the
+   * kubelet, send each value once or twice, each time with a new timestamp. A value that comes a third time is really
+   * constant, so a constant series keeps every other sample.
    */
   isRepeat(timeMs: UnixMs, value: number): boolean {
-    return timeMs > this.newestMs && value === this.newestValue && !this.#isHeld;
+    return timeMs > this.newestMs && value === this.newestValue && !this.#hasRepeat;
   }
 
-  /** Notes a sample for which {@link isRepeat} holds: the series was heard of, and nothing is added. */
+  /** Records a repeat (see {@link isRepeat}), which keeps the series fresh without adding a sample. */
   hold(timeMs: UnixMs): void {
-    this.#heldMs = timeMs;
+    this.#repeatMs = timeMs;
   }
 
-  /** Says what {@link add} would do with a sample, without doing it. */
-  fateOf(timeMs: UnixMs, value: number): SampleFate {
-    if (timeMs === this.#heldMs && this.#isHeld) {
+  /** Returns whether a sample can be added, or why not. */
+  outcomeOf(timeMs: UnixMs, value: number): SampleOutcome {
+    if (timeMs === this.#repeatMs && this.#hasRepeat) {
       return value === this.newestValue ? 'duplicate' : 'contradiction';
     }
     if (this.isEmpty || timeMs > this.newestMs) {
-      return timeMs > this.#leftMs ? 'accepted' : 'late';
+      return timeMs > this.#evictedMs ? 'accepted' : 'late';
     }
     const index = this.#recent.lowerBound(timeMs);
     if (this.#recent.time(index) === timeMs) {
       return this.#recent.value(index) === value ? 'duplicate' : 'contradiction';
     }
-    return timeMs > this.#leftMs ? 'accepted' : 'late';
+    return timeMs > this.#evictedMs ? 'accepted' : 'late';
   }
 
-  /** Takes in a sample whose {@link fateOf} is `accepted`. */
+  /** Adds a sample whose {@link outcomeOf} is `accepted`. */
   add(timeMs: UnixMs, value: number): void {
     if (this.#recent.isFull) {
-      // A full recent part gives its oldest away first, which may be the new one itself.
+      // Evict the oldest sample first, which may be the new one.
       if (timeMs < this.#recent.time(0)) {
-        this.#leave(timeMs, value, this.#recent.time(0));
+        this.#evict(timeMs, value, this.#recent.time(0));
         this.#isIntervalKnown = false;
         return;
       }
-      this.#leave(this.#recent.time(0), this.#recent.value(0), timeMs);
+      this.#evict(this.#recent.time(0), this.#recent.value(0), timeMs);
       this.#recent.dropOldest(1);
     }
     this.#recent.insert(this.#recent.lowerBound(timeMs), timeMs, value);
     this.#isIntervalKnown = false;
   }
 
-  /** Forgets the samples before a time. */
   dropBefore(timeMs: UnixMs): void {
     this.#thinned.dropOldest(this.#thinned.lowerBound(timeMs));
     this.#recent.dropOldest(this.#recent.lowerBound(timeMs));
-    if (this.isEmpty) this.#heldMs = Number.NEGATIVE_INFINITY;
+    if (this.isEmpty) this.#repeatMs = Number.NEGATIVE_INFINITY;
     this.#isIntervalKnown = false;
   }
 
-  /** Median distance between neighbours of the recent part in ms; NaN below three samples. */
+  /** Median interval of the recent part; NaN with fewer than three samples. */
   intervalMs(): number {
     if (!this.#isIntervalKnown) {
       this.#intervalMs = this.#medianInterval();
@@ -151,9 +146,8 @@ export class RawSamples {
   }
 
   /**
-   * Returns the value at a time by linear interpolation between the neighbouring kept samples, or
-   * `null` outside the samples, or where the real samples around that time have a gap of more than
-   * three median intervals.
+   * Interpolates linearly between the stored samples around a time. `null`: the time is outside the samples, or in a
+   * gap of more than three median intervals.
    */
   at(timeMs: UnixMs): number | null {
     const recent = this.#recent;
@@ -168,7 +162,7 @@ export class RawSamples {
     if (thinned.length === 0 || timeMs < thinned.time(0)) return null;
     const after = thinned.lowerBound(timeMs);
     if (after === thinned.length) {
-      const gap = Math.max(this.#pendingGapMs, recent.time(0) - this.#leftMs);
+      const gap = Math.max(this.#pendingGapMs, recent.time(0) - this.#evictedMs);
       return this.#between(timeMs, this.#pair(thinned, after - 1, recent, 0), gap);
     }
     if (thinned.time(after) === timeMs) return thinned.value(after);
@@ -195,11 +189,11 @@ export class RawSamples {
     }
   }
 
-  /** Lets a sample leave the recent part; `nextMs` is a time known to come after it. */
-  #leave(timeMs: UnixMs, value: number, nextMs: UnixMs): void {
-    const gap = timeMs - this.#leftMs;
+  /** Evicts a sample from the recent part; `nextMs` is any time known to be after it. */
+  #evict(timeMs: UnixMs, value: number, nextMs: UnixMs): void {
+    const gap = timeMs - this.#evictedMs;
     if (Number.isFinite(gap)) this.#pendingGapMs = Math.max(this.#pendingGapMs, gap);
-    this.#leftMs = timeMs;
+    this.#evictedMs = timeMs;
     const thinned = this.#thinned;
     const oldest = thinned.lowerBound(nextMs - this.#retainMs);
     if (oldest > 0) thinned.dropOldest(oldest);
@@ -237,7 +231,7 @@ export class RawSamples {
     pair: readonly [number, number, number, number],
     gapMs: number,
   ): number | null {
-    // Written so that an unknown interval (NaN) bridges nothing.
+    // Negated, so that nothing is interpolated while the interval is unknown (NaN).
     if (!(gapMs <= GAP_INTERVALS * this.intervalMs())) return null;
     const [lowMs, low, highMs, high] = pair;
     return low + ((high - low) * (timeMs - lowMs)) / (highMs - lowMs);

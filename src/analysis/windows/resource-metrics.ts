@@ -1,17 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * The independent witness: what metrics.k8s.io said of each container, kept as a series so that a
- * forged history that ends at the true value is still found out.
+ * Memory readings from metrics.k8s.io, a source that is independent of telemetry. They are kept as series, to expose a
+ * forged history even if it ends at the true value.
  */
 import type { UnixMs } from '../../base/domain/clock.ts';
 import { containerKey } from '../../base/domain/entity.ts';
 import type { ResourceReading } from '../../base/domain/telemetry.ts';
 import { SampleColumn } from './sample-column.ts';
 
-/** One reading of one container's memory. */
 export type ResourceSample = Pick<ResourceReading, 'timeMs' | 'bytes'>;
 
-/** Reads the series of one container. */
 export interface ResourceMetrics {
   /** Samples with fromMs <= time <= toMs, oldest first. */
   series(
@@ -23,43 +21,42 @@ export interface ResourceMetrics {
 
 /** Samples kept per container. */
 const CAPACITY = 96;
-/** The newest are all kept. They are more than half, so the median distance stays that of the source. */
+/** The newest samples are not thinned. They are more than half, so the median interval stays that of the source. */
 const UNTHINNED = 50;
 
-/** Finds the older sample that leaves the smallest hole for its age; never the first. */
-const leastMissed = (series: SampleColumn, nowMs: UnixMs): number => {
+/** Finds the older sample whose removal leaves the smallest gap for its age; never the first. */
+const indexToThin = (series: SampleColumn, nowMs: UnixMs): number => {
   let found = 1;
   let least = Number.POSITIVE_INFINITY;
   for (let index = 1; index < CAPACITY - UNTHINNED; index += 1) {
-    const hole = (nowMs - series.time(index - 1)) / (nowMs - series.time(index + 1));
-    if (hole >= least) continue;
-    least = hole;
+    const gap = (nowMs - series.time(index - 1)) / (nowMs - series.time(index + 1));
+    if (gap >= least) continue;
+    least = gap;
     found = index;
   }
   return found;
 };
 
 /**
- * Keeps the readings of every known container. The older they are, the further apart: a window of minutes and
- * one of weeks both find samples over most of their length, in bounded memory.
+ * Keeps the readings of every known container in bounded memory. Older readings are further apart, so that windows of
+ * minutes and of weeks both have samples over most of their length.
  */
 export class ResourceMetricsStore implements ResourceMetrics {
   readonly #series = new Map<string, SampleColumn>();
 
-  /** Takes one poll in. */
   add(readings: readonly ResourceReading[]): void {
     for (const { podUid, container, timeMs, bytes } of readings) {
       const key = containerKey(podUid, container);
       const series = this.#series.get(key) ?? new SampleColumn(CAPACITY, false);
-      // What is not newer than the last is a repetition.
+      // A reading that is not newer than the last is a repeat.
       if (series.length > 0 && timeMs <= series.time(series.length - 1)) continue;
-      if (series.isFull) series.drop(leastMissed(series, timeMs));
+      if (series.isFull) series.drop(indexToThin(series, timeMs));
       series.insert(series.length, timeMs, bytes);
       this.#series.set(key, series);
     }
   }
 
-  /** Forgets the pods that are not known any more. */
+  /** Drops the pods that are no longer known. */
   retain(isKnown: (podUid: string) => boolean): void {
     for (const key of this.#series.keys()) {
       if (!isKnown(key.slice(0, key.indexOf('/')))) this.#series.delete(key);

@@ -1,29 +1,28 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * The memory of a container as an earlier process saw it. A slow leak takes days of it to show, and a daily peak a day
- * of it to be known as usual. It is put before the live buckets when a detector reads them, until they fill the window.
+ * A container's memory history from the checkpoint. A slow leak takes days to show, and a daily peak takes a day to be
+ * recognized. Detectors read these buckets in front of the live ones, until those fill the window.
  */
 import type { UnixMs } from '../../base/domain/clock.ts';
 import type { WindowSpec } from '../core/bucket-frame.ts';
 import type { BucketSeries, GaugeView } from '../core/gauge-view.ts';
 
 /** Finer windows fill again within minutes. */
-export const LEAST_SAVED_RESOLUTION_MS = 60_000;
+export const MIN_SAVED_RESOLUTION_MS = 60_000;
 /** History alone is no evidence of what the container does now. */
-const LEAST_LIVE_SAMPLES = 3;
+const MIN_LIVE_SAMPLES = 3;
 const COLUMNS = ['count', 'min', 'p30', 'median', 'max'] as const;
 const UNIT_BYTES = 16_384;
 /** The quantity under which the counts of requests are saved. */
 export const REQUESTS = 'requests';
 
-/** Counts of requests by bucket. */
 export interface RequestBuckets {
   readonly startMs: UnixMs;
   readonly stepMs: number;
   readonly count: Float64Array;
 }
 
-/** One window as plain data. Each value is an integer, the difference from the one before; `null` is a gap. */
+/** One window as plain data. Each value is the integer difference from the previous one; `null` is a gap. */
 export interface SavedBuckets {
   readonly quantity: string;
   readonly startMs: UnixMs;
@@ -51,12 +50,12 @@ export const saveBuckets = (
   return { quantity, startMs: series.startMs, stepMs: series.stepMs, columns: differences };
 };
 
-interface Window {
+interface RestoredWindow {
   readonly startMs: UnixMs;
   readonly columns: readonly Float32Array[];
 }
 
-const windowOf = ({ startMs, columns }: SavedBuckets): Window => ({
+const windowOf = ({ startMs, columns }: SavedBuckets): RestoredWindow => ({
   startMs,
   columns: columns.map((differences, column) => {
     let value = 0;
@@ -68,10 +67,10 @@ const windowOf = ({ startMs, columns }: SavedBuckets): Window => ({
 });
 
 /** The restored windows of one container run. */
-export class EarlierBuckets {
+export class RestoredBuckets {
   /** By quantity and resolution. */
-  readonly #windows: Map<string, Window>;
-  /** After this time none of them reaches into a window of their length. */
+  readonly #windows: Map<string, RestoredWindow>;
+  /** After this time, all restored buckets are outside their windows. */
   readonly untilMs: UnixMs;
 
   constructor(saved: readonly SavedBuckets[], windows: ReadonlyMap<number, number>) {
@@ -88,7 +87,7 @@ export class EarlierBuckets {
     const { buckets } = live;
     const columns = COLUMNS.map((name) => buckets[name]);
     const joined = this.#join(quantity, buckets.startMs, columns, spec);
-    if (joined === null || live.samples < LEAST_LIVE_SAMPLES) return live;
+    if (joined === null || live.samples < MIN_LIVE_SAMPLES) return live;
     const [counts, min, p30, median, max] = joined.columns;
     if (!counts || !min || !p30 || !median || !max) return live;
     const count = counts.map((each) => each || 0);
@@ -110,14 +109,14 @@ export class EarlierBuckets {
 
   requests(live: RequestBuckets | null, spec: WindowSpec): RequestBuckets | null {
     const stepMs = spec.resolutionMs;
-    const earlier = this.#windows.get(`${REQUESTS} ${stepMs}`);
-    if (earlier === undefined) return live;
+    const restored = this.#windows.get(`${REQUESTS} ${stepMs}`);
+    if (restored === undefined) return live;
     // Without its requests, memory that follows the load would look like a leak.
     if (live === null)
       return {
         stepMs,
-        startMs: earlier.startMs,
-        count: Float64Array.from(earlier.columns[0] ?? []),
+        startMs: restored.startMs,
+        count: Float64Array.from(restored.columns[0] ?? []),
       };
     // This process has counted only a part of its first bucket.
     const joined = this.#join(REQUESTS, live.startMs, [live.count.with(0, Number.NaN)], spec);
@@ -126,21 +125,21 @@ export class EarlierBuckets {
       : live;
   }
 
-  /** `null`: nothing earlier reaches into the window. */
+  /** `null`: no restored bucket is inside the window. */
   #join(
     quantity: string,
     liveMs: UnixMs,
     live: readonly ArrayLike<number>[],
     { resolutionMs, windowBuckets }: WindowSpec,
   ): { readonly startMs: UnixMs; readonly columns: readonly Float64Array[] } | null {
-    const earlier = this.#windows.get(`${quantity} ${resolutionMs}`);
-    if (earlier === undefined) return null;
-    const reach = Math.floor((liveMs - earlier.startMs) / resolutionMs);
+    const restored = this.#windows.get(`${quantity} ${resolutionMs}`);
+    if (restored === undefined) return null;
+    const reach = Math.floor((liveMs - restored.startMs) / resolutionMs);
     const added = Math.min(reach, windowBuckets - (live[0]?.length ?? 0));
-    if (added <= 0 || reach - added >= (earlier.columns[0]?.length ?? 0)) return null;
+    if (added <= 0 || reach - added >= (restored.columns[0]?.length ?? 0)) return null;
     const columns = live.map((values, column) => {
       const all = new Float64Array(added + values.length).fill(Number.NaN);
-      all.set(earlier.columns[column]?.subarray(reach - added, reach) ?? []);
+      all.set(restored.columns[column]?.subarray(reach - added, reach) ?? []);
       all.set(values, added);
       return all;
     });

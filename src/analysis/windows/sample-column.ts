@@ -1,18 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/** Room for so many samples is added at a time: ten thousand series cannot afford to double. */
+/** The array grows by this many samples: with ten thousand series, doubling would waste too much. */
 const SPARE = 16;
 const NO_ROWS = new Int32Array(0);
 
 const widthOf = (withGaps: boolean): number => (withGaps ? 3 : 2);
 
-/** True when 32 bits tell exactly how far a number is from another. */
+/** Whether the difference of two numbers is exactly a 32-bit integer. */
 const isNear = (number: number, origin: number): boolean =>
   origin + ((number - origin) | 0) === number;
 
 /**
- * Samples in time order, row after row in one array, at most `limit` of them. Milliseconds and bytes are kept as
- * distances from one sample, in 32 bits; a column that would lose anything by that takes 64.
+ * At most `limit` samples in time order, as rows of one array. Times and values are stored as 32-bit offsets from one
+ * sample, or as 64-bit floats if offsets would lose precision.
  */
 export class SampleColumn {
   readonly #limit: number;
@@ -22,13 +22,12 @@ export class SampleColumn {
   #originValue = 0;
   #length = 0;
 
-  /** `withGaps`: each sample also carries a distance, see {@link gap}. */
+  /** @param withGaps whether each sample also stores a {@link gap} */
   constructor(limit: number, withGaps: boolean) {
     this.#limit = limit;
     this.#width = widthOf(withGaps);
   }
 
-  /** Returns the most bytes that a column of this limit may hold. */
   static maxBytes(limit: number, withGaps: boolean): number {
     return limit * widthOf(withGaps) * Float64Array.BYTES_PER_ELEMENT;
   }
@@ -51,7 +50,7 @@ export class SampleColumn {
     return this.#originValue + (this.#rows[index * this.#width + 1] as number);
   }
 
-  /** The distance given with the sample; 0 without gaps. */
+  /** The gap that was inserted with the sample; 0 in a column without gaps. */
   gap(index: number): number {
     return this.#width > 2 ? (this.#rows[index * this.#width + 2] as number) : 0;
   }
@@ -68,7 +67,7 @@ export class SampleColumn {
     return low;
   }
 
-  /** Puts a sample at an index, which keeps the order; the caller has made sure that it is not full. */
+  /** The caller must ensure that the index keeps the time order, and that the column is not full. */
   insert(index: number, timeMs: number, value: number, gapMs = 0): void {
     const width = this.#width;
     const at = index * width;
@@ -76,7 +75,7 @@ export class SampleColumn {
     const fits =
       this.#rows instanceof Float64Array ||
       (isNear(timeMs, this.#originMs) && isNear(value, this.#originValue) && isNear(gapMs, 0));
-    if (end === this.#rows.length || !fits) this.#makeRoom(timeMs, value, gapMs);
+    if (end === this.#rows.length || !fits) this.#reallocate(timeMs, value, gapMs);
     if (at < end) this.#rows.copyWithin(at + width, at, end);
     this.#rows[at] = timeMs - this.#originMs;
     this.#rows[at + 1] = value - this.#originValue;
@@ -84,20 +83,18 @@ export class SampleColumn {
     this.#length += 1;
   }
 
-  /** Drops samples from an index on. */
   drop(index: number, count = 1): void {
     const width = this.#width;
     this.#rows.copyWithin(index * width, (index + count) * width, this.#length * width);
     this.#length -= count;
   }
 
-  /** Drops the oldest samples. */
   dropOldest(count: number): void {
     if (count > 0) this.drop(0, count);
   }
 
-  /** Writes all rows anew, so that a sample finds room and loses nothing. */
-  #makeRoom(timeMs: number, value: number, gapMs: number): void {
+  /** Rewrites all rows so that one more sample fits without loss of precision. */
+  #reallocate(timeMs: number, value: number, gapMs: number): void {
     const width = this.#width;
     let isNarrow = isNear(gapMs, 0) && Number.isFinite(value);
     for (let index = 0; isNarrow && index < this.#length; index += 1) {

@@ -9,9 +9,9 @@ import type { SavedState } from '../core/saved-state.ts';
 import type { ContainerWindow } from './container-window.ts';
 import { LiveContainer } from './live-view.ts';
 import {
-  EarlierBuckets,
-  LEAST_SAVED_RESOLUTION_MS,
+  MIN_SAVED_RESOLUTION_MS,
   REQUESTS,
+  RestoredBuckets,
   saveBuckets,
 } from './restored-buckets.ts';
 import type { WindowStore } from './window-store.ts';
@@ -30,9 +30,9 @@ const schema = z.object({
 });
 
 const saveWindow = (facts: ContainerFacts, window: ContainerWindow, nowMs: UnixMs) => {
-  if (nowMs > (window.earlier?.untilMs ?? nowMs)) window.earlier = null;
+  if (nowMs > (window.restored?.untilMs ?? nowMs)) window.restored = null;
   const windows = [...window.specs].flatMap(([resolutionMs, windowBuckets]) => {
-    if (resolutionMs < LEAST_SAVED_RESOLUTION_MS) return [];
+    if (resolutionMs < MIN_SAVED_RESOLUTION_MS) return [];
     const view = new LiveContainer({ facts, window }, { resolutionMs, windowBuckets });
     const gauges = [...window.gauges().keys()].map(
       (each) => [each, view.gauge(each)?.buckets] as const,
@@ -65,6 +65,6 @@ export const savedWindows = (store: WindowStore, pods: PodDirectory): SavedState
     const facts = pods.facts(podUid, container);
     if (facts === null || lifeStartMs(facts) !== startedMs) return;
     const window = store.windowOf(containerKey(podUid, container), facts.ref.pod.namespace, nowMs);
-    if (window !== null) window.earlier = new EarlierBuckets(windows, window.specs);
+    if (window !== null) window.restored = new RestoredBuckets(windows, window.specs);
   },
 });

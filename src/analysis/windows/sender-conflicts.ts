@@ -1,62 +1,60 @@
 // SPDX-License-Identifier: Apache-2.0
 import type { UnixMs } from '../../base/domain/clock.ts';
 
-/** A sample with who sent it. */
-interface Utterance {
+interface SentSample {
   readonly timeMs: UnixMs;
   readonly value: number;
   readonly sender?: string | undefined;
 }
 
-/** The newest accepted sample, and the distance of samples; NaN where there are none. */
-interface Last {
+/** The newest accepted sample and the sampling interval; NaN if unknown. */
+interface LastSample {
   readonly timeMs: UnixMs;
   readonly value: number;
   intervalMs(): number;
 }
 
-/** After so many of its intervals a sender has fallen silent. */
+/** A sender counts as silent after this many of its intervals. */
 const SILENT_INTERVALS = 3;
-/** The same while its interval is not known. */
+/** Applies while the sender's interval is unknown. */
 const UNKNOWN_INTERVAL_SILENCE_MS = 60_000;
-/** Two readings of one thing may differ by this share: the guard `corroborated` allows the same. */
+/** Two readings of the same gauge may differ by this fraction. The guard `corroborated` allows the same. */
 const TOLERANCE = 0.2;
 
 /**
- * Decides which sender speaks for one gauge of one container. The first one does until it falls
- * silent. Senders cannot prove who they are, so when another one contradicts it and it goes on, the
- * gauge is contested: then neither is believed.
+ * Decides which sender owns one gauge of one container: the first, until it falls silent. Senders may be
+ * unauthenticated, so if another contradicts an active owner, the gauge is contested and neither is trusted.
  */
-export class Speaker {
+export class GaugeOwner {
   #sender: string | undefined;
   #contradictedMs: UnixMs | null = null;
   #contestedMs: UnixMs | null = null;
 
-  /** When both sides of a contradiction were last heard; `null`: never. */
+  /** When both sides of a contradiction last reported; `null`: never. */
   get contestedMs(): UnixMs | null {
     return this.#contestedMs;
   }
 
-  /** True when the sample may be taken; false: another sender speaks. */
-  admits(sample: Utterance, last: Last): boolean {
+  /** False: another sender owns the gauge. */
+  admits(sample: SentSample, last: LastSample): boolean {
     const { sender, timeMs, value } = sample;
     if (sender === undefined || this.#sender === undefined || sender === this.#sender) return true;
     const interval = last.intervalMs();
-    const patience = Number.isFinite(interval)
+    const silenceMs = Number.isFinite(interval)
       ? SILENT_INTERVALS * interval
       : UNKNOWN_INTERVAL_SILENCE_MS;
     const distance = timeMs - last.timeMs;
-    if (distance > patience) return true;
-    // What is said of a time long past, as by a late retry, contradicts nothing of now.
-    if (distance < -patience) return false;
+    if (distance > silenceMs) return true;
+    // A sample from long ago, such as a late retry, does not contradict the current value.
+    if (distance < -silenceMs) return false;
     if (Math.abs(value - last.value) > TOLERANCE * Math.max(value, last.value)) {
       this.#contradictedMs = timeMs;
     }
     return false;
   }
 
-  /** Notes that a sample was taken. A sender that takes over from a silent one contests nothing. */
-  spoke(timeMs: UnixMs, sender: string | undefined): void {
+  /** Records an accepted sample. Taking over from a silent sender does not contest the gauge. */
+  record(timeMs: UnixMs, sender: string | undefined): void {
     if (sender === undefined) return;
     if (this.#contradictedMs !== null && sender === this.#sender) {
       this.#contestedMs = Math.max(timeMs, this.#contradictedMs, this.#contestedMs ?? timeMs);
@@ -65,7 +63,7 @@ export class Speaker {
     this.#sender = sender;
   }
 
-  /** Forgets everything: another life begins. */
+  /** Resets for a new container run. */
   forget(): void {
     this.#sender = undefined;
     this.#contradictedMs = null;

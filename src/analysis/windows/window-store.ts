@@ -21,16 +21,15 @@ import {
   type PodDirectory,
 } from '../core/pod-directory.ts';
 import { ContainerWindow, type RateLimit } from './container-window.ts';
-import { UnusedFigures } from './dropped-samples.ts';
+import { DroppedSamples } from './dropped-samples.ts';
 import { GaugeSeries, retentionMs, type WindowSpecs } from './gauge-series.ts';
 import type { ViewSource } from './live-view.ts';
-import { WindowShares } from './namespace-quota.ts';
+import { NamespaceQuota } from './namespace-quota.ts';
 
-/** What the store may hold and take. */
 export interface StoreLimits {
   /** Containers with windows. */
   readonly maxContainers: number;
-  /** Bytes that all windows together may come to hold, counted at their largest. */
+  /** For all windows together, each counted at its maximum size. */
   readonly maxWindowBytes: number;
   /** Samples of one container. */
   readonly rate: RateLimit;
@@ -38,23 +37,21 @@ export interface StoreLimits {
   readonly futureToleranceMs: number;
 }
 
-/** Limits that hold unless the configuration says otherwise. */
 export const DEFAULT_STORE_LIMITS: StoreLimits = {
-  // Ten thousand, and those that replace some of them.
+  // Ten thousand, plus replacements during rollouts.
   maxContainers: 11_000,
-  // One gauge of each of so many containers, at the resolutions that a policy without times asks for.
+  // One gauge for each of those containers, at a policy's default resolutions.
   maxWindowBytes: 266 * 1024 * 1024,
   rate: { samplesPerSecond: 50, burst: 8_192 },
   futureToleranceMs: 5_000,
 };
 
-/** Nobody sends what did not come for so long. */
+/** After this long without a sample, a gauge counts as no longer sent. */
 const SILENCE_MS = 180_000;
 
-/** The containers that have windows, by key, and how long those are. */
+/** The windows of each selected container, by container key. */
 export type Selection = ReadonlyMap<string, WindowSpecs>;
 
-/** Running totals, and what is held now. */
 export interface StoreCounters {
   readonly accepted: number;
   readonly dropped: DropCounts;
@@ -72,16 +69,15 @@ const isSame = (a: WindowSpecs, b: WindowSpecs): boolean => {
   return true;
 };
 
-/** Holds the windows of the selected containers. */
 export class WindowStore {
-  /** Samples so far. */
+  /** Running total of samples. */
   accepted = 0;
   readonly #limits: StoreLimits;
   readonly #pods: PodDirectory;
   readonly #windows = new Map<string, ContainerWindow>();
   readonly #dropped: DropCounts = {};
-  readonly #unused = new UnusedFigures();
-  readonly #shares = new WindowShares();
+  readonly #unused = new DroppedSamples();
+  readonly #quota = new NamespaceQuota();
   #selection: Selection = new Map();
 
   constructor(pods: PodDirectory, limits: StoreLimits = DEFAULT_STORE_LIMITS) {
@@ -94,11 +90,11 @@ export class WindowStore {
     if (kind === 'delete') this.#unused.forget(podUid);
     for (const { key, nextMs } of ended) {
       if (nextMs === null) this.#forget(key);
-      else this.#windows.get(key)?.beginLife(nextMs);
+      else this.#windows.get(key)?.beginRun(nextMs);
     }
   }
 
-  /** Replaces the selection: windows that are no longer wanted go, others keep what stays the same. */
+  /** Drops the windows that are no longer selected, and resizes the others. */
   select(selection: Selection): void {
     this.#selection = selection;
     for (const [key, window] of this.#windows) {
@@ -108,23 +104,23 @@ export class WindowStore {
     }
   }
 
-  /** Takes a batch in, row by row; never throws on what a sender can write. */
+  /** Never throws, whatever a sender writes. */
   ingest(batch: Batch, nowMs: UnixMs): DropCounts {
     const dropped: DropCounts = {};
     const identify = this.#identifier();
-    const note = (fate: DropReason | 'accepted'): void => {
-      if (fate === 'accepted') this.accepted += 1;
-      else dropped[fate] = (dropped[fate] ?? 0) + 1;
+    const note = (outcome: DropReason | 'accepted'): void => {
+      if (outcome === 'accepted') this.accepted += 1;
+      else dropped[outcome] = (dropped[outcome] ?? 0) + 1;
     };
-    let told: IdentityClaim | null = null;
+    let recorded: IdentityClaim | null = null;
     for (const point of batch.gauges) {
-      const fate = this.#takeGauge(point, identify, nowMs);
-      note(fate);
-      // Points of one resource share their claim: what is wrong with it is looked up once.
-      if (fate === 'accepted' || point.claim === told) continue;
-      told = point.claim;
-      const podUid = this.#pods.podMeant(told);
-      if (podUid !== null) this.#unused.note(podUid, told, fate);
+      const outcome = this.#takeGauge(point, identify, nowMs);
+      note(outcome);
+      // The points of one resource share their claim, so its drop reason is recorded once.
+      if (outcome === 'accepted' || point.claim === recorded) continue;
+      recorded = point.claim;
+      const podUid = this.#pods.podReferredTo(recorded);
+      if (podUid !== null) this.#unused.note(podUid, recorded, outcome);
     }
     for (const point of batch.rivals ?? []) note(this.#takeGauge(point, identify, nowMs));
     addDrops(this.#dropped, dropped);
@@ -132,8 +128,8 @@ export class WindowStore {
   }
 
   /**
-   * Takes in what metrics.k8s.io says of a container's memory, unless somebody sends it. It counts neither as
-   * accepted nor as dropped: nobody sent it.
+   * Adds a memory reading from metrics.k8s.io, unless telemetry reports the container's memory. The reading counts
+   * neither as accepted nor as dropped.
    */
   observe({ podUid, container, timeMs, bytes }: ResourceReading, nowMs: UnixMs): void {
     for (const [quantity, series] of this.gauges(podUid, container)) {
@@ -145,7 +141,7 @@ export class WindowStore {
     this.#takeGauge(point, this.#identifier(), nowMs);
   }
 
-  /** True when nothing was ever heard of a container, not even what could not be used. */
+  /** Whether no sample of a container has ever arrived, not even one that was dropped. */
   isSilent({ key, podUid }: { readonly key: string; readonly podUid: string }): boolean {
     return !this.#windows.has(key) && this.#unused.of(podUid) === undefined;
   }
@@ -160,17 +156,15 @@ export class WindowStore {
     });
   }
 
-  /** Returns a gauge with at least one sample, or `undefined`. */
   gauge(podUid: string, container: string, quantity: GaugeQuantity): GaugeSeries | undefined {
     return this.#windows.get(containerKey(podUid, container))?.gauge(quantity);
   }
 
-  /** Returns all gauges of a container; empty when it has no window. */
   gauges(podUid: string, container: string): ReadonlyMap<GaugeQuantity, GaugeSeries> {
     return this.#windows.get(containerKey(podUid, container))?.gauges() ?? new Map();
   }
 
-  /** The load of a container is that of its pod: a proxy and the program serve the same requests. */
+  /** The load of a container is that of its pod: a proxy and the application serve the same requests. */
   loadOf(podUid: string, nowMs: UnixMs): ((timeMs: UnixMs, requests: number) => void) | null {
     if (this.#selection.size === 0) return null;
     const claims = this.#pods
@@ -198,13 +192,12 @@ export class WindowStore {
       this.#windows.get(containerKey(podUid, ref.container))?.forgetLoad();
   }
 
-  /** Returns the running totals. */
   counters(): StoreCounters {
     return {
       accepted: this.accepted,
       dropped: { ...this.#dropped },
       containers: this.#windows.size,
-      reservedBytes: this.#shares.bytes,
+      reservedBytes: this.#quota.bytes,
     };
   }
 
@@ -215,10 +208,10 @@ export class WindowStore {
     const { key, window } = admission;
     if (!window.takeToken(this.#limits.rate, nowMs)) return 'rate';
     let series = window.gauge(point.quantity);
-    const isNews = series === undefined || nowMs - point.timeMs <= SILENCE_MS;
-    if (isNews && point.quantity !== RESOURCE_METRICS) {
-      // What stood in for telemetry gives its room back: it came first, and may have taken all there is.
-      this.#shares.add(key, -window.dropGauge(RESOURCE_METRICS));
+    const isCurrent = series === undefined || nowMs - point.timeMs <= SILENCE_MS;
+    if (isCurrent && point.quantity !== RESOURCE_METRICS) {
+      // Release the metrics.k8s.io fallback: it came first, and may have used up the quota.
+      this.#quota.add(key, -window.dropGauge(RESOURCE_METRICS));
     }
     if (series === undefined) {
       if (!this.#reserve(key, GaugeSeries.maxBytes(window.specs))) return 'memory';
@@ -227,7 +220,7 @@ export class WindowStore {
     return series.add(point.timeMs, point.value, point.sender);
   }
 
-  /** Everything that must hold before a row of either kind may touch a window. */
+  /** The checks that both samples and request counts must pass. */
   #admit(claim: IdentityClaim, timeMs: UnixMs, identify: Identify, nowMs: UnixMs): Admission {
     if (!(timeMs > 0 && timeMs < Number.POSITIVE_INFINITY)) return 'invalid';
     const identity = identify(claim);
@@ -242,7 +235,7 @@ export class WindowStore {
     return window === null ? 'capacity' : { key, window };
   }
 
-  /** Rows of one resource share their claim object: it is looked up once. */
+  /** Caches the last lookup, because the rows of one resource share their claim object. */
   #identifier(): Identify {
     let claim: IdentityClaim | null = null;
     let identity: Identity = { kind: 'refused', reason: 'no_identity' };
@@ -259,7 +252,7 @@ export class WindowStore {
     return this.#windows;
   }
 
-  /** Returns the window of a selected container, which is opened if there is room. */
+  /** Returns the window of a selected container, and opens it if the quota allows. */
   windowOf(key: string, namespace: string, nowMs: UnixMs): ContainerWindow | null {
     const specs = this.#selection.get(key);
     if (specs === undefined) return null;
@@ -268,39 +261,39 @@ export class WindowStore {
 
   #open(key: string, namespace: string, specs: WindowSpecs, nowMs: UnixMs): ContainerWindow | null {
     if (this.#windows.size >= this.#limits.maxContainers) {
-      const evicted = this.#shares.toMakeRoomIn(namespace);
+      const evicted = this.#quota.evictionToOpen(namespace);
       if (evicted === undefined) return null;
       this.#forget(evicted);
     }
-    this.#shares.open(key, namespace);
+    this.#quota.open(key, namespace);
     const window = new ContainerWindow(specs, this.#limits.rate, nowMs);
     this.#windows.set(key, window);
     return window;
   }
 
   #reserve(key: string, bytes: number): boolean {
-    while (this.#shares.bytes + bytes > this.#limits.maxWindowBytes) {
-      const evicted = this.#shares.toMakeRoomFor(key, bytes);
+    while (this.#quota.bytes + bytes > this.#limits.maxWindowBytes) {
+      const evicted = this.#quota.evictionToGrow(key, bytes);
       if (evicted === undefined) return false;
       this.#forget(evicted);
     }
-    this.#shares.add(key, bytes);
+    this.#quota.add(key, bytes);
     return true;
   }
 
   #forget(key: string): void {
     const window = this.#windows.get(key);
     if (window === undefined) return;
-    this.#shares.close(key, window.reservedBytes());
+    this.#quota.close(key, window.reservedBytes());
     this.#windows.delete(key);
   }
 
   #resize(key: string, window: ContainerWindow, specs: WindowSpecs): void {
     const before = window.reservedBytes();
     window.adopt(specs);
-    this.#shares.add(key, window.reservedBytes() - before);
+    this.#quota.add(key, window.reservedBytes() - before);
     if (this.#reserve(key, 0)) return;
-    // It has grown past the limit: better unknown than unbounded.
+    // The window has grown past the limit. Losing its data is better than unbounded memory.
     this.#forget(key);
     addDrops(this.#dropped, { memory: 1 });
   }

@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
-/** What has happened to the pods of a workload. The API server shows only their present state, and forgets deleted ones. */
+/** The history of a workload's pods. The API server shows only their current state, and forgets deleted ones. */
 import { backoffMs } from '../../base/domain/backoff.ts';
 import { dropOldest } from '../../base/domain/bounded-cache.ts';
 import type { UnixMs } from '../../base/domain/clock.ts';
 import type { ContainerFacts, ObjectDelta } from '../../base/domain/entity.ts';
 
 const KEPT = { runs: 24, losses: 8, templates: 4 } as const;
-/** The kubelet's waits between restarts. */
+/** The kubelet's backoff between restarts. */
 const BACKOFF = { firstMs: 10_000, maxMs: 300_000 };
-/** What is allowed for scheduling and pulling, where the start of a container was not seen. */
+/** The allowance for scheduling and image pull, if the start of a container was not seen. */
 const START_MS = 20_000;
 
 /** A run of a container that has ended. */
@@ -40,20 +40,20 @@ interface Pod {
   readonly nodeName: string | null;
 }
 
-/** The least time that the kubelet has waited between some runs. */
-const backOffMs = (runs: number): number => {
+/** The kubelet's minimum total backoff between `runs` runs. */
+const totalBackoffMs = (runs: number): number => {
   let waitedMs = 0;
   for (let run = 1; run < Math.min(runs, 1_000); run += 1) waitedMs += backoffMs(BACKOFF, run);
   return waitedMs;
 };
 
-/** Runs that were not seen one by one count as one. A run that was too short to be seen running counts as no time. */
+/** Runs that were not seen separately count as one. A run that was too short to be seen running has length 0. */
 const endedRun = (now: ContainerFacts, before: ContainerFacts | undefined): Run[] => {
   const endedMs = now.lastTermination?.finishedAtMs;
   if (endedMs === undefined || endedMs === before?.lastTermination?.finishedAtMs) return [];
   const startedMs =
     before === undefined ? now.podCreatedAtMs + START_MS : (before.startedAtMs ?? endedMs);
-  const waitedMs = backOffMs(now.restartCount - (before?.restartCount ?? 0));
+  const waitedMs = totalBackoffMs(now.restartCount - (before?.restartCount ?? 0));
   const { ref, templateHash: template } = now;
   return [
     {
@@ -71,12 +71,11 @@ const howLost = (now: ContainerFacts | undefined): Loss['how'] | null => {
   return now.podReady ? null : 'NotReady';
 };
 
-/** Follows the pods of one workload. */
 export class PodHistory {
   /** Oldest first. */
   runs: readonly Run[] = [];
   losses: readonly Loss[] = [];
-  /** When it last got a Ready pod after having none; 0: that was not seen. */
+  /** When the workload last got a Ready pod after having none; 0: not seen. */
   recoveredMs: UnixMs = 0;
   readonly arrivals = new Map<string, Arrival>();
   readonly #pods = new Map<string, Pod>();

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * What is known of workloads, beyond the lives of their pods. Telemetry counts by the pod that sent it, never by
- * `service.name`, which staging and production share. Only the API server and policies make it grow.
+ * State of workloads that outlives their pods. Telemetry is attributed by the pod that sent it, never by
+ * `service.name`, which staging and production share. Only the API server and policies make this store grow.
  */
 import type { UnixMs } from '../../base/domain/clock.ts';
 import type { ContainerFacts, ObjectDelta, WorkloadRef } from '../../base/domain/entity.ts';
@@ -9,7 +9,7 @@ import { throttle } from '../core/throttle.ts';
 import { PodHistory } from './pod-history.ts';
 import { type Rollout, type SavedTemplates, Templates } from './templates.ts';
 
-/** So long a workload without pods is remembered. */
+/** How long a workload without pods is remembered. */
 export const ABSENCE_MS = 3_600_000;
 const SWEEP_MS = 60_000;
 
@@ -21,7 +21,6 @@ export interface Workload {
   emptyMs: UnixMs | null;
 }
 
-/** Holds the rollouts of all workloads. */
 export class WorkloadBook {
   readonly #workloads = new Map<string, Workload>();
   readonly #byPod = new Map<string, Workload>();
@@ -30,7 +29,6 @@ export class WorkloadBook {
   /** Changes of pods come without a time, and {@link expire} is called every second. */
   #nowMs: UnixMs = 0;
 
-  /** Applies changes of pods. */
   apply(deltas: readonly ObjectDelta[]): void {
     if (deltas.length > 0) this.#byNamespace = null;
     const touched = new Map<Workload, ObjectDelta[]>();
@@ -96,7 +94,6 @@ export class WorkloadBook {
     workload?.templates.restore(saved, workload.pods.values());
   }
 
-  /** Forgets workloads that are gone. */
   expire(nowMs: UnixMs): void {
     this.#nowMs = nowMs;
     if (!this.#isSweepDue(nowMs)) return;

@@ -114,7 +114,7 @@ describe('RawSamples', () => {
           const naive = new Naive();
           for (const [index, t] of input.entries()) {
             const v = (index * 7_919) % (levels * 1_000);
-            expect(raw.fateOf(t, v)).toBe(naive.fate(t, v));
+            expect(raw.outcomeOf(t, v)).toBe(naive.fate(t, v));
             if (naive.fate(t, v) !== 'accepted') continue;
             raw.add(t, v);
             naive.add(t, v);
@@ -178,7 +178,7 @@ describe('RawSamples', () => {
         const raw = new RawSamples(RETAIN_MS);
         const naive = new Naive();
         for (const [index, t] of input.entries()) {
-          expect(raw.fateOf(t, index)).toBe(naive.fate(t, index));
+          expect(raw.outcomeOf(t, index)).toBe(naive.fate(t, index));
           if (naive.fate(t, index) !== 'accepted') continue;
           raw.add(t, index);
           naive.add(t, index);
@@ -201,12 +201,12 @@ describe('RawSamples', () => {
     const raw = new RawSamples(RETAIN_MS);
     for (let i = 0; i <= RECENT_SAMPLES; i++) raw.add(i * 10, i);
     expect(raw.completeAfterMs).toBe(0);
-    expect(raw.fateOf(5, 1)).toBe('accepted');
+    expect(raw.outcomeOf(5, 1)).toBe('accepted');
     raw.add(5, 1);
     expect(raw.completeAfterMs).toBe(5);
-    expect(raw.fateOf(3, 1)).toBe('late');
-    expect(raw.fateOf(7, 1)).toBe('accepted');
-    expect(raw.fateOf(10, 1)).toBe('duplicate');
+    expect(raw.outcomeOf(3, 1)).toBe('late');
+    expect(raw.outcomeOf(7, 1)).toBe('accepted');
+    expect(raw.outcomeOf(10, 1)).toBe('duplicate');
   });
 
   it('keeps nothing before the start of a new life', () => {
@@ -217,8 +217,8 @@ describe('RawSamples', () => {
     expect(raw.at(19_005)).toBe(19_005);
     raw.dropBefore(30_000);
     expect(raw.isEmpty).toBe(true);
-    expect(raw.fateOf(18_000, 1)).toBe('late');
-    expect(raw.fateOf(18_900, 1)).toBe('accepted');
+    expect(raw.outcomeOf(18_000, 1)).toBe('late');
+    expect(raw.outcomeOf(18_900, 1)).toBe('accepted');
     expect(raw.at(19_005)).toBeNull();
     expect(raw.intervalMs()).toBeNaN();
   });

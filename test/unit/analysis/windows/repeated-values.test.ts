@@ -88,7 +88,7 @@ describe('a repeated value', () => {
 
   it('says nothing about another life', () => {
     const made = series([5, 5]);
-    made.beginLife(timeOf(2));
+    made.beginRun(timeOf(2));
     expect(made.view(SPEC)).toBeNull();
     expect(made.add(timeOf(2), 5)).toBe('accepted');
     expect(made.view(SPEC)?.samples).toBe(1);
