@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * Decides whose evidence a finding is. A call has two ends, and what is seen inside a service can be a mere reaction.
- * Each rule is a pure function from findings to findings, so that the benchmark can leave it out.
+ * Decides which service a finding is evidence against: a call has two ends, and what happens inside a service may be
+ * only a reaction. Each rule maps findings to findings, so that the benchmark can leave it out.
  */
 import type { Party } from '../../base/domain/disturbance.ts';
 import { GOOD_START, isBehind } from './blame.ts';
@@ -11,44 +11,47 @@ import {
   isEstablished,
   longestDelayMs,
   natureOf,
-  TELLING_PART,
+  SIGNIFICANT_PART,
 } from './finding.ts';
 import type { Situation } from './situation.ts';
 import { isTogether } from './troubled.ts';
 
-/** Rewrites the findings of a situation. */
 export type Rule = (findings: readonly Finding[], situation: Situation) => readonly Finding[];
 
-type OfCall = Finding & Required<Pick<Finding, 'call'>>;
+type CallFinding = Finding & Required<Pick<Finding, 'call'>>;
 
-const isOfCallee = (finding: Finding): finding is OfCall =>
+const isOfCallee = (finding: Finding): finding is CallFinding =>
   finding.call?.callee === finding.at && finding.family !== 'lastCall';
 
-const byParty = (findings: readonly Finding[]) =>
+const byService = (findings: readonly Finding[]) =>
   Map.groupBy(findings.filter(isEstablished), ({ at }) => at);
 
 const has = (findings: readonly Finding[] | undefined, ...families: readonly Family[]): boolean =>
   findings?.some(({ family }) => families.includes(family)) ?? false;
 
 /** The transit time is reported with the callee's pods. */
-const atCaller = (finding: OfCall): Finding => ({
+const atCaller = (finding: CallFinding): Finding => ({
   ...finding,
   at: finding.call.caller,
   ...(finding.family === 'network' && { podUids: [] }),
 });
 
-/** Applies a test to all findings that one caller reports of one callee, and hands them to the caller if it passes. */
+/** Tests the findings that one caller reports about one callee, and moves them to the caller if the test passes. */
 const toCaller =
   (
-    isCallers: (ofCall: readonly OfCall[], call: OfCall['call'], context: Context) => boolean,
+    isCallers: (
+      ofCall: readonly CallFinding[],
+      call: CallFinding['call'],
+      context: RuleContext,
+    ) => boolean,
   ): Rule =>
   (findings, situation) => {
     const ofCalls = Map.groupBy(findings.filter(isOfCallee), ({ call }) => call.caller);
-    const context = { ...situation, at: byParty(findings), ofCalls };
+    const context = { ...situation, at: byService(findings), ofCalls };
     const moved = new Set<Finding>();
     for (const [caller, all] of ofCalls) {
       for (const [callee, ofCall] of Map.groupBy(all, ({ at }) => at)) {
-        // What its pods confirm, or another caller sees as well, is the callee's.
+        // A finding stays with the callee if its pods confirm it, or another caller sees it too.
         const isConfirmed = context.at
           .get(callee)
           ?.some(
@@ -62,19 +65,19 @@ const toCaller =
     return findings.map((each) => (moved.has(each) && isOfCallee(each) ? atCaller(each) : each));
   };
 
-interface Context extends Situation {
-  /** The established findings at each party. */
+interface RuleContext extends Situation {
+  /** The established findings of each service. */
   readonly at: ReadonlyMap<Party, readonly Finding[]>;
-  /** What each caller reports of its callees. */
-  readonly ofCalls: ReadonlyMap<Party, readonly OfCall[]>;
+  /** What each caller reports about its callees. */
+  readonly ofCalls: ReadonlyMap<Party, readonly CallFinding[]>;
 }
 
-/** A caller that is starved of CPU, or cut off, sees the same on most of its calls, and in its own work. */
+/** A caller that is starved of CPU or partitioned sees the same on most of its calls, and in its own work. */
 const commonEnd = toCaller((ofCall, { caller }, { at, ofCalls, calls, findings }) => {
   const delayMs = longestDelayMs(ofCall);
   const isFailing = ofCall.some((each) => natureOf(each) === 'failure');
   const isAlike = (each: Finding): boolean =>
-    isFailing ? natureOf(each) === 'failure' : (each.excessMs ?? 0) >= TELLING_PART * delayMs;
+    isFailing ? natureOf(each) === 'failure' : (each.excessMs ?? 0) >= SIGNIFICANT_PART * delayMs;
   const alike = new Set(
     ofCalls
       .get(caller)
@@ -82,7 +85,7 @@ const commonEnd = toCaller((ofCall, { caller }, { at, ofCalls, calls, findings }
       .map((each) => each.at),
   );
   if (alike.size > Math.max(1, (calls.get(caller)?.size ?? 0) / 2)) return true;
-  // Metrics come too seldom to be established as soon as traces.
+  // Metrics arrive too rarely to be established as early as traces.
   const isBusy = has(
     findings.filter((each) => each.at === caller),
     'throttled',
@@ -92,8 +95,8 @@ const commonEnd = toCaller((ofCall, { caller }, { at, ofCalls, calls, findings }
 });
 
 /**
- * A call that has failed, or a statement that has been slow, ever since the caller's change is the caller's doing: a
- * wrong address, credential or query. The callee is the likelier cause otherwise, so half the evidence clears a release.
+ * A call that has failed, or a statement that has been slow, ever since the caller changed is the caller's fault: a
+ * wrong address, credential or query. Otherwise the callee is likelier, so half the usual evidence clears a release.
  */
 const changedCaller = toCaller((ofCall, { caller, callee }, { changes }) => {
   const plausible = ofCall.filter(
@@ -107,19 +110,19 @@ const changedCaller = toCaller((ofCall, { caller, callee }, { changes }) => {
 });
 
 /**
- * A callee that fails may answer with any code, such as 404 for every error of its database. A caller that then fails
- * has no error of its own, unless its change may have made it ask for the wrong thing.
+ * A failing callee may respond with any code, such as 404 for every database error. The caller's failure is then not
+ * its own, unless a change may have made it send wrong requests.
  */
 const rejectedCalls: Rule = (findings, { changes }) => {
-  const at = byParty(findings);
+  const at = byService(findings);
   return findings.map((each) => {
-    const isLetDown =
+    const isInherited =
       each.rejectedBy !== undefined &&
       at
         .get(each.rejectedBy)
         ?.some((other) => other.family === 'failing' && isTogether(other, each)) &&
       !isBehind([each], changes.get(each.at));
-    return isLetDown ? { ...each, family: 'failing' } : each;
+    return isInherited ? { ...each, family: 'failing' } : each;
   });
 };
 
@@ -155,11 +158,11 @@ const changedMix: Rule = (findings) => {
 };
 
 /**
- * Requests stop after a call if its answer is wrong, or if the caller breaks at that point. It is the answer if two
- * callers stop there, or if the callee's own steps or log lines have changed.
+ * Requests stop after a call if its response is wrong, or if the caller breaks at that point. The callee is to blame if
+ * two callers stop there, or if its own steps or log lines have changed.
  */
 const lastCalls: Rule = (findings) => {
-  const at = byParty(findings);
+  const at = byService(findings);
   return findings.map((each) => {
     const { family, call } = each;
     if (family !== 'lastCall' || call === undefined) return each;
@@ -175,20 +178,22 @@ const lastCalls: Rule = (findings) => {
 };
 
 /**
- * A service logs errors when its calls fail too, and more of its usual ones when it is busier. If it fails, its log
- * lines count only once traces show a failure of its own: with sampling they come long before the traces.
+ * A service also logs errors when its calls fail, and more of them when it is busier. So a failing service's logs count
+ * only once traces show a failure of its own; with sampling, logs arrive long before the traces.
  */
 const logReactions: Rule = (findings, { calls }) => {
   const at = Map.groupBy(findings, (each) => each.at);
   return findings.map((each) => {
     const own = at.get(each.at);
     if (each.family !== 'logs' || has(own, 'ownErrors')) return each;
-    const mayBeLetDown = has(own, 'failing', 'regression') && (calls.get(each.at)?.size ?? 0) > 0;
-    return mayBeLetDown || has(own, 'failedCalls', 'surge') ? { ...each, family: 'failing' } : each;
+    const mayBeInherited = has(own, 'failing', 'regression') && (calls.get(each.at)?.size ?? 0) > 0;
+    return mayBeInherited || has(own, 'failedCalls', 'surge')
+      ? { ...each, family: 'failing' }
+      : each;
   });
 };
 
-/** All rules by name, in the order in which they apply. */
+/** In the order in which they apply. */
 export const RULES: Readonly<Record<string, Rule>> = {
   commonEnd,
   changedCaller,

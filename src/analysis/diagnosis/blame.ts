@@ -1,21 +1,21 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Which change may be to blame. A rollback of an innocent release does harm, so nearness in time is not enough. */
+/** Finds the changes that may have caused a fault. A needless rollback does harm, so timing alone is not enough. */
 import type { Change } from '../signals/changes.ts';
 import { type Family, type Finding, natureOf } from './finding.ts';
 
-/** What has served well for longer is not blamed for its time alone. */
+/** A change longer than this before the onset is not blamed on timing alone. */
 const BEFORE_MS = 180_000;
-/** And after it: clocks differ, and pods are counted only now and then. */
+/** A change may also appear this long after the onset: clocks differ, and pods are counted only periodically. */
 const AFTER_MS = { Rollout: 5_000, Configuration: 5_000, Scaling: 15_000 };
-/** Evidence at which new pods count as having begun well, in nats. Chance gives it about once in a hundred. */
+/** Evidence, in nats, at which new pods count as having started well. Chance reaches it about once in a hundred. */
 export const GOOD_START = 4;
-/** These build up in a process, so a bad release begins well. */
+/** These faults build up in a process, so a bad release starts well. */
 const ACCUMULATING: readonly Family[] = ['leak', 'memory', 'pool', 'crash', 'volume'];
 
-/** Pods that have served for so long before they become unreachable did not arrive broken. */
+/** Pods that served this long before becoming unreachable were not broken from the start. */
 const SERVED_MS = 20_000;
 
-/** The trouble follows the new pods if the old ones are free of it, and the new ones were never well. */
+/** A fault follows the new pods if the old ones are free of it, and the new ones were never healthy. */
 const followsNewPods = (
   findings: readonly Finding[],
   { spared = [], servingMs, isCleared }: Change,
@@ -25,10 +25,10 @@ const followsNewPods = (
   if (pods.filter((uid) => spared.includes(uid)).length > pods.length / 5) return false;
   if (findings.some(({ family }) => ACCUMULATING.includes(family))) return true;
   if (isCleared === true) return false;
-  // A release that has not served yet can only harm by the pods that it took away.
+  // A release that has not served yet can do harm only through the pods that it removed.
   if (servingMs === undefined && spared.length > 0)
     return findings.some((each) => natureOf(each) === 'release');
-  // What callers and the API server report says nothing of how the party's own requests went.
+  // Reports from callers and the API server say nothing about the service's own requests.
   const isFromOutside = (each: Finding): boolean =>
     each.call?.callee === each.at || natureOf(each) === 'state';
   const [clearest] = findings
@@ -41,8 +41,8 @@ const followsNewPods = (
 };
 
 /**
- * Gives the changes that may have brought some findings about, the newest first.
- * @param goodStart evidence that clears a release
+ * Returns the changes that may have caused the findings, newest first.
+ * @param goodStart the evidence that clears a release
  */
 export const changesBehind = (
   findings: readonly Finding[],
@@ -50,11 +50,11 @@ export const changesBehind = (
   goodStart = GOOD_START,
 ): readonly Change[] => {
   const onsetMs = Math.min(...findings.map((each) => each.onsetMs));
-  const isOnTheWay = findings.every(({ family }) => family === 'network');
+  const isTransitDelay = findings.every(({ family }) => family === 'network');
   const near = changes.filter((change) => {
     const { kind, atMs, lagMs = 0 } = change;
-    // Requests queue before too few pods; no release makes the way to them longer.
-    if (isOnTheWay && kind !== 'Scaling') return false;
+    // Too few pods make requests queue, but no release increases the transit time.
+    if (isTransitDelay && kind !== 'Scaling') return false;
     if (kind === 'Rollout' && !followsNewPods(findings, change, goodStart)) return false;
     return atMs <= onsetMs + AFTER_MS[kind] && atMs + lagMs >= onsetMs - BEFORE_MS;
   });
@@ -64,6 +64,6 @@ export const changesBehind = (
     .sort((a, b) => b.atMs - a.atMs);
 };
 
-/** True when a change of code or configuration may have brought some findings about. */
-export const isBehind = (...asked: Parameters<typeof changesBehind>): boolean =>
-  changesBehind(...asked).some(({ kind }) => kind !== 'Scaling');
+/** A change of code or configuration may have caused the findings. */
+export const isBehind = (...args: Parameters<typeof changesBehind>): boolean =>
+  changesBehind(...args).some(({ kind }) => kind !== 'Scaling');

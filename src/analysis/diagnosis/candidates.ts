@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Finds the parties that could be a root cause, each with its features and its rivals. No weight enters here. */
+/** Finds the services that could be a root cause, each with its features and competitors. Uses no weights. */
 import type { Party } from '../../base/domain/disturbance.ts';
 import { RULES, type Rule } from './attribution.ts';
 import { DISCOUNTS, type Discount, unexplained } from './explained.ts';
-import { type ByFeature, featuresOf, type Weighed } from './features.ts';
+import { type ByFeature, type DiscountedCandidate, featuresOf } from './features.ts';
 import {
   FAMILIES,
   type Finding,
@@ -13,28 +13,27 @@ import {
   SCOPES,
   strongest,
 } from './finding.ts';
-import { linksOf, waysFrom } from './propagation.ts';
+import { linksOf, pathsFrom } from './propagation.ts';
 import { reachedFrom } from './reachable.ts';
 import type { Situation } from './situation.ts';
-import { SLACK_MS, type Troubled } from './troubled.ts';
+import { type AffectedService, SLACK_MS } from './troubled.ts';
 
-/** Bounds the work, for each namespace so that an outage in one does not use up the diagnosis of the others. */
+/** Bounds the work per namespace, so that an outage in one does not crowd out the others. */
 const MAX_OF_NAMESPACE = 64;
 const MAX_OF_CLUSTER = 8 * MAX_OF_NAMESPACE;
 
-/** A party that could be a root cause. */
-export interface Candidate extends Weighed {
+export interface Candidate extends DiscountedCandidate {
   readonly features: ByFeature;
 }
 
-/** The namespace of a party, or else that of the telemetry about it. */
+/** The service's namespace, or else that of the telemetry about it. */
 export const namespaceOf = ({
   party,
   findings,
-}: Pick<Troubled, 'party' | 'findings'>): string | undefined =>
+}: Pick<AffectedService, 'party' | 'findings'>): string | undefined =>
   party.workload?.namespace ?? party.namespace ?? findings[0]?.namespace;
 
-const troubledOf = (situation: Situation): readonly Troubled[] => {
+const affectedServicesOf = (situation: Situation): readonly AffectedService[] => {
   const links = linksOf(situation);
   const rank = (findings: readonly Finding[]): number =>
     strongest(findings.filter(isCause)) + strongest(findings);
@@ -48,25 +47,24 @@ const troubledOf = (situation: Situation): readonly Troubled[] => {
     .map(({ party, findings }) => {
       const first = leading(findings);
       const onsetMs = Math.min(...first.map((each) => each.onsetMs));
-      return { party, findings, leading: first, onsetMs, ways: waysFrom(party, links) };
+      return { party, findings, leading: first, onsetMs, paths: pathsFrom(party, links) };
     });
 };
 
-/** What begins together has one cause. An older or a newer fault is no rival. */
-const isSimultaneous = (one: Troubled, other: Troubled): boolean =>
+/** Faults that begin together have one cause. An older or newer fault does not compete. */
+const isSimultaneous = (one: AffectedService, other: AffectedService): boolean =>
   one.leading.some((a) =>
     other.leading.some((b) => Math.abs(a.onsetMs - b.onsetMs) <= 2 * SLACK_MS),
   );
 
-/** The one finding that the fewest others could have brought about decides. */
-const scopeOf = ({ leading }: Troubled): number =>
+/** The narrowest scope among the leading findings, as an index into `SCOPES`. */
+const scopeOf = ({ leading }: AffectedService): number =>
   Math.min(
     ...leading.map((each) =>
       SCOPES.indexOf(isEstablished(each) ? FAMILIES[each.family].scope : 'neighbours'),
     ),
   );
 
-/** Gives the candidates of a situation. Pure. */
 export const candidatesOf = (
   raw: Situation,
   rules: readonly Rule[] = Object.values(RULES),
@@ -76,15 +74,15 @@ export const candidatesOf = (
     ...raw,
     findings: rules.reduce((findings, rule) => rule(findings, raw), raw.findings),
   };
-  const troubled = troubledOf(situation);
+  const affected = affectedServicesOf(situation);
   const callees = new Map(
-    troubled.map(({ party }) => [party, reachedFrom(party, (each) => situation.calls.get(each))]),
+    affected.map(({ party }) => [party, reachedFrom(party, (each) => situation.calls.get(each))]),
   );
   const callersOf = new Map<Party, Party[]>();
   for (const [caller, all] of situation.calls)
     for (const callee of all) callersOf.set(callee, [...(callersOf.get(callee) ?? []), caller]);
   const lines = new Map(
-    troubled.map(({ party }) => [
+    affected.map(({ party }) => [
       party,
       new Set([
         ...reachedFrom(party, (each) => callersOf.get(each)),
@@ -92,8 +90,8 @@ export const candidatesOf = (
       ]),
     ]),
   );
-  return troubled.map((self) => {
-    const others = troubled.filter((each) => each !== self);
+  return affected.map((self) => {
+    const others = affected.filter((each) => each !== self);
     const below = others.filter(({ party }) => callees.get(self.party)?.has(party));
     const above = others.filter(({ party }) => callees.get(party)?.has(self.party));
     const line = lines.get(self.party) ?? new Set();
@@ -103,8 +101,8 @@ export const candidatesOf = (
         [...line].some((party) => lines.get(each.party)?.has(party)),
     );
     const inScope = new Set([below, above, beside].slice(0, scopeOf(self)).flat());
-    const rivals = [...inScope].filter((each) => isSimultaneous(self, each));
-    const placed = { ...self, situation, above, below, rivals };
+    const competitors = [...inScope].filter((each) => isSimultaneous(self, each));
+    const placed = { ...self, situation, above, below, competitors };
     const candidate = { ...placed, left: unexplained(placed, discounts) };
     return { ...candidate, features: featuresOf(candidate) };
   });

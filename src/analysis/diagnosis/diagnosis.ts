@@ -6,17 +6,17 @@ import type { Evidence } from '../../base/domain/evidence.ts';
 import { disturbancesOf } from './disturbances.ts';
 import type { Situation } from './situation.ts';
 
-/** Signals move in slots of 5 s. */
+/** How long a diagnosis is cached. Signals change in slots of 5 s. */
 const KEPT_MS = 2_500;
 /** In an outage of hundreds of services a diagnosis takes seconds, and must leave time for the detectors. */
 const MANY = { findings: 2_000, keptMs: 20_000 };
 
-/** The releases that were suspects last. */
+/** How many recently suspected releases are kept. */
 const MAX_RELEASES = 1_024;
 
 /**
- * Keeps the changes that have competed with a release. A surge leaves the window in which it shows, and a dependency
- * recovers before its callers do: neither is evidence against the release.
+ * Remembers the alternative explanations of a release's fault. A surge leaves its observation window, and a dependency
+ * recovers before its callers do, but neither is evidence against the release.
  */
 class RememberedAlternatives {
   readonly #byRelease = new Map<string, readonly string[]>();
@@ -38,20 +38,19 @@ class RememberedAlternatives {
   }
 }
 
-/** Keeps the newest diagnosis for a moment, as long as the same evidence fires. */
-export class NewestDiagnosis {
+/** Caches the latest diagnosis briefly, while the same evidence fires. */
+export class DiagnosisCache {
   readonly #alternatives = new RememberedAlternatives();
   #madeMs: UnixMs = Number.NEGATIVE_INFINITY;
   #firing: readonly Evidence[] = [];
   #findings = 0;
   #disturbances: readonly Disturbance[] = [];
 
-  /** The next one is made anew. */
-  forget(): void {
+  invalidate(): void {
     this.#madeMs = Number.NEGATIVE_INFINITY;
   }
 
-  /** Gives the disturbances; the situation is read only if they are made anew. */
+  /** Calls `read` only if the cached diagnosis is outdated. */
   at(nowMs: UnixMs, firing: readonly Evidence[], read: () => Situation): readonly Disturbance[] {
     const isSame =
       firing.length === this.#firing.length &&

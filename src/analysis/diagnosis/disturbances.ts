@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/** From a situation to its faults: each with its likeliest cause, the other suspects, and the victims. */
+/** Turns a situation into faults, each with its likeliest cause, other suspects and victims. */
 import { type Disturbance, type Party, SURE, type Suspect } from '../../base/domain/disturbance.ts';
 import { ESTABLISHED } from '../../theory/inference/shift.ts';
 import { type Candidate, candidatesOf, namespaceOf } from './candidates.ts';
@@ -14,10 +14,10 @@ import { victimsOf } from './victims.ts';
 import { WEIGHTS } from './weights.ts';
 
 const MAX_SUSPECTS = 5;
-/** In one namespace. More faults at once are likelier to have a common cause that sends no telemetry. */
+/** Per namespace. More simultaneous faults probably have a common cause that sends no telemetry. */
 const MAX_FAULTS = 16;
 
-/** Unless a trigger fires, symptoms and log lines need more evidence: every hiccup of every callee shows in them. */
+/** Unless a trigger fires, symptoms and log lines need more evidence: they reflect every glitch of every callee. */
 const isAlarming = (finding: Finding): boolean => {
   const { isFiring, family, evidence } = finding;
   if (isFiring) return true;
@@ -33,13 +33,13 @@ const mayExplain = (
   taken: ReadonlySet<Party>,
 ): boolean =>
   root.findings.some((each) => isEstablished(each) && (isCause(each) || isHarm(each))) ||
-  [...root.ways.keys()].some(
+  [...root.paths.keys()].some(
     (party) =>
       !taken.has(party) &&
       all.get(party)?.findings.some((each) => isEstablished(each) && isAfter(each, root)),
   );
 
-/** The root and its rivals. Callees that would look the same in telemetry get half of the root's probability. */
+/** The root cause and its competitors. Callees whose fault would look the same get half of the root's probability. */
 const suspectsOf = (
   root: Ranked,
   all: ReadonlyMap<Party, Ranked>,
@@ -56,13 +56,13 @@ const suspectsOf = (
       signs: [{ text: `${party.name}: ${text}.`, namespace: namespaceOf(root), traceIds: [] }],
     }),
   );
-  const rivals = root.instead.slice(0, MAX_SUSPECTS).flatMap(([party, probability]) => {
-    const rival = all.get(party);
-    return rival === undefined || parties.includes(party)
+  const competitors = root.instead.slice(0, MAX_SUSPECTS).flatMap(([party, probability]) => {
+    const competitor = all.get(party);
+    return competitor === undefined || parties.includes(party)
       ? []
-      : { ...suspectOf(rival), probability };
+      : { ...suspectOf(competitor), probability };
   });
-  const others = [...lookAlikes, ...rivals].sort((a, b) => b.probability - a.probability);
+  const others = [...lookAlikes, ...competitors].sort((a, b) => b.probability - a.probability);
   return [{ ...suspectOf(root), probability }, ...others.slice(0, MAX_SUSPECTS - 1)];
 };
 
@@ -72,13 +72,13 @@ const uncertainty = ([first, second]: Disturbance['suspects']): string | null =>
   return `${isClose ? second.party.name : 'something without telemetry'} could also be the cause`;
 };
 
-/** What can be replaced, so that the benchmark can measure it. */
+/** Replaceable, so that the benchmark can measure variants. */
 export interface Model {
   readonly weights: ByFeature;
   readonly doubts: readonly DoubtCheck[];
 }
 
-/** Gives the disturbances among some candidates, the one with the strongest case first. Pure. */
+/** Returns the faults among the candidates, highest score first. */
 export const disturbancesAmong = (
   candidates: readonly Candidate[],
   { weights, doubts }: Model,
@@ -113,10 +113,8 @@ export const disturbancesAmong = (
   });
 };
 
-/** True when a situation has something to diagnose. */
 export const isDisturbed = ({ findings }: Situation): boolean => findings.some(isAlarming);
 
-/** Diagnoses a situation. Pure. */
 export const disturbancesOf = (situation: Situation): readonly Disturbance[] =>
   isDisturbed(situation)
     ? disturbancesAmong(candidatesOf(situation), {

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/** When a suspect is not named as the root cause, however it ranks. These are safety rules, and none is fitted. */
+/** Safety rules that keep a suspect from being named as the root cause, whatever its rank. None is fitted. */
 
 import type { FaultKind, Party } from '../../base/domain/disturbance.ts';
 import { isBehind } from './blame.ts';
@@ -7,11 +7,10 @@ import type { Candidate } from './candidates.ts';
 import { waitsOf } from './explained.ts';
 import { isCause, isEstablished, natureOf } from './finding.ts';
 
-/** Why a suspect is not named. */
 export interface Doubt {
-  /** A clause. */
+  /** A clause, not a full sentence. */
   readonly reason: string;
-  /** Parties without evidence against them, whose fault would look the same. The text is a clause about each. */
+  /** Services without evidence against them whose fault would look the same. `text` is a clause about each. */
   readonly alike?: {
     readonly parties: readonly Party[];
     readonly kind: FaultKind;
@@ -19,7 +18,6 @@ export interface Doubt {
   };
 }
 
-/** Gives a doubt; `null`: it has none. */
 export type DoubtCheck = (candidate: Candidate) => Doubt | null;
 
 const symptomsOnly: DoubtCheck = ({ leading }) =>
@@ -33,12 +31,12 @@ const recovering: DoubtCheck = ({ leading }) =>
 /** SDKs export metrics every minute. */
 const SILENT_MS = 75_000;
 
-/** Spans and metrics that a process made before it froze come so much later. */
+/** Spans and metrics from before a process froze arrive up to this much later. */
 const EXPORT_MS = 15_000;
 
 /**
- * A frozen process sends nothing. One that still does, and does not answer, may be waiting for a callee, which no span
- * shows yet; or, if its pods are Ready and one caller alone complains, that caller may be cut off.
+ * A frozen process sends no telemetry. One that still sends it but does not respond may be waiting for a callee, which
+ * no span shows yet. Or, if its pods are Ready and only one caller is affected, that caller may be partitioned.
  */
 const stillRuns: DoubtCheck = ({
   party,
@@ -85,7 +83,7 @@ const unreachable: DoubtCheck = ({ party, leading, situation: { calls, changes }
   };
 };
 
-/** Requests that stop after a call look the same whether the caller broke or the answer was wrong. */
+/** Requests that stop after a call look the same whether the caller broke or the response was wrong. */
 const wrongAnswer: DoubtCheck = ({ party, leading }) => {
   const call = leading.find(
     ({ family, call }) => family === 'lastCall' && call?.caller === party,
@@ -101,15 +99,15 @@ const wrongAnswer: DoubtCheck = ({ party, leading }) => {
   };
 };
 
-/** A change that brought the wait is still named, since undoing it restarts no waiter in vain. */
+/** A change that caused the wait is still named, since undoing it does not needlessly restart a waiting pod. */
 const waits: DoubtCheck = ({ party, leading, situation: { waiting, changes } }) =>
   waiting?.has(party) && !isBehind(leading, changes.get(party))
     ? { reason: 'its requests are stuck, and may only be waiting for a lock or a callee' }
     : null;
 
 /**
- * A queue delays every request a little, and the slow calls behind it delay a few a lot. In sampled traces the queue is
- * therefore certain first, so the calls count here before they are.
+ * A queue delays every request a little, while the slow calls that cause it delay a few a lot. Sampled traces therefore
+ * establish the queue first, so slow calls count here before they are established.
  */
 const queued: DoubtCheck = (candidate) => {
   const { waits, ofDelays } = waitsOf(candidate);
@@ -124,7 +122,7 @@ const queued: DoubtCheck = (candidate) => {
 const harmless: DoubtCheck = ({ features }) =>
   features.explains > 0 ? null : { reason: 'no service is seen to be affected by it' };
 
-/** Until traces are exported, complete and judged, a callee's fault may look like its caller's. */
+/** Until traces are exported, complete and evaluated, a callee's fault may look like its caller's. */
 const SETTLE_MS = 30_000;
 
 const early: DoubtCheck = ({ party, onsetMs, situation: { nowMs, calls } }) =>
@@ -138,7 +136,7 @@ const restarted: DoubtCheck = ({ onsetMs, situation: { restoredMs } }) =>
     ? { reason: 'the operator has just restarted, and telemetry is still coming in' }
     : null;
 
-/** All checks by name. The first doubt is shown. */
+/** Only the first check that applies is shown. */
 export const DOUBTS: Readonly<Record<string, DoubtCheck>> = {
   symptomsOnly,
   recovering,

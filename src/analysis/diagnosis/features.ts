@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/** What speaks for and against a party as the root cause, each as a number from 0 to 1. The weights are fitted. */
+/** The evidence for and against a service as the root cause, as features from 0 to 1. Their weights are fitted. */
 import { ESTABLISHED } from '../../theory/inference/shift.ts';
 import {
   certaintyOf,
@@ -8,30 +8,30 @@ import {
   isEstablished,
   type Nature,
   only,
+  SIGNIFICANT_PART,
   strengthOf,
-  TELLING_PART,
   totalImpact,
 } from './finding.ts';
-import { isAfter, isHarm, type Surroundings, type Troubled } from './troubled.ts';
+import { type AffectedService, isAfter, isHarm, type ServiceInGraph } from './troubled.ts';
 
 /** A candidate, with the strength of each of its findings that no callee explains. */
-export interface Weighed extends Surroundings {
+export interface DiscountedCandidate extends ServiceInGraph {
   readonly left: ReadonlyMap<Finding, number>;
 }
 
-/** About the evidence of a change that has shown for two minutes without a pause. */
+/** Roughly the evidence of a change that has lasted two minutes without a pause. */
 const PERSISTENT = 6 * ESTABLISHED;
 
-const mostLeft = ({ left }: Weighed, findings: readonly Finding[]): number =>
+const mostLeft = ({ left }: DiscountedCandidate, findings: readonly Finding[]): number =>
   Math.max(0, ...findings.map((each) => left.get(each) ?? 0));
 
 const own =
   (...natures: readonly Nature[]) =>
-  (self: Weighed): number =>
+  (self: DiscountedCandidate): number =>
     mostLeft(self, only(self.findings, ...natures));
 
 /** Noise comes and goes, and a fault stays. */
-const persists = ({ left }: Weighed): number =>
+const persists = ({ left }: DiscountedCandidate): number =>
   Math.max(
     0,
     ...[...left]
@@ -43,12 +43,12 @@ const persists = ({ left }: Weighed): number =>
       ),
   );
 
-/** The share of the harm at the party and its callers that it can account for. */
-const explains = (self: Weighed): number => {
+/** The share of the harm to the service and its callers that its fault can explain. */
+const explains = (self: DiscountedCandidate): number => {
   let [explained, all] = [0, 0];
   for (const { party, findings } of [self, ...self.above]) {
     const harm = findings.filter((each) => isHarm(each) && isEstablished(each));
-    const certainty = party === self.party ? 1 : (self.ways.get(party)?.certainty ?? 0);
+    const certainty = party === self.party ? 1 : (self.paths.get(party)?.certainty ?? 0);
     all += Math.min(1, harm.length);
     explained += harm.some((each) => isAfter(each, self)) ? certainty : 0;
   }
@@ -56,24 +56,24 @@ const explains = (self: Weighed): number => {
 };
 
 /**
- * Metrics do not follow requests. What they report of a party counts if no callee loses as much, and as far as the
- * party serves enough requests to matter to its callers.
+ * Metrics do not follow individual requests. A service's metrics count if no callee loses as much, and in proportion to
+ * how much of its callers' traffic it serves.
  */
-const counted = (self: Weighed): number => {
+const counted = (self: DiscountedCandidate): number => {
   const { traffic } = self.situation;
   const served = traffic.get(self.party) ?? 0;
   const busiest = Math.max(
     served,
-    ...[...self.ways.keys()].map((party) => traffic.get(party) ?? 0),
+    ...[...self.paths.keys()].map((party) => traffic.get(party) ?? 0),
   );
   const shares = (['slow', 'failing'] as const).map((symptom) => {
-    const of = ({ findings }: Troubled) =>
+    const of = ({ findings }: AffectedService) =>
       findings.filter(({ family, isCounted }) => family === symptom && isCounted);
     const impact = totalImpact(of(self));
     if (impact === 0 || served === 0) return 0;
     const passedOn = Math.max(0, ...self.below.map((each) => totalImpact(of(each)))) / impact;
     return (
-      Math.max(0, 1 - passedOn / TELLING_PART) *
+      Math.max(0, 1 - passedOn / SIGNIFICANT_PART) *
       Math.max(
         ...of(self).map(
           (each) => (certaintyOf(each) * (self.left.get(each) ?? 0)) / strengthOf(each),
@@ -81,7 +81,7 @@ const counted = (self: Weighed): number => {
       )
     );
   });
-  return Math.max(...shares) * Math.min(1, served / busiest / TELLING_PART || 0);
+  return Math.max(...shares) * Math.min(1, served / busiest / SIGNIFICANT_PART || 0);
 };
 
 const KINDS_OF_EVIDENCE: readonly Nature[] = [
@@ -93,9 +93,12 @@ const KINDS_OF_EVIDENCE: readonly Nature[] = [
   'release',
 ];
 
-const feature = (sign: 1 | -1 | 0, of: (candidate: Weighed) => number) => ({ sign, of });
+const feature = (sign: 1 | -1 | 0, of: (candidate: DiscountedCandidate) => number) => ({
+  sign,
+  of,
+});
 
-/** Each with the direction in which it may count, which the fit has to keep. */
+/** Each feature has the sign that its fitted weight must keep. */
 export const FEATURES = {
   prior: feature(0, () => 1),
   evidence: feature(1, own(...KINDS_OF_EVIDENCE)),
@@ -105,14 +108,11 @@ export const FEATURES = {
   explains: feature(1, explains),
 } as const;
 
-/** The name of a feature. */
 export type Feature = keyof typeof FEATURES;
 
-/** A number for each feature. */
 export type ByFeature = Readonly<Record<Feature, number>>;
 
-/** Measures a candidate. */
-export const featuresOf = (candidate: Weighed): ByFeature =>
+export const featuresOf = (candidate: DiscountedCandidate): ByFeature =>
   Object.fromEntries(
     Object.entries(FEATURES).map(([name, { of }]) => [name, of(candidate)]),
   ) as ByFeature;

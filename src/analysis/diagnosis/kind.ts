@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
-/** In which way a candidate has failed. The kind decides which action may be taken. */
+/** Determines a candidate's kind of fault, which decides the actions that may be taken. */
 import { type FaultKind, FROM_OUTSIDE } from '../../base/domain/disturbance.ts';
 import type { Change } from '../signals/changes.ts';
 import { changesBehind, isBehind } from './blame.ts';
 import { FAMILIES, type Family, type Finding } from './finding.ts';
-import type { Surroundings } from './troubled.ts';
+import type { ServiceInGraph } from './troubled.ts';
 
-/** What more load, or fewer pods, bring about. */
+/** Kinds that more load or fewer pods can cause. */
 const OF_LOAD: readonly FaultKind[] = [
   'Slow',
   'Cpu',
@@ -15,12 +15,12 @@ const OF_LOAD: readonly FaultKind[] = [
   'Network',
   'Silent',
 ];
-/** Families that are a callee's unless the attribution has handed them to the caller. */
+/** Families that belong to the callee, unless attribution has moved them to the caller. */
 const OF_CALLEES: readonly Family[] = ['silence', 'refused', 'query', 'remote'];
-/** A rise of the load must be large to show, so its onset seems later by this. */
+/** A rise in load must be large to be detected, so its onset appears this much later. */
 const LOAD_LAG_MS = 45_000;
 
-/** Metrics come too seldom to be established as soon as traces, so any of them may explain a delay. */
+/** Metrics arrive too rarely to be established as early as traces, so any metric finding may explain a delay. */
 const kindOfDelay = (kind: 'Slow' | 'Network', findings: readonly Finding[]): FaultKind => {
   const shows = (family: Family): boolean =>
     findings.some((each) => each.family === family && !each.isFading);
@@ -29,13 +29,13 @@ const kindOfDelay = (kind: 'Slow' | 'Network', findings: readonly Finding[]): Fa
   return shows('cpu') ? 'Cpu' : shows('memory') ? 'Memory' : kind;
 };
 
-/** The calls of a changed caller fail by its code; those of another, because it is cut off. */
-const kindOfCalls = (first: Finding, { party, findings, situation }: Surroundings): FaultKind => {
+/** Failing calls are a code fault if the caller has changed, and otherwise a connectivity fault. */
+const kindOfCalls = (first: Finding, { party, findings, situation }: ServiceInGraph): FaultKind => {
   if (isBehind([first], situation.changes.get(party))) return 'Code';
   return first.family === 'unreachable' ? 'Upstream' : kindOfDelay('Network', findings);
 };
 
-const ownKind = (candidate: Surroundings): FaultKind => {
+const ownKind = (candidate: ServiceInGraph): FaultKind => {
   const {
     party,
     leading: [first],
@@ -59,7 +59,7 @@ const ownKind = (candidate: Surroundings): FaultKind => {
 /** An overloaded service also refuses requests. But if its callers are no busier, they are only retrying those. */
 const surgeOf = (
   kind: FaultKind,
-  { party, findings, leading, onsetMs, above, situation }: Surroundings,
+  { party, findings, leading, onsetMs, above, situation }: ServiceInGraph,
 ): Finding | undefined => {
   const isShed =
     leading[0]?.family === 'ownErrors' &&
@@ -76,9 +76,9 @@ const mayCause = ({ kind: change }: Change, kind: FaultKind): boolean =>
     ? kind === 'Unavailable' || OF_LOAD.includes(kind)
     : !FROM_OUTSIDE.includes(kind);
 
-/** Gives the kind of a candidate's fault, with the rise of its load and the changes that explain it, the newest first. */
+/** Also returns the surge and the changes that explain the fault, newest first. */
 export const kindOf = (
-  candidate: Surroundings,
+  candidate: ServiceInGraph,
 ): {
   readonly kind: FaultKind;
   readonly surge: Finding | undefined;

@@ -3,22 +3,22 @@
 import type { Module } from '../core/module.ts';
 import { FlowKnowledge } from '../signals/signal-store.ts';
 import { Triggers } from '../triggers/triggers.ts';
-import { NewestDiagnosis } from './diagnosis.ts';
+import { DiagnosisCache } from './diagnosis.ts';
 import { situationOf } from './situation.ts';
 
 /** Groups all evidence and changed signals into faults, and ranks their root causes. */
 export const diagnosis: Module = {
   start: (use) => {
-    const newest = new NewestDiagnosis();
+    const cache = new DiagnosisCache();
     return {
       queries: {
         disturbances: ({ kind, nowMs }) => ({
           kind,
-          disturbances: newest.at(nowMs, use(Triggers).firing(), () => situationOf(use, nowMs)),
+          disturbances: cache.at(nowMs, use(Triggers).firing(), () => situationOf(use, nowMs)),
         }),
         edited: ({ kind, workload, edits }) => {
           use(FlowKnowledge).edits.add(workload.uid, edits);
-          newest.forget();
+          cache.invalidate();
           return { kind };
         },
       },

@@ -1,17 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
-/** What the API server says of a party's pods, as findings. Pure. */
+/** Turns the API server's facts about a service's pods into findings. */
 import type { UnixMs } from '../../base/domain/clock.ts';
 import type { Party } from '../../base/domain/disturbance.ts';
 import type { ContainerFacts } from '../../base/domain/entity.ts';
 import { ESTABLISHED } from '../../theory/inference/shift.ts';
-import { type Family, type Finding, LIVED_WITH_MS } from './finding.ts';
+import { type Family, type Finding, LONG_STANDING_MS } from './finding.ts';
 
-/** For so long the traces of a container's end are still coming in. */
+/** Traces of a container's termination keep arriving for this long. */
 const CRASH_MS = 60_000;
 /** The size of a finding about all pods of a workload: as if all its requests failed. */
 const ALL_PODS = 50;
 
-const stated = (at: Party, family: Family, onsetMs: UnixMs, text: string): Finding => ({
+const podFinding = (at: Party, family: Family, onsetMs: UnixMs, text: string): Finding => ({
   at,
   family,
   onsetMs,
@@ -23,7 +23,7 @@ const stated = (at: Party, family: Family, onsetMs: UnixMs, text: string): Findi
   namespace: at.workload?.namespace,
 });
 
-/** Only the last termination is reported. A container that has ended every minute of its pod's life did so from the start. */
+/** Only the last termination is reported. A container that averages one a minute is assumed to have always crashed. */
 const firstCrashMs = ({
   lastTermination,
   restartCount,
@@ -42,7 +42,7 @@ const hasCrashed = (
 
 const crashFindings = (at: Party, crashed: readonly ContainerFacts[]): readonly Finding[] =>
   crashed.slice(0, 1).map(({ ref, lastTermination, restartCount }) => ({
-    ...stated(
+    ...podFinding(
       at,
       'crash',
       Math.min(...crashed.map(firstCrashMs)),
@@ -52,8 +52,8 @@ const crashFindings = (at: Party, crashed: readonly ContainerFacts[]): readonly 
   }));
 
 /**
- * A pod that has never served takes nothing away from its callers while other pods are Ready: it is an extra one, or
- * that of a rollout that is stuck. Neither does one that they have long done without.
+ * While other pods are Ready, one that has never served costs callers nothing: it is surplus, or part of a stuck
+ * rollout. The same holds for a pod that has long been down.
  */
 const troubleFindings = (
   at: Party,
@@ -65,14 +65,14 @@ const troubleFindings = (
   const troubled = pods.flatMap(({ podTrouble, ref: { pod } }) => {
     if (podTrouble === undefined || crashed.some(({ ref }) => ref.pod.uid === pod.uid)) return [];
     const hasServed = podTrouble.state === 'NotReady' || podTrouble.state === 'NodeLost';
-    const isRecent = nowMs - podTrouble.sinceMs < LIVED_WITH_MS;
+    const isRecent = nowMs - podTrouble.sinceMs < LONG_STANDING_MS;
     return (hasServed && isRecent) || ready === 0 ? [{ ...podTrouble, pod }] : [];
   });
   const byFamily = Map.groupBy(troubled, ({ state }) =>
     state === 'NotReady' ? 'unready' : 'unavailable',
   );
   return [...byFamily].map(([family, all]) => ({
-    ...stated(
+    ...podFinding(
       at,
       family,
       Math.min(...all.map(({ sinceMs }) => sinceMs)),
@@ -83,10 +83,7 @@ const troubleFindings = (
   }));
 };
 
-/**
- * Gives the findings about the pods of a workload.
- * @param failingSinceMs since when calls to it fail; `null`: they do not, and to have no pods is then no fault
- */
+/** @param failingSinceMs since when calls to the workload fail; if `null`, having no pods is no fault */
 export const podFindings = (
   at: Party,
   containers: readonly ContainerFacts[],
@@ -98,7 +95,7 @@ export const podFindings = (
   if (pods.length === 0)
     return failingSinceMs === null
       ? []
-      : [stated(at, 'unavailable', failingSinceMs, 'it has no pods')];
+      : [podFinding(at, 'unavailable', failingSinceMs, 'it has no pods')];
   const crashed = present.filter((each) => hasCrashed(each, nowMs));
   return [...crashFindings(at, crashed), ...troubleFindings(at, pods, crashed, nowMs)];
 };

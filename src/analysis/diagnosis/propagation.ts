@@ -1,26 +1,26 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Along which calls trouble passes from a callee to its callers. */
+/** Determines along which calls a fault propagates from a callee to its callers. */
 import type { Party } from '../../base/domain/disturbance.ts';
 import { type Finding, isEstablished, isSymptom, natureOf, only } from './finding.ts';
 import type { Situation } from './situation.ts';
 
-/** For a call of which traces neither show nor rule out that it carries trouble. */
+/** The certainty of a link that traces neither confirm nor rule out. */
 const UNKNOWN = 0.5;
 
-/** For each callee its callers, each with how sure it is that trouble passes: 1 is seen, 0 is ruled out. */
+/** For each callee, its callers and the certainty that a fault propagates to them: 1 is observed, 0 is ruled out. */
 export type Links = ReadonlyMap<Party, ReadonlyMap<Party, number>>;
 
-/** How a party is reached from a cause. */
-export interface Way {
-  /** That of the weakest link. */
+/** How a fault reaches a service from its cause. */
+export interface PropagationPath {
+  /** The certainty of the weakest link. */
   readonly certainty: number;
-  /** The next party towards the cause. */
+  /** The next service towards the cause. */
   readonly through: Party;
 }
 
 /**
- * Traces that show a caller's symptom also show which calls bring it about. The exception is a wrong answer that is
- * not marked as a failure: it only changes what the caller does and logs.
+ * Traces that show a caller's symptom also show which calls cause it. The exception is a wrong response that is not
+ * marked as a failure, which only changes what the caller does and logs.
  */
 const isAccountedFor = (own: readonly Finding[]): boolean => {
   const traced = own.filter((each) => isEstablished(each) && !each.isCounted && !each.isFiring);
@@ -32,8 +32,8 @@ const isAccountedFor = (own: readonly Finding[]): boolean => {
   return !mayFail && traced.some(isSymptom);
 };
 
-/** The callees whose calls are seen to pass trouble on. An error code does only if the attribution has cleared the caller. */
-const troubledCallees = (
+/** The callees that are observed to propagate a fault. An error code counts only if attribution cleared the caller. */
+const propagatingCallees = (
   ofCalls: readonly Finding[] = [],
   own: readonly Finding[] = [],
 ): ReadonlySet<Party> =>
@@ -42,14 +42,14 @@ const troubledCallees = (
     ...own.flatMap(({ family, rejectedBy }) => (family === 'failing' ? (rejectedBy ?? []) : [])),
   ]);
 
-/** Gives the links of a situation whose findings are attributed. */
+/** The situation's findings must already be attributed. */
 export const linksOf = ({ calls, findings }: Situation): Links => {
   const at = Map.groupBy(findings, (each) => each.at);
   const ofCaller = Map.groupBy(findings, ({ call }) => call?.caller);
   const links = new Map<Party, Map<Party, number>>();
   for (const [caller, callees] of calls) {
     const otherwise = isAccountedFor(at.get(caller) ?? []) ? 0 : UNKNOWN;
-    const seen = troubledCallees(ofCaller.get(caller), at.get(caller));
+    const seen = propagatingCallees(ofCaller.get(caller), at.get(caller));
     for (const callee of callees) {
       // The attempts to reach a callee that is down may have no spans.
       const unseen = only(at.get(callee) ?? [], 'state').length > 0 ? UNKNOWN : otherwise;
@@ -62,15 +62,15 @@ export const linksOf = ({ calls, findings }: Situation): Links => {
   return links;
 };
 
-/** Gives the callers that a fault can reach, however far up, each by its surest way. A caller comes after its callee. */
-export const waysFrom = (cause: Party, links: Links): ReadonlyMap<Party, Way> => {
-  const ways = new Map<Party, Way>([[cause, { certainty: 1, through: cause }]]);
+/** The transitive callers that a fault can reach, each by its most certain path. Callers follow their callees. */
+export const pathsFrom = (cause: Party, links: Links): ReadonlyMap<Party, PropagationPath> => {
+  const paths = new Map<Party, PropagationPath>([[cause, { certainty: 1, through: cause }]]);
   for (const certainty of [1, UNKNOWN]) {
-    for (const through of ways.keys()) {
+    for (const through of paths.keys()) {
       for (const [caller, link] of links.get(through) ?? [])
-        if (link >= certainty && !ways.has(caller)) ways.set(caller, { certainty, through });
+        if (link >= certainty && !paths.has(caller)) paths.set(caller, { certainty, through });
     }
   }
-  ways.delete(cause);
-  return ways;
+  paths.delete(cause);
+  return paths;
 };

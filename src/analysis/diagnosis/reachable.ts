@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 import type { Party } from '../../base/domain/disturbance.ts';
 
-/** Gives all that can be reached from a party, without itself, the nearest first. Circles do no harm. */
+/** Returns the services reachable from `start`, excluding itself, nearest first. Cycles are allowed. */
 export const reachedFrom = (
   start: Party,
   next: (party: Party) => Iterable<Party> | undefined,

@@ -14,7 +14,7 @@ import {
 } from '../signals/signals.ts';
 import type { Family, Finding } from './finding.ts';
 
-/** Programs have about so many times more kinds of warnings than of errors. */
+/** Programs have about this many times more kinds of warnings than of errors. */
 const WARNINGS = 10;
 
 const level = ({ value, usualValue }: ShiftedSignal, unit: string, per = 1): string =>
@@ -57,9 +57,9 @@ const ownErrors = (s: ShiftedSignal): string => {
     : `${fails}, though none of its calls does`;
 };
 
-type Reading = readonly [Family, (signal: ShiftedSignal) => string];
+type Description = readonly [Family, (signal: ShiftedSignal) => string];
 
-const READINGS: Readonly<Record<Measure, Reading>> = {
+const DESCRIPTIONS: Readonly<Record<Measure, Description>> = {
   latency: ['slow', (s) => `${s.operation} takes ${ms(s)}`],
   errors: ['failing', (s) => `${s.operation} fails ${failing(s)}`],
   meanLatency: ['slow', (s) => `${s.step || 'a request'} takes ${ms(s)}`],
@@ -97,7 +97,7 @@ const READINGS: Readonly<Record<Measure, Reading>> = {
   pool: ['pool', (s) => `its pool keeps ${level(s, 'requests')} waiting`],
 };
 
-/** What a caller reports of these is the callee's, until the attribution finds otherwise. */
+/** These measures are attributed to the callee, until an attribution rule moves them. */
 const OF_CALLEE: readonly Measure[] = ['gap', 'unanswered', 'remote', 'query', 'lastCall'];
 const COUNTED: readonly Measure[] = ['meanLatency', 'countedErrors', 'meanWait', 'countedCalls'];
 const IN_MS: readonly Measure[] = [
@@ -116,12 +116,11 @@ const podsOf = (witnesses: readonly Witness[]): readonly string[] =>
   witnesses.flatMap(({ podUid }) => podUid ?? []);
 
 const familyOf = ({ measure, callee }: ShiftedSignal): Family => {
-  if (measure !== 'unanswered') return READINGS[measure][0];
+  if (measure !== 'unanswered') return DESCRIPTIONS[measure][0];
   if (callee === undefined) return 'unreachable';
   return callee.isDatabase ? 'refused' : 'silence';
 };
 
-/** Gives the finding of a signal. */
 export const signalFinding = (signal: ShiftedSignal): Finding => {
   const { measure, party, callee, evidence, among, onsetMs, witnesses, size } = signal;
   const { share, usualShare, isFading, goodStart } = signal;
@@ -138,7 +137,7 @@ export const signalFinding = (signal: ShiftedSignal): Finding => {
     goodStart,
     at: OF_CALLEE.includes(measure) ? (callee ?? party) : party,
     family: familyOf(signal),
-    text: READINGS[measure][1](signal),
+    text: DESCRIPTIONS[measure][1](signal),
     namespace: party.workload?.namespace,
     traceIds: traceIdsOf(witnesses),
     podUids: podsOf(witnesses),
@@ -149,13 +148,13 @@ export const signalFinding = (signal: ShiftedSignal): Finding => {
   };
 };
 
-/** Gives the warnings and errors that a party logs now and did not before. */
-export const logFindings = (at: Party, book: LogBook, nowMs: UnixMs): readonly Finding[] =>
-  book.patterns.flatMap(({ level, words, run }) => {
+/** Returns the warnings and errors that a service has begun to log. */
+export const logFindings = (at: Party, logs: LogBook, nowMs: UnixMs): readonly Finding[] =>
+  logs.patterns.flatMap(({ level, words, run }) => {
     const { fromMs, lines, witnesses } = run;
     const { onsetMs = fromMs } = run;
     if (level === 'info' || nowMs - onsetMs > HABIT_MS || hasCeased(run, nowMs)) return [];
-    if (!isGoingOn(run, book)) return [];
+    if (!isGoingOn(run, logs)) return [];
     return {
       at,
       family: 'logs',

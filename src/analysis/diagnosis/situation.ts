@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Gathers all that a diagnosis is made of: signals, logs, what detectors and the API server say, and changes. */
+/** Gathers the inputs of a diagnosis: signals, logs, detector evidence, API server facts and changes. */
 
 import type { UnixMs } from '../../base/domain/clock.ts';
 import type { Party } from '../../base/domain/disturbance.ts';
@@ -20,7 +20,7 @@ import { isCleared } from './release/evidence.ts';
 import { type ReleaseFacts, releaseFactsOf } from './release/facts.ts';
 import { logFindings, signalFinding } from './signal-findings.ts';
 
-/** Any other detector with a symptom tells that its workload is failing. */
+/** A symptom from any other detector maps to `failing`. */
 const FAMILY_OF_DETECTOR: Readonly<Record<string, Family>> = {
   MemoryLeak: 'leak',
   VolumeFilling: 'volume',
@@ -31,9 +31,9 @@ const FAMILY_OF_DETECTOR: Readonly<Record<string, Family>> = {
   Latency: 'slow',
   RequestRate: 'idle',
 };
-/** These find wrong data while requests succeed, so they explain no failure. */
+/** These detectors find wrong data while requests succeed, so they explain no failure. */
 const OF_DATA: ReadonlySet<string> = new Set(['Race', 'StaleRead']);
-/** Classes that say more than their detector's name. */
+/** Classifications that are more specific than their detector. */
 const FAMILY_OF_CLASS: Readonly<Record<string, Family>> = {
   surge: 'surge',
   'pool-exhausted': 'pool',
@@ -41,25 +41,24 @@ const FAMILY_OF_CLASS: Readonly<Record<string, Family>> = {
   'stalled-consumer': 'backlog',
 };
 
-/** Everything at one moment. */
 export interface Situation {
   readonly nowMs: UnixMs;
   readonly findings: readonly Finding[];
   readonly calls: ReadonlyMap<Party, ReadonlySet<Party>>;
-  /** Requests per second, of the parties whose metrics count them. */
+  /** Requests per second, for services with request metrics. */
   readonly traffic: ReadonlyMap<Party, number>;
-  /** When the process of a party last sent telemetry. */
+  /** When each service last sent telemetry. */
   readonly aliveMs: ReadonlyMap<Party, UnixMs>;
   readonly changes: ReadonlyMap<Party, readonly Change[]>;
-  /** The last release of each party that has had one. */
+  /** The last release of each service that has had one. */
   readonly releases?: ReadonlyMap<Party, ReleaseFacts>;
-  /** The parties that may only be waiting in a deadlock. */
+  /** Services that may only be waiting in a deadlock. */
   readonly waiting?: ReadonlySet<Party>;
-  /** When signals were restored, while they may not all have shown their changes again. */
+  /** When signals were restored; set only while they may not have detected their changes again. */
   readonly restoredMs?: UnixMs;
 }
 
-/** By then its waiters are stuck, or the request has only lost its last spans. */
+/** After this time a lock's waiters are stuck, or its holder has merely lost its last spans. */
 const HELD_MS = 120_000;
 
 /**
@@ -67,8 +66,8 @@ const HELD_MS = 120_000;
  * A workload that waits for a lock looks like a slow one, or like one whose pool is exhausted, and restarting it makes
  * the wait worse. Symptoms fire before a deadlock is confirmed, so its first signs must already count.
  */
-const mayOnlyWait = ({ workload }: Party, book: WaitBook, nowMs: UnixMs): boolean => {
-  const workloads = book.newest(workload?.namespace ?? '')?.workloads;
+const mayOnlyWait = ({ workload }: Party, waits: WaitBook, nowMs: UnixMs): boolean => {
+  const workloads = waits.newest(workload?.namespace ?? '')?.workloads;
   const own = workloads?.get(workload?.uid ?? '');
   if (workloads === undefined || own === undefined) return false;
   const serving = own.servingPods();
@@ -84,8 +83,8 @@ const mayOnlyWait = ({ workload }: Party, book: WaitBook, nowMs: UnixMs): boolea
 };
 
 const firingFindings = (firing: readonly Evidence[], flows: FlowKnowledge): readonly Finding[] => {
-  const unheard = new Map<string, Party>();
-  // A fight of controllers can go on for weeks while every request succeeds.
+  const withoutTelemetry = new Map<string, Party>();
+  // Controllers can conflict for weeks while every request succeeds.
   const failures = firing.filter(
     ({ detector, classification }) =>
       !OF_DATA.has(detector) && classification !== 'controller-fight',
@@ -94,11 +93,11 @@ const firingFindings = (firing: readonly Evidence[], flows: FlowKnowledge): read
     const { workload, pod } = subject;
     const named = FAMILY_OF_CLASS[classification] ?? FAMILY_OF_DETECTOR[detector];
     const known = workload === null ? undefined : flows.parties.ofWorkload(workload);
-    // What is about one container explains nothing where nobody is known to call it.
+    // Evidence about one container explains nothing if its workload is not in the call graph.
     if (symptom === undefined && (named === undefined || known === undefined)) return [];
     const { uid, name } = workload ?? pod;
-    const at = known ?? unheard.get(uid) ?? { name, workload };
-    unheard.set(uid, at);
+    const at = known ?? withoutTelemetry.get(uid) ?? { name, workload };
+    withoutTelemetry.set(uid, at);
     return {
       at,
       family: named ?? 'failing',
@@ -138,7 +137,7 @@ const rolloutsOf = (release: ReleaseFacts | undefined): readonly Change[] => {
 /** The pods of a rollback are Ready within this time. */
 const UNDOING_MS = 180_000;
 
-/** What only the pods of a release have shown is ending when that release is being rolled back. */
+/** A signal seen only in a release's pods is fading once that release is being rolled back. */
 const isUndone = (
   { party, onsetMs, witnesses }: ShiftedSignal,
   workloads: WorkloadBook,
@@ -150,7 +149,7 @@ const isUndone = (
   return witnesses.every(({ release }) => release?.rollout !== rollout || !release.isNew);
 };
 
-/** Pods are counted only now and then, and pooled connections outlive them. */
+/** Pods are counted only periodically, and pooled connections outlive them. */
 const SCALED_MS = 90_000;
 
 /**
@@ -172,7 +171,6 @@ const failedCallees = (
   );
 };
 
-/** Reads the situation. */
 export const situationOf = (use: Use, nowMs: UnixMs): Situation => {
   const flows = use(FlowKnowledge);
   const firing = use(Triggers).firing();
@@ -184,13 +182,13 @@ export const situationOf = (use: Use, nowMs: UnixMs): Situation => {
           isUndone(each, use(WorkloadBook), nowMs) ? { ...each, isFading: true } : each,
         ),
       ),
-    ...[...flows.logs.books].flatMap(([party, book]) => logFindings(party, book, nowMs)),
+    ...[...flows.logs.books].flatMap(([party, waits]) => logFindings(party, waits, nowMs)),
     ...firingFindings(firing, flows),
   ].filter((finding) => strengthOf(finding) > 0);
   const calls: Situation['calls'] = flows.signals.calls();
-  const troubled = new Set(seen.flatMap(({ at, call }) => [at, call?.caller ?? at]));
+  const affected = new Set(seen.flatMap(({ at, call }) => [at, call?.caller ?? at]));
   // A callee that is down sends nothing, and the traces of its callers come later than their triggers fire.
-  const parties = [...new Set([...troubled].flatMap((each) => [each, ...(calls.get(each) ?? [])]))];
+  const parties = [...new Set([...affected].flatMap((each) => [each, ...(calls.get(each) ?? [])]))];
   const failures = Map.groupBy(
     seen.flatMap((each) =>
       failedCallees(each, calls, flows).map((callee) => ({ ...each, callee })),

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/** What is said of a candidate: its kind of fault, its pod, and the evidence. */
+/** Describes a candidate: its kind of fault, its pod, and the evidence. */
 import type { Party, Sign, Suspect } from '../../base/domain/disturbance.ts';
 import { changesBehind } from './blame.ts';
 import {
@@ -13,10 +13,10 @@ import {
 } from './finding.ts';
 import { kindOf } from './kind.ts';
 import { releaseEvidence } from './release/evidence.ts';
-import type { Surroundings } from './troubled.ts';
+import type { ServiceInGraph } from './troubled.ts';
 
 const MAX_SIGNS = 4;
-/** Symptoms that only say again what evidence of this nature does. */
+/** Symptoms that merely restate evidence of the given nature. */
 const RESTATES: Partial<Record<Family, Nature>> = {
   failing: 'failure',
   failedCalls: 'failure',
@@ -38,7 +38,7 @@ export const clearest = (findings: readonly Finding[]): readonly Finding[] => {
   );
 };
 
-/** Except for the transit time, what a caller reports comes with the caller's pods. */
+/** The pod with 90 % of the observations, if any. Callers' findings name their own pods, except for transit time. */
 const onlyPod = (findings: readonly Finding[]): string | null => {
   const pods = findings.flatMap(({ podUids, call, at, family }) =>
     call?.callee === at && family !== 'network' ? [] : podUids,
@@ -55,16 +55,16 @@ const signOf = ({ at, text, namespace, traceIds }: Sign & Pick<Finding, 'at'>): 
   traceIds,
 });
 
-/** Leaves behind all that only the knowledge needs. */
+/** Strips the fields that are internal to the analysis. */
 export const plain = ({ name, workload, namespace }: Party): Party => ({
   name,
   workload,
   ...(namespace !== undefined && { namespace }),
 });
 
-/** A release remains a suspect beside the flag or the surge after which the fault is named. */
+/** A release remains a suspect even if the fault is attributed to a configuration change or a surge. */
 const suspectedRelease = (
-  { party, leading, situation }: Surroundings,
+  { party, leading, situation }: ServiceInGraph,
   { kind, surge }: ReturnType<typeof kindOf>,
 ): Suspect['release'] => {
   const facts = situation.releases?.get(party);
@@ -78,13 +78,12 @@ const suspectedRelease = (
     : { ...evidence, alternatives: [surge.text] };
 };
 
-/** Describes a candidate. */
-export const suspectOf = (candidate: Surroundings): Omit<Suspect, 'probability'> => {
+export const suspectOf = (candidate: ServiceInGraph): Omit<Suspect, 'probability'> => {
   const { party, findings, leading, onsetMs } = candidate;
   const fault = kindOf(candidate);
   const { kind, surge, changes } = fault;
   const [change, ...earlier] = changes;
-  // A release often brings its configuration along, and a person should hear of both.
+  // A release often comes with a configuration change, and the user should see both.
   const changed = [change, earlier.find((each) => each.kind !== change?.kind)]
     .filter((each) => each !== undefined)
     .map(({ text, atMs }) => {

@@ -1,44 +1,41 @@
 // SPDX-License-Identifier: Apache-2.0
-/** A party with findings, in its place in the call graph. */
+/** A service with findings, and its place in the call graph. */
 import type { UnixMs } from '../../base/domain/clock.ts';
 import type { Party } from '../../base/domain/disturbance.ts';
 import { type Finding, isSymptom } from './finding.ts';
-import type { Way } from './propagation.ts';
+import type { PropagationPath } from './propagation.ts';
 import type { Situation } from './situation.ts';
 
-/** Onsets that are closer are in no order: metrics and rare requests are seen late. */
+/** Onsets closer than this count as simultaneous, because metrics and rare requests are seen late. */
 export const SLACK_MS = 90_000;
 
-export interface Troubled {
+export interface AffectedService {
   readonly party: Party;
   readonly findings: readonly Finding[];
-  /** Those that say most, and when they began. */
+  /** The most informative findings, and when they began. */
   readonly leading: readonly Finding[];
   readonly onsetMs: UnixMs;
-  /** The callers that its trouble can reach. */
-  readonly ways: ReadonlyMap<Party, Way>;
+  /** The callers that its fault can reach. */
+  readonly paths: ReadonlyMap<Party, PropagationPath>;
 }
 
-/** A troubled party with the others around it. */
-export interface Surroundings extends Troubled {
+export interface ServiceInGraph extends AffectedService {
   readonly situation: Situation;
-  /** Its callers and its callees, however far away. */
-  readonly above: readonly Troubled[];
-  readonly below: readonly Troubled[];
-  /** Those that could be the cause of its findings. */
-  readonly rivals: readonly Troubled[];
+  /** Its transitive callers and callees that have findings. */
+  readonly above: readonly AffectedService[];
+  readonly below: readonly AffectedService[];
+  /** The services that could have caused its findings. */
+  readonly competitors: readonly AffectedService[];
 }
 
-/** True for an effect that did not begin before its cause. */
 export const isAfter = (
   effect: Pick<Finding, 'onsetMs'>,
   cause: Pick<Finding, 'onsetMs'>,
 ): boolean => effect.onsetMs >= cause.onsetMs - SLACK_MS;
 
-/** True for two findings that are in no order. */
 export const isTogether = (one: Finding, other: Finding): boolean =>
   isAfter(one, other) && isAfter(other, one);
 
-/** True for what the users of a party notice, or what a trigger reports. A longer wait may be too small a part of a request. */
+/** What a service's users notice, or a trigger reports. Excludes waits, which may be a negligible part of a request. */
 export const isHarm = (finding: Finding): boolean =>
   finding.isFiring === true || (isSymptom(finding) && finding.family !== 'waiting');

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Whose trouble a root cause explains. */
+/** Finds the services whose symptoms a root cause explains. */
 import type { Party, Victim } from '../../base/domain/disturbance.ts';
 import { type Finding, isSymptom } from './finding.ts';
 import type { Ranked } from './ranking.ts';
@@ -9,7 +9,7 @@ import { isAfter, isHarm } from './troubled.ts';
 const victimOf = (party: Party, through: Party, findings: readonly Finding[]): Victim => {
   const symptoms = findings.filter((each) => isSymptom(each) && each.call === undefined);
   const shown = clearest(symptoms.length > 0 ? symptoms : findings).slice(0, 2);
-  // One text has one namespace. What callers in others saw of the party is left out.
+  // A text belongs to one namespace, so omit what callers in other namespaces observed.
   const namespace = party.workload?.namespace ?? shown[0]?.namespace;
   const texts = shown.filter((each) => each.namespace === namespace).map(({ text }) => text);
   return {
@@ -21,8 +21,8 @@ const victimOf = (party: Party, through: Party, findings: readonly Finding[]): V
 };
 
 /**
- * The callers that the fault reaches, with those between; then the callees that it overloads or misuses. A party that
- * is likely a root cause itself is no victim.
+ * The callers that the fault reaches, including intermediate ones, then the callees that it overloads or misuses. A
+ * likely root cause is never a victim.
  */
 export const victimsOf = (
   root: Ranked,
@@ -32,14 +32,14 @@ export const victimsOf = (
   const suffering = (party: Party): readonly Finding[] =>
     causes.has(party) ? [] : (all.get(party)?.findings.filter((each) => isAfter(each, root)) ?? []);
   const reached = new Set<Party>();
-  for (const [party, { through }] of [...root.ways].reverse()) {
+  for (const [party, { through }] of [...root.paths].reverse()) {
     if (causes.has(party) || !(reached.has(party) || suffering(party).some(isHarm))) continue;
     reached.add(party).add(through);
   }
-  const callers = [...root.ways].filter(([party]) => reached.has(party));
+  const callers = [...root.paths].filter(([party]) => reached.has(party));
   const callees = root.below
     .filter(({ party }) => !reached.has(party) && suffering(party).length > 0)
-    .filter(({ party }) => all.get(party)?.rivals.some((each) => each.party === root.party))
+    .filter(({ party }) => all.get(party)?.competitors.some((each) => each.party === root.party))
     .map(({ party }) => [party, { through: root.party }] as const);
   return [...callers, ...callees].map(([party, { through }]) => ({
     party,

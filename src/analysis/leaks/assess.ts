@@ -1,32 +1,31 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * From the memory floor of one container to a class, a slope and a time to OOM. In this order:
+ * Classifies a container's memory baseline and predicts its time to OOM, in this order:
  *
- * 1. `load.ts`: is it time that the floor grows with, or requests?
+ * 1. `load.ts`: does the baseline grow with time or with requests?
  * 2. `trend.ts` and `shape.ts`: how fast, since when, and is it a line, a curve or a jump?
- * 3. `persistence.ts`: is the growth sure, large, and still going on?
+ * 3. `persistence.ts`: is the growth significant, large and still going on?
  * 4. `time-to-oom.ts`: when does it reach the limit?
- * 5. `risk.ts`: is waiting the greater risk?
+ * 5. `risk.ts`: is waiting riskier than acting?
  *
- * Pure; times are counted in buckets, so nothing here knows how long a bucket is.
+ * Times are counted in buckets, so the code is independent of the resolution.
  */
 import { at, mean } from '../../theory/series/element.ts';
 import { quantile } from '../../theory/series/quantile.ts';
 import type { Random } from '../../theory/series/random.ts';
 import { findStaircase, type Staircase } from '../../theory/series/staircase.ts';
 import {
+  evaluatePersistence,
   isSignificant,
-  judgePersistence,
   type Persistence,
 } from '../symptoms/growth/persistence.ts';
 import type { Floor } from './floor.ts';
 import { type Axis, chooseAxis } from './load.ts';
-import { judgeRisk } from './risk.ts';
-import { judgeSaturation, judgeShape, type Regime, type Saturation } from './shape.ts';
+import { evaluateRisk } from './risk.ts';
+import { evaluateSaturation, evaluateShape, type Regime, type Saturation } from './shape.ts';
 import { predictTimeToOom, type TimeToOom, timeOnStairs, type Widening } from './time-to-oom.ts';
 import { atItsEnd, estimateTrend, type Load, type Trend } from './trend.ts';
 
-/** What a container's memory does. */
 export type LeakClass =
   | 'leak'
   | 'leak-per-request'
@@ -45,7 +44,6 @@ export const LEAK_CLASSES: ReadonlySet<LeakClass> = new Set([
   'staircase',
 ] as const);
 
-/** What is found about one container. */
 export interface Assessment {
   readonly classification: LeakClass;
   /** The risk gate: `none` for every class but a leak. */
@@ -53,39 +51,38 @@ export interface Assessment {
   readonly trend: Trend;
   /** First x of the trend, in buckets since the segment's start. */
   readonly trendStart: number;
-  /** Buckets of this life that were seen. */
+  /** Observed buckets of this container run. */
   readonly age: number;
-  /** Age of the trend in buckets. */
+  /** In buckets. */
   readonly trendAge: number;
-  /** Requests have a part in this account of the floor. */
+  /** The model of the baseline includes the request rate. */
   readonly byLoad: boolean;
-  /** The floor now by the trend, at mean load, bytes. */
+  /** The current baseline according to the trend, at mean load. */
   readonly floorBytes: number;
-  /** The lowest floor since the trend began, bytes. */
+  /** The lowest baseline since the trend began. */
   readonly lowestBytes: number;
-  /** Limit minus floor minus usual peak, bytes; negative when already above. */
+  /** Limit minus baseline minus usual peak; negative when already above the limit. */
   readonly headroomBytes: number;
-  /** The highest that memory has been lately, bytes. */
+  /** The highest recent memory usage. */
   readonly highBytes: number;
-  /** How far that is above the usual peaks of now, bytes. */
+  /** How far `highBytes` is above the current usual peaks. */
   readonly reserveBytes: number;
   /** Widened by the calibration. */
   readonly time: TimeToOom;
 }
 
-/** What {@link assess} needs besides the floor. */
 export interface AssessOptions {
   readonly limitBytes: number;
   /** Age of the segment's data in buckets. */
   readonly age: number;
-  /** Fewest points for a verdict. */
+  /** Minimum number of points for a verdict. */
   readonly leastPoints: number;
   readonly widening: Widening;
   readonly random: Random;
 }
 
-/** The trend of the present regime: its points, and the estimate over them. */
-interface Present {
+/** The points of the current regime, and the trend fitted to them. */
+interface RegimeTrend {
   readonly regime: Regime;
   readonly x: Float64Array;
   readonly y: Float64Array;
@@ -97,7 +94,7 @@ const loadFrom = ({ load, loadEffect }: Axis, from: number): Load | null =>
 
 const isByLoad = ({ load, perRequest }: Axis): boolean => load !== null || perRequest;
 
-const presentTrend = (floor: Floor, axis: Axis, whole: Trend, regime: Regime): Present => {
+const regimeTrend = (floor: Floor, axis: Axis, whole: Trend, regime: Regime): RegimeTrend => {
   const { from } = regime;
   const x = axis.x.subarray(from);
   const trend = from === 0 ? whole : estimateTrend(x, floor.y.subarray(from), loadFrom(axis, from));
@@ -107,7 +104,7 @@ const presentTrend = (floor: Floor, axis: Axis, whole: Trend, regime: Regime): P
   return { regime, x, y: trend.adjusted, trend };
 };
 
-/** The class of growth that is not (or no longer) there. */
+/** Classifies memory that is not, or no longer, growing. */
 const classOfNoGrowth = (
   floor: Floor,
   axis: Axis,
@@ -115,8 +112,8 @@ const classOfNoGrowth = (
   limitBytes: number,
 ): LeakClass => {
   const { whole, jumped } = found;
-  const blind = axis.load === null ? null : estimateTrend(floor.x, floor.y, null);
-  if (blind !== null && isSignificant(blind, limitBytes)) return 'load-growth';
+  const withoutLoad = axis.load === null ? null : estimateTrend(floor.x, floor.y, null);
+  if (withoutLoad !== null && isSignificant(withoutLoad, limitBytes)) return 'load-growth';
   const n = whole.adjusted.length;
   const rise =
     mean(whole.adjusted, n - Math.ceil(n / 4)) - mean(whole.adjusted, 0, Math.ceil(n / 4));
@@ -137,17 +134,17 @@ const classOfGrowth = (
 
 /** Fewest jumps that prove a staircase, unless the next one would be the last. */
 const PROVEN_JUMPS = 3;
-/** A next jump to this share of the limit is the last: no two are of the same height. */
+/** A jump that reaches this fraction of the limit counts as the last one, because jump heights vary. */
 const NEXT_SHARE = 0.95;
 
-/** True when less than half a step of the whole climb is left once the load is taken off, as with a canary's traffic. */
+/** Less than half a step remains once the load's effect is subtracted, as with a canary's traffic. */
 const areStepsOfLoad = ({ height }: Staircase, { adjusted }: Trend): boolean =>
   quantile(adjusted, 0.9) - quantile(adjusted, 0.1) < height / 2;
 
-/** A staircase that is still climbed: memory stands on its last step, and the next one is not long overdue. */
+/** Finds an ongoing staircase: memory is still on the latest step, and the next is not long overdue. */
 const liveStaircase = (floor: Floor, whole: Trend, limitBytes: number): Staircase | null => {
   const least = 0.01 * limitBytes;
-  // An account of the load blurs steps that are no matter of it, so the floor comes first.
+  // Subtracting the load blurs steps that are unrelated to it, so try the raw baseline first.
   const seen = findStaircase(floor.x, floor.y, least);
   const plain = seen !== null && areStepsOfLoad(seen, whole) ? null : seen;
   const stairs = plain ?? findStaircase(floor.x, whole.adjusted, least);
@@ -159,8 +156,8 @@ const liveStaircase = (floor: Floor, whole: Trend, limitBytes: number): Staircas
   return at(floor.x, last) - stairs.lastJump < 1.6 * stairs.period ? stairs : null;
 };
 
-/** The trend of a staircase is the mean climb over whole stairs. */
-const presentStairs = ({ x }: Axis, whole: Trend, stairs: Staircase): Present => ({
+/** The trend of a staircase is the mean slope over whole steps. */
+const staircaseTrend = ({ x }: Axis, whole: Trend, stairs: Staircase): RegimeTrend => ({
   regime: { from: 0, kind: 'whole' },
   x,
   y: whole.adjusted,
@@ -173,24 +170,22 @@ const presentStairs = ({ x }: Axis, whole: Trend, stairs: Staircase): Present =>
   },
 });
 
-/** How far memory usually peaks above the floor lately: the load's swing and collections. */
+/** How far recent peaks (from load swings and garbage) usually are above the baseline. */
 const usualPeak = (floor: Floor, adjusted: Float64Array, from: number): number => {
   const above = floor.peak.map((peak, i) => peak + at(floor.y, i) - at(adjusted, i)).subarray(from);
   return Math.max(0, quantile(above, 0.85));
 };
 
-/** The highest that memory has been lately, bytes. */
-const lateHigh = ({ peak, y }: Floor, from: number): number => {
+const recentHigh = ({ peak, y }: Floor, from: number): number => {
   let highest = 0;
   for (let i = from; i < y.length; i += 1) highest = Math.max(highest, at(peak, i) + at(y, i));
   return highest;
 };
 
-/** Standard deviation of what the load adds to the floor, bytes. */
+/** Standard deviation of the load's contribution to the baseline, in bytes. */
 const swing = ({ load, loadEffect }: Axis): number =>
   load === null ? 0 : loadEffect * Math.sqrt(mean(load.map((value) => value * value)));
 
-/** Assesses a floor of at least `leastPoints` points; `null` when it has fewer. */
 export const assess = (floor: Floor, options: AssessOptions): Assessment | null => {
   const { limitBytes, age, leastPoints } = options;
   const n = floor.x.length;
@@ -198,17 +193,17 @@ export const assess = (floor: Floor, options: AssessOptions): Assessment | null 
   const axis = chooseAxis(floor);
   const whole = estimateTrend(axis.x, floor.y, loadFrom(axis, 0));
   if (whole === null) return null;
-  const shape = judgeShape(axis.x, whole.adjusted);
+  const shape = evaluateShape(axis.x, whole.adjusted);
   const stairs = liveStaircase(floor, whole, limitBytes);
   const present =
     stairs === null
-      ? presentTrend(floor, axis, whole, shape.regime)
-      : presentStairs(axis, whole, stairs);
+      ? regimeTrend(floor, axis, whole, shape.regime)
+      : staircaseTrend(axis, whole, stairs);
   const { trend, regime } = present;
   const peak = usualPeak(floor, stairs === null ? whole.adjusted : floor.y, regime.from);
-  // A floor that levels off is safe only where the peaks fit above it.
-  const saturation = judgeSaturation(present.x, present.y, limitBytes - peak);
-  const persistence = judgePersistence(present.x, present.y);
+  // A baseline that levels off is safe only if the peaks still fit below the limit.
+  const saturation = evaluateSaturation(present.x, present.y, limitBytes - peak);
+  const persistence = evaluatePersistence(present.x, present.y);
   const classOfTrend = (): LeakClass =>
     isSignificant(trend, limitBytes)
       ? classOfGrowth(axis, shape.jumped, { saturation, persistence })
@@ -216,13 +211,13 @@ export const assess = (floor: Floor, options: AssessOptions): Assessment | null 
   const classification = stairs === null ? classOfTrend() : 'staircase';
   const isLeak = LEAK_CLASSES.has(classification);
   const late = isLeak ? atItsEnd(present.x, trend) : trend;
-  // Who stands on a stair is as high as it is, wherever the line through all stairs may be.
+  // On a staircase the current step is the baseline, not the line fitted through all steps.
   const floorBytes =
     stairs === null
       ? late.level + late.slope * Math.max(0, age - at(floor.x, n - 1))
       : at(floor.y, n - 1);
   const headroomBytes = limitBytes - floorBytes - peak;
-  const highBytes = lateHigh(floor, regime.from);
+  const highBytes = recentHigh(floor, regime.from);
   const reserveBytes = Math.max(0, highBytes - floorBytes - peak);
   const start = {
     headroomBytes,
@@ -237,11 +232,11 @@ export const assess = (floor: Floor, options: AssessOptions): Assessment | null 
       : timeOnStairs(stairs, headroomBytes - (1 - NEXT_SHARE) * limitBytes, age - stairs.lastJump);
   const trendStart = at(floor.x, regime.from);
   const trendAge = regime.kind === 'onset' ? age - trendStart : age;
-  // A bend too young to be judged alone is a reason to wait, not a class.
+  // A bend too recent to be evaluated by itself delays the alarm but does not change the class.
   const waits = stairs === null && shape.flattens;
   const risk =
     isLeak && !waits
-      ? judgeRisk({
+      ? evaluateRisk({
           time,
           trendAge,
           z: trend.z,

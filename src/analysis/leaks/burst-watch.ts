@@ -1,30 +1,30 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Watches one container run for growth in bursts (`bursts.ts`), and reports when the next ones could be the last. */
+/** Watches one container run for growth in bursts (`bursts.ts`), and reports when the next could cause an OOM kill. */
 import { humanDuration } from '../../base/domain/duration.ts';
 import type { Evidence } from '../../base/domain/evidence.ts';
 import type { GaugeQuantity } from '../../base/domain/telemetry.ts';
 import type { BucketSeries } from '../core/gauge-view.ts';
 import type { MemorySource } from '../windows/memory-source.ts';
 import { type Bursts, findBursts } from './bursts.ts';
-import type { Subject } from './look.ts';
+import type { ContainerSnapshot } from './look.ts';
 import { evidenceOfPace, PACE_POINTS } from './pace.ts';
 import { growsOnlyAsPageCache } from './page-cache.ts';
 
-/** Below this share of the limit, there is no room for three bursts behind and the last one ahead. */
+/** Below this fraction of the limit, three past bursts and a final one do not fit. */
 const HIGH_SHARE = 0.5;
 /** The history is analysed again when memory has moved by this share of the limit. */
 const MOVED_SHARE = 0.01;
-/** So many bursts prove a leak by themselves. */
+/** This many bursts prove a leak without other evidence. */
 const PROVING_BURSTS = 4;
-/** A margin from earlier runs is at most this many times what a run has itself added since its first burst. */
+/** A margin inherited from earlier runs is capped at this multiple of the run's own growth since its first burst. */
 const INHERITED = 2;
-/** The next of many bursts may be this much larger than all before. A few are not evidence enough for that margin. */
+/** After many bursts, the next is assumed to be up to this much larger. A few bursts do not justify that margin. */
 const LARGER = 1.25;
 
-const windowsOf = ({ fine, coarse }: Subject, quantity: GaugeQuantity): BucketSeries[] =>
+const windowsOf = ({ fine, coarse }: ContainerSnapshot, quantity: GaugeQuantity): BucketSeries[] =>
   [fine, ...coarse].flatMap((view) => view.gauge(quantity)?.buckets ?? []);
 
-const isPageCache = (subject: Subject, { fromMs, meanBytesPerMs }: Bursts): boolean => {
+const isPageCache = (subject: ContainerSnapshot, { fromMs, meanBytesPerMs }: Bursts): boolean => {
   if ((subject.source?.resident ?? null) === null) return false;
   const windows = windowsOf(subject, 'container.memory.rss');
   const resident = windows.find(({ startMs }) => startMs <= fromMs) ?? windows.at(-1);
@@ -32,8 +32,7 @@ const isPageCache = (subject: Subject, { fromMs, meanBytesPerMs }: Bursts): bool
   return resident !== undefined && growsOnlyAsPageCache(resident, growth, PACE_POINTS);
 };
 
-/** What else is known when a run is checked. */
-interface Context {
+interface BurstContext {
   /** The trend analysis has found a leak. */
   readonly isProven: boolean;
   readonly leastBytesPerMs: number;
@@ -44,7 +43,7 @@ interface Context {
 /** The bursts of one container run under one limit. Memory that sets no new high costs one comparison. */
 export class BurstWatch {
   #bursts: Bursts | null = null;
-  /** The bursts by the lower standard for a template that has leaked before. */
+  /** Bursts found with the lower thresholds for a template that has leaked before. */
   #expected: Bursts | null = null;
   #analysedBytes = 0;
   #fastestBytes = 0;
@@ -54,13 +53,13 @@ export class BurstWatch {
     return this.#bursts !== null || this.#expected !== null;
   }
 
-  /** The most that its bursts have added within the time that a replacement needs; 0 without any. */
+  /** The largest growth within the time that a replacement needs; 0 without bursts. */
   get fastestBytes(): number {
     return this.#fastestBytes;
   }
 
-  /** Returns evidence to act on, built on what is `known` of the container; `null`: there is time, or no such leak. */
-  check(known: Evidence, subject: Subject, context: Context): Evidence | null {
+  /** Returns firing evidence based on `known`; `null` if there is no such leak or still enough time. */
+  check(known: Evidence, subject: ContainerSnapshot, context: BurstContext): Evidence | null {
     const { source, nowMs, neededMs } = subject;
     const { memoryLimitBytes: limitBytes } = subject.fine.facts;
     if (source === null || limitBytes === null) return null;
@@ -80,7 +79,7 @@ export class BurstWatch {
     return evidenceOfPace(known, pace, { summary, horizonMs: neededMs, nowMs });
   }
 
-  #byItself({ isProven }: Context) {
+  #byItself({ isProven }: BurstContext) {
     const bursts = this.#bursts;
     if (bursts === null) return null;
     const isSelfEvident = bursts.count >= PROVING_BURSTS && bursts.keepsUp;
@@ -89,7 +88,7 @@ export class BurstWatch {
   }
 
   /** Earlier runs prove the leak, and show how large a burst can be. The run must still have bursts of its own. */
-  #byHistory({ previousBytes }: Context) {
+  #byHistory({ previousBytes }: BurstContext) {
     const bursts = this.#expected;
     if (bursts === null || previousBytes === null || !bursts.keepsUp) return null;
     const marginBytes = Math.min(
@@ -100,7 +99,7 @@ export class BurstWatch {
   }
 
   #update(
-    subject: Subject,
+    subject: ContainerSnapshot,
     source: MemorySource,
     { limitBytes, isExpected }: { readonly limitBytes: number; readonly isExpected: boolean },
   ): void {

@@ -1,15 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * A leak that grows in bursts has a mean rate that says little: it stands still, and then takes what is left at once.
- * So it gets the margin of its fastest stretch. Only growth counts that rose above everything before it and was never
- * given back, which rules out garbage collection, spikes and memory that follows the load.
+ * Finds leaks that grow in bursts. Their mean rate is misleading: memory stays flat, then uses the remaining headroom
+ * at once. So the margin comes from the fastest stretch. Only growth that set a new high and was never freed counts,
+ * which rules out garbage collection, spikes and memory that follows the load.
  */
 
 import type { UnixMs } from '../../base/domain/clock.ts';
 import { at } from '../../theory/series/element.ts';
 import { median } from '../../theory/series/quantile.ts';
 import type { BucketSeries } from '../core/gauge-view.ts';
-import { figuresSince } from './pace.ts';
+import { samplesSince } from './pace.ts';
 
 /** Share of the limit that a burst must add within one replacement time. */
 const LEAST_SHARE = 0.02;
@@ -26,41 +26,39 @@ const EVEN = 1.25;
 /** Samples are missing where two are more than this many usual intervals apart. */
 const GAP = 2.5;
 const SHORT_PAUSE_MS = 20_000;
-/** The kubelet's figures and our buckets shift samples by up to this much. The trend has room for steps so small. */
+/** Kubelet sampling and our buckets shift samples by up to this much. The trend analysis handles steps this small. */
 const STALE_MS = 30_000;
-/** The bursts have ended when there has been none for so many times the longest pause. */
+/** The bursts have ended after this multiple of the longest pause without one. */
 const OVERDUE = 3;
 
-/** The bursts of one container run. */
 export interface Bursts {
   readonly count: number;
   /** False when they shrink. */
   readonly keepsUp: boolean;
-  /** When the first began. */
   readonly fromMs: UnixMs;
   /** Without another burst, they count as ended after this moment. */
   readonly untilMs: UnixMs;
-  /** The most that was added within the time that a replacement needs, see `neededMs`. */
+  /** The largest growth within the time that a replacement needs (`neededMs`). */
   readonly fastestBytes: number;
-  /** The growth since the second began; 0 with only one. */
+  /** Growth since the second burst began; 0 with only one. */
   readonly repeatedBytes: number;
   readonly meanBytesPerMs: number;
   readonly points: number;
 }
 
-/** Memory over time, with the highest value up to each point and the lowest from it on. */
-interface History {
+/** For each time `x`: the maximum up to that point (`highest`) and the minimum from it on (`kept`). */
+interface MemoryHistory {
   readonly x: readonly UnixMs[];
   readonly highest: readonly number[];
   readonly kept: readonly number[];
 }
 
-/** Joins windows, the finest first: a coarser one adds only what is older. */
-const historyOf = (windows: readonly BucketSeries[], bornMs: UnixMs): History => {
+/** Joins windows, finest first. A coarser window contributes only older samples. */
+const historyOf = (windows: readonly BucketSeries[], bornMs: UnixMs): MemoryHistory => {
   const x: number[] = [];
   const y: number[] = [];
   for (const window of windows) {
-    const samples = figuresSince(window, bornMs);
+    const samples = samplesSince(window, bornMs);
     const untilMs = (x[0] ?? Number.POSITIVE_INFINITY) - window.stepMs;
     const older = samples.x.findLastIndex((timeMs) => timeMs <= untilMs) + 1;
     const usualMs = median(samples.x.subarray(1).map((timeMs, i) => timeMs - at(samples.x, i)));
@@ -83,8 +81,8 @@ const historyOf = (windows: readonly BucketSeries[], bornMs: UnixMs): History =>
   return { x, highest, kept };
 };
 
-/** For each point, the first one that is so much later, or else the last. */
-const endsOf = ({ x }: History, spanMs: number): number[] => {
+/** For each point, the index of the first point at least `spanMs` later, or else of the last point. */
+const endsOf = ({ x }: MemoryHistory, spanMs: number): number[] => {
   let end = 0;
   return x.map((timeMs) => {
     while (end < x.length - 1 && at(x, end) < timeMs + spanMs) end += 1;
@@ -92,49 +90,47 @@ const endsOf = ({ x }: History, spanMs: number): number[] => {
   });
 };
 
-/** The points at which bursts begin. What grows before the first pause is the start-up. */
-const startsOf = (history: History, spanMs: number, leastBytes: number): number[] => {
+/** The indexes at which bursts begin. Growth before the first pause counts as start-up. */
+const startsOf = (history: MemoryHistory, spanMs: number, leastBytes: number): number[] => {
   const { x, highest, kept } = history;
   const starts: number[] = [];
   let steepest = leastBytes;
-  /** The least growth since the last burst ended; Infinity: it has not. */
-  let calmest = Number.POSITIVE_INFINITY;
+  /** The smallest growth since the last burst ended; Infinity while it lasts. */
+  let slowest = Number.POSITIVE_INFINITY;
   for (const [i, end] of endsOf(history, spanMs).entries()) {
     const gained = at(kept, end) - at(highest, i);
-    if (gained >= leastBytes && PAUSE * gained > calmest) {
+    if (gained >= leastBytes && PAUSE * gained > slowest) {
       starts.push(i);
-      [calmest, steepest] = [Number.POSITIVE_INFINITY, 0];
+      [slowest, steepest] = [Number.POSITIVE_INFINITY, 0];
     }
-    // Across buckets that are longer than the span, a slow rise is not a burst that goes on.
+    // Scale to the span, so that a slow rise across long buckets does not look like a continuing burst.
     const share = Math.min(1, spanMs / (at(x, end) - at(x, i)));
     const risen = share * (at(kept, end) - at(kept, i));
     steepest = Math.max(steepest, gained);
-    if (risen < PAUSE * steepest) calmest = Math.min(calmest, risen);
+    if (risen < PAUSE * steepest) slowest = Math.min(slowest, risen);
   }
   return starts;
 };
 
-/** By how much time the points from one on run ahead of, and lag behind, growth at an even rate. */
-const spreadMs = ({ x, kept }: History, from: number, bytesPerMs: number): number => {
+/** The range of time by which the points from `from` on lead or lag constant growth. */
+const spreadMs = ({ x, kept }: MemoryHistory, from: number, bytesPerMs: number): number => {
   const lagsMs = x.map((timeMs, i) => timeMs - at(kept, i) / bytesPerMs).slice(from);
   return Math.max(...lagsMs) - Math.min(...lagsMs);
 };
 
-/** The run in which bursts are sought. */
-interface Search extends Readonly<Record<'bornMs' | 'limitBytes' | 'neededMs', number>> {
-  /** Its template has leaked before, so short pauses count, and a burst need only exceed what garbage collection frees. */
+interface BurstSearch extends Readonly<Record<'bornMs' | 'limitBytes' | 'neededMs', number>> {
+  /** The template leaked before: short pauses count, and a burst need only exceed what garbage collection frees. */
   readonly isExpected?: boolean;
 }
 
-/** Finds the bursts in which a container's memory keeps growing; `null`: it does not grow that way. */
 export const findBursts = (
   windows: readonly BucketSeries[],
-  { bornMs, limitBytes, neededMs, isExpected = false }: Search,
+  { bornMs, limitBytes, neededMs, isExpected = false }: BurstSearch,
 ): Bursts | null => {
   const history = historyOf(windows, bornMs);
   const { x, highest, kept } = history;
   const setbacks = highest.map((high, i) => high - at(kept, i));
-  // No pause is shorter than the time between two samples, or even growth would be one burst after another.
+  // A pause must be at least one sample interval, or steady growth would look like a series of bursts.
   const shortPauseMs = Math.max(SHORT_PAUSE_MS, (x.at(-1) ?? 0) - (x.at(-2) ?? 0));
   const leastBytes = LEAST_SHARE * limitBytes;
   const starts = isExpected

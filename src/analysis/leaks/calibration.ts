@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * Learns how wrong predictions of the time to OOM are. OOMs are rare, so smaller predictions are
- * scored: when the floor will reach a level a little above, and when it does.
+ * Learns the error of time-to-OOM predictions. OOM kills are rare, so it scores shorter predictions instead: when the
+ * baseline will reach a slightly higher level.
  */
 import { OnlineQuantile } from '../../theory/series/online-quantile.ts';
 import type { TimeToOom, Widening } from './time-to-oom.ts';
 
-/** A prediction that waits for its level. Times in buckets of the wall clock. */
-interface Pending {
+/** A prediction whose level has not been reached yet. Times are in buckets since the epoch. */
+interface PendingPrediction {
   readonly segmentStart: number;
   readonly madeAt: number;
   readonly predicted: number;
@@ -17,7 +17,6 @@ interface Pending {
   readonly half95: number;
 }
 
-/** What is known of a container's growth at one analysis. */
 export interface Growth {
   readonly key: string;
   readonly segmentStart: number;
@@ -33,21 +32,21 @@ export interface Growth {
 const LEAST_HALF = 0.02;
 /** A level not reached after this multiple of the predicted time counts as missed by that much. */
 const GIVE_UP = 4;
-/** Before there are scores. */
+/** Used until predictions have been scored. */
 const PRIOR: Widening = { at80: 1.5, at95: 1.5 };
 
-/** Widens intervals by what they missed in the past. One state number per interval, one prediction per container. */
+/** Widens intervals by their past errors. Keeps one number per interval and one prediction per container. */
 export class Calibration {
   readonly #at80 = new OnlineQuantile(0.8, PRIOR.at80, [0.8, 4]);
   readonly #at95 = new OnlineQuantile(0.95, PRIOR.at95, [0.8, 4]);
-  readonly #pending = new Map<string, Pending>();
+  readonly #pending = new Map<string, PendingPrediction>();
 
   #windowEnd = Number.NEGATIVE_INFINITY;
   #widening: Widening = PRIOR;
 
   /**
-   * Returns the factors for analyses of windows that end at `windowEnd` (in buckets since the
-   * epoch): what earlier windows taught. So neither the order of containers nor asking twice matters.
+   * Returns the factors for windows that end at `windowEnd` (in buckets since the epoch). They depend only on earlier
+   * windows, so neither the order of containers nor repeated calls affect them.
    */
   wideningAt(windowEnd: number): Widening {
     if (windowEnd > this.#windowEnd) {
@@ -57,7 +56,7 @@ export class Calibration {
     return this.#widening;
   }
 
-  /** Scores what has come true, and notes a new prediction when none waits. */
+  /** Scores the pending prediction if it is due, and makes a new one if none is pending. */
   observe(growth: Growth): void {
     const pending = this.#pending.get(growth.key);
     if (pending?.madeAt === growth.now) return;
@@ -68,12 +67,11 @@ export class Calibration {
     this.#predict(growth);
   }
 
-  /** Forgets containers that are gone, so that the state is bounded by the view. */
   keepOnly(keys: ReadonlySet<string>): void {
     for (const key of this.#pending.keys()) if (!keys.has(key)) this.#pending.delete(key);
   }
 
-  #score(pending: Pending, growth: Growth): boolean {
+  #score(pending: PendingPrediction, growth: Growth): boolean {
     const elapsed = growth.now - pending.madeAt;
     const reached = growth.level >= pending.level;
     if (!reached && elapsed < GIVE_UP * pending.predicted) return false;

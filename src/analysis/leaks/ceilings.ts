@@ -44,7 +44,7 @@ const OUTGROWN = 1.05;
 const SAME_RATE = 0.7;
 
 /** One run of a container with a ceiling. */
-interface Run {
+interface CeilingRun {
   /** As first seen: a runtime reads its ceiling at the start, and a resize does not change it. */
   readonly facts: ContainerFacts;
   readonly ceiling: HeapCeiling;
@@ -55,7 +55,7 @@ interface Run {
   pastAtMs: UnixMs;
   /** The newest result of the trend analysis. */
   trend: Evidence | null;
-  /** The rate of the last growth that the trend analysis took for a leak; 0 without any. */
+  /** The rate of the last growth that the trend analysis classified as a leak; 0 without any. */
   bytesPerSecond: number;
   wasHeapReported: boolean;
 }
@@ -64,7 +64,10 @@ const keyOf = ({ pod, container }: ContainerFacts['ref']): string =>
   containerKey(pod.uid, container);
 
 /** Returns whether a container holds more than its ceiling explains. Page cache counts only close to the limit. */
-const isPast = ({ facts, ceiling, runtime }: Run, { gauge, resident }: MemorySource): boolean => {
+const isPast = (
+  { facts, ceiling, runtime }: CeilingRun,
+  { gauge, resident }: MemorySource,
+): boolean => {
   const gapBytes = (facts.memoryLimitBytes ?? 0) - ceiling.bytes;
   const [mebibytes, fraction] = runtime.overhead;
   const overheadBytes = Math.min(
@@ -78,7 +81,7 @@ const isPast = ({ facts, ceiling, runtime }: Run, { gauge, resident }: MemorySou
 };
 
 /** A process that exhausts a hard ceiling ends with an error, not with an OOM kill. */
-const diedOfFullHeap = (run: Run, end: ContainerFacts['lastTermination']): boolean =>
+const diedOfFullHeap = (run: CeilingRun, end: ContainerFacts['lastTermination']): boolean =>
   run.runtime.isHard &&
   end?.reason === 'Error' &&
   end.finishedAtMs - run.firstSeenMs > CRASH.minRunMs &&
@@ -87,7 +90,7 @@ const diedOfFullHeap = (run: Run, end: ContainerFacts['lastTermination']): boole
 
 const nameOf = ({ setting, bytes }: HeapCeiling): string => `${mib(bytes, 2)} (${setting})`;
 
-const excused = (evidence: Evidence, { ceiling }: Run): Evidence => ({
+const asWarming = (evidence: Evidence, { ceiling }: CeilingRun): Evidence => ({
   ...evidence,
   classification: 'warming',
   firing: false,
@@ -98,7 +101,7 @@ const excused = (evidence: Evidence, { ceiling }: Run): Evidence => ({
 /** Returns a function that finds the heap pools of a run. Each gauge is read once for the whole workload. */
 const heapPools = (view: KnowledgeView, nowMs: UnixMs) => {
   const byGauge = new Map<string, Map<string, PodLevel[]>>();
-  return ({ runtime: { heapGauge }, facts: { ref } }: Run): readonly PodLevel[] => {
+  return ({ runtime: { heapGauge }, facts: { ref } }: CeilingRun): readonly PodLevel[] => {
     if (heapGauge === undefined) return [];
     const byPod =
       byGauge.get(heapGauge) ??
@@ -120,8 +123,8 @@ const heapPools = (view: KnowledgeView, nowMs: UnixMs) => {
   };
 };
 
-/** Takes in the newest samples, unless they are those of the previous run. */
-const observe = (run: Run, source: MemorySource, heap: readonly PodLevel[]): void => {
+/** Records the newest samples, unless they belong to the previous run. */
+const observe = (run: CeilingRun, source: MemorySource, heap: readonly PodLevel[]): void => {
   const { newestValue: bytes, newestSampleMs: atMs } = source.gauge;
   const startedMs = run.facts.startedAtMs ?? run.firstSeenMs;
   if (atMs < startedMs) return;
@@ -136,7 +139,7 @@ const observe = (run: Run, source: MemorySource, heap: readonly PodLevel[]): voi
 
 /** Returns evidence that the heap fills before a replacement would be Ready; `null` if it does not. */
 const heapEvidence = (
-  { trend, heap, ceiling, firstSeenMs }: Run,
+  { trend, heap, ceiling, firstSeenMs }: CeilingRun,
   { gauge }: MemorySource,
   { replacementMs, nowMs }: { readonly replacementMs: number; readonly nowMs: UnixMs },
 ): Evidence | null => {
@@ -165,7 +168,7 @@ const heapEvidence = (
   };
 };
 
-/** Shows the trend analysis other facts of the same containers. */
+/** Wraps a view so that the trend analysis sees modified container facts. */
 const withFacts = (
   view: KnowledgeView,
   change: (facts: ContainerFacts) => ContainerFacts,
@@ -182,15 +185,15 @@ const withFacts = (
     })),
 });
 
-/** Applies the ceilings of one workload's containers to what a trend analysis finds. */
+/** Applies the heap ceilings of one workload's containers to the results of a trend analysis. */
 export class Ceilings implements BoundDetector {
   readonly resolutionMs: number;
   readonly windowBuckets: number;
   readonly furtherWindows?: readonly WindowSpec[];
   readonly analysisIntervalMs: number;
   readonly #trend: BoundDetector;
-  readonly #runs = new Map<string, Run>();
-  /** The OOM kills in a row, each within a day of the previous one, and how fast the last run grew; 0: not known. */
+  readonly #runs = new Map<string, CeilingRun>();
+  /** Consecutive OOM kills, each within a day of the previous one, and the last run's growth rate (0: unknown). */
   readonly #kills = new TemplateHistory<{ count: number; bytesPerSecond: number }>();
   /** The memory at which a container crashed with a full heap. */
   readonly #crashes = new TemplateHistory<number>();
@@ -240,7 +243,7 @@ export class Ceilings implements BoundDetector {
     return bytes !== null && highBytes < OUTGROWN * bytes ? bytes : null;
   }
 
-  #verdict(evidence: Evidence, facts: ContainerFacts, run: Run, nowMs: UnixMs): Evidence {
+  #verdict(evidence: Evidence, facts: ContainerFacts, run: CeilingRun, nowMs: UnixMs): Evidence {
     if (!(LEAK_CLASSES as ReadonlySet<string>).has(evidence.classification)) return evidence;
     if (this.#crashBytes(facts) !== null) {
       const summary = `${evidence.summary}; a previous run crashed at its heap ceiling of ${nameOf(run.ceiling)}`;
@@ -249,17 +252,17 @@ export class Ceilings implements BoundDetector {
     }
     run.bytesPerSecond = evidence.measures['slopeBytesPerSecond'] ?? 0;
     const isLeak = nowMs - run.pastAtMs < PAST_MS || this.#repeatsKill(facts, run);
-    return isLeak ? evidence : excused(evidence, run);
+    return isLeak ? evidence : asWarming(evidence, run);
   }
 
   /** One kill may be an accident, which must not get every pod of the template replaced whenever its heap fills. */
-  #repeatsKill(facts: ContainerFacts, run: Run): boolean {
+  #repeatsKill(facts: ContainerFacts, run: CeilingRun): boolean {
     const { count = 0, bytesPerSecond = 0 } = this.#kills.of(facts) ?? {};
     const wasKilled = count > 1 || facts.lastTermination?.reason === 'OOMKilled';
     return wasKilled && run.bytesPerSecond >= SAME_RATE * bytesPerSecond;
   }
 
-  #runOf({ facts }: ContainerView, nowMs: UnixMs): Run {
+  #runOf({ facts }: ContainerView, nowMs: UnixMs): CeilingRun {
     const known = this.#runs.get(keyOf(facts.ref));
     const end = facts.lastTermination;
     if (known?.facts.restartCount === facts.restartCount) return known;

@@ -1,9 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * Finds containers whose memory floor grows towards their limit.
- *
- * Without a `resolution` it looks at several at once (`ladder.ts`) and finds the time to act by itself. With one it
- * judges by that alone, and every duration is a multiple of it.
+ * Finds containers whose memory baseline grows towards their limit. Without a `resolution` it evaluates several at once
+ * (`ladder.ts`) and chooses when to act. With one, every duration is a multiple of it.
  */
 import type { UnixMs } from '../../base/domain/clock.ts';
 import { durationMs } from '../../base/domain/duration.ts';
@@ -14,18 +12,17 @@ import type { KnowledgeView } from '../core/view.ts';
 import { chooseMemorySource } from '../windows/memory-source.ts';
 import { Ceilings } from './ceilings.ts';
 import { Ladder } from './ladder.ts';
-import { Level, type Setting } from './level.ts';
-import { LEFT_OUT, memoryLeakParams, releasedMemoryLeakParams, timesOf } from './params.ts';
+import { Level, type LevelSettings } from './level.ts';
+import { DEFAULTS, memoryLeakParams, releasedMemoryLeakParams, timesOf } from './params.ts';
 import { neededMs, usualReplacementMs, within, withReplacementTime } from './urgency.ts';
 
 /** One day of five-minute buckets. */
 const WINDOW_BUCKETS = 288;
 const ANALYSIS_BUCKETS = 2;
 const LEAST_POINTS = 12;
-/** So many buckets before the end any growth counts. */
+/** Within this many buckets of the OOM kill, any growth counts. */
 const LAST_BUCKETS = 6;
 
-/** Judges by one resolution that a person has chosen. */
 class FixedResolution implements BoundDetector {
   readonly resolutionMs: number;
   readonly windowBuckets = WINDOW_BUCKETS;
@@ -33,7 +30,7 @@ class FixedResolution implements BoundDetector {
   readonly #level: Level;
   readonly #horizonMs: number;
 
-  constructor(setting: Setting, horizonMs: number) {
+  constructor(setting: LevelSettings, horizonMs: number) {
     this.resolutionMs = setting.resolutionMs;
     this.analysisIntervalMs = ANALYSIS_BUCKETS * setting.resolutionMs;
     this.#level = new Level(setting);
@@ -46,7 +43,7 @@ class FixedResolution implements BoundDetector {
     const replacementMs = usualReplacementMs(containers.map(({ facts }) => facts));
     const evidence = containers.map((container) => {
       const source = chooseMemorySource(container, nowMs);
-      const found = this.#level.judge({ container, source, nowMs, urgency });
+      const found = this.#level.evaluate({ container, source, nowMs, urgency });
       return withReplacementTime(found, neededMs(replacementMs, found.sampleIntervalMs));
     });
     const keys = containers.map(({ facts: { ref } }) => containerKey(ref.pod.uid, ref.container));
@@ -55,7 +52,6 @@ class FixedResolution implements BoundDetector {
   }
 }
 
-/** Finds memory leaks before the container is out of memory. */
 export const memoryLeak = defineDetector({
   id: 'MemoryLeak',
   title: 'The memory baseline grows towards the limit',
@@ -65,13 +61,13 @@ export const memoryLeak = defineDetector({
   reference:
     'Sen 1968 (trend), Huber 1981 (regression), Schwarz 1978 (shapes), Gibbs and Candès 2021 (intervals)',
   bind: (params, trigger) => {
-    const minSlopeBytesPerHour = params.minSlopeBytesPerHour ?? LEFT_OUT.minSlopeBytesPerHour;
+    const minSlopeBytesPerHour = params.minSlopeBytesPerHour ?? DEFAULTS.minSlopeBytesPerHour;
     const general = { trigger, detector: 'MemoryLeak', minSlopeBytesPerHour };
     const { resolution, horizon } = timesOf(params);
     if (resolution === undefined) {
       return new Ceilings(new Ladder(general, horizon === undefined ? null : durationMs(horizon)));
     }
     const setting = { ...general, resolutionMs: durationMs(resolution), leastPoints: LEAST_POINTS };
-    return new Ceilings(new FixedResolution(setting, durationMs(horizon ?? LEFT_OUT.horizon)));
+    return new Ceilings(new FixedResolution(setting, durationMs(horizon ?? DEFAULTS.horizon)));
   },
 });

@@ -6,12 +6,12 @@ import type { ContainerView } from '../core/view.ts';
 
 /** A level reached once or twice may have been an accident. */
 const TIMES = 3;
-/** Share of the limit by which a new high may be above the earlier ones, and still be one of them. */
-export const BROKEN_SHARE = 0.03;
+/** Fraction of the limit by which a high may exceed earlier highs without counting as a new one. */
+export const NEW_HIGH_SHARE = 0.03;
 
 /**
- * Returns how high memory has been several times in this life before a moment, -Infinity when it was nowhere: a
- * rise that stays below is the way up of a wave or of a collection of garbage, as far as anyone can tell.
+ * Returns the level that memory reached several times in this run before `beforeMs`, or -Infinity. A rise that stays
+ * below it cannot be distinguished from a load wave or from garbage awaiting collection.
  */
 export const usualHigh = (
   container: ContainerView | undefined,

@@ -1,40 +1,38 @@
 // SPDX-License-Identifier: Apache-2.0
-/**
- * From buckets of samples to the memory floor. A leak is a rising floor, never a rising peak.
- */
+/** Extracts the memory baseline (the "floor") from buckets. A leak is a rising baseline, never just rising peaks. */
 
 import { at, mean, tabulate } from '../../theory/series/element.ts';
 import { findFalls, removeSaw } from '../../theory/series/sawtooth.ts';
 import type { BucketSeries, Figures } from '../core/gauge-view.ts';
 import type { Segment } from './segment.ts';
 
-/** The floor of one life as points of equal weight; x counts buckets from the segment's start. */
+/** The baseline of one container run as points of equal weight; x counts buckets from the segment's start. */
 export interface Floor {
   readonly x: Float64Array;
-  /** Bytes, [points]. */
+  /** In bytes. */
   readonly y: Float64Array;
-  /** Requests per bucket at each point; `null`: not reported, or too little of it. */
+  /** `null` if requests are not reported, or too rarely. */
   readonly requests: Requests | null;
-  /** Bytes of the highest figure above the floor, [points]. */
+  /** How far the highest sample of each point is above the baseline, in bytes. */
   readonly peak: Float64Array;
   /** Buckets in a point. */
   readonly width: number;
 }
 
-/** Requests per bucket, [points] each. */
+/** Requests per bucket at each point. */
 export interface Requests {
   readonly now: Float64Array;
   /** Mean over the bucket and the two before: memory that follows the load with a lag. */
   readonly lately: Float64Array;
 }
 
-/** More points cost time and tell nothing new: neighbours are correlated. */
-const MOST_POINTS = 72;
+/** More points cost time and add no information, because neighbours are correlated. */
+const MAX_POINTS = 72;
 /** A fall must exceed this share of the limit to be a garbage collection. */
 const FALL_SHARE = 0.035;
 
-/** One exbibyte. Telemetry is hostile input: what claims more is no figure, and would overflow sums. */
-const MOST_BYTES = 2 ** 60;
+/** One exbibyte. Telemetry is untrusted: larger values are invalid and would overflow sums. */
+const MAX_BYTES = 2 ** 60;
 
 /** The filled buckets of a segment, gaps left out. */
 interface Rows {
@@ -49,7 +47,7 @@ interface Rows {
 const filledRows = (buckets: BucketSeries, segment: Segment): Rows => {
   const kept: number[] = [];
   for (let i = segment.from; i < segment.to; i += 1) {
-    if (at(buckets.count, i) > 0 && at(buckets.max, i) < MOST_BYTES) kept.push(i);
+    if (at(buckets.count, i) > 0 && at(buckets.max, i) < MAX_BYTES) kept.push(i);
   }
   const index = Int32Array.from(kept);
   const pick = (values: Figures): Float64Array =>
@@ -65,14 +63,14 @@ const filledRows = (buckets: BucketSeries, segment: Segment): Rows => {
   };
 };
 
-/** Floor of each row: the p30, or the troughs where a garbage collector draws a saw. */
+/** The baseline of each row: its p30, or the troughs if garbage collection produces a sawtooth. */
 const floorOfRows = (rows: Rows, limitBytes: number): Float64Array => {
   const falls = findFalls(rows.x, rows.median, FALL_SHARE * limitBytes);
   if (falls.length === 0) return rows.p30;
   const saw = removeSaw(rows.x, rows.median, falls);
   if (saw === null) return rows.p30;
   if (saw.period >= 2) return saw.floor;
-  // Teeth shorter than two buckets: some bucket of any three holds a trough.
+  // With a period below two buckets, any three consecutive buckets contain a trough.
   return rows.low.map((value, i) =>
     Math.min(
       value,
@@ -101,14 +99,14 @@ const requestsAt = (
     return known > 0 ? sum / known : Number.NaN;
   });
 
-/** Puts runs of `width` rows together by `reduce`. */
+/** Reduces each group of `width` rows to one value. */
 const group = (
   values: Float64Array,
   width: number,
   reduce: (run: Float64Array) => number,
 ): Float64Array =>
   tabulate(Math.floor(values.length / width), (k) => {
-    // The oldest rows that fill no run are left out, not the newest.
+    // Drop the oldest rows of an incomplete group, not the newest.
     const from = (values.length % width) + k * width;
     return reduce(values.subarray(from, from + width));
   });
@@ -125,10 +123,7 @@ const groupRequests = (values: Float64Array, width: number): Float64Array | null
   );
 };
 
-/**
- * Measures the floor of a segment. `cutBuckets` after the life's start are left out as warm-up.
- * Bounded: at most {@link MOST_POINTS} points, whatever the window.
- */
+/** Skips the first `cutBuckets` of the run as warm-up, and returns at most {@link MAX_POINTS} points. */
 export const measureFloor = (input: {
   readonly buckets: BucketSeries;
   readonly segment: Segment;
@@ -142,7 +137,7 @@ export const measureFloor = (input: {
   const born = (segment.bornMs - segment.startMs) / buckets.stepMs;
   const first = rows.x.findIndex((x) => x >= born + cutBuckets);
   const from = first < 0 ? rows.x.length : first;
-  const width = Math.max(1, Math.ceil((rows.x.length - from) / MOST_POINTS));
+  const width = Math.max(1, Math.ceil((rows.x.length - from) / MAX_POINTS));
   const index = rows.index.subarray(from);
   const load = (span: number): Float64Array | null => {
     if (requests === null) return null;

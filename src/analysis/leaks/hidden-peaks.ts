@@ -10,7 +10,7 @@ import { fitLine } from '../../theory/series/least-squares.ts';
 import { median, quantile } from '../../theory/series/quantile.ts';
 import type { GaugeView } from '../core/gauge-view.ts';
 import { EVEN, type Occasion } from './last-chance.ts';
-import { figuresSince, type Pace } from './pace.ts';
+import { type Pace, samplesSince } from './pace.ts';
 
 /** As shares of the limit: memory is this high, and has risen this much, half of it above all earlier peaks. */
 const [HIGH, RISE] = [0.75, 0.3];
@@ -18,8 +18,8 @@ const [HIGH, RISE] = [0.75, 0.3];
 const TOOTH = { least: 0.06, most: 0.15 } as const;
 const MIN_POINTS = 6;
 /** The slope must be this many times its standard error. */
-const SURE = 5;
-/** A program is still being loaded for so long, and may be warming up for so long. */
+const MIN_T_STATISTIC = 5;
+/** How long a program is assumed to be loading, and how long it may be warming up. */
 const [LOADING_MS, WARM_UP_MS] = [45_000, 1_200_000];
 
 interface Samples {
@@ -43,8 +43,8 @@ const toothOf = ({ x, y }: Samples, limitBytes: number): number => {
 };
 
 /**
- * Finds the pace at which such peaks reach the limit within the needed time; `null`: they do not.
- * @param hasLeaked an earlier run of the template leaked. Without that, a young container is left alone.
+ * Finds the rate at which unseen peaks reach the limit within the needed time; `null` if they do not.
+ * @param hasLeaked an earlier run of the template leaked. Otherwise a young container is skipped.
  */
 export const hiddenPeaks = (
   { buckets, newestValue }: GaugeView,
@@ -55,7 +55,7 @@ export const hiddenPeaks = (
   const { startedAtMs, memoryLimitBytes: limitBytes } = facts;
   if (startedAtMs === null || limitBytes === null || newestValue < HIGH * limitBytes) return null;
   if (!hasLeaked && nowMs - startedAtMs < WARM_UP_MS) return null;
-  const all = figuresSince(buckets, startedAtMs + LOADING_MS);
+  const all = samplesSince(buckets, startedAtMs + LOADING_MS);
   const from = Math.min(
     all.y.findLastIndex((bytes) => bytes <= newestValue - RISE * limitBytes),
     all.y.length - MIN_POINTS,
@@ -66,9 +66,9 @@ export const hiddenPeaks = (
   const [x, y] = [all.x.subarray(from), all.y.subarray(from)];
   const { slope, slopeError, intercept } = fitLine(x, y);
   const rates = ratesOf({ x, y });
-  // Between its jumps it must keep rising, which a cache that fills in bursts or is full does not.
+  // Memory must keep rising between the jumps, which rules out a cache that fills in bursts or is full.
   const slowRate = Math.min(quantile(rates, 0.25), median(rates.subarray(-3)));
-  if (!(slope > SURE * slopeError && slowRate > EVEN * slope)) return null;
+  if (!(slope > MIN_T_STATISTIC * slopeError && slowRate > EVEN * slope)) return null;
   const toothBytes = toothOf(all, limitBytes);
   if (toothBytes === 0) return null;
   const lowestBytes = Math.min(...y.map((bytes, i) => bytes - intercept - slope * at(x, i)));

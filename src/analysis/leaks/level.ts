@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * One look at one container at one resolution: may it be judged, what does its memory do, and do enough looks
- * agree? Every duration inside is a multiple of the resolution.
+ * Evaluates containers at one resolution: checks that the data suffices, classifies the memory, and counts
+ * confirmations. Every duration is a multiple of the resolution.
  */
 import type { UnixMs } from '../../base/domain/clock.ts';
 import { type ContainerFacts, containerKey } from '../../base/domain/entity.ts';
@@ -20,44 +20,41 @@ import { summarise, trendMeasures } from './report.ts';
 import { currentSegment, type Segment } from './segment.ts';
 import type { Urgency } from './urgency.ts';
 
-/** Buckets of one life before anything is said about it. */
+/** Minimum age of a container run for a verdict. */
 export const MINIMUM_AGE_BUCKETS = 18;
 const WARM_UP_BUCKETS = 9;
 const WARM_UP_SHARE = 0.2;
 const HOUR_MS = 3_600_000;
 
-/** What a level is made for. */
-export interface Setting {
+export interface LevelSettings {
   readonly trigger: TriggerRef;
   readonly detector: string;
   readonly resolutionMs: number;
   readonly minSlopeBytesPerHour: number;
-  /** Fewest points of the floor for a verdict. */
+  /** Minimum number of baseline points for a verdict. */
   readonly leastPoints: number;
 }
 
-/** One container at one moment, with the facts that a verdict needs. */
 export interface Case {
   readonly container: ContainerView;
   readonly source: MemorySource | null;
   readonly nowMs: UnixMs;
   readonly urgency: Urgency;
-  /** What else is known of this life tells that the growth is none; `null`: nothing does. */
-  readonly excuse?:
+  /** Returns another class if other data on this run shows that the growth is no leak; otherwise `null`. */
+  readonly reclassify?:
     | ((found: Assessment, fromMs: UnixMs) => Assessment['classification'] | null)
     | undefined;
 }
 
-/** A case that can be judged. */
-interface Judgeable {
+interface PreparedInput {
   readonly source: MemorySource;
   readonly segment: Segment;
   readonly limitBytes: number;
-  /** Buckets since the data of this life began. */
+  /** Buckets since this run's data began. */
   readonly age: number;
 }
 
-/** The newest complete bucket of a segment that holds samples; -1: none does. */
+/** Index of the segment's newest complete bucket with samples, or -1. */
 const newestFilled = (buckets: BucketSeries, segment: Segment): number => {
   for (let i = segment.to - 1; i >= segment.from; i -= 1) if (at(buckets.count, i) > 0) return i;
   return -1;
@@ -77,84 +74,88 @@ export const isContested = (
   nowMs - (contestedMs ?? Number.NEGATIVE_INFINITY) < MINIMUM_AGE_BUCKETS * resolutionMs;
 
 /**
- * Names one life of a container; a restart begins another, also one that only the floor shows. Joined, the name is one
- * text; a template would be kept as a tree of its parts, at four times the size.
+ * Identifies a container run. A restart begins a new one, even if only the baseline shows it. `join` gives a flat
+ * string; a template literal would be stored as a rope, at four times the size.
  */
-const lifeOf = ({ ref, restartCount }: ContainerFacts, segment: Segment): string =>
+const runKeyOf = ({ ref, restartCount }: ContainerFacts, segment: Segment): string =>
   [ref.pod.uid, ref.container, restartCount, segment.bornMs].join('/');
 
-/** Share of the limit by which a floor may be above all that was seen. */
+/** Fraction of the limit by which a baseline may exceed the highest sample. */
 const ABOVE_SHARE = 0.03;
 
-/** Below this share of the limit, no account of the load hides an end that is near. */
+/** Below this fraction of the limit, the load model cannot hide an imminent OOM kill. */
 const HIGH_SHARE = 0.5;
 
 /**
- * Judges memory again without regard to requests where their account may mislead: just before the end it does not
- * matter what memory grows with, and a floor above all that was ever seen is no true one.
+ * Assesses again without requests where the load model may mislead: just before an OOM kill the cause of growth is
+ * irrelevant, and a baseline above every sample is wrong.
  */
 const unlessMisledByLoad = (
   found: Assessment,
-  assessBlind: () => Assessment | null,
+  assessWithoutLoad: () => Assessment | null,
   { limitBytes, nearBuckets }: { readonly limitBytes: number; readonly nearBuckets: number },
 ): Assessment | null => {
   if (!found.byLoad) return found;
   const follows = found.classification === 'load-growth';
   if (!follows && found.floorBytes > found.highBytes + ABOVE_SHARE * limitBytes)
-    return assessBlind();
+    return assessWithoutLoad();
   if (!follows && found.highBytes < HIGH_SHARE * limitBytes) return found;
-  const blind = assessBlind();
-  if (blind === null || blind.risk === 'none' || !(blind.time.median < nearBuckets)) return found;
-  return found.risk === 'none' || blind.time.median < found.time.median ? blind : found;
+  const withoutLoad = assessWithoutLoad();
+  if (
+    withoutLoad === null ||
+    withoutLoad.risk === 'none' ||
+    !(withoutLoad.time.median < nearBuckets)
+  )
+    return found;
+  return found.risk === 'none' || withoutLoad.time.median < found.time.median ? withoutLoad : found;
 };
 
-/** Judges containers at one resolution, and remembers of each life how its predictions came true. */
+/** Keeps the confirmations and the prediction errors of each container run. */
 export class Level {
-  readonly #setting: Setting;
+  readonly #setting: LevelSettings;
   readonly #calibration = new Calibration();
   readonly #confirmations = new Confirmations();
-  /** The life of each container that was judged last. */
-  readonly #lives = new Map<string, string>();
+  /** The key of each container's last evaluated run. */
+  readonly #runKeys = new Map<string, string>();
 
-  constructor(setting: Setting) {
+  constructor(setting: LevelSettings) {
     this.#setting = setting;
   }
 
-  /** Gives evidence about a container; what keeps it from a verdict is `unknown`, with the reason. */
-  judge(subject: Case): Evidence {
+  /** Without enough data, the evidence is `unknown` and gives the reason. */
+  evaluate(subject: Case): Evidence {
     const ready = this.#prepare(subject);
-    const life =
-      ready.segment === null ? '' : this.#noteLife(subject.container.facts, ready.segment);
+    const runKey =
+      ready.segment === null ? '' : this.#recordRun(subject.container.facts, ready.segment);
     if ('missing' in ready) return this.#unknown(subject, ready.segment, ready.missing);
     const found = this.#assess(subject, ready);
     return found === null
       ? this.#unknown(subject, ready.segment, 'too few samples since the container started')
-      : this.#evidence(subject, ready, found, life);
+      : this.#evidence(subject, ready, found, runKey);
   }
 
-  /** Forgets containers that are gone and lives that have ended, so that the state is bounded by the view. */
   keepOnly(containers: ReadonlySet<string>): void {
-    for (const key of this.#lives.keys()) if (!containers.has(key)) this.#lives.delete(key);
-    const lives = new Set(this.#lives.values());
-    this.#calibration.keepOnly(lives);
-    this.#confirmations.keepOnly(lives);
+    for (const key of this.#runKeys.keys()) if (!containers.has(key)) this.#runKeys.delete(key);
+    const runKeys = new Set(this.#runKeys.values());
+    this.#calibration.keepOnly(runKeys);
+    this.#confirmations.keepOnly(runKeys);
   }
 
-  /** Remembers which life is judged. @returns its name, the same text as before: equal ones are two in memory */
-  #noteLife(facts: ContainerFacts, segment: Segment): string {
+  /** Records the current run and returns its key. Reuses the stored string, to avoid equal copies in memory. */
+  #recordRun(facts: ContainerFacts, segment: Segment): string {
     const key = containerKey(facts.ref.pod.uid, facts.ref.container);
-    const [known, life] = [this.#lives.get(key), lifeOf(facts, segment)];
-    if (known === life) return known;
-    this.#lives.set(key, life);
-    return life;
+    const [known, runKey] = [this.#runKeys.get(key), runKeyOf(facts, segment)];
+    if (known === runKey) return known;
+    this.#runKeys.set(key, runKey);
+    return runKey;
   }
 
-  /** Everything a verdict needs, or what is missing. */
+  /** Returns the inputs for a verdict, or what is missing. */
   #prepare({
     container,
     source,
     nowMs,
-  }: Case): Judgeable | { readonly missing: string; readonly segment: Segment | null } {
+  }: Case): PreparedInput | { readonly missing: string; readonly segment: Segment | null } {
     const { startedAtMs, memoryLimitBytes } = container.facts;
     const { resolutionMs } = this.#setting;
     if (source === null) {
@@ -180,17 +181,17 @@ export class Level {
     return { source, segment, limitBytes: memoryLimitBytes, age };
   }
 
-  /** Judges one container; `null` when its life has too few samples. */
-  #assess(subject: Case, { source, segment, limitBytes, age }: Judgeable): Assessment | null {
-    const { container, nowMs, excuse, urgency } = subject;
+  /** `null` if the run has too few samples. */
+  #assess(subject: Case, { source, segment, limitBytes, age }: PreparedInput): Assessment | null {
+    const { container, nowMs, reclassify, urgency } = subject;
     const { resolutionMs, minSlopeBytesPerHour, leastPoints } = this.#setting;
-    const lifeAge = (nowMs - segment.bornMs) / resolutionMs;
+    const runAge = (nowMs - segment.bornMs) / resolutionMs;
     const floor = measureFloor({
       buckets: source.gauge.buckets,
       segment,
       limitBytes,
       requests: container.requests(),
-      cutBuckets: Math.min(WARM_UP_BUCKETS, WARM_UP_SHARE * lifeAge),
+      cutBuckets: Math.min(WARM_UP_BUCKETS, WARM_UP_SHARE * runAge),
     });
     const windowEnd = Math.floor(nowMs / resolutionMs);
     const { pod, container: name } = container.facts.ref;
@@ -217,19 +218,19 @@ export class Level {
     if (source.resident !== null && growsOnlyAsPageCache(source.resident.buckets, growth)) {
       return { ...none, classification: 'cache-bounded' };
     }
-    const other = excuse?.(found, fromMs) ?? null;
+    const other = reclassify?.(found, fromMs) ?? null;
     return other === null ? found : { ...none, classification: other };
   }
 
-  #evidence(subject: Case, ready: Judgeable, found: Assessment, life: string): Evidence {
+  #evidence(subject: Case, ready: PreparedInput, found: Assessment, runKey: string): Evidence {
     const { container, nowMs, urgency } = subject;
     const { resolutionMs } = this.#setting;
     const { segment, source, limitBytes } = ready;
     const passes = found.risk !== 'none';
-    // By the newest figures, not by the clock: looking twice at the same ones confirms nothing.
+    // Count by the newest sample, not by the clock: evaluating the same data twice confirms nothing.
     const { buckets } = source.gauge;
     const newest = buckets.startMs / resolutionMs + newestFilled(buckets, segment);
-    const confirmations = this.#confirmations.count(life, passes, newest);
+    const confirmations = this.#confirmations.count(runKey, passes, newest);
     const needed = urgency.confirmations(found, resolutionMs);
     const context = {
       facts: container.facts,
@@ -254,7 +255,7 @@ export class Level {
     };
     if (LEAK_CLASSES.has(found.classification)) {
       this.#calibration.observe({
-        key: life,
+        key: runKey,
         segmentStart: segment.startMs,
         now: Math.floor(nowMs / resolutionMs),
         level: found.floorBytes,
@@ -266,7 +267,6 @@ export class Level {
     return evidence;
   }
 
-  /** Evidence that says what keeps the detector from judging. */
   #unknown(subject: Case, segment: Segment | null, missing: string): Evidence {
     const { nowMs, container } = subject;
     return {
@@ -292,7 +292,7 @@ export class Level {
     };
   }
 
-  /** Figures that are known even when there is no verdict. */
+  /** The measures that are known even without a verdict. */
   #measures(subject: Case, segment: Segment | null): Record<string, number> {
     const { container, source, nowMs, urgency } = subject;
     const { restartCount, memoryLimitBytes: limitBytes } = container.facts;

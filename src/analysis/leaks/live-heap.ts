@@ -7,18 +7,17 @@ import { EVEN } from './last-chance.ts';
 import type { Pace } from './pace.ts';
 import { SPARE_SHARE } from './urgency.ts';
 
-/** Each scale keeps so many points, and passes the lowest of every few on to the next, coarser one. */
+/** Each scale keeps `points` points, and passes the lowest of every `merged` on to the next coarser scale. */
 const SCALE = { count: 6, points: 16, merged: 4 };
 const MIN_POINTS = 6;
 const STALE_MS = 180_000;
-/** The slope must be this many times its standard error. */
-const SURE = 5;
+const MIN_T_STATISTIC = 5;
 /** At this fraction of the ceiling a runtime does little but collect. */
 const FULL = 0.9;
 /** Below this fraction, growth may be a warm-up. V8 lets garbage fill half of what is free, so its threshold is higher. */
 const HIGH = { collected: 0.6, withGarbage: 0.75 };
 
-interface Point {
+interface HeapPoint {
   readonly timeMs: UnixMs;
   readonly bytes: number;
   /** The highest of all earlier samples. */
@@ -27,10 +26,10 @@ interface Point {
 
 /** The heap of one container run, from minutes to days, in bounded memory. */
 export class LiveHeap {
-  readonly #scales: { readonly points: Point[]; added: number }[] = [];
+  readonly #scales: { readonly points: HeapPoint[]; added: number }[] = [];
   readonly #ceilingBytes: number;
   readonly #includesGarbage: boolean;
-  #newest: Point = { timeMs: 0, bytes: 0, highBytes: 0 };
+  #newest: HeapPoint = { timeMs: 0, bytes: 0, highBytes: 0 };
 
   constructor(ceilingBytes: number, includesGarbage: boolean) {
     this.#ceilingBytes = ceilingBytes;
@@ -45,7 +44,7 @@ export class LiveHeap {
     if (!this.#includesGarbage || bytes < before.bytes) this.#keep(this.#newest, 0);
   }
 
-  /** Returns the growth that fills the heap within a time; `null` if there is none, or it is not certain. */
+  /** Returns the growth that fills the heap within `withinMs`; `null` if there is none, or it is uncertain. */
   fillsWithin(withinMs: number, nowMs: UnixMs): Pace | null {
     const { timeMs, bytes } = this.#newest;
     const high = this.#includesGarbage ? HIGH.withGarbage : HIGH.collected;
@@ -57,7 +56,7 @@ export class LiveHeap {
       const { slope, slopeError, intercept } = fitLine(x, y);
       const half = x.length >> 1;
       const slower = Math.min(fitLine(x, y, 0, half).slope, fitLine(x, y, half).slope);
-      if (!(slope > SURE * slopeError && slower > EVEN * slope)) continue;
+      if (!(slope > MIN_T_STATISTIC * slopeError && slower > EVEN * slope)) continue;
       const floorBytes = Math.min(intercept, bytes);
       const leftBytes = Math.max(0, FULL * this.#ceilingBytes - floorBytes);
       const isNear = leftBytes < Math.max(slope * withinMs, SPARE_SHARE * this.#ceilingBytes);
@@ -70,7 +69,7 @@ export class LiveHeap {
     return null;
   }
 
-  #keep(point: Point, index: number): void {
+  #keep(point: HeapPoint, index: number): void {
     const scale = this.#scales[index] ?? { points: [], added: 0 };
     this.#scales[index] = scale;
     if (scale.points.push(point) > SCALE.points) scale.points.shift();

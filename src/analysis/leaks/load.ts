@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * Memory that follows the load is no leak, and memory that grows with every request is one even
- * when its growth in time is uneven. Over less than a few days both can mimic a curve in time, so
- * they are believed only where they explain the floor better than a bend or a curve does.
+ * Separates growth from load. Memory that follows the load is no leak; memory that grows with every request is one,
+ * even if it grows unevenly in time. Over less than a few days both can mimic a curve in time, so these models are
+ * accepted only if they fit the baseline better than a bend or a curve.
  */
 import { effectiveSampleSize, noiseAutocorrelation } from '../../theory/series/autocorrelation.ts';
 import { at, mean } from '../../theory/series/element.ts';
@@ -10,38 +10,37 @@ import { fitLeastSquares } from '../../theory/series/least-squares.ts';
 import { bayesianInformation, fitBentLine, fitSaturating } from '../../theory/series/shape.ts';
 import type { Floor, Requests } from './floor.ts';
 
-/** The axis on which the floor is straightest, and the load beside it. */
+/** The axis on which the baseline is straightest, with the load as a covariate. */
 export interface Axis {
-  /** Time in buckets, or requests so far divided by their mean per bucket: so both count buckets. */
+  /** Time in buckets, or cumulative requests divided by their mean per bucket, so the unit is buckets in both cases. */
   readonly x: Float64Array;
-  /** True: growth is per request. */
   readonly perRequest: boolean;
-  /** Requests per bucket about their mean, [points]; `null`: not reported, or no explanation. */
+  /** Requests per bucket minus their mean; `null` if they are not reported or explain nothing. */
   readonly load: Float64Array | null;
-  /** Bytes for one request per bucket more, not negative. */
+  /** Bytes per additional request per bucket; never negative. */
   readonly loadEffect: number;
 }
 
-/** Scatter of the load below which it explains nothing. */
+/** Coefficient of variation below which the load explains nothing. */
 const EVEN_LOAD = 0.03;
-/** Scatter of the load below which time and requests cannot be told apart. */
+/** Coefficient of variation below which time and cumulative requests are indistinguishable. */
 const EVEN_CLOCK = 0.08;
 /** Time constants of the competing curve as shares of the window. */
 const TAUS = [0.15, 0.3, 0.6, 1.2] as const;
 /** Lags in buckets at which memory may follow its load. */
 const LAGS = [0, 0.5, 1, 1.5, 2, 3] as const;
-/** Share of the floor's variation that a load may leave over and still account for the growth. */
-const LEFT_OVER = 0.02;
-/** Share of the floor's rise that may be left in what the load leaves over. */
-const LEFT_RISE = 0.1;
-/** Requests per bucket below which chance makes bursts of them that memory does not follow one by one. */
-const FEW = 30;
-/** Points over which floor and load are then averaged before they are compared. */
+/** Fraction of the baseline's variance that the load may leave unexplained and still account for the growth. */
+const MAX_UNEXPLAINED = 0.02;
+/** Fraction of the baseline's rise that may remain in the residuals. */
+const MAX_RESIDUAL_RISE = 0.1;
+/** Below this many requests per bucket, random bursts occur that memory does not follow individually. */
+const FEW_REQUESTS = 30;
+/** With so few requests, baseline and load are averaged over these numbers of points before the comparison. */
 const SPANS = [1, 5, 11] as const;
-/** Lead of the BIC that a load or a request clock needs over the best shape in time alone. */
-const CLEAR = 2;
+/** BIC advantage that a load or per-request model needs over the best model in time alone. */
+const BIC_MARGIN = 2;
 
-/** The requests so far at each point, scaled to buckets: the clock that ticks with the requests. */
+/** Cumulative requests at each point, scaled to buckets. */
 const requestClock = (x: Float64Array, requests: Float64Array, level: number): Float64Array => {
   const clock = new Float64Array(x.length);
   for (let i = 1; i < x.length; i += 1) {
@@ -52,20 +51,19 @@ const requestClock = (x: Float64Array, requests: Float64Array, level: number): F
   return clock.map((value) => value + at(x, 0));
 };
 
-/** One explanation of the floor. */
-interface Candidate {
+interface ModelFit {
   readonly rss: number;
   readonly parameters: number;
   readonly residuals: Float64Array;
   readonly loadEffect: number;
 }
 
-/** Line, bent line and curve over x, with the load or without. */
+/** Fits a line, a bent line and a curve over x, with or without the load. */
 const shapesOver = (
   x: Float64Array,
   y: Float64Array,
   load: Float64Array | null,
-): readonly Candidate[] => {
+): readonly ModelFit[] => {
   const extra = load === null ? [] : [load];
   const more = extra.length;
   const start = at(x, 0);
@@ -86,7 +84,7 @@ const shapesOver = (
   ].filter((each) => each !== null);
 };
 
-/** The values at each point a part of a bucket earlier, by linear interpolation; the first one holds. */
+/** The values `lag` buckets earlier, by linear interpolation and clamped to the first. */
 const lagged = (x: Float64Array, values: Float64Array, lag: number): Float64Array => {
   let before = 0;
   return x.map((point, i) => {
@@ -98,11 +96,11 @@ const lagged = (x: Float64Array, values: Float64Array, lag: number): Float64Arra
   });
 };
 
-/** Points that memory takes to follow its load where it does so by and by. */
-const SLOWNESS = [1, 2, 4, 8] as const;
+/** Time constants, in points, for memory that follows its load gradually. */
+const TIME_CONSTANTS = [1, 2, 4, 8] as const;
 
-/** The values as something sees them that forgets with a time constant in points. */
-const fading = (values: Float64Array, constant: number): Float64Array => {
+/** Exponential moving average with a time constant in points. */
+const exponentialAverage = (values: Float64Array, constant: number): Float64Array => {
   const share = 1 - Math.exp(-1 / constant);
   let state = mean(values.subarray(0, Math.min(values.length, Math.ceil(constant))));
   return values.map((value) => {
@@ -111,10 +109,9 @@ const fading = (values: Float64Array, constant: number): Float64Array => {
   });
 };
 
-/** True when chance makes bursts of the requests. */
-const areFew = ({ now }: Requests): boolean => mean(now) < FEW;
+const areFew = ({ now }: Requests): boolean => mean(now) < FEW_REQUESTS;
 
-/** The load with or without lag about its mean, whichever goes best with the floor beside a line. */
+/** The centred load, with the lag or smoothing that best fits the baseline together with a line. */
 const betterLoad = (
   floor: Floor,
   requests: Requests,
@@ -123,7 +120,9 @@ const betterLoad = (
   const series = [
     ...LAGS.map((lag) => lagged(floor.x, requests.now, lag)),
     requests.lately,
-    ...(areFew(requests) ? SLOWNESS.map((constant) => fading(requests.now, constant)) : []),
+    ...(areFew(requests)
+      ? TIME_CONSTANTS.map((constant) => exponentialAverage(requests.now, constant))
+      : []),
   ];
   const variants = series.map((values) => {
     const level = mean(values);
@@ -137,13 +136,13 @@ const betterLoad = (
   return variants.reduce((best, each) => (each.rss < best.rss ? each : best), now);
 };
 
-/** The load as the only reason. */
-const loadAlone = (y: Float64Array, load: Float64Array): Candidate[] => {
+/** Fits the baseline by the load alone. */
+const loadAlone = (y: Float64Array, load: Float64Array): ModelFit[] => {
   const fit = fitLeastSquares([new Float64Array(y.length).fill(1), load], y);
   return fit === null ? [] : [{ ...fit, parameters: 2, loadEffect: at(fit.coefficients, 1) }];
 };
 
-/** Rise of the straight line through a part of the values, over that part. */
+/** The rise of the line fitted to the values from `from` on. */
 const riseOf = (x: Float64Array, values: Float64Array, from: number): number => {
   const part = x.subarray(from);
   const line = fitLeastSquares(
@@ -156,27 +155,27 @@ const riseOf = (x: Float64Array, values: Float64Array, from: number): number => 
 };
 
 /**
- * Tells whether the load by itself accounts for the growth: nearly all of the floor's variation, and
- * what it leaves over does not rise, least of all lately. Memory follows its load late and smoothed, so
- * a bend in time may well fit better; as long as nothing is left to grow that is no reason for a leak.
+ * The load accounts for the growth if it explains nearly all of the baseline's variance and the residuals do not rise,
+ * especially recently. Memory follows load with lag and smoothing, so a bend in time may fit better, but that is no
+ * sign of a leak while the residuals stay flat.
  */
-const accountsForGrowth = ({ x, y }: Floor, alone: Candidate): boolean => {
+const accountsForGrowth = ({ x, y }: Floor, alone: ModelFit): boolean => {
   const level = mean(y);
   const total = mean(y.map((value) => (value - level) ** 2)) * y.length;
-  if (!(alone.rss < LEFT_OVER * total)) return false;
+  if (!(alone.rss < MAX_UNEXPLAINED * total)) return false;
   const rise = riseOf(x, y, 0);
   const lately = Math.floor((2 * x.length) / 3);
-  return [0, lately].every((from) => riseOf(x, alone.residuals, from) < LEFT_RISE * rise);
+  return [0, lately].every((from) => riseOf(x, alone.residuals, from) < MAX_RESIDUAL_RISE * rise);
 };
 
-/** The mean of each value and its neighbours, as many on either side. */
+/** Centred moving average. */
 const smoothed = (values: Float64Array, span: number): Float64Array =>
   values.map((_, i) => {
     const reach = Math.min((span - 1) / 2, i, values.length - 1 - i);
     return mean(values.subarray(i - reach, i + reach + 1));
   });
 
-/** The load, if it accounts for the growth; of few requests by what both do over several points, too. */
+/** Returns the load as an axis if it accounts for the growth after smoothing over one of `spans`. */
 const loadBehindGrowth = (
   floor: Floor,
   load: Float64Array,
@@ -193,7 +192,7 @@ const loadBehindGrowth = (
   return null;
 };
 
-/** Chooses the axis of a floor: time alone, unless load or requests explain it clearly better. */
+/** Chooses time alone, unless load or cumulative requests explain the baseline clearly better. */
 export const chooseAxis = (floor: Floor): Axis => {
   const { x, y, requests } = floor;
   const plain: Axis = { x, perRequest: false, load: null, loadEffect: 0 };
@@ -207,29 +206,26 @@ export const chooseAxis = (floor: Floor): Axis => {
   const clock = scatter > EVEN_CLOCK ? requestClock(x, requests.now, mean(requests.now)) : null;
   const byClock = clock === null ? [] : shapesOver(clock, y, null).slice(0, 1);
   const all = [...byTime, ...byLoad, ...byClock];
-  const least = all.reduce(
-    (best, each) => (each.rss < best.rss ? each : best),
-    all[0] as Candidate,
-  );
+  const least = all.reduce((best, each) => (each.rss < best.rss ? each : best), all[0] as ModelFit);
   const rho = noiseAutocorrelation(least.residuals, least.parameters);
   const neff = Math.max(6, effectiveSampleSize(x.length, rho));
-  const score = ({ rss, parameters }: Candidate): number =>
+  const score = ({ rss, parameters }: ModelFit): number =>
     bayesianInformation(rss, neff, parameters);
-  const best = (some: readonly Candidate[]): number => Math.min(...some.map(score));
+  const best = (some: readonly ModelFit[]): number => Math.min(...some.map(score));
 
-  // A load that runs along with time explains as much as time does: then it has the benefit of the
-  // doubt, for memory that follows its load is the normal case.
+  // A load that rises with time explains as much as time does. Prefer the load then, because memory that follows its
+  // load is the normal case.
   const behind = loadBehindGrowth(floor, load, areFew(requests) ? SPANS : [1]);
   if (behind !== null) return behind;
   const [only] = alone;
   const others = Math.min(best(byTime), best(byLoad), best(byClock));
-  if (only !== undefined && score(only) < others + CLEAR) {
+  if (only !== undefined && score(only) < others + BIC_MARGIN) {
     return { x, perRequest: false, load, loadEffect: only.loadEffect };
   }
-  if (clock !== null && best(byClock) < Math.min(best(byTime), best(byLoad)) - CLEAR) {
+  if (clock !== null && best(byClock) < Math.min(best(byTime), best(byLoad)) - BIC_MARGIN) {
     return { x: clock, perRequest: true, load: null, loadEffect: 0 };
   }
   const bestWithLoad = byLoad.find((each) => score(each) === best(byLoad));
-  if (bestWithLoad === undefined || score(bestWithLoad) > best(byTime) - CLEAR) return plain;
+  if (bestWithLoad === undefined || score(bestWithLoad) > best(byTime) - BIC_MARGIN) return plain;
   return { x, perRequest: false, load, loadEffect: bestWithLoad.loadEffect };
 };

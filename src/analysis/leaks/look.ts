@@ -1,105 +1,106 @@
 // SPDX-License-Identifier: Apache-2.0
-/** What looks at one container at several resolutions say together, and what each still says a while later. */
+/** Combines a container's evaluations at several resolutions, and updates them as time passes. */
 import type { UnixMs } from '../../base/domain/clock.ts';
 import type { Evidence } from '../../base/domain/evidence.ts';
 import type { GaugeView } from '../core/gauge-view.ts';
 import type { ContainerView } from '../core/view.ts';
 import type { MemorySource } from '../windows/memory-source.ts';
 
-/** Share of the limit by which memory may be lower than a look has found, or it counts no more. */
+/** An evaluation stops firing once memory is this fraction of the limit below its baseline. */
 const FALLEN_SHARE = 0.03;
 
-/** One container at one moment, by all resolutions. */
-export interface Subject {
+/** One container at one moment, at all resolutions. */
+export interface ContainerSnapshot {
   readonly fine: ContainerView;
-  /** In windows of rising length. */
+  /** Ordered by increasing window length. */
   readonly coarse: readonly ContainerView[];
   readonly source: MemorySource | null;
   readonly nowMs: UnixMs;
   readonly neededMs: number;
 }
 
-/** Evidence, and when it was found. */
 export interface Look {
   readonly atMs: UnixMs;
   readonly evidence: Evidence;
 }
 
-/** Reads a figure of evidence; NaN when it has none. */
-export const figure = ({ measures }: Evidence, name: string): number =>
+export const measureOf = ({ measures }: Evidence, name: string): number =>
   measures[name] ?? Number.NaN;
 
-/** True when there is no verdict. */
-export const isUnknown = (look: Look | null): boolean =>
-  look === null || look.evidence.classification === 'unknown';
+export const isUnknown = (evaluation: Look | null): boolean =>
+  evaluation === null || evaluation.evidence.classification === 'unknown';
 
-/** Returns how long it takes until a look is to be acted on, as of now; not positive: at once. */
+/** Time until the evidence requires action; zero or negative: now. */
 export const untilActMs = ({ evidence, atMs }: Look, nowMs: UnixMs): number =>
-  figure(evidence, 'lower80TimeToOomMs') - (nowMs - atMs) - figure(evidence, 'horizonMs');
+  measureOf(evidence, 'lower80TimeToOomMs') - (nowMs - atMs) - measureOf(evidence, 'horizonMs');
 
-/** Longest pause between two looks: so many buckets, or this long where nothing fires. */
+/** The longest pause between evaluations: `LONG_PAUSE` buckets, or `QUIET_PAUSE_MS` while nothing fires. */
 const LONG_PAUSE = 8;
 const QUIET_PAUSE_MS = 1_800_000;
-/** A pause may be this share of the time seen and of the time left, and use up as much of the memory left. */
+/** A pause may last this fraction of the observed and of the remaining time, and use as much of the headroom. */
 const PAUSE_SHARE = 0.25;
 
-/** Returns after how many buckets a look is to be repeated, when memory is at `bytes` by now. */
-export const pauseBuckets = (look: Look, resolutionMs: number, bytes: number): number => {
-  const { evidence, atMs } = look;
-  if (figure(evidence, 'lower80TimeToOomMs') < 12 * resolutionMs) return 1;
-  const isSettled = evidence.firing || figure(evidence, 'confirmations') === 0;
-  const hasRoom =
-    figure(evidence, 'limitBytes') - bytes > (1 - PAUSE_SHARE) * figure(evidence, 'headroomBytes');
-  if (isUnknown(look) || !isSettled || !hasRoom) return 2;
-  const safeMs = PAUSE_SHARE * Math.min(untilActMs(look, atMs), figure(evidence, 'ageMs'));
+/** Returns after how many buckets to evaluate again, given the current memory usage `bytes`. */
+export const pauseBuckets = (evaluation: Look, resolutionMs: number, bytes: number): number => {
+  const { evidence, atMs } = evaluation;
+  if (measureOf(evidence, 'lower80TimeToOomMs') < 12 * resolutionMs) return 1;
+  const isSettled = evidence.firing || measureOf(evidence, 'confirmations') === 0;
+  const hasHeadroom =
+    measureOf(evidence, 'limitBytes') - bytes >
+    (1 - PAUSE_SHARE) * measureOf(evidence, 'headroomBytes');
+  if (isUnknown(evaluation) || !isSettled || !hasHeadroom) return 2;
+  const safeMs = PAUSE_SHARE * Math.min(untilActMs(evaluation, atMs), measureOf(evidence, 'ageMs'));
   const longest = Math.max(LONG_PAUSE, evidence.firing ? 0 : QUIET_PAUSE_MS / resolutionMs);
   return safeMs > 2 * resolutionMs ? Math.min(longest, safeMs / resolutionMs) : 2;
 };
 
-/** Chooses what to say of a container: what must be acted on first, else what the longest view says. */
-export const choose = (looks: readonly Look[], nowMs: UnixMs): Look | undefined => {
+/** Chooses the most urgent firing evaluation, or else that of the longest window with a verdict. */
+export const choose = (evaluations: readonly Look[], nowMs: UnixMs): Look | undefined => {
   let soonest: Look | undefined;
   let longest: Look | undefined;
-  for (const look of looks) {
-    if (!isUnknown(look)) longest = look;
-    if (!look.evidence.firing) continue;
-    if (soonest === undefined || untilActMs(look, nowMs) < untilActMs(soonest, nowMs)) {
-      soonest = look;
+  for (const evaluation of evaluations) {
+    if (!isUnknown(evaluation)) longest = evaluation;
+    if (!evaluation.evidence.firing) continue;
+    if (soonest === undefined || untilActMs(evaluation, nowMs) < untilActMs(soonest, nowMs)) {
+      soonest = evaluation;
     }
   }
-  return soonest ?? longest ?? looks[0];
+  return soonest ?? longest ?? evaluations[0];
 };
 
-/**
- * Takes back that a look fires when memory is lower than the floor that it has found: it has fallen since, or the load
- * has, at which it would be as high.
- */
-export const unlessFallen = (look: Look, { newestValue, newestSampleMs }: GaugeView): Look => {
-  const { evidence, atMs } = look;
-  if (!evidence.firing) return look;
-  const [floor, limit] = [figure(evidence, 'floorBytes'), figure(evidence, 'limitBytes')];
-  // What peaks above its floor also dips below it after each collection, by less: the floor is a low quantile.
-  const peak = limit - floor - figure(evidence, 'headroomBytes');
-  // The floor was extrapolated to the time of the analysis, and a sample from Prometheus can be over a minute older.
+/** Stops an evaluation from firing when memory is below its baseline: either memory or the load has fallen since. */
+export const unlessFallen = (
+  evaluation: Look,
+  { newestValue, newestSampleMs }: GaugeView,
+): Look => {
+  const { evidence, atMs } = evaluation;
+  if (!evidence.firing) return evaluation;
+  const [floor, limit] = [measureOf(evidence, 'floorBytes'), measureOf(evidence, 'limitBytes')];
+  // Memory also dips below the baseline after a collection, by less than it peaks: the baseline is a low quantile.
+  const peak = limit - floor - measureOf(evidence, 'headroomBytes');
+  // The baseline was extrapolated to the time of the analysis, and a sample from Prometheus can be over a minute older.
   const sinceBytes =
-    (Math.max(0, atMs - newestSampleMs) / 1_000) * (figure(evidence, 'slopeBytesPerSecond') || 0);
-  if (newestValue + sinceBytes >= floor - Math.max(FALLEN_SHARE * limit, peak / 2)) return look;
-  return { ...look, evidence: { ...evidence, firing: false } };
+    (Math.max(0, atMs - newestSampleMs) / 1_000) *
+    (measureOf(evidence, 'slopeBytesPerSecond') || 0);
+  if (newestValue + sinceBytes >= floor - Math.max(FALLEN_SHARE * limit, peak / 2))
+    return evaluation;
+  return { ...evaluation, evidence: { ...evidence, firing: false } };
 };
 
 /**
- * Lets the time of a look that fires run only as far as memory has gone along: a cache that is full comes no nearer to
- * the limit, whatever the line through its past says. Stairs stand still between their steps.
+ * Advances the countdown of a firing evaluation only as far as memory has actually grown: a full cache gets no closer
+ * to the limit, whatever its trend. Staircases are exempt, because they are flat between steps.
  */
-export const keptInStep = (look: Look, { newestValue, newestSampleMs }: GaugeView): Look => {
-  const { evidence, atMs } = look;
-  if (!evidence.firing || evidence.classification === 'staircase') return look;
-  const risenBytes = newestValue - figure(evidence, 'floorBytes');
-  const atFloorMs = newestSampleMs - (1_000 * risenBytes) / figure(evidence, 'slopeBytesPerSecond');
-  return atFloorMs > atMs ? { evidence, atMs: atFloorMs } : look;
+export const keptInStep = (evaluation: Look, { newestValue, newestSampleMs }: GaugeView): Look => {
+  const { evidence, atMs } = evaluation;
+  if (!evidence.firing || evidence.classification === 'staircase') return evaluation;
+  const risenBytes = newestValue - measureOf(evidence, 'floorBytes');
+  const atFloorMs =
+    newestSampleMs - (1_000 * risenBytes) / measureOf(evidence, 'slopeBytesPerSecond');
+  return atFloorMs > atMs ? { evidence, atMs: atFloorMs } : evaluation;
 };
 
-/** Says what a look says by now: time has passed. */
+/** Subtracts the elapsed time from the predicted times to OOM. */
 export const asOfNow = (
   { evidence, atMs }: Look,
   { newestSampleMs }: GaugeView,
@@ -109,7 +110,7 @@ export const asOfNow = (
   const measures = { ...evidence.measures };
   for (const name of Object.keys(measures)) {
     if (!name.endsWith('TimeToOomMs')) continue;
-    measures[name] = Math.max(0, figure(evidence, name) - (nowMs - atMs));
+    measures[name] = Math.max(0, measureOf(evidence, name) - (nowMs - atMs));
   }
   return { ...evidence, newestSampleMs, measures };
 };

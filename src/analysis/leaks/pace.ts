@@ -4,23 +4,23 @@ import type { Evidence } from '../../base/domain/evidence.ts';
 import { at } from '../../theory/series/element.ts';
 import type { BucketSeries } from '../core/gauge-view.ts';
 
-/** A pace rests on few samples, so as few of the resident set may contradict it. */
+/** A pace is based on few samples, so equally few RSS samples suffice to contradict it. */
 export const PACE_POINTS = 4;
 
-/** How a life goes towards its limit, by a straight line through its newest figures. */
+/** The growth of a container run towards its limit, from a line fitted to its newest samples. */
 export interface Pace {
   readonly bytesPerMs: number;
   readonly fromMs: UnixMs;
   readonly floorBytes: number;
   readonly points: number;
-  /** Until the limit at this pace. */
+  /** Time until the limit is reached. */
   readonly leftMs: number;
-  /** Of growth in bursts; missing: the pace is even. */
+  /** Set only for growth in bursts. */
   readonly fastestBytesPerMs?: number;
 }
 
-/** Returns the figures from a moment on: times and bytes. */
-export const figuresSince = (
+/** Returns times (`x`) and bytes (`y`). */
+export const samplesSince = (
   { startMs, stepMs, count, p30, length }: BucketSeries,
   sinceMs: UnixMs,
 ): { readonly x: Float64Array; readonly y: Float64Array } => {
@@ -34,10 +34,10 @@ export const figuresSince = (
   return { x: Float64Array.from(x), y: Float64Array.from(y) };
 };
 
-/** The pace of the next minutes is known no better than this. */
+/** Uncertainty factor for the growth rate of the next minutes. */
 const SPREAD = 1.25;
 
-/** Turns a pace into evidence to act on, by what is known of the container already. */
+/** Builds firing evidence from a pace and the container's existing evidence. */
 export const evidenceOfPace = (
   known: Evidence,
   { bytesPerMs, fromMs, floorBytes, points, leftMs, fastestBytesPerMs = 0 }: Pace,

@@ -5,26 +5,26 @@ import { theilSenSlope } from '../../theory/series/theil-sen.ts';
 import type { BucketSeries } from '../core/gauge-view.ts';
 import type { Pace } from './pace.ts';
 
-/** Resident growth below this share of the working set's means that the rest is page cache. */
+/** If RSS grows by less than this fraction of the working set's growth, the rest is page cache. */
 const RESIDENT_SHARE = 0.3;
-/** Fewest buckets of resident figures over the trend that can contradict it. */
-const LEAST_BUCKETS = 10;
+/** Minimum number of RSS buckets that can contradict a trend. */
+const MIN_BUCKETS = 10;
 
 /**
- * Tells whether a working set grows while the resident set does not: then the growth is page cache,
- * which the kernel takes back before it kills. False when there are too few resident figures to say.
+ * A working set that grows while RSS does not is page cache, which the kernel reclaims before it kills. False with too
+ * few RSS samples.
  */
 export const growsOnlyAsPageCache = (
   resident: BucketSeries,
   { fromMs, bytesPerMs }: Pick<Pace, 'fromMs' | 'bytesPerMs'>,
-  leastBuckets = LEAST_BUCKETS,
+  minBuckets = MIN_BUCKETS,
 ): boolean => {
   const first = Math.max(0, Math.floor((fromMs - resident.startMs) / resident.stepMs));
   const kept: number[] = [];
   for (let i = first; i < resident.length; i += 1) {
     if (at(resident.count, i) > 0 && Number.isFinite(at(resident.p30, i))) kept.push(i);
   }
-  if (kept.length < leastBuckets) return false;
+  if (kept.length < minBuckets) return false;
   const slope = theilSenSlope(
     Float64Array.from(kept),
     Float64Array.from(kept, (i) => at(resident.p30, i)),

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * What former lives teach. A leak that fills its limit in minutes leaves too few figures for a verdict of its own;
- * but the next life of the same program that grows as fast as one that ended out of memory needs no long proof.
+ * Uses previous container runs as evidence. A leak that fills the limit in minutes leaves too few samples for a
+ * verdict, but a run that grows as fast as an OOM-killed one of the same program needs little proof.
  */
 import type { UnixMs } from '../../base/domain/clock.ts';
 import { humanDuration } from '../../base/domain/duration.ts';
@@ -10,23 +10,22 @@ import type { Evidence } from '../../base/domain/evidence.ts';
 import { at } from '../../theory/series/element.ts';
 import { fitLine } from '../../theory/series/least-squares.ts';
 import type { GaugeView } from '../core/gauge-view.ts';
-import { evidenceOfPace, figuresSince, type Pace } from './pace.ts';
+import { evidenceOfPace, type Pace, samplesSince } from './pace.ts';
 
-/** Fewest figures that show that a life goes like a former one. */
-const LEAST_POINTS = 4;
-/** Growth between these parts of the former one is the same. */
+/** Minimum number of samples for a comparison with a previous run. */
+const MIN_POINTS = 4;
+/** Rates between these multiples of the previous run's count as the same. */
 const SLOWEST = 0.5;
 const FASTEST = 2.5;
 const STRAIGHT = 0.9;
 
-/** How a life grew that was killed for memory. */
-export interface Lesson {
+export interface KilledRun {
   readonly bytesPerMs: number;
   readonly podUid: string;
   readonly killedMs: UnixMs;
 }
 
-/** How a life has grown so far, by its first and its newest figure. */
+/** A run's mean growth rate, from its first and its newest sample. */
 export class Growth {
   #first: Pick<GaugeView, 'newestSampleMs' | 'newestValue'> | null = null;
   #newest = { newestSampleMs: 0, newestValue: 0 };
@@ -36,7 +35,7 @@ export class Growth {
     this.#first ??= this.#newest;
   }
 
-  /** NaN with fewer than two figures. */
+  /** NaN with fewer than two samples. */
   get bytesPerMs(): number {
     const [first, newest] = [this.#first, this.#newest];
     if (first === null || newest.newestSampleMs === first.newestSampleMs) return Number.NaN;
@@ -46,37 +45,38 @@ export class Growth {
   }
 }
 
-/** The newest lesson about each container of a workload, as long as its pods are made the same way. */
+/** The latest OOM-killed run of each container of a workload. It applies only to the same pod template. */
 export class FormerLives {
-  readonly #lessons = new Map<string, Lesson & { readonly templateHash: string }>();
+  readonly #killedRuns = new Map<string, KilledRun & { readonly templateHash: string }>();
 
-  /**
-   * Remembers a life that the kernel has ended. One that this operator has ended teaches nothing: a mistake must
-   * not prove itself.
-   */
+  /** Call only for OOM kills. Runs that this operator ended must not count, or a mistake would confirm itself. */
   learn({ ref, templateHash }: ContainerFacts, bytesPerMs: number, killedMs: UnixMs): void {
     if (!(bytesPerMs > 0)) return;
-    this.#lessons.set(ref.container, { bytesPerMs, killedMs, podUid: ref.pod.uid, templateHash });
+    this.#killedRuns.set(ref.container, {
+      bytesPerMs,
+      killedMs,
+      podUid: ref.pod.uid,
+      templateHash,
+    });
   }
 
-  /** Returns what is known of containers like this one; `null`: nothing. */
-  of({ ref, templateHash }: ContainerFacts): Lesson | null {
-    const lesson = this.#lessons.get(ref.container);
-    return lesson?.templateHash === templateHash ? lesson : null;
+  of({ ref, templateHash }: ContainerFacts): KilledRun | null {
+    const killedRun = this.#killedRuns.get(ref.container);
+    return killedRun?.templateHash === templateHash ? killedRun : null;
   }
 }
 
-/** Compares a life, from its start, with what a former one taught; `null`: it goes another way. */
+/** Compares a run, from its start, with an OOM-killed one; `null` if it grows differently. */
 export const likeness = (
   { buckets, newestValue }: GaugeView,
   { startedAtMs, memoryLimitBytes }: ContainerFacts,
-  lesson: Lesson,
+  killedRun: KilledRun,
 ): Pace | null => {
   if (startedAtMs === null || memoryLimitBytes === null) return null;
-  const { x, y } = figuresSince(buckets, startedAtMs);
-  if (x.length < LEAST_POINTS) return null;
+  const { x, y } = samplesSince(buckets, startedAtMs);
+  if (x.length < MIN_POINTS) return null;
   const { slope, r2 } = fitLine(x, y);
-  const ratio = slope / lesson.bytesPerMs;
+  const ratio = slope / killedRun.bytesPerMs;
   if (!(ratio >= SLOWEST && ratio <= FASTEST && r2 >= STRAIGHT)) return null;
   // A warm-up is fast too, but slows down.
   const [half, last] = [x.length >> 1, x.length - 1];
@@ -90,16 +90,15 @@ export const likeness = (
   };
 };
 
-/** Turns a likeness into evidence, by what is known of the container already. */
-export const evidenceOf = (
+export const evidenceOfRepeat = (
   known: Evidence,
   found: Pace,
-  about: { readonly lesson: Lesson; readonly horizonMs: number; readonly nowMs: UnixMs },
+  about: { readonly killedRun: KilledRun; readonly horizonMs: number; readonly nowMs: UnixMs },
 ): Evidence => {
-  const { lesson, horizonMs, nowMs } = about;
-  const wasThisOne = lesson.podUid === known.subject.pod.uid;
-  // The kill of its own former life is evidence too.
-  const fromMs = wasThisOne ? Math.min(found.fromMs, lesson.killedMs) : found.fromMs;
+  const { killedRun, horizonMs, nowMs } = about;
+  const wasThisOne = killedRun.podUid === known.subject.pod.uid;
+  // The container's own previous OOM kill is part of the evidence.
+  const fromMs = wasThisOne ? Math.min(found.fromMs, killedRun.killedMs) : found.fromMs;
   const summary =
     'the memory baseline rises as in a previous run that was OOM-killed; out of memory in ' +
     `about ${humanDuration(found.leftMs)}`;

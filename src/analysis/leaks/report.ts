@@ -1,7 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/**
- * Turns an assessment into evidence: figures with units, and one sentence for a person.
- */
+/** Turns an assessment into the measures and the summary of evidence. */
 import type { UnixMs } from '../../base/domain/clock.ts';
 import { humanDuration } from '../../base/domain/duration.ts';
 import type { ContainerFacts } from '../../base/domain/entity.ts';
@@ -9,7 +7,6 @@ import { mib } from '../../base/domain/format.ts';
 import { studentTQuantile } from '../../theory/series/distributions.ts';
 import type { Assessment } from './assess.ts';
 
-/** What the figures of one container are made of, besides the assessment. */
 export interface ReportContext {
   readonly facts: ContainerFacts;
   readonly limitBytes: number;
@@ -20,7 +17,6 @@ export interface ReportContext {
   readonly needed: number;
 }
 
-/** Figures of a trend and its time to OOM, in the units that their names say. */
 export const trendMeasures = (
   found: Assessment,
   context: ReportContext,
@@ -57,7 +53,6 @@ const EXPLANATIONS: Readonly<Record<Exclude<Assessment['classification'], 'unkno
   noise: 'no lasting growth',
 };
 
-/** One sentence for a person about a judged container. */
 export const summarise = (found: Assessment, context: ReportContext): string => {
   const { classification, trend, time, risk } = found;
   const name = `${context.facts.ref.container}: `;

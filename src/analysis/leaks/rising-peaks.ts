@@ -1,18 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * It is a peak that ends a life. Where garbage is collected about as often as figures are taken, these make no clean floor,
- * and show only some of the peaks. So near the limit it is enough that both the highs and the lows keep rising.
+ * An OOM kill happens at a peak. If garbage is collected about as often as memory is sampled, the samples give no clean
+ * baseline and show only some peaks. So near the limit it suffices that both highs and lows keep rising.
  */
 import type { ContainerFacts } from '../../base/domain/entity.ts';
 import { at } from '../../theory/series/element.ts';
 import { fitLine } from '../../theory/series/least-squares.ts';
 import type { GaugeView } from '../core/gauge-view.ts';
-import { BROKEN_SHARE } from './earlier-highs.ts';
+import { NEW_HIGH_SHARE } from './earlier-highs.ts';
 import { EVEN, type Occasion } from './last-chance.ts';
-import { figuresSince, type Pace } from './pace.ts';
+import { type Pace, samplesSince } from './pace.ts';
 import { SPARE_SHARE } from './urgency.ts';
 
-/** So many needed times are cut into so many parts, each with its high and its low. */
+/** A stretch of this many times `neededMs` is divided into `PARTS`, each with a high and a low. */
 const STRETCH = { least: 2, most: 5 };
 const PARTS = 4;
 /** Share of the limit that the newest high must be above. */
@@ -21,7 +21,7 @@ const HIGH = 0.93;
 const rises = (values: readonly number[]): boolean =>
   values.every((value, i) => value > (values[i - 1] ?? Number.NEGATIVE_INFINITY));
 
-/** As a warm-up does: each gain is smaller than the one before, and the last less than half of the first. */
+/** Typical of a warm-up: each gain is smaller than the one before, and the last is less than half of the first. */
 const levelsOff = (highs: readonly number[]): boolean => {
   const gains = highs
     .slice(1)
@@ -37,7 +37,7 @@ export const risingPeaks = (
   { nowMs, neededMs, highBytes }: Pick<Occasion, 'nowMs' | 'neededMs' | 'highBytes'>,
 ): Pace | null => {
   if (startedAtMs === null || memoryLimitBytes === null) return null;
-  const { x, y } = figuresSince(buckets, Math.max(startedAtMs, nowMs - STRETCH.most * neededMs));
+  const { x, y } = samplesSince(buckets, Math.max(startedAtMs, nowMs - STRETCH.most * neededMs));
   const width = Math.floor(x.length / PARTS);
   if (width < 2 || nowMs - at(x, 0) < STRETCH.least * neededMs) return null;
   const starts = Array.from({ length: PARTS }, (_, part) => x.length - (PARTS - part) * width);
@@ -56,13 +56,13 @@ export const risingPeaks = (
   const endMs = at(timesMs, last) + ((1 - SPARE_SHARE) * memoryLimitBytes - peakBytes) / slope;
   const leftMs = Math.max(0, endMs - nowMs);
   if (!(leftMs < neededMs)) return null;
-  // Figures that drift along the teeth rise for a while too: by less than a tooth, and no higher than they have before.
+  // Samples that drift along a sawtooth also rise for a while, but by less than a tooth and not above earlier highs.
   const usualBytes = highBytes();
   const toothBytes = peakBytes - at(lows, last);
   if (
     peakBytes <=
     (Number.isFinite(usualBytes)
-      ? usualBytes + BROKEN_SHARE * memoryLimitBytes
+      ? usualBytes + NEW_HIGH_SHARE * memoryLimitBytes
       : at(highs, 0) + toothBytes)
   )
     return null;

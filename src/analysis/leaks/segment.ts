@@ -1,25 +1,21 @@
 // SPDX-License-Identifier: Apache-2.0
-/**
- * Cuts the life of one container out of a window. Never fit across a restart: the old life's memory
- * is gone.
- */
+/** Selects the buckets of the current container run. A fit must never span a restart, which resets memory. */
 import type { UnixMs } from '../../base/domain/clock.ts';
 import { at, tabulate } from '../../theory/series/element.ts';
 import { quantile } from '../../theory/series/quantile.ts';
 import type { BucketSeries } from '../core/gauge-view.ts';
 
-/** The buckets of one life that lie in the window. */
 export interface Segment {
   /** First bucket and one past the last; the last has ended by now. */
   readonly from: number;
   readonly to: number;
-  /** Start of the data of this life: the container's start, or the first sample if that is later. */
+  /** Start of this run's data: the container's start, or the first sample if that is later. */
   readonly startMs: UnixMs;
-  /** Start of the life itself, which may lie before the data; warm-up counts from here. */
+  /** Start of the run, which may precede the data. Warm-up counts from here. */
   readonly bornMs: UnixMs;
 }
 
-/** Buckets before and after a fall that must agree that it is one. */
+/** Buckets before and after a drop that must confirm it. */
 const BEFORE = 12;
 const AFTER = 6;
 
@@ -42,9 +38,9 @@ const highest = (buckets: BucketSeries, from: number, to: number): number => {
 };
 
 /**
- * Finds the last fall that ends a life unseen by the API server (a process restarted inside its
- * container): by more than 60 % of the range, below the first level, and not made good within
- * {@link AFTER} buckets. The lowest value before counts, so the fall of a garbage collector is none.
+ * Finds the last restart that the API server did not see (of a process inside its container): a drop by more than 60 %
+ * of the range, below the initial level, that lasts {@link AFTER} buckets. It is measured from the lowest preceding
+ * value, so garbage collection does not qualify.
  */
 const lastCollapse = (buckets: BucketSeries, from: number, to: number): number | null => {
   const filled = tabulate(to - from, (i) =>
@@ -62,7 +58,7 @@ const lastCollapse = (buckets: BucketSeries, from: number, to: number): number |
   return null;
 };
 
-/** Cuts the present life out of a window; `null` when it has no complete bucket with a sample yet. */
+/** `null` if the run has no complete bucket with a sample yet. */
 export const currentSegment = (
   buckets: BucketSeries,
   startedAtMs: UnixMs,
@@ -70,7 +66,7 @@ export const currentSegment = (
 ): Segment | null => {
   const { stepMs, startMs } = buckets;
   const to = Math.min(buckets.length, Math.floor((nowMs - startMs) / stepMs));
-  // The bucket in which the container started is mixed only if the life before is in it too.
+  // The bucket in which the container started is mixed only if it also has samples of the previous run.
   const started = Math.max(0, Math.floor((startedAtMs - startMs) / stepMs));
   const mixed = startedAtMs > startMs + started * stepMs && at(buckets.count, started - 1) > 0;
   let from = mixed ? started + 1 : started;

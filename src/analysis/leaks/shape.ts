@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * Shapes that look like growth for a while. A curve that saturates is a warm-up, a
- * jump is a jump, a line that bends is a late onset or a cache that is full.
+ * Recognises shapes that look like growth for a while: a saturating curve (warm-up), a jump, and a bent line (a late
+ * onset, or a cache that is full).
  */
 import { effectiveSampleSize, noiseAutocorrelation } from '../../theory/series/autocorrelation.ts';
 import { at } from '../../theory/series/element.ts';
@@ -19,7 +19,6 @@ const TAUS = [0.15, 0.25, 0.4, 0.6, 0.9, 1.3, 2, 3] as const;
 /** From this share of the window on, a curve is as good as a line. */
 const LONG_TAU = 1.9;
 
-/** What the comparison of a line with a saturating curve says. */
 export interface Saturation {
   /** The curve is clearly better and ends below the limit. */
   readonly safe: boolean;
@@ -27,8 +26,8 @@ export interface Saturation {
   readonly excluded: boolean;
 }
 
-/** Compares a line with a saturating curve on a floor. */
-export const judgeSaturation = (
+/** Compares a line with a saturating curve. */
+export const evaluateSaturation = (
   x: Float64Array,
   y: Float64Array,
   limitBytes: number,
@@ -57,27 +56,26 @@ export const judgeSaturation = (
   };
 };
 
-/** The stretch of the floor that the present trend covers, and how it came about. */
+/** The part of the baseline that the current trend covers. */
 export interface Regime {
   /** First point. */
   readonly from: number;
-  /** `onset`: it began there; `bend`: it goes on from before, flatter; `whole`: no bend. */
+  /** `onset`: growth began there; `bend`: earlier growth continues, but flatter; `whole`: no bend. */
   readonly kind: 'whole' | 'onset' | 'bend';
 }
 
-/** Fewest points that a stretch may have to be judged alone. */
-const LEAST_POINTS = 10;
+/** Minimum number of points to evaluate a regime by itself. */
+const MIN_POINTS = 10;
 
-/** What the competition of shapes over the whole floor says. */
 export interface ShapeVerdict {
   readonly regime: Regime;
-  /** Of late the floor rises at less than half of its slope before. */
+  /** The recent slope is less than half of the earlier one. */
   readonly flattens: boolean;
-  /** One or two jumps explain the floor better than anything that grows. */
+  /** One or two jumps fit the baseline better than any growth model. */
   readonly jumped: boolean;
 }
 
-/** Both sides of a jump rise by themselves: then the jump is no explanation. */
+/** If both sides of a jump rise by themselves, the jump does not explain the growth. */
 const bothSidesRise = (x: Float64Array, y: Float64Array, cut: number): boolean => {
   const rises = (from: number, to: number): boolean => {
     const line = fitLine(x, y, from, to);
@@ -89,15 +87,15 @@ const bothSidesRise = (x: Float64Array, y: Float64Array, cut: number): boolean =
 };
 
 const regimeOf = (bent: BentLineFit | null, better: boolean, n: number): Regime => {
-  if (bent === null || !better || n - bent.at < LEAST_POINTS) return { from: 0, kind: 'whole' };
+  if (bent === null || !better || n - bent.at < MIN_POINTS) return { from: 0, kind: 'whole' };
   if (bent.after > 1.5 * bent.before) return { from: bent.at, kind: 'onset' };
   return bent.after < 0.67 * bent.before
     ? { from: bent.at, kind: 'bend' }
     : { from: 0, kind: 'whole' };
 };
 
-/** Lets a line, a bent line, a curve and jumps compete for the floor by the BIC. */
-export const judgeShape = (x: Float64Array, y: Float64Array): ShapeVerdict => {
+/** Compares a line, a bent line, a curve and jumps by the BIC. */
+export const evaluateShape = (x: Float64Array, y: Float64Array): ShapeVerdict => {
   const n = x.length;
   const start = at(x, 0);
   const shifted = x.map((value) => value - start);
@@ -129,7 +127,7 @@ export const judgeShape = (x: Float64Array, y: Float64Array): ShapeVerdict => {
   const bends = bent !== null && byBend < Math.min(byLine - 2, byCurve);
   return {
     regime: regimeOf(bent, bends, n),
-    flattens: bends && bent.after < 0.5 * bent.before && n - bent.at < LEAST_POINTS,
+    flattens: bends && bent.after < 0.5 * bent.before && n - bent.at < MIN_POINTS,
     jumped,
   };
 };

@@ -4,12 +4,12 @@ import type { ContainerFacts } from '../../base/domain/entity.ts';
 import { at } from '../../theory/series/element.ts';
 import type { GaugeView } from '../core/gauge-view.ts';
 
-/** Parts of the window over which growth is looked at. */
+/** Growth is measured over these trailing fractions of the window. */
 const PARTS = [0.25, 0.5, 1] as const;
 
 /**
- * Returns when a container would be out of memory if it went on like in its fastest part of late: a bound from
- * below, at the cost of a glance, for telling who needs a closer look.
+ * A cheap lower bound on the time to OOM, from the fastest recent growth. It selects the containers that need a full
+ * evaluation.
  */
 export const soonestEndMs = (
   { buckets, newestValue }: GaugeView,

@@ -9,15 +9,14 @@ import { at } from '../../theory/series/element.ts';
 import { fitLine } from '../../theory/series/least-squares.ts';
 import type { GaugeView } from '../core/gauge-view.ts';
 import type { Occasion } from './last-chance.ts';
-import { figuresSince, type Pace } from './pace.ts';
+import { type Pace, samplesSince } from './pace.ts';
 import { leadMs, longestLeadMs } from './urgency.ts';
 
 /** The rise adds this fraction of the limit, and ends at least half as far above all earlier memory. */
 const RISE = 0.3;
 const MIN_POINTS = 5;
 const MIN_MS = 150_000;
-/** The slope must be this many times its standard error. */
-const SURE = 5;
+const MIN_T_STATISTIC = 5;
 /** Both halves of the rise have this fraction of its slope, or it is a jump or a warm-up. */
 const EVEN = 0.6;
 /** Growth before the rise was at most this many times as fast. */
@@ -33,7 +32,7 @@ export const sustainedRise = (
 ): Pace | null => {
   const { startedAtMs, memoryLimitBytes: limitBytes } = facts;
   if (startedAtMs === null || limitBytes === null) return null;
-  const all = figuresSince(buckets, startedAtMs);
+  const all = samplesSince(buckets, startedAtMs);
   const from = Math.min(
     all.y.findLastIndex((bytes) => bytes <= newestValue - RISE * limitBytes),
     all.x.findLastIndex((timeMs) => timeMs <= newestSampleMs - MIN_MS),
@@ -44,7 +43,7 @@ export const sustainedRise = (
   const { slope, slopeError, intercept } = fitLine(x, y);
   const half = x.length >> 1;
   const slower = Math.min(fitLine(x, y, 0, half + 1).slope, fitLine(x, y, half).slope);
-  if (!(slope > SURE * slopeError && slower > EVEN * slope)) return null;
+  if (!(slope > MIN_T_STATISTIC * slopeError && slower > EVEN * slope)) return null;
   // A warm-up was faster before.
   if (at(y, 0) - at(all.y, 0) > FASTER * slope * (at(x, 0) - at(all.x, 0))) return null;
   // The line would overshoot a cache that has just become full, and it is a peak that ends a leak.

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * Predicts when the floor plus its peaks reaches the limit. The plain interval of a slope covers far too
- * little, so the passage is simulated and widened by what past predictions missed (`calibration.ts`).
+ * Predicts when the baseline plus its peaks reaches the limit. A slope's plain confidence interval is far too narrow,
+ * so the first passage is simulated and then widened by past errors (`calibration.ts`).
  */
 import { firstPassageQuantiles } from '../../theory/series/first-passage.ts';
 import type { Random } from '../../theory/series/random.ts';
@@ -17,7 +17,7 @@ export interface TimeToOom {
   readonly upper95: number;
 }
 
-/** 30 days of five-minute buckets: what lies beyond is never. */
+/** 30 days of five-minute buckets. Anything later counts as never. */
 export const NEVER_BUCKETS = 8_640;
 
 const PATHS = 400;
@@ -37,26 +37,24 @@ const widen = (median: number, bound: number, factor: number): number => {
   return median * Math.exp(factor * Math.log(bound / median));
 };
 
-/** No trend is known better than this share of its slope: the model itself is not the truth. */
+/** Minimum relative error of a slope, since the model is only an approximation. */
 const MODEL_SLACK = 0.05;
-/** The request rate to come is known no better than this. */
+/** Relative uncertainty of the future request rate. */
 const LOAD_SLACK = 0.25;
 
-/** What the passage starts from. */
 export interface PassageStart {
-  /** Limit minus floor minus the usual peak above the floor. */
+  /** Limit minus baseline minus the usual peak above the baseline. */
   readonly headroomBytes: number;
-  /** Only the time of a leak is acted on; any other may be rough. */
+  /** Only a leak's prediction is acted on, so others may be rough. */
   readonly isLeak: boolean;
   /** Buckets between two points of the trend. */
   readonly width: number;
-  /** Growth is per request, so the time to come depends on the rate to come. */
+  /** Growth is per request, so the time depends on the future request rate. */
   readonly perRequest: boolean;
-  /** Standard deviation of what the load adds to the floor, bytes. */
+  /** Standard deviation of the load's contribution to the baseline. */
   readonly swingBytes: number;
 }
 
-/** Predicts the time to OOM. */
 export const predictTimeToOom = (
   trend: Trend,
   start: PassageStart,
@@ -98,7 +96,7 @@ export const predictTimeToOom = (
   };
 };
 
-/** Scatter of the distance of two jumps, as a share of it. */
+/** Relative standard deviation of the time between two jumps. */
 const GAP_SCATTER = 0.2;
 
 /** Predicts at which jump a staircase reaches the limit, `since` buckets after the last one. */

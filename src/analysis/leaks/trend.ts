@@ -5,18 +5,18 @@ import { estimateTrend, type Load, type Trend } from '../symptoms/growth/trend.t
 
 export { estimateTrend, type Load, type Trend };
 
-/** The newest part of a trend: this share of its points, and no fewer than these. */
+/** The recent part of a trend: this fraction of its points, but at least `MIN_LATE_POINTS`. */
 const LATE_SHARE = 1 / 3;
-const LEAST_LATE_POINTS = 6;
+const MIN_LATE_POINTS = 6;
 
 /**
- * Returns a trend as it goes at its end, which is where a prediction starts: a line through all of a curve is too high
- * and too steep for a warm-up, too low and too flat for a leak that gets faster. The newest points count as far as
- * their slope differs by more than its error.
+ * Returns the trend at its end, where a prediction starts. A line through a whole curve is too high and steep for a
+ * warm-up, and too low and flat for an accelerating leak. Recent points are weighted by how far their slope differs
+ * beyond its standard error.
  */
 export const atItsEnd = (x: Float64Array, trend: Trend): Trend => {
   const n = x.length;
-  const from = n - Math.max(LEAST_LATE_POINTS, Math.round(LATE_SHARE * n));
+  const from = n - Math.max(MIN_LATE_POINTS, Math.round(LATE_SHARE * n));
   const late = fitLine(x, trend.adjusted, from);
   const weight = 1 - (late.slopeError / (late.slope - trend.slope)) ** 2;
   if (!(weight > 0)) return trend;

@@ -1,25 +1,24 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * When to act. Time tells leaks from caches and warm-ups, and a replacement costs little: so the right moment is
- * the last safe one, and the nearer it comes, the fewer looks must agree.
+ * Decides when to act. Waiting distinguishes leaks from caches and warm-ups, and a replacement is cheap, so the best
+ * moment is the last safe one. The closer it is, the fewer confirmations are needed.
  */
 import type { ContainerFacts } from '../../base/domain/entity.ts';
 import type { Evidence } from '../../base/domain/evidence.ts';
 import { CONFIRMATIONS } from '../triggers/confirmations.ts';
 import type { Assessment } from './assess.ts';
 
-/** How near the end must be to act, and how many looks must agree by then. */
 export interface Urgency {
-  /** Shortest horizon, for when nothing is known of the growth. */
+  /** The shortest horizon, used when the growth is unknown. */
   readonly leastMs: number;
-  /** So near the end it does not count whether memory follows its load: a load that still rises ends it too. */
+  /** This close to an OOM kill, growth counts even if it follows the load. */
   readonly anyGrowthMs: number;
-  /** Evidence is to be acted on when the lower end of its 80 % interval is shorter than this. */
+  /** Action is due when the lower bound of the 80 % interval of the time to OOM is below this. */
   horizonMs(found: Assessment, resolutionMs: number): number;
   confirmations(found: Assessment, resolutionMs: number): number;
 }
 
-/** Acts within the time that a person has set; `lastMs`: the part of it in which it is the last chance. */
+/** Acts within a horizon that the user set. In its final `lastMs`, any growth counts. */
 export const within = (horizonMs: number, lastMs: number): Urgency => ({
   leastMs: horizonMs,
   anyGrowthMs: Math.min(horizonMs, lastMs),
@@ -27,30 +26,30 @@ export const within = (horizonMs: number, lastMs: number): Urgency => ({
   confirmations: () => CONFIRMATIONS,
 });
 
-/** Part of the limit that is left to peaks that were never seen: a slow leak has time for many before its end. */
+/** Fraction of the limit reserved for unseen peaks: a slow leak leaves time for many of them. */
 export const SPARE_SHARE = 0.03;
 
-/** Where teeth are high, more of them falls between two figures: this part of the highest that was seen. */
+/** A tall sawtooth hides more between two samples: this fraction of the highest observed peak. */
 const UNSEEN_SHARE = 0.3;
 
-/** What a look has found is counted down this often, whatever its resolution. */
-export const GLANCE_MS = 10_000;
+/** How often the countdown of an evaluation is updated, at any resolution. */
+export const COUNTDOWN_STEP_MS = 10_000;
 
-/** Growth is even if the soonest likely end is at least this fraction of the expected one. */
+/** Growth is steady if the earliest likely OOM kill is at least this fraction of the expected time away. */
 const PREDICTABLE = 0.75;
 
-/** A life of so many needed times has started up. */
+/** Start-up is over at an age of this multiple of `neededMs`. */
 const SETTLED = 4;
-/** Part of the time for surprises that the youngest life gets. */
-const LEAST_SPARE = 0.25;
+/** Fraction of the safety margin that the youngest run gets. */
+const MIN_SPARE = 0.25;
 
 /**
- * Returns how long before its end a life of an age is acted on. Growth of a young one mostly ends by itself, as warm-ups and
- * caches do: it is given part of the time that is there for surprises, and never any that the replacement takes.
+ * Returns how long before the OOM kill to act. Growth in a young run usually ends by itself (warm-ups, caches), so it
+ * gets only part of the safety margin. The time for the replacement itself is never reduced.
  */
 export const leadMs = (neededMs: number, ageMs: number): number => {
   const spare = (ageMs / neededMs - 1) / (SETTLED - 1);
-  return (neededMs / 2) * (1 + Math.min(1, Math.max(LEAST_SPARE, spare)));
+  return (neededMs / 2) * (1 + Math.min(1, Math.max(MIN_SPARE, spare)));
 };
 
 /**
@@ -58,17 +57,17 @@ export const leadMs = (neededMs: number, ageMs: number): number => {
  * has just become full would be replaced although twice the replacement time was left.
  */
 export const longestLeadMs = (neededMs: number, sampleIntervalMs: number): number =>
-  neededMs - (sampleIntervalMs || 0) - 2 * GLANCE_MS;
+  neededMs - (sampleIntervalMs || 0) - 2 * COUNTDOWN_STEP_MS;
 
 /**
- * Acts when the time that is probably left is what a replacement needs, twice, and at the latest when one time in ten
- * it would come too late. The second half of the needed time is there for surprises, so that only slow leaks want more
- * for unseen peaks; who acts earlier replaces pods whose growth would have ended by itself.
+ * Acts when the expected time left is twice the replacement time, and at the latest when the risk of being too late
+ * reaches 10 %. The second half of `neededMs` is a safety margin, so only slow leaks need more for unseen peaks. Acting
+ * earlier would replace pods whose growth would have ended by itself.
  */
 export const asLateAsSafe = (
   neededMs: number,
   limitBytes: number,
-  mostLeadMs = neededMs,
+  maxLeadMs = neededMs,
 ): Urgency => ({
   leastMs: neededMs,
   anyGrowthMs: 2 * neededMs,
@@ -90,30 +89,30 @@ export const asLateAsSafe = (
     const unseenBytes = Math.max(SPARE_SHARE * limitBytes, UNSEEN_SHARE * (highBytes - floorBytes));
     // Uneven growth can speed up, so it keeps the whole lead. The rise within a bucket counts as a peak.
     const isUneven = byLoad || lower80 < PREDICTABLE * median;
-    const longestMs = isUneven ? neededMs : mostLeadMs - (resolutionMs - GLANCE_MS) / 2;
+    const longestMs = isUneven ? neededMs : maxLeadMs - (resolutionMs - COUNTDOWN_STEP_MS) / 2;
     const spareMs = Math.max(
       Math.min(longestMs, leadMs(neededMs, age * resolutionMs)),
       replacementMs + timeOf(unseenBytes),
     );
-    const wantedMs = spareMs + timeOf(reserveBytes) + GLANCE_MS;
-    // It is compared with the lower end of the interval.
+    const wantedMs = spareMs + timeOf(reserveBytes) + COUNTDOWN_STEP_MS;
+    // The horizon is compared with the lower bound of the interval.
     return Math.max(replacementMs, median > 0 ? wantedMs * (lower80 / median) : wantedMs);
   },
   confirmations: ({ time }, resolutionMs) => {
-    // Who looks once an hour cannot tell that minutes count.
+    // A resolution coarser than the needed time cannot establish urgency.
     if (resolutionMs > neededMs) return CONFIRMATIONS;
     return time.lower80 * resolutionMs < neededMs ? CONFIRMATIONS - 1 : CONFIRMATIONS;
   },
 });
 
-/** Until a second source, the metrics API, has seen what telemetry tells: its figures are this far apart. */
+/** The sampling interval of metrics.k8s.io, the second source that must confirm the telemetry. */
 const SECOND_SOURCE_MS = 30_000;
-/** Assumed while no pod of the workload has told. */
+/** Defaults while no pod of the workload provides a value. */
 const READY_AFTER_MS = 30_000;
 const GRACE_MS = 30_000;
-/** A pod that took longer was hindered, or has lost its readiness meanwhile. */
-const MOST_READY_AFTER_MS = 600_000;
-/** No start takes this long: such a pod has been Ready before, and says nothing of the time that a new one needs. */
+/** A pod that took longer was blocked, or lost its readiness in between. */
+const MAX_READY_AFTER_MS = 600_000;
+/** No start takes this long: the pod was Ready before, and says nothing about a new pod's start-up time. */
 const NO_START_MS = 3_600_000;
 
 type Replica = Partial<
@@ -123,7 +122,7 @@ type Replica = Partial<
   >
 >;
 
-/** From the new start of a container to its pod's being Ready again; `undefined`: no restart has cost its readiness. */
+/** Time from a container's restart until its pod is Ready again; `undefined` if no restart cost its readiness. */
 const readyAgainMs = (replica: Replica): number | undefined => {
   const { restartCount, podCreatedAtMs, readyAfterMs, startedAtMs } = replica;
   const ms =
@@ -136,17 +135,17 @@ const least = (times: readonly (number | undefined)[], otherwise: number): numbe
   return known.length === 0 ? otherwise : known.reduce((a, b) => Math.min(a, b));
 };
 
-/** How long a replacement of a pod of a workload usually takes: until it is Ready, and the old one has ended. */
+/** The usual time to replace a pod: until the new one is Ready and the old one has terminated. */
 export const usualReplacementMs = (replicas: readonly Replica[]): number => {
   const firstMs = least(
     replicas.map(({ readyAfterMs }) => readyAfterMs),
     READY_AFTER_MS,
   );
-  // After a restart that time includes the former lives. A new start lacks scheduling and the pull, so it counts last.
+  // After a restart, `firstMs` includes previous runs. The fallback omits scheduling and the image pull.
   const readyMs =
-    firstMs < MOST_READY_AFTER_MS ? firstMs : least(replicas.map(readyAgainMs), firstMs);
+    firstMs < MAX_READY_AFTER_MS ? firstMs : least(replicas.map(readyAgainMs), firstMs);
   return (
-    (readyMs < NO_START_MS ? Math.min(readyMs, MOST_READY_AFTER_MS) : READY_AFTER_MS) +
+    (readyMs < NO_START_MS ? Math.min(readyMs, MAX_READY_AFTER_MS) : READY_AFTER_MS) +
     least(
       replicas.map(({ graceMs }) => graceMs),
       GRACE_MS,
@@ -154,12 +153,12 @@ export const usualReplacementMs = (replicas: readonly Replica[]): number => {
   );
 };
 
-/** What must be left for a replacement to come in time: all that it has to wait for, twice. */
+/** The time that must remain for a replacement: twice the sum of everything it waits for. */
 export const neededMs = (replacementMs: number, sampleIntervalMs: number): number =>
   2 *
   (replacementMs + SECOND_SOURCE_MS + (Number.isFinite(sampleIntervalMs) ? sampleIntervalMs : 0));
 
-/** Adds to firing evidence how long a replacement takes, which an approver has less to decide. */
+/** Adds the replacement time to firing evidence, because it shortens the time an approver has to decide. */
 export const withReplacementTime = (evidence: Evidence, needed: number): Evidence =>
   evidence.firing
     ? { ...evidence, measures: { ...evidence.measures, replacementMs: needed / 2 } }

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
  * Follows the releases of one workload with the comparison of the `rolloutRegression` detector. The current template
- * comes from the workload's controller and not from its pods, which do not show a return until it has finished.
+ * comes from the workload's controller, because pods do not show a rollback until it has finished.
  */
 
 import type { UnixMs } from '../../base/domain/clock.ts';
@@ -19,16 +19,16 @@ import { TrafficStore } from '../requests/traffic/traffic-store.ts';
 import { SliceReader } from '../symptoms/slice-reader.ts';
 import type { Finding, WorkloadView } from '../triggers/symptom.ts';
 import type { Rollout } from '../workloads/templates.ts';
-import { Conduct } from './regression/conduct.ts';
+import { TemplateHealth } from './regression/conduct.ts';
 import { RolloutWatch, rolloutParams } from './regression/detector.ts';
 import { verdictOf } from './verdict.ts';
 
-/** A release without a predecessor whose pods are older than this when it is first seen is not news. */
+/** A release without a predecessor is not evaluated if its pods are older than this when first seen. */
 const RECENT_MS = 600_000;
-/** The detector's time for a pod to show that it runs. */
+/** As in the detector: how long a pod must run to be proven to work. */
 const RUNS_MS = 15_000;
 
-/** A bad release that its owners keep for so long becomes the baseline, or one that is slower on purpose would fail all later ones. */
+/** A bad release kept this long becomes the baseline, or a deliberately slower one would fail all later ones. */
 const ACCEPTED_MS = 86_400_000;
 
 const rounded = (value: number | null): number | undefined =>
@@ -46,13 +46,13 @@ const summaryOf = (requests: Tally | undefined): RequestSummary | undefined =>
       };
 
 /** One release while it is compared, and afterwards. */
-interface Attempt {
+interface ReleaseAttempt {
   readonly id: ReleaseId;
   readonly rollout: Rollout | null;
   readonly startedAtMs: UnixMs;
   readonly reader: SliceReader;
-  /** Unlike the detector's, it has no requests from an earlier release of the same template. */
-  readonly conduct: Conduct;
+  /** Unlike the detector's, this excludes requests from an earlier release of the same template. */
+  readonly health: TemplateHealth;
   comparison: RolloutWatch['comparison'];
   ranAtMs: UnixMs | null;
   result: ReleaseResult;
@@ -76,20 +76,20 @@ const oldest = (containers: readonly ContainerFacts[]): ContainerFacts | undefin
 
 export class ReleaseWatch {
   readonly #watch: RolloutWatch;
-  #attempt: Attempt | null = null;
+  #attempt: ReleaseAttempt | null = null;
   #wasAborted = false;
   #wasBad = false;
-  /** At the last look, only pods of the current release were Ready. */
+  /** At the last evaluation, only pods of the current release were Ready. */
   #hasServedAlone = false;
   /** Start of the first release after the baseline; `null`: the last release became the baseline. */
-  #doubtSinceMs: UnixMs | null = null;
+  #unprovenSinceMs: UnixMs | null = null;
 
   constructor(params: unknown) {
     this.#watch = new RolloutWatch(rolloutParams.safeParse(params).data ?? {});
   }
 
   /** The current release; `null`: none is known yet. */
-  get attempt(): Readonly<Attempt> | null {
+  get attempt(): Readonly<ReleaseAttempt> | null {
     return this.#attempt;
   }
 
@@ -117,7 +117,7 @@ export class ReleaseWatch {
     if (attempt !== null && !attempt.isClosed) this.#compare(attempt, finding, view, nowMs);
   }
 
-  #begin(id: ReleaseId, containers: readonly ContainerFacts[], nowMs: UnixMs): Attempt {
+  #begin(id: ReleaseId, containers: readonly ContainerFacts[], nowMs: UnixMs): ReleaseAttempt {
     const { template } = id;
     const isFirst = this.#attempt === null;
     const others = containers.filter(({ templateHash }) => templateHash !== template);
@@ -130,7 +130,7 @@ export class ReleaseWatch {
       id,
       startedAtMs,
       reader: new SliceReader(),
-      conduct: new Conduct(),
+      health: new TemplateHealth(),
       rollout:
         former === undefined ? null : { template, former, sinceMs: startedAtMs, isReturn: false },
       comparison: null,
@@ -141,36 +141,36 @@ export class ReleaseWatch {
     };
   }
 
-  /** A release that was or may be bad is no baseline: its successor could be as bad. */
+  /** A release that was or may be bad cannot be the baseline, or an equally bad successor would pass. */
   #nextBaseline(nowMs: UnixMs): string | undefined {
     if (this.#attempt === null) return undefined;
     const { id, rollout, result, startedAtMs } = this.#attempt;
     const isBad = this.#wasBad || result.verdict === 'Bad';
     const isOpen = result.verdict === 'Pending' || result.reason === 'Unclear';
-    const sinceMs = this.#doubtSinceMs ?? startedAtMs;
+    const sinceMs = this.#unprovenSinceMs ?? startedAtMs;
     const isKept = this.#hasServedAlone && nowMs - sinceMs >= ACCEPTED_MS;
     const isBaseline = isKept || !(isBad || isOpen || this.#wasAborted);
-    this.#doubtSinceMs = isBaseline ? null : sinceMs;
+    this.#unprovenSinceMs = isBaseline ? null : sinceMs;
     if (isBaseline) return id.template;
     return rollout?.former ?? (isBad ? undefined : id.template);
   }
 
-  #compare(attempt: Attempt, finding: Finding, view: WorkloadView, nowMs: UnixMs): void {
-    const { id, reader, conduct } = attempt;
+  #compare(attempt: ReleaseAttempt, finding: Finding, view: WorkloadView, nowMs: UnixMs): void {
+    const { id, reader, health } = attempt;
     const slices = view
       .use(TrafficStore)
       .served(view.workload, nowMs)
       .filter(({ parts }) => parts.has(id.template));
     for (const { parts } of reader.next(slices, nowMs)) {
       const requests = parts.get(id.template);
-      if (requests !== undefined) conduct.serve(requests);
+      if (requests !== undefined) health.serve(requests);
     }
     const runs = ({ templateHash, podReady, startedAtMs }: ContainerFacts): boolean =>
       templateHash === id.template && podReady && nowMs - (startedAtMs ?? nowMs) >= RUNS_MS;
     if (view.containers.some(runs)) attempt.ranAtMs ??= nowMs;
     attempt.comparison ??= this.#watch.comparison;
     const { trial, former } = attempt.comparison ?? {};
-    const after = conduct.served;
+    const after = health.served;
     const verdict = verdictOf({
       finding,
       trial,

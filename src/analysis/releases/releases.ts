@@ -15,10 +15,10 @@ const QUIET_MS = 60_000;
 /** An amended verdict is reported this long, so that it also reaches a new leader. */
 const REPORTED_MS = 600_000;
 
-interface Followed {
+interface FollowedWorkload {
   readonly watch: ReleaseWatch;
   readonly params: string;
-  lookedAtMs: UnixMs;
+  evaluatedAtMs: UnixMs;
 }
 
 const viewOf = (use: Use, watched: WatchedRelease): WorkloadView | null => {
@@ -34,7 +34,7 @@ const viewOf = (use: Use, watched: WatchedRelease): WorkloadView | null => {
 
 /** Compares the releases of the workloads that the last query named, and forgets all others. */
 export class Releases {
-  #followed = new Map<string, Followed>();
+  #followed = new Map<string, FollowedWorkload>();
 
   compare(
     use: Use,
@@ -49,10 +49,10 @@ export class Releases {
       const followed =
         known?.params === params
           ? known
-          : { watch: new ReleaseWatch(each.params), params, lookedAtMs: 0 };
+          : { watch: new ReleaseWatch(each.params), params, evaluatedAtMs: 0 };
       this.#followed.set(workloadUid, followed);
       if (this.#isDue(followed, each, use, nowMs)) {
-        followed.lookedAtMs = nowMs;
+        followed.evaluatedAtMs = nowMs;
         followed.watch.look(each, viewOf(use, each), nowMs);
       }
       const { attempt } = followed.watch;
@@ -64,13 +64,13 @@ export class Releases {
   }
 
   #isDue(
-    { watch, lookedAtMs }: Followed,
+    { watch, evaluatedAtMs }: FollowedWorkload,
     watched: WatchedRelease,
     use: Use,
     nowMs: UnixMs,
   ): boolean {
     if (watch.isNew(watched) || watched.isAborted || watch.attempt?.isClosed !== true) return true;
-    const pauseMs = Math.abs(nowMs - lookedAtMs);
+    const pauseMs = Math.abs(nowMs - evaluatedAtMs);
     if (pauseMs < SLICE_MS) return false;
     const slices = use(TrafficStore).served(watched.workload, nowMs);
     return pauseMs >= QUIET_MS || slices.length > 0;

@@ -1,22 +1,22 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * Turns the state of a comparison into a verdict. Pure. The detector only has to stay quiet without evidence; Good
- * needs evidence of its own: enough requests on both sides, for long enough, that still arrive.
+ * Turns the state of a comparison into a verdict. The detector merely stays quiet without evidence, but Good needs
+ * positive evidence: enough requests on both sides, over a long enough time, and still arriving.
  */
 import type { ReleaseReason } from '../../base/domain/reasons/releases.ts';
 import type { ReleaseResult } from '../../base/domain/release.ts';
 import { WARM_UP } from '../../base/domain/warm-up.ts';
 import type { Tally } from '../histograms/tally.ts';
 import type { Finding } from '../triggers/symptom.ts';
-import type { Trial } from './regression/trial.ts';
+import type { TemplateComparison } from './regression/trial.ts';
 
-/** So many requests without a failure rule out an error rate of 5%, with a confidence of 95%. */
+/** This many requests without a failure rule out an error rate of 5% with 95% confidence. */
 const MIN_REQUESTS = 60;
 /** A release is observed at least this long, unless `within` is shorter. */
 const OBSERVED_MS = 120_000;
 /** By then the detector has seen the requests of warm pods, also in metrics that come once a minute. */
 const WARM_MS = WARM_UP.ms + 120_000;
-/** A release in which so many requests fail is not good, however the previous one did. */
+/** A release with this many failures is never Good, however the previous one did. */
 const FAILING = { share: 0.25, errors: 5 } as const;
 
 const FAULTS: Readonly<Record<string, ReleaseReason>> = {
@@ -26,13 +26,12 @@ const FAULTS: Readonly<Record<string, ReleaseReason>> = {
   'never-ready': 'NeverReady',
 };
 
-/** What a verdict is made of. */
 export interface ComparisonState {
   readonly finding: Finding;
   /** `undefined`: no previous release was seen. */
   readonly trial:
     | Pick<
-        Trial,
+        TemplateComparison,
         'before' | 'comparesRequests' | 'comparesDurations' | 'hasOtherFault' | 'isWithinLimits'
       >
     | undefined;
@@ -46,12 +45,12 @@ export interface ComparisonState {
 }
 
 type Verdict = Pick<ReleaseResult, 'verdict' | 'reason' | 'message'>;
-type Obstacle = Omit<Verdict, 'verdict'>;
+type Blocker = Omit<Verdict, 'verdict'>;
 
 const isFailing = ({ errorShare, samples }: Tally): boolean =>
   errorShare > FAILING.share && errorShare * samples >= FAILING.errors;
 
-/** Says what was compared, and what was not; `null`: nothing was. */
+/** Describes what was and was not compared; `null` if nothing was. */
 const noWorseText = ({ trial, after }: ComparisonState): string | null => {
   const by = trial?.comparesDurations ?? null;
   const latency = by === 'means' ? 'mean latency' : 'latency';
@@ -68,7 +67,7 @@ const noWorseText = ({ trial, after }: ComparisonState): string | null => {
   return `errors are no worse than before; latency was not compared, because ${why}`;
 };
 
-const obstacleOf = (state: ComparisonState): Obstacle | null => {
+const blockerOf = (state: ComparisonState): Blocker | null => {
   const { finding, trial, after, isServing } = state;
   if (finding.state === 'suspect') return { reason: 'Unclear', message: finding.summary };
   if (trial?.hasOtherFault === true || isFailing(after)) {
@@ -99,14 +98,13 @@ const obstacleOf = (state: ComparisonState): Obstacle | null => {
     : { reason: 'Unclear', message: 'it does worse than before, but may still be warming up' };
 };
 
-/** The time after which an obstacle makes the verdict Inconclusive. */
-const patienceMs = ({ reason }: Obstacle, { finding, withinMs }: ComparisonState): number => {
+/** The time after which a blocker makes the verdict Inconclusive. */
+const timeoutMs = ({ reason }: Blocker, { finding, withinMs }: ComparisonState): number => {
   if (reason === 'NoBaseline') return Math.min(OBSERVED_MS, withinMs);
   // The detector is about to decide.
   return finding.state === 'suspect' ? 2 * withinMs : withinMs;
 };
 
-/** Computes the verdict. */
 export const verdictOf = (state: ComparisonState): Verdict => {
   const { finding, ranMs, withinMs } = state;
   if (finding.state === 'firing') {
@@ -115,12 +113,12 @@ export const verdictOf = (state: ComparisonState): Verdict => {
   }
   if (ranMs === null)
     return { verdict: 'Pending', reason: 'Starting', message: 'waiting for a Ready pod' };
-  const obstacle = obstacleOf(state);
-  if (obstacle !== null && ranMs >= patienceMs(obstacle, state))
-    return { verdict: 'Inconclusive', ...obstacle };
-  if (obstacle !== null) {
-    const isDoubt = obstacle.reason === 'Unclear' || obstacle.reason === 'OtherFault';
-    return { verdict: 'Pending', ...obstacle, ...(isDoubt && { reason: 'Comparing' }) };
+  const blocker = blockerOf(state);
+  if (blocker !== null && ranMs >= timeoutMs(blocker, state))
+    return { verdict: 'Inconclusive', ...blocker };
+  if (blocker !== null) {
+    const isUncertain = blocker.reason === 'Unclear' || blocker.reason === 'OtherFault';
+    return { verdict: 'Pending', ...blocker, ...(isUncertain && { reason: 'Comparing' }) };
   }
   const message = noWorseText(state);
   return message !== null && ranMs >= Math.min(OBSERVED_MS, withinMs)

@@ -3,7 +3,7 @@
 import { Tally } from '../histograms/tally.ts';
 import type { Slice } from '../requests/traffic/slices.ts';
 
-/** What one value of a baseline rests on, at least. */
+/** The minimum data behind one value of a baseline. */
 export const BLOCK = { samples: 30, lengthMs: 15_000 } as const;
 
 /** Joins slices until there is enough to learn from. */
@@ -12,7 +12,7 @@ export class Blocks {
   #lengthMs = 0;
   #isOrdinary = true;
 
-  /** Gives the block that these calls complete, ordinary if all of it was; else `null`. */
+  /** Returns the block that these calls complete, or `null`. A block is ordinary if all its slices were. */
   add(
     calls: Tally,
     { lengthMs }: Slice,

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Too many failed or slow calls: the tests that several detectors make, each against a yardstick of its own. */
+/** Tests for too many failed or slow calls. Several detectors use them, each with its own limits. */
 
 import { ShareAlarm } from '../../theory/series/alarm.ts';
 import type { Tally } from '../histograms/tally.ts';
@@ -8,41 +8,40 @@ import type { Finding } from '../triggers/symptom.ts';
 import { P95, type Statistic } from './statistics.ts';
 
 const TRACES = 3;
-/** No test can tell a higher share from all. */
+/** No test can distinguish a higher share from 100 %. */
 const HIGHEST_LIMIT = 0.95;
 
-/** What counts as worse where a policy does not say. */
+/** Default thresholds for "worse than the baseline". */
 export const WORSE = { errorPercent: 2, timesSlower: 2, slowerMs: 50 } as const;
 
-/** Finds the first that fires, else the first that is suspect. */
-export const gravest = <T extends Pick<Finding, 'state'>>(all: readonly T[]): T | undefined =>
+/** The first firing item, or else the first suspect one. */
+export const mostSevere = <T extends Pick<Finding, 'state'>>(all: readonly T[]): T | undefined =>
   all.find(({ state }) => state === 'firing') ?? all.find(({ state }) => state === 'suspect');
 
-/** An alarm on a share of calls that remembers where it showed. */
+/** An alarm on a share of calls that also keeps example traces and the affected pods. */
 export class Excess extends ShareAlarm {
   #traceIds: readonly string[] = [];
   #blame: ReadonlyMap<string, number> | null = null;
 
-  /** What every finding of it says. */
   get found(): Required<Pick<Finding, 'state' | 'sinceMs' | 'traceIds' | 'blame'>> {
     const { state, sinceMs } = this;
     const traceIds = this.#traceIds;
     return { state, sinceMs, traceIds, blame: ({ ref }) => this.#blame?.get(ref.pod.uid) ?? 0 };
   }
 
-  /** Tests whether more than a share of some calls of a slice fail. */
+  /** Tests whether the share of failed calls exceeds `limit`. */
   ofErrors(slice: Slice, calls: Tally, limit: number): void {
     if (!calls.tellsErrors) return;
     this.#test(slice, calls.errorShare, calls.samples, limit);
     if (calls.errorShare > limit) this.#note(slice, calls.failedTrace, 'errors');
   }
 
-  /** Tests whether more than a share of them take longer than a time. */
+  /** Tests whether the share of calls slower than `boundMs` exceeds `limit`. */
   ofDurations(slice: Slice, calls: Tally, boundMs: number, limit: number): void {
     this.ofSlowShare(slice, calls, { by: P95, share: calls.shareAbove(boundMs), limit });
   }
 
-  /** The same for a share of slow calls that the caller has counted. */
+  /** Like {@link ofDurations}, with a share that the caller has computed. */
   ofSlowShare(
     slice: Slice,
     calls: Tally,
@@ -70,7 +69,7 @@ export class Excess extends ShareAlarm {
     if (traceId !== null && this.#traceIds.length < TRACES && !this.#traceIds.includes(traceId)) {
       this.#traceIds = [...this.#traceIds, traceId];
     }
-    // Older slices fade: one in which a pod happens to be missing does not clear it.
+    // Older slices decay, so that one slice without a pod does not clear that pod.
     const faded = [...(this.#blame ?? [])].map(([uid, sum]) => [uid, 0.8 * sum] as const);
     const blame = new Map(faded.filter(([, sum]) => sum > 0.01));
     for (const [uid, share] of pods) blame.set(uid, (blame.get(uid) ?? 0) + share[by]);

@@ -7,7 +7,7 @@ import { newLogPattern } from './new-log-pattern/detector.ts';
 import { requestRate } from './request-rate/detector.ts';
 import { slowQuery } from './slow-query/detector.ts';
 
-/** Detects that a workload is unwell. `diagnosis` finds out why. */
+/** Detects that a workload is unhealthy. `diagnosis` finds out why. */
 export const symptoms: Module = {
   detectors: [crashLoop, errorRate, latency, newLogPattern, requestRate, slowQuery],
 };

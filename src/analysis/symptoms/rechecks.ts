@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Ways to see the end of a fault that an earlier process found. */
+/** Checks for the end of a fault that was found before the operator restarted. */
 
 import type { UnixMs } from '../../base/domain/clock.ts';
 import { ShareAlarm } from '../../theory/series/alarm.ts';
@@ -13,12 +13,12 @@ import { MEAN, P95, type Statistic } from './statistics.ts';
 /** Two exports of metrics, at the default interval of the SDKs. */
 export const TWO_EXPORTS_MS = 120_000;
 
-/** For what shows now and then: the detector must have had telemetry for long enough to find it again. */
+/** For intermittent faults: passes once the detector has had telemetry for long enough to find the fault again. */
 export const observedFor = (ms: number): Recheck => {
   let observedMs = 0;
   let lastMs = Number.POSITIVE_INFINITY;
   return ({ finding }, nowMs) => {
-    // A process that stood still has observed nothing meanwhile.
+    // Time during which the operator was stalled does not count.
     if (finding.state !== 'unknown')
       observedMs += Math.max(0, Math.min(nowMs - lastMs, 6 * SLICE_MS));
     lastMs = nowMs;
@@ -26,12 +26,12 @@ export const observedFor = (ms: number): Recheck => {
   };
 };
 
-/** Too many bad calls, as it was recorded. */
+/** A recorded share of failed or slow calls. */
 export interface RecordedShare {
   readonly share: number | undefined;
   /** The share that was still normal. */
   readonly limit: number;
-  /** Calls are bad if they take longer; missing: if they fail. */
+  /** Calls are bad if they take longer than this; if unset, if they fail. */
   readonly boundMs?: number | undefined;
   /** By default single calls are compared with the bound. */
   readonly statistic?: Statistic;

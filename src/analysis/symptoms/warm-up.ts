@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: Apache-2.0
-/** What the warm-up allowance covers of a detector's finding. */
 
 import type { UnixMs } from '../../base/domain/clock.ts';
 import { WARMING_UP } from '../../base/domain/warm-up.ts';
@@ -8,7 +7,7 @@ import type { Finding, WorkloadView } from '../triggers/symptom.ts';
 
 /** An alarm ends some batches after its cause. */
 const CLEARING_MS = 45_000;
-/** However many new pods keep coming. */
+/** Limits the allowance even if new pods keep arriving. */
 const LONGEST_MS = 300_000;
 
 /** Marks a finding that began while pods warmed up, for detectors that cannot tell warm pods from cold ones. */

@@ -16,16 +16,16 @@ import {
   type Watch,
   type WorkloadView,
 } from '../triggers/symptom.ts';
-import { Fill, fillSchema, type Limits, stopsFilling } from './fill.ts';
+import { Fill, fillSchema, stopsFilling, type VolumeLimits } from './fill.ts';
 
-const LEFT_OUT = { horizon: '24h', fullPercent: 95 } as const;
-const ROOMS = [
+const DEFAULTS = { horizon: '24h', fullPercent: 95 } as const;
+const RESOURCES = [
   { what: 'space', free: 'k8s.pod.volume.available', all: 'k8s.pod.volume.capacity' },
   { what: 'inodes', free: 'k8s.pod.volume.inode.free', all: 'k8s.pod.volume.inode.count' },
 ] as const;
-/** Nobody writes to these, and their figures are those of the node. */
+/** These volumes are read-only, and report the node's usage. */
 const READ_ONLY = ['configMap', 'secret', 'downwardAPI', 'projected'];
-/** So long a volume is remembered without figures: its claim may go to another pod. */
+/** How long a volume without samples is kept, because its claim may move to another pod. */
 const SILENCE_MS = 600_000;
 
 interface Volume {
@@ -34,7 +34,7 @@ interface Volume {
   readonly text: string;
   readonly podUid: string;
   readonly isClaim: boolean;
-  /** The last look at which it had fresh figures. */
+  /** The last evaluation with fresh samples. */
   readonly lookedMs: UnixMs;
 }
 
@@ -78,9 +78,9 @@ const savedSchema = z.array(
 
 class VolumeWatch implements Watch {
   readonly #volumes = new Map<string, Volume>();
-  readonly #limits: Limits;
+  readonly #limits: VolumeLimits;
 
-  constructor(limits: Limits) {
+  constructor(limits: VolumeLimits) {
     this.#limits = limits;
   }
 
@@ -101,13 +101,13 @@ class VolumeWatch implements Watch {
         .filter(({ key }) => fault.key === undefined || faultKey(key) === fault.key)
         .sort((a, b) => b.fill.share - a.fill.share);
       if (volume === undefined || volume.fill.seen.samples === 0) return isGone(seen, nowMs);
-      // The level of a full volume needs no history, so it fires again.
+      // A full volume is detected without history, so it fires again.
       return fault.classification === 'full' ? isKnownAgain(seen, nowMs) : hasStopped(volume.fill);
     };
   }
 
   look(view: WorkloadView, nowMs: UnixMs): Finding {
-    for (const room of ROOMS) this.#read(view, room, nowMs);
+    for (const resource of RESOURCES) this.#read(view, resource, nowMs);
     const pods = new Set(view.containers.map(({ ref }) => ref.pod.uid));
     for (const [key, { fill, podUid, isClaim, lookedMs }] of this.#volumes) {
       const isSilent = nowMs - lookedMs > SILENCE_MS;
@@ -127,7 +127,7 @@ class VolumeWatch implements Watch {
     return { state: 'unknown', summary };
   }
 
-  #read(view: WorkloadView, { what, free, all }: (typeof ROOMS)[number], nowMs: UnixMs): void {
+  #read(view: WorkloadView, { what, free, all }: (typeof RESOURCES)[number], nowMs: UnixMs): void {
     const byKey = (quantity: string) =>
       new Map(podLevels(view, quantity, nowMs).map((level) => [keyOf(level), level]));
     const capacities = byKey(all);
@@ -150,7 +150,6 @@ class VolumeWatch implements Watch {
   }
 }
 
-/** Finds volumes that will run out of space or inodes, by the trend that finds leaks of memory. */
 export const volumeFilling = defineSymptom({
   id: 'VolumeFilling',
   title: 'A volume runs out of space or inodes',
@@ -161,7 +160,7 @@ export const volumeFilling = defineSymptom({
       horizon: durationFrom('1m', '720h')
         .optional()
         .describe(
-          `Fire when a volume would be full within this time. Defaults to ${LEFT_OUT.horizon}.`,
+          `Fire when a volume would be full within this time. Defaults to ${DEFAULTS.horizon}.`,
         ),
       fullPercent: z
         .int()
@@ -169,11 +168,11 @@ export const volumeFilling = defineSymptom({
         .max(100)
         .optional()
         .describe(
-          `Fire at this usage, whether or not it is growing. Defaults to ${LEFT_OUT.fullPercent}.`,
+          `Fire at this usage, whether or not it is growing. Defaults to ${DEFAULTS.fullPercent}.`,
         ),
     })
     .describe('Watches for volumes that run out of space or inodes.'),
   reference: 'Sen 1968 (trend), Huber 1981 (regression)',
-  watch: ({ horizon = LEFT_OUT.horizon, fullPercent = LEFT_OUT.fullPercent }) =>
+  watch: ({ horizon = DEFAULTS.horizon, fullPercent = DEFAULTS.fullPercent }) =>
     new VolumeWatch({ horizonMs: durationMs(horizon), fullShare: fullPercent / 100 }),
 });

@@ -3,35 +3,33 @@ import { z } from 'zod';
 import type { UnixMs } from '../../base/domain/clock.ts';
 import { Alarm } from '../../theory/series/alarm.ts';
 import { amount } from '../core/saved-schemas.ts';
-import { isSignificant, judgePersistence } from '../symptoms/growth/persistence.ts';
+import { evaluatePersistence, isSignificant } from '../symptoms/growth/persistence.ts';
 import { estimateTrend } from '../symptoms/growth/trend.ts';
 import type { Seen } from '../triggers/symptom.ts';
 
-/** Floors are kept at each of these resolutions: for minutes, hours and days. */
+/** Usage baselines are kept at each of these resolutions: for minutes, hours and days. */
 const STEPS_MS = [5_000, 120_000, 3_600_000];
 const POINTS = { least: 12, most: 48 } as const;
-/** No growth is trusted to go on for more than so many times as long as it was seen. */
+/** Growth is extrapolated to at most this multiple of the time for which it was observed. */
 const REACH = 20;
 /** A fall by this share of the capacity is a clean-up. */
 const FREED = 0.05;
-/** So long a clean-up is expected to come again at the same height. */
+/** For this long, a clean-up is expected to recur at the same usage. */
 const CLEAN_UP_MS = 8 * 86_400_000;
 
-/** When a volume is a finding. */
-export interface Limits {
+export interface VolumeLimits {
   readonly horizonMs: number;
   readonly fullShare: number;
 }
 
-/** Share of the capacity that is added in a ms, and for how long that was seen. */
-interface Growth {
+/** Share of the capacity added per ms, and for how long that was observed. */
+interface VolumeGrowth {
   readonly perMs: number;
   readonly forMs: number;
 }
 
 const pointsSchema = z.array(z.tuple([z.int(), z.number().min(0).max(1)])).max(POINTS.most);
 
-/** The history of a volume as plain data. */
 export const fillSchema = z.object({
   share: amount,
   capacity: amount,
@@ -39,13 +37,13 @@ export const fillSchema = z.object({
   floors: z.array(pointsSchema).length(STEPS_MS.length),
 });
 
-/** The lowest value of each step. */
-class Floor {
+/** The lowest usage in each time step. */
+class UsageBaseline {
   readonly #stepMs: number;
   #steps: number[] = [];
   #shares: number[] = [];
-  /** `null`: none that is sure, large and still going on. */
-  growth: Growth | null = null;
+  /** `null` unless growth is significant, large and still going on. */
+  growth: VolumeGrowth | null = null;
 
   constructor(stepMs: number) {
     this.#stepMs = stepMs;
@@ -71,46 +69,48 @@ class Floor {
     this.growth = this.#fit(POINTS.most) ?? this.#fit(POINTS.least);
   }
 
-  #fit(points: number): Growth | null {
+  #fit(points: number): VolumeGrowth | null {
     const shares = this.#shares.slice(-points);
-    // Most volumes rest, and cost no fit.
+    // Most volumes are idle, and need no fit.
     if (shares.length < POINTS.least || Math.max(...shares) - Math.min(...shares) < 0.01)
       return null;
     const steps = this.#steps.slice(-points);
     const x = Float64Array.from(steps, (step) => step - (steps[0] ?? 0));
     const y = Float64Array.from(shares);
     const trend = estimateTrend(x, y, null);
-    if (trend === null || !isSignificant(trend, 1) || !judgePersistence(x, y).goesOn) return null;
+    if (trend === null || !isSignificant(trend, 1) || !evaluatePersistence(x, y).goesOn)
+      return null;
     return { perMs: trend.slope / this.#stepMs, forMs: (x.at(-1) ?? 0) * this.#stepMs };
   }
 }
 
-const noFloors = (): readonly Floor[] => STEPS_MS.map((stepMs) => new Floor(stepMs));
+const emptyBaselines = (): readonly UsageBaseline[] =>
+  STEPS_MS.map((stepMs) => new UsageBaseline(stepMs));
 
-/** How the bytes, or the inodes, of one volume are used up. */
+/** Tracks the usage of one volume's bytes or inodes. */
 export class Fill {
   readonly alarm = new Alarm();
-  readonly #limits: Limits;
-  #floors = noFloors();
-  /** From where it was last cleaned up. */
+  readonly #limits: VolumeLimits;
+  #floors = emptyBaselines();
+  /** The usage just before the last clean-up. */
   #cleaned = { share: 0, atMs: 0 };
   #capacity = 0;
   share = 0;
-  /** `Infinity`: it is not seen to fill. */
+  /** `Infinity` if the volume is not filling. */
   fullInMs = Infinity;
   seen: Seen = { fromMs: 0, toMs: 0, samples: 0, intervalMs: 0 };
 
-  constructor(limits: Limits) {
+  constructor(limits: VolumeLimits) {
     this.#limits = limits;
   }
 
   save(): z.input<typeof fillSchema> {
-    // The finest fills again within minutes.
+    // The finest resolution refills within minutes, so it is not saved.
     const floors = this.#floors.map((each, at) => (at === 0 ? [] : each.points));
     return { share: this.share, capacity: this.#capacity, cleaned: this.#cleaned, floors };
   }
 
-  /** Fills one that is new. Its alarm needs new samples. */
+  /** Call on a new instance. The alarm is not restored and needs new samples. */
   restore({ share, capacity, cleaned, floors }: z.output<typeof fillSchema>): this {
     [this.share, this.#capacity, this.#cleaned] = [share, capacity, cleaned];
     for (const [at, floor] of this.#floors.entries()) floor.points = floors[at] ?? [];
@@ -121,12 +121,12 @@ export class Fill {
     return this.share >= this.#limits.fullShare;
   }
 
-  /** False: too few figures to see growth. */
+  /** There are enough samples to detect growth. */
   get isKnown(): boolean {
     return this.seen.samples >= POINTS.least;
   }
 
-  /** Takes the share of a capacity that is used; the same time again counts nothing. */
+  /** Adds the used share of the capacity. A repeated timestamp is ignored. */
   add(timeMs: UnixMs, share: number, capacity: number): void {
     const { fromMs, toMs, samples } = this.seen;
     if (timeMs === toMs) return;
@@ -134,7 +134,7 @@ export class Fill {
     this.seen = { fromMs: fromMs || timeMs, toMs: timeMs, samples: samples + 1, intervalMs };
     this.#resize(capacity);
     if (share < this.share - FREED) this.#cleaned = { share: this.share, atMs: timeMs };
-    if (timeMs < toMs) this.#floors = noFloors();
+    if (timeMs < toMs) this.#floors = emptyBaselines();
     this.share = share;
     for (const floor of this.#floors) floor.add(timeMs, share);
     // Logs that are rotated and tables that are compacted grow all the time, and never fill anything.
@@ -145,14 +145,14 @@ export class Fill {
     this.alarm.add(isBad ? Infinity : -Infinity, { fromMs: timeMs, lengthMs: intervalMs });
   }
 
-  /** A share that falls because the volume was enlarged is no clean-up. Some file systems tell another size each time. */
+  /** A share that falls because the volume was enlarged is no clean-up. Some file systems report a varying size. */
   #resize(capacity: number): void {
     const scale = this.#capacity / capacity;
     this.#capacity = capacity;
     if (Math.abs(1 - scale) < FREED) return;
     this.share *= scale;
     this.#cleaned.share *= scale;
-    this.#floors = noFloors();
+    this.#floors = emptyBaselines();
   }
 
   #predict(): number {

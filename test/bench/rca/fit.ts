@@ -36,9 +36,9 @@ export const exampleOf = (
   const places = new Map(candidates.map(({ party }, at) => [party, at]));
   return {
     weight,
-    candidates: candidates.map(({ features, rivals, party }) => ({
+    candidates: candidates.map(({ features, competitors, party }) => ({
       values: NAMES.map((name) => features[name]),
-      rivals: rivals.map((each) => places.get(each.party)!),
+      rivals: competitors.map((each) => places.get(each.party)!),
       isCause: party.name === root,
     })),
   };

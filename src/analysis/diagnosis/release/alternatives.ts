@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/** The other changes that could explain a fault of a release's pods. Each check gives clauses. Pure. */
+/** Finds other changes that could explain a fault of a release's pods. Each check returns clauses for a message. */
 import type { UnixMs } from '../../../base/domain/clock.ts';
 import type { CountedStep } from '../../requests/read-ledger.ts';
 import type { Change } from '../../signals/changes.ts';
@@ -8,9 +8,9 @@ import {
   type Finding,
   isCause,
   isEstablished,
-  LIVED_WITH_MS,
+  LONG_STANDING_MS,
   natureOf,
-  TELLING_PART,
+  SIGNIFICANT_PART,
   TIMEOUT_MS,
 } from '../finding.ts';
 import { type Comparison, servesWell } from './comparison.ts';
@@ -18,13 +18,13 @@ import type { Neighbor, ReleaseFacts, WorkloadState } from './facts.ts';
 
 /** A change counts from `before` the fault to `after` it, or to `reported` if only probes or metrics show it. */
 const NEAR_MS = { before: 90_000, after: 15_000, reported: 60_000 } as const;
-/** A load is higher if it is this many times the earlier one, by so many standard deviations. A caller makes up to `attempts`. */
+/** Load has risen if it is `times` the earlier load and `deviations` above it. Callers try up to `attempts` times. */
 const JUMP = { times: 1.5, deviations: 3.5, attempts: 3 } as const;
 /** Steps of 5 s over which a load is measured. */
 const LOAD_STEPS = { before: 12, now: 6 } as const;
 
 /** A release under suspicion. */
-export interface Inquiry {
+export interface SuspectedRelease {
   readonly facts: ReleaseFacts;
   readonly comparison: Comparison;
   readonly neighbors: readonly Neighbor[];
@@ -32,7 +32,7 @@ export interface Inquiry {
   readonly findings: readonly Finding[];
 }
 
-type Check = (inquiry: Inquiry) => readonly string[];
+type Check = (suspected: SuspectedRelease) => readonly string[];
 
 const isNear = (
   { fromMs, toMs }: Comparison,
@@ -48,12 +48,12 @@ const lossesNear = ({ history }: WorkloadState, comparison: Comparison): readonl
     isNear(comparison, atMs, how === 'Removed' ? NEAR_MS.after : NEAR_MS.reported),
   );
 
-/** A failure of a dependency can explain any fault; a delay only one of its own size, or a timeout. */
+/** A dependency's failure can explain any fault. Its delay explains only a delay of similar size, or a timeout. */
 const canExplain = ({ fault, toMs, slowMs = 0 }: Comparison, finding: Finding): boolean => {
   const { family, excessMs, onsetMs } = finding;
   if (onsetMs > toMs + NEAR_MS.reported) return false;
   if (excessMs !== undefined)
-    return excessMs >= (fault === 'latency' ? TELLING_PART * slowMs : TIMEOUT_MS);
+    return excessMs >= (fault === 'latency' ? SIGNIFICANT_PART * slowMs : TIMEOUT_MS);
   const isSlow = family === 'slow' && fault === 'latency';
   return (
     isSlow || family === 'failing' || ['failure', 'state', 'release'].includes(natureOf(finding))
@@ -99,7 +99,7 @@ const ownNodes: Check = ({ facts, comparison, neighbors, findings }) => {
   // Where everything runs on one node, every fault is on it.
   if ([facts, ...local].every((each) => [...servingOn(each)].every((name) => name === node)))
     return [];
-  const troubled = local.find((other) => {
+  const affected = local.find((other) => {
     const own = findings
       .filter((each) => each.at.workload?.uid === other.workload.uid && isEstablished(each))
       .filter((each) => (isCause(each) || each.isCounted) && canExplain(comparison, each));
@@ -117,19 +117,19 @@ const ownNodes: Check = ({ facts, comparison, neighbors, findings }) => {
       faulty.size === 1 && faulty.has(node) && serving.has(node) && (serving.size > 1 || isOwn)
     );
   });
-  return troubled === undefined
+  return affected === undefined
     ? []
-    : [`${troubled.workload.name} also has a fault on its node ${node}`];
+    : [`${affected.workload.name} also has a fault on its node ${node}`];
 };
 
-const lossText = ({ how, nodeName }: Loss, whose: string): string =>
+const lossText = ({ how, nodeName }: Loss, owner: string): string =>
   ({
-    NodeLost: `node ${nodeName} was lost with a pod of ${whose}`,
-    Removed: `a pod of ${whose} was evicted or deleted`,
-    NotReady: `a pod of ${whose} stopped being Ready`,
+    NodeLost: `node ${nodeName} was lost with a pod of ${owner}`,
+    Removed: `a pod of ${owner} was evicted or deleted`,
+    NotReady: `a pod of ${owner} stopped being Ready`,
   })[how];
 
-/** Fewer pods get more load each. A pod that is not Ready may be so because of the release. */
+/** Fewer pods get more load each. Unready pods do not count, because the release may be the reason. */
 const ownCapacity: Check = ({ facts, comparison }) =>
   comparison.fault === 'readiness' || comparison.fault === 'crashes'
     ? []
@@ -160,7 +160,7 @@ const load: Check = ({ facts, comparison: { fault, kind, share, slowMs } }) => {
   return hasJumped ? [`it gets ${Number(times.toPrecision(2))} times as many requests`] : [];
 };
 
-/** Its new pods began to take requests, or took more and more of them, when the fault began. */
+/** The neighbour's new pods began to take requests, or were taking over more of them, when the fault began. */
 const wasReleased = (
   { rollout, history, containers }: Neighbor,
   comparison: Comparison,
@@ -175,35 +175,35 @@ const wasReleased = (
   return firstMs <= comparison.toMs + NEAR_MS.after && lastMs >= comparison.fromMs - NEAR_MS.before;
 };
 
-/** One that has long been down, or never ran, is no news. */
+/** A workload that has long been down, or never ran, does not count. */
 const wasDown = ({ containers, history }: Neighbor, { fromMs, toMs }: Comparison): boolean =>
   (containers.every(({ podReady }) => !podReady) || history.recoveredMs > fromMs) &&
   history.losses.some(
-    ({ atMs }) => atMs > fromMs - LIVED_WITH_MS && atMs <= toMs + NEAR_MS.reported,
+    ({ atMs }) => atMs > fromMs - LONG_STANDING_MS && atMs <= toMs + NEAR_MS.reported,
   );
 
 /** A caller cannot fail because of pods that do not serve yet. An onset in metrics is the start of an export. */
 const cameFirst = (
   { onsetMs }: Finding,
-  { facts, comparison: { fromMs, toMs } }: Inquiry,
+  { facts, comparison: { fromMs, toMs } }: SuspectedRelease,
 ): boolean =>
   onsetMs >= fromMs - NEAR_MS.before &&
   onsetMs + (toMs - fromMs) <=
     (facts.history.arrivals.get(facts.rollout.template)?.firstReadyMs ?? 0);
 
 /**
- * Without traces any workload of the namespace may be a dependency, or a caller that fails because of the release. So
- * only what the API server or its own evidence shows against it counts, a fault that came before the new pods, and its release unless that serves well. It keeps
- * other pods from running only if it is down.
+ * Without traces, any workload of the namespace may be a dependency, or a caller that fails because of the release. So
+ * only these count: API server facts, its own evidence, a fault that preceded the new pods, and its release unless that
+ * serves well. It can keep other pods from running only by being down.
  */
-const ofDependency = (other: Neighbor, inquiry: Inquiry): readonly string[] => {
-  const { facts, comparison, findings } = inquiry;
+const ofDependency = (other: Neighbor, suspected: SuspectedRelease): readonly string[] => {
+  const { facts, comparison, findings } = suspected;
   const { workload, settings } = other;
   const isKnown = other.isCalled === true;
   const name = isKnown ? `its dependency ${workload.name}` : workload.name;
   if (wasDown(other, comparison)) return [`${name} had no Ready pod`];
   if (!isKnown && (comparison.fault === 'crashes' || comparison.fault === 'readiness')) return [];
-  // What the released workload reports about its own calls is the fault that is to be explained.
+  // The released workload's findings about its own calls are the fault to be explained, not an alternative.
   const faults = findings
     .filter((each) => each.at.workload?.uid === workload.uid && isEstablished(each))
     .filter(
@@ -220,24 +220,25 @@ const ofDependency = (other: Neighbor, inquiry: Inquiry): readonly string[] => {
     ...settings
       .filter((each) => isSuspect && isChangedNear(comparison, each))
       .map(({ text }) => `at ${name}, ${text}`),
-    ...(faults.some((each) => isKnown || isCause(each) || cameFirst(each, inquiry))
+    ...(faults.some((each) => isKnown || isCause(each) || cameFirst(each, suspected))
       ? [`${name} has a fault too`]
       : []),
   ];
 };
 
-/** Of a workload in another namespace only the name is shown. */
-const dependencies: Check = (inquiry) =>
-  inquiry.neighbors
+/** For a workload in another namespace, only the name is revealed. */
+const dependencies: Check = (suspected) =>
+  suspected.neighbors
     .filter(({ isCalled }) => isCalled !== false)
     .flatMap((other) => {
       const { name, namespace } = other.workload;
-      const [first] = ofDependency(other, inquiry);
-      if (first === undefined || namespace === inquiry.facts.workload.namespace) return first ?? [];
+      const [first] = ofDependency(other, suspected);
+      if (first === undefined || namespace === suspected.facts.workload.namespace)
+        return first ?? [];
       return `its dependency ${name} in namespace ${namespace} has changed or has a fault`;
     });
 
-/** A database or an API outside the cluster that fails another caller too. */
+/** Finds a database or an API outside the cluster that also fails for another caller. */
 const outside: Check = ({ facts: { workload }, comparison, findings }) => {
   const ofCalls = findings.filter(
     (each) =>
@@ -253,16 +254,16 @@ const outside: Check = ({ facts: { workload }, comparison, findings }) => {
     .map(({ call }) => `${call?.callee.name} fails ${call?.caller.name} too`);
 };
 
-/** What reaches only the new pods. */
+/** Causes that affect only the new pods. */
 const OF_NEW_PODS: readonly Check[] = [ownSettings, ownNodes];
-/** What reaches the previous pods as well, so that their health rules it out. */
+/** Causes that also affect the previous pods, whose health therefore rules them out. */
 const OF_ALL_PODS: readonly Check[] = [ownCapacity, load, dependencies, outside];
 
 /** Lists the changes that explain the fault as well as the release does. */
-export const alternativesTo = (inquiry: Inquiry): readonly string[] => {
-  const { kind, fault } = inquiry.comparison;
-  // A cold pod gives way under a load that a warm one bears.
+export const alternativesTo = (suspected: SuspectedRelease): readonly string[] => {
+  const { kind, fault } = suspected.comparison;
+  // A cold pod can be slow under a load that a warm one handles.
   const ofLoad = fault === 'latency' ? [load] : [];
   const checks = [...OF_NEW_PODS, ...(kind === 'sideBySide' ? ofLoad : OF_ALL_PODS)];
-  return [...new Set(checks.flatMap((check) => check(inquiry)))];
+  return [...new Set(checks.flatMap((check) => check(suspected)))];
 };

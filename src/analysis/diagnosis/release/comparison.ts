@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Compares the pods of a release with the previous ones: by their crashes, their readiness, or their requests. Pure. */
+/** Compares the pods of a release with the previous ones by their crashes, readiness or requests. */
 import type { UnixMs } from '../../../base/domain/clock.ts';
 import { humanDuration } from '../../../base/domain/duration.ts';
 import type { ContainerFacts } from '../../../base/domain/entity.ts';
@@ -14,16 +14,16 @@ import type { ReleaseFacts } from './facts.ts';
 const CRASHES_MS = 900_000;
 /** After a longer run, a crash is as likely to come from a change in traffic or data. */
 const FIRST_RUN_MS = 300_000;
-/** Two runs are alike if one is at most twice as long as the other, and this much. */
+/** Two runs are alike if one is at most twice as long as the other, plus this. */
 const RUN_SLACK_MS = 10_000;
 /** The first requests of a pod are reported within this time after it is Ready, or else within two of its exports. */
 const FIRST_REPORT_MS = 20_000;
-/** Faulty requests that a pod must have been expected to have, before their absence means anything. */
+/** A pod's lack of faulty requests is meaningful only if at least this many were expected. */
 export const EXPECTED = 6;
 
 /** How a fault relates to the pods of a release. */
 export interface Comparison {
-  /** See {@link Contrast}. `buildsUp`: it comes in each new pod after a while. `notReady`: none of them has been Ready. */
+  /** See {@link Contrast}. `buildsUp`: each new pod gets it after a while. `notReady`: none has been Ready. */
   readonly kind: Contrast['kind'] | 'buildsUp' | 'notReady';
   readonly fault: 'crashes' | 'readiness' | 'errors' | 'latency';
   /** What was observed, as a clause. */
@@ -31,9 +31,9 @@ export interface Comparison {
   /** The fault began between these times. */
   readonly fromMs: UnixMs;
   readonly toMs: UnixMs;
-  /** The share of the new pods' requests that have it. */
+  /** The share of the new pods' requests that are faulty. */
   readonly share: number;
-  /** A duration that their slow requests exceed; missing: they are not slow. */
+  /** A duration that their slow requests exceed; unset if they are not slow. */
   readonly slowMs?: number | undefined;
 }
 
@@ -141,7 +141,7 @@ const wasStartSeen = ({ history, rollout }: ReleaseFacts, { periods }: FaultSeri
   return fromMs - readyMs <= Math.max(FIRST_REPORT_MS, 2 * (toMs - fromMs));
 };
 
-/** Errors come first. Of the bounds of latency the highest counts that half of the slow requests exceed, so not a cold start. */
+/** Prefers errors. For latency, takes the highest bound that half of the slow requests exceed, to skip cold starts. */
 const clearestFault = (all: readonly FaultSeries[]) => {
   const [errors, ...durations] = all.map((series) => ({
     series,
@@ -172,7 +172,7 @@ const isWarmingUp = (facts: ReleaseFacts): boolean => {
   );
 };
 
-/** Checks a contrast for what else would give it: a cold start, one bad pod, or a good start that was not seen. */
+/** Checks a contrast for other explanations: a cold start, one bad pod, or an unobserved good start. */
 const confirmed = (facts: ReleaseFacts, found: Comparison, series: FaultSeries): Comparison => {
   const but = (kind: Comparison['kind'], why: string): Comparison => ({
     ...found,
@@ -212,7 +212,7 @@ const ofRequests = (facts: ReleaseFacts): Comparison | null => {
   if (kind === 'later' && fault === 'latency' && wasSlowAtOnce)
     return { ...found, kind: 'unclear' };
   if (kind !== 'fromStart' && kind !== 'sideBySide') return found;
-  // A cold pod gives way first under a fault that all pods have.
+  // A cold pod is the first to suffer from a fault that all pods have.
   return isStrained
     ? { ...found, kind: 'unclear', text: `${found.text}, but the previous pods were slow too` }
     : confirmed(facts, found, series);

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-/** The rule by which a release is blamed: a contrast that points at its template, and no other change that explains it. */
+/** A release is blamed if a contrast points at its template, and no other change explains the fault. */
 import type { ReleaseEvidence } from '../../../base/domain/disturbance.ts';
 import { percent } from '../../../base/domain/format.ts';
 import type { Finding } from '../finding.ts';
-import { alternativesTo, type Inquiry } from './alternatives.ts';
+import { alternativesTo, type SuspectedRelease } from './alternatives.ts';
 import { type Comparison, compare, EXPECTED, isYoung } from './comparison.ts';
 import type { ReleaseFacts } from './facts.ts';
 
@@ -50,13 +50,13 @@ const withOnset = (found: Comparison, leading: readonly Finding[]): Comparison =
     : found;
 };
 
-/** A database that answers some statements is there. */
+/** A database that answers some statements is reachable. */
 const isUnanswered = ({ family, share = 1 }: Finding): boolean =>
   family === 'silence' || family === 'unreachable' || (family === 'refused' && share > ALL_CALLS);
 
 /** Returns whether something outside may be at fault that Kubernetes or the metrics have not reported yet. */
-const mayBeUnreported = (inquiry: Inquiry, leading: readonly Finding[]): boolean => {
-  const { facts, comparison, neighbors } = inquiry;
+const mayBeUnreported = (suspected: SuspectedRelease, leading: readonly Finding[]): boolean => {
+  const { facts, comparison, neighbors } = suspected;
   if (comparison.kind !== 'fromStart' || facts.nowMs - comparison.fromMs >= ALTERNATIVES_MS)
     return false;
   // Calls to a lost node hang, whereas a pod that is down is reported at once.
@@ -65,7 +65,7 @@ const mayBeUnreported = (inquiry: Inquiry, leading: readonly Finding[]): boolean
 };
 
 /** While the new pods serve on one node only, that node may be at fault. A pod that is starting on another will show. */
-const awaitsSecondNode = ({ facts, comparison }: Inquiry): boolean => {
+const awaitsSecondNode = ({ facts, comparison }: SuspectedRelease): boolean => {
   const { containers, rollout, history, nowMs } = facts;
   const own = containers.filter(({ templateHash }) => templateHash === rollout.template);
   const nodesOf = (pods: typeof own) =>
@@ -86,9 +86,9 @@ const awaitsSecondNode = ({ facts, comparison }: Inquiry): boolean => {
 };
 
 /**
- * Weighs a release as the cause of a fault.
- * @param leading the findings that say most about the fault
- * @param findings those of all workloads
+ * Evaluates a release as the cause of a fault.
+ * @param leading the most informative findings about the fault
+ * @param findings the findings of all workloads
  */
 export const releaseEvidence = (
   facts: ReleaseFacts,
@@ -108,8 +108,8 @@ export const releaseEvidence = (
           text: "the new pods' own requests do not show the fault",
         }
       : withOnset(compared, leading);
-  const inquiry = { facts, comparison, neighbors: facts.neighbors(), findings };
-  const alternatives = alternativesTo(inquiry).slice(0, MAX_ALTERNATIVES);
+  const suspected = { facts, comparison, neighbors: facts.neighbors(), findings };
+  const alternatives = alternativesTo(suspected).slice(0, MAX_ALTERNATIVES);
   const isCold = comparison.fault === 'latency' && isYoung(facts);
   const found = {
     template: facts.rollout.template,
@@ -117,11 +117,11 @@ export const releaseEvidence = (
     alternatives,
     ...(isCold && { isCold }),
   };
-  if (mayBeUnreported(inquiry, leading)) {
+  if (mayBeUnreported(suspected, leading)) {
     const text = `${found.text}, but a lost node or a failed dependency takes a minute to show`;
     return { ...found, kind: 'Pending', text };
   }
-  if (awaitsSecondNode(inquiry))
+  if (awaitsSecondNode(suspected))
     return { ...found, kind: 'Pending', text: `${found.text}, but so far on one node only` };
   const isOverdue = comparison.kind === 'pending' && facts.nowMs - comparison.fromMs >= PENDING_MS;
   return { ...found, kind: isOverdue ? 'None' : KINDS[comparison.kind] };

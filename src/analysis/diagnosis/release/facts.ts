@@ -21,14 +21,13 @@ import { reachedFrom } from '../reachable.ts';
 /** Their pods end by design, and nothing calls them. */
 const BATCH_KINDS = ['Job', 'CronJob'];
 
-/** One workload. */
 export interface WorkloadState {
   readonly workload: WorkloadRef;
-  /** Without those of pods that are being deleted. */
+  /** Excludes pods that are being deleted. */
   readonly containers: readonly ContainerFacts[];
   readonly history: Omit<PodHistory, 'apply'>;
   readonly rollout: Rollout | null;
-  /** Around that rollout; `null`: they were not seen. */
+  /** The requests around that rollout; `null` if they were not seen. */
   readonly requests: ReturnType<RolloutRequests['of']>;
   /** Changes of its flags and ConfigMaps. */
   readonly settings: readonly Change[];
@@ -36,7 +35,7 @@ export interface WorkloadState {
 
 /** Another workload of the namespace. */
 export interface Neighbor extends WorkloadState {
-  /** `unknown`: no traces show whom the released workload calls. */
+  /** `unknown`: no traces show what the released workload calls. */
   readonly isCalled: boolean | 'unknown';
   /** It is known to call the released workload. */
   readonly isCaller: boolean;

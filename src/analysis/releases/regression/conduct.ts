@@ -6,29 +6,29 @@ import { amount, tallySchema } from '../../core/saved-schemas.ts';
 import { Tally } from '../../histograms/tally.ts';
 import type { Crashed } from '../../symptoms/crashes.ts';
 
-/** What is remembered of requests: between one and two times this. */
-const MEMORY = { samples: 200, slices: 6 } as const;
+/** Between one and two times this much request history is kept. */
+const HISTORY = { samples: 200, slices: 6 } as const;
 /** One crash may be an accident. */
 const CRASHES = 2;
 
-/** What makes a template a yardstick when its pods are gone. */
-export const conductSchema = z.object({
+/** What is saved of a template so that it can be a baseline after its pods are gone. */
+export const templateHealthSchema = z.object({
   served: tallySchema,
   isReady: z.boolean(),
   readyAfterMs: amount.nullable(),
 });
 
-/** How the pods of one template do, or did when it last had any. */
-export class Conduct {
+/** How the pods of one template behave, or last behaved if it has none left. */
+export class TemplateHealth {
   containers: readonly ContainerFacts[] = [];
-  /** Those that have crashed and not recovered. */
+  /** The containers that have crashed and not recovered. */
   crashed: readonly Crashed[] = [];
   isReady = false;
-  /** The quickest that one of its pods became Ready; `null`: not known. */
+  /** The shortest time to Ready of its pods; `null` if unknown. */
   readyAfterMs: number | null = null;
   /** When it last had a pod. */
   presentMs: UnixMs = 0;
-  /** It was found worse than its predecessor, and is no yardstick. */
+  /** The template was found worse than its predecessor, so it cannot be a baseline. */
   hasRegressed = false;
   /** The requests of its newest slice. */
   newest = new Tally();
@@ -36,7 +36,7 @@ export class Conduct {
   #newer = new Tally();
   #slices = 0;
 
-  /** Its last requests. */
+  /** Its most recent requests. */
   get served(): Tally {
     return Tally.of([this.#older, this.#newer]);
   }
@@ -49,7 +49,7 @@ export class Conduct {
     return { served: this.served.save(), isReady: this.isReady, readyAfterMs: this.readyAfterMs };
   }
 
-  restore({ served, isReady, readyAfterMs }: z.output<typeof conductSchema>): void {
+  restore({ served, isReady, readyAfterMs }: z.output<typeof templateHealthSchema>): void {
     this.#older = Tally.from(served);
     [this.isReady, this.readyAfterMs] = [isReady, readyAfterMs];
   }
@@ -69,7 +69,7 @@ export class Conduct {
     this.newest = requests;
     this.#newer.merge(requests);
     this.#slices += 1;
-    if (this.#newer.samples < MEMORY.samples || this.#slices < MEMORY.slices) return;
+    if (this.#newer.samples < HISTORY.samples || this.#slices < HISTORY.slices) return;
     this.#older = this.#newer;
     this.#newer = new Tally();
     this.#slices = 0;

@@ -12,22 +12,22 @@ import { BLOCK } from '../../symptoms/blocks.ts';
 
 /** With more steps, every other one is dropped. */
 const STEPS = 96;
-/** ln of the odds, a thousand to one, by which requests must show that they did not have the fault. */
+/** Log odds (1,000 to 1) required to show that requests were free of the fault. */
 const PROOF = 7;
 /** The share that raised an alarm is more often too high than too low. */
 const DISCOUNT = 0.75;
 /** Latency grows steadily if each quarter of the time adds this much, and at least this part of what any adds. */
 const GROWTH = { factor: 1.15, ofLargest: 0.25 } as const;
-/** Pods fail at one age if their onsets lie this far apart, and their ages at onset this many times closer. */
+/** Pods fail at the same age if their onsets are `apartMs` apart, and their ages at onset are `times` closer. */
 const AGEING = { apartMs: 30_000, times: 3, goodSteps: 2 } as const;
 
 /** A share of failed or slow requests that has raised an alarm. */
-export interface Fault {
+export interface RequestFault {
   readonly sinceMs: UnixMs;
   readonly share: number;
   /** The share that is still normal. */
   readonly limit: number;
-  /** What it raises in a pod. */
+  /** The per-pod sum that the fault raises. */
   readonly amount: 'errors' | 'totalMs';
   shareOf(requests: Tally): number;
 }
@@ -42,7 +42,7 @@ export interface Fault {
 export type Origin = 'release' | 'buildsUp' | 'shared' | 'later' | 'open';
 
 /** One slice in which the new template has requests. */
-interface Step extends Pick<Slice, 'fromMs' | 'lengthMs'> {
+interface TimelineStep extends Pick<Slice, 'fromMs' | 'lengthMs'> {
   readonly own: Tally;
   readonly former: Tally | undefined;
   readonly pods: readonly (PodShare & { readonly uid: string; readonly startedMs: UnixMs })[];
@@ -53,11 +53,15 @@ const median = (values: readonly number[]): number =>
   values.toSorted((a, b) => a - b)[(values.length - 1) >> 1] ?? 0;
 const spread = (values: readonly number[]): number => Math.max(...values) - Math.min(...values);
 
-const perCall = (pods: readonly PodShare[], amount: Fault['amount']): number =>
+const perCall = (pods: readonly PodShare[], amount: RequestFault['amount']): number =>
   sum(pods.map((pod) => pod[amount])) / Math.max(1, sum(pods.map(({ calls }) => calls)));
 
 /** Returns whether some stretch of the steps was free of the fault. A short one proves nothing, however busy. */
-const wasSpared = (steps: readonly Step[], whose: 'own' | 'former', fault: Fault): boolean => {
+const wasSpared = (
+  steps: readonly TimelineStep[],
+  whose: 'own' | 'former',
+  fault: RequestFault,
+): boolean => {
   const [good, bad] = [fault.limit / 2, DISCOUNT * fault.share];
   let evidence = 0;
   for (const { [whose]: requests, lengthMs } of steps) {
@@ -69,7 +73,7 @@ const wasSpared = (steps: readonly Step[], whose: 'own' | 'former', fault: Fault
   return false;
 };
 
-const hasGrownSteadily = (steps: readonly Step[]): boolean => {
+const hasGrownSteadily = (steps: readonly TimelineStep[]): boolean => {
   const meansMs = steps.map(({ pods }) => perCall(pods, 'totalMs'));
   const end = (quarter: number): number => Math.round((quarter * meansMs.length) / 4);
   const levels = [0, 1, 2, 3].map((at) => median(meansMs.slice(end(at), end(at + 1))));
@@ -81,7 +85,7 @@ const hasGrownSteadily = (steps: readonly Step[]): boolean => {
   );
 };
 
-/** Returns the index from which the values add up to most; -1: they add up to nothing. */
+/** Returns the start of the suffix with the largest sum; -1 if no sum is positive. */
 const changePoint = (values: readonly number[]): number => {
   let [best, most, total] = [-1, 0, 0];
   for (let at = values.length - 1; at >= 0; at -= 1) {
@@ -92,7 +96,10 @@ const changePoint = (values: readonly number[]): number => {
 };
 
 /** A leak exhausts each container at the same age; a dependency fails for all at the same time. */
-const beginsAtOneAge = (steps: readonly Step[], { amount, sinceMs }: Fault): boolean => {
+const beginsAtOneAge = (
+  steps: readonly TimelineStep[],
+  { amount, sinceMs }: RequestFault,
+): boolean => {
   const earlier = steps.filter(({ fromMs }) => fromMs < sinceMs);
   const usual = median(earlier.map(({ pods }) => perCall(pods, amount)));
   const worst = Math.max(usual, ...(steps.at(-1)?.pods ?? []).map((pod) => perCall([pod], amount)));
@@ -108,13 +115,13 @@ const beginsAtOneAge = (steps: readonly Step[], { amount, sinceMs }: Fault): boo
 };
 
 /** The requests of a new template over time. */
-export class Course {
-  #steps: Step[] = [];
+export class RolloutTimeline {
+  #steps: TimelineStep[] = [];
 
   /** @param containers those of the new template */
   add(
     { fromMs, lengthMs, pods: shares }: Slice,
-    requests: Pick<Step, 'own' | 'former'>,
+    requests: Pick<TimelineStep, 'own' | 'former'>,
     containers: readonly ContainerFacts[],
   ): void {
     const starts = new Map<string, UnixMs>();
@@ -129,8 +136,8 @@ export class Course {
     this.#steps.push({ fromMs, lengthMs, ...requests, pods });
   }
 
-  /** @param hasFormerPods pods of the previous template are still Ready */
-  originOf(fault: Fault, hasFormerPods: boolean): Origin {
+  /** @param hasPreviousPods pods of the previous template are still Ready */
+  originOf(fault: RequestFault, hasPreviousPods: boolean): Origin {
     const steps = this.#steps;
     // Pods export at different moments, so the slice of the onset may hold the previous pods' time before it.
     const since = steps.filter(({ fromMs }) => fromMs > fault.sinceMs);
@@ -141,7 +148,7 @@ export class Course {
     if (wasSpared(since, 'former', fault)) return 'release';
     const earlier = steps.filter(({ fromMs }) => fromMs < fault.sinceMs);
     if (!wasSpared(earlier, 'own', fault)) {
-      return hasFormerPods && since.length === 0 ? 'open' : 'release';
+      return hasPreviousPods && since.length === 0 ? 'open' : 'release';
     }
     const grows = fault.amount === 'totalMs' && [earlier, steps].every(hasGrownSteadily);
     return grows || beginsAtOneAge(steps, fault) ? 'buildsUp' : 'later';

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * Compares the pods of a new template with those of the last good one: side by side while both run, then with
- * what the former did last; `course.ts` decides whether a fault follows the new pods.
- * A return to a good template never fires, and is fine once that works as it did.
+ * Compares the pods of a new template with those of the last good one: side by side while both run, then with the
+ * previous pods' last requests. `timeline.ts` decides whether a fault follows the new pods. A rollback to a good
+ * template never fires, and is fine once the template works as before.
  */
 
 import { z } from 'zod';
@@ -14,7 +14,7 @@ import type { RecordedFault } from '../../../base/domain/open-fault.ts';
 import { text } from '../../core/saved-schemas.ts';
 import { TrafficStore } from '../../requests/traffic/traffic-store.ts';
 import { Crashes, hasOutlived, looksSince } from '../../symptoms/crashes.ts';
-import { gravest, WORSE } from '../../symptoms/excess.ts';
+import { mostSevere, WORSE } from '../../symptoms/excess.ts';
 import { shareFalls } from '../../symptoms/rechecks.ts';
 import { SliceReader } from '../../symptoms/slice-reader.ts';
 import { MEAN, P95 } from '../../symptoms/statistics.ts';
@@ -26,14 +26,13 @@ import {
   type WorkloadView,
 } from '../../triggers/symptom.ts';
 import type { Rollout } from '../../workloads/templates.ts';
-import { Conduct, conductSchema } from './conduct.ts';
-import { Trial } from './trial.ts';
+import { TemplateHealth, templateHealthSchema } from './conduct.ts';
+import { TemplateComparison } from './trial.ts';
 
 const WITHIN = '5m';
-/** Templates without pods that are remembered. */
+/** How many templates without pods are kept. */
 const KEPT = 4;
 
-/** Parameters of the trigger. */
 export const rolloutParams = z
   .object({
     within: durationFrom('30s', '24h')
@@ -49,23 +48,22 @@ export const rolloutParams = z
   })
   .describe('Watches for rollouts whose pods perform worse than those of the previous template.');
 
-/** The rollout that is being judged. */
-interface Case {
+interface OpenComparison {
   readonly template: string;
-  /** Its yardstick; the template itself after a return. */
+  /** The baseline template; after a rollback, the template itself. */
   readonly former: string;
-  readonly trial: Trial;
-  /** Of the slices in which the template has requests. */
+  readonly trial: TemplateComparison;
+  /** Reads the slices in which the template has requests. */
   readonly reader: SliceReader;
   /** When it was first seen to run. */
   ranMs?: UnixMs;
 }
 
-const savedSchema = z.object({ template: text, former: text, yardstick: conductSchema });
+const savedSchema = z.object({ template: text, former: text, yardstick: templateHealthSchema });
 
 /**
- * A new process has not seen the previous template at work, and compares nothing. So the recorded template is checked
- * against the recorded values; once it has no pods, the one that replaced it is.
+ * After an operator restart there is no baseline to compare with. So the recorded template is checked against the
+ * recorded values or, once it has no pods, its replacement is.
  */
 const recheckOf = (fault: RecordedFault): Recheck | null => {
   const { classification, key, measures } = fault;
@@ -94,19 +92,19 @@ const recheckOf = (fault: RecordedFault): Recheck | null => {
   });
 };
 
-/** Compares each new template of one workload. The verdicts on releases use it too. */
+/** Compares each new template of one workload. Release verdicts use it too. */
 export class RolloutWatch implements Watch {
   readonly recheck = recheckOf;
   readonly #reader = new SliceReader();
   readonly #crashes = new Crashes();
-  readonly #conducts = new Map<string, Conduct>();
+  readonly #healthByTemplate = new Map<string, TemplateHealth>();
   readonly withinMs: number;
   readonly #readyWithinMs: number | null;
   #firstMs: UnixMs | undefined;
   #rollout: Rollout | null = null;
-  #case: Case | null = null;
-  /** A bad rollout that another process found, until the next analysis. */
-  #restored: Pick<Case, 'template' | 'former'> | null = null;
+  #current: OpenComparison | null = null;
+  /** A bad rollout found before the operator restarted; kept until the next evaluation. */
+  #restored: Pick<OpenComparison, 'template' | 'former'> | null = null;
 
   constructor({ within = WITHIN, readyWithin }: z.output<typeof rolloutParams>) {
     this.withinMs = durationMs(within);
@@ -114,28 +112,28 @@ export class RolloutWatch implements Watch {
   }
 
   /** The comparison in progress; `null`: it has ended, or there is nothing to compare with. */
-  get comparison(): Pick<Case, 'former' | 'trial'> | null {
-    return this.#case;
+  get comparison(): Pick<OpenComparison, 'former' | 'trial'> | null {
+    return this.#current;
   }
 
   /** Makes the next comparison use the template that its rollout names, even if that one was found worse. */
   forgetRegression(): void {
-    if (this.#case !== null) this.#conduct(this.#case.template).hasRegressed = false;
+    if (this.#current !== null) this.#healthOf(this.#current.template).hasRegressed = false;
   }
 
   look(view: WorkloadView, nowMs: UnixMs): Finding {
     this.#firstMs ??= nowMs;
     this.#follow(view.containers, nowMs);
-    if (view.rollout !== this.#rollout) this.#case = view.rollout && this.#open(view.rollout);
+    if (view.rollout !== this.#rollout) this.#current = view.rollout && this.#open(view.rollout);
     if (view.rollout !== null && view.rollout.template === this.#restored?.template)
-      this.#case = this.#open({ ...view.rollout, ...this.#restored });
+      this.#current = this.#open({ ...view.rollout, ...this.#restored });
     [this.#rollout, this.#restored] = [view.rollout, null];
-    const open = this.#case;
+    const open = this.#current;
     for (const slice of this.#reader.next(
       view.use(TrafficStore).served(view.workload, nowMs),
       nowMs,
     )) {
-      for (const [hash, requests] of slice.parts) this.#conducts.get(hash)?.serve(requests);
+      for (const [hash, requests] of slice.parts) this.#healthByTemplate.get(hash)?.serve(requests);
       if (!open || !slice.parts.has(open.template)) continue;
       open.reader.next([slice], nowMs);
       open.trial.take(slice, open.template, open.former);
@@ -144,70 +142,71 @@ export class RolloutWatch implements Watch {
     if (open === null) {
       return { state: 'fine', summary: 'no new template is being compared', seen };
     }
-    const finding = this.#judge(open, nowMs);
+    const finding = this.#evaluate(open, nowMs);
     const blame = (facts: ContainerFacts): number =>
       facts.templateHash === open.template ? Number.EPSILON + (finding.blame?.(facts) ?? 0) : 0;
     return { seen, ...finding, blame };
   }
 
   /**
-   * Only a rollout that was found bad is carried on. Of any other, a new process has not seen the good start that
-   * would clear it of a later fault.
+   * Saves only a rollout that was found bad. For any other, the restarted operator would have missed the good start
+   * that clears it of a later fault.
    */
   save(): unknown {
-    if (this.#case === null || !this.#conduct(this.#case.template).hasRegressed) return undefined;
-    const { template, former } = this.#case;
-    return { template, former, yardstick: this.#conduct(former).save() };
+    if (this.#current === null || !this.#healthOf(this.#current.template).hasRegressed)
+      return undefined;
+    const { template, former } = this.#current;
+    return { template, former, yardstick: this.#healthOf(former).save() };
   }
 
   restore(saved: unknown): void {
     const { template, former, yardstick } = savedSchema.parse(saved);
-    this.#conduct(former).restore(yardstick);
-    this.#conduct(template).hasRegressed = true;
+    this.#healthOf(former).restore(yardstick);
+    this.#healthOf(template).hasRegressed = true;
     this.#restored = { template, former };
   }
 
-  #conduct(hash: string): Conduct {
-    const conduct = this.#conducts.get(hash) ?? new Conduct();
-    this.#conducts.set(hash, conduct);
-    return conduct;
+  #healthOf(hash: string): TemplateHealth {
+    const health = this.#healthByTemplate.get(hash) ?? new TemplateHealth();
+    this.#healthByTemplate.set(hash, health);
+    return health;
   }
 
   #follow(containers: readonly ContainerFacts[], nowMs: UnixMs): void {
     const staying = containers.filter(({ podLeaving }) => podLeaving !== true);
     const crashed = this.#crashes.follow(staying, nowMs);
     const byTemplate = Map.groupBy(staying, ({ templateHash }) => templateHash);
-    for (const hash of new Set([...this.#conducts.keys(), ...byTemplate.keys()])) {
+    for (const hash of new Set([...this.#healthByTemplate.keys(), ...byTemplate.keys()])) {
       const own = crashed.filter(({ facts }) => facts.templateHash === hash);
-      this.#conduct(hash).follow(byTemplate.get(hash) ?? [], own, nowMs);
+      this.#healthOf(hash).follow(byTemplate.get(hash) ?? [], own, nowMs);
     }
-    const gone = [...this.#conducts]
-      .filter(([hash]) => !byTemplate.has(hash) && hash !== this.#case?.former)
+    const gone = [...this.#healthByTemplate]
+      .filter(([hash]) => !byTemplate.has(hash) && hash !== this.#current?.former)
       .sort(([, a], [, b]) => b.presentMs - a.presentMs);
-    for (const [hash] of gone.slice(KEPT)) this.#conducts.delete(hash);
+    for (const [hash] of gone.slice(KEPT)) this.#healthByTemplate.delete(hash);
   }
 
-  /** `null`: the former template was never seen at work. */
-  #open({ template, former: last, isReturn }: Rollout): Case | null {
-    const own = this.#conduct(template);
-    const before = this.#case;
-    const wasBad = before !== null && this.#conduct(before.template).hasRegressed;
+  /** `null` if the previous template was never observed. */
+  #open({ template, former: last, isReturn }: Rollout): OpenComparison | null {
+    const own = this.#healthOf(template);
+    const before = this.#current;
+    const wasBad = before !== null && this.#healthOf(before.template).hasRegressed;
     const good = wasBad ? before.former : last;
     const former = isReturn && !own.hasRegressed ? template : good;
-    const yardstick = this.#conducts.get(former);
+    const yardstick = this.#healthByTemplate.get(former);
     if (yardstick === undefined) return null;
-    const trial = new Trial(own, yardstick, this.#readyWithinMs);
+    const trial = new TemplateComparison(own, yardstick, this.#readyWithinMs);
     return { template, former, trial, reader: new SliceReader() };
   }
 
-  #judge(open: Case, nowMs: UnixMs): Finding {
+  #evaluate(open: OpenComparison, nowMs: UnixMs): Finding {
     const { template, former } = open;
-    const own = this.#conduct(template);
+    const own = this.#healthOf(template);
     if (own.containers.length === 0) {
       return { state: 'unknown', summary: `template ${template} has no pod` };
     }
     const fault = this.#fault(open, nowMs);
-    if (fault === undefined) return this.#acquit(open, nowMs);
+    if (fault === undefined) return this.#findingWithoutFault(open, nowMs);
     if (template === former) {
       return { state: 'unknown', summary: `back at template ${template}, but ${fault.summary}` };
     }
@@ -220,27 +219,30 @@ export class RolloutWatch implements Watch {
     };
   }
 
-  #fault({ trial, reader }: Case, nowMs: UnixMs): Finding | undefined {
+  #fault({ trial, reader }: OpenComparison, nowMs: UnixMs): Finding | undefined {
     const [ofPods, ofRequests] = [trial.faultOfPods(nowMs), trial.faultOfRequests()];
     if (ofRequests === undefined) return ofPods;
     const seen = reader.seen(nowMs);
     if (seen === null)
       return ofPods ?? { state: 'unknown', summary: 'its request telemetry has stopped' };
-    return gravest([...(ofPods === undefined ? [] : [ofPods]), { ...ofRequests, seen }]);
+    return mostSevere([...(ofPods === undefined ? [] : [ofPods]), { ...ofRequests, seen }]);
   }
 
-  #acquit(open: Case, nowMs: UnixMs): Finding {
+  #findingWithoutFault(open: OpenComparison, nowMs: UnixMs): Finding {
     const { template, former, trial } = open;
     if (!trial.hasRun(nowMs)) {
       return { state: 'unknown', summary: `template ${template} has no running, Ready pod yet` };
     }
     open.ranMs ??= nowMs;
-    const aloneMs = Math.max(open.ranMs, template === former ? 0 : this.#conduct(former).presentMs);
-    if (nowMs - aloneMs > this.withinMs) this.#case = null;
+    const aloneMs = Math.max(
+      open.ranMs,
+      template === former ? 0 : this.#healthOf(former).presentMs,
+    );
+    if (nowMs - aloneMs > this.withinMs) this.#current = null;
     if (!trial.hasServed) {
       return { state: 'unknown', summary: `template ${template} has served too few requests` };
     }
-    this.#conduct(template).hasRegressed = false;
+    this.#healthOf(template).hasRegressed = false;
     if (trial.hasOtherFault) {
       return {
         state: 'fine',
@@ -249,12 +251,11 @@ export class RolloutWatch implements Watch {
     }
     const verdict = template === former ? 'is back and works' : `is no worse than ${former}`;
     const timed = trial.comparesDurations === null ? '; latency was not compared' : '';
-    const reserve = trial.comparesRequests ? timed : '; no requests were compared';
-    return { state: 'fine', summary: `template ${template} ${verdict}${reserve}` };
+    const caveat = trial.comparesRequests ? timed : '; no requests were compared';
+    return { state: 'fine', summary: `template ${template} ${verdict}${caveat}` };
   }
 }
 
-/** Finds rollouts that made a workload worse. */
 export const rolloutRegression = defineSymptom({
   id: 'RolloutRegression',
   title: 'A new pod template fails, is slow, crashes or is never Ready, unlike the previous one',

@@ -8,27 +8,27 @@ import type { Tally } from '../../histograms/tally.ts';
 import type { Slice } from '../../requests/traffic/slices.ts';
 import { BLOCK } from '../../symptoms/blocks.ts';
 import { crashText, hasRun } from '../../symptoms/crashes.ts';
-import { Excess, gravest, WORSE } from '../../symptoms/excess.ts';
+import { Excess, mostSevere, WORSE } from '../../symptoms/excess.ts';
 import { MEAN, STATISTICS } from '../../symptoms/statistics.ts';
 import type { Finding } from '../../triggers/symptom.ts';
-import type { Conduct } from './conduct.ts';
-import { Course, type Fault, type Origin } from './course.ts';
+import type { TemplateHealth } from './conduct.ts';
+import { type Origin, type RequestFault, RolloutTimeline } from './course.ts';
 
-/** A pod gets three times what the former ones took to be Ready, within these bounds. */
+/** A pod gets three times the previous pods' time to Ready, within these bounds. */
 const READY_MS = { least: 60_000, most: 600_000 } as const;
-/** And so much more while it does not run: a node may have to come, and an image. */
+/** Extra time while a pod is not running: it may need a new node and an image pull. */
 const PULL_MS = 120_000;
-/** A template has shown that it works when it has run so long. */
+/** A template is proven to work once it has run this long. */
 const PROOF_MS = 15_000;
-/** Requests so many times quicker than the slow ones do not have their fault, though they may be cold. */
+/** Requests this many times faster than the slow ones do not have their fault, though they may be cold. */
 const TIMES_QUICKER = 3;
 
 const isOfRelease = (origin: Origin): boolean => origin === 'release' || origin === 'buildsUp';
 
-/** One template against the one that is its yardstick. */
-export class Trial {
-  readonly #own: Conduct;
-  readonly #former: Conduct;
+/** Compares one template with its baseline template. */
+export class TemplateComparison {
+  readonly #own: TemplateHealth;
+  readonly #previous: TemplateHealth;
   readonly #readyWithinMs: number | null;
   readonly #errors = new Excess();
   readonly #durations = STATISTICS.map((statistic) => ({
@@ -37,26 +37,26 @@ export class Trial {
     boundMs: 0,
     slowMs: 0,
   }));
-  readonly #course = new Course();
-  /** Where the faults that the alarms show come from. */
+  readonly #timeline = new RolloutTimeline();
+  /** The origin of each alarm's fault. */
   readonly #origins = new Map<Excess, Origin>();
-  /** The alarms that have fired for a fault of the new pods; when it comes back, it is theirs again. */
+  /** Alarms that have fired for a fault of the new pods. If it recurs, it is attributed to them again. */
   readonly #blamed = new Set<Excess>();
-  /** What the former template served before the two met. */
+  /** The previous template's requests before the rollout. */
   #before: Tally;
   #samples = 0;
   #wasReady = false;
-  /** The histograms of one of the two were too coarse for percentiles. */
+  /** The histograms of either template were too coarse for percentiles. */
   #isByMeans = false;
 
-  constructor(own: Conduct, former: Conduct, readyWithinMs: number | null) {
+  constructor(own: TemplateHealth, former: TemplateHealth, readyWithinMs: number | null) {
     this.#own = own;
-    this.#former = former;
+    this.#previous = former;
     this.#readyWithinMs = readyWithinMs;
     this.#before = former.served;
   }
 
-  /** False: nobody told enough of the former template's requests to compare them. */
+  /** Enough requests of the previous template were seen for a comparison. */
   get comparesRequests(): boolean {
     return this.#before.samples >= BLOCK.samples;
   }
@@ -84,7 +84,7 @@ export class Trial {
     );
   }
 
-  /** A few requests without an error do not show that there are none. */
+  /** A few requests without an error do not prove an error rate of zero. */
   #errorLimitAt(share: number): number {
     return 2 * (share + 1 / this.#before.samples) + WORSE.errorPercent / 100;
   }
@@ -95,33 +95,33 @@ export class Trial {
   }
 
   /** Tests the requests that the template has in a slice. */
-  take(slice: Slice, template: string, formerTemplate: string): void {
+  take(slice: Slice, template: string, previousTemplate: string): void {
     const requests = slice.parts.get(template);
-    if (!this.comparesRequests) this.#before = this.#former.served;
+    if (!this.comparesRequests) this.#before = this.#previous.served;
     if (!this.comparesRequests || requests === undefined) return;
     this.#samples += requests.samples;
-    const both = { own: requests, former: slice.parts.get(formerTemplate) };
-    this.#course.add(slice, both, this.#own.containers);
+    const both = { own: requests, former: slice.parts.get(previousTemplate) };
+    this.#timeline.add(slice, both, this.#own.containers);
     const before = this.#before;
-    // What the former template suffers too, or did at its end, is not the fault of the new one.
-    const yardsticks = (excess: Excess): readonly Tally[] =>
-      this.#own === this.#former || excess.state === 'firing'
+    // A fault that the previous template also has, or had at its end, is not the new one's.
+    const baselines = (excess: Excess): readonly Tally[] =>
+      this.#own === this.#previous || excess.state === 'firing'
         ? [before]
-        : [before, this.#former.served, this.#former.newest];
-    const failed = Math.max(...yardsticks(this.#errors).map(({ errorShare }) => errorShare));
+        : [before, this.#previous.served, this.#previous.newest];
+    const failed = Math.max(...baselines(this.#errors).map(({ errorShare }) => errorShare));
     this.#errors.ofErrors(slice, requests, this.#errorLimitAt(failed));
     const limit = this.#errorLimitAt(before.errorShare);
-    this.#trace(this.#errors, { limit, amount: 'errors', shareOf: (each) => each.errorShare });
-    // Failing is quick: the template that mends it is not slow.
+    this.#attribute(this.#errors, { limit, amount: 'errors', shareOf: (each) => each.errorShare });
+    // Failures are fast: the template that fixes them must not look slow.
     if (before.errorShare > 0.25) return;
-    this.#testDurations(slice, template, requests, yardsticks);
+    this.#testDurations(slice, template, requests, baselines);
   }
 
   #testDurations(
     slice: Slice,
     template: string,
     requests: Tally,
-    yardsticks: (excess: Excess) => readonly Tally[],
+    baselines: (excess: Excess) => readonly Tally[],
   ): void {
     const before = this.#before;
     this.#isByMeans ||= before.isCoarse || requests.isCoarse;
@@ -130,7 +130,7 @@ export class Trial {
       const { limit } = statistic;
       if (statistic === MEAN && !this.#isByMeans) continue;
       if (statistic.samples(before) === 0 || statistic.samples(requests) === 0) continue;
-      const usualMs = Math.max(...yardsticks(excess).map(statistic.levelMs));
+      const usualMs = Math.max(...baselines(excess).map(statistic.levelMs));
       const boundMs = Math.max(WORSE.timesSlower * usualMs, usualMs + WORSE.slowerMs);
       const warming = slice.warming.get(template);
       const share = statistic.beyondWarmUp(requests, warming, { usualMs, boundMs });
@@ -140,7 +140,7 @@ export class Trial {
         test.slowMs =
           statistic === MEAN ? MEAN.levelMs(requests) : requests.quantileMs(1 - share / 2);
       const aboveMs = Math.max(boundMs, test.slowMs / TIMES_QUICKER);
-      this.#trace(excess, {
+      this.#attribute(excess, {
         limit,
         amount: 'totalMs',
         shareOf: (each) => statistic.shareAbove(each, aboveMs),
@@ -148,14 +148,14 @@ export class Trial {
     }
   }
 
-  /** Finds where the fault that an alarm shows comes from. After a return only its end matters. */
-  #trace(excess: Excess, kind: Omit<Fault, 'sinceMs' | 'share'>): void {
+  /** Determines the origin of an alarm's fault. After a rollback, only the fault's end matters. */
+  #attribute(excess: Excess, kind: Omit<RequestFault, 'sinceMs' | 'share'>): void {
     const { state, sinceMs, share } = excess;
     if (this.#blamed.has(excess)) return;
     this.#origins.delete(excess);
-    if (state === 'fine' || this.#own === this.#former) return;
-    const hasFormerPods = this.#former.containers.some(({ podReady }) => podReady);
-    const origin = this.#course.originOf({ ...kind, sinceMs, share }, hasFormerPods);
+    if (state === 'fine' || this.#own === this.#previous) return;
+    const hasPreviousPods = this.#previous.containers.some(({ podReady }) => podReady);
+    const origin = this.#timeline.originOf({ ...kind, sinceMs, share }, hasPreviousPods);
     this.#origins.set(excess, origin);
     if (isOfRelease(origin) && state === 'firing') this.#blamed.add(excess);
   }
@@ -166,14 +166,14 @@ export class Trial {
     return { ...excess.found, state: origin === 'open' ? 'suspect' : 'fine' };
   }
 
-  /** What the API server has against the template. */
+  /** Crashes or missing readiness, from the API server's facts. */
   faultOfPods(nowMs: UnixMs): Finding | undefined {
     const { containers, crashed, keepsCrashing, isReady } = this.#own;
     this.#wasReady ||= isReady;
     const [worst] = crashed;
     if (worst !== undefined) {
       return {
-        state: keepsCrashing && !this.#former.keepsCrashing ? 'firing' : 'suspect',
+        state: keepsCrashing && !this.#previous.keepsCrashing ? 'firing' : 'suspect',
         classification: 'crashes',
         summary: crashText(worst),
         sinceMs: worst.timesMs[0] ?? nowMs,
@@ -181,7 +181,7 @@ export class Trial {
         blame: (facts) => Number(crashed.some((each) => each.facts === facts)),
       };
     }
-    if (this.#wasReady || !this.#former.isReady) return undefined;
+    if (this.#wasReady || !this.#previous.isReady) return undefined;
     const pods = Map.groupBy(containers, ({ ref }) => ref.pod.uid).values();
     const [late] =
       [...pods].find((pod) => pod.every((each) => nowMs > this.#readyByMs(each))) ?? [];
@@ -196,17 +196,17 @@ export class Trial {
         waitedMs,
         ...(this.#readyWithinMs !== null && { readyWithinMs: this.#readyWithinMs }),
       },
-      // A pod that cannot start says more than one that is still waiting for its turn.
+      // Blame a pod that cannot start before one that is still waiting for its turn.
       blame: ({ podTrouble }) => Number(podTrouble?.state === 'Waiting'),
     };
   }
 
-  /** What its requests have against it. */
+  /** Errors or latency. */
   faultOfRequests(): Finding | undefined {
     const [errors, before] = [this.#errors, this.#before];
     const buildsUp = (excess: Excess) =>
       this.#origins.get(excess) === 'buildsUp' && { buildsUp: 1 };
-    return gravest<Finding>([
+    return mostSevere<Finding>([
       {
         ...this.#found(errors),
         classification: 'errors',
@@ -247,11 +247,11 @@ export class Trial {
 
   #readyByMs({ podCreatedAtMs, startedAtMs, podTrouble }: ContainerFacts): UnixMs {
     if (this.#readyWithinMs !== null) return podCreatedAtMs + this.#readyWithinMs;
-    const wantedMs = Math.max(READY_MS.least, 3 * (this.#former.readyAfterMs ?? 0));
+    const wantedMs = Math.max(READY_MS.least, 3 * (this.#previous.readyAfterMs ?? 0));
     const usualMs = (startedAtMs ?? podCreatedAtMs + PULL_MS) + Math.min(READY_MS.most, wantedMs);
     const isHarmless =
       (podTrouble?.state === 'Starting' || podTrouble?.state === 'Unschedulable') &&
-      this.#former.containers.some(({ podReady }) => podReady);
+      this.#previous.containers.some(({ podReady }) => podReady);
     if (!isHarmless) return usualMs;
     // It may be running a migration, or waiting for a node.
     const allowedMs =

@@ -9,19 +9,19 @@ import {
   type Watch,
   type WorkloadView,
 } from '../../triggers/symptom.ts';
-import { Crashes, crashText, hasOutlived, hasRun, looksSince, MOST_CRASHES } from '../crashes.ts';
+import { Crashes, crashText, hasOutlived, hasRun, looksSince, MAX_CRASHES } from '../crashes.ts';
 
 const CRASHES = 3;
 
 class CrashWatch implements Watch {
   readonly #crashes = new Crashes();
-  readonly #least: number;
+  readonly #minCrashes: number;
   #firstMs: UnixMs | undefined;
-  /** The loop that is not known to be over. */
+  /** The current crash loop, until it is proven to be over. */
   #loop: { readonly sinceMs: UnixMs; readonly calmMs: number } | null = null;
 
-  constructor(least: number) {
-    this.#least = least;
+  constructor(minCrashes: number) {
+    this.#minCrashes = minCrashes;
   }
 
   recheck(fault: RecordedFault): Recheck {
@@ -35,7 +35,7 @@ class CrashWatch implements Watch {
     const [worst] = crashed;
     if (worst !== undefined) {
       const sinceMs = this.#loop?.sinceMs ?? worst.timesMs[0] ?? nowMs;
-      const looping = crashed.filter(({ timesMs }) => timesMs.length >= this.#least);
+      const looping = crashed.filter(({ timesMs }) => timesMs.length >= this.#minCrashes);
       if (looping.length > 0) this.#loop = { sinceMs, calmMs: worst.calmMs };
       const blamed = new Set((looping.length > 0 ? looping : crashed).map(({ facts }) => facts));
       return {
@@ -52,7 +52,7 @@ class CrashWatch implements Watch {
         blame: (facts) => Number(blamed.has(facts)),
       };
     }
-    // A replacement has not crashed yet, which proves nothing until it has outlived what it replaced.
+    // A replacement that has not crashed yet proves nothing until it has run longer than its predecessor.
     const loop = this.#loop;
     const isProven =
       loop === null
@@ -64,7 +64,6 @@ class CrashWatch implements Watch {
   }
 }
 
-/** Finds containers that end again and again; it needs no telemetry. */
 export const crashLoop = defineSymptom({
   id: 'CrashLoop',
   title: 'A container keeps crashing',
@@ -75,7 +74,7 @@ export const crashLoop = defineSymptom({
       crashes: z
         .int()
         .min(2)
-        .max(MOST_CRASHES)
+        .max(MAX_CRASHES)
         .optional()
         .describe(
           `Number of terminations of one container, each within 15 minutes of the last, that make a crash loop. Defaults to ${CRASHES}.`,

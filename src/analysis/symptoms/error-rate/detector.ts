@@ -20,8 +20,8 @@ import { Backfill } from '../history.ts';
 import { shareFalls } from '../rechecks.ts';
 import { NO_REQUESTS, SliceReader } from '../slice-reader.ts';
 
-/** More is never usual: an outage that was there before us must not become the yardstick. */
-const MOST_USUAL = 0.05;
+/** Caps the baseline, so that an outage that began before the operator started does not become normal. */
+const MAX_BASELINE = 0.05;
 
 class ErrorWatch implements Watch {
   readonly #reader = new SliceReader();
@@ -30,7 +30,7 @@ class ErrorWatch implements Watch {
   readonly #backfill = new Backfill();
   readonly #excess = new Excess();
   readonly #increase: number;
-  /** An alarm that has ended shows that it is fine, also before there is a baseline. */
+  /** An alarm that has ended shows that the workload is fine, even without a baseline. */
   #hasFired = false;
 
   constructor(increase: number) {
@@ -38,7 +38,7 @@ class ErrorWatch implements Watch {
   }
 
   get #limit(): number {
-    return 2 * Math.min(MOST_USUAL, this.#baseline.usual?.high ?? MOST_USUAL) + this.#increase;
+    return 2 * Math.min(MAX_BASELINE, this.#baseline.usual?.high ?? MAX_BASELINE) + this.#increase;
   }
 
   save(): unknown {
@@ -57,8 +57,8 @@ class ErrorWatch implements Watch {
     this.#backfill.offer(view, nowMs, [this.#baseline, 'errorShare']);
     const excess = this.#excess;
     const slices = view.use(TrafficStore).served(view.workload, nowMs);
-    const telling = slices.filter(({ whole }) => whole.tellsErrors);
-    for (const slice of this.#reader.next(telling, nowMs)) {
+    const withStatus = slices.filter(({ whole }) => whole.tellsErrors);
+    for (const slice of this.#reader.next(withStatus, nowMs)) {
       const { whole } = slice;
       excess.ofErrors(slice, whole, this.#limit);
       this.#hasFired ||= excess.state === 'firing';
@@ -67,8 +67,10 @@ class ErrorWatch implements Watch {
     }
     const seen = this.#reader.seen(nowMs);
     if (seen === null) {
-      const isMute = telling.length === 0 && slices.some(({ parts }) => parts.size > 0);
-      return isMute ? { state: 'unknown', summary: 'its metrics carry no status' } : NO_REQUESTS;
+      const lacksStatus = withStatus.length === 0 && slices.some(({ parts }) => parts.size > 0);
+      return lacksStatus
+        ? { state: 'unknown', summary: 'its metrics carry no status' }
+        : NO_REQUESTS;
     }
     const limitShare = this.#limit;
     if (excess.state !== 'fine') {
@@ -88,7 +90,6 @@ class ErrorWatch implements Watch {
   }
 }
 
-/** Finds workloads of whose requests more fail than usual. */
 export const errorRate = defineSymptom({
   id: 'ErrorRate',
   title: 'More requests fail than usual',

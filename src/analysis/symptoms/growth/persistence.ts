@@ -1,35 +1,31 @@
 // SPDX-License-Identifier: Apache-2.0
-/**
- * Growth must be sure, large, and still going on.
- */
+/** Tests that growth is significant, large and still going on. */
 import { noiseAutocorrelation } from '../../../theory/series/autocorrelation.ts';
 import { studentTQuantile } from '../../../theory/series/distributions.ts';
 import { at } from '../../../theory/series/element.ts';
 import { fitLine, type Line } from '../../../theory/series/least-squares.ts';
 import type { Trend } from './trend.ts';
 
-const SURE_Z = 4.5;
-const LEAST_GROWTH_SHARE = 0.03;
-const LEAST_GROWTH_DEVIATIONS = 3;
+const MIN_Z = 4.5;
+const MIN_GROWTH_SHARE = 0.03;
+const MIN_GROWTH_DEVIATIONS = 3;
 
-/** Tells whether a trend is both significant and large. */
 export const isSignificant = (trend: Trend, limitBytes: number): boolean =>
-  trend.z > SURE_Z &&
-  trend.growth > LEAST_GROWTH_SHARE * limitBytes &&
-  trend.growth > LEAST_GROWTH_DEVIATIONS * trend.deviation;
+  trend.z > MIN_Z &&
+  trend.growth > MIN_GROWTH_SHARE * limitBytes &&
+  trend.growth > MIN_GROWTH_DEVIATIONS * trend.deviation;
 
-/** How the growth is spread over its time. */
 export interface Persistence {
   /** Slope of the second half over that of the first; Infinity when the first does not rise. */
   readonly secondToFirst: number;
-  /** The second half rises for sure and at least at 45 % of the first, the last quarter at 40 % of all. */
+  /** The second half rises significantly and at 45 % or more of the first; the last quarter at 40 % of the whole. */
   readonly goesOn: boolean;
   /** The last quarter rises at less than 15 % of the overall slope. */
   readonly levelledOff: boolean;
 }
 
-/** Few points on a smooth line look fully correlated. That widens the error already, and must not count twice. */
-const LEAST_FREEDOM = 3;
+/** A few points on a smooth line look fully correlated. That already widens the error, and must not count twice. */
+const MIN_FREEDOM = 3;
 
 /** Lower 95 % bound of a slope with the noise's autocorrelation. */
 const slopeBound = (line: Line, n: number, rho: number): number => {
@@ -37,12 +33,11 @@ const slopeBound = (line: Line, n: number, rho: number): number => {
   const inflation = Math.sqrt((1 + rho) / (1 - rho));
   return (
     line.slope -
-    studentTQuantile(0.95, Math.max(LEAST_FREEDOM, neff - 2)) * line.slopeError * inflation
+    studentTQuantile(0.95, Math.max(MIN_FREEDOM, neff - 2)) * line.slopeError * inflation
   );
 };
 
-/** Judges how a growth over points (x, y) goes on. */
-export const judgePersistence = (x: Float64Array, y: Float64Array): Persistence => {
+export const evaluatePersistence = (x: Float64Array, y: Float64Array): Persistence => {
   const n = x.length;
   const half = n >> 1;
   const whole = fitLine(x, y);

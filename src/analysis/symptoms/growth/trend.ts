@@ -7,16 +7,16 @@ import { at, mean } from '../../../theory/series/element.ts';
 import { fitLine, fitRobust } from '../../../theory/series/least-squares.ts';
 import { theilSenSlope } from '../../../theory/series/theil-sen.ts';
 
-/** A straight trend of the floor under correlated noise. */
+/** A linear trend of the baseline under correlated noise. */
 export interface Trend {
   /** Bytes per bucket, and its standard error with the noise's autocorrelation. */
   readonly slope: number;
   readonly slopeError: number;
-  /** How sure it is that there is growth: the slope in errors, without that of getting faster; 0 when nothing varies. */
+  /** The slope in standard errors, excluding the error due to acceleration; 0 if nothing varies. */
   readonly z: number;
   /** Degrees of freedom for the slope, at least 1. */
   readonly freedom: number;
-  /** The floor at the last point by the trend, at mean load, in bytes. */
+  /** The fitted baseline at the last point, at mean load, in bytes. */
   readonly level: number;
   /** Noise: standard deviation in bytes, lag-1 autocorrelation between points, value at the last. */
   readonly deviation: number;
@@ -24,21 +24,20 @@ export interface Trend {
   readonly lastResidual: number;
   /** Bytes that the trend explains over its points. */
   readonly growth: number;
-  /** The floor with the load's share taken off, [points]. */
+  /** The baseline minus the load's contribution. */
   readonly adjusted: Float64Array;
 }
 
-/** The load beside a floor. */
 export interface Load {
-  /** Requests per bucket about their mean, [points]. */
+  /** Requests per bucket minus their mean, at each point. */
   readonly values: Float64Array;
-  /** Bytes for one request per bucket more. */
+  /** Bytes per additional request per bucket. */
   readonly effect: number;
 }
 
 /**
- * The error of a slope if the noise were a random walk, which no noise that returns to its mean exceeds. A smooth curve
- * leaves residuals that look fully correlated, and the factor for that, made for long series, grows without bound.
+ * The slope's error if the noise were a random walk, an upper bound for any mean-reverting noise. It is needed because
+ * a smooth curve leaves residuals that look fully correlated, for which the usual correction is unbounded.
  */
 const errorOfWalk = (x: Float64Array, residuals: Float64Array): number => {
   let squares = 0;
@@ -47,9 +46,8 @@ const errorOfWalk = (x: Float64Array, residuals: Float64Array): number => {
 };
 
 /**
- * Estimates the trend: Theil-Sen on what the load leaves, its error from the robust regression on
- * [1, x, load], so a load that runs along with time makes the slope unsure. `null` when there are
- * too few points.
+ * Takes the slope by Theil-Sen after subtracting the load, and its error from a robust regression on [1, x, load], so a
+ * load that rises with time makes the slope uncertain. `null` with too few points.
  */
 export const estimateTrend = (
   x: Float64Array,
@@ -70,24 +68,24 @@ export const estimateTrend = (
   for (let i = 0; i < n; i += 1) residuals[i] = at(residuals, i) - base;
   const rho = noiseAutocorrelation(residuals, columns.length);
   const inflation = Math.sqrt((1 + rho) / (1 - rho));
-  // A floor of whole pages can lie on its line exactly; then a thousandth of the growth is its error.
+  // A baseline in whole pages can fit its line exactly, so the error is at least a thousandth of the slope.
   const growth = slope * (at(x, n - 1) - at(x, 0));
   const least = Math.abs(slope) * 1e-3;
-  // What is no straight line has no one slope: half of what the later half says otherwise is added.
+  // A curve has no single slope: add half of the later half's deviation to the error.
   const later = fitLine(x, adjusted, n >> 1).slope;
   const bend = Number.isNaN(later) ? 0 : (later - slope) / 2;
-  // Growth that slows down may end by itself, so all doubt stays. That it gets faster is no doubt that there is any.
-  const quickens = bend > 0;
+  // Slowing growth may end by itself, so its whole error counts. Acceleration does not make growth less certain.
+  const accelerates = bend > 0;
   const scatter = Math.min(
     at(fit.standardErrors, 1) * inflation,
-    quickens && load === null ? errorOfWalk(x, residuals) : Number.POSITIVE_INFINITY,
+    accelerates && load === null ? errorOfWalk(x, residuals) : Number.POSITIVE_INFINITY,
   );
   const slopeError = Math.max(Math.hypot(scatter, bend), least);
-  const doubt = quickens ? Math.max(scatter, least) : slopeError;
+  const errorForZ = accelerates ? Math.max(scatter, least) : slopeError;
   return {
     slope,
     slopeError,
-    z: doubt > 0 ? slope / doubt : 0,
+    z: errorForZ > 0 ? slope / errorForZ : 0,
     freedom: Math.max(1, effectiveSampleSize(n, rho) - columns.length),
     level: base + slope * (at(x, n - 1) - centre),
     deviation: Math.sqrt(mean(residuals.map((value) => value * value))),

@@ -19,29 +19,29 @@ import {
   type WorkloadView,
 } from '../../triggers/symptom.ts';
 import { Blocks } from '../blocks.ts';
-import { Excess, gravest, WORSE } from '../excess.ts';
+import { Excess, mostSevere, WORSE } from '../excess.ts';
 import { Backfill } from '../history.ts';
 import { shareFalls } from '../rechecks.ts';
 import { NO_REQUESTS, SliceReader } from '../slice-reader.ts';
-import { MEAN, STATISTICS, type Yardstick } from '../statistics.ts';
+import { type LatencyBounds, MEAN, STATISTICS } from '../statistics.ts';
 import { DurationTest } from './duration-test.ts';
 import { consumesAgain, WaitingMessages } from './waiting-messages.ts';
 
 /** More failures than this, and than twice the usual share, are not part of a warm-up. */
 const FAILING_SHARE = 0.12;
-/** With few requests an alarm ends long after the warm-up that raised it; but not later than this. */
+/** With few requests, an alarm ends long after the warm-up that raised it, but within this time. */
 const CLEARING_MS = 600_000;
 
-/** That of errors, then one for each statistic. Earlier versions saved none for the mean. */
+/** The error baseline, then one for each statistic. Earlier versions saved none for the mean. */
 const savedSchema = z
   .array(baselineSchema)
   .min(STATISTICS.length)
   .max(1 + STATISTICS.length);
 
-/** Fewer requests, or those of a shorter time, say nothing of what is usual. */
-const LEAST = { samples: 10, ms: 45_000 } as const;
+/** The minimum data for a provisional baseline. */
+const MINIMUM = { samples: 10, ms: 45_000 } as const;
 
-/** Stands in for the baseline, which a quiet service needs half an hour for, and a metric three exports. */
+/** A provisional baseline. The real one takes half an hour for a quiet service, and three exports for a metric. */
 class FirstRequests {
   readonly #learned = new Tally();
   /** Requests that may be the beginning of a fault. */
@@ -49,22 +49,22 @@ class FirstRequests {
   #firstMs: UnixMs | undefined;
   #coveredMs = 0;
 
-  /** `null`: there are too few. */
+  /** `null` while there are too few. */
   get requests(): Tally | null {
-    return this.#learned.samples >= LEAST.samples && this.#coveredMs >= LEAST.ms
+    return this.#learned.samples >= MINIMUM.samples && this.#coveredMs >= MINIMUM.ms
       ? this.#learned
       : null;
   }
 
-  /** What to add to a limit on the share of slow requests: one in n + 1 is slower than all of n before it. */
+  /** Added to the limit on the share of slow requests: one in n + 1 is slower than all n before it. */
   get margin(): number {
     return 2 / (this.#learned.samples + 1);
   }
 
-  /** Learns a slice once the alarms are calm again, and nothing that made one fire. */
+  /** Learns a slice once the alarms are calm again, but never requests that made one fire. */
   add({ whole, openedMs, lengthMs }: Slice, alarms: readonly Alarm[]): void {
     if (alarms.some(({ state }) => state === 'firing')) this.#held = new Tally();
-    // Failing is quick: after an outage, real work must not look slow.
+    // Failures are fast: after an outage, successful requests must not look slow.
     else if (whole.errorShare <= 0.5) this.#held.merge(whole);
     if (!alarms.every(({ isCalm }) => isCalm)) return;
     this.#firstMs = Math.min(this.#firstMs ?? openedMs - lengthMs, openedMs - lengthMs);
@@ -79,7 +79,7 @@ class LatencyWatch implements Watch {
   readonly #blocks = new Blocks();
   readonly #first = new FirstRequests();
   readonly #all = STATISTICS.map((each) => new DurationTest(each));
-  /** Its histograms have been too coarse for percentiles. */
+  /** The histograms have been too coarse for percentiles. */
   #isByMeans = false;
   readonly #errors = new Excess();
   readonly #usualErrors = new SeasonalBaseline();
@@ -125,7 +125,8 @@ class LatencyWatch implements Watch {
     if (ofMessages === undefined) return ofRequests;
     // Slow processing is why messages wait, and says more about the cause.
     return (
-      gravest([ofRequests, ofMessages]) ?? (ofRequests.state === 'fine' ? ofRequests : ofMessages)
+      mostSevere([ofRequests, ofMessages]) ??
+      (ofRequests.state === 'fine' ? ofRequests : ofMessages)
     );
   }
 
@@ -135,20 +136,20 @@ class LatencyWatch implements Watch {
     for (const slice of this.#reader.next(timed, nowMs)) this.#take(slice);
     const seen = this.#reader.seen(nowMs);
     if (seen === null) {
-      const isMute = timed.length === 0 && slices.some(({ parts }) => parts.size > 0);
-      return isMute
+      const lacksDurations = timed.length === 0 && slices.some(({ parts }) => parts.size > 0);
+      return lacksDurations
         ? { state: 'unknown', summary: 'its histograms have neither buckets nor a sum' }
         : NO_REQUESTS;
     }
     // Where buckets are too wide, the mean says more than a percentile that also fires.
     const tests = this.#isByMeans ? this.#tests.toReversed() : this.#tests;
-    const worst = gravest(tests.map(({ excess }) => excess));
+    const worst = mostSevere(tests.map(({ excess }) => excess));
     const test = tests.find(({ excess }) => worst === undefined || excess === worst);
-    const yardstick = test && this.#yardstick(test);
-    if (test === undefined || yardstick === undefined) {
+    const bounds = test && this.#boundsOf(test);
+    if (test === undefined || bounds === undefined) {
       return { state: 'unknown', summary: 'its baseline latency is still being learned', seen };
     }
-    const { summary, measures } = test.describe(yardstick);
+    const { summary, measures } = test.describe(bounds);
     if (worst === undefined)
       return { state: 'fine', summary, seen, measures: { ...measures, ...this.#levels() } };
     return {
@@ -168,7 +169,7 @@ class LatencyWatch implements Watch {
     );
   }
 
-  #yardstick({ baseline, statistic }: DurationTest): Yardstick | undefined {
+  #boundsOf({ baseline, statistic }: DurationTest): LatencyBounds | undefined {
     const first = this.#first.requests;
     const firstMs =
       first !== null && statistic.samples(first) > 0 ? statistic.levelMs(first) : undefined;
@@ -180,7 +181,7 @@ class LatencyWatch implements Watch {
     return Object.fromEntries(
       this.#tests.map((test) => [
         `${test.statistic.name}LevelMs`,
-        Math.min(this.#yardstick(test)?.usualMs ?? 0, test.newestMs),
+        Math.min(this.#boundsOf(test)?.usualMs ?? 0, test.newestMs),
       ]),
     );
   }
@@ -193,9 +194,9 @@ class LatencyWatch implements Watch {
     this.#isByMeans ||= whole.isCoarse;
     const tests = this.#tests.filter(({ statistic }) => statistic.samples(whole) > 0);
     for (const test of tests) {
-      const yardstick = this.#yardstick(test);
+      const bounds = this.#boundsOf(test);
       const margin = test.baseline.usual === null ? this.#first.margin : 0;
-      if (yardstick !== undefined) test.take(slice, warming, yardstick, margin);
+      if (bounds !== undefined) test.take(slice, warming, bounds, margin);
     }
     if (tests.some(({ baseline }) => baseline.usual === null)) {
       this.#first.add(
@@ -205,16 +206,15 @@ class LatencyWatch implements Watch {
     }
     const isOrdinary = this.#tests.every(({ excess }) => excess.state === 'fine');
     const block = this.#blocks.add(whole, slice, isOrdinary);
-    // Failing is quick: after an outage, real work must not look slow.
+    // Failures are fast: after an outage, successful requests must not look slow.
     if (block === null || block.tally.errorShare > 0.5) return;
     this.#usualErrors.add(slice.toMs, block.tally.errorShare, block.isOrdinary);
-    // The mean of every histogram is learned: one may turn out to be coarse only when it is slow.
+    // Always learn the mean: a histogram may turn out to be coarse only once requests are slow.
     for (const test of block.tally.isMeasured ? this.#all : this.#tests)
       test.learn(slice.toMs, block.tally, block.isOrdinary);
   }
 }
 
-/** Finds workloads that answer more slowly than usual. */
 export const latency = defineSymptom({
   id: 'Latency',
   title: 'Requests take longer than usual',

@@ -6,20 +6,20 @@ import type { Tally } from '../../histograms/tally.ts';
 import type { Slice } from '../../requests/traffic/slices.ts';
 import type { Finding } from '../../triggers/symptom.ts';
 import { Excess } from '../excess.ts';
-import { MEAN, type Statistic, type Yardstick } from '../statistics.ts';
+import { type LatencyBounds, MEAN, type Statistic } from '../statistics.ts';
 
-/** One statistic of a workload's durations, what is usual for it, and its alarms. */
+/** One statistic of a workload's durations, with its baseline and alarms. */
 export class DurationTest {
   readonly statistic: Statistic;
   readonly baseline = new SeasonalBaseline();
   readonly excess = new Excess();
   /** The same test without the requests that the warm-up allowance covers. */
   readonly beyondWarmUp = new Excess();
-  /** Its level in the newest block. */
+  /** The statistic's value in the newest block. */
   newestMs = Number.POSITIVE_INFINITY;
-  /** Its value in the newest slice that was too slow; `null`: not known. */
+  /** The value in the newest slice that was too slow; `null` if unknown. */
   #slowMs: number | null = null;
-  /** What is usual is only the upper end of a wide bucket. */
+  /** The baseline is only the upper bound of a wide bucket. */
   #isUsualWide = false;
 
   constructor(statistic: Statistic) {
@@ -27,12 +27,12 @@ export class DurationTest {
   }
 
   /** @param margin is added to the share of the requests that may be slow */
-  take(slice: Slice, warming: Tally, yardstick: Yardstick, margin: number): void {
+  take(slice: Slice, warming: Tally, bounds: LatencyBounds, margin: number): void {
     const [{ whole }, by] = [slice, this.statistic];
     const limit = by.limit + margin;
-    const share = by.shareAbove(whole, yardstick.boundMs);
+    const share = by.shareAbove(whole, bounds.boundMs);
     this.excess.ofSlowShare(slice, whole, { by, share, limit });
-    const warm = by.beyondWarmUp(whole, warming, yardstick);
+    const warm = by.beyondWarmUp(whole, warming, bounds);
     this.beyondWarmUp.ofSlowShare(slice, whole, { by, share: warm, limit });
     if (share > limit) this.#slowMs = by.shownMs(whole);
     else if (whole.isCoarse && this.baseline.usual === null) this.#noteUsual(whole);
@@ -46,8 +46,8 @@ export class DurationTest {
     this.baseline.add(timeMs, this.newestMs, isOrdinary);
   }
 
-  /** Describes it, with only those values that the telemetry supports. */
-  describe({ usualMs, boundMs }: Yardstick): Required<Pick<Finding, 'summary' | 'measures'>> {
+  /** Includes only the values that the telemetry supports. */
+  describe({ usualMs, boundMs }: LatencyBounds): Required<Pick<Finding, 'summary' | 'measures'>> {
     const { statistic, excess } = this;
     const name = statistic === MEAN ? 'the mean duration' : statistic.name;
     const usual = `${this.#isUsualWide ? 'at most ' : ''}${latencyText(usualMs)}`;

@@ -12,11 +12,11 @@ import type { Consumption } from '../../queues/consumption.ts';
 import { QueueBook } from '../../queues/queue-store.ts';
 import { SLICE_MS } from '../../requests/traffic/slices.ts';
 import { type Finding, faultKey, type Recheck, type WorkloadView } from '../../triggers/symptom.ts';
-import { gravest } from '../excess.ts';
+import { mostSevere } from '../excess.ts';
 import { observedFor } from '../rechecks.ts';
 
 /** Messages may wait three times as long as usual, and always for longer than a Kafka rebalance takes. */
-const PATIENCE = { times: 3, leastMs: 50_000 } as const;
+const ALLOWED_WAIT = { times: 3, leastMs: 50_000 } as const;
 /** Publishing must go on over this many exports: one that comes early after a gap in telemetry proves nothing. */
 const EXPORTS = 5;
 /** ln of the odds against a working consumer leaving no span. */
@@ -25,7 +25,7 @@ const EVIDENCE = 12;
 const OVERDUE_MS = 15_000;
 /** Telemetry that is older than this does not show what happens now. */
 const RECENT_MS = 90_000;
-/** A new pod gets this long to join once it is Ready, and this long to become Ready. */
+/** A new pod gets `ready` to join its consumer group once it is Ready, and `starting` to become Ready. */
 const JOIN_MS = { ready: 60_000, starting: 300_000 } as const;
 /** Pods that keep being replaced, or never finish terminating, excuse waiting messages for no longer than this. */
 const EXCUSED_MS = 300_000;
@@ -34,8 +34,8 @@ const GROWTH = { periods: 3, periodMs: 40_000, factor: 1.1, messages: 10 } as co
 
 const CLASSIFICATION = 'stalled-consumer';
 
-const patienceOf = ({ usualWaitMs }: Consumption): number =>
-  Math.max(PATIENCE.leastMs, PATIENCE.times * usualWaitMs);
+const allowedWaitMs = ({ usualWaitMs }: Consumption): number =>
+  Math.max(ALLOWED_WAIT.leastMs, ALLOWED_WAIT.times * usualWaitMs);
 
 const isJoining = (facts: ContainerFacts, nowMs: UnixMs): boolean => {
   const { podLeaving, podReady, podCreatedAtMs, readyAfterMs = 0 } = facts;
@@ -79,9 +79,10 @@ const isConfirmed = (reported: readonly BacklogSample[], sinceMs: UnixMs): boole
 /** Finds messages that keep being published and are not consumed. */
 const stalled = (each: Consumption, nowMs: UnixMs): Finding | undefined => {
   const { waiting, destination, consumedMs, competitorMs, reported } = each;
-  if (waiting === null || waiting.newestMs - waiting.oldestMs < patienceOf(each)) return undefined;
+  if (waiting === null || waiting.newestMs - waiting.oldestMs < allowedWaitMs(each))
+    return undefined;
   const { messages, spans, exports, oldestMs, newestMs, traceId } = waiting;
-  const isTakenOver = competitorMs > oldestMs && newestMs - competitorMs < patienceOf(each);
+  const isTakenOver = competitorMs > oldestMs && newestMs - competitorMs < allowedWaitMs(each);
   if (isTakenOver || exports < EXPORTS || spans * evidenceOfMessage(each) < EVIDENCE) {
     return undefined;
   }
@@ -107,17 +108,17 @@ const spaced = (samples: readonly BacklogSample[]): readonly BacklogSample[] => 
 };
 
 /**
- * Finds a backlog that keeps growing. A burst that is being worked off is not one, however long it takes.
- * @param isFiring then it lasts until the backlog shrinks
+ * Finds a backlog that keeps growing. A burst that is being drained does not count, however long that takes.
+ * @param isFiring the finding then lasts until the backlog shrinks
  */
 const behind = (each: Consumption, isFiring: boolean, nowMs: UnixMs): Finding | undefined => {
   const isReported = each.reported.some(({ waitMs }) => waitMs > 0);
   const ends = spaced(isReported ? each.reported : each.traced);
   const [newest, previous] = ends;
   if (newest === undefined || previous === undefined) return undefined;
-  // The further behind it is, the more seldom it meets a message that was remembered.
+  // The further behind a consumer is, the less often it reaches a tracked message.
   const isRecent = nowMs - newest.atMs <= Math.max(RECENT_MS, isReported ? 0 : newest.waitMs / 4);
-  if (!isRecent || newest.waitMs < patienceOf(each)) return undefined;
+  if (!isRecent || newest.waitMs < allowedWaitMs(each)) return undefined;
   const hasGrown = ({ messages }: BacklogSample, at: number): boolean =>
     (ends[at]?.messages ?? 0) >= Math.max(GROWTH.factor * messages, messages + GROWTH.messages);
   const isGrowing = isFiring
@@ -127,8 +128,8 @@ const behind = (each: Consumption, isFiring: boolean, nowMs: UnixMs): Finding | 
 };
 
 /**
- * A new process does not know what a stalled consumer usually consumes. It must see it consume the recorded destination,
- * for as long as it takes to find a backlog that grows.
+ * After an operator restart, a stalled consumer's destinations are unknown. It must be seen to consume the recorded
+ * destination for as long as it takes to detect a growing backlog.
  */
 export const consumesAgain = (destination: string | undefined): Recheck => {
   const isLongEnough = observedFor((GROWTH.periods + 2) * GROWTH.periodMs);
@@ -140,15 +141,14 @@ export const consumesAgain = (destination: string | undefined): Recheck => {
     isLongEnough(seen, nowMs);
 };
 
-/** Watches the destinations that one workload consumes. */
 export class WaitingMessages {
-  /** The destinations for which it has fired, until they recover. */
+  /** The destinations that have fired and not yet recovered. */
   #firing: ReadonlySet<string> = new Set();
   #hasFired = false;
   /** Since when a change of pods has excused each destination. */
   #excused: ReadonlyMap<string, UnixMs> = new Map();
 
-  /** Returns the worst finding; `undefined`: it has nothing to say, and the durations of requests decide. */
+  /** Returns the worst finding; `undefined` leaves the decision to request durations. */
   look(view: WorkloadView, nowMs: UnixMs): Finding | undefined {
     const consumptions = view.use(QueueBook).read(view.workload, nowMs);
     if (consumptions.length === 0) return undefined;
@@ -157,7 +157,7 @@ export class WaitingMessages {
     const excused = new Map<string, UnixMs>();
     for (const each of consumptions) {
       const wasFiring = this.#firing.has(each.destination);
-      const finding = gravest(
+      const finding = mostSevere(
         [stalled(each, nowMs) ?? [], behind(each, wasFiring, nowMs) ?? []].flat(),
       );
       if (finding === undefined) continue;
@@ -171,10 +171,10 @@ export class WaitingMessages {
     this.#excused = isRolling ? excused : new Map();
     this.#firing = new Set(findings.keys());
     this.#hasFired ||= findings.size > 0;
-    return gravest([...findings.values()]) ?? this.#recovered(consumptions, nowMs);
+    return mostSevere([...findings.values()]) ?? this.#recovered(consumptions, nowMs);
   }
 
-  /** A consumer may have no baseline of durations, and the signal must end all the same. */
+  /** Ends the signal even if the consumer has no baseline of durations. */
   #recovered(consumptions: readonly Consumption[], nowMs: UnixMs): Finding | undefined {
     if (!this.#hasFired) return undefined;
     const toMs = Math.max(...consumptions.flatMap((each) => [each.consumedMs, each.competitorMs]));

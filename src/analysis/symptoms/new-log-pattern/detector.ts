@@ -25,19 +25,19 @@ import {
 import { observedFor, TWO_EXPORTS_MS } from '../rechecks.ts';
 
 const LINES = 10;
-/** What is logged in this first time is usual; and after as long without anything, nothing is known. */
-const HEARD_MS = 60_000;
-/** Slots with a line: one burst is no fault. */
-const TIMES = 4;
-/** In nats, against a template that always came at this rate and was not seen by chance. */
+/** Patterns in this initial period are the baseline. After as long without logs, the state is unknown. */
+const LEARNING_MS = 60_000;
+/** Minimum number of slots with a line, so that one burst is no fault. */
+const MIN_SLOTS = 4;
+/** In nats, against the hypothesis that the pattern always had this rate and was missed by chance. */
 const EVIDENCE = 8;
 
 const isNew = ({ run, firstMs }: LogPattern, { sinceMs }: LogBook): boolean => {
   const before = { count: (firstMs - sinceMs) / SLOT_MS, odd: 0 };
   const since = { count: Math.max(run.times, (run.toMs - run.fromMs) / SLOT_MS), odd: run.times };
   return (
-    run.usualTimes < TIMES &&
-    firstMs - sinceMs >= HEARD_MS &&
+    run.usualTimes < MIN_SLOTS &&
+    firstMs - sinceMs >= LEARNING_MS &&
     evidenceOfChange(before, since) >= EVIDENCE
   );
 };
@@ -48,7 +48,7 @@ const logsOf = ({ use, workload }: WorkloadView) =>
 class PatternWatch implements Watch {
   readonly #lines: number;
   readonly #levels: readonly string[];
-  /** The run with which each has fired last. */
+  /** The run of lines for which each pattern last fired. */
   readonly #fired = new WeakMap<LogPattern, Run>();
 
   constructor(lines: number, levels: readonly string[]) {
@@ -56,14 +56,14 @@ class PatternWatch implements Watch {
     this.#levels = levels;
   }
 
-  /** What has fired once is a fault when it comes back, too; but not the stray lines that it has all day. */
+  /** A pattern that has fired is a fault again when it returns, but its occasional stray lines are not. */
   #isFault(pattern: LogPattern, logs: LogBook): boolean {
     const fired = this.#fired.get(pattern);
     const isBack = fired !== undefined && evidenceOfRun(pattern.run) >= ESTABLISHED;
     return fired === pattern.run || isBack || isNew(pattern, logs);
   }
 
-  /** To a new process the pattern is usual. It has ended when it has paused for some of its recorded intervals. */
+  /** After an operator restart the pattern is in the baseline. It ends after several recorded intervals of silence. */
   recheck({ key, measures: { pauseMs = 0 } }: RecordedFault): Recheck {
     const words = key?.split(' ');
     const isRecorded = (each: LogPattern): boolean =>
@@ -72,7 +72,7 @@ class PatternWatch implements Watch {
         faultKey(each.words.join(' ')) === key ||
         isAlike(words, each.words) ||
         isAlike(each.words, words));
-    const quiet = (): Recheck => observedFor(Math.max(TWO_EXPORTS_MS, TIMES * pauseMs));
+    const quiet = (): Recheck => observedFor(Math.max(TWO_EXPORTS_MS, MIN_SLOTS * pauseMs));
     let [hasPaused, newestMs] = [quiet(), 0];
     return (seen, nowMs) => {
       const runs =
@@ -87,9 +87,9 @@ class PatternWatch implements Watch {
 
   look(view: WorkloadView, nowMs: UnixMs): Finding {
     const logs = logsOf(view);
-    if (logs === null || nowMs - logs.newestMs > HEARD_MS)
+    if (logs === null || nowMs - logs.newestMs > LEARNING_MS)
       return { state: 'unknown', summary: 'no logs are received from it' };
-    if (nowMs - logs.sinceMs < HEARD_MS)
+    if (nowMs - logs.sinceMs < LEARNING_MS)
       return { state: 'unknown', summary: 'its usual log patterns are still being learned' };
     const seen = {
       fromMs: logs.sinceMs,
@@ -100,14 +100,14 @@ class PatternWatch implements Watch {
     const found = logs.patterns
       .filter(
         ({ level, run }) =>
-          this.#levels.includes(level) && run.lines >= this.#lines && run.times >= TIMES,
+          this.#levels.includes(level) && run.lines >= this.#lines && run.times >= MIN_SLOTS,
       )
       .filter((each) => isGoingOn(each.run, logs) && this.#isFault(each, logs))
       .sort((a, b) => b.run.lines - a.run.lines);
     for (const each of found) this.#fired.set(each, each.run);
     const [most] = found;
     if (most === undefined) {
-      return logs.fullMs !== null && nowMs - logs.fullMs < HEARD_MS
+      return logs.fullMs !== null && nowMs - logs.fullMs < LEARNING_MS
         ? { state: 'unknown', summary: 'it logs more patterns than can be tracked', seen }
         : { state: 'fine', summary: 'no new pattern recurs in its logs', seen };
     }
@@ -130,7 +130,6 @@ class PatternWatch implements Watch {
   }
 }
 
-/** Finds errors in the logs of a workload that it has not logged before, and keeps logging. */
 export const newLogPattern = defineSymptom({
   id: 'NewLogPattern',
   title: 'A workload keeps logging an error that it never logged before',
@@ -140,7 +139,7 @@ export const newLogPattern = defineSymptom({
     .object({
       minLines: z
         .int()
-        .min(TIMES)
+        .min(MIN_SLOTS)
         .max(100_000)
         .optional()
         .describe(`Minimum number of lines with a new pattern. Defaults to ${LINES}.`),

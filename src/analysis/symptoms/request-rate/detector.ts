@@ -19,22 +19,22 @@ import {
   type WorkloadView,
 } from '../../triggers/symptom.ts';
 import { BLOCK } from '../blocks.ts';
-import { gravest } from '../excess.ts';
+import { mostSevere } from '../excess.ts';
 import { Backfill } from '../history.ts';
 import { NO_REQUESTS } from '../slice-reader.ts';
 import { withWarmUp } from '../warm-up.ts';
 
 const FACTOR = 3;
-/** The test tells a rate so many times beyond its limit from one as far within. */
+/** The test distinguishes a rate this factor beyond its limit from one this factor within it. */
 const MARGIN = 1.5;
-/** Fewer requests a second are no surge, and their end is no drop. */
-const LEAST_PER_SECOND = 1;
-/** Demand that stays for so long begins to count as usual. */
+/** A lower rate is never a surge, and its end is never a drop. */
+const MIN_PER_SECOND = 1;
+/** A rate that lasts this long starts to enter the baseline. */
 const NEW_LEVEL_MS = 3_600_000;
 const SILENCE_MS = 30_000;
 const ALL_SCRAPED_MS = 60_000;
 
-/** Returns ln of how much likelier a count is with each fault than without. */
+/** Returns the log-likelihood ratios of a count for a surge and for a drop. */
 const ratiosOf = (
   { requests, samples }: CountedStep,
   { low, high }: UsualRange,
@@ -46,12 +46,12 @@ const ratiosOf = (
     return countRatio(samples, limit / MARGIN, limit * MARGIN);
   };
   return {
-    surge: above(Math.max(LEAST_PER_SECOND, high * factor)),
-    drop: low < LEAST_PER_SECOND ? -Infinity : -above(low / factor),
+    surge: above(Math.max(MIN_PER_SECOND, high * factor)),
+    drop: low < MIN_PER_SECOND ? -Infinity : -above(low / factor),
   };
 };
 
-/** Judges counts of one basis. */
+/** Tests request counts that share one basis (way of counting). */
 class RateTest {
   readonly #baseline = new SeasonalBaseline();
   readonly #backfill = new Backfill();
@@ -61,7 +61,7 @@ class RateTest {
   #block = { requests: 0, lengthMs: 0 };
   /** Start of the newest step that was read, and when that was. */
   #read = { stepMs: 0, atMs: 0 };
-  /** What is told late of a silence is over, and opens no incident now. */
+  /** When telemetry last resumed. Steps from the gap that arrive late are past, and open no incident. */
   #resumedMs = 0;
   #perSecond = 0;
 
@@ -73,8 +73,8 @@ class RateTest {
     return this.#baseline;
   }
 
-  judge(steps: readonly CountedStep[], view: WorkloadView, nowMs: UnixMs): Finding {
-    // Until every pod has been scraped, the count would be a drop against the past.
+  evaluate(steps: readonly CountedStep[], view: WorkloadView, nowMs: UnixMs): Finding {
+    // Until every pod has been scraped, the count would look like a drop against the history.
     if (steps.length * SLICE_MS >= ALL_SCRAPED_MS)
       this.#backfill.offer(view, nowMs, [this.#baseline, 'perSecond']);
     this.#follow(steps, nowMs);
@@ -92,15 +92,15 @@ class RateTest {
         seen,
       };
     const perSecond = this.#perSecond;
-    const told = {
+    const report = {
       summary: `${significant(perSecond, 2)} requests per second, usually ${significant(usual.low, 2)} to ${significant(usual.high, 2)}`,
       seen,
       measures: { perSecond, usualLowPerSecond: usual.low, usualHighPerSecond: usual.high },
     };
-    const alarm = gravest([this.#drop, this.#surge]);
-    if (alarm === undefined) return { state: 'fine', ...told };
+    const alarm = mostSevere([this.#drop, this.#surge]);
+    if (alarm === undefined) return { state: 'fine', ...report };
     const classification = alarm === this.#drop ? 'drop' : 'surge';
-    const finding = { state: alarm.state, classification, sinceMs: alarm.sinceMs, ...told };
+    const finding = { state: alarm.state, classification, sinceMs: alarm.sinceMs, ...report };
     if (alarm === this.#surge) return finding;
     // Spans also become fewer when sampling is switched on, so a metric must show the drop too.
     if (
@@ -108,12 +108,12 @@ class RateTest {
       (MARGIN * usual.low) / this.#factor
     )
       return { ...finding, state: 'suspect' };
-    // A consumer, or a client that waits for each answer, gets through less by as much as it is slower.
+    // A consumer, or a client that waits for each response, loses throughput in proportion to its slowdown.
     const mayBeSlowness = perSecond * WARM_UP.timesSlower >= usual.low;
     return mayBeSlowness ? withWarmUp(finding, view, nowMs) : finding;
   }
 
-  /** Against a baseline that was learned during a surge, its end would be a drop. */
+  /** Discards a baseline learned during the fault, against which a surge's end would look like a drop. */
   unlearn(side: 'surge' | 'drop', { low, high }: UsualRange): void {
     const { usual } = this.#baseline;
     if (usual === null) return;
@@ -134,7 +134,7 @@ class RateTest {
     }
   }
 
-  /** A step that nobody told of is left out, since it may have been lost; so a rate is that of the others. */
+  /** Steps without telemetry may have been lost, so they are omitted from the rate, not counted as zero. */
   #take(step: CountedStep): void {
     const { fromMs, requests } = step;
     this.#perSecond = (1_000 * requests) / SLICE_MS;
@@ -143,7 +143,7 @@ class RateTest {
     block.requests += requests;
     block.lengthMs += SLICE_MS;
     if (block.lengthMs < BLOCK.lengthMs) return;
-    const alarm = gravest([this.#drop, this.#surge]);
+    const alarm = mostSevere([this.#drop, this.#surge]);
     const isOrdinary =
       alarm === undefined || (block.requests > 0 && fromMs - alarm.sinceMs > NEW_LEVEL_MS);
     this.#baseline.add(fromMs, (1_000 * block.requests) / block.lengthMs, isOrdinary);
@@ -159,7 +159,7 @@ class RateTest {
 }
 
 const savedSchema = z.object({ basis: text, baseline: baselineSchema });
-/** Senders find a new process one after the other, which would look like a drop. And it may first count another way. */
+/** After an operator restart, senders reconnect one by one, which looks like a drop. The basis may differ too. */
 const RESTORE_AFTER_MS = { least: 60_000, most: 600_000 } as const;
 
 /** Learns the baseline again when requests are counted another way, such as by a metric instead of sampled spans. */
@@ -181,7 +181,7 @@ class RateWatch implements Watch {
     if (first !== undefined && first.basis !== this.#basis)
       [this.#test, this.#basis] = [new RateTest(this.#factor), first.basis];
     if (first !== undefined) this.#resume(nowMs);
-    return this.#test.judge(steps, view, nowMs);
+    return this.#test.evaluate(steps, view, nowMs);
   }
 
   save(): unknown {
@@ -216,14 +216,13 @@ class RateWatch implements Watch {
         alarm.add(ratiosOf(step, { low, high }, this.#factor)[side], time);
       }
       if (alarm.state !== 'firing') this.#test.unlearn(side, { low, high });
-      // By then a detector that saw it begin has learned the new level too.
+      // By then a detector that saw the onset would have learned the new level too.
       const isNewLevel = nowMs - sinceMs > 2 * NEW_LEVEL_MS && (newest?.requests ?? 0) > 0;
       return alarm.state !== 'firing' || isNewLevel;
     };
   }
 }
 
-/** Finds workloads that get far more or far fewer requests than usual. */
 export const requestRate = defineSymptom({
   id: 'RequestRate',
   title: 'Far more or far fewer requests than usual',

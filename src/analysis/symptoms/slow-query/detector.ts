@@ -16,35 +16,35 @@ import {
   type Watch,
   type WorkloadView,
 } from '../../triggers/symptom.ts';
-import { gravest } from '../excess.ts';
+import { mostSevere } from '../excess.ts';
 import { observedFor, TWO_EXPORTS_MS } from '../rechecks.ts';
 import { SliceReader } from '../slice-reader.ts';
 import { withWarmUp } from '../warm-up.ts';
-import { type Bounds, fastAgain, Statement } from './statement.ts';
+import { fastAgain, Statement, type StatementLimits } from './statement.ts';
 
-const LEFT_OUT: Bounds = { slowMs: 1_000, repeats: 10 };
+const DEFAULTS: StatementLimits = { slowMs: 1_000, repeats: 10 };
 const MAX_STATEMENTS = 64;
-/** A statement that is new among known ones is slow from this on, and from twice the slowest of those. */
+/** A new statement is slow if it takes this long, and twice as long as the slowest known one. */
 const NEWCOMER_MS = 250;
-/** Causes before what follows from them: slow or many statements exhaust a pool. */
+/** Causes come before effects: slow or repeated statements exhaust a pool. */
 const CLASSES = ['slow-query', 'n-plus-one', 'pool-exhausted'];
-/** A new pod has yet to open its connections and prepare its statements; it repeats none for that. */
+/** A new pod must still open connections and prepare statements, but that causes no repeats. */
 const OF_WARM_UP = ['slow-query', 'pool-exhausted'];
 
-const NOTHING_TOLD: Finding = {
+const NO_STATEMENTS: Finding = {
   state: 'unknown',
   lacks: 'statements',
   summary:
     'no database telemetry is received: its pods must send database client spans or `db.client.operation.duration`, with `k8s.pod.uid`',
 };
 
-/** Watches the connection pools of a workload by their metrics: one for which requests keep waiting is exhausted. */
+/** Watches a workload's connection pool metrics. A pool is exhausted if requests keep waiting for it. */
 class Pools {
   readonly #alarm = new Alarm();
   #seen: Seen | null = null;
   #waiting = new Map<string, number>();
 
-  /** `null`: no pool is told of, and none was exhausted. */
+  /** `null` if no pool is reported and none was exhausted. */
   look(view: WorkloadView, nowMs: UnixMs): Finding | null {
     const pools = podLevels(view, 'db.client.connection.pending_requests', nowMs);
     if (pools.length === 0) {
@@ -53,11 +53,11 @@ class Pools {
     }
     const times = pools.map(({ timeMs }) => timeMs);
     const toMs = Math.max(...times);
-    // No report counts twice: all pools must have told anew.
+    // Wait for a new sample of every pool, so that none counts twice.
     if (this.#seen === null || Math.min(...times) > this.#seen.toMs || toMs < this.#seen.toMs) {
       const fromMs = Math.min(toMs, this.#seen?.toMs ?? toMs);
       const full = pools.filter(({ value }) => value > 0);
-      // Among many pools some always has a request waiting for a moment: it must be the same one again.
+      // Among many pools, one always has a request waiting briefly, so the same pod must be waiting again.
       const lasts =
         this.#alarm.state !== 'suspect' || full.some(({ podUid }) => this.#waiting.has(podUid));
       this.#alarm.add(full.length > 0 && lasts ? Infinity : -Infinity, {
@@ -88,7 +88,7 @@ class Pools {
   }
 }
 
-const byGravity = (a: Finding, b: Finding): number =>
+const bySeverity = (a: Finding, b: Finding): number =>
   CLASSES.indexOf(a.classification ?? '') - CLASSES.indexOf(b.classification ?? '') ||
   (b.measures?.['durationMs'] ?? 0) - (a.measures?.['durationMs'] ?? 0);
 
@@ -97,14 +97,14 @@ const savedSchema = z.array(z.tuple([textSchema, usualSchema])).max(MAX_STATEMEN
 
 class QueryWatch implements Watch {
   readonly #reader = new SliceReader();
-  /** The one that was sent longest ago first. */
+  /** Least recently executed first. */
   readonly #statements = new Map<string, Statement>();
   readonly #pools = new Pools();
-  readonly #bounds: Bounds;
-  /** It has seen a statement turn slow, and so has not learned that as usual. */
-  #isWitness = false;
+  readonly #bounds: StatementLimits;
+  /** This process saw a statement turn slow, so it has not learned the slow duration as the baseline. */
+  #sawOnset = false;
 
-  constructor(bounds: Bounds) {
+  constructor(bounds: StatementLimits) {
     this.#bounds = bounds;
   }
 
@@ -117,7 +117,7 @@ class QueryWatch implements Watch {
   restore(saved: unknown): void {
     const all = savedSchema.parse(saved);
     if (all.length === 0) return;
-    // What this process has seen so far had nothing to be compared with.
+    // Statements seen so far had no baseline to be compared with.
     this.#statements.clear();
     for (const [text, usual] of all)
       this.#statements.set(
@@ -150,10 +150,10 @@ class QueryWatch implements Watch {
     const pool = this.#pools.look(view, nowMs);
     const found = [...this.#statements.values()].flatMap((each) => each.findings());
     if (seen === null) {
-      return pool === null || (pool.state === 'fine' && found.length > 0) ? NOTHING_TOLD : pool;
+      return pool === null || (pool.state === 'fine' && found.length > 0) ? NO_STATEMENTS : pool;
     }
-    const all = [...(pool === null ? [] : [pool]), ...found].sort(byGravity);
-    const worst = gravest(all);
+    const all = [...(pool === null ? [] : [pool]), ...found].sort(bySeverity);
+    const worst = mostSevere(all);
     if (worst === undefined) return pool?.state === 'unknown' ? pool : this.#allClear(seen);
     return { seen, ...this.#described(worst, all) };
   }
@@ -164,17 +164,17 @@ class QueryWatch implements Watch {
     );
     const summary = also ? `${worst.summary}; ${also.summary}` : worst.summary;
     const bound = this.#bound(worst);
-    this.#isWitness ||= worst.state === 'firing' && bound !== null;
+    this.#sawOnset ||= worst.state === 'firing' && bound !== null;
     return { ...worst, summary, measures: { ...worst.measures, ...bound } };
   }
 
   #allClear(seen: Seen): Finding {
-    const slowestLevelMs = this.#isWitness ? 0 : this.#slowestMs(({ levelMs }) => levelMs);
+    const slowestLevelMs = this.#sawOnset ? 0 : this.#slowestMs(({ levelMs }) => levelMs);
     const measures = { slowestLevelMs };
     return { state: 'fine', summary: 'no statement is slow or repeated', seen, measures };
   }
 
-  /** A statement hides behind another that always was about as slow: then there is no bound. */
+  /** `null` if another statement has always been about as slow, and so would mask this one. */
   #bound({ measures }: Finding): { slowestBoundMs: number } | null {
     const slowestBoundMs = (measures?.['durationMs'] ?? 0) / 2;
     const standsOut = slowestBoundMs > 2 * this.#slowestMs(({ usualMs }) => usualMs ?? 0);
@@ -185,7 +185,7 @@ class QueryWatch implements Watch {
     return Math.max(0, ...[...this.#statements.values()].map(durationOf));
   }
 
-  /** `undefined`: all room is taken by statements with a finding. */
+  /** `undefined` if the table is full of statements with findings. */
   #statement(text: string): Statement | undefined {
     const statements = this.#statements;
     const statement = statements.get(text) ?? new Statement(text, this.#bounds, this.#newcomerMs());
@@ -205,7 +205,6 @@ class QueryWatch implements Watch {
   }
 }
 
-/** Finds the statement by which a workload waits for its database. */
 export const slowQuery = defineSymptom({
   id: 'SlowQuery',
   title: 'A database statement is slow or repeated (N+1), or the connection pool is exhausted',
@@ -220,7 +219,7 @@ export const slowQuery = defineSymptom({
         .max(3_600_000)
         .optional()
         .describe(
-          `A statement that takes this long is slow even if it always did. Defaults to ${LEFT_OUT.slowMs}.`,
+          `A statement that takes this long is slow even if it always did. Defaults to ${DEFAULTS.slowMs}.`,
         ),
       repeats: z
         .int()
@@ -228,12 +227,12 @@ export const slowQuery = defineSymptom({
         .max(100_000)
         .optional()
         .describe(
-          `Number of executions of one statement in one trace that counts as an N+1. Defaults to ${LEFT_OUT.repeats}.`,
+          `Number of executions of one statement in one trace that counts as an N+1. Defaults to ${DEFAULTS.repeats}.`,
         ),
     })
     .describe('Watches for slow and repeated database statements, and for exhausted pools.'),
   reference:
     'statements without their values, as in pg_stat_statements; Page 1954 (cumulative sums)',
-  watch: ({ slowMilliseconds: slowMs = LEFT_OUT.slowMs, repeats = LEFT_OUT.repeats }) =>
+  watch: ({ slowMilliseconds: slowMs = DEFAULTS.slowMs, repeats = DEFAULTS.repeats }) =>
     new QueryWatch({ slowMs, repeats }),
 });

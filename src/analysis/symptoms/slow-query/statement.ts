@@ -13,20 +13,21 @@ import { BLOCK } from '../blocks.ts';
 import { Excess } from '../excess.ts';
 import { observedFor, shareFalls, TWO_EXPORTS_MS } from '../rechecks.ts';
 
-/** Slow is so many times its usual duration, and so much more. */
+/** A statement is slow if it exceeds its baseline both by this factor and by this time. */
 const SLOWER = { times: 5, ms: 20 } as const;
-/** Share of its runs that may be slow, and of its traces in which it may be repeated. */
+/** Share of a statement's executions that may be slow, and of its traces in which it may be repeated. */
 const LIMIT = 0.2;
-/** Slices over which its usual duration is averaged: an hour. */
-const MEMORY = 720;
-/** It is no longer sent when it has missed so many of its turns, and for so long. */
+/** Slices over which the baseline is averaged: one hour. */
+const BASELINE_SLICES = 720;
+/** A statement counts as no longer executed after this many of its usual intervals, and at least this time. */
 const GONE = { turns: 4, ms: 20_000 } as const;
 
-/** Commands of Redis and MongoDB that wait for news, as the worker of a queue does all day. */
-const LISTENS = /^(?:\S*[.\-:])?(?:b[lrz]m?(?:pop|move)\w*|xread(?:group)?|getmore)(?: |$)/i;
+/** Blocking Redis and MongoDB commands, in which a queue worker waits all day. */
+const BLOCKING_COMMAND =
+  /^(?:\S*[.\-:])?(?:b[lrz]m?(?:pop|move)\w*|xread(?:group)?|getmore)(?: |$)/i;
 
-/** What is too much for any statement. */
-export interface Bounds {
+/** Absolute limits, whatever the baseline. */
+export interface StatementLimits {
   readonly slowMs: number;
   readonly repeats: number;
 }
@@ -50,10 +51,10 @@ export const fastAgain = ({ key, measures }: RecordedFault): Recheck | null => {
   return (seen, nowMs) => isFast?.(seen, nowMs) === true || isGone(seen, nowMs);
 };
 
-/** One statement of one workload, against its own past. */
+/** Compares one statement of a workload with its own baseline. */
 export class Statement {
   readonly #text: string;
-  readonly #bounds: Bounds;
+  readonly #bounds: StatementLimits;
   readonly #firstBoundMs: number;
   #slow = new Excess();
   #repeated = new ShareAlarm();
@@ -66,11 +67,10 @@ export class Statement {
   #newestMs = 0;
   #repeats = { most: 0, traceIds: [] as readonly string[] };
   #pauseMs = 0;
-  /** When it was last told of. */
-  #toldMs: UnixMs | undefined;
+  #lastSeenMs: UnixMs | undefined;
 
-  /** @param firstBoundMs what is slow until its usual duration is known */
-  constructor(text: string, bounds: Bounds, firstBoundMs: number) {
+  /** @param firstBoundMs the threshold for "slow" until the baseline is known */
+  constructor(text: string, bounds: StatementLimits, firstBoundMs: number) {
     this.#text = text;
     this.#bounds = bounds;
     this.#firstBoundMs = firstBoundMs;
@@ -82,7 +82,7 @@ export class Statement {
     return samples >= BLOCK.samples && slices >= 3 ? Math.exp(log) : null;
   }
 
-  /** Its usual duration, or the newest if that is less; 0 once it is no longer sent. */
+  /** The baseline, or the newest duration if that is lower; 0 once the statement is no longer executed. */
   get levelMs(): number {
     return Math.min(this.usualMs ?? Number.POSITIVE_INFINITY, this.#newestMs);
   }
@@ -92,10 +92,10 @@ export class Statement {
   }
 
   take(slice: Slice, calls: Tally): void {
-    if (LISTENS.test(this.#text)) return;
-    const pauseMs = slice.openedMs - (this.#toldMs ?? slice.openedMs);
+    if (BLOCKING_COMMAND.test(this.#text)) return;
+    const pauseMs = slice.openedMs - (this.#lastSeenMs ?? slice.openedMs);
     this.#pauseMs = Math.max(slice.lengthMs, (this.#pauseMs + pauseMs) / 2);
-    this.#toldMs = slice.openedMs;
+    this.#lastSeenMs = slice.openedMs;
     if (calls.isTimed) this.#time(slice, calls);
     const runs = [...(slice.runs.get(this.#text)?.values() ?? [])];
     if (runs.length === 0 || CONNECTION_WAIT.inSlowQuery.test(this.#text)) return;
@@ -107,9 +107,9 @@ export class Statement {
     this.#repeats = { most: Math.max(...many), traceIds };
   }
 
-  /** Ends its alarms if it is no longer sent. @param othersMs when other statements were last told of */
+  /** Ends the alarms if the statement is no longer executed. @param othersMs when other statements were last seen */
   retire(othersMs: UnixMs): void {
-    const absentMs = othersMs - (this.#toldMs ?? othersMs);
+    const absentMs = othersMs - (this.#lastSeenMs ?? othersMs);
     if (absentMs < Math.max(GONE.ms, GONE.turns * this.#pauseMs)) return;
     this.#newestMs = 0;
     if (this.isFine) return;
@@ -166,7 +166,7 @@ export class Statement {
       const { usual } = this;
       usual.slices += 1;
       usual.samples += calls.samples;
-      usual.log += (Math.log(highMs) - usual.log) / Math.min(MEMORY, usual.slices);
+      usual.log += (Math.log(highMs) - usual.log) / Math.min(BASELINE_SLICES, usual.slices);
     }
   }
 }

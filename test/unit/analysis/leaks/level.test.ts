@@ -22,7 +22,7 @@ const looks = (times: number, changes: Partial<Case>, level = levelOf()): Eviden
     const gauges = { 'container.memory.working_set': gauge };
     const container = viewOf(STEP_MS, [{ facts, gauges }]).containers()[0] as Case['container'];
     const source = chooseMemorySource(container, nowMs);
-    return level.judge({
+    return level.evaluate({
       container,
       source,
       nowMs,
@@ -49,11 +49,11 @@ describe('Level', () => {
 
   it('never fires on growth that something else excuses, and asks about leaks only', () => {
     const asked: string[] = [];
-    const excuse: Case['excuse'] = ({ classification }) => {
+    const reclassify: Case['reclassify'] = ({ classification }) => {
       asked.push(classification);
       return 'noise';
     };
-    for (const { firing, classification } of looks(5, { excuse })) {
+    for (const { firing, classification } of looks(5, { reclassify })) {
       expect([firing, classification]).toEqual([false, 'noise']);
     }
     expect(asked).toEqual(Array(5).fill('leak'));
