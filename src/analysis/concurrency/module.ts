@@ -52,7 +52,7 @@ export const concurrency: Module<ConcurrencyOptions> = {
       expire: (nowMs) => {
         for (const store of [observed, waits, contested, replicas, recent]) store.expire(nowMs);
       },
-      wantedAttributes: () => (recent.isAsked ? CONCURRENCY_ATTRIBUTES : []),
+      wantedAttributes: () => (recent.isQueried ? CONCURRENCY_ATTRIBUTES : []),
       queries: {
         requests: ({ kind, workload, nowMs }) => ({ kind, recent: recent.read(workload, nowMs) }),
         'concurrency-coverage': ({ kind, nowMs }) => ({

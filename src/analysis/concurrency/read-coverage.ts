@@ -11,7 +11,7 @@ import { ConcurrencyBook } from './observation/observation-store.ts';
 
 const ACTIVE_REQUESTS = 'http.server.active_requests';
 /** Metrics that come from the SDK, and not from the kubelet. */
-const OF_THE_SDK = /^(?:http\.server|rpc\.server|jvm\.thread|db\.client)\./;
+const SDK_METRIC = /^(?:http\.server|rpc\.server|jvm\.thread|db\.client)\./;
 
 /** Describes each observed workload that has sent spans. */
 export const readConcurrencyCoverage = (use: Use, nowMs: UnixMs): ConcurrencyCoverage[] =>
@@ -32,7 +32,7 @@ export const readConcurrencyCoverage = (use: Use, nowMs: UnixMs): ConcurrencyCov
         .flatMap(({ entities }) =>
           entities.flatMap((entity) => use(MetricView).presence(entity, nowMs)),
         )
-        .filter(({ quantity, isFresh }) => isFresh && OF_THE_SDK.test(quantity));
+        .filter(({ quantity, isFresh }) => isFresh && SDK_METRIC.test(quantity));
       const sent = new Set<Sent>(pods.flatMap((pod) => [...pod.sent]));
       if (metrics.some(({ quantity }) => quantity === ACTIVE_REQUESTS)) sent.add('activeRequests');
       const intervals = metrics.map(({ intervalMs }) => intervalMs).filter(Number.isFinite);

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
  * Answers the query for a workload's recent requests. It keeps no cursor: each answer covers the last few seconds, and
- * the reader drops what it has seen. All workloads of the namespace are observed, since a cycle of calls can only be
- * seen as a whole. Those of other namespaces are never read.
+ * the client drops duplicates. All workloads of the namespace are observed, since a cycle of calls can only be seen as
+ * a whole. Other namespaces are never read.
  */
 
 import type { UnixMs } from '../../base/domain/clock.ts';
@@ -69,8 +69,8 @@ const tracedOf = (workload: string, request: ObservedRequest): TracedRequest => 
   };
 };
 
-/** Takes turns between the paths, so that a busy one hides no rare one. The lowest ids stay the same between answers. */
-const inTurns = (own: readonly TracedRequest[]): ReadonlySet<string> => {
+/** Picks traces round-robin by path, so a busy path cannot hide a rare one. The lowest ids are a stable choice. */
+const pickRoundRobin = (own: readonly TracedRequest[]): ReadonlySet<string> => {
   const paths = [...Map.groupBy(own, shapeOf).values()].map((requests) =>
     requests.map(({ traceId }) => traceId).sort(),
   );
@@ -86,27 +86,26 @@ type Named = Pick<WorkloadRef, 'namespace' | 'kind' | 'name'>;
 
 export class RecentRequestsReader {
   readonly #use: Use;
-  #askedMs: UnixMs | null = null;
+  #queriedMs: UnixMs | null = null;
 
   constructor(use: Use) {
     this.#use = use;
   }
 
-  /** True while somebody reads: the attributes of statements must then be decoded. */
-  get isAsked(): boolean {
-    return this.#askedMs !== null;
+  /** True while queries keep coming: statement attributes must then be decoded. */
+  get isQueried(): boolean {
+    return this.#queriedMs !== null;
   }
 
-  /** Notices that nobody reads any more. */
   expire(nowMs: UnixMs): void {
-    if (nowMs - (this.#askedMs ?? nowMs) > UNREAD_MS) this.#askedMs = null;
+    if (nowMs - (this.#queriedMs ?? nowMs) > UNREAD_MS) this.#queriedMs = null;
   }
 
   /** Returns `null` for a workload without pods. The first answer has no requests unless a trigger observes them. */
   read(target: Named, nowMs: UnixMs): RecentRequests | null {
     const podUids = this.#use(PodDirectory).podsOf(target);
     if (podUids.length === 0) return null;
-    this.#askedMs = nowMs;
+    this.#queriedMs = nowMs;
     const all = this.#use(WorkloadBook)
       .inNamespace(target.namespace)
       .map((ref) => {
@@ -115,7 +114,7 @@ export class RecentRequestsReader {
         return { name: nameOf(ref), observation, requests };
       });
     const own = all.find(({ name }) => name === nameOf(target));
-    const chosen = inTurns(own?.requests.map((each) => tracedOf(own.name, each)) ?? []);
+    const chosen = pickRoundRobin(own?.requests.map((each) => tracedOf(own.name, each)) ?? []);
     const traces = Map.groupBy(
       all.flatMap(({ name, requests }) =>
         requests.filter(({ traceId }) => chosen.has(traceId)).map((each) => tracedOf(name, each)),

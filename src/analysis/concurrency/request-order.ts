@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Orders and draws the database steps of two requests. */
+/** Causal ordering of two requests' database steps, and the interleaving shown in findings. */
 import type { UnixMs } from '../../base/domain/clock.ts';
 import type { Interleaving } from '../../base/domain/concurrency.ts';
 import { CausalOrder, type Moment, type SkewBound } from '../../theory/causality/causal-order.ts';
@@ -7,20 +7,18 @@ import type { DatabaseStep, ObservedRequest } from './observation/observed.ts';
 
 const MAX_CALLS = 8;
 
-/** A request with some moments of its own. */
+/** A request, and the moments in it to be ordered. */
 export interface Lane {
   readonly request: ObservedRequest;
   readonly moments: readonly Moment[];
 }
 
-/** A step as it is drawn. */
 export interface Drawn {
   readonly lane: 0 | 1;
   readonly step: DatabaseStep;
   readonly isConflict?: boolean;
 }
 
-/** Returns a time of a request as a moment on its pod's clock. */
 export const momentOf = ({ podUid }: ObservedRequest, timeMs: UnixMs): Moment => ({
   clock: podUid,
   timeMs,
@@ -32,7 +30,6 @@ export const outline = (request: ObservedRequest): ObservedRequest => ({
   steps: request.steps.filter(({ kind }) => kind !== 'database').slice(0, MAX_CALLS),
 });
 
-/** Returns the steps of a request that went to a database. */
 export const databaseSteps = ({ steps }: ObservedRequest): readonly DatabaseStep[] =>
   steps.filter((step) => step.kind === 'database');
 
@@ -80,7 +77,7 @@ export const orderOf = (a: Lane, b: Lane, skewMs: SkewBound): CausalOrder => {
 export const stepText = ({ form }: DatabaseStep): string =>
   `${form.operation} ${form.tables[0] ?? ''}`.trim();
 
-/** Draws some steps of two requests. @param podNames by uid */
+/** @param podNames by uid */
 export const interleavingOf = (
   requests: readonly [ObservedRequest, ObservedRequest],
   drawn: readonly Drawn[],

@@ -4,7 +4,7 @@ import { SLICE_MS } from '../requests/traffic/slices.ts';
 import type { Finding, Seen } from '../triggers/symptom.ts';
 import type { Observation, ObservedRequest } from './observation/observed.ts';
 
-/** Without a statement for so long, nothing is known. */
+/** After this long without a statement, the state is unknown. */
 const SILENCE_MS = 300_000;
 
 /** The finding for a workload whose statements are not seen. */
@@ -33,7 +33,7 @@ export class StatementReader {
     return found;
   }
 
-  /** Returns `null` if none came lately. */
+  /** `null` if no statement arrived recently. */
   seen(nowMs: UnixMs): Seen | null {
     return this.#seen !== null && nowMs - this.#seen.toMs < SILENCE_MS ? this.#seen : null;
   }

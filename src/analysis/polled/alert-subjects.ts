@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Finds what an alert is about. Its labels are claims: they count only for objects of the alert's own namespace. */
+/** Resolves an alert's labels to a workload and pod. Labels are untrusted: they match only in the alert's namespace. */
 
 import type { Alert } from '../../base/domain/polled.ts';
 import { PodDirectory } from '../core/pod-directory.ts';
@@ -8,13 +8,13 @@ import { TraceKnowledge } from '../graph/graph-store.ts';
 import { WORKLOAD_KINDS } from '../signals/parties.ts';
 import type { PlacedAlert } from './polled-store.ts';
 
-/** As kube-state-metrics and the usual recording rules name a workload. */
+/** Labels that name a workload in kube-state-metrics and the common recording rules. */
 const KINDS_OF_LABEL: readonly (readonly [label: string, kinds: readonly string[]])[] = [
   ...WORKLOAD_KINDS.map((kind) => [kind.toLowerCase(), [kind]] as const),
   ['workload', WORKLOAD_KINDS],
 ];
 
-/** A workload's label comes first: beside it, `pod` and `service` often name the exporter. */
+/** A workload label takes precedence: next to one, `pod` and `service` often name the exporter. */
 export const placeAlert = (alert: Alert, namespace: string, use: Use): PlacedAlert => {
   const pods = use(PodDirectory);
   const { pod: podName, service } = alert.labels;
@@ -32,7 +32,7 @@ export const placeAlert = (alert: Alert, namespace: string, use: Use): PlacedAle
     if (name !== undefined)
       return placed(workloadOf(kinds.flatMap((kind) => pods.podsOf({ namespace, kind, name }))[0]));
   }
-  // The alert of a pod that is gone fires on for minutes, and says nothing of its successor.
+  // A deleted pod's alert keeps firing for minutes, and does not apply to its replacement.
   if (podName !== undefined) return placed(workloadOf(podUid ?? ''));
   if (service === undefined) return { ...placed(null), namesObject: false };
   return placed(use(TraceKnowledge).workloadOfService(namespace, service)?.uid ?? null);

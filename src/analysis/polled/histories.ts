@@ -1,61 +1,63 @@
 // SPDX-License-Identifier: Apache-2.0
-/** The past of workloads, on its way from Prometheus to whoever asks for it. It is held only until they have taken it. */
+/** Hands workload history from Prometheus to the detectors and the autoscaler, and keeps it only until they read it. */
 import type { UnixMs } from '../../base/domain/clock.ts';
 import type { WorkloadRef } from '../../base/domain/entity.ts';
 import type { HistoryRequest, WorkloadHistory } from '../../base/domain/polled.ts';
 import { OnDemand } from '../core/on-demand.ts';
 import type { Account } from '../requests/account.ts';
 
-/** Detectors look every five seconds, and autoscaling every ten. */
+/** Detectors evaluate every five seconds, and the autoscaler every ten. */
 const HELD_MS = 60_000;
-/** A history that was requested and did not come is requested again after this time. */
+/** A history request without a response is repeated after this time. */
 const RETRY_MS = 900_000;
-/** Autoscaling that has not asked for this long starts again, as under a new leader. */
+/** An autoscaler that has not queried for this long is taken to have restarted, as under a new leader. */
 const SCALED_MS = 600_000;
-/** Counts that differ by less than this factor, over this time, are of the same requests. */
+/** Two sources count the same requests if their counts over this time differ by at most this factor. */
 const AGREEMENT = { factor: 1.2, ms: 60_000 } as const;
 
-/** Finds the exporter whose past continues in the present counts of a pod; `null`: there is none. */
+/** Finds the exporter whose history is comparable with a pod's current request counts. */
 const exporterOf = (
   { sources }: Account,
   nowMs: UnixMs,
 ): Pick<HistoryRequest, 'exporter' | 'hasDurations'> | null => {
   const [own, other] = sources.values();
-  // Messages beside requests are missing from most histories.
+  // Most histories lack the messages of a pod that both serves requests and consumes messages.
   if (own === undefined || other !== undefined) return null;
   const counting = own.counting(nowMs);
-  for (const book of own.metrics()) {
-    // An ingress controller counts a Service, whose past may be that of other workloads.
-    if (!book.isPolled || book.isShare || !book.isFresh(nowMs)) continue;
-    const exporter = book.via ?? '';
-    // Other buckets give other quantiles.
-    if (book === counting) return { exporter, hasDurations: true };
-    const fromMs = book.lastMs - AGREEMENT.ms;
-    if (Math.max(book.firstMs, counting.firstMs) > fromMs) continue;
-    const [a = 0, b = 0] = [book, counting].map((each) => each.sum(fromMs, book.lastMs).requests);
+  for (const counts of own.metrics()) {
+    // An ingress controller counts by Service, and a Service's history may belong to other workloads.
+    if (!counts.isPolled || counts.isShare || !counts.isFresh(nowMs)) continue;
+    const exporter = counts.via ?? '';
+    // Durations are comparable only within one source: different buckets give different quantiles.
+    if (counts === counting) return { exporter, hasDurations: true };
+    const fromMs = counts.lastMs - AGREEMENT.ms;
+    if (Math.max(counts.firstMs, counting.firstMs) > fromMs) continue;
+    const [a = 0, b = 0] = [counts, counting].map(
+      (each) => each.sum(fromMs, counts.lastMs).requests,
+    );
     if (b > 0 && Math.max(a / b, b / a) <= AGREEMENT.factor)
       return { exporter, hasDurations: false };
   }
   return null;
 };
 
-/** Until the first call of {@link next} it holds nothing. */
+/** Stays empty until the first call of {@link next}. */
 export class Histories {
   readonly #wanted = new OnDemand<string, WorkloadRef>(HELD_MS);
   readonly #held = new OnDemand<string, WorkloadHistory>(HELD_MS);
   readonly #requested = new OnDemand<string, true>(RETRY_MS);
-  /** The workloads whose history autoscaling has got. */
+  /** The workloads whose history the autoscaler has received. */
   readonly #scaled = new OnDemand<string, true>(SCALED_MS);
   #isOffered = false;
 
-  /** Returns the history of a workload. `null`: it has not come; it is requested as long as somebody asks. */
+  /** Returns `null` until the history arrives. It stays wanted as long as the calls continue. */
   ask(workload: WorkloadRef, nowMs: UnixMs): WorkloadHistory | null {
     const held = this.#held.peek(workload.uid) ?? null;
     if (held === null && this.#isOffered) this.#wanted.set(workload.uid, nowMs, workload);
     return held;
   }
 
-  /** The same for autoscaling, which asks all the time: it gets the history while that is held, and then no other. */
+  /** For the autoscaler, which queries continuously: once it has received a history, no new one is requested. */
   askToScale(workload: WorkloadRef, nowMs: UnixMs): WorkloadHistory | null {
     const { uid } = workload;
     const history = this.#scaled.peek(uid) ? this.#held.peek(uid) : this.ask(workload, nowMs);
@@ -63,7 +65,7 @@ export class Histories {
     return history ?? null;
   }
 
-  /** Returns the next history to read; `null`: none is wanted. @param accountsOf the ledger's accounts of a workload */
+  /** The next history to fetch, if any. @param accountsOf the ledger's accounts of a workload */
   next(
     accountsOf: (workload: WorkloadRef) => readonly Account[],
     nowMs: UnixMs,
@@ -84,7 +86,6 @@ export class Histories {
     return null;
   }
 
-  /** Takes a history that was read. */
   take(workloadUid: string, history: WorkloadHistory, nowMs: UnixMs): void {
     this.#held.set(workloadUid, nowMs, history);
     this.#wanted.delete(workloadUid);

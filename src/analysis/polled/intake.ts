@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * The way in for what the operator polls from Prometheus. It only fills gaps: what a pod's own telemetry says is never
- * counted again, or contradicted.
+ * Filters the series polled from Prometheus. They only fill gaps, and never duplicate or override a pod's own
+ * telemetry.
  */
 
 import type { UnixMs } from '../../base/domain/clock.ts';
@@ -15,18 +15,18 @@ import { MeasuredCalls } from './measured-calls.ts';
 import { PolledBook } from './polled-store.ts';
 import { sharesOfPods } from './service-requests.ts';
 
-/** After this silence of OTLP, Prometheus takes over. */
+/** Prometheus takes over after this long without OTLP data. */
 const SILENCE_MS = 180_000;
-/** Requests are not here: their ledger compares the sources. */
+/** Request metrics are not listed: the request ledger compares their sources itself. */
 const REPLACEABLE = /^(?:(?:jvm|v8js)\.memory|container\.(?:memory|cpu)|k8s\.pod\.volume)\./;
 
 const isPolled = ({ series }: MetricPoint): boolean => series.claim.polled !== undefined;
 
-/** It holds nothing until something was polled. */
+/** Keeps no state until the first polled batch. */
 export class PolledIntake {
   readonly #use: Use;
   readonly #calls: MeasuredCalls;
-  /** When OTLP last brought a quantity of a pod. */
+  /** When each quantity of each pod last arrived by OTLP. */
   readonly #sentMs = new Map<string, UnixMs>();
   #sweptMs: UnixMs | null = null;
 
@@ -35,7 +35,7 @@ export class PolledIntake {
     this.#calls = new MeasuredCalls(use);
   }
 
-  /** Returns what the store may take of a batch. Calls go to the service graph here. */
+  /** Returns the part of a batch to store. Call metrics go to the service graph instead. */
   admit(batch: Batch, nowMs: UnixMs): Batch {
     const { metrics, gauges, rivals = [], presence = [] } = batch;
     if (batch.signal !== 'metrics' || metrics === undefined) return batch;
@@ -88,7 +88,7 @@ export class PolledIntake {
   }
 }
 
-/** Only the operator polls, and it may speak for every namespace. */
+/** Only the operator polls, and it is authorized for every namespace. */
 const kindOf = ({ series: { claim, quantity } }: MetricPoint) => {
   if (claim.polled === undefined || claim.speaksFor !== undefined) return 'ofPod';
   if (quantity === CALL_METRIC) return 'call';

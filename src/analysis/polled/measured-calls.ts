@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Enters the calls that a mesh, an ingress controller or a connector counts: in the service graph, and for the diagnosis. */
+/** Adds the calls counted by a mesh, ingress controller or connector to the service graph and the diagnosis. */
 
 import type { UnixMs } from '../../base/domain/clock.ts';
 import type { WorkloadRef } from '../../base/domain/entity.ts';
@@ -17,14 +17,13 @@ import { WORKLOAD_KINDS } from '../signals/parties.ts';
 import { FlowKnowledge } from '../signals/signal-store.ts';
 import { PolledBook } from './polled-store.ts';
 
-/** After this silence of the exporter that counts an edge, another one takes over. */
+/** When an edge's exporter has been silent for this long, another one takes over. */
 const SILENCE_MS = 180_000;
 const MAX_EDGES = 4_096;
-/** Edges of the callers in one namespace, so that one cannot take the room of all. */
+/** Quota for the callers in one namespace, so that it cannot use up the whole table. */
 const MAX_EDGES_OF_NAMESPACE = 512;
 
-/** One end of a call. */
-interface End {
+interface CallEnd {
   readonly node: GraphNode;
   readonly workload: WorkloadRef | null;
   /** It sends spans. */
@@ -36,10 +35,10 @@ const hasFailed = (outcome: RequestOutcome, calls: Distribution): boolean =>
 
 export class MeasuredCalls {
   readonly #use: Use;
-  /** Who counts each edge, by the caller's namespace. */
+  /** The exporter that counts each edge, by the caller's namespace. */
   readonly #owners = new Map<string, Map<string, { exporter: string; heardMs: UnixMs }>>();
-  /** Of the present batch: finding an end reads all pods of its workload. */
-  readonly #ends = new Map<string, End>();
+  /** Cache for the current batch: resolving an end reads all pods of its workload. */
+  readonly #ends = new Map<string, CallEnd>();
   #edges = 0;
 
   constructor(use: Use) {
@@ -64,7 +63,7 @@ export class MeasuredCalls {
     );
     // Spans show the same calls, and more of them.
     if (caller === null || caller.isTraced) return;
-    if (!this.#counts(point.series.claim.polled ?? '', caller, callee, nowMs)) return;
+    if (!this.#claimEdge(point.series.claim.polled ?? '', caller, callee, nowMs)) return;
     const { count, sum } = point.distribution;
     const isFailed = hasFailed(outcomeOf(attributes), point.distribution);
     const timeMs = Math.min(point.timeMs, nowMs);
@@ -87,7 +86,6 @@ export class MeasuredCalls {
     });
   }
 
-  /** Forgets the edges that nobody counts any more. */
   expire(nowMs: UnixMs): void {
     for (const [namespace, owners] of this.#owners) {
       for (const [key, { heardMs }] of owners) {
@@ -99,8 +97,8 @@ export class MeasuredCalls {
     }
   }
 
-  /** Returns whether this exporter is the one that counts an edge. */
-  #counts(exporter: string, caller: End, callee: End, nowMs: UnixMs): boolean {
+  /** Whether this exporter owns the edge. It takes over an edge that is new or whose owner is silent. */
+  #claimEdge(exporter: string, caller: CallEnd, callee: CallEnd, nowMs: UnixMs): boolean {
     const { namespace, name } = caller.node;
     const owners = this.#owners.get(namespace) ?? new Map();
     const key = JSON.stringify([name, callee.node.namespace, callee.node.name]);
@@ -113,8 +111,8 @@ export class MeasuredCalls {
     return true;
   }
 
-  /** `null`: it names a pod that the API server does not have, or one without a workload. */
-  #caller(claim: IdentityClaim): End | null {
+  /** `null` if the claim names an unknown pod, or one without a workload. */
+  #caller(claim: IdentityClaim): CallEnd | null {
     const pods = this.#use(PodDirectory);
     const { namespace = '', podName, serviceName = '' } = claim;
     if (podName === undefined) return this.#named(namespace, serviceName, false);
@@ -122,19 +120,19 @@ export class MeasuredCalls {
     return workload ? this.#ofWorkload(workload) : null;
   }
 
-  #once(key: string, find: () => End): End {
+  #cached(key: string, find: () => CallEnd): CallEnd {
     const end = this.#ends.get(key) ?? find();
     this.#ends.set(key, end);
     return end;
   }
 
-  #named(namespace: string, name: string, isService: boolean): End {
-    return this.#once(JSON.stringify([namespace, name, isService]), () =>
+  #named(namespace: string, name: string, isService: boolean): CallEnd {
+    return this.#cached(JSON.stringify([namespace, name, isService]), () =>
       this.#find(namespace, name, isService),
     );
   }
 
-  #find(namespace: string, name: string, isService: boolean): End {
+  #find(namespace: string, name: string, isService: boolean): CallEnd {
     const [pods, traces] = [this.#use(PodDirectory), this.#use(TraceKnowledge)];
     const kinds = isService ? [] : WORKLOAD_KINDS;
     const [pod = ''] = kinds.flatMap((kind) => pods.podsOf({ namespace, kind, name }));
@@ -147,10 +145,10 @@ export class MeasuredCalls {
     return { node: { kind, namespace, name, system: '' }, workload: null, isTraced };
   }
 
-  #ofWorkload(workload: WorkloadRef): End {
+  #ofWorkload(workload: WorkloadRef): CallEnd {
     const [pods, traces] = [this.#use(PodDirectory), this.#use(TraceKnowledge)];
     const { namespace, name, uid } = workload;
-    return this.#once(uid, () => ({
+    return this.#cached(uid, () => ({
       node: { kind: 'workload', namespace, name, system: '' },
       workload,
       isTraced: pods.podsOf(workload).some((pod) => traces.serviceOfPod(pod) !== null),

@@ -3,16 +3,16 @@ import type { UnixMs } from '../../base/domain/clock.ts';
 import type { Alert, AlertReading } from '../../base/domain/polled.ts';
 import { Histories } from './histories.ts';
 
-/** A call is known for this long. */
+/** How long a call is remembered. */
 const CALLED_MS = 180_000;
-/** After so many intervals without a reading, alerts are unknown; but not sooner than this. */
+/** Alerts become unknown after this many intervals without a successful poll, but not before `leastMs`. */
 const STALE = { intervals: 3, leastMs: 30_000 } as const;
 
-/** An alert with the objects that it names. */
+/** An alert with its labels resolved to objects. */
 export interface PlacedAlert extends Alert {
-  /** False: it names nothing but its namespace. */
+  /** False if the alert names only its namespace. */
   readonly namesObject: boolean;
-  /** `null`: it names none that the API server has. */
+  /** `null` if the alert names no existing workload. */
   readonly workloadUid: string | null;
   readonly podUid: string | null;
 }
@@ -21,14 +21,14 @@ export interface PlacedAlert extends Alert {
 export interface KnownAlerts extends Omit<AlertReading, 'byNamespace'> {
   readonly alerts: readonly PlacedAlert[];
   readonly readMs: UnixMs;
-  /** Since when they have been read without a gap. */
+  /** Since when the alerts have been polled without a gap. */
   readonly sinceMs: UnixMs;
 }
 
 const isFresh = ({ readMs, intervalMs }: KnownAlerts, nowMs: UnixMs): boolean =>
   Math.abs(nowMs - readMs) <= Math.max(STALE.leastMs, STALE.intervals * intervalMs);
 
-/** What is known from Prometheus and Alertmanager besides series. Whoever writes to it bounds what it writes. */
+/** Histories, calls and alerts from Prometheus and Alertmanager. The writers enforce the size limits. */
 export class PolledBook {
   readonly histories = new Histories();
   readonly #calledMs = new Map<string, UnixMs>();
@@ -49,23 +49,21 @@ export class PolledBook {
     this.#alerts = new Map([...byNamespace].map(([name, alerts]) => [name, known(name, alerts)]));
   }
 
-  /** Notes that one workload called another; both by uid. */
+  /** `caller` and `callee` are workload uids. */
   noteCall(caller: string, callee: string, nowMs: UnixMs): void {
     if (caller !== callee) this.#calledMs.set(`${caller} ${callee}`, nowMs);
   }
 
-  /** Returns whether it did so lately. */
   hasCalled(caller: string, callee: string, nowMs: UnixMs): boolean {
     return nowMs - (this.#calledMs.get(`${caller} ${callee}`) ?? 0) <= CALLED_MS;
   }
 
-  /** Forgets what is old. */
   expire(nowMs: UnixMs): void {
     for (const [key, atMs] of this.#calledMs)
       if (Math.abs(nowMs - atMs) > CALLED_MS) this.#calledMs.delete(key);
   }
 
-  /** `null`: they are not known. */
+  /** `null` if the namespace has no recent poll. */
   alertsIn(namespace: string, nowMs: UnixMs): KnownAlerts | null {
     const known = this.#alerts.get(namespace);
     return known !== undefined && isFresh(known, nowMs) ? known : null;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * An ingress controller counts the requests of a Service, and does not say which pod served them. They are shared
- * evenly among its Ready pods, but only where that cannot hide a difference between pods or releases.
+ * An ingress controller counts the requests of a Service, not of its pods. The counts are split evenly among the Ready
+ * pods, but only where that cannot hide a difference between pods or releases.
  */
 
 import type { UnixMs } from '../../base/domain/clock.ts';
@@ -26,7 +26,7 @@ const divided = ({ count, sum, buckets }: Distribution, by: number): Distributio
       : null,
 });
 
-/** None: the Service leads to several workloads or releases, or its pods have a better source. */
+/** Empty if the Service selects several workloads or releases, or its pods have a better source. */
 const podsBehind = (
   { claim: { namespace = '', serviceName = '' }, via }: MetricSeries,
   use: Use,
@@ -40,8 +40,10 @@ const podsBehind = (
   const isCounted = all.some(({ ref }) => {
     const sources = use(RequestLedger).find(ref.pod.uid)?.sources.get('requests');
     if (sources === undefined) return false;
-    const others = [...sources.metrics()].filter((book) => book.via !== via);
-    return nowMs - sources.spans.lastMs < TRACED_MS || others.some((book) => book.isFresh(nowMs));
+    const others = [...sources.metrics()].filter((counts) => counts.via !== via);
+    return (
+      nowMs - sources.spans.lastMs < TRACED_MS || others.some((counts) => counts.isFresh(nowMs))
+    );
   });
   const serving = all.filter(({ podReady, podLeaving }) => podReady && podLeaving !== true);
   const releases = new Set(serving.map(({ templateHash }) => templateHash));

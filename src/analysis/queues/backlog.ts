@@ -2,14 +2,13 @@
 import type { UnixMs } from '../../base/domain/clock.ts';
 
 const STEP_MS = 15_000;
-/** Half an hour, or two hours of a metric that comes once a minute. */
+/** Samples to keep: half an hour, or two hours of a metric that is exported once a minute. */
 const KEPT = 120;
 
-/** How far a consumer was behind at one time. */
 export interface BacklogSample {
   readonly atMs: UnixMs;
   readonly messages: number;
-  /** Age of the oldest of them. */
+  /** Age of the oldest waiting message. */
   readonly waitMs: number;
 }
 

@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: Apache-2.0
-/** The read side of the queues: what is known of one workload as a consumer of one destination. */
 import type { UnixMs } from '../../base/domain/clock.ts';
 import type { WorkloadRef } from '../../base/domain/entity.ts';
 import type { BacklogSample } from './backlog.ts';
@@ -7,18 +6,18 @@ import type { GroupLag } from './group-lag.ts';
 import type { Queue } from './namespace-queues.ts';
 import type { Subscription, Waiting } from './subscription.ts';
 
-/** Two workloads each get every message if they had this many in common; a rare redelivery is less. */
+/** Two workloads that share this many messages each receive all of them (fan-out). Redeliveries are rarer. */
 const FAN_OUT = { messages: 3, share: 0.02 } as const;
 
 /** When a consuming workload last sent telemetry of any kind. */
 export interface Consumer {
   readonly workload: WorkloadRef;
   spansMs: UnixMs;
-  /** Those that its own processes export; `null`: it sends none. */
+  /** Metrics that its own processes export; `null` if there are none. */
   metrics: { readonly atMs: UnixMs; readonly intervalMs: number } | null;
 }
 
-/** One destination that a workload usually consumes. Valid until the next batch. */
+/** A workload as a regular consumer of one destination. Valid until the next batch. */
 export interface Consumption
   extends Readonly<Consumer>,
     Readonly<Pick<Subscription, 'consumedMs' | 'countedMs' | 'consumedShare'>> {
@@ -27,9 +26,9 @@ export interface Consumption
   readonly usualWaitMs: number;
   /** True: its spans are children of the producers' spans, so head sampling keeps both or neither. */
   readonly isSampledWithProducer: boolean;
-  /** When a workload that takes messages away from this one last consumed; 0: there is none. */
+  /** When a workload that competes for the same messages last consumed; 0 if there is none. */
   readonly competitorMs: UnixMs;
-  /** Its backlog as spans show it, and as the broker reports it; oldest first. */
+  /** The backlog according to spans, and according to the broker; oldest first. */
   readonly traced: readonly BacklogSample[];
   readonly reported: readonly BacklogSample[];
 }
@@ -47,7 +46,6 @@ const lagOf = ({ lags, subscriptions }: Queue, own: Subscription, name: string) 
   return lags.get(name) ?? only[0];
 };
 
-/** Returns the destinations that a workload usually consumes. */
 export const consumptionsOf = (
   consumer: Consumer,
   queues: Iterable<Queue>,

@@ -9,7 +9,7 @@ const STALE_MS = 180_000;
 /** The points of one report may be split over several requests. */
 const SETTLE_MS = 2_000;
 
-/** The metrics that are read, and what each says of a partition. */
+/** The partition field that each broker metric sets. */
 export const LAG_METRICS: ReadonlyMap<string, 'lag' | 'offset'> = new Map([
   ['kafka.consumer_group.lag', 'lag'],
   ['kafka.consumer_group.offset', 'offset'],
@@ -27,10 +27,10 @@ export class GroupLag {
   readonly #backlog = new Backlog<BacklogSample & { readonly end: number }>();
   /** Arrival of the newest point. */
   reportedMs: UnixMs = 0;
-  /** That point is not yet part of a sample. */
+  /** The newest point is not yet part of a sample. */
   #isPending = false;
 
-  /** Takes one point in. @returns false if there was no room for its partition */
+  /** Returns false if the point was dropped because of the partition limit. */
   take(partition: string, field: 'lag' | 'offset', value: number, nowMs: UnixMs): boolean {
     this.#settle(nowMs);
     const known = this.#partitions.get(partition) ?? { lag: 0, offset: null, atMs: nowMs };
@@ -41,7 +41,7 @@ export class GroupLag {
     return true;
   }
 
-  /** Returns the samples, oldest first; none if the reports have stopped. Without offsets no age is known: it is 0. */
+  /** Oldest first; empty if the reports have stopped. Without offsets the age is unknown, and `waitMs` is 0. */
   samples(nowMs: UnixMs): readonly BacklogSample[] {
     this.#settle(nowMs);
     const { samples } = this.#backlog;

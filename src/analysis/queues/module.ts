@@ -4,7 +4,7 @@ import type { Module } from '../core/module.ts';
 import { PodDirectory } from '../core/pod-directory.ts';
 import { QueueBook } from './queue-store.ts';
 
-/** Follows queues and topics and their consumers, for the `Latency` detector. */
+/** Tracks queues, topics and their consumers for the `Latency` detector. */
 export const queues: Module = {
   start: (use) => {
     const store = new QueueBook(use(PodDirectory));

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * What is published to queues and topics, and which workloads consume it. Each namespace has its own destinations
- * and its own limits, and telemetry counts in the namespace of the pod that sent it. Only namespaces that a detector
- * reads are followed.
+ * Tracks what is published to queues and topics, and which workloads consume it. Each namespace has its own
+ * destinations and limits, and telemetry counts in the namespace of the pod that sent it. Only namespaces that a
+ * detector reads are tracked.
  */
 import type { UnixMs } from '../../base/domain/clock.ts';
 import type { ContainerFacts, WorkloadRef } from '../../base/domain/entity.ts';
@@ -17,45 +17,42 @@ import { type Consumer, type Consumption, consumptionsOf } from './consumption.t
 import { LAG_METRICS } from './group-lag.ts';
 import { NamespaceQueues, type Source } from './namespace-queues.ts';
 
-/** A namespace that no detector has read for this long is no longer followed. */
+/** A namespace that no detector has read for this long is no longer tracked. */
 const UNREAD_MS = 3_600_000;
 const SWEEP_MS = 60_000;
 const MAX_NAME_CHARS = 96;
 const MAX_LINKS = 128;
 const CONSUMED_METRICS = ['messaging.client.consumed.messages', 'messaging.process.duration'];
-/** The kubelet reports these of a frozen process too. */
-const ABOUT_A_POD = /^(?:container|k8s)\./;
+/** The kubelet reports these metrics even for a frozen process. */
+const KUBELET_METRIC = /^(?:container|k8s)\./;
 /** Exports of metrics that are closer together than this count as one. */
 const SAME_EXPORT_MS = 5_000;
 /** The default of the SDKs. */
 const METRICS_INTERVAL_MS = 60_000;
 
-/** What the API server says of pods. */
-interface Pods {
+interface PodLookup {
   podUid(claim: IdentityClaim): string | null;
   hasWorkload(workload: WorkloadRef): boolean;
   containersOf(podUid: string): readonly ContainerFacts[];
 }
 
-interface Followed {
+interface TrackedNamespace {
   readonly queues: NamespaceQueues;
   /** The workloads that have consumed something, by uid. */
   readonly consumers: Map<string, Consumer>;
 }
 
-/** A pod of a namespace that is followed. */
-interface FollowedPod {
-  readonly followed: Followed;
+interface TrackedPod {
+  readonly tracked: TrackedNamespace;
   readonly pod: ContainerFacts;
 }
 
-/** Messages of all traces share one table, and some senders number the spans of each trace from 1. */
+/** Includes the trace id, because all traces share one table and some senders number each trace's spans from 1. */
 const messageId = (spanId: number, traceWord: number): number =>
   fold(spanId / 2 ** 32, (spanId ^ Math.imul(traceWord, 0x9e3779b1)) >>> 0);
 
 const shortened = (name: string): string => name.slice(0, MAX_NAME_CHARS).replace(/\p{C}/gu, ' ');
 
-/** The name of the span stands in for a destination that it does not name. */
 const destinationOf = (span: Span): string => shortened(span.peerName || span.name);
 
 /** A message that was processed and failed has left the queue; one that could not be received has not. */
@@ -66,35 +63,35 @@ const isConsumption = (span: Span): boolean => {
 };
 
 export class QueueBook {
-  /** Messages and points for which a namespace had no room. */
+  /** Messages and points dropped because of a namespace's limits. */
   dropped = 0;
-  readonly #pods: Pods;
-  readonly #followed = new OnDemand<string, Followed>(UNREAD_MS);
-  /** Those of the batch that is being taken in. */
-  #senders: readonly (FollowedPod | null)[] = [];
+  readonly #pods: PodLookup;
+  readonly #tracked = new OnDemand<string, TrackedNamespace>(UNREAD_MS);
+  /** The senders of the current batch. */
+  #senders: readonly (TrackedPod | null)[] = [];
   #nowMs: UnixMs = 0;
   readonly #isSweepDue = throttle(SWEEP_MS);
 
-  constructor(pods: Pods) {
+  constructor(pods: PodLookup) {
     this.#pods = pods;
   }
 
-  /** Returns what a workload usually consumes. Its namespace is followed from the first call on. */
+  /** The destinations that a workload regularly consumes. The first call starts tracking its namespace. */
   read({ namespace, uid }: WorkloadRef, nowMs: UnixMs): readonly Consumption[] {
-    const followed = this.#followed.read(namespace, nowMs, () => ({
+    const tracked = this.#tracked.read(namespace, nowMs, () => ({
       queues: new NamespaceQueues(() => {
         this.dropped += 1;
       }),
       consumers: new Map(),
     }));
-    const consumer = followed.consumers.get(uid);
-    return consumer ? consumptionsOf(consumer, followed.queues.queues.values(), nowMs) : [];
+    const consumer = tracked.consumers.get(uid);
+    return consumer ? consumptionsOf(consumer, tracked.queues.queues.values(), nowMs) : [];
   }
 
   ingest({ signal, metrics = [] }: Batch, nowMs: UnixMs): void {
     this.#nowMs = nowMs;
-    if (this.#followed.size === 0 || signal !== 'metrics') return;
-    let last: { claim: IdentityClaim; sender: FollowedPod | null } | undefined;
+    if (this.#tracked.size === 0 || signal !== 'metrics') return;
+    let last: { claim: IdentityClaim; sender: TrackedPod | null } | undefined;
     for (const point of metrics) {
       const { claim } = point.series;
       if (last?.claim !== claim) {
@@ -110,7 +107,7 @@ export class QueueBook {
   takeSenders(senders: readonly Sender[], nowMs: UnixMs): void {
     this.#senders = senders.map(({ pod }) => this.#senderOf(pod));
     for (const sender of this.#senders) {
-      const consumer = sender?.followed.consumers.get(sender.pod.ref.workload?.uid ?? '');
+      const consumer = sender?.tracked.consumers.get(sender.pod.ref.workload?.uid ?? '');
       if (consumer !== undefined) consumer.spansMs = nowMs;
     }
   }
@@ -124,14 +121,13 @@ export class QueueBook {
     else if (kind === SPAN_KIND.producer && !span.isError) {
       const { weight, traceId } = span;
       const message = { id: messageId(span.id, span.traceWord(3)), weight, traceId };
-      sender.followed.queues.publish(destinationOf(span), message, this.#nowMs);
+      sender.tracked.queues.publish(destinationOf(span), message, this.#nowMs);
     }
   }
 
-  /** Forgets namespaces that nobody reads, and workloads that are gone. */
   expire(nowMs: UnixMs): void {
     if (!this.#isSweepDue(nowMs)) return;
-    this.#followed.expire(nowMs, ({ queues, consumers }) => {
+    this.#tracked.expire(nowMs, ({ queues, consumers }) => {
       for (const [uid, { workload, spansMs, metrics }] of consumers) {
         const isSilent = nowMs - Math.max(spansMs, metrics?.atMs ?? 0) > UNREAD_MS;
         if (isSilent && !this.#pods.hasWorkload(workload)) consumers.delete(uid);
@@ -140,24 +136,24 @@ export class QueueBook {
     });
   }
 
-  #senderOf(pod: ContainerFacts | undefined): FollowedPod | null {
-    const followed = pod && this.#followed.peek(pod.ref.pod.namespace);
-    return pod && followed ? { followed, pod } : null;
+  #senderOf(pod: ContainerFacts | undefined): TrackedPod | null {
+    const tracked = pod && this.#tracked.peek(pod.ref.pod.namespace);
+    return pod && tracked ? { tracked, pod } : null;
   }
 
-  #sourceOf({ followed, pod }: FollowedPod, name: string): Source | undefined {
+  #sourceOf({ tracked, pod }: TrackedPod, name: string): Source | undefined {
     const { workload } = pod.ref;
     if (workload === null) return undefined;
-    if (!followed.consumers.has(workload.uid)) {
-      followed.consumers.set(workload.uid, { workload, spansMs: this.#nowMs, metrics: null });
+    if (!tracked.consumers.has(workload.uid)) {
+      tracked.consumers.set(workload.uid, { workload, spansMs: this.#nowMs, metrics: null });
     }
-    return followed.queues.source(workload.uid, name, this.#nowMs);
+    return tracked.queues.source(workload.uid, name, this.#nowMs);
   }
 
-  #takeConsumption(span: Span, sender: FollowedPod): void {
+  #takeConsumption(span: Span, sender: TrackedPod): void {
     const source = this.#sourceOf(sender, destinationOf(span));
     if (source === undefined) return;
-    const { queues } = sender.followed;
+    const { queues } = sender.tracked;
     const nowMs = this.#nowMs;
     if (span.hasParent)
       queues.trace(source, messageId(span.parentId, span.traceWord(3)), true, nowMs);
@@ -169,21 +165,21 @@ export class QueueBook {
     }
   }
 
-  #takeMetric(point: MetricPoint, sender: FollowedPod): void {
+  #takeMetric(point: MetricPoint, sender: TrackedPod): void {
     const { quantity } = point.series;
     if (CONSUMED_METRICS.includes(quantity)) this.#takeCount(point, sender);
-    const consumer = sender.followed.consumers.get(sender.pod.ref.workload?.uid ?? '');
-    if (consumer === undefined || ABOUT_A_POD.test(quantity)) return;
+    const consumer = sender.tracked.consumers.get(sender.pod.ref.workload?.uid ?? '');
+    if (consumer === undefined || KUBELET_METRIC.test(quantity)) return;
     const { atMs = 0, intervalMs = METRICS_INTERVAL_MS } = consumer.metrics ?? {};
     const pauseMs = atMs === 0 ? 0 : this.#nowMs - atMs;
     if (atMs > 0 && Math.abs(pauseMs) < SAME_EXPORT_MS) return;
-    // Pods export at different moments, so the longest recent pause is the interval. An outage is not.
-    const isRhythm = pauseMs <= 5 * METRICS_INTERVAL_MS;
-    const longestMs = Math.max(METRICS_INTERVAL_MS, 0.9 * intervalMs, isRhythm ? pauseMs : 0);
+    // Pods export at different moments, so the interval is the longest recent pause, not counting outages.
+    const isRegular = pauseMs <= 5 * METRICS_INTERVAL_MS;
+    const longestMs = Math.max(METRICS_INTERVAL_MS, 0.9 * intervalMs, isRegular ? pauseMs : 0);
     consumer.metrics = { atMs: this.#nowMs, intervalMs: longestMs };
   }
 
-  #takeCount(point: MetricPoint, sender: FollowedPod): void {
+  #takeCount(point: MetricPoint, sender: TrackedPod): void {
     if (point.kind !== 'increment' && point.kind !== 'distribution') return;
     const count = point.kind === 'increment' ? point.value : point.distribution.count;
     const attributes = new Map(point.series.attributes);
@@ -191,26 +187,26 @@ export class QueueBook {
     const source = name === undefined ? undefined : this.#sourceOf(sender, shortened(name));
     if (source === undefined) return;
     const nowMs = this.#nowMs;
-    for (const each of sender.followed.queues.subscriptionsOf(source, nowMs)) {
+    for (const each of sender.tracked.queues.subscriptionsOf(source, nowMs)) {
       each.countedMs = nowMs;
       each.group = attributes.get('messaging.consumer.group.name') ?? each.group;
       if (count > 0) each.consume(count, sender.pod.startedAtMs ?? nowMs, nowMs);
     }
   }
 
-  /** A Collector that reads the broker from elsewhere names the namespace, and must be allowed to speak for it. */
-  #takeLag(point: MetricPoint, field: 'lag' | 'offset', sender: FollowedPod | null): void {
+  /** A Collector that scrapes the broker from elsewhere names the namespace, and must be authorized for it. */
+  #takeLag(point: MetricPoint, field: 'lag' | 'offset', sender: TrackedPod | null): void {
     const { claim } = point.series;
     const { namespace = '', speaksFor = [namespace] } = claim;
     const named =
       claim.podUid === undefined && claim.podName === undefined && speaksFor.includes(namespace);
-    const followed = named ? this.#followed.peek(namespace) : sender?.followed;
+    const tracked = named ? this.#tracked.peek(namespace) : sender?.tracked;
     const attributes = new Map(point.series.attributes);
     const topic = attributes.get('messaging.destination.name');
     const group = attributes.get('messaging.consumer.group.name');
-    if (point.kind !== 'level' || !followed || topic === undefined || group === undefined) return;
+    if (point.kind !== 'level' || !tracked || topic === undefined || group === undefined) return;
     const partition = attributes.get('messaging.destination.partition.id') ?? '';
-    const lag = followed.queues.lag(shortened(topic), group, this.#nowMs);
+    const lag = tracked.queues.lag(shortened(topic), group, this.#nowMs);
     if (lag?.take(partition, field, point.value, this.#nowMs) === false) {
       this.dropped += 1;
     }

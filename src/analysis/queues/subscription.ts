@@ -1,15 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * One workload as a consumer of one destination. Times are those at which telemetry arrived, so neither a wrong
- * clock nor a Collector that catches up makes a message look old.
+ * One workload as a consumer of one destination. All times are arrival times of telemetry, so neither a wrong clock nor
+ * a Collector that catches up makes a message look old.
  */
 import type { UnixMs } from '../../base/domain/clock.ts';
 import { SLICE_MS } from '../requests/traffic/slices.ts';
 import { Backlog } from './backlog.ts';
 
-/** A workload usually consumes a destination once it has done so in this many exports, over this long. */
+/** A workload is a regular consumer once it has consumed in this many exports, over this long. */
 const ESTABLISHED = { exports: 6, ms: 90_000 } as const;
-/** Shorter waits are not remembered: exports alone cause them. */
+/** Shorter waits are ignored: export delays alone cause them. */
 const SHORT_WAIT_MS = 15_000;
 const KEPT_WAITS = 8;
 /** A wait is remembered for ten times its length, and for at least a day. */
@@ -22,7 +22,7 @@ export interface Waiting {
   /** Messages, with the weights of sampled spans. */
   messages: number;
   spans: number;
-  /** Exports in which they were reported, at most one a slice. */
+  /** Exports that reported these messages, counting at most one per slice. */
   exports: number;
   readonly oldestMs: UnixMs;
   newestMs: UnixMs;
@@ -31,28 +31,28 @@ export interface Waiting {
 
 /** A message, as its producer span reports it. */
 export interface Message {
-  /** Identity of that span. */
+  /** Hash of the producer span's id and trace id. */
   readonly id: number;
   readonly weight: number;
   traceId(): string;
 }
 
 export class Subscription {
-  /** `null`: nothing was published since it last consumed. */
+  /** `null` if nothing was published since the workload last consumed. */
   waiting: Waiting | null = null;
   consumedMs: UnixMs;
-  /** When its own counter last reported on this destination, even that it consumed nothing. */
+  /** When the workload's own counter last reported on this destination, even a count of zero. */
   countedMs: UnixMs = 0;
   /** Its consumer group, if its metrics name it. */
   group: string | null = null;
   /** From the messages whose producer span was recognised. */
   readonly backlog = new Backlog();
-  /** How many of its messages were recognised; and of those, how many by the parent of its span. */
+  /** Messages matched to their producer span, and how many of those through the parent span instead of a link. */
   recognised = 0;
   byParent = 0;
-  /** When the last of them was published. */
+  /** When the last matched message was published. */
   reachedMs: UnixMs = 0;
-  /** How many of those each other workload consumed too. */
+  /** By workload uid: how many of the matched messages that workload consumed too. */
   readonly shared = new Map<string, number>();
   readonly #firstMs: UnixMs;
   #exports = 1;
@@ -65,7 +65,6 @@ export class Subscription {
     this.consumedMs = nowMs;
   }
 
-  /** True once enough is known of how it consumes. */
   get isEstablished(): boolean {
     return (
       this.#exports >= ESTABLISHED.exports && this.consumedMs - this.#firstMs >= ESTABLISHED.ms
@@ -77,12 +76,12 @@ export class Subscription {
     return Math.min(1, this.#consumed / Math.max(1, this.#published));
   }
 
-  /** The longest that messages usually wait. One outage is not usual, so this is the second longest wait. */
+  /** The longest normal wait. It is the second longest observed, so that a single outage does not count. */
   usualWaitMs(nowMs: UnixMs): number {
     return this.#waits.filter(({ untilMs }) => untilMs > nowMs)[1]?.ms ?? 0;
   }
 
-  /** Notes a published message. @param isConsumed its consumer span has arrived before it */
+  /** @param isConsumed the consumer span arrived before this producer span */
   publish({ weight, traceId }: Message, isConsumed: boolean, nowMs: UnixMs): void {
     this.#published += Number(isConsumed);
     if (isConsumed) return;
@@ -101,12 +100,12 @@ export class Subscription {
     waiting.newestMs = nowMs;
   }
 
-  /** Notes consumed messages. @param podSinceMs start of the container that consumed them */
+  /** @param podSinceMs start of the container that consumed the messages */
   consume(count: number, podSinceMs: UnixMs, nowMs: UnixMs): void {
     const { waiting } = this;
     if (waiting !== null) {
       const waitMs = waiting.newestMs - waiting.oldestMs;
-      // A wait that a new container ended says nothing about a schedule.
+      // A wait that ended with a new container is not evidence of a schedule.
       if (podSinceMs <= this.consumedMs) this.#remember(waitMs, nowMs);
       if (waitMs > SHORT_WAIT_MS && waiting.exports >= ESTABLISHED.exports) {
         this.backlog.samples.length = 0;
@@ -123,7 +122,7 @@ export class Subscription {
     this.consumedMs = nowMs;
   }
 
-  /** Notes how long a recognised message waited, and how many were published after it. */
+  /** Records how long a matched message waited, and how many messages were published after it. */
   recognise(waitMs: number, messages: number, isParent: boolean, nowMs: UnixMs): void {
     this.recognised += 1;
     this.reachedMs = nowMs - waitMs;
@@ -136,7 +135,7 @@ export class Subscription {
   #remember(ms: number, nowMs: UnixMs): void {
     if (ms <= SHORT_WAIT_MS) return;
     const wait = { ms, untilMs: nowMs + Math.max(WAIT_MEMORY.leastMs, WAIT_MEMORY.times * ms) };
-    // What it does from the start is usual at once.
+    // Waits of a new consumer are added twice, so that they count as normal at once.
     this.#waits = [...this.#waits, wait, ...(this.isEstablished ? [] : [wait])]
       .filter(({ untilMs }) => untilMs > nowMs)
       .sort((a, b) => b.ms - a.ms)
@@ -144,6 +143,5 @@ export class Subscription {
   }
 }
 
-/** Returns whether two times lie in the same slice. */
 export const isSameSlice = (aMs: UnixMs, bMs: UnixMs): boolean =>
   Math.floor(aMs / SLICE_MS) === Math.floor(bMs / SLICE_MS);

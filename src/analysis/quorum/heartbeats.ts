@@ -1,99 +1,105 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * Two followers exchange nothing but keep-alives, and etcd counts those of all peers together. Their rate, the pulse,
- * still tells how many peers a member hears; and where just two members miss one more than is explained, they miss
- * each other.
+ * Infers broken links between etcd followers. Two followers exchange only keep-alives, and etcd counts those of all
+ * peers together. Their byte rate, the pulse, still shows how many peers a member hears. If exactly two members each
+ * hear one peer fewer than the known broken links explain, the link between them is broken.
  */
 import { type Sight, votersIn } from '../../theory/quorum/classify.ts';
-import { PULSE_MS, type Word } from './peer-traffic.ts';
+import { type PeerStatus, PULSE_MS } from './peer-traffic.ts';
 
-/** Who was heard within this time is none of the missing. */
+/** A peer that was heard within this time is not a missing one. */
 const QUIET_MS = 2_500;
 const ALIKE = 0.95;
-/** Of etcd 3.7: two streams, each with three messages of two bytes in five seconds. No message is smaller. */
-const LEAST_BEAT = 2.4;
+/** Bytes per second in etcd 3.7: two streams, each with three 2-byte messages in five seconds. None is smaller. */
+const MIN_BEAT = 2.4;
 
 type Group = Pick<Sight, 'voters' | 'leader'>;
 
 const areAlike = (pulses: readonly number[]): boolean =>
   Math.min(...pulses) >= ALIKE * Math.max(...pulses);
 
-const pulseOf = (words: readonly Word[], member: string | undefined): number | undefined =>
-  words.find(({ from }) => from === member)?.pulse;
+const pulseOf = (statuses: readonly PeerStatus[], member: string | undefined): number | undefined =>
+  statuses.find(({ from }) => from === member)?.pulse;
 
 /**
- * What one peer adds to a pulse, which differs between versions of etcd; `undefined`: not known. The leader hears
- * all that serve. After a cut the keep-alives that were held up come at once, so a pulse that has just changed
- * tells nothing, and a known figure gives way only to one that all members agree on.
+ * The bytes per second that one peer adds to a pulse, which differs between etcd versions; `undefined` if unknown. The
+ * leader hears all serving members. Delayed keep-alives arrive in a burst after a partition, so a pulse that has just
+ * changed is ignored, and a known value is replaced only by one that all members agree on.
  */
 export const beatOf = (
-  words: readonly Word[],
+  statuses: readonly PeerStatus[],
   group: Group,
   known: number | undefined,
 ): number | undefined => {
   const { voters, leader } = group;
-  const heard = voters.flatMap(({ name }) => pulseOf(words, name) || []);
-  // Nothing need be learned where most pulses are too faint for larger messages.
-  if (2 * heard.filter((pulse) => pulse < LEAST_BEAT * voters.length).length > heard.length)
-    return LEAST_BEAT;
-  const ofLeader = pulseOf(words, leader?.name);
+  const heard = voters.flatMap(({ name }) => pulseOf(statuses, name) || []);
+  // If most pulses are too low for larger messages, the messages have the minimum size.
+  if (2 * heard.filter((pulse) => pulse < MIN_BEAT * voters.length).length > heard.length)
+    return MIN_BEAT;
+  const ofLeader = pulseOf(statuses, leader?.name);
   if (!ofLeader || votersIn(group, 'Serving').length < voters.length) return known;
-  const before = words.find(({ from }) => from === leader?.name)?.pulseBefore ?? ofLeader;
+  const before = statuses.find(({ from }) => from === leader?.name)?.pulseBefore ?? ofLeader;
   if (!areAlike([before, ofLeader])) return known;
-  const pulses = voters.map(({ name }) => pulseOf(words, name) ?? 0);
-  // Just after a heal all serve, and the pulses are still those of the cut.
+  const pulses = voters.map(({ name }) => pulseOf(statuses, name) ?? 0);
+  // Just after a partition heals, all members serve but the pulses are still low.
   if (pulses.includes(0) || !areAlike([ofLeader, Math.max(...pulses)])) return known;
   const beat = ofLeader / (voters.length - 1);
   return areAlike(pulses) ? beat : (known ?? beat);
 };
 
-const pairOf = ({ from, to }: Word): string => [from, to].sort().join();
+const pairOf = ({ from, to }: PeerStatus): string => [from, to].sort().join();
 
-/** Turns up into down where the pulses leave no other reading, and drops it where they leave several. */
+/** Marks a link as down if the pulses allow no other explanation, and drops its status if they are ambiguous. */
 export const checkedByPulse = (
-  words: readonly Word[],
+  statuses: readonly PeerStatus[],
   group: Group,
   beat: number | undefined,
-): readonly Word[] => {
-  if (beat === undefined) return words;
+): readonly PeerStatus[] => {
+  if (beat === undefined) return statuses;
   const serving = votersIn(group, 'Serving');
-  const cuts = new Set(words.filter(({ isUp }) => !isUp).map(pairOf));
+  const cuts = new Set(statuses.filter(({ isUp }) => !isUp).map(pairOf));
   const unexplained = (member: string): number => {
-    const hears = Math.round((pulseOf(words, member) ?? Number.POSITIVE_INFINITY) / beat);
+    const hears = Math.round((pulseOf(statuses, member) ?? Number.POSITIVE_INFINITY) / beat);
     const explained = [...cuts].filter((pair) => pair.split(',').includes(member)).length;
-    // Who serves hears somebody: its keep-alives are of another size.
+    // A serving member hears at least one peer, so zero means that its keep-alives have another size.
     return hears === 0 && serving.includes(member)
       ? 0
       : group.voters.length - 1 - hears - explained;
   };
-  const suspects = (mayBeCut: (peer: string) => boolean): readonly Word[] =>
-    words.filter((word) => {
-      const { from, to, heard, timeMs } = word;
+  const suspects = (mayBeCut: (peer: string) => boolean): readonly PeerStatus[] =>
+    statuses.filter((status) => {
+      const { from, to, heard, timeMs } = status;
       const isQuiet = !heard || timeMs - heard.toMs > QUIET_MS;
-      const isLed = from === group.leader?.name || to === group.leader?.name;
-      return isQuiet && !isLed && !cuts.has(pairOf(word)) && unexplained(from) > 0 && mayBeCut(to);
+      const involvesLeader = from === group.leader?.name || to === group.leader?.name;
+      return (
+        isQuiet &&
+        !involvesLeader &&
+        !cuts.has(pairOf(status)) &&
+        unexplained(from) > 0 &&
+        mayBeCut(to)
+      );
     });
-  const convict = (some: readonly Word[]): readonly string[] => {
+  const markBroken = (some: readonly PeerStatus[]): readonly string[] => {
     const pairs = some
       .filter(({ from }) => some.filter((each) => each.from === from).length <= unexplained(from))
       .map(pairOf);
     for (const pair of pairs) cuts.add(pair);
     return pairs;
   };
-  // First those that have lost the leader: they ought to ask for votes.
+  // First the peers that have lost the leader: they should be sending vote requests.
   const leaderless = votersIn(group, 'Leaderless');
-  const mute = convict(
+  const silent = markBroken(
     suspects(
       (peer) => leaderless.includes(peer) || cuts.has([peer, group.leader?.name].sort().join()),
     ),
   );
-  const missesToo = (peer: string): boolean => unexplained(peer) > 0;
-  const mutual = convict(suspects(missesToo));
-  const open = suspects(missesToo);
-  return words.flatMap((word) => {
-    if (mute.includes(pairOf(word))) return { ...word, isUp: false, asOfMs: word.timeMs };
-    if (mutual.includes(pairOf(word)))
-      return { ...word, isUp: false, asOfMs: word.timeMs - PULSE_MS };
-    return open.includes(word) ? [] : word;
+  const alsoMissesPeer = (peer: string): boolean => unexplained(peer) > 0;
+  const mutual = markBroken(suspects(alsoMissesPeer));
+  const open = suspects(alsoMissesPeer);
+  return statuses.flatMap((status) => {
+    if (silent.includes(pairOf(status))) return { ...status, isUp: false, asOfMs: status.timeMs };
+    if (mutual.includes(pairOf(status)))
+      return { ...status, isUp: false, asOfMs: status.timeMs - PULSE_MS };
+    return open.includes(status) ? [] : status;
   });
 };

@@ -36,7 +36,7 @@ const memberProblem = (member: Member, { pods, members }: Group): Mismatch | nul
     };
   if (!pods.some((pod) => pod.name === name))
     return { problem: `${role} ${name} has no pod`, remedy: `bring its pod back, or ${remove}` };
-  // Beside three or five voters a learner may be meant to stay: its vote would not help to survive a failure.
+  // With three or five voters a learner may be intended: its vote would not add fault tolerance.
   const voters = members.filter((each) => !each.isLearner).length;
   return isLearner && (voters === 1 || voters % 2 === 0)
     ? {
@@ -46,7 +46,7 @@ const memberProblem = (member: Member, { pods, members }: Group): Mismatch | nul
     : null;
 };
 
-/** Derives the peer URL of a pod from that of a member, where these differ only in the name. It is pasted into a shell. */
+/** Derives a pod's peer URL from a member's, if they differ only in the name. Users paste the result into a shell. */
 const peerUrlFor = (pod: string, members: readonly Member[]): string =>
   members.flatMap(({ name, peerUrls = [] }) =>
     peerUrls

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Puts the answers of the members and their metrics together. Where identities do not fit, nothing is believed. */
+/** Combines probes, metrics and spans into one observation of a group. Inconsistent identities void all of it. */
 import { MAX_MEMBERS } from '../../api/quorum-group.ts';
 import type { UnixMs } from '../../base/domain/clock.ts';
 import type { PeerCall, PeerSample } from '../../base/domain/group-standing.ts';
@@ -13,31 +13,30 @@ import { checkedByTraffic } from './peer-traffic.ts';
 const METRIC_WEIGHT = 2;
 const PROOF_WEIGHT = 4;
 const SPAN_WEIGHT = 1;
-/** However seldom metrics come, older ones say nothing. */
+/** Older metrics are ignored, whatever the scrape interval. */
 const EXPIRY_MS = 45_000;
 
-/** What one pod answered. */
 export interface Probe {
   readonly name: string;
   readonly podUid: string;
   readonly view: Answer<MemberView>;
   readonly membership: Answer<Membership>;
   readonly proof: Answer<CommitProof>;
-  /** What Kubernetes has against it. `isEnded`: it vouches that no process is left. */
+  /** The problem that Kubernetes reports for the pod. `isEnded`: Kubernetes guarantees that no process is left. */
   readonly host?: { readonly says: string; readonly isEnded: boolean } | undefined;
 }
 
-/** A look at a group, with the ids that the database knows its members by. */
+/** An observation of a group, with the database's own member ids. */
 export interface GroupSight extends Sight {
-  /** `null`: nobody has told yet. */
+  /** `null` until a member has returned the member list. */
   readonly membership: Membership | null;
   /** See `beatOf`. */
   readonly beat?: number | undefined;
-  /** What probe and Kubernetes say of the voters that do not answer, by name. */
+  /** By name: what the probe and Kubernetes report about each voter that does not respond. */
   readonly notes?: ReadonlyMap<string, string>;
 }
 
-/** A look that showed nothing, and why. */
+/** An empty observation, with the reason. */
 export const blindSight = (doubt: string): GroupSight => ({
   voters: [],
   leader: null,
@@ -50,7 +49,7 @@ const answered = <T>(answer: Answer<T>): readonly T[] =>
   answer.kind === 'ok' ? [answer.value] : [];
 
 const stateOf = (probe: Probe | undefined): Voter['state'] => {
-  // Without its pod a voter may still run: on a node that is cut off, or outside the cluster.
+  // A voter without a pod may still be running: on a partitioned node, or outside the cluster.
   if (probe === undefined) return 'Silent';
   const { view, proof, host } = probe;
   if (view.kind !== 'ok') return view.kind === 'closed' || host?.isEnded ? 'Dead' : 'Silent';
@@ -61,8 +60,8 @@ const stateOf = (probe: Probe | undefined): Voter['state'] => {
 const NAMING = 'the `--name` of each member must be its pod name';
 
 /**
- * A member has no name until it has started once, and counts for the quorum all the same. It gets the name of the pod
- * that answers for it, else of the pod that its peer URL names.
+ * A member has no name until its first start, but already counts for the quorum. It is named after the pod that
+ * responds with its id, or else the pod in its peer URL.
  */
 const withNames = (membership: Membership, probes: readonly Probe[]): Membership => {
   const taken = new Set(membership.members.map(({ name }) => name));
@@ -80,7 +79,7 @@ const withNames = (membership: Membership, probes: readonly Probe[]): Membership
   return { ...membership, members };
 };
 
-/** A member that was removed may run on in its pod. It has no vote, so its answers say nothing about the group. */
+/** A removed member may keep running in its pod. It has no vote, so its responses are ignored. */
 const isRemoved = ({ view, proof }: Probe, { clusterId, members }: Membership): boolean =>
   view.kind === 'ok' &&
   proof.kind !== 'ok' &&
@@ -95,8 +94,8 @@ const doubtOf = (probes: readonly Probe[], { clusterId, members }: Membership): 
   );
   if (names.size < voters.length) return `not every voter is named after its own pod: ${NAMING}`;
   for (const { name, view, membership, proof } of probes) {
-    const said = [...answered(view), ...answered(membership), ...answered(proof)];
-    if (said.some((each) => each.clusterId !== clusterId))
+    const fields = [...answered(view), ...answered(membership), ...answered(proof)];
+    if (fields.some((each) => each.clusterId !== clusterId))
       return 'its pods belong to different clusters';
     const ids = [...answered(view).map(({ id }) => id), ...answered(proof).map(({ by }) => by)];
     const other = ids.find((id) => members.find((each) => each.id === id)?.name !== name);
@@ -119,7 +118,7 @@ const leaderOf = (
     : null;
 };
 
-/** Why the operator is not let in, where every member that answers at all answers with an error. */
+/** The error to report if every member that responds rejects the operator's requests. */
 const refusalOf = (probes: readonly Probe[]): string | null => {
   const heard = probes.filter(({ view }) => view.kind === 'ok' || view.kind === 'failed');
   const errors = heard.flatMap(({ name, view, proof }) => {
@@ -131,12 +130,12 @@ const refusalOf = (probes: readonly Probe[]): string | null => {
 
 const at = (atMs: UnixMs) => ({ atMs, untilMs: atMs + EXPIRY_MS });
 
-/** Spans come late and may be of another port, so they never overrule: they fill gaps, add weight and give direction. */
+/** Spans arrive late and may concern another port, so they never overrule: they add links, weight and direction. */
 const withSpans = (known: Matrix, calls: readonly PeerCall[], nowMs: UnixMs): Matrix => {
   const reports = calls.flatMap(({ from, to, fate, timeMs }): Report[] => {
     const [{ state }, isUp] = [known.link(from, to), fate === 'answered'];
     if (state === (isUp ? 'down' : 'up')) return [];
-    const said = {
+    const fields = {
       reporter: `Spans of ${from}`,
       isUp,
       weight: SPAN_WEIGHT,
@@ -144,16 +143,16 @@ const withSpans = (known: Matrix, calls: readonly PeerCall[], nowMs: UnixMs): Ma
     };
     return [
       fate === 'unanswered'
-        ? { ...said, from: to, to: from, isOneWay: true }
-        : { ...said, from, to },
+        ? { ...fields, from: to, to: from, isOneWay: true }
+        : { ...fields, from, to },
     ];
   });
   return new Matrix([...known.reports, ...reports], nowMs);
 };
 
 /**
- * No metric mentions a peer that was never reached. Where nobody serves, that gap would pass for a link over which a
- * majority might form; but a voter that joins a majority has a name a moment later.
+ * No metric mentions a peer that was never reached. If no member serves, that unknown link would look like a way to
+ * form a majority. It counts as down, because a voter that joins a majority has a name a moment later.
  */
 const withUnstarted = (
   known: Matrix,
@@ -180,7 +179,7 @@ const notesOf = (probes: readonly Probe[]): ReadonlyMap<string, string> =>
     ),
   );
 
-/** @param last of the look before, for when this one does not tell */
+/** @param last from the previous observation, as a fallback */
 export const sightOf = (
   all: readonly Probe[],
   {
@@ -209,18 +208,18 @@ export const sightOf = (
   const voters = [...names.values()]
     .toSorted()
     .map((name) => ({ name, state: stateOf(probes.find((each) => each.name === name)) }));
-  const words = samples.flatMap(({ podUid, local, remote, ...said }) => {
+  const statuses = samples.flatMap(({ podUid, local, remote, ...fields }) => {
     const [from, to] = [names.get(local), names.get(remote)];
     const isOwn = probes.some((each) => each.podUid === podUid && each.name === from);
     if (!isOwn || from === undefined || to === undefined || from === to) return [];
-    return [{ from, to, ...said }];
+    return [{ from, to, ...fields }];
   });
   const group = { voters, leader };
-  // A learner adds to every pulse, and may be heard or not. An unstarted voter is missing from each, unexplained.
+  // A learner adds to every pulse, reachable or not. An unstarted voter is missing from every pulse, unexplained.
   const beat = membership.members.some(({ isLearner, isUnstarted }) => isLearner || isUnstarted)
     ? undefined
-    : beatOf(words, group, last.beat);
-  const told = checkedByPulse(checkedByTraffic(words, group, beat), group, beat).map(
+    : beatOf(statuses, group, last.beat);
+  const fromMetrics = checkedByPulse(checkedByTraffic(statuses, group, beat), group, beat).map(
     ({ from, to, isUp, timeMs, asOfMs = timeMs }): Report => ({
       reporter: from,
       from,
@@ -230,7 +229,7 @@ export const sightOf = (
       ...at(asOfMs),
     }),
   );
-  // A follower has a read confirmed by asking the leader.
+  // A follower confirms a read through the leader, which proves that link.
   const proven = serving.flatMap(({ name: from }): Report[] =>
     leader === null || leader.name === from
       ? []
@@ -245,7 +244,7 @@ export const sightOf = (
           },
         ],
   );
-  const reported = withSpans(new Matrix([...told, ...proven], nowMs), calls, nowMs);
+  const reported = withSpans(new Matrix([...fromMetrics, ...proven], nowMs), calls, nowMs);
   const matrix = withUnstarted(reported, group, membership, nowMs);
   return { ...group, membership, doubt, matrix, beat, notes: notesOf(probes) };
 };

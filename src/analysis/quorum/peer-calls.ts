@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Calls between the members of a group, pod by pod: in the service graph they are all one node. */
+/** Tracks calls between a group's members pod by pod, because the service graph merges them into one node. */
 import { dropOldest } from '../../base/domain/bounded-cache.ts';
 import type { UnixMs } from '../../base/domain/clock.ts';
 import type { CalledPod, PeerCall } from '../../base/domain/group-standing.ts';
@@ -9,30 +9,30 @@ import type { Span } from '../core/span.ts';
 import { throttle } from '../core/throttle.ts';
 import { canonicalHost } from '../graph/host-text.ts';
 
-/** Older calls say nothing, and a member that nobody asks about for so long is forgotten. */
+/** Older calls are ignored, and a member that is not queried for this long is dropped. */
 const WINDOW_MS = 15_000;
 const SWEEP_MS = 30_000;
 const AHEAD_MS = 500;
-/** So many calls must have ended alike. */
+/** Calls that must have had the same outcome. */
 const ATTEMPTS = 3;
-/** The newest calls to each peer, and the newest server spans, that are kept of a member. */
+/** Kept for each member: the newest calls to each peer, and the newest server spans. */
 const [MAX_CALLS, MAX_SERVED] = [64, 1_024];
 
-interface Call {
+interface SentCall {
   readonly id: number;
   readonly isFailed: boolean;
   readonly endMs: UnixMs;
 }
 
-interface Member {
+interface MemberCalls {
   readonly peers: readonly CalledPod[];
   /** By name of the callee. */
-  readonly sent: Map<string, readonly Call[]>;
-  /** Whether it failed, by the id of the caller's span. */
+  readonly sent: Map<string, readonly SentCall[]>;
+  /** Whether each server span failed, by the id of the caller's span. */
   readonly served: Map<number, boolean>;
 }
 
-const take = ({ peers, sent, served }: Member, span: Span): void => {
+const take = ({ peers, sent, served }: MemberCalls, span: Span): void => {
   const isFailed = span.isError;
   if (span.kind === SPAN_KIND.server) {
     dropOldest(served, MAX_SERVED - 1);
@@ -46,22 +46,22 @@ const take = ({ peers, sent, served }: Member, span: Span): void => {
   sent.set(to, [...(sent.get(to) ?? []), call].slice(-MAX_CALLS));
 };
 
-const fateOf = (
-  calls: readonly Call[],
-  served: Member['served'] | undefined,
+const outcomeOf = (
+  calls: readonly SentCall[],
+  served: MemberCalls['served'] | undefined,
 ): PeerCall['fate'] | null => {
-  // An error of the callee is an answer.
-  const isAnswered = ({ id, isFailed }: Call): boolean => !isFailed || served?.get(id) === true;
+  // An error response from the callee still counts as a response.
+  const isAnswered = ({ id, isFailed }: SentCall): boolean => !isFailed || served?.get(id) === true;
   if (calls.slice(-ATTEMPTS).filter(isAnswered).length === ATTEMPTS) return 'answered';
   const failed = calls.slice(calls.findLastIndex(isAnswered) + 1);
   if (failed.length < ATTEMPTS) return null;
-  // Not all: the callee's spans of the newest may still be on their way.
+  // Not all need a server span: those of the newest calls may still be on their way.
   return failed.filter(({ id }) => served?.has(id)).length >= ATTEMPTS ? 'unanswered' : 'lost';
 };
 
-/** Spans of pods that nobody asks about cost nothing. */
+/** Records only the spans of pods that were recently queried. */
 export class PeerCalls {
-  readonly #members = new OnDemand<string, Member>(WINDOW_MS);
+  readonly #members = new OnDemand<string, MemberCalls>(WINDOW_MS);
   readonly #isSweepDue = throttle(SWEEP_MS);
 
   takeSpan(span: Span): void {
@@ -69,11 +69,11 @@ export class PeerCalls {
     if (member) take(member, span);
   }
 
-  /** Tells of each direction that has had enough calls of late. */
+  /** The outcome for each direction with enough recent calls. */
   among(pods: readonly CalledPod[], nowMs: UnixMs): readonly PeerCall[] {
     return pods.flatMap(({ podUid, name: from }) => {
       const peers = pods.filter(({ name }) => name !== from);
-      const member: Member = {
+      const member: MemberCalls = {
         sent: new Map(),
         served: new Map(),
         ...this.#members.peek(podUid),
@@ -84,7 +84,7 @@ export class PeerCalls {
         const calls = (member.sent.get(to) ?? []).filter(
           ({ endMs }) => endMs > nowMs - WINDOW_MS && endMs < nowMs + AHEAD_MS,
         );
-        const fate = fateOf(calls, this.#members.peek(callee)?.served);
+        const fate = outcomeOf(calls, this.#members.peek(callee)?.served);
         return fate === null
           ? []
           : { from, to, fate, timeMs: Math.max(...calls.map(({ endMs }) => endMs)) };
@@ -92,7 +92,6 @@ export class PeerCalls {
     });
   }
 
-  /** Forgets the members that nobody asks about. */
   expire(nowMs: UnixMs): void {
     if (this.#isSweepDue(nowMs)) this.#members.expire(nowMs);
   }

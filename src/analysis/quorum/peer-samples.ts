@@ -8,14 +8,14 @@ import type { Increment } from '../metrics/stored-series.ts';
 
 const quantity = 'etcd_network_active_peers';
 const RECEIVED = 'etcd_network_peer_received_bytes_total';
-/** A sender whose clock is further ahead is not heard: what it said long ago would pass for news. */
+/** A sender whose clock is further ahead is ignored: its old samples would look current. */
 const AHEAD_MS = 500;
 
-/** Every stream between two members carries three keep-alives in this time; they are counted as from member 0. */
+/** Each stream between two members carries three keep-alives in this time. etcd counts them as from member 0. */
 const BEATS_MS = 5_000;
 const JITTER_MS = 150;
 
-/** Bytes a second over the newest increments that make whole periods, without a gap. */
+/** Bytes per second over the newest consecutive increments that cover whole keep-alive periods. */
 const rateOf = (trail: readonly Increment[]): readonly number[] => {
   let [bytes, spanMs] = [0, 0];
   for (const { fromMs, toMs, value } of trail) {
@@ -28,7 +28,7 @@ const rateOf = (trail: readonly Increment[]): readonly number[] => {
   return [];
 };
 
-/** The median of the newest windows: a keep-alive at the moment of a scrape falls into this one or the next. */
+/** The median of the newest windows, because a keep-alive at the moment of a scrape can fall into either window. */
 const pulseOf = (trail: readonly Increment[], newestMs: UnixMs): number | undefined => {
   const rates = trail.flatMap(({ toMs }, index) =>
     newestMs - toMs < BEATS_MS / 2 ? rateOf(trail.slice(index)) : [],
@@ -36,13 +36,13 @@ const pulseOf = (trail: readonly Increment[], newestMs: UnixMs): number | undefi
   return rates.sort((a, b) => a - b)[rates.length >> 1];
 };
 
-/** Lists what members say of their peers now; nothing of what is stale or contested. */
+/** What each member currently reports about its peers, without stale or conflicting values. */
 export const peerSamples = (
   view: MetricView,
-  speakers: readonly Speaker[],
+  pods: readonly Speaker[],
   nowMs: UnixMs,
 ): readonly PeerSample[] =>
-  speakers.flatMap(({ podUid, entities }) =>
+  pods.flatMap(({ podUid, entities }) =>
     entities.flatMap((entity) => {
       const present = view.presence(entity, nowMs);
       const isCounted = present.some((each) => each.quantity === RECEIVED && each.isFresh);

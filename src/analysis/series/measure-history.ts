@@ -6,14 +6,14 @@ const MAX_CHANGES = 180;
 /** A detector repeats unchanged evidence once a minute. After a longer silence the value is unknown. */
 export const VALID_MS = 90_000;
 
-interface Change {
+interface ValueChange {
   readonly atMs: UnixMs;
   readonly value: number | null;
 }
 
-/** The values that a detector has reported for one workload. Older ones are thinned out, so it reaches back for hours. */
+/** The values that a detector reported for one workload. Older ones are thinned out, so the history covers hours. */
 export class MeasureHistory {
-  #changes: Change[] = [];
+  #changes: ValueChange[] = [];
   #validUntilMs: UnixMs = 0;
 
   /** @param value `null`: unknown */
@@ -36,7 +36,7 @@ export class MeasureHistory {
   #change(value: number | null, atMs: UnixMs): void {
     const stepOf = (ms: UnixMs): number => Math.ceil(ms / REQUEST_STEP_MS);
     if (value === (this.#changes.at(-1)?.value ?? null)) return;
-    // Also after the clock was set back.
+    // Also drops changes that lie in the future because the clock was set back.
     this.#changes = this.#changes.filter((each) => stepOf(each.atMs) < stepOf(atMs));
     this.#changes.push({ atMs, value });
     if (this.#changes.length <= MAX_CHANGES) return;
@@ -44,7 +44,7 @@ export class MeasureHistory {
     const gapAt = (index: number): number =>
       ((changes[index + 1]?.atMs ?? 0) - (changes[index - 1]?.atMs ?? 0)) /
       (atMs - (changes[index]?.atMs ?? 0));
-    // The oldest goes once it is a day old; otherwise the one that leaves the smallest gap for its age.
+    // Drops the oldest change once it is a day old; otherwise the one that leaves the smallest gap for its age.
     const inner = Array.from({ length: MAX_CHANGES - 1 }, (_, index) => index + 1);
     const isStale = atMs - (changes[1]?.atMs ?? 0) > 86_400_000;
     changes.splice(isStale ? 0 : inner.reduce((a, b) => (gapAt(b) < gapAt(a) ? b : a)), 1);

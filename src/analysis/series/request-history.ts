@@ -29,7 +29,6 @@ export class RequestHistory {
   #completeFromMs: UnixMs = Number.POSITIVE_INFINITY;
   #completeUntilMs: UnixMs = 0;
 
-  /** Adds the slices that are new. */
   add(slices: readonly Slice[], nowMs: UnixMs): void {
     for (const slice of this.#reader.next(slices, nowMs)) {
       const { fromMs, toMs, lengthMs, whole } = slice;
@@ -39,7 +38,7 @@ export class RequestHistory {
       // Slices are recent, so the clock was set back.
       if (this.#ring.isTooOld(toMs)) this.#ring.clear();
       this.#ring.spread(fromMs, toMs, sumsOf(whole));
-      // A slice that ends where a step begins has seen that step too.
+      // A slice that ends where a step begins also covers that step.
       this.#ring.add(toMs, 1, SUMS.slices);
     }
   }

@@ -31,22 +31,22 @@ import { RequestHistory } from './request-history.ts';
 
 type WorkloadName = SeriesQuery['workload'];
 
-/** A workload whose requests no trigger reads is counted for this long after the last query. */
+/** A workload whose requests no trigger reads is tracked for this long after the last query. */
 const QUERIED_MS = 600_000;
 
 const keyOf = ({ namespace, kind, name }: WorkloadName): string => `${namespace}/${kind}/${name}`;
 
-interface Followed {
+interface TrackedWorkload {
   readonly workload: WorkloadName;
   readonly history: RequestHistory;
 }
 
-/** Reads memory from the windows of the detectors, and keeps a history of requests and of evidence, which they do not. */
+/** Reads memory from the detectors' windows. Detectors keep no history of requests or evidence, so this class does. */
 export class WorkloadSeries {
   readonly #use: Use;
   readonly #pods: PodDirectory;
-  readonly #followed = new OnDemand<string, Followed>(QUERIED_MS);
-  /** By workload. Evidence renews them, not queries. */
+  readonly #tracked = new OnDemand<string, TrackedWorkload>(QUERIED_MS);
+  /** By workload. Entries are renewed by evidence, not by queries. */
   readonly #measures = new OnDemand<string, Map<LineQuantity, MeasureHistory>>(
     VALID_MS + QUERIED_MS,
   );
@@ -82,8 +82,8 @@ export class WorkloadSeries {
   sample(nowMs: UnixMs): void {
     if (!this.#isSampleDue(nowMs)) return;
     this.#measures.expire(nowMs);
-    for (const workload of this.#resolveSelection()) this.#follow(workload, nowMs);
-    this.#followed.expire(nowMs, ({ workload, history }) => {
+    for (const workload of this.#resolveSelection()) this.#track(workload, nowMs);
+    this.#tracked.expire(nowMs, ({ workload, history }) => {
       const ref = this.#refOf(workload);
       history.add(ref ? this.#use(TrafficStore).served(ref, nowMs) : [], nowMs);
     });
@@ -94,9 +94,9 @@ export class WorkloadSeries {
     const { workload, fromMs, stepMs, podUids } = query;
     const grid = { fromMs, stepMs, points: Math.min(query.points, MAX_POINTS) };
     const pods = this.#pods.podsOf(workload);
-    // Only workloads that exist are followed, so queries cannot make the map grow.
-    if (pods.length > 0 && podUids === undefined) this.#follow(workload, nowMs);
-    const requests = this.#followed.peek(keyOf(workload))?.history.series(nowMs);
+    // Only existing workloads are tracked, so queries cannot make the map grow.
+    if (pods.length > 0 && podUids === undefined) this.#track(workload, nowMs);
+    const requests = this.#tracked.peek(keyOf(workload))?.history.series(nowMs);
     const containers = pods
       .filter((uid) => podUids?.includes(uid) ?? true)
       .flatMap((uid) => this.#pods.containersOf(uid));
@@ -142,9 +142,9 @@ export class WorkloadSeries {
     return this.#pods.containersOf(this.#pods.podsOf(workload)[0] ?? '')[0]?.ref.workload;
   }
 
-  #follow(workload: WorkloadName, nowMs: UnixMs): void {
+  #track(workload: WorkloadName, nowMs: UnixMs): void {
     const create = () => ({ workload, history: new RequestHistory() });
-    this.#followed.read(keyOf(workload), nowMs, create);
+    this.#tracked.read(keyOf(workload), nowMs, create);
   }
 
   /** Bindings change with every pod, so they are resolved only when they are needed. */

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * What the stuck requests of a pod may be waiting for. A pod is its own blocker only if every step that they would
- * take next is seen to work, so each rule here errs towards "it may be waiting".
+ * Works out what the stuck requests of a pod may be waiting for. A pod is its own blocker only if every step that they
+ * would take next is seen to work, so each rule here errs towards "it may be waiting".
  */
 import type { UnixMs } from '../../../base/domain/clock.ts';
 import { STUCK_MS } from '../waits/levels.ts';
@@ -12,35 +12,33 @@ import type { UsualRoute, UsualStep } from '../waits/usual-steps.ts';
 import type { Waits } from '../waits/wait-store.ts';
 import type { WorkloadWaits } from '../waits/workload-waits.ts';
 
-/** What ends this soon after the onset may have begun before it. */
+/** A step that ends this soon after the stall began may have started before it. */
 const ONSET_MS = 10_000;
-/** A level shows the first stuck requests only in its next sample. */
+/** A gauge shows the first stuck requests only in its next sample. */
 const BEFORE_ONSET_MS = 60_000;
 /**
- * If all replicas wait for the same thing, the stuck requests spread over them. That 10 or more are in one, and less
- * than an eighth of that in another, then has a chance of about 1 %.
+ * If all replicas wait for the same thing, stuck requests spread over them. The chance that one has 10 or more and
+ * another less than an eighth of that is then about 1 %.
  */
 const UNEVEN = { least: 10, ratio: 8 };
 const FEW = 3;
-/** The clocks of two pods differ by less. */
+/** Assumed upper bound for the clock skew between two pods. */
 export const SKEW_MS = 1_000;
 
-/** A pod with its workload. */
 export interface Replica {
   readonly pod: PodWaits;
   readonly workload: WorkloadWaits;
 }
 
-/** A pod in which requests are stuck. */
 export interface Stuck extends Replica {
   readonly stall: Stall;
 }
 
-/** Lists its requests that stopped during the stall, or just before. */
+/** The pod's requests that stopped during the stall, or just before. */
 export const stoppedIn = ({ pod, stall }: Stuck): readonly StoppedRequest[] =>
   pod.stopped.filter(({ stoppedMs }) => stoppedMs >= stall.sinceMs - BEFORE_ONSET_MS);
 
-/** Lists the other replicas in which nothing piles up, although they have served for long enough. */
+/** The other replicas in which no requests pile up, although they have served for long enough. */
 export const unaffectedSiblings = ({ pod, workload, stall }: Stuck): readonly PodWaits[] =>
   workload.servingPods().filter((other) => {
     const servingMs = Math.max(other.progress.firstMs ?? Number.POSITIVE_INFINITY, stall.sinceMs);
@@ -53,8 +51,8 @@ export const unaffectedSiblings = ({ pod, workload, stall }: Stuck): readonly Po
     );
   });
 
-/** Lists those of them that still finish requests. */
-export const calmSiblings = (stuck: Stuck, nowMs: UnixMs): readonly PodWaits[] =>
+/** The unaffected replicas that still finish requests. */
+export const healthySiblings = (stuck: Stuck, nowMs: UnixMs): readonly PodWaits[] =>
   unaffectedSiblings(stuck).filter(
     ({ progress }) => nowMs - (progress.lastMs ?? 0) <= STUCK_MS / 2,
   );
@@ -63,28 +61,28 @@ const stuckRoutes = (stuck: Stuck, nowMs: UnixMs): readonly UsualRoute[] => {
   const { starved, flowing } = stuck.stall;
   const all = [...stuck.workload.steps.routes.values()];
   if (starved.length === 0) return all;
-  const calm = calmSiblings(stuck, nowMs);
-  if (calm.length === 0) return all.filter((route) => !flowing.includes(route));
-  // A route that neither finishes nor piles up in a calm replica is no longer requested.
+  const healthy = healthySiblings(stuck, nowMs);
+  if (healthy.length === 0) return all.filter((route) => !flowing.includes(route));
+  // A route that neither finishes nor piles up in a healthy replica is no longer requested.
   const requested = starved.filter((route) =>
-    calm.some(({ progress }) => progress.byRoute.get(route)?.sum(nowMs - STUCK_MS / 2, nowMs)),
+    healthy.some(({ progress }) => progress.byRoute.get(route)?.sum(nowMs - STUCK_MS / 2, nowMs)),
   );
   return requested.length > 0 ? requested : starved;
 };
 
-/** Lists the steps that its stuck requests would take next. */
+/** The steps that the pod's stuck requests would take next. */
 export const awaitedBy = (stuck: Stuck, nowMs: UnixMs): ReadonlySet<UsualStep> => {
   const routes = stuckRoutes(stuck, nowMs);
   const steps = new Set(routes.flatMap(({ first }) => [...first]));
-  // Without all traces, a request may have stopped after any step.
+  // With sampled traces, a request may have stopped after any step.
   if (stuck.workload.isSampled(nowMs))
     for (const { next } of steps) for (const step of next) steps.add(step);
   for (const { next } of stoppedIn(stuck)) for (const step of next) steps.add(step);
   return steps;
 };
 
-/** Returns whether a workload that answers a call has a pod that is stuck, or has stopped finishing requests. */
-export const hasTroubledCallee = ({ callees }: UsualStep, { workloads, nowMs }: Waits): boolean =>
+/** Whether a callee of the step has a pod that is stuck, or has stopped finishing requests. */
+export const hasStuckCallee = ({ callees }: UsualStep, { workloads, nowMs }: Waits): boolean =>
   [...callees].some((uid) =>
     [...(workloads.get(uid)?.pods.values() ?? [])].some(
       ({ stall, progress: { lastMs, ordinary } }) =>
@@ -93,21 +91,21 @@ export const hasTroubledCallee = ({ callees }: UsualStep, { workloads, nowMs }: 
     ),
   );
 
-/** Returns whether a step is seen to work while the pod is stuck, so that the pod does not wait for it. */
+/** Whether a step is seen to work while the pod is stuck, which rules it out as the cause. */
 export const isCleared = (step: UsualStep, stuck: Stuck, waits: Waits): boolean => {
   const { pod, stall } = stuck;
   const { nowMs } = waits;
   const sinceMs = Math.max(stall.sinceMs + ONSET_MS, nowMs - STUCK_MS);
   if ((pod.progress.timedOutMs.get(step) ?? 0) >= sinceMs) return false;
-  if (step.effect === 'call' && hasTroubledCallee(step, waits)) return false;
-  // Threads that wait for a monitor are in no call, and a read waits for no row.
+  if (step.effect === 'call' && hasStuckCallee(step, waits)) return false;
+  // Threads that wait for a monitor are not in a call, and a read does not wait for row locks.
   if (stall.sign === 'blocked' || step.effect === 'read')
     return step.answeredMs >= Math.min(sinceMs, stall.formedMs + SKEW_MS);
   // A lock or a callee can hold up some requests and let others pass, but then in every replica.
   const isUneven = stall.count >= UNEVEN.least || stall.starved.length > 0;
   return (
     isUneven &&
-    calmSiblings(stuck, nowMs).some(
+    healthySiblings(stuck, nowMs).some(
       (other) =>
         (other.progress.answeredMs.get(step) ?? 0) >= sinceMs &&
         other.pile() <= stall.count / UNEVEN.ratio,

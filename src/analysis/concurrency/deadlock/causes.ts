@@ -1,23 +1,22 @@
 // SPDX-License-Identifier: Apache-2.0
-/** From the knots of the wait-for graph to the deadlocks of one workload. */
+/** Turns the knots of the wait-for graph into the deadlocks of one workload. */
 import type { UnixMs } from '../../../base/domain/clock.ts';
 import type { Deadlock } from '../../../base/domain/deadlock.ts';
 import type { StoppedRequest } from '../waits/stopped.ts';
 import type { Waits } from '../waits/wait-store.ts';
 import type { WorkloadWaits } from '../waits/workload-waits.ts';
 import { type Replica, type Stuck, stoppedIn } from './awaited.ts';
-import { type Place, type Wait, waitsIn } from './wait-graph.ts';
+import { type Wait, type WaitVertex, waitsIn } from './wait-graph.ts';
 
-/** One deadlock. */
 export interface Cause {
-  /** The same for as long as it has the same kind and blockers. */
+  /** Stable while the kind and the blockers stay the same. */
   readonly key: string;
   readonly kind: Exclude<Deadlock['kind'], 'Database'>;
-  /** For a cycle, in the order of the calls. Empty: unknown. */
+  /** In call order for a cycle. Empty if unknown. */
   readonly blockers: readonly Replica[];
   /** The requests of the blocker that hold the lock or the connections. */
   readonly requests: readonly StoppedRequest[];
-  /** The stuck pods that it explains, blockers among them. */
+  /** The stuck pods that this deadlock explains, including the blockers. */
   readonly waits: readonly Wait[];
 }
 
@@ -34,8 +33,8 @@ const blameStuckPod = (stuck: Stuck): Blame => {
 };
 
 /** Only workloads that are known to wait for each other within one request form a cycle. */
-const blameCycle = (places: readonly Place[], { cycles }: Waits): Blame | null => {
-  const pods = places.filter((place) => place.type === 'pod');
+const blameCycle = (vertices: readonly WaitVertex[], { cycles }: Waits): Blame | null => {
+  const pods = vertices.filter((vertex) => vertex.type === 'pod');
   const uids = new Set(pods.map(({ workload }) => workload.uid));
   const within = cycles.filter((members) => members.every((uid) => uids.has(uid)));
   const order = [...new Set(within.flat())];
@@ -45,27 +44,27 @@ const blameCycle = (places: readonly Place[], { cycles }: Waits): Blame | null =
 };
 
 const blame = ({ knots }: Wait, waits: Waits): Blame | null => {
-  const places = knots.flatMap((knot) => [...knot]);
-  if (places.some(({ type }) => type === 'workers'))
-    return knots.length === 1 ? blameCycle(places, waits) : null;
-  const inPods = places.filter((place) => 'pod' in place);
+  const vertices = knots.flatMap((knot) => [...knot]);
+  if (vertices.some(({ type }) => type === 'workers'))
+    return knots.length === 1 ? blameCycle(vertices, waits) : null;
+  const inPods = vertices.filter((vertex) => 'pod' in vertex);
   const [first] = inPods;
-  if (first === undefined || inPods.length < places.length) return null;
+  if (first === undefined || inPods.length < vertices.length) return null;
   if (inPods.some(({ pod }) => pod !== first.pod)) return null;
-  const itself = inPods.find((place) => place.type === 'pod');
+  const itself = inPods.find((vertex) => vertex.type === 'pod');
   if (itself !== undefined) return blameStuckPod(itself);
-  const requests = inPods.flatMap((place) => (place.type === 'request' ? place.request : []));
+  const requests = inPods.flatMap((vertex) => (vertex.type === 'request' ? vertex.request : []));
   const kind = inPods.some(({ type }) => type === 'pool') ? 'Pool' : 'LockHolder';
   return { kind, blockers: [first], requests };
 };
 
 const UNKNOWN_HOLDER: Blame = { kind: 'LockHolder', blockers: [], requests: [] };
 
-/** When the first of the pods that it explains got stuck. */
+/** When the first of the deadlock's pods got stuck. */
 export const onsetOf = ({ waits }: Cause): UnixMs =>
   Math.min(...waits.map(({ stuck }) => stuck.stall.sinceMs));
 
-/** Lists the deadlocks in which a workload blocks, or waits for a row. One that only calls a stuck workload has none. */
+/** The deadlocks in which a workload blocks others or waits for a row. Calling a stuck workload does not count. */
 export const causesOf = (workload: WorkloadWaits, waits: Waits): readonly Cause[] => {
   const causes = new Map<string, Cause>();
   for (const wait of waitsIn(waits)) {

@@ -14,28 +14,27 @@ import { explain, partnerOf, type Waiter, waitersOf } from './lock-order.ts';
 
 /** The spans of the other transaction may come from another pod, an export or two apart. */
 const PAIRING_MS = 10_000;
-/** Deadlocks come by chance, so a shorter pause does not end them. */
+/** Deadlocks occur at random, so a shorter pause does not mean that they have stopped. */
 export const CALM_MS = 300_000;
-/** A workload that had a deadlock this recently was not free of them before a release. */
+/** A workload that had a deadlock within this time does not count as free of them before a release. */
 const HISTORY_MS = 86_400_000;
 const MAX = { victims: 256, waiters: 1_024, causes: 12 };
 
 type Arrived = Waiter & { readonly atMs: UnixMs };
 
 /** The deadlocks between one pair of routes. */
-interface Cause {
+interface RoutePairDeadlocks {
   readonly finding: ConcurrencyFinding;
   readonly traceIds: readonly string[];
   readonly count: number;
-  /** When a pod of each template last had one. */
+  /** When a pod of each template last had such a deadlock. */
   readonly templates: ReadonlyMap<string, UnixMs>;
 }
 
 const waitedMs = ({ wanted }: Waiter): number => wanted.endMs - wanted.startMs;
 
-/** Follows one workload. */
 export class DatabaseDeadlocks {
-  readonly #causes = new Map<string, Cause>();
+  readonly #causes = new Map<string, RoutePairDeadlocks>();
   #victims: readonly (Arrived & { readonly template: string })[] = [];
   #waiters: readonly Arrived[] = [];
   #cursor = 0;
@@ -43,7 +42,7 @@ export class DatabaseDeadlocks {
   #lastDeadlockMs = Number.NEGATIVE_INFINITY;
   #episode: { readonly sinceMs: UnixMs; readonly quietBeforeMs: number } | null = null;
 
-  /** Returns `null` while there are none. */
+  /** Returns `null` while there are no deadlocks. */
   look(view: WorkloadView, nowMs: UnixMs): Finding | null {
     const { requests, cursor } = view
       .use(ConcurrencyBook)
@@ -52,7 +51,7 @@ export class DatabaseDeadlocks {
     this.#cursor = cursor;
     this.#collect(requests, view, nowMs);
     this.#pair(nowMs);
-    // A rollback ends them at once. A new pod of the same template does not.
+    // A rollback clears a finding at once. A new pod of the same template does not.
     for (const [subject, { templates }] of this.#causes) {
       const isCurrent = view.containers.some(
         ({ templateHash }) => nowMs - (templates.get(templateHash) ?? 0) <= CALM_MS,
@@ -91,7 +90,7 @@ export class DatabaseDeadlocks {
       if (partner === undefined && nowMs - victim.atMs < PAIRING_MS) return true;
       const finding = explain(victim, partner);
       const { route } = victim.request;
-      // One whose partner was lost is most likely another deadlock of a known pair.
+      // A victim whose partner was not found most likely belongs to a known pair of routes.
       const explained = [...this.#causes.values()].find((cause) =>
         cause.finding.interleaving?.lanes.some((lane) => lane.route === route),
       );

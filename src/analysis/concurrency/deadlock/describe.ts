@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/** A deadlock in words and as a picture. */
+/** Builds the summary, wait-for graph and remedies of a deadlock finding. */
 import type { UnixMs } from '../../../base/domain/clock.ts';
 import type {
   ConcurrencyFinding,
@@ -163,7 +163,6 @@ const graphOf = (edges: readonly Edge[]): WaitForGraph => ({
   edges: edges.map(([from, label, to]) => ({ from: from.id, label, to: to.id })),
 });
 
-/** Describes a deadlock. */
 export const describe = (cause: Cause, nowMs: UnixMs): ConcurrencyFinding => {
   const seconds = Math.round((nowMs - onsetOf(cause)) / 1_000);
   const { edges, isProven = false, ...description } = descriptionOf(cause, seconds);

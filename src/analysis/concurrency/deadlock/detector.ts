@@ -6,7 +6,7 @@ import { DatabaseDeadlocks } from './database.ts';
 import { recheckOf } from './recheck.ts';
 import { StuckRequests } from './stuck-requests.ts';
 
-/** A deadlock in progress comes first: unlike those that the database has ended, it needs an action now. */
+/** An ongoing deadlock takes precedence: unlike one that the database has ended, it needs an action now. */
 const watch = (): Watch => {
   const [stuck, database] = [new StuckRequests(), new DatabaseDeadlocks()];
   return {

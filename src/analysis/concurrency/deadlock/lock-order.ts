@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * Explains a deadlock that the database broke. Its error names only process ids, so the other transaction is found by
- * its spans: it had locked the table that the victim waited for, waited itself for one that the victim had locked, and
- * got that lock when the victim was aborted.
+ * Explains a deadlock that the database broke. The error names only process ids, so the other transaction is found by
+ * its spans: it had locked the table that the victim waited for, was waiting for a table that the victim had locked,
+ * and got that lock when the victim was aborted.
  */
 import type {
   ConcurrencyFinding,
@@ -11,9 +11,9 @@ import type {
 } from '../../../base/domain/concurrency.ts';
 import type { DatabaseStep, ObservedRequest } from '../observation/observed.ts';
 
-/** How far from the victim's abort the other statement may end: the clocks of two pods differ, and it has work to do. */
+/** How far from the victim's abort the other statement may end, allowing for clock skew and its own work. */
 const SLACK_MS = 500;
-/** Of each transaction, the last few locks are shown. */
+/** Only the last few locks of each transaction are shown. */
 const MAX_SHOWN = 5;
 
 /** A transaction at the statement at which it waited. */
@@ -111,7 +111,7 @@ const interleavingOf = (victim: Waiter, partner: Waiter): Interleaving => {
 
 const RETRY = 'Retry a transaction that fails with SQLSTATE 40P01.';
 
-/** Describes a deadlock. The summary says what collided, without a count. */
+/** The summary says what collided; the caller adds the count. */
 export const explain = (victim: Waiter, partner: Waiter | undefined): ConcurrencyFinding => {
   const proven = { kind: 'DatabaseDeadlock', certainty: 'Proven' } as const;
   if (partner === undefined)

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/** When a pod whose requests wait for nothing outside is named as their blocker. */
+/** Decides whether a pod whose requests wait for nothing external is itself their blocker. */
 import type { UnixMs } from '../../../base/domain/clock.ts';
 import { SLICE_MS } from '../../requests/traffic/slices.ts';
 import { STUCK_MS } from '../waits/levels.ts';
@@ -7,17 +7,23 @@ import type { PodWaits } from '../waits/pod-waits.ts';
 import type { StoppedRequest } from '../waits/stopped.ts';
 import type { UsualStep } from '../waits/usual-steps.ts';
 import type { Waits } from '../waits/wait-store.ts';
-import { calmSiblings, isCleared, type Stuck, stoppedIn, unaffectedSiblings } from './awaited.ts';
+import {
+  healthySiblings,
+  isCleared,
+  type Stuck,
+  stoppedIn,
+  unaffectedSiblings,
+} from './awaited.ts';
 
 /** Long polls are rarely held for more than a minute. */
 const LONG_POLL_MS = 75_000;
 /** A pod that has not finished a request yet may be filling a cache or loading classes. */
 const START_UP_MS = 300_000;
 const LONGEST_WAIT_MS = 300_000;
-/** Threads of a JVM that are parked for reasons of its own. */
+/** Allowance for the JVM's own parked threads. */
 const IDLE_THREADS = 5;
 
-const isWitnessed = ({ pod, workload }: Stuck): boolean =>
+const hasVisibleImpact = ({ pod, workload }: Stuck): boolean =>
   workload.timingOut().length > 0 || !pod.facts.podReady;
 
 /** A thread that waits for a database or a callee reads from a socket, which the JVM counts as running. */
@@ -34,7 +40,7 @@ const lagsBehind = ({ pod, stall }: Stuck, others: readonly PodWaits[], nowMs: U
   });
 
 /** How long requests must be stuck before no harmless explanation is left. */
-const patienceMs = (stuck: Stuck): number => {
+const minStuckMs = (stuck: Stuck): number => {
   const { pod, workload, stall } = stuck;
   if (pod.progress.firstMs === null) return START_UP_MS;
   if (stall.sign === 'blocked') return 0;
@@ -42,23 +48,23 @@ const patienceMs = (stuck: Stuck): number => {
   const longestMs = Math.max(0, ...routes.map((route) => route.longestMs));
   return Math.max(
     Math.min(1.5 * longestMs, LONGEST_WAIT_MS),
-    isWitnessed(stuck) ? 0 : LONG_POLL_MS,
+    hasVisibleImpact(stuck) ? 0 : LONG_POLL_MS,
   );
 };
 
-/** Returns whether a pod's threads are stuck by themselves, given that all steps that they need are cleared. */
+/** Whether the cause is in the pod's own threads. Assumes that all steps they need are cleared. */
 export const hasStuckThreads = (stuck: Stuck, nowMs: UnixMs): boolean => {
   const { workload, stall } = stuck;
   const { sign } = stall;
   if (stall.isTimingOut || (sign !== 'blocked' && sign !== 'active' && sign !== 'waiting'))
     return false;
   if (nowMs - stall.harmedMs > SLICE_MS) return false;
-  // Without traces nothing is known of what it calls.
-  if (workload.steps.routes.size === 0 || nowMs - stall.sinceMs < patienceMs(stuck)) return false;
+  // Without traces, the pod's dependencies are unknown.
+  if (workload.steps.routes.size === 0 || nowMs - stall.sinceMs < minStuckMs(stuck)) return false;
   if (sign === 'blocked') return true;
   if (areMostRunning(stuck)) return false;
-  const calm = calmSiblings(stuck, nowMs);
-  if (calm.length > 0) return isWitnessed(stuck) || lagsBehind(stuck, calm, nowMs);
+  const healthy = healthySiblings(stuck, nowMs);
+  if (healthy.length > 0) return hasVisibleImpact(stuck) || lagsBehind(stuck, healthy, nowMs);
   // Replicas that all stop at once have a common cause, even if no span shows a call.
   const isAlone = unaffectedSiblings(stuck).length === workload.servingPods().length - 1;
   return stall.starved.length > 0 && (stall.flowing.length > 0 || isAlone);
@@ -72,7 +78,7 @@ const areHoldersParked = ({ pod: { levels }, stall: { pool } }: Stuck): boolean 
   return running.count < limit / 2 && pending >= limit && parked >= pending + IDLE_THREADS;
 };
 
-/** Lists the requests that hold the connections of a full pool; none unless each of them wants another one next. */
+/** The requests that hold the connections of a full pool; empty unless each of them needs another connection next. */
 export const nestedHolders = (stuck: Stuck, waits: Waits): readonly StoppedRequest[] => {
   const { workload, stall } = stuck;
   if (stall.pool === null || areMostRunning(stuck)) return [];
@@ -94,14 +100,14 @@ export const nestedHolders = (stuck: Stuck, waits: Waits): readonly StoppedReque
     showsAcquisitions ? effect === 'acquire' : database !== null && effect !== 'bound';
   const isNested = ({ next }: StoppedRequest): boolean =>
     next.some(needsConnection) && next.every(isNotHeldUp);
-  // Outside a transaction the first connection may have been returned, and be held by one that waits for the database.
+  // Outside a transaction, the first connection may have passed to a request that now waits for the database.
   const isOneInDatabase = stopped.some((each) => each.last.effect === 'acquire' && !isNested(each));
   const nested = stopped.filter(
     (each) => isNested(each) && (each.isInTransaction || !isOneInDatabase),
   );
   if (nested.length >= stall.pool.limit) return nested;
-  // A holder that is not seen may be waiting for the database, so something else must show that none is.
-  const isDatabaseWell = areParked || calmSiblings(stuck, waits.nowMs).length > 0;
+  // An unseen holder may be waiting for the database, so other evidence must show that the database is healthy.
+  const isDatabaseHealthy = areParked || healthySiblings(stuck, waits.nowMs).length > 0;
   const least = workload.isSampled(waits.nowMs) ? stopped.length : stall.pool.limit / 2;
-  return isDatabaseWell && nested.length >= least ? nested : [];
+  return isDatabaseHealthy && nested.length >= least ? nested : [];
 };

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * A stall shows as a level above its usual value, and to a new process the level of a stuck pod is usual. So a finding
- * records the pod, the level, and the value below which most of its requests are free again.
+ * Verifies a deadlock's end across operator restarts. A stall shows as a gauge above its baseline, but a new process
+ * would learn the stuck value as the baseline. So a finding records the pod, the gauge, and the value below which most
+ * of the requests are free again.
  */
 
 import type { RecordedFault } from '../../../base/domain/open-fault.ts';
@@ -12,7 +13,7 @@ import { WaitBook } from '../waits/wait-store.ts';
 import type { Cause } from './causes.ts';
 import { CALM_MS } from './database.ts';
 
-/** Returns what a later process needs to see that a deadlock has ended; nothing if no metric shows it. */
+/** What a later process needs to see that a deadlock has ended; empty if no metric shows the deadlock. */
 export const recordOf = ({ waits: [first] }: Cause): Pick<Finding, 'key' | 'measures'> => {
   if (first === undefined) return {};
   const { pod, stall } = first.stuck;
@@ -25,7 +26,7 @@ export const recordOf = ({ waits: [first] }: Cause): Pick<Finding, 'key' | 'meas
   };
 };
 
-/** A deadlock has ended when its pod is gone or its level has fallen. Without a level, it must not have come back. */
+/** A deadlock is over when its pod is gone or its gauge has fallen. Without a gauge, it must not have recurred. */
 export const recheckOf = ({ key, measures: { freeBelow } }: RecordedFault): Recheck => {
   if (key === undefined || freeBelow === undefined) return observedFor(CALM_MS);
   const [podUid = '', level] = key.split(' ');

@@ -13,7 +13,7 @@ import { type Cause, causesOf, onsetOf } from './causes.ts';
 import { describe } from './describe.ts';
 import { recordOf } from './recheck.ts';
 
-/** Spans that clear a pod can arrive two exports after the metrics that accuse it. */
+/** Spans that exonerate a pod can arrive two exports after the metrics that make it a suspect. */
 const CONFIRM_MS = 9_000;
 /** A restart is verified within this time. */
 const VERIFY_MS = 900_000;
@@ -25,7 +25,7 @@ const CLASSES = {
   Cycle: 'call-cycle',
 } as const;
 
-interface Known {
+interface TrackedDeadlock {
   readonly cause: Cause;
   readonly foundMs: UnixMs;
   readonly isConfirmed: boolean;
@@ -34,7 +34,7 @@ interface Known {
 const isPresent = ({ pod, workload }: Replica): boolean =>
   workload.pods.get(pod.facts.ref.pod.uid) === pod;
 
-/** A stuck pod soon shows less than it did at first, so a blocker stays named while the same requests are stuck. */
+/** The evidence fades soon after a pod gets stuck, so a blocker stays named while the same requests are stuck. */
 const persists = ({ kind, blockers, requests, waits }: Cause): boolean => {
   const [blocker] = blockers;
   if (blocker === undefined || kind === 'Cycle' || !isPresent(blocker)) return false;
@@ -46,7 +46,7 @@ const persists = ({ kind, blockers, requests, waits }: Cause): boolean => {
   return stillStuck.length > 0 && requests.some(({ traceId }) => open.has(traceId));
 };
 
-/** Pool metrics come with their holders' spans, and a pool timeout soon hides both for a while. */
+/** Pool metrics arrive with the holders' spans, and a pool timeout soon hides both for a while. */
 const needsConfirmation = ({ kind, waits }: Cause): boolean =>
   !waits.some(
     ({ stuck: { stall } }) => stall.sign === 'deadlocked' || (kind === 'Pool' && stall.pool),
@@ -84,20 +84,20 @@ const witnessesOf = (causes: readonly Cause[], { workloads }: Waits): readonly s
   return [...new Set(uids)];
 };
 
-/** Follows the deadlocks of one workload that are in progress. */
+/** Tracks the ongoing deadlocks of one workload. */
 export class StuckRequests implements Watch {
-  #known: ReadonlyMap<string, Known> = new Map();
+  #known: ReadonlyMap<string, TrackedDeadlock> = new Map();
   #sinceMs: UnixMs | null = null;
   /** When a pod was last seen stuck. */
   #stuckMs: UnixMs = 0;
-  /** The workloads that waited for its rows. A holder may serve no requests, so only they show that it is over. */
+  /** The workloads that waited for this one's rows. A holder may serve no requests, so only they show recovery. */
   #waiters: { readonly uids: readonly string[]; readonly atMs: UnixMs } = { uids: [], atMs: 0 };
 
   look(view: WorkloadView, nowMs: UnixMs): Finding {
     const waits = view.use(WaitBook).read(view.workload.namespace, nowMs);
     const workload = waits.workloads.get(view.containers[0]?.ref.workload?.uid ?? '');
     if (workload === undefined) return { state: 'unknown', summary: 'its pods are not known yet' };
-    const causes = this.#follow(workload, waits, nowMs);
+    const causes = this.#track(workload, waits, nowMs);
     const affected = this.#affected(workload, causes, waits);
     const measures = measuresOf(affected, nowMs);
     if (causes.length + measures.stuckPods > 0) this.#stuckMs = nowMs;
@@ -150,8 +150,8 @@ export class StuckRequests implements Watch {
     ];
   }
 
-  /** Returns its confirmed deadlocks: those with a blocker first, then the oldest. */
-  #follow(workload: WorkloadWaits, waits: Waits, nowMs: UnixMs): readonly Cause[] {
+  /** The workload's confirmed deadlocks: those with a blocker first, then the oldest. */
+  #track(workload: WorkloadWaits, waits: Waits, nowMs: UnixMs): readonly Cause[] {
     const known = new Map(
       [...this.#known].filter(([, { cause, isConfirmed }]) => isConfirmed && persists(cause)),
     );

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
  * The wait-for graph of a namespace: stuck pods, the workers of workloads, full pools, and the requests that hold
- * connections or row locks. Whatever cannot be seen is one vertex, `outside`, so a pod that may wait for it is never a
- * knot of its own.
+ * connections or row locks. Everything unobserved is one vertex, `outside`, so a pod that may be waiting for it never
+ * forms a knot by itself.
  */
 
 import { blockersIn, type Knot, type Vertex } from '../../../theory/wait-for/graph.ts';
@@ -10,12 +10,18 @@ import { STUCK_MS } from '../waits/levels.ts';
 import type { UsualStep } from '../waits/usual-steps.ts';
 import type { Waits } from '../waits/wait-store.ts';
 import type { WorkloadWaits } from '../waits/workload-waits.ts';
-import { awaitedBy, calmSiblings, isCleared, SKEW_MS, type Stuck, stoppedIn } from './awaited.ts';
+import {
+  awaitedBy,
+  healthySiblings,
+  isCleared,
+  SKEW_MS,
+  type Stuck,
+  stoppedIn,
+} from './awaited.ts';
 import { type Holder, LockHolders } from './lock-holders.ts';
 import { hasStuckThreads, nestedHolders } from './own-fault.ts';
 
-/** A vertex. */
-export type Place =
+export type WaitVertex =
   | ({ readonly type: 'pod' } & Stuck)
   | ({ readonly type: 'pool' } & Stuck)
   | ({ readonly type: 'request' } & Holder)
@@ -25,32 +31,32 @@ export type Place =
 /** What one stuck pod waits for. */
 export interface Wait {
   readonly stuck: Stuck;
-  /** The places at which its waiting ends. */
-  readonly knots: readonly Knot<Place>[];
-  /** The statements that it may be waiting in, if it waits for rows of a database that answers. */
+  /** The knots at which its chains of waits end. */
+  readonly knots: readonly Knot<WaitVertex>[];
+  /** The statements it may be blocked in, if it waits for row locks in a responsive database. */
   readonly locks: readonly UsualStep[];
   /** It waits for a callee. */
   readonly isCaller: boolean;
 }
 
-/** Of the holders ahead of a request, the oldest are enough to find where the queue begins. */
+/** The oldest holders ahead of a request are enough to find the head of the queue. */
 const MAX_AHEAD = 8;
-const OUTSIDE: Place = { type: 'outside' };
-const HANGS: Vertex<Place> = { waitsFor: [], needs: 1 };
+const OUTSIDE: WaitVertex = { type: 'outside' };
+const HANGS: Vertex<WaitVertex> = { waitsFor: [], needs: 1 };
 
-const allOf = (places: readonly Place[]): Vertex<Place> => {
-  const waitsFor = [...new Set(places)];
+const allOf = (targets: readonly WaitVertex[]): Vertex<WaitVertex> => {
+  const waitsFor = [...new Set(targets)];
   return { waitsFor, needs: waitsFor.length };
 };
 
 class GraphBuilder {
-  readonly vertices = new Map<Place, Vertex<Place>>([[OUTSIDE, HANGS]]);
-  readonly pods: ReadonlyMap<Stuck['pod'], Place & { type: 'pod' }>;
-  readonly locks = new Map<Place, readonly UsualStep[]>();
+  readonly vertices = new Map<WaitVertex, Vertex<WaitVertex>>([[OUTSIDE, HANGS]]);
+  readonly pods: ReadonlyMap<Stuck['pod'], WaitVertex & { type: 'pod' }>;
+  readonly locks = new Map<WaitVertex, readonly UsualStep[]>();
   readonly #waits: Waits;
   readonly #holders: LockHolders;
-  readonly #workers = new Map<string, Place>();
-  readonly #requests = new Map<Holder['request'], Place>();
+  readonly #workers = new Map<string, WaitVertex>();
+  readonly #requests = new Map<Holder['request'], WaitVertex>();
 
   constructor(waits: Waits, stuck: readonly Stuck[]) {
     this.#waits = waits;
@@ -68,15 +74,15 @@ class GraphBuilder {
     const waitsFor = serving.flatMap((pod) => this.pods.get(pod) ?? []);
     const isFull = waitsFor.length === serving.length && serving.length > 0;
     if (!isFull || waitsFor.some(({ stall }) => stall.flowing.length > 0)) return;
-    const place = { type: 'workers', workload } as const;
-    this.#workers.set(workload.uid, place);
-    this.vertices.set(place, { waitsFor, needs: 1 });
+    const vertex = { type: 'workers', workload } as const;
+    this.#workers.set(workload.uid, vertex);
+    this.vertices.set(vertex, { waitsFor, needs: 1 });
   }
 
-  #addPool(stuck: Stuck): Place | null {
+  #addPool(stuck: Stuck): WaitVertex | null {
     const holders = nestedHolders(stuck, this.#waits);
     if (holders.length === 0) return null;
-    const place = { ...stuck, type: 'pool' } as const;
+    const vertex = { ...stuck, type: 'pool' } as const;
     const waitsFor = holders.map((request) => {
       const holder = {
         type: 'request',
@@ -85,14 +91,14 @@ class GraphBuilder {
         request,
       } as const;
       this.#requests.set(request, holder);
-      this.vertices.set(holder, allOf([place]));
+      this.vertices.set(holder, allOf([vertex]));
       return holder;
     });
-    this.vertices.set(place, { waitsFor, needs: 1 });
-    return place;
+    this.vertices.set(vertex, { waitsFor, needs: 1 });
+    return vertex;
   }
 
-  #waitOfPod(stuck: Place & { type: 'pod' }): Vertex<Place> {
+  #waitOfPod(stuck: WaitVertex & { type: 'pod' }): Vertex<WaitVertex> {
     const { nowMs } = this.#waits;
     const { stall, pod } = stuck;
     if (stall.sign === 'deadlocked') return HANGS;
@@ -101,14 +107,15 @@ class GraphBuilder {
     const open = awaited.filter((step) => !isCleared(step, stuck, this.#waits));
     if (open.length === 0 && holders.every((holder) => holder.pod === pod))
       return hasStuckThreads(stuck, nowMs) ? HANGS : allOf([OUTSIDE]);
-    // What blocks one replica and spares another is no lock and no callee.
-    if (stall.sign === 'blocked' || calmSiblings(stuck, nowMs).length > 0) return allOf([OUTSIDE]);
+    // A lock or a callee would not block one replica and spare another.
+    if (stall.sign === 'blocked' || healthySiblings(stuck, nowMs).length > 0)
+      return allOf([OUTSIDE]);
     this.locks.set(stuck, this.#lockWaits(stuck, open));
     const known = [...holders.map((each) => this.#request(each)), ...this.#callees(stuck, open)];
     return allOf(known.length > 0 ? known : [OUTSIDE]);
   }
 
-  #callees(stuck: Stuck, open: readonly UsualStep[]): readonly Place[] {
+  #callees(stuck: Stuck, open: readonly UsualStep[]): readonly WaitVertex[] {
     const workers = open.flatMap((step) => this.#workersOf(step));
     const isElsewhere = (step: UsualStep): boolean => this.#workersOf(step).length === 0;
     const sinceMs = this.#waits.nowMs - STUCK_MS;
@@ -124,7 +131,7 @@ class GraphBuilder {
     return alsoOutside ? [...workers, OUTSIDE] : workers;
   }
 
-  #workersOf({ callees }: UsualStep): readonly Place[] {
+  #workersOf({ callees }: UsualStep): readonly WaitVertex[] {
     return [...callees].flatMap((uid) => this.#workers.get(uid) ?? []);
   }
 
@@ -140,12 +147,12 @@ class GraphBuilder {
     );
   }
 
-  #request(holder: Holder): Place {
+  #request(holder: Holder): WaitVertex {
     const { request } = holder;
     const known = this.#requests.get(request);
     if (known !== undefined) return known;
-    const place = { type: 'request', ...holder } as const;
-    this.#requests.set(request, place);
+    const vertex = { type: 'request', ...holder } as const;
+    this.#requests.set(request, vertex);
     const waitsFor = request.next.flatMap((step) => [
       ...this.#workersOf(step),
       ...this.#holders
@@ -155,8 +162,8 @@ class GraphBuilder {
         .map((other) => this.#request(other)),
     ]);
     const hangs = waitsFor.length === 0 && this.#holders.hangs(holder);
-    this.vertices.set(place, hangs ? HANGS : allOf(waitsFor.length > 0 ? waitsFor : [OUTSIDE]));
-    return place;
+    this.vertices.set(vertex, hangs ? HANGS : allOf(waitsFor.length > 0 ? waitsFor : [OUTSIDE]));
+    return vertex;
   }
 }
 
@@ -169,11 +176,11 @@ const build = (waits: Waits): readonly Wait[] => {
   if (stuck.length === 0) return [];
   const { vertices, pods, locks } = new GraphBuilder(waits, stuck);
   const blockers = blockersIn(vertices);
-  return [...pods.values()].map((place) => ({
-    stuck: place,
-    knots: blockers.get(place) ?? [],
-    locks: locks.get(place) ?? [],
-    isCaller: vertices.get(place)?.waitsFor.some(({ type }) => type === 'workers') === true,
+  return [...pods.values()].map((vertex) => ({
+    stuck: vertex,
+    knots: blockers.get(vertex) ?? [],
+    locks: locks.get(vertex) ?? [],
+    isCaller: vertices.get(vertex)?.waitsFor.some(({ type }) => type === 'workers') === true,
   }));
 };
 

@@ -2,7 +2,7 @@
 import type { UnixMs } from '../../../base/domain/clock.ts';
 import type { FieldRevert } from '../../../base/domain/livelock.ts';
 
-/** A revert is forgotten after this time. Tools that reconcile only every ten minutes must fit into it. */
+/** How long a revert is remembered. Must allow for tools that reconcile only every ten minutes. */
 export const REVERT_MEMORY_MS = 1_800_000;
 const MAX_TIMES = 8;
 
@@ -11,7 +11,7 @@ export interface ContestedField {
   readonly newest: FieldRevert;
   readonly sinceMs: UnixMs;
   readonly reverts: number;
-  /** Of the last few reverts, oldest first. */
+  /** Times of the last few reverts, oldest first. */
   readonly timesMs: readonly UnixMs[];
 }
 
@@ -23,7 +23,7 @@ export class ContestedFields {
   readonly #workloads = new Map<string, Map<string, ContestedField>>();
   #arrived: readonly FieldRevert[] = [];
 
-  /** Takes reverts in. They have no time of their own, and get that of the next {@link expire}. */
+  /** Reverts carry no timestamp, so they get the time of the next {@link expire}. */
   add(reverts: readonly FieldRevert[]): void {
     this.#arrived = this.#arrived.concat(reverts);
   }

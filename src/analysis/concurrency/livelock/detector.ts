@@ -21,9 +21,9 @@ import type { Loop } from './loop.ts';
 import { MEMORY_MS, Redeliveries } from './redeliveries.ts';
 import { attemptsFall, RetryStorms } from './retry-storms.ts';
 
-/** After a restart of the operator, a loop that goes on needs this long to show again. */
+/** After an operator restart, an ongoing loop needs this long to show again. */
 const LEARNING_MS = 60_000;
-/** Retry storms, and partitions, that are reported. */
+/** Limit on reported retry storms, and on reported partitions. */
 const MAX_LOOPS = 4;
 
 const CLASSES: Partial<Record<ConcurrencyKind, string>> = {
@@ -39,7 +39,7 @@ const mostImportant = (loops: readonly Loop[]): readonly Loop[] =>
     .toSorted((a, b) => Number(b.isConfirmed) - Number(a.isConfirmed) || a.sinceMs - b.sinceMs)
     .slice(0, MAX_LOOPS);
 
-/** Runs the three checks on one workload. */
+/** Checks one workload for retry storms, redelivered messages and controller fights. */
 export class LivelockWatch implements Watch {
   readonly #storms = new RetryStorms();
   readonly #redeliveries = new Redeliveries();
@@ -68,7 +68,7 @@ export class LivelockWatch implements Watch {
     if (first !== undefined) {
       if (confirmed.length > 0) this.#sinceMs ??= first.sinceMs;
       const { kind, summary } = first.finding;
-      // Unconfirmed loops stay out of an Incident, unless the guards need them: a fight may not hold scaling back.
+      // Unconfirmed loops stay out of an Incident, unless the guards need them: a fight alone may not block scaling.
       const listed = confirmed.length > 0 && !confirmed.every(isFight) ? confirmed : loops;
       return {
         state: confirmed.length > 0 ? 'firing' : 'suspect',

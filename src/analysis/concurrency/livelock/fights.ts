@@ -9,10 +9,10 @@ import type { Loop } from './loop.ts';
 const MIN_REVERTS = 3;
 /** Argo CD backs its self-heal off to five minutes, so a shorter pause does not end a fight. */
 const MIN_CALM_MS = 360_000;
-/** A fight that goes on is found within this time. */
+/** An ongoing fight is detected within this time. */
 export const FIGHT_SHOWS_MS = MIN_REVERTS * MIN_CALM_MS;
 
-const isFought = ({ timesMs }: ContestedField, nowMs: UnixMs): boolean => {
+const isOngoing = ({ timesMs }: ContestedField, nowMs: UnixMs): boolean => {
   const lastMs = timesMs.at(-1) ?? 0;
   const recent = timesMs.filter((timeMs) => lastMs - timeMs <= REVERT_MEMORY_MS);
   const pausesMs = recent.map((timeMs, index) => timeMs - (recent[index - 1] ?? timeMs));
@@ -63,6 +63,5 @@ const loopOf = ({ newest, reverts, sinceMs }: ContestedField): Loop => {
   };
 };
 
-/** Returns the fights that are going on. */
 export const fightsOver = (fields: readonly ContestedField[], nowMs: UnixMs): readonly Loop[] =>
-  fields.filter((field) => isFought(field, nowMs)).map(loopOf);
+  fields.filter((field) => isOngoing(field, nowMs)).map(loopOf);

@@ -5,7 +5,7 @@ import type { ConcurrencyFinding } from '../../../base/domain/concurrency.ts';
 /** Work that repeats without progress, as each of the three checks reports it. */
 export interface Loop {
   readonly finding: ConcurrencyFinding;
-  /** False: it is too young for an Incident. It already holds back restarts, because other triggers fire sooner. */
+  /** False if too recent for an Incident. The loop already blocks restarts, because other triggers fire sooner. */
   readonly isConfirmed: boolean;
   readonly sinceMs: UnixMs;
   readonly traceIds: readonly string[];

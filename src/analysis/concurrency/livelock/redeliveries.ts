@@ -13,12 +13,12 @@ import type { Loop } from './loop.ts';
 
 /** Deliveries of one offset. Rollouts and rebalances repeat a message once or twice. */
 const MIN_DELIVERIES = 4;
-/** From here on restarts are held back: the slow batches of a rebalance loop fire the latency trigger first. */
+/** Restarts are blocked from this count on: the slow batches of a rebalance loop fire the latency trigger first. */
 const EARLY_DELIVERIES = 3;
 /** Error handlers that retry a few times and then skip the message are done sooner. */
 const CONFIRMED_MS = 30_000;
 const PROVEN_MS = 60_000;
-/** Spans that begin closer together may be of one delivery: frameworks and clients each send their own. */
+/** Spans that start closer together may belong to one delivery: frameworks and clients each send their own. */
 const SAME_DELIVERY_MS = 1_000;
 const MIN_CALM_MS = 20_000;
 /** Three times the default of `max.poll.interval.ms`, which a rebalance loop takes for each turn. */
@@ -27,14 +27,13 @@ const MAX_PARTITIONS = 1_024;
 const MAX_OFFSETS = 4;
 const MAX_PODS = 16;
 
-interface Repeated {
+interface RepeatedOffset {
   readonly offset: number;
   readonly firstMs: UnixMs;
   readonly pods: Set<string>;
-  /** The latest traces. */
   traceIds: readonly string[];
   deliveries: number;
-  /** False: each delivery went to a new pod, as when pods read a topic from its start to fill a cache. */
+  /** False if each delivery went to a new pod, as when pods read a topic from its start to fill a cache. */
   hasReturned: boolean;
   lastMs: UnixMs;
   lastEndMs: UnixMs;
@@ -44,15 +43,15 @@ interface Repeated {
 
 interface Partition {
   readonly message: Message;
-  /** The newest run of offsets without a gap. One inside it has certainly been delivered before. */
+  /** The newest range of consecutive offsets. An offset inside it has certainly been delivered before. */
   low: number;
   high: number;
   previous: number;
   arrivedMs: UnixMs;
-  repeated: Repeated[];
+  repeated: RepeatedOffset[];
 }
 
-const countDelivery = (known: Repeated, request: ObservedRequest): void => {
+const countDelivery = (known: RepeatedOffset, request: ObservedRequest): void => {
   const { startMs, podUid, traceId } = request;
   if (startMs < Math.max(known.lastMs + SAME_DELIVERY_MS, known.lastEndMs)) return;
   known.deliveries += 1;
@@ -65,20 +64,20 @@ const countDelivery = (known: Repeated, request: ObservedRequest): void => {
   known.arrivedMs = request.arrivedMs;
 };
 
-const isCurrent = ({ arrivedMs, longestPauseMs }: Repeated, nowMs: UnixMs): boolean =>
+const isCurrent = ({ arrivedMs, longestPauseMs }: RepeatedOffset, nowMs: UnixMs): boolean =>
   nowMs - arrivedMs <= Math.min(MEMORY_MS, Math.max(MIN_CALM_MS, 2 * longestPauseMs));
 
-const isLooping = (each: Repeated, nowMs: UnixMs): boolean =>
+const isLooping = (each: RepeatedOffset, nowMs: UnixMs): boolean =>
   each.deliveries >= EARLY_DELIVERIES && each.hasReturned && isCurrent(each, nowMs);
 
-const isConfirmed = ({ deliveries, firstMs, lastMs }: Repeated): boolean =>
+const isConfirmed = ({ deliveries, firstMs, lastMs }: RepeatedOffset): boolean =>
   deliveries >= MIN_DELIVERIES && lastMs - firstMs >= CONFIRMED_MS;
 
 const stepBack = (partition: Partition, offset: number, request: ObservedRequest): void => {
   const { startMs, podUid, traceId, arrivedMs } = request;
   // The same offset twice in a row may be two spans of one delivery.
   const wasSeen = offset >= partition.low && offset < partition.previous;
-  const worth = (each: Repeated): number =>
+  const worth = (each: RepeatedOffset): number =>
     each.deliveries < MIN_DELIVERIES || isCurrent(each, arrivedMs) ? each.deliveries : 0;
   partition.repeated = [
     ...partition.repeated
@@ -111,7 +110,7 @@ const follow = (partition: Partition, offset: number, request: ObservedRequest):
 
 const loopOf = (
   { group, topic, partition }: Message,
-  stuck: Repeated,
+  stuck: RepeatedOffset,
   isSampled: boolean,
 ): Loop => {
   const { offset, deliveries, firstMs, lastMs, traceIds } = stuck;
@@ -139,9 +138,8 @@ const loopOf = (
   };
 };
 
-/** Follows the partitions that one workload consumes. */
 export class Redeliveries {
-  /** The one that was read last comes last. */
+  /** Least recently consumed first. */
   readonly #partitions = new Map<string, Partition>();
 
   /** @param requests ordered by start */
@@ -163,7 +161,7 @@ export class Redeliveries {
     }
   }
 
-  /** Returns one loop for each partition that is stuck, and forgets what is too old to become one. */
+  /** One loop for each stuck partition. Also drops expired state. */
   loops(nowMs: UnixMs, isSampled: boolean): readonly Loop[] {
     return [...this.#partitions].flatMap(([key, partition]) => {
       if (nowMs - partition.arrivedMs > MEMORY_MS) this.#partitions.delete(key);

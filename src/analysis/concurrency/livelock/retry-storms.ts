@@ -1,9 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * Routes whose requests need far more attempts than usual, because they conflict with each other.
- *
- * With conflict errors that is proven. Without them a loop over more items looks the same, so the route must be one that
- * seldom repeats, its requests must overlap, and they must differ in their attempts, as winners and losers do.
+ * Detects routes whose requests need far more attempts than usual, because they conflict with each other. Conflict
+ * errors prove a storm. Without them a loop over more items looks the same, so the route must normally not repeat
+ * statements, and its requests must overlap and differ in their attempts, as winners and losers do.
  */
 
 import { setNewest } from '../../../base/domain/bounded-cache.ts';
@@ -16,24 +15,24 @@ import type { DatabaseStep, ObservedRequest } from '../observation/observed.ts';
 import type { Loop } from './loop.ts';
 
 const WINDOW_MS = 30_000;
-/** The window that holds back a restart: an error trigger needs about as long. */
+/** The short window that blocks restarts: an error trigger needs about as long to fire. */
 const EARLY_MS = 10_000;
-/** Times the usual attempts at which a storm begins, and below which it ends. Single conflicts give about 1.3. */
+/** Multiples of the baseline attempts at which a storm begins and ends. Occasional conflicts give about 1.3. */
 const FACTOR = { begins: 2, ends: 1.5 };
-/** Requests that retried, and the analyses in which they did: one burst is no storm. */
+/** Minimum of retrying requests, and of evaluations that saw them: one burst is not a storm. */
 const CONFIRMED = { retrying: 10, rounds: 3 };
 const MIN_RETRYING = 3;
-/** No single request decides the mean. */
-const MAX_TIMES_USUAL = 10;
-const USUAL = { minRequests: 20, memoryMs: 1_800_000 };
-/** Repetition without any conflict error is how the route works now, once it has lasted this long. */
+/** Caps the attempts of one request, so that it cannot dominate the mean. */
+const MAX_TIMES_BASELINE = 10;
+const BASELINE = { minRequests: 20, memoryMs: 1_800_000 };
+/** Repetition without conflict errors becomes the new baseline once it has lasted this long. */
 const ACCEPTED_MS = 900_000;
 const MAX_ROUTES = 256;
 
 const SUMS = ['requests', 'attempts', 'retrying', 'conflicting', 'overlapping', 'failed'] as const;
 type Sums = Record<(typeof SUMS)[number], number>;
 
-/** The requests of one route that one analysis saw. */
+/** The requests of one route that one evaluation saw. */
 interface Round extends Sums {
   readonly atMs: UnixMs;
   readonly startMs: UnixMs;
@@ -41,9 +40,8 @@ interface Round extends Sums {
   readonly worst: { readonly count: number; readonly statement: string; readonly traceId: string };
 }
 
-/** What the statements of one request show. */
 interface Attempts {
-  /** How often it repeated its statements without a successful commit in between. */
+  /** How often the request repeated its statements without a successful commit in between. */
   readonly count: number;
   readonly statement: string;
   /** Statements that the database refused because of another transaction. */
@@ -53,10 +51,12 @@ interface Attempts {
 const identityOf = ({ form, keys }: DatabaseStep): string =>
   keys.size === 0 ? form.text : `${form.text} ${[...keys.values()].join()}`;
 
-type Repeated = Pick<Attempts, 'count' | 'statement'>;
+type RepeatedStatement = Pick<Attempts, 'count' | 'statement'>;
 
-/** The most repeated read and write. A write counts whatever its keys, since each attempt may expect another version. */
-const mostRepeated = (steps: readonly DatabaseStep[]): Record<'read' | 'write', Repeated> => {
+/** The most repeated read and write. A write's keys are ignored, since each attempt may expect another version. */
+const mostRepeated = (
+  steps: readonly DatabaseStep[],
+): Record<'read' | 'write', RepeatedStatement> => {
   const runs = new Map<string, number>();
   const most = { read: { count: 1, statement: '' }, write: { count: 1, statement: '' } };
   let isAborted = false;
@@ -75,13 +75,13 @@ const mostRepeated = (steps: readonly DatabaseStep[]): Record<'read' | 'write', 
 };
 
 /**
- * How often one request tried its work. Repeated statements are counted, not errors: Python and Java send no failed span
- * for a conflict at COMMIT, and an optimistic lock fails no statement at all.
- * Returns `null` for a request that cannot conflict, or that repeats because its database fails.
+ * Counts a request's attempts by repeated statements, not errors: Python and Java send no failed span for a conflict at
+ * COMMIT, and an optimistic lock fails no statement at all. Returns `null` for a request that cannot conflict, or that
+ * repeats because its database fails.
  */
 const attemptsOf = ({ steps }: ObservedRequest): Attempts | null => {
   const all = steps.filter((step) => step.kind === 'database');
-  // Without WATCH, Redis refuses nothing: repeated reads and writes fill a cache.
+  // Without WATCH, Redis has no conflicts: repeated reads and writes just fill a cache.
   const isWatched = all.some(({ form }) => form.guards.includes('watch'));
   const own = all.filter(({ system }) => isWatched || system !== 'redis');
   const refused = own.filter(({ conflict }) => conflict !== null);
@@ -111,21 +111,21 @@ const REMEDIES = [
   'Shorten the transaction, or spread the writes over more rows. More replicas only add conflicts.',
 ];
 
-class Route {
+class RouteRetries {
   #rounds: Round[] = [];
-  #usual = { requests: 0, attempts: 0, atMs: 0 };
+  #baseline = { requests: 0, attempts: 0, atMs: 0 };
   #storm: { readonly sinceMs: UnixMs; provenMs: UnixMs } | null = null;
   seenMs: UnixMs = 0;
 
-  /** Until it is learned, only conflict errors count, and one attempt is usual. */
+  /** Baseline attempts per request. Until it is learned, one attempt is assumed and only conflict errors count. */
   get #mean(): number | null {
-    const { requests, attempts } = this.#usual;
-    return requests < USUAL.minRequests ? null : attempts / requests;
+    const { requests, attempts } = this.#baseline;
+    return requests < BASELINE.minRequests ? null : attempts / requests;
   }
 
   /** @param requests ordered by start */
   add(requests: readonly ObservedRequest[], nowMs: UnixMs): void {
-    const usual = this.#mean;
+    const baseline = this.#mean;
     const sums = sumOf([]);
     const counts = new Set<number>();
     let worst = { count: 0, statement: '', traceId: '' };
@@ -139,13 +139,15 @@ class Route {
       if (attempts === null) continue;
       const { count, conflicts, statement } = attempts;
       sums.requests += 1;
-      sums.attempts += usual === null ? count : Math.min(count, MAX_TIMES_USUAL * usual);
+      sums.attempts += baseline === null ? count : Math.min(count, MAX_TIMES_BASELINE * baseline);
       sums.failed += Number(request.failed);
       counts.add(count);
-      // One conflict in a long loop is no series of attempts.
-      if (count < FACTOR.ends * (usual ?? 1)) continue;
+      // A single conflict in a long loop does not make it a series of attempts.
+      if (count < FACTOR.ends * (baseline ?? 1)) continue;
       sums.retrying += 1;
-      sums.conflicting += Number(conflicts > 0 && (usual !== null || 2 * conflicts >= count - 1));
+      sums.conflicting += Number(
+        conflicts > 0 && (baseline !== null || 2 * conflicts >= count - 1),
+      );
       sums.overlapping += Number(overlaps);
       startMs = Math.min(startMs, request.startMs);
       if (count > worst.count) worst = { count, statement, traceId: request.traceId };
@@ -179,32 +181,32 @@ class Route {
 
   #exceeds(rounds: readonly Round[], factor: number): boolean {
     const sums = sumOf(rounds);
-    const usual = this.#mean;
-    if (sums.retrying < MIN_RETRYING || sums.attempts <= factor * (usual ?? 1) * sums.requests)
+    const baseline = this.#mean;
+    if (sums.retrying < MIN_RETRYING || sums.attempts <= factor * (baseline ?? 1) * sums.requests)
       return false;
     if (isProven(sums)) return true;
     const counts = new Set(rounds.flatMap((round) => [...round.counts]));
     return (
-      usual !== null &&
-      usual < FACTOR.ends &&
+      baseline !== null &&
+      baseline < FACTOR.ends &&
       2 * sums.overlapping >= sums.retrying &&
       counts.size > 2
     );
   }
 
-  /** Learns from what leaves the window. Rounds with many conflicts are never usual. */
+  /** Learns the baseline from rounds that leave the window, except those with many conflicts. */
   #learn(old: readonly Round[], nowMs: UnixMs): void {
     const { requests, attempts } = sumOf(
       old.filter((round) => 4 * round.conflicting < round.requests),
     );
     if (requests === 0) return;
-    const before = this.#usual;
-    // A route with few requests keeps enough of them to be known.
+    const before = this.#baseline;
+    // Decay stops early on a quiet route, so that it keeps enough requests for a baseline.
     const kept = Math.max(
-      Math.exp(-Math.max(0, nowMs - before.atMs) / USUAL.memoryMs),
-      Math.min(1, (2 * USUAL.minRequests) / before.requests),
+      Math.exp(-Math.max(0, nowMs - before.atMs) / BASELINE.memoryMs),
+      Math.min(1, (2 * BASELINE.minRequests) / before.requests),
     );
-    this.#usual = {
+    this.#baseline = {
       requests: kept * before.requests + requests,
       attempts: kept * before.attempts + attempts,
       atMs: nowMs,
@@ -215,7 +217,7 @@ class Route {
 const describe = (
   route: string,
   rounds: readonly Round[],
-  usual: number,
+  baseline: number,
   isSampled: boolean,
 ): Omit<Loop, 'isConfirmed' | 'sinceMs'> => {
   const sums = sumOf(rounds);
@@ -233,11 +235,11 @@ const describe = (
     .trim();
   return {
     traceIds: worst.slice(0, 2).map(({ traceId }) => traceId),
-    measures: { attemptsPerRequest, usualAttemptsPerRequest: usual },
+    measures: { attemptsPerRequest, usualAttemptsPerRequest: baseline },
     finding: {
       kind: 'RetryStorm',
       subject: route,
-      summary: `${route} takes ${attemptsPerRequest.toFixed(1)} attempts per request instead of ${usual.toFixed(1)}, and ${failed} % of its requests fail; it repeats ${worst[0]?.statement}`,
+      summary: `${route} takes ${attemptsPerRequest.toFixed(1)} attempts per request instead of ${baseline.toFixed(1)}, and ${failed} % of its requests fail; it repeats ${worst[0]?.statement}`,
       certainty: isProven(sums) && !isSampled ? 'Proven' : 'Suspected',
       ...(caveat !== '' && { caveat }),
       remedies: REMEDIES,
@@ -245,7 +247,7 @@ const describe = (
   };
 };
 
-/** Without conflict errors a new process learns the attempts of a storm as usual, so the recorded mean counts. */
+/** Compares with the recorded baseline: without conflict errors, a new process would learn the storm as normal. */
 export const attemptsFall = ({ key, measures }: RecordedFault): Recheck => {
   const most = FACTOR.ends * (measures['usualAttemptsPerRequest'] ?? 1);
   const isAccepted = observedFor(ACCEPTED_MS);
@@ -261,7 +263,7 @@ export const attemptsFall = ({ key, measures }: RecordedFault): Recheck => {
       const attempts = faultKey(request.route) === key ? attemptsOf(request) : null;
       if (attempts !== null) counts.push(attempts.count);
     }
-    if (counts.length >= 2 * USUAL.minRequests) {
+    if (counts.length >= 2 * BASELINE.minRequests) {
       hasFallen = counts.reduce((sum, each) => sum + each, 0) <= most * counts.length;
       counts = [];
     }
@@ -269,22 +271,21 @@ export const attemptsFall = ({ key, measures }: RecordedFault): Recheck => {
   };
 };
 
-/** Follows the routes of one workload that write to a database. */
 export class RetryStorms {
-  readonly #routes = new Map<string, Route>();
+  readonly #routes = new Map<string, RouteRetries>();
 
-  /** @param requests those that finished since the last analysis, ordered by start */
+  /** @param requests those that finished since the last evaluation, ordered by start */
   add(requests: readonly ObservedRequest[], nowMs: UnixMs): void {
     const usable = requests.filter(({ route, steps }) => route !== '' && steps.length > 0);
     for (const [name, own] of Map.groupBy(usable, ({ route }) => route)) {
-      const route = this.#routes.get(name) ?? new Route();
+      const route = this.#routes.get(name) ?? new RouteRetries();
       route.add(own, nowMs);
       if (route.seenMs !== nowMs) continue;
       setNewest(this.#routes, name, route, MAX_ROUTES);
     }
   }
 
-  /** Returns one loop for each route in a storm. To be called once for each analysis. */
+  /** One loop for each route in a storm. Call it once per evaluation. */
   loops(nowMs: UnixMs, isSampled: boolean): readonly Loop[] {
     return [...this.#routes].flatMap(([name, route]) => route.loop(name, nowMs, isSampled) ?? []);
   }

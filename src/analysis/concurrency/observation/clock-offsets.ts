@@ -1,18 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * How the clocks of pods differ from those of their callers. A server span cannot begin before its client span, so the
- * smallest gap between their starts is the offset plus the shortest time in transit. Ends prove nothing: a server span
+ * Estimates each pod's clock offset from its callers. A server span cannot start before its client span, so the
+ * smallest gap between their starts is the offset plus the shortest transit time. End times are no use: a server span
  * often ends after its caller has the response.
  */
 import type { UnixMs } from '../../../base/domain/clock.ts';
 
-/** Node.js sends starts in whole milliseconds. */
+/** Node.js reports start times in whole milliseconds. */
 const RESOLUTION_MS = 1;
-/** What synchronized clocks differ by, and the shortest times in transit to two pods. */
+/** Covers the skew of synchronized clocks, and the shortest transit times to two pods. */
 const TOLERANCE_MS = 2;
-/** Clocks are corrected, so only the current period and the previous one count. */
+/** Clocks get adjusted, so only the current period and the previous one count. */
 const PERIOD_MS = 150_000;
-/** Fewer calls may all have waited for something. */
+/** With fewer calls, all of them may have been delayed. */
 const MIN_CALLS = 20;
 
 interface Period {
@@ -24,7 +24,7 @@ interface Period {
 export class ClockOffsets {
   readonly #periods = new Map<string, Period[]>();
 
-  /** Notes how long after the caller's span that of a pod began. */
+  /** @param gapMs how long after the caller's span the pod's span started */
   note(podUid: string, gapMs: number, nowMs: UnixMs): void {
     const newest = this.#periods.get(podUid)?.[0];
     if (newest !== undefined && Math.abs(nowMs - newest.sinceMs) < PERIOD_MS) {
@@ -36,7 +36,7 @@ export class ClockOffsets {
     }
   }
 
-  /** Returns by how much a pod's clock is ahead of its callers' at most; negative: behind. `null`: unknown. */
+  /** Upper bound on how far a pod's clock is ahead of its callers'; negative if behind, `null` if unknown. */
   offsetMs(podUid: string, nowMs: UnixMs): number | null {
     const recent = (this.#periods.get(podUid) ?? []).filter(
       ({ sinceMs }) => nowMs - sinceMs < 2 * PERIOD_MS,
@@ -46,7 +46,7 @@ export class ClockOffsets {
     return calls >= MIN_CALLS || leastMs < -TOLERANCE_MS ? leastMs : null;
   }
 
-  /** Returns by how much the clocks of two pods can differ. One that was not measured is taken to be synchronized. */
+  /** Upper bound on the skew between two pods. A clock that was not measured is assumed to be synchronized. */
   skewMs(podUid: string, other: string, nowMs: UnixMs): number {
     if (podUid === other) return RESOLUTION_MS;
     const [own, others] = [this.offsetMs(podUid, nowMs), this.offsetMs(other, nowMs)];

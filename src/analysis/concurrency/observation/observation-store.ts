@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * Assembles requests from spans, only for the workloads that a concurrency detector reads. The span ring cannot serve
- * for this: it holds no attributes, and forgets the oldest spans first, which here matter most.
+ * Assembles requests from spans, only for workloads that a concurrency detector reads. The span ring is unsuitable: it
+ * has no attributes, and evicts the oldest spans first, which here matter most.
  */
 import type { UnixMs } from '../../../base/domain/clock.ts';
 import type { ContainerRef, ObjectDelta, WorkloadRef } from '../../../base/domain/entity.ts';
@@ -18,18 +18,17 @@ import { type PodState, WorkloadRequests } from './workload-requests.ts';
 
 /** About 36 MiB of heap. */
 const DEFAULT_UNITS = 250_000;
-/** A workload that no detector has read for so long is no longer observed. */
+/** A workload that no detector has read for this long is no longer observed. */
 export const UNREAD_MS = 120_000;
 const MAX_LANGUAGES = 4;
 const STABLE_NAME = ['db.system.name'];
 
-/** How a {@link ConcurrencyBook} is set up. */
 export interface ConcurrencyOptions {
-  /** Seed of hashes that senders must not be able to guess. */
+  /** Hash seed; senders must not be able to guess it. */
   readonly seed?: number;
-  /** The receiver refuses senders that do not prove who they are. */
+  /** The receiver rejects unauthenticated senders. */
   readonly authenticatesSenders?: boolean;
-  /** Knows when metrics count more requests than spans. Most samplers do not say that they sample. */
+  /** Reveals sampling, when metrics count more requests than spans. Most samplers do not declare it. */
   readonly requests?: Pick<RequestLedger, 'find'>;
   /** Memory for all workloads together; see `UNITS`. */
   readonly units?: number;
@@ -42,7 +41,7 @@ interface ObservedPod {
   readonly isAuthenticated: boolean;
 }
 
-/** Returns the kind of request that a span encloses; `null`: none. */
+/** The kind of request that a span encloses, if any. */
 const requestKind = (span: Span): ObservedRequest['kind'] | null => {
   if (span.kind === SPAN_KIND.server) return 'server';
   if (span.kind === SPAN_KIND.consumer && !span.has(SPAN_TRAIT.receives)) return 'consumer';
@@ -65,7 +64,7 @@ export class ConcurrencyBook {
     this.#reader = new SpanReader(valueHasher(options.seed ?? 0), calleeOf);
   }
 
-  /** Returns the requests of a workload. They are observed from the first call on. */
+  /** The first call starts observing the workload. */
   read(
     { uid, namespace }: Pick<WorkloadRef, 'uid' | 'namespace'>,
     nowMs: UnixMs,
@@ -77,24 +76,21 @@ export class ConcurrencyBook {
     return workload;
   }
 
-  /** Applies a change of a pod. */
   apply(delta: ObjectDelta): void {
     if (delta.kind !== 'delete') return;
     this.clocks.forget(delta.podUid);
     for (const workload of this.#workloads.values()) workload.forget(delta.podUid, this.#nowMs);
   }
 
-  /** Lists the workloads that are observed. */
   observed(): readonly WorkloadRequests[] {
     return this.#workloads.values();
   }
 
-  /** True while some workload is observed. */
   get isActive(): boolean {
     return this.#workloads.size > 0;
   }
 
-  /** Notes how long after the caller's span that of the callee began. Another namespace's clock does not count. */
+  /** Records how long after the caller's span the callee's started. Calls across namespaces are ignored. */
   noteCall(caller: ContainerRef, { pod, workload }: ContainerRef, gapMs: number): void {
     if (caller.pod.namespace !== pod.namespace || caller.pod.uid === pod.uid) return;
     if (this.#workloads.peek(workload?.uid ?? '')) this.clocks.note(pod.uid, gapMs, this.#nowMs);
@@ -135,7 +131,7 @@ export class ConcurrencyBook {
     workload.add(trace, { spanId, parentId, head, step, weight, isAuthenticated }, nowMs);
   }
 
-  /** Delivers what has settled, and stops observing workloads that nobody reads. */
+  /** Delivers settled requests, and stops observing workloads that are no longer read. */
   expire(nowMs: UnixMs): void {
     this.#nowMs = nowMs;
     this.#workloads.expire(nowMs, (workload, isDropped) => {

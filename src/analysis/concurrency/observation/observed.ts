@@ -1,9 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * What the concurrency detectors read: the requests of a workload's pods, each with its steps in order.
- *
- * Times are those of the sending pod's clock, in ms with fractions. Keys, parameters and paths are hashes; equal
- * values give equal hashes within one process. Requests and steps are never changed and may be kept.
+ * The types that the concurrency detectors read: the requests of a workload's pods, each with its steps in order. Times
+ * are fractional milliseconds on the sending pod's clock. Keys, parameters and paths are hashes, comparable within one
+ * process. Requests and steps are immutable and may be kept.
  */
 import type { UnixMs } from '../../../base/domain/clock.ts';
 import type { WorkloadRef } from '../../../base/domain/entity.ts';
@@ -21,11 +20,11 @@ export interface StatementForm {
   readonly effect: 'read' | 'write' | 'begin' | 'commit' | 'rollback' | 'acquire' | 'other';
   /** In lower case, without quotes, schema or alias. The table that is written comes first. Empty for Redis. */
   readonly tables: readonly string[];
-  /** What the text itself does against concurrent writers. */
+  /** How the statement itself protects against concurrent writers. */
   readonly guards: readonly Guard[];
   /** Columns that its WHERE clause compares, in lower case. */
   readonly conditions: readonly string[];
-  /** Names in the list of a SELECT, with `*` for all or too many. */
+  /** Names in the SELECT list; `*` for all columns, or too many to list. */
   readonly selected: readonly string[];
   /** Columns that an UPDATE or INSERT sets; `expiry` if a Redis command sets that too. */
   readonly assigned: readonly string[];
@@ -53,7 +52,7 @@ interface Timed {
 export interface DatabaseStep extends Timed {
   readonly kind: 'database';
   readonly form: StatementForm;
-  /** `postgresql`, `redis`; empty for the spans of an ORM or a data source, which do not say. */
+  /** `postgresql`, `redis`; empty for the spans of an ORM or a data source, which do not report it. */
   readonly system: string;
   /** `host:port`, or the host alone; empty: not sent. */
   readonly server: string;
@@ -79,10 +78,10 @@ export interface CallStep extends Timed {
   readonly isUnanswered: boolean;
 }
 
-/** One thing that a request did and finished. A step that still hangs has sent no span. */
+/** A finished operation of a request. A step that still hangs has sent no span. */
 export type Step = DatabaseStep | CallStep;
 
-/** The message that a consumer span processed. A text that was not sent is empty. */
+/** The message that a consumer span processed. Strings that were not sent are empty. */
 export interface Message {
   readonly system: string;
   readonly group: string;
@@ -91,7 +90,7 @@ export interface Message {
   readonly offset: number | null;
 }
 
-/** What one pod did for one server span, one consumer span, or one trace that it began itself. */
+/** What one pod did for one server span, one consumer span, or one trace that the pod started. */
 export interface ObservedRequest {
   readonly podUid: string;
   /** 32 hexadecimal digits. */
@@ -106,7 +105,7 @@ export interface ObservedRequest {
   readonly path: number | null;
   /** Hashes of the path's segments that look like ids, comparable with {@link DatabaseStep.keys}. */
   readonly pathIds: readonly number[];
-  /** The span that caused it, folded to a number; 0: none, or unknown. */
+  /** Id of the calling span, folded to a number; 0 if there is none or it is unknown. */
   readonly parentId: number;
   /** Spans that it links to, such as the producers of a batch. */
   readonly links: readonly number[];
@@ -120,32 +119,31 @@ export interface ObservedRequest {
   /** A health check, by user agent or route. */
   readonly isProbe: boolean;
   readonly message: Message | null;
-  /** By start. */
+  /** Ordered by start. */
   readonly steps: readonly Step[];
   /** It has a BEGIN without a later COMMIT or ROLLBACK. */
   readonly isInTransaction: boolean;
   /** False: steps may be missing, because there were too many or observation began during the request. */
   readonly isComplete: boolean;
-  /** Requests that it stands for; above 1 when traces are sampled. */
+  /** Requests that it represents; above 1 when traces are sampled. */
   readonly weight: number;
-  /** All its spans came from senders that proved who they are. */
+  /** All its spans came from authenticated senders. */
   readonly isAuthenticated: boolean;
   /** When its newest span arrived, by the operator's clock. */
   readonly arrivedMs: UnixMs;
 }
 
-/** The result of {@link Observation.finished}. */
 export interface FinishedRequests {
   readonly requests: readonly ObservedRequest[];
   /** The argument of the next call. */
   readonly cursor: number;
 }
 
-/** The requests of one workload. It is observed from the first read on, until nobody reads it any more. */
+/** The requests of one workload. Observation starts with the first read, and stops when the reads stop. */
 export interface Observation {
   /** When observation began. */
   readonly sinceMs: UnixMs;
-  /** When spans were last dropped for lack of memory; 0: never. A span that is missing proves nothing then. */
+  /** When spans were last dropped for lack of memory; 0: never. After a drop, a missing span proves nothing. */
   readonly droppedMs: UnixMs;
   /** Recent traces were sampled, by their senders or here under load. */
   readonly isSampled: boolean;

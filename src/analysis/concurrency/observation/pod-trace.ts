@@ -9,14 +9,14 @@ import type { RequestHead } from './span-reader.ts';
 
 /** A request waits this long for steps that arrive after its own span. */
 export const SETTLE_MS = 2_000;
-/** What is held is measured in units of about 150 bytes. */
+/** Memory is accounted in units of about 150 bytes. */
 export const UNITS = { trace: 4, request: 3, step: 1, key: 2, parent: 0.5 } as const;
 const MAX_UNITS = 2_048;
 const MAX_DEPTH = 64;
-/** Up to so many spans, a search is faster than building an index. */
+/** Up to this many spans, a linear search is faster than building an index. */
 const MAX_SCANNED = 16;
 
-/** One span, as far as it is kept. */
+/** The parts of a span that are kept. */
 export interface ReadSpan {
   readonly spanId: number;
   readonly parentId: number;
@@ -26,12 +26,12 @@ export interface ReadSpan {
   readonly isAuthenticated: boolean;
 }
 
-/** A link in the list of a trace. There are many traces of a few spans each, for which maps would be most of the memory. */
+/** A node of a trace's linked list. There are many traces of a few spans each, so maps would dominate the memory. */
 interface HeldSpan {
   readonly spanId: number;
   readonly parentId: number;
   readonly head: RequestHead | null;
-  /** `null` also when nobody needs it any more. */
+  /** Also `null` once the step is no longer needed. */
   step: Step | null;
   readonly arrivedMs: UnixMs;
   isDelivered: boolean;
@@ -60,11 +60,10 @@ const UNKNOWN: Omit<RequestHead, 'startMs'> = {
 const unitsOfStep = (step: Step): number =>
   UNITS.step + (step.kind === 'database' && step.keys.size > 0 ? UNITS.key : 0);
 
-/** The size of some steps. */
 export const unitsOf = (steps: readonly Step[]): number =>
   steps.reduce((sum, step) => sum + unitsOfStep(step), 0);
 
-/** An ORM writes its changes during the span of its commit, so a commit counts from its end. */
+/** An ORM flushes its changes during its commit span, so such a commit is ordered by its end. */
 const orderMs = (step: Step): UnixMs =>
   step.kind === 'database' && step.form.effect === 'commit' && step.system === ''
     ? step.endMs
@@ -93,7 +92,7 @@ const rootAbove = (from: HeldSpan, find: (id: number) => HeldSpan | undefined): 
   return null;
 };
 
-/** For a step whose parent is missing. The time decides, if it fits only one request. */
+/** Fallback for a step whose parent is missing: the request that encloses it in time, if there is exactly one. */
 const rootAround = ({ startMs }: Step, spans: readonly HeldSpan[]): Root | null => {
   const around = spans
     .filter(isRoot)
@@ -101,7 +100,7 @@ const rootAround = ({ startMs }: Step, spans: readonly HeldSpan[]): Root | null 
   return around.length === 1 ? around[0]! : null;
 };
 
-/** Returns a search by span id. Of spans with one id, the newest that encloses a request wins, or else the newest. */
+/** A lookup by span id. Among duplicates, the newest that encloses a request wins, or else the newest. */
 const finderOf = (spans: readonly HeldSpan[]): ((id: number) => HeldSpan | undefined) => {
   const ranked = [...spans.filter((span) => !isRoot(span)), ...spans.filter(isRoot)];
   if (ranked.length <= MAX_SCANNED) return (id) => ranked.findLast(({ spanId }) => spanId === id);
@@ -114,8 +113,8 @@ export class PodTrace {
   /** When its newest span arrived. */
   arrivedMs: UnixMs = 0;
   units: number = UNITS.trace;
-  /** A hash of its id, from which it is sampled. */
-  readonly lot: number;
+  /** Hash of the trace id, which decides whether the trace is sampled. */
+  readonly samplingHash: number;
   readonly #traceId: string;
   #first: HeldSpan | null = null;
   #last: HeldSpan | null = null;
@@ -127,8 +126,8 @@ export class PodTrace {
   #isAuthenticated = true;
 
   /** @param gapMs spans that arrived until then may be missing */
-  constructor(podUid: string, traceId: string, lot: number, gapMs: UnixMs) {
-    this.lot = lot;
+  constructor(podUid: string, traceId: string, samplingHash: number, gapMs: UnixMs) {
+    this.samplingHash = samplingHash;
     this.podUid = podUid;
     this.#traceId = traceId;
     this.#gapMs = gapMs;
@@ -147,11 +146,14 @@ export class PodTrace {
     return this.#steps > 0;
   }
 
-  /** Adds a span that stands for `weight` spans. @returns false if there was no room for it */
-  add(span: ReadSpan, weight: number, hasRoom: boolean, nowMs: UnixMs): boolean {
+  /** Adds a span that represents `weight` spans. Returns false if it was dropped for lack of capacity. */
+  add(span: ReadSpan, weight: number, hasCapacity: boolean, nowMs: UnixMs): boolean {
     const { spanId, parentId, head, step } = span;
-    // A request may exceed the limit: without it, its steps would look unfinished.
-    if ((!hasRoom || this.units >= MAX_UNITS) && (head === null || this.units >= 2 * MAX_UNITS)) {
+    // A request's enclosing span may exceed the limit: without it, the steps would look unfinished.
+    if (
+      (!hasCapacity || this.units >= MAX_UNITS) &&
+      (head === null || this.units >= 2 * MAX_UNITS)
+    ) {
       this.#gapMs = Number.POSITIVE_INFINITY;
       return false;
     }
@@ -172,7 +174,7 @@ export class PodTrace {
     return true;
   }
 
-  /** Returns the requests that have waited long enough, and drops the steps that nobody needs any more. */
+  /** Returns the requests that have waited long enough, and drops the steps that are no longer needed. */
   settle(nowMs: UnixMs): ObservedRequest[] {
     const settled: ObservedRequest[] = [];
     for (const [root, held] of this.#byRoot()) {
@@ -204,7 +206,7 @@ export class PodTrace {
     return requests;
   }
 
-  /** The spans with steps, by the span that encloses their request; `null`: none does. */
+  /** The spans with steps, by the span that encloses their request; `null` for those without one. */
   #byRoot(): Map<Root | null, HeldSpan[]> {
     const spans: HeldSpan[] = [];
     const byRoot = new Map<Root | null, HeldSpan[]>().set(null, []);
@@ -220,7 +222,7 @@ export class PodTrace {
     return byRoot;
   }
 
-  /** Each field is named: copying them by a spread takes several times as long, and more memory. */
+  /** Lists every field, because a spread takes several times as long and more memory. */
   #request(head: RequestHead | null, held: readonly HeldSpan[]): ObservedRequest {
     const steps = held.map(({ step }) => step!);
     if (steps.length > 1) steps.sort((a, b) => orderMs(a) - orderMs(b) || a.endMs - b.endMs);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Separates what may be shown of a request, its route, from what may not: the ids in its path. */
+/** Splits a request's path into the route, which is safe to show, and the ids, which are not. */
 
 const MAX_ROUTE_CHARS = 120;
 const MAX_IDS = 4;
@@ -7,7 +7,7 @@ const MAX_IDS = 4;
 const LOOKS_LIKE_ID = /^(?!v\d+(?:(?:alpha|beta)\d*)?$).*[\d@%]/i;
 /** `{id}`, `<int:id>`, `:id`, `[id]` */
 const PLACEHOLDER = /^[{<:[]/;
-/** These stand where an id would, and mean another row for each user. */
+/** Segments that take the place of an id, but mean a different row for each user. */
 const NO_ID = /^(?:0+|me|my|mine|self|current|new|default|null|undefined)$/i;
 
 /** Returns the path of a URL or a request target, without its query. */
@@ -21,7 +21,6 @@ export const routeOf = (method: string, template: string, spanName: string): str
   return [first, ...masked].join('/').slice(0, MAX_ROUTE_CHARS);
 };
 
-/** Returns the segments of a path that identify something. */
 export const idsInPath = (path: string, template: string): string[] => {
   const [segments, parts] = [path, template].map((each) => each.split('/').filter(Boolean)) as [
     string[],

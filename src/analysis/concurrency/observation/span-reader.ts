@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Turns single spans into steps, and into the head of a request. Values are hashed here and go no further. */
+/** Turns single spans into steps and request heads. Values are hashed here, and never passed on in clear text. */
 import { BoundedCache } from '../../../base/domain/bounded-cache.ts';
 import type { WorkloadRef } from '../../../base/domain/entity.ts';
 import {
@@ -18,7 +18,7 @@ import { parseRedis } from './redis-command.ts';
 import { idsInPath, pathOf, routeOf } from './request-path.ts';
 import { parseSql } from './sql-statement.ts';
 
-/** What the enclosing span says of a request. */
+/** The fields of a request that come from its enclosing span. */
 export type RequestHead = Omit<
   ObservedRequest,
   | 'podUid'
@@ -34,7 +34,7 @@ export type RequestHead = Omit<
 /** Finds the workload behind the peer of a span. */
 export type CalleeOf = (peer: number) => WorkloadRef | null;
 
-/** All namespaces share these, so nothing in one may depend on more than the text of the statement. */
+/** Cached across namespaces, so it must depend on nothing but the statement's text. */
 interface Statement {
   /** `null`: the text is neither SQL nor a Redis command. */
   readonly form: StatementForm | null;
@@ -44,9 +44,9 @@ interface Statement {
 }
 
 interface SpanName {
-  /** What the name alone says, for a span without a statement. */
+  /** Derived from the name alone, for a span without a statement. */
   readonly form: StatementForm;
-  /** It is a step even without the attributes of a database. */
+  /** The span is a step even without database attributes. */
   readonly isStep: boolean;
   readonly isProbe: boolean;
 }
@@ -57,9 +57,9 @@ const NAMED_EFFECTS: readonly (readonly [RegExp, StatementForm['effect']])[] = [
   [/^(?:\S*(?:transaction|tx)\.)?rollback\b/i, 'rollback'],
   [/^(?:begin\b|\S*\.begin_?tx$)/i, 'begin'],
 ];
-/** The spans of Hibernate and of JDBC data sources are internal ones. */
+/** Hibernate and JDBC data sources send these as internal spans. */
 const INTERNAL_STEP = /^(?:Transaction\.(?:commit|rollback)|\w+\.getConnection)$/;
-/** SQLSTATE, the numbers of MySQL and SQL Server, and what drivers and ORMs call them. */
+/** SQLSTATEs, MySQL and SQL Server error numbers, and the messages of drivers and ORMs. */
 const CONFLICTS: readonly (readonly [Conflict, RegExp, RegExp])[] = [
   [
     'deadlock',
@@ -111,7 +111,7 @@ const readName = (name: string): SpanName => {
 export class SpanReader {
   readonly #hash: HashValue;
   readonly #calleeOf: CalleeOf;
-  /** So that the requests to a route share its texts. */
+  /** Lets the requests of a route share their strings. */
   readonly #routes = new BoundedCache<Pick<RequestHead, 'method' | 'route'>>(CACHED);
   readonly #names = new BoundedCache<SpanName>(CACHED);
   readonly #readSql = (text: string): Statement => this.#hashValues(parseSql(text));
@@ -126,7 +126,6 @@ export class SpanReader {
     return this.#names.get(name, () => readName(name));
   }
 
-  /** Returns `null` for a span that is no step. */
   step(span: Span): Step | null {
     const { kind, peerKind } = span;
     if (span.isDatabaseCall || this.#nameOf(span).isStep) return this.#databaseStep(span);
@@ -257,7 +256,7 @@ export class SpanReader {
   #conflict(span: Span): Conflict | null {
     const code = span.attribute(ATTRIBUTE.errorCode);
     const text = span.exceptionText();
-    // The text first: MySQL reports a deadlock as 40001, and 1205 is one in SQL Server.
+    // The text takes precedence: MySQL reports a deadlock as 40001, and 1205 means deadlock in SQL Server.
     const found =
       CONFLICTS.find(([, , words]) => words.test(text)) ??
       CONFLICTS.find(([, codes]) => codes.test(code));

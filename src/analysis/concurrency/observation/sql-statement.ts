@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * Reads from a SQL statement what matters for concurrency. It is no parser: SDKs truncate and mask statements, and
- * a parser for each dialect would reject those. What it cannot read it leaves out.
+ * Extracts what matters for concurrency from a SQL statement, and skips what it cannot read. It is not a full parser:
+ * SDKs truncate and mask statements, and a parser for each dialect would reject those.
  */
 import { fingerprint } from '../../core/statement-fingerprint.ts';
 import type { Guard, StatementForm } from './observed.ts';
@@ -158,7 +158,7 @@ const readWhere = (where: Tokens): { columns: string[]; values: Map<string, Toke
     const value = comparedValue(where, at + 1);
     if (isValue(value)) values.set(token.text, value);
   }
-  // With alternatives, no value identifies the row.
+  // With OR, no value identifies the row.
   return {
     columns: [...columns],
     values: where.some((each) => is(each, 'or')) ? new Map() : values,

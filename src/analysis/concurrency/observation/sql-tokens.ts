@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Splits SQL of any common dialect into tokens. It accepts statements that were truncated or masked. */
 
-/** One word, value or sign. */
 export interface Token {
   /** `name` is quoted, so it is never a keyword. `parameter` includes a literal that the SDK masked. */
   readonly type: 'word' | 'name' | 'literal' | 'parameter' | 'sign';
@@ -26,7 +25,7 @@ const TOKEN = new RegExp(
   ].join('|'),
   'giu',
 );
-/** Dialects disagree on where a text with one of these ends, so anything after it could be a value. */
+/** Dialects disagree on where such a string literal ends, so anything after it could be a value. */
 const AMBIGUOUS_QUOTE = /\\['"]|#[^\n'"#]*\w'\w|\bn?q'[[({<!|]/i;
 const MAX_NAME_CHARS = 63;
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * The requests of one workload. When it sends more than fits, whole traces are sampled by their id: a missing span
+ * Collects the requests of one workload. When it sends more than fits, whole traces are sampled by id: a missing span
  * would make a request look stuck or unguarded.
  */
 import type { UnixMs } from '../../../base/domain/clock.ts';
@@ -16,27 +16,26 @@ const FINISHED_MS = 15_000;
 const UNFINISHED_MS = 600_000;
 /** A finished trace is remembered so that its late steps do not look like an unfinished request. */
 const REMEMBERED = { ms: 120_000, traces: 1_024 } as const;
-/** Of the traces that stay unfinished, the oldest are kept: they hold what the others wait for. */
+/** The oldest unfinished traces are kept, because they hold what the others wait for. */
 const STUCK = { afterMs: 30_000, perPod: 256 } as const;
 const SWEEP_MS = 5_000;
 /** Longer than the interval at which SDKs export. */
 const RATE_MS = 10_000;
 const UNITS_PER_SPAN = 5;
-/** Assembling a span costs several times as much CPU as counting it, so the busy workloads of a namespace share a rate. */
+/** Assembling a span costs several times the CPU of counting it, so a namespace's busy workloads share a rate. */
 const SPANS_PER_SECOND = { shared: 1_500, least: 100 } as const;
-/** Load comes in bursts, so the highest of so many rates counts. */
+/** Load comes in bursts, so the highest of this many recent rates counts. */
 const RATES = 6;
 const SAMPLED_MS = 300_000;
 
-/** What is held of one pod. */
 export interface PodState {
   readonly podUid: string;
   /** By a hash of the trace id, oldest first. */
   readonly traces: Map<number, PodTrace>;
-  /** None of them has a higher lot, so most spans that are sampled out need not be looked up. */
-  highestLot: number;
+  /** Upper bound on the traces' sampling hashes (0 to 1), so most spans that are sampled out need no lookup. */
+  highestHash: number;
   readonly sent: Set<Sent>;
-  /** Of the SDKs in its containers. */
+  /** The SDK languages of its containers. */
   readonly languages: Set<string>;
 }
 
@@ -48,7 +47,7 @@ interface Finished {
 const sizeOf = ({ steps }: ObservedRequest): number => UNITS.request + unitsOf(steps);
 
 /** Turns a hash into a number from 0 to 1. */
-const partOf = (lot: number): number => (lot >>> 0) / 2 ** 32;
+const fractionOf = (samplingHash: number): number => (samplingHash >>> 0) / 2 ** 32;
 
 export class WorkloadRequests implements Observation {
   readonly sinceMs: UnixMs;
@@ -79,7 +78,7 @@ export class WorkloadRequests implements Observation {
     this.#namespace = namespace;
     this.#memory = memory;
     this.sinceMs = this.readMs = this.#gapMs = this.#offered.sinceMs = nowMs;
-    // Above every cursor of an earlier observation, which a detector may still hold.
+    // Starts above every cursor of an earlier observation, which a detector may still hold.
     this.#cursor = Math.floor(nowMs) * 1_000;
   }
 
@@ -99,7 +98,6 @@ export class WorkloadRequests implements Observation {
     return [...this.#pods.values()];
   }
 
-  /** The languages of its pods' SDKs. */
   get languages(): readonly string[] {
     return [...new Set(this.pods.flatMap(({ languages }) => [...languages]))];
   }
@@ -120,17 +118,15 @@ export class WorkloadRequests implements Observation {
     return requests.sort((a, b) => a.startMs - b.startMs);
   }
 
-  /** Notes that a sender leaves traces out. */
   noteSampled(nowMs: UnixMs): void {
     this.#sampledMs = nowMs;
   }
 
-  /** Returns the state of a pod of this workload. */
   pod(podUid: string): PodState {
     const pod = this.#pods.get(podUid) ?? {
       podUid,
       traces: new Map(),
-      highestLot: 0,
+      highestHash: 0,
       sent: new Set(),
       languages: new Set(),
     };
@@ -140,23 +136,23 @@ export class WorkloadRequests implements Observation {
 
   /** Finds or opens the trace of a span. Returns `null` if it is not kept. */
   open(pod: PodState, span: Pick<Span, 'traceWord' | 'traceId'>, nowMs: UnixMs): PodTrace | null {
-    const lot = mix(span.traceWord(3) ^ mix(span.traceWord(1) ^ this.#seed)) | 0;
+    const samplingHash = mix(span.traceWord(3) ^ mix(span.traceWord(1) ^ this.#seed)) | 0;
     this.#offered.spans += 1;
-    const isChosen = partOf(lot) < this.#share;
-    if (!isChosen && partOf(lot) > pod.highestLot) return null;
-    // A signed word: a map finds no other key as fast.
-    const key = mix(lot ^ mix(span.traceWord(2) ^ mix(span.traceWord(0)))) | 0;
+    const isChosen = fractionOf(samplingHash) < this.#share;
+    if (!isChosen && fractionOf(samplingHash) > pod.highestHash) return null;
+    // Signed 32-bit integers are the fastest map keys.
+    const key = mix(samplingHash ^ mix(span.traceWord(2) ^ mix(span.traceWord(0)))) | 0;
     const known = pod.traces.get(key);
-    // Once in billions of pairs, two traces have one key. The second is left out, as by sampling.
-    if (known !== undefined) return known.lot === lot ? known : null;
+    // Keys collide once in billions of pairs. The second trace is then skipped, as if sampled out.
+    if (known !== undefined) return known.samplingHash === samplingHash ? known : null;
     if (!isChosen) return null;
     if (this.#spare() <= 0) {
       this.droppedMs = this.#gapMs = nowMs;
       return null;
     }
-    const trace = new PodTrace(pod.podUid, span.traceId(), lot, this.#gapMs);
+    const trace = new PodTrace(pod.podUid, span.traceId(), samplingHash, this.#gapMs);
     pod.traces.set(key, trace);
-    pod.highestLot = Math.max(pod.highestLot, partOf(lot));
+    pod.highestHash = Math.max(pod.highestHash, fractionOf(samplingHash));
     this.#account(trace.units);
     return trace;
   }
@@ -165,15 +161,15 @@ export class WorkloadRequests implements Observation {
   add(trace: PodTrace, span: ReadSpan, nowMs: UnixMs): void {
     const before = trace.units;
     if (span.weight > 1) this.noteSampled(nowMs);
-    // Open traces may overdraw a little, so that they stay whole.
-    const hasRoom = this.#spare() > -this.#units / 8;
-    if (!trace.add(span, span.weight / this.#share, hasRoom, nowMs) && !hasRoom)
+    // Open traces may exceed the quota a little, so that they stay complete.
+    const hasCapacity = this.#spare() > -this.#units / 8;
+    if (!trace.add(span, span.weight / this.#share, hasCapacity, nowMs) && !hasCapacity)
       this.droppedMs = nowMs;
     this.#account(trace.units - before);
     if (trace.hasRequests && !this.#waiting.has(trace)) this.#waiting.set(trace, nowMs);
   }
 
-  /** Delivers the requests that have settled, and forgets what is old. */
+  /** Delivers the requests that have settled, and drops expired state. */
   advance(nowMs: UnixMs): void {
     for (const [trace, sinceMs] of this.#waiting) {
       if (Math.abs(nowMs - sinceMs) < SETTLE_MS) break;
@@ -198,7 +194,6 @@ export class WorkloadRequests implements Observation {
     this.#pods.delete(podUid);
   }
 
-  /** Gives all its memory back. */
   close(): void {
     this.#account(-this.#units);
     this.#memory.countBusy(this.#namespace, this, false);
@@ -226,7 +221,7 @@ export class WorkloadRequests implements Observation {
       const ageMs = nowMs - trace.arrivedMs;
       if (trace.hasSteps && ageMs > STUCK.afterMs) stuck += 1;
       // The late steps of a trace that is now sampled out are left out with it.
-      const isRemembered = newer < remembered && partOf(trace.lot) < this.#share;
+      const isRemembered = newer < remembered && fractionOf(trace.samplingHash) < this.#share;
       const isKept = trace.hasSteps
         ? ageMs < UNFINISHED_MS && (ageMs <= STUCK.afterMs || stuck <= STUCK.perPod)
         : ageMs < REMEMBERED.ms && (isRemembered || (!trace.hasRequests && ageMs <= STUCK.afterMs));
@@ -234,8 +229,9 @@ export class WorkloadRequests implements Observation {
       traces.delete(key);
       this.#account(-trace.units);
     }
-    pod.highestLot = 0;
-    for (const { lot } of traces.values()) pod.highestLot = Math.max(pod.highestLot, partOf(lot));
+    pod.highestHash = 0;
+    for (const { samplingHash } of traces.values())
+      pod.highestHash = Math.max(pod.highestHash, fractionOf(samplingHash));
   }
 
   #adjustShare(nowMs: UnixMs): void {
@@ -251,7 +247,7 @@ export class WorkloadRequests implements Observation {
       Math.max(1, this.#units + this.#spare()) / needed,
       Math.max(least, shared / Math.max(1, busy)) / rate,
     );
-    // It rises only with room to spare, so that a steady load does not change it back and forth.
+    // The share rises only with ample headroom, so that it does not flap under steady load.
     if (fitting >= this.#share && fitting < Math.min(1.5, 3 * this.#share)) return;
     const share = Math.min(1, 2 ** Math.floor(Math.log2(fitting)));
     if (share > this.#share) this.#gapMs = this.#raisedMs = nowMs;

@@ -41,21 +41,23 @@ const kindOf = ({ form }: DatabaseStep): keyof typeof REMEDIES => {
   return form.operation === 'INSERT' ? 'insert' : 'update';
 };
 
-/** What limits the findings of a workload. */
-interface Context {
+/** What limits the certainty of a workload's findings. */
+interface FindingContext {
   readonly isSampled: boolean;
   /** By uid. */
   readonly podNames: ReadonlyMap<string, string>;
   readonly isClockKnown: (podUid: string) => boolean;
 }
 
-/** Returns the finding of a route. */
-const findingOf = ({ route, pairs, example }: RouteRace, context: Context): ConcurrencyFinding => {
+const findingOf = (
+  { route, pairs, example }: RouteRace,
+  context: FindingContext,
+): ConcurrencyFinding => {
   const { first, second, isClear } = example;
   const kind = kindOf(second.write);
   const [table] = second.write.form.tables;
   const pods = [first.request.podUid, second.request.podUid];
-  const doubts = [
+  const caveats = [
     !second.isExact && 'The spans do not name the row, so it is inferred from the id in the path.',
     !isClear && 'One read overlapped the other write, and may have seen it.',
     pods[0] !== pods[1] &&
@@ -76,8 +78,8 @@ const findingOf = ({ route, pairs, example }: RouteRace, context: Context): Conc
     kind: 'LostUpdate',
     subject: route,
     summary: `${counted(pairs, 'pair')} of concurrent requests to ${route} ${did}`,
-    certainty: doubts.length === 0 ? 'Proven' : 'Suspected',
-    caveat: [...doubts, harm].join(' '),
+    certainty: caveats.length === 0 ? 'Proven' : 'Suspected',
+    caveat: [...caveats, harm].join(' '),
     interleaving: interleavingOf(
       [first.request, second.request],
       [
@@ -138,7 +140,7 @@ class RaceWatch implements Watch {
   }
 }
 
-/** Finds lost updates, and checks that two requests pass at once. */
+/** Finds lost updates and check-then-act races. */
 export const race = defineSymptom({
   id: 'Race',
   title: 'Concurrent requests read and then write the same row or key without a guard',

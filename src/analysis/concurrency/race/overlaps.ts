@@ -12,7 +12,7 @@ export interface Overlap {
   readonly first: Update;
   /** The one that wrote last. */
   readonly second: Update;
-  /** Both reads ended before either write began, so neither can have seen the other. */
+  /** Both reads ended before either write began, so neither request can have seen the other's write. */
   readonly isClear: boolean;
 }
 
@@ -22,7 +22,7 @@ export interface RouteRace {
   readonly sinceMs: UnixMs;
   readonly lastMs: UnixMs;
   readonly pairs: number;
-  /** The most convincing one. */
+  /** The most convincing overlap. */
   readonly example: Overlap;
 }
 
@@ -34,7 +34,8 @@ const MAX = { updates: 1_024, ofRow: 8, routes: 64, exempt: 256 } as const;
 
 const strengthOf = ({ isClear, second }: Overlap): number =>
   2 * Number(isClear) + Number(second.isExact);
-const placeOf = ({ request, write }: Update): string => `${request.route} ${write.form.tables[0]}`;
+const routeAndTableOf = ({ request, write }: Update): string =>
+  `${request.route} ${write.form.tables[0]}`;
 
 const overlapOf = (a: Update, b: Update, skewMs: SkewBound): Overlap | null => {
   if (!isEarlier(a.opened, b.closed, skewMs) || !isEarlier(b.opened, a.closed, skewMs)) return null;
@@ -52,11 +53,11 @@ export class Overlaps {
   /** By row, the least recently updated first. */
   readonly #recent = new Map<string, readonly Update[]>();
   readonly #races = new Map<string, RouteRace>();
-  /** Routes that the database protects, and places where more rows with the same key are normal. */
+  /** Routes that the database protects, and pairs of route and table where duplicate keys are normal. */
   readonly #exempt = new Set<string>();
   #updates = 0;
 
-  /** Takes in a finished request. @returns the overlaps that it completes */
+  /** Returns the overlaps that this finished request completes. */
   take(request: ObservedRequest, skewMs: SkewBound, nowMs: UnixMs): readonly Overlap[] {
     const isRefused = request.steps.some(
       (step) =>
@@ -69,7 +70,7 @@ export class Overlaps {
     return overlaps;
   }
 
-  /** Returns the routes with a race, the most convincing first, and forgets what is old. */
+  /** The routes with a race, the most convincing first. Also drops expired state. */
   races(nowMs: UnixMs): readonly RouteRace[] {
     for (const [row, updates] of this.#recent) {
       if (nowMs - (updates.at(-1)?.request.arrivedMs ?? 0) < PAIRING_MS) break;
@@ -83,10 +84,10 @@ export class Overlaps {
       .sort((a, b) => strengthOf(b.example) - strengthOf(a.example) || b.pairs - a.pairs);
   }
 
-  /** Returns false for an overlap that what is known by now shows to be harmless. */
+  /** False if the overlap has since turned out to be harmless. */
   counts({ first, second }: Overlap): boolean {
     return ![first, second].some(
-      (each) => this.#exempt.has(each.request.route) || this.#exempt.has(placeOf(each)),
+      (each) => this.#exempt.has(each.request.route) || this.#exempt.has(routeAndTableOf(each)),
     );
   }
 
@@ -100,14 +101,14 @@ export class Overlaps {
       if (this.#updates <= MAX.updates) break;
       this.#forget(row);
     }
-    // It inserted although it saw another's row, so its read is no check for duplicates.
+    // The request inserted although it could see another's row, so its read is not a check for duplicates.
     const isAppend =
       update.write.form.operation === 'INSERT' &&
       others.some(
         (other) =>
           other.write.form.operation === 'INSERT' && isEarlier(other.closed, update.opened, skewMs),
       );
-    if (isAppend) this.#markExempt(placeOf(update));
+    if (isAppend) this.#markExempt(routeAndTableOf(update));
     return others.flatMap((other) => overlapOf(other, update, skewMs) ?? []);
   }
 

@@ -12,7 +12,7 @@ export interface Update {
   readonly write: DatabaseStep;
   /** The start of the read. */
   readonly opened: Moment;
-  /** From when others see the write. */
+  /** When the write becomes visible to others. */
   readonly closed: Moment;
   /** Equal for updates of the same row. */
   readonly row: string;
@@ -26,9 +26,9 @@ const MAX_UPDATES = 16;
 const SAFE_METHODS: ReadonlySet<string> = new Set(['GET', 'HEAD', 'OPTIONS']);
 const REPLACES = /^(?:UPDATE|INSERT|H?M?SET|P?SETEX|JSON\.SET|LSET)$/;
 /** Columns that identify a row, unlike those that filter, such as `deleted_at`. */
-const IDENTIFIES = /^(?!tenant_?id$)(?:\w*id|(?:\w+_)?(?:key|code|slug|sku|name|email|number))$/;
-/** Any of two concurrent values will do for these. */
-const TOUCHED =
+const KEY_COLUMN = /^(?!tenant_?id$)(?:\w*id|(?:\w+_)?(?:key|code|slug|sku|name|email|number))$/;
+/** Timestamp columns, for which either of two concurrent values will do. */
+const TIMESTAMP_COLUMN =
   /^(?:last_?\w+|(?:updated|modified|accessed|seen|expire[sd]?)(?:_?(?:at|on|date))?)$/;
 
 const isSameRow = (read: DatabaseStep, write: DatabaseStep): boolean =>
@@ -40,7 +40,7 @@ const isSameRow = (read: DatabaseStep, write: DatabaseStep): boolean =>
   read.endMs <= write.startMs + ROUNDING_MS &&
   [...read.keys].every(([column, hash]) => (write.keys.get(column) ?? hash) === hash);
 
-/** A condition that the read did not have, or on a column that changes, detects another writer: a version. */
+/** Optimistic locking: a condition that the read lacked, or on a column that changes, detects another writer. */
 const comparesAndSets = (read: StatementForm, write: DatabaseStep): boolean => {
   const { conditions, assigned } = write.form;
   const isByOwnKey = conditions.length === 1 && write.keys.size === 1;
@@ -59,7 +59,7 @@ const dependsOn = ({ form: read }: DatabaseStep, write: DatabaseStep): boolean =
   return (
     conditions.length > 0 &&
     !comparesAndSets(read, write) &&
-    assigned.some((column) => isRead(column) && !TOUCHED.test(column))
+    assigned.some((column) => isRead(column) && !TIMESTAMP_COLUMN.test(column))
   );
 };
 
@@ -73,8 +73,8 @@ const fillsCache = ({ steps }: ObservedRequest, read: DatabaseStep, write: Datab
         (step.kind === 'database' && step.system !== write.system && step.form.effect === 'read'),
     );
 
-/** The rows of the caller, which no id in the path selects. */
-const isOfCaller = ({ route }: ObservedRequest, { form }: DatabaseStep): boolean => {
+/** Whether the row belongs to the calling user, as a session does, so that no id in the path selects it. */
+const isCallersRow = ({ route }: ObservedRequest, { form }: DatabaseStep): boolean => {
   const [table] = form.tables;
   if (table === undefined) return form.assigned.includes('expiry');
   return /session|token/.test(table)
@@ -88,14 +88,14 @@ const rowOf = (
   write: DatabaseStep,
 ): Pick<Update, 'row' | 'isExact'> | null => {
   const { form, keys } = write.form.operation === 'INSERT' ? read : write;
-  const identifying = form.conditions.filter((column) => IDENTIFIES.test(column));
+  const identifying = form.conditions.filter((column) => KEY_COLUMN.test(column));
   const needed = identifying.length > 0 ? identifying : form.conditions;
   const known = [...keys].map((entry) => entry.join('=')).sort();
   const place = [write.server, write.database, write.form.tables[0], ...known].join(' ');
   if (keys.size > 0 && needed.every((column) => keys.has(column)))
     return { row: place, isExact: true };
   const { pathIds, route } = request;
-  if (pathIds.length < Math.max(1, identifying.length) || isOfCaller(request, write)) return null;
+  if (pathIds.length < Math.max(1, identifying.length) || isCallersRow(request, write)) return null;
   // `/accounts/:id/deposit` and `/accounts/:id/withdraw` mean the same account.
   const resource = /\/.*[:{<[*][^/]*/.exec(route)?.[0] ?? `${request.path}`;
   return { row: [place, resource, ...needed, ...pathIds].join(' '), isExact: false };
@@ -128,7 +128,7 @@ const updateOf = (
   };
 };
 
-/** Returns the unguarded updates of a request. One with missing steps has none: its guard may be among them. */
+/** The unguarded updates of a request. Empty if steps are missing, because the guard may be among them. */
 export const updatesOf = (request: ObservedRequest): readonly Update[] => {
   if (!request.isComplete || request.failed || SAFE_METHODS.has(request.method)) return [];
   const steps = databaseSteps(request);

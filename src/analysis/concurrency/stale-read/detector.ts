@@ -23,11 +23,11 @@ import { type Replica, ReplicaLags } from './replica-lags.ts';
 import { type ReadTarget, Topology } from './topology.ts';
 
 const MAX_LAG_SECONDS = 30;
-/** A replica without a sample for three of its intervals, and at least this long, is not known. */
+/** A replica is ignored after three of its intervals without a sample, but not before this time. */
 const FRESH_MS = 30_000;
 /** A replica that keeps lagging is reported for this long after the last stale read. */
 const REPORTED_MS = 900_000;
-/** It has recovered when its lag has stayed below this share of what caused the last stale read. */
+/** A replica has recovered when its lag stays below this share of the lag that caused the last stale read. */
 const RECOVERED = { share: 0.25, forMs: 20_000 } as const;
 
 interface Episode {
@@ -43,7 +43,7 @@ interface Lagging {
   /** The address that the workload reads from. */
   readonly server: string;
   readonly lagMs: number;
-  /** `null`: the lag is within it. */
+  /** `null` if the lag is within the bound. */
   readonly brokenBoundMs: number | null;
   readonly reads: number;
   readonly example: EarlyRead | null;
@@ -55,7 +55,7 @@ const REMEDIES = [
   'Read from the primary after a write, or commit such writes with synchronous_commit = remote_apply.',
 ];
 
-/** Returns the finding of a replica. @param podNames by uid */
+/** @param podNames by uid */
 const findingOf = (
   { replica, server, lagMs, brokenBoundMs, reads, example }: Lagging,
   isSampled: boolean,

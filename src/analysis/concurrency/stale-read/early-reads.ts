@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * Finds reads that reached a replica before the write of the same row did. A read counts if it followed the write by
- * less than the lag both before and after it.
+ * Finds reads that reached a replica before the write of the same row did. A read counts if the time since the write is
+ * less than the replica's lag, in the samples both before and after the read.
  */
 import { setNewest } from '../../../base/domain/bounded-cache.ts';
 import type { UnixMs } from '../../../base/domain/clock.ts';
@@ -28,18 +28,18 @@ export interface EarlyRead {
   readonly lagMs: number;
 }
 
-interface Waiting {
+interface PendingRead {
   readonly read: Access;
   write: Access | null;
 }
 
-/** The reported lag includes the replica's reply, and a healthy one varies by this much. */
+/** The reported lag includes the replica's reply, and varies by this much on a healthy replica. */
 export const MARGIN_MS = 20;
 /** A write may arrive after its read, from a pod that exports later. */
 const LATE_MS = 10_000;
 /** Longer than the usual intervals between samples. */
 const KEPT_MS = 150_000;
-/** Lag beyond this is found by the bound on it. */
+/** How long writes are kept. A longer lag is caught by the bound on the lag instead. */
 const WRITTEN_MS = 45_000;
 const MAX = { rows: 1_024, ofRow: 2, waiting: 1_024 } as const;
 
@@ -55,7 +55,7 @@ const rowOf = (
     : `${database} ${form.tables[0]} ${id}`;
 };
 
-/** Returns the replica of a target that counts, by some measure of its lag. */
+/** The replica to evaluate: the one that lags most if the target's replicas are identified, otherwise least. */
 export const decisive = (
   { replicas, isIdentified }: ReadTarget,
   lagOf: (replica: Replica) => number,
@@ -75,9 +75,9 @@ const lagAround = ({ samples }: Replica, timeMs: UnixMs): number => {
 export class EarlyReads {
   /** By row, the least recently written first. */
   readonly #writes = new Map<string, readonly Access[]>();
-  #waiting: Waiting[] = [];
+  #waiting: PendingRead[] = [];
 
-  /** Takes in a write. @param steps those of its request */
+  /** @param steps all database steps of the request */
   wrote(request: ObservedRequest, steps: readonly DatabaseStep[], step: DatabaseStep): void {
     const [row, timeMs] = [rowOf(request, step), visibleMs(steps, step)];
     if (row === null || timeMs === null || request.failed) return;
@@ -88,12 +88,12 @@ export class EarlyReads {
     setNewest(this.#writes, row, writes.slice(-MAX.ofRow), MAX.rows);
   }
 
-  /** Takes in a read from a replica. */
+  /** Records a read from a replica. */
   read(request: ObservedRequest, step: DatabaseStep): void {
     const row = rowOf(request, step);
-    // Half of the room is kept for reads whose write is known.
-    const room = this.#writes.has(row ?? '') ? MAX.waiting : MAX.waiting / 2;
-    if (row === null || this.#waiting.length >= room) return;
+    // Half of the capacity is reserved for reads whose write is known.
+    const capacity = this.#writes.has(row ?? '') ? MAX.waiting : MAX.waiting / 2;
+    if (row === null || this.#waiting.length >= capacity) return;
     this.#waiting.push({
       read: { request: outline(request), step, row, at: momentOf(request, step.startMs) },
       write: null,

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * The replay lag of PostgreSQL replicas, as the Collector's receiver reads it from their primary. The metric store
- * cannot serve here: it keeps one sample for each bucket, and none from a Collector that names no pod or service.
+ * The replay lag of PostgreSQL replicas, as the Collector's receiver reads it from their primary. The metric store is
+ * unsuitable: it keeps one sample per bucket, and none from a Collector that names no pod or service.
  */
 import type { UnixMs } from '../../../base/domain/clock.ts';
 import type { ContainerRef } from '../../../base/domain/entity.ts';
@@ -9,7 +9,7 @@ import { saidByOf } from '../../../base/domain/identity-claim.ts';
 import type { MetricPoint } from '../../../base/domain/metrics.ts';
 import type { PodDirectory } from '../../core/pod-directory.ts';
 
-/** The least that the lag was at a time. */
+/** A lower bound on the lag at one time. */
 export interface LagSample {
   readonly timeMs: UnixMs;
   readonly lagMs: number;
@@ -17,7 +17,7 @@ export interface LagSample {
 
 /** One replica of one primary. */
 export interface Replica {
-  /** From where it connects to its primary. */
+  /** The address from which the replica connects to its primary. */
   readonly address: string;
   /** The pod with that address, in the namespace of the primary; `null`: none. */
   readonly pod: ContainerRef | null;
@@ -25,13 +25,13 @@ export interface Replica {
   readonly instance: string;
   /** The pod that the metrics name as the primary; `null`: none. */
   readonly primary: ContainerRef | null;
-  /** Empty: the metrics name none. */
+  /** Empty if the metrics name no namespace. */
   readonly namespace: string;
   /** Oldest first; never empty. */
   readonly samples: readonly LagSample[];
 }
 
-interface Held extends Replica {
+interface StoredReplica extends Replica {
   pod: ContainerRef | null;
   readonly samples: LagSample[];
 }
@@ -48,14 +48,14 @@ const KEPT_MS = 600_000;
 export class ReplicaLags {
   readonly #pods: PodDirectory;
   /** By the namespaces that may read them, joined by commas; empty: all. */
-  readonly #byOwner = new Map<string, Map<string, Held>>();
+  readonly #byOwner = new Map<string, Map<string, StoredReplica>>();
   #readMs = Number.NEGATIVE_INFINITY;
 
   constructor(pods: PodDirectory) {
     this.#pods = pods;
   }
 
-  /** Returns the replicas that a namespace may know of. They are followed from the first call on. */
+  /** The replicas that are visible to a namespace. The first call starts tracking. */
   read(namespace: string, nowMs: UnixMs): readonly Replica[] {
     this.#readMs = nowMs;
     return [...this.#byOwner].flatMap(([owner, replicas]) =>
@@ -88,25 +88,25 @@ export class ReplicaLags {
     }
   }
 
-  #add({ series, timeMs: saidMs }: MetricPoint, lagMs: number, nowMs: UnixMs): void {
+  #add({ series, timeMs: reportedMs }: MetricPoint, lagMs: number, nowMs: UnixMs): void {
     const { claim, instance, attributes, quantity } = series;
     const primary = this.#pods.containersOf(this.#pods.podUid(claim) ?? '')[0]?.ref ?? null;
-    // The receiver has removed a namespace that the sender may not speak for.
+    // The receiver has already removed a namespace that the sender is not authorized for.
     const namespace = primary?.pod.namespace ?? claim.namespace ?? '';
     const owner = namespace || (saidByOf(claim) ?? '');
     const address = (new Map(attributes).get('replication_client') ?? '').replace(/\/\d+$/, '');
-    const replicas = this.#byOwner.get(owner) ?? new Map<string, Held>();
+    const replicas = this.#byOwner.get(owner) ?? new Map<string, StoredReplica>();
     const key = `${primary?.pod.uid} ${instance} ${address}`;
     const known = replicas.get(key);
     if (known === undefined) {
       const isFull =
         replicas.size >= MAX.replicas || (replicas.size === 0 && this.#byOwner.size >= MAX.owners);
-      // Bytes alone would only ever say that there is no lag.
+      // The byte metric is used only to show zero lag, so it does not create a replica by itself.
       if (isFull || quantity === BYTES_BEHIND || !/^[\w.:-]{1,64}$/.test(address)) return;
     }
     const replica = known ?? { address, pod: null, instance, primary, namespace, samples: [] };
     this.#byOwner.set(owner, replicas.set(key, replica));
-    const timeMs = Math.min(saidMs, nowMs);
+    const timeMs = Math.min(reportedMs, nowMs);
     const { samples } = replica;
     const last = samples.at(-1);
     if (last === undefined || timeMs > last.timeMs) {

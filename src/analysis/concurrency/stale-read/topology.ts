@@ -7,17 +7,17 @@ import type { Replica } from './replica-lags.ts';
 /** A server as the workload addresses it. */
 type Server = Pick<DatabaseStep, 'server' | 'database' | 'callee'>;
 
-interface Use extends Server {
+interface ServerUse extends Server {
   readMs: UnixMs;
   writeMs: UnixMs;
 }
 
-/** Where reads go that a replica may answer. */
+/** An address whose reads may be served by a replica. */
 export interface ReadTarget {
   readonly server: string;
   /** The replicas that may be behind it; empty: no metrics are received. */
   readonly replicas: readonly Replica[];
-  /** They are known to be behind it. Otherwise any one of them may be a standby that nobody reads. */
+  /** The replicas are known to be behind this address. Otherwise any of them may be an unused standby. */
   readonly isIdentified: boolean;
 }
 
@@ -64,13 +64,13 @@ const replicasOf = (
     );
   const named = all.filter(isNamed);
   if (named.length > 0 || written.some(({ callee }) => callee !== null)) return named;
-  // The address leads nowhere that is known, but the namespace has only one primary.
+  // The address matches no known workload, so use the namespace's primary if it has only one.
   const own = all.filter((each) => each.namespace === namespace);
   return new Set(own.map(({ instance }) => instance)).size === 1 ? own : [];
 };
 
 export class Topology {
-  readonly #uses = new Map<string, Use>();
+  readonly #uses = new Map<string, ServerUse>();
 
   take({ server, database, callee, form }: DatabaseStep, nowMs: UnixMs): void {
     const key = `${server} ${database}`;
@@ -81,13 +81,13 @@ export class Topology {
     this.#uses.set(key, use);
   }
 
-  /** Lists the servers that are only read from, while the same database is written elsewhere or is known as a replica. */
+  /** The servers that are only read from, and are known replicas or have their database written elsewhere. */
   targets(all: readonly Replica[], namespace: string, nowMs: UnixMs): readonly ReadTarget[] {
     for (const [key, { readMs, writeMs }] of this.#uses) {
       if (nowMs - readMs > USED_MS.read && nowMs - writeMs > USED_MS.write) this.#uses.delete(key);
     }
     const uses = [...this.#uses.values()];
-    const isWritten = ({ writeMs }: Use): boolean => nowMs - writeMs <= USED_MS.write;
+    const isWritten = ({ writeMs }: ServerUse): boolean => nowMs - writeMs <= USED_MS.write;
     return uses.flatMap((use): ReadTarget[] => {
       const { server } = use;
       const written = uses.filter((each) => isWritten(each) && each.database === use.database);

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * Learns from a sample of traces which workload answers a call, and where a request comes back to a workload that
- * still waits for it. A cycle in the service graph is not enough: its calls may belong to different requests.
+ * Learns from a sample of traces which workload answers each call, and where a request comes back to a workload that is
+ * still waiting for it. A cycle in the service graph is not enough: its calls may belong to different requests.
  */
 import type { UnixMs } from '../../../base/domain/clock.ts';
 import { throttle } from '../../core/throttle.ts';
@@ -17,7 +17,6 @@ const IDLE_MS = 86_400_000;
 /** A client span may end a little after the server span around it. */
 const LATE_MS = 100;
 
-/** A workload, as far as calls are concerned. */
 export interface Caller {
   readonly uid: string;
   readonly steps: UsualSteps;
@@ -53,7 +52,6 @@ export class CallGraph {
     return [...this.#cycles.values()].map(({ members }) => members);
   }
 
-  /** Offers a finished request. */
   add(by: Caller, request: ObservedRequest): void {
     if (request.isProbe || request.failed) return;
     const sample = this.#samples.get(by) ?? new LowestTraces();
@@ -74,7 +72,7 @@ export class CallGraph {
       if (nowMs - seenMs > IDLE_MS) this.#cycles.delete(key);
   }
 
-  /** Returns for each request the one that waited for it. */
+  /** Maps each request to the request that waited for it. */
   #link(all: readonly Served[], nowMs: UnixMs): ReadonlyMap<Served, Served> {
     const servers = all.filter(({ request }) => request.kind === 'server');
     const byParent = new Map(servers.map((served) => [served.request.parentId, served]));

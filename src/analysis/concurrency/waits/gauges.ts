@@ -36,7 +36,7 @@ export interface FullPool {
 export interface Sample {
   /** By the pod's clock. */
   readonly timeMs: UnixMs;
-  /** When it was first read, by ours. */
+  /** When it was first read, by the operator's clock. */
   readonly seenMs: UnixMs;
   readonly levels: Readonly<Partial<Record<Level, number>>>;
   readonly fullPool: FullPool | null;
@@ -48,7 +48,7 @@ interface Point {
   readonly attributes: ReadonlyMap<string, string>;
 }
 
-/** Points of one export differ by less. */
+/** Points less than this far apart belong to one export. */
 const EXPORT_MS = 500;
 const POOL_NAME = 'db.client.connection.pool.name';
 const POOL_USE = ['db.client.operation.duration', 'db.client.connection.use_time'];
@@ -74,7 +74,6 @@ const threadLevels = (all: readonly Point[]): Sample['levels'] => {
   return { blocked, waiting, parked, running, threads: parked + running };
 };
 
-/** Reads the metrics of one pod. */
 export class Gauges {
   readonly #metrics: MetricView;
   readonly #entities: readonly EntityKey[];
@@ -85,7 +84,7 @@ export class Gauges {
     this.#entities = entities;
   }
 
-  /** Returns the newest values; `null`: none is sent, or all are stale. */
+  /** The newest values; `null` if none are sent or all are stale. */
   sample(nowMs: UnixMs): Sample | null {
     let timeMs = 0;
     const read = (quantity: string): readonly Point[] => {
@@ -111,7 +110,7 @@ export class Gauges {
     return { timeMs, seenMs: nowMs, levels, fullPool: this.#fullPool(used, nowMs) };
   }
 
-  /** Returns how many requests were in progress on average, going by those that ended in a window. */
+  /** The mean number of requests in progress, computed from the durations of those that ended in the window. */
   occupancy(window: Window): number {
     const each = this.#entities.flatMap((entity) =>
       [...REQUEST_METRICS.keys()].map((quantity) => {

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/** The recent samples of a pod, and how far they are above what is usual for it. */
+/** The recent gauge samples of a pod, and how far they are above its baseline. */
 import type { UnixMs } from '../../../base/domain/clock.ts';
 import { SLICE_MS } from '../../requests/traffic/slices.ts';
 import type { Level, Sample } from './gauges.ts';
@@ -7,31 +7,30 @@ import type { Level, Sample } from './gauges.ts';
 /** A level must stay up for this long. Locks and tables are often held for 10 or 15 seconds. */
 export const STUCK_MS = 30_000;
 const KEPT_MS = 600_000;
-/** Samples before the window only say what is usual, so fewer are enough. */
+/** Samples before the window only serve the baseline, so fewer are enough. */
 const OLD_SPACING_MS = 19_000;
 
-/** A level that has stayed above its usual value. */
+/** A level that has stayed above its baseline. */
 export interface Excess {
-  /** The lowest value of the window, less the usual one. */
+  /** The lowest value of the window minus the baseline. */
   readonly count: number;
-  /** The newest value, less the lowest. */
+  /** The newest value minus the lowest. */
   readonly growth: number;
   /** When the window began, by the operator's clock. */
   readonly fromMs: UnixMs;
 }
 
-/** Returns the lower median; undefined: there are no values. */
 export const median = (values: readonly number[]): number | undefined =>
   values.toSorted((a, b) => a - b)[Math.floor((values.length - 1) / 2)];
 
 export class Levels {
   #samples: readonly Sample[] = [];
   readonly #stuck = new WeakSet<Sample>();
-  /** What was usual when the pod got stuck. */
+  /** The baselines at the time when the pod got stuck. */
   #frozen: Map<Level, number | undefined> | null = null;
   readonly #inherited: (level: Level) => number | undefined;
 
-  /** @param inherited what is usual in other replicas, for a pod that has no past of its own */
+  /** @param inherited the baseline of other replicas, for a pod without history */
   constructor(inherited: (level: Level) => number | undefined) {
     this.#inherited = inherited;
   }
@@ -41,12 +40,11 @@ export class Levels {
     return this.#samples.at(-1);
   }
 
-  /** The sample before it. */
   get previous(): Sample | undefined {
     return this.#samples.at(-2);
   }
 
-  /** Adds a sample unless it is known. */
+  /** Ignores a sample that is not newer than the last. */
   add(sample: Sample): void {
     if (sample.timeMs <= (this.newest?.timeMs ?? 0)) return;
     let lastMs = sample.timeMs - KEPT_MS;
@@ -59,7 +57,7 @@ export class Levels {
     this.#samples = [...kept, sample];
   }
 
-  /** Keeps a stall from becoming usual. @param sinceMs `null`: the pod is not stuck */
+  /** Keeps a stall out of the baseline. @param sinceMs `null` if the pod is not stuck */
   markStuck(sinceMs: UnixMs | null): void {
     if (sinceMs === null) {
       this.#frozen = null;
@@ -78,7 +76,7 @@ export class Levels {
     );
   }
 
-  /** A pod can be stuck from its first sample on, so what is usual elsewhere counts if it is lower. */
+  /** The baseline. A new pod can be stuck from its first sample, so the other replicas' baseline counts if lower. */
   usual(level: Level): number | undefined {
     if (this.#frozen !== null) return this.#frozen.get(level);
     const [own, inherited] = [this.own(level), this.#inherited(level)];
@@ -87,18 +85,18 @@ export class Levels {
     return inherited ?? (level === 'active' || level === 'blocked' ? 0 : undefined);
   }
 
-  /** Compares the lowest value of the last `lengthMs` with the usual one; `null`: too few samples. */
+  /** Compares the lowest value of the last `lengthMs` with the baseline; `null` if there are too few samples. */
   excess(level: Level, lengthMs: number): Excess | null {
     const start = this.#start(lengthMs);
     const [first, newest] = [this.#samples[start], this.newest?.levels[level]];
     if (first === undefined || newest === undefined) return null;
-    const floor = Math.min(...this.#samples.slice(start).map(({ levels }) => levels[level] ?? 0));
-    const usual = floor === 0 ? 0 : this.usual(level);
+    const lowest = Math.min(...this.#samples.slice(start).map(({ levels }) => levels[level] ?? 0));
+    const usual = lowest === 0 ? 0 : this.usual(level);
     if (usual === undefined) return null;
-    return { count: floor - usual, growth: newest - floor, fromMs: first.seenMs };
+    return { count: lowest - usual, growth: newest - lowest, fromMs: first.seenMs };
   }
 
-  /** Compares the newest sample alone with the usual value, once it is old enough; `null`: it is not. */
+  /** Compares only the newest sample with the baseline; `null` until that sample is `STUCK_MS` old. */
   lastExcess(level: Level, nowMs: UnixMs): Excess | null {
     const { newest } = this;
     if (newest === undefined || nowMs - newest.seenMs < STUCK_MS) return null;
@@ -114,16 +112,16 @@ export class Levels {
     return (this.#samples[below + 1] ?? this.newest)?.timeMs ?? 0;
   }
 
-  /** Returns when a level last left its usual value, by the operator's clock. */
+  /** When a level last rose above its baseline, by the operator's clock. */
   roseMs(level: Level): UnixMs {
     const usual = this.usual(level) ?? 0;
     const calm = this.#samples.findLastIndex(({ levels }) => (levels[level] ?? 0) <= usual + 1);
     return (this.#samples[calm + 1] ?? this.newest)?.seenMs ?? 0;
   }
 
-  /** Index of the newest sample that is at least so much older than the last; -1: none. */
+  /** Index of the newest sample that is at least `lengthMs` older than the last; -1 if there is none. */
   #start(lengthMs: number): number {
-    // Exports are not punctual.
+    // Allows for jitter in the export interval.
     const fromMs = (this.newest?.timeMs ?? 0) - 0.95 * lengthMs;
     return this.#samples.findLastIndex(({ timeMs }) => timeMs <= fromMs);
   }

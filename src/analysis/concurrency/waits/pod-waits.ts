@@ -9,15 +9,15 @@ import { type Stall, type StallInput, stallOf } from './stall.ts';
 import { type StoppedRequest, stoppedOf } from './stopped.ts';
 import { addCallee, notePauses, type TakenStep, type UsualSteps } from './usual-steps.ts';
 
-/** Spans of a request that goes on arrive within this time. */
+/** A request that is still progressing sends another span within this time. */
 const STOPPED_MS = 15_000;
 const PASSED_MS = 5_000;
 const ABANDONED_MS = 600_000;
 const MAX_ABANDONED = 128;
 const MAX_STOPPED = 256;
-const PILES: readonly Level[] = ['blocked', 'active', 'running', 'connections'];
+const BACKLOG_LEVELS: readonly Level[] = ['blocked', 'active', 'running', 'connections'];
 
-/** What waits in one run of a pod's containers. */
+/** The stopped requests and the stall of one pod, for one run of its containers. */
 export class PodWaits {
   containers: readonly [ContainerFacts, ...ContainerFacts[]];
   readonly progress = new Progress();
@@ -25,15 +25,15 @@ export class PodWaits {
   stall: Stall | null = null;
   /** The oldest first. */
   stopped: readonly StoppedRequest[] = [];
-  /** Its metrics stopped during a stall, so nobody knows whether that is over. */
+  /** The pod's metrics stopped during a stall, so it is unknown whether the stall is over. */
   isUnknown = false;
   hasFreshMetrics = false;
-  /** Servers start their idle threads before they are Ready, so earlier samples are not usual. */
+  /** Servers start their idle threads before they are Ready, so earlier samples would distort the baseline. */
   hasBeenReady = false;
   readonly #steps: UsualSteps;
-  /** When it was last stuck. The spans of the requests that waited then may arrive after the metrics have recovered. */
+  /** When the pod was last stuck. Spans of the requests that waited may arrive after the metrics have recovered. */
   #stuckMs: UnixMs = 0;
-  /** Node.js ends a server span when the caller leaves. Outside a transaction nothing else shows that it still hangs. */
+  /** Node.js ends a server span when the caller leaves. Outside a transaction, only this map shows it still hangs. */
   readonly #abandoned = new Map<string, StoppedRequest>();
 
   constructor(containers: PodWaits['containers'], steps: UsualSteps, levels: Levels) {
@@ -47,7 +47,6 @@ export class PodWaits {
     return this.containers[0];
   }
 
-  /** Takes in a finished request. */
   finish(request: ObservedRequest, nowMs: UnixMs): void {
     if (request.isProbe) return;
     const steps = this.#steps;
@@ -79,8 +78,8 @@ export class PodWaits {
       this.#abandoned.set(request.traceId, stopped);
   }
 
-  /** Replaces its unfinished requests. */
-  leave(unfinished: readonly ObservedRequest[], nowMs: UnixMs): void {
+  /** Replaces the pod's unfinished requests. */
+  setUnfinished(unfinished: readonly ObservedRequest[], nowMs: UnixMs): void {
     const steps = this.#steps;
     const stopped: StoppedRequest[] = [];
     for (const request of unfinished.slice(0, MAX_STOPPED)) {
@@ -91,20 +90,19 @@ export class PodWaits {
         nowMs - request.arrivedMs >= STOPPED_MS ? stoppedOf(request, taken, steps) : null;
       if (each !== null) stopped.push(each);
     }
-    // Pools and tables serve in turn: once later requests of the pod pass its next step, it has passed too.
+    // Pools and tables serve in order: once later requests of the pod pass a request's next step, so has that request.
     for (const [traceId, { stoppedMs, next }] of this.#abandoned) {
       const passedMs = Math.max(0, ...next.map((step) => this.progress.answeredMs.get(step) ?? 0));
       const isOver = passedMs - stoppedMs > PASSED_MS || nowMs - stoppedMs > ABANDONED_MS;
       if (isOver) this.#abandoned.delete(traceId);
     }
-    // Spans of an earlier run of the container stand for nothing that is still held.
+    // Requests from a previous container run no longer hold anything.
     const startedMs = Math.min(...this.containers.map(({ startedAtMs }) => startedAtMs ?? nowMs));
     this.stopped = [...stopped, ...this.#abandoned.values()]
       .filter(({ stoppedMs }) => stoppedMs >= startedMs)
       .sort((a, b) => a.stoppedMs - b.stoppedMs);
   }
 
-  /** Reads its metrics, and decides whether it is stuck. */
   assess(
     gauges: Gauges,
     context: Pick<StallInput, 'nowMs' | 'callersTimeOut' | 'callersTimeOutNow' | 'isSampled'>,
@@ -126,9 +124,9 @@ export class PodWaits {
     if (!this.isUnknown) levels.markStuck(this.stall?.sinceMs ?? null);
   }
 
-  /** Returns how many more requests than usual wait in it, also if they are too few for a stall. */
+  /** How many more requests than usual wait in the pod, even if they are too few for a stall. */
   pile(): number {
-    const excesses = PILES.map((level) => this.levels.excess(level, 0)?.count ?? 0);
+    const excesses = BACKLOG_LEVELS.map((level) => this.levels.excess(level, 0)?.count ?? 0);
     const open = this.stopped.filter(({ isInTransaction }) => isInTransaction);
     return Math.max(open.length, ...excesses);
   }

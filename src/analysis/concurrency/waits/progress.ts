@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/** What one pod has finished lately, by its spans. Requests count by when they were read, steps by when they ended. */
+/** What one pod recently finished, by its spans. Requests are dated by when they were read, steps by their end. */
 import type { UnixMs } from '../../../base/domain/clock.ts';
 import type { Ring } from '../../core/ring.ts';
 import type { ObservedRequest } from '../observation/observed.ts';
@@ -52,7 +52,7 @@ export class Progress {
     return true;
   }
 
-  /** Notes the steps of a request. @param weight 0 for one that is unfinished, and will be shown again */
+  /** @param weight 0 for an unfinished request, whose steps will be passed again */
   take(taken: readonly TakenStep[], weight: number, nowMs: UnixMs): void {
     for (const { step, usual } of taken) {
       const ms = step.endMs - step.startMs;

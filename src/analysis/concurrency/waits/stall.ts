@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * Whether requests are stuck in a pod. This does not say why: the pod may be a victim.
+ * Decides whether requests are stuck in a pod, but not why: the pod may be a victim.
  *
  * Many requests in progress prove nothing. By Little's law, a pod that is merely busy or slow finishes requests whose
- * durations add up to the time that they were in progress. In a stuck pod that time is missing. Long polls look the same
- * until they end, so there must also be harm: usual requests no longer finish, callers time out, or a probe fails.
+ * durations add up to the time that they were in progress. In a stuck pod that time is missing. Long polls look the
+ * same until they end, so there must also be harm: normal requests no longer finish, callers time out, or a probe
+ * fails.
  */
 import type { UnixMs } from '../../../base/domain/clock.ts';
 import { DEFAULT_METRIC_LIMITS } from '../../metrics/metric-store.ts';
@@ -15,12 +16,12 @@ import type { StoppedRequest } from './stopped.ts';
 import type { UsualRoute } from './usual-steps.ts';
 
 /** Fewer stuck requests count only in a pod that finishes nothing. */
-const LEAST_STUCK = 5;
+const MIN_STUCK = 5;
 /** Longer than a stall of 15 s plus one export of spans, and shorter than HikariCP's timeout of 30 s. */
 const POOL_SILENCE_MS = 22_000;
-/** A pool timeout lets a burst of statements through, which is over sooner. */
+/** A pool timeout lets a burst of statements through, which is shorter than this. */
 const POOL_RECOVERY_MS = 15_000;
-/** At low rates harm is not seen all the time. */
+/** At low request rates harm shows only now and then, so it counts for this long. */
 const HARM_MS = 60_000;
 /** Metrics are added up in buckets of this length, and the first one of a window begins before it. */
 const METRIC_BUCKET_MS = DEFAULT_METRIC_LIMITS.stepMs;
@@ -32,14 +33,14 @@ type StuckLevel = 'blocked' | 'active' | 'waiting' | 'running';
 
 /** Requests that are stuck in one pod. */
 export interface Stall {
-  /** What shows it: a level of the metrics, a full pool, or open transactions in the spans. */
+  /** The evidence: a gauge, a full pool, or open transactions in the spans. */
   readonly sign: 'deadlocked' | 'pool' | 'transactions' | StuckLevel;
   readonly sinceMs: UnixMs;
-  /** Most of the requests that were stuck when it was first seen have been so since this time. */
+  /** Most of the requests that were stuck at first detection have been stuck since this time. */
   readonly formedMs: UnixMs;
-  /** When a level was last seen to do harm. */
+  /** When harm was last seen; only for a stall shown by a gauge. */
   readonly harmedMs: UnixMs;
-  /** Stuck threads, requests or connections, at least. */
+  /** Lower bound on the stuck threads, requests or connections. */
   readonly count: number;
   /** Requests do end, but only by failing after a wait. */
   readonly isTimingOut: boolean;
@@ -51,7 +52,6 @@ export interface Stall {
   readonly baseline: ReadonlyMap<UsualRoute, number>;
 }
 
-/** What a stall is read from. */
 export interface StallInput {
   readonly nowMs: UnixMs;
   readonly before: Stall | null;
@@ -61,13 +61,13 @@ export interface StallInput {
   readonly stopped: readonly StoppedRequest[];
   readonly hasFreshMetrics: boolean;
   readonly isReady: boolean;
-  /** In the last 30 seconds, and in the last 10. */
+  /** Whether callers timed out in the last 30 seconds, and in the last 10. */
   readonly callersTimeOut: boolean;
   readonly callersTimeOutNow: boolean;
   readonly isSampled: () => boolean;
 }
 
-const UNREMARKABLE = {
+const STALL_DEFAULTS = {
   isTimingOut: false,
   pool: null,
   starved: [],
@@ -83,7 +83,7 @@ const deadlockedThreads = ({ levels, before }: StallInput): Stall | null => {
   const count = Math.min(newest?.levels.deadlocked ?? 0, previous?.levels.deadlocked ?? 0);
   if (count <= 0 || previous === undefined) return null;
   return {
-    ...UNREMARKABLE,
+    ...STALL_DEFAULTS,
     sign: 'deadlocked',
     sinceMs: before?.sinceMs ?? previous.seenMs,
     count,
@@ -104,7 +104,7 @@ const stuckPool = (input: StallInput): Stall | null => {
   if (!isSilent && !persists) return null;
   const pool = newest.fullPool;
   const sinceMs = before?.sinceMs ?? Math.round(nowMs - (podNowMs - statementMs));
-  return { ...UNREMARKABLE, sign: 'pool', sinceMs, count: pool.limit, pool };
+  return { ...STALL_DEFAULTS, sign: 'pool', sinceMs, count: pool.limit, pool };
 };
 
 const baselineOf = ({ byRoute, firstMs }: Progress, sinceMs: UnixMs): Stall['baseline'] => {
@@ -136,7 +136,7 @@ const routesOf = (
   return { starved, flowing };
 };
 
-/** How the requests that ended account for an excess: not at all, only by failures, or enough. */
+/** Whether the durations of finished requests explain an excess: not at all, only with the failed ones, or enough. */
 const accountFor = (
   { count, fromMs }: Excess,
   { progress, gauges, nowMs }: StallInput,
@@ -155,13 +155,13 @@ const finishesNothing = ({ progress, nowMs }: StallInput): boolean =>
 
 /** Idle workers also wait, so their number rises when load falls or after a burst. Two of three signs rule that out. */
 const areMoreThanIdle = ({ growth }: Excess, { levels, callersTimeOut }: StallInput): boolean => {
-  const areNew = (levels.excess('threads', STUCK_MS)?.count ?? 0) >= LEAST_STUCK;
-  return Number(callersTimeOut) + Number(areNew) + Number(growth >= LEAST_STUCK) >= 2;
+  const areNew = (levels.excess('threads', STUCK_MS)?.count ?? 0) >= MIN_STUCK;
+  return Number(callersTimeOut) + Number(areNew) + Number(growth >= MIN_STUCK) >= 2;
 };
 
 const isEnough = (sign: StuckLevel, excess: Excess, input: StallInput): boolean => {
   const { before, callersTimeOut, isReady } = input;
-  if (excess.count >= LEAST_STUCK)
+  if (excess.count >= MIN_STUCK)
     return sign !== 'waiting' || before !== null || areMoreThanIdle(excess, input);
   const isOutOfWorkers = sign === 'active' && excess.growth === 0 && finishesNothing(input);
   return excess.count > 0 && isOutOfWorkers && (callersTimeOut || !isReady || before !== null);
@@ -172,10 +172,10 @@ const excessOf = (sign: StuckLevel, input: StallInput): Excess | null => {
   const { nowMs, levels, before } = input;
   const excess = levels.excess(sign, STUCK_MS);
   if (excess !== null && isEnough(sign, excess, input)) return excess;
-  // With an export a minute, complete traces show sooner than the next sample that those requests have not ended.
+  // With one export a minute, unsampled traces show before the next sample that those requests have not ended.
   const last = sign === 'waiting' ? null : levels.lastExcess(sign, nowMs);
   const goesOn = before !== null || input.callersTimeOutNow || !input.isReady;
-  return (last?.count ?? 0) >= LEAST_STUCK && goesOn && !input.isSampled() ? last : null;
+  return (last?.count ?? 0) >= MIN_STUCK && goesOn && !input.isSampled() ? last : null;
 };
 
 const stuckLevel = (sign: StuckLevel, input: StallInput): Stall | null => {
@@ -186,7 +186,7 @@ const stuckLevel = (sign: StuckLevel, input: StallInput): Stall | null => {
   const sinceMs = before?.sinceMs ?? Math.min(excess.fromMs, levels.roseMs(sign));
   const baseline = before?.baseline ?? baselineOf(progress, sinceMs);
   const routes = routesOf(input, baseline, sinceMs);
-  const pilesUp = sign !== 'waiting' && (before !== null || excess.growth >= LEAST_STUCK);
+  const pilesUp = sign !== 'waiting' && (before !== null || excess.growth >= MIN_STUCK);
   const harms =
     routes.starved.length > 0 ||
     !input.isReady ||
@@ -212,9 +212,9 @@ const openTransactions = ({ stopped, nowMs, before, callersTimeOut }: StallInput
     .filter(({ isInTransaction }) => isInTransaction)
     .map(({ stoppedMs }) => Math.floor(stoppedMs))
     .filter((stoppedMs) => stoppedMs >= fromMs && nowMs - stoppedMs >= STUCK_MS);
-  if (times.length < LEAST_STUCK || !callersTimeOut) return null;
+  if (times.length < MIN_STUCK || !callersTimeOut) return null;
   const sinceMs = before?.sinceMs ?? Math.min(...times);
-  return { ...UNREMARKABLE, sign: 'transactions', sinceMs, count: times.length };
+  return { ...STALL_DEFAULTS, sign: 'transactions', sinceMs, count: times.length };
 };
 
 /** Returns the stall of a pod by its clearest sign; `null`: none is seen. */

@@ -7,7 +7,7 @@ import type { TakenStep, UsualStep, UsualSteps } from './usual-steps.ts';
 export interface StoppedRequest {
   readonly traceId: string;
   readonly last: UsualStep;
-  /** The steps that usually follow; those of its own route, if its server span has said which that is. */
+  /** The steps that usually follow, narrowed to the request's route if its server span has arrived. */
   readonly next: readonly UsualStep[];
   /** When its last step ended. */
   readonly stoppedMs: UnixMs;
@@ -19,7 +19,7 @@ export interface StoppedRequest {
 const endsTransaction = ({ step }: TakenStep): boolean =>
   step.kind === 'database' && (step.form.effect === 'commit' || step.form.effect === 'rollback');
 
-/** Reads a request that has stopped; `null`: it has no step. */
+/** `null` if the request has no steps. */
 export const stoppedOf = (
   { traceId, route, isInTransaction, kind }: ObservedRequest,
   taken: readonly TakenStep[],

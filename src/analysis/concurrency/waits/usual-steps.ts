@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * What the requests of a workload usually do, and in which order. A step that hangs sends no span, so this is the only
- * way to know what a stuck request waits for.
+ * Learns which steps a workload's requests usually take, and in which order. A step that hangs sends no span, so this
+ * is the only way to know what a stuck request waits for.
  */
 import type { UnixMs } from '../../../base/domain/clock.ts';
 import { Ring } from '../../core/ring.ts';
@@ -14,7 +14,7 @@ const MAX_BRANCHES = 16;
 const MAX_STEPS_OF_ROUTE = 32;
 const MAX_CALLEES = 8;
 const IDLE_MS = 3_600_000;
-/** Nothing that ends sooner has waited long. */
+/** A shorter duration always counts as ordinary. */
 const QUICK_MS = 1_000;
 
 /** A duration that follows lasting changes, but hardly moves in a stall. */
@@ -51,10 +51,10 @@ export interface UsualStep {
   readonly callees: Set<string>;
   /** When it last ended in its usual time, in any replica. */
   answeredMs: UnixMs;
-  /** Of calls: those that got a response, and those that failed after a wait. */
+  /** For calls only: those that got a response, and those that failed after a wait. */
   readonly calls: { readonly answered: Ring; readonly timedOut: Ring } | null;
   readonly duration: UsualDuration;
-  /** The longest recent time for which a request that succeeded did something untraced after it, as a job does. */
+  /** The longest recent untraced gap after this step in a successful request, as in a job that computes. */
   pause: { readonly ms: number; readonly atMs: UnixMs };
   seenMs: UnixMs;
 }
@@ -66,12 +66,12 @@ export interface UsualRoute {
   /** What follows each step in this route. */
   readonly next: Map<UsualStep, Set<UsualStep>>;
   readonly duration: UsualDuration;
-  /** The longest that it took to succeed while its pod was not stuck, as a long poll does. */
+  /** The longest successful request while its pod was not stuck, such as a long poll. */
   longestMs: number;
   seenMs: UnixMs;
 }
 
-/** For so long calls are counted. */
+/** The window over which calls are counted. */
 export const CALLS_MS = 30_000;
 
 /** A ring that covers `keptMs` before the current bucket of five seconds. */
@@ -129,17 +129,16 @@ const branchesOf = ({ first, next }: UsualRoute, after?: UsualStep): Set<UsualSt
   return next.get(after);
 };
 
-/** Notes a workload that answers a call. */
 export const addCallee = ({ callees }: UsualStep, workloadUid: string): void =>
   addBounded(callees, workloadUid, MAX_CALLEES);
 
-/** A step of one request, with what is known of its kind. */
+/** A step of one request, with what was learned about such steps. */
 export interface TakenStep {
   readonly step: Step;
   readonly usual: UsualStep;
 }
 
-/** Notes how long a request that succeeded worked after each of its steps. */
+/** Records how long a successful request worked after each of its steps. */
 export const notePauses = (taken: readonly TakenStep[], endMs: UnixMs, nowMs: UnixMs): void => {
   for (const [at, { step, usual }] of taken.entries()) {
     const ms = (taken[at + 1]?.step.startMs ?? endMs) - step.endMs;
@@ -152,12 +151,11 @@ export const notePauses = (taken: readonly TakenStep[], endMs: UnixMs, nowMs: Un
 export class UsualSteps {
   readonly #steps = new Map<string, UsualStep>();
   readonly routes = new Map<string, UsualRoute>();
-  /** Its instrumentation sends BEGIN, so a write without one holds no lock. */
+  /** The instrumentation sends BEGIN, so a write without one holds no lock. */
   showsTransactions = false;
-  /** When a step or route last found no room; what requests wait for is then not known. */
+  /** When a step or route was last dropped because of a limit. What requests wait for is then unknown. */
   overflowMs: UnixMs = 0;
 
-  /** Lists all steps. */
   all(): readonly UsualStep[] {
     return [...this.#steps.values()];
   }
@@ -175,7 +173,7 @@ export class UsualSteps {
     return taken;
   }
 
-  /** Finds or adds a route; `null`: there is no room. */
+  /** Finds or adds a route; `null` if the limit is reached. */
   route(name: string, nowMs: UnixMs): UsualRoute | null {
     const known = this.routes.get(name);
     if (known === undefined && this.routes.size >= MAX_ROUTES) return null;
@@ -220,7 +218,7 @@ export class UsualSteps {
     }
   }
 
-  /** One query of a table can be slow while others are not, so statements stay apart while there is room. */
+  /** One query on a table can be slow while others are not, so each statement has its own key while capacity lasts. */
   #keyOf(step: Step, effect: StepEffect): string {
     if (step.kind !== 'database') return step.peer;
     const { form } = step;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * What waits in the pods of a namespace. A deadlock spans workloads, and its witnesses are callers that no policy
- * needs to select, so a whole namespace is followed once a detector reads it. Nothing crosses namespaces.
+ * Tracks what the pods of a namespace wait for. A deadlock spans workloads, and the evidence may come from callers that
+ * no policy selects, so the whole namespace is tracked once a detector reads it. Nothing crosses namespaces.
  */
 import type { UnixMs } from '../../../base/domain/clock.ts';
 import { OnDemand } from '../../core/on-demand.ts';
@@ -22,7 +22,7 @@ export interface Waits {
   readonly cycles: readonly (readonly string[])[];
 }
 
-interface Followed {
+interface TrackedNamespace {
   readonly workloads: Map<string, WorkloadWaits>;
   readonly calls: CallGraph;
   readonly waits: Waits;
@@ -51,7 +51,7 @@ const countCalls = (workloads: Waits['workloads'], nowMs: UnixMs): void => {
 
 export class WaitBook {
   readonly #sources: WaitSources;
-  readonly #followed = new OnDemand<string, Followed>(UNREAD_MS);
+  readonly #tracked = new OnDemand<string, TrackedNamespace>(UNREAD_MS);
 
   constructor(sources: WaitSources) {
     this.#sources = sources;
@@ -59,25 +59,28 @@ export class WaitBook {
 
   /** Returns a namespace, updated at most once in an analysis interval. */
   read(namespace: string, nowMs: UnixMs): Waits {
-    const known = this.#followed.peek(namespace);
+    const known = this.#tracked.peek(namespace);
     if (known && Math.abs(nowMs - known.waits.nowMs) < 0.8 * SLICE_MS) return known.waits;
     const { workloads = new Map(), calls = new CallGraph() } = known ?? {};
     const waits = this.#update(namespace, { workloads, calls }, nowMs);
-    this.#followed.set(namespace, nowMs, { workloads, calls, waits });
+    this.#tracked.set(namespace, nowMs, { workloads, calls, waits });
     return waits;
   }
 
-  /** Returns a namespace as it was last read; `null`: it is not followed. */
+  /** The namespace as it was last read; `null` if it is not tracked. */
   newest(namespace: string): Waits | null {
-    return this.#followed.peek(namespace)?.waits ?? null;
+    return this.#tracked.peek(namespace)?.waits ?? null;
   }
 
-  /** Forgets namespaces that nobody reads. */
   expire(nowMs: UnixMs): void {
-    this.#followed.expire(nowMs);
+    this.#tracked.expire(nowMs);
   }
 
-  #update(namespace: string, { workloads, calls }: Omit<Followed, 'waits'>, nowMs: UnixMs): Waits {
+  #update(
+    namespace: string,
+    { workloads, calls }: Omit<TrackedNamespace, 'waits'>,
+    nowMs: UnixMs,
+  ): Waits {
     for (const ref of this.#sources.workloads.inNamespace(namespace))
       if (!workloads.has(ref.uid)) workloads.set(ref.uid, new WorkloadWaits(ref, this.#sources));
     for (const [uid, workload] of workloads) {

@@ -16,15 +16,14 @@ import { Levels, median } from './levels.ts';
 import { PodWaits } from './pod-waits.ts';
 import { recentSums, UsualSteps } from './usual-steps.ts';
 
-/** One timeout is an accident. */
+/** Fewer timeouts may be chance. */
 const LEAST_TIMEOUTS = 3;
-/** Sweeps over which the usual timeouts are taken. */
+/** Sweeps over which the baseline of timeouts is taken. */
 const TIMEOUT_SWEEPS = 20;
 const SAMPLING_MS = 240_000;
 const SWEEP_MS = 30_000;
 const INHERITED: readonly Level[] = ['active', 'blocked', 'waiting', 'running', 'connections'];
 
-/** Where waits are read. */
 export interface WaitSources {
   readonly metrics: MetricView;
   readonly requests: Pick<RequestLedger, 'counts'>;
@@ -44,7 +43,7 @@ export interface Calls {
 const restartsOf = (containers: readonly ContainerFacts[]): number =>
   containers.reduce((sum, { restartCount }) => sum + restartCount, 0);
 
-/** What waits in one workload. It outlives the pods. */
+/** The wait state of one workload. It outlives the pods. */
 export class WorkloadWaits {
   readonly ref: WorkloadRef;
   readonly uid: string;
@@ -56,7 +55,7 @@ export class WorkloadWaits {
   presentMs: UnixMs = 0;
   readonly #sources: WaitSources;
   readonly #requests = recentSums(SAMPLING_MS);
-  readonly #usual = new Map<Level, number>();
+  readonly #baselines = new Map<Level, number>();
   /** The timeouts of each caller at the last sweeps. */
   #pastTimeouts: ReadonlyMap<string, readonly number[]> = new Map();
   #observation: Observation | null = null;
@@ -93,7 +92,7 @@ export class WorkloadWaits {
     return this.#sampling.isSampled;
   }
 
-  /** Takes in its pods and the spans that came since the last call. */
+  /** Updates the pods, and reads the spans that arrived since the last call. */
   read(calls: CallGraph, nowMs: UnixMs): void {
     this.#followPods(nowMs);
     const observation = this.#sources.concurrency.read(this.ref, nowMs);
@@ -108,7 +107,7 @@ export class WorkloadWaits {
         this.#requests.add(Math.min(nowMs, request.endMs));
     }
     const unfinished = Map.groupBy(observation.unfinished(), ({ podUid }) => podUid);
-    for (const [uid, pod] of this.pods) pod.leave(unfinished.get(uid) ?? [], nowMs);
+    for (const [uid, pod] of this.pods) pod.setUnfinished(unfinished.get(uid) ?? [], nowMs);
     if (this.#isSweepDue(nowMs)) this.#sweep(nowMs);
   }
 
@@ -135,7 +134,7 @@ export class WorkloadWaits {
       const pod =
         known !== undefined && restartsOf(known.containers) === restartsOf(containers)
           ? known
-          : new PodWaits(containers, this.steps, new Levels((level) => this.#usual.get(level)));
+          : new PodWaits(containers, this.steps, new Levels((level) => this.#baselines.get(level)));
       pod.containers = containers;
       pods.set(podUid, pod);
       this.presentMs = nowMs;
@@ -145,7 +144,7 @@ export class WorkloadWaits {
 
   #sweep(nowMs: UnixMs): void {
     const pods = [...this.pods.values()];
-    // What stuck requests need is not taken any more, and must not be forgotten for that.
+    // The steps that stuck requests need are not being taken, and must not expire because of that.
     if (pods.some(({ stall }) => stall !== null)) return;
     this.steps.expire(nowMs);
     this.#pastTimeouts = new Map(
@@ -160,7 +159,7 @@ export class WorkloadWaits {
     const serving = pods.filter(({ progress }) => nowMs - (progress.lastMs ?? 0) < SWEEP_MS);
     for (const level of INHERITED) {
       const values = serving.flatMap(({ levels }) => levels.own(level) ?? []);
-      if (values.length > 0) this.#usual.set(level, Math.max(...values));
+      if (values.length > 0) this.#baselines.set(level, Math.max(...values));
     }
   }
 

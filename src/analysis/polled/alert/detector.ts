@@ -14,7 +14,7 @@ import { PolledBook } from '../polled-store.ts';
 /** A restarted Alertmanager has no alerts until Prometheus sends them again, which it does every minute. */
 const QUIET_MS = 90_000;
 const WINDOW_MS = 300_000;
-/** The usual rules give these to alerts that ask for no response. */
+/** Common rule sets give these severities to alerts that need no response. */
 const HARMLESS: ReadonlySet<string | undefined> = new Set(['info', 'none']);
 
 const text = z.string().min(1).max(253);
@@ -91,7 +91,7 @@ class AlertWatch implements Watch {
   }
 }
 
-/** Takes an alert for a symptom. It shows that something hurts, and never why: no action rests on it alone. */
+/** Treats an alert as a symptom. An alert never shows the cause, so no action is based on it alone. */
 export const alert = defineSymptom({
   id: 'Alert',
   title: 'An alert fires in Alertmanager',
