@@ -2,7 +2,7 @@
 import type { Module } from '../core/module.ts';
 import { readDemand } from './read-demand.ts';
 
-/** Tells the autoscaler how much is demanded of a workload. */
+/** Reports the demand on a workload to the autoscaler. */
 export const demand: Module = {
   start: (use) => ({
     queries: { demand: (query) => ({ kind: query.kind, figure: readDemand(use, query) }) },

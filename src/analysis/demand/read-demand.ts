@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * What is demanded of a workload, from the ledger of requests. A forecast cannot wait until the sources have been
- * compared, so it takes the newest that each has, and the higher counts, unless sampling explains the difference.
+ * Reads the demand on a workload from the request ledger. A forecast cannot wait until spans and metrics have been
+ * compared, so this takes the newest data of each and uses the higher rate, unless sampling explains the difference.
  */
 
 import type { UnixMs } from '../../base/domain/clock.ts';
@@ -24,45 +24,45 @@ import { type Book, noCounts } from '../requests/request-counts.ts';
 import { SLICE_MS } from '../requests/traffic/slices.ts';
 import { troubledCallee } from './troubled-callee.ts';
 
-/** Without a span for so long, an idle service cannot be told from a broken pipeline. */
+/** After this long without a span, an idle service cannot be distinguished from a broken pipeline. */
 const SILENCE_MS = 120_000;
-/** A pod is silent, not idle, when its share of the spans would have been so many. */
+/** A pod counts as silent rather than idle once it should have sent this many spans. */
 const MISSED_SPANS = 10;
-/** Share of the Ready pods that may be silent: less than the reserve that stays when replicas go. */
+/** Share of the Ready pods that may be silent. It is less than the reserve kept when scaling down. */
 const SILENT_SHARE = 0.1;
 /**
- * Requests that take twenty times the goal were held open, whatever their route: always from a minute on, and from
- * ten seconds on if they are few. One of them would outweigh hundreds in the mean.
+ * Requests that take twenty times the latency goal count as held open, whatever their route: always from a minute on,
+ * and from ten seconds on if they are few. One of them would outweigh hundreds in the mean.
  */
 const HELD = { goals: 20, alwaysMs: 60_000, ifFewMs: 10_000, fewShare: 0.1 } as const;
-/** A goal of this many seconds is one for streamed responses, such as a language model's. */
+/** A latency goal this long is meant for streamed responses, such as a language model's. */
 const STREAMED_GOAL_SECONDS = 5;
 
 /** Sampled spans overrule a metric when they exceed it by this many standard deviations of their sampling. */
 const SAMPLING_DEVIATIONS = 4;
 
-const POD_WENT = 'a pod was removed after these requests were counted';
+const POD_REMOVED = 'a pod was removed after these requests were counted';
 const SAMPLED =
   'its spans are sampled, and `http.server.request.duration` is not received from its pods';
 const TOO_LATE = 'its spans arrive more than two minutes late';
 
-interface Figure extends Omit<DemandFigure, 'troubledCallee'> {
-  /** The requests for each one that was seen; above 1: spans say that they were sampled. */
+interface DemandEstimate extends Omit<DemandFigure, 'troubledCallee'> {
+  /** Requests represented by each one reported; above 1, spans are sampled. */
   readonly weight: number;
 }
 
-/** The newest time that one book has fully reported. */
-interface Reading {
+/** The newest interval that one source has reported completely. */
+interface ReportedInterval {
   readonly book: Book;
   readonly fromMs: UnixMs;
   readonly toMs: UnixMs;
-  /** The time in which its durations were entered. */
+  /** The interval under which its durations were recorded. */
   readonly entered: readonly [UnixMs, UnixMs];
 }
 
-const floor = (timeMs: UnixMs, stepMs: number): UnixMs => Math.floor(timeMs / stepMs) * stepMs;
+const roundDown = (timeMs: UnixMs, stepMs: number): UnixMs => Math.roundDown(timeMs / stepMs) * stepMs;
 
-const rates = (readings: readonly Reading[], { goal }: DemandQuestion) => {
+const rates = (readings: readonly ReportedInterval[], { goal }: DemandQuestion) => {
   const hasStreams = goal.seconds >= STREAMED_GOAL_SECONDS;
   const [sum, all] = [noCounts(), new Tally()];
   let perSecond = 0;
@@ -79,8 +79,8 @@ const rates = (readings: readonly Reading[], { goal }: DemandQuestion) => {
   const alwaysMs = Math.max(HELD.alwaysMs, heldMs);
   const ifFewMs = Math.max(HELD.ifFewMs, heldMs);
   const work = all.below(alwaysMs);
-  const usual = work.shareAbove(ifFewMs) <= HELD.fewShare ? work.below(ifFewMs) : work;
-  const meanMs = usual.meanMs ?? usual.estimateMs(0.5);
+  const typical = work.shareAbove(ifFewMs) <= HELD.fewShare ? work.below(ifFewMs) : work;
+  const meanMs = typical.meanMs ?? typical.estimateMs(0.5);
   return {
     perSecond: perSecond * (1 - all.shareAbove(alwaysMs)),
     weight: sum.samples > 0 ? Math.max(1, sum.requests / sum.samples) : 1,
@@ -91,10 +91,10 @@ const rates = (readings: readonly Reading[], { goal }: DemandQuestion) => {
 };
 
 const silence = (
-  speakers: readonly Speaker[],
+  entities: readonly Speaker[],
   isSilent: (podUid: string) => boolean,
 ): string | null => {
-  const ready = speakers.filter(({ isReady }) => isReady);
+  const ready = entities.filter(({ isReady }) => isReady);
   const silent = ready.filter(({ podUid }) => isSilent(podUid)).length;
   return silent > SILENT_SHARE * ready.length
     ? `${silent} of ${ready.length} Ready pods report no requests`
@@ -107,17 +107,17 @@ const spanBooks = ({ sources }: Account): Book[] =>
 const lastSpanMs = (account: Account): UnixMs =>
   Math.max(...spanBooks(account).map(({ lastMs }) => lastMs));
 
-/** One pod that is far behind has a wrong clock. If all have stalled alike, their spans are minutes old. */
+/** A single pod that is far behind has a wrong clock. If all have stalled, their spans really are minutes old. */
 const areLate = (accounts: readonly Account[]): boolean =>
   accounts.length > 0 &&
   accounts.every(({ clock }) => clock.hasStalled && clock.offsetMs > MAX_DELAY_MS);
 
-/** Gives the steps of spans to read. The median delay sets the pace: a slower pod is read at its own. */
+/** Chooses the step to read from spans. The median delay decides; a slower pod is read at its own delay. */
 const spanSteps = (accounts: readonly Account[], nowMs: UnixMs) => {
-  const endOf = ({ clock }: Account): UnixMs => floor(nowMs - clock.delayMs(nowMs), DEMAND_STEP_MS);
+  const endOf = ({ clock }: Account): UnixMs => roundDown(nowMs - clock.delayMs(nowMs), DEMAND_STEP_MS);
   const ends = accounts.filter((each) => nowMs - lastSpanMs(each) <= SILENCE_MS).map(endOf);
   const atMs = ends.sort((a, b) => a - b)[ends.length >> 1] ?? null;
-  const read = (account: Account, book: Book): Reading => {
+  const read = (account: Account, book: Book): ReportedInterval => {
     const toMs = Math.min(atMs ?? nowMs, endOf(account));
     const fromMs = toMs - DEMAND_STEP_MS;
     return { book, fromMs, toMs, entered: [fromMs, toMs] };
@@ -125,15 +125,15 @@ const spanSteps = (accounts: readonly Account[], nowMs: UnixMs) => {
   return { atMs, read };
 };
 
-/** The pods that a question is about, and those of their workload that have gone. */
-interface Pods {
-  readonly speakers: readonly Speaker[];
+/** The pods of a query, and the deleted pods of their workload. */
+interface DemandPods {
+  readonly entities: readonly Speaker[];
   readonly present: readonly Account[];
   readonly gone: readonly Account[];
 }
 
-const bySpans = ({ speakers, present, gone }: Pods, question: DemandQuestion): Figure | null => {
-  const { nowMs } = question;
+const bySpans = ({ entities, present, gone }: DemandPods, query: DemandQuestion): DemandEstimate | null => {
+  const { nowMs } = query;
   const { atMs, read } = spanSteps(present, nowMs);
   const readings = [...present, ...gone].flatMap((each) =>
     spanBooks(each).map((book) => read(each, book)),
@@ -154,26 +154,26 @@ const bySpans = ({ speakers, present, gone }: Pods, question: DemandQuestion): F
       lastSpanMs(each) + each.clock.delayMs(nowMs) - SLICE_MS,
     ]),
   );
-  // What one pod sends in a step: by all pods, or by those heard, less the one span that made each of them so.
+  // Spans per pod and step: averaged over all pods, or over those that sent any, less the one span each must have.
   const heard = [...heardMs.values()].filter((ms) => ms >= fromMs).length;
-  const share = Math.max(spans / speakers.length, spans / heard - 1);
-  const patienceMs = DEMAND_STEP_MS * Math.max(1, MISSED_SPANS / share);
+  const share = Math.max(spans / entities.length, spans / heard - 1);
+  const maxSilenceMs = DEMAND_STEP_MS * Math.max(1, MISSED_SPANS / share);
   const doubtOf = (): string | null => {
     if (spans === 0) return 'no spans were received: it is idle, or its spans are lost';
     if (present.some(({ lateMs }) => nowMs - lateMs < SILENCE_MS)) return TOO_LATE;
-    if (gone.some(({ goneMs }) => (goneMs ?? 0) > fromMs)) return POD_WENT;
+    if (gone.some(({ goneMs }) => (goneMs ?? 0) > fromMs)) return POD_REMOVED;
     const sources = present.flatMap((each) => [...each.sources.values()]);
     if (sources.some((each) => each.areSpansSampled && each.metric(nowMs) === null)) return SAMPLED;
-    return silence(speakers, (uid) => atMs - Math.max(heardMs.get(uid) ?? 0, firstMs) > patienceMs);
+    return silence(entities, (uid) => atMs - Math.max(heardMs.get(uid) ?? 0, firstMs) > maxSilenceMs);
   };
-  return { atMs, source: 'spans', ...rates(readings, question), doubt: doubtOf() };
+  return { atMs, source: 'spans', ...rates(readings, query), doubt: doubtOf() };
 };
 
-const lastExport = (book: MetricBook): Reading => {
+const lastExport = (book: MetricBook): ReportedInterval => {
   const { completeMs, intervalMs, firstMs, lastMs } = book;
-  const toMs = floor(completeMs, SLICE_MS);
+  const toMs = roundDown(completeMs, SLICE_MS);
   const startMs = Math.max(toMs - Math.max(DEMAND_STEP_MS, intervalMs), firstMs + SLICE_MS - 1);
-  const fromMs = Math.min(floor(startMs, SLICE_MS), toMs - SLICE_MS);
+  const fromMs = Math.min(roundDown(startMs, SLICE_MS), toMs - SLICE_MS);
   return {
     book,
     fromMs,
@@ -182,8 +182,8 @@ const lastExport = (book: MetricBook): Reading => {
   };
 };
 
-const byMetrics = ({ speakers, present, gone }: Pods, question: DemandQuestion): Figure | null => {
-  const { nowMs } = question;
+const byMetrics = ({ entities, present, gone }: DemandPods, query: DemandQuestion): DemandEstimate | null => {
+  const { nowMs } = query;
   const measuring = present.filter(({ sources }) =>
     [...sources.values()].some((each) => each.metric(nowMs) !== null),
   );
@@ -198,21 +198,21 @@ const byMetrics = ({ speakers, present, gone }: Pods, question: DemandQuestion):
   const sinceMs = readings.reduce((ms, { fromMs }) => Math.min(ms, fromMs), nowMs);
   const uids = new Set(measuring.map(({ facts }) => facts.ref.pod.uid));
   return {
-    atMs: floor(nowMs, DEMAND_STEP_MS),
+    atMs: roundDown(nowMs, DEMAND_STEP_MS),
     source: 'metrics',
-    ...rates(readings, question),
+    ...rates(readings, query),
     doubt: gone.some(({ goneMs }) => (goneMs ?? 0) > sinceMs)
-      ? POD_WENT
-      : silence(speakers, (uid) => !uids.has(uid)),
+      ? POD_REMOVED
+      : silence(entities, (uid) => !uids.has(uid)),
   };
 };
 
-const higher = (spans: Figure | null, metrics: Figure | null): Figure | null => {
+const higher = (spans: DemandEstimate | null, metrics: DemandEstimate | null): DemandEstimate | null => {
   if (spans === null || metrics === null) return spans ?? metrics;
   // Keeping each of n requests with probability 1/w estimates n with a variance of n(w - 1).
   const deviation = Math.sqrt((metrics.perSecond * (spans.weight - 1) * 1_000) / DEMAND_STEP_MS);
   const noise = metrics.doubt === null ? SAMPLING_DEVIATIONS * deviation : 0;
-  // One clock for both, or a change of the source would look like a gap.
+  // Use the time of the spans for both, or a change of source would look like a gap.
   if (metrics.perSecond + noise >= spans.perSecond) return { ...metrics, atMs: spans.atMs };
   const isConfirmed = metrics.doubt === null && metrics.perSecond > spans.perSecond / 2;
   const errorShare = Math.max(spans.errorShare, metrics.errorShare);
@@ -227,20 +227,19 @@ const whyUnknown = (accounts: readonly Account[], nowMs: UnixMs): string => {
     : 'neither server spans nor `http.server.request.duration` are received from its pods; they must identify the pod (`k8s.pod.uid`). Run `kubectl homeostat doctor` to check the telemetry';
 };
 
-/** Answers a question about demand. */
-export const readDemand = (use: Use, question: DemandQuestion): Fact<DemandFigure> => {
-  const { podUids, nowMs } = question;
+export const readDemand = (use: Use, query: DemandQuestion): Fact<DemandFigure> => {
+  const { podUids, nowMs } = query;
   const present = podUids.flatMap((uid) => use(RequestLedger).open(uid) ?? []);
   const groups = [...new Set(present.map(({ group }) => group))];
   for (const group of groups) group.scaledMs = nowMs;
   const gone = groups.flatMap(({ accounts }) =>
     [...accounts].filter(({ goneMs }) => goneMs !== null),
   );
-  const pods = { speakers: speakersOf(use(PodDirectory), podUids, nowMs), present, gone };
-  const found = higher(bySpans(pods, question), byMetrics(pods, question));
+  const pods = { entities: speakersOf(use(PodDirectory), podUids, nowMs), present, gone };
+  const found = higher(bySpans(pods, query), byMetrics(pods, query));
   if (found === null) return unknown(whyUnknown(present, nowMs));
   const { weight: _, ...figure } = found;
-  const callee = figure.isSlow || figure.errorShare > 0 ? troubledCallee(use, question) : undefined;
+  const callee = figure.isSlow || figure.errorShare > 0 ? troubledCallee(use, query) : undefined;
   const workload = present[0]?.facts.ref.workload;
   const lastDay = workload && use(PolledBook).histories.askToScale(workload, nowMs)?.lastDay;
   const more = { troubledCallee: callee?.text ?? null, ...(lastDay && { lastDay }) };

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Finds the troubled workload that a workload calls. A service name alone identifies nothing in a shared cluster. */
+/** Finds a failing workload among those that a workload calls. In a shared cluster, a service name is not enough. */
 
 import type { DemandQuestion, TroubledWorkload } from '../../base/domain/scaling.ts';
 import type { GraphNode } from '../../base/domain/service-graph.ts';
@@ -35,7 +35,7 @@ const bySpans = (
       node.saidBy === service.saidBy;
     return callees.some(({ node, isPaired }) => {
       if (node.name !== service.name) return false;
-      // A callee that sent no span of this call is known by its name, which means the caller's own namespace.
+      // A callee that sent no span for this call is known only by name, which implies the caller's namespace.
       if (other.namespace === namespace)
         return isSame(node) || node.namespace === (node.kind === 'workload' ? namespace : '');
       return isSame(node) && isPaired;
@@ -43,15 +43,15 @@ const bySpans = (
   });
 };
 
-/** Returns the first of the troubled workloads that got requests from the pods of the question lately. */
+/** The first of the troubled workloads that recently received requests from the pods of the query. */
 export const troubledCallee = (
   use: Use,
-  question: DemandQuestion,
+  query: DemandQuestion,
 ): TroubledWorkload | undefined => {
   const uidOf = (podUids: readonly string[]): string =>
     podUids.flatMap((uid) => use(PodDirectory).containersOf(uid)[0]?.ref.workload?.uid ?? [])[0] ??
     '';
   const isCalled = ({ podUids }: TroubledWorkload): boolean =>
-    use(PolledBook).hasCalled(uidOf(question.podUids), uidOf(podUids), question.nowMs);
-  return bySpans(use(TraceKnowledge), question) ?? question.troubled.find(isCalled);
+    use(PolledBook).hasCalled(uidOf(query.podUids), uidOf(podUids), query.nowMs);
+  return bySpans(use(TraceKnowledge), query) ?? query.troubled.find(isCalled);
 };

@@ -7,30 +7,32 @@ import type { ServiceTable } from './service-table.ts';
 import { FLAG } from './span-flags.ts';
 import { type SpanRing, WORD } from './span-ring.ts';
 
-/** What became of spans that may have a counterpart; spans, not adjusted counts. */
+/** Outcomes of pairing, counted in spans received (not adjusted for sampling). */
 export interface PairingCounters {
-  /** Pairs of spans, however they were found. */
+  /** All pairs, however they were found. */
   pairs: number;
-  /** Of those: by a change of service without the right kinds; and by a link. */
+  /** Of those, the pairs found by a change of service despite unfitting span kinds, and those found by a link. */
   pairsByServiceChange: number;
   pairsByLink: number;
-  /** Found no counterpart in time: found by the address of a pod or Service; by name; not at all. */
+  /** Spans whose counterpart did not arrive in time: resolved by a pod or Service address, by name, or not at all. */
   pairsByAddress: number;
   virtual: number;
   unpaired: number;
-  /** Client spans that repeat what another client span of their service says. */
+  /** Client spans that describe the same call as another client span of their service. */
   nested: number;
-  /** Decided before their time for lack of room. */
+  /** Spans settled before their waiting time was over, because the ring was full. */
   early: number;
-  /** Their counterpart had been given up already. */
+  /** Spans that arrived after their counterpart was settled. */
   late: number;
-  /** Pairs in which the callee worked longer than the caller waited, or took what was not yet sent. */
+  /**
+   * Pairs with clock skew: the callee worked longer than the caller waited, or received a message before it was sent.
+   */
   skewed: number;
-  /** Links beyond the limit of a span. */
+  /** Links beyond the limit for one span. */
   linksDropped: number;
 }
 
-/** Counts calls as requests on the edges of the graph, with a span of both ends or of one. */
+/** Records calls on the edges of the graph, from the spans of both ends or of only one. */
 export class Calls {
   readonly counters: PairingCounters = {
     pairs: 0,
@@ -64,17 +66,15 @@ export class Calls {
     this.#edges = edges;
   }
 
-  /** Says what the time is. */
   begin(nowMs: UnixMs): void {
     this.#request.nowMs = nowMs;
   }
 
-  /** Gives the number of the node that a span's service is. */
   nodeOf(sequence: number): number {
     return this.#services.nodeOf(this.#ring.word(sequence, WORD.service));
   }
 
-  /** Counts a call of which both spans are there; `child` may be a link of the callee. */
+  /** Counts a call for which both spans arrived. `child` may be a link of the callee's span. */
   between(child: number, parent: number): void {
     const ring = this.#ring;
     const childFlags = ring.word(child, WORD.flags);
@@ -89,8 +89,8 @@ export class Calls {
       parentKind === SPAN_KIND.producer || childKind === SPAN_KIND.consumer || isLink;
     const request = this.#request;
     request.isFailed = ((childFlags | parentFlags) & FLAG.error) !== 0;
-    // Both were kept, so the rarer one tells how rare that is; and one of them may not know, where
-    // the headers between them carry no trace state.
+    // Both spans survived sampling, so the larger weight applies. One of them may lack a weight if the headers between
+    // them carry no trace state.
     request.weight = Math.max(ring.weight(child), ring.weight(parent));
     request.serverNs = ring.durationNs(child);
     request.clientNs = isCaller(parentKind) ? ring.durationNs(parent) : -1;
@@ -102,19 +102,19 @@ export class Calls {
 
   /** Counts a call whose callee sends no spans. */
   outgoing(sequence: number, server: number, connection: number): void {
-    this.#load(sequence, connection);
+    this.#fillFromOneSpan(sequence, connection);
     this.#request.clientNs = this.#ring.durationNs(sequence);
     this.#edges.record(this.nodeOf(sequence), server, connection, this.#request);
   }
 
   /** Counts a call whose caller sends no spans. */
   incoming(sequence: number, client: number, connection: number): void {
-    this.#load(sequence, connection);
+    this.#fillFromOneSpan(sequence, connection);
     this.#request.serverNs = this.#ring.durationNs(sequence);
     this.#edges.record(client, this.nodeOf(sequence), connection, this.#request);
   }
 
-  /** Caller's minus callee's duration; of a message the time from sent to taken. Negative: not known. */
+  /** The caller's duration minus the callee's; for a message, the time from sending to receipt. Negative: unknown. */
   #gapNs(child: number, parent: number, isMessage: boolean): number {
     const ring = this.#ring;
     const isKnown = isMessage || isCaller(ring.word(parent, WORD.flags) & FLAG.kind);
@@ -126,7 +126,7 @@ export class Calls {
     return Math.max(0, gap);
   }
 
-  #load(sequence: number, connection: number): void {
+  #fillFromOneSpan(sequence: number, connection: number): void {
     if (connection === CONNECTION.request) this.counters.pairsByAddress += 1;
     else this.counters.virtual += 1;
     const ring = this.#ring;

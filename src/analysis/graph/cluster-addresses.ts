@@ -10,32 +10,30 @@ import { canonicalHost } from './host-text.ts';
 import type { NodeTable } from './node-table.ts';
 import type { PodAddresses } from './pod-addresses.ts';
 
-interface Service {
+interface IndexedService {
   readonly facts: ServiceFacts;
-  /** Canonical form of its addresses. */
+  /** In canonical form. */
   readonly ips: readonly string[];
-  /** Number of its node as of `epoch`. */
+  /** Cached node id, valid for `epoch`. */
   node: number;
   epoch: number;
-  /** The workload of the last pod that left it: what it leads to while it has no pods. */
+  /** The workload of the last pod that left the IndexedService; used while the IndexedService has no pods. */
   previous: WorkloadRef | null;
 }
 
 /**
- * What the API server says of addresses and names inside the cluster, as nodes of the graph. A call to
- * a Kubernetes Service is a call to what is behind it: the node that its pods have. Where they have
- * several, or there are none, the Service is a node itself.
+ * Resolves cluster addresses and DNS names to graph nodes, using data from the API server. A IndexedService resolves to the
+ * node of its pods. If they have several nodes, or there are no pods, the IndexedService is a node itself.
  *
- * Pods are found by the Service's selector and not by its endpoints: those go while pods are not ready,
- * which is when a call to them matters most.
+ * Pods are found by the IndexedService's selector, not by its endpoints: endpoints disappear while pods are not Ready, which
+ * is when calls to them matter most.
  */
 export class ClusterAddresses {
-  /** What is said of pods alone. */
   readonly pods: PodAddresses;
   readonly #nodes: NodeTable;
-  readonly #services = new Map<string, Service>();
-  readonly #byIp = new Map<string, Service>();
-  readonly #byNamespace = new Map<string, Set<Service>>();
+  readonly #services = new Map<string, IndexedService>();
+  readonly #byIp = new Map<string, IndexedService>();
+  readonly #byNamespace = new Map<string, Set<IndexedService>>();
   #changes = 0;
 
   constructor(nodes: NodeTable, pods: PodAddresses) {
@@ -48,12 +46,11 @@ export class ClusterAddresses {
     };
   }
 
-  /** Changes with everything that may change an answer. */
+  /** Changes whenever cached lookups may be stale. */
   get epoch(): number {
     return this.#changes + this.pods.epoch;
   }
 
-  /** Applies changes of Services. */
   apply(deltas: readonly ServiceDelta[]): void {
     for (const delta of deltas) {
       const key = serviceKey(delta.service);
@@ -75,34 +72,33 @@ export class ClusterAddresses {
     this.#changes += deltas.length;
   }
 
-  /** Finds the node of a canonical address, be it a pod's or a Service's. @returns -1: nobody has it */
+  /** The node of the pod or IndexedService with a canonical address; -1: none. */
   node(ip: string): number {
     const pod = this.pods.node(ip);
     return pod >= 0 ? pod : this.#nodeOf(this.#byIp.get(ip));
   }
 
   /**
-   * Finds the node of a Service by the canonical name that the cluster's DNS gives it.
-   * @param home namespace of the caller; empty: not known, and then a name without namespace is no name
-   * @returns -1: there is no such Service
+   * The node of the IndexedService with a canonical DNS name; -1: none.
+   * @param home the caller's namespace; if empty (unknown), only names that include a namespace resolve
    */
   named(host: string, home: string): number {
     return this.#nodeOf(this.#services.get(keyOfName(host, home)));
   }
 
-  /** True when a pod or a Service has a canonical address. */
+  /** True when a pod or IndexedService has this canonical address. */
   has(ip: string): boolean {
     return this.pods.at(ip) !== undefined || this.#byIp.has(ip);
   }
 
-  /** Finds the workload behind a canonical address, be it a pod's or a Service's. */
+  /** The workload behind the canonical address of a pod or IndexedService. */
   workloadAt(ip: string): WorkloadRef | null {
     return this.pods.at(ip)?.owner ?? this.#workloadOf(this.#byIp.get(ip));
   }
 
   /**
-   * Finds the workload behind a canonical DNS name of a Service, or of one of its pods.
-   * @param home namespace of the caller; empty: not known
+   * The workload behind the canonical DNS name of a IndexedService, or of one of its pods.
+   * @param home the caller's namespace; empty: unknown
    */
   workloadNamed(host: string, home: string): WorkloadRef | null {
     if (host === 'localhost') return null;
@@ -115,13 +111,13 @@ export class ClusterAddresses {
     return owner ?? this.#workloadOf(service);
   }
 
-  /** Finds the workload behind a Service. The name is no DNS name, which could lead into another namespace. */
+  /** `name` is not parsed as a DNS name, which could lead into another namespace. */
   workloadOfService(namespace: string, name: string): WorkloadRef | null {
     return this.#workloadOf(this.#services.get(serviceKey({ namespace, name })));
   }
 
-  /** The pods of a StatefulSet keep their names, so the name of one that is gone still means it. */
-  #ownerOfPod(service: Service, podName: string): WorkloadRef | null {
+  /** StatefulSet pods have stable names, so the name of a deleted pod still identifies its StatefulSet. */
+  #ownerOfPod(service: IndexedService, podName: string): WorkloadRef | null {
     const pods = this.pods.selected(service.facts.namespace, service.facts.selector);
     const setName = /^(.+)-[0-9]+$/.exec(podName)?.[1];
     return (
@@ -133,8 +129,8 @@ export class ClusterAddresses {
     );
   }
 
-  /** Pods without an owner do not count: a restart releases one from its workload while it still serves. */
-  #workloadOf(service: Service | undefined): WorkloadRef | null {
+  /** Ignores pods without an owner: a restart detaches a pod from its workload while it still serves. */
+  #workloadOf(service: IndexedService | undefined): WorkloadRef | null {
     if (service === undefined) return null;
     const pods = this.pods.selected(service.facts.namespace, service.facts.selector);
     if (pods.length === 0) return service.previous;
@@ -144,7 +140,7 @@ export class ClusterAddresses {
       : null;
   }
 
-  #nodeOf(service: Service | undefined): number {
+  #nodeOf(service: IndexedService | undefined): number {
     if (service === undefined) return -1;
     const { epoch } = this;
     if (service.epoch === epoch) return service.node;
@@ -167,10 +163,7 @@ export class ClusterAddresses {
   }
 }
 
-/**
- * Reads a name as the cluster's DNS does: `cart`, `cart.shop`, `cart.shop.svc` and whatever domain
- * follows, with the name of a pod before it or without.
- */
+/** Parses a name as cluster DNS does: `cart`, `cart.shop` or `cart.shop.svc[.domain]`, optionally after a pod name. */
 const keyOfName = (host: string, home: string): string => {
   const labels = host.split('.');
   const [first = '', second = home, third = '', fourth] = labels;

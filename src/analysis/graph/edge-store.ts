@@ -7,17 +7,15 @@ import { SymbolCache } from './symbol-cache.ts';
 import { type BucketShape, TimeBuckets } from './time-buckets.ts';
 import { type TotalDurations, Totals } from './totals.ts';
 
-/** The sums of a time bucket. */
 export const EDGE_SUM = { requests: 0, failed: 1 } as const;
-/** The histograms of a time bucket. */
 export const EDGE_HISTOGRAM = { client: 0, server: 1, gap: 2 } as const;
-/** Rows of {@link Totals} for each edge: both ends, without and with errors. */
+/** Rows of {@link Totals} for each edge: client and server, each for successes and failures. */
 const TOTALS = 4;
 const FIRST_EDGES = 16;
 
 const SHAPE: BucketShape = { sums: 2, histograms: 3, firstOwner: 2 ** 24 };
 
-/** Numbers of {@link CONNECTION_TYPES}. */
+/** Indexes into {@link CONNECTION_TYPES}. */
 export const CONNECTION: Readonly<Record<ConnectionType, number>> = {
   request: 0,
   messaging: 1,
@@ -25,18 +23,17 @@ export const CONNECTION: Readonly<Record<ConnectionType, number>> = {
   virtual: 3,
 };
 
-/** One request between two nodes; a duration that is not known is negative. */
+/** One request between two nodes. Unknown durations are negative. */
 export interface EdgeRequest {
   readonly isFailed: boolean;
   readonly weight: number;
   readonly clientNs: number;
   readonly serverNs: number;
   readonly gapNs: number;
-  /** Negative: no bucket is kept for its time. */
+  /** Negative: outside the time buckets. */
   readonly bucket: number;
 }
 
-/** What an edge joins. */
 export interface Edge {
   readonly client: number;
   readonly server: number;
@@ -51,7 +48,7 @@ export interface EdgeTotals {
   readonly server: TotalDurations;
 }
 
-/** The edges of the service graph, at most so many; what finds no room counts as one edge. */
+/** The edges of the service graph. Requests on edges beyond the limit are counted on one overflow edge. */
 export class EdgeStore {
   readonly buckets: TimeBuckets;
   readonly #maxEdges: number;
@@ -61,11 +58,11 @@ export class EdgeStore {
   readonly #ids = new Map<string, number>();
   readonly #edges: (Edge | undefined)[] = [];
   readonly #free: number[] = [];
-  /** Requests of each edge, without and with errors. */
+  /** Two counts for each edge: successes and failures. */
   #requests = new Float64Array(FIRST_EDGES * 2);
-  /** Requests of edges that found no room. */
+  /** Requests counted on the overflow edge. */
   overflows = 0;
-  /** Edges that were idle and went. */
+  /** Idle edges that were removed. */
   expired = 0;
 
   constructor(maxEdges: number, pool: HistogramPool) {
@@ -74,17 +71,15 @@ export class EdgeStore {
     this.buckets = new TimeBuckets(SHAPE, pool);
   }
 
-  /** Bytes that so many edges may come to hold. */
+  /** Upper bound of the memory that this many edges need. */
   static maxBytes(edges: number): number {
     return TimeBuckets.maxBytes(edges, SHAPE) + Totals.maxBytes(edges * TOTALS) + edges * 512;
   }
 
-  /** Edges held now. */
   get size(): number {
     return this.#ids.size;
   }
 
-  /** Counts a request on the edge of two nodes. */
   record(
     client: number,
     server: number,
@@ -109,12 +104,10 @@ export class EdgeStore {
     this.#observe(slot, EDGE_HISTOGRAM.gap, gapNs, weight);
   }
 
-  /** All edges with their numbers. */
   *all(): Generator<readonly [id: number, edge: Edge]> {
     for (const id of this.#ids.values()) yield [id, this.#edges[id]!];
   }
 
-  /** Totals of an edge, of the requests that failed or of the others. */
   totalsOf(id: number, isFailed: boolean): EdgeTotals {
     const failure = isFailed ? 1 : 0;
     return {
@@ -124,7 +117,7 @@ export class EdgeStore {
     };
   }
 
-  /** Forgets edges without a request since a time. */
+  /** Removes edges that have had no request since `beforeMs`. */
   expire(beforeMs: UnixMs): void {
     const before = this.expired;
     for (const [key, id] of this.#ids) {
@@ -155,7 +148,7 @@ export class EdgeStore {
     return id;
   }
 
-  /** @returns -1: there is no room; the overflow edge always finds some */
+  /** @returns -1: the store is full, which never applies to the overflow edge */
   #make(client: number, server: number, connection: number, key: string): number {
     const isOverflow = client === OVERFLOW_NODE && server === OVERFLOW_NODE;
     if (this.#ids.size >= this.#maxEdges && !(isOverflow && connection === 0)) return -1;

@@ -1,12 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * What spans say, kept as aggregates: RED of operations and the graph of services. A span is counted
- * once, however often it is sent, as long as it comes again within the {@link DEDUPE_MS} or the
- * number of spans that the ring holds. Nothing grows with what is sent. Reads no clock.
+ * Aggregates spans into RED metrics for each operation and into the service graph, in bounded memory. A span that is
+ * sent again counts once, provided that it is within {@link DEDUPE_MS} and still in the ring.
  *
- * Order of a span's life: counted in RED when it comes; paired when its counterpart comes; settled
- * {@link PAIRING_MS} after it came, when its self time is computed and what found no counterpart is
- * decided; forgotten last.
+ * A span is counted in RED on arrival, and paired when its counterpart arrives. After {@link PAIRING_MS} it is settled:
+ * its self time is computed and, if it is still unpaired, the other end of its call is inferred. Later it is dropped.
  */
 
 import type { UnixMs } from '../../base/domain/clock.ts';
@@ -34,21 +32,20 @@ import { Settling } from './settling.ts';
 import { FLAG } from './span-flags.ts';
 import { BLOCK, SPAN_ROW_BYTES, SpanRing, WORD } from './span-ring.ts';
 
-/** How long a span waits for its counterpart, by the time of arrival. */
+/** How long after its arrival a span waits for its counterpart. */
 export const PAIRING_MS = 10_000;
 /** How long a span is remembered, so that it is not counted twice. */
 export const DEDUPE_MS = 120_000;
-/** Series and services without a span go after this time, edges later: what was there is a clue. */
+/** Idle series and services are removed after this time. Edges stay longer: a call that has stopped is evidence. */
 const SERIES_IDLE_MS = 900_000;
 const EDGE_IDLE_MS = 3_600_000;
 const SWEEP_MS = 30_000;
 
-/** Of the ring. With the default limit, that is 24,576 spans a second. */
+/** Share of the ring that unsettled spans may fill. With the default limit, that is 24,576 spans a second. */
 const WAITING_SHARE = 15 / 16;
 /** Rows kept free for the links of one span. */
-const ROOM = MAX_LINKS + 1;
+const RESERVED_ROWS = MAX_LINKS + 1;
 
-/** What the knowledge of traces may hold. */
 export interface TraceLimits {
   /** Spans remembered; a power of two, at least 1,024. */
   readonly maxSpans: number;
@@ -57,16 +54,15 @@ export interface TraceLimits {
   /** Operations of one version of a service, and of all together. */
   readonly maxOperations: number;
   readonly maxSeries: number;
-  /** Nodes of the graph; a quarter of them is kept for services that send spans. */
+  /** Nodes of the graph; a quarter is reserved for services that send spans. */
   readonly maxNodes: number;
   readonly maxEdges: number;
-  /** Different things that spans say of their other ends. */
+  /** Distinct peers (other ends of calls) that spans name. */
   readonly maxPeers: number;
   /** Histograms of one time bucket each; a power of two, at least 64. */
   readonly maxHistograms: number;
 }
 
-/** Limits that hold unless something else is said. */
 export const DEFAULT_TRACE_LIMITS: TraceLimits = {
   maxSpans: 262_144,
   maxServices: 512,
@@ -78,25 +74,24 @@ export const DEFAULT_TRACE_LIMITS: TraceLimits = {
   maxHistograms: 32_768,
 };
 
-/** Returns the bytes that the knowledge of traces may come to hold, its few objects included. */
+/** Upper bound of the store's memory, including its few objects. */
 export const traceBytes = (limits: TraceLimits): number =>
-  // While a ring grows, the half that it had is there too.
+  // While the ring grows, its previous half-size buffer exists too.
   1.5 * limits.maxSpans * SPAN_ROW_BYTES +
   RedStore.maxBytes(limits.maxSeries + limits.maxServices) +
   EdgeStore.maxBytes(limits.maxEdges + 1) +
   HistogramPool.maxBytes(limits.maxHistograms) +
   (limits.maxNodes + limits.maxPeers + limits.maxServices) * 1_024;
 
-/** Running totals, and what is held now, as plain numbers. */
+/** Running totals and current sizes. */
 export interface TraceCounters {
-  /** Spans counted. */
+  /** Not including duplicates. */
   readonly spans: number;
-  /** Spans that had been counted before. */
   readonly duplicates: number;
   readonly pairing: PairingCounters;
-  /** Spans whose self time could not be known: too many children, or some were forgotten. */
+  /** Spans whose self time is unknown: they had too many children, or some had been dropped. */
   readonly selfTimeUnknown: number;
-  /** What found no room, each time it was met. */
+  /** How often each table was full when an entry was needed. */
   readonly overflow: {
     readonly operations: number;
     readonly services: number;
@@ -104,11 +99,11 @@ export interface TraceCounters {
     readonly edges: number;
     readonly peers: number;
   };
-  /** Series and edges that were idle and went. */
+  /** Idle series and edges that were removed. */
   readonly expired: { readonly series: number; readonly edges: number };
-  /** Spans whose end lies outside the time buckets; they count in the totals. */
+  /** Spans that end outside the time buckets; they still count in the totals. */
   readonly outsideBuckets: number;
-  /** Histograms that others took over, in full use. */
+  /** Histograms that were reused because the pool was full. */
   readonly histogramsRecycled: number;
   readonly held: {
     readonly spans: number;
@@ -120,17 +115,15 @@ export interface TraceCounters {
   };
 }
 
-/** What a {@link TraceKnowledge} is made with. */
 export interface TraceOptions {
   readonly limits?: TraceLimits;
-  /** Seed of the hash of ids; one that senders cannot guess. */
+  /** Seeds the hash of span ids; senders must not be able to guess it. */
   readonly seed?: number;
   readonly pods: Pick<PodDirectory, 'podUid' | 'containersOf'>;
-  /** Counts the requests of pods; missing: nobody does. */
+  /** Counts the requests of pods; if missing, they are not counted. */
   readonly requests?: RequestLedger;
 }
 
-/** Holds RED and the service graph. */
 export class TraceKnowledge {
   callListener: CallListener | null = null;
   readonly nodes: NodeTable;
@@ -162,23 +155,23 @@ export class TraceKnowledge {
     account: 0,
   };
   /**
-   * Tells whether a row comes from senders with the same rights as the span that is being taken: nobody
-   * makes a span of another sender a repetition by being faster.
+   * True when a row's sender has the same authorization as that of the incoming span. Otherwise a sender could get
+   * another's span dropped as a duplicate by sending its id first.
    */
-  readonly #isSaidAlike = (sequence: number): boolean => {
+  readonly #hasSameAuthorization = (sequence: number): boolean => {
     const { services } = this;
     const { saidBy } = services.get(this.#ring.word(sequence, WORD.service));
     return saidBy === services.get(this.#facts.service).saidBy;
   };
   #serviceOfSender = new Uint32Array(16);
-  /** Number of the namespace that a sender's pod is in. */
-  #homeOfSender = new Uint32Array(16);
+  /** Id of the namespace of each sender's pod. */
+  #namespaceOfSender = new Uint32Array(16);
   /** Sequence number of the oldest row that is not settled. */
   #unsettled = 1;
   #startMs: UnixMs = -1;
   #nowMs: UnixMs = 0;
   readonly #isSweepDue = throttle(SWEEP_MS);
-  /** Arrival of the newest row that was forgotten. */
+  /** Arrival time of the newest row that was dropped. */
   #forgottenMs: UnixMs = 0;
   #spans = 0;
   #duplicates = 0;
@@ -211,23 +204,22 @@ export class TraceKnowledge {
     this.#settling = new Settling({ ring, nodes, peers: this.#peers, calls, pairing });
   }
 
-  /** Spans counted so far. */
   get accepted(): number {
     return this.#spans;
   }
 
-  /** Spans so far that could not wait for their counterpart. */
+  /** Spans so far that were settled early because the ring was full. */
   get early(): number {
     return this.#calls.counters.early;
   }
 
-  /** Applies changes of pods and Services: their addresses tell who calls whom where spans do not. */
+  /** The addresses of pods and Services identify the other end of a call when spans do not. */
   applyObjects(deltas: readonly ObjectDelta[], services: readonly ServiceDelta[] = []): void {
     this.#addresses.apply(deltas);
     this.#cluster.apply(services);
   }
 
-  /** Counts the spans of a batch, and passes on those that are new; cannot fail. @returns how many were new */
+  /** Counts the spans of a batch and passes the new ones to the hooks. Never throws. @returns how many were new */
   apply(spans: SpanRows, nowMs: UnixMs, hooks: Pick<Hooks, 'senders' | 'span'> = {}): number {
     this.#begin(nowMs);
     const before = this.#spans;
@@ -243,19 +235,19 @@ export class TraceKnowledge {
       if (row % BLOCK === 0) this.#ring.prepare(row, Math.min(BLOCK, spans.rows - row));
       if (spans.isUsable[row] === 0) continue;
       span.moveTo(row);
-      const sequence = this.#take(spans, row);
+      const sequence = this.#addSpan(spans, row);
       if (sequence < 0) continue;
       hooks.span?.(span);
-      if (spans.links > 0 && takesMessages(span))
+      if (spans.links > 0 && receivesMessages(span))
         this.#pairing.arriveLinks(spans, span.firstLink, span.linkCount, sequence);
-      this.#makeRoom();
+      this.#freeRows();
     }
     this.#requests.end();
     this.#settle();
     return this.#spans - before;
   }
 
-  /** Settles what has waited long enough and forgets what is idle; to be called about once a second. */
+  /** Settles spans that have waited long enough and removes idle entries. Call it about once a second. */
   expire(nowMs: UnixMs): void {
     this.#begin(nowMs);
     this.#settle();
@@ -270,40 +262,39 @@ export class TraceKnowledge {
     this.#addresses.retain(used);
   }
 
-  /** Names the only service whose spans come from a pod; `null`: none, several, or one without a node. */
+  /** The only service whose spans come from a pod; `null`: none, several, or one without a node. */
   serviceOfPod(podUid: string): Omit<ServiceId, 'version'> | null {
-    const node = this.#addresses.speakerOf(podUid);
-    // The overflow node is many services, and has the name of none.
+    const node = this.#addresses.serviceNodeOf(podUid);
+    // The overflow node stands for many services and has no name.
     if (node < 0 || node === OVERFLOW_NODE) return null;
     const { namespace, name, saidBy } = this.nodes.get(node);
     return { namespace, name, ...(saidBy !== undefined && { saidBy }) };
   }
 
-  /** Gives the node that a caller means by a peer; `null`: it does not say. */
+  /** The node that a caller's peer refers to; `null`: the span does not identify one. */
   nodeOfPeer(peer: number): GraphNode | null {
     const node = this.#peers.calleeNode(peer);
     return node < 0 ? null : this.nodes.get(node);
   }
 
   /**
-   * Gives the workload that runs a peer, also while it has no Ready pod, or no pod any more. It can be in another
-   * namespace than the caller. `null`: an outside host, localhost, or a Service with several workloads.
+   * The workload that runs a peer, even while it has no pods or none is Ready. It can be in another namespace than the
+   * caller. `null`: an external host, localhost, or a Service with several workloads.
    */
   workloadOfPeer(peer: number): WorkloadRef | null {
     return this.#peers.workload(peer);
   }
 
-  /** Gives the only workload behind a Kubernetes Service; `null`: there is none, or several. */
+  /** The only workload behind a Kubernetes Service; `null`: none, or several. */
   workloadOfService(namespace: string, name: string): WorkloadRef | null {
     return this.#cluster.workloadOfService(namespace, name);
   }
 
-  /** Gives the uids of the workloads that were lately called as databases, caches or brokers. */
+  /** UIDs of the workloads that were recently called as databases, caches or brokers. */
   backends(): ReadonlySet<string> {
     return this.#peers.backends();
   }
 
-  /** Returns the running totals. */
   counters(): TraceCounters {
     return {
       spans: this.#spans,
@@ -333,7 +324,7 @@ export class TraceKnowledge {
 
   #begin(nowMs: UnixMs): void {
     if (this.#startMs < 0) this.#startMs = nowMs;
-    // A clock that is set back must not make anything wait longer.
+    // A clock that is set back must not make spans wait longer.
     this.#nowMs = Math.max(this.#nowMs, nowMs);
     this.#calls.begin(this.#nowMs);
     this.nodes.age(this.#nowMs);
@@ -343,20 +334,20 @@ export class TraceKnowledge {
     const { pods } = this.#options;
     if (senders.length > this.#serviceOfSender.length) {
       this.#serviceOfSender = new Uint32Array(2 * senders.length);
-      this.#homeOfSender = new Uint32Array(2 * senders.length);
+      this.#namespaceOfSender = new Uint32Array(2 * senders.length);
     }
     const known = this.services.size;
     const resolved = senders.map((sender, index) => {
       const { claim, language = '' } = sender;
       const podUid = pods.podUid(claim);
       const named = sender.service.name === '' ? this.#addresses.serviceOf(podUid) : null;
-      const speaker = named === null ? sender : { ...sender, service: named };
+      const namedSender = named === null ? sender : { ...sender, service: named };
       const home = this.#addresses.namespaceOf(podUid);
-      const service = this.services.id(speaker, home, this.#nowMs);
+      const service = this.services.id(namedSender, home, this.#nowMs);
       this.#serviceOfSender[index] = service;
-      this.#homeOfSender[index] = this.#peers.namespaceId(home);
+      this.#namespaceOfSender[index] = this.#peers.namespaceId(home);
       if (podUid !== null && service !== 0) {
-        this.#addresses.speaks(podUid, this.services.nodeOf(service));
+        this.#addresses.noteService(podUid, this.services.nodeOf(service));
       }
       return { index, claim, language, podUid, pod: pods.containersOf(podUid ?? '')[0] };
     });
@@ -364,8 +355,8 @@ export class TraceKnowledge {
     return resolved;
   }
 
-  /** Counts one span. @returns its sequence number; -1: it was counted before */
-  #take(spans: SpanRows, row: number): number {
+  /** Counts one span. @returns its sequence number; -1: a duplicate */
+  #addSpan(spans: SpanRows, row: number): number {
     const ring = this.#ring;
     const facts = this.#facts;
     const span = this.#span;
@@ -374,7 +365,7 @@ export class TraceKnowledge {
     facts.service = this.#serviceOfSender[sender]!;
     const { kind } = span;
     facts.flags = kind | flagsOf(span);
-    if (ring.findSame(facts.ownHash, row, kind, this.#isSaidAlike) >= 0) {
+    if (ring.findSame(facts.ownHash, row, kind, this.#hasSameAuthorization) >= 0) {
       this.#duplicates += 1;
       return -1;
     }
@@ -385,7 +376,7 @@ export class TraceKnowledge {
     facts.flags |= this.#requests.flagsOf(span, facts.service);
     facts.account = this.#requests.accountId(sender);
     facts.bucket = bucket + 1;
-    facts.peer = this.#peers.peerOf(spans, row, this.#homeOfSender[sender]!, this.#nowMs);
+    facts.peer = this.#peers.peerOf(spans, row, this.#namespaceOfSender[sender]!, this.#nowMs);
     span.peerId = facts.peer;
     facts.arrival = (this.#nowMs - this.#startMs) >>> 0;
     const sequence = ring.push(row, facts);
@@ -396,17 +387,16 @@ export class TraceKnowledge {
   }
 
   /**
-   * Keeps the ring from running over. Nearly all of it can be spans that wait: those that were settled
-   * serve only the self time of their parents, which is not known anyway of a span that could not wait.
+   * Keeps the ring from overflowing. Unsettled spans may fill nearly all of it: settled ones are needed only for the
+   * self time of their parents, which is unknown anyway for a span that is settled early.
    */
-  #makeRoom(): void {
+  #freeRows(): void {
     const ring = this.#ring;
     while ((ring.next - this.#unsettled) >>> 0 > this.#maxSpans * WAITING_SHARE)
       this.#settleOne(true);
-    while (ring.size > this.#maxSpans - ROOM) this.#forgetOldest();
+    while (ring.size > this.#maxSpans - RESERVED_ROWS) this.#forgetOldest();
   }
 
-  /** Settles what has waited long enough, and forgets what is old. */
   #settle(): void {
     const ring = this.#ring;
     while (ring.isHeld(this.#unsettled) && this.#ageMs(this.#unsettled) >= PAIRING_MS) {
@@ -433,14 +423,14 @@ export class TraceKnowledge {
     return (this.#nowMs - this.#startMs - this.#ring.word(sequence, WORD.arrival)) >>> 0;
   }
 
-  /** Self time of a span that does not itself wait for another service. */
+  /** Skips client and producer spans, which only wait for another service. */
   #countSelfTime(sequence: number, isEarly: boolean): void {
     const ring = this.#ring;
     const flags = ring.word(sequence, WORD.flags);
     const kind = flags & FLAG.kind;
     if ((flags & FLAG.isLink) !== 0) return;
     if (kind === SPAN_KIND.client || kind === SPAN_KIND.producer) return;
-    // Children that ended while it ran may have come, and been forgotten, before it came.
+    // Children that ended while the span ran may have been dropped before the span arrived.
     if (isEarly || ring.startMs(sequence) <= this.#forgottenMs) {
       this.#selfTimeUnknown += 1;
       return;
@@ -462,11 +452,11 @@ export class TraceKnowledge {
   }
 }
 
-/** True for a client span that takes messages, as the newer conventions have it. */
+/** True for a client span that receives messages, as in the newer semantic conventions. */
 const isReceiver = ({ kind, peerKind }: Span): boolean =>
   peerKind === PEER_KIND.source && kind === SPAN_KIND.client;
 
-const takesMessages = (span: Span): boolean => span.kind === SPAN_KIND.consumer || isReceiver(span);
+const receivesMessages = (span: Span): boolean => span.kind === SPAN_KIND.consumer || isReceiver(span);
 
 const flagsOf = (span: Span): number => {
   let flags = span.isError ? FLAG.error : 0;

@@ -5,10 +5,9 @@ import { hex } from '../core/hash-value.ts';
 import { BUCKETS, bucketOf } from '../histograms/log-linear.ts';
 
 const FIRST_PAGES = 64;
-/** Words of the ids of one exemplar: trace id and span id. */
+/** 32-bit words of one exemplar: trace id and span id. */
 const ID_WORDS = 6;
 
-/** A trace that stands for others. */
 export interface PageExemplars {
   /** Duration of {@link slowest} in nanoseconds. */
   readonly slowestNs: number;
@@ -18,14 +17,14 @@ export interface PageExemplars {
 }
 
 /**
- * Histograms of one time bucket each, with a slow and a failed trace as examples, in one block of
- * memory. At the limit the oldest histogram is given to whoever needs one: its quantiles are unknown
- * from then on, while counts and sums, which are kept elsewhere, stay.
+ * A pool of histograms in one block of memory. Each page covers one time bucket and has a slow and a failed span as
+ * exemplars. When the pool is full the oldest page is reused: its quantiles are lost, but counts and sums are stored
+ * elsewhere and remain.
  */
 export class HistogramPool {
   readonly #maxPages: number;
   #weights = new Float32Array(FIRST_PAGES * BUCKETS);
-  /** Owner of each page, plus one; 0: nobody. */
+  /** Owner of each page, plus one; 0: none. */
   #owners = new Uint32Array(FIRST_PAGES);
   #slowestNs = new Float64Array(FIRST_PAGES);
   #exemplars = new Uint32Array(FIRST_PAGES * 2 * ID_WORDS);
@@ -38,17 +37,16 @@ export class HistogramPool {
     this.#maxPages = maxPages;
   }
 
-  /** Bytes of a pool of this size. */
   static maxBytes(maxPages: number): number {
     return maxPages * (BUCKETS * 4 + 4 + 8 + 2 * ID_WORDS * 4);
   }
 
-  /** Histograms that were given away while they may still have been wanted. */
+  /** Pages that were reused while they may still have been needed. */
   get recycled(): number {
     return Math.max(0, this.#taken - this.#maxPages);
   }
 
-  /** Gives an empty histogram to an owner. @returns its page */
+  /** Allocates an empty histogram. @returns its page */
   take(owner: number): number {
     if (this.#next === this.#pages) {
       if (this.#pages < this.#maxPages) this.#grow();
@@ -64,19 +62,18 @@ export class HistogramPool {
     return page;
   }
 
-  /** True while a page still belongs to the one who took it. */
+  /** False once the page has been reused. */
   isHeld(page: number, owner: number): boolean {
     return this.#owners[page] === owner + 1;
   }
 
-  /** Adds a duration. */
   add(page: number, durationNs: number, weight: number): void {
     const at = page * BUCKETS + bucketOf(durationNs);
     this.#weights[at] = this.#weights[at]! + weight;
   }
 
-  /** Keeps a span as example when it is the slowest yet, or the last one that failed. */
-  exemplify(page: number, spans: SpanRows, row: number, isError: boolean): void {
+  /** Keeps a span as an exemplar if it is the slowest so far, or the latest that failed. */
+  offerExemplar(page: number, spans: SpanRows, row: number, isError: boolean): void {
     const durationNs = spans.durationNs[row]!;
     if (durationNs > this.#slowestNs[page]!) {
       this.#slowestNs[page] = durationNs;
@@ -85,7 +82,7 @@ export class HistogramPool {
     if (isError) this.#keepIds((page * 2 + 1) * ID_WORDS, spans, row);
   }
 
-  /** Adds a page's weights to others. @param into {@link BUCKETS} weights */
+  /** @param into {@link BUCKETS} weights, to which those of the page are added */
   addTo(page: number, into: Float64Array): void {
     const first = page * BUCKETS;
     for (let bucket = 0; bucket < BUCKETS; bucket += 1) {
@@ -93,7 +90,7 @@ export class HistogramPool {
     }
   }
 
-  /** Gives the examples of a page; `null`: it has none. */
+  /** `null`: the page has none. */
   exemplars(page: number): PageExemplars | null {
     const slowestNs = this.#slowestNs[page]!;
     if (slowestNs < 0) return null;

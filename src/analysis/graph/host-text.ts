@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/** What a URL makes of an IPv4 address inside an IPv6 one. */
+/** An IPv4-mapped IPv6 address, as the URL parser writes it. */
 const MAPPED = /^::ffff:([0-9a-f]{1,4}):([0-9a-f]{1,4})$/;
 const BRACKETS = /^\[([^\]]*)\](?::\d*)?$/;
 
 /**
- * Gives the texts that mean one host one form: small letters, no port, no brackets, no zone; IPv6 as
- * RFC 5952 has it, and IPv4 inside IPv6 as IPv4, which is how sockets for both families tell it.
+ * Normalizes a host: lower case, without port, brackets or zone. IPv6 is written as in RFC 5952. IPv4-mapped addresses,
+ * which dual-stack sockets report, become plain IPv4.
  */
 export const canonicalHost = (text: string): string => {
   const lower = text.toLowerCase();

@@ -3,9 +3,9 @@ import type { UnixMs } from '../../base/domain/clock.ts';
 import type { GraphNode } from '../../base/domain/service-graph.ts';
 import { Quota } from '../core/sender-quota.ts';
 
-/** The node that stands for all beyond the limit. */
+/** Stands for all nodes beyond the limit. */
 export const OVERFLOW_NODE = 0;
-/** Whoever sends requests that have no parent. */
+/** The caller of requests that have no parent span. */
 export const USER_NODE = 1;
 
 const FIXED: readonly GraphNode[] = [
@@ -13,75 +13,73 @@ const FIXED: readonly GraphNode[] = [
   { kind: 'user', namespace: '', name: 'user', system: '' },
 ];
 
-/** Part of the room that is for services that send spans: of other ends anybody may name any number. */
-const KEPT_FOR_SENDERS = 1 / 4;
+/** Share of the capacity reserved for services that send spans, because a sender can name any number of peers. */
+const RESERVED_FOR_SENDERS = 1 / 4;
 
-/** Pairing is judged over the present and the previous of these times. */
+/** Pairing statistics cover the current and the previous period of this length. */
 const GENERATION_MS = 300_000;
 
 const keyOf = ({ kind, namespace, name, system, saidBy = '' }: GraphNode): string =>
   [kind, namespace, name, system, saidBy].join('\0');
 
-/** The nodes of the service graph by number, at most so many, with how well each one's spans pair. */
+/** A bounded table of the service graph's nodes by id, with statistics of how well the spans of each are paired. */
 export class NodeTable {
-  /** Nodes held when the rest of the room is for services that send spans. */
-  readonly #maxBeforeKept: number;
-  readonly #room: Quota;
+  /** From this size on, only services that send spans get a node. */
+  readonly #maxUnreserved: number;
+  readonly #quota: Quota;
   readonly #ids = new Map<string, number>();
   readonly #nodes: (GraphNode | undefined)[] = [...FIXED];
   readonly #free: number[] = [];
-  /** Of each node: spans and unpaired ones, of the present generation and the one before. */
+  /** Four values for each node: spans and unpaired spans, in the current and in the previous generation. */
   readonly #pairing: Float64Array;
   #generationSinceMs: UnixMs = 0;
-  /** Nodes that found no room, each time they were met. */
+  /** Lookups that returned the overflow node. */
   overflows = 0;
 
   constructor(maxNodes: number) {
     const max = Math.max(maxNodes, FIXED.length + 1);
-    this.#maxBeforeKept = max - Math.floor(max * KEPT_FOR_SENDERS);
-    this.#room = new Quota(max - FIXED.length);
+    this.#maxUnreserved = max - Math.floor(max * RESERVED_FOR_SENDERS);
+    this.#quota = new Quota(max - FIXED.length);
     this.#pairing = new Float64Array(max * 4);
   }
 
-  /** Nodes held now, the fixed ones included. */
+  /** Includes the fixed nodes. */
   get size(): number {
     return this.#ids.size + FIXED.length;
   }
 
-  /** Finds or makes the node of something that sends no spans. @returns {@link OVERFLOW_NODE}: there is no room */
+  /** Finds or creates the node of something that sends no spans. @returns {@link OVERFLOW_NODE} if the table is full */
   id(node: GraphNode): number {
-    return this.#find(node, this.size < this.#maxBeforeKept);
+    return this.#find(node, this.size < this.#maxUnreserved);
   }
 
-  /** Finds or makes the node of a service that sends spans. @returns {@link OVERFLOW_NODE}: there is no room */
+  /** Finds or creates the node of a service that sends spans. @returns {@link OVERFLOW_NODE} if its quota is used up */
   idOfSender(node: GraphNode): number {
-    return this.#find(node, this.#room.has(node));
+    return this.#find(node, this.#quota.has(node));
   }
 
-  /** Gives a node. */
   get(id: number): GraphNode {
     return this.#nodes[id] ?? FIXED[OVERFLOW_NODE]!;
   }
 
-  /** Forgets the nodes that nothing refers to. */
   retain(used: ReadonlySet<number>): void {
     for (const [key, id] of this.#ids) {
       if (used.has(id)) continue;
       this.#ids.delete(key);
-      this.#room.giveBack(this.get(id));
+      this.#quota.giveBack(this.get(id));
       this.#nodes[id] = undefined;
       this.#free.push(id);
     }
   }
 
-  /** Notes a span that should have a counterpart. */
+  /** Counts a span that should have a counterpart. */
   notePairing(id: number, isPaired: boolean, weight: number): void {
     const at = id * 4;
     this.#pairing[at] = this.#pairing[at]! + weight;
     if (!isPaired) this.#pairing[at + 1] = this.#pairing[at + 1]! + weight;
   }
 
-  /** Spans that should have a counterpart, and those that found none, of the last minutes. */
+  /** Recent spans that should have a counterpart, and how many of them found none. */
   pairing(id: number): { readonly spans: number; readonly unpaired: number } {
     const [spans = 0, unpaired = 0, before = 0, unpairedBefore = 0] = this.#pairing.subarray(
       id * 4,
@@ -90,7 +88,7 @@ export class NodeTable {
     return { spans: spans + before, unpaired: unpaired + unpairedBefore };
   }
 
-  /** Begins a new generation of pairing when it is time. */
+  /** Starts a new generation of pairing statistics when one is due. */
   age(nowMs: UnixMs): void {
     if (nowMs - this.#generationSinceMs < GENERATION_MS) return;
     const isStale = nowMs - this.#generationSinceMs >= 2 * GENERATION_MS;
@@ -103,15 +101,15 @@ export class NodeTable {
     }
   }
 
-  #find(node: GraphNode, hasRoom: boolean): number {
+  #find(node: GraphNode, hasCapacity: boolean): number {
     const key = keyOf(node);
     const known = this.#ids.get(key);
     if (known !== undefined) return known;
-    if (!hasRoom) {
+    if (!hasCapacity) {
       this.overflows += 1;
       return OVERFLOW_NODE;
     }
-    this.#room.take(node);
+    this.#quota.take(node);
     const id = this.#free.pop() ?? this.#nodes.length;
     this.#nodes[id] = node;
     this.#ids.set(key, id);

@@ -1,16 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * Finds the two ends of calls among spans. In this order:
+ * Pairs the spans at the two ends of a call. In order of preference:
  *
- * 1. a client or producer span and the server or consumer span that names it as its parent;
- * 2. parent and child in different services, or in processes that are remote to each other, whatever
- *    their kinds;
- * 3. a consumer span and the span that a link of it names; a client span that takes messages only if
- *    its service has no consumer span for the same message.
+ * 1. a client or producer span and its server or consumer child;
+ * 2. a parent and child of any kinds in different services, or in processes that are remote to each other;
+ * 3. a consumer span and a span that it links to. A client span that receives messages counts only if its service has
+ *    no consumer span for the same message.
  *
- * These count when the second of two spans arrives. One that has waited in vain is decided about by
- * {@link Settling} after a fixed time, so that the order in which spans arrive within that time changes
- * nothing.
+ * A pair counts when its second span arrives. {@link Settling} handles spans that are still unpaired after a fixed
+ * time, so the order of arrival within that time makes no difference.
  */
 import { SPAN_KIND, type SpanRows } from '../../base/domain/telemetry.ts';
 import { isCallee, isCaller, isTransparent } from '../core/span-kinds.ts';
@@ -18,31 +16,30 @@ import type { Calls } from './calls.ts';
 import { FLAG } from './span-flags.ts';
 import { hasParent, type SpanRing, WORD } from './span-ring.ts';
 
-/** A client span that hides below internal ones is looked for so far up. */
+/** How many levels of internal spans are searched for an enclosing client span. */
 export const MAX_DEPTH = 16;
-/** Links of one span; further ones are counted. */
+/** Links used for each span; the rest are only counted. */
 export const MAX_LINKS = 32;
-/** Spans that took one message and are looked at; where there are more, its service is among them. */
-const MAX_TAKERS = 64;
-/** A link that counts only if nothing better tells of the message. */
+/** Receivers of one message that are checked. If there are more, the service is assumed to be among them. */
+const MAX_RECEIVERS = 64;
+/** A link that counts only if no better span reports the message. */
 const WAITING_LINK = FLAG.isLink | FLAG.receives;
 
-/** Joins spans as they arrive. */
 export class Pairing {
   readonly #ring: SpanRing;
   readonly #calls: Calls;
   readonly #onMeet: (child: number, parent: number) => void;
-  /** Some client and server spans share their ids. */
+  /** Set once a client and a server span have shared an id. */
   #hasTwins = false;
 
-  /** @param onMeet is told of each child and parent, however long apart they came */
+  /** @param onMeet called for each child and parent, however far apart they arrived */
   constructor(ring: SpanRing, calls: Calls, onMeet: (child: number, parent: number) => void) {
     this.#onMeet = onMeet;
     this.#ring = ring;
     this.#calls = calls;
   }
 
-  /** Takes in a span that was just added to the ring. */
+  /** Pairs a span that was just added to the ring. */
   arrive(
     spans: SpanRows,
     row: number,
@@ -66,7 +63,7 @@ export class Pairing {
     }
   }
 
-  /** Takes in the links of a consumer span: each waits for the span that it names. */
+  /** Adds the links of a consumer span; each waits for the span that it refers to. */
   arriveLinks(spans: SpanRows, first: number, count: number, sequence: number): void {
     const ring = this.#ring;
     const taken = Math.min(count, MAX_LINKS);
@@ -76,16 +73,13 @@ export class Pairing {
       const named = ring.findLinked(hash, link);
       const waiting = ring.pushLink(link, sequence, hash);
       const isParent = ring.isSameParent(waiting, sequence);
-      // A link to the parent says what the parent says.
+      // A link to the parent adds nothing.
       if (isParent) ring.mark(waiting, FLAG.linked);
       else if (named >= 0 && named !== sequence) this.#meet(waiting, named);
     }
   }
 
-  /**
-   * Two spans are the ends of a call. It counts once, however many spans of the callee say so; `child` may
-   * be a link.
-   */
+  /** Records a call once, however many spans of the callee report it. `child` may be a link. */
   pair(child: number, parent: number): void {
     const ring = this.#ring;
     const isClient = (ring.word(parent, WORD.flags) & FLAG.kind) === SPAN_KIND.client;
@@ -100,12 +94,12 @@ export class Pairing {
     this.#calls.between(child, parent);
   }
 
-  /** True when a span of a service was paired with the sender of a message already. */
+  /** True when a span of `node` is already paired with the span that sent a message. */
   isTaken(sender: number, node: number): boolean {
     const ring = this.#ring;
     let child = ring.firstChild(ring.ownHash(sender));
-    for (let looked = 0; ring.isHeld(child); looked += 1) {
-      if (looked === MAX_TAKERS) return true;
+    for (let checked = 0; ring.isHeld(child); checked += 1) {
+      if (checked === MAX_RECEIVERS) return true;
       const isPaired = ring.has(child, FLAG.called) && ring.isChild(child, sender);
       if (isPaired && this.#calls.nodeOf(child) === node) return true;
       child = ring.word(child, WORD.nextChild);
@@ -113,7 +107,7 @@ export class Pairing {
     return false;
   }
 
-  /** The parent in the same service; -1: there is none, or the call came from outside. */
+  /** The parent span in the same service; -1: there is none, or the call came from outside. */
   localParent(sequence: number): number {
     const ring = this.#ring;
     if (!ring.has(sequence, FLAG.linked)) return -1;
@@ -123,8 +117,8 @@ export class Pairing {
   }
 
   /**
-   * Joins a client and a server span that share one id, as those of Zipkin do.
-   * @returns true when the newer one is the server's: the client span is its parent then
+   * Joins a client and a server span that share one id, as in Zipkin.
+   * @returns true when the newer one is the server span, whose parent is then the client span
    */
   #meetTwin(sequence: number, twin: number): boolean {
     const ring = this.#ring;
@@ -135,13 +129,13 @@ export class Pairing {
     this.#hasTwins = true;
     const isCalled = kind === SPAN_KIND.server;
     if (isCalled) this.#meet(sequence, twin);
-    // The server span was paired with the parent that both have.
+    // The server span was already paired with their common parent.
     else if (ring.has(twin, FLAG.linked)) ring.mark(sequence, FLAG.answered);
     else this.#meet(twin, sequence);
     return isCalled;
   }
 
-  /** Of spans that share the id of a parent, the one in the child's own service is meant. */
+  /** Among spans that share the parent's id, prefers the one in the child's own service. */
   #ownSide(parent: number, child: number): number {
     const ring = this.#ring;
     const node = this.#calls.nodeOf(child);
@@ -151,7 +145,7 @@ export class Pairing {
     return parent;
   }
 
-  /** A child and its parent are both there. */
+  /** Called once a child and its parent have both arrived. */
   #meet(child: number, parent: number): void {
     const ring = this.#ring;
     this.#onMeet(child, parent);
@@ -161,7 +155,7 @@ export class Pairing {
       return;
     }
     ring.link(child, parent);
-    // Whether it counts is known when all who took the message have come.
+    // Whether the link counts is decided once all receivers of the message have arrived.
     if (isCall && (ring.word(child, WORD.flags) & WAITING_LINK) === WAITING_LINK) {
       ring.mark(parent, FLAG.answered);
     } else if (isCall) this.pair(child, parent);
@@ -173,7 +167,7 @@ export class Pairing {
     const childFlags = ring.word(child, WORD.flags);
     const parentFlags = ring.word(parent, WORD.flags);
     if (this.#calls.nodeOf(child) !== this.#calls.nodeOf(parent)) return true;
-    // A link inside a service leads to a message only if its other end sent one.
+    // A link within a service is a message only if it refers to a producer span.
     if ((childFlags & FLAG.isLink) !== 0) return (parentFlags & FLAG.kind) === SPAN_KIND.producer;
     if ((childFlags & FLAG.remoteParent) !== 0) return true;
     if ((childFlags & FLAG.localParent) !== 0) return false;
@@ -181,36 +175,36 @@ export class Pairing {
   }
 
   /**
-   * True when a client span's call into a service was counted by another span there. Where a server span
-   * is missing, or comes later, each span below it names the client span as its parent.
+   * True when another span of the callee has already counted this call. If a server span is missing or late, each span
+   * below it has the client span as its parent.
    */
   #isSameRequest(child: number, parent: number): boolean {
     const ring = this.#ring;
-    const isVague = !isCallee(ring.word(child, WORD.flags) & FLAG.kind);
-    const isCounted = ring.has(parent, isVague ? FLAG.answered : FLAG.vaguely);
-    if (isVague) ring.mark(parent, FLAG.vaguely);
+    const isNonCallee = !isCallee(ring.word(child, WORD.flags) & FLAG.kind);
+    const isCounted = ring.has(parent, isNonCallee ? FLAG.answered : FLAG.countedByNonCallee);
+    if (isNonCallee) ring.mark(parent, FLAG.countedByNonCallee);
     return isCounted && this.isTaken(parent, this.#calls.nodeOf(child));
   }
 
-  /** Marks the client spans above a client span of their own service. */
+  /** Flags the enclosing client spans of the same service. */
   #noteClientBelow(child: number): void {
     const ring = this.#ring;
     let below = child;
     for (let depth = 0; depth < MAX_DEPTH; depth += 1) {
-      const marks = marksAbove(ring.word(below, WORD.flags));
-      const parent = marks === 0 ? -1 : this.localParent(below);
+      const inherited = flagsForParent(ring.word(below, WORD.flags));
+      const parent = inherited === 0 ? -1 : this.localParent(below);
       if (parent < 0) return;
       const flags = ring.word(parent, WORD.flags);
-      if ((flags & marks) === marks) return;
-      ring.mark(parent, marks);
+      if ((flags & inherited) === inherited) return;
+      ring.mark(parent, inherited);
       if (!isTransparent(flags & FLAG.kind)) return;
       below = parent;
     }
   }
 }
 
-/** What the span above a span is marked with. */
-const marksAbove = (flags: number): number => {
+/** The flags that a span passes on to its parent. */
+const flagsForParent = (flags: number): number => {
   const below = flags & (FLAG.clientBelow | FLAG.databaseBelow);
   const kind = flags & FLAG.kind;
   if (kind !== SPAN_KIND.client) return isTransparent(kind) ? below : 0;

@@ -8,10 +8,9 @@ import type { NodeTable } from './node-table.ts';
 import type { ServiceTable } from './service-table.ts';
 import { SymbolCache } from './symbol-cache.ts';
 
-/** No peer is known. */
 export const NO_PEER = 0;
 const MAX_TEXT = 128;
-/** Symbols below this fit three into two numbers of the cache, with a kind and a namespace. */
+/** Three symbols below this limit, a kind and a namespace fit into the two numbers of a cache key. */
 const PACKED_SYMBOLS = 2 ** 14;
 const PACKED_KINDS = 2 ** 3;
 const MAX_NAMESPACES = 2 ** 15;
@@ -21,14 +20,14 @@ const BACKEND_KINDS: readonly number[] = [
   PEER_KIND.messaging,
   PEER_KIND.source,
 ];
-/** A host by a name without a dot: which one it is depends on who says so. */
+/** A host name without a dot, which resolves relative to the caller's namespace. */
 const SHORT_NAME = /^[^.:]+(?::[0-9]+)?$/;
-/** The same, or a pod of a headless Service in the caller's namespace: `db-0.db`. */
+/** A short name, or a pod of a headless Service in the caller's namespace: `db-0.db`. */
 const RELATIVE = /^[^.:]+(?:\.[^.:]+)?$/;
-/** An address in digits, of either family, with or without a port; or the caller's own machine. */
+/** An IPv4 or IPv6 address or `localhost`, with or without a port. */
 const ADDRESS = /^(?:(?:localhost|[0-9.]+)(?::[0-9]+)?|\[?[0-9a-fA-F:.]*:[0-9a-fA-F:.]*\]?)$/;
 
-/** What a span says of the other end. */
+/** The other end of a call, as a span's attributes describe it. */
 interface Peer {
   readonly kind: number;
   readonly system: string;
@@ -37,39 +36,36 @@ interface Peer {
   readonly address: string;
   /** The host that was called, in canonical form. */
   readonly host: string;
-  /** Namespace of the callers that say so, where it matters; else empty. */
+  /** The caller's namespace if the name is relative to it; otherwise empty. */
   readonly home: string;
   lastSeenMs: UnixMs;
-  /** Number of its node as of `epoch`; -1: it has none. */
+  /** Cached node id, valid for `epoch`; -1: none. */
   node: number;
   epoch: number;
-  /** The workload that runs it as of `workloadEpoch`. */
+  /** Cached workload, valid for `workloadEpoch`. */
   workload: WorkloadRef | null;
   workloadEpoch: number;
 }
 
-/**
- * What spans say of their other ends, each said thing once, by a number that outlives the batch. A
- * node is made for a peer only when a span found no counterpart.
- */
+/** Gives each distinct peer an id that outlives the batch. A peer gets a node only when a span finds no counterpart. */
 export class PeerTable {
   readonly #maxPeers: number;
   readonly #nodes: NodeTable;
   readonly #services: ServiceTable;
   readonly #cluster: ClusterAddresses;
-  /** Namespaces of senders, and their numbers; 0 is none. */
+  /** Namespaces of senders by id; 0: none. */
   #namespaces = [''];
   #namespaceIds = new Map([['', 0]]);
   readonly #cache = new SymbolCache();
-  /** Numbers for the parts of a peer that do not fit into the key of `#cache`. */
+  /** Ids for the parts of a peer that do not fit into the key of `#cache`. */
   readonly #contexts = new SymbolCache();
   #nextContext = 0;
   readonly #ids = new Map<string, number>();
   readonly #peers: (Peer | undefined)[] = [undefined];
   readonly #free: number[] = [];
-  /** Changes with what nodes are made of. */
+  /** Changes whenever cached node ids may be stale. */
   #epoch = 0;
-  /** Spans whose peer found no room; it counts as not known. */
+  /** Spans whose peer is treated as unknown because the table was full. */
   overflows = 0;
 
   constructor(
@@ -86,7 +82,6 @@ export class PeerTable {
     this.#cluster = parts.cluster;
   }
 
-  /** Begins a batch. */
   begin(spans: SpanRows): void {
     this.#cache.begin(spans.generation);
     this.#contexts.begin(spans.generation);
@@ -96,7 +91,7 @@ export class PeerTable {
     this.#cache.clear();
   }
 
-  /** Gives the namespace of a sender a number that holds for this batch; 0: none, or no room. */
+  /** An id for a sender's namespace, valid for this batch; 0: no namespace, or too many. */
   namespaceId(namespace: string): number {
     const known = this.#namespaceIds.get(namespace);
     if (known !== undefined) return known;
@@ -107,9 +102,9 @@ export class PeerTable {
   }
 
   /**
-   * Finds or makes the peer of a row.
-   * @param home {@link namespaceId} of the sender, which is where it looks for a host by a short name
-   * @returns {@link NO_PEER}: it says nothing, or there is no room
+   * Finds or creates the peer of a row.
+   * @param home the sender's {@link namespaceId}, in which short host names are resolved
+   * @returns {@link NO_PEER} if the span names none, or the table is full
    */
   peerOf(spans: SpanRows, row: number, home: number, nowMs: UnixMs): number {
     const kind = spans.peerKind[row]!;
@@ -121,7 +116,7 @@ export class PeerTable {
       return this.#find(spans, row, home, nowMs);
     }
     const host = spans.peerHost[row]!;
-    // Only a host may mean something else in another namespace.
+    // Only host names depend on the namespace.
     const place = kind === PEER_KIND.address || host !== 0 ? home * PACKED_KINDS : 0;
     const first = this.#contextOf((place + kind) * PACKED_SYMBOLS + system, host);
     const second = name * PACKED_SYMBOLS + address;
@@ -136,24 +131,23 @@ export class PeerTable {
     return id;
   }
 
-  /** Gives the kind of a peer. */
   kind(id: number): number {
     return this.#peers[id]?.kind ?? PEER_KIND.none;
   }
 
-  /** Finds or makes the node that a caller means. @returns -1: it does not say */
+  /** Finds or creates the node that a caller's peer refers to. @returns -1: the peer does not identify one */
   calleeNode(id: number): number {
     const peer = this.#peers[id];
     if (peer === undefined) return -1;
     const epoch = this.#epoch + this.#cluster.epoch;
     if (peer.epoch === epoch) return peer.node;
     peer.node = this.#nodeOf(peer);
-    // Making a node may have changed nothing else, so that the epoch still stands.
+    // Creating a node does not change the epoch.
     peer.epoch = epoch;
     return peer.node;
   }
 
-  /** Finds the workload that runs a peer. @returns `null`: none, several, or it is not in this cluster */
+  /** The workload that runs a peer; `null`: none, several, or outside this cluster. */
   workload(id: number): WorkloadRef | null {
     const peer = this.#peers[id];
     if (peer === undefined) return null;
@@ -162,31 +156,31 @@ export class PeerTable {
     const { address, host, home } = peer;
     const found =
       cluster.workloadAt(address) ?? cluster.workloadAt(host) ?? cluster.workloadNamed(host, home);
-    // Callers go on calling the address of a pod that is gone.
+    // Callers keep calling the address of a deleted pod.
     const isVacant = ADDRESS.test(host || address) && !cluster.has(address) && !cluster.has(host);
     peer.workload = found ?? (isVacant ? peer.workload : null);
     peer.workloadEpoch = cluster.epoch;
     return peer.workload;
   }
 
-  /** Gives the uids of the workloads that run the known databases and destinations of messages. */
+  /** UIDs of the workloads that run the known databases and message destinations. */
   backends(): ReadonlySet<string> {
     const ids = [...this.#ids.values()].filter((id) => BACKEND_KINDS.includes(this.kind(id)));
     return new Set(ids.flatMap((id) => this.workload(id)?.uid ?? []));
   }
 
-  /** Finds the pod that a span's other end is in. @returns -1: no pod has the address */
+  /** The node of the pod at the peer's address; -1: no pod has it. */
   podNode(id: number): number {
     const address = this.#peers[id]?.address ?? '';
     return address === '' ? -1 : this.#cluster.pods.node(address);
   }
 
-  /** Notes that services came or went: a peer's name may now mean another node. */
+  /** Call when services are added or removed: a peer's name may then refer to another node. */
   servicesChanged(): void {
     this.#epoch += 1;
   }
 
-  /** Forgets peers that were not seen since a time, and all nodes that were found for them. */
+  /** Removes peers not seen since `beforeMs`, and invalidates all cached nodes. */
   expire(beforeMs: UnixMs): void {
     this.#epoch += 1;
     let isChanged = false;
@@ -200,7 +194,7 @@ export class PeerTable {
     if (isChanged) this.#cache.clear();
   }
 
-  /** Gives a pair a number that no other pair in `#cache` has; the same pair may get another one later. */
+  /** An id for a pair that is unique within `#cache`. The same pair may get another id later. */
   #contextOf(packed: number, host: number): number {
     const known = this.#contexts.get(packed, host);
     if (known >= 0) return known;
@@ -279,7 +273,7 @@ export class PeerTable {
         if (known >= 0) return known;
         const host = name === '' ? address : name;
         if (host === '') return -1;
-        // Each address as a node of its own would be no map but a phone book.
+        // All unknown addresses share one node; a node for each would flood the graph.
         const isAddress = ADDRESS.test(host);
         return this.#nodes.id({
           kind: 'external',
@@ -291,7 +285,7 @@ export class PeerTable {
     }
   }
 
-  /** Asks for the address first: a name may lead to many. */
+  /** Tries the address first, because a name may resolve to many. */
   #inCluster({ address, name, home }: Peer): number {
     const host = canonicalHost(name);
     for (const ip of [address, host]) {

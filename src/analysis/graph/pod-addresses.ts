@@ -3,15 +3,14 @@ import type { ObjectDelta, WorkloadRef } from '../../base/domain/entity.ts';
 import { canonicalHost } from './host-text.ts';
 import type { NodeTable } from './node-table.ts';
 
-/** Two services speak for one pod, or one workload: none of them is taken for it. */
+/** Several services send spans from one pod or workload, so none of them identifies it. */
 const AMBIGUOUS = -1;
 
 type Selector = Readonly<Record<string, string>>;
 
-/** Node of the service whose spans come from somewhere; `null`: none did. */
-type Speaker = number | null;
+/** Node of the service that sends spans from a pod or workload; `null`: none has. */
+type ServiceNode = number | null;
 
-/** A pod's name and the workload that owns it. */
 export interface OwnedPod {
   readonly name: string;
   readonly owner: WorkloadRef | null;
@@ -19,14 +18,14 @@ export interface OwnedPod {
 
 interface Pod extends OwnedPod {
   readonly namespace: string;
-  /** The pod's workload, or the pod itself when nobody owns it. */
+  /** Name of the pod's workload, or of the pod if it has no owner. */
   readonly workload: string;
   readonly ips: readonly string[];
-  node: Speaker;
+  node: ServiceNode;
 }
 
 /** The pods of one namespace that have one label. */
-interface Labelled<Pod> {
+interface PodsWithLabel<Pod> {
   readonly key: string;
   readonly pods: Set<Pod>;
 }
@@ -34,15 +33,12 @@ interface Labelled<Pod> {
 const keyOf = (namespace: string, label: string, value: string): string =>
   `${namespace}\0${label}\0${value}`;
 
-/**
- * Pods by their labels. A selector is answered by the rarest of its labels: neither a change of a pod
- * nor a selector looks at all pods.
- */
+/** An index of pods by label. A selector starts from its rarest label, so no operation scans all pods. */
 class PodLabels<Pod extends object> {
-  readonly #byLabel = new Map<string, Labelled<Pod>>();
-  readonly #labelsOf = new Map<Pod, readonly Labelled<Pod>[]>();
+  readonly #byLabel = new Map<string, PodsWithLabel<Pod>>();
+  readonly #labelsOf = new Map<Pod, readonly PodsWithLabel<Pod>[]>();
 
-  /** Adds a pod that is not there yet. */
+  /** The pod must not be in the index yet. */
   add(pod: Pod, namespace: string, labels: Readonly<Record<string, string>>): void {
     const labelled = Object.entries(labels).map(([label, value]) => {
       const key = keyOf(namespace, label, value);
@@ -54,7 +50,7 @@ class PodLabels<Pod extends object> {
     this.#labelsOf.set(pod, labelled);
   }
 
-  /** True when a pod has these labels and no others. */
+  /** True when a pod has exactly these labels. */
   has(pod: Pod, namespace: string, labels: Readonly<Record<string, string>>): boolean {
     return (
       Object.keys(labels).length === this.#labelsOf.get(pod)?.length &&
@@ -69,7 +65,6 @@ class PodLabels<Pod extends object> {
     );
   }
 
-  /** Removes a pod. */
   remove(pod: Pod): void {
     for (const { key, pods } of this.#labelsOf.get(pod) ?? []) {
       pods.delete(pod);
@@ -78,7 +73,7 @@ class PodLabels<Pod extends object> {
     this.#labelsOf.delete(pod);
   }
 
-  /** Finds the pods of a namespace that have all labels of a selector; an empty one selects none. */
+  /** An empty selector selects no pods. */
   select(namespace: string, selector: Readonly<Record<string, string>>): readonly Pod[] {
     const labelled = Object.entries(selector)
       .map(([label, value]) => this.#byLabel.get(keyOf(namespace, label, value))?.pods)
@@ -89,15 +84,15 @@ class PodLabels<Pod extends object> {
   }
 }
 
-const isKnown = (speaker: Speaker): speaker is number => speaker !== null && speaker !== AMBIGUOUS;
+const isKnown = (service: ServiceNode): service is number => service !== null && service !== AMBIGUOUS;
 
-/** Who speaks for a whole when two parts of it are spoken for. */
-const joined = (a: Speaker, b: Speaker): Speaker => {
+/** Combines the services of two pods, or of two reports from one pod. */
+const joined = (a: ServiceNode, b: ServiceNode): ServiceNode => {
   if (a === null || a === b) return b;
   return b === null ? a : AMBIGUOUS;
 };
 
-/** Reads a pod, spoken for as it was before; `null`: it has no container, and so no name. */
+/** Keeps the pod's known service. `null`: the delta has no container, and so no pod name. */
 const podOf = (delta: ObjectDelta & { kind: 'upsert' }, before: Pod | undefined): Pod | null => {
   const [first] = delta.containers;
   if (first === undefined) return null;
@@ -118,30 +113,26 @@ const isAlike = (a: Pod, b: Pod): boolean =>
   a.owner?.uid === b.owner?.uid &&
   a.ips.join() === b.ips.join();
 
-/**
- * Which pod an address belongs to, and which pods a selector selects, as the API server says; and which
- * service speaks for them.
- */
+/** Resolves addresses and selectors to pods, and tracks which service sends spans from each pod. */
 export class PodAddresses {
   readonly #nodes: NodeTable;
   readonly #pods = new Map<string, Pod>();
   readonly #byIp = new Map<string, string>();
   readonly #labels = new PodLabels<Pod>();
-  /** Changes with everything that may change an answer. */
+  /** Changes whenever cached lookups may be stale. */
   epoch = 0;
-  /** Is called before a pod of a workload is removed or changed, with a test of whether a selector selects it. */
+  /** Called before a pod of a workload is removed or changed. `isSelected` tests a selector against that pod. */
   onRemove: (owner: WorkloadRef, isSelected: (selector: Selector) => boolean) => void = () => {};
 
   constructor(nodes: NodeTable) {
     this.#nodes = nodes;
   }
 
-  /** Addresses known now. */
   get size(): number {
     return this.#byIp.size;
   }
 
-  /** Applies changes of pods. One that is only Ready again, or restarted, changes no answer. */
+  /** A change of readiness or a restart leaves the epoch as it is. */
   apply(deltas: readonly ObjectDelta[]): void {
     for (const delta of deltas) {
       const before = this.#pods.get(delta.podUid);
@@ -155,38 +146,34 @@ export class PodAddresses {
     }
   }
 
-  /** Notes that a service's spans come from a pod. */
-  speaks(podUid: string, node: number): void {
+  /** Records that a service's spans come from a pod. */
+  noteService(podUid: string, node: number): void {
     const pod = this.#pods.get(podUid);
     if (pod === undefined || pod.node === node || pod.node === AMBIGUOUS) return;
     pod.node = joined(pod.node, node);
     this.epoch += 1;
   }
 
-  /** Gives the node of the only service whose spans come from a pod; -1: there is none, or several. */
-  speakerOf(podUid: string): number {
+  /** The node of the only service whose spans come from a pod; -1: none, or several. */
+  serviceNodeOf(podUid: string): number {
     return this.#pods.get(podUid)?.node ?? AMBIGUOUS;
   }
 
-  /** Gives the namespace of a pod; empty: there is no such pod. */
+  /** Empty for an unknown pod. */
   namespaceOf(podUid: string | null): string {
     return (podUid === null ? undefined : this.#pods.get(podUid))?.namespace ?? '';
   }
 
   /**
-   * Names the service that a pod is when its telemetry does not say: its workload, in its namespace.
+   * The default service of a pod whose telemetry names none: its workload, in its namespace. `null`: unknown pod.
    * Source: OpenTelemetry, "Specify resource attributes using Kubernetes annotations", service attributes.
-   * @returns `null`: there is no such pod
    */
   serviceOf(podUid: string | null): { readonly namespace: string; readonly name: string } | null {
     const pod = podUid === null ? undefined : this.#pods.get(podUid);
     return pod === undefined ? null : { namespace: pod.namespace, name: pod.workload };
   }
 
-  /**
-   * Finds the node of a canonical address: the service that speaks for the pod, else its workload.
-   * @returns -1: no pod has it
-   */
+  /** The node of the pod at a canonical address: its service, or else its workload. -1: no pod has the address. */
   node(ip: string): number {
     const uid = this.#byIp.get(ip);
     const pod = uid === undefined ? undefined : this.#pods.get(uid);
@@ -195,33 +182,31 @@ export class PodAddresses {
   }
 
   /**
-   * Finds the one node of all pods that a selector selects. A pod that has sent nothing yet is what
-   * the others of its workload are, so that a new one changes no answer.
-   * @returns -1: there are several, or no pod is selected
+   * The node that all selected pods share; -1: there are several, or no pod is selected. A pod that has sent nothing
+   * yet takes the service of its workload's other pods, so a new pod does not change the result.
    */
   selectedNode(namespace: string, selector: Readonly<Record<string, string>>): number {
-    const speakers = new Map<string, Speaker>();
+    const services = new Map<string, ServiceNode>();
     for (const { workload, node } of this.#labels.select(namespace, selector)) {
-      speakers.set(workload, joined(speakers.get(workload) ?? null, node));
+      services.set(workload, joined(services.get(workload) ?? null, node));
     }
-    const [first, ...others] = speakers;
+    const [first, ...others] = services;
     if (first === undefined) return -1;
-    const [workload, speaker] = first;
-    const isOne = others.every(([, other]) => isKnown(other) && other === speaker);
-    return isOne ? this.#nodeOf(speaker, { namespace, workload }) : -1;
+    const [workload, service] = first;
+    const isOne = others.every(([, other]) => isKnown(other) && other === service);
+    return isOne ? this.#nodeOf(service, { namespace, workload }) : -1;
   }
 
-  /** Finds the pod that has a canonical address. */
+  /** `ip` must be in canonical form. */
   at(ip: string): OwnedPod | undefined {
     return this.#pods.get(this.#byIp.get(ip) ?? '');
   }
 
-  /** Finds the pods that a selector selects, Ready or not. */
   selected(namespace: string, selector: Selector): readonly OwnedPod[] {
     return this.#labels.select(namespace, selector);
   }
 
-  /** Forgets nodes that are gone. */
+  /** Clears references to nodes that were removed. */
   retain(used: ReadonlySet<number>): void {
     for (const pod of this.#pods.values()) {
       if (isKnown(pod.node) && !used.has(pod.node)) pod.node = null;
@@ -229,8 +214,8 @@ export class PodAddresses {
     this.epoch += 1;
   }
 
-  #nodeOf(speaker: Speaker, { namespace, workload }: Pick<Pod, 'namespace' | 'workload'>): number {
-    if (isKnown(speaker)) return speaker;
+  #nodeOf(service: ServiceNode, { namespace, workload }: Pick<Pod, 'namespace' | 'workload'>): number {
+    if (isKnown(service)) return service;
     return this.#nodes.id({ kind: 'workload', namespace, name: workload, system: '' });
   }
 

@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * RED and the service graph as text of the Prometheus exposition format, with the names and labels of
- * the Collector's `spanmetrics` and `servicegraph` connectors, so that one can be compared with the
- * other.
+ * Renders RED metrics and the service graph in the Prometheus exposition format. Names and labels are those of the
+ * Collector's `spanmetrics` and `servicegraph` connectors, so that the results can be compared.
  */
 
 import type { ConnectionType, GraphNode, Said } from '../../base/domain/service-graph.ts';
@@ -27,7 +26,7 @@ const STATUSES: Readonly<Record<number, string>> = {
   [SPAN_STATUS.ok]: 'STATUS_CODE_OK',
   [SPAN_STATUS.error]: 'STATUS_CODE_ERROR',
 };
-/** The connector's word for how two ends talk; a plain request has none. */
+/** The connector's `connection_type` values. */
 const CONNECTION_LABELS: Readonly<Record<ConnectionType, string>> = {
   request: '',
   messaging: 'messaging_system',
@@ -37,15 +36,13 @@ const CONNECTION_LABELS: Readonly<Record<ConnectionType, string>> = {
 
 type Labels = readonly (readonly [name: string, value: string])[];
 
-/** Quotes a label's value as the format wants it. */
 const quoted = (value: string): string =>
   `"${value.slice(0, MAX_LABEL).replaceAll('\\', '\\\\').replaceAll('"', '\\"').replaceAll('\n', '\\n')}"`;
 
 const labelText = (labels: Labels): string =>
   `{${labels.map(([name, value]) => `${name}=${quoted(value)}`).join(',')}}`;
 
-/** Collects the lines of one metric family under its head. */
-class Family {
+class MetricFamily {
   readonly #name: string;
   readonly #lines: string[];
 
@@ -75,11 +72,10 @@ class Family {
   }
 }
 
-/** The label of a service that is the word of a restricted sender; others go without. */
-const saidLabel = (name: string, { saidBy }: Said): Labels =>
+/** Only services reported by a restricted sender get this label. */
+const senderLabel = (name: string, { saidBy }: Said): Labels =>
   saidBy === undefined ? [] : [[name, saidBy]];
 
-/** What a node is called in labels. */
 const nodeLabel = ({ kind, name, system }: GraphNode): string => {
   if (name !== '') return name;
   if (kind === 'service') return 'unknown_service';
@@ -88,21 +84,21 @@ const nodeLabel = ({ kind, name, system }: GraphNode): string => {
 };
 
 /**
- * Writes the totals since each series began.
- * @param limit series of operations, and edges, each; those that were seen last come first
+ * Renders the totals since each series began.
+ * @param limit applies to operations and to edges separately; the most recently seen come first
  */
 export const traceMetricsText = (traces: TraceKnowledge, limit: number): string => {
   const families = [...redFamilies(traces, limit), ...graphFamilies(traces, limit)];
   return `${families.map((family) => family.text()).join('\n')}\n`;
 };
 
-const redFamilies = (traces: TraceKnowledge, limit: number): readonly Family[] => {
-  const calls = new Family(
+const redFamilies = (traces: TraceKnowledge, limit: number): readonly MetricFamily[] => {
+  const calls = new MetricFamily(
     'traces_span_metrics_calls_total',
     'counter',
     'Spans, adjusted for sampling.',
   );
-  const duration = new Family(
+  const duration = new MetricFamily(
     'traces_span_metrics_duration_seconds',
     'histogram',
     'Duration of spans.',
@@ -120,7 +116,7 @@ const redFamilies = (traces: TraceKnowledge, limit: number): readonly Family[] =
         ['service_name', name === '' ? 'unknown_service' : name],
         ['service_namespace', namespace],
         ['service_version', version],
-        ...saidLabel('said_by', service),
+        ...senderLabel('said_by', service),
         ...(key.operation === null
           ? ([['otel_metric_overflow', 'true']] as const)
           : ([
@@ -136,16 +132,16 @@ const redFamilies = (traces: TraceKnowledge, limit: number): readonly Family[] =
   return [calls, duration, omitted('operations', newest.length - limit)];
 };
 
-const graphFamilies = (traces: TraceKnowledge, limit: number): readonly Family[] => {
+const graphFamilies = (traces: TraceKnowledge, limit: number): readonly MetricFamily[] => {
   const prefix = 'traces_service_graph_request';
-  const requests = new Family(`${prefix}_total`, 'counter', 'Requests between two nodes.');
-  const failed = new Family(`${prefix}_failed_total`, 'counter', 'Requests that failed.');
-  const server = new Family(
+  const requests = new MetricFamily(`${prefix}_total`, 'counter', 'Requests between two nodes.');
+  const failed = new MetricFamily(`${prefix}_failed_total`, 'counter', 'Requests that failed.');
+  const server = new MetricFamily(
     `${prefix}_server_seconds`,
     'histogram',
     'Request duration as seen by the server.',
   );
-  const client = new Family(
+  const client = new MetricFamily(
     `${prefix}_client_seconds`,
     'histogram',
     'Request duration as seen by the client.',
@@ -167,8 +163,8 @@ const graphFamilies = (traces: TraceKnowledge, limit: number): readonly Family[]
         ['server_kind', to.kind],
         ['server_namespace', to.namespace],
         ['server_system', to.system],
-        ...saidLabel('client_said_by', from),
-        ...saidLabel('server_said_by', to),
+        ...senderLabel('client_said_by', from),
+        ...senderLabel('server_said_by', to),
       ];
       requests.add(labels, totals.requests);
       if (isFailed) failed.add(labels, totals.requests);
@@ -176,7 +172,7 @@ const graphFamilies = (traces: TraceKnowledge, limit: number): readonly Family[]
       if (totals.client.count > 0) client.addDurations(labels, totals.client);
     }
   }
-  const ratio = new Family(
+  const ratio = new MetricFamily(
     'traces_service_graph_unpaired_ratio',
     'gauge',
     "Fraction of a service's recent spans that found no counterpart.",
@@ -190,15 +186,15 @@ const graphFamilies = (traces: TraceKnowledge, limit: number): readonly Family[]
     const labels: Labels = [
       ['service_name', name === '' ? 'unknown_service' : name],
       ['service_namespace', namespace],
-      ...saidLabel('said_by', service),
+      ...senderLabel('said_by', service),
     ];
     ratio.add(labels, unpaired / spans);
   }
   return [requests, failed, server, client, ratio, omitted('edges', newest.length - limit)];
 };
 
-const omitted = (what: string, count: number): Family => {
-  const family = new Family(
+const omitted = (what: string, count: number): MetricFamily => {
+  const family = new MetricFamily(
     `homeostat_trace_${what}_omitted`,
     'gauge',
     'Rows omitted from this page because of its size limit.',

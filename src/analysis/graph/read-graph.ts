@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Answers questions about RED and the service graph; everything that is given back is bounded. */
+/** Queries of RED metrics and the service graph. Every result is bounded. */
 import type { TraceRange } from '../../base/domain/analysis.ts';
 import type {
   DurationQuantiles,
@@ -23,13 +23,13 @@ import { bucketNumber, type TimeBuckets } from './time-buckets.ts';
 
 const NS_PER_MS = 1e6;
 
-/** What was read, and how many rows were left out for the limit. */
+/** A result, and the number of rows that the limit cut off. */
 export interface Limited<Value> {
   readonly value: Value;
   readonly omitted: number;
 }
 
-/** Reads RED of the operations that had requests in a time. @param service only of this name */
+/** RED metrics of the operations that had requests in a time range, optionally of one service only. */
 export const readRed = (
   traces: TraceKnowledge,
   { sinceMs, untilMs, limit }: TraceRange,
@@ -50,15 +50,11 @@ export const readRed = (
   return { value, omitted: found.length - value.length };
 };
 
-/** Tells whether spans of a name are requests to a route: `GET /cart` is one to `/cart`. */
-const isTo = (route: string, operation: string): boolean =>
+/** True when a span name is a request to a route, as `GET /cart` is to `/cart`. */
+const isRequestTo = (route: string, operation: string): boolean =>
   operation === route || operation.endsWith(` ${route}`);
 
-/**
- * Adds up the requests of each service that had any in a time.
- * @param service only of this name
- * @param route only requests to this one
- */
+/** Request totals of each service that had any in a time range, optionally of one service or route only. */
 export const readServed = (
   traces: TraceKnowledge,
   { sinceMs, untilMs }: Pick<TraceRange, 'sinceMs' | 'untilMs'>,
@@ -66,7 +62,7 @@ export const readServed = (
   route?: string,
 ): readonly SpanRedRow[] => {
   const range: Range = [bucketNumber(sinceMs), bucketNumber(untilMs)];
-  // Not by node: services that found no room in the graph share one.
+  // Not keyed by node: services beyond the graph's limit share one.
   const byService = new Map<string, ServedSeries>();
   for (const [series, lastSeenMs] of traces.red.all()) {
     const key = traces.red.get(series);
@@ -75,7 +71,7 @@ export const readServed = (
     if (service !== undefined && name !== service) continue;
     const isOverflow = key.operation === null;
     if (!isCallee(key.kind) && !isOverflow) continue;
-    if (route !== undefined && key.operation !== null && !isTo(route, key.operation)) continue;
+    if (route !== undefined && key.operation !== null && !isRequestTo(route, key.operation)) continue;
     const id = [namespace, name, saidBy ?? ''].join('\0');
     const found = byService.get(id) ?? {
       service: { namespace, name, ...(saidBy !== undefined && { saidBy }) },
@@ -89,7 +85,7 @@ export const readServed = (
   return [...byService.values()]
     .map((found) => {
       const row = servedRow(traces, found, range, [LEFT_OUT.noRequest, LEFT_OUT.repeated]);
-      // Of the spans of one request, only a repeated one may be named after the route.
+      // Among the spans of one request, the repeated one may be the only one named after the route.
       return route === undefined || row.requests > 0
         ? row
         : servedRow(traces, found, range, [LEFT_OUT.noRequest]);
@@ -131,7 +127,7 @@ const servedRow = (
   };
 };
 
-/** Weights can be fractions, whose sums in another order differ by a rounding error. */
+/** Weights can be fractions, so sums taken in different orders differ by a rounding error. */
 const remainder = (all: number, part: number): number => (all - part > 1e-6 * all ? all - part : 0);
 
 const edgesFrom = (traces: TraceKnowledge, from: Omit<ServiceId, 'version'>) =>
@@ -145,7 +141,7 @@ const edgesFrom = (traces: TraceKnowledge, from: Omit<ServiceId, 'version'>) =>
     );
   });
 
-/** Lists the nodes that a service called in a time. `isPaired`: spans of the callee confirm it. */
+/** The nodes that a service called in a time range. `isPaired`: spans of the callee confirm the call. */
 export const readCallees = (
   traces: TraceKnowledge,
   { sinceMs, untilMs }: Pick<TraceRange, 'sinceMs' | 'untilMs'>,
@@ -163,7 +159,7 @@ export const readCallees = (
     }));
 };
 
-/** Adds up what a service sent in a time to the nodes of a name, as it waited for them. */
+/** Totals of the requests that a service sent to the nodes named `to`, with client-side durations. */
 export const readSent = (
   traces: TraceKnowledge,
   { sinceMs, untilMs }: Pick<TraceRange, 'sinceMs' | 'untilMs'>,
@@ -187,7 +183,7 @@ export const readSent = (
   };
 };
 
-/** Reads the nodes and edges that had requests in a time, and how well their spans pair. */
+/** The nodes and edges that had requests in a time range, and how well their spans are paired. */
 export const readGraph = (
   traces: TraceKnowledge,
   { sinceMs, untilMs, limit }: TraceRange,
@@ -317,7 +313,7 @@ const redRow = (traces: TraceKnowledge, series: number, range: Range): RedRow =>
   };
 };
 
-/** The slowest example of all buckets, and the failed one of the newest bucket that has one. */
+/** The slowest exemplar of all buckets, and the newest failed one. */
 const exemplarsOf = (
   pool: HistogramPool,
   buckets: TimeBuckets,

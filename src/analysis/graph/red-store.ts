@@ -1,12 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * RED: requests, errors and durations of each operation of each service, in time buckets and in
- * totals. Keys are the service, its version, the name and the kind of the span; attributes that
- * change with a process are no part of them. What finds no room counts in the overflow series of its
- * service, so that the sums stay right.
+ * RED metrics (requests, errors, durations) of each operation, in time buckets and as totals. A series is keyed by
+ * service, version, span name and span kind, never by attributes that change with the process. Operations beyond the
+ * limits count in their service's overflow series, so sums stay correct.
  *
- * Series count every span, as the Collector's connector does. The few server and consumer spans that are no plain
- * requests are counted again in a second series, which readers of requests subtract.
+ * Series count every span, as the Collector's connector does. The few server and consumer spans that are not plain
+ * requests are also counted in a second series, which queries of requests subtract.
  */
 import type { UnixMs } from '../../base/domain/clock.ts';
 import { SPAN_STATUS, type SpanRows } from '../../base/domain/telemetry.ts';
@@ -17,28 +16,26 @@ import { SymbolCache } from './symbol-cache.ts';
 import { type BucketShape, bucketNumber, TimeBuckets } from './time-buckets.ts';
 import { Totals } from './totals.ts';
 
-/** Longer names of spans are cut: they hold values, and no operation is told apart by them. */
+/** Longer span names are truncated: they contain values, and the rest does not distinguish operations. */
 const MAX_OPERATION_TEXT = 256;
 const STATUSES = 3;
 
-/** The sums of a time bucket. */
 export const RED_SUM = { requests: 0, errors: 1, selfNs: 2, selfSpans: 3 } as const;
 
 const SHAPE: BucketShape = { sums: 4, histograms: 1, firstOwner: 0 };
 
-/** Bounds of a {@link RedStore}. */
 export interface RedLimits {
-  /** Series of operations, the overflow series not counted. */
+  /** Not counting overflow series. */
   readonly maxSeries: number;
-  /** Operations, each with its kind, of one version of a service. */
+  /** Pairs of span name and kind, for each version of a service. */
   readonly maxOperations: number;
 }
 
-/** Why a span is no plain request: it is a probe or a wait, only its duration does not count, or another span counts it. */
+/** Why a span is not a plain request: a probe or wait; a stream, whose duration is ignored; or a repeated report. */
 export const LEFT_OUT = { noRequest: 0, stream: 1, repeated: 2 } as const;
 const REASONS = 3;
 
-/** A span that was counted, and is left out of the requests. */
+/** A span that was counted but must be subtracted from the requests. */
 export interface LeftOutSpan {
   /** One of {@link LEFT_OUT}. */
   readonly reason: number;
@@ -47,7 +44,6 @@ export interface LeftOutSpan {
   readonly isError: boolean;
 }
 
-/** What a series stands for. */
 export interface RedSeries {
   readonly service: number;
   readonly kind: number;
@@ -55,7 +51,6 @@ export interface RedSeries {
   readonly operation: string | null;
 }
 
-/** Keeps the series of operations. */
 export class RedStore {
   readonly buckets: TimeBuckets;
   /** One row for each series and status. */
@@ -65,9 +60,9 @@ export class RedStore {
   readonly #services: ServiceTable;
   readonly #cache = new SymbolCache();
   readonly #ids = new Map<string, number>();
-  readonly #room: Quota;
+  readonly #quota: Quota;
   readonly #overflowIds = new Map<number, number>();
-  /** The series of what is left out, by the series of an operation and the reason. */
+  /** The series of left-out spans, keyed by the operation's series and the reason. */
   readonly #leftOutIds = new Map<number, number>();
   readonly #series: (RedSeries | undefined)[] = [];
   readonly #free: number[] = [];
@@ -76,37 +71,36 @@ export class RedStore {
   #nowMs: UnixMs = 0;
   /** Spans that count in an overflow series. */
   overflows = 0;
-  /** Series that were idle and went. */
+  /** Idle series that were removed. */
   expired = 0;
-  /** Spans of a time that no bucket is kept for; they count in the totals. */
+  /** Spans outside the time buckets; they still count in the totals. */
   outside = 0;
 
   constructor(limits: RedLimits, services: ServiceTable, pool: HistogramPool) {
     this.#limits = limits;
-    this.#room = new Quota(limits.maxSeries);
+    this.#quota = new Quota(limits.maxSeries);
     this.#services = services;
     this.#pool = pool;
     this.buckets = new TimeBuckets(SHAPE, pool);
   }
 
-  /** Bytes that so many series may come to hold. */
+  /** Upper bound of the memory that this many series need. */
   static maxBytes(series: number): number {
     return TimeBuckets.maxBytes(series, SHAPE) + Totals.maxBytes(series * STATUSES) + series * 512;
   }
 
-  /** Series held now, overflow series included. */
+  /** Includes overflow series. */
   get size(): number {
     return this.#ids.size + this.#overflowIds.size + this.#leftOutIds.size;
   }
 
-  /** Begins a batch. */
   begin(spans: SpanRows, nowMs: UnixMs): void {
     this.#spans = spans;
     this.#nowMs = nowMs;
     this.#cache.begin(spans.generation);
   }
 
-  /** Finds or makes the series of a row of the batch. */
+  /** Finds or creates the series of a row of the batch. */
   seriesOf(row: number, service: number): number {
     const spans = this.#spans!;
     const kind = spans.kind[row]!;
@@ -122,7 +116,7 @@ export class RedStore {
     return series;
   }
 
-  /** Counts a row of the batch in its series. @param bucket of the span's end; negative: none */
+  /** @param bucket the time bucket of the span's end; negative: none */
   record(row: number, series: number, bucket: number): void {
     const spans = this.#spans!;
     const status = spans.status[row]!;
@@ -140,10 +134,10 @@ export class RedStore {
     if (isError) this.buckets.add(slot, RED_SUM.errors, weight);
     const page = this.buckets.page(slot, 0);
     this.#pool.add(page, durationNs, weight);
-    this.#pool.exemplify(page, spans, row, isError);
+    this.#pool.offerExemplar(page, spans, row, isError);
   }
 
-  /** Leaves a span that was counted before out of the requests. Without room, the service's requests are partial. */
+  /** Subtracts a counted span from the requests. If the quota is used up, the service's totals become partial. */
   leaveOut(of: number, bucket: number, { reason, durationNs, weight, isError }: LeftOutSpan): void {
     const key = this.#series[of];
     if (key === undefined || key.operation === null || bucket < 0) return;
@@ -156,18 +150,18 @@ export class RedStore {
     this.#pool.add(this.buckets.page(slot, 0), durationNs, weight);
   }
 
-  /** Finds the series of the spans that are left out of another for one of the {@link LEFT_OUT} reasons. */
+  /** The series of the spans that were left out of `series` for one of the {@link LEFT_OUT} reasons. */
   leftOut(series: number, reason: number): number | undefined {
     return this.#leftOutIds.get(series * REASONS + reason);
   }
 
-  /** Counts a span that was counted before as an error after all. */
+  /** Turns an already counted span into an error. */
   addError(series: number, bucket: number, weight: number): void {
     const slot = bucket < 0 ? -1 : this.buckets.slot(series, bucket);
     if (slot >= 0) this.buckets.add(slot, RED_SUM.errors, weight);
   }
 
-  /** Adds the self time of a span that was counted before. */
+  /** Adds the self time of an already counted span. */
   addSelfTime(series: number, bucket: number, selfNs: number, weight: number): void {
     const slot = bucket < 0 ? -1 : this.buckets.slot(series, bucket);
     if (slot < 0) return;
@@ -175,38 +169,36 @@ export class RedStore {
     this.buckets.add(slot, RED_SUM.selfSpans, weight);
   }
 
-  /** Gives what a series stands for. */
   get(series: number): RedSeries | undefined {
     return this.#series[series];
   }
 
-  /** The numbers of all series of operations, with the time of the newest span. */
+  /** All series but those of left-out spans. */
   *all(): Generator<readonly [series: number, lastSeenMs: UnixMs]> {
     for (const ids of [this.#ids, this.#overflowIds]) {
       for (const series of ids.values()) yield [series, this.#lastSeenMs[series]!];
     }
   }
 
-  /** Totals of a series by status. */
   totalsOf(series: number, status: number): ReturnType<Totals['get']> {
     return this.totals.get(series * STATUSES + status);
   }
 
-  /** Forgets series without a span since a time. */
+  /** Removes series that have had no span since `beforeMs`. */
   expire(beforeMs: UnixMs): void {
     const before = this.expired;
     for (const [key, series] of this.#leftOutIds) {
       const of = Math.floor(key / REASONS);
       if (Math.min(this.#lastSeenMs[series]!, this.#lastSeenMs[of]!) >= beforeMs) continue;
       this.#leftOutIds.delete(key);
-      this.#room.giveBack(this.#services.get(this.#series[series]!.service));
+      this.#quota.giveBack(this.#services.get(this.#series[series]!.service));
       this.#series[series] = undefined;
       this.#free.push(series);
     }
     for (const [key, series] of this.#ids) {
       if (this.#lastSeenMs[series]! >= beforeMs) continue;
       this.#ids.delete(key);
-      this.#room.giveBack(this.#services.get(this.#series[series]!.service));
+      this.#quota.giveBack(this.#services.get(this.#series[series]!.service));
       this.#forget(series);
     }
     for (const [service, series] of this.#overflowIds) {
@@ -231,21 +223,21 @@ export class RedStore {
     const known = this.#ids.get(key);
     if (known !== undefined) return known;
     const entry = this.#services.get(service);
-    const hasRoom = this.#room.has(entry) && entry.operations < this.#limits.maxOperations;
-    if (!hasRoom || service === 0) return this.#overflow(service);
+    const hasCapacity = this.#quota.has(entry) && entry.operations < this.#limits.maxOperations;
+    if (!hasCapacity || service === 0) return this.#overflow(service);
     const series = this.#make({ service, kind, operation });
     this.#ids.set(key, series);
-    this.#room.take(entry);
+    this.#quota.take(entry);
     return series;
   }
 
   #beginLeftOut(of: number, key: RedSeries, reason: number): number {
     const entry = this.#services.get(key.service);
-    if (!this.#room.has(entry)) return this.#overflow(key.service);
+    if (!this.#quota.has(entry)) return this.#overflow(key.service);
     const series = this.#make(key);
-    // It is no operation of its own.
+    // This series does not count as an operation.
     entry.operations -= 1;
-    this.#room.take(entry);
+    this.#quota.take(entry);
     this.#leftOutIds.set(of * REASONS + reason, series);
     return series;
   }

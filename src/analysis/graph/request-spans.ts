@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * Hands server and consumer spans to the ledger so that each request counts once. A proxy in the pod and the program
- * behind it both send a span, in any order and in different batches: the first one counts, and the second can only add
- * that the request failed. So can the caller's span: Node.js records a request that its caller gave up on as 200.
- * The totals by span name are corrected in the same way, also for senders that are no pods.
+ * Passes server and consumer spans to the ledger so that each request counts once. A sidecar proxy and the application
+ * both send a span, in any order and in different batches: the first counts, and the second can only mark the request
+ * as failed. So can the caller's span, because Node.js records a request that its caller gave up on as 200. The totals
+ * by span name are corrected in the same way, also for senders that are not pods.
  */
 
 import type { UnixMs } from '../../base/domain/clock.ts';
@@ -21,11 +21,11 @@ import type { ServiceEntry, ServiceTable } from './service-table.ts';
 import { FLAG } from './span-flags.ts';
 import { type SpanRing, WORD } from './span-ring.ts';
 
-/** Spans between two of one request, such as the proxy's client span. */
+/** How many spans, such as the proxy's client span, may lie between two spans of one request. */
 const MAX_BETWEEN = 4;
 const OF_REQUEST = FLAG.request | FLAG.requestBelow;
 
-/** Learns of calls between pods while it is active. */
+/** Receives calls between pods while it is active. */
 export interface CallListener {
   readonly isActive: boolean;
   /** @param gapMs from the start of the client span to that of the server span */
@@ -37,15 +37,15 @@ export class RequestSpans {
   readonly #red: RedStore;
   readonly #ledger: RequestLedger | undefined;
   readonly #services: ServiceTable;
-  /** Of the services whose spans come from no pod. */
+  /** Routes of the services whose spans come from no known pod. */
   readonly #routes = new WeakMap<ServiceEntry, Routes>();
   #accounts: readonly (Account | null)[] = [];
   #nowMs: UnixMs = 0;
-  /** Of the span that is arriving: the counted spans of its request that it has met. */
+  /** State of the arriving span: the already counted spans of its request that were found below and above it. */
   #below = false;
   #above = -1;
   #hasFailedBefore = false;
-  /** How many of those are of the same service, and whether one of these has failed. */
+  /** How many of those are of the same service, and whether one of them failed. */
   #own = 0;
   #hasOwnFailed = false;
 
@@ -61,7 +61,6 @@ export class RequestSpans {
     this.#ledger = ledger;
   }
 
-  /** Begins a batch. */
   begin(spans: SpanRows, span: Span, senders: readonly Sender[], nowMs: UnixMs): void {
     this.#nowMs = nowMs;
     this.#accounts = senders.map(({ podUid }) => this.#ledger?.open(podUid) ?? null);
@@ -78,17 +77,16 @@ export class RequestSpans {
     for (const [account, newestMs] of ofPods) account?.begin(Math.round(newestMs), nowMs);
   }
 
-  /** Ends a batch. */
   end(): void {
     for (const account of this.#accounts) account?.end();
   }
 
-  /** The id of a sender's account; 0: it is no pod. */
+  /** 0: the sender is not a pod. */
   accountId(sender: number): number {
     return this.#accounts[sender]?.id ?? 0;
   }
 
-  /** Begins a span that is new, sets its request kind, and returns the flags for its row in the ring. */
+  /** Starts on a new span: sets its request kind and returns the flags for its row in the ring. */
   flagsOf(span: Span, service: number): number {
     const account = this.#accounts[span.sender.index];
     this.#below = false;
@@ -107,7 +105,7 @@ export class RequestSpans {
     return FLAG.request | failure | (kind === 'stream' ? FLAG.stream : 0);
   }
 
-  /** A child and its parent are both in the ring; one of them is the span that is arriving. */
+  /** Called when a child and its parent are both in the ring; one of them is the arriving span. */
   readonly meet = (child: number, parent: number): void => {
     const ring = this.#ring;
     if (!ring.has(child, OF_REQUEST)) return;
@@ -128,7 +126,7 @@ export class RequestSpans {
     }
   };
 
-  /** Reports a client span and its server span, if both are of pods. */
+  /** Reports a client span and its server span, if both come from pods. */
   reportCall(child: number, parent: number, listener: CallListener): void {
     const ring = this.#ring;
     if ((ring.word(child, WORD.flags) & (FLAG.kind | FLAG.isLink)) !== SPAN_KIND.server) return;
@@ -138,20 +136,20 @@ export class RequestSpans {
     if (caller && callee) listener.noteCall(caller, callee, ring.startAfterNs(child, parent) / 1e6);
   }
 
-  /** Ends the span that is arriving, after it has met its parent and its children. */
+  /** Counts the arriving span, after it has been matched with its parent and children. */
   count(span: Span, sequence: number): void {
     const kind = span.requestKind;
     const above = this.#above;
     const counts = isRequest(kind);
     if (isCallee(span.kind)) this.#countByName(span, sequence);
-    const isNews = counts && span.isFailed && !this.#hasFailedBefore;
-    // It joins two spans that were both counted.
+    const isNewFailure = counts && span.isFailed && !this.#hasFailedBefore;
+    // This span connects two spans that were both counted.
     if (above >= 0 && (this.#below || !counts)) {
       if (this.#own > Number(counts)) this.#leaveOut(above, LEFT_OUT.repeated, false);
       this.#amend(above, { requests: -this.#ring.weight(above), samples: -1 });
-      if (isNews) this.#amend(sequence, { errors: span.weight });
+      if (isNewFailure) this.#amend(sequence, { errors: span.weight });
     } else if (counts && (above >= 0 || this.#below)) {
-      if (isNews) this.#amend(sequence, { errors: span.weight });
+      if (isNewFailure) this.#amend(sequence, { errors: span.weight });
     } else if (kind !== 'none') this.#accounts[span.sender.index]?.enter(span);
   }
 
@@ -167,7 +165,7 @@ export class RequestSpans {
     return learnRoute(span, kindOfSpan(span, NO_POD, route), route);
   }
 
-  /** A proxy and its program are two services, and each has served the request. */
+  /** By span name, a proxy and its application are two services, and each has served the request. */
   #countByName(span: Span, sequence: number): void {
     const kind = span.requestKind;
     const isFlagged = this.#ring.has(sequence, FLAG.error);
@@ -196,7 +194,7 @@ export class RequestSpans {
     );
   }
 
-  /** A pod that calls itself or sends itself a message makes a new request; a proxy has a service name of its own. */
+  /** A pod that calls or messages itself makes a new request. A proxy differs by having its own service name. */
   #mayJoin(below: number, above: number): boolean {
     const ring = this.#ring;
     if (!ring.isHeld(above) || ring.word(below, WORD.account) !== ring.word(above, WORD.account))
@@ -221,7 +219,7 @@ export class RequestSpans {
     ring.mark(above, failure);
   }
 
-  /** The server was still at work when its caller left. A caller in another namespace cannot fail a tenant's requests. */
+  /** Fails a request whose caller gave up on it. A caller in another namespace cannot fail a tenant's requests. */
   #giveUp(request: number, call: number): void {
     const ring = this.#ring;
     const flags =
@@ -237,7 +235,7 @@ export class RequestSpans {
     this.#failOperation(request);
   }
 
-  /** The totals by span name have the same errors as the ledger. */
+  /** Keeps the errors by span name equal to those in the ledger. */
   #failOperation(request: number): void {
     const ring = this.#ring;
     const bucket = ring.word(request, WORD.bucket) - 1;

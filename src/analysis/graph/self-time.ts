@@ -1,16 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/** Children of one span beyond which its self time is not computed. */
+/** The self time of a span with more children is not computed. */
 export const MAX_CHILDREN = 256;
-/** Up to here an insertion is faster than the engine's sort. */
+/** Up to this length, insertion sort is faster than the built-in sort. */
 const INSERTION = 24;
 
 /**
- * Computes how much of a span no child covers: its duration minus the union of the children's
- * intervals, clipped to the span. Starts and ends are sorted apart: where as many intervals have
- * ended as have begun, none is open.
- *
- * Cost: O(k log k) for k children, without allocating.
+ * Computes a span's self time: its duration minus the union of its children's intervals, clipped to the span. Starts
+ * and ends are sorted separately: wherever as many intervals have ended as have begun, none is open. Takes O(k log k)
+ * for k children and does not allocate.
  */
 export class SelfTime {
   readonly #starts = new Float64Array(MAX_CHILDREN);
@@ -19,14 +17,13 @@ export class SelfTime {
   #children = 0;
   #isOverfull = false;
 
-  /** Begins a span. */
   begin(durationNs: number): void {
     this.#durationNs = durationNs;
     this.#children = 0;
     this.#isOverfull = false;
   }
 
-  /** Adds a child. @param startNs after the start of the span; may be negative */
+  /** @param startNs relative to the start of the span; may be negative */
   add(startNs: number, durationNs: number): void {
     const start = Math.max(0, startNs);
     const end = Math.min(this.#durationNs, startNs + durationNs);
@@ -40,7 +37,7 @@ export class SelfTime {
     this.#children += 1;
   }
 
-  /** Gives the self time in nanoseconds; negative: there were too many children. */
+  /** Negative: there were too many children. */
   selfNs(): number {
     if (this.#isOverfull) return -1;
     const count = this.#children;

@@ -6,47 +6,47 @@ import type { SpanSender } from '../../base/domain/telemetry.ts';
 import { Quota } from '../core/sender-quota.ts';
 import { type NodeTable, OVERFLOW_NODE } from './node-table.ts';
 
-/** The service that stands for all beyond the limit. */
+/** Stands for all services beyond the limit. */
 export const OVERFLOW_SERVICE = 0;
-/** A longer text is no name that anybody gave a service; the rest of it is cut off. */
+/** Longer names are truncated; no real service has one. */
 const MAX_TEXT = 128;
-/** Values of `service.namespace` whose first user is remembered, for one service name. */
-const MAX_HOMES = 64;
-/** Two services of one name; or two that speak for one pod. */
+/** For each service name, how many values of `service.namespace` have their first Kubernetes namespace remembered. */
+const MAX_NAMESPACES = 64;
+/** Several services have the name. */
 const AMBIGUOUS = -1;
 
-const cut = (text: string): string => (text.length > MAX_TEXT ? text.slice(0, MAX_TEXT) : text);
+const truncate = (text: string): string => (text.length > MAX_TEXT ? text.slice(0, MAX_TEXT) : text);
 
 /** One version of a service. */
 export interface ServiceEntry extends ServiceId {
-  /** Number of the service's node, the same for all versions. */
+  /** Node id, the same for all versions. */
   readonly node: number;
   /** Operations that have series of their own. */
   operations: number;
   lastSeenMs: UnixMs;
 }
 
-/** The services that send spans, each version by a number; bounded. */
+/** A bounded table of the services that send spans, with an id for each version. */
 export class ServiceTable {
-  readonly #room: Quota;
+  readonly #quota: Quota;
   readonly #nodes: NodeTable;
   readonly #ids = new Map<string, number>();
   readonly #free: number[] = [];
   readonly #entries: (ServiceEntry | undefined)[];
   readonly #nodeIds: Uint32Array;
   /**
-   * The node of the only service with a name; -1: there are several. Those of senders that may not speak
-   * for all are apart: they are asked only where nobody else knows the name.
+   * The node of the only service with a name; -1: there are several. Services of restricted senders are kept apart, and
+   * used only when no other service has the name.
    */
   #byName = new Map<string, number>();
   #byRestrictedName = new Map<string, number>();
   /** By service name, the Kubernetes namespace whose pods first used each `service.namespace` with it. */
-  readonly #homes = new Map<string, Map<string, string>>();
-  /** Spans of services that found no room. */
+  readonly #firstNamespaces = new Map<string, Map<string, string>>();
+  /** Lookups that returned the overflow service. */
   overflows = 0;
 
   constructor(maxServices: number, nodes: NodeTable) {
-    this.#room = new Quota(maxServices);
+    this.#quota = new Quota(maxServices);
     this.#nodes = nodes;
     this.#nodeIds = new Uint32Array(maxServices + 1).fill(OVERFLOW_NODE);
     this.#entries = [
@@ -54,45 +54,43 @@ export class ServiceTable {
     ];
   }
 
-  /** Versions of services known now. */
+  /** Each version counts separately. */
   get size(): number {
     return this.#ids.size;
   }
 
-  /** Gives a service. */
   get(id: number): ServiceEntry {
     return this.#entries[id] ?? this.#entries[OVERFLOW_SERVICE]!;
   }
 
-  /** Gives the number of a service's node. */
   nodeOf(id: number): number {
     return this.#nodeIds[id]!;
   }
 
   /**
-   * Finds or makes the service of a sender. Staging and production often use the same names, and must not be added
-   * up: in every namespace but the first to use a name, `service.namespace` begins with the Kubernetes namespace.
+   * Finds or creates the service of a sender. Staging and production often use the same names and must not be added up,
+   * so `service.namespace` is prefixed with the Kubernetes namespace, except in the first one to use the name.
    * @param home the namespace of the sender's pod; empty: unknown
-   * @returns {@link OVERFLOW_SERVICE}: there is no room
+   * @returns {@link OVERFLOW_SERVICE} if the sender's quota is used up
    */
   id(sender: SpanSender, home: string, nowMs: UnixMs): number {
-    const name = cut(sender.service.name);
-    let namespace = cut(sender.service.namespace);
+    const name = truncate(sender.service.name);
+    let namespace = truncate(sender.service.namespace);
     if (home === '') return this.#idOf(sender, namespace, name, nowMs);
-    const homes = this.#homes.get(name) ?? new Map<string, string>();
+    const firstNamespaces = this.#firstNamespaces.get(name) ?? new Map<string, string>();
     const saidBy = saidByOf(sender.claim) ?? '';
-    while ((homes.get(`${namespace}\0${saidBy}`) ?? home) !== home) {
+    while ((firstNamespaces.get(`${namespace}\0${saidBy}`) ?? home) !== home) {
       namespace = namespace === '' ? home : `${home}/${namespace}`;
     }
     const id = this.#idOf(sender, namespace, name, nowMs);
-    if (id !== OVERFLOW_SERVICE && homes.size < MAX_HOMES) {
-      this.#homes.set(name, homes.set(`${namespace}\0${saidBy}`, home));
+    if (id !== OVERFLOW_SERVICE && firstNamespaces.size < MAX_NAMESPACES) {
+      this.#firstNamespaces.set(name, firstNamespaces.set(`${namespace}\0${saidBy}`, home));
     }
     return id;
   }
 
   #idOf(sender: SpanSender, namespace: string, name: string, nowMs: UnixMs): number {
-    const version = cut(sender.version);
+    const version = truncate(sender.version);
     const saidBy = saidByOf(sender.claim);
     const key = `${namespace}\0${name}\0${version}\0${saidBy ?? ''}`;
     const known = this.#ids.get(key);
@@ -101,11 +99,11 @@ export class ServiceTable {
       return known;
     }
     const said = saidBy === undefined ? {} : { saidBy };
-    if (!this.#room.has(said)) {
+    if (!this.#quota.has(said)) {
       this.overflows += 1;
       return OVERFLOW_SERVICE;
     }
-    this.#room.take(said);
+    this.#quota.take(said);
     const node = this.#nodes.idOfSender({ kind: 'service', namespace, name, system: '', ...said });
     const id = this.#free.pop() ?? this.#entries.length;
     this.#entries[id] = {
@@ -119,55 +117,54 @@ export class ServiceTable {
     };
     this.#nodeIds[id] = node;
     this.#ids.set(key, id);
-    this.#noteName(this.get(id));
+    this.#indexName(this.get(id));
     return id;
   }
 
-  /** Finds the node of the only service with a name; -1: there is none, or several. */
+  /** The node of the only service with a name; -1: none, or several. */
   nodeNamed(name: string): number {
     return this.#byName.get(name) ?? this.#byRestrictedName.get(name) ?? AMBIGUOUS;
   }
 
-  /** Forgets versions that were not seen since a time and have no series. @returns how many */
+  /** Removes versions that have no series and were not seen since `beforeMs`. @returns how many */
   expire(beforeMs: UnixMs): number {
     let expired = 0;
     for (const [key, id] of this.#ids) {
       const entry = this.get(id);
       if (entry.operations > 0 || entry.lastSeenMs >= beforeMs) continue;
       this.#ids.delete(key);
-      this.#room.giveBack(entry);
+      this.#quota.giveBack(entry);
       this.#entries[id] = undefined;
       this.#free.push(id);
       expired += 1;
     }
     if (expired > 0) {
-      this.#renameAll();
-      this.#releaseHomes();
+      this.#rebuildNames();
+      this.#releaseNames();
     }
     return expired;
   }
 
-  /** The nodes of all services. */
   nodes(): readonly number[] {
     return [...this.#ids.values()].map((id) => this.get(id).node);
   }
 
   /** A name is released when all its services are gone, so that none changes its identity while it sends. */
-  #releaseHomes(): void {
-    for (const name of this.#homes.keys()) {
-      if (!this.#byName.has(name) && !this.#byRestrictedName.has(name)) this.#homes.delete(name);
+  #releaseNames(): void {
+    for (const name of this.#firstNamespaces.keys()) {
+      if (!this.#byName.has(name) && !this.#byRestrictedName.has(name)) this.#firstNamespaces.delete(name);
     }
   }
 
-  #noteName({ name, node, saidBy }: ServiceEntry): void {
+  #indexName({ name, node, saidBy }: ServiceEntry): void {
     const names = saidBy === undefined ? this.#byName : this.#byRestrictedName;
     const known = names.get(name);
     names.set(name, known === undefined || known === node ? node : AMBIGUOUS);
   }
 
-  #renameAll(): void {
+  #rebuildNames(): void {
     this.#byName = new Map();
     this.#byRestrictedName = new Map();
-    for (const id of this.#ids.values()) this.#noteName(this.get(id));
+    for (const id of this.#ids.values()) this.#indexName(this.get(id));
   }
 }

@@ -1,9 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * Decides about spans that have waited for their other end in vain: the address of that end, if the API
- * server knows a pod or a Service that has it; what the span says about it (service, database, queue,
- * host); for a server without parent the user. What had to be decided earlier for lack of room is counted
- * as not known rather than guessed.
+ * Infers the other end of a call for spans whose counterpart did not arrive in time. It uses the peer's address if a
+ * known pod or Service has it; otherwise what the span names (service, database, queue, host); and for a root server
+ * span, the user. Spans that are settled early because the ring is full count as unknown rather than being guessed.
  */
 import { PEER_KIND, SPAN_KIND } from '../../base/domain/telemetry.ts';
 import { isCallee, isCaller, isTransparent } from '../core/span-kinds.ts';
@@ -15,7 +14,6 @@ import { NO_PEER, type PeerTable } from './peer-table.ts';
 import { FLAG } from './span-flags.ts';
 import { type SpanRing, WORD } from './span-ring.ts';
 
-/** What a {@link Settling} works with. */
 export interface SettlingParts {
   readonly ring: SpanRing;
   readonly nodes: NodeTable;
@@ -31,7 +29,7 @@ export class Settling {
     this.#parts = parts;
   }
 
-  /** Decides about a span that has waited; `isEarly`: not as long as it should have. */
+  /** `isEarly`: the span has not waited the full time. */
   settle(sequence: number, isEarly: boolean): void {
     const { ring } = this.#parts;
     const flags = ring.word(sequence, WORD.flags);
@@ -60,7 +58,7 @@ export class Settling {
     const peer = ring.word(sequence, WORD.peer);
     const peerKind = peers.kind(peer);
     if (peerKind === PEER_KIND.database) {
-      // Nothing else would tell more: a database sends no spans.
+      // Waiting longer would not help: a database sends no spans.
       calls.outgoing(sequence, peers.calleeNode(peer), CONNECTION.database);
       return;
     }
@@ -81,7 +79,7 @@ export class Settling {
     calls.outgoing(sequence, callee, isMessage ? CONNECTION.messaging : connection);
   }
 
-  /** True when another client span of the service, below or above this one, tells more of its call. */
+  /** True when another client span of the service, below or above this one, describes the call better. */
   #isNested(sequence: number, flags: number): boolean {
     const { ring, pairing } = this.#parts;
     const isDatabase = (flags & FLAG.database) !== 0;
@@ -98,7 +96,7 @@ export class Settling {
     return false;
   }
 
-  /** Decides about a client span that takes messages: its links follow it in the ring. */
+  /** Settles a client span that receives messages. Its links follow it in the ring. */
   #settleReceiver(sequence: number, isEarly: boolean): void {
     const { ring, peers, calls, pairing } = this.#parts;
     const node = calls.nodeOf(sequence);
@@ -132,7 +130,7 @@ export class Settling {
       nodes.notePairing(node, true, ring.weight(sequence));
       return;
     }
-    // Its parent is there, in its own service: it is no entry.
+    // Its parent is in the same service, so no call enters the service here.
     if ((flags & FLAG.linked) !== 0) return;
     const isRoot = !ring.hasParentId(sequence);
     if (isEarly && !isRoot) {

@@ -1,64 +1,61 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * The newest spans, in the order of their arrival, found by their own id and by their parent's.
+ * The newest spans in order of arrival, indexed by their own id and by their parent's.
  *
- * A ring of rows of 96 bytes in one block of memory, with two hash indexes that chain rows of equal
- * hash from the newest to the oldest. Rows have sequence numbers, and a link to a row that is gone
- * ends the chain: so forgetting the oldest row takes no unlinking, and every operation is O(1) but
- * for rows of equal hash. The hash is seeded, so those cannot be crafted.
+ * A ring of 96-byte rows in one block of memory. Two hash indexes chain rows of equal hash from newest to oldest. Rows
+ * have sequence numbers, and a reference to a dropped row ends a chain, so dropping the oldest row needs no unlinking.
+ * Every operation is O(1) apart from hash collisions, which senders cannot craft because the hash is seeded.
  *
- * Most look-ups are for what is not there, and reading a row to find that out misses the processor's
- * cache. So each chain has a filter of 32 bits, of which each of its rows sets one by its hash.
- *
- * Cost of a span: one row, and one cell of the indexes.
+ * Most lookups find nothing, and reading a row to learn that is a CPU cache miss. So each chain has a 32-bit filter, in
+ * which each of its rows sets one bit chosen by its hash. A span costs one row and one index cell.
  */
 import type { SpanRows } from '../../base/domain/telemetry.ts';
 import { FLAG } from './span-flags.ts';
 
 const WORDS = 24;
-/** Words of a cell: the newest row with a hash, and the newest whose parent has it; each before its filter. */
+/** Offsets in an index cell: the heads of the chains by own id and by parent id, each followed by its filter. */
 const OWN = 0;
 const CHILDREN = 2;
 const CELL_WORDS = 4;
-/** Bytes of a row with its part of both indexes. */
+/** Includes the row's share of both indexes. */
 export const SPAN_ROW_BYTES = (WORDS + CELL_WORDS) * 4;
 const FIRST_ROWS = 1_024;
-/** Rows that are prepared together. */
+/** Rows for each call of {@link SpanRing.prepare}. */
 export const BLOCK = 256;
 
-/** Words of a row. */
+/** Offsets of the 32-bit words in a row. */
 export const WORD = {
   traceId: 0,
   spanId: 4,
   parentId: 6,
   nextOwn: 8,
   nextChild: 9,
-  /** Sequence number of the parent, with {@link FLAG.linked}. */
+  /** Sequence number of the parent; valid with {@link FLAG.linked}. */
   parent: 10,
   flags: 11,
   startLo: 12,
   startHi: 13,
   service: 18,
-  /** Number of the peer, plus one; 0: none. */
+  /** Id in the peer table; 0: none. */
   peer: 19,
-  /** Number of the series of RED. */
+  /** Id of the RED series. */
   series: 20,
   /** Arrival in ms, modulo 2^32. */
   arrival: 21,
   /** Time bucket of the end, plus one; 0: none. */
   bucket: 22,
-  /** Of a link: sequence number of the span that has it. */
+  /** For a link: sequence number of the span that it belongs to. */
   owner: 23,
-  /** Of a span: the id of its pod's account in the ledger of requests; 0: none. */
+  /** For a span: id of its pod's account in the request ledger; 0: none. */
   account: 23,
 } as const;
 
-/** Doubles of a row. */
+/** Offsets of the doubles in a row. */
 const DOUBLE = { durationNs: 7, weight: 8 } as const;
 
-/** What a row is made of besides the columns of the batch; one object serves for many rows. */
+/** The fields of a row that do not come from the batch's columns. One object is reused for many rows. */
 export interface RowFacts {
-  /** Hash of the span's own id, and of its parent's; the latter is not used for a root. */
+  /** Hashes of the span's id and of its parent's; the latter is unused for a root span. */
   ownHash: number;
   parentHash: number;
   flags: number;
@@ -72,10 +69,9 @@ export interface RowFacts {
 
 const NO_IDS = new Uint32Array(0);
 
-/** By the highest bits: the lowest choose the cell. */
+/** Uses the highest bits, because the lowest choose the cell. */
 const filterBit = (hash: number): number => 1 << (hash >>> 27);
 
-/** Holds the rows. */
 export class SpanRing {
   readonly #maxRows: number;
   readonly #seed: number;
@@ -86,7 +82,7 @@ export class SpanRing {
   #cells: Uint32Array = new Uint32Array(FIRST_ROWS * CELL_WORDS);
   #oldest = 1;
   #count = 0;
-  /** Found by the last {@link findSame}: a row with the same id and another kind; -1: there is none. */
+  /** Set by {@link findSame}: a row with the same id and another kind; -1: none. */
   twin = -1;
   readonly #ownHashes = new Uint32Array(BLOCK);
   readonly #parentHashes = new Uint32Array(BLOCK);
@@ -97,14 +93,13 @@ export class SpanRing {
 
   /**
    * @param maxRows a power of two, at least 1,024
-   * @param seed of the hash; must not be guessed by senders
+   * @param seed seeds the hash; senders must not be able to guess it
    */
   constructor(maxRows: number, seed: number) {
     this.#maxRows = maxRows;
     this.#seed = seed | 0;
   }
 
-  /** Rows held now. */
   get size(): number {
     return this.#count;
   }
@@ -119,44 +114,41 @@ export class SpanRing {
     return (this.#oldest + this.#count) >>> 0;
   }
 
-  /** True while a row is held. */
+  /** True while a row is in the ring. */
   isHeld(sequence: number): boolean {
     return (sequence - this.#oldest) >>> 0 < this.#count;
   }
 
-  /** Forgets the oldest row. */
   dropOldest(): void {
     this.#oldest = (this.#oldest + 1) >>> 0;
     this.#count -= 1;
   }
 
-  /** Gives a word of a row. */
   word(sequence: number, word: number): number {
     return this.#words[this.#at(sequence) + word]!;
   }
 
-  /** Sets bits of a row's flags. */
   mark(sequence: number, flags: number): void {
     const at = this.#at(sequence) + WORD.flags;
     this.#words[at] = this.#words[at]! | flags;
   }
 
-  /** True when a row has one of the bits. */
+  /** True when a row has any of the flags. */
   has(sequence: number, flags: number): boolean {
     return (this.#words[this.#at(sequence) + WORD.flags]! & flags) !== 0;
   }
 
-  /** Duration of a row in nanoseconds, not negative. */
+  /** Never negative. */
   durationNs(sequence: number): number {
     return this.#doubles[this.#at(sequence) / 2 + DOUBLE.durationNs]!;
   }
 
-  /** Spans that a row stands for. */
+  /** How many spans a row represents, given sampling. */
   weight(sequence: number): number {
     return this.#doubles[this.#at(sequence) / 2 + DOUBLE.weight]!;
   }
 
-  /** Start of one row after that of another in nanoseconds; negative: before. Exact below 2^53. */
+  /** How long after `other` a row started; negative: before. Exact below 2^53. */
   startAfterNs(sequence: number, other: number): number {
     const at = this.#at(sequence);
     const from = this.#at(other);
@@ -178,8 +170,7 @@ export class SpanRing {
   }
 
   /**
-   * Computes the hashes of some rows of the batch, and looks at what they lead to: a processor waits
-   * for many places in memory at the same time, if it need not know one to find the next.
+   * Hashes some rows of the batch and prefetches their index cells: a CPU can overlap independent memory reads.
    * @param count at most {@link BLOCK}
    */
   prepare(first: number, count: number): void {
@@ -197,7 +188,7 @@ export class SpanRing {
       touched ^= cells[this.#cell(this.#ownHashes[index]!)]!;
       touched ^= cells[this.#cell(this.#parentHashes[index]!)]!;
     }
-    // Kept, so that looking is not optimised away.
+    // Stored so that the reads are not optimized away.
     this.#touched = touched;
     this.#firstPrepared = first;
   }
@@ -212,12 +203,11 @@ export class SpanRing {
     return this.#parentHashes[row - this.#firstPrepared]!;
   }
 
-  /** What {@link prepare} looked at; means nothing. */
+  /** The meaningless result of the prefetch in {@link prepare}. */
   get touched(): number {
     return this.#touched;
   }
 
-  /** Finds the hash of what a link names. */
   linkHash(spans: SpanRows, link: number): number {
     return this.#hash(spans.linkTraceId, link * 4, spans.linkSpanId, link * 2);
   }
@@ -229,8 +219,8 @@ export class SpanRing {
   }
 
   /**
-   * Finds the newest row with the id and the kind of a span of the batch that `isSame` takes; one with
-   * another kind is its {@link twin}. @returns -1: none
+   * Finds the newest row that has the id and kind of a span of the batch and that `isSame` accepts. A row with the same
+   * id and another kind becomes {@link twin}. @returns -1: none
    */
   findSame(hash: number, row: number, kind: number, isSame: (sequence: number) => boolean): number {
     const { spanId } = this.#spans!;
@@ -246,13 +236,13 @@ export class SpanRing {
     return sequence;
   }
 
-  /** Finds the newest row that a span of the batch names as its parent. @returns -1: none */
+  /** The newest row with the parent id of a span of the batch; -1: none. */
   findParent(hash: number, row: number): number {
     const { parentId } = this.#spans!;
     return this.#find(this.#head(OWN, hash), this.#traceIds, parentId, row);
   }
 
-  /** Finds the next older row with the id of a row. @returns -1: none */
+  /** The next older row with the same id; -1: none. */
   olderTwin(sequence: number): number {
     const words = this.#words;
     const of = this.#at(sequence);
@@ -266,24 +256,22 @@ export class SpanRing {
     return -1;
   }
 
-  /** Finds the newest row that a link of the batch names. @returns -1: none */
+  /** The newest row that a link of the batch refers to; -1: none. */
   findLinked(hash: number, link: number): number {
     const { linkTraceId, linkSpanId } = this.#spans!;
     return this.#find(this.#head(OWN, hash), linkTraceId, linkSpanId, link);
   }
 
-  /** Gives the newest row whose parent has a hash, or one that is not held. */
+  /** The newest row whose parent has this hash. Check the result with {@link isHeld}. */
   firstChild(hash: number): number {
     return this.#head(CHILDREN, hash);
   }
 
-  /** True when a row is no root. */
   hasParentId(sequence: number): boolean {
     const at = this.#at(sequence) + WORD.parentId;
     return (this.#words[at]! | this.#words[at + 1]!) !== 0;
   }
 
-  /** True when two rows name the same parent. */
   isSameParent(sequence: number, other: number): boolean {
     const words = this.#words;
     const at = this.#at(sequence);
@@ -297,7 +285,7 @@ export class SpanRing {
     );
   }
 
-  /** True when a row names another as its parent. */
+  /** Compares the ids, since a chain may contain hash collisions. */
   isChild(sequence: number, parent: number): boolean {
     const words = this.#words;
     const at = this.#at(sequence);
@@ -312,10 +300,7 @@ export class SpanRing {
     );
   }
 
-  /**
-   * Adds a row for a span of the batch; the oldest goes when it is full.
-   * @returns its sequence number
-   */
+  /** Adds a span of the batch, dropping the oldest row if the ring is full. @returns its sequence number */
   push(row: number, facts: RowFacts): number {
     const spans = this.#spans!;
     const sequence = this.#add(facts);
@@ -337,7 +322,7 @@ export class SpanRing {
     return sequence;
   }
 
-  /** Adds a row for a link of a span: it waits as a child of the span that the link names. */
+  /** Adds a row for a span link, which waits as a child of the span that it refers to. */
   pushLink(link: number, owner: number, hash: number): number {
     const spans = this.#spans!;
     const kind = this.word(owner, WORD.flags) & (FLAG.kind | FLAG.error | FLAG.receives);
@@ -369,7 +354,6 @@ export class SpanRing {
     return sequence;
   }
 
-  /** Remembers the parent of a row. */
   link(sequence: number, parent: number): void {
     this.#words[this.#at(sequence) + WORD.parent] = parent;
     this.mark(sequence, FLAG.linked);
@@ -406,7 +390,7 @@ export class SpanRing {
     cells[cell + 1] = (this.isHeld(older) ? cells[cell + 1]! : 0) | filterBit(hash);
   }
 
-  /** Gives the newest row of the chain of a hash, or one that is not held if no row of it has this hash. */
+  /** The newest row of a hash's chain, or a sequence number outside the ring if the filter rules the hash out. */
   #head(index: number, hash: number): number {
     const cell = this.#cell(hash) + index;
     return (this.#cells[cell + 1]! & filterBit(hash)) === 0 ? this.next : this.#cells[cell]!;
@@ -449,7 +433,7 @@ export class SpanRing {
     return -1;
   }
 
-  /** Doubles the room: rows move to their new places, and the indexes are made anew. */
+  /** Doubles the capacity, moves the rows and rebuilds the indexes. */
   #grow(): void {
     const before = this.#words;
     const mask = this.#capacity - 1;
@@ -474,6 +458,5 @@ export class SpanRing {
   }
 }
 
-/** True when a row is no root. */
 export const hasParent = (spans: SpanRows, row: number): boolean =>
   (spans.parentId[row * 2]! | spans.parentId[row * 2 + 1]!) !== 0;

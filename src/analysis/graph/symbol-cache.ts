@@ -2,35 +2,34 @@
 
 const SLOTS = 2 ** 14;
 const MASK = SLOTS - 1;
-/** Fuller than this, probes get long, and the cache begins anew. */
+/** Beyond this, probe sequences get long, so the cache is cleared. */
 const MAX_ENTRIES = SLOTS / 2;
 
 /**
- * Remembers which number belongs to two numbers of a request's symbols, so that text is looked up
- * only once per generation. It may forget everything at any time.
+ * Maps a pair of numbers made of an export request's symbols to an id, so that text is looked up only once per
+ * generation of symbols. It may be cleared at any time.
  */
 export class SymbolCache {
   readonly #first = new Uint32Array(SLOTS);
   readonly #second = new Uint32Array(SLOTS);
-  /** The number, plus one; 0: free. */
+  /** The id, plus one; 0: free. */
   readonly #values = new Uint32Array(SLOTS);
   #entries = 0;
   #generation = 0;
 
-  /** Forgets everything when symbols have got other meanings. */
+  /** Symbols change their meaning with each generation. */
   begin(generation: number): void {
     if (generation === this.#generation) return;
     this.clear();
     this.#generation = generation;
   }
 
-  /** Forgets everything. */
   clear(): void {
     this.#values.fill(0);
     this.#entries = 0;
   }
 
-  /** Finds the number of a pair. @returns -1: unknown */
+  /** @returns -1: not cached */
   get(first: number, second: number): number {
     let slot = slotOf(first, second);
     for (;;) {
@@ -41,7 +40,7 @@ export class SymbolCache {
     }
   }
 
-  /** Remembers the number of a pair that {@link get} did not find. */
+  /** Only for a pair that {@link get} did not find. */
   set(first: number, second: number, value: number): void {
     if (this.#entries === MAX_ENTRIES) this.clear();
     let slot = slotOf(first, second);

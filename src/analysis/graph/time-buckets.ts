@@ -2,27 +2,23 @@
 import type { UnixMs } from '../../base/domain/clock.ts';
 import type { HistogramPool } from './histogram-pool.ts';
 
-/** Length of a time bucket in ms. */
 export const BUCKET_MS = 10_000;
-/** Buckets that a series keeps: spans that are older only count in its totals. */
+/** Buckets kept for each series. Older spans count only in its totals. */
 export const BUCKETS_KEPT = 64;
 
 const FIRST_SERIES = 16;
 
-/** What one bucket of a {@link TimeBuckets} is made of. */
+/** How many sums and histograms each bucket has. */
 export interface BucketShape {
-  /** Numbers that add up. */
   readonly sums: number;
-  /** Histograms. */
   readonly histograms: number;
-  /** The first owner number in the pool; the tables that share it must not overlap. */
+  /** The first owner id in the pool. Tables that share a pool must use disjoint ranges. */
   readonly firstOwner: number;
 }
 
-/** Gives the number of the time bucket of a time. */
 export const bucketNumber = (timeMs: UnixMs): number => Math.floor(timeMs / BUCKET_MS);
 
-/** Gives the capacity of what begins with one capacity and doubles until a number fits. */
+/** The capacity reached by doubling `first` until `needed` fits. */
 export const grownTo = (needed: number, first: number): number => {
   let capacity = first;
   while (capacity < needed) capacity *= 2;
@@ -30,9 +26,8 @@ export const grownTo = (needed: number, first: number): number => {
 };
 
 /**
- * The last {@link BUCKETS_KEPT} time buckets of many series, as flat arrays that grow by doubling. A
- * bucket's place is its number modulo the size of the ring, so a late span finds its bucket as long
- * as no newer one has taken the place.
+ * The last {@link BUCKETS_KEPT} time buckets of many series, in flat arrays that grow by doubling. A bucket's slot is
+ * its number modulo the ring size, so a late span finds its bucket until a newer one takes the slot.
  */
 export class TimeBuckets {
   readonly #shape: BucketShape;
@@ -51,19 +46,19 @@ export class TimeBuckets {
     this.#pages = new Uint32Array(FIRST_SERIES * BUCKETS_KEPT * shape.histograms);
   }
 
-  /** Bytes that so many series may come to hold, histograms not included. */
+  /** Upper bound of the memory that this many series need, without histograms. */
   static maxBytes(series: number, shape: Omit<BucketShape, 'firstOwner'>): number {
     const slots = grownTo(series, FIRST_SERIES) * BUCKETS_KEPT;
     return slots * (4 + 8 * shape.sums + 4 * shape.histograms);
   }
 
-  /** Makes room for a series with this number, and empties it. */
+  /** Allocates a series if necessary, and empties it. */
   begin(series: number): void {
     while (series >= this.#series) this.#grow();
     this.#numbers.fill(0, series * BUCKETS_KEPT, (series + 1) * BUCKETS_KEPT);
   }
 
-  /** Finds or makes the slot of a bucket of a series. @returns -1: a newer bucket has its place */
+  /** Finds or creates the slot of a bucket. @returns -1: a newer bucket has taken it */
   slot(series: number, bucket: number): number {
     const slot = series * BUCKETS_KEPT + (bucket % BUCKETS_KEPT);
     const found = this.#numbers[slot]!;
@@ -76,23 +71,20 @@ export class TimeBuckets {
     return slot;
   }
 
-  /** Gives the number of the bucket in a slot. */
   number(slot: number): number {
     return this.#numbers[slot]!;
   }
 
-  /** Adds to a sum of a slot. */
   add(slot: number, sum: number, amount: number): void {
     const at = slot * this.#shape.sums + sum;
     this.#sums[at] = this.#sums[at]! + amount;
   }
 
-  /** Gives a sum of a slot. */
   sum(slot: number, sum: number): number {
     return this.#sums[slot * this.#shape.sums + sum]!;
   }
 
-  /** Finds or takes the page of a slot's histogram, to be written to. */
+  /** The page of a slot's histogram, allocated if necessary. */
   page(slot: number, histogram: number): number {
     const at = slot * this.#shape.histograms + histogram;
     const owner = this.#shape.firstOwner + at;
@@ -103,14 +95,14 @@ export class TimeBuckets {
     return taken;
   }
 
-  /** Finds the page of a slot's histogram, to be read. @returns -1: there is none, or it had to go */
+  /** The page of a slot's histogram; -1: there is none, or it was reused. */
   pageIfHeld(slot: number, histogram: number): number {
     const at = slot * this.#shape.histograms + histogram;
     const page = this.#pages[at]! - 1;
     return page >= 0 && this.#pool.isHeld(page, this.#shape.firstOwner + at) ? page : -1;
   }
 
-  /** Visits the slots of a series whose bucket numbers are in a range, both ends included. */
+  /** The slots of a series whose bucket numbers are between `from` and `to`, inclusive. */
   *slots(series: number, from: number, to: number): Generator<number> {
     for (let slot = series * BUCKETS_KEPT; slot < (series + 1) * BUCKETS_KEPT; slot += 1) {
       const bucket = this.#numbers[slot]!;

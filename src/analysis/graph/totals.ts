@@ -4,23 +4,23 @@ import { grownTo } from './time-buckets.ts';
 
 const NS_PER_MS = 1e6;
 
-/** Upper bounds of the buckets of totals in ms: those of the Collector's connectors by default. */
+/** Upper bounds of the histogram buckets: the defaults of the Collector's connectors. */
 export const TOTAL_BOUNDS_MS: readonly number[] = [
   2, 4, 6, 8, 10, 50, 100, 200, 400, 800, 1_000, 1_400, 2_000, 5_000, 10_000, 15_000,
 ];
 
 const BOUNDS_NS = Float64Array.from(TOTAL_BOUNDS_MS, (ms) => ms * NS_PER_MS);
 const BUCKETS = BOUNDS_NS.length + 1;
-/** The sum of durations, and the buckets. */
+/** A row is the sum of the durations, followed by the buckets. */
 const STRIDE = 1 + BUCKETS;
 const FIRST_ROWS = 64;
-/** Where to begin the search, by log-linear bucket: the branches of a binary search cannot be predicted. */
+/** Where the linear search starts, for each log-linear bucket. A binary search would mispredict its branches. */
 const FIRST_BUCKET = Uint8Array.from(
   { length: FINE_BUCKETS },
   (_, fine) => BOUNDS_NS.filter((bound) => bound < lowerBoundNs(fine)).length,
 );
 
-/** Durations since the start of a series, in cumulative form as Prometheus takes them. */
+/** Durations since the start of a series, for a Prometheus histogram. */
 export interface TotalDurations {
   readonly count: number;
   readonly sumNs: number;
@@ -28,16 +28,15 @@ export interface TotalDurations {
   readonly buckets: readonly number[];
 }
 
-/** Sums of durations in fixed buckets, one row each, as one flat array that grows by doubling. */
+/** Rows of duration histograms with fixed buckets, in one flat array that grows by doubling. */
 export class Totals {
   #values = new Float64Array(FIRST_ROWS * STRIDE);
 
-  /** Bytes that so many rows may come to hold. */
   static maxBytes(rows: number): number {
     return grownTo(rows, FIRST_ROWS) * STRIDE * 8;
   }
 
-  /** Makes room for rows, and empties them. */
+  /** Allocates rows if necessary, and empties them. */
   begin(first: number, count: number): void {
     if ((first + count) * STRIDE > this.#values.length) {
       let length = this.#values.length;
@@ -49,7 +48,7 @@ export class Totals {
     this.#values.fill(0, first * STRIDE, (first + count) * STRIDE);
   }
 
-  /** Adds a duration; one on a bound belongs to the bucket below it. */
+  /** Upper bounds are inclusive. */
   add(row: number, durationNs: number, weight: number): void {
     const values = this.#values;
     const first = row * STRIDE;
@@ -60,7 +59,6 @@ export class Totals {
     values[at] = values[at]! + weight;
   }
 
-  /** Gives a row. */
   get(row: number): TotalDurations {
     const first = row * STRIDE;
     const buckets = [...this.#values.subarray(first + 1, first + STRIDE)];

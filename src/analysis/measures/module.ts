@@ -9,21 +9,21 @@ import { readRed } from '../graph/read-graph.ts';
 import { MetricView } from '../metrics/metric-view.ts';
 import { speakersOf } from '../metrics/speakers.ts';
 import { RequestLedger } from '../requests/ledger.ts';
-import { type Asked, measured } from './measured.ts';
+import { type QueriedPods, measured } from './measured.ts';
 import { served } from './served.ts';
 import { serviceTotals, workloadTotals } from './totals-by-name.ts';
 
-const podsIn = (pods: PodDirectory, { podUids, workload, besides, untilMs }: PodsRange): Asked => {
-  const speakers = speakersOf(
+const podsIn = (pods: PodDirectory, { podUids, workload, besides, untilMs }: PodsRange): QueriedPods => {
+  const selected = speakersOf(
     pods,
     workload === undefined ? podUids : pods.podsOf(workload),
     untilMs,
   );
-  const rest = speakers.filter(({ podUid }) => podUid !== besides);
-  return { speakers, rest: rest.length === speakers.length ? null : rest };
+  const rest = selected.filter(({ podUid }) => podUid !== besides);
+  return { selected, rest: rest.length === selected.length ? null : rest };
 };
 
-/** Answers what pods and services served and measured in a time range, for invariants, guards and the console. */
+/** Queries of the requests and metrics of pods and services in a time range, for invariants, guards and the console. */
 export const measures: Module = {
   start: (use) => {
     const [pods, graph, coverage] = [use(PodDirectory), use(TraceKnowledge), use(CoverageBook)];

@@ -15,7 +15,7 @@ import type { Account } from '../requests/account.ts';
 import { RequestLedger } from '../requests/ledger.ts';
 import { observedRate } from '../requests/observed-rate.ts';
 import { servedBy } from '../requests/read-ledger.ts';
-import type { Asked } from './measured.ts';
+import type { QueriedPods } from './measured.ts';
 import { sentBySpans, totalsOfRoute } from './totals-by-name.ts';
 
 const NO_REQUESTS: RequestTotals = {
@@ -32,7 +32,7 @@ const withDeleted = (accounts: readonly Account[]): readonly Account[] => [
   ),
 ];
 
-/** The rate of spans that are counted by name, over the whole buckets in which their pods were heard. */
+/** The rate of spans counted by name, over the complete buckets in which their pods sent telemetry. */
 const rateOfSpans = (
   count: (window: Window) => RequestTotals | 'unknown' | null,
   window: Window,
@@ -47,7 +47,7 @@ const rateOfSpans = (
   return rateOf(counted?.requests ?? 0, toMs - fromMs, windowMs);
 };
 
-/** A route has a rate only if its workload has one. Metrics give it themselves. */
+/** A route has a rate only if its workload has one. Totals from metrics already include the rate. */
 const ofRoute = (
   totals: RequestTotals | null,
   workload: ObservedRate,
@@ -58,20 +58,20 @@ const ofRoute = (
   return { ...('perSecond' in totals ? workload : bySpans()), ...totals };
 };
 
-/** Answers what requests some pods have served or sent, all of them and without one. */
+/** The `served` query: the requests that some pods served or sent, with and without the excluded pod. */
 export const served = (
   query: AnalysisQuery<'served'>,
-  { speakers, rest }: Asked,
+  { selected, rest }: QueriedPods,
   use: Use,
 ): Omit<AnalysisAnswer<'served'>, 'kind'> => {
   const [traces, coverage] = [use(TraceKnowledge), use(CoverageBook)];
   const store = { metrics: use(MetricView), requests: use(RequestLedger) };
   const { route, to, sinceMs: fromMs, untilMs: toMs } = query;
-  const podUids = speakers.map(({ podUid }) => podUid);
+  const podUids = selected.map(({ podUid }) => podUid);
   const window = { fromMs, toMs };
   const heard = coverage.heardTime(podUids, toMs);
   if (to !== undefined) {
-    const count = (within: Window) => sentBySpans(traces, speakers, within, to);
+    const count = (within: Window) => sentBySpans(traces, selected, within, to);
     const sent = coverage.isSending(podUids, ['traces'], toMs) ? count(window) : null;
     return {
       all: sent && { ...sent, ...rateOfSpans(count, window, heard) },
@@ -79,8 +79,8 @@ export const served = (
     };
   }
   const read = (pods: readonly Speaker[]): ServedRequests | null => {
-    const isWhole = pods === speakers;
-    // That the workload is heard does not show that the rest of its pods are.
+    const isWhole = pods === selected;
+    // Telemetry from the workload does not prove that the remaining pods send any.
     const mayBeIdle = isWhole && heard !== null;
     const accounts = pods.flatMap(({ podUid }) => store.requests.find(podUid) ?? []);
     const rate = observedRate(isWhole ? withDeleted(accounts) : accounts, window, heard);
@@ -93,9 +93,9 @@ export const served = (
     if (route === undefined) return { ...(totals ?? NO_REQUESTS), ...rate };
     return ofRoute(totals, rate, () => rateOfSpans(count, window, heard));
   };
-  const all = read(speakers);
+  const all = read(selected);
   if (all === null || rest === null) return { all, others: null };
-  // Without its only pod there is nothing.
+  // The only pod is excluded, so everything is zero.
   const nothing = { ...NO_REQUESTS, observedMs: toMs - fromMs, perSecond: 0 };
   return { all, others: rest.length === 0 ? nothing : read(rest) };
 };

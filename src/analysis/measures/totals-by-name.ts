@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * Requests by the name of a service or a route. The ledger keeps no routes and knows only senders that are pods, so
- * these are added up from the series of spans and metrics, without what the ledger leaves out.
+ * Request totals by service name or route. The ledger keeps no routes and knows only senders that are pods, so these
+ * are summed from the series of spans and metrics, excluding what the ledger excludes.
  */
 
 import type { AnalysisQuery } from '../../base/domain/analysis.ts';
@@ -23,20 +23,20 @@ import { servedBy } from '../requests/read-ledger.ts';
 
 type Stores = RedSources & { readonly requests: RequestLedger };
 
-/** The one service that some pods are; `null`: none is known, or they are several. */
-const serviceOf = (traces: TraceKnowledge, speakers: readonly Speaker[]): ServiceName | null => {
-  const services = speakers.flatMap(({ podUid }) => traces.serviceOfPod(podUid) ?? []);
+/** The service that the pods share; `null`: none is known, or there are several. */
+const serviceOf = (traces: TraceKnowledge, pods: readonly Speaker[]): ServiceName | null => {
+  const services = pods.flatMap(({ podUid }) => traces.serviceOfPod(podUid) ?? []);
   const [service] = services;
   return service !== undefined && new Set(services.map(serviceEntity)).size === 1 ? service : null;
 };
 
-/** Lists each service once, by its metrics where they count anything; those with the most requests first. */
+/** Lists each service once, busiest first. Metrics are preferred to spans if they count any requests. */
 export const serviceTotals = (
   store: Stores,
   traces: TraceKnowledge,
   query: AnalysisQuery<'red'>,
 ): { readonly services: readonly ServiceRedRow[]; readonly byMetrics: readonly MetricRedRow[] } => {
-  // The limit comes last: a service must not be listed by its spans because its metrics were cut off.
+  // Apply the limit last, or a service whose metrics were cut off would be listed by its spans.
   const all = { ...query, limit: Number.POSITIVE_INFINITY };
   const metrics = redByMetrics(store, all, (podUid) => traces.serviceOfPod(podUid));
   const spans = readServed(traces, query, query.service ?? undefined);
@@ -54,17 +54,17 @@ export const serviceTotals = (
   return { services, byMetrics: metrics.slice(0, query.limit) };
 };
 
-/** Lists what the ledger counts for each workload; those with the most requests first. */
+/** The ledger's totals for each workload, busiest first. */
 export const workloadTotals = (
   store: Stores,
   traces: TraceKnowledge,
   { sinceMs: fromMs, untilMs: toMs, service, limit }: AnalysisQuery<'red'>,
 ): readonly WorkloadRedRow[] => {
-  const isAsked = ({ facts: { ref } }: Account): boolean =>
+  const isSelected = ({ facts: { ref } }: Account): boolean =>
     ref.workload?.name === service || traces.serviceOfPod(ref.pod.uid)?.name === service;
   const rows = store.requests.workloads().flatMap((accounts) => {
     const workload = accounts[0]?.facts.ref.workload;
-    if (!workload || (service !== null && !accounts.some(isAsked))) return [];
+    if (!workload || (service !== null && !accounts.some(isSelected))) return [];
     const served = servedBy(accounts, { fromMs, toMs });
     const { kind, namespace, name } = workload;
     return served === null ? [] : { workload: { kind, namespace, name }, ...served };
@@ -72,29 +72,25 @@ export const workloadTotals = (
   return rows.sort((a, b) => b.requests - a.requests).slice(0, limit);
 };
 
-/** Asks for the requests of some pods to one route. */
-interface RouteQuestion {
+interface RouteQuery {
   readonly pods: readonly Speaker[];
-  /** They are all pods of their workload. */
+  /** `pods` are all the pods of their workload. */
   readonly isWhole: boolean;
   readonly route: string;
   readonly window: Window;
 }
 
-/**
- * Adds up the requests to a route; metrics also give their rate. `null`: there were none. `unknown`: spans cannot be
- * told apart that finely.
- */
+/** Totals of a route; metrics also give a rate. `null`: no requests. `unknown`: spans cannot be split that finely. */
 export const totalsOfRoute = (
   store: Stores,
   traces: TraceKnowledge,
-  { pods, isWhole, route, window }: RouteQuestion,
+  { pods, isWhole, route, window }: RouteQuery,
 ): (RequestTotals & { readonly perSecond?: number }) | 'unknown' | null => {
   const requestsOf = (entity: EntityKey): number => {
     const own = redOfEntities(store, [entity], window, route);
     return own.known ? own.requests : -1;
   };
-  // A proxy counts the same requests as the program behind it: as in the ledger, the one that counts more is used.
+  // A proxy counts the same requests as the application behind it. As in the ledger, the higher count is used.
   const counting = pods.flatMap(({ entities }) =>
     entities.toSorted((a, b) => requestsOf(b) - requestsOf(a)).slice(0, 1),
   );
@@ -119,13 +115,13 @@ export const totalsOfRoute = (
     : { requests: row.requests, errors: row.errors, duration: row.duration };
 };
 
-/** Finds what spans say of the requests that some pods sent to a node of the service graph; `null`: nothing. */
+/** The requests that some pods sent to a node of the service graph, from their spans; `null`: unknown. */
 export const sentBySpans = (
   traces: TraceKnowledge,
-  speakers: readonly Speaker[],
+  pods: readonly Speaker[],
   { fromMs, toMs }: Window,
   to: string,
 ): RequestTotals | null => {
-  const from = serviceOf(traces, speakers);
+  const from = serviceOf(traces, pods);
   return from === null ? null : readSent(traces, { sinceMs: fromMs, untilMs: toMs }, { from, to });
 };

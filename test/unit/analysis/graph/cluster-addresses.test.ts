@@ -45,7 +45,7 @@ class Resolver {
   }
   speak(uid: string, service: string): void {
     const node = { kind: 'service', namespace: '', name: service, system: '' } as const;
-    this.#pods.speaks(uid, this.#nodes.id(node));
+    this.#pods.noteService(uid, this.#nodes.id(node));
   }
   #text(id: number): string {
     const { kind, namespace, name } = this.#nodes.get(id);
