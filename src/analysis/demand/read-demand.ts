@@ -60,7 +60,8 @@ interface ReportedInterval {
   readonly entered: readonly [UnixMs, UnixMs];
 }
 
-const roundDown = (timeMs: UnixMs, stepMs: number): UnixMs => Math.roundDown(timeMs / stepMs) * stepMs;
+const roundDown = (timeMs: UnixMs, stepMs: number): UnixMs =>
+  Math.roundDown(timeMs / stepMs) * stepMs;
 
 const rates = (readings: readonly ReportedInterval[], { goal }: DemandQuestion) => {
   const hasStreams = goal.seconds >= STREAMED_GOAL_SECONDS;
@@ -114,7 +115,8 @@ const areLate = (accounts: readonly Account[]): boolean =>
 
 /** Chooses the step to read from spans. The median delay decides; a slower pod is read at its own delay. */
 const spanSteps = (accounts: readonly Account[], nowMs: UnixMs) => {
-  const endOf = ({ clock }: Account): UnixMs => roundDown(nowMs - clock.delayMs(nowMs), DEMAND_STEP_MS);
+  const endOf = ({ clock }: Account): UnixMs =>
+    roundDown(nowMs - clock.delayMs(nowMs), DEMAND_STEP_MS);
   const ends = accounts.filter((each) => nowMs - lastSpanMs(each) <= SILENCE_MS).map(endOf);
   const atMs = ends.sort((a, b) => a - b)[ends.length >> 1] ?? null;
   const read = (account: Account, book: Book): ReportedInterval => {
@@ -132,7 +134,10 @@ interface DemandPods {
   readonly gone: readonly Account[];
 }
 
-const bySpans = ({ entities, present, gone }: DemandPods, query: DemandQuestion): DemandEstimate | null => {
+const bySpans = (
+  { entities, present, gone }: DemandPods,
+  query: DemandQuestion,
+): DemandEstimate | null => {
   const { nowMs } = query;
   const { atMs, read } = spanSteps(present, nowMs);
   const readings = [...present, ...gone].flatMap((each) =>
@@ -164,7 +169,10 @@ const bySpans = ({ entities, present, gone }: DemandPods, query: DemandQuestion)
     if (gone.some(({ goneMs }) => (goneMs ?? 0) > fromMs)) return POD_REMOVED;
     const sources = present.flatMap((each) => [...each.sources.values()]);
     if (sources.some((each) => each.areSpansSampled && each.metric(nowMs) === null)) return SAMPLED;
-    return silence(entities, (uid) => atMs - Math.max(heardMs.get(uid) ?? 0, firstMs) > maxSilenceMs);
+    return silence(
+      entities,
+      (uid) => atMs - Math.max(heardMs.get(uid) ?? 0, firstMs) > maxSilenceMs,
+    );
   };
   return { atMs, source: 'spans', ...rates(readings, query), doubt: doubtOf() };
 };
@@ -182,7 +190,10 @@ const lastExport = (book: MetricBook): ReportedInterval => {
   };
 };
 
-const byMetrics = ({ entities, present, gone }: DemandPods, query: DemandQuestion): DemandEstimate | null => {
+const byMetrics = (
+  { entities, present, gone }: DemandPods,
+  query: DemandQuestion,
+): DemandEstimate | null => {
   const { nowMs } = query;
   const measuring = present.filter(({ sources }) =>
     [...sources.values()].some((each) => each.metric(nowMs) !== null),
@@ -207,7 +218,10 @@ const byMetrics = ({ entities, present, gone }: DemandPods, query: DemandQuestio
   };
 };
 
-const higher = (spans: DemandEstimate | null, metrics: DemandEstimate | null): DemandEstimate | null => {
+const higher = (
+  spans: DemandEstimate | null,
+  metrics: DemandEstimate | null,
+): DemandEstimate | null => {
   if (spans === null || metrics === null) return spans ?? metrics;
   // Keeping each of n requests with probability 1/w estimates n with a variance of n(w - 1).
   const deviation = Math.sqrt((metrics.perSecond * (spans.weight - 1) * 1_000) / DEMAND_STEP_MS);

@@ -44,10 +44,7 @@ const bySpans = (
 };
 
 /** The first of the troubled workloads that recently received requests from the pods of the query. */
-export const troubledCallee = (
-  use: Use,
-  query: DemandQuestion,
-): TroubledWorkload | undefined => {
+export const troubledCallee = (use: Use, query: DemandQuestion): TroubledWorkload | undefined => {
   const uidOf = (podUids: readonly string[]): string =>
     podUids.flatMap((uid) => use(PodDirectory).containersOf(uid)[0]?.ref.workload?.uid ?? [])[0] ??
     '';

@@ -17,15 +17,15 @@ interface IndexedService {
   /** Cached node id, valid for `epoch`. */
   node: number;
   epoch: number;
-  /** The workload of the last pod that left the IndexedService; used while the IndexedService has no pods. */
+  /** The workload of the last pod that left the Service; used while the Service has no pods. */
   previous: WorkloadRef | null;
 }
 
 /**
- * Resolves cluster addresses and DNS names to graph nodes, using data from the API server. A IndexedService resolves to the
- * node of its pods. If they have several nodes, or there are no pods, the IndexedService is a node itself.
+ * Resolves cluster addresses and DNS names to graph nodes, using data from the API server. A Service resolves to the
+ * node of its pods. If they have several nodes, or there are no pods, the Service is a node itself.
  *
- * Pods are found by the IndexedService's selector, not by its endpoints: endpoints disappear while pods are not Ready, which
+ * Pods are found by the Service's selector, not by its endpoints: endpoints disappear while pods are not Ready, which
  * is when calls to them matter most.
  */
 export class ClusterAddresses {
@@ -72,32 +72,32 @@ export class ClusterAddresses {
     this.#changes += deltas.length;
   }
 
-  /** The node of the pod or IndexedService with a canonical address; -1: none. */
+  /** The node of the pod or Service with a canonical address; -1: none. */
   node(ip: string): number {
     const pod = this.pods.node(ip);
     return pod >= 0 ? pod : this.#nodeOf(this.#byIp.get(ip));
   }
 
   /**
-   * The node of the IndexedService with a canonical DNS name; -1: none.
+   * The node of the Service with a canonical DNS name; -1: none.
    * @param home the caller's namespace; if empty (unknown), only names that include a namespace resolve
    */
   named(host: string, home: string): number {
     return this.#nodeOf(this.#services.get(keyOfName(host, home)));
   }
 
-  /** True when a pod or IndexedService has this canonical address. */
+  /** True when a pod or Service has this canonical address. */
   has(ip: string): boolean {
     return this.pods.at(ip) !== undefined || this.#byIp.has(ip);
   }
 
-  /** The workload behind the canonical address of a pod or IndexedService. */
+  /** The workload behind the canonical address of a pod or Service. */
   workloadAt(ip: string): WorkloadRef | null {
     return this.pods.at(ip)?.owner ?? this.#workloadOf(this.#byIp.get(ip));
   }
 
   /**
-   * The workload behind the canonical DNS name of a IndexedService, or of one of its pods.
+   * The workload behind the canonical DNS name of a Service, or of one of its pods.
    * @param home the caller's namespace; empty: unknown
    */
   workloadNamed(host: string, home: string): WorkloadRef | null {

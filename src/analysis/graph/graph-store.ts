@@ -456,7 +456,8 @@ export class TraceKnowledge {
 const isReceiver = ({ kind, peerKind }: Span): boolean =>
   peerKind === PEER_KIND.source && kind === SPAN_KIND.client;
 
-const receivesMessages = (span: Span): boolean => span.kind === SPAN_KIND.consumer || isReceiver(span);
+const receivesMessages = (span: Span): boolean =>
+  span.kind === SPAN_KIND.consumer || isReceiver(span);
 
 const flagsOf = (span: Span): number => {
   let flags = span.isError ? FLAG.error : 0;

@@ -84,7 +84,8 @@ class PodLabels<Pod extends object> {
   }
 }
 
-const isKnown = (service: ServiceNode): service is number => service !== null && service !== AMBIGUOUS;
+const isKnown = (service: ServiceNode): service is number =>
+  service !== null && service !== AMBIGUOUS;
 
 /** Combines the services of two pods, or of two reports from one pod. */
 const joined = (a: ServiceNode, b: ServiceNode): ServiceNode => {
@@ -214,7 +215,10 @@ export class PodAddresses {
     this.epoch += 1;
   }
 
-  #nodeOf(service: ServiceNode, { namespace, workload }: Pick<Pod, 'namespace' | 'workload'>): number {
+  #nodeOf(
+    service: ServiceNode,
+    { namespace, workload }: Pick<Pod, 'namespace' | 'workload'>,
+  ): number {
     if (isKnown(service)) return service;
     return this.#nodes.id({ kind: 'workload', namespace, name: workload, system: '' });
   }

@@ -71,7 +71,8 @@ export const readServed = (
     if (service !== undefined && name !== service) continue;
     const isOverflow = key.operation === null;
     if (!isCallee(key.kind) && !isOverflow) continue;
-    if (route !== undefined && key.operation !== null && !isRequestTo(route, key.operation)) continue;
+    if (route !== undefined && key.operation !== null && !isRequestTo(route, key.operation))
+      continue;
     const id = [namespace, name, saidBy ?? ''].join('\0');
     const found = byService.get(id) ?? {
       service: { namespace, name, ...(saidBy !== undefined && { saidBy }) },

@@ -15,7 +15,8 @@ const MAX_NAMESPACES = 64;
 /** Several services have the name. */
 const AMBIGUOUS = -1;
 
-const truncate = (text: string): string => (text.length > MAX_TEXT ? text.slice(0, MAX_TEXT) : text);
+const truncate = (text: string): string =>
+  text.length > MAX_TEXT ? text.slice(0, MAX_TEXT) : text;
 
 /** One version of a service. */
 export interface ServiceEntry extends ServiceId {
@@ -152,7 +153,8 @@ export class ServiceTable {
   /** A name is released when all its services are gone, so that none changes its identity while it sends. */
   #releaseNames(): void {
     for (const name of this.#firstNamespaces.keys()) {
-      if (!this.#byName.has(name) && !this.#byRestrictedName.has(name)) this.#firstNamespaces.delete(name);
+      if (!this.#byName.has(name) && !this.#byRestrictedName.has(name))
+        this.#firstNamespaces.delete(name);
     }
   }
 

@@ -9,11 +9,14 @@ import { readRed } from '../graph/read-graph.ts';
 import { MetricView } from '../metrics/metric-view.ts';
 import { speakersOf } from '../metrics/speakers.ts';
 import { RequestLedger } from '../requests/ledger.ts';
-import { type QueriedPods, measured } from './measured.ts';
+import { measured, type QueriedPods } from './measured.ts';
 import { served } from './served.ts';
 import { serviceTotals, workloadTotals } from './totals-by-name.ts';
 
-const podsIn = (pods: PodDirectory, { podUids, workload, besides, untilMs }: PodsRange): QueriedPods => {
+const podsIn = (
+  pods: PodDirectory,
+  { podUids, workload, besides, untilMs }: PodsRange,
+): QueriedPods => {
   const selected = speakersOf(
     pods,
     workload === undefined ? podUids : pods.podsOf(workload),

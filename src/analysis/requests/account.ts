@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Enters the spans of one pod in its books, and passes each request on to the readers once. */
+/** Counts the requests of one pod, and passes each one on to the detectors once. */
 import type { UnixMs } from '../../base/domain/clock.ts';
 import type { ContainerFacts } from '../../base/domain/entity.ts';
 import { DEMAND_STEP_MS } from '../../base/domain/scaling.ts';
@@ -13,69 +13,68 @@ import { SenderClock } from './sender-clock.ts';
 import { type Export, Sources } from './sources.ts';
 import { callOf, type Traffic } from './traffic/traffic.ts';
 
-/** Later spans are of no use to a forecast, and nobody waits for them. */
+/** Spans that arrive later are useless to a forecast, so nothing waits for them. */
 export const MAX_DELAY_MS = 120_000;
-/** How long after a question about its demand a workload keeps durations by {@link DEMAND_STEP_MS}. */
+/** For this long after a demand query, a workload keeps durations in steps of {@link DEMAND_STEP_MS}. */
 const SCALED_MS = 300_000;
 const MINUTE_MS = 60_000;
-/** Leak load is passed on by seconds. */
+/** The leak detector receives load in steps of one second. */
 const LOAD_MS = 1_000;
 const REPORT: Readonly<Counts> = { requests: 0, samples: 0, errors: 0, streams: 0, reports: 1 };
 
 /** A pod can serve requests and consume messages, and have a metric of only one of them. */
 export type Family = 'requests' | 'messages';
 
-/** Those who get each request as it is counted, and do not look it up later. */
+/** Consumers that receive each request as it is counted, rather than querying later. */
 export interface Readers {
-  /** The detectors of a pod's workload; `null`: there are none. */
+  /** Input of the detectors of a pod's workload; `null`: there are none. */
   trafficOf(podUid: string): Traffic | null;
-  /** The leak detector of a pod; `null`: there is none. Its times are by the sender's clock, like those of memory. */
+  /** Input of a pod's leak detector; `null`: none. Times are by the sender's clock, like those of memory samples. */
   loadOf(podUid: string, nowMs: UnixMs): ((timeMs: UnixMs, requests: number) => void) | null;
-  /** Tells the leak detector that what it got of a pod so far was only a sample. */
+  /** Makes the leak detector discard a pod's load so far, which turned out to be sampled. */
   forgetLoad(podUid: string): void;
 }
 
-/** What the pods of a workload share. */
+/** State shared by the pods of a workload. */
 export class Group {
   readonly routes = new Routes();
-  /** Also those of pods that are gone, while their requests matter. */
+  /** Includes deleted pods while their requests still matter. */
   readonly accounts = new Set<Account>();
   readonly precedents: Readonly<Record<Family, Precedent>> = {
     requests: new Precedent(),
     messages: new Precedent(),
   };
-  /** When its demand was last asked for. */
+  /** Time of the last demand query. */
   scaledMs: UnixMs = Number.NEGATIVE_INFINITY;
 
-  /** The time over which durations are added up. */
+  /** Length of the intervals in which durations are summed. */
   durationsMs(nowMs: UnixMs): number {
     return nowMs - this.scaledMs < SCALED_MS ? DEMAND_STEP_MS : MINUTE_MS;
   }
 }
 
-/** The requests of one pod. */
 export class Account implements Server {
-  /** Names it where spans are remembered; above 0. */
+  /** Identifies the account in the span ring; above 0. */
   readonly id: number;
-  /** Of one of its containers. */
+  /** Facts of one of the pod's containers. */
   facts: ContainerFacts;
   group: Group;
   isStarting = false;
   isProbePathShared = false;
   isProcessing = false;
-  /** When the pod was deleted; `null`: it exists. */
+  /** When the pod was deleted; `null`: it still exists. */
   goneMs: UnixMs | null = null;
-  /** Of its spans. */
+  /** The clock of the pod's spans. */
   readonly clock = new SenderClock();
-  /** When a span last came too late to be waited for. */
+  /** When a span last arrived later than {@link MAX_DELAY_MS}. */
   lateMs: UnixMs = Number.NEGATIVE_INFINITY;
   readonly sources = new Map<Family, Sources>();
   readonly #readers: Readers;
-  /** Of the present batch. */
+  /** State of the current batch. */
   #nowMs: UnixMs = 0;
   #traffic: Traffic | null = null;
   #load: Map<number, number> | null = null;
-  /** Requests to the probes' paths that the probes do not explain, as of a time. */
+  /** Requests to probe paths beyond what the probes explain, as of `atMs`. */
   #surplus = { requests: 0, atMs: 0 };
 
   constructor(id: number, facts: ContainerFacts, group: Group, readers: Readers) {
@@ -85,12 +84,11 @@ export class Account implements Server {
     this.#readers = readers;
   }
 
-  /** The most requests that its probes can make in a time; the kubelet also probes out of turn. */
+  /** The most requests that the pod's probes can make in `ms`. The kubelet also probes outside its schedule. */
   mostProbes(ms: number): number {
     return (1.5 * (this.facts.probesPerSecond ?? 1) * ms) / 1_000;
   }
 
-  /** Finds or makes the sources of a family. */
   sourcesOf(family: Family, nowMs: UnixMs): Sources {
     const known = this.sources.get(family);
     if (known !== undefined) return known;
@@ -99,22 +97,21 @@ export class Account implements Server {
     return made;
   }
 
-  /** Returns what one of its spans is. */
   kindOf(span: Span, route = this.#routeOf(span)): RequestKind {
     return kindOfSpan(span, this, route);
   }
 
-  /** Begins a batch of spans. @param newestMs the latest end of its server and consumer spans; 0: it has none */
+  /** Begins a batch. @param newestMs the latest end of the pod's server and consumer spans; 0: there are none */
   begin(newestMs: UnixMs, nowMs: UnixMs): void {
     if (newestMs === 0) return;
     const { uid } = this.facts.ref.pod;
     this.#nowMs = nowMs;
-    this.clock.hear(newestMs, nowMs);
+    this.clock.noteBatch(newestMs, nowMs);
     this.#traffic = this.#readers.trafficOf(uid);
     this.#load = this.#readers.loadOf(uid, nowMs) === null ? null : new Map();
   }
 
-  /** Learns from a new server or consumer span, and returns what it is. */
+  /** Updates route statistics with a new server or consumer span, and classifies it. */
   learn(span: Span): RequestKind {
     const route = this.#routeOf(span);
     if (route !== null && isOnProbePath(span, this)) this.#noteProbePath(span.endMs);
@@ -123,7 +120,7 @@ export class Account implements Server {
     return learnRoute(span, kind, route);
   }
 
-  /** Enters a span. Of a probe or a wait only that it came: it shows that spans arrive when nothing else does. */
+  /** Counts a span. A probe or a wait counts only as a report, which shows that spans arrive while the pod is idle. */
   enter(span: Span): void {
     const nowMs = this.#nowMs;
     const stampMs = Math.round(span.endMs);
@@ -132,26 +129,25 @@ export class Account implements Server {
     else this.clock.noteDelay(nowMs - timeMs, nowMs);
     if (nowMs - timeMs >= KEPT_MS) return;
     const sources = this.sourcesOf(familyOf(span.kind), nowMs);
-    const book = sources.spans;
+    const store = sources.spans;
     const counts = isRequest(span.requestKind);
     const weight = counts ? span.weight : 0;
     const isStream = span.requestKind === 'stream';
-    book.hasStatus = true;
+    store.hasStatus = true;
     if (counts) {
-      book.addRequest(timeMs, weight, span.isFailed, isStream);
-      const durations = book.durationsAt(timeMs, this.group.durationsMs(nowMs));
+      store.addRequest(timeMs, weight, span.isFailed, isStream);
+      const durations = store.durationsAt(timeMs, this.group.durationsMs(nowMs));
       (isStream ? durations.streams : durations.work).addDuration(span.durationNs, weight);
-    } else book.add(timeMs, timeMs, REPORT);
+    } else store.add(timeMs, timeMs, REPORT);
     if (!sources.passesSpan(timeMs, nowMs)) return;
     if (counts && this.#traffic !== null) {
       this.#traffic.addRequest(this.facts, callOf(span, timeMs), nowMs);
     }
-    if (!isLoad(sources)) return;
+    if (!isUsableAsLoad(sources)) return;
     const second = Math.floor(stampMs / LOAD_MS) - Math.floor(nowMs / LOAD_MS);
     this.#load?.set(second, (this.#load.get(second) ?? 0) + weight);
   }
 
-  /** Ends a batch of spans. */
   end(): void {
     if (this.#load === null) return;
     const addLoad = this.#readers.loadOf(this.facts.ref.pod.uid, this.#nowMs);
@@ -162,7 +158,7 @@ export class Account implements Server {
     this.#load = null;
   }
 
-  /** Corrects what spans have entered, when another span says more about one of their requests. */
+  /** Corrects the counts when another span adds information about a request. */
   amend(family: Family, stampMs: UnixMs, by: Partial<Counts>, nowMs: UnixMs): void {
     const timeMs = this.clock.correct(stampMs, nowMs);
     if (nowMs - timeMs >= KEPT_MS) return;
@@ -170,7 +166,7 @@ export class Account implements Server {
     sources.spans.add(timeMs, timeMs, { ...REPORT, reports: 0, ...by });
     if (!sources.passesSpan(timeMs, nowMs)) return;
     this.#readers.trafficOf(this.facts.ref.pod.uid)?.amend(this.facts, timeMs, by, nowMs);
-    if (!isLoad(sources)) return;
+    if (!isUsableAsLoad(sources)) return;
     const second = Math.floor(stampMs / LOAD_MS) - Math.floor(nowMs / LOAD_MS);
     this.#load?.set(second, (this.#load.get(second) ?? 0) + (by.requests ?? 0));
   }
@@ -192,20 +188,22 @@ export class Account implements Server {
     return span.kind === SPAN_KIND.server ? this.group.routes.of(span.name) : null;
   }
 
-  /** A leaky bucket: a probe may use a route of the application, such as `/`. */
+  /** A leaky bucket that detects real traffic on a probe's path, since a probe may use a route such as `/`. */
   #noteProbePath(atMs: UnixMs): void {
     const before = this.#surplus;
-    const room = 5 + this.mostProbes(10_000);
+    const capacity = 5 + this.mostProbes(10_000);
     const left = Math.max(0, before.requests - this.mostProbes(Math.max(0, atMs - before.atMs)));
-    this.#surplus = { requests: Math.min(2 * room, left + 1), atMs: Math.max(atMs, before.atMs) };
-    this.isProbePathShared = this.#surplus.requests > room;
+    this.#surplus = {
+      requests: Math.min(2 * capacity, left + 1),
+      atMs: Math.max(atMs, before.atMs),
+    };
+    this.isProbePathShared = this.#surplus.requests > capacity;
   }
 }
 
-/** Sampled spans that take over from a metric would look like less load; unknown load misleads less. */
-const isLoad = (sources: Sources): boolean =>
+/** Sampled spans that take over from a metric would look like less load; unknown load is less misleading. */
+const isUsableAsLoad = (sources: Sources): boolean =>
   !sources.areSpansSampled || sources.lastMetric === null;
 
-/** The family of a server or consumer span. */
 export const familyOf = (spanKind: number): Family =>
   spanKind === SPAN_KIND.server ? 'requests' : 'messages';

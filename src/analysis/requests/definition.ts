@@ -12,7 +12,7 @@ import { CLIENT_CLOSED, grpcStatusOf, isServerError, responseCode } from './stat
 /** `abandoned`: the caller left first. `unknown`: nothing in the series could report a failure. */
 export type RequestOutcome = 'success' | 'failure' | 'abandoned' | 'unknown';
 
-/** What the requests of one point of a histogram are. */
+/** Classification of the requests in one histogram point. */
 export interface MeasuredRequests {
   readonly kind: RequestKind;
   readonly outcome: RequestOutcome;
@@ -23,24 +23,24 @@ export interface MeasuredRequests {
 /** What a histogram counted since its last export. */
 export type Measured = MetricPoint & { readonly kind: 'distribution' };
 
-/** What the definition needs of a request histogram: one export of a series, or several added up. */
+/** One export of a request histogram, or the sum of several. */
 export interface Histogram {
   readonly series: Pick<MetricSeries, 'quantity' | 'attributes'>;
   readonly distribution: Pick<Distribution, 'count' | 'sum'>;
 }
 
-/** What the definition needs to know of the pod that serves. */
+/** What classification needs to know about the serving pod. */
 export interface Server {
   readonly facts: Pick<ContainerFacts, 'probePaths'>;
-  /** It was never Ready. No Service sends it anything, so whatever it answers is a probe. */
+  /** The pod has never been Ready. No Service routes to it, so every request is a probe. */
   readonly isStarting: boolean;
   /** Its spans show more requests to a probe's path than the probes make. */
   readonly isProbePathShared: boolean;
-  /** It sends spans for the processing of messages. */
+  /** The pod sends spans for processing messages. */
   readonly isProcessing: boolean;
 }
 
-/** A sender that is no pod of the API server, so that its probes are known only by their names and user agents. */
+/** For senders that are not known pods. Their probes are recognized only by name and user agent. */
 export const NO_POD: Server = {
   facts: {},
   isStarting: false,
@@ -58,10 +58,10 @@ export const REQUEST_METRICS: ReadonlyMap<string, string> = new Map([
   [MESSAGE_METRIC, 'messaging.destination.name'],
 ]);
 
-/** Mean duration of probes, at most. */
+/** Upper limit of the mean duration of probes. */
 const PROBE_SECONDS = 0.05;
 
-/** Returns whether a span may be the kubelet's by its path. The kubelet sends no trace context. */
+/** True when a span's path suggests a kubelet probe. The kubelet sends no trace context. */
 export const isOnProbePath = (span: Span, { facts }: Server): boolean =>
   facts.probePaths !== undefined &&
   !span.has(SPAN_TRAIT.otherAgent | SPAN_TRAIT.prober) &&
@@ -74,23 +74,23 @@ const isProbeSpan = (span: Span, server: Server, route: Route): boolean =>
   server.isStarting ||
   (!server.isProbePathShared && isOnProbePath(span, server));
 
-/** Returns what a span is. @param route needed for server spans only */
+/** @param route needed for server spans only */
 export const kindOfSpan = (span: Span, server: Server, route: Route | null): RequestKind => {
   const { kind } = span;
   if (span.has(SPAN_TRAIT.receives)) {
-    // One that continues the producer's trace got a message, but may have waited for it first.
+    // A span that continues the producer's trace received a message, but may have waited for it first.
     return kind === SPAN_KIND.consumer && span.isParentRemote && !server.isProcessing
       ? 'stream'
       : 'waiting';
   }
   if (kind === SPAN_KIND.consumer) return 'work';
-  // With a local parent it is a framework's span below that of its HTTP server.
+  // A server span with a local parent is a framework's span below that of the HTTP server.
   if (route === null || (span.isParentLocal && span.hasParent)) return 'none';
   if (isProbeSpan(span, server, route)) return 'probe';
   return span.has(SPAN_TRAIT.stream) || route.isHeld ? 'stream' : 'work';
 };
 
-/** Teaches its route how long the request of a new span took. @returns what the span is by then */
+/** Records a new span's duration in its route. @returns the span's kind after that */
 export const learnRoute = (span: Span, kind: RequestKind, route: Route | null): RequestKind => {
   if (route === null || !isRequest(kind) || span.isError) return kind;
   if (span.has(SPAN_TRAIT.stream)) return kind;
@@ -98,7 +98,7 @@ export const learnRoute = (span: Span, kind: RequestKind, route: Route | null): 
   return route.isHeld ? 'stream' : 'work';
 };
 
-/** Returns how the requests of a series ended, as their server sees it. */
+/** The outcome of a series' requests, as their server sees it. */
 export const outcomeOf = (attributes: ReadonlyMap<string, string>): RequestOutcome => {
   const http = attributes.get('http.response.status_code');
   const grpc = attributes.get('rpc.status_code');
@@ -112,22 +112,22 @@ export const outcomeOf = (attributes: ReadonlyMap<string, string>): RequestOutco
   return status === undefined ? 'unknown' : 'success';
 };
 
-/** Returns whether the callers of some abandoned requests had waited long enough for these to be errors. */
+/** True when the callers of abandoned requests waited long enough for them to count as errors. */
 export const isGivenUp = ({ count, sum }: Histogram['distribution']): boolean =>
   1_000 * (sum ?? 0) >= GAVE_UP_MS * count;
 
-/** One point of a request histogram, read as far as that is possible without its route's past. */
+/** A point of a request histogram, parsed as far as possible without its route's history. */
 export interface ReadPoint<Point extends Histogram = Measured>
   extends Omit<MeasuredRequests, 'kind'> {
   readonly point: Point;
-  /** A metric has neither path nor user agent: these are probes unless there are too many. */
+  /** A metric has neither path nor user agent, so these count as probes unless there are too many. */
   readonly mayBeProbes: boolean;
   readonly isUpgraded: boolean;
-  /** Of HTTP; `GET` if it is not reported. */
+  /** The HTTP method; `GET` if not reported. */
   readonly method: string;
 }
 
-/** Reads a point; `null`: it counts no requests. */
+/** `null`: the point does not count requests. */
 export const readPoint = (point: MetricPoint, server: Server): ReadPoint | null =>
   point.kind === 'distribution' && REQUEST_METRICS.has(point.series.quantity)
     ? readHistogram(point, server)
@@ -152,7 +152,7 @@ export const readHistogram = <Point extends Histogram>(
   return {
     point,
     route,
-    // A message has no status code: only a failure is marked.
+    // Messages have no status code; only failures are labeled.
     outcome:
       outcome === 'unknown' && point.series.quantity === MESSAGE_METRIC ? 'success' : outcome,
     mayBeProbes: paths.some((path) => isQuickAndNameless || servesPath(route, path)),
@@ -161,7 +161,7 @@ export const readHistogram = <Point extends Histogram>(
   };
 };
 
-/** Returns whether the requests of a point are errors; `null`: its series does not say. */
+/** `null`: the series has no status. */
 export const hasFailed = (
   { outcome, point }: ReadPoint<Histogram>,
   kind: RequestKind,
@@ -170,7 +170,7 @@ export const hasFailed = (
   return kind === 'work' && isGivenUp(point.distribution);
 };
 
-/** Returns what the requests of a point are. @param onlyProbed routes of its pod with no more requests than the probes make */
+/** @param onlyProbed routes of the pod that have no more requests than the probes make */
 export const kindOfPoint = (
   read: ReadPoint<Histogram>,
   route: Route,

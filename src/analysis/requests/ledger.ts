@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * The one place where the requests that pods serve are counted. Detectors, invariants, autoscaling, the leak detector
- * and the diagnosis all read it. Requests count by the pod that reported them, never by `service.name`, which staging
- * and production share. It grows with the pods of the API server, not with what is sent.
+ * The only place where the requests that pods serve are counted. Detectors, invariants, autoscaling, the leak detector
+ * and the diagnosis all read it. Requests are attributed to the pod that reported them, never to `service.name`, which
+ * staging and production share. Memory grows with the number of pods in the cluster, not with the telemetry sent.
  */
 
 import type { UnixMs } from '../../base/domain/clock.ts';
@@ -50,10 +50,10 @@ export class RequestLedger {
   readonly #accounts = new Map<string, Account>();
   readonly #byId = new Map<number, Account>();
   readonly #groups = new Map<string, Group>();
-  /** Pods that were not seen Ready yet. */
+  /** Pods that have not yet been seen Ready. */
   readonly #starting = new Set<string>();
   readonly #gone = new Set<Account>();
-  /** Those with exports that wait to be compared with spans. */
+  /** Accounts with exports that wait to be compared with spans. */
   readonly #comparing = new Set<Account>();
   #lastId = 0;
   #nowMs: UnixMs = 0;
@@ -85,17 +85,16 @@ export class RequestLedger {
     account.group.accounts.add(account);
   }
 
-  /** Finds the account of a pod; undefined: it has reported nothing. */
+  /** `undefined`: the pod has reported nothing. */
   find(podUid: string): Account | undefined {
     return this.#accounts.get(podUid);
   }
 
-  /** Finds an account by its id. */
   withId(id: number): Account | undefined {
     return this.#byId.get(id);
   }
 
-  /** Finds or opens the account of a pod; `null`: the API server does not have it. */
+  /** Finds or opens the account of a pod; `null`: the API server has no such pod. */
   open(podUid: string | null): Account | null {
     if (podUid === null) return null;
     const known = this.#accounts.get(podUid);
@@ -111,7 +110,6 @@ export class RequestLedger {
     return account;
   }
 
-  /** Returns what a span is. */
   kindOfSpan(span: Span): RequestKind {
     const isServer = span.kind === SPAN_KIND.server;
     const account =
@@ -120,26 +118,26 @@ export class RequestLedger {
     return kindOfSpan(span, NO_POD, isServer ? new Route(span.name) : null);
   }
 
-  /** Returns what the requests of a point are, and how they ended; `none` for any other metric. */
+  /** Classifies the requests of a point and their outcome; `none` for other metrics. */
   kindOfPoint(point: MetricPoint, podUid: string | null): MeasuredRequests {
     const account = podUid === null ? undefined : this.find(podUid);
     const read = readPoint(point, account ?? NO_POD);
     if (read === null || this.#repeats(point)) return NO_REQUESTS;
     const { route, outcome } = read;
-    const book = account?.sources.get('requests')?.findMetric(programOf(point.series));
+    const store = account?.sources.get('requests')?.findMetric(programOf(point.series));
     const known = account?.group.routes.of(route) ?? new Route(route);
-    return { kind: kindOfPoint(read, known, book?.onlyProbed), route, outcome };
+    return { kind: kindOfPoint(read, known, store?.onlyProbed), route, outcome };
   }
 
-  /** Returns what the requests of a stored series are, and whether they are errors; `null`: it does not say. */
+  /** Classifies the requests of a stored series. `isError` is `null` if the series has no status. */
   classify(
     histogram: Histogram,
     podUid: string | null,
   ): { readonly kind: RequestKind; readonly isError: boolean | null } {
     const account = podUid === null ? undefined : this.find(podUid);
     const read = readHistogram(histogram, account ?? NO_POD);
-    const books = [...(account?.sources.get('requests')?.metrics() ?? [])];
-    const probed = books.find(({ onlyProbed }) => onlyProbed.has(read.route))?.onlyProbed;
+    const stores = [...(account?.sources.get('requests')?.metrics() ?? [])];
+    const probed = stores.find(({ onlyProbed }) => onlyProbed.has(read.route))?.onlyProbed;
     const kind = kindOfPoint(
       read,
       account?.group.routes.of(read.route) ?? new Route(read.route),
@@ -148,29 +146,29 @@ export class RequestLedger {
     return { kind, isError: hasFailed(read, kind) };
   }
 
-  /** The accounts of each workload, and of each pod without one; also of pods that were deleted lately. */
+  /** Accounts grouped by workload, or by pod if it has none. Includes recently deleted pods. */
   workloads(): readonly (readonly Account[])[] {
     return [...this.#groups.values()].map(({ accounts }) => [...accounts]);
   }
 
-  /** The requests of any workload in the last five minutes, in the steps that are fully reported; oldest first. */
+  /** A workload's requests in the fully reported steps of the last five minutes, oldest first. */
   counts(workloadUid: string, nowMs: UnixMs): readonly CountedStep[] {
     const group = this.#groups.get(workloadUid);
     return group === undefined ? [] : countedSteps(group, nowMs);
   }
 
-  /** The request rate of any workload by the last exports of its metrics; 0 without a metric. */
+  /** A workload's request rate from the last exports of its metrics; 0 without a metric. */
   measuredPerSecond(workloadUid: string, nowMs: UnixMs): number {
     const group = this.#groups.get(workloadUid);
     return group === undefined ? 0 : measuredPerSecond(group, nowMs);
   }
 
-  /** The requests and errors of any workload by minute, as far as they have been reported. */
+  /** A workload's requests and errors by minute, as far as they have been reported. */
   minutes(workloadUid: string, nowMs: UnixMs): readonly RequestMinute[] {
     return requestMinutes([...(this.#groups.get(workloadUid)?.accounts ?? [])], nowMs);
   }
 
-  /** Enters the request histograms of a batch of metrics. */
+  /** Counts the request histograms of a batch of metrics. */
   takePoints(points: readonly MetricPoint[], nowMs: UnixMs): void {
     this.#nowMs = nowMs;
     const measured = points.filter(
@@ -195,13 +193,13 @@ export class RequestLedger {
     if (this.#hasDeltas) this.#takeIdleExports(points, nowMs);
   }
 
-  /** Leaves out, of points that were entered, those that count the same requests as another metric of their pod. */
+  /** Drops the points that count the same requests as another metric of their pod. Call it after `takePoints`. */
   withoutRepeats(points: readonly MetricPoint[]): readonly MetricPoint[] {
     const repeats = (point: MetricPoint): boolean => this.#repeats(point);
     return points.some(repeats) ? points.filter((point) => !repeats(point)) : points;
   }
 
-  /** Compares sources and forgets pods that are gone; to be called about once a second. */
+  /** Compares sources and removes the accounts of deleted pods. Call it about once a second. */
   expire(nowMs: UnixMs): void {
     this.#nowMs = nowMs;
     for (const account of this.#comparing) this.#compare(account, nowMs);
@@ -217,26 +215,26 @@ export class RequestLedger {
     if (series.via === undefined || !REQUEST_METRICS.has(series.quantity)) return false;
     const sources = this.find(this.#pods.podUid(series.claim) ?? '')?.sources.get(familyOf(series));
     if (sources === undefined) return false;
-    const book = sources.findMetric(programOf(series));
-    return book === undefined || sources.repeats(book, this.#nowMs);
+    const store = sources.findMetric(programOf(series));
+    return store === undefined || sources.repeats(store, this.#nowMs);
   }
 
   #takeExport(account: Account, points: readonly MetricPoint[], nowMs: UnixMs): void {
     const [first] = points;
     if (first === undefined) return;
     const sources = account.sourcesOf(familyOf(first.series), nowMs);
-    const book = sources.metricOf(programOf(first.series), nowMs);
-    if (book === null) return;
-    book.via = first.series.via;
-    book.isShare = first.series.isShare === true;
-    book.isPolled = first.series.claim.polled !== undefined;
-    // The scrape before the first one that counts was only a total: the pod served then, and nobody knows how much.
-    if (book.isPolled && book.isEmpty && first.kind === 'distribution')
-      book.skippedMs = first.fromMs ?? book.skippedMs;
-    this.#enter({ account, sources, book }, first, points, nowMs);
+    const store = sources.metricOf(programOf(first.series), nowMs);
+    if (store === null) return;
+    store.via = first.series.via;
+    store.isShare = first.series.isShare === true;
+    store.isPolled = first.series.claim.polled !== undefined;
+    // The scrape before the first usable one gave only a total: the pod served an unknown number of requests then.
+    if (store.isPolled && store.isEmpty && first.kind === 'distribution')
+      store.skippedMs = first.fromMs ?? store.skippedMs;
+    this.#enter({ account, sources, store }, first, points, nowMs);
   }
 
-  /** A sender of deltas leaves out what did not change: its other metrics show that no request came. */
+  /** A sender of deltas omits unchanged series, so an export of its other metrics shows that no request came. */
   #takeIdleExports(points: readonly MetricPoint[], nowMs: UnixMs): void {
     const idle = new Map(points.map((point) => [point.series.sender, point]));
     for (const { series } of points)
@@ -245,28 +243,28 @@ export class RequestLedger {
       const account = this.find(this.#pods.podUid(point.series.claim) ?? '');
       if (account === undefined) continue;
       for (const sources of account.sources.values()) {
-        const book = [...sources.metrics()].find((each) => each.omitsIdleSeries(sender));
-        if (book !== undefined) this.#enter({ account, sources, book }, point, [], nowMs);
+        const store = [...sources.metrics()].find((each) => each.omitsIdleSeries(sender));
+        if (store !== undefined) this.#enter({ account, sources, store }, point, [], nowMs);
       }
     }
   }
 
   #enter(
-    { account, sources, book }: { account: Account; sources: Sources; book: MetricBook },
+    { account, sources, store }: { account: Account; sources: Sources; store: MetricBook },
     { series, timeMs: stampMs }: MetricPoint,
     points: readonly MetricPoint[],
     nowMs: UnixMs,
   ): void {
     const isDelta = points.some((point) => 'isDelta' in point);
     this.#hasDeltas ||= isDelta;
-    const previousMs = book.noteExport(series.sender, stampMs, isDelta, nowMs);
+    const previousMs = store.noteExport(series.sender, stampMs, isDelta, nowMs);
     const exported = enterExport(
       account,
-      book,
+      store,
       { process: series.sender, points, previousMs, stampMs },
       nowMs,
     );
-    if (exported !== null) sources.take(book, exported, nowMs);
+    if (exported !== null) sources.take(store, exported, nowMs);
     this.#compare(account, nowMs);
   }
 
@@ -289,7 +287,7 @@ export class RequestLedger {
   }
 }
 
-/** Preforked workers have one name and add up; a proxy and the program behind it have two. */
+/** Preforked workers share a key and are summed; a proxy and the application behind it have different keys. */
 const programOf = ({
   claim: { container = '', serviceName = '' },
   via = '',

@@ -4,9 +4,9 @@ import type { UnixMs } from '../../base/domain/clock.ts';
 import { Book } from './request-counts.ts';
 import { SenderClock } from './sender-clock.ts';
 
-/** The default of the SDKs. */
-const USUAL_INTERVAL_MS = 60_000;
-/** Points of one export can differ by this much, and come in several batches. */
+/** The default export interval of the SDKs. */
+const DEFAULT_INTERVAL_MS = 60_000;
+/** Timestamps within one export can differ by this much, and its points can arrive in several batches. */
 export const SAME_EXPORT_MS = 1_000;
 /** Preforked workers export one by one. */
 const MAX_PROCESSES = 64;
@@ -15,53 +15,52 @@ interface Process {
   /** Times of its last two exports, by its own clock. */
   previousMs: UnixMs | null;
   lastMs: UnixMs;
-  /** It leaves out the series that did not change. */
+  /** The process exports deltas, and omits series that did not change. */
   isDelta: boolean;
-  /** The requests of its last export that may be probes, by route. */
+  /** Requests in its last export that may be probes, by route. */
   readonly suspects: Map<string, number>;
 }
 
-/** The requests of one pod as the histograms of one program report them. */
+/** The requests of one pod, as reported by the histograms of one program. */
 export class MetricBook extends Book {
   readonly clock = new SenderClock();
-  /** See `MetricSeries.via`; `undefined`: the program reports by itself. */
+  /** See `MetricSeries.via`; `undefined`: the program reports its own requests. */
   via: string | undefined;
-  /** Its times are Prometheus' and need no correction. Their delay changes with each poll, which would look like a drift. */
+  /** Timestamps are from Prometheus and are not corrected: their delay varies by poll and would look like drift. */
   isPolled = false;
-  /** It is the pod's share of what its Service got. */
+  /** The counts are the pod's share of its Service's requests. */
   isShare = false;
-  /** Time between two exports. */
-  intervalMs = USUAL_INTERVAL_MS;
-  /** When its last export arrived. */
+  intervalMs = DEFAULT_INTERVAL_MS;
+  /** When the last export arrived. */
   heardMs: UnixMs = Number.NEGATIVE_INFINITY;
-  /** Time of the last first export that was of no use, by the sender's clock. */
+  /** When a first export was last skipped as unusable, by the sender's clock. */
   skippedMs: UnixMs = Number.NEGATIVE_INFINITY;
-  /** Routes that serve a probe's path, and on which all processes together count no more than the probes make. */
+  /** Routes that serve a probe's path and have no more requests, over all processes, than the probes make. */
   onlyProbed: ReadonlySet<string> = new Set();
   readonly #processes = new Map<string, Process>();
 
-  /** False: it has missed two exports. */
+  /** False after two missed exports. */
   isFresh(nowMs: UnixMs): boolean {
     return !this.isEmpty && nowMs - this.heardMs <= Math.max(30_000, 2.5 * this.intervalMs);
   }
 
-  /** The time up to which all of its processes have reported. */
+  /** The time up to which all processes have reported. */
   get completeMs(): UnixMs {
     const times = [...this.#processes.values()].map(({ lastMs }) => lastMs + this.clock.offsetMs);
     return Math.min(this.lastMs, ...times.filter((ms) => this.lastMs - ms < 1.5 * this.intervalMs));
   }
 
-  /** The same, held back by an interval: it moves with our clock, and does not jump with each export. */
+  /** Like `completeMs`, but one interval behind, so that it advances smoothly instead of jumping with each export. */
   settledMs(nowMs: UnixMs): UnixMs {
     return Math.min(this.completeMs, nowMs - this.intervalMs - (this.heardMs - this.lastMs));
   }
 
-  /** Returns whether an export of a process without a request histogram means that no request came. */
+  /** True when an export of this process without a request histogram means that no request came. */
   omitsIdleSeries(process: string): boolean {
     return this.#processes.get(process)?.isDelta === true;
   }
 
-  /** Notes an export. @returns the time of that process's previous export, by its clock; `null`: this is its first */
+  /** @returns the time of the process's previous export, by its clock; `null`: this is its first */
   noteExport(name: string, timeMs: UnixMs, isDelta: boolean, nowMs: UnixMs): UnixMs | null {
     const process = this.#processes.get(name) ?? {
       previousMs: null,
@@ -73,19 +72,19 @@ export class MetricBook extends Book {
       process.previousMs = timeMs > process.lastMs ? process.lastMs : null;
       process.lastMs = timeMs;
       process.suspects.clear();
-      // One lost export does not make the interval longer at once.
+      // One lost export must not double the interval.
       this.intervalMs = Math.min(1.5 * this.intervalMs, timeMs - (process.previousMs ?? 0));
     }
     process.isDelta ||= isDelta;
     setNewest(this.#processes, name, process, MAX_PROCESSES);
     this.heardMs = nowMs;
-    if (!this.isPolled) this.clock.hear(timeMs, nowMs);
+    if (!this.isPolled) this.clock.noteBatch(timeMs, nowMs);
     return process.previousMs;
   }
 
   /**
-   * Notes the requests of a process's last export that may be probes. The probes are spread over all processes.
-   * @param mostProbes what the probes can make in the `lengthMs` of that export
+   * Records the requests of a process's last export that may be probes. Probes are spread over all processes.
+   * @param mostProbes the most requests that the probes can make in the `lengthMs` of that export
    */
   noteSuspects(
     name: string,

@@ -5,22 +5,22 @@ import type { Account } from './account.ts';
 import { noCounts } from './request-counts.ts';
 
 const MINUTE_MS = 60_000;
-/** The account of a pod that is gone is kept a little longer than this. */
+/** The account of a deleted pod is kept a little longer than this. */
 const MINUTES = 5;
 
-/** Returns the last few minutes that some source has reported on, oldest first. Late telemetry can still add to them. */
+/** The last few minutes that some source reported on, oldest first. Late telemetry can still add to them. */
 export const requestMinutes = (
   accounts: readonly Account[],
   nowMs: UnixMs,
 ): readonly RequestMinute[] => {
-  const books = accounts.flatMap(({ sources }) =>
+  const stores = accounts.flatMap(({ sources }) =>
     [...sources.values()].map((each) => each.counting(nowMs)),
   );
-  const hasStatus = books.some((book) => book.hasStatus);
+  const hasStatus = stores.some((store) => store.hasStatus);
   const first = Math.floor(nowMs / MINUTE_MS) - MINUTES + 1;
   return Array.from({ length: MINUTES }, (_, index) => first + index).flatMap((minute) => {
     const sum = noCounts();
-    for (const book of books) book.sum(minute * MINUTE_MS, (minute + 1) * MINUTE_MS, sum);
+    for (const store of stores) store.sum(minute * MINUTE_MS, (minute + 1) * MINUTE_MS, sum);
     const { requests, errors, reports } = sum;
     return reports > 0
       ? { minute, requests, errors: hasStatus || requests === 0 ? errors : null }

@@ -10,7 +10,7 @@ import { SLICE_MS } from './traffic/slices.ts';
 /** Share of the serving pods whose metrics may have a gap. */
 const MISSING_SHARE = 0.1;
 
-/** Returns whether the metrics of too many pods that served then have a gap, with no spans to count in their place. */
+/** True when too many of the pods serving in a step have a gap in their metrics, and no spans to fill it. */
 const hasGaps = (accounts: readonly Account[], fromMs: UnixMs): boolean => {
   const serving = accounts.filter(
     ({ facts: { podReady, podCreatedAtMs, readyAfterMs = 0 }, goneMs }) =>
@@ -26,9 +26,9 @@ const hasGaps = (accounts: readonly Account[], fromMs: UnixMs): boolean => {
 };
 
 /**
- * The window ends where all pods have reported, and reaches back to the last interruption. A step without a report
- * is idle if other telemetry came then.
- * @param accounts also those of deleted pods, or a rollout would look like a drop
+ * The window ends at the time up to which all pods have reported, and reaches back to the last interruption. A step
+ * without a report counts as idle if other telemetry arrived then.
+ * @param accounts must include deleted pods, or a rollout would look like a drop
  */
 export const observedRate = (
   accounts: readonly Account[],

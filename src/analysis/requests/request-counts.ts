@@ -4,25 +4,22 @@ import { Ring } from '../core/ring.ts';
 import { Tally } from '../histograms/tally.ts';
 import { SLICE_MS } from './traffic/slices.ts';
 
-/** Steps of {@link SLICE_MS} that are kept: the longest window of an invariant, and a little more. */
+/** Steps of {@link SLICE_MS} that are kept: a little more than the longest window of an invariant. */
 const KEPT = 128;
-/** How far back a book goes. */
 export const KEPT_MS = KEPT * SLICE_MS;
 const [REQUESTS, SAMPLES, ERRORS, STREAMS, REPORTS] = [0, 1, 2, 3, 4];
 
-/** Requests, added up. */
 export interface Counts {
-  /** A sampled span counts for all that it stands for. */
+  /** Adjusted for sampling. */
   requests: number;
-  /** Those of them that were seen. */
+  /** Requests actually reported, before adjusting for sampling. */
   samples: number;
   errors: number;
   streams: number;
-  /** Above 0: the source reported on this time, if only probes or that nothing came. */
+  /** Above 0: the source reported on this time, even if only probes or zero requests. */
   reports: number;
 }
 
-/** Returns counts of nothing. */
 export const noCounts = (): Counts => ({
   requests: 0,
   samples: 0,
@@ -31,7 +28,7 @@ export const noCounts = (): Counts => ({
   reports: 0,
 });
 
-/** The durations of the requests that ended in some time. */
+/** Durations of the requests that ended in an interval. */
 export class Durations {
   readonly work = new Tally();
   #streams: Tally | undefined;
@@ -49,11 +46,11 @@ export class Durations {
   }
 }
 
-/** The requests of one pod in the last ten minutes as one source reports them, by when they ended. */
+/** One pod's requests of the last ten minutes, from one source, by end time. */
 export class Book {
-  /** False: nothing in it could have reported a failure. */
+  /** False: nothing counted so far could have reported a failure. */
   hasStatus = false;
-  /** The earliest and the latest time that it has reported on. */
+  /** The time range reported on. */
   firstMs: UnixMs = Number.POSITIVE_INFINITY;
   lastMs: UnixMs = Number.NEGATIVE_INFINITY;
   readonly #ring = new Ring({ stepMs: SLICE_MS, buckets: KEPT, columns: 5 });
@@ -63,14 +60,14 @@ export class Book {
     return this.#ring.isEmpty;
   }
 
-  /** Spreads requests evenly over the time in which they ended. */
+  /** Spreads requests evenly over the interval in which they ended. */
   add(fromMs: UnixMs, toMs: UnixMs, counts: Counts): void {
     this.#cover(fromMs, toMs);
     const { requests, samples, errors, streams, reports } = counts;
     this.#ring.spread(fromMs, toMs, [requests, samples, errors, streams, reports]);
   }
 
-  /** Adds one request. It runs for every server span, so it makes no object. */
+  /** Runs for every server span, so it does not allocate. */
   addRequest(timeMs: UnixMs, weight: number, isError: boolean, isStream: boolean): void {
     this.#cover(timeMs, timeMs);
     const ring = this.#ring;
@@ -82,7 +79,7 @@ export class Book {
     ring.addAt(at, 1, REPORTS);
   }
 
-  /** Adds up all steps that overlap a time. */
+  /** Sums all steps that overlap a time range. */
   sum(fromMs: UnixMs, toMs: UnixMs, into = noCounts()): Counts {
     const ring = this.#ring;
     into.requests = ring.sumOverlapping(fromMs, toMs, REQUESTS, into.requests);
@@ -93,7 +90,7 @@ export class Book {
     return into;
   }
 
-  /** Finds the durations that a time belongs to, or begins some of a given length. */
+  /** Finds the interval that contains a time, or creates one of `lengthMs`. */
   durationsAt(timeMs: UnixMs, lengthMs: number): Durations {
     for (let at = this.#durations.length - 1; at >= 0; at -= 1) {
       const each = this.#durations[at]!;
@@ -108,7 +105,7 @@ export class Book {
     return made;
   }
 
-  /** The durations that overlap a time. */
+  /** The intervals that overlap a time range. */
   durations(fromMs: UnixMs, toMs: UnixMs): readonly Durations[] {
     return this.#durations.filter((each) => each.toMs > fromMs && each.fromMs < toMs);
   }
@@ -116,7 +113,7 @@ export class Book {
   #cover(fromMs: UnixMs, toMs: UnixMs): void {
     if (fromMs < this.firstMs) this.firstMs = fromMs;
     if (toMs > this.lastMs) this.lastMs = toMs;
-    // Callers pass nothing older than a book goes: twice as far back means that our clock was set back.
+    // Callers pass nothing older than `KEPT_MS`, so twice that age means that our clock was set back.
     const oldestMs = Math.max(Math.min(fromMs, toMs), toMs - KEPT_MS);
     if (this.#ring.isTooOld(oldestMs + KEPT_MS)) this.#ring.clear();
   }

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * Decides which source counts the requests of a pod: the one that sees more. Spans come sooner and name traces, so
- * they count until an export of the metric shows requests or errors that they missed.
+ * Chooses the source that counts a pod's requests: the one that sees more. Spans arrive sooner and identify traces, so
+ * they are used until an export of the metric shows requests or errors that they missed.
  */
 import type { UnixMs } from '../../base/domain/clock.ts';
 import type { Tally } from '../histograms/tally.ts';
@@ -10,16 +10,18 @@ import type { Precedent } from './precedent.ts';
 import { Book, type Counts } from './request-counts.ts';
 import { SLICE_MS } from './traffic/slices.ts';
 
-/** A program, its proxy, the same two as a scraper names them, and others that count in their place. */
+/**
+ * Enough for an application, its proxy, both again under a scraper's names, and other sources that stand in for them.
+ */
 const MAX_METRICS = 8;
 const MAX_PENDING = 64;
-/** Sources that differ by less than this factor agree. */
+/** Two sources that differ by less than this factor agree. */
 const AGREEMENT = 1.2;
 /** Counts are compared over at least this time, so that the edges of steps matter little. */
 const COMPARED_MS = 60_000;
 /** Fewer requests cannot show that spans are complete. */
 const PROOF_REQUESTS = 20;
-/** Spans that missed errors are not trusted for this long, since without errors they look complete. */
+/** Spans that missed errors are distrusted this long, because they look complete while there are no errors. */
 const DISTRUST_MS = 600_000;
 /** A new pod of a workload with sampled spans has this long to send its first export. */
 const FIRST_EXPORT_MS = 150_000;
@@ -31,13 +33,13 @@ export interface Export {
   /** `toMs` by the sender's clock. */
   readonly stampMs: UnixMs;
   readonly counts: Counts;
-  /** Its work; streams are in it without durations. */
+  /** Streams are counted here without their durations. */
   readonly tally: Tally;
 }
 
 /**
- * Passes an export on to the readers.
- * @param uncounted its requests that spans have not passed on; `null`: all that spans have passed on was only a sample
+ * Passes an export on to the detectors.
+ * @param uncounted its requests not yet passed on from spans; `null`: the spans passed on so far were only a sample
  */
 type PassOn = (exported: Export, uncounted: number | null, nowMs: UnixMs) => void;
 
@@ -51,13 +53,13 @@ export class Sources {
   #metric: MetricBook | null = null;
   #isByMetric: boolean;
   #areSpansProven = false;
-  /** What its own spans count, compared with its metric; `null`: not known. */
+  /** Result of comparing this pod's spans with its metric; `null`: unknown. */
   #comparison: 'complete' | 'sampled' | null = null;
   #hasPassedSample = false;
   #distrustedMs: UnixMs = Number.NEGATIVE_INFINITY;
-  /** Exports that wait for the spans of their time. */
+  /** Exports that wait for the spans of the same interval. */
   readonly #pending: { exported: Export; arrivedMs: UnixMs; isPassedOn: boolean }[] = [];
-  /** The end of the time that each source has passed on. */
+  /** The time up to which each source has been passed on. */
   #spansUntilMs: UnixMs = Number.NEGATIVE_INFINITY;
   #metricUntilMs: UnixMs = Number.NEGATIVE_INFINITY;
 
@@ -68,29 +70,29 @@ export class Sources {
     this.#sinceMs = nowMs;
   }
 
-  /** The metric that sees the most; `null`: none is fresh. */
+  /** The metric that counts the most requests; `null`: none is fresh. */
   metric(nowMs: UnixMs): MetricBook | null {
     return this.#metric?.isFresh(nowMs) ? this.#metric : null;
   }
 
-  /** The metric that saw the most, even if it has stopped. */
+  /** The same, even if it is no longer fresh. */
   get lastMetric(): MetricBook | null {
     return this.#metric;
   }
 
-  /** Its spans miss requests. Until they are compared, they are like those of the other pods. */
+  /** True when spans miss requests. Until this pod's are compared, the result of the workload's other pods applies. */
   get areSpansSampled(): boolean {
     return this.#comparison === null
       ? this.#precedent.areSpansSampled
       : this.#comparison === 'sampled';
   }
 
-  /** The book that counts. */
+  /** The source in use. */
   counting(nowMs: UnixMs): Book {
     return (this.#isByMetric || this.spans.isEmpty ? this.metric(nowMs) : null) ?? this.spans;
   }
 
-  /** Returns whether the readers get a span that ended at a time; if not, they get it with the metric. */
+  /** True when a span that ended at `endMs` is passed on; otherwise the detectors get its request from the metric. */
   passesSpan(endMs: UnixMs, nowMs: UnixMs): boolean {
     const isAwaited = this.#metric === null && nowMs - this.#sinceMs < FIRST_EXPORT_MS;
     if (this.#isByMetric && (isAwaited || this.metric(nowMs) !== null)) return false;
@@ -99,29 +101,27 @@ export class Sources {
     return true;
   }
 
-  /** All metrics. */
   metrics(): Iterable<MetricBook> {
     return this.#metrics.values();
   }
 
-  /** Returns whether a book only counts again what the pod reports by itself, or what the metric in use counts. */
-  repeats(book: MetricBook, nowMs: UnixMs): boolean {
+  /** True when a metric only repeats what the pod reports itself, or what the metric in use counts. */
+  repeats(store: MetricBook, nowMs: UnixMs): boolean {
     const isOwn = (each: MetricBook): boolean => each.via === undefined && each.isFresh(nowMs);
-    return (this.metric(nowMs) ?? book) !== book || [...this.#metrics.values()].some(isOwn);
+    return (this.metric(nowMs) ?? store) !== store || [...this.#metrics.values()].some(isOwn);
   }
 
-  /** Finds the book of a program's metric. */
   findMetric(program: string): MetricBook | undefined {
     return this.#metrics.get(program);
   }
 
-  /** Finds or makes the book of a program's metric; `null`: there is no room. */
+  /** Finds or creates the counts of a program's metric; `null`: the pod has too many. */
   metricOf(program: string, nowMs: UnixMs): MetricBook | null {
     const known = this.#metrics.get(program);
     if (known !== undefined) return known;
     if (this.#metrics.size >= MAX_METRICS) {
-      for (const [name, book] of this.#metrics)
-        if (!book.isFresh(nowMs)) this.#metrics.delete(name);
+      for (const [name, store] of this.#metrics)
+        if (!store.isFresh(nowMs)) this.#metrics.delete(name);
       if (this.#metrics.size >= MAX_METRICS) return null;
     }
     const made = new MetricBook();
@@ -129,32 +129,32 @@ export class Sources {
     return made;
   }
 
-  /** Takes an export that has been entered in a book. */
-  take(book: MetricBook, exported: Export, nowMs: UnixMs): void {
+  /** Handles an export that has been added to `store`. */
+  take(store: MetricBook, exported: Export, nowMs: UnixMs): void {
     this.#precedent.measuredMs = nowMs;
     const present = this.metric(nowMs);
-    if (present !== null && present !== book) {
-      // A proxy counts the same requests as the program behind it.
-      const toMs = Math.min(present.completeMs, book.completeMs);
-      const fromMs = Math.max(toMs - COMPARED_MS, present.firstMs, book.firstMs);
-      const [seen, most] = [book.sum(fromMs, toMs), present.sum(fromMs, toMs)];
-      if (seen.samples > AGREEMENT * most.samples + 1) this.#metric = book;
+    if (present !== null && present !== store) {
+      // A proxy counts the same requests as the application behind it.
+      const toMs = Math.min(present.completeMs, store.completeMs);
+      const fromMs = Math.max(toMs - COMPARED_MS, present.firstMs, store.firstMs);
+      const [seen, most] = [store.sum(fromMs, toMs), present.sum(fromMs, toMs)];
+      if (seen.samples > AGREEMENT * most.samples + 1) this.#metric = store;
       return;
     }
-    this.#metric = book;
+    this.#metric = store;
     const isPassedOn = this.#isByMetric;
     if (isPassedOn) this.#pass(exported, nowMs);
-    // Here and not when they were proven: the time of this export is covered, and spans go on from its end.
+    // Switch only here, after an export, so that spans continue exactly from its end.
     if (this.#areSpansProven) this.#isByMetric = false;
     this.#pending.push({ exported, arrivedMs: nowMs, isPassedOn });
   }
 
-  /** Compares the exports whose spans have had time to arrive. @returns whether any still wait */
+  /** Compares the exports whose spans have had time to arrive. @returns whether any are still waiting */
   compare(delayMs: number, nowMs: UnixMs): boolean {
     for (let [first] = this.#pending; first !== undefined; [first] = this.#pending) {
       const isDue = Math.abs(nowMs - first.arrivedMs) >= delayMs;
       if (!isDue && this.#pending.length <= MAX_PENDING) return true;
-      this.#judge(first.exported, nowMs);
+      this.#compareExport(first.exported, nowMs);
       for (const each of this.#isByMetric ? this.#pending : []) {
         if (!each.isPassedOn) this.#pass(each.exported, nowMs);
         each.isPassedOn = true;
@@ -164,14 +164,14 @@ export class Sources {
     return false;
   }
 
-  /** Whole steps favour the spans at both edges, so complete spans are never found wanting. */
-  #judge({ fromMs, toMs, counts }: Export, nowMs: UnixMs): void {
+  /** Rounding to whole steps favors spans at both edges, so complete spans never appear incomplete. */
+  #compareExport({ fromMs, toMs, counts }: Export, nowMs: UnixMs): void {
     const startMs = Math.max(Math.min(fromMs, toMs - COMPARED_MS), this.#sinceMs);
     const measured = this.#metric?.sum(Math.ceil(startMs / SLICE_MS) * SLICE_MS, toMs).samples ?? 0;
     const traced = this.spans.sum(startMs, toMs + 1).samples;
     const errors = this.spans.sum(fromMs, toMs + 1).errors;
     const missesErrors = counts.errors > AGREEMENT * errors + 1;
-    // Spans from before the pod was first heard of were not missed.
+    // Spans from before the pod first reported do not count as missed.
     if (missesErrors && fromMs >= this.#sinceMs) this.#distrustedMs = nowMs;
     const isMissing = this.spans.isEmpty ? counts.requests > 0 : measured > AGREEMENT * traced + 1;
     // A metric that covers less time than the spans, or counts far less, cannot show that they are complete.
@@ -200,7 +200,7 @@ export class Sources {
     if (this.#hasPassedSample) this.#spansUntilMs = Number.NEGATIVE_INFINITY;
     const untilMs = Math.min(toMs, this.#spansUntilMs + 1);
     const passed = untilMs > fromMs ? this.spans.sum(fromMs, untilMs).requests : 0;
-    // Several processes share the spans of a time: the first export takes them all off.
+    // Several processes share the spans of an interval, so only the first export subtracts them.
     const isFirst = fromMs + SLICE_MS > this.#metricUntilMs;
     this.#metricUntilMs = toMs;
     const uncounted = Math.max(0, counts.requests - (isFirst ? passed : 0));

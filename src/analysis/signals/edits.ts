@@ -5,10 +5,10 @@ import type { Change } from './changes.ts';
 
 const MAX_WORKLOADS = 256;
 const MAX_EDITS = 8;
-/** In so long the kubelet brings an edit to the pod. */
+/** How long the kubelet may take to propagate an edit to a pod. */
 const LAG_MS = 120_000;
 
-/** The edits of ConfigMaps of those that were suspects last, whether or not they send telemetry. */
+/** ConfigMap edits of the most recently suspected workloads, whether or not they send telemetry. */
 export class KnownEdits {
   readonly #all = new Map<string, readonly Change[]>();
 
@@ -16,7 +16,7 @@ export class KnownEdits {
     return this.#all.get(workloadUid) ?? [];
   }
 
-  /** Adds to what is known: the API server forgets an edit when the same tool makes the next. */
+  /** Merges with earlier edits, because the API server forgets an edit when the same tool makes the next. */
   add(workloadUid: string, edits: readonly Edit[]): void {
     const before = this.of(workloadUid);
     const added = edits

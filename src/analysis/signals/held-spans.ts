@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * The spans of open traces, in rows that are reused. They wait for ten seconds or more: as objects they would reach the
- * old generation of the heap, whose collections cost more than analyzing them.
+ * The spans of open traces, in reused rows. Spans wait for ten seconds or more; as objects they would reach the heap's
+ * old generation, and collecting them would cost more than analyzing them.
  */
 import type { Step } from '../../theory/flow/path.ts';
 import type { RequestKind } from '../core/span.ts';
@@ -16,11 +16,11 @@ export interface FlowSpan extends Step {
   readonly kind: RequestKind;
   readonly release?: Release | undefined;
   readonly isFailed: boolean;
-  /** The words of its error, or its statement if that was slow; without values. */
+  /** The error message, or the statement if it was slow, with values masked. */
   readonly detail?: string | undefined;
-  /** The error code that a call got without failing, such as `HTTP 404`. */
+  /** An error code that does not count as a failure, such as `HTTP 404`. */
   readonly rejection?: string | undefined;
-  /** What it says of its other end, as the knowledge of traces numbers it. */
+  /** Id of the span's other end in the graph's peer table. */
   readonly peer: number;
 }
 
@@ -31,13 +31,13 @@ const NUMBER = { id: 0, parentId: 1, startMs: 2, durationMs: 3, peer: 4, previou
 const NUMBERS = 6;
 const VALUES = 9;
 
-/** Holds lists of spans. A list is named by its newest row. */
+/** Linked lists of spans, each identified by its newest row. */
 export class HeldSpans {
   #numbers = new Float64Array(64 * NUMBERS);
   readonly #values: unknown[] = [];
   #free = NO_ROW;
 
-  /** Adds a span to a list. @returns the list's new name */
+  /** Appends a span to a list. @returns the list's new newest row */
   add(previous: number, span: FlowSpan): number {
     const row = this.#take();
     const [numbers, at] = [this.#numbers, row * NUMBERS];

@@ -8,7 +8,7 @@ import { WorkloadBook } from '../workloads/workload-store.ts';
 import { LogPatterns } from './logs/log-patterns.ts';
 import { FlowKnowledge } from './signal-store.ts';
 
-/** Learns what is usual for each service, from whole traces, logs and some metrics, and notices changes. */
+/** Learns each service's baselines from whole traces, logs and some metrics, and detects changes. */
 export const signals: Module = {
   start: (use, { seed = 0 }) => {
     const [workloads, graph] = [use(WorkloadBook), use(TraceKnowledge)];
@@ -25,7 +25,7 @@ export const signals: Module = {
     return {
       stores: [store, logs],
       batch: (batch, nowMs) => store.ingest(batch, nowMs),
-      senders: (_, nowMs) => store.resumption.hear(nowMs),
+      senders: (_, nowMs) => store.resumption.noteTraces(nowMs),
       span: (span) => store.takeSpan(span),
       expire: (nowMs) => store.expire(nowMs),
     };

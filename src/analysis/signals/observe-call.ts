@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/** What the calls of a visit show: whom they go to, how long they take, and which fail. */
+/** Observes the calls of a visit: their callees, durations and failures. */
 
 import type { Call } from '../../theory/flow/path.ts';
 import { CONNECTION_WAIT } from '../core/connection-wait.ts';
@@ -7,34 +7,35 @@ import type { FlowSpan } from './held-spans.ts';
 import { idOf, type KnownParty } from './parties.ts';
 import { PRESUMED, type Scene } from './scene.ts';
 
-/** Enough for failures of half the calls to show, and too few for a usual few percent. */
-const EXPERIENCED = { count: 50, odd: 0 };
+/** Prior successes: enough to detect half of the calls failing, too few to flag a normal rate of a few percent. */
+const ESTABLISHED_PRIOR = { count: 50, odd: 0 };
 /** The step that stands for all statements to a database. */
 const ANY_STATEMENT = 'a statement';
-/** A Service without pods leads to no workload, but mostly has the name of the one that used to answer. */
-const namesake = (peer: KnownParty | null, { operation }: Scene): KnownParty | null =>
+/** A Service without pods resolves to no workload, but usually has the name of the one that used to respond. */
+const resolveByName = (peer: KnownParty | null, { operation }: Scene): KnownParty | null =>
   peer === null || peer.workload !== null || peer.isDatabase
     ? peer
     : ([...operation.answerers.values()].find((each) => each?.name === peer.name) ?? peer);
 
-/** Finds whom a call goes to. Who does not answer is the one who always did. */
+/** Finds the callee. Without a span from the callee, it is the service that has always responded to this call. */
 export const calleeOf = (
   { step, inner, answer }: Call<FlowSpan>,
   scene: Scene,
 ): KnownParty | null => {
-  const { answerers, takeRoom } = scene.operation;
+  const { answerers, reserve } = scene.operation;
   const key = `${inner.peer} ${step.name}`;
   const usual = answerers.get(key);
   // A producer span names the queue, and the call below it the broker.
   const [first, second] = step.role === 'sends' ? [inner, step] : [step, inner];
-  if (answer === null) return usual ?? namesake(scene.peerOf(first) ?? scene.peerOf(second), scene);
+  if (answer === null)
+    return usual ?? resolveByName(scene.peerOf(first) ?? scene.peerOf(second), scene);
   if (usual === undefined) {
-    if (takeRoom()) answerers.set(key, answer.place);
+    if (reserve()) answerers.set(key, answer.place);
   } else answerers.set(key, idOf(usual) === idOf(answer.place) ? answer.place : null);
   return answer.place;
 };
 
-/** Streams and waits for a message last as long as somebody wants them to. */
+/** The duration of a stream or of a wait for a message says nothing about health. */
 export const isTimed = ({ kind }: FlowSpan): boolean => kind !== 'stream' && kind !== 'waiting';
 
 /** True for a call that failed at either end. */
@@ -42,10 +43,9 @@ export const hasFailed = ({ step, answer }: Call<FlowSpan>): boolean =>
   step.isFailed || answer?.isFailed === true;
 
 const detailOf = ({ step, inner, answer }: Call<FlowSpan>): string | undefined =>
-  // The caller's own words: those of the callee may be another tenant's.
+  // Use only the caller's own text: the callee's may belong to another tenant.
   step === answer ? undefined : (step.detail ?? inner.detail);
 
-/** Observes one call. */
 export const observeCall = (
   call: Call<FlowSpan>,
   callee: KnownParty | null,
@@ -57,8 +57,8 @@ export const observeCall = (
   const witness = detail === undefined ? scene.witness : { ...scene.witness, detail };
   const to = callee ?? undefined;
   const isLost = step.isFailed && answer === null;
-  // An operation that never made this call before did not fail by it either.
-  const before = operation.form.requests > EXPERIENCED.count ? EXPERIENCED : PRESUMED;
+  // An operation that has never made this call has never failed because of it either.
+  const before = operation.form.requests > ESTABLISHED_PRIOR.count ? ESTABLISHED_PRIOR : PRESUMED;
   operation.observe({ measure: 'unanswered', callee: to, before }, isLost, witness);
   operation.observe({ measure: 'failedCalls', callee: to, before }, hasFailed(call), witness);
   if (!isTimed(step)) return;
@@ -66,10 +66,10 @@ export const observeCall = (
     const gapMs = Math.max(0, step.durationMs - answer.durationMs);
     operation.observe({ measure: 'gap', callee: to }, gapMs, { ...witness, podUid: answer.podUid });
   } else if (callee?.isDatabase && answer === null) {
-    // Only the caller's own span names a statement: that of the callee may be another tenant's.
+    // Only the caller's own span names a statement: the callee's may belong to another tenant.
     const measure = CONNECTION_WAIT.inDiagnosis.test(step.name) ? 'connect' : 'query';
     operation.observe({ measure, callee, step: step.name }, step.durationMs, witness);
-    // A new statement has no past but that of the others.
+    // A new statement has no baseline of its own, so it is also compared with all statements.
     if (measure === 'query')
       operation.observe({ measure, callee, step: ANY_STATEMENT }, step.durationMs, witness);
   } else if (!callee?.isTraced) {

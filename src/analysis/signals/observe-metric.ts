@@ -11,7 +11,7 @@ const THROTTLED = 'container.cpu.throttled';
 /** Short bursts throttle many healthy containers in a few periods. */
 const OFTEN_THROTTLED = 0.5;
 
-/** The metrics of resources that are watched, by their canonical names. */
+/** The watched resource metrics, by canonical name. */
 export const WATCHED: ReadonlyMap<string, Measure> = new Map([
   ['container.cpu.usage', 'cpu'],
   ['container.cpu.time', 'cpu'],
@@ -27,10 +27,10 @@ export const WATCHED: ReadonlyMap<string, Measure> = new Map([
   ['db.client.connection.pending_requests', 'pool'],
 ]);
 
-/** The kernel enforces a limit in periods of 100 ms, so a container whose mean is this close to it is throttled in many. */
+/** The kernel enforces limits in periods of 100 ms, so a container whose mean is this close is often throttled. */
 const AT_LIMIT = 0.8;
 
-/** Few containers are at their limit, and points come too seldom to learn that from each. */
+/** A prior: few containers are at their limit, and points are too rare to learn that for each one. */
 const BELOW_LIMIT = { count: 500, odd: 0 };
 
 const levelOf = (point: MetricPoint): number | null => {
@@ -40,7 +40,7 @@ const levelOf = (point: MetricPoint): number | null => {
   return (1_000 * point.value) / (point.timeMs - point.fromMs);
 };
 
-/** The limit of the container that a point is about, or of the whole pod; `null`: there is none. */
+/** The CPU limit of the point's container, or of the whole pod; `null`: there is none. */
 const cpuLimitOf = (
   { series }: MetricPoint,
   containers: readonly ContainerFacts[],
@@ -52,7 +52,7 @@ const cpuLimitOf = (
   return limits.reduce((sum, each) => sum + each, 0) || null;
 };
 
-/** Observes a point of a metric in {@link WATCHED}. @param containers those of its pod */
+/** Observes a point of a metric in {@link WATCHED}. @param containers those of the point's pod */
 export const observeResource = (
   point: MetricPoint,
   containers: readonly ContainerFacts[],
@@ -79,7 +79,6 @@ export const observeResource = (
     );
 };
 
-/** Observes a point of a request metric. */
 export const observeRequests = (
   point: MetricPoint,
   { kind, outcome, route }: MeasuredRequests,
@@ -97,7 +96,7 @@ export const observeRequests = (
   });
 };
 
-/** Calls to one callee that ended alike, as a proxy counts them. */
+/** Calls to one callee with the same outcome, as a proxy counts them. */
 export interface CountedCalls {
   readonly count: number;
   readonly isFailed: boolean;
@@ -106,7 +105,6 @@ export interface CountedCalls {
   readonly timeMs: number;
 }
 
-/** Observes them. */
 export const observeCountedCalls = (
   { count, isFailed, meanMs, timeMs }: CountedCalls,
   callee: KnownParty,

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/** What one visit tells the signals of its operation: where the time went, who failed, which steps were taken. */
+/** Turns one visit into observations of its operation's signals: where the time went, what failed, which steps ran. */
 import { criticalPath } from '../../theory/flow/critical-path.ts';
 import type { Taken } from '../../theory/flow/form.ts';
 import type { Visit } from '../../theory/flow/path.ts';
@@ -10,10 +10,10 @@ import { type Placed, PRESUMED, type Scene } from './scene.ts';
 import type { Witness } from './signals.ts';
 
 /**
- * How runtimes and drivers say that they could not reach or lost the other end. Many have no span for a connection that
- * fails, so only these words show that the request did not fail by itself.
+ * Messages of runtimes and drivers for a failed or lost connection. Many send no span for such a connection, so only
+ * this text shows that the failure was not the service's own.
  */
-const OF_CONNECTION =
+const CONNECTION_ERROR =
   /connection (?:refused|reset|closed|failed|lost)|ECONN|ENOTFOUND|EAI_AGAIN|ETIMEDOUT|timed out|unreachable|no such host|(?:Connect(?:ion)?|UnknownHost|Socket|Timeout|Operational)(?:Error|Exception)/i;
 const LOGGED: readonly Taken[] = [{ startMs: 0, durationMs: 0 }];
 
@@ -50,7 +50,7 @@ const observeForm = (
   calls: readonly Placed[],
   { operation, witness, lines }: Scene,
 ): void => {
-  // The names of steps are quoted as this party's, so none may come from another namespace.
+  // Step names are shown as this service's, so none may come from another namespace.
   const home = entry.place.workload?.namespace;
   const called = calls.map(({ step, callee }) => {
     if (callee === null) return step;
@@ -69,7 +69,7 @@ const observeForm = (
   }
   for (const { step, departure, isSo, before } of operation.form.compare(
     steps,
-    operation.takeRoom,
+    operation.reserve,
   )) {
     operation.observe({ measure: departure, step, before }, isSo, witness);
   }
@@ -78,7 +78,7 @@ const observeForm = (
 const observeTime = (
   entry: FlowSpan,
   calls: readonly Placed[],
-  isLetDown: boolean,
+  hasFailedCall: boolean,
   { operation, witness }: Scene,
 ): void => {
   const { selfMs, waitsMs } = criticalPath(
@@ -86,8 +86,8 @@ const observeTime = (
     calls.map(({ step }) => step),
   );
   operation.observe({ measure: 'latency' }, entry.durationMs, witness);
-  // After a failed call a request pauses and retries. That is no work of this party.
-  if (!isLetDown) operation.observe({ measure: 'self' }, selfMs, witness);
+  // After a failed call a request backs off and retries, which is not this service's own work.
+  if (!hasFailedCall) operation.observe({ measure: 'self' }, selfMs, witness);
   const waits = new Map<KnownParty, number>();
   for (const [index, { callee }] of calls.entries())
     if (callee !== null) waits.set(callee, (waits.get(callee) ?? 0) + (waitsMs[index] ?? 0));
@@ -95,7 +95,6 @@ const observeTime = (
     operation.observe({ measure: 'wait', callee }, waitMs, witness);
 };
 
-/** Observes one visit. */
 export const observeVisit = (visit: Visit<FlowSpan>, scene: Scene): void => {
   const { entry } = visit;
   const { operation, witness } = scene;
@@ -106,20 +105,20 @@ export const observeVisit = (visit: Visit<FlowSpan>, scene: Scene): void => {
   const ofError = entry.isFailed
     ? { ...witness, detail: errorOf(visit), rejected: rejectedOf(calls) }
     : witness;
-  const isLost = !calls.some(hasFailed) && OF_CONNECTION.test(ofError.detail ?? '');
-  const isLetDown = isLost || calls.some(hasFailed);
+  const isLost = !calls.some(hasFailed) && CONNECTION_ERROR.test(ofError.detail ?? '');
+  const hasFailedCall = isLost || calls.some(hasFailed);
   operation.observe({ measure: 'errors', before: PRESUMED }, entry.isFailed, ofError);
   operation.observe(
     { measure: 'ownErrors', before: PRESUMED },
-    entry.isFailed && !isLetDown,
+    entry.isFailed && !hasFailedCall,
     ofError,
   );
   operation.observe({ measure: 'unanswered', step: 'untraced', before: PRESUMED }, isLost, ofError);
   for (const call of calls) observeCall(call, call.callee, scene);
   if (isTimed(entry) && calls.every(({ step, answer }) => isTimed(answer ?? step)))
-    observeTime(entry, calls, isLetDown, scene);
-  // A failure leaves steps out, and is evidence enough by itself.
-  if (isLetDown || entry.isFailed) return;
+    observeTime(entry, calls, hasFailedCall, scene);
+  // A failed request skips steps, and the failure is evidence enough.
+  if (hasFailedCall || entry.isFailed) return;
   observeLastCall(calls, scene);
   observeForm(visit, calls, scene);
 };

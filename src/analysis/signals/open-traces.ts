@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * Collects spans and log lines until their trace is complete. Above a budget only a part of the traces is
- * collected, chosen by their ids, so that each is there whole or not at all.
+ * Collects spans and log lines until their trace is complete. Above a budget, traces are sampled by id, so that each is
+ * collected either whole or not at all.
  */
 
 import type { UnixMs } from '../../base/domain/clock.ts';
@@ -9,10 +9,10 @@ import { isUnderWay } from '../../theory/flow/path.ts';
 import type { SpanIds } from '../core/span.ts';
 import { type FlowSpan, HeldSpans, NO_ROW } from './held-spans.ts';
 
-/** A trace is complete when nothing of it has come for two exports of an SDK; or after the longest wait. */
+/** A trace is complete when nothing has arrived for two SDK export intervals, or after the longest wait. */
 const QUIET_MS = 10_000;
 const LONGEST_MS = 60_000;
-/** Spans and lines held; with the wait, about 2,500 a second. */
+/** Limit on buffered spans and lines; given the wait, about 2,500 a second. */
 export const MAX_HELD = 32_768;
 const MAX_OF_TRACE = 2_048;
 
@@ -20,21 +20,20 @@ const MAX_OF_TRACE = 2_048;
 export interface FlowLine {
   readonly spanId: number;
   readonly name: string;
-  /** Of the workload that logged it. A callee without spans logs under the span id of its caller. */
+  /** Namespace of the workload that logged the line. A callee without spans logs under its caller's span id. */
   readonly namespace?: string | undefined;
 }
 
-/** What has come of one trace. */
 export interface OpenTrace {
-  /** Four words. */
+  /** Four 32-bit words. */
   readonly id: readonly number[];
-  /** Its spans in {@link HeldSpans}, how many they are, and the start of the one that came first. */
+  /** The trace's list in {@link HeldSpans}, its length, and the start of the span that arrived first. */
   newestRow: number;
   spans: number;
   startMs: UnixMs;
   readonly lines: FlowLine[];
-  /** From 0 to 1, by its id. */
-  readonly lot: number;
+  /** A hash of the id, from 0 to 1, that decides sampling. */
+  readonly rank: number;
   readonly openedMs: UnixMs;
   touchedMs: UnixMs;
 }
@@ -54,23 +53,23 @@ export class OpenTraces {
   readonly #spans = new HeldSpans();
   #held = 0;
   #changedMs: UnixMs = 0;
-  /** The part that is collected. */
+  /** The share of traces that is collected. */
   #collected = 1;
-  /** The part that has been collected long enough to be whole. */
+  /** The share that has been collected long enough for its traces to be whole. */
   share = 1;
 
   constructor(seed: number) {
     this.#seed = seed;
   }
 
-  /** Finds or opens a trace, for one more span or line. @returns `null`: it is not collected */
+  /** Finds or opens a trace for one more span or line. @returns `null`: it is not sampled, or too large */
   admit(ids: SpanIds, nowMs: UnixMs): OpenTrace | null {
     let hash = this.#seed;
     for (let at = 0; at < 4; at += 1) hash = mix(hash, ids.traceWord(at));
-    const lot = (hash >>> 0) / 2 ** 32;
+    const rank = (hash >>> 0) / 2 ** 32;
     while (this.#held >= MAX_HELD) this.#halve(nowMs);
-    if (lot >= this.#collected) return null;
-    const key = lot + (ids.traceWord(3) & 0xfffff);
+    if (rank >= this.#collected) return null;
+    const key = rank + (ids.traceWord(3) & 0xfffff);
     let trace = this.#open.get(key);
     if (trace === undefined) {
       trace = {
@@ -79,7 +78,7 @@ export class OpenTraces {
         spans: 0,
         startMs: 0,
         lines: [],
-        lot,
+        rank,
         openedMs: nowMs,
         touchedMs: nowMs,
       };
@@ -98,7 +97,7 @@ export class OpenTraces {
     trace.newestRow = this.#spans.add(trace.newestRow, span);
   }
 
-  /** Takes out the traces that are complete, and passes them on in the order in which they ran. */
+  /** Removes the complete traces and passes them on in order of their start. */
   close(nowMs: UnixMs, take: (trace: OpenTrace, spans: readonly FlowSpan[]) => void): void {
     if (nowMs - this.#changedMs >= 2 * QUIET_MS) {
       this.#changedMs = nowMs;
@@ -114,19 +113,19 @@ export class OpenTraces {
       const spans = this.#spans.read(trace.newestRow);
       if (!isOverdue(trace) && isUnderWay(spans)) continue;
       closed.add(trace);
-      if (trace.lot < this.share && sizeOf(trace) < MAX_OF_TRACE) take(trace, spans);
+      if (trace.rank < this.share && sizeOf(trace) < MAX_OF_TRACE) take(trace, spans);
     }
-    this.#takeOut((trace) => closed.has(trace));
+    this.#removeWhere((trace) => closed.has(trace));
   }
 
   #halve(nowMs: UnixMs): void {
     this.#changedMs = nowMs;
     this.#collected /= 2;
     this.share = Math.min(this.share, this.#collected);
-    this.#takeOut(({ lot }) => lot >= this.#collected);
+    this.#removeWhere(({ rank }) => rank >= this.#collected);
   }
 
-  #takeOut(isDue: (trace: OpenTrace) => boolean): void {
+  #removeWhere(isDue: (trace: OpenTrace) => boolean): void {
     this.#held = 0;
     for (const [key, trace] of this.#open) {
       if (isDue(trace)) {

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * Who takes part in requests. Where the API server knows a sender's pod that is its workload, whatever its
- * services and versions are called: a baseline outlives a rollout, and spans, logs and metrics meet.
+ * The services that take part in requests. A sender whose pod is known is identified by its workload, whatever its
+ * service name and version, so that baselines survive rollouts and spans, logs and metrics are joined.
  */
 
 import type { UnixMs } from '../../base/domain/clock.ts';
@@ -12,31 +12,29 @@ import type { GraphNode, Said } from '../../base/domain/service-graph.ts';
 import type { PodDirectory } from '../core/pod-directory.ts';
 import { Quota } from '../core/sender-quota.ts';
 
-const MAX_PARTIES = 2_048;
-/** Names of services by which one workload is found. */
+const MAX_SERVICES = 2_048;
+/** Limit on the service names of one workload. */
 const MAX_NAMES = 4;
 /** The kinds that a name without a kind may mean. */
 export const WORKLOAD_KINDS = ['Deployment', 'StatefulSet', 'DaemonSet', 'Rollout'];
 
-/** What nobody has spoken of for so long is forgotten. */
+/** State that no telemetry has referred to for this long is removed. */
 export const IDLE_MS = 3_600_000;
 
-/** What the API server says of pods. */
 export type Pods = Pick<PodDirectory, 'podUid' | 'hasHad' | 'podsOf' | 'containersOf'>;
 
-/** One object for each party, as long as it is known. */
+/** There is one object for each service until it expires, so it can be used as a key. */
 export interface KnownParty extends Party, Said {
-  /** Somebody sends it statements. */
+  /** Receives database statements. */
   isDatabase: boolean;
-  /** It has sent spans. */
+  /** Has sent spans. */
   isTraced: boolean;
   seenMs: UnixMs;
-  /** When its own process last sent something; a frozen one does not. */
+  /** When its own process last sent telemetry, which a frozen process does not. */
   aliveMs: UnixMs;
   readonly names: Set<string>;
 }
 
-/** A party as plain data. */
 export interface SavedParty
   extends Pick<KnownParty, 'name' | 'workload' | 'isDatabase' | 'isTraced' | 'seenMs'> {
   readonly key: string;
@@ -45,61 +43,58 @@ export interface SavedParty
   readonly names: readonly string[];
 }
 
-/** Tells the callees of one caller apart. Two namespaces may have a workload of the same name. */
-export const idOf = (party: Party | null | undefined): string | undefined =>
-  party?.workload?.uid ?? party?.name;
+/** Distinguishes the callees of one caller. Two namespaces may have workloads of the same name. */
+export const idOf = (service: Party | null | undefined): string | undefined =>
+  service?.workload?.uid ?? service?.name;
 
-/** Who sent something. */
+/** The sender of some telemetry. */
 export interface Origin {
-  readonly party: KnownParty;
+  readonly service: KnownParty;
   readonly podUid: string | null;
 }
 
 const keyOf = ({ kind, namespace, name, system, saidBy }: GraphNode): string =>
   [kind, namespace, name, system, saidBy].join('\0');
 
-/** A sender that may speak for some namespaces only casts no suspicion on workloads of others. */
-const mayName = ({ saidBy }: Said, { namespace }: WorkloadRef): boolean =>
+/** A sender that is authorized for only some namespaces cannot implicate workloads in others. */
+const mayImplicate = ({ saidBy }: Said, { namespace }: WorkloadRef): boolean =>
   saidBy === undefined || saidBy.split(',').includes(namespace);
 
-/** The namespace that a sender names, or the only one that it may speak for; empty: nobody knows. */
+/** The namespace that a sender names, or the only one that it is authorized for; empty: unknown. */
 const homeOf = ({ namespace, speaksFor }: IdentityClaim): string =>
   namespace ?? (speaksFor?.length === 1 ? speaksFor[0] : undefined) ?? '';
 
-/** Holds the parties; bounded. */
 export class Parties {
   readonly #pods: Pods;
-  readonly #room = new Quota(MAX_PARTIES);
+  readonly #quota = new Quota(MAX_SERVICES);
   readonly #all = new Map<string, KnownParty>();
-  /** Workloads by the services that spoke from their pods. */
+  /** Workloads by the service names that their pods reported. */
   readonly #named = new Map<string, Set<KnownParty>>();
-  /** A sender keeps its claim from batch to batch, and a key is slow to make. */
+  /** A sender keeps its claim from batch to batch, and keys are slow to build. */
   readonly #keys = new WeakMap<IdentityClaim, string>();
-  readonly #keyOfParty = new WeakMap<KnownParty, string>();
-  /** Times that one found no room. */
+  readonly #keyOfService = new WeakMap<KnownParty, string>();
+  /** How often the quota was used up. */
   overflows = 0;
 
   constructor(pods: Pods) {
     this.#pods = pods;
   }
 
-  /** All that are known. */
   all(): Iterable<KnownParty> {
     return this.#all.values();
   }
 
-  /** Finds a workload that has taken part. */
   ofWorkload({ uid }: WorkloadRef): KnownParty | undefined {
     return this.#all.get(uid);
   }
 
-  /** Finds or makes a workload that the API server has. @returns `null`: there is no room */
+  /** Finds or creates the service of a workload. @returns `null`: the quota is used up */
   openWorkload(workload: WorkloadRef, nowMs: UnixMs): KnownParty | null {
     const { namespace, name } = workload;
     return this.#find({ kind: 'workload', namespace, name, system: '' }, workload, nowMs);
   }
 
-  /** Finds or makes a sender. @returns `null`: it names nothing, or there is no room */
+  /** Finds or creates a sender's service. @returns `null`: the claim names none, or the quota is used up */
   ofClaim(claim: IdentityClaim, nowMs: UnixMs, podUid = this.#pods.podUid(claim)): Origin | null {
     const workload = this.#workloadOf(podUid);
     const saidBy = saidByOf(claim);
@@ -107,24 +102,23 @@ export class Parties {
     const { serviceName: name = '', serviceNamespace: namespace = '' } = claim;
     const node = { kind: 'service', namespace, name, system: '', ...said } as const;
     if (workload === null && name === '') return null;
-    // The last spans of a pod come when it is gone. The name of a service alone may be that of another team's.
-    // A pod that this cluster never had is that of a namesake in another.
+    // A pod's last spans arrive after its deletion. A service name alone may match another team's service, and a pod
+    // that this cluster never had belongs to a service of the same name in another cluster.
     const isForeign = podUid === null && claim.podName !== undefined && !this.#pods.hasHad(claim);
-    const runBy = workload ?? (isForeign ? null : this.#speakerOf(node, homeOf(claim)));
-    const party = this.#find(node, runBy, nowMs);
-    if (party === null) return null;
-    if (workload !== null && name !== '' && party.names.size < MAX_NAMES) {
+    const runBy = workload ?? (isForeign ? null : this.#workloadReporting(node, homeOf(claim)));
+    const service = this.#find(node, runBy, nowMs);
+    if (service === null) return null;
+    if (workload !== null && name !== '' && service.names.size < MAX_NAMES) {
       const key = this.#keys.get(claim) ?? keyOf(node);
       this.#keys.set(claim, key);
-      this.#name(party, key);
+      this.#name(service, key);
     }
-    return { party, podUid };
+    return { service, podUid };
   }
 
   /**
-   * Finds or makes whom a caller means.
-   * @param runBy the workload behind the address that it calls
-   * @returns `null`: there is no room
+   * Finds or creates the service that a caller refers to. `null`: the quota is used up.
+   * @param runBy the workload behind the called address
    */
   ofNode(
     node: GraphNode,
@@ -135,29 +129,32 @@ export class Parties {
     if (node.kind === 'overflow') return null;
     const home = caller.workload?.namespace;
     const found =
-      runBy ?? this.#workloadNamed(node) ?? this.#speakerOf(node, home) ?? this.#speakerOf(node);
-    const workload = found !== null && mayName(caller, found) ? found : null;
+      runBy ??
+      this.#workloadNamed(node) ??
+      this.#workloadReporting(node, home) ??
+      this.#workloadReporting(node);
+    const workload = found !== null && mayImplicate(caller, found) ? found : null;
     // Every team has a database that is called `postgres`.
     const namespace = node.kind === 'database' ? (home ?? '') : node.namespace;
     const { saidBy } = caller;
-    const party = this.#find(
+    const service = this.#find(
       { ...node, namespace, ...(saidBy !== undefined && { saidBy }) },
       workload,
       nowMs,
     );
-    if (party !== null && node.kind === 'database') party.isDatabase = true;
-    return party;
+    if (service !== null && node.kind === 'database') service.isDatabase = true;
+    return service;
   }
 
-  save(party: KnownParty): SavedParty {
-    const { name, workload, namespace, saidBy, isDatabase, isTraced, seenMs } = party;
-    const [key, names] = [this.#keyOfParty.get(party) ?? '', [...party.names]];
+  save(service: KnownParty): SavedParty {
+    const { name, workload, namespace, saidBy, isDatabase, isTraced, seenMs } = service;
+    const [key, names] = [this.#keyOfService.get(service) ?? '', [...service.names]];
     return { key, name, workload, namespace, saidBy, isDatabase, isTraced, seenMs, names };
   }
 
-  /** Finds or makes a party that another process knew. @returns `null`: there is no room */
+  /** Finds or creates a service from saved state. @returns `null`: the quota is used up */
   restore({ key, names, namespace, saidBy, ...saved }: SavedParty): KnownParty | null {
-    const party = this.#all.get(key) ?? {
+    const service = this.#all.get(key) ?? {
       ...saved,
       aliveMs: 0,
       names: new Set<string>(),
@@ -165,38 +162,37 @@ export class Parties {
       ...(saidBy !== undefined && { saidBy }),
     };
     if (!this.#all.has(key)) {
-      if (!this.#room.has(party)) return null;
-      this.#room.take(party);
-      this.#add(key, party);
+      if (!this.#quota.has(service)) return null;
+      this.#quota.take(service);
+      this.#add(key, service);
     }
-    party.isDatabase ||= saved.isDatabase;
-    party.isTraced ||= saved.isTraced;
-    for (const name of names) if (party.names.size < MAX_NAMES) this.#name(party, name);
-    return party;
+    service.isDatabase ||= saved.isDatabase;
+    service.isTraced ||= saved.isTraced;
+    for (const name of names) if (service.names.size < MAX_NAMES) this.#name(service, name);
+    return service;
   }
 
-  /** Forgets the idle ones. */
   expire(nowMs: UnixMs): void {
-    for (const [key, party] of this.#all) {
-      if (nowMs - party.seenMs < IDLE_MS) continue;
+    for (const [key, service] of this.#all) {
+      if (nowMs - service.seenMs < IDLE_MS) continue;
       this.#all.delete(key);
-      this.#room.giveBack(party);
-      for (const name of party.names) {
+      this.#quota.giveBack(service);
+      for (const name of service.names) {
         const named = this.#named.get(name);
-        named?.delete(party);
+        named?.delete(service);
         if (named?.size === 0) this.#named.delete(name);
       }
     }
   }
 
-  #add(key: string, party: KnownParty): void {
-    this.#all.set(key, party);
-    this.#keyOfParty.set(party, key);
+  #add(key: string, service: KnownParty): void {
+    this.#all.set(key, service);
+    this.#keyOfService.set(service, key);
   }
 
-  #name(party: KnownParty, name: string): void {
-    party.names.add(name);
-    this.#named.set(name, (this.#named.get(name) ?? new Set()).add(party));
+  #name(service: KnownParty, name: string): void {
+    service.names.add(name);
+    this.#named.set(name, (this.#named.get(name) ?? new Set()).add(service));
   }
 
   #workloadOf(podUid: string | null): WorkloadRef | null {
@@ -209,8 +205,8 @@ export class Parties {
     return this.#workloadOf(pods[0] ?? null);
   }
 
-  /** The only workload that a service speaks from. */
-  #speakerOf(node: GraphNode, namespace?: string): WorkloadRef | null {
+  /** The only workload whose pods report this service name. */
+  #workloadReporting(node: GraphNode, namespace?: string): WorkloadRef | null {
     const [only, other] = [...(this.#named.get(keyOf(node)) ?? [])].filter(
       ({ workload }) => namespace === undefined || workload?.namespace === namespace,
     );
@@ -224,12 +220,12 @@ export class Parties {
       known.seenMs = nowMs;
       return known;
     }
-    if (!this.#room.has(node)) {
+    if (!this.#quota.has(node)) {
       this.overflows += 1;
       return null;
     }
-    this.#room.take(node);
-    const party = {
+    this.#quota.take(node);
+    const service = {
       name: workload?.name ?? (node.name || 'an external address'),
       workload,
       ...(workload === null &&
@@ -242,7 +238,7 @@ export class Parties {
       names: new Set<string>(),
       ...(node.saidBy !== undefined && { saidBy: node.saidBy }),
     };
-    this.#add(key, party);
-    return party;
+    this.#add(key, service);
+    return service;
   }
 }

@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 import type { UnixMs } from '../../base/domain/clock.ts';
 
-/** Two exports of metrics at the default interval; and the longest wait for the first trace. */
-const SETTLE_MS = { heard: 120_000, most: 600_000 } as const;
+/** Time to settle: two metric exports at the default interval after the first trace, and at most ten minutes. */
+const SETTLE_MS = { afterTrace: 120_000, max: 600_000 } as const;
 
 /**
- * The time after signals were restored. Each must show its change again, and some are slower than others, so a caller
- * may look like the cause of its callee's fault.
+ * The period after signals were restored. Each signal must detect its shift again, and some are slower than others, so
+ * a caller may look like the cause of its callee's fault.
  */
 export class Resumption {
   /** 0: nothing was restored. */
@@ -14,13 +14,12 @@ export class Resumption {
   #settledMs: UnixMs = 0;
 
   begin(nowMs: UnixMs): void {
-    [this.restoredMs, this.#settledMs] = [nowMs, nowMs + SETTLE_MS.most];
+    [this.restoredMs, this.#settledMs] = [nowMs, nowMs + SETTLE_MS.max];
   }
 
-  /** Notes that traces arrive. */
-  hear(nowMs: UnixMs): void {
+  noteTraces(nowMs: UnixMs): void {
     if (this.isSettling(nowMs))
-      this.#settledMs = Math.min(this.#settledMs, nowMs + SETTLE_MS.heard);
+      this.#settledMs = Math.min(this.#settledMs, nowMs + SETTLE_MS.afterTrace);
   }
 
   isSettling(nowMs: UnixMs): boolean {

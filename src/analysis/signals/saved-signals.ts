@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/** What was learned of one party, as plain data. It names its callees in full, so it can be restored alone. */
+/** The saved state of one service's signals. It describes its callees in full, so it can be restored on its own. */
 
 import { z } from 'zod';
 import type { UnixMs } from '../../base/domain/clock.ts';
@@ -13,7 +13,7 @@ import { isMeasure, type Measure, type SavedOperation } from './signals.ts';
 
 const index = z.int().min(0);
 
-const party = z.object({
+const service = z.object({
   key: text,
   name: text,
   namespace: text.optional(),
@@ -64,7 +64,7 @@ const pattern = z.object({
 });
 
 export const savedFlowsSchema = z.object({
-  parties: list(party),
+  parties: list(service),
   operations: list(operation),
   logs: z
     .object({
@@ -80,33 +80,34 @@ export const savedFlowsSchema = z.object({
 });
 
 export interface SavedFlows {
-  /** The party itself, then its callees. */
+  /** The service itself, then its callees. */
   readonly parties: readonly SavedParty[];
   readonly operations: readonly SavedOperation[];
   readonly logs?: SavedLogBook | undefined;
   readonly changes: readonly Pick<Change, 'kind' | 'atMs' | 'text'>[];
-  /** How its load was counted. */
+  /** The basis on which its load was counted. */
   readonly basis?: string | undefined;
 }
 
-/** Returns what was learned of a party, as plain data. */
-export const saveFlows = (flows: FlowKnowledge, party: KnownParty): SavedFlows => {
-  const numbers = new Map([[party, 0]]);
+export const saveFlows = (flows: FlowKnowledge, service: KnownParty): SavedFlows => {
+  const numbers = new Map([[service, 0]]);
   const numberOf = (each: KnownParty): number => {
     if (!numbers.has(each)) numbers.set(each, numbers.size);
     return numbers.get(each) ?? 0;
   };
-  const operations = [...flows.signals.of(party)].map(([name, each]) => each.save(name, numberOf));
+  const operations = [...flows.signals.of(service)].map(([name, each]) =>
+    each.save(name, numberOf),
+  );
   return {
     parties: [...numbers.keys()].map((each) => flows.parties.save(each)),
     operations,
-    logs: flows.logs.save(party),
-    changes: flows.changes.of(party),
-    basis: flows.loads.get(party)?.basis,
+    logs: flows.logs.save(service),
+    changes: flows.changes.of(service),
+    basis: flows.loads.get(service)?.basis,
   };
 };
 
-/** Replaces what this process has learned of the party. @param rollout the one that was saved with it, if still the newest */
+/** Replaces a service's learned state. @param rollout the one that was saved with it, if still the newest */
 export const restoreFlows = (
   flows: FlowKnowledge,
   saved: SavedFlows,
@@ -114,17 +115,19 @@ export const restoreFlows = (
   nowMs: UnixMs,
 ): void => {
   const parties = saved.parties.map((each) => flows.parties.restore(each));
-  const [party] = parties;
-  if (!party) return;
-  flows.signals.clear(party);
+  const [service] = parties;
+  if (!service) return;
+  flows.signals.clear(service);
   for (const each of saved.operations) {
-    // The good start of a rollout says nothing of a later one.
+    // A rollout's good start is no evidence about a later rollout.
     const signals = rollout ? each.signals : each.signals.map(({ goodStart: _, ...rest }) => rest);
-    if (flows.signals.of(party).has(each.name)) continue;
-    flows.signals.operation(party, each.name, each.seenMs)?.restore({ ...each, signals }, parties);
+    if (flows.signals.of(service).has(each.name)) continue;
+    flows.signals
+      .operation(service, each.name, each.seenMs)
+      ?.restore({ ...each, signals }, parties);
   }
-  if (saved.logs !== undefined) flows.logs.restore(party, saved.logs);
-  flows.changes.restore(party, saved.changes);
-  if (saved.basis !== undefined) flows.loads.set(party, { basis: saved.basis, fromMs: 0 });
-  if (party.isTraced) flows.resumption.begin(nowMs);
+  if (saved.logs !== undefined) flows.logs.restore(service, saved.logs);
+  flows.changes.restore(service, saved.changes);
+  if (saved.basis !== undefined) flows.loads.set(service, { basis: saved.basis, fromMs: 0 });
+  if (service.isTraced) flows.resumption.begin(nowMs);
 };

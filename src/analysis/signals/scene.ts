@@ -5,18 +5,17 @@ import type { FlowLine } from './open-traces.ts';
 import type { KnownParty } from './parties.ts';
 import type { Operation, Witness } from './signals.ts';
 
-/** What a visit is observed with. */
+/** The context in which a visit is observed. */
 export interface Scene {
   readonly operation: Operation;
   readonly witness: Witness;
   /** The lines that were logged in each span. */
   readonly lines: ReadonlyMap<number, readonly FlowLine[]>;
-  /** Whom a span says that it calls. */
+  /** The callee that a span's attributes name. */
   readonly peerOf: (span: FlowSpan) => KnownParty | null;
 }
 
-/** A call with whom it goes to. */
 export type Placed = Call<FlowSpan> & { readonly callee: KnownParty | null };
 
-/** As if a few had gone well: what fails from its first request on is a fault too. */
+/** A prior of a few successes, so that an operation that fails from its first request is also detected. */
 export const PRESUMED = { count: 3, odd: 0 };

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * How requests usually go, and what has changed: whole traces, log lines and a few metrics become observations of
- * signals. It needs no policy. Until a span, a counted call or a log line has come it holds nothing.
+ * Turns whole traces, log lines and a few metrics into observations of signals, which learn baselines and detect
+ * shifts. It needs no policy, and stores nothing until a span, a counted call or a log line arrives.
  */
 
 import type { UnixMs } from '../../base/domain/clock.ts';
@@ -39,36 +39,35 @@ import { Resumption } from './resumption.ts';
 import type { Scene } from './scene.ts';
 import { type Release, Signals } from './signals.ts';
 
-/** By the numbers of the kinds of spans. */
+/** Indexed by span kind. */
 const ROLES = ['works', 'works', 'takes', 'calls', 'sends', 'takes'] as const;
 const MAX_NAME = 96;
-/** Ids in the names of spans, which would make every request an operation of its own. */
+/** Ids in span names, which would make every request an operation of its own. */
 const ID = /\b(?:[0-9a-f-]{16,}|\d+)\b/gi;
-/** Warnings and errors of one party whose text is read in one slot; beyond that a part that gets ever smaller. */
+/** Warnings and errors of one service that are read between two sweeps; beyond that, a shrinking sample is read. */
 const LINES_OF_SLOT = 100;
 const SWEEP_MS = 2 * SLOT_MS;
 
 /** Masking a name is slow, so this many results are kept. */
 const KEPT_NAMES = 1_024;
-/** Only statements that may be shown are read. */
+/** Faster statements are never shown, so they are not read. */
 const SLOW_STATEMENT_NS = 20e6;
-/** For so long the pods of a rollout are compared with how they began. */
+/** How long the pods of a rollout are compared with how they started. */
 const ROLLOUT_MS = 900_000;
 
-/** Visits that are observed together, by operation: the signals of one then stay in the processor's cache. */
+/** Visits are observed in batches, grouped by operation, so that an operation's signals stay in the CPU cache. */
 const VISITS_AT_ONCE = 1_024;
 const NO_LINES: Scene['lines'] = new Map();
 
-/** The words of a span's error, or its statement if that was slow. */
+/** A span's error message, or its statement if that was slow. */
 const detailOf = (span: Span): string | undefined => {
   if (span.isError) return span.errorText() || undefined;
   const text = span.isDatabaseCall && span.durationNs >= SLOW_STATEMENT_NS && span.statementText;
   return text ? span.readStatement(fingerprint, text) : undefined;
 };
 
-type Sender = Origin & { readonly release: Release | undefined };
+type ReleasedOrigin = Origin & { readonly release: Release | undefined };
 
-/** What a {@link FlowKnowledge} is made with. */
 export interface FlowOptions {
   readonly pods: Pods;
   readonly logs: LogPatterns;
@@ -77,7 +76,7 @@ export interface FlowOptions {
   readonly rolloutOf: (workloadUid: string) => Rollout | null;
   /** The workload behind the address of a peer; `null`: none. */
   readonly workloadOfPeer: (peer: number) => WorkloadRef | null;
-  /** The node that the number of a peer means; `null`: none. */
+  /** The graph node of a peer id; `null`: none. */
   readonly nodeOfPeer: (peer: number) => GraphNode | null;
 }
 
@@ -88,12 +87,12 @@ export class FlowKnowledge {
   readonly changes = new Changes();
   readonly edits = new KnownEdits();
   readonly resumption = new Resumption();
-  /** The newest step of each party's requests that was observed. */
+  /** The newest observed step of each service's requests. */
   readonly loads = new WeakMap<KnownParty, Pick<CountedStep, 'basis' | 'fromMs'>>();
   readonly #options: FlowOptions;
   readonly #open: OpenTraces;
-  /** Of the present batch. */
-  readonly #origins = new Map<IdentityClaim, Sender | null>();
+  /** Cached for the current batch. */
+  readonly #origins = new Map<IdentityClaim, ReleasedOrigin | null>();
   /** Masked names by span name, of database calls and of other spans. */
   readonly #names = { database: new Map<string, string>(), other: new Map<string, string>() };
   #visits: (Scene & { readonly visit: Visit<FlowSpan> })[] = [];
@@ -110,7 +109,7 @@ export class FlowKnowledge {
     this.#open = new OpenTraces(options.seed);
   }
 
-  /** Returns the part of the traces that is followed, and how often something found no room. */
+  /** The share of traces that is analyzed, and how often each limit was reached. */
   counters() {
     const { parties, signals, logs } = this;
     const overflow = {
@@ -121,31 +120,31 @@ export class FlowKnowledge {
     return { followedShare: this.#open.share, overflow };
   }
 
-  /** Begins a batch, and takes in all of it but its spans. */
+  /** Begins a batch, and ingests everything but its spans. */
   ingest(batch: Batch, nowMs: UnixMs): void {
     this.#nowMs = nowMs;
     this.#origins.clear();
     for (const { claim, timeMs, ...change } of batch.changes ?? []) {
-      const party = this.#originOf(claim)?.party;
-      if (party !== undefined) this.changes.tell(party, change, Math.min(timeMs, nowMs));
+      const service = this.#originOf(claim)?.service;
+      if (service !== undefined) this.changes.noteEvent(service, change, Math.min(timeMs, nowMs));
     }
     for (const line of batch.lines ?? []) this.#takeLine(line);
     if (this.#hasCalls) for (const point of batch.metrics ?? []) this.#takePoint(point);
   }
 
-  /** Takes in a span of the present batch that has not come before. */
+  /** Ingests a new (not duplicate) span of the current batch. */
   takeSpan(span: Span): void {
     const trace = this.#open.admit(span, this.#nowMs);
     if (trace === null) return;
     const origin = this.#originOf(span.sender.claim, span.sender.podUid);
     if (origin === null) return;
     this.#hasCalls = true;
-    origin.party.isTraced = true;
-    origin.party.aliveMs = this.#nowMs;
+    origin.service.isTraced = true;
+    origin.service.aliveMs = this.#nowMs;
     this.#open.add(trace, {
       id: span.id,
       parentId: span.parentId,
-      place: origin.party,
+      place: origin.service,
       podUid: origin.podUid,
       release: origin.release,
       kind: this.#options.requests.kindOfSpan(span),
@@ -160,7 +159,7 @@ export class FlowKnowledge {
     });
   }
 
-  /** Takes in the calls of a workload without spans, as a proxy counts them. */
+  /** Ingests the calls of an untraced workload, as a proxy counts them. */
   takeCalls(from: WorkloadRef, to: WorkloadRef, calls: CountedCalls, nowMs: UnixMs): void {
     const [caller, callee] = [from, to].map((each) => this.parties.openWorkload(each, nowMs));
     const operation = caller && this.signals.operation(caller, CALL_METRIC, nowMs);
@@ -169,7 +168,7 @@ export class FlowKnowledge {
     observeCountedCalls(calls, callee, operation);
   }
 
-  /** Observes the traces that are complete, and forgets what is idle; to be called about once a second. */
+  /** Observes complete traces and removes idle state. Call it about once a second. */
   expire(nowMs: UnixMs): void {
     this.#nowMs = nowMs;
     this.#open.close(nowMs, (trace, spans) => this.#observe(trace, spans));
@@ -177,24 +176,24 @@ export class FlowKnowledge {
     if (!this.#isSweepDue(nowMs)) return;
     this.#lines.clear();
     for (const each of [this.parties, this.signals, this.logs]) each.expire(nowMs);
-    for (const party of this.parties.all()) {
-      if (party.workload === null) continue;
-      this.changes.count(party, this.#options.pods.podsOf(party.workload).length, nowMs);
-      if (party.isTraced) this.#observeLoad(party, party.workload.uid);
+    for (const service of this.parties.all()) {
+      if (service.workload === null) continue;
+      this.changes.count(service, this.#options.pods.podsOf(service.workload).length, nowMs);
+      if (service.isTraced) this.#observeLoad(service, service.workload.uid);
     }
   }
 
-  #observeLoad(party: KnownParty, workloadUid: string): void {
+  #observeLoad(service: KnownParty, workloadUid: string): void {
     for (const step of this.#options.requests.counts(workloadUid, this.#nowMs)) {
       const { fromMs, requests, basis } = step;
-      const last = this.loads.get(party);
-      // A new process needs a while to count in the way that the restored load was counted.
+      const last = this.loads.get(service);
+      // A new process needs a while to reach the basis on which the restored load was counted.
       if (last?.fromMs === 0 && last.basis !== basis && this.resumption.isSettling(this.#nowMs))
         continue;
       if (last?.basis === basis && fromMs <= last.fromMs) continue;
-      this.loads.set(party, step);
+      this.loads.set(service, step);
       const witness = { timeMs: fromMs, podUid: null, traceId: null };
-      const operation = this.signals.operation(party, '', this.#nowMs);
+      const operation = this.signals.operation(service, '', this.#nowMs);
       if (last?.basis !== basis) operation?.forget('load');
       operation?.observe({ measure: 'load' }, (1_000 * requests) / SLICE_MS, witness);
     }
@@ -205,13 +204,13 @@ export class FlowKnowledge {
     const known = names.get(name);
     if (known !== undefined) return known;
     if (names.size >= KEPT_NAMES) names.clear();
-    // Some drivers name a span after its whole statement, and names are shown in Incidents and notices.
+    // Some drivers name a span after its whole statement, and names appear in Incidents and notifications.
     const masked = (isDatabaseCall ? withoutTexts(name) : name).slice(0, MAX_NAME).replace(ID, '*');
     names.set(name, masked);
     return masked;
   }
 
-  #originOf(claim: IdentityClaim, podUid?: string | null): Sender | null {
+  #originOf(claim: IdentityClaim, podUid?: string | null): ReleasedOrigin | null {
     const known = this.#origins.get(claim);
     if (known !== undefined) return known;
     const origin = this.parties.ofClaim(claim, this.#nowMs, podUid);
@@ -220,8 +219,8 @@ export class FlowKnowledge {
     return sender;
   }
 
-  #releaseOf({ party, podUid }: Origin): Release | undefined {
-    const rollout = party.workload && this.#options.rolloutOf(party.workload.uid);
+  #releaseOf({ service, podUid }: Origin): Release | undefined {
+    const rollout = service.workload && this.#options.rolloutOf(service.workload.uid);
     const [pod] = podUid === null ? [] : this.#options.pods.containersOf(podUid);
     if (rollout === null || pod === undefined || this.#nowMs - rollout.sinceMs > ROLLOUT_MS)
       return undefined;
@@ -233,9 +232,9 @@ export class FlowKnowledge {
     const isOfRequests = REQUEST_METRICS.has(quantity);
     const origin = isOfRequests || WATCHED.has(quantity) ? this.#originOf(claim) : null;
     if (origin === null) return;
-    const { party, podUid, release } = origin;
-    if (isOfRequests || quantity.startsWith('process.')) party.aliveMs = this.#nowMs;
-    const operation = this.signals.operation(party, quantity, this.#nowMs);
+    const { service, podUid, release } = origin;
+    if (isOfRequests || quantity.startsWith('process.')) service.aliveMs = this.#nowMs;
+    const operation = this.signals.operation(service, quantity, this.#nowMs);
     if (operation === null) return;
     const witness = { timeMs: Math.min(point.timeMs, this.#nowMs), podUid, release, traceId: null };
     const { pods, requests } = this.#options;
@@ -250,29 +249,29 @@ export class FlowKnowledge {
   #takeLine(line: LogLine): void {
     const origin = this.#originOf(line.claim);
     if (origin === null) return;
-    const { party, podUid } = origin;
+    const { service, podUid } = origin;
     const { level } = line;
     const ids = idsOfLine(line);
     const timeMs = Math.min(line.timeMs, this.#nowMs);
-    this.logs.hearLine(party, timeMs);
+    this.logs.noteLine(service, timeMs);
     const trace = ids === null ? null : this.#open.admit(ids, this.#nowMs);
-    if (trace === null && (level === 'info' || !this.#mayRead(party))) return;
+    if (trace === null && (level === 'info' || !this.#mayRead(service))) return;
     const text = line.text();
     if (text === '') return;
     const traceId = ids === null ? null : traceWordsOf(ids);
-    const pattern = this.logs.add(party, level, text, { timeMs, podUid, traceId });
+    const pattern = this.logs.add(service, level, text, { timeMs, podUid, traceId });
     const name = placeOf(text) ?? pattern?.name;
     if (ids === null || name === undefined) return;
     trace?.lines.push({
       spanId: ids.id,
       name: `the log line "${name}"`,
-      namespace: party.workload?.namespace,
+      namespace: service.workload?.namespace,
     });
   }
 
-  #mayRead(party: KnownParty): boolean {
-    const count = (this.#lines.get(party) ?? 0) + 1;
-    this.#lines.set(party, count);
+  #mayRead(service: KnownParty): boolean {
+    const count = (this.#lines.get(service) ?? 0) + 1;
+    this.#lines.set(service, count);
     return count % Math.ceil(count / LINES_OF_SLOT) === 0;
   }
 
@@ -289,7 +288,7 @@ export class FlowKnowledge {
       const { place, name, kind, podUid, release, startMs, durationMs } = visit.entry;
       // A sender whose clock is ahead would keep a slot open.
       const timeMs = Math.min(startMs + durationMs, trace.touchedMs);
-      this.logs.hear(place, timeMs);
+      this.logs.noteActivity(place, timeMs);
       if (kind === 'probe') continue;
       const operation = this.signals.operation(place, name, this.#nowMs);
       if (operation === null) continue;

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/** What is watched of each party for a change, and whom it calls. Bounded; what finds no room is counted. */
+/** The signals that are watched for changes in each service, and its callees. Bounded; overflows are counted. */
 
 import type { UnixMs } from '../../base/domain/clock.ts';
 import { type Departure, Form, type SavedForm } from '../../theory/flow/form.ts';
@@ -16,14 +16,14 @@ import { Quota } from '../core/sender-quota.ts';
 import type { Rollout } from '../workloads/templates.ts';
 import { IDLE_MS, idOf, type KnownParty } from './parties.ts';
 
-/** Operations, their steps and their signals: of all parties, of one, and of one operation. */
-const ROOM = { all: 32_768, ofParty: 2_048, ofOperation: 1_024 };
+/** Limits on operations, steps and signals together: in total, per service and per operation. */
+const LIMITS = { all: 32_768, ofService: 2_048, ofOperation: 1_024 };
 
 const HARM: Nature = { adoptMs: 6 * 3_600_000 };
-/** Releases and customers change some things all the time, and it hurts nobody: they are usual after this time. */
+/** Harmless changes, which releases and customers cause all the time, become the baseline after this time. */
 export const HABIT_MS = 900_000;
 const HABIT: Nature = { adoptMs: HABIT_MS };
-/** In ms. Less than a time slice of the scheduler or two is not a service's doing. */
+/** `leastRise` is in ms. A rise of less than one or two scheduler time slices is not the service's doing. */
 const TIME: Nature = { ...HARM, leastRise: 10 };
 const AVERAGED = { slotEvidence: 2 * SLOT_EVIDENCE };
 
@@ -36,28 +36,28 @@ const DEPARTURES: Readonly<Record<Departure, Nature>> = {
 
 const NATURES = {
   ...DEPARTURES,
-  /** Of requests, whoever is to blame. */
+  /** Of requests, whatever the cause. */
   latency: TIME,
   errors: HARM,
-  /** The same as metrics tell it. */
+  /** The same, from metrics. */
   meanLatency: { ...TIME, ...AVERAGED },
   countedErrors: { ...HARM, ...AVERAGED },
-  /** Time without a call running; failures without a call that failed. */
+  /** Time with no call running; failures with no failed call. */
   self: TIME,
   ownErrors: HARM,
-  /** Time of a callee on the critical path; calls to it that failed. */
+  /** A callee's time on the critical path; failed calls to it. */
   wait: TIME,
   failedCalls: HARM,
-  /** The same two as a proxy counts them. */
+  /** The same two, from a proxy's metrics. */
   meanWait: { ...TIME, ...AVERAGED },
   countedCalls: { ...HARM, ...AVERAGED },
-  /** Requests that make no further call after that to a callee: how a wrong answer shows that nobody marks as failed. */
+  /** Requests that end after the call to a callee, which reveals a wrong response that is not flagged as an error. */
   lastCall: HABIT,
-  /** The caller's duration less the callee's. */
+  /** The caller's duration minus the callee's. */
   gap: TIME,
-  /** Calls that failed, of which the callee tells nothing. */
+  /** Failed calls without a span from the callee. */
   unanswered: HARM,
-  /** Duration of a call to a database, of the wait for a connection to it, and of a call to anybody else without spans. */
+  /** Durations of a database call, of the wait for a database connection, and of a call to another untraced callee. */
   query: TIME,
   connect: TIME,
   remote: TIME,
@@ -67,23 +67,22 @@ const NATURES = {
   cpu: { ...HABIT, ...AVERAGED, leastRise: 0.1 },
   memory: { ...HABIT, ...AVERAGED, leastRise: 2 ** 26 },
   pool: { ...HARM, ...AVERAGED, leastRise: 1 },
-  /** Times that a container uses about all the CPU that its limit allows. */
+  /** How often a container uses nearly all of its CPU limit. */
   throttled: { ...HABIT, ...AVERAGED },
 } as const;
 
-/** What a signal measures. */
 export type Measure = keyof typeof NATURES;
 
-/** Returns whether this version knows a measure. */
+/** False for a measure that this version does not know. */
 export const isMeasure = (name: unknown): name is Measure =>
   typeof name === 'string' && Object.hasOwn(NATURES, name);
 
-/** What was learned of an operation, as plain data. Parties are numbers. */
+/** The saved state of an operation. Services are referred to by index. */
 export interface SavedOperation {
   readonly name: string;
   readonly seenMs: UnixMs;
   readonly form: SavedForm;
-  readonly callees: readonly (readonly [step: string, party: number])[];
+  readonly callees: readonly (readonly [step: string, service: number])[];
   readonly answerers: readonly number[];
   readonly signals: readonly (SavedWatch & {
     readonly measure: Measure;
@@ -93,59 +92,59 @@ export interface SavedOperation {
   })[];
 }
 
-/** The recent rollout of the observed party, and whether it brought the pod that was observed. */
+/** The observed service's recent rollout, and whether the observed pod belongs to it. */
 export interface Release {
   readonly rollout: Rollout;
   readonly isNew: boolean;
 }
 
-/** Where an observation was made. */
+/** The source of an observation, kept as an example. */
 export interface Witness {
   readonly timeMs: UnixMs;
   readonly podUid: string | null;
-  /** Four words; one array for each trace. */
+  /** Four 32-bit words. All observations of a trace share one array, which is compared by identity. */
   readonly traceId: readonly number[] | null;
-  /** The words of its error, or its statement if that was slow; without values. */
+  /** The error message, or the statement if it was slow, with values masked. */
   readonly detail?: string | undefined;
-  /** The last call of a failed request that got an error code without failing. */
+  /** The last call of a failed request that got an error code but did not count as failed. */
   readonly rejected?: { readonly by: KnownParty | null; readonly code: string } | undefined;
-  /** The requests that it is the mean of. */
+  /** How many requests the observed mean covers. */
   readonly requests?: number;
   readonly release?: Release | undefined;
 }
 
-/** Tells the signals of one operation apart. */
+/** Identifies a signal within its operation. */
 export interface Topic {
   readonly measure: Measure;
   /** The step or the statement. */
   readonly step?: string;
   readonly callee?: KnownParty | undefined;
-  /** What was observed before the first time that it is named. */
+  /** The prior: observations assumed when the signal is created. */
   readonly before?: Tally;
 }
 
-/** A signal that has changed. */
+/** A signal that has shifted from its baseline. */
 export interface ShiftedSignal extends Topic, Shift<Witness> {
   readonly party: KnownParty;
   readonly operation: string;
-  /** Signals of the party with this measure: of so many, one changes by chance so much more often. */
+  /** How many signals of the service have this measure; the more there are, the likelier a shift by chance. */
   readonly among: number;
-  /** Evidence that it does not follow the pods of the party's newest rollout, in nats. */
+  /** Evidence, in nats, that the shift is not caused by the pods of the service's newest rollout. */
   readonly goodStart: number;
 }
 
 interface Signal {
   topic: Topic;
-  /** Of its topic, which has many shapes and is slow to read. */
+  /** A copy of `topic.callee`, because topics have many object shapes and are slow to read. */
   callee: KnownParty | undefined;
   watch: ShiftWatch<Witness>;
-  /** While a step is missing its absence must not be learned, or its return would be unexpected. */
+  /** While a step is missing, its absence must not be learned, or its return would be unexpected. */
   opposite: Signal | undefined;
   last: Witness['traceId'];
   wasOdd: boolean;
-  /** How the pods of the newest rollout have done. */
+  /** Results of the pods of the newest rollout. */
   start: { readonly rollout: Rollout; readonly counts: GoodStart } | undefined;
-  /** What an earlier process saw of that. */
+  /** The same evidence, restored from an earlier process. */
   goodStart?: number | undefined;
 }
 
@@ -160,35 +159,37 @@ const oppose = (one: Signal, other: Signal | undefined): void => {
   other.opposite = one;
 };
 
-/** One kind of request of one party, or one of its metrics. */
+/** One kind of request of one service, or one of its metrics. */
 export class Operation {
   readonly form = new Form();
   readonly signals: Signal[] = [];
-  /** Who answered each kind of call; `null`: not always the same. */
+  /** The service that responded to each kind of call; `null`: it varies. */
   readonly answerers = new Map<string, KnownParty | null>();
-  /** Whom each step of the form calls. */
+  /** The callee of each step of the form. */
   readonly callees = new Map<string, KnownParty>();
-  /** Takes the room of one entry; false: there is none. */
-  readonly takeRoom: () => boolean;
+  /** Reserves quota for one entry; false: none is left. */
+  readonly reserve: () => boolean;
   seenMs: UnixMs = 0;
-  /** By callee, step and measure: to join these into one key for each observation costs a tenth of the analysis. */
+  /**
+   * By callee, step and measure. Joining these into one key for each observation would cost a tenth of the analysis.
+   */
   readonly #byTopic: ByName<ByName<Map<Measure, Signal>>> = new Map();
 
-  constructor(takeRoom: (operation: Operation) => boolean) {
-    this.takeRoom = () => takeRoom(this);
+  constructor(reserve: (operation: Operation) => boolean) {
+    this.reserve = () => reserve(this);
   }
 
-  /** Entries that it has taken room for. */
+  /** Entries reserved. */
   get size(): number {
     return 1 + this.form.size + this.signals.length + this.answerers.size;
   }
 
-  /** Takes in an observation. What is true or false again and again in one trace counts once. */
+  /** A boolean value that repeats within one trace counts once. */
   observe(topic: Topic, value: number | boolean, witness: Witness, times = 1): void {
     const { measure, callee, step } = topic;
     const signal = this.#byTopic.get(idOf(callee))?.get(step)?.get(measure) ?? this.#begin(topic);
     if (signal === null) return;
-    // A callee that was forgotten, or made anew, is another one.
+    // A callee that expired and was created again is a different object.
     if (signal.callee !== callee)
       Object.assign(signal, { topic, callee, last: null, wasOdd: false });
     if (signal.opposite?.watch.isShifted && !signal.watch.isShifted) return;
@@ -210,14 +211,14 @@ export class Operation {
     else signal.start.counts.observeOld(isUnusual, times);
   }
 
-  save(name: string, numberOf: (party: KnownParty) => number): SavedOperation {
+  save(name: string, numberOf: (service: KnownParty) => number): SavedOperation {
     const answerers = [...this.answerers.values()].flatMap((each) => (each ? numberOf(each) : []));
     return {
       name,
       seenMs: this.seenMs,
       form: this.form.save(),
       answerers: [...new Set(answerers)],
-      callees: [...this.callees].map(([step, party]) => [step, numberOf(party)]),
+      callees: [...this.callees].map(([step, service]) => [step, numberOf(service)]),
       signals: this.signals.map((signal) => {
         const { measure, step, callee } = signal.topic;
         const [watch, goodStart] = [signal.watch.save(), goodStartOf(signal) || undefined];
@@ -226,24 +227,24 @@ export class Operation {
     };
   }
 
-  /** Fills an operation that is new. */
-  restore(saved: SavedOperation, parties: readonly (KnownParty | null)[]): void {
-    this.form.restore(saved.form, this.takeRoom);
+  /** Only for a new operation. */
+  restore(saved: SavedOperation, services: readonly (KnownParty | null)[]): void {
+    this.form.restore(saved.form, this.reserve);
     for (const [step, number] of saved.callees) {
-      const callee = parties[number];
+      const callee = services[number];
       if (callee && this.form.knows(step)) this.callees.set(step, callee);
     }
-    // The numbers of peers differ between processes, so these only serve to find a callee that is down by its name.
+    // Peer ids differ between processes, so these entries serve only to find, by name, a callee that is down.
     for (const number of new Set(saved.answerers)) {
-      const answerer = parties[number];
-      if (answerer && this.takeRoom()) this.answerers.set(`restored ${number}`, answerer);
+      const answerer = services[number];
+      if (answerer && this.reserve()) this.answerers.set(`restored ${number}`, answerer);
     }
-    this.#restoreSignals(saved, parties);
+    this.#restoreSignals(saved, services);
   }
 
-  #restoreSignals(saved: SavedOperation, parties: readonly (KnownParty | null)[]): void {
+  #restoreSignals(saved: SavedOperation, services: readonly (KnownParty | null)[]): void {
     for (const { measure, step, callee: number, goodStart, ...watch } of saved.signals) {
-      const callee = number === undefined ? undefined : (parties[number] ?? null);
+      const callee = number === undefined ? undefined : (services[number] ?? null);
       if (callee === null) continue;
       const signal = this.#begin({
         measure,
@@ -255,15 +256,15 @@ export class Operation {
     }
   }
 
-  /** Forgets what was observed of a measure. */
+  /** Resets the signals of a measure. */
   forget(measure: Measure): void {
     for (const signal of this.signals)
       if (signal.topic.measure === measure) signal.watch = new ShiftWatch(NATURES[measure]);
   }
 
-  /** `null`: there is no room. */
+  /** `null`: the quota is used up. */
   #begin(topic: Topic): Signal | null {
-    if (!this.takeRoom()) return null;
+    if (!this.reserve()) return null;
     const { measure, callee, step, before } = topic;
     const watch = new ShiftWatch<Witness>(NATURES[measure], before);
     const signal = {
@@ -284,46 +285,48 @@ export class Operation {
   }
 }
 
-interface Book {
+interface ServiceOperations {
   readonly operations: Map<string, Operation>;
   size: number;
 }
 
 export class Signals {
-  readonly #books = new Map<KnownParty, Book>();
-  readonly #room = new Quota(ROOM.all);
-  /** Times that something found no room. */
+  readonly #byService = new Map<KnownParty, ServiceOperations>();
+  readonly #quota = new Quota(LIMITS.all);
+  /** How often a limit was reached. */
   overflows = 0;
 
-  /** Finds or makes an operation. @returns `null`: there is no room */
-  operation(party: KnownParty, name: string, nowMs: UnixMs): Operation | null {
-    const book = this.#books.get(party) ?? { operations: new Map<string, Operation>(), size: 0 };
-    let operation = book.operations.get(name);
+  /** Finds or creates an operation. @returns `null`: the quota is used up */
+  operation(service: KnownParty, name: string, nowMs: UnixMs): Operation | null {
+    const entry = this.#byService.get(service) ?? {
+      operations: new Map<string, Operation>(),
+      size: 0,
+    };
+    let operation = entry.operations.get(name);
     if (operation === undefined) {
-      operation = new Operation(({ size }) => this.#take(party, book, size));
-      if (!operation.takeRoom()) return null;
-      book.operations.set(name, operation);
-      this.#books.set(party, book);
+      operation = new Operation(({ size }) => this.#take(service, entry, size));
+      if (!operation.reserve()) return null;
+      entry.operations.set(name, operation);
+      this.#byService.set(service, entry);
     }
     operation.seenMs = nowMs;
     return operation;
   }
 
-  /** The operations of a party, by name. */
-  of(party: KnownParty): ReadonlyMap<string, Operation> {
-    return this.#books.get(party)?.operations ?? new Map();
+  of(service: KnownParty): ReadonlyMap<string, Operation> {
+    return this.#byService.get(service)?.operations ?? new Map();
   }
 
-  /** Forgets all operations of a party. */
-  clear(party: KnownParty): void {
-    for (let left = this.#books.get(party)?.size ?? 0; left > 0; left -= 1)
-      this.#room.giveBack(party);
-    this.#books.delete(party);
+  /** Removes all operations of a service. */
+  clear(service: KnownParty): void {
+    for (let left = this.#byService.get(service)?.size ?? 0; left > 0; left -= 1)
+      this.#quota.giveBack(service);
+    this.#byService.delete(service);
   }
 
-  /** Gives all that have changed, however faintly. */
+  /** All signals that have shifted, however weak the evidence. */
   shifted(nowMs: UnixMs): readonly ShiftedSignal[] {
-    return [...this.#books].flatMap(([party, { operations }]) => {
+    return [...this.#byService].flatMap(([service, { operations }]) => {
       const counts = new Map<Measure, number>();
       const found: Omit<ShiftedSignal, 'among'>[] = [];
       for (const [operation, { signals, callees }] of operations) {
@@ -338,7 +341,7 @@ export class Signals {
             ...topic,
             ...(callee && { callee }),
             ...shift,
-            party,
+            party: service,
             operation,
             goodStart,
           });
@@ -348,55 +351,57 @@ export class Signals {
     });
   }
 
-  /** Gives the callees of each party. */
   calls(): ReadonlyMap<KnownParty, ReadonlySet<KnownParty>> {
     const calls = new Map<KnownParty, Set<KnownParty>>();
-    for (const [party, { operations }] of this.#books) {
+    for (const [service, { operations }] of this.#byService) {
       const callees = new Set<KnownParty>();
       for (const { signals } of operations.values()) {
-        for (const { topic } of signals) callees.add(topic.callee ?? party);
+        for (const { topic } of signals) callees.add(topic.callee ?? service);
       }
-      callees.delete(party);
-      calls.set(party, callees);
+      callees.delete(service);
+      calls.set(service, callees);
     }
     return calls;
   }
 
-  /** Gives the rate at which metrics report requests of each party. */
+  /** Each service's request rate according to its metrics. */
   traffic(): ReadonlyMap<KnownParty, number> {
-    const rates = [...this.#books].map(([party, { operations }]) => {
+    const rates = [...this.#byService].map(([service, { operations }]) => {
       const signals = [...operations.values()].flatMap((each) => each.signals);
       const counted = signals.filter(({ topic }) => topic.measure === 'countedErrors');
-      return [party, counted.reduce((sum, { watch }) => sum + watch.perSecond, 0)] as const;
+      return [service, counted.reduce((sum, { watch }) => sum + watch.perSecond, 0)] as const;
     });
     return new Map(rates);
   }
 
-  /** Forgets idle operations. */
   expire(nowMs: UnixMs): void {
-    for (const [party, book] of this.#books) {
-      for (const [name, { seenMs, size }] of book.operations) {
+    for (const [service, entry] of this.#byService) {
+      for (const [name, { seenMs, size }] of entry.operations) {
         if (nowMs - seenMs < IDLE_MS) continue;
-        book.operations.delete(name);
-        book.size -= size;
-        for (let left = size; left > 0; left -= 1) this.#room.giveBack(party);
+        entry.operations.delete(name);
+        entry.size -= size;
+        for (let left = size; left > 0; left -= 1) this.#quota.giveBack(service);
       }
-      if (book.size === 0) this.#books.delete(party);
+      if (entry.size === 0) this.#byService.delete(service);
     }
   }
 
-  #take(party: KnownParty, book: Book, ofOperation: number): boolean {
-    if (ofOperation >= ROOM.ofOperation || book.size >= ROOM.ofParty || !this.#room.has(party)) {
+  #take(service: KnownParty, entry: ServiceOperations, ofOperation: number): boolean {
+    if (
+      ofOperation >= LIMITS.ofOperation ||
+      entry.size >= LIMITS.ofService ||
+      !this.#quota.has(service)
+    ) {
       this.overflows += 1;
       return false;
     }
-    this.#room.take(party);
-    book.size += 1;
+    this.#quota.take(service);
+    entry.size += 1;
     return true;
   }
 }
 
-/** The newest few traces among witnesses, in hex. */
+/** The last few trace ids among the examples, in hex. */
 export const traceIdsOf = (witnesses: readonly Witness[]): readonly string[] => {
   const ids = witnesses.flatMap(({ traceId }) => (traceId === null ? [] : [traceId])).slice(-3);
   return [

@@ -7,16 +7,16 @@ import { Tally } from '../../histograms/tally.ts';
 import type { Rollout } from '../../workloads/templates.ts';
 import type { PodShare, Slice } from './slices.ts';
 
-/** Between rollouts only sums are kept, because every workload has them. */
+/** Between rollouts only sums are kept, because every workload pays for this state. */
 const BLOCK = { lengthMs: 45_000, kept: 4 } as const;
-/** Periods that are kept: the first show how the new pods began, and the last how they do now. */
+/** Periods kept: the first show how the new pods started, the last how they are doing now. */
 const PERIODS = { first: 40, last: 24 } as const;
 /** The default of `rollback.within`. */
 const KEPT_MS = 3_600_000;
-/** A template that was replaced sooner was one step of the same release, such as `set image` before `set env`. */
+/** A template replaced within this time was a step of the same release, such as `set image` before `set env`. */
 const STEP_MS = 60_000;
 
-/** Slow is twice a usual duration and 50 ms more. The higher bounds separate a fault from a cold start. */
+/** Slow means twice the baseline and at least 50 ms more. The higher bounds separate a fault from a cold start. */
 const boundsOf = (usual: Tally): readonly number[] => {
   if (!usual.isTimed) return [];
   const [median = 0, tail = 0] = [0.5, 0.95]
@@ -25,19 +25,19 @@ const boundsOf = (usual: Tally): readonly number[] => {
   return [16 * tail, 4 * tail, tail, median];
 };
 
-/** The requests that were seen, then those with each fault: errors first, then durations above each bound. */
-type Row = readonly number[];
+/** The number of requests reported, then of those with each fault: errors, then durations above each bound. */
+type FaultCounts = readonly number[];
 
-interface Entry extends Pick<Period, 'fromMs' | 'toMs'> {
-  readonly own: Row;
-  readonly previous: Row;
+interface PeriodRows extends Pick<Period, 'fromMs' | 'toMs'> {
+  readonly own: FaultCounts;
+  readonly previous: FaultCounts;
 }
 
-interface Block extends Pick<Period, 'fromMs' | 'toMs'> {
+interface BaselineBlock extends Pick<Period, 'fromMs' | 'toMs'> {
   readonly requests: Tally;
 }
 
-/** One way in which requests can be bad, over time. */
+/** One kind of bad request, over time. */
 export interface FaultSeries {
   /** `null`: the fault is an error. */
   readonly slowerThanMs: number | null;
@@ -45,14 +45,14 @@ export interface FaultSeries {
   readonly usual: Counts;
 }
 
-class Comparison {
+class RolloutComparison {
   readonly rollout: Rollout;
   readonly usual: Tally;
   readonly pods = new Map<string, PodShare>();
   readonly #boundsMs: readonly number[];
-  #entries: readonly Entry[];
+  #entries: readonly PeriodRows[];
 
-  constructor(rollout: Rollout, blocks: readonly Block[]) {
+  constructor(rollout: Rollout, blocks: readonly BaselineBlock[]) {
     const older = Math.ceil(blocks.length / 2);
     this.rollout = rollout;
     this.usual = Tally.of(blocks.slice(0, older).map(({ requests }) => requests));
@@ -76,7 +76,7 @@ class Comparison {
 
   series(): readonly FaultSeries[] {
     return [null, ...this.#boundsMs].map((slowerThanMs, at) => {
-      const counts = (row: Row): Counts => ({ count: row[0] ?? 0, odd: row[at + 1] ?? 0 });
+      const counts = (row: FaultCounts): Counts => ({ count: row[0] ?? 0, odd: row[at + 1] ?? 0 });
       return {
         slowerThanMs,
         usual: counts(this.#row(this.usual)),
@@ -90,22 +90,22 @@ class Comparison {
     });
   }
 
-  #row(requests: Tally | undefined): Row {
+  #row(requests: Tally | undefined): FaultCounts {
     if (requests === undefined) return [];
     const shares = [1, requests.errorShare, ...this.#boundsMs.map((ms) => requests.shareAbove(ms))];
     return shares.map((share) => share * requests.samples);
   }
 }
 
-/** Takes the slices of one workload as they close. */
+/** Receives the slices of one workload as they close. */
 export class RolloutRequests {
-  #blocks: readonly Block[] = [];
-  #comparison: Comparison | null = null;
-  /** Templates that are neither the new nor the previous release. */
+  #blocks: readonly BaselineBlock[] = [];
+  #comparison: RolloutComparison | null = null;
+  /** Intermediate templates, which are neither the new nor the previous release. */
   #steps: readonly string[] = [];
 
-  /** `null`: the requests of this rollout were not seen, or it is too old. */
-  of(rollout: Rollout): Pick<Comparison, 'usual' | 'pods' | 'series'> | null {
+  /** `null`: no requests were seen for this rollout, or it is too old. */
+  of(rollout: Rollout): Pick<RolloutComparison, 'usual' | 'pods' | 'series'> | null {
     return this.#comparison?.rollout.template === rollout.template ? this.#comparison : null;
   }
 
@@ -137,7 +137,7 @@ export class RolloutRequests {
     const before = this.#comparison?.rollout;
     const isStep = before !== undefined && rollout.sinceMs - before.sinceMs < STEP_MS;
     this.#steps = isStep ? [...this.#steps.slice(-3), before.template] : [];
-    this.#comparison = new Comparison(rollout, this.#blocks);
+    this.#comparison = new RolloutComparison(rollout, this.#blocks);
   }
 
   #remember({ fromMs, toMs, parts }: Slice): void {
@@ -145,7 +145,7 @@ export class RolloutRequests {
     const isOpen = newest !== undefined && Math.abs(toMs - newest.fromMs) < BLOCK.lengthMs;
     const requests = isOpen ? newest.requests : new Tally();
     for (const part of parts.values()) requests.merge(part);
-    const block: Block = { fromMs: isOpen ? newest.fromMs : fromMs, toMs, requests };
+    const block: BaselineBlock = { fromMs: isOpen ? newest.fromMs : fromMs, toMs, requests };
     this.#blocks = [...this.#blocks.slice(0, isOpen ? -1 : undefined), block].slice(-BLOCK.kept);
   }
 }

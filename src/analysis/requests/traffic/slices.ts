@@ -1,37 +1,37 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * Calls of a workload in slices, by when they were told. A closed slice never changes, so a detector reads
- * each once and waits for no straggler.
+ * A workload's calls in time slices, by when they were reported. A closed slice never changes, so a detector reads each
+ * one once and does not wait for late data.
  */
 import type { UnixMs } from '../../../base/domain/clock.ts';
 import { Tally } from '../../histograms/tally.ts';
 
-/** Length of a slice of spans: SDKs export as often. */
+/** Length of a slice of spans: the export interval of the SDKs. */
 export const SLICE_MS = 5_000;
-/** Detectors read after every slice; one that is held up for more loses the oldest. */
+/** Detectors read after every slice; one that falls further behind loses the oldest. */
 const KEPT = 3;
 
-/** What one pod has in a slice. */
+/** One pod's totals in a slice. */
 export interface PodShare {
   calls: number;
   errors: number;
   totalMs: number;
 }
 
-/** What was told in some seconds. */
+/** The calls reported within a few seconds. */
 export class Slice {
-  /** Requests by the hash of the pod's template; statements by their fingerprint. */
+  /** Requests by pod template hash, or statements by fingerprint. */
   readonly parts = new Map<string, Tally>();
-  /** Those of the requests in `parts` that pods served while they warmed up, by the same names. */
+  /** The subset of `parts` that pods served while warming up, with the same keys. */
   readonly warming = new Map<string, Tally>();
   readonly pods = new Map<string, PodShare>();
-  /** How often each statement ran in some traces. */
+  /** How often each statement ran in each of a few traces. */
   readonly runs = new Map<string, Map<number, number>>();
   readonly openedMs: UnixMs;
-  /** When its calls ended. */
+  /** The time range in which the calls ended. */
   fromMs: UnixMs = Number.POSITIVE_INFINITY;
   toMs: UnixMs = 0;
-  /** The longest time that one export in it tells of. */
+  /** The longest interval that one export in the slice covers. */
   lengthMs = SLICE_MS;
 
   constructor(nowMs: UnixMs) {
@@ -44,7 +44,6 @@ export class Slice {
     return first !== undefined && this.parts.size === 1 ? first : Tally.of(this.parts.values());
   }
 
-  /** Finds or makes a part. */
   part(name: string, of: 'parts' | 'warming' = 'parts'): Tally {
     const known = this[of].get(name);
     if (known !== undefined) return known;
@@ -53,7 +52,7 @@ export class Slice {
     return made;
   }
 
-  /** Notes calls of a pod that ended in a time. */
+  /** Records a pod's calls that ended in a time range. */
   note(podUid: string, fromMs: UnixMs, toMs: UnixMs, share: PodShare): void {
     this.fromMs = Math.min(this.fromMs, fromMs);
     this.toMs = Math.max(this.toMs, toMs);
@@ -75,26 +74,26 @@ export class Slices {
   #closed: readonly Slice[] = [];
   #open: Slice | null = null;
 
-  /** @param members the pods that may tell */
+  /** @param members the pods that may report */
   constructor(members: { readonly size: number }, onClose?: (slice: Slice) => void) {
     this.#members = members;
     this.#onClose = onClose;
   }
 
-  /** The slice that takes what is told now. */
+  /** The slice for calls that are reported now. */
   open(nowMs: UnixMs): Slice {
     this.#close(nowMs);
     this.#open ??= new Slice(nowMs);
     return this.#open;
   }
 
-  /** Oldest first; a time in which nothing was told has none. */
+  /** Oldest first. A period without reports has no slice. */
   closed(nowMs: UnixMs): readonly Slice[] {
     this.#close(nowMs);
     return this.#closed;
   }
 
-  /** Every pod has its turn in a slice, or one bad replica would look like a fault that comes and goes. */
+  /** Waits for every pod to report, or one bad replica would look like an intermittent fault. */
   #close(nowMs: UnixMs): void {
     const open = this.#open;
     if (open === null) return;

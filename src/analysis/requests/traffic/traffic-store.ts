@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/** The requests and statements of workloads in slices of time. They are kept only while something reads them. */
+/** The requests and statements of workloads in time slices, kept only while something reads them. */
 import type { UnixMs } from '../../../base/domain/clock.ts';
 import type { ContainerFacts, WorkloadRef } from '../../../base/domain/entity.ts';
 import type { MetricPoint } from '../../../base/domain/metrics.ts';
@@ -20,7 +20,7 @@ export class TrafficStore {
   readonly #pods: PodDirectory;
   readonly #workloads: WorkloadBook;
   readonly #followed = new OnDemand<Workload | undefined, Traffic>(UNREAD_MS);
-  /** Those of them whose statements are read. */
+  /** The followed workloads whose statements are read too. */
   readonly #withStatements = new OnDemand<Workload | undefined, Traffic>(UNREAD_MS);
   readonly #isSweepDue = throttle(SWEEP_MS);
   /** Where the statements of each sender of the current batch go. */
@@ -32,17 +32,17 @@ export class TrafficStore {
     this.#workloads = workloads;
   }
 
-  /** The requests that a workload served in the last slices, by spans or by metrics, never by both. */
+  /** The requests that a workload served in the last slices, from spans or from metrics but never both. */
   served(workload: WorkloadRef, nowMs: UnixMs): readonly Slice[] {
     return this.#read(workload, nowMs).served(nowMs);
   }
 
-  /** When the last of its pods that have begun to work is warm; 0: none has begun. */
+  /** When all of the workload's pods that have begun to work are warm; 0: none has begun. */
   warmAtMs(workload: WorkloadRef, nowMs: UnixMs): UnixMs {
     return this.#read(workload, nowMs).warmUps.lastMs;
   }
 
-  /** The statements that it sent to databases in the last slices. */
+  /** The statements that a workload sent to databases in the last slices. */
   statements(workload: WorkloadRef, nowMs: UnixMs): readonly Slice[] {
     const traffic = this.#read(workload, nowMs);
     this.#withStatements.set(this.#workloads.find(workload.uid), nowMs, traffic);

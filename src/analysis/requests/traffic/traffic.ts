@@ -12,24 +12,23 @@ import { RolloutRequests } from './rollout-requests.ts';
 import { type Slice, Slices } from './slices.ts';
 import { WarmUps } from './warm-ups.ts';
 
-/** What is told later, or of a longer time, says nothing of now. */
+/** Data that arrives later, or covers a longer interval, does not describe the present. */
 export const MAX_AGE_MS = 150_000;
-/** Statements that a slice tells apart; as many again for slow ones, which the frequent must not crowd out. */
+/** Distinct statements in a slice. Slow ones get twice the limit, so that frequent ones cannot crowd them out. */
 const STATEMENTS = 16;
 const SLOW_NS = 50e6;
-/** Traces of a slice in which the runs of a statement are counted. */
+/** Traces per slice in which the runs of a statement are counted. */
 const TRACES = 16;
-/** Stands for the statements that found no room. */
+/** Stands for all statements beyond the limit. */
 const OTHERS = 'other statements';
 
-/** A span of a pod. */
 export interface PodCall extends Call {
   readonly endMs: UnixMs;
   /** Equal for the spans of one trace. */
   readonly traceHash: number;
 }
 
-/** Makes the call of a span that ended at a time by our clock. */
+/** @param endMs the span's end by our clock */
 export const callOf = (span: Span, endMs: UnixMs): PodCall => ({
   endMs,
   durationNs: span.durationNs,
@@ -47,9 +46,9 @@ const noteCall = (slice: Slice, pod: ContainerFacts, call: PodCall): void => {
   slice.note(pod.ref.pod.uid, endMs, endMs, share);
 };
 
-const roomFor = (slice: Slice, statement: string, durationNs: number): string => {
-  const room = durationNs >= SLOW_NS ? 2 * STATEMENTS : STATEMENTS;
-  return slice.parts.size < room || slice.parts.has(statement) ? statement : OTHERS;
+const partNameOf = (slice: Slice, statement: string, durationNs: number): string => {
+  const limit = durationNs >= SLOW_NS ? 2 * STATEMENTS : STATEMENTS;
+  return slice.parts.size < limit || slice.parts.has(statement) ? statement : OTHERS;
 };
 
 const statementOf = (attributes: ReadonlyMap<string, string>): string => {
@@ -58,14 +57,14 @@ const statementOf = (attributes: ReadonlyMap<string, string>): string => {
   return fingerprint(summary, summary) || OTHERS;
 };
 
-/** Slices for the detectors of one workload: the requests that the ledger passes on, and the statements of its pods. */
+/** Input of one workload's detectors: the requests that the ledger passes on, and the statements of its pods. */
 export class Traffic {
   readonly #served: Slices;
   readonly #statements: Readonly<Record<'spans' | 'metrics', Slices>>;
   readonly warmUps: WarmUps;
   readonly aroundRollout = new RolloutRequests();
 
-  /** @param members its pods, by uid */
+  /** @param members the workload's pods, by UID */
   constructor(members: ReadonlyMap<string, ContainerFacts>, templates: Templates, nowMs: UnixMs) {
     this.warmUps = new WarmUps(members, nowMs);
     this.#served = new Slices(members, (slice) =>
@@ -82,7 +81,7 @@ export class Traffic {
     if (this.warmUps.note(pod, call.endMs)) slice.part(pod.templateHash, 'warming').add(call);
   }
 
-  /** Corrects requests that were added lately. If their slice has closed, the correction goes into the next. */
+  /** Corrects recently added requests. If their slice has closed, the correction goes into the next. */
   amend(pod: ContainerFacts, endMs: UnixMs, by: Partial<Counts>, nowMs: UnixMs): void {
     if (nowMs - endMs > MAX_AGE_MS) return;
     const slice = this.#served.open(nowMs);
@@ -109,10 +108,10 @@ export class Traffic {
   addStatement(pod: ContainerFacts, statement: string, call: PodCall, nowMs: UnixMs): void {
     if (nowMs - call.endMs > MAX_AGE_MS) return;
     const slice = this.#statements.spans.open(nowMs);
-    const name = roomFor(slice, statement, call.durationNs);
+    const name = partNameOf(slice, statement, call.durationNs);
     noteCall(slice, pod, call);
     slice.part(name).add(call);
-    // Pods that serve nothing warm up too; the statements of one that is starting up come before its work.
+    // Pods that serve no requests warm up too. Statements during startup do not begin the warm-up.
     if (pod.podReady) this.warmUps.note(pod, call.endMs);
     if (name === OTHERS) return;
     const runs = slice.runs.get(name) ?? new Map<number, number>();
@@ -126,7 +125,7 @@ export class Traffic {
     const toMs = Math.min(point.timeMs, nowMs);
     const fromMs = Math.min(point.fromMs ?? toMs, toMs);
     const isRecent = nowMs - fromMs <= MAX_AGE_MS;
-    // Many senders of deltas leave the start of their process in each.
+    // Many senders of deltas put their process's start time into every point.
     if (!isRecent && !(point.isDelta === true && nowMs - toMs <= MAX_AGE_MS)) return;
     const attributes = new Map(series.attributes);
     const hasFailed = outcomeOf(attributes) === 'failure' || null;
@@ -136,7 +135,7 @@ export class Traffic {
     const sinceMs = isRecent ? fromMs : toMs;
     slice.note(pod.ref.pod.uid, sinceMs, toMs, { calls, errors: hasFailed ? calls : 0, totalMs });
     if (calls === 0) return;
-    const name = roomFor(slice, statementOf(attributes), (1e6 * totalMs) / calls);
+    const name = partNameOf(slice, statementOf(attributes), (1e6 * totalMs) / calls);
     slice.part(name).addMeasured(distribution, hasFailed);
     if (pod.podReady) this.warmUps.note(pod, sinceMs);
   }
@@ -145,7 +144,7 @@ export class Traffic {
     return this.#served.closed(nowMs);
   }
 
-  /** Spans have the statement itself; a metric has a summary at best. */
+  /** Prefers spans, which have the statement itself; a metric has at best a summary. */
   statements(nowMs: UnixMs): readonly Slice[] {
     const traced = this.#statements.spans.closed(nowMs);
     const isTraced = nowMs - (traced.at(-1)?.toMs ?? 0) <= MAX_AGE_MS;

@@ -3,27 +3,29 @@ import type { UnixMs } from '../../../base/domain/clock.ts';
 import type { ContainerFacts } from '../../../base/domain/entity.ts';
 import { WARM_UP } from '../../../base/domain/warm-up.ts';
 
-/** One restart may be a dependency that was late; a pod that keeps crashing is not warming up. */
+/** One restart may be due to a late dependency; a pod that keeps crashing is not warming up. */
 const CRASHES = 2;
 
-/** When each pod of a workload is warm. Counted per pod, because a rollout can take much longer than one warm-up. */
+/**
+ * Tracks when each pod of a workload is warm. This is per pod because a rollout can take much longer than a warm-up.
+ */
 export class WarmUps {
   readonly #pods: ReadonlyMap<string, unknown>;
   readonly #sinceMs: UnixMs;
   readonly #warmAtMs = new Map<string, UnixMs>();
-  /** When the last pod that has worked is warm; 0: none has. */
+  /** When all pods that have begun to work are warm; 0: none has begun. */
   lastMs: UnixMs = 0;
 
   /**
-   * @param pods the workload's pods by uid, kept current by the caller
-   * @param sinceMs the first request of an older pod may have been missed, so its readiness counts instead
+   * @param pods the workload's pods by UID, kept current by the caller
+   * @param sinceMs an older pod's first request may have been missed, so its warm-up counts from when it became Ready
    */
   constructor(pods: ReadonlyMap<string, unknown>, sinceMs: UnixMs) {
     this.#pods = pods;
     this.#sinceMs = sinceMs;
   }
 
-  /** Notes that a pod worked at a time, and returns whether it was warming up then. */
+  /** Records that a pod worked at a time, and returns whether it was warming up then. */
   note(pod: ContainerFacts, atMs: UnixMs): boolean {
     const warmAtMs = this.#warmAtMs.get(pod.ref.pod.uid) ?? this.#begin(pod, atMs);
     return atMs < warmAtMs && pod.restartCount < CRASHES;

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/** The templates of what each party logs, and when each came. No line is kept. Bounded. */
+/** A bounded store of each service's log templates and when they occurred. The lines themselves are not kept. */
 import type { UnixMs } from '../../../base/domain/clock.ts';
 import type { LogLevel } from '../../../base/domain/telemetry.ts';
 import {
@@ -14,54 +14,53 @@ import { IDLE_MS, type KnownParty } from '../parties.ts';
 import type { Witness } from '../signals.ts';
 import { isAlike, merged, wordsOf } from './template.ts';
 
-const ROOM = { all: 8_192, ofLevel: 64 };
-/** A run ends when its party is heard without it for so many of its usual distances; a single line after these slots. */
+const LIMITS = { all: 8_192, ofLevel: 64 };
+/** A run ends when its service is active without it for this many mean gaps; a run of one slot, after `slots`. */
 const PAUSE = { distances: 4, slots: 12 };
-/** Longer than a week, so that a weekly job is known. */
+/** Longer than a week, so that a weekly job is remembered. */
 const FORGET_MS = 8 * 86_400_000;
-const WITNESSES = 5;
+const MAX_EXAMPLES = 5;
 
 /** Lines of one template without a long pause. */
 export interface Run {
-  /** Slots with a line before it, but for those of faults. */
+  /** Slots with this template before the run, excluding those during faults. */
   readonly usualTimes: number;
-  /** By the party's count of slots. */
+  /** Counted in the service's active slots. */
   readonly fromSlot: number;
   toSlot: number;
   readonly fromMs: UnixMs;
-  /** Of a run that began before the process did. */
+  /** Set for a run that began before this process started. */
   onsetMs?: UnixMs | undefined;
   toMs: UnixMs;
   lines: number;
   /** Slots of 5 s with a line. */
   times: number;
-  /** Of the newest lines. */
+  /** The newest lines, as examples. */
   witnesses: readonly Witness[];
 }
 
-/** One template. */
 export interface LogPattern {
   readonly level: LogLevel;
-  /** As its first line had it: stays the same. */
+  /** The template of the first line; never changes. */
   readonly name: string;
   words: readonly string[];
   readonly firstMs: UnixMs;
-  /** The newest. */
+  /** The newest run. */
   run: Run;
 }
 
-/** What one party has logged. */
+/** The log templates of one service. */
 export interface LogBook {
-  /** Slots of 5 s with a line or a span. Time in which nothing is heard shows the absence of no template. */
+  /** Slots of 5 s with a line or a span. Time without telemetry does not show that a template is absent. */
   slots: number;
   readonly sinceMs: UnixMs;
   newestMs: UnixMs;
-  /** When a warning or an error last found no room; `null`: never. */
+  /** When a warning or an error was last dropped because of a limit; `null`: never. */
   fullMs: UnixMs | null;
   patterns: LogPattern[];
 }
 
-/** A book as plain data. No run goes on in it: only new lines can show a fault. */
+/** Runs are not saved as ongoing: only new lines can show a fault. */
 export interface SavedLogBook extends Pick<LogBook, 'slots' | 'sinceMs' | 'newestMs'> {
   readonly hasLogged: boolean;
   readonly patterns: readonly (Omit<LogPattern, 'run'> &
@@ -79,12 +78,11 @@ const runFrom = (fromMs: UnixMs, fromSlot: number, usualTimes: number): Run => (
   witnesses: [],
 });
 
-/** False when a run has ended. */
 export const isGoingOn = ({ fromSlot, toSlot, times }: Run, { slots }: LogBook): boolean =>
   slots - toSlot <
   (times === 1 ? PAUSE.slots : (PAUSE.distances * (toSlot - fromSlot)) / (times - 1));
 
-/** In nats, against a template that has always come so often. */
+/** Evidence, in nats, against the template having always been this frequent. */
 export const evidenceOfRun = ({ usualTimes, fromSlot, toSlot, times }: Run): number => {
   const before = { count: fromSlot - 1, odd: usualTimes };
   const since = { count: toSlot - fromSlot + 1, odd: times };
@@ -93,11 +91,11 @@ export const evidenceOfRun = ({ usualTimes, fromSlot, toSlot, times }: Run): num
     : 0;
 };
 
-/** Slots with a line up to the end of a run, but for those of faults. */
+/** Slots with this template up to the end of a run, excluding those during faults. */
 const usualTimesAfter = (run: Run): number =>
   run.usualTimes + (evidenceOfRun(run) >= ESTABLISHED ? 0 : run.times);
 
-/** A restored run has no lines. One that soon follows it keeps its onset. */
+/** A restored run has no lines. A run that soon follows it inherits its onset. */
 const runAfter = (before: Run, { slots }: LogBook, timeMs: UnixMs): Run => {
   const run = runFrom(timeMs, slots, usualTimesAfter(before));
   const isResumed = before.lines === 0 && slots - before.toSlot < 2 * PAUSE.slots;
@@ -106,106 +104,105 @@ const runAfter = (before: Run, { slots }: LogBook, timeMs: UnixMs): Run => {
 
 export class LogPatterns {
   readonly books = new Map<KnownParty, LogBook>();
-  /** Of workloads that have logged, by their uids. */
+  /** The entries of workloads that have logged, by UID. */
   readonly ofWorkloads = new Map<string, LogBook>();
-  readonly #room = new Quota(ROOM.all);
-  /** Lines whose template found no room. */
+  readonly #quota = new Quota(LIMITS.all);
+  /** Lines whose template was dropped because of a limit. */
   overflows = 0;
 
-  /** Notes that a party is at work. */
-  hear(party: KnownParty, timeMs: UnixMs): LogBook {
-    const book = this.books.get(party) ?? {
+  /** Records that a service is active. */
+  noteActivity(service: KnownParty, timeMs: UnixMs): LogBook {
+    const log = this.books.get(service) ?? {
       slots: 1,
       sinceMs: timeMs,
       newestMs: timeMs,
       fullMs: null,
       patterns: [],
     };
-    if (Math.floor(timeMs / SLOT_MS) > Math.floor(book.newestMs / SLOT_MS)) book.slots += 1;
-    book.newestMs = Math.max(book.newestMs, timeMs);
-    this.books.set(party, book);
-    return book;
+    if (Math.floor(timeMs / SLOT_MS) > Math.floor(log.newestMs / SLOT_MS)) log.slots += 1;
+    log.newestMs = Math.max(log.newestMs, timeMs);
+    this.books.set(service, log);
+    return log;
   }
 
-  /** Notes that a party logs. */
-  hearLine(party: KnownParty, timeMs: UnixMs): void {
-    const book = this.hear(party, timeMs);
-    if (party.workload !== null) this.ofWorkloads.set(party.workload.uid, book);
+  noteLine(service: KnownParty, timeMs: UnixMs): void {
+    const log = this.noteActivity(service, timeMs);
+    if (service.workload !== null) this.ofWorkloads.set(service.workload.uid, log);
   }
 
-  /** Counts a line. @returns its template; `null`: there is no room */
-  add(party: KnownParty, level: LogLevel, line: string, witness: Witness): LogPattern | null {
+  /** Counts a line. @returns its template; `null`: a limit was reached */
+  add(service: KnownParty, level: LogLevel, line: string, witness: Witness): LogPattern | null {
     const { timeMs } = witness;
-    const book = this.hear(party, timeMs);
+    const log = this.noteActivity(service, timeMs);
     const words = wordsOf(line);
-    const ofLevel = book.patterns.filter((each) => each.level === level);
+    const ofLevel = log.patterns.filter((each) => each.level === level);
     let pattern = ofLevel.find((each) => isAlike(each.words, words));
     if (pattern === undefined) {
-      if (ofLevel.length >= ROOM.ofLevel || !this.#room.has(party)) {
+      if (ofLevel.length >= LIMITS.ofLevel || !this.#quota.has(service)) {
         this.overflows += 1;
-        if (level !== 'info') book.fullMs = timeMs;
+        if (level !== 'info') log.fullMs = timeMs;
         return null;
       }
-      this.#room.take(party);
-      const run = runFrom(timeMs, book.slots, 0);
+      this.#quota.take(service);
+      const run = runFrom(timeMs, log.slots, 0);
       pattern = { level, name: words.join(' '), words, firstMs: timeMs, run };
-      book.patterns.push(pattern);
+      log.patterns.push(pattern);
     }
     pattern.words = merged(pattern.words, words);
-    if (!isGoingOn(pattern.run, book)) pattern.run = runAfter(pattern.run, book, timeMs);
+    if (!isGoingOn(pattern.run, log)) pattern.run = runAfter(pattern.run, log, timeMs);
     const { run } = pattern;
-    if (book.slots > run.toSlot) run.times += 1;
-    run.toSlot = book.slots;
+    if (log.slots > run.toSlot) run.times += 1;
+    run.toSlot = log.slots;
     run.toMs = Math.max(run.toMs, timeMs);
     run.lines += 1;
-    run.witnesses = [...run.witnesses, witness].slice(-WITNESSES);
+    run.witnesses = [...run.witnesses, witness].slice(-MAX_EXAMPLES);
     return pattern;
   }
 
-  save(party: KnownParty): SavedLogBook | undefined {
-    const book = this.books.get(party);
-    if (book === undefined) return undefined;
-    const patterns = book.patterns.map(({ run, ...pattern }) => ({
+  save(service: KnownParty): SavedLogBook | undefined {
+    const log = this.books.get(service);
+    if (log === undefined) return undefined;
+    const patterns = log.patterns.map(({ run, ...pattern }) => ({
       ...pattern,
       usualTimes: usualTimesAfter(run),
       toMs: run.toMs,
-      onsetMs: isGoingOn(run, book) ? (run.onsetMs ?? run.fromMs) : undefined,
+      onsetMs: isGoingOn(run, log) ? (run.onsetMs ?? run.fromMs) : undefined,
     }));
-    const { slots, sinceMs, newestMs } = book;
-    const hasLogged = this.ofWorkloads.has(party.workload?.uid ?? '');
+    const { slots, sinceMs, newestMs } = log;
+    const hasLogged = this.ofWorkloads.has(service.workload?.uid ?? '');
     return { slots, sinceMs, newestMs, hasLogged, patterns };
   }
 
-  /** Replaces the book of a party. */
-  restore(party: KnownParty, { hasLogged, patterns, ...saved }: SavedLogBook): void {
-    for (const _ of this.books.get(party)?.patterns ?? []) this.#room.giveBack(party);
-    const book: LogBook = { ...saved, fullMs: null, patterns: [] };
+  /** Replaces the templates of a service. */
+  restore(service: KnownParty, { hasLogged, patterns, ...saved }: SavedLogBook): void {
+    for (const _ of this.books.get(service)?.patterns ?? []) this.#quota.giveBack(service);
+    const log: LogBook = { ...saved, fullMs: null, patterns: [] };
     for (const { usualTimes, toMs, onsetMs, ...pattern } of patterns) {
-      if (!this.#room.has(party)) break;
-      this.#room.take(party);
-      // A run of one line that has ended, and counts itself when the next begins.
-      const run = runFrom(toMs, book.slots - PAUSE.slots, Math.max(0, usualTimes - 1));
-      book.patterns.push({ ...pattern, run: { ...run, onsetMs } });
+      if (!this.#quota.has(service)) break;
+      this.#quota.take(service);
+      // An ended run of one slot, which is added back to `usualTimes` when the next run begins.
+      const run = runFrom(toMs, log.slots - PAUSE.slots, Math.max(0, usualTimes - 1));
+      log.patterns.push({ ...pattern, run: { ...run, onsetMs } });
     }
-    this.books.set(party, book);
-    const uid = party.workload?.uid;
+    this.books.set(service, log);
+    const uid = service.workload?.uid;
     if (uid !== undefined && (hasLogged || this.ofWorkloads.has(uid)))
-      this.ofWorkloads.set(uid, book);
+      this.ofWorkloads.set(uid, log);
   }
 
-  /** Forgets old templates, and those of parties that are forgotten. */
+  /** Removes old templates, and those of expired services. */
   expire(nowMs: UnixMs): void {
-    for (const [party, book] of this.books) {
-      const isGone = nowMs - party.seenMs >= IDLE_MS;
-      const kept = book.patterns.filter(
+    for (const [service, log] of this.books) {
+      const isGone = nowMs - service.seenMs >= IDLE_MS;
+      const kept = log.patterns.filter(
         ({ run, level }) => !isGone && nowMs - run.toMs < (level === 'info' ? IDLE_MS : FORGET_MS),
       );
-      for (let left = book.patterns.length; left > kept.length; left -= 1)
-        this.#room.giveBack(party);
-      book.patterns = kept;
+      for (let left = log.patterns.length; left > kept.length; left -= 1)
+        this.#quota.giveBack(service);
+      log.patterns = kept;
       if (!isGone) continue;
-      this.books.delete(party);
-      this.ofWorkloads.delete(party.workload?.uid ?? '');
+      this.books.delete(service);
+      this.ofWorkloads.delete(service.workload?.uid ?? '');
     }
   }
 }

@@ -1,23 +1,24 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * What stays the same in the lines of one log statement. As in Drain (He et al., ICWS 2017): what looks like a
- * value is masked, lines whose words mostly agree are one template, and where they differ is masked too.
+ * Extracts the constant part of log lines, as in Drain (He et al., ICWS 2017): words that look like values are masked,
+ * lines whose words mostly agree share a template, and the words in which they differ are masked too.
  */
 
 const ANY = '*';
 const MAX_WORDS = 16;
-/** Keys of JSON whose value is the message. */
+/** JSON keys whose value is the message. */
 const MESSAGE = /"(?:msg|message)"\s*:\s*"((?:[^"\\]|\\.)*)/;
-/** What follows its name is a secret even if it looks like a word. */
+/** The value after one of these names is a secret, even if it looks like a word. */
 const SECRET =
   /((?:password|passwd|secret|token|api[-_]?key|authorization)\s*:\s*)(?:(?:bearer|basic)\s+)?[^\s"',;)\]}]+/gi;
 const QUOTED = /"[^"]*(?:"|$)|(?<!\w)'[^']*'|(?<==)[^\s,;)\]}]+/g;
 const BETWEEN = /[\s[\](){},;:=|]+/;
 const VALUE = /[\d@/]|^.{41}/;
 /** `Cart#31`, `cart.go:31` */
-const PLACE = /\b[a-z]\w{0,63}(?:#|\.(?:go|java|kt|py|rb|rs|[jt]s|cs|cc|cpp|php):)\d{1,5}\b/i;
+const SOURCE_LOCATION =
+  /\b[a-z]\w{0,63}(?:#|\.(?:go|java|kt|py|rb|rs|[jt]s|cs|cc|cpp|php):)\d{1,5}\b/i;
 
-/** Gives the first words of a line, with values masked. */
+/** The first words of a line, with values masked. */
 export const wordsOf = (line: string): string[] => {
   const message = (MESSAGE.exec(line)?.[1] ?? line).split('\n', 1)[0] ?? '';
   return message
@@ -30,10 +31,10 @@ export const wordsOf = (line: string): string[] => {
     .slice(0, MAX_WORDS);
 };
 
-/** Gives the place in the source that a line names. */
-export const placeOf = (line: string): string | undefined => PLACE.exec(line)?.[0];
+/** The source location that a line names. */
+export const placeOf = (line: string): string | undefined => SOURCE_LOCATION.exec(line)?.[0];
 
-/** True when at most a quarter of the words differ; of two or three, only the last of three. */
+/** True when the first two words match and at most about a quarter of all words differ. */
 export const isAlike = (template: readonly string[], words: readonly string[]): boolean => {
   let [same, other] = [0, 0];
   for (let at = 0; at < Math.max(template.length, words.length); at += 1) {

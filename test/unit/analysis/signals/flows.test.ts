@@ -101,7 +101,7 @@ describe('the knowledge of flows', () => {
   it('takes only a new variant of a known flag for a change', () => {
     const [changes, party] = [new Changes(), anyone()];
     for (const [atMs, variant] of ['off', 'off', 'on', 'off', 'on'].entries())
-      changes.tell(party, { flag: 'cart', variant }, atMs);
+      changes.noteEvent(party, { flag: 'cart', variant }, atMs);
     expect(changes.of(party)).toEqual([
       { kind: 'Configuration', atMs: 2, text: 'its flag cart changed' },
     ]);
