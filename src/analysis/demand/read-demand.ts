@@ -60,8 +60,7 @@ interface ReportedInterval {
   readonly entered: readonly [UnixMs, UnixMs];
 }
 
-const roundDown = (timeMs: UnixMs, stepMs: number): UnixMs =>
-  Math.roundDown(timeMs / stepMs) * stepMs;
+const roundDown = (timeMs: UnixMs, stepMs: number): UnixMs => Math.floor(timeMs / stepMs) * stepMs;
 
 const rates = (readings: readonly ReportedInterval[], { goal }: DemandQuestion) => {
   const hasStreams = goal.seconds >= STREAMED_GOAL_SECONDS;

@@ -17,7 +17,7 @@ const WITNESS = { timeMs: 0, podUid: null, traceId: null };
 const store = new PodDirectory();
 for (const namespace of ['prod', 'test'])
   store.apply(podDelta({ uid: namespace, namespace, workload: 'web' }));
-const anyone = (serviceName = 'web') => new Parties(store).ofClaim({ serviceName }, 0)!.party;
+const anyone = (serviceName = 'web') => new Parties(store).ofClaim({ serviceName }, 0)!.service;
 
 describe('the knowledge of flows', () => {
   it('follows a part of too many traces, each whole, and all again later', () => {
@@ -49,7 +49,7 @@ describe('the knowledge of flows', () => {
   it('keeps services of one name in two namespaces apart, also when their pod is gone', () => {
     const parties = new Parties(store);
     const of = (podUid: string, namespace: string) =>
-      parties.ofClaim({ podUid, namespace, serviceName: 'web' }, 0)?.party;
+      parties.ofClaim({ podUid, namespace, serviceName: 'web' }, 0)?.service;
     expect(of('prod', 'prod')).not.toBe(of('test', 'test'));
     expect(of('gone', 'test')).toBe(of('test', 'test'));
   });
@@ -61,7 +61,7 @@ describe('the knowledge of flows', () => {
     const parties = new Parties(own);
     const workloads = ['web-a', 'web-b', 'web-c'].map(
       (podName) =>
-        parties.ofClaim({ podName, namespace: 'prod', serviceName: 'web' }, 0)?.party.workload
+        parties.ofClaim({ podName, namespace: 'prod', serviceName: 'web' }, 0)?.service.workload
           ?.name,
     );
     expect(workloads).toEqual(['web', 'web', undefined]);
@@ -71,7 +71,7 @@ describe('the knowledge of flows', () => {
     const [parties, operation] = [new Parties(store), new Signals().operation(anyone(), 'GET', 0)!];
     for (const podUid of ['prod', 'test'])
       operation.observe(
-        { measure: 'failedCalls', callee: parties.ofClaim({ podUid }, 0)!.party },
+        { measure: 'failedCalls', callee: parties.ofClaim({ podUid }, 0)!.service },
         true,
         WITNESS,
       );
@@ -86,14 +86,14 @@ describe('the knowledge of flows', () => {
     (claim) => {
       const parties = new Parties(store);
       parties.ofClaim({ podUid: 'prod', serviceName: 'web' }, 0);
-      expect(parties.ofClaim({ ...claim, serviceName: 'web' }, 0)?.party.workload).toBeNull();
+      expect(parties.ofClaim({ ...claim, serviceName: 'web' }, 0)?.service.workload).toBeNull();
     },
   );
 
   it('lets a restricted sender cast no suspicion on the workloads of others', () => {
     const parties = new Parties(store);
     const node = { kind: 'workload', namespace: 'prod', name: 'web', system: '' } as const;
-    const tenant = parties.ofClaim({ podUid: 'test', speaksFor: ['test'] }, 0)!.party;
+    const tenant = parties.ofClaim({ podUid: 'test', speaksFor: ['test'] }, 0)!.service;
     expect(parties.ofNode(node, tenant, 0)?.workload).toBeNull();
     expect(parties.ofNode(node, anyone(), 0)?.workload?.namespace).toBe('prod');
   });
