@@ -62,7 +62,25 @@ it('stays escalated while the fault lasts, and ends with it', async () => {
   expect(incidents(world)).toEqual(['stock Escalated']);
   world.recover();
   await world.pass(3);
-  expect(incidents(world)).toEqual(['stock Resolved GoneByItself']);
+  // The release that it blames was rolled back, so it neither claims a cure nor denies one.
+  expect(incidents(world)).toEqual(['stock Resolved NoLongerObserved']);
+});
+
+it.each([
+  ['NoLongerObserved', 'stock'],
+  ['NoLongerObserved', 'web'],
+  ['GoneByItself', undefined],
+])('ends as %s without a confirmed cause, just after a release of %s', async (outcome, name) => {
+  const world = new CauseWorld({ mode: 'Observe' });
+  await world.clock.advance(600_000);
+  world.workloads.get(name ?? '')?.rollOut();
+  await world.pass(20);
+  world.fail('web');
+  world.blame({ kind: 'Code', probability: 0.13 }, ['web']);
+  await world.pass(45);
+  world.recover();
+  await world.pass(5);
+  expect(incidents(world)).toEqual([`web Resolved ${outcome}`]);
 });
 
 it('lists an unexplained symptom that began with it, until that outlasts it', async () => {

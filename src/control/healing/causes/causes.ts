@@ -389,6 +389,7 @@ export class RootCauseController {
       podsOf: ({ uid }) => state.podsOf(uid),
       coinciding: cases.filter((each) => !ownsIncident(each) && isUnexplained(each)),
       containers: containersOf(state, incident),
+      pods: state.pods(namespace),
       historyOf: (uid) => ({
         pods: state
           .podsOf(uid)

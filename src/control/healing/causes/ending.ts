@@ -16,8 +16,12 @@ export interface WorkloadHistory {
   readonly actions: readonly HealingAction[];
 }
 
-/** Returns the history of a workload in the Incident's namespace. */
-export type HistoryLookup = (workloadUid: string) => WorkloadHistory;
+/** What has happened in the Incident's namespace. */
+export interface History {
+  readonly historyOf: (workloadUid: string) => WorkloadHistory;
+  /** Those of all workloads. */
+  readonly pods: readonly { readonly facts: PodFacts }[];
+}
 
 interface Ending {
   readonly outcome: IncidentOutcome;
@@ -34,6 +38,9 @@ export const describeAction = (record: HealingAction): string =>
 
 const finishedMs = ({ status }: HealingAction): number =>
   Date.parse(status?.finishedAt ?? '') || Number.POSITIVE_INFINITY;
+
+const lastSeenAtMs = (incident: Incident): number =>
+  Date.parse(incident.status?.occurrences?.lastSeenAt ?? '') || occurredAtMs(incident);
 
 /** Returns the workloads in which a change may have ended the fault: not that of a mere victim. */
 const suspectsOf = ({ spec, status }: Incident): ReadonlySet<string> => {
@@ -53,19 +60,27 @@ const OF_LEAKS: ReadonlySet<string | undefined> = new Set([
   'Unavailable',
 ]);
 
-/** A restart for a leak is no reason why an unrelated fault has ended. */
-const mayCure = (record: HealingAction, { spec, status }: Incident): boolean =>
-  hasRolledBack(record) ||
-  status?.actions?.includes(record.metadata.name) === true ||
-  spec.detector === 'CrashLoop' ||
-  OF_LEAKS.has(status?.diagnosis?.cause?.kind);
+/** A restart for a leak is no reason why an unrelated fault has ended, or one that appeared after it and lasted. */
+const mayCure = (record: HealingAction, incident: Incident): boolean => {
+  const { spec, status } = incident;
+  const occurredMs = occurredAtMs(incident);
+  const isOutlasted =
+    Date.parse(record.status?.actedAt ?? '') < occurredMs &&
+    lastSeenAtMs(incident) > occurredMs + RECOVERY_LAG_MS;
+  return (
+    hasRolledBack(record) ||
+    status?.actions?.includes(record.metadata.name) === true ||
+    spec.detector === 'CrashLoop' ||
+    (OF_LEAKS.has(status?.diagnosis?.cause?.kind) && !isOutlasted)
+  );
+};
 
 /** Returns the change of one workload that ended the fault: one after which the symptoms did not go on. */
 const endingIn = (incident: Incident, uid: string, history: WorkloadHistory): Ending | null => {
   const { pods, actions } = history;
   const { current = incident.spec.subject, diagnosis, occurrences } = incident.status ?? {};
   const occurredMs = occurredAtMs(incident);
-  const lastSeenMs = Date.parse(occurrences?.lastSeenAt ?? '') || occurredMs;
+  const lastSeenMs = lastSeenAtMs(incident);
   const isOwn = uid === incident.spec.subject.workload.uid;
   const template = isOwn && occurrences?.template;
   const isTemplateGone = Boolean(template) && pods.every((pod) => pod.templateHash !== template);
@@ -95,13 +110,33 @@ const endingIn = (incident: Incident, uid: string, history: WorkloadHistory): En
   return { outcome, cause: `${what} replaced` };
 };
 
+/** A fault is gone by itself only if no change is known that could have ended it, or merely hidden it. */
+const unexplained = (incident: Incident, { historyOf, pods }: History): Ending => {
+  const { cause, doubt, since = '' } = incident.status?.diagnosis ?? {};
+  const outcome = 'NoLongerObserved';
+  const rollback = historyOf(cause?.workloadUid ?? '').actions.findLast(
+    (each) => hasRolledBack(each) && finishedMs(each) >= occurredAtMs(incident),
+  );
+  if (cause?.kind === 'Rollout' && rollback !== undefined)
+    return { outcome, cause: `it is not known whether the ${describeAction(rollback)} helped` };
+  const { uid } = incident.spec.subject.workload;
+  if (endingIn(incident, uid, historyOf(uid)) !== null)
+    return { outcome, cause: 'the cause seemed to be elsewhere, but its own pods were replaced' };
+  const beganMs = Math.min(Date.parse(since), occurredAtMs(incident) - RECOVERY_LAG_MS);
+  const fromMs = Math.max(beganMs, lastSeenAtMs(incident) - AFTERMATH_MS);
+  return doubt !== undefined && pods.some(({ facts }) => facts.createdAtMs >= fromMs)
+    ? { outcome, cause: 'the cause was not confirmed, and pods of the namespace have changed' }
+    : { outcome: 'GoneByItself', cause: '' };
+};
+
 /** Returns how a fault ended. */
-export const endingOf = (incident: Incident, historyOf: HistoryLookup): Ending => {
+export const endingOf = (incident: Incident, history: History): Ending => {
   const endings = [...suspectsOf(incident)].flatMap(
-    (uid) => endingIn(incident, uid, historyOf(uid)) ?? [],
+    (uid) => endingIn(incident, uid, history.historyOf(uid)) ?? [],
   );
   return (
     endings.find(({ outcome }) => outcome === 'Healed') ??
-    endings[0] ?? { outcome: 'GoneByItself', cause: '' }
+    endings[0] ??
+    unexplained(incident, history)
   );
 };

@@ -42,12 +42,12 @@ import type { AdviceFacts } from './advice.ts';
 import { type FaultCase, isFinding, symptomsIn, workloadUidOf } from './cases.ts';
 import { listingCoincidences } from './coincidence.ts';
 import { doubtAbout, type Stage, updateDiagnosis } from './diagnosis.ts';
-import { describeAction, endingOf, type HistoryLookup } from './ending.ts';
+import { describeAction, endingOf, type History } from './ending.ts';
 import { causeOfFinding, whyNoRemedy } from './findings.ts';
 import { needlessRollback, withMistake } from './needless-rollback.ts';
 
 /** Everything that the status is computed from. */
-export interface FaultCaseInput extends Pick<AdviceFacts, 'podsOf'> {
+export interface FaultCaseInput extends Pick<AdviceFacts, 'podsOf'>, History {
   readonly incident: Incident;
   /** The case with the symptoms of its workload, which may belong to another Incident; `null` without symptoms. */
   readonly found: FaultCase | null;
@@ -59,7 +59,6 @@ export interface FaultCaseInput extends Pick<AdviceFacts, 'podsOf'> {
   readonly coinciding: readonly FaultCase[];
   /** The containers of its workload. */
   readonly containers: readonly PodContainer[];
-  readonly historyOf: HistoryLookup;
   /** The HealingActions of its newest occurrence, oldest first. */
   readonly actions: readonly HealingAction[];
   /** Whether a step remains to be tried; `observed` if no policy may act. */
@@ -128,9 +127,9 @@ const withoutSymptom = (input: FaultCaseInput): Standing => {
   if (!hasCleared(evidence)) return open('Detected', evidence.summary);
   const lasting = stillSlow(input, evidence);
   if (lasting !== null) return open('Detected', lasting);
-  const { incident, historyOf } = input;
+  const { incident } = input;
   const state = 'Resolved';
-  const { outcome, cause } = endingOf(incident, historyOf);
+  const { outcome, cause } = endingOf(incident, input);
   // How the fault ended is told by the Incident of its root cause.
   if (incident.status?.foldedInto !== undefined && !actions.some(hasActed))
     return { state, reason: 'SignalCleared', outcome: 'Merged', message: evidence.summary };

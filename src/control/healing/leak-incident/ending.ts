@@ -9,7 +9,7 @@ import { humanDuration } from '../../../base/domain/duration.ts';
 import type { Evidence } from '../../../base/domain/evidence.ts';
 import { hasRolledBack, type PodContainer } from '../../incidents/occurrences.ts';
 import type { IncidentReport } from '../../incidents/status.ts';
-import { growsLike, isFreeOf, mayGrowLike, probationMs } from './recovery.ts';
+import { fillingMs, growsLike, isFreeOf, mayGrowLike, probationMs } from './recovery.ts';
 import { isLeakUnseen } from './unseen-leak.ts';
 
 /** The present run of the leaking container in one pod. */
@@ -71,6 +71,13 @@ const provesRecovery = (run: Run, input: EndingInput): boolean => {
   if (isExpectedBack && ageMs(run, nowMs) < probationMs(status)) return false;
   return isFreeOf(row, run.evidence, { startedMs: startedAtMs, nowMs });
 };
+
+/** A run that is too young for a verdict may have the leak, unless it is the replacement that was verified. */
+const mayLeak = (run: Run, { status, cure, nowMs }: EndingInput): boolean =>
+  mayGrowLike(status.evidence?.[0], run.evidence) ||
+  (run.evidence?.classification === 'unknown' &&
+    run.pod.uid !== cure?.status?.replacement?.uid &&
+    ageMs(run, nowMs) < fillingMs(status.evidence?.[0]));
 
 const unconfirmed = (waiting: Run | undefined, input: EndingInput): Standing => {
   if (waiting === undefined) {
@@ -149,11 +156,12 @@ export const endingOf = (input: EndingInput): Standing => {
     .filter((run) => !leaked.includes(run) && run.pod.createdAtMs >= openedMs - 1_000)
     .sort((a, b) => ageMs(b, nowMs) - ageMs(a, nowMs));
   const growing = runs.filter(({ evidence }) => growsLike(row, evidence));
+  const suspected = runs.filter((run) => !leaked.includes(run) && mayLeak(run, input));
   // During a rollout the replacements leave before they have shown anything.
   const isInDoubt =
     growing.length > 0 ||
     new Set(runs.flatMap(({ pod }) => pod.templateHash || [])).size > 1 ||
-    successors.some(({ evidence }) => mayGrowLike(row, evidence));
+    suspected.length > 0;
   const isFirstCure = cure !== undefined && status.needsCodeFixSince === undefined;
   if (isFirstCure && leaked.length === 0 && !isInDoubt) {
     const message = cure.status?.message ?? '';
@@ -163,7 +171,11 @@ export const endingOf = (input: EndingInput): Standing => {
   const lastMs = Date.parse(status.occurrences.lastOccurredAt ?? status.openedAt);
   const next = successors.find(({ pod }) => pod.createdAtMs >= lastMs - 1_000);
   const witnesses = leaked.length > 0 || next === undefined ? leaked : [next];
-  const waiting = [...witnesses.filter((run) => !provesRecovery(run, input)), ...growing];
+  const waiting = [
+    ...witnesses.filter((run) => !provesRecovery(run, input)),
+    ...growing,
+    ...suspected.filter((run) => isOldProgram(run, input) && run !== next),
+  ];
   if (waiting.length === 0) {
     const isIncomplete = witnesses.length === 0 && runs.length < desiredReplicas;
     return isIncomplete ? unconfirmed(undefined, input) : resolved(witnesses[0], input);
