@@ -13,12 +13,12 @@ export const mix = (word: number): number => {
 /** Folds two words to 53 bits, which a number holds exactly. */
 export const fold = (high: number, low: number): number => (high & 0x1fffff) * 2 ** 32 + low;
 
-/** Formats the words of an id in hexadecimal. */
+const ID_BYTES = Buffer.alloc(16);
+
+/** Formats up to four words of an id in hexadecimal. Joining the digits in JavaScript is slower, and keeps the pieces. */
 export const hex = (words: Uint32Array, first: number, count: number): string => {
-  let text = '';
-  for (let word = first; word < first + count; word += 1)
-    text += words[word]!.toString(16).padStart(8, '0');
-  return text;
+  for (let at = 0; at < count; at += 1) ID_BYTES.writeUInt32BE(words[first + at]!, 4 * at);
+  return ID_BYTES.toString('hex', 0, 4 * count);
 };
 
 /** Creates a 53-bit hash. It need not be cryptographic: its results never leave the analysis. */

@@ -60,6 +60,9 @@ const idAt = (ids: Uint32Array, row: number): number => fold(ids[2 * row]!, ids[
 
 export class Span implements SpanIds {
   sender!: Sender;
+  endMs: UnixMs = 0;
+  /** 0 for a span that ends before it starts. */
+  durationNs = 0;
   /** One of `SPAN_KIND`. */
   kind = 0;
   /** One of {@link PEER_KIND}. */
@@ -96,6 +99,8 @@ export class Span implements SpanIds {
     this.kind = rows.kind[row]!;
     this.peerKind = rows.peerKind[row]!;
     this.requestKind = 'none';
+    this.durationNs = Math.max(0, rows.durationNs[row]!);
+    this.endMs = (this.#startNs + this.durationNs) / 1e6;
   }
 
   get id(): number {
@@ -152,15 +157,6 @@ export class Span implements SpanIds {
 
   get startMs(): UnixMs {
     return this.#startNs / 1e6;
-  }
-
-  get endMs(): UnixMs {
-    return (this.#startNs + this.durationNs) / 1e6;
-  }
-
-  /** 0 for a span that ends before it starts. */
-  get durationNs(): number {
-    return Math.max(0, this.#rows.durationNs[this.#row]!);
   }
 
   /** How many spans this one represents, by its sampling threshold. */
