@@ -2,7 +2,7 @@
 /** Observes the calls of a visit: their callees, durations and failures. */
 
 import type { Call } from '../../theory/flow/path.ts';
-import { CONNECTION_WAIT } from '../core/connection-wait.ts';
+import { connectionWaitOf } from '../core/connection-wait.ts';
 import type { FlowSpan } from './held-spans.ts';
 import { idOf, type KnownParty } from './parties.ts';
 import { PRESUMED, type Scene } from './scene.ts';
@@ -67,7 +67,7 @@ export const observeCall = (
     operation.observe({ measure: 'gap', callee: to }, gapMs, { ...witness, podUid: answer.podUid });
   } else if (callee?.isDatabase && answer === null) {
     // Only the caller's own span names a statement: the callee's may belong to another tenant.
-    const measure = CONNECTION_WAIT.inDiagnosis.test(step.name) ? 'connect' : 'query';
+    const measure = connectionWaitOf(step.name) === null ? 'query' : 'connect';
     operation.observe({ measure, callee, step: step.name }, step.durationMs, witness);
     // A new statement has no baseline of its own, so it is also compared with all statements.
     if (measure === 'query')

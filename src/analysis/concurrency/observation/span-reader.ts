@@ -8,7 +8,7 @@ import {
   SPAN_KIND,
   SPAN_TRAIT,
 } from '../../../base/domain/telemetry.ts';
-import { CONNECTION_WAIT } from '../../core/connection-wait.ts';
+import { connectionWaitOf } from '../../core/connection-wait.ts';
 import type { HashValue } from '../../core/hash-value.ts';
 import type { Span } from '../../core/span.ts';
 import { fingerprint } from '../../core/statement-fingerprint.ts';
@@ -52,7 +52,6 @@ interface SpanName {
 }
 
 const NAMED_EFFECTS: readonly (readonly [RegExp, StatementForm['effect']])[] = [
-  [CONNECTION_WAIT.inConcurrency, 'acquire'],
   [/^(?:\S*(?:transaction|tx)\.)?commit\b/i, 'commit'],
   [/^(?:\S*(?:transaction|tx)\.)?rollback\b/i, 'rollback'],
   [/^(?:begin\b|\S*\.begin_?tx$)/i, 'begin'],
@@ -90,7 +89,10 @@ const MAX_LINKS = 8;
 const readName = (name: string): SpanName => {
   const text = fingerprint('', name);
   const operation = text.split(' ', 1)[0]!.toUpperCase();
-  const effect = NAMED_EFFECTS.find(([pattern]) => pattern.test(name))?.[1];
+  const effect =
+    connectionWaitOf(name) === 'pool'
+      ? 'acquire'
+      : NAMED_EFFECTS.find(([pattern]) => pattern.test(name))?.[1];
   const verb = parseSql(operation)?.form.effect;
   return {
     form: {

@@ -4,7 +4,7 @@ import type { UnixMs } from '../../../base/domain/clock.ts';
 import { latencyText, percent } from '../../../base/domain/format.ts';
 import type { RecordedFault } from '../../../base/domain/open-fault.ts';
 import { ShareAlarm } from '../../../theory/series/alarm.ts';
-import { CONNECTION_WAIT } from '../../core/connection-wait.ts';
+import { connectionWaitOf } from '../../core/connection-wait.ts';
 import type { Tally } from '../../histograms/tally.ts';
 import type { Slice } from '../../requests/traffic/slices.ts';
 import { TrafficStore } from '../../requests/traffic/traffic-store.ts';
@@ -54,6 +54,7 @@ export const fastAgain = ({ key, measures }: RecordedFault): Recheck | null => {
 /** Compares one statement of a workload with its own baseline. */
 export class Statement {
   readonly #text: string;
+  readonly #isConnectionWait: boolean;
   readonly #bounds: StatementLimits;
   readonly #firstBoundMs: number;
   #slow = new Excess();
@@ -72,6 +73,7 @@ export class Statement {
   /** @param firstBoundMs the threshold for "slow" until the baseline is known */
   constructor(text: string, bounds: StatementLimits, firstBoundMs: number) {
     this.#text = text;
+    this.#isConnectionWait = connectionWaitOf(text) !== null;
     this.#bounds = bounds;
     this.#firstBoundMs = firstBoundMs;
   }
@@ -98,7 +100,7 @@ export class Statement {
     this.#lastSeenMs = slice.openedMs;
     if (calls.isTimed) this.#time(slice, calls);
     const runs = [...(slice.runs.get(this.#text)?.values() ?? [])];
-    if (runs.length === 0 || CONNECTION_WAIT.inSlowQuery.test(this.#text)) return;
+    if (runs.length === 0 || this.#isConnectionWait) return;
     const many = runs.filter((count) => count >= this.#bounds.repeats);
     this.#repeated.observe(many.length / runs.length, runs.length, LIMIT, slice);
     if (many.length === 0) return;
@@ -124,7 +126,7 @@ export class Statement {
     const { most, traceIds } = this.#repeats;
     const usually = usualMs === null ? '' : `, usually ${latencyText(usualMs)}`;
     const failing = this.#failedShare > 0 ? `, and ${percent(this.#failedShare)} fail` : '';
-    const waits = CONNECTION_WAIT.inSlowQuery.test(this.#text);
+    const waits = this.#isConnectionWait;
     return [
       {
         ...this.#slow.found,
