@@ -67,7 +67,7 @@ export class Span implements SpanIds {
   kind = 0;
   /** One of {@link PEER_KIND}. */
   peerKind = 0;
-  /** How the ledger classified a server or consumer span. */
+  /** How the ledger classified it. */
   requestKind: RequestKind = 'none';
   /** The service graph's id for the peer. It outlives the batch. */
   peerId = 0;
@@ -169,19 +169,22 @@ export class Span implements SpanIds {
     return (this.#rows.traits[this.#row]! & traits) !== 0;
   }
 
-  /** Its status code, or else its own flag, reports an error. */
-  get isError(): boolean {
-    return this.#rows.status[this.#row] === SPAN_STATUS.error;
-  }
-
-  /** An error, or a request that its caller gave up on. A stream normally ends when its client disconnects. */
+  /**
+   * The one rule for "failed": an error, or a request that its caller gave up on. A stream normally ends when its
+   * client disconnects. `hasFailed` in requests/definition.ts applies it to metrics.
+   */
   get isFailed(): boolean {
     return (
-      this.isError ||
+      this.hasErrorStatus ||
       (this.requestKind === 'work' &&
         this.has(SPAN_TRAIT.abandoned) &&
         this.durationNs >= 1e6 * GAVE_UP_MS)
     );
+  }
+
+  /** Its status code, or else its own flag, reports an error. Unlike {@link isFailed}, it ignores a caller that gave up. */
+  get hasErrorStatus(): boolean {
+    return this.#rows.status[this.#row] === SPAN_STATUS.error;
   }
 
   /** May contain values, such as ids. */

@@ -25,6 +25,18 @@ const symptomsOnly: DoubtCheck = ({ leading }) =>
     ? null
     : { reason: 'no conclusive evidence shows that the fault originates here' };
 
+/** A release that "fails more" counts abandoned requests too, though a caller's shorter timeout is enough for that. */
+const impatience: DoubtCheck = ({ findings, leading }) => {
+  const abandoned = findings.flatMap(({ isAbandoned }) => isAbandoned ?? []);
+  const hasOtherEvidence =
+    abandoned.includes(false) ||
+    findings.some(({ family }) => family === 'slow') ||
+    leading.some((each) => isCause(each) && each.family !== 'regression');
+  return abandoned.length === 0 || hasOtherEvidence
+    ? null
+    : { reason: 'its requests fail because their callers give up, but it is not clearly slower' };
+};
+
 const recovering: DoubtCheck = ({ leading }) =>
   leading.every(({ isFading }) => isFading) ? { reason: 'it seems to be recovering' } : null;
 
@@ -138,6 +150,7 @@ const restarted: DoubtCheck = ({ onsetMs, situation: { restoredMs } }) =>
 
 /** Only the first check that applies is shown. */
 export const DOUBTS: Readonly<Record<string, DoubtCheck>> = {
+  impatience,
   symptomsOnly,
   recovering,
   stillRuns,

@@ -94,6 +94,8 @@ export interface Finding extends Sign {
   readonly goodStart?: number;
   /** It comes from a request metric, not from traces. */
   readonly isCounted?: boolean;
+  /** Of failing requests: most of them failed because their callers gave up. */
+  readonly isAbandoned?: boolean;
   /** It has not been observed recently. */
   readonly isFading?: boolean;
   /** A trigger of some policy reports it. */

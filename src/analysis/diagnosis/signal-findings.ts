@@ -125,6 +125,7 @@ export const signalFinding = (signal: ShiftedSignal): Finding => {
   const { measure, party, callee, evidence, among, onsetMs, witnesses, size } = signal;
   const { share, usualShare, isFading, goodStart } = signal;
   const rejectedBy = rejectedOf(signal)?.by;
+  const family = familyOf(signal);
   return {
     ...(rejectedBy && { rejectedBy }),
     evidence,
@@ -136,7 +137,7 @@ export const signalFinding = (signal: ShiftedSignal): Finding => {
     isFading,
     goodStart,
     at: OF_CALLEE.includes(measure) ? (callee ?? party) : party,
-    family: familyOf(signal),
+    family,
     text: DESCRIPTIONS[measure][1](signal),
     namespace: party.workload?.namespace,
     traceIds: traceIdsOf(witnesses),
@@ -144,6 +145,9 @@ export const signalFinding = (signal: ShiftedSignal): Finding => {
     perSecond: signal.perSecond * (witnesses.at(-1)?.requests ?? 1),
     ...(IN_MS.includes(measure) && { excessMs: signal.value - signal.usualValue }),
     isCounted: COUNTED.includes(measure),
+    ...(family === 'failing' && {
+      isAbandoned: 2 * witnesses.filter((each) => each.isAbandoned).length > witnesses.length,
+    }),
     ...(callee !== undefined && callee !== party && { call: { caller: party, callee } }),
   };
 };

@@ -88,7 +88,7 @@ export class Calls {
     const isMessage =
       parentKind === SPAN_KIND.producer || childKind === SPAN_KIND.consumer || isLink;
     const request = this.#request;
-    request.isFailed = ((childFlags | parentFlags) & FLAG.error) !== 0;
+    request.isFailed = ((childFlags | parentFlags) & FLAG.failed) !== 0;
     // Both spans survived sampling, so the larger weight applies. One of them may lack a weight if the headers between
     // them carry no trace state.
     request.weight = Math.max(ring.weight(child), ring.weight(parent));
@@ -131,7 +131,7 @@ export class Calls {
     else this.counters.virtual += 1;
     const ring = this.#ring;
     const request = this.#request;
-    request.isFailed = ring.has(sequence, FLAG.error);
+    request.isFailed = ring.has(sequence, FLAG.failed);
     request.weight = ring.weight(sequence);
     request.clientNs = -1;
     request.serverNs = -1;

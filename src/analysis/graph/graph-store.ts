@@ -364,7 +364,6 @@ export class TraceKnowledge {
     const sender = span.sender.index;
     facts.service = this.#serviceOfSender[sender]!;
     const { kind } = span;
-    facts.flags = kind | flagsOf(span);
     if (ring.findSame(facts.ownHash, row, kind, this.#hasSameAuthorization) >= 0) {
       this.#duplicates += 1;
       return -1;
@@ -373,7 +372,8 @@ export class TraceKnowledge {
     facts.series = this.red.seriesOf(row, facts.service);
     const bucket = endBucket(span.endMs, this.#nowMs);
     this.red.record(row, facts.series, bucket);
-    facts.flags |= this.#requests.flagsOf(span, facts.service);
+    // In this order: whether a span has failed depends on its request kind.
+    facts.flags = this.#requests.flagsOf(span, facts.service) | kind | flagsOf(span);
     facts.account = this.#requests.accountId(sender);
     facts.bucket = bucket + 1;
     facts.peer = this.#peers.peerOf(spans, row, this.#namespaceOfSender[sender]!, this.#nowMs);
@@ -460,7 +460,7 @@ const receivesMessages = (span: Span): boolean =>
   span.kind === SPAN_KIND.consumer || isReceiver(span);
 
 const flagsOf = (span: Span): number => {
-  let flags = span.isError ? FLAG.error : 0;
+  let flags = span.isFailed ? FLAG.failed : 0;
   if (span.isDatabaseCall) flags |= FLAG.database;
   else if (isReceiver(span)) flags |= FLAG.receives;
   if (span.isParentRemote) flags |= FLAG.remoteParent;

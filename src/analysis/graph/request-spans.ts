@@ -95,7 +95,7 @@ export class RequestSpans {
     this.#own = 0;
     this.#hasOwnFailed = false;
     if (!account || !isCallee(span.kind)) {
-      if (isCallee(span.kind)) span.requestKind = this.#kindWithoutPod(span, service);
+      span.requestKind = this.#kindWithoutPod(span, service);
       return span.has(SPAN_TRAIT.unanswered) ? FLAG.unanswered : 0;
     }
     const kind = account.learn(span);
@@ -150,7 +150,8 @@ export class RequestSpans {
       if (isNewFailure) this.#amend(sequence, { errors: span.weight });
     } else if (counts && (above >= 0 || this.#below)) {
       if (isNewFailure) this.#amend(sequence, { errors: span.weight });
-    } else if (kind !== 'none') this.#accounts[span.sender.index]?.enter(span);
+    } else if (isCallee(span.kind) && kind !== 'none')
+      this.#accounts[span.sender.index]?.enter(span);
   }
 
   #kindWithoutPod(span: Span, service: number): RequestKind {
@@ -168,7 +169,8 @@ export class RequestSpans {
   /** By span name, a proxy and its application are two services, and each has served the request. */
   #countByName(span: Span, sequence: number): void {
     const kind = span.requestKind;
-    const isFlagged = this.#ring.has(sequence, FLAG.error);
+    // The totals have counted it by its status, as the Collector's connector does.
+    const isFlagged = span.hasErrorStatus;
     if (!isRequest(kind)) {
       this.#leaveOut(sequence, kind === 'none' ? LEFT_OUT.repeated : LEFT_OUT.noRequest, isFlagged);
       return;

@@ -3,7 +3,7 @@
 /** The flags of a row in the span ring. The lowest three bits are the span kind. */
 export const FLAG = {
   kind: 7,
-  error: 1 << 3,
+  failed: 1 << 3,
   /** The parent span was found. */
   linked: 1 << 4,
   /** The callee's span was found. */

@@ -325,7 +325,7 @@ export class SpanRing {
   /** Adds a row for a span link, which waits as a child of the span that it refers to. */
   pushLink(link: number, owner: number, hash: number): number {
     const spans = this.#spans!;
-    const kind = this.word(owner, WORD.flags) & (FLAG.kind | FLAG.error | FLAG.receives);
+    const kind = this.word(owner, WORD.flags) & (FLAG.kind | FLAG.failed | FLAG.receives);
     const sequence = this.#add({
       ownHash: 0,
       parentHash: hash,

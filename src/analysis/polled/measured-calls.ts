@@ -4,7 +4,7 @@
 import type { UnixMs } from '../../base/domain/clock.ts';
 import type { WorkloadRef } from '../../base/domain/entity.ts';
 import type { IdentityClaim } from '../../base/domain/identity-claim.ts';
-import type { Distribution, MetricPoint } from '../../base/domain/metrics.ts';
+import type { MetricPoint } from '../../base/domain/metrics.ts';
 import type { GraphNode } from '../../base/domain/service-graph.ts';
 import { PodDirectory } from '../core/pod-directory.ts';
 import type { Use } from '../core/stores.ts';
@@ -12,7 +12,7 @@ import { CONNECTION } from '../graph/edge-store.ts';
 import { TraceKnowledge } from '../graph/graph-store.ts';
 import { USER_NODE } from '../graph/node-table.ts';
 import { bucketNumber } from '../graph/time-buckets.ts';
-import { isGivenUp, outcomeOf, type RequestOutcome } from '../requests/definition.ts';
+import { hasFailed, outcomeOf } from '../requests/definition.ts';
 import { WORKLOAD_KINDS } from '../signals/parties.ts';
 import { FlowKnowledge } from '../signals/signal-store.ts';
 import { PolledBook } from './polled-store.ts';
@@ -29,9 +29,6 @@ interface CallEnd {
   /** It sends spans. */
   readonly isTraced: boolean;
 }
-
-const hasFailed = (outcome: RequestOutcome, calls: Distribution): boolean =>
-  outcome === 'failure' || (outcome === 'abandoned' && isGivenUp(calls));
 
 export class MeasuredCalls {
   readonly #use: Use;
@@ -65,7 +62,7 @@ export class MeasuredCalls {
     if (caller === null || caller.isTraced) return;
     if (!this.#claimEdge(point.series.claim.polled ?? '', caller, callee, nowMs)) return;
     const { count, sum } = point.distribution;
-    const isFailed = hasFailed(outcomeOf(attributes), point.distribution);
+    const isFailed = hasFailed({ outcome: outcomeOf(attributes), point }, 'work') === true;
     const timeMs = Math.min(point.timeMs, nowMs);
     if (caller.workload !== null && callee.workload !== null) {
       const meanMs = sum === null ? null : (1_000 * sum) / count;

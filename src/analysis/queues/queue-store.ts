@@ -58,8 +58,8 @@ const destinationOf = (span: Span): string => shortened(span.peerName || span.na
 /** A message that was processed and failed has left the queue; one that could not be received has not. */
 const isConsumption = (span: Span): boolean => {
   // A span that only acknowledges names no destination.
-  if (span.peerKind === PEER_KIND.source) return span.peerName !== '' && !span.isError;
-  return span.kind === SPAN_KIND.consumer && !(span.isError && span.has(SPAN_TRAIT.receives));
+  if (span.peerKind === PEER_KIND.source) return span.peerName !== '' && !span.isFailed;
+  return span.kind === SPAN_KIND.consumer && !(span.isFailed && span.has(SPAN_TRAIT.receives));
 };
 
 export class QueueBook {
@@ -118,7 +118,7 @@ export class QueueBook {
     const sender = this.#senders[span.sender.index];
     if (!sender) return;
     if (isConsumption(span)) this.#takeConsumption(span, sender);
-    else if (kind === SPAN_KIND.producer && !span.isError) {
+    else if (kind === SPAN_KIND.producer && !span.isFailed) {
       const { weight, traceId } = span;
       const message = { id: messageId(span.id, span.traceWord(3)), weight, traceId };
       sender.tracked.queues.publish(destinationOf(span), message, this.#nowMs);

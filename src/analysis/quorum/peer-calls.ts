@@ -28,21 +28,21 @@ interface MemberCalls {
   readonly peers: readonly CalledPod[];
   /** By name of the callee. */
   readonly sent: Map<string, readonly SentCall[]>;
-  /** Whether each server span failed, by the id of the caller's span. */
+  /** Whether each server span answered with an error, by the id of the caller's span. */
   readonly served: Map<number, boolean>;
 }
 
 const take = ({ peers, sent, served }: MemberCalls, span: Span): void => {
-  const isFailed = span.isError;
   if (span.kind === SPAN_KIND.server) {
     dropOldest(served, MAX_SERVED - 1);
-    served.set(span.parentId, isFailed);
+    // An abandoned request has failed too, but its caller got no answer.
+    served.set(span.parentId, span.hasErrorStatus);
   }
   if (span.kind !== SPAN_KIND.client) return;
   const host = canonicalHost(span.peerAddress || span.peerName);
   const to = peers.find(({ name, ips }) => ips.includes(host) || host.split('.')[0] === name)?.name;
   if (to === undefined) return;
-  const call = { id: span.id, isFailed, endMs: span.endMs };
+  const call = { id: span.id, isFailed: span.isFailed, endMs: span.endMs };
   sent.set(to, [...(sent.get(to) ?? []), call].slice(-MAX_CALLS));
 };
 

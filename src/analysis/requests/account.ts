@@ -8,7 +8,7 @@ import { isRequest, type RequestKind, type Span } from '../core/span.ts';
 import { isOnProbePath, kindOfSpan, learnRoute, type Server } from './definition.ts';
 import { Precedent } from './precedent.ts';
 import { type Counts, KEPT_MS } from './request-counts.ts';
-import { type Route, Routes } from './routes.ts';
+import { Routes } from './routes.ts';
 import { SenderClock } from './sender-clock.ts';
 import { type Export, Sources } from './sources.ts';
 import { callOf, type Traffic } from './traffic/traffic.ts';
@@ -97,10 +97,6 @@ export class Account implements Server {
     return made;
   }
 
-  kindOf(span: Span, route = this.#routeOf(span)): RequestKind {
-    return kindOfSpan(span, this, route);
-  }
-
   /** Begins a batch. @param newestMs the latest end of the pod's server and consumer spans; 0: there are none */
   begin(newestMs: UnixMs, nowMs: UnixMs): void {
     if (newestMs === 0) return;
@@ -113,9 +109,9 @@ export class Account implements Server {
 
   /** Updates route statistics with a new server or consumer span, and classifies it. */
   learn(span: Span): RequestKind {
-    const route = this.#routeOf(span);
+    const route = span.kind === SPAN_KIND.server ? this.group.routes.of(span.name) : null;
     if (route !== null && isOnProbePath(span, this)) this.#noteProbePath(span.endMs);
-    const kind = this.kindOf(span, route);
+    const kind = kindOfSpan(span, this, route);
     this.isProcessing ||= route === null && kind === 'work';
     return learnRoute(span, kind, route);
   }
@@ -183,10 +179,6 @@ export class Account implements Server {
     }
     addLoad?.(stampMs, uncounted ?? counts.requests);
   };
-
-  #routeOf(span: Span): Route | null {
-    return span.kind === SPAN_KIND.server ? this.group.routes.of(span.name) : null;
-  }
 
   /** A leaky bucket that detects real traffic on a probe's path, since a probe may use a route such as `/`. */
   #noteProbePath(atMs: UnixMs): void {

@@ -16,6 +16,7 @@ export type RequestOutcome = 'success' | 'failure' | 'abandoned' | 'unknown';
 export interface MeasuredRequests {
   readonly kind: RequestKind;
   readonly outcome: RequestOutcome;
+  readonly isFailed: boolean;
   /** Route, method or queue; empty: not reported. */
   readonly route: string;
 }
@@ -92,7 +93,8 @@ export const kindOfSpan = (span: Span, server: Server, route: Route | null): Req
 
 /** Records a new span's duration in its route. @returns the span's kind after that */
 export const learnRoute = (span: Span, kind: RequestKind, route: Route | null): RequestKind => {
-  if (route === null || !isRequest(kind) || span.isError) return kind;
+  // An abandoned request counts too: a long poll often ends that way.
+  if (route === null || !isRequest(kind) || span.hasErrorStatus) return kind;
   if (span.has(SPAN_TRAIT.stream)) return kind;
   route.observe(span.durationNs / 1e6, span.weight);
   return route.isHeld ? 'stream' : 'work';
@@ -112,13 +114,9 @@ export const outcomeOf = (attributes: ReadonlyMap<string, string>): RequestOutco
   return status === undefined ? 'unknown' : 'success';
 };
 
-/** True when the callers of abandoned requests waited long enough for them to count as errors. */
-export const isGivenUp = ({ count, sum }: Histogram['distribution']): boolean =>
-  1_000 * (sum ?? 0) >= GAVE_UP_MS * count;
-
 /** A point of a request histogram, parsed as far as possible without its route's history. */
 export interface ReadPoint<Point extends Histogram = Measured>
-  extends Omit<MeasuredRequests, 'kind'> {
+  extends Omit<MeasuredRequests, 'kind' | 'isFailed'> {
   readonly point: Point;
   /** A metric has neither path nor user agent, so these count as probes unless there are too many. */
   readonly mayBeProbes: boolean;
@@ -161,13 +159,14 @@ export const readHistogram = <Point extends Histogram>(
   };
 };
 
-/** `null`: the series has no status. */
+/** The rule of `Span.isFailed` for the requests of a point, by their mean duration; `null`: the series has no status. */
 export const hasFailed = (
-  { outcome, point }: ReadPoint<Histogram>,
+  { outcome, point }: Pick<ReadPoint<Histogram>, 'outcome' | 'point'>,
   kind: RequestKind,
 ): boolean | null => {
   if (outcome !== 'abandoned') return outcome === 'unknown' ? null : outcome === 'failure';
-  return kind === 'work' && isGivenUp(point.distribution);
+  const { count, sum } = point.distribution;
+  return kind === 'work' && 1_000 * (sum ?? 0) >= GAVE_UP_MS * count;
 };
 
 /** @param onlyProbed routes of the pod that have no more requests than the probes make */

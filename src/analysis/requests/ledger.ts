@@ -10,15 +10,13 @@ import type { ContainerFacts } from '../../base/domain/entity.ts';
 import type { IdentityClaim } from '../../base/domain/identity-claim.ts';
 import type { RequestMinute } from '../../base/domain/measured.ts';
 import type { MetricPoint, MetricSeries } from '../../base/domain/metrics.ts';
-import { SPAN_KIND } from '../../base/domain/telemetry.ts';
 import type { PodChange } from '../core/pod-directory.ts';
-import type { RequestKind, Span } from '../core/span.ts';
+import type { RequestKind } from '../core/span.ts';
 import { Account, type Family, Group, type Readers } from './account.ts';
 import {
   type Histogram,
   hasFailed,
   kindOfPoint,
-  kindOfSpan,
   MESSAGE_METRIC,
   type MeasuredRequests,
   NO_POD,
@@ -35,7 +33,12 @@ import { KEPT_MS } from './request-counts.ts';
 import { Route } from './routes.ts';
 import type { Sources } from './sources.ts';
 
-const NO_REQUESTS: MeasuredRequests = { kind: 'none', outcome: 'unknown', route: '' };
+const NO_REQUESTS: MeasuredRequests = {
+  kind: 'none',
+  outcome: 'unknown',
+  isFailed: false,
+  route: '',
+};
 
 interface Pods {
   podUid(claim: IdentityClaim): string | null;
@@ -110,14 +113,6 @@ export class RequestLedger {
     return account;
   }
 
-  kindOfSpan(span: Span): RequestKind {
-    const isServer = span.kind === SPAN_KIND.server;
-    const account =
-      isServer || span.kind === SPAN_KIND.consumer ? this.open(span.sender.podUid) : null;
-    if (account !== null) return account.kindOf(span);
-    return kindOfSpan(span, NO_POD, isServer ? new Route(span.name) : null);
-  }
-
   /** Classifies the requests of a point and their outcome; `none` for other metrics. */
   kindOfPoint(point: MetricPoint, podUid: string | null): MeasuredRequests {
     const account = podUid === null ? undefined : this.find(podUid);
@@ -126,7 +121,8 @@ export class RequestLedger {
     const { route, outcome } = read;
     const store = account?.sources.get('requests')?.findMetric(programOf(point.series));
     const known = account?.group.routes.of(route) ?? new Route(route);
-    return { kind: kindOfPoint(read, known, store?.onlyProbed), route, outcome };
+    const kind = kindOfPoint(read, known, store?.onlyProbed);
+    return { kind, route, outcome, isFailed: hasFailed(read, kind) === true };
   }
 
   /** Classifies the requests of a stored series. `isError` is `null` if the series has no status. */

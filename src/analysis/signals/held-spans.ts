@@ -16,6 +16,8 @@ export interface FlowSpan extends Step {
   readonly kind: RequestKind;
   readonly release?: Release | undefined;
   readonly isFailed: boolean;
+  /** Its caller left before the response. */
+  readonly isAbandoned: boolean;
   /** The error message, or the statement if it was slow, with values masked. */
   readonly detail?: string | undefined;
   /** An error code that does not count as a failure, such as `HTTP 404`. */
@@ -29,7 +31,7 @@ export const NO_ROW = -1;
 
 const NUMBER = { id: 0, parentId: 1, startMs: 2, durationMs: 3, peer: 4, previous: 5 } as const;
 const NUMBERS = 6;
-const VALUES = 9;
+const VALUES = 10;
 
 /** Linked lists of spans, each identified by its newest row. */
 export class HeldSpans {
@@ -56,6 +58,7 @@ export class HeldSpans {
     values[next++] = span.role;
     values[next++] = span.name;
     values[next++] = span.isFailed;
+    values[next++] = span.isAbandoned;
     values[next++] = span.rejection;
     values[next] = span.detail;
     return row;
@@ -81,6 +84,7 @@ export class HeldSpans {
         role: values[next++],
         name: values[next++],
         isFailed: values[next++],
+        isAbandoned: values[next++],
         rejection: values[next++],
         detail: values[next],
       } as FlowSpan);

@@ -81,15 +81,16 @@ export const observeResource = (
 
 export const observeRequests = (
   point: MetricPoint,
-  { kind, outcome, route }: MeasuredRequests,
+  { kind, outcome, isFailed, route }: MeasuredRequests,
   operation: Operation,
   witness: Witness,
 ): void => {
   if (point.kind !== 'distribution' || point.distribution.count === 0) return;
   const { count, sum } = point.distribution;
-  const isFailed = outcome === 'failure';
-  operation.observe({ measure: 'countedErrors' }, isFailed, witness, count);
-  if (sum === null || isFailed || kind !== 'work') return;
+  const isAbandoned = outcome === 'abandoned';
+  operation.observe({ measure: 'countedErrors' }, isFailed, { ...witness, isAbandoned }, count);
+  // Errors are often quick, but abandoned requests are the slow ones.
+  if (sum === null || outcome === 'failure' || kind !== 'work') return;
   operation.observe({ measure: 'meanLatency', step: route }, (1_000 * sum) / count, {
     ...witness,
     requests: count,

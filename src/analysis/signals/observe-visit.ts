@@ -102,15 +102,18 @@ export const observeVisit = (visit: Visit<FlowSpan>, scene: Scene): void => {
     const { step, inner, answer } = call;
     return { step, inner, answer, callee: calleeOf(call, scene) };
   });
+  const { isAbandoned } = entry;
   const ofError = entry.isFailed
-    ? { ...witness, detail: errorOf(visit), rejected: rejectedOf(calls) }
+    ? { ...witness, detail: errorOf(visit), rejected: rejectedOf(calls), isAbandoned }
     : witness;
-  const isLost = !calls.some(hasFailed) && CONNECTION_ERROR.test(ofError.detail ?? '');
+  // A caller may give up because it is impatient. If the request was slow, its times show where.
+  const isLost =
+    !isAbandoned && !calls.some(hasFailed) && CONNECTION_ERROR.test(ofError.detail ?? '');
   const hasFailedCall = isLost || calls.some(hasFailed);
   operation.observe({ measure: 'errors', before: PRESUMED }, entry.isFailed, ofError);
   operation.observe(
     { measure: 'ownErrors', before: PRESUMED },
-    entry.isFailed && !hasFailedCall,
+    entry.isFailed && !isAbandoned && !hasFailedCall,
     ofError,
   );
   operation.observe({ measure: 'unanswered', step: 'untraced', before: PRESUMED }, isLost, ofError);
@@ -118,7 +121,7 @@ export const observeVisit = (visit: Visit<FlowSpan>, scene: Scene): void => {
   if (isTimed(entry) && calls.every(({ step, answer }) => isTimed(answer ?? step)))
     observeTime(entry, calls, hasFailedCall, scene);
   // A failed request skips steps, and the failure is evidence enough.
-  if (hasFailedCall || entry.isFailed) return;
+  if (hasFailedCall || entry.isFailed || isAbandoned) return;
   observeLastCall(calls, scene);
   observeForm(visit, calls, scene);
 };

@@ -61,7 +61,7 @@ const NO_LINES: Scene['lines'] = new Map();
 
 /** A span's error message, or its statement if that was slow. */
 const detailOf = (span: Span): string | undefined => {
-  if (span.isError) return span.errorText() || undefined;
+  if (span.isFailed) return span.errorText() || undefined;
   const text = span.isDatabaseCall && span.durationNs >= SLOW_STATEMENT_NS && span.statementText;
   return text ? span.readStatement(fingerprint, text) : undefined;
 };
@@ -71,7 +71,7 @@ type ReleasedOrigin = Origin & { readonly release: Release | undefined };
 export interface FlowOptions {
   readonly pods: Pods;
   readonly logs: LogPatterns;
-  readonly requests: Pick<RequestLedger, 'kindOfSpan' | 'kindOfPoint' | 'counts'>;
+  readonly requests: Pick<RequestLedger, 'kindOfPoint' | 'counts'>;
   readonly seed: number;
   readonly rolloutOf: (workloadUid: string) => Rollout | null;
   /** The workload behind the address of a peer; `null`: none. */
@@ -147,12 +147,13 @@ export class FlowKnowledge {
       place: origin.service,
       podUid: origin.podUid,
       release: origin.release,
-      kind: this.#options.requests.kindOfSpan(span),
+      kind: span.requestKind,
       role: ROLES[span.kind] ?? 'works',
       name: this.#nameOf(span),
       startMs: span.startMs,
       durationMs: span.durationNs / 1e6,
-      isFailed: span.isError,
+      isFailed: span.isFailed,
+      isAbandoned: span.has(SPAN_TRAIT.abandoned),
       detail: detailOf(span),
       rejection: span.has(SPAN_TRAIT.rejected) ? span.errorText() : undefined,
       peer: span.peerId,

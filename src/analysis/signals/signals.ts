@@ -108,6 +108,8 @@ export interface Witness {
   readonly detail?: string | undefined;
   /** The last call of a failed request that got an error code but did not count as failed. */
   readonly rejected?: { readonly by: KnownParty | null; readonly code: string } | undefined;
+  /** Of a failed request: its caller gave up. */
+  readonly isAbandoned?: boolean;
   /** How many requests the observed mean covers. */
   readonly requests?: number;
   readonly release?: Release | undefined;

@@ -110,6 +110,7 @@ export const requestMetric = (
   sender: Sender,
   [fromMs, atMs]: readonly [number, number],
   requests: readonly { readonly seconds: number; readonly isFailed: boolean }[],
+  failureCode = '500',
 ): Item => {
   const dataPoints = [false, true].map((isFailed) => {
     const all = requests.filter((each) => each.isFailed === isFailed).map(({ seconds }) => seconds);
@@ -121,7 +122,7 @@ export const requestMetric = (
       sum: all.reduce((sum, seconds) => sum + seconds, 0),
       explicitBounds: BOUNDS,
       bucketCounts: [...BOUNDS, 0].map((_, at) => buckets.filter((each) => each === at).length),
-      attributes: attributesOf({ 'http.response.status_code': isFailed ? '500' : '200' }),
+      attributes: attributesOf({ 'http.response.status_code': isFailed ? failureCode : '200' }),
     };
   });
   const histogram = { aggregationTemporality: 1, dataPoints };

@@ -116,6 +116,8 @@ export interface ObservedRequest {
   /** HTTP status code; 0: none. */
   readonly status: number;
   readonly failed: boolean;
+  /** Unlike `failed`, false if its caller only gave up: its writes may still commit, and its thread may still be stuck. */
+  readonly hasErrorStatus: boolean;
   /** A health check, by user agent or route. */
   readonly isProbe: boolean;
   readonly message: Message | null;

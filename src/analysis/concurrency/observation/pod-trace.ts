@@ -53,6 +53,7 @@ const UNKNOWN: Omit<RequestHead, 'startMs'> = {
   endMs: null,
   status: 0,
   failed: false,
+  hasErrorStatus: false,
   isProbe: false,
   message: null,
 };
@@ -240,6 +241,7 @@ export class PodTrace {
       endMs: known.endMs,
       status: known.status,
       failed: known.failed,
+      hasErrorStatus: known.hasErrorStatus,
       isProbe: known.isProbe,
       message: known.message,
       podUid: this.podUid,

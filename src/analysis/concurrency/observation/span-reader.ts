@@ -138,7 +138,7 @@ export class SpanReader {
       kind: isCall && peerKind !== PEER_KIND.messaging ? 'call' : 'publish',
       startMs: span.startMs,
       endMs: span.endMs,
-      failed: span.isError,
+      failed: span.isFailed,
       spanId: span.id,
       peer: span.peerName || span.peerAddress,
       callee: this.#calleeOf(span.peerId),
@@ -168,7 +168,8 @@ export class SpanReader {
       startMs: span.startMs,
       endMs: span.endMs,
       status: (isHttp && Number(span.attribute(ATTRIBUTE.status))) || 0,
-      failed: span.isError,
+      failed: span.isFailed,
+      hasErrorStatus: span.hasErrorStatus,
       isProbe:
         span.has(SPAN_TRAIT.prober) ||
         this.#nameOf(span).isProbe ||
@@ -207,7 +208,7 @@ export class SpanReader {
     const statement = this.#statement(span, system === 'redis');
     const host = isDatabase ? span.peerHost || span.peerAddress : '';
     const port = host === '' ? '' : span.attribute(ATTRIBUTE.port);
-    const failed = span.isError;
+    const failed = span.isFailed;
     return {
       kind: 'database',
       startMs: span.startMs,

@@ -130,7 +130,7 @@ const updateOf = (
 
 /** The unguarded updates of a request. Empty if steps are missing, because the guard may be among them. */
 export const updatesOf = (request: ObservedRequest): readonly Update[] => {
-  if (!request.isComplete || request.failed || SAFE_METHODS.has(request.method)) return [];
+  if (!request.isComplete || request.hasErrorStatus || SAFE_METHODS.has(request.method)) return [];
   const steps = databaseSteps(request);
   const updates = steps
     .filter(({ form }) => REPLACES.test(form.operation))

@@ -80,7 +80,7 @@ export class EarlyReads {
   /** @param steps all database steps of the request */
   wrote(request: ObservedRequest, steps: readonly DatabaseStep[], step: DatabaseStep): void {
     const [row, timeMs] = [rowOf(request, step), visibleMs(steps, step)];
-    if (row === null || timeMs === null || request.failed) return;
+    if (row === null || timeMs === null || request.hasErrorStatus) return;
     const writes = [
       ...(this.#writes.get(row) ?? []),
       { request: outline(request), step, row, at: momentOf(request, timeMs) },

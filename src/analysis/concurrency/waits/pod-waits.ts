@@ -58,22 +58,23 @@ export class PodWaits {
     }
     if (this.#abandoned.size > 0) this.#abandoned.delete(request.traceId);
     if (request.isInTransaction) return;
-    if (!request.failed && this.stall === null) notePauses(taken, request.endMs ?? 0, nowMs);
+    if (!request.hasErrorStatus && this.stall === null)
+      notePauses(taken, request.endMs ?? 0, nowMs);
     if (request.kind !== 'background') this.#count(request, taken, nowMs);
-    else if (request.isComplete && !request.failed) steps.learn(null, taken);
+    else if (request.isComplete && !request.hasErrorStatus) steps.learn(null, taken);
   }
 
   #count(request: ObservedRequest, taken: readonly TakenStep[], nowMs: UnixMs): void {
     const steps = this.#steps;
-    const { startMs, endMs, failed, isComplete } = request;
+    const { startMs, endMs, hasErrorStatus, isComplete } = request;
     const route = steps.route(request.route, nowMs);
-    if (route !== null && !failed && this.stall === null && startMs > this.#stuckMs)
+    if (route !== null && !hasErrorStatus && this.stall === null && startMs > this.#stuckMs)
       route.longestMs = Math.max(route.longestMs, (endMs ?? startMs) - startMs);
     if (this.progress.finish(request, route, nowMs)) {
       if (isComplete) steps.learn(route, taken);
       return;
     }
-    const stopped = failed ? null : stoppedOf(request, taken, steps);
+    const stopped = hasErrorStatus ? null : stoppedOf(request, taken, steps);
     if (stopped?.last.mayBeLast === false && this.#abandoned.size < MAX_ABANDONED)
       this.#abandoned.set(request.traceId, stopped);
   }

@@ -21,6 +21,8 @@ export interface Request {
   readonly pod: string;
   work(ms: number): void;
   warn(text: string): void;
+  /** Ends as HTTP 499. */
+  abandon(): void;
   call(host: string, callee: Callee): string | undefined;
   query(ms: number, error?: string): string | undefined;
 }
@@ -71,6 +73,7 @@ export class Scripted {
       const sender = { service, pod: pods[Math.floor(this.random.uniform() * pods.length)]! };
       const id = this.#id();
       let nowMs = startMs + this.#about(5);
+      let code: string | undefined;
       const call = (attributes: Record<string, string>, callee: Callee) => {
         const callId = this.#id();
         const outcome = callee(callId, nowMs + 1);
@@ -84,12 +87,15 @@ export class Scripted {
         work: (ms) => {
           nowMs += this.#about(ms);
         },
+        abandon: () => {
+          code = '499';
+        },
         warn: (text) => this.stage.add(line(sender, nowMs, 'WARN', text)),
         call: (host, callee) => call({ 'server.address': host }, callee),
         query: (ms, error) =>
           call(DATABASE, (_, atMs) => ({ endMs: atMs + this.#about(ms), error })),
       });
-      this.#emit(sender, [parentId, id], startMs, { endMs: nowMs, error });
+      this.#emit(sender, [parentId, id], startMs, { endMs: nowMs, error, code });
       return { endMs: nowMs, error };
     };
   }
@@ -114,7 +120,7 @@ export class Scripted {
     sender: Sender,
     [parentSpanId, spanId]: readonly [string, string],
     startMs: number,
-    { endMs, error }: Outcome,
+    { endMs, error, code }: Outcome,
     attributes?: Record<string, string>,
   ): void {
     const kind = attributes === undefined ? SPAN_KIND.server : SPAN_KIND.client;
@@ -132,7 +138,7 @@ export class Scripted {
         ...fields,
         isFailed: error !== undefined,
         error,
-        attributes: attributes ?? {},
+        attributes: attributes ?? (code === undefined ? {} : { 'http.response.status_code': code }),
       }),
     );
   }

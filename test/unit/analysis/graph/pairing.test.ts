@@ -35,6 +35,14 @@ const pod = (uid: string, ip: string, workload: string): ObjectDelta =>
   podDelta({ uid, ip, workload });
 
 describe('pairs', () => {
+  it.each([
+    [30, '1/0'],
+    [400, '1/1'],
+  ])('counts a request that was abandoned after %i ms as %s', (durationMs, counts) => {
+    const traces = settled([[client(), server({ durationMs, traits: ['abandoned'] })]]);
+    expect(edgesOf(traces)).toEqual([`shop -> cart request ${counts}`]);
+  });
+
   it('joins a client and a server span into one request with both durations', () => {
     const traces = settled([[client(), server()]]);
     expect(edgesOf(traces)).toEqual(['shop -> cart request 1/0']);

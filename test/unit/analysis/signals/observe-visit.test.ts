@@ -16,6 +16,7 @@ const spanOf = (id: number, namespace: string, service: string, name: string): F
   durationMs: 5,
   podUid: null,
   isFailed: false,
+  isAbandoned: false,
   peer: 0,
   place: { name: service, workload: { namespace } } as KnownParty,
 });
