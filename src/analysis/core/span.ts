@@ -56,7 +56,9 @@ type StatementReader<Value> = (text: string, spanName: string) => Value;
 const PARENT = { mask: 0x300, local: 0x100, remote: 0x300 } as const;
 const KEPT_STATEMENTS = 2_048;
 
-const idAt = (ids: Uint32Array, row: number): number => fold(ids[2 * row]!, ids[2 * row + 1]!);
+/** The 11 bits that do not fit are mixed in: ids that are not random may differ only there. */
+const idAt = (ids: Uint32Array, row: number): number =>
+  fold(ids[2 * row]! ^ (ids[2 * row]! >>> 21), ids[2 * row + 1]!);
 
 export class Span implements SpanIds {
   sender!: Sender;

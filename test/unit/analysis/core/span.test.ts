@@ -39,6 +39,16 @@ describe('the view of a span', () => {
     );
   });
 
+  it('keeps the highest bits of an id', () => {
+    const rows = spanRows(Array.from({ length: 64 }, () => ({ trace: 1, id: 0 })));
+    for (let bit = 0; bit < 64; bit += 1) rows.spanId[2 * bit + (bit >> 5)] = 1 << (bit & 31);
+    const ids: number[] = [];
+    knowledge().apply(rows, NOW_MS, { span: ({ id }) => ids.push(id) });
+    expect(ids).not.toContain(0);
+    // The first byte, which is where hand-written ids often differ.
+    expect(new Set(ids.slice(24, 32)).size).toBe(8);
+  });
+
   it('parses a statement once for each reader', () => {
     let calls = 0;
     const length = (text: string): number => {
