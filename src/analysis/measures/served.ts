@@ -90,8 +90,10 @@ export const served = (
         : totalsOfRoute(store, traces, { pods, route, window: within, isWhole });
     const totals = count(window);
     if (totals === 'unknown' || (totals === null && !mayBeIdle)) return null;
-    if (route === undefined) return { ...(totals ?? NO_REQUESTS), ...rate };
-    return ofRoute(totals, rate, () => rateOfSpans(count, window, heard));
+    if (route !== undefined) return ofRoute(totals, rate, () => rateOfSpans(count, window, heard));
+    // A metric that counted requests and then stopped does not show that the workload is idle.
+    if (totals === null && (rate.perSecond ?? 0) > 0) return null;
+    return { ...(totals ?? NO_REQUESTS), ...rate };
   };
   const all = read(selected);
   if (all === null || rest === null) return { all, others: null };

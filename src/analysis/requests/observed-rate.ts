@@ -36,7 +36,8 @@ export const observedRate = (
   heard: HeardTime | null,
 ): ObservedRate => {
   const windowMs = window.toMs - window.fromMs;
-  if (heard === null) return rateOf(0, 0, windowMs);
+  const mayBeSample = accounts.some(({ sources }) => [...sources.values()].some((each) => each.awaitsComparison(window.toMs)));
+  if (heard === null || mayBeSample) return rateOf(0, 0, windowMs);
   const counters = countersOf(accounts, window.toMs);
   const untilMs = Math.floor(reportedUntilMs(counters, heard.untilMs) / SLICE_MS) * SLICE_MS;
   // Until the first report, silence may only mean that the first usable export is still to come.

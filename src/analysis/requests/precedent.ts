@@ -29,6 +29,10 @@ export class Precedent {
     this.areSpansSampled = result === 'sampled';
   }
 
+  get isCompared(): boolean {
+    return this.#first !== null;
+  }
+
   basis(nowMs: UnixMs): Basis {
     if (this.areSpansSampled && nowMs - this.measuredMs > REMOVED_MS) return 'sampled';
     return this.#first === 'sampled' ? 'corrected' : 'reported';

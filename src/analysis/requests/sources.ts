@@ -87,6 +87,12 @@ export class Sources {
       : this.#comparison === 'sampled';
   }
 
+  /** Whether spans count while the pod has announced a metric that may soon show them to be a sample. */
+  awaitsComparison(nowMs: UnixMs): boolean {
+    if (this.#metrics.size === 0 || this.spans.isEmpty || this.#precedent.isCompared) return false;
+    return !this.#isByMetric && nowMs - this.#sinceMs < FIRST_EXPORT_MS;
+  }
+
   /** The source in use. */
   counting(nowMs: UnixMs): Book {
     return (this.#isByMetric || this.spans.isEmpty ? this.metric(nowMs) : null) ?? this.spans;

@@ -12,9 +12,8 @@ const ENOUGH = 100;
 const FACTORS = { p50: 3, p95: 3, perSecond: 1.6 } as const;
 
 /** These spans do not say that they are sampled, so nobody can count the requests that they leave out. */
-const reportedRate = ({ episode }: Run, service: string): number =>
-  rateOf(episode, service) *
-  (serviceOf(episode, service).telemetry === 'traces' ? episode.sampled : 1);
+const reportedShare = ({ episode }: Run, service: string): number =>
+  serviceOf(episode, service).telemetry === 'traces' ? episode.sampled : 1;
 
 /** Only outages of the telemetry and restarts of the operator may fall into the window, so the truth is steady. */
 const isSteady = (run: Run, { service, atS }: Reading): boolean => {
@@ -26,7 +25,7 @@ const isSteady = (run: Run, { service, atS }: Reading): boolean => {
     .flat();
   return (
     spec.telemetry !== 'ingress' &&
-    300 * reportedRate(run, service) >= ENOUGH &&
+    300 * rateOf(episode, service) * reportedShare(run, service) >= ENOUGH &&
     !schedule.some(
       (event) =>
         event.changes !== 'sight' &&
@@ -41,7 +40,8 @@ const checkReading = (run: Run, { service, atS, figures, durations }: Reading): 
   const truth = {
     p50: quantile(0.5),
     p95: quantile(0.95),
-    perSecond: reportedRate(run, service),
+    // Callers that time out make fewer calls than the episode plans.
+    perSecond: (reportedShare(run, service) * durations.length) / Math.min(atS, 300),
   };
   return (['p50', 'p95', 'perSecond'] as const).flatMap((about): Check[] => {
     const value = figures[about] ?? null;

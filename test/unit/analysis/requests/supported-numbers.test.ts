@@ -34,6 +34,30 @@ describe('the rate of a steady ten requests a second', () => {
       expect(Math.abs((rate ?? 10) - 10)).toBeLessThan(2);
   });
 
+  it('is not that of sampled spans while their first comparison with a metric is still to come', () => {
+    const setting = { notesPresence: true, metricsEveryMs: 120_000, keepsSpan: ({ trace }: { trace: number }) => trace % 10 === 0 };
+    const web = new Watched([], setting).run(5).restart();
+    const series = { claim: { podUid: 'a' }, scope: 'pod', quantity: 'http.server.request.duration', sender: 'a', instance: '', attributes: [] } as const;
+    const rest = { gauges: [], items: 1, rejected: 0, rejectionMessage: '' };
+    const metrics = [{ kind: 'baseline', series, timeMs: web.nowMs }] as const;
+    web.engine.ingest({ signal: 'metrics', receivedAtMs: web.nowMs, metrics, ...rest }, web.nowMs);
+    const rates = Array.from({ length: 48 }, () => servedBy(web.run(5))?.perSecond ?? null);
+    expect(rates.filter((rate) => rate !== null && rate < 8)).toEqual([]);
+    expect(rates.at(-1)).toBeCloseTo(10, 0);
+  });
+
+  it('never comes with durations of zero when the metric has stopped and other telemetry goes on', () => {
+    const web = new Watched([], { ...BY_METRICS, notesPresence: true }).run(300);
+    const presence = ['a', 'b'].map((podUid) => ({ claim: { podUid }, signals: ['logs'] as const }));
+    const rest = { gauges: [], items: 0, rejected: 0, rejectionMessage: '' };
+    for (let step = 0; step < 24; step += 1) {
+      const { engine, nowMs } = web.run(10, { isLost: true });
+      engine.ingest({ signal: 'logs', receivedAtMs: nowMs, presence, ...rest }, nowMs);
+      const served = servedBy(web);
+      if (served?.requests === 0) expect(served.perSecond ?? 0).toBe(0);
+    }
+  });
+
   it('falls when requests end and other telemetry goes on', () => {
     const web = new Watched([], { notesPresence: true }).run(150);
     web.run(150, { perSecond: 0, levels: { 'container.cpu.usage': 0 } });
