@@ -36,7 +36,9 @@ export const observedRate = (
   heard: HeardTime | null,
 ): ObservedRate => {
   const windowMs = window.toMs - window.fromMs;
-  const mayBeSample = accounts.some(({ sources }) => [...sources.values()].some((each) => each.awaitsComparison(window.toMs)));
+  const mayBeSample = accounts.some(({ sources }) =>
+    [...sources.values()].some((each) => each.awaitsComparison(window.toMs)),
+  );
   if (heard === null || mayBeSample) return rateOf(0, 0, windowMs);
   const counters = countersOf(accounts, window.toMs);
   const untilMs = Math.floor(reportedUntilMs(counters, heard.untilMs) / SLICE_MS) * SLICE_MS;

@@ -72,16 +72,6 @@ export interface Distribution {
   readonly buckets: ExplicitBuckets | ExponentialBuckets | null;
 }
 
-/** A single measurement that names the span during which it was made. */
-export interface Exemplar {
-  readonly timeMs: UnixMs;
-  readonly value: number;
-  /** 32 hexadecimal digits. */
-  readonly traceId: string;
-  /** 16 hexadecimal digits. */
-  readonly spanId: string;
-}
-
 /** Identity of a canonical series; one object for all its points. */
 export interface MetricSeries {
   readonly claim: IdentityClaim;
@@ -110,7 +100,6 @@ export type MetricPoint =
       readonly series: MetricSeries;
       readonly timeMs: UnixMs;
       readonly value: number;
-      readonly exemplars?: readonly Exemplar[];
     }
   /**
    * What was added in (fromMs, timeMs]; `fromMs` is `null` when the sender did not say. `isDelta`: its
@@ -123,7 +112,6 @@ export type MetricPoint =
       readonly timeMs: UnixMs;
       readonly value: number;
       readonly isDelta?: true;
-      readonly exemplars?: readonly Exemplar[];
     }
   /** What was measured in (fromMs, timeMs]. */
   | {
@@ -133,7 +121,6 @@ export type MetricPoint =
       readonly timeMs: UnixMs;
       readonly distribution: Distribution;
       readonly isDelta?: true;
-      readonly exemplars?: readonly Exemplar[];
     }
   /** Quantiles that the sender computed, over a time that it does not say. */
   | {

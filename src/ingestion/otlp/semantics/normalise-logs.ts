@@ -1,11 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
  * Counts log records by severity, events by name and exceptions by type. The counts are increments of
- * canonical series like those of metrics, and keep a few traces as exemplars.
+ * canonical series like those of metrics.
  */
 import type { UnixMs } from '../../../base/domain/clock.ts';
 import {
-  type Exemplar,
   LOG_COUNTS,
   type LogCount,
   type MetricSeries,
@@ -15,7 +14,6 @@ import type { LogLevel, ToldChange } from '../../../base/domain/telemetry.ts';
 import { type AttributeTable, type Columns, VALUE } from '../decode/columns.ts';
 import { type BatchDraft, nanoToMs } from './batch-draft.ts';
 import { compactKey, isNameless, type Source } from './identity-claim.ts';
-import { MAX_EXEMPLARS, spanIdText, traceIdText } from './metrics/point-exemplars.ts';
 import type { NormaliserCounters } from './normaliser-counters.ts';
 import type { NormaliserState } from './normaliser-state.ts';
 import { resentResources } from './resent-logs.ts';
@@ -27,7 +25,6 @@ const MAX_TEXT_BYTES = 512;
 const BIN_MS = 1_000;
 /** Severity numbers of one name. */
 const SEVERITY_STEP = 4;
-const ERROR_SEVERITY = 17;
 
 /** Severities that senders write without a number. */
 const SEVERITY_TEXTS: Readonly<Record<string, (typeof SEVERITIES)[number]>> = {
@@ -76,14 +73,13 @@ interface Bin {
   readonly series: MetricSeries;
   timeMs: UnixMs;
   count: number;
-  readonly exemplars: Exemplar[];
 }
 
 /** Adds counts up before they become points. */
 class Bins {
   readonly #bins = new Map<MetricSeries, Map<number, Bin>>();
 
-  add(series: MetricSeries, timeMs: UnixMs, exemplar: Exemplar | undefined): void {
+  add(series: MetricSeries, timeMs: UnixMs): void {
     let ofSeries = this.#bins.get(series);
     if (ofSeries === undefined) {
       ofSeries = new Map();
@@ -92,27 +88,17 @@ class Bins {
     const second = Math.floor(timeMs / BIN_MS);
     let bin = ofSeries.get(second);
     if (bin === undefined) {
-      bin = { series, timeMs, count: 0, exemplars: [] };
+      bin = { series, timeMs, count: 0 };
       ofSeries.set(second, bin);
     }
     bin.count += 1;
     bin.timeMs = Math.max(bin.timeMs, timeMs);
-    if (exemplar !== undefined && bin.exemplars.length < MAX_EXEMPLARS) {
-      bin.exemplars.push(exemplar);
-    }
   }
 
   emit(draft: BatchDraft): void {
     for (const ofSeries of this.#bins.values()) {
-      for (const { series, timeMs, count, exemplars } of ofSeries.values()) {
-        draft.metrics.push({
-          kind: 'increment',
-          series,
-          fromMs: null,
-          timeMs,
-          value: count,
-          ...(exemplars.length > 0 && { exemplars }),
-        });
+      for (const { series, timeMs, count } of ofSeries.values()) {
+        draft.metrics.push({ kind: 'increment', series, fromMs: null, timeMs, value: count });
       }
     }
   }
@@ -155,10 +141,9 @@ const countLog = (
   const { logs } = columns;
   const { row, source, timeMs } = record;
   const severity = severityOf(columns, row);
-  const isFault = severity === 'ERROR' || severity === 'FATAL';
-  const link = linkOf(logs, row, timeMs, logs.severity[row]! || ERROR_SEVERITY);
+  const link = linkOf(logs, row);
   const of = (quantity: LogCount, text: string) => seriesOf(source, quantity, text);
-  bins.add(of('log.records', severity), timeMs, isFault ? link : undefined);
+  bins.add(of('log.records', severity), timeMs);
   const range = { first: logs.firstAttribute[row]!, count: logs.attributeCount[row]! };
   const name =
     boundedText(columns, logs.eventNameOffset[row]!, logs.eventNameLength[row]!) ??
@@ -176,7 +161,7 @@ const countLog = (
     text: () => bodyOf(columns, row) || (type ?? ''),
   });
   if (type === undefined || !isFirst(context, link, type)) return;
-  bins.add(of('exceptions', type), timeMs, link);
+  bins.add(of('exceptions', type), timeMs);
 };
 
 const bodyOf = (columns: Columns, row: number): string => {
@@ -236,23 +221,19 @@ export const normaliseSpanExceptions = (context: Context): void => {
     const span = events.span[row]!;
     const source = draft.source(spans.scope[span]!);
     const timeMs = nanoToMs(lo, hi);
-    const link = linkOf(spans, span, timeMs, ERROR_SEVERITY);
+    const link = linkOf(spans, span);
     if (isNameless(source)) counters.unidentified += 1;
     else if (isFirst(context, link, type)) {
-      bins.add(seriesOf(source, 'exceptions', type), timeMs, link);
+      bins.add(seriesOf(source, 'exceptions', type), timeMs);
     }
   }
   bins.emit(draft);
 };
 
 /** False when an exception of this type was counted for the same span before. */
-const isFirst = (
-  { state, counters }: Context,
-  link: Exemplar | undefined,
-  type: string,
-): boolean => {
+const isFirst = ({ state, counters }: Context, link: string | undefined, type: string): boolean => {
   if (link === undefined) return true;
-  const key = compactKey(`${link.traceId}${link.spanId}${type}`);
+  const key = compactKey(`${link}${type}`);
   if (state.exceptions.get(key) === true) {
     counters.repeatedExceptions += 1;
     return false;
@@ -268,22 +249,14 @@ interface Identified {
   readonly spanIdLength: Uint8Array;
 }
 
-const NO_TRACE = '0'.repeat(32);
-const NO_SPAN = '0'.repeat(16);
-
-/** The span that a row belongs to, if it names one. */
-const linkOf = (
-  table: Identified,
-  row: number,
-  timeMs: UnixMs,
-  value: number,
-): Exemplar | undefined => {
+/** The ids of the span that a row belongs to, if it names one. */
+const linkOf = (table: Identified, row: number): string | undefined => {
   if (table.traceIdLength[row] !== 16 || table.spanIdLength[row] !== 8) return undefined;
-  const traceId = traceIdText(table.traceId, row);
-  const spanId = spanIdText(table.spanId, row);
-  return traceId === NO_TRACE || spanId === NO_SPAN
-    ? undefined
-    : { timeMs, value, traceId, spanId };
+  const ids = [
+    table.traceId.subarray(4 * row, 4 * row + 4),
+    table.spanId.subarray(2 * row, 2 * row + 2),
+  ];
+  return ids.every((words) => words.some(Boolean)) ? `${ids.join()} ` : undefined;
 };
 
 const severityOf = (columns: Columns, row: number): string => {

@@ -35,9 +35,20 @@ describe('the rate of a steady ten requests a second', () => {
   });
 
   it('is not that of sampled spans while their first comparison with a metric is still to come', () => {
-    const setting = { notesPresence: true, metricsEveryMs: 120_000, keepsSpan: ({ trace }: { trace: number }) => trace % 10 === 0 };
+    const setting = {
+      notesPresence: true,
+      metricsEveryMs: 120_000,
+      keepsSpan: ({ trace }: { trace: number }) => trace % 10 === 0,
+    };
     const web = new Watched([], setting).run(5).restart();
-    const series = { claim: { podUid: 'a' }, scope: 'pod', quantity: 'http.server.request.duration', sender: 'a', instance: '', attributes: [] } as const;
+    const series = {
+      claim: { podUid: 'a' },
+      scope: 'pod',
+      quantity: 'http.server.request.duration',
+      sender: 'a',
+      instance: '',
+      attributes: [],
+    } as const;
     const rest = { gauges: [], items: 1, rejected: 0, rejectionMessage: '' };
     const metrics = [{ kind: 'baseline', series, timeMs: web.nowMs }] as const;
     web.engine.ingest({ signal: 'metrics', receivedAtMs: web.nowMs, metrics, ...rest }, web.nowMs);
@@ -48,7 +59,10 @@ describe('the rate of a steady ten requests a second', () => {
 
   it('never comes with durations of zero when the metric has stopped and other telemetry goes on', () => {
     const web = new Watched([], { ...BY_METRICS, notesPresence: true }).run(300);
-    const presence = ['a', 'b'].map((podUid) => ({ claim: { podUid }, signals: ['logs'] as const }));
+    const presence = ['a', 'b'].map((podUid) => ({
+      claim: { podUid },
+      signals: ['logs'] as const,
+    }));
     const rest = { gauges: [], items: 0, rejected: 0, rejectionMessage: '' };
     for (let step = 0; step < 24; step += 1) {
       const { engine, nowMs } = web.run(10, { isLost: true });

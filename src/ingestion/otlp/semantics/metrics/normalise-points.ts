@@ -2,7 +2,7 @@
 
 import { subtract } from '../../../../analysis/histograms/distribution.ts';
 import { REQUEST_METRICS } from '../../../../analysis/requests/definition.ts';
-import type { Distribution, Exemplar } from '../../../../base/domain/metrics.ts';
+import type { Distribution } from '../../../../base/domain/metrics.ts';
 import type { Columns } from '../../decode/columns.ts';
 import { METRIC, NUMBER, TEMPORALITY } from '../../decode/metric-columns.ts';
 import { type BatchDraft, nanoToMs } from '../batch-draft.ts';
@@ -12,7 +12,6 @@ import type { NormaliserState } from '../normaliser-state.ts';
 import type { KnownSeries, MetricRow, SeriesState } from './known-series.ts';
 import { emitLeakGauge } from './leak-gauge.ts';
 import { readDistribution } from './point-distribution.ts';
-import { readExemplars } from './point-exemplars.ts';
 import {
   cumulativeStep,
   deltaStep,
@@ -112,14 +111,6 @@ const numberOf = ({ points }: Columns, point: number): number =>
     ? points.value[point]!
     : (points.intHi[point]! | 0) * TWO_32 + points.intLo[point]!;
 
-const exemplarsOf = (
-  { draft }: Context,
-  { point, metric }: Found,
-): { readonly exemplars?: readonly Exemplar[] } => {
-  const exemplars = readExemplars(draft.columns, point, metric.factor ?? 1);
-  return exemplars === undefined ? {} : { exemplars };
-};
-
 const noteOldName = ({ draft }: Context, { name, text }: MetricRow): void => {
   if (name.renamedTo !== undefined) draft.oldNames.set(text, name.renamedTo);
 };
@@ -172,9 +163,8 @@ const emitLevel = (context: Context, found: Found, value: number, isElder: boole
   noteOldName(context, metric);
   if (isElder) counters.overlapping += 1;
   if (metric.name.codes === undefined) {
-    const exemplars = exemplarsOf(context, found);
     const series = isElder ? known.elder : known.series;
-    draft.metrics.push({ kind: 'level', series, timeMs, value, ...exemplars });
+    draft.metrics.push({ kind: 'level', series, timeMs, value });
     return;
   }
   for (const [code, series] of known.coded) {
@@ -286,7 +276,6 @@ const emitCounter = (context: Context, found: Found, next: SeriesState): void =>
     // Less than before is a reset, and all of it came since.
     value: convert(grown < 0 ? next.value : grown, metric.factor ?? 1),
     ...(step === 'delta' && { isDelta: true }),
-    ...exemplarsOf(context, found),
   });
 };
 
@@ -329,7 +318,6 @@ const emitDistribution = (context: Context, found: Found, now: Distribution): vo
     timeMs,
     distribution,
     ...(isDelta && { isDelta }),
-    ...exemplarsOf(context, found),
   });
 };
 

@@ -309,32 +309,6 @@ describe('a histogram', () => {
     ]);
   });
 
-  it('with exemplars gives the traces of its largest values', () => {
-    const exemplar = (id: number, change: Message = {}): Message => ({
-      timeUnixNano: nano(NOW - id),
-      asDouble: id,
-      traceId: Buffer.alloc(16, id),
-      spanId: Buffer.alloc(8, id),
-      ...change,
-    });
-    const exemplars = [
-      ...[1, 2, 3, 4, 5, 6].map((id) => exemplar(id)),
-      exemplar(7, { traceId: Buffer.alloc(15, 7) }),
-      exemplar(8, { spanId: Buffer.alloc(8, 0) }),
-      exemplar(9, { asDouble: Number.NaN }),
-    ];
-    const metric = histogram(DELTA, { ...point([1], timed(NOW)), exemplars });
-    const [found] = send(new Normaliser(), { ...metric, unit: 'ms' });
-    expect(found).toMatchObject({
-      exemplars: [6, 5, 4, 3].map((id) => ({
-        timeMs: NOW - id,
-        value: id / 1_000,
-        traceId: `0${id}`.repeat(16),
-        spanId: `0${id}`.repeat(8),
-      })),
-    });
-  });
-
   it('of exponential buckets differs as the raw values do, also when its scale falls', () => {
     const indexAt = (scale: number, of: number) => Math.ceil(Math.log2(of) * 2 ** scale) - 1;
     // Powers of two are exact bounds, and everything between is far from any.

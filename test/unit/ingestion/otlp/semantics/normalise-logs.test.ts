@@ -19,7 +19,6 @@ const attribute = (key: string, stringValue: string): Message => ({ key, value: 
 const TRACE = Buffer.alloc(16, 0xab);
 const SPAN = Buffer.alloc(8, 0xcd);
 const IDS = { traceId: TRACE, spanId: SPAN };
-const LINK = { traceId: 'ab'.repeat(16), spanId: 'cd'.repeat(8) };
 
 const record = (change: Message = {}): Message => ({
   timeUnixNano: nano(NOW),
@@ -61,7 +60,7 @@ describe('Normaliser, logs', () => {
     });
   });
 
-  it('makes one increment of the records of a second, at the time of the last, with a trace', () => {
+  it('makes one increment of the records of a second, at the time of the last', () => {
     const batch = logs([
       record({ severityNumber: 17, ...IDS }),
       record({ severityNumber: 17, timeUnixNano: nano(NOW + 400) }),
@@ -77,11 +76,9 @@ describe('Normaliser, logs', () => {
         fromMs: null,
         timeMs: NOW + 400,
         value: 2,
-        exemplars: [{ timeMs: NOW, value: 17, ...LINK }],
       },
       expect.objectContaining({ timeMs: NOW + 1_500, value: 1 }),
     ]);
-    expect(batch.metrics?.at(-1)).not.toHaveProperty('exemplars');
   });
 
   it('takes the time of observation, else of reception, and none that cannot be', () => {
