@@ -25,11 +25,11 @@ import { type DropCounts, reportToSender } from './core/drop-reason.ts';
 import type { Hooks } from './core/module.ts';
 import { PodDirectory } from './core/pod-directory.ts';
 import { Stores } from './core/stores.ts';
-import { TraceKnowledge, type TraceLimits } from './graph/graph-store.ts';
+import { GraphStore, type TraceLimits } from './graph/graph-store.ts';
 import { type MetricLimits, MetricStore } from './metrics/metric-store.ts';
-import { QueueBook } from './queues/queue-store.ts';
+import { QueueStore } from './queues/queue-store.ts';
 import { MODULES } from './registry.ts';
-import { FlowKnowledge } from './signals/signal-store.ts';
+import { SignalStore } from './signals/signal-store.ts';
 import type { DetectorFailure } from './triggers/bound-trigger.ts';
 import { Triggers } from './triggers/triggers.ts';
 import { type StoreLimits, WindowStore } from './windows/window-store.ts';
@@ -97,8 +97,7 @@ export class AnalysisEngine {
     // A point that is kept as a sample of a window and in a series is one item.
     this.#kept += Math.min(batch.items, Math.max(accepted, metrics.accepted - points));
     // Last, and unable to fail: nothing may refuse a batch whose spans were counted.
-    if (batch.spans !== undefined)
-      this.use(TraceKnowledge).apply(batch.spans, nowMs, this.#spanHooks);
+    if (batch.spans !== undefined) this.use(GraphStore).apply(batch.spans, nowMs, this.#spanHooks);
     return { accepted, dropped };
   }
 
@@ -163,7 +162,7 @@ export class AnalysisEngine {
 
   /** Running total of stored items and counted spans. */
   get accepted(): number {
-    return this.#kept + this.use(TraceKnowledge).accepted;
+    return this.#kept + this.use(GraphStore).accepted;
   }
 
   /** Running totals, for the operator's own metrics. */
@@ -177,10 +176,10 @@ export class AnalysisEngine {
       ...held,
       metrics: use(MetricStore).counters(),
       ...this.#triggers.counters(),
-      queueOverflows: use(QueueBook).dropped,
+      queueOverflows: use(QueueStore).dropped,
       otherCluster: use(ClusterFilter).ignored,
-      traces: use(TraceKnowledge).counters(),
-      flows: use(FlowKnowledge).counters(),
+      traces: use(GraphStore).counters(),
+      flows: use(SignalStore).counters(),
     };
   }
 }

@@ -8,7 +8,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { gunzipSync } from 'node:zlib';
 import { z } from 'zod';
-import { ConcurrencyBook } from '../../src/analysis/concurrency/observation/observation-store.ts';
+import { ObservationStore } from '../../src/analysis/concurrency/observation/observation-store.ts';
 import { race } from '../../src/analysis/concurrency/race/detector.ts';
 import { type Overlap, Overlaps } from '../../src/analysis/concurrency/race/overlaps.ts';
 import { StatementReader } from '../../src/analysis/concurrency/statement-reader.ts';
@@ -46,12 +46,12 @@ const pairRecorder = (found: Overlap[]) =>
       return {
         look: (view, nowMs) => {
           for (const request of reader.next(
-            view.use(ConcurrencyBook).read(view.workload, nowMs),
+            view.use(ObservationStore).read(view.workload, nowMs),
             nowMs,
           )) {
             const pairs = overlaps.take(
               request,
-              (a, b) => view.use(ConcurrencyBook).clocks.skewMs(a, b, nowMs),
+              (a, b) => view.use(ObservationStore).clocks.skewMs(a, b, nowMs),
               nowMs,
             );
             for (const pair of pairs) if (overlaps.counts(pair)) found.push(pair);

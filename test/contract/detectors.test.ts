@@ -4,7 +4,7 @@
 import { existsSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import type { Detector } from '../../src/analysis/core/detector.ts';
-import type { KnowledgeView } from '../../src/analysis/core/view.ts';
+import type { DetectorView } from '../../src/analysis/core/view.ts';
 import { DETECTORS } from '../../src/analysis/registry.ts';
 import type { Evidence } from '../../src/base/domain/evidence.ts';
 import type { GaugeQuantity } from '../../src/base/domain/telemetry.ts';
@@ -142,7 +142,7 @@ describe.each(
   it('works on frozen input and changes none of it', () => {
     const { bound, nowMs, all, resolutionMs } = sceneFor(detector);
     const before = structuredClone(all);
-    const view: KnowledgeView = deepFreeze(viewOf(resolutionMs, deepFreeze(all)));
+    const view: DetectorView = deepFreeze(viewOf(resolutionMs, deepFreeze(all)));
     expect(() => bound.detect(view, nowMs)).not.toThrow();
     expect(all).toEqual(before);
   });

@@ -8,12 +8,16 @@ import { z } from 'zod';
 import type { UnixMs } from '../../base/domain/clock.ts';
 import type { Module } from '../core/module.ts';
 import { list, text, timeMs } from '../core/saved-schemas.ts';
-import type { KnownParty } from '../signals/parties.ts';
-import { restoreFlows, savedFlowsSchema, saveFlows } from '../signals/saved-signals.ts';
-import { FlowKnowledge } from '../signals/signal-store.ts';
-import type { Shard, Shards } from '../triggers/detector-instances.ts';
+import type { KnownService } from '../signals/parties.ts';
+import {
+  restoreServiceSignals,
+  savedSignalsSchema,
+  saveServiceSignals,
+} from '../signals/saved-signals.ts';
+import { SignalStore } from '../signals/signal-store.ts';
+import type { DetectorInstance, DetectorInstances } from '../triggers/detector-instances.ts';
 import { Triggers } from '../triggers/triggers.ts';
-import { WorkloadBook } from '../workloads/workload-store.ts';
+import { WorkloadStore } from '../workloads/workload-store.ts';
 
 /** How long the restored state of a detector waits for its trigger to run. */
 const WAIT_MS = 600_000;
@@ -27,15 +31,15 @@ const schema = z.object({
   /** Empty for a service whose pods are not known. */
   uid: text,
   templates: templates.optional(),
-  flows: savedFlowsSchema.optional(),
+  flows: savedSignalsSchema.optional(),
   /** By the key of their instance. Each detector validates its own data. */
   detectors: list(z.tuple([text, z.unknown()])),
 });
 
 interface LearningStores {
-  readonly workloads: WorkloadBook;
-  readonly flows: FlowKnowledge;
-  readonly instances: Pick<Shards<unknown>, 'all' | 'of' | 'onOpen'>;
+  readonly workloads: WorkloadStore;
+  readonly flows: SignalStore;
+  readonly instances: Pick<DetectorInstances<unknown>, 'all' | 'of' | 'onOpen'>;
 }
 
 /** Three digits are precise enough for baselines, and take a quarter of the space. A volume's usage needs four. */
@@ -49,8 +53,8 @@ const rounded = (_: string, value: unknown): unknown => {
 interface Workload {
   readonly uid: string;
   readonly namespace: string;
-  readonly instances: readonly Shard<unknown>[];
-  readonly service?: KnownParty;
+  readonly instances: readonly DetectorInstance<unknown>[];
+  readonly service?: KnownService;
 }
 
 const workloadsOf = ({ flows, instances }: LearningStores): readonly Workload[] => {
@@ -84,14 +88,14 @@ const save = (stores: LearningStores, workload: Workload) => {
   if (service === undefined && detectors.length === 0) return undefined;
   // Otherwise a process that has not seen a rollout start well could blame it for a fault that begins later.
   const templates = hasFault(stores, workload) ? stores.workloads.saveTemplates(uid) : undefined;
-  return { uid, templates, flows: service && saveFlows(stores.flows, service), detectors };
+  return { uid, templates, flows: service && saveServiceSignals(stores.flows, service), detectors };
 };
 
 export const baselines: Module = {
   start: (use) => {
     const stores = {
-      workloads: use(WorkloadBook),
-      flows: use(FlowKnowledge),
+      workloads: use(WorkloadStore),
+      flows: use(SignalStore),
       instances: use(Triggers).instances,
     };
     const { workloads, flows, instances } = stores;
@@ -120,7 +124,12 @@ export const baselines: Module = {
       if (templates !== undefined) workloads.restoreTemplates(uid, templates);
       const rollout = workloads.rolloutOf(uid);
       if (savedFlows !== undefined)
-        restoreFlows(flows, savedFlows, rollout === templates?.rollout ? rollout : null, nowMs);
+        restoreServiceSignals(
+          flows,
+          savedFlows,
+          rollout === templates?.rollout ? rollout : null,
+          nowMs,
+        );
       for (const [instanceKey, saved] of detectors) {
         const running = instances.of(instanceKey);
         if (running.length === 0) waiting.set(instanceKey, saved);

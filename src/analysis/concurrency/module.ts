@@ -4,36 +4,36 @@ import { subjectKey } from '../../base/domain/evidence.ts';
 import { CONCURRENCY_ATTRIBUTES } from '../../base/domain/telemetry.ts';
 import type { Module } from '../core/module.ts';
 import { PodDirectory } from '../core/pod-directory.ts';
-import { TraceKnowledge } from '../graph/graph-store.ts';
+import { GraphStore } from '../graph/graph-store.ts';
 import { MetricView } from '../metrics/metric-view.ts';
 import { RequestLedger } from '../requests/ledger.ts';
 import { Triggers } from '../triggers/triggers.ts';
-import { WorkloadBook } from '../workloads/workload-store.ts';
+import { WorkloadStore } from '../workloads/workload-store.ts';
 import { deadlock } from './deadlock/detector.ts';
 import { ContestedFields } from './livelock/contested-fields.ts';
 import { livelock } from './livelock/detector.ts';
-import { ConcurrencyBook, type ConcurrencyOptions } from './observation/observation-store.ts';
+import { type ConcurrencyOptions, ObservationStore } from './observation/observation-store.ts';
 import { race } from './race/detector.ts';
 import { readConcurrencyCoverage } from './read-coverage.ts';
 import { RecentRequestsReader } from './recent-requests.ts';
 import { staleRead } from './stale-read/detector.ts';
 import { ReplicaLags } from './stale-read/replica-lags.ts';
-import { WaitBook } from './waits/wait-store.ts';
+import { WaitStore } from './waits/wait-store.ts';
 
 /** Assembles the steps of each request, and finds deadlocks, livelocks, races and stale reads in them. */
 export const concurrency: Module<ConcurrencyOptions> = {
   detectors: [deadlock, livelock, race, staleRead],
   start: (use, options) => {
-    const [pods, requests, graph] = [use(PodDirectory), use(RequestLedger), use(TraceKnowledge)];
-    const observed = new ConcurrencyBook({ ...options, requests }, (peer) =>
+    const [pods, requests, graph] = [use(PodDirectory), use(RequestLedger), use(GraphStore)];
+    const observed = new ObservationStore({ ...options, requests }, (peer) =>
       graph.workloadOfPeer(peer),
     );
-    const waits = new WaitBook({
+    const waits = new WaitStore({
       pods,
       requests,
       concurrency: observed,
       metrics: use(MetricView),
-      workloads: use(WorkloadBook),
+      workloads: use(WorkloadStore),
     });
     const contested = new ContestedFields();
     const replicas = new ReplicaLags(pods);

@@ -5,9 +5,9 @@ import type { ConcurrencyCoverage, Sent } from '../../base/domain/concurrency-co
 import { PodDirectory } from '../core/pod-directory.ts';
 import type { Use } from '../core/stores.ts';
 import { MetricView } from '../metrics/metric-view.ts';
-import { speakersOf } from '../metrics/speakers.ts';
+import { entitiesOfPods } from '../metrics/speakers.ts';
 import { Triggers } from '../triggers/triggers.ts';
-import { ConcurrencyBook } from './observation/observation-store.ts';
+import { ObservationStore } from './observation/observation-store.ts';
 
 const ACTIVE_REQUESTS = 'http.server.active_requests';
 /** Metrics that come from the SDK, and not from the kubelet. */
@@ -15,7 +15,7 @@ const SDK_METRIC = /^(?:http\.server|rpc\.server|jvm\.thread|db\.client)\./;
 
 /** Describes each observed workload that has sent spans. */
 export const readConcurrencyCoverage = (use: Use, nowMs: UnixMs): ConcurrencyCoverage[] =>
-  use(ConcurrencyBook)
+  use(ObservationStore)
     .observed()
     .flatMap((observed) => {
       const { pods, isSampledHere } = observed;
@@ -24,7 +24,7 @@ export const readConcurrencyCoverage = (use: Use, nowMs: UnixMs): ConcurrencyCov
       );
       const workload = refs[0]?.workload;
       if (!workload) return [];
-      const metrics = speakersOf(
+      const metrics = entitiesOfPods(
         use(PodDirectory),
         refs.map(({ pod }) => pod.uid),
         nowMs,
@@ -52,7 +52,7 @@ export const readConcurrencyCoverage = (use: Use, nowMs: UnixMs): ConcurrencyCov
         metricIntervalMs:
           intervals.length === 0 ? null : intervals.reduce((a, b) => Math.min(a, b)),
         clocks: refs.flatMap(({ pod }) => {
-          const offsetMs = use(ConcurrencyBook).clocks.offsetMs(pod.uid, nowMs);
+          const offsetMs = use(ObservationStore).clocks.offsetMs(pod.uid, nowMs);
           return offsetMs === null ? [] : { pod: pod.name, offsetMs: Math.round(offsetMs) };
         }),
       };

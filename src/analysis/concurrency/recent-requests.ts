@@ -17,9 +17,9 @@ import { PodDirectory } from '../core/pod-directory.ts';
 import { fingerprint } from '../core/statement-fingerprint.ts';
 import type { Use } from '../core/stores.ts';
 import { MetricView } from '../metrics/metric-view.ts';
-import { speakersOf } from '../metrics/speakers.ts';
-import { WorkloadBook } from '../workloads/workload-store.ts';
-import { ConcurrencyBook, UNREAD_MS } from './observation/observation-store.ts';
+import { entitiesOfPods } from '../metrics/speakers.ts';
+import { WorkloadStore } from '../workloads/workload-store.ts';
+import { ObservationStore, UNREAD_MS } from './observation/observation-store.ts';
 import type { DatabaseStep, ObservedRequest, StatementForm } from './observation/observed.ts';
 
 /** An answer has at most `rows` requests and steps together, and `traces` traces for each path through a route. */
@@ -106,10 +106,10 @@ export class RecentRequestsReader {
     const podUids = this.#use(PodDirectory).podsOf(target);
     if (podUids.length === 0) return null;
     this.#queriedMs = nowMs;
-    const all = this.#use(WorkloadBook)
+    const all = this.#use(WorkloadStore)
       .inNamespace(target.namespace)
       .map((ref) => {
-        const observation = this.#use(ConcurrencyBook).read(ref, nowMs);
+        const observation = this.#use(ObservationStore).read(ref, nowMs);
         const requests = observation.finished(0).requests.filter(({ isProbe }) => !isProbe);
         return { name: nameOf(ref), observation, requests };
       });
@@ -145,7 +145,7 @@ export class RecentRequestsReader {
 
   #pools(podUids: readonly string[], languages: readonly string[], nowMs: UnixMs) {
     const metrics = this.#use(MetricView);
-    const entities = speakersOf(this.#use(PodDirectory), podUids, nowMs).flatMap(
+    const entities = entitiesOfPods(this.#use(PodDirectory), podUids, nowMs).flatMap(
       (each) => each.entities,
     );
     const pools = entities

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 import type { UnixMs } from '../../base/domain/clock.ts';
 import { SLICE_MS } from '../requests/traffic/slices.ts';
-import type { Finding, Seen } from '../triggers/symptom.ts';
+import type { Finding, SampleSummary } from '../triggers/symptom.ts';
 import type { Observation, ObservedRequest } from './observation/observed.ts';
 
 /** After this long without a statement, the state is unknown. */
@@ -18,7 +18,7 @@ export const NO_STATEMENTS: Finding = {
 /** Reads the finished requests of a workload that used a database, each once. */
 export class StatementReader {
   #cursor = 0;
-  #seen: Seen | null = null;
+  #seen: SampleSummary | null = null;
 
   next(observation: Observation, nowMs: UnixMs): readonly ObservedRequest[] {
     const { requests, cursor } = observation.finished(this.#cursor);
@@ -34,7 +34,7 @@ export class StatementReader {
   }
 
   /** `null` if no statement arrived recently. */
-  seen(nowMs: UnixMs): Seen | null {
+  seen(nowMs: UnixMs): SampleSummary | null {
     return this.#seen !== null && nowMs - this.#seen.toMs < SILENCE_MS ? this.#seen : null;
   }
 }

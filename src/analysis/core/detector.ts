@@ -15,7 +15,7 @@ import type { Evidence, TriggerRef } from '../../base/domain/evidence.ts';
 import type { OpenFault } from '../../base/domain/open-fault.ts';
 import type { SignalKind } from '../../base/domain/telemetry.ts';
 import type { WindowSpec } from './bucket-frame.ts';
-import type { KnowledgeView } from './view.ts';
+import type { DetectorView } from './view.ts';
 
 /**
  * One instance for each trigger and workload, called once per analysis interval with a fresh view. Unchanged evidence
@@ -26,11 +26,11 @@ export interface BoundDetector {
   readonly resolutionMs: number;
   /** Window length in buckets; 0: the detector reads no memory samples. */
   readonly windowBuckets: number;
-  /** Further windows of the same containers, for {@link KnowledgeView.at}; missing: none. */
+  /** Further windows of the same containers, for {@link DetectorView.at}; missing: none. */
   readonly furtherWindows?: readonly WindowSpec[];
   readonly analysisIntervalMs: number;
   /** @param faults the workload's faults that open Incidents record */
-  detect(view: KnowledgeView, nowMs: UnixMs, faults?: readonly OpenFault[]): readonly Evidence[];
+  detect(view: DetectorView, nowMs: UnixMs, faults?: readonly OpenFault[]): readonly Evidence[];
   /** Returns the learned state as JSON data. */
   save?(): unknown;
   /**

@@ -3,7 +3,7 @@
 import type { UnixMs } from '../../base/domain/clock.ts';
 
 /** Bytes, one value for each bucket. */
-export type Figures = Float32Array | Float64Array;
+export type BucketValues = Float32Array | Float64Array;
 
 /** One gauge in buckets of equal length; all arrays have `length` elements, oldest first. */
 export interface BucketSeries {
@@ -13,11 +13,11 @@ export interface BucketSeries {
   /** Start of bucket 0; bucket `i` covers [startMs + i*stepMs, startMs + (i+1)*stepMs). */
   readonly startMs: UnixMs;
   /** Number of samples in each bucket; 0 is a gap, and then the other arrays hold NaN. */
-  readonly count: Figures | Uint32Array;
-  readonly min: Figures;
-  readonly p30: Figures;
-  readonly median: Figures;
-  readonly max: Figures;
+  readonly count: BucketValues | Uint32Array;
+  readonly min: BucketValues;
+  readonly p30: BucketValues;
+  readonly median: BucketValues;
+  readonly max: BucketValues;
 }
 
 export interface GaugeView {

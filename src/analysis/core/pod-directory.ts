@@ -22,7 +22,7 @@ export type Identity =
  * The time from which a container's samples count: its start or, while it is not running, the end of its previous run.
  * Never earlier than its pod's creation.
  */
-export const lifeStartMs = (facts: ContainerFacts): UnixMs =>
+export const runStartMs = (facts: ContainerFacts): UnixMs =>
   Math.max(
     facts.podCreatedAtMs,
     facts.startedAtMs ?? facts.lastTermination?.finishedAtMs ?? facts.podCreatedAtMs,
@@ -44,8 +44,8 @@ export type PodChange = ObjectDelta & {
 const endedRun = (before: ContainerFacts, now: ContainerFacts | undefined): EndedRun[] => {
   const key = containerKey(before.ref.pod.uid, before.ref.container);
   if (now === undefined) return [{ key, nextMs: null }];
-  const nextMs = lifeStartMs(now);
-  const isSame = now.restartCount === before.restartCount && nextMs <= lifeStartMs(before);
+  const nextMs = runStartMs(now);
+  const isSame = now.restartCount === before.restartCount && nextMs <= runStartMs(before);
   return isSame ? [] : [{ key, nextMs }];
 };
 

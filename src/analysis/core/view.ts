@@ -28,7 +28,7 @@ export interface ContainerView {
   } | null;
 }
 
-export interface KnowledgeView {
+export interface DetectorView {
   readonly resolutionMs: number;
   /** Missing: the containers belong to no workload. */
   readonly workload?: WorkloadRef | undefined;
@@ -37,5 +37,5 @@ export interface KnowledgeView {
   /** The containers of one workload that the trigger's policy selects: all its replicas together. */
   containers(): readonly ContainerView[];
   /** The same containers in the same order, at one of the detector's further resolutions. */
-  at(resolutionMs: number): KnowledgeView;
+  at(resolutionMs: number): DetectorView;
 }

@@ -37,7 +37,7 @@ interface Pod {
 }
 
 /** Remembers when each pod last sent each signal. It has one entry per known pod, so senders cannot make it grow. */
-export class CoverageBook {
+export class CoverageStore {
   readonly #pods = new Map<string, Pod>();
   /** Pods added since the last {@link listen}. */
   #added: Pod[] = [];

@@ -4,18 +4,18 @@ import type { UnixMs } from '../../base/domain/clock.ts';
 import { ClusterFilter } from '../clusters/cluster-filter.ts';
 import type { Module } from '../core/module.ts';
 import { PodDirectory } from '../core/pod-directory.ts';
-import { TraceKnowledge } from '../graph/graph-store.ts';
-import { FlowKnowledge } from '../signals/signal-store.ts';
+import { GraphStore } from '../graph/graph-store.ts';
+import { SignalStore } from '../signals/signal-store.ts';
 import { Triggers } from '../triggers/triggers.ts';
-import { CoverageBook } from './coverage-store.ts';
+import { CoverageStore } from './coverage-store.ts';
 import { SpanLimits } from './span-limits.ts';
 import { withTriggers } from './watched-coverage.ts';
 
 /** Tracks which telemetry each workload sends, so that silence is not taken for health. */
 export const coverage: Module = {
   start: (use) => {
-    const [pods, graph] = [use(PodDirectory), use(TraceKnowledge)];
-    const store = new CoverageBook();
+    const [pods, graph] = [use(PodDirectory), use(GraphStore)];
+    const store = new CoverageStore();
     const spanLimits = new SpanLimits();
     const workloads = (nowMs: UnixMs) => store.workloads(nowMs, graph.backends());
     return {
@@ -30,7 +30,7 @@ export const coverage: Module = {
         }
       },
       expire: (nowMs) =>
-        spanLimits.note(graph.early, use(FlowKnowledge).counters().followedShare, nowMs),
+        spanLimits.note(graph.early, use(SignalStore).counters().followedShare, nowMs),
       queries: {
         coverage: ({ kind, nowMs }) => ({
           kind,

@@ -14,13 +14,13 @@ import {
 import { PodDirectory } from '../core/pod-directory.ts';
 import type { Use } from '../core/stores.ts';
 import { Tally } from '../histograms/tally.ts';
-import type { Speaker } from '../metrics/speakers.ts';
-import { speakersOf } from '../metrics/speakers.ts';
-import { PolledBook } from '../polled/polled-store.ts';
+import type { PodEntities } from '../metrics/speakers.ts';
+import { entitiesOfPods } from '../metrics/speakers.ts';
+import { PolledStore } from '../polled/polled-store.ts';
 import { type Account, MAX_DELAY_MS } from '../requests/account.ts';
 import { RequestLedger } from '../requests/ledger.ts';
-import type { MetricBook } from '../requests/metric-counts.ts';
-import { type Book, noCounts } from '../requests/request-counts.ts';
+import type { MetricCounts } from '../requests/metric-counts.ts';
+import { noCounts, type RequestCounts } from '../requests/request-counts.ts';
 import { SLICE_MS } from '../requests/traffic/slices.ts';
 import { troubledCallee } from './troubled-callee.ts';
 
@@ -53,7 +53,7 @@ interface DemandEstimate extends Omit<DemandFigure, 'troubledCallee'> {
 
 /** The newest interval that one source has reported completely. */
 interface ReportedInterval {
-  readonly book: Book;
+  readonly book: RequestCounts;
   readonly fromMs: UnixMs;
   readonly toMs: UnixMs;
   /** The interval under which its durations were recorded. */
@@ -91,7 +91,7 @@ const rates = (readings: readonly ReportedInterval[], { goal }: DemandQuestion) 
 };
 
 const silence = (
-  entities: readonly Speaker[],
+  entities: readonly PodEntities[],
   isSilent: (podUid: string) => boolean,
 ): string | null => {
   const ready = entities.filter(({ isReady }) => isReady);
@@ -101,7 +101,7 @@ const silence = (
     : null;
 };
 
-const spanBooks = ({ sources }: Account): Book[] =>
+const spanBooks = ({ sources }: Account): RequestCounts[] =>
   [...sources.values()].map(({ spans }) => spans).filter(({ isEmpty }) => !isEmpty);
 
 const lastSpanMs = (account: Account): UnixMs =>
@@ -118,7 +118,7 @@ const spanSteps = (accounts: readonly Account[], nowMs: UnixMs) => {
     roundDown(nowMs - clock.delayMs(nowMs), DEMAND_STEP_MS);
   const ends = accounts.filter((each) => nowMs - lastSpanMs(each) <= SILENCE_MS).map(endOf);
   const atMs = ends.sort((a, b) => a - b)[ends.length >> 1] ?? null;
-  const read = (account: Account, book: Book): ReportedInterval => {
+  const read = (account: Account, book: RequestCounts): ReportedInterval => {
     const toMs = Math.min(atMs ?? nowMs, endOf(account));
     const fromMs = toMs - DEMAND_STEP_MS;
     return { book, fromMs, toMs, entered: [fromMs, toMs] };
@@ -128,7 +128,7 @@ const spanSteps = (accounts: readonly Account[], nowMs: UnixMs) => {
 
 /** The pods of a query, and the deleted pods of their workload. */
 interface DemandPods {
-  readonly entities: readonly Speaker[];
+  readonly entities: readonly PodEntities[];
   readonly present: readonly Account[];
   readonly gone: readonly Account[];
 }
@@ -176,7 +176,7 @@ const bySpans = (
   return { atMs, source: 'spans', ...rates(readings, query), doubt: doubtOf() };
 };
 
-const lastExport = (book: MetricBook): ReportedInterval => {
+const lastExport = (book: MetricCounts): ReportedInterval => {
   const { completeMs, intervalMs, firstMs, lastMs } = book;
   const toMs = roundDown(completeMs, SLICE_MS);
   const startMs = Math.max(toMs - Math.max(DEMAND_STEP_MS, intervalMs), firstMs + SLICE_MS - 1);
@@ -248,13 +248,13 @@ export const readDemand = (use: Use, query: DemandQuestion): Fact<DemandFigure> 
   const gone = groups.flatMap(({ accounts }) =>
     [...accounts].filter(({ goneMs }) => goneMs !== null),
   );
-  const pods = { entities: speakersOf(use(PodDirectory), podUids, nowMs), present, gone };
+  const pods = { entities: entitiesOfPods(use(PodDirectory), podUids, nowMs), present, gone };
   const found = higher(bySpans(pods, query), byMetrics(pods, query));
   if (found === null) return unknown(whyUnknown(present, nowMs));
   const { weight: _, ...figure } = found;
   const callee = figure.isSlow || figure.errorShare > 0 ? troubledCallee(use, query) : undefined;
   const workload = present[0]?.facts.ref.workload;
-  const lastDay = workload && use(PolledBook).histories.askToScale(workload, nowMs)?.lastDay;
+  const lastDay = workload && use(PolledStore).histories.askToScale(workload, nowMs)?.lastDay;
   const more = { troubledCallee: callee?.text ?? null, ...(lastDay && { lastDay }) };
   return known({ ...figure, ...more }, nowMs, figure.source);
 };

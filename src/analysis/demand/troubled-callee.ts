@@ -5,13 +5,13 @@ import type { DemandQuestion, TroubledWorkload } from '../../base/domain/scaling
 import type { GraphNode } from '../../base/domain/service-graph.ts';
 import { PodDirectory } from '../core/pod-directory.ts';
 import type { Use } from '../core/stores.ts';
-import { TraceKnowledge } from '../graph/graph-store.ts';
+import { GraphStore } from '../graph/graph-store.ts';
 import { readCallees } from '../graph/read-graph.ts';
-import { PolledBook } from '../polled/polled-store.ts';
+import { PolledStore } from '../polled/polled-store.ts';
 
 const RECENT_MS = 120_000;
 
-const serviceOf = (traces: TraceKnowledge, podUids: readonly string[]) => {
+const serviceOf = (traces: GraphStore, podUids: readonly string[]) => {
   for (const uid of podUids) {
     const service = traces.serviceOfPod(uid);
     if (service !== null) return service;
@@ -20,7 +20,7 @@ const serviceOf = (traces: TraceKnowledge, podUids: readonly string[]) => {
 };
 
 const bySpans = (
-  traces: TraceKnowledge,
+  traces: GraphStore,
   { namespace, podUids, troubled, nowMs }: DemandQuestion,
 ): TroubledWorkload | undefined => {
   const from = troubled.length === 0 ? null : serviceOf(traces, podUids);
@@ -49,6 +49,6 @@ export const troubledCallee = (use: Use, query: DemandQuestion): TroubledWorkloa
     podUids.flatMap((uid) => use(PodDirectory).containersOf(uid)[0]?.ref.workload?.uid ?? [])[0] ??
     '';
   const isCalled = ({ podUids }: TroubledWorkload): boolean =>
-    use(PolledBook).hasCalled(uidOf(query.podUids), uidOf(podUids), query.nowMs);
-  return bySpans(use(TraceKnowledge), query) ?? query.troubled.find(isCalled);
+    use(PolledStore).hasCalled(uidOf(query.podUids), uidOf(podUids), query.nowMs);
+  return bySpans(use(GraphStore), query) ?? query.troubled.find(isCalled);
 };

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import type { Module } from '../core/module.ts';
-import { FlowKnowledge } from '../signals/signal-store.ts';
+import { SignalStore } from '../signals/signal-store.ts';
 import { Triggers } from '../triggers/triggers.ts';
 import { DiagnosisCache } from './diagnosis.ts';
 import { situationOf } from './situation.ts';
@@ -17,7 +17,7 @@ export const diagnosis: Module = {
           disturbances: cache.at(nowMs, use(Triggers).firing(), () => situationOf(use, nowMs)),
         }),
         edited: ({ kind, workload, edits }) => {
-          use(FlowKnowledge).edits.add(workload.uid, edits);
+          use(SignalStore).edits.add(workload.uid, edits);
           cache.invalidate();
           return { kind };
         },

@@ -4,13 +4,13 @@ import type { UnixMs } from '../../base/domain/clock.ts';
 import type { Party } from '../../base/domain/disturbance.ts';
 import { significant, wholePercent } from '../../base/domain/format.ts';
 import { hasCeased, SLOT_MS } from '../../theory/inference/shift.ts';
-import { evidenceOfRun, isGoingOn, type LogBook } from '../signals/logs/log-patterns.ts';
+import { evidenceOfRun, isRunOngoing, type ServiceLogs } from '../signals/logs/log-patterns.ts';
 import {
-  HABIT_MS,
+  HARMLESS_ADOPT_MS,
   type Measure,
+  type ObservationSource,
   type ShiftedSignal,
   traceIdsOf,
-  type Witness,
 } from '../signals/signals.ts';
 import type { Family, Finding } from './finding.ts';
 
@@ -41,7 +41,7 @@ const failing = (s: ShiftedSignal): string => {
 };
 
 /** The error code that most of the failed requests got from a call. */
-const rejectedOf = ({ measure, witnesses }: ShiftedSignal): Witness['rejected'] => {
+const rejectedOf = ({ measure, witnesses }: ShiftedSignal): ObservationSource['rejected'] => {
   const all = measure === 'ownErrors' ? witnesses.flatMap(({ rejected }) => rejected ?? []) : [];
   return [...Map.groupBy(all, ({ by }) => by).values()].find(
     ({ length }) => 2 * length > witnesses.length,
@@ -112,7 +112,7 @@ const IN_MS: readonly Measure[] = [
   'remote',
 ];
 
-const podsOf = (witnesses: readonly Witness[]): readonly string[] =>
+const podsOf = (witnesses: readonly ObservationSource[]): readonly string[] =>
   witnesses.flatMap(({ podUid }) => podUid ?? []);
 
 const familyOf = ({ measure, callee }: ShiftedSignal): Family => {
@@ -153,12 +153,12 @@ export const signalFinding = (signal: ShiftedSignal): Finding => {
 };
 
 /** Returns the warnings and errors that a service has begun to log. */
-export const logFindings = (at: Party, logs: LogBook, nowMs: UnixMs): readonly Finding[] =>
+export const logFindings = (at: Party, logs: ServiceLogs, nowMs: UnixMs): readonly Finding[] =>
   logs.patterns.flatMap(({ level, words, run }) => {
     const { fromMs, lines, witnesses } = run;
     const { onsetMs = fromMs } = run;
-    if (level === 'info' || nowMs - onsetMs > HABIT_MS || hasCeased(run, nowMs)) return [];
-    if (!isGoingOn(run, logs)) return [];
+    if (level === 'info' || nowMs - onsetMs > HARMLESS_ADOPT_MS || hasCeased(run, nowMs)) return [];
+    if (!isRunOngoing(run, logs)) return [];
     return {
       at,
       family: 'logs',

@@ -6,14 +6,14 @@ import type { Party } from '../../base/domain/disturbance.ts';
 import type { ContainerFacts } from '../../base/domain/entity.ts';
 import type { Evidence } from '../../base/domain/evidence.ts';
 import { ESTABLISHED } from '../../theory/inference/shift.ts';
-import { WaitBook } from '../concurrency/waits/wait-store.ts';
+import { WaitStore } from '../concurrency/waits/wait-store.ts';
 import { PodDirectory } from '../core/pod-directory.ts';
 import type { Use } from '../core/stores.ts';
 import type { Change } from '../signals/changes.ts';
-import { FlowKnowledge } from '../signals/signal-store.ts';
+import { SignalStore } from '../signals/signal-store.ts';
 import type { ShiftedSignal } from '../signals/signals.ts';
 import { Triggers } from '../triggers/triggers.ts';
-import { WorkloadBook } from '../workloads/workload-store.ts';
+import { WorkloadStore } from '../workloads/workload-store.ts';
 import { type Family, type Finding, strengthOf } from './finding.ts';
 import { podFindings } from './pod-findings.ts';
 import { isCleared } from './release/evidence.ts';
@@ -66,7 +66,7 @@ const HELD_MS = 120_000;
  * A workload that waits for a lock looks like a slow one, or like one whose pool is exhausted, and restarting it makes
  * the wait worse. Symptoms fire before a deadlock is confirmed, so its first signs must already count.
  */
-const mayOnlyWait = ({ workload }: Party, waits: WaitBook, nowMs: UnixMs): boolean => {
+const mayOnlyWait = ({ workload }: Party, waits: WaitStore, nowMs: UnixMs): boolean => {
   const workloads = waits.newest(workload?.namespace ?? '')?.workloads;
   const own = workloads?.get(workload?.uid ?? '');
   if (workloads === undefined || own === undefined) return false;
@@ -82,7 +82,7 @@ const mayOnlyWait = ({ workload }: Party, waits: WaitBook, nowMs: UnixMs): boole
     );
 };
 
-const firingFindings = (firing: readonly Evidence[], flows: FlowKnowledge): readonly Finding[] => {
+const firingFindings = (firing: readonly Evidence[], flows: SignalStore): readonly Finding[] => {
   const withoutTelemetry = new Map<string, Party>();
   // Controllers can conflict for weeks while every request succeeds.
   const failures = firing.filter(
@@ -140,7 +140,7 @@ const UNDOING_MS = 180_000;
 /** A signal seen only in a release's pods is fading once that release is being rolled back. */
 const isUndone = (
   { party, onsetMs, witnesses }: ShiftedSignal,
-  workloads: WorkloadBook,
+  workloads: WorkloadStore,
   nowMs: UnixMs,
 ): boolean => {
   const rollout = workloads.rolloutOf(party.workload?.uid ?? '');
@@ -159,7 +159,7 @@ const SCALED_MS = 90_000;
 const failedCallees = (
   { family, at, call, onsetMs, isCounted }: Finding,
   calls: Situation['calls'],
-  flows: FlowKnowledge,
+  flows: SignalStore,
 ): readonly Party[] => {
   if (family === 'silence' || family === 'refused') return [at];
   if (family === 'failedCalls' && isCounted) return call === undefined ? [] : [call.callee];
@@ -172,14 +172,14 @@ const failedCallees = (
 };
 
 export const situationOf = (use: Use, nowMs: UnixMs): Situation => {
-  const flows = use(FlowKnowledge);
+  const flows = use(SignalStore);
   const firing = use(Triggers).firing();
   const seen = [
     ...flows.signals
       .shifted(nowMs)
       .map((each) =>
         signalFinding(
-          isUndone(each, use(WorkloadBook), nowMs) ? { ...each, isFading: true } : each,
+          isUndone(each, use(WorkloadStore), nowMs) ? { ...each, isFading: true } : each,
         ),
       ),
     ...[...flows.logs.books].flatMap(([party, waits]) => logFindings(party, waits, nowMs)),
@@ -219,7 +219,7 @@ export const situationOf = (use: Use, nowMs: UnixMs): Situation => {
     ...(flows.resumption.isSettling(nowMs) && { restoredMs: flows.resumption.restoredMs }),
     findings: [...seen, ...ofPods],
     calls,
-    waiting: new Set(parties.filter((party) => mayOnlyWait(party, use(WaitBook), nowMs))),
+    waiting: new Set(parties.filter((party) => mayOnlyWait(party, use(WaitStore), nowMs))),
     traffic: flows.signals.traffic(),
     aliveMs: new Map([...flows.parties.all()].map((party) => [party, party.aliveMs])),
     changes: new Map(

@@ -124,7 +124,7 @@ export interface TraceOptions {
   readonly requests?: RequestLedger;
 }
 
-export class TraceKnowledge {
+export class GraphStore {
   callListener: CallListener | null = null;
   readonly nodes: NodeTable;
   readonly services: ServiceTable;

@@ -3,14 +3,14 @@
 import type { Module } from '../core/module.ts';
 import { PodDirectory } from '../core/pod-directory.ts';
 import { RequestLedger } from '../requests/ledger.ts';
-import { TraceKnowledge, type TraceLimits } from './graph-store.ts';
+import { GraphStore, type TraceLimits } from './graph-store.ts';
 import { traceMetricsText } from './prometheus-text.ts';
 import { readGraph } from './read-graph.ts';
 
 /** Deduplicates and pairs spans, and keeps the service graph and the totals of each operation. */
 export const graph: Module<{ readonly seed?: number; readonly traceLimits?: TraceLimits }> = {
   start: (use, { seed = 0, traceLimits }) => {
-    const store = new TraceKnowledge({
+    const store = new GraphStore({
       ...(traceLimits && { limits: traceLimits }),
       seed,
       pods: use(PodDirectory),

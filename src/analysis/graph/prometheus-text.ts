@@ -6,7 +6,7 @@
 
 import type { ConnectionType, GraphNode, Said } from '../../base/domain/service-graph.ts';
 import { SPAN_KIND, SPAN_STATUS } from '../../base/domain/telemetry.ts';
-import type { TraceKnowledge } from './graph-store.ts';
+import type { GraphStore } from './graph-store.ts';
 import { TOTAL_BOUNDS_MS, type TotalDurations } from './totals.ts';
 
 const NS_PER_S = 1e9;
@@ -87,12 +87,12 @@ const nodeLabel = ({ kind, name, system }: GraphNode): string => {
  * Renders the totals since each series began.
  * @param limit applies to operations and to edges separately; the most recently seen come first
  */
-export const traceMetricsText = (traces: TraceKnowledge, limit: number): string => {
+export const traceMetricsText = (traces: GraphStore, limit: number): string => {
   const families = [...redFamilies(traces, limit), ...graphFamilies(traces, limit)];
   return `${families.map((family) => family.text()).join('\n')}\n`;
 };
 
-const redFamilies = (traces: TraceKnowledge, limit: number): readonly MetricFamily[] => {
+const redFamilies = (traces: GraphStore, limit: number): readonly MetricFamily[] => {
   const calls = new MetricFamily(
     'traces_span_metrics_calls_total',
     'counter',
@@ -132,7 +132,7 @@ const redFamilies = (traces: TraceKnowledge, limit: number): readonly MetricFami
   return [calls, duration, omitted('operations', newest.length - limit)];
 };
 
-const graphFamilies = (traces: TraceKnowledge, limit: number): readonly MetricFamily[] => {
+const graphFamilies = (traces: GraphStore, limit: number): readonly MetricFamily[] => {
   const prefix = 'traces_service_graph_request';
   const requests = new MetricFamily(`${prefix}_total`, 'counter', 'Requests between two nodes.');
   const failed = new MetricFamily(`${prefix}_failed_total`, 'counter', 'Requests that failed.');

@@ -15,7 +15,7 @@ import type {
 import { isCallee } from '../core/span-kinds.ts';
 import { BUCKETS, meanNs, quantileNs } from '../histograms/log-linear.ts';
 import { EDGE_HISTOGRAM, EDGE_SUM } from './edge-store.ts';
-import type { TraceKnowledge } from './graph-store.ts';
+import type { GraphStore } from './graph-store.ts';
 import type { HistogramPool, PageExemplars } from './histogram-pool.ts';
 import { LEFT_OUT, RED_SUM } from './red-store.ts';
 import { OVERFLOW_SERVICE } from './service-table.ts';
@@ -31,7 +31,7 @@ export interface Limited<Value> {
 
 /** RED metrics of the operations that had requests in a time range, optionally of one service only. */
 export const readRed = (
-  traces: TraceKnowledge,
+  traces: GraphStore,
   { sinceMs, untilMs, limit }: TraceRange,
   service?: string,
 ): Limited<readonly RedRow[]> => {
@@ -56,7 +56,7 @@ const isRequestTo = (route: string, operation: string): boolean =>
 
 /** Request totals of each service that had any in a time range, optionally of one service or route only. */
 export const readServed = (
-  traces: TraceKnowledge,
+  traces: GraphStore,
   { sinceMs, untilMs }: Pick<TraceRange, 'sinceMs' | 'untilMs'>,
   service?: string,
   route?: string,
@@ -101,7 +101,7 @@ interface ServedSeries {
 }
 
 const servedRow = (
-  traces: TraceKnowledge,
+  traces: GraphStore,
   { service, series, isPartial }: ServedSeries,
   range: Range,
   reasons: readonly number[],
@@ -131,7 +131,7 @@ const servedRow = (
 /** Weights can be fractions, so sums taken in different orders differ by a rounding error. */
 const remainder = (all: number, part: number): number => (all - part > 1e-6 * all ? all - part : 0);
 
-const edgesFrom = (traces: TraceKnowledge, from: Omit<ServiceId, 'version'>) =>
+const edgesFrom = (traces: GraphStore, from: Omit<ServiceId, 'version'>) =>
   [...traces.edges.all()].filter(([, { client }]) => {
     const { kind, namespace, name, saidBy } = traces.nodes.get(client);
     return (
@@ -144,7 +144,7 @@ const edgesFrom = (traces: TraceKnowledge, from: Omit<ServiceId, 'version'>) =>
 
 /** The nodes that a service called in a time range. `isPaired`: spans of the callee confirm the call. */
 export const readCallees = (
-  traces: TraceKnowledge,
+  traces: GraphStore,
   { sinceMs, untilMs }: Pick<TraceRange, 'sinceMs' | 'untilMs'>,
   from: Omit<ServiceId, 'version'>,
 ): readonly { readonly node: GraphNode; readonly isPaired: boolean }[] => {
@@ -162,7 +162,7 @@ export const readCallees = (
 
 /** Totals of the requests that a service sent to the nodes named `to`, with client-side durations. */
 export const readSent = (
-  traces: TraceKnowledge,
+  traces: GraphStore,
   { sinceMs, untilMs }: Pick<TraceRange, 'sinceMs' | 'untilMs'>,
   { from, to }: { readonly from: Omit<ServiceId, 'version'>; readonly to: string },
 ): RequestTotals => {
@@ -186,7 +186,7 @@ export const readSent = (
 
 /** The nodes and edges that had requests in a time range, and how well their spans are paired. */
 export const readGraph = (
-  traces: TraceKnowledge,
+  traces: GraphStore,
   { sinceMs, untilMs, limit }: TraceRange,
 ): Limited<ServiceGraph> => {
   const range: Range = [bucketNumber(sinceMs), bucketNumber(untilMs)];
@@ -285,7 +285,7 @@ const quantilesIn = (weights: Float64Array): DurationQuantiles => {
   };
 };
 
-const redRow = (traces: TraceKnowledge, series: number, range: Range): RedRow => {
+const redRow = (traces: GraphStore, series: number, range: Range): RedRow => {
   const { red, services, pool } = traces;
   const { buckets } = red;
   const key = red.get(series) ?? { service: 0, kind: 0, operation: null };

@@ -24,7 +24,7 @@ import { type Axis, chooseAxis } from './load.ts';
 import { evaluateRisk } from './risk.ts';
 import { evaluateSaturation, evaluateShape, type Regime, type Saturation } from './shape.ts';
 import { predictTimeToOom, type TimeToOom, timeOnStairs, type Widening } from './time-to-oom.ts';
-import { atItsEnd, estimateTrend, type Load, type Trend } from './trend.ts';
+import { estimateTrend, type Load, recentTrend, type Trend } from './trend.ts';
 
 export type LeakClass =
   | 'leak'
@@ -210,7 +210,7 @@ export const assess = (floor: Floor, options: AssessOptions): Assessment | null 
       : classOfNoGrowth(floor, axis, { whole, jumped: shape.jumped }, limitBytes);
   const classification = stairs === null ? classOfTrend() : 'staircase';
   const isLeak = LEAK_CLASSES.has(classification);
-  const late = isLeak ? atItsEnd(present.x, trend) : trend;
+  const late = isLeak ? recentTrend(present.x, trend) : trend;
   // On a staircase the current step is the baseline, not the line fitted through all steps.
   const floorBytes =
     stairs === null

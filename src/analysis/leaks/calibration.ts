@@ -17,7 +17,7 @@ interface PendingPrediction {
   readonly half95: number;
 }
 
-export interface Growth {
+export interface GrowthObservation {
   readonly key: string;
   readonly segmentStart: number;
   readonly now: number;
@@ -57,7 +57,7 @@ export class Calibration {
   }
 
   /** Scores the pending prediction if it is due, and makes a new one if none is pending. */
-  observe(growth: Growth): void {
+  observe(growth: GrowthObservation): void {
     const pending = this.#pending.get(growth.key);
     if (pending?.madeAt === growth.now) return;
     if (pending !== undefined) {
@@ -71,7 +71,7 @@ export class Calibration {
     for (const key of this.#pending.keys()) if (!keys.has(key)) this.#pending.delete(key);
   }
 
-  #score(pending: PendingPrediction, growth: Growth): boolean {
+  #score(pending: PendingPrediction, growth: GrowthObservation): boolean {
     const elapsed = growth.now - pending.madeAt;
     const reached = growth.level >= pending.level;
     if (!reached && elapsed < GIVE_UP * pending.predicted) return false;
@@ -84,7 +84,7 @@ export class Calibration {
     return true;
   }
 
-  #predict(growth: Growth): void {
+  #predict(growth: GrowthObservation): void {
     const { time, slope } = growth;
     if (!(slope > 0) || !Number.isFinite(time.median) || !(time.lower95 > 0)) return;
     const { at80, at95 } = this.#widening;

@@ -21,7 +21,7 @@ import {
 } from '../../base/domain/heap-ceiling.ts';
 import type { WindowSpec } from '../core/bucket-frame.ts';
 import type { BoundDetector } from '../core/detector.ts';
-import type { ContainerView, KnowledgeView } from '../core/view.ts';
+import type { ContainerView, DetectorView } from '../core/view.ts';
 import { type PodLevel, podLevels } from '../metrics/pod-levels.ts';
 import { chooseMemorySource, type MemorySource } from '../windows/memory-source.ts';
 import { LEAK_CLASSES } from './assess.ts';
@@ -99,7 +99,7 @@ const asWarming = (evidence: Evidence, { ceiling }: CeilingRun): Evidence => ({
 });
 
 /** Returns a function that finds the heap pools of a run. Each gauge is read once for the whole workload. */
-const heapPools = (view: KnowledgeView, nowMs: UnixMs) => {
+const heapPools = (view: DetectorView, nowMs: UnixMs) => {
   const byGauge = new Map<string, Map<string, PodLevel[]>>();
   return ({ runtime: { heapGauge }, facts: { ref } }: CeilingRun): readonly PodLevel[] => {
     if (heapGauge === undefined) return [];
@@ -170,9 +170,9 @@ const heapEvidence = (
 
 /** Wraps a view so that the trend analysis sees modified container facts. */
 const withFacts = (
-  view: KnowledgeView,
+  view: DetectorView,
   change: (facts: ContainerFacts) => ContainerFacts,
-): KnowledgeView => ({
+): DetectorView => ({
   resolutionMs: view.resolutionMs,
   use: view.use,
   at: (resolutionMs) => withFacts(view.at(resolutionMs), change),
@@ -206,7 +206,7 @@ export class Ceilings implements BoundDetector {
     this.#trend = trend;
   }
 
-  detect(view: KnowledgeView, nowMs: UnixMs): readonly Evidence[] {
+  detect(view: DetectorView, nowMs: UnixMs): readonly Evidence[] {
     const declaring = view.containers().filter(({ facts }) => facts.heapCeiling !== undefined);
     const keys = new Set(declaring.map(({ facts }) => keyOf(facts.ref)));
     for (const key of this.#runs.keys()) if (!keys.has(key)) this.#runs.delete(key);

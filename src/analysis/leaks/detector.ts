@@ -8,7 +8,7 @@ import { durationMs } from '../../base/domain/duration.ts';
 import { containerKey } from '../../base/domain/entity.ts';
 import type { Evidence } from '../../base/domain/evidence.ts';
 import { type BoundDetector, defineDetector } from '../core/detector.ts';
-import type { KnowledgeView } from '../core/view.ts';
+import type { DetectorView } from '../core/view.ts';
 import { chooseMemorySource } from '../windows/memory-source.ts';
 import { Ceilings } from './ceilings.ts';
 import { Ladder } from './ladder.ts';
@@ -37,7 +37,7 @@ class FixedResolution implements BoundDetector {
     this.#horizonMs = horizonMs;
   }
 
-  detect(view: KnowledgeView, nowMs: UnixMs): readonly Evidence[] {
+  detect(view: DetectorView, nowMs: UnixMs): readonly Evidence[] {
     const urgency = within(this.#horizonMs, LAST_BUCKETS * this.resolutionMs);
     const containers = view.containers();
     const replacementMs = usualReplacementMs(containers.map(({ facts }) => facts));

@@ -3,7 +3,7 @@
 
 import { at, mean, tabulate } from '../../theory/series/element.ts';
 import { findFalls, removeSaw } from '../../theory/series/sawtooth.ts';
-import type { BucketSeries, Figures } from '../core/gauge-view.ts';
+import type { BucketSeries, BucketValues } from '../core/gauge-view.ts';
 import type { Segment } from './segment.ts';
 
 /** The baseline of one container run as points of equal weight; x counts buckets from the segment's start. */
@@ -50,7 +50,7 @@ const filledRows = (buckets: BucketSeries, segment: Segment): Rows => {
     if (at(buckets.count, i) > 0 && at(buckets.max, i) < MAX_BYTES) kept.push(i);
   }
   const index = Int32Array.from(kept);
-  const pick = (values: Figures): Float64Array =>
+  const pick = (values: BucketValues): Float64Array =>
     tabulate(index.length, (k) => at(values, at(index, k)));
   const offset = (buckets.startMs - segment.startMs) / buckets.stepMs + 0.5;
   return {

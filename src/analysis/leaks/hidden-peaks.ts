@@ -9,7 +9,7 @@ import { at } from '../../theory/series/element.ts';
 import { fitLine } from '../../theory/series/least-squares.ts';
 import { median, quantile } from '../../theory/series/quantile.ts';
 import type { GaugeView } from '../core/gauge-view.ts';
-import { EVEN, type Occasion } from './last-chance.ts';
+import { EVEN, type LastChanceContext } from './last-chance.ts';
 import { type Pace, samplesSince } from './pace.ts';
 
 /** As shares of the limit: memory is this high, and has risen this much, half of it above all earlier peaks. */
@@ -49,7 +49,7 @@ const toothOf = ({ x, y }: Samples, limitBytes: number): number => {
 export const hiddenPeaks = (
   { buckets, newestValue }: GaugeView,
   facts: Pick<ContainerFacts, 'startedAtMs' | 'memoryLimitBytes'>,
-  { nowMs, neededMs, highBytes }: Pick<Occasion, 'nowMs' | 'neededMs' | 'highBytes'>,
+  { nowMs, neededMs, highBytes }: Pick<LastChanceContext, 'nowMs' | 'neededMs' | 'highBytes'>,
   hasLeaked: boolean,
 ): Pace | null => {
   const { startedAtMs, memoryLimitBytes: limitBytes } = facts;

@@ -10,20 +10,26 @@ import { type ContainerFacts, containerKey } from '../../base/domain/entity.ts';
 import type { Evidence } from '../../base/domain/evidence.ts';
 import type { WindowSpec } from '../core/bucket-frame.ts';
 import type { BoundDetector } from '../core/detector.ts';
-import type { ContainerView, KnowledgeView } from '../core/view.ts';
+import type { ContainerView, DetectorView } from '../core/view.ts';
 import { chooseMemorySource, isFresh, type MemorySource } from '../windows/memory-source.ts';
 import { BurstWatch } from './burst-watch.ts';
 import { NEW_HIGH_SHARE, usualHigh } from './earlier-highs.ts';
 import { hiddenPeaks } from './hidden-peaks.ts';
 import { lastChance, straightRun } from './last-chance.ts';
-import { type Case, isContested, Level, type LevelSettings, MINIMUM_AGE_BUCKETS } from './level.ts';
 import {
+  isContested,
+  Level,
+  type LevelInput,
+  type LevelSettings,
+  MINIMUM_AGE_BUCKETS,
+} from './level.ts';
+import {
+  adjustedToGrowth,
   asOfNow,
   type ContainerSnapshot,
-  choose,
+  chooseEvaluation,
+  type Evaluation,
   isUnknown,
-  keptInStep,
-  type Look,
   measureOf,
   pauseBuckets,
   unlessFallen,
@@ -31,9 +37,9 @@ import {
 } from './look.ts';
 import { evidenceOfPace, PACE_POINTS } from './pace.ts';
 import { growsOnlyAsPageCache } from './page-cache.ts';
-import { evidenceOfRepeat, FormerLives, Growth, likeness } from './previous-runs.ts';
+import { evidenceOfRepeat, matchingPace, PreviousRuns, RunGrowth } from './previous-runs.ts';
 import { risingPeaks } from './rising-peaks.ts';
-import { soonestEndMs } from './soonest-end.ts';
+import { earliestOomMs } from './soonest-end.ts';
 import { sustainedRise } from './sustained-rise.ts';
 import { TemplateHistory } from './template-history.ts';
 import {
@@ -85,15 +91,15 @@ const FADING = 0.9;
 
 interface WatchedRun {
   readonly facts: ContainerFacts;
-  fine: Look | null;
+  fine: Evaluation | null;
   /** Indexed like {@link COARSE}. */
-  readonly coarse: (Look | null)[];
+  readonly coarse: (Evaluation | null)[];
   /** The result of the rules that use only the recent growth rate. */
-  pace: Look | null;
-  burst: Look | null;
-  reported: Look | null;
+  pace: Evaluation | null;
+  burst: Evaluation | null;
+  reported: Evaluation | null;
   readonly bursts: BurstWatch;
-  readonly growth: Growth;
+  readonly growth: RunGrowth;
 }
 
 /**
@@ -129,7 +135,7 @@ const hasUsableSamples = ({ source, nowMs }: ContainerSnapshot): boolean =>
 /** A coarse window is evaluated rarely, and more often as the limit approaches. */
 const isDue = (
   { resolutionMs }: LadderWindow,
-  last: Look | null,
+  last: Evaluation | null,
   subject: ContainerSnapshot,
 ): boolean => {
   if (ageOf(subject) < MINIMUM_AGE_BUCKETS * resolutionMs) return false;
@@ -157,7 +163,7 @@ const canSkip = ({ fine, reported, bursts }: WatchedRun, nowMs: UnixMs): boolean
  * highs, because the baseline at mean load can be above every actual sample.
  */
 const noiseBelowEarlierHighs =
-  (longer: ContainerView | undefined, source: MemorySource | null): Case['reclassify'] =>
+  (longer: ContainerView | undefined, source: MemorySource | null): LevelInput['reclassify'] =>
   ({ headroomBytes, highBytes }, fromMs) => {
     const limitBytes = longer?.facts.memoryLimitBytes ?? 0;
     const bytes = Math.min(limitBytes - headroomBytes, highBytes);
@@ -176,7 +182,7 @@ export class Ladder implements BoundDetector {
   readonly #horizonMs: number | null;
   readonly #leastBytesPerMs: number;
   readonly #watched = new Map<string, WatchedRun>();
-  readonly #previousRuns = new FormerLives();
+  readonly #previousRuns = new PreviousRuns();
   /** The fastest burst of the runs that leaked. */
   readonly #leaked = new TemplateHistory<number>();
   readonly #startupTimes = new StartupTimes();
@@ -193,7 +199,7 @@ export class Ladder implements BoundDetector {
     this.#leastBytesPerMs = setting.minSlopeBytesPerHour / 3_600_000;
   }
 
-  detect(view: KnowledgeView, nowMs: UnixMs): readonly Evidence[] {
+  detect(view: DetectorView, nowMs: UnixMs): readonly Evidence[] {
     const coarse = COARSE.map(({ resolutionMs }) => view.at(resolutionMs).containers());
     const containers = view.containers();
     const replacementMs = usualReplacementMs(
@@ -247,7 +253,7 @@ export class Ladder implements BoundDetector {
       burst: null,
       reported: null,
       bursts: new BurstWatch(),
-      growth: isSameRun ? present.growth : new Growth(),
+      growth: isSameRun ? present.growth : new RunGrowth(),
     };
     this.#watched.set(key, watched);
     return watched;
@@ -316,9 +322,9 @@ export class Ladder implements BoundDetector {
     watched.growth.add(source.gauge);
     const known = watched.fine?.evidence;
     if (watched.fine === null || known === undefined) return;
-    if (known.firing && untilActMs(keptInStep(watched.fine, source.gauge), nowMs) < 0) return;
+    if (known.firing && untilActMs(adjustedToGrowth(watched.fine, source.gauge), nowMs) < 0) return;
     const killedRun = this.#previousRuns.of(fine.facts);
-    const alike = killedRun === null ? null : likeness(source.gauge, fine.facts, killedRun);
+    const alike = killedRun === null ? null : matchingPace(source.gauge, fine.facts, killedRun);
     if (killedRun !== null && alike !== null && alike.leftMs <= horizonMs) {
       const about = { killedRun, horizonMs, nowMs };
       watched.pace = { atMs: nowMs, evidence: evidenceOfRepeat(known, alike, about) };
@@ -380,7 +386,7 @@ export class Ladder implements BoundDetector {
     if (source === null || view.facts.memoryLimitBytes === null) return false;
     if (fine !== null && measureOf(fine.evidence, 'confirmations') > 0) return true;
     const horizonMs = Math.max(needed, this.#horizonMs ?? 0);
-    return soonestEndMs(source.gauge, view.facts, nowMs) < NEAR * horizonMs;
+    return earliestOomMs(source.gauge, view.facts, nowMs) < NEAR * horizonMs;
   }
 
   /** Returns nothing if the same result was reported recently and is not urgent. */
@@ -392,9 +398,9 @@ export class Ladder implements BoundDetector {
       .map((evaluation) =>
         source === null
           ? evaluation
-          : keptInStep(unlessFallen(evaluation, source.gauge), source.gauge),
+          : adjustedToGrowth(unlessFallen(evaluation, source.gauge), source.gauge),
       );
-    const evaluation = choose(evaluations, nowMs);
+    const evaluation = chooseEvaluation(evaluations, nowMs);
     if (evaluation === undefined) return [];
     const { firing, classification } = evaluation.evidence;
     const canWait =

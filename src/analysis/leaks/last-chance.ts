@@ -20,7 +20,7 @@ export const EVEN = 0.3;
 /** No program should run above this fraction of its limit. Above it any growth counts, below it only a proven leak. */
 const NEAR_LIMIT = 0.96;
 
-export interface Occasion {
+export interface LastChanceContext {
   readonly nowMs: UnixMs;
   /** The time that a replacement needs, with a margin. */
   readonly neededMs: number;
@@ -51,7 +51,7 @@ const newestStretch = (
 export const lastChance = (
   { buckets, newestValue }: GaugeView,
   { startedAtMs, memoryLimitBytes }: Pick<ContainerFacts, 'startedAtMs' | 'memoryLimitBytes'>,
-  { nowMs, neededMs, withinMs, isProven, highBytes }: Occasion,
+  { nowMs, neededMs, withinMs, isProven, highBytes }: LastChanceContext,
 ): Pace | null => {
   if (startedAtMs === null || memoryLimitBytes === null) return null;
   if (!(isProven || newestValue > NEAR_LIMIT * memoryLimitBytes)) return null;
@@ -86,7 +86,7 @@ const KEPT = 0.9;
 export const straightRun = (
   { buckets, samples }: GaugeView,
   { startedAtMs, memoryLimitBytes }: Pick<ContainerFacts, 'startedAtMs' | 'memoryLimitBytes'>,
-  { nowMs, neededMs }: Pick<Occasion, 'nowMs' | 'neededMs'>,
+  { nowMs, neededMs }: Pick<LastChanceContext, 'nowMs' | 'neededMs'>,
 ): Pace | null => {
   if (startedAtMs === null || memoryLimitBytes === null || samples > RUN.maxPoints) return null;
   const { x, y } = samplesSince(buckets, startedAtMs + LOADING_MS);

@@ -35,7 +35,7 @@ export interface LevelSettings {
   readonly leastPoints: number;
 }
 
-export interface Case {
+export interface LevelInput {
   readonly container: ContainerView;
   readonly source: MemorySource | null;
   readonly nowMs: UnixMs;
@@ -123,7 +123,7 @@ export class Level {
   }
 
   /** Without enough data, the evidence is `unknown` and gives the reason. */
-  evaluate(subject: Case): Evidence {
+  evaluate(subject: LevelInput): Evidence {
     const ready = this.#prepare(subject);
     const runKey =
       ready.segment === null ? '' : this.#recordRun(subject.container.facts, ready.segment);
@@ -155,7 +155,7 @@ export class Level {
     container,
     source,
     nowMs,
-  }: Case): PreparedInput | { readonly missing: string; readonly segment: Segment | null } {
+  }: LevelInput): PreparedInput | { readonly missing: string; readonly segment: Segment | null } {
     const { startedAtMs, memoryLimitBytes } = container.facts;
     const { resolutionMs } = this.#setting;
     if (source === null) {
@@ -182,7 +182,10 @@ export class Level {
   }
 
   /** `null` if the run has too few samples. */
-  #assess(subject: Case, { source, segment, limitBytes, age }: PreparedInput): Assessment | null {
+  #assess(
+    subject: LevelInput,
+    { source, segment, limitBytes, age }: PreparedInput,
+  ): Assessment | null {
     const { container, nowMs, reclassify, urgency } = subject;
     const { resolutionMs, minSlopeBytesPerHour, leastPoints } = this.#setting;
     const runAge = (nowMs - segment.bornMs) / resolutionMs;
@@ -222,7 +225,12 @@ export class Level {
     return other === null ? found : { ...none, classification: other };
   }
 
-  #evidence(subject: Case, ready: PreparedInput, found: Assessment, runKey: string): Evidence {
+  #evidence(
+    subject: LevelInput,
+    ready: PreparedInput,
+    found: Assessment,
+    runKey: string,
+  ): Evidence {
     const { container, nowMs, urgency } = subject;
     const { resolutionMs } = this.#setting;
     const { segment, source, limitBytes } = ready;
@@ -267,7 +275,7 @@ export class Level {
     return evidence;
   }
 
-  #unknown(subject: Case, segment: Segment | null, missing: string): Evidence {
+  #unknown(subject: LevelInput, segment: Segment | null, missing: string): Evidence {
     const { nowMs, container } = subject;
     return {
       ...this.#about(subject),
@@ -279,7 +287,7 @@ export class Level {
     };
   }
 
-  #about({ container, source }: Case) {
+  #about({ container, source }: LevelInput) {
     const { trigger, detector } = this.#setting;
     return {
       detector,
@@ -293,7 +301,7 @@ export class Level {
   }
 
   /** The measures that are known even without a verdict. */
-  #measures(subject: Case, segment: Segment | null): Record<string, number> {
+  #measures(subject: LevelInput, segment: Segment | null): Record<string, number> {
     const { container, source, nowMs, urgency } = subject;
     const { restartCount, memoryLimitBytes: limitBytes } = container.facts;
     const { resolutionMs } = this.#setting;

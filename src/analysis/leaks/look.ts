@@ -19,7 +19,7 @@ export interface ContainerSnapshot {
   readonly neededMs: number;
 }
 
-export interface Look {
+export interface Evaluation {
   readonly atMs: UnixMs;
   readonly evidence: Evidence;
 }
@@ -27,11 +27,11 @@ export interface Look {
 export const measureOf = ({ measures }: Evidence, name: string): number =>
   measures[name] ?? Number.NaN;
 
-export const isUnknown = (evaluation: Look | null): boolean =>
+export const isUnknown = (evaluation: Evaluation | null): boolean =>
   evaluation === null || evaluation.evidence.classification === 'unknown';
 
 /** Time until the evidence requires action; zero or negative: now. */
-export const untilActMs = ({ evidence, atMs }: Look, nowMs: UnixMs): number =>
+export const untilActMs = ({ evidence, atMs }: Evaluation, nowMs: UnixMs): number =>
   measureOf(evidence, 'lower80TimeToOomMs') - (nowMs - atMs) - measureOf(evidence, 'horizonMs');
 
 /** The longest pause between evaluations: `LONG_PAUSE` buckets, or `QUIET_PAUSE_MS` while nothing fires. */
@@ -41,7 +41,11 @@ const QUIET_PAUSE_MS = 1_800_000;
 const PAUSE_SHARE = 0.25;
 
 /** Returns after how many buckets to evaluate again, given the current memory usage `bytes`. */
-export const pauseBuckets = (evaluation: Look, resolutionMs: number, bytes: number): number => {
+export const pauseBuckets = (
+  evaluation: Evaluation,
+  resolutionMs: number,
+  bytes: number,
+): number => {
   const { evidence, atMs } = evaluation;
   if (measureOf(evidence, 'lower80TimeToOomMs') < 12 * resolutionMs) return 1;
   const isSettled = evidence.firing || measureOf(evidence, 'confirmations') === 0;
@@ -55,9 +59,12 @@ export const pauseBuckets = (evaluation: Look, resolutionMs: number, bytes: numb
 };
 
 /** Chooses the most urgent firing evaluation, or else that of the longest window with a verdict. */
-export const choose = (evaluations: readonly Look[], nowMs: UnixMs): Look | undefined => {
-  let soonest: Look | undefined;
-  let longest: Look | undefined;
+export const chooseEvaluation = (
+  evaluations: readonly Evaluation[],
+  nowMs: UnixMs,
+): Evaluation | undefined => {
+  let soonest: Evaluation | undefined;
+  let longest: Evaluation | undefined;
   for (const evaluation of evaluations) {
     if (!isUnknown(evaluation)) longest = evaluation;
     if (!evaluation.evidence.firing) continue;
@@ -70,9 +77,9 @@ export const choose = (evaluations: readonly Look[], nowMs: UnixMs): Look | unde
 
 /** Stops an evaluation from firing when memory is below its baseline: either memory or the load has fallen since. */
 export const unlessFallen = (
-  evaluation: Look,
+  evaluation: Evaluation,
   { newestValue, newestSampleMs }: GaugeView,
-): Look => {
+): Evaluation => {
   const { evidence, atMs } = evaluation;
   if (!evidence.firing) return evaluation;
   const [floor, limit] = [measureOf(evidence, 'floorBytes'), measureOf(evidence, 'limitBytes')];
@@ -91,7 +98,10 @@ export const unlessFallen = (
  * Advances the countdown of a firing evaluation only as far as memory has actually grown: a full cache gets no closer
  * to the limit, whatever its trend. Staircases are exempt, because they are flat between steps.
  */
-export const keptInStep = (evaluation: Look, { newestValue, newestSampleMs }: GaugeView): Look => {
+export const adjustedToGrowth = (
+  evaluation: Evaluation,
+  { newestValue, newestSampleMs }: GaugeView,
+): Evaluation => {
   const { evidence, atMs } = evaluation;
   if (!evidence.firing || evidence.classification === 'staircase') return evaluation;
   const risenBytes = newestValue - measureOf(evidence, 'floorBytes');
@@ -102,7 +112,7 @@ export const keptInStep = (evaluation: Look, { newestValue, newestSampleMs }: Ga
 
 /** Subtracts the elapsed time from the predicted times to OOM. */
 export const asOfNow = (
-  { evidence, atMs }: Look,
+  { evidence, atMs }: Evaluation,
   { newestSampleMs }: GaugeView,
   nowMs: UnixMs,
 ): Evidence => {

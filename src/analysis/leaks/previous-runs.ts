@@ -26,7 +26,7 @@ export interface KilledRun {
 }
 
 /** A run's mean growth rate, from its first and its newest sample. */
-export class Growth {
+export class RunGrowth {
   #first: Pick<GaugeView, 'newestSampleMs' | 'newestValue'> | null = null;
   #newest = { newestSampleMs: 0, newestValue: 0 };
 
@@ -46,7 +46,7 @@ export class Growth {
 }
 
 /** The latest OOM-killed run of each container of a workload. It applies only to the same pod template. */
-export class FormerLives {
+export class PreviousRuns {
   readonly #killedRuns = new Map<string, KilledRun & { readonly templateHash: string }>();
 
   /** Call only for OOM kills. Runs that this operator ended must not count, or a mistake would confirm itself. */
@@ -67,7 +67,7 @@ export class FormerLives {
 }
 
 /** Compares a run, from its start, with an OOM-killed one; `null` if it grows differently. */
-export const likeness = (
+export const matchingPace = (
   { buckets, newestValue }: GaugeView,
   { startedAtMs, memoryLimitBytes }: ContainerFacts,
   killedRun: KilledRun,

@@ -8,7 +8,7 @@ import { at } from '../../theory/series/element.ts';
 import { fitLine } from '../../theory/series/least-squares.ts';
 import type { GaugeView } from '../core/gauge-view.ts';
 import { NEW_HIGH_SHARE } from './earlier-highs.ts';
-import { EVEN, type Occasion } from './last-chance.ts';
+import { EVEN, type LastChanceContext } from './last-chance.ts';
 import { type Pace, samplesSince } from './pace.ts';
 import { SPARE_SHARE } from './urgency.ts';
 
@@ -34,7 +34,7 @@ const levelsOff = (highs: readonly number[]): boolean => {
 export const risingPeaks = (
   { buckets }: GaugeView,
   { startedAtMs, memoryLimitBytes }: Pick<ContainerFacts, 'startedAtMs' | 'memoryLimitBytes'>,
-  { nowMs, neededMs, highBytes }: Pick<Occasion, 'nowMs' | 'neededMs' | 'highBytes'>,
+  { nowMs, neededMs, highBytes }: Pick<LastChanceContext, 'nowMs' | 'neededMs' | 'highBytes'>,
 ): Pace | null => {
   if (startedAtMs === null || memoryLimitBytes === null) return null;
   const { x, y } = samplesSince(buckets, Math.max(startedAtMs, nowMs - STRETCH.most * neededMs));

@@ -11,7 +11,7 @@ const PARTS = [0.25, 0.5, 1] as const;
  * A cheap lower bound on the time to OOM, from the fastest recent growth. It selects the containers that need a full
  * evaluation.
  */
-export const soonestEndMs = (
+export const earliestOomMs = (
   { buckets, newestValue }: GaugeView,
   { startedAtMs, memoryLimitBytes }: Pick<ContainerFacts, 'startedAtMs' | 'memoryLimitBytes'>,
   nowMs: UnixMs,

@@ -8,7 +8,7 @@ import type { ContainerFacts } from '../../base/domain/entity.ts';
 import { at } from '../../theory/series/element.ts';
 import { fitLine } from '../../theory/series/least-squares.ts';
 import type { GaugeView } from '../core/gauge-view.ts';
-import type { Occasion } from './last-chance.ts';
+import type { LastChanceContext } from './last-chance.ts';
 import { type Pace, samplesSince } from './pace.ts';
 import { leadMs, longestLeadMs } from './urgency.ts';
 
@@ -28,7 +28,7 @@ const STARTING_MS = 120_000;
 export const sustainedRise = (
   { buckets, newestValue, newestSampleMs, sampleIntervalMs }: GaugeView,
   facts: Pick<ContainerFacts, 'startedAtMs' | 'memoryLimitBytes'>,
-  { nowMs, neededMs, highBytes }: Pick<Occasion, 'nowMs' | 'neededMs' | 'highBytes'>,
+  { nowMs, neededMs, highBytes }: Pick<LastChanceContext, 'nowMs' | 'neededMs' | 'highBytes'>,
 ): Pace | null => {
   const { startedAtMs, memoryLimitBytes: limitBytes } = facts;
   if (startedAtMs === null || limitBytes === null) return null;

@@ -14,7 +14,7 @@ const MIN_LATE_POINTS = 6;
  * warm-up, and too low and flat for an accelerating leak. Recent points are weighted by how far their slope differs
  * beyond its standard error.
  */
-export const atItsEnd = (x: Float64Array, trend: Trend): Trend => {
+export const recentTrend = (x: Float64Array, trend: Trend): Trend => {
   const n = x.length;
   const from = n - Math.max(MIN_LATE_POINTS, Math.round(LATE_SHARE * n));
   const late = fitLine(x, trend.adjusted, from);

@@ -4,25 +4,25 @@ import type { AnalysisAnswer, AnalysisQuery } from '../../base/domain/analysis.t
 import { type Fact, known, unknown } from '../../base/domain/fact.ts';
 import type { Figures } from '../../base/domain/measured.ts';
 import { isLogCount, LOG_COUNTS } from '../../base/domain/metrics.ts';
-import type { CoverageBook } from '../coverage/coverage-store.ts';
+import type { CoverageStore } from '../coverage/coverage-store.ts';
 import { countLogs, measure } from '../metrics/measure.ts';
 import type { MetricView } from '../metrics/metric-view.ts';
-import type { Speaker } from '../metrics/speakers.ts';
+import type { PodEntities } from '../metrics/speakers.ts';
 
 /** The pods of a query. `rest` omits the pod that the query excludes; `null`: it excludes none of them. */
 export interface QueriedPods {
-  readonly selected: readonly Speaker[];
-  readonly rest: readonly Speaker[] | null;
+  readonly selected: readonly PodEntities[];
+  readonly rest: readonly PodEntities[] | null;
 }
 
 export const measured = (
   { metric: quantity, attributes, sinceMs: fromMs, untilMs: toMs }: AnalysisQuery<'measured'>,
   { selected, rest }: QueriedPods,
   metrics: MetricView,
-  coverage: CoverageBook,
+  coverage: CoverageStore,
 ): Omit<AnalysisAnswer<'measured'>, 'kind'> => {
   const window = { fromMs, toMs };
-  const valuesOf = (pods: readonly Speaker[]): Fact<Figures> => {
+  const valuesOf = (pods: readonly PodEntities[]): Fact<Figures> => {
     if (!isLogCount(quantity)) return measure(metrics, pods, { quantity, attributes }, window);
     // An application may log nothing for hours. While its other telemetry arrives, no logs means a count of zero.
     const { signals } = LOG_COUNTS[quantity];

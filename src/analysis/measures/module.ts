@@ -3,11 +3,11 @@
 import type { PodsRange } from '../../base/domain/analysis.ts';
 import type { Module } from '../core/module.ts';
 import { PodDirectory } from '../core/pod-directory.ts';
-import { CoverageBook } from '../coverage/coverage-store.ts';
-import { TraceKnowledge } from '../graph/graph-store.ts';
+import { CoverageStore } from '../coverage/coverage-store.ts';
+import { GraphStore } from '../graph/graph-store.ts';
 import { readRed } from '../graph/read-graph.ts';
 import { MetricView } from '../metrics/metric-view.ts';
-import { speakersOf } from '../metrics/speakers.ts';
+import { entitiesOfPods } from '../metrics/speakers.ts';
 import { RequestLedger } from '../requests/ledger.ts';
 import { measured, type QueriedPods } from './measured.ts';
 import { served } from './served.ts';
@@ -17,7 +17,7 @@ const podsIn = (
   pods: PodDirectory,
   { podUids, workload, besides, untilMs }: PodsRange,
 ): QueriedPods => {
-  const selected = speakersOf(
+  const selected = entitiesOfPods(
     pods,
     workload === undefined ? podUids : pods.podsOf(workload),
     untilMs,
@@ -29,7 +29,7 @@ const podsIn = (
 /** Queries of the requests and metrics of pods and services in a time range, for invariants, guards and the console. */
 export const measures: Module = {
   start: (use) => {
-    const [pods, graph, coverage] = [use(PodDirectory), use(TraceKnowledge), use(CoverageBook)];
+    const [pods, graph, coverage] = [use(PodDirectory), use(GraphStore), use(CoverageStore)];
     const stores = { metrics: use(MetricView), requests: use(RequestLedger) };
     return {
       queries: {

@@ -5,12 +5,12 @@ import type { HeardTime } from '../../base/domain/coverage.ts';
 import { type ObservedRate, rateOf, type ServedRequests } from '../../base/domain/measured.ts';
 import type { RequestTotals } from '../../base/domain/service-graph.ts';
 import type { Use } from '../core/stores.ts';
-import { CoverageBook } from '../coverage/coverage-store.ts';
-import { TraceKnowledge } from '../graph/graph-store.ts';
+import { CoverageStore } from '../coverage/coverage-store.ts';
+import { GraphStore } from '../graph/graph-store.ts';
 import { BUCKET_MS } from '../graph/time-buckets.ts';
-import type { Window } from '../metrics/metric-view.ts';
+import type { MetricWindow } from '../metrics/metric-view.ts';
 import { MetricView } from '../metrics/metric-view.ts';
-import type { Speaker } from '../metrics/speakers.ts';
+import type { PodEntities } from '../metrics/speakers.ts';
 import type { Account } from '../requests/account.ts';
 import { RequestLedger } from '../requests/ledger.ts';
 import { observedRate } from '../requests/observed-rate.ts';
@@ -34,8 +34,8 @@ const withDeleted = (accounts: readonly Account[]): readonly Account[] => [
 
 /** The rate of spans counted by name, over the complete buckets in which their pods sent telemetry. */
 const rateOfSpans = (
-  count: (window: Window) => RequestTotals | 'unknown' | null,
-  window: Window,
+  count: (window: MetricWindow) => RequestTotals | 'unknown' | null,
+  window: MetricWindow,
   heard: HeardTime | null,
 ): ObservedRate => {
   const windowMs = window.toMs - window.fromMs;
@@ -64,27 +64,27 @@ export const served = (
   { selected, rest }: QueriedPods,
   use: Use,
 ): Omit<AnalysisAnswer<'served'>, 'kind'> => {
-  const [traces, coverage] = [use(TraceKnowledge), use(CoverageBook)];
+  const [traces, coverage] = [use(GraphStore), use(CoverageStore)];
   const store = { metrics: use(MetricView), requests: use(RequestLedger) };
   const { route, to, sinceMs: fromMs, untilMs: toMs } = query;
   const podUids = selected.map(({ podUid }) => podUid);
   const window = { fromMs, toMs };
   const heard = coverage.heardTime(podUids, toMs);
   if (to !== undefined) {
-    const count = (within: Window) => sentBySpans(traces, selected, within, to);
+    const count = (within: MetricWindow) => sentBySpans(traces, selected, within, to);
     const sent = coverage.isSending(podUids, ['traces'], toMs) ? count(window) : null;
     return {
       all: sent && { ...sent, ...rateOfSpans(count, window, heard) },
       others: null,
     };
   }
-  const read = (pods: readonly Speaker[]): ServedRequests | null => {
+  const read = (pods: readonly PodEntities[]): ServedRequests | null => {
     const isWhole = pods === selected;
     // Telemetry from the workload does not prove that the remaining pods send any.
     const mayBeIdle = isWhole && heard !== null;
     const accounts = pods.flatMap(({ podUid }) => store.requests.find(podUid) ?? []);
     const rate = observedRate(isWhole ? withDeleted(accounts) : accounts, window, heard);
-    const count = (within: Window) =>
+    const count = (within: MetricWindow) =>
       route === undefined
         ? servedBy(accounts, within)
         : totalsOfRoute(store, traces, { pods, route, window: within, isWhole });

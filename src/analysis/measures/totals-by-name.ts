@@ -11,12 +11,12 @@ import type {
   ServiceRedRow,
   WorkloadRedRow,
 } from '../../base/domain/service-graph.ts';
-import type { TraceKnowledge } from '../graph/graph-store.ts';
+import type { GraphStore } from '../graph/graph-store.ts';
 import { readSent, readServed } from '../graph/read-graph.ts';
 import { type EntityKey, type ServiceName, serviceEntity } from '../metrics/entity.ts';
-import type { Window } from '../metrics/metric-view.ts';
+import type { MetricWindow } from '../metrics/metric-view.ts';
 import { type RedSources, redByMetrics, redOfEntities } from '../metrics/service-red.ts';
-import type { Speaker } from '../metrics/speakers.ts';
+import type { PodEntities } from '../metrics/speakers.ts';
 import type { Account } from '../requests/account.ts';
 import type { RequestLedger } from '../requests/ledger.ts';
 import { servedBy } from '../requests/read-ledger.ts';
@@ -24,7 +24,7 @@ import { servedBy } from '../requests/read-ledger.ts';
 type Stores = RedSources & { readonly requests: RequestLedger };
 
 /** The service that the pods share; `null`: none is known, or there are several. */
-const serviceOf = (traces: TraceKnowledge, pods: readonly Speaker[]): ServiceName | null => {
+const serviceOf = (traces: GraphStore, pods: readonly PodEntities[]): ServiceName | null => {
   const services = pods.flatMap(({ podUid }) => traces.serviceOfPod(podUid) ?? []);
   const [service] = services;
   return service !== undefined && new Set(services.map(serviceEntity)).size === 1 ? service : null;
@@ -33,7 +33,7 @@ const serviceOf = (traces: TraceKnowledge, pods: readonly Speaker[]): ServiceNam
 /** Lists each service once, busiest first. Metrics are preferred to spans if they count any requests. */
 export const serviceTotals = (
   store: Stores,
-  traces: TraceKnowledge,
+  traces: GraphStore,
   query: AnalysisQuery<'red'>,
 ): { readonly services: readonly ServiceRedRow[]; readonly byMetrics: readonly MetricRedRow[] } => {
   // Apply the limit last, or a service whose metrics were cut off would be listed by its spans.
@@ -57,7 +57,7 @@ export const serviceTotals = (
 /** The ledger's totals for each workload, busiest first. */
 export const workloadTotals = (
   store: Stores,
-  traces: TraceKnowledge,
+  traces: GraphStore,
   { sinceMs: fromMs, untilMs: toMs, service, limit }: AnalysisQuery<'red'>,
 ): readonly WorkloadRedRow[] => {
   const isSelected = ({ facts: { ref } }: Account): boolean =>
@@ -73,17 +73,17 @@ export const workloadTotals = (
 };
 
 interface RouteQuery {
-  readonly pods: readonly Speaker[];
+  readonly pods: readonly PodEntities[];
   /** `pods` are all the pods of their workload. */
   readonly isWhole: boolean;
   readonly route: string;
-  readonly window: Window;
+  readonly window: MetricWindow;
 }
 
 /** Totals of a route; metrics also give a rate. `null`: no requests. `unknown`: spans cannot be split that finely. */
 export const totalsOfRoute = (
   store: Stores,
-  traces: TraceKnowledge,
+  traces: GraphStore,
   { pods, isWhole, route, window }: RouteQuery,
 ): (RequestTotals & { readonly perSecond?: number }) | 'unknown' | null => {
   const requestsOf = (entity: EntityKey): number => {
@@ -117,9 +117,9 @@ export const totalsOfRoute = (
 
 /** The requests that some pods sent to a node of the service graph, from their spans; `null`: unknown. */
 export const sentBySpans = (
-  traces: TraceKnowledge,
-  pods: readonly Speaker[],
-  { fromMs, toMs }: Window,
+  traces: GraphStore,
+  pods: readonly PodEntities[],
+  { fromMs, toMs }: MetricWindow,
   to: string,
 ): RequestTotals | null => {
   const from = serviceOf(traces, pods);

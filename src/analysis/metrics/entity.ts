@@ -7,7 +7,7 @@ import type { EntityScope, MetricSeries } from '../../base/domain/metrics.ts';
 import type { ServiceId } from '../../base/domain/service-graph.ts';
 import type { DropReason } from '../core/drop-reason.ts';
 import type { PodDirectory } from '../core/pod-directory.ts';
-import { lifeStartMs } from '../core/pod-directory.ts';
+import { runStartMs } from '../core/pod-directory.ts';
 
 export type EntityKey = string;
 
@@ -52,7 +52,7 @@ export interface Entity {
   readonly key: EntityKey;
   readonly kind: EntityScope;
   /** Earlier points are dropped. */
-  readonly lifeStartMs: UnixMs;
+  readonly runStartMs: UnixMs;
 }
 
 /** Why a series has no entity. */
@@ -60,7 +60,7 @@ export type EntityRefusal = DropReason | 'unknown_node' | 'unknown_workload';
 
 const serviceOf = (claim: IdentityClaim): Entity | null => {
   const key = serviceEntityOf(claim);
-  return key === null ? null : { key, kind: 'service', lifeStartMs: 0 };
+  return key === null ? null : { key, kind: 'service', runStartMs: 0 };
 };
 
 const containerOf = (claim: IdentityClaim, pods: PodDirectory): Entity | EntityRefusal => {
@@ -69,7 +69,7 @@ const containerOf = (claim: IdentityClaim, pods: PodDirectory): Entity | EntityR
     return {
       key: `container/${identity.key}`,
       kind: 'container',
-      lifeStartMs: lifeStartMs(identity.facts),
+      runStartMs: runStartMs(identity.facts),
     };
   }
   switch (identity.reason) {
@@ -87,12 +87,12 @@ const containerOf = (claim: IdentityClaim, pods: PodDirectory): Entity | EntityR
 const podOf = (claim: IdentityClaim, pods: PodDirectory): Entity | EntityRefusal => {
   const pod = pods.identifyPod(claim);
   if (typeof pod === 'string') return pod;
-  return { key: podEntity(pod.uid), kind: 'pod', lifeStartMs: pod.createdAtMs };
+  return { key: podEntity(pod.uid), kind: 'pod', runStartMs: pod.createdAtMs };
 };
 
 const nodeOf = ({ nodeName }: IdentityClaim, pods: PodDirectory): Entity | EntityRefusal =>
   nodeName !== undefined && pods.hasNode(nodeName)
-    ? { key: nodeEntity(nodeName), kind: 'node', lifeStartMs: 0 }
+    ? { key: nodeEntity(nodeName), kind: 'node', runStartMs: 0 }
     : 'unknown_node';
 
 const workloadOf = (series: MetricSeries, pods: PodDirectory): Entity | EntityRefusal => {
@@ -104,7 +104,7 @@ const workloadOf = (series: MetricSeries, pods: PodDirectory): Entity | EntityRe
     ? {
         key: workloadEntity(namespace, workload.kind, workload.name),
         kind: 'workload',
-        lifeStartMs: 0,
+        runStartMs: 0,
       }
     : 'unknown_workload';
 };

@@ -10,8 +10,8 @@ import { countFigure, type Figures, isLongEnough, rateOf } from '../../base/doma
 import type { Distribution } from '../../base/domain/metrics.ts';
 import { Histogram } from '../histograms/histogram.ts';
 import type { EntityKey } from './entity.ts';
-import type { MetricView, Selector, Window } from './metric-view.ts';
-import type { Speaker } from './speakers.ts';
+import type { MetricView, MetricWindow, Selector } from './metric-view.ts';
+import type { PodEntities } from './speakers.ts';
 
 export type Metric = Omit<Selector, 'entity'>;
 
@@ -47,7 +47,7 @@ const countsOf = (
   view: MetricView,
   entities: readonly EntityKey[],
   metric: Metric,
-  window: Window,
+  window: MetricWindow,
 ): PodResult => {
   const { quantity } = metric;
   let [isSilent, hasBegun] = [false, false];
@@ -76,9 +76,9 @@ const countsOf = (
 
 const readPod = (
   view: MetricView,
-  { entities }: Speaker,
+  { entities }: PodEntities,
   metric: Metric,
-  window: Window,
+  window: MetricWindow,
 ): PodResult => {
   const readings = entities.flatMap((entity) => view.levelsOver({ ...metric, entity }, window));
   return readings.length > 0 ? levelsOf(readings) : countsOf(view, entities, metric, window);
@@ -103,7 +103,7 @@ const summarizeLevels = (result: readonly Levels[]): Figures => {
  */
 const summarizeCounts = (
   result: readonly Counts[],
-  window: Window,
+  window: MetricWindow,
   isPartial: boolean,
 ): Figures => {
   const windowMs = window.toMs - window.fromMs;
@@ -128,9 +128,9 @@ const summarizeCounts = (
 /** Aggregates a metric over pods in a window, or returns why it is unknown. */
 export const measure = (
   view: MetricView,
-  pods: readonly Speaker[],
+  pods: readonly PodEntities[],
   metric: Metric,
-  window: Window,
+  window: MetricWindow,
 ): Fact<Figures> => {
   const answers = pods.map((pod) => ({
     pod,
@@ -163,11 +163,11 @@ export const measure = (
 /** Adds up the log records of pods in a window. @param heardMs since when their telemetry arrives */
 export const countLogs = (
   view: MetricView,
-  pods: readonly Speaker[],
+  pods: readonly PodEntities[],
   metric: Metric,
-  { heardMs, ...window }: Window & { readonly heardMs: UnixMs },
+  { heardMs, ...window }: MetricWindow & { readonly heardMs: UnixMs },
 ): Figures => {
-  const countIn = (within: Window): number =>
+  const countIn = (within: MetricWindow): number =>
     pods
       .flatMap(({ entities }) =>
         entities.flatMap((entity) => view.counts({ ...metric, entity }, within)),

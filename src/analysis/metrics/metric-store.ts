@@ -201,7 +201,7 @@ export class MetricStore {
     const place = this.#place(point, pods);
     if (typeof place === 'string') return place;
     const { record, stored } = place;
-    if (timeMs < record.entity.lifeStartMs) return 'before_start';
+    if (timeMs < record.entity.runStartMs) return 'before_start';
     if (
       point.kind === 'distribution' &&
       (this.#isFull(record, 0) || this.#isReservedForOtlp(point))
@@ -272,7 +272,7 @@ export class MetricStore {
   /** Finds or creates the record of an entity, which may have begun a new container run. */
   #recordOf(entity: Entity): EntityRecord | undefined {
     const known = this.#entities.get(entity.key);
-    if (known?.entity.lifeStartMs === entity.lifeStartMs) return known;
+    if (known?.entity.runStartMs === entity.runStartMs) return known;
     if (known === undefined && this.#entities.size >= this.limits.maxEntities) return undefined;
     const record: EntityRecord =
       known === undefined

@@ -19,7 +19,7 @@ import type { Increment, StoredSeries } from './stored-series.ts';
  */
 export type UnknownReason = 'absent' | 'stale' | 'closed' | 'gap' | 'contested';
 
-export type Reading<Answer> =
+export type MetricResult<Answer> =
   | ({ readonly known: true } & Answer)
   | { readonly known: false; readonly reason: UnknownReason };
 
@@ -31,7 +31,7 @@ export interface Selector {
 }
 
 /** The period (fromMs, toMs], rounded to whole buckets of the store. */
-export interface Window {
+export interface MetricWindow {
   readonly fromMs: UnixMs;
   readonly toMs: UnixMs;
 }
@@ -116,7 +116,7 @@ export class MetricView {
   levels(
     selector: Selector,
     atMs: UnixMs,
-  ): readonly (Reading<TimedValue> & { readonly attributes: StoredSeries['attributes'] })[] {
+  ): readonly (MetricResult<TimedValue> & { readonly attributes: StoredSeries['attributes'] })[] {
     return this.#matching(selector)
       .filter(({ levels }) => levels !== undefined)
       .map((series) => ({ ...levelOf(series, atMs), attributes: series.attributes }));
@@ -125,8 +125,11 @@ export class MetricView {
   /** Returns each matching gauge's value at the end of a window, and its values within it, at most one per bucket. */
   levelsOver(
     selector: Selector,
-    { fromMs, toMs }: Window,
-  ): readonly { readonly last: Reading<TimedValue>; readonly values: readonly TimedValue[] }[] {
+    { fromMs, toMs }: MetricWindow,
+  ): readonly {
+    readonly last: MetricResult<TimedValue>;
+    readonly values: readonly TimedValue[];
+  }[] {
     return this.#matching(selector).flatMap((series) => {
       const values = series.levels?.between(fromMs, toMs);
       return values === undefined ? [] : [{ last: levelOf(series, toMs), values }];
@@ -134,7 +137,7 @@ export class MetricView {
   }
 
   /** Returns the growth of counters, or the number of measurements, in a window. */
-  rate(selector: Selector, window: Window): Reading<Rate> {
+  rate(selector: Selector, window: MetricWindow): MetricResult<Rate> {
     const matching = this.#matching(selector);
     const reason = reasonOf(matching, window.toMs);
     if (reason !== null) return unknown(reason);
@@ -155,7 +158,7 @@ export class MetricView {
   /** Returns the count of each matching series in a window, and on demand its distributions. */
   counts(
     selector: Selector,
-    window: Window,
+    window: MetricWindow,
   ): readonly {
     readonly attributes: StoredSeries['attributes'];
     readonly count: number;
@@ -169,7 +172,7 @@ export class MetricView {
   }
 
   /** Returns the newest period in which a matching counter grew; `null`: no growth was seen. */
-  lastGrowth(selector: Selector): Window | null {
+  lastGrowth(selector: Selector): MetricWindow | null {
     const times = this.#matching(selector).flatMap(({ grew }) => grew ?? []);
     return times.sort((left, right) => right.toMs - left.toMs)[0] ?? null;
   }
@@ -180,7 +183,7 @@ export class MetricView {
   }
 
   /** Returns the stored distributions of a window, unmerged. */
-  distributions(selector: Selector, window: Window): readonly Distribution[] {
+  distributions(selector: Selector, window: MetricWindow): readonly Distribution[] {
     return this.#matching(selector).flatMap((series) => partsIn(series, window));
   }
 
@@ -198,7 +201,7 @@ export class MetricView {
 const isContested = ({ contestedMs, freshness }: StoredSeries, atMs: UnixMs): boolean =>
   contestedMs !== null && atMs - contestedMs <= freshness.patienceMs;
 
-const levelOf = (series: StoredSeries, atMs: UnixMs): Reading<TimedValue> => {
+const levelOf = (series: StoredSeries, atMs: UnixMs): MetricResult<TimedValue> => {
   if (isContested(series, atMs)) return unknown('contested');
   const missing = series.freshness.missing(atMs);
   if (missing !== null) return unknown(missing);
@@ -209,7 +212,7 @@ const levelOf = (series: StoredSeries, atMs: UnixMs): Reading<TimedValue> => {
 
 const grownIn = (
   series: StoredSeries,
-  { fromMs, toMs }: Window,
+  { fromMs, toMs }: MetricWindow,
 ): { readonly count: number; readonly coveredMs: number } => {
   // Idle time counts as covered if the sender kept exporting.
   const knownMs = series.exports?.coveredMs(fromMs, toMs) ?? 0;
@@ -222,5 +225,5 @@ const grownIn = (
   return { count, coveredMs: Math.max(found?.coveredMs ?? 0, knownMs) };
 };
 
-const partsIn = (series: StoredSeries, { fromMs, toMs }: Window): readonly Distribution[] =>
+const partsIn = (series: StoredSeries, { fromMs, toMs }: MetricWindow): readonly Distribution[] =>
   series.distributions?.between(fromMs, toMs).parts ?? [];

@@ -16,7 +16,13 @@ import {
   serviceEntity,
   serviceOfEntity,
 } from './entity.ts';
-import type { MetricView, Reading, Selector, UnknownReason, Window } from './metric-view.ts';
+import type {
+  MetricResult,
+  MetricView,
+  MetricWindow,
+  Selector,
+  UnknownReason,
+} from './metric-view.ts';
 
 const SERVED = [...REQUEST_METRICS];
 
@@ -50,9 +56,9 @@ interface Sum {
 export const redOfEntities = (
   sources: RedSources,
   reporters: Iterable<EntityKey>,
-  window: Window,
+  window: MetricWindow,
   route?: string,
-): Reading<ServiceRed> => {
+): MetricResult<ServiceRed> => {
   const sum: Sum = {
     requests: 0,
     perSecond: 0,
@@ -150,7 +156,7 @@ const reportersByService = (view: MetricView, serviceOfPod: ServiceOfPod): Itera
 const addEntity = (
   { metrics, requests }: RedSources,
   selector: Selector,
-  window: Window,
+  window: MetricWindow,
   sum: Sum,
 ): UnknownReason | null => {
   const rate = metrics.rate(selector, window);

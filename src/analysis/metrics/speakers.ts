@@ -6,7 +6,7 @@ import { containerEntity, type EntityKey, podEntity } from './entity.ts';
 /** A pod may need this long for its first export. */
 const YOUNG_MS = 180_000;
 
-export interface Speaker {
+export interface PodEntities {
   readonly podUid: string;
   /** The pod and its containers. */
   readonly entities: readonly EntityKey[];
@@ -17,11 +17,11 @@ export interface Speaker {
 }
 
 /** Returns the entities under which the metrics of pods are stored. Unknown pods are left out. */
-export const speakersOf = (
+export const entitiesOfPods = (
   pods: PodDirectory,
   podUids: readonly string[],
   nowMs: UnixMs,
-): readonly Speaker[] =>
+): readonly PodEntities[] =>
   podUids.flatMap((podUid) => {
     const containers = pods.containersOf(podUid);
     const [first] = containers;

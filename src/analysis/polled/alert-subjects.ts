@@ -4,7 +4,7 @@
 import type { Alert } from '../../base/domain/polled.ts';
 import { PodDirectory } from '../core/pod-directory.ts';
 import type { Use } from '../core/stores.ts';
-import { TraceKnowledge } from '../graph/graph-store.ts';
+import { GraphStore } from '../graph/graph-store.ts';
 import { WORKLOAD_KINDS } from '../signals/parties.ts';
 import type { PlacedAlert } from './polled-store.ts';
 
@@ -35,5 +35,5 @@ export const placeAlert = (alert: Alert, namespace: string, use: Use): PlacedAle
   // A deleted pod's alert keeps firing for minutes, and does not apply to its replacement.
   if (podName !== undefined) return placed(workloadOf(podUid ?? ''));
   if (service === undefined) return { ...placed(null), namesObject: false };
-  return placed(use(TraceKnowledge).workloadOfService(namespace, service)?.uid ?? null);
+  return placed(use(GraphStore).workloadOfService(namespace, service)?.uid ?? null);
 };

@@ -12,7 +12,7 @@ import { PodDirectory } from '../core/pod-directory.ts';
 import type { Use } from '../core/stores.ts';
 import { REQUEST_METRICS } from '../requests/definition.ts';
 import { MeasuredCalls } from './measured-calls.ts';
-import { PolledBook } from './polled-store.ts';
+import { PolledStore } from './polled-store.ts';
 import { sharesOfPods } from './service-requests.ts';
 
 /** Prometheus takes over after this long without OTLP data. */
@@ -84,7 +84,7 @@ export class PolledIntake {
     for (const [key, sentMs] of this.#sentMs)
       if (Math.abs(nowMs - sentMs) > SILENCE_MS) this.#sentMs.delete(key);
     this.#calls.expire(nowMs);
-    this.#use(PolledBook).expire(nowMs);
+    this.#use(PolledStore).expire(nowMs);
   }
 }
 

@@ -9,13 +9,13 @@ import type { GraphNode } from '../../base/domain/service-graph.ts';
 import { PodDirectory } from '../core/pod-directory.ts';
 import type { Use } from '../core/stores.ts';
 import { CONNECTION } from '../graph/edge-store.ts';
-import { TraceKnowledge } from '../graph/graph-store.ts';
+import { GraphStore } from '../graph/graph-store.ts';
 import { USER_NODE } from '../graph/node-table.ts';
 import { bucketNumber } from '../graph/time-buckets.ts';
 import { hasFailed, outcomeOf } from '../requests/definition.ts';
 import { WORKLOAD_KINDS } from '../signals/parties.ts';
-import { FlowKnowledge } from '../signals/signal-store.ts';
-import { PolledBook } from './polled-store.ts';
+import { SignalStore } from '../signals/signal-store.ts';
+import { PolledStore } from './polled-store.ts';
 
 /** When an edge's exporter has been silent for this long, another one takes over. */
 const SILENCE_MS = 180_000;
@@ -50,7 +50,7 @@ export class MeasuredCalls {
 
   #take(point: MetricPoint, nowMs: UnixMs): void {
     if (point.kind !== 'distribution' || point.distribution.count === 0) return;
-    const [traces, flows] = [this.#use(TraceKnowledge), this.#use(FlowKnowledge)];
+    const [traces, flows] = [this.#use(GraphStore), this.#use(SignalStore)];
     const attributes = new Map(point.series.attributes);
     const caller = this.#caller(point.series.claim);
     const callee = this.#named(
@@ -66,7 +66,7 @@ export class MeasuredCalls {
     const timeMs = Math.min(point.timeMs, nowMs);
     if (caller.workload !== null && callee.workload !== null) {
       const meanMs = sum === null ? null : (1_000 * sum) / count;
-      this.#use(PolledBook).noteCall(caller.workload.uid, callee.workload.uid, nowMs);
+      this.#use(PolledStore).noteCall(caller.workload.uid, callee.workload.uid, nowMs);
       flows.takeCalls(caller.workload, callee.workload, { count, isFailed, meanMs, timeMs }, nowMs);
     }
     // The callee's own spans have put these calls in the graph already.
@@ -130,7 +130,7 @@ export class MeasuredCalls {
   }
 
   #find(namespace: string, name: string, isService: boolean): CallEnd {
-    const [pods, traces] = [this.#use(PodDirectory), this.#use(TraceKnowledge)];
+    const [pods, traces] = [this.#use(PodDirectory), this.#use(GraphStore)];
     const kinds = isService ? [] : WORKLOAD_KINDS;
     const [pod = ''] = kinds.flatMap((kind) => pods.podsOf({ namespace, kind, name }));
     const workload =
@@ -143,7 +143,7 @@ export class MeasuredCalls {
   }
 
   #ofWorkload(workload: WorkloadRef): CallEnd {
-    const [pods, traces] = [this.#use(PodDirectory), this.#use(TraceKnowledge)];
+    const [pods, traces] = [this.#use(PodDirectory), this.#use(GraphStore)];
     const { namespace, name, uid } = workload;
     return this.#cached(uid, () => ({
       node: { kind: 'workload', namespace, name, system: '' },

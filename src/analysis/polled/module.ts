@@ -8,14 +8,14 @@ import { RequestLedger } from '../requests/ledger.ts';
 import { alert } from './alert/detector.ts';
 import { placeAlert } from './alert-subjects.ts';
 import { PolledIntake } from './intake.ts';
-import { PolledBook } from './polled-store.ts';
+import { PolledStore } from './polled-store.ts';
 
 /** Takes what the operator reads from Prometheus and Alertmanager: series that fill gaps, history and alerts. */
 export const polled: Module = {
   detectors: [alert],
   start: (use) => {
     const [pods, ledger, clusters] = [use(PodDirectory), use(RequestLedger), use(ClusterFilter)];
-    const store = new PolledBook();
+    const store = new PolledStore();
     const intake = new PolledIntake(use);
     const accountsOf = (workload: WorkloadRef) =>
       pods.podsOf(workload).flatMap((uid) => ledger.find(uid) ?? []);

@@ -29,7 +29,7 @@ const isFresh = ({ readMs, intervalMs }: KnownAlerts, nowMs: UnixMs): boolean =>
   Math.abs(nowMs - readMs) <= Math.max(STALE.leastMs, STALE.intervals * intervalMs);
 
 /** Histories, calls and alerts from Prometheus and Alertmanager. The writers enforce the size limits. */
-export class PolledBook {
+export class PolledStore {
   readonly histories = new Histories();
   readonly #calledMs = new Map<string, UnixMs>();
   #alerts: ReadonlyMap<string, KnownAlerts> = new Map();

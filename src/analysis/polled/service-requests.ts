@@ -9,7 +9,7 @@ import type { ContainerFacts } from '../../base/domain/entity.ts';
 import type { Distribution, MetricPoint, MetricSeries } from '../../base/domain/metrics.ts';
 import { PodDirectory } from '../core/pod-directory.ts';
 import type { Use } from '../core/stores.ts';
-import { TraceKnowledge } from '../graph/graph-store.ts';
+import { GraphStore } from '../graph/graph-store.ts';
 import { RequestLedger } from '../requests/ledger.ts';
 
 /** Pods that sent a span within this time count their own requests. */
@@ -33,7 +33,7 @@ const podsBehind = (
   nowMs: UnixMs,
 ): readonly ContainerFacts[] => {
   const pods = use(PodDirectory);
-  const workload = use(TraceKnowledge).workloadOfService(namespace, serviceName);
+  const workload = use(GraphStore).workloadOfService(namespace, serviceName);
   const all = (workload === null ? [] : pods.podsOf(workload)).flatMap((uid) =>
     pods.containersOf(uid).slice(0, 1),
   );

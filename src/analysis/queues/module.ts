@@ -2,12 +2,12 @@
 
 import type { Module } from '../core/module.ts';
 import { PodDirectory } from '../core/pod-directory.ts';
-import { QueueBook } from './queue-store.ts';
+import { QueueStore } from './queue-store.ts';
 
 /** Tracks queues, topics and their consumers for the `Latency` detector. */
 export const queues: Module = {
   start: (use) => {
-    const store = new QueueBook(use(PodDirectory));
+    const store = new QueueStore(use(PodDirectory));
     return {
       stores: [store],
       batch: (batch, nowMs) => store.ingest(batch, nowMs),

@@ -62,7 +62,7 @@ const isConsumption = (span: Span): boolean => {
   return span.kind === SPAN_KIND.consumer && !(span.isFailed && span.has(SPAN_TRAIT.receives));
 };
 
-export class QueueBook {
+export class QueueStore {
   /** Messages and points dropped because of a namespace's limits. */
   dropped = 0;
   readonly #pods: PodLookup;

@@ -3,7 +3,7 @@
 import type { Module } from '../core/module.ts';
 import { PodDirectory } from '../core/pod-directory.ts';
 import { MetricView } from '../metrics/metric-view.ts';
-import { speakersOf } from '../metrics/speakers.ts';
+import { entitiesOfPods } from '../metrics/speakers.ts';
 import { PeerCalls } from './peer-calls.ts';
 import { peerSamples } from './peer-samples.ts';
 
@@ -19,7 +19,7 @@ export const quorum: Module = {
           kind,
           samples: peerSamples(
             use(MetricView),
-            speakersOf(use(PodDirectory), podUids, nowMs),
+            entitiesOfPods(use(PodDirectory), podUids, nowMs),
             nowMs,
           ),
         }),

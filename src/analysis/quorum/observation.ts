@@ -27,7 +27,7 @@ export interface Probe {
 }
 
 /** An observation of a group, with the database's own member ids. */
-export interface GroupSight extends Sight {
+export interface QuorumObservation extends Sight {
   /** `null` until a member has returned the member list. */
   readonly membership: Membership | null;
   /** See `beatOf`. */
@@ -37,7 +37,7 @@ export interface GroupSight extends Sight {
 }
 
 /** An empty observation, with the reason. */
-export const blindSight = (doubt: string): GroupSight => ({
+export const emptyObservation = (doubt: string): QuorumObservation => ({
   voters: [],
   leader: null,
   matrix: new Matrix([], 0),
@@ -180,15 +180,15 @@ const notesOf = (probes: readonly Probe[]): ReadonlyMap<string, string> =>
   );
 
 /** @param last from the previous observation, as a fallback */
-export const sightOf = (
+export const observeGroup = (
   all: readonly Probe[],
   {
     samples,
     calls,
   }: { readonly samples: readonly PeerSample[]; readonly calls: readonly PeerCall[] },
-  last: Pick<GroupSight, 'membership' | 'beat'>,
+  last: Pick<QuorumObservation, 'membership' | 'beat'>,
   nowMs: UnixMs,
-): GroupSight => {
+): QuorumObservation => {
   const serving = all.filter((each) => stateOf(each) === 'Serving');
   const [listed = last.membership] = [...serving, ...all].flatMap((each) =>
     answered(each.membership),
@@ -197,7 +197,7 @@ export const sightOf = (
   const probes = all.filter((each) => membership === null || !isRemoved(each, membership));
   const doubt = refusalOf(probes) ?? (membership && doubtOf(probes, membership));
   if (doubt !== null || membership === null)
-    return blindSight(
+    return emptyObservation(
       doubt ??
         'no pod has returned the member list: check that the pods are running, `quorum.port`, and NetworkPolicies',
     );

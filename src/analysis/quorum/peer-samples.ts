@@ -3,7 +3,7 @@
 import type { UnixMs } from '../../base/domain/clock.ts';
 import type { PeerSample } from '../../base/domain/group-standing.ts';
 import type { MetricView } from '../metrics/metric-view.ts';
-import type { Speaker } from '../metrics/speakers.ts';
+import type { PodEntities } from '../metrics/speakers.ts';
 import type { Increment } from '../metrics/stored-series.ts';
 
 const quantity = 'etcd_network_active_peers';
@@ -39,7 +39,7 @@ const pulseOf = (trail: readonly Increment[], newestMs: UnixMs): number | undefi
 /** What each member currently reports about its peers, without stale or conflicting values. */
 export const peerSamples = (
   view: MetricView,
-  pods: readonly Speaker[],
+  pods: readonly PodEntities[],
   nowMs: UnixMs,
 ): readonly PeerSample[] =>
   pods.flatMap(({ podUid, entities }) =>

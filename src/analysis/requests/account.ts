@@ -5,12 +5,12 @@ import type { ContainerFacts } from '../../base/domain/entity.ts';
 import { DEMAND_STEP_MS } from '../../base/domain/scaling.ts';
 import { SPAN_KIND } from '../../base/domain/telemetry.ts';
 import { isRequest, type RequestKind, type Span } from '../core/span.ts';
-import { isOnProbePath, kindOfSpan, learnRoute, type Server } from './definition.ts';
-import { Precedent } from './precedent.ts';
+import { isOnProbePath, kindOfSpan, learnRoute, type ServingPod } from './definition.ts';
+import { SpanCompleteness } from './precedent.ts';
 import { type Counts, KEPT_MS } from './request-counts.ts';
 import { Routes } from './routes.ts';
 import { SenderClock } from './sender-clock.ts';
-import { type Export, Sources } from './sources.ts';
+import { type CountedExport, RequestSources } from './sources.ts';
 import { callOf, type Traffic } from './traffic/traffic.ts';
 
 /** Spans that arrive later are useless to a forecast, so nothing waits for them. */
@@ -23,10 +23,10 @@ const LOAD_MS = 1_000;
 const REPORT: Readonly<Counts> = { requests: 0, samples: 0, errors: 0, streams: 0, reports: 1 };
 
 /** A pod can serve requests and consume messages, and have a metric of only one of them. */
-export type Family = 'requests' | 'messages';
+export type RequestFamily = 'requests' | 'messages';
 
 /** Consumers that receive each request as it is counted, rather than querying later. */
-export interface Readers {
+export interface RequestConsumers {
   /** Input of the detectors of a pod's workload; `null`: there are none. */
   trafficOf(podUid: string): Traffic | null;
   /** Input of a pod's leak detector; `null`: none. Times are by the sender's clock, like those of memory samples. */
@@ -36,13 +36,13 @@ export interface Readers {
 }
 
 /** State shared by the pods of a workload. */
-export class Group {
+export class AccountGroup {
   readonly routes = new Routes();
   /** Includes deleted pods while their requests still matter. */
   readonly accounts = new Set<Account>();
-  readonly precedents: Readonly<Record<Family, Precedent>> = {
-    requests: new Precedent(),
-    messages: new Precedent(),
+  readonly precedents: Readonly<Record<RequestFamily, SpanCompleteness>> = {
+    requests: new SpanCompleteness(),
+    messages: new SpanCompleteness(),
   };
   /** Time of the last demand query. */
   scaledMs: UnixMs = Number.NEGATIVE_INFINITY;
@@ -53,12 +53,12 @@ export class Group {
   }
 }
 
-export class Account implements Server {
+export class Account implements ServingPod {
   /** Identifies the account in the span ring; above 0. */
   readonly id: number;
   /** Facts of one of the pod's containers. */
   facts: ContainerFacts;
-  group: Group;
+  group: AccountGroup;
   isStarting = false;
   isProbePathShared = false;
   isProcessing = false;
@@ -68,8 +68,8 @@ export class Account implements Server {
   readonly clock = new SenderClock();
   /** When a span last arrived later than {@link MAX_DELAY_MS}. */
   lateMs: UnixMs = Number.NEGATIVE_INFINITY;
-  readonly sources = new Map<Family, Sources>();
-  readonly #readers: Readers;
+  readonly sources = new Map<RequestFamily, RequestSources>();
+  readonly #readers: RequestConsumers;
   /** State of the current batch. */
   #nowMs: UnixMs = 0;
   #traffic: Traffic | null = null;
@@ -77,7 +77,7 @@ export class Account implements Server {
   /** Requests to probe paths beyond what the probes explain, as of `atMs`. */
   #surplus = { requests: 0, atMs: 0 };
 
-  constructor(id: number, facts: ContainerFacts, group: Group, readers: Readers) {
+  constructor(id: number, facts: ContainerFacts, group: AccountGroup, readers: RequestConsumers) {
     this.id = id;
     this.facts = facts;
     this.group = group;
@@ -89,10 +89,10 @@ export class Account implements Server {
     return (1.5 * (this.facts.probesPerSecond ?? 1) * ms) / 1_000;
   }
 
-  sourcesOf(family: Family, nowMs: UnixMs): Sources {
+  sourcesOf(family: RequestFamily, nowMs: UnixMs): RequestSources {
     const known = this.sources.get(family);
     if (known !== undefined) return known;
-    const made = new Sources(this.group.precedents[family], this.#passOn, nowMs);
+    const made = new RequestSources(this.group.precedents[family], this.#passOn, nowMs);
     this.sources.set(family, made);
     return made;
   }
@@ -155,7 +155,7 @@ export class Account implements Server {
   }
 
   /** Corrects the counts when another span adds information about a request. */
-  amend(family: Family, stampMs: UnixMs, by: Partial<Counts>, nowMs: UnixMs): void {
+  amend(family: RequestFamily, stampMs: UnixMs, by: Partial<Counts>, nowMs: UnixMs): void {
     const timeMs = this.clock.correct(stampMs, nowMs);
     if (nowMs - timeMs >= KEPT_MS) return;
     const sources = this.sourcesOf(family, nowMs);
@@ -167,7 +167,7 @@ export class Account implements Server {
     this.#load?.set(second, (this.#load.get(second) ?? 0) + (by.requests ?? 0));
   }
 
-  readonly #passOn = (exported: Export, uncounted: number | null, nowMs: UnixMs): void => {
+  readonly #passOn = (exported: CountedExport, uncounted: number | null, nowMs: UnixMs): void => {
     const { uid } = this.facts.ref.pod;
     this.#readers.trafficOf(uid)?.addExport(this.facts, exported, nowMs);
     const { fromMs, toMs, stampMs, counts } = exported;
@@ -194,8 +194,8 @@ export class Account implements Server {
 }
 
 /** Sampled spans that take over from a metric would look like less load; unknown load is less misleading. */
-const isUsableAsLoad = (sources: Sources): boolean =>
+const isUsableAsLoad = (sources: RequestSources): boolean =>
   !sources.areSpansSampled || sources.lastMetric === null;
 
-export const familyOf = (spanKind: number): Family =>
+export const familyOf = (spanKind: number): RequestFamily =>
   spanKind === SPAN_KIND.server ? 'requests' : 'messages';

@@ -31,7 +31,7 @@ export interface Histogram {
 }
 
 /** What classification needs to know about the serving pod. */
-export interface Server {
+export interface ServingPod {
   readonly facts: Pick<ContainerFacts, 'probePaths'>;
   /** The pod has never been Ready. No Service routes to it, so every request is a probe. */
   readonly isStarting: boolean;
@@ -42,7 +42,7 @@ export interface Server {
 }
 
 /** For senders that are not known pods. Their probes are recognized only by name and user agent. */
-export const NO_POD: Server = {
+export const NO_POD: ServingPod = {
   facts: {},
   isStarting: false,
   isProbePathShared: false,
@@ -63,20 +63,20 @@ export const REQUEST_METRICS: ReadonlyMap<string, string> = new Map([
 const PROBE_SECONDS = 0.05;
 
 /** True when a span's path suggests a kubelet probe. The kubelet sends no trace context. */
-export const isOnProbePath = (span: Span, { facts }: Server): boolean =>
+export const isOnProbePath = (span: Span, { facts }: ServingPod): boolean =>
   facts.probePaths !== undefined &&
   !span.has(SPAN_TRAIT.otherAgent | SPAN_TRAIT.prober) &&
   !span.hasParent &&
   facts.probePaths.some((path) => span.hasPath(path));
 
-const isProbeSpan = (span: Span, server: Server, route: Route): boolean =>
+const isProbeSpan = (span: Span, server: ServingPod, route: Route): boolean =>
   span.has(SPAN_TRAIT.prober) ||
   route.isProbe ||
   server.isStarting ||
   (!server.isProbePathShared && isOnProbePath(span, server));
 
 /** @param route needed for server spans only */
-export const kindOfSpan = (span: Span, server: Server, route: Route | null): RequestKind => {
+export const kindOfSpan = (span: Span, server: ServingPod, route: Route | null): RequestKind => {
   const { kind } = span;
   if (span.has(SPAN_TRAIT.receives)) {
     // A span that continues the producer's trace received a message, but may have waited for it first.
@@ -126,7 +126,7 @@ export interface ReadPoint<Point extends Histogram = Measured>
 }
 
 /** `null`: the point does not count requests. */
-export const readPoint = (point: MetricPoint, server: Server): ReadPoint | null =>
+export const readPoint = (point: MetricPoint, server: ServingPod): ReadPoint | null =>
   point.kind === 'distribution' && REQUEST_METRICS.has(point.series.quantity)
     ? readHistogram(point, server)
     : null;
@@ -134,7 +134,7 @@ export const readPoint = (point: MetricPoint, server: Server): ReadPoint | null 
 /** Reads a histogram of one of the {@link REQUEST_METRICS}. */
 export const readHistogram = <Point extends Histogram>(
   point: Point,
-  { facts }: Server,
+  { facts }: ServingPod,
 ): ReadPoint<Point> => {
   const routeKey = REQUEST_METRICS.get(point.series.quantity) ?? '';
   const attributes = new Map(point.series.attributes);

@@ -6,9 +6,9 @@ import { masses } from '../histograms/distribution.ts';
 import { Tally } from '../histograms/tally.ts';
 import type { Account } from './account.ts';
 import { hasFailed, kindOfPoint, type Measured, type ReadPoint, readPoint } from './definition.ts';
-import { type MetricBook, SAME_EXPORT_MS } from './metric-counts.ts';
+import { type MetricCounts, SAME_EXPORT_MS } from './metric-counts.ts';
 import { type Durations, KEPT_MS } from './request-counts.ts';
-import type { Export } from './sources.ts';
+import type { CountedExport } from './sources.ts';
 import { MAX_AGE_MS } from './traffic/traffic.ts';
 
 const meanMs = ({ distribution: { count, sum } }: Measured): number => (1_000 * (sum ?? 0)) / count;
@@ -41,7 +41,7 @@ const durationsOf = (point: Measured): (readonly [ms: number, count: number])[] 
 };
 
 /** Updates all routes before any is classified, because each depends on the others. */
-const learn = (account: Account, store: MetricBook, points: readonly ReadPoint[]): void => {
+const learn = (account: Account, store: MetricCounts, points: readonly ReadPoint[]): void => {
   const { routes } = account.group;
   const counted = points.filter(({ point }) => point.distribution.count > 0);
   for (const read of counted.sort((a, b) => meanMs(a.point) - meanMs(b.point))) {
@@ -54,7 +54,7 @@ const learn = (account: Account, store: MetricBook, points: readonly ReadPoint[]
 
 const addUp = (
   account: Account,
-  store: MetricBook,
+  store: MetricCounts,
   points: readonly ReadPoint[],
   durations: Durations,
 ) => {
@@ -83,12 +83,12 @@ interface ProcessExport {
 }
 
 /** Adds an export to `store`. @returns `null`: the export does not describe a recent interval */
-export const enterExport = (
+export const countExport = (
   account: Account,
-  store: MetricBook,
+  store: MetricCounts,
   { process, points, previousMs, stampMs }: ProcessExport,
   nowMs: UnixMs,
-): Export | null => {
+): CountedExport | null => {
   const usable = points
     .flatMap((point) => readPoint(point, account) ?? [])
     .filter(({ point }) => startOf(point, previousMs) !== null);

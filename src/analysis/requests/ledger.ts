@@ -12,7 +12,7 @@ import type { RequestMinute } from '../../base/domain/measured.ts';
 import type { MetricPoint, MetricSeries } from '../../base/domain/metrics.ts';
 import type { PodChange } from '../core/pod-directory.ts';
 import type { RequestKind } from '../core/span.ts';
-import { Account, type Family, Group, type Readers } from './account.ts';
+import { Account, AccountGroup, type RequestConsumers, type RequestFamily } from './account.ts';
 import {
   type Histogram,
   hasFailed,
@@ -24,14 +24,14 @@ import {
   readHistogram,
   readPoint,
 } from './definition.ts';
-import { enterExport } from './enter-export.ts';
-import type { MetricBook } from './metric-counts.ts';
+import { countExport } from './enter-export.ts';
+import type { MetricCounts } from './metric-counts.ts';
 import { requestMinutes } from './minutes.ts';
 import { type CountedStep, countedSteps, measuredPerSecond } from './read-ledger.ts';
 import { KEPT_MS } from './request-counts.ts';
 
 import { Route } from './routes.ts';
-import type { Sources } from './sources.ts';
+import type { RequestSources } from './sources.ts';
 
 const NO_REQUESTS: MeasuredRequests = {
   kind: 'none',
@@ -49,10 +49,10 @@ const groupKey = ({ ref }: ContainerFacts): string => ref.workload?.uid ?? ref.p
 
 export class RequestLedger {
   readonly #pods: Pods;
-  readonly #readers: Readers;
+  readonly #readers: RequestConsumers;
   readonly #accounts = new Map<string, Account>();
   readonly #byId = new Map<number, Account>();
-  readonly #groups = new Map<string, Group>();
+  readonly #groups = new Map<string, AccountGroup>();
   /** Pods that have not yet been seen Ready. */
   readonly #starting = new Set<string>();
   readonly #gone = new Set<Account>();
@@ -62,7 +62,7 @@ export class RequestLedger {
   #nowMs: UnixMs = 0;
   #hasDeltas = false;
 
-  constructor(pods: Pods, readers: Readers) {
+  constructor(pods: Pods, readers: RequestConsumers) {
     this.#pods = pods;
     this.#readers = readers;
   }
@@ -246,7 +246,7 @@ export class RequestLedger {
   }
 
   #enter(
-    { account, sources, store }: { account: Account; sources: Sources; store: MetricBook },
+    { account, sources, store }: { account: Account; sources: RequestSources; store: MetricCounts },
     { series, timeMs: stampMs }: MetricPoint,
     points: readonly MetricPoint[],
     nowMs: UnixMs,
@@ -254,7 +254,7 @@ export class RequestLedger {
     const isDelta = points.some((point) => 'isDelta' in point);
     this.#hasDeltas ||= isDelta;
     const previousMs = store.noteExport(series.sender, stampMs, isDelta, nowMs);
-    const exported = enterExport(
+    const exported = countExport(
       account,
       store,
       { process: series.sender, points, previousMs, stampMs },
@@ -271,8 +271,8 @@ export class RequestLedger {
     else this.#comparing.delete(account);
   }
 
-  #groupOf(facts: ContainerFacts): Group {
-    const group = this.#groups.get(groupKey(facts)) ?? new Group();
+  #groupOf(facts: ContainerFacts): AccountGroup {
+    const group = this.#groups.get(groupKey(facts)) ?? new AccountGroup();
     this.#groups.set(groupKey(facts), group);
     return group;
   }
@@ -289,5 +289,5 @@ const programOf = ({
   via = '',
 }: MetricSeries): string => `${container}/${serviceName}/${via}`;
 
-const familyOf = ({ quantity }: MetricSeries): Family =>
+const familyOf = ({ quantity }: MetricSeries): RequestFamily =>
   quantity === MESSAGE_METRIC ? 'messages' : 'requests';

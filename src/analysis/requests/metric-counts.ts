@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 import { setNewest } from '../../base/domain/bounded-cache.ts';
 import type { UnixMs } from '../../base/domain/clock.ts';
-import { Book } from './request-counts.ts';
+import { RequestCounts } from './request-counts.ts';
 import { SenderClock } from './sender-clock.ts';
 
 /** The default export interval of the SDKs. */
@@ -22,7 +22,7 @@ interface Process {
 }
 
 /** The requests of one pod, as reported by the histograms of one program. */
-export class MetricBook extends Book {
+export class MetricCounts extends RequestCounts {
   readonly clock = new SenderClock();
   /** See `MetricSeries.via`; `undefined`: the program reports its own requests. */
   via: string | undefined;

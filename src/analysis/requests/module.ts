@@ -3,7 +3,7 @@
 import type { Module } from '../core/module.ts';
 import { PodDirectory } from '../core/pod-directory.ts';
 import { WindowStore } from '../windows/window-store.ts';
-import { WorkloadBook } from '../workloads/workload-store.ts';
+import { WorkloadStore } from '../workloads/workload-store.ts';
 import { RequestLedger } from './ledger.ts';
 import { TrafficStore } from './traffic/traffic-store.ts';
 
@@ -11,7 +11,7 @@ import { TrafficStore } from './traffic/traffic-store.ts';
 export const requests: Module = {
   start: (use) => {
     const [pods, windows] = [use(PodDirectory), use(WindowStore)];
-    const traffic = new TrafficStore(pods, use(WorkloadBook));
+    const traffic = new TrafficStore(pods, use(WorkloadStore));
     const ledger = new RequestLedger(pods, {
       trafficOf: (podUid) => traffic.trafficOf(podUid),
       loadOf: (podUid, nowMs) => windows.loadOf(podUid, nowMs),

@@ -13,7 +13,7 @@ const REMOVED_MS = 300_000;
 export type Basis = 'reported' | 'corrected' | 'sampled';
 
 /** What is known about the completeness of a workload's spans. A new pod starts from this. */
-export class Precedent {
+export class SpanCompleteness {
   /** Spans miss requests or errors, or there are none. */
   areSpansIncomplete = false;
   /** There are spans, and they miss requests. */

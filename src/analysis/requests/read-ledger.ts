@@ -3,10 +3,10 @@
 import type { UnixMs } from '../../base/domain/clock.ts';
 import type { RequestTotals } from '../../base/domain/service-graph.ts';
 import { Tally } from '../histograms/tally.ts';
-import type { Account, Group } from './account.ts';
+import type { Account, AccountGroup } from './account.ts';
 import type { Basis } from './precedent.ts';
-import { type Book, type Counts, noCounts } from './request-counts.ts';
-import type { Sources } from './sources.ts';
+import { type Counts, noCounts, type RequestCounts } from './request-counts.ts';
+import type { RequestSources } from './sources.ts';
 import { SLICE_MS } from './traffic/slices.ts';
 
 const COUNTED_MS = 300_000;
@@ -31,10 +31,15 @@ interface PodCounter {
   readonly firstMs: UnixMs;
   readonly untilMs: UnixMs;
   /** The source that counts a step; `null`: the pod served then, but no source has all its requests. */
-  storeAt(fromMs: UnixMs): Book | null;
+  storeAt(fromMs: UnixMs): RequestCounts | null;
 }
 
-const counterOf = (account: Account, sources: Sources, basis: Basis, nowMs: UnixMs): PodCounter => {
+const counterOf = (
+  account: Account,
+  sources: RequestSources,
+  basis: Basis,
+  nowMs: UnixMs,
+): PodCounter => {
   const { spans, lastMetric } = sources;
   const metric = basis === 'sampled' ? null : sources.metric(nowMs);
   const isSampled = basis !== 'sampled' && sources.areSpansSampled;
@@ -42,7 +47,7 @@ const counterOf = (account: Account, sources: Sources, basis: Basis, nowMs: Unix
   const completeMs = metric?.settledMs(nowMs) ?? 0;
   const reportedMs = store === metric ? completeMs : nowMs - account.clock.delayMs(nowMs, SLICE_MS);
   const isRunning = account.goneMs === null;
-  const byMetric = (fromMs: UnixMs): Book | null => {
+  const byMetric = (fromMs: UnixMs): RequestCounts | null => {
     const toMs = fromMs + SLICE_MS;
     if (lastMetric !== null && lastMetric.sum(fromMs, toMs).reports > 0) return lastMetric;
     const isTraced = spans.firstMs < toMs && fromMs <= spans.lastMs + (isRunning ? SPARSE_MS : 0);
@@ -92,7 +97,7 @@ export const countStep = (
  * The fully reported steps, omitting those that no pod or too few pods reported on. Requests count by their end time:
  * by arrival time, a sender that catches up would look like a surge.
  */
-export const countedSteps = (group: Group, nowMs: UnixMs): readonly CountedStep[] => {
+export const countedSteps = (group: AccountGroup, nowMs: UnixMs): readonly CountedStep[] => {
   const { requests, messages } = group.precedents;
   const basis = `${requests.basis(nowMs)}/${messages.basis(nowMs)}`;
   const counters = countersOf(group.accounts, nowMs);
@@ -108,7 +113,7 @@ export const countedSteps = (group: Group, nowMs: UnixMs): readonly CountedStep[
 };
 
 /** Sums the rates of the last exports. A deleted pod counts while its metric is fresh: its successor has none yet. */
-export const measuredPerSecond = ({ accounts }: Group, nowMs: UnixMs): number =>
+export const measuredPerSecond = ({ accounts }: AccountGroup, nowMs: UnixMs): number =>
   [...accounts]
     .flatMap(({ sources }) => [...sources.values()].flatMap((each) => each.metric(nowMs) ?? []))
     .reduce((sum, store) => {

@@ -47,7 +47,7 @@ export class Durations {
 }
 
 /** One pod's requests of the last ten minutes, from one source, by end time. */
-export class Book {
+export class RequestCounts {
   /** False: nothing counted so far could have reported a failure. */
   hasStatus = false;
   /** The time range reported on. */

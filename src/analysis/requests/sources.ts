@@ -5,9 +5,9 @@
  */
 import type { UnixMs } from '../../base/domain/clock.ts';
 import type { Tally } from '../histograms/tally.ts';
-import { MetricBook } from './metric-counts.ts';
-import type { Precedent } from './precedent.ts';
-import { Book, type Counts } from './request-counts.ts';
+import { MetricCounts } from './metric-counts.ts';
+import type { SpanCompleteness } from './precedent.ts';
+import { type Counts, RequestCounts } from './request-counts.ts';
 import { SLICE_MS } from './traffic/slices.ts';
 
 /**
@@ -27,7 +27,7 @@ const DISTRUST_MS = 600_000;
 const FIRST_EXPORT_MS = 150_000;
 
 /** What one process reported in one export. */
-export interface Export {
+export interface CountedExport {
   readonly fromMs: UnixMs;
   readonly toMs: UnixMs;
   /** `toMs` by the sender's clock. */
@@ -41,16 +41,16 @@ export interface Export {
  * Passes an export on to the detectors.
  * @param uncounted its requests not yet passed on from spans; `null`: the spans passed on so far were only a sample
  */
-type PassOn = (exported: Export, uncounted: number | null, nowMs: UnixMs) => void;
+type PassOn = (exported: CountedExport, uncounted: number | null, nowMs: UnixMs) => void;
 
 /** The sources of one pod's requests, or of its messages. */
-export class Sources {
-  readonly spans = new Book();
-  readonly #metrics = new Map<string, MetricBook>();
-  readonly #precedent: Precedent;
+export class RequestSources {
+  readonly spans = new RequestCounts();
+  readonly #metrics = new Map<string, MetricCounts>();
+  readonly #precedent: SpanCompleteness;
   readonly #sinceMs: UnixMs;
   readonly #passOn: PassOn;
-  #metric: MetricBook | null = null;
+  #metric: MetricCounts | null = null;
   #isByMetric: boolean;
   #areSpansProven = false;
   /** Result of comparing this pod's spans with its metric; `null`: unknown. */
@@ -58,12 +58,12 @@ export class Sources {
   #hasPassedSample = false;
   #distrustedMs: UnixMs = Number.NEGATIVE_INFINITY;
   /** Exports that wait for the spans of the same interval. */
-  readonly #pending: { exported: Export; arrivedMs: UnixMs; isPassedOn: boolean }[] = [];
+  readonly #pending: { exported: CountedExport; arrivedMs: UnixMs; isPassedOn: boolean }[] = [];
   /** The time up to which each source has been passed on. */
   #spansUntilMs: UnixMs = Number.NEGATIVE_INFINITY;
   #metricUntilMs: UnixMs = Number.NEGATIVE_INFINITY;
 
-  constructor(precedent: Precedent, passOn: PassOn, nowMs: UnixMs) {
+  constructor(precedent: SpanCompleteness, passOn: PassOn, nowMs: UnixMs) {
     this.#precedent = precedent;
     this.#isByMetric = precedent.areSpansIncomplete;
     this.#passOn = passOn;
@@ -71,12 +71,12 @@ export class Sources {
   }
 
   /** The metric that counts the most requests; `null`: none is fresh. */
-  metric(nowMs: UnixMs): MetricBook | null {
+  metric(nowMs: UnixMs): MetricCounts | null {
     return this.#metric?.isFresh(nowMs) ? this.#metric : null;
   }
 
   /** The same, even if it is no longer fresh. */
-  get lastMetric(): MetricBook | null {
+  get lastMetric(): MetricCounts | null {
     return this.#metric;
   }
 
@@ -94,7 +94,7 @@ export class Sources {
   }
 
   /** The source in use. */
-  counting(nowMs: UnixMs): Book {
+  counting(nowMs: UnixMs): RequestCounts {
     return (this.#isByMetric || this.spans.isEmpty ? this.metric(nowMs) : null) ?? this.spans;
   }
 
@@ -107,22 +107,22 @@ export class Sources {
     return true;
   }
 
-  metrics(): Iterable<MetricBook> {
+  metrics(): Iterable<MetricCounts> {
     return this.#metrics.values();
   }
 
   /** True when a metric only repeats what the pod reports itself, or what the metric in use counts. */
-  repeats(store: MetricBook, nowMs: UnixMs): boolean {
-    const isOwn = (each: MetricBook): boolean => each.via === undefined && each.isFresh(nowMs);
+  repeats(store: MetricCounts, nowMs: UnixMs): boolean {
+    const isOwn = (each: MetricCounts): boolean => each.via === undefined && each.isFresh(nowMs);
     return (this.metric(nowMs) ?? store) !== store || [...this.#metrics.values()].some(isOwn);
   }
 
-  findMetric(program: string): MetricBook | undefined {
+  findMetric(program: string): MetricCounts | undefined {
     return this.#metrics.get(program);
   }
 
   /** Finds or creates the counts of a program's metric; `null`: the pod has too many. */
-  metricOf(program: string, nowMs: UnixMs): MetricBook | null {
+  metricOf(program: string, nowMs: UnixMs): MetricCounts | null {
     const known = this.#metrics.get(program);
     if (known !== undefined) return known;
     if (this.#metrics.size >= MAX_METRICS) {
@@ -130,13 +130,13 @@ export class Sources {
         if (!store.isFresh(nowMs)) this.#metrics.delete(name);
       if (this.#metrics.size >= MAX_METRICS) return null;
     }
-    const made = new MetricBook();
+    const made = new MetricCounts();
     this.#metrics.set(program, made);
     return made;
   }
 
   /** Handles an export that has been added to `store`. */
-  take(store: MetricBook, exported: Export, nowMs: UnixMs): void {
+  take(store: MetricCounts, exported: CountedExport, nowMs: UnixMs): void {
     this.#precedent.measuredMs = nowMs;
     const present = this.metric(nowMs);
     if (present !== null && present !== store) {
@@ -171,7 +171,7 @@ export class Sources {
   }
 
   /** Rounding to whole steps favors spans at both edges, so complete spans never appear incomplete. */
-  #compareExport({ fromMs, toMs, counts }: Export, nowMs: UnixMs): void {
+  #compareExport({ fromMs, toMs, counts }: CountedExport, nowMs: UnixMs): void {
     const startMs = Math.max(Math.min(fromMs, toMs - COMPARED_MS), this.#sinceMs);
     const measured = this.#metric?.sum(Math.ceil(startMs / SLICE_MS) * SLICE_MS, toMs).samples ?? 0;
     const traced = this.spans.sum(startMs, toMs + 1).samples;
@@ -201,7 +201,7 @@ export class Sources {
     this.#precedent.noteComparison(result);
   }
 
-  #pass(exported: Export, nowMs: UnixMs): void {
+  #pass(exported: CountedExport, nowMs: UnixMs): void {
     const { fromMs, toMs, counts } = exported;
     if (this.#hasPassedSample) this.#spansUntilMs = Number.NEGATIVE_INFINITY;
     const untilMs = Math.min(toMs, this.#spansUntilMs + 1);

@@ -25,7 +25,7 @@ import { SLICE_MS } from '../requests/traffic/slices.ts';
 import { TrafficStore } from '../requests/traffic/traffic-store.ts';
 import { MEMORY_PREFERENCE } from '../windows/memory-source.ts';
 import { WindowStore } from '../windows/window-store.ts';
-import { WorkloadBook } from '../workloads/workload-store.ts';
+import { WorkloadStore } from '../workloads/workload-store.ts';
 import { MeasureHistory, VALID_MS } from './measure-history.ts';
 import { RequestHistory } from './request-history.ts';
 
@@ -103,7 +103,7 @@ export class WorkloadSeries {
     const measured = [...(this.#measures.peek(keyOf(workload)) ?? [])].map(
       ([quantity, history]): Line => ({ quantity, values: history.at(timesOf(grid), nowMs) }),
     );
-    const rollout = this.#use(WorkloadBook).rolloutOf(this.#refOf(workload)?.uid ?? '');
+    const rollout = this.#use(WorkloadStore).rolloutOf(this.#refOf(workload)?.uid ?? '');
     return {
       ...grid,
       ...rolloutsIn(grid, rollout ? [rollout.sinceMs] : []),

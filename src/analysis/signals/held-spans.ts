@@ -5,12 +5,12 @@
  */
 import type { Step } from '../../theory/flow/path.ts';
 import type { RequestKind } from '../core/span.ts';
-import type { KnownParty } from './parties.ts';
+import type { KnownService } from './parties.ts';
 import type { Release } from './signals.ts';
 
 /** A span of a collected trace. */
-export interface FlowSpan extends Step {
-  readonly place: KnownParty;
+export interface TraceSpan extends Step {
+  readonly place: KnownService;
   readonly podUid: string | null;
   readonly name: string;
   readonly kind: RequestKind;
@@ -40,7 +40,7 @@ export class HeldSpans {
   #free = NO_ROW;
 
   /** Appends a span to a list. @returns the list's new newest row */
-  add(previous: number, span: FlowSpan): number {
+  add(previous: number, span: TraceSpan): number {
     const row = this.#take();
     const [numbers, at] = [this.#numbers, row * NUMBERS];
     numbers[at + NUMBER.id] = span.id;
@@ -65,9 +65,9 @@ export class HeldSpans {
   }
 
   /** Returns the spans of a list in the order in which they were added. */
-  read(newest: number): FlowSpan[] {
+  read(newest: number): TraceSpan[] {
     const [numbers, values] = [this.#numbers, this.#values];
-    const spans: FlowSpan[] = [];
+    const spans: TraceSpan[] = [];
     for (let row = newest; row !== NO_ROW; row = this.#previous(row)) {
       const at = row * NUMBERS;
       let next = row * VALUES;
@@ -87,7 +87,7 @@ export class HeldSpans {
         isAbandoned: values[next++],
         rejection: values[next++],
         detail: values[next],
-      } as FlowSpan);
+      } as TraceSpan);
     }
     return spans.reverse();
   }

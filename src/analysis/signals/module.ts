@@ -2,18 +2,18 @@
 
 import type { Module } from '../core/module.ts';
 import { PodDirectory } from '../core/pod-directory.ts';
-import { TraceKnowledge } from '../graph/graph-store.ts';
+import { GraphStore } from '../graph/graph-store.ts';
 import { RequestLedger } from '../requests/ledger.ts';
-import { WorkloadBook } from '../workloads/workload-store.ts';
+import { WorkloadStore } from '../workloads/workload-store.ts';
 import { LogPatterns } from './logs/log-patterns.ts';
-import { FlowKnowledge } from './signal-store.ts';
+import { SignalStore } from './signal-store.ts';
 
 /** Learns each service's baselines from whole traces, logs and some metrics, and detects changes. */
 export const signals: Module = {
   start: (use, { seed = 0 }) => {
-    const [workloads, graph] = [use(WorkloadBook), use(TraceKnowledge)];
+    const [workloads, graph] = [use(WorkloadStore), use(GraphStore)];
     const logs = new LogPatterns();
-    const store = new FlowKnowledge({
+    const store = new SignalStore({
       pods: use(PodDirectory),
       logs,
       seed,

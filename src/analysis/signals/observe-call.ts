@@ -3,25 +3,28 @@
 
 import type { Call } from '../../theory/flow/path.ts';
 import { connectionWaitOf } from '../core/connection-wait.ts';
-import type { FlowSpan } from './held-spans.ts';
-import { idOf, type KnownParty } from './parties.ts';
-import { PRESUMED, type Scene } from './scene.ts';
+import type { TraceSpan } from './held-spans.ts';
+import { idOf, type KnownService } from './parties.ts';
+import { HEALTHY_PRIOR, type VisitContext } from './scene.ts';
 
 /** Prior successes: enough to detect half of the calls failing, too few to flag a normal rate of a few percent. */
 const ESTABLISHED_PRIOR = { count: 50, odd: 0 };
 /** The step that stands for all statements to a database. */
 const ANY_STATEMENT = 'a statement';
 /** A Service without pods resolves to no workload, but usually has the name of the one that used to respond. */
-const resolveByName = (peer: KnownParty | null, { operation }: Scene): KnownParty | null =>
+const resolveByName = (
+  peer: KnownService | null,
+  { operation }: VisitContext,
+): KnownService | null =>
   peer === null || peer.workload !== null || peer.isDatabase
     ? peer
     : ([...operation.answerers.values()].find((each) => each?.name === peer.name) ?? peer);
 
 /** Finds the callee. Without a span from the callee, it is the service that has always responded to this call. */
 export const calleeOf = (
-  { step, inner, answer }: Call<FlowSpan>,
-  scene: Scene,
-): KnownParty | null => {
+  { step, inner, answer }: Call<TraceSpan>,
+  scene: VisitContext,
+): KnownService | null => {
   const { answerers, reserve } = scene.operation;
   const key = `${inner.peer} ${step.name}`;
   const usual = answerers.get(key);
@@ -36,20 +39,20 @@ export const calleeOf = (
 };
 
 /** The duration of a stream or of a wait for a message says nothing about health. */
-export const isTimed = ({ kind }: FlowSpan): boolean => kind !== 'stream' && kind !== 'waiting';
+export const isTimed = ({ kind }: TraceSpan): boolean => kind !== 'stream' && kind !== 'waiting';
 
 /** True for a call that failed at either end. */
-export const hasFailed = ({ step, answer }: Call<FlowSpan>): boolean =>
+export const hasFailed = ({ step, answer }: Call<TraceSpan>): boolean =>
   step.isFailed || answer?.isFailed === true;
 
-const detailOf = ({ step, inner, answer }: Call<FlowSpan>): string | undefined =>
+const detailOf = ({ step, inner, answer }: Call<TraceSpan>): string | undefined =>
   // Use only the caller's own text: the callee's may belong to another tenant.
   step === answer ? undefined : (step.detail ?? inner.detail);
 
 export const observeCall = (
-  call: Call<FlowSpan>,
-  callee: KnownParty | null,
-  scene: Scene,
+  call: Call<TraceSpan>,
+  callee: KnownService | null,
+  scene: VisitContext,
 ): void => {
   const { operation } = scene;
   const { step, answer } = call;
@@ -58,7 +61,8 @@ export const observeCall = (
   const to = callee ?? undefined;
   const isLost = step.isFailed && answer === null;
   // An operation that has never made this call has never failed because of it either.
-  const before = operation.form.requests > ESTABLISHED_PRIOR.count ? ESTABLISHED_PRIOR : PRESUMED;
+  const before =
+    operation.form.requests > ESTABLISHED_PRIOR.count ? ESTABLISHED_PRIOR : HEALTHY_PRIOR;
   operation.observe({ measure: 'unanswered', callee: to, before }, isLost, witness);
   operation.observe({ measure: 'failedCalls', callee: to, before }, hasFailed(call), witness);
   if (!isTimed(step)) return;

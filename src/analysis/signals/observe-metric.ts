@@ -3,8 +3,8 @@
 import type { ContainerFacts } from '../../base/domain/entity.ts';
 import type { MetricPoint } from '../../base/domain/metrics.ts';
 import type { MeasuredRequests } from '../requests/definition.ts';
-import type { KnownParty } from './parties.ts';
-import type { Measure, Operation, Witness } from './signals.ts';
+import type { KnownService } from './parties.ts';
+import type { Measure, ObservationSource, Operation } from './signals.ts';
 
 /** The share of the kernel's periods in which a container was throttled. */
 const THROTTLED = 'container.cpu.throttled';
@@ -57,7 +57,7 @@ export const observeResource = (
   point: MetricPoint,
   containers: readonly ContainerFacts[],
   operation: Operation,
-  witness: Witness,
+  witness: ObservationSource,
 ): void => {
   const { attributes, claim, quantity } = point.series;
   const [measure, value] = [WATCHED.get(quantity), levelOf(point)];
@@ -83,7 +83,7 @@ export const observeRequests = (
   point: MetricPoint,
   { kind, outcome, isFailed, route }: MeasuredRequests,
   operation: Operation,
-  witness: Witness,
+  witness: ObservationSource,
 ): void => {
   if (point.kind !== 'distribution' || point.distribution.count === 0) return;
   const { count, sum } = point.distribution;
@@ -108,7 +108,7 @@ export interface CountedCalls {
 
 export const observeCountedCalls = (
   { count, isFailed, meanMs, timeMs }: CountedCalls,
-  callee: KnownParty,
+  callee: KnownService,
   operation: Operation,
 ): void => {
   const witness = { timeMs, podUid: null, traceId: null };

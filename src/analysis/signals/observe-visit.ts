@@ -3,11 +3,11 @@
 import { criticalPath } from '../../theory/flow/critical-path.ts';
 import type { Taken } from '../../theory/flow/form.ts';
 import type { Visit } from '../../theory/flow/path.ts';
-import type { FlowSpan } from './held-spans.ts';
+import type { TraceSpan } from './held-spans.ts';
 import { calleeOf, hasFailed, isTimed, observeCall } from './observe-call.ts';
-import type { KnownParty } from './parties.ts';
-import { type Placed, PRESUMED, type Scene } from './scene.ts';
-import type { Witness } from './signals.ts';
+import type { KnownService } from './parties.ts';
+import { HEALTHY_PRIOR, type ResolvedCall, type VisitContext } from './scene.ts';
+import type { ObservationSource } from './signals.ts';
 
 /**
  * Messages of runtimes and drivers for a failed or lost connection. Many send no span for such a connection, so only
@@ -18,7 +18,7 @@ const CONNECTION_ERROR =
 const LOGGED: readonly Taken[] = [{ startMs: 0, durationMs: 0 }];
 
 /** Frameworks often record the exception on a span below the server's, which only has the status code. */
-const errorOf = ({ entry, work }: Visit<FlowSpan>): string | undefined => {
+const errorOf = ({ entry, work }: Visit<TraceSpan>): string | undefined => {
   const inner = work.findLast(({ isFailed }) => isFailed)?.detail;
   if (inner === undefined || entry.detail === undefined) return entry.detail ?? inner;
   const outer = entry.detail;
@@ -26,15 +26,18 @@ const errorOf = ({ entry, work }: Visit<FlowSpan>): string | undefined => {
   return [outer, ...inner.split(', ').filter((part) => !outer.includes(part))].join(', ');
 };
 
-const rejectedOf = (calls: readonly Placed[]): Witness['rejected'] => {
+const rejectedOf = (calls: readonly ResolvedCall[]): ObservationSource['rejected'] => {
   const last = calls.findLast(
     ({ step, inner }) => (step.rejection ?? inner.rejection) !== undefined,
   );
   return last && { by: last.callee, code: last.step.rejection ?? last.inner.rejection ?? '' };
 };
 
-const observeLastCall = (calls: readonly Placed[], { operation, witness }: Scene): void => {
-  const last = calls.reduce<Placed | undefined>(
+const observeLastCall = (
+  calls: readonly ResolvedCall[],
+  { operation, witness }: VisitContext,
+): void => {
+  const last = calls.reduce<ResolvedCall | undefined>(
     (found, each) =>
       found === undefined || each.step.startMs >= found.step.startMs ? each : found,
     undefined,
@@ -46,9 +49,9 @@ const observeLastCall = (calls: readonly Placed[], { operation, witness }: Scene
 };
 
 const observeForm = (
-  { entry, work }: Visit<FlowSpan>,
-  calls: readonly Placed[],
-  { operation, witness, lines }: Scene,
+  { entry, work }: Visit<TraceSpan>,
+  calls: readonly ResolvedCall[],
+  { operation, witness, lines }: VisitContext,
 ): void => {
   // Step names are shown as this service's, so none may come from another namespace.
   const home = entry.place.workload?.namespace;
@@ -76,10 +79,10 @@ const observeForm = (
 };
 
 const observeTime = (
-  entry: FlowSpan,
-  calls: readonly Placed[],
+  entry: TraceSpan,
+  calls: readonly ResolvedCall[],
   hasFailedCall: boolean,
-  { operation, witness }: Scene,
+  { operation, witness }: VisitContext,
 ): void => {
   const { selfMs, waitsMs } = criticalPath(
     entry,
@@ -88,17 +91,17 @@ const observeTime = (
   operation.observe({ measure: 'latency' }, entry.durationMs, witness);
   // After a failed call a request backs off and retries, which is not this service's own work.
   if (!hasFailedCall) operation.observe({ measure: 'self' }, selfMs, witness);
-  const waits = new Map<KnownParty, number>();
+  const waits = new Map<KnownService, number>();
   for (const [index, { callee }] of calls.entries())
     if (callee !== null) waits.set(callee, (waits.get(callee) ?? 0) + (waitsMs[index] ?? 0));
   for (const [callee, waitMs] of waits)
     operation.observe({ measure: 'wait', callee }, waitMs, witness);
 };
 
-export const observeVisit = (visit: Visit<FlowSpan>, scene: Scene): void => {
+export const observeVisit = (visit: Visit<TraceSpan>, scene: VisitContext): void => {
   const { entry } = visit;
   const { operation, witness } = scene;
-  const calls = visit.calls.map((call): Placed => {
+  const calls = visit.calls.map((call): ResolvedCall => {
     const { step, inner, answer } = call;
     return { step, inner, answer, callee: calleeOf(call, scene) };
   });
@@ -110,13 +113,17 @@ export const observeVisit = (visit: Visit<FlowSpan>, scene: Scene): void => {
   const isLost =
     !isAbandoned && !calls.some(hasFailed) && CONNECTION_ERROR.test(ofError.detail ?? '');
   const hasFailedCall = isLost || calls.some(hasFailed);
-  operation.observe({ measure: 'errors', before: PRESUMED }, entry.isFailed, ofError);
+  operation.observe({ measure: 'errors', before: HEALTHY_PRIOR }, entry.isFailed, ofError);
   operation.observe(
-    { measure: 'ownErrors', before: PRESUMED },
+    { measure: 'ownErrors', before: HEALTHY_PRIOR },
     entry.isFailed && !isAbandoned && !hasFailedCall,
     ofError,
   );
-  operation.observe({ measure: 'unanswered', step: 'untraced', before: PRESUMED }, isLost, ofError);
+  operation.observe(
+    { measure: 'unanswered', step: 'untraced', before: HEALTHY_PRIOR },
+    isLost,
+    ofError,
+  );
   for (const call of calls) observeCall(call, call.callee, scene);
   if (isTimed(entry) && calls.every(({ step, answer }) => isTimed(answer ?? step)))
     observeTime(entry, calls, hasFailedCall, scene);

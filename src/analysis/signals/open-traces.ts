@@ -7,7 +7,7 @@
 import type { UnixMs } from '../../base/domain/clock.ts';
 import { isUnderWay } from '../../theory/flow/path.ts';
 import type { SpanIds } from '../core/span.ts';
-import { type FlowSpan, HeldSpans, NO_ROW } from './held-spans.ts';
+import { HeldSpans, NO_ROW, type TraceSpan } from './held-spans.ts';
 
 /** A trace is complete when nothing has arrived for two SDK export intervals, or after the longest wait. */
 const QUIET_MS = 10_000;
@@ -17,7 +17,7 @@ export const MAX_HELD = 32_768;
 const MAX_OF_TRACE = 2_048;
 
 /** A log line of a collected trace. */
-export interface FlowLine {
+export interface TraceLine {
   readonly spanId: number;
   readonly name: string;
   /** Namespace of the workload that logged the line. A callee without spans logs under its caller's span id. */
@@ -31,7 +31,7 @@ export interface OpenTrace {
   newestRow: number;
   spans: number;
   startMs: UnixMs;
-  readonly lines: FlowLine[];
+  readonly lines: TraceLine[];
   /** A hash of the id, from 0 to 1, that decides sampling. */
   readonly rank: number;
   readonly openedMs: UnixMs;
@@ -91,14 +91,14 @@ export class OpenTraces {
   }
 
   /** Adds a span to the trace that {@link admit} returned. */
-  add(trace: OpenTrace, span: FlowSpan): void {
+  add(trace: OpenTrace, span: TraceSpan): void {
     if (trace.spans === 0) trace.startMs = span.startMs;
     trace.spans += 1;
     trace.newestRow = this.#spans.add(trace.newestRow, span);
   }
 
   /** Removes the complete traces and passes them on in order of their start. */
-  close(nowMs: UnixMs, take: (trace: OpenTrace, spans: readonly FlowSpan[]) => void): void {
+  close(nowMs: UnixMs, take: (trace: OpenTrace, spans: readonly TraceSpan[]) => void): void {
     if (nowMs - this.#changedMs >= 2 * QUIET_MS) {
       this.#changedMs = nowMs;
       this.share = this.#collected;

@@ -24,7 +24,7 @@ export const IDLE_MS = 3_600_000;
 export type Pods = Pick<PodDirectory, 'podUid' | 'hasHad' | 'podsOf' | 'containersOf'>;
 
 /** There is one object for each service until it expires, so it can be used as a key. */
-export interface KnownParty extends Party, Said {
+export interface KnownService extends Party, Said {
   /** Receives database statements. */
   isDatabase: boolean;
   /** Has sent spans. */
@@ -35,8 +35,8 @@ export interface KnownParty extends Party, Said {
   readonly names: Set<string>;
 }
 
-export interface SavedParty
-  extends Pick<KnownParty, 'name' | 'workload' | 'isDatabase' | 'isTraced' | 'seenMs'> {
+export interface SavedService
+  extends Pick<KnownService, 'name' | 'workload' | 'isDatabase' | 'isTraced' | 'seenMs'> {
   readonly key: string;
   readonly namespace?: string | undefined;
   readonly saidBy?: string | undefined;
@@ -49,7 +49,7 @@ export const idOf = (service: Party | null | undefined): string | undefined =>
 
 /** The sender of some telemetry. */
 export interface Origin {
-  readonly service: KnownParty;
+  readonly service: KnownService;
   readonly podUid: string | null;
 }
 
@@ -64,15 +64,15 @@ const mayImplicate = ({ saidBy }: Said, { namespace }: WorkloadRef): boolean =>
 const homeOf = ({ namespace, speaksFor }: IdentityClaim): string =>
   namespace ?? (speaksFor?.length === 1 ? speaksFor[0] : undefined) ?? '';
 
-export class Parties {
+export class Services {
   readonly #pods: Pods;
   readonly #quota = new Quota(MAX_SERVICES);
-  readonly #all = new Map<string, KnownParty>();
+  readonly #all = new Map<string, KnownService>();
   /** Workloads by the service names that their pods reported. */
-  readonly #named = new Map<string, Set<KnownParty>>();
+  readonly #named = new Map<string, Set<KnownService>>();
   /** A sender keeps its claim from batch to batch, and keys are slow to build. */
   readonly #keys = new WeakMap<IdentityClaim, string>();
-  readonly #keyOfService = new WeakMap<KnownParty, string>();
+  readonly #keyOfService = new WeakMap<KnownService, string>();
   /** How often the quota was used up. */
   overflows = 0;
 
@@ -80,16 +80,16 @@ export class Parties {
     this.#pods = pods;
   }
 
-  all(): Iterable<KnownParty> {
+  all(): Iterable<KnownService> {
     return this.#all.values();
   }
 
-  ofWorkload({ uid }: WorkloadRef): KnownParty | undefined {
+  ofWorkload({ uid }: WorkloadRef): KnownService | undefined {
     return this.#all.get(uid);
   }
 
   /** Finds or creates the service of a workload. @returns `null`: the quota is used up */
-  openWorkload(workload: WorkloadRef, nowMs: UnixMs): KnownParty | null {
+  openWorkload(workload: WorkloadRef, nowMs: UnixMs): KnownService | null {
     const { namespace, name } = workload;
     return this.#find({ kind: 'workload', namespace, name, system: '' }, workload, nowMs);
   }
@@ -122,10 +122,10 @@ export class Parties {
    */
   ofNode(
     node: GraphNode,
-    caller: KnownParty,
+    caller: KnownService,
     nowMs: UnixMs,
     runBy: WorkloadRef | null = null,
-  ): KnownParty | null {
+  ): KnownService | null {
     if (node.kind === 'overflow') return null;
     const home = caller.workload?.namespace;
     const found =
@@ -146,14 +146,14 @@ export class Parties {
     return service;
   }
 
-  save(service: KnownParty): SavedParty {
+  save(service: KnownService): SavedService {
     const { name, workload, namespace, saidBy, isDatabase, isTraced, seenMs } = service;
     const [key, names] = [this.#keyOfService.get(service) ?? '', [...service.names]];
     return { key, name, workload, namespace, saidBy, isDatabase, isTraced, seenMs, names };
   }
 
   /** Finds or creates a service from saved state. @returns `null`: the quota is used up */
-  restore({ key, names, namespace, saidBy, ...saved }: SavedParty): KnownParty | null {
+  restore({ key, names, namespace, saidBy, ...saved }: SavedService): KnownService | null {
     const service = this.#all.get(key) ?? {
       ...saved,
       aliveMs: 0,
@@ -185,12 +185,12 @@ export class Parties {
     }
   }
 
-  #add(key: string, service: KnownParty): void {
+  #add(key: string, service: KnownService): void {
     this.#all.set(key, service);
     this.#keyOfService.set(service, key);
   }
 
-  #name(service: KnownParty, name: string): void {
+  #name(service: KnownService, name: string): void {
     service.names.add(name);
     this.#named.set(name, (this.#named.get(name) ?? new Set()).add(service));
   }
@@ -213,7 +213,7 @@ export class Parties {
     return other === undefined ? (only?.workload ?? null) : null;
   }
 
-  #find(node: GraphNode, workload: WorkloadRef | null, nowMs: UnixMs): KnownParty | null {
+  #find(node: GraphNode, workload: WorkloadRef | null, nowMs: UnixMs): KnownService | null {
     const key = workload?.uid ?? keyOf(node);
     const known = this.#all.get(key);
     if (known !== undefined) {

@@ -6,9 +6,9 @@ import type { UnixMs } from '../../base/domain/clock.ts';
 import { amount, list, text, timeMs } from '../core/saved-schemas.ts';
 import type { Rollout } from '../workloads/templates.ts';
 import type { Change } from './changes.ts';
-import type { SavedLogBook } from './logs/log-patterns.ts';
-import type { KnownParty, SavedParty } from './parties.ts';
-import type { FlowKnowledge } from './signal-store.ts';
+import type { SavedServiceLogs } from './logs/log-patterns.ts';
+import type { KnownService, SavedService } from './parties.ts';
+import type { SignalStore } from './signal-store.ts';
 import { isMeasure, type Measure, type SavedOperation } from './signals.ts';
 
 const index = z.int().min(0);
@@ -63,7 +63,7 @@ const pattern = z.object({
   usualTimes: amount,
 });
 
-export const savedFlowsSchema = z.object({
+export const savedSignalsSchema = z.object({
   parties: list(service),
   operations: list(operation),
   logs: z
@@ -79,19 +79,19 @@ export const savedFlowsSchema = z.object({
   basis: text.optional(),
 });
 
-export interface SavedFlows {
+export interface SavedSignals {
   /** The service itself, then its callees. */
-  readonly parties: readonly SavedParty[];
+  readonly parties: readonly SavedService[];
   readonly operations: readonly SavedOperation[];
-  readonly logs?: SavedLogBook | undefined;
+  readonly logs?: SavedServiceLogs | undefined;
   readonly changes: readonly Pick<Change, 'kind' | 'atMs' | 'text'>[];
   /** The basis on which its load was counted. */
   readonly basis?: string | undefined;
 }
 
-export const saveFlows = (flows: FlowKnowledge, service: KnownParty): SavedFlows => {
+export const saveServiceSignals = (flows: SignalStore, service: KnownService): SavedSignals => {
   const numbers = new Map([[service, 0]]);
-  const numberOf = (each: KnownParty): number => {
+  const numberOf = (each: KnownService): number => {
     if (!numbers.has(each)) numbers.set(each, numbers.size);
     return numbers.get(each) ?? 0;
   };
@@ -108,9 +108,9 @@ export const saveFlows = (flows: FlowKnowledge, service: KnownParty): SavedFlows
 };
 
 /** Replaces a service's learned state. @param rollout the one that was saved with it, if still the newest */
-export const restoreFlows = (
-  flows: FlowKnowledge,
-  saved: SavedFlows,
+export const restoreServiceSignals = (
+  flows: SignalStore,
+  saved: SavedSignals,
   rollout: Rollout | null,
   nowMs: UnixMs,
 ): void => {

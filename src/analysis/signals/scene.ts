@@ -1,21 +1,21 @@
 // SPDX-License-Identifier: Apache-2.0
 import type { Call } from '../../theory/flow/path.ts';
-import type { FlowSpan } from './held-spans.ts';
-import type { FlowLine } from './open-traces.ts';
-import type { KnownParty } from './parties.ts';
-import type { Operation, Witness } from './signals.ts';
+import type { TraceSpan } from './held-spans.ts';
+import type { TraceLine } from './open-traces.ts';
+import type { KnownService } from './parties.ts';
+import type { ObservationSource, Operation } from './signals.ts';
 
 /** The context in which a visit is observed. */
-export interface Scene {
+export interface VisitContext {
   readonly operation: Operation;
-  readonly witness: Witness;
+  readonly witness: ObservationSource;
   /** The lines that were logged in each span. */
-  readonly lines: ReadonlyMap<number, readonly FlowLine[]>;
+  readonly lines: ReadonlyMap<number, readonly TraceLine[]>;
   /** The callee that a span's attributes name. */
-  readonly peerOf: (span: FlowSpan) => KnownParty | null;
+  readonly peerOf: (span: TraceSpan) => KnownService | null;
 }
 
-export type Placed = Call<FlowSpan> & { readonly callee: KnownParty | null };
+export type ResolvedCall = Call<TraceSpan> & { readonly callee: KnownService | null };
 
 /** A prior of a few successes, so that an operation that fails from its first request is also detected. */
-export const PRESUMED = { count: 3, odd: 0 };
+export const HEALTHY_PRIOR = { count: 3, odd: 0 };

@@ -22,7 +22,7 @@ import { SLICE_MS } from '../requests/traffic/slices.ts';
 import type { Rollout } from '../workloads/templates.ts';
 import { Changes } from './changes.ts';
 import { KnownEdits } from './edits.ts';
-import type { FlowSpan } from './held-spans.ts';
+import type { TraceSpan } from './held-spans.ts';
 import type { LogPatterns } from './logs/log-patterns.ts';
 import { placeOf } from './logs/template.ts';
 import {
@@ -34,9 +34,9 @@ import {
 } from './observe-metric.ts';
 import { observeVisit } from './observe-visit.ts';
 import { type OpenTrace, OpenTraces, traceWordsOf } from './open-traces.ts';
-import { type KnownParty, type Origin, Parties, type Pods } from './parties.ts';
+import { type KnownService, type Origin, type Pods, Services } from './parties.ts';
 import { Resumption } from './resumption.ts';
-import type { Scene } from './scene.ts';
+import type { VisitContext } from './scene.ts';
 import { type Release, Signals } from './signals.ts';
 
 /** Indexed by span kind. */
@@ -57,7 +57,7 @@ const ROLLOUT_MS = 900_000;
 
 /** Visits are observed in batches, grouped by operation, so that an operation's signals stay in the CPU cache. */
 const VISITS_AT_ONCE = 1_024;
-const NO_LINES: Scene['lines'] = new Map();
+const NO_LINES: VisitContext['lines'] = new Map();
 
 /** A span's error message, or its statement if that was slow. */
 const detailOf = (span: Span): string | undefined => {
@@ -68,7 +68,7 @@ const detailOf = (span: Span): string | undefined => {
 
 type ReleasedOrigin = Origin & { readonly release: Release | undefined };
 
-export interface FlowOptions {
+export interface SignalStoreOptions {
   readonly pods: Pods;
   readonly logs: LogPatterns;
   readonly requests: Pick<RequestLedger, 'kindOfPoint' | 'counts'>;
@@ -80,32 +80,32 @@ export interface FlowOptions {
   readonly nodeOfPeer: (peer: number) => GraphNode | null;
 }
 
-export class FlowKnowledge {
-  readonly parties: Parties;
+export class SignalStore {
+  readonly parties: Services;
   readonly signals = new Signals();
   readonly logs: LogPatterns;
   readonly changes = new Changes();
   readonly edits = new KnownEdits();
   readonly resumption = new Resumption();
   /** The newest observed step of each service's requests. */
-  readonly loads = new WeakMap<KnownParty, Pick<CountedStep, 'basis' | 'fromMs'>>();
-  readonly #options: FlowOptions;
+  readonly loads = new WeakMap<KnownService, Pick<CountedStep, 'basis' | 'fromMs'>>();
+  readonly #options: SignalStoreOptions;
   readonly #open: OpenTraces;
   /** Cached for the current batch. */
   readonly #origins = new Map<IdentityClaim, ReleasedOrigin | null>();
   /** Masked names by span name, of database calls and of other spans. */
   readonly #names = { database: new Map<string, string>(), other: new Map<string, string>() };
-  #visits: (Scene & { readonly visit: Visit<FlowSpan> })[] = [];
+  #visits: (VisitContext & { readonly visit: Visit<TraceSpan> })[] = [];
   /** Warnings and errors since the last sweep. */
-  readonly #lines = new Map<KnownParty, number>();
+  readonly #lines = new Map<KnownService, number>();
   #hasCalls = false;
   #nowMs: UnixMs = 0;
   readonly #isSweepDue = throttle(SWEEP_MS);
 
-  constructor(options: FlowOptions) {
+  constructor(options: SignalStoreOptions) {
     this.#options = options;
     this.logs = options.logs;
-    this.parties = new Parties(options.pods);
+    this.parties = new Services(options.pods);
     this.#open = new OpenTraces(options.seed);
   }
 
@@ -184,7 +184,7 @@ export class FlowKnowledge {
     }
   }
 
-  #observeLoad(service: KnownParty, workloadUid: string): void {
+  #observeLoad(service: KnownService, workloadUid: string): void {
     for (const step of this.#options.requests.counts(workloadUid, this.#nowMs)) {
       const { fromMs, requests, basis } = step;
       const last = this.loads.get(service);
@@ -270,19 +270,19 @@ export class FlowKnowledge {
     });
   }
 
-  #mayRead(service: KnownParty): boolean {
+  #mayRead(service: KnownService): boolean {
     const count = (this.#lines.get(service) ?? 0) + 1;
     this.#lines.set(service, count);
     return count % Math.ceil(count / LINES_OF_SLOT) === 0;
   }
 
-  readonly #peerOf = ({ peer, place }: FlowSpan): KnownParty | null => {
+  readonly #peerOf = ({ peer, place }: TraceSpan): KnownService | null => {
     const node = this.#options.nodeOfPeer(peer);
     if (node === null) return null;
     return this.parties.ofNode(node, place, this.#nowMs, this.#options.workloadOfPeer(peer));
   };
 
-  #observe(trace: OpenTrace, spans: readonly FlowSpan[]): void {
+  #observe(trace: OpenTrace, spans: readonly TraceSpan[]): void {
     const lines =
       trace.lines.length === 0 ? NO_LINES : Map.groupBy(trace.lines, ({ spanId }) => spanId);
     for (const visit of visitsOf(spans)) {

@@ -14,15 +14,15 @@ import {
 } from '../../theory/inference/shift.ts';
 import { Quota } from '../core/sender-quota.ts';
 import type { Rollout } from '../workloads/templates.ts';
-import { IDLE_MS, idOf, type KnownParty } from './parties.ts';
+import { IDLE_MS, idOf, type KnownService } from './parties.ts';
 
 /** Limits on operations, steps and signals together: in total, per service and per operation. */
 const LIMITS = { all: 32_768, ofService: 2_048, ofOperation: 1_024 };
 
 const HARM: Nature = { adoptMs: 6 * 3_600_000 };
 /** Harmless changes, which releases and customers cause all the time, become the baseline after this time. */
-export const HABIT_MS = 900_000;
-const HABIT: Nature = { adoptMs: HABIT_MS };
+export const HARMLESS_ADOPT_MS = 900_000;
+const HABIT: Nature = { adoptMs: HARMLESS_ADOPT_MS };
 /** `leastRise` is in ms. A rise of less than one or two scheduler time slices is not the service's doing. */
 const TIME: Nature = { ...HARM, leastRise: 10 };
 const AVERAGED = { slotEvidence: 2 * SLOT_EVIDENCE };
@@ -99,7 +99,7 @@ export interface Release {
 }
 
 /** The source of an observation, kept as an example. */
-export interface Witness {
+export interface ObservationSource {
   readonly timeMs: UnixMs;
   readonly podUid: string | null;
   /** Four 32-bit words. All observations of a trace share one array, which is compared by identity. */
@@ -107,7 +107,7 @@ export interface Witness {
   /** The error message, or the statement if it was slow, with values masked. */
   readonly detail?: string | undefined;
   /** The last call of a failed request that got an error code but did not count as failed. */
-  readonly rejected?: { readonly by: KnownParty | null; readonly code: string } | undefined;
+  readonly rejected?: { readonly by: KnownService | null; readonly code: string } | undefined;
   /** Of a failed request: its caller gave up. */
   readonly isAbandoned?: boolean;
   /** How many requests the observed mean covers. */
@@ -116,18 +116,18 @@ export interface Witness {
 }
 
 /** Identifies a signal within its operation. */
-export interface Topic {
+export interface SignalKey {
   readonly measure: Measure;
   /** The step or the statement. */
   readonly step?: string;
-  readonly callee?: KnownParty | undefined;
+  readonly callee?: KnownService | undefined;
   /** The prior: observations assumed when the signal is created. */
   readonly before?: Tally;
 }
 
 /** A signal that has shifted from its baseline. */
-export interface ShiftedSignal extends Topic, Shift<Witness> {
-  readonly party: KnownParty;
+export interface ShiftedSignal extends SignalKey, Shift<ObservationSource> {
+  readonly party: KnownService;
   readonly operation: string;
   /** How many signals of the service have this measure; the more there are, the likelier a shift by chance. */
   readonly among: number;
@@ -136,13 +136,13 @@ export interface ShiftedSignal extends Topic, Shift<Witness> {
 }
 
 interface Signal {
-  topic: Topic;
+  topic: SignalKey;
   /** A copy of `topic.callee`, because topics have many object shapes and are slow to read. */
-  callee: KnownParty | undefined;
-  watch: ShiftWatch<Witness>;
+  callee: KnownService | undefined;
+  watch: ShiftWatch<ObservationSource>;
   /** While a step is missing, its absence must not be learned, or its return would be unexpected. */
   opposite: Signal | undefined;
-  last: Witness['traceId'];
+  last: ObservationSource['traceId'];
   wasOdd: boolean;
   /** Results of the pods of the newest rollout. */
   start: { readonly rollout: Rollout; readonly counts: GoodStart } | undefined;
@@ -166,9 +166,9 @@ export class Operation {
   readonly form = new Form();
   readonly signals: Signal[] = [];
   /** The service that responded to each kind of call; `null`: it varies. */
-  readonly answerers = new Map<string, KnownParty | null>();
+  readonly answerers = new Map<string, KnownService | null>();
   /** The callee of each step of the form. */
-  readonly callees = new Map<string, KnownParty>();
+  readonly callees = new Map<string, KnownService>();
   /** Reserves quota for one entry; false: none is left. */
   readonly reserve: () => boolean;
   seenMs: UnixMs = 0;
@@ -187,7 +187,7 @@ export class Operation {
   }
 
   /** A boolean value that repeats within one trace counts once. */
-  observe(topic: Topic, value: number | boolean, witness: Witness, times = 1): void {
+  observe(topic: SignalKey, value: number | boolean, witness: ObservationSource, times = 1): void {
     const { measure, callee, step } = topic;
     const signal = this.#byTopic.get(idOf(callee))?.get(step)?.get(measure) ?? this.#begin(topic);
     if (signal === null) return;
@@ -213,7 +213,7 @@ export class Operation {
     else signal.start.counts.observeOld(isUnusual, times);
   }
 
-  save(name: string, numberOf: (service: KnownParty) => number): SavedOperation {
+  save(name: string, numberOf: (service: KnownService) => number): SavedOperation {
     const answerers = [...this.answerers.values()].flatMap((each) => (each ? numberOf(each) : []));
     return {
       name,
@@ -230,7 +230,7 @@ export class Operation {
   }
 
   /** Only for a new operation. */
-  restore(saved: SavedOperation, services: readonly (KnownParty | null)[]): void {
+  restore(saved: SavedOperation, services: readonly (KnownService | null)[]): void {
     this.form.restore(saved.form, this.reserve);
     for (const [step, number] of saved.callees) {
       const callee = services[number];
@@ -244,7 +244,7 @@ export class Operation {
     this.#restoreSignals(saved, services);
   }
 
-  #restoreSignals(saved: SavedOperation, services: readonly (KnownParty | null)[]): void {
+  #restoreSignals(saved: SavedOperation, services: readonly (KnownService | null)[]): void {
     for (const { measure, step, callee: number, goodStart, ...watch } of saved.signals) {
       const callee = number === undefined ? undefined : (services[number] ?? null);
       if (callee === null) continue;
@@ -265,10 +265,10 @@ export class Operation {
   }
 
   /** `null`: the quota is used up. */
-  #begin(topic: Topic): Signal | null {
+  #begin(topic: SignalKey): Signal | null {
     if (!this.reserve()) return null;
     const { measure, callee, step, before } = topic;
-    const watch = new ShiftWatch<Witness>(NATURES[measure], before);
+    const watch = new ShiftWatch<ObservationSource>(NATURES[measure], before);
     const signal = {
       topic,
       callee,
@@ -293,13 +293,13 @@ interface ServiceOperations {
 }
 
 export class Signals {
-  readonly #byService = new Map<KnownParty, ServiceOperations>();
+  readonly #byService = new Map<KnownService, ServiceOperations>();
   readonly #quota = new Quota(LIMITS.all);
   /** How often a limit was reached. */
   overflows = 0;
 
   /** Finds or creates an operation. @returns `null`: the quota is used up */
-  operation(service: KnownParty, name: string, nowMs: UnixMs): Operation | null {
+  operation(service: KnownService, name: string, nowMs: UnixMs): Operation | null {
     const entry = this.#byService.get(service) ?? {
       operations: new Map<string, Operation>(),
       size: 0,
@@ -315,12 +315,12 @@ export class Signals {
     return operation;
   }
 
-  of(service: KnownParty): ReadonlyMap<string, Operation> {
+  of(service: KnownService): ReadonlyMap<string, Operation> {
     return this.#byService.get(service)?.operations ?? new Map();
   }
 
   /** Removes all operations of a service. */
-  clear(service: KnownParty): void {
+  clear(service: KnownService): void {
     for (let left = this.#byService.get(service)?.size ?? 0; left > 0; left -= 1)
       this.#quota.giveBack(service);
     this.#byService.delete(service);
@@ -353,10 +353,10 @@ export class Signals {
     });
   }
 
-  calls(): ReadonlyMap<KnownParty, ReadonlySet<KnownParty>> {
-    const calls = new Map<KnownParty, Set<KnownParty>>();
+  calls(): ReadonlyMap<KnownService, ReadonlySet<KnownService>> {
+    const calls = new Map<KnownService, Set<KnownService>>();
     for (const [service, { operations }] of this.#byService) {
-      const callees = new Set<KnownParty>();
+      const callees = new Set<KnownService>();
       for (const { signals } of operations.values()) {
         for (const { topic } of signals) callees.add(topic.callee ?? service);
       }
@@ -367,7 +367,7 @@ export class Signals {
   }
 
   /** Each service's request rate according to its metrics. */
-  traffic(): ReadonlyMap<KnownParty, number> {
+  traffic(): ReadonlyMap<KnownService, number> {
     const rates = [...this.#byService].map(([service, { operations }]) => {
       const signals = [...operations.values()].flatMap((each) => each.signals);
       const counted = signals.filter(({ topic }) => topic.measure === 'countedErrors');
@@ -388,7 +388,7 @@ export class Signals {
     }
   }
 
-  #take(service: KnownParty, entry: ServiceOperations, ofOperation: number): boolean {
+  #take(service: KnownService, entry: ServiceOperations, ofOperation: number): boolean {
     if (
       ofOperation >= LIMITS.ofOperation ||
       entry.size >= LIMITS.ofService ||
@@ -404,7 +404,7 @@ export class Signals {
 }
 
 /** The last few trace ids among the examples, in hex. */
-export const traceIdsOf = (witnesses: readonly Witness[]): readonly string[] => {
+export const traceIdsOf = (witnesses: readonly ObservationSource[]): readonly string[] => {
   const ids = witnesses.flatMap(({ traceId }) => (traceId === null ? [] : [traceId])).slice(-3);
   return [
     ...new Set(ids.map((id) => id.map((word) => word.toString(16).padStart(8, '0')).join(''))),

@@ -4,7 +4,7 @@ import type { UnixMs } from '../../base/domain/clock.ts';
 import { type ContainerFacts, containerKey } from '../../base/domain/entity.ts';
 import type { RecordedFault } from '../../base/domain/open-fault.ts';
 import { SLICE_MS } from '../requests/traffic/slices.ts';
-import type { Seen } from '../triggers/symptom.ts';
+import type { SampleSummary } from '../triggers/symptom.ts';
 
 /** Crashes further apart are not consecutive: the kubelet backs off for up to five minutes, and resets after ten. */
 const WINDOW_MS = 900_000;
@@ -37,7 +37,7 @@ export const hasOutlived = (
 ): boolean => containers.every((facts) => hasRun(facts, Math.min(CALM_MS.most, calmMs), nowMs));
 
 /** The observation window of a finding from API server facts: one sample per evaluation. */
-export const looksSince = (sinceMs: UnixMs, nowMs: UnixMs): Seen => {
+export const evaluationsSince = (sinceMs: UnixMs, nowMs: UnixMs): SampleSummary => {
   const fromMs = Math.min(nowMs, Math.max(sinceMs, nowMs - WINDOW_MS));
   return { fromMs, toMs: nowMs, samples: 1 + (nowMs - fromMs) / SLICE_MS, intervalMs: SLICE_MS };
 };

@@ -4,7 +4,7 @@
 import type { UnixMs } from '../../base/domain/clock.ts';
 import type { Course, WorkloadHistory } from '../../base/domain/polled.ts';
 import { SeasonalBaseline } from '../../theory/series/seasonal-baseline.ts';
-import { PolledBook } from '../polled/polled-store.ts';
+import { PolledStore } from '../polled/polled-store.ts';
 import type { WorkloadView } from '../triggers/symptom.ts';
 
 /** A baseline keeps one hour of recent values, in blocks of 15 s. One historical value covers five minutes. */
@@ -31,7 +31,7 @@ export class Backfill {
 
   /** Call at each evaluation. */
   offer({ use, workload }: WorkloadView, nowMs: UnixMs, ...baselines: readonly Filled[]): void {
-    const history = this.#isDone ? null : use(PolledBook).histories.ask(workload, nowMs);
+    const history = this.#isDone ? null : use(PolledStore).histories.ask(workload, nowMs);
     if (history === null) return;
     this.#isDone = true;
     for (const [baseline, course] of baselines) fill(baseline, history[course], nowMs);

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 import type { UnixMs } from '../../base/domain/clock.ts';
 import { SLICE_MS, type Slice } from '../requests/traffic/slices.ts';
-import type { Finding, Seen } from '../triggers/symptom.ts';
+import type { Finding, SampleSummary } from '../triggers/symptom.ts';
 
 /** Telemetry counts as stopped after several of its usual intervals, within these bounds. */
 const TIMEOUT_MS = { least: 30_000, most: 600_000 } as const;
@@ -18,7 +18,7 @@ export const NO_REQUESTS: Finding = {
 
 /** Returns each non-empty slice once, and tracks whether slices still arrive. */
 export class SliceReader {
-  #read: readonly (Omit<Seen, 'intervalMs'> & Pick<Slice, 'openedMs' | 'lengthMs'>)[] = [];
+  #read: readonly (Omit<SampleSummary, 'intervalMs'> & Pick<Slice, 'openedMs' | 'lengthMs'>)[] = [];
 
   next(slices: readonly Slice[], nowMs: UnixMs): readonly Slice[] {
     // Entries in the future are from before the clock was set back.
@@ -36,7 +36,7 @@ export class SliceReader {
   }
 
   /** The recently read window; `null` if telemetry has stopped. */
-  seen(nowMs: UnixMs): Seen | null {
+  seen(nowMs: UnixMs): SampleSummary | null {
     const [first, last] = [this.#read[0], this.#read.at(-1)];
     if (first === undefined || last === undefined) return null;
     const pauseMs = (last.openedMs - first.openedMs) / Math.max(1, this.#read.length - 1);

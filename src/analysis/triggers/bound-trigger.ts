@@ -8,11 +8,11 @@ import type { WindowSpec } from '../core/bucket-frame.ts';
 import type { BoundDetector, Detector } from '../core/detector.ts';
 import { PodDirectory } from '../core/pod-directory.ts';
 import type { Use } from '../core/stores.ts';
-import type { KnowledgeView } from '../core/view.ts';
+import type { DetectorView } from '../core/view.ts';
 import { LiveView } from '../windows/live-view.ts';
 import { WindowStore } from '../windows/window-store.ts';
 import { ABSENCE_MS } from '../workloads/workload-store.ts';
-import { type Shard, Shards } from './detector-instances.ts';
+import { type DetectorInstance, DetectorInstances } from './detector-instances.ts';
 
 const MESSAGE_CHARS = 256;
 /** A workload without telemetry is evaluated only this often, since the result cannot change. */
@@ -56,8 +56,8 @@ const targetOf = (key: string): Target => {
  */
 export class BoundTrigger {
   readonly #detector: Detector | undefined;
-  readonly #instances = new Map<string, Shard<BoundTrigger>>();
-  readonly #shared: Shards<BoundTrigger>;
+  readonly #instances = new Map<string, DetectorInstance<BoundTrigger>>();
+  readonly #shared: DetectorInstances<BoundTrigger>;
   /** By `subjectKey`. */
   readonly #newest = new Map<string, Evidence>();
   /** The windows that the detector needs, the finest first; `null`: it could not be bound and never runs. */
@@ -76,7 +76,7 @@ export class BoundTrigger {
   constructor(
     binding: Binding,
     detector: Detector | undefined,
-    shared = new Shards<BoundTrigger>(),
+    shared = new DetectorInstances<BoundTrigger>(),
   ) {
     this.#shared = shared;
     this.#binding = binding;
@@ -213,9 +213,9 @@ export class BoundTrigger {
 
   /** Runs a detector, and returns its evidence once for each subscribed trigger. */
   #detect(
-    { detector, subscribers, evaluatedAtMs }: Shard<BoundTrigger>,
+    { detector, subscribers, evaluatedAtMs }: DetectorInstance<BoundTrigger>,
     workload: string,
-    view: KnowledgeView,
+    view: DetectorView,
   ): readonly (readonly [BoundTrigger, Evidence])[] {
     try {
       const faults = this.#shared.faultsOf(workload);
@@ -238,7 +238,7 @@ export class BoundTrigger {
 
   /** Whether a workload has no telemetry, and recent evidence already says so for each of its containers. */
   #isSilent(
-    { evaluatedAtMs }: Shard<BoundTrigger>,
+    { evaluatedAtMs }: DetectorInstance<BoundTrigger>,
     targets: readonly Target[],
     store: WindowStore,
     nowMs: UnixMs,
@@ -257,13 +257,16 @@ export class BoundTrigger {
     return own;
   }
 
-  #runnerOf({ subscribers }: Shard<BoundTrigger>, workload: string): BoundTrigger | undefined {
+  #runnerOf(
+    { subscribers }: DetectorInstance<BoundTrigger>,
+    workload: string,
+  ): BoundTrigger | undefined {
     return [...subscribers].find((subscriber) => subscriber.#targets.has(workload));
   }
 
   /** Attaches a detector instance, another trigger's if that selects the same containers. Returns its evidence. */
   #join(workload: string, targets: readonly Target[]): readonly Evidence[] {
-    const fits = (instance: Shard<BoundTrigger>): boolean => {
+    const fits = (instance: DetectorInstance<BoundTrigger>): boolean => {
       const runner = this.#runnerOf(instance, workload) ?? this;
       // Compare the current keys: pods may have changed since the round began.
       if (runner === this) return true;
@@ -285,7 +288,7 @@ export class BoundTrigger {
       .map((evidence) => this.#keep(evidence));
   }
 
-  #open(instanceKey: string, uid: string): Shard<BoundTrigger> | null {
+  #open(instanceKey: string, uid: string): DetectorInstance<BoundTrigger> | null {
     const detector = this.#bindDetector();
     return detector === null
       ? null

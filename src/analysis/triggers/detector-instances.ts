@@ -4,7 +4,7 @@ import type { OpenFault } from '../../base/domain/open-fault.ts';
 import type { BoundDetector } from '../core/detector.ts';
 
 /** One detector on one workload, shared by all triggers with the same parameters. */
-export interface Shard<Subscriber> {
+export interface DetectorInstance<Subscriber> {
   /** Detector, parameters and workload. */
   readonly instanceKey: string;
   readonly workload: { readonly uid: string; readonly namespace: string };
@@ -15,8 +15,8 @@ export interface Shard<Subscriber> {
 }
 
 /** An instance lives as long as any trigger subscribes to it, so a new policy inherits what it has learned. */
-export class Shards<Subscriber> {
-  readonly #byKey = new Map<string, Set<Shard<Subscriber>>>();
+export class DetectorInstances<Subscriber> {
+  readonly #byKey = new Map<string, Set<DetectorInstance<Subscriber>>>();
   #faults: ReadonlyMap<string, readonly OpenFault[]> = new Map();
 
   /** Called with each new detector before it runs. */
@@ -33,21 +33,21 @@ export class Shards<Subscriber> {
   }
 
   /** There are several if policies select different containers of the workload. */
-  of(instanceKey: string): readonly Shard<Subscriber>[] {
+  of(instanceKey: string): readonly DetectorInstance<Subscriber>[] {
     return [...(this.#byKey.get(instanceKey) ?? [])];
   }
 
-  all(): readonly Shard<Subscriber>[] {
+  all(): readonly DetectorInstance<Subscriber>[] {
     return [...this.#byKey.values()].flatMap((each) => [...each]);
   }
 
   open(
     instanceKey: string,
-    workload: Shard<Subscriber>['workload'],
+    workload: DetectorInstance<Subscriber>['workload'],
     detector: BoundDetector,
-  ): Shard<Subscriber> {
+  ): DetectorInstance<Subscriber> {
     this.onOpen(instanceKey, detector);
-    const instance: Shard<Subscriber> = {
+    const instance: DetectorInstance<Subscriber> = {
       instanceKey,
       workload,
       detector,
@@ -58,7 +58,7 @@ export class Shards<Subscriber> {
     return instance;
   }
 
-  leave(instance: Shard<Subscriber>, subscriber: Subscriber): void {
+  leave(instance: DetectorInstance<Subscriber>, subscriber: Subscriber): void {
     instance.subscribers.delete(subscriber);
     if (instance.subscribers.size > 0) return;
     const all = this.#byKey.get(instance.instanceKey);

@@ -12,10 +12,10 @@ import { MAX_FAULT_KEY, type OpenFault, type RecordedFault } from '../../base/do
 import { type BoundDetector, type Detector, defineDetector } from '../core/detector.ts';
 import { faultSchema } from '../core/saved-schemas.ts';
 import type { Use } from '../core/stores.ts';
-import type { KnowledgeView } from '../core/view.ts';
+import type { DetectorView } from '../core/view.ts';
 import { SLICE_MS } from '../requests/traffic/slices.ts';
 import type { Rollout } from '../workloads/templates.ts';
-import { WorkloadBook } from '../workloads/workload-store.ts';
+import { WorkloadStore } from '../workloads/workload-store.ts';
 import { CONFIRMATIONS } from './confirmations.ts';
 import { RecalledFaults } from './recalled-faults.ts';
 
@@ -43,11 +43,11 @@ export const workloadView = (
   workload,
   containers,
   use,
-  rollout: use(WorkloadBook).rolloutOf(workload.uid),
+  rollout: use(WorkloadStore).rolloutOf(workload.uid),
 });
 
 /** The samples on which a finding is based. */
-export interface Seen {
+export interface SampleSummary {
   readonly fromMs: UnixMs;
   /** Time of the newest sample. */
   readonly toMs: UnixMs;
@@ -63,7 +63,7 @@ export interface Finding {
   readonly classification?: string;
   /** Shown after the name of the workload. */
   readonly summary: string;
-  readonly seen?: Seen;
+  readonly seen?: SampleSummary;
   readonly lacks?: NonNullable<Evidence['lacks']>;
   readonly sinceMs?: UnixMs;
   readonly traceIds?: readonly string[];
@@ -187,7 +187,7 @@ class BoundWatch implements BoundDetector {
   }
 
   detect(
-    view: KnowledgeView,
+    view: DetectorView,
     nowMs: UnixMs,
     faults: readonly OpenFault[] = [],
   ): readonly Evidence[] {

@@ -9,7 +9,7 @@ import type { Use } from '../core/stores.ts';
 import { selectWindows } from '../windows/selection.ts';
 import { WindowStore } from '../windows/window-store.ts';
 import { BoundTrigger } from './bound-trigger.ts';
-import { Shards } from './detector-instances.ts';
+import { DetectorInstances } from './detector-instances.ts';
 import { DueRounds } from './due-rounds.ts';
 
 const keyOf = ({ policyUid, trigger }: TriggerRef): string => JSON.stringify([policyUid, trigger]);
@@ -17,7 +17,7 @@ const keyOf = ({ policyUid, trigger }: TriggerRef): string => JSON.stringify([po
 /** The triggers of all policies, and the schedule on which their detectors run. */
 export class Triggers {
   readonly detectors: ReadonlyMap<string, Detector>;
-  readonly instances = new Shards<BoundTrigger>();
+  readonly instances = new DetectorInstances<BoundTrigger>();
   /** Span attributes that the bound detectors read. */
   wantedAttributes: readonly string[] = [];
   readonly #use: Use;

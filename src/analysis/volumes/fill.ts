@@ -5,7 +5,7 @@ import { Alarm } from '../../theory/series/alarm.ts';
 import { amount } from '../core/saved-schemas.ts';
 import { evaluatePersistence, isSignificant } from '../symptoms/growth/persistence.ts';
 import { estimateTrend } from '../symptoms/growth/trend.ts';
-import type { Seen } from '../triggers/symptom.ts';
+import type { SampleSummary } from '../triggers/symptom.ts';
 
 /** Usage baselines are kept at each of these resolutions: for minutes, hours and days. */
 const STEPS_MS = [5_000, 120_000, 3_600_000];
@@ -98,7 +98,7 @@ export class Fill {
   share = 0;
   /** `Infinity` if the volume is not filling. */
   fullInMs = Infinity;
-  seen: Seen = { fromMs: 0, toMs: 0, samples: 0, intervalMs: 0 };
+  seen: SampleSummary = { fromMs: 0, toMs: 0, samples: 0, intervalMs: 0 };
 
   constructor(limits: VolumeLimits) {
     this.#limits = limits;

@@ -5,7 +5,7 @@ import type { GaugeQuantity } from '../../base/domain/telemetry.ts';
 import type { WindowSpec } from '../core/bucket-frame.ts';
 import type { GaugeView } from '../core/gauge-view.ts';
 import type { Use } from '../core/stores.ts';
-import type { ContainerView, KnowledgeView } from '../core/view.ts';
+import type { ContainerView, DetectorView } from '../core/view.ts';
 import type { ContainerWindow } from './container-window.ts';
 
 /** A container's facts, and its window once telemetry has arrived. */
@@ -48,7 +48,7 @@ export class LiveContainer implements ContainerView {
  * A view of the live windows, which builds each series when it is read. Containers that the API server does not have
  * are left out. Containers without telemetry are included, with `null` gauges.
  */
-export class LiveView implements KnowledgeView {
+export class LiveView implements DetectorView {
   readonly resolutionMs: number;
   readonly workload: WorkloadRef | undefined;
   readonly use: Use;
@@ -71,7 +71,7 @@ export class LiveView implements KnowledgeView {
     this.#containers = sources.map((source) => new LiveContainer(source, spec));
   }
 
-  at(resolutionMs: number): KnowledgeView {
+  at(resolutionMs: number): DetectorView {
     const spec = this.#specs.find((each) => each.resolutionMs === resolutionMs);
     if (spec === undefined) throw new Error(`no window of ${resolutionMs} ms was asked for`);
     return new LiveView(

@@ -3,7 +3,7 @@
 import { z } from 'zod';
 import type { UnixMs } from '../../base/domain/clock.ts';
 import { type ContainerFacts, containerKey } from '../../base/domain/entity.ts';
-import { lifeStartMs, type PodDirectory } from '../core/pod-directory.ts';
+import { type PodDirectory, runStartMs } from '../core/pod-directory.ts';
 import { amount, list, text, timeMs } from '../core/saved-schemas.ts';
 import type { SavedState } from '../core/saved-state.ts';
 import type { ContainerWindow } from './container-window.ts';
@@ -43,7 +43,7 @@ const saveWindow = (facts: ContainerFacts, window: ContainerWindow, nowMs: UnixM
   });
   if (windows.length === 0) return undefined;
   const { pod, container } = facts.ref;
-  return { podUid: pod.uid, container, startedMs: lifeStartMs(facts), windows };
+  return { podUid: pod.uid, container, startedMs: runStartMs(facts), windows };
 };
 
 export const savedWindows = (store: WindowStore, pods: PodDirectory): SavedState => ({
@@ -63,7 +63,7 @@ export const savedWindows = (store: WindowStore, pods: PodDirectory): SavedState
   restore: (data, nowMs) => {
     const { podUid, container, startedMs, windows } = schema.parse(data);
     const facts = pods.facts(podUid, container);
-    if (facts === null || lifeStartMs(facts) !== startedMs) return;
+    if (facts === null || runStartMs(facts) !== startedMs) return;
     const window = store.windowOf(containerKey(podUid, container), facts.ref.pod.namespace, nowMs);
     if (window !== null) window.restored = new RestoredBuckets(windows, window.specs);
   },

@@ -16,9 +16,9 @@ import {
 import { addDrops, type DropCounts, type DropReason } from '../core/drop-reason.ts';
 import {
   type Identity,
-  lifeStartMs,
   type PodChange,
   type PodDirectory,
+  runStartMs,
 } from '../core/pod-directory.ts';
 import { ContainerWindow, type RateLimit } from './container-window.ts';
 import { DroppedSamples } from './dropped-samples.ts';
@@ -228,7 +228,7 @@ export class WindowStore {
     const specs = this.#selection.get(identity.key);
     if (specs === undefined) return 'unselected';
     if (timeMs > nowMs + this.#limits.futureToleranceMs) return 'future';
-    if (timeMs < lifeStartMs(identity.facts)) return 'before_start';
+    if (timeMs < runStartMs(identity.facts)) return 'before_start';
     if (timeMs < nowMs - retentionMs(specs)) return 'late';
     const { key, facts } = identity;
     const window = this.windowOf(key, facts.ref.pod.namespace, nowMs);

@@ -21,7 +21,7 @@ export interface Workload {
   emptyMs: UnixMs | null;
 }
 
-export class WorkloadBook {
+export class WorkloadStore {
   readonly #workloads = new Map<string, Workload>();
   readonly #byPod = new Map<string, Workload>();
   #byNamespace: ReadonlyMap<string, readonly WorkloadRef[]> | null = null;

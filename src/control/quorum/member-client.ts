@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 import { mismatchOf } from '../../analysis/quorum/member-mismatch.ts';
 import {
-  blindSight,
-  type GroupSight,
+  emptyObservation,
+  observeGroup,
   type Probe,
-  sightOf,
+  type QuorumObservation,
 } from '../../analysis/quorum/observation.ts';
 import { CLIENT_PORT } from '../../api/quorum.ts';
 import { type LeaderMove, MAX_MEMBERS } from '../../api/quorum-group.ts';
@@ -78,14 +78,14 @@ export class MemberClient {
   }
 
   /** Probes every member, then queries their metrics and spans. */
-  async probe(claim: GroupClaim, signal: AbortSignal): Promise<GroupSight> {
+  async probe(claim: GroupClaim, signal: AbortSignal): Promise<QuorumObservation> {
     const { state, analysis, clock } = this.#ports;
     const pods = state.podsOf(claim.workload.ref.uid);
     this.probes = [];
     if (pods.length > MAX_MEMBERS)
-      return blindSight(`the StatefulSet has more than ${MAX_MEMBERS} pods`);
+      return emptyObservation(`the StatefulSet has more than ${MAX_MEMBERS} pods`);
     const adapter = await this.#connect(claim);
-    if (typeof adapter === 'string') return blindSight(adapter);
+    if (typeof adapter === 'string') return emptyObservation(adapter);
     const probes = await this.#within(PROBE_MS, signal, (due) =>
       Promise.all(
         pods.map(async (pod) => {
@@ -102,7 +102,7 @@ export class MemberClient {
       .query({ kind: 'peer-calls', members, nowMs: clock.wallMs() })
       .catch(() => ({ calls: [] }));
     const last = { membership: this.#membership, beat: this.#beat };
-    const sight = sightOf(probes, { samples, calls }, last, clock.wallMs());
+    const sight = observeGroup(probes, { samples, calls }, last, clock.wallMs());
     this.#beat = sight.beat;
     this.#membership = sight.membership;
     this.probes = probes;

@@ -3,7 +3,7 @@
 
 import { afterEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { ClusterFilter } from '../../../src/analysis/clusters/cluster-filter.ts';
-import { CoverageBook } from '../../../src/analysis/coverage/coverage-store.ts';
+import { CoverageStore } from '../../../src/analysis/coverage/coverage-store.ts';
 import { SpanLimits } from '../../../src/analysis/coverage/span-limits.ts';
 import type { ModelObject } from '../../../src/offline/simulate/api-server.ts';
 import { LoopWorld, NAMESPACE } from '../../model/loop-world.ts';
@@ -200,9 +200,9 @@ describe('the status of a policy', () => {
 
   it('has the condition SpanRateExceeded only while spans arrive too fast', async () => {
     onTestFinished(() => void vi.restoreAllMocks());
-    const { note } = CoverageBook.prototype;
-    vi.spyOn(CoverageBook.prototype, 'note').mockImplementation(function (
-      this: CoverageBook,
+    const { note } = CoverageStore.prototype;
+    vi.spyOn(CoverageStore.prototype, 'note').mockImplementation(function (
+      this: CoverageStore,
       podUid,
       _,
       nowMs,

@@ -3,7 +3,7 @@
 
 import { expect, it } from 'vitest';
 import { createEngine } from '../../../src/analysis/engine.ts';
-import type { SavedFlows } from '../../../src/analysis/signals/saved-signals.ts';
+import type { SavedSignals } from '../../../src/analysis/signals/saved-signals.ts';
 import type { SavedTemplates } from '../../../src/analysis/workloads/templates.ts';
 import { inProcessAnalysis } from '../../../src/offline/simulate/in-process-analysis.ts';
 import { VirtualClock } from '../../../src/offline/simulate/virtual-clock.ts';
@@ -18,7 +18,8 @@ const entriesIn = async (pieces: readonly Buffer[]) =>
   (await Promise.all(pieces.map(expand)))
     .flatMap((text) => text.split('\n').filter(Boolean))
     .map(
-      (line) => JSON.parse(line) as { uid: string; flows?: SavedFlows; templates?: SavedTemplates },
+      (line) =>
+        JSON.parse(line) as { uid: string; flows?: SavedSignals; templates?: SavedTemplates },
     );
 
 it('restores the checkpoint of 3cc8642, and saves the same baselines again', async () => {

@@ -3,7 +3,7 @@
 
 import type { BucketSeries, GaugeView } from '../../../src/analysis/core/gauge-view.ts';
 import { Stores } from '../../../src/analysis/core/stores.ts';
-import type { ContainerView, KnowledgeView } from '../../../src/analysis/core/view.ts';
+import type { ContainerView, DetectorView } from '../../../src/analysis/core/view.ts';
 import type { UnixMs } from '../../../src/base/domain/clock.ts';
 import type { ContainerFacts } from '../../../src/base/domain/entity.ts';
 import type { GaugeQuantity } from '../../../src/base/domain/telemetry.ts';
@@ -95,8 +95,8 @@ export interface ContainerSpec {
 export const viewOf = (
   resolutionMs: number,
   containers: readonly ContainerSpec[],
-  further: readonly KnowledgeView[] = [],
-): KnowledgeView => {
+  further: readonly DetectorView[] = [],
+): DetectorView => {
   const views: readonly ContainerView[] = containers.map(({ facts, gauges, requests, unused }) => ({
     facts,
     unused,

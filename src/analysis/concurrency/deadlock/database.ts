@@ -6,9 +6,9 @@
 
 import type { UnixMs } from '../../../base/domain/clock.ts';
 import type { ConcurrencyFinding } from '../../../base/domain/concurrency.ts';
-import { looksSince } from '../../symptoms/crashes.ts';
+import { evaluationsSince } from '../../symptoms/crashes.ts';
 import type { Finding, WorkloadView } from '../../triggers/symptom.ts';
-import { ConcurrencyBook } from '../observation/observation-store.ts';
+import { ObservationStore } from '../observation/observation-store.ts';
 import type { ObservedRequest } from '../observation/observed.ts';
 import { explain, partnerOf, type Waiter, waitersOf } from './lock-order.ts';
 
@@ -45,7 +45,7 @@ export class DatabaseDeadlocks {
   /** Returns `null` while there are no deadlocks. */
   look(view: WorkloadView, nowMs: UnixMs): Finding | null {
     const { requests, cursor } = view
-      .use(ConcurrencyBook)
+      .use(ObservationStore)
       .read(view.workload, nowMs)
       .finished(this.#cursor);
     this.#cursor = cursor;
@@ -123,7 +123,7 @@ export class DatabaseDeadlocks {
       state: 'firing',
       classification: 'database-deadlock',
       summary: first.summary,
-      seen: looksSince(this.#firstStatementMs ?? nowMs, nowMs),
+      seen: evaluationsSince(this.#firstStatementMs ?? nowMs, nowMs),
       sinceMs,
       traceIds: worst.traceIds,
       measures: {

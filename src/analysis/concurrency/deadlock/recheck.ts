@@ -9,7 +9,7 @@ import type { RecordedFault } from '../../../base/domain/open-fault.ts';
 import { observedFor } from '../../symptoms/rechecks.ts';
 import type { Finding, Recheck } from '../../triggers/symptom.ts';
 import type { Level } from '../waits/gauges.ts';
-import { WaitBook } from '../waits/wait-store.ts';
+import { WaitStore } from '../waits/wait-store.ts';
 import type { Cause } from './causes.ts';
 import { CALM_MS } from './database.ts';
 
@@ -32,7 +32,7 @@ export const recheckOf = ({ key, measures: { freeBelow } }: RecordedFault): Rech
   const [podUid = '', level] = key.split(' ');
   return ({ view }, nowMs) => {
     const [pod] = [
-      ...view.use(WaitBook).read(view.workload.namespace, nowMs).workloads.values(),
+      ...view.use(WaitStore).read(view.workload.namespace, nowMs).workloads.values(),
     ].flatMap(({ pods }) => pods.get(podUid) ?? []);
     return (
       pod === undefined || (pod.levels.newest?.levels[level as Level] ?? freeBelow) < freeBelow

@@ -3,10 +3,10 @@
 import type { UnixMs } from '../../../base/domain/clock.ts';
 import type { ContainerRef } from '../../../base/domain/entity.ts';
 import { SLICE_MS } from '../../requests/traffic/slices.ts';
-import type { Finding, Seen, Watch, WorkloadView } from '../../triggers/symptom.ts';
+import type { Finding, SampleSummary, Watch, WorkloadView } from '../../triggers/symptom.ts';
 import { CALLS_MS } from '../waits/usual-steps.ts';
 import type { Waits } from '../waits/wait-store.ts';
-import { WaitBook } from '../waits/wait-store.ts';
+import { WaitStore } from '../waits/wait-store.ts';
 import type { WorkloadWaits } from '../waits/workload-waits.ts';
 import type { Replica } from './awaited.ts';
 import { type Cause, causesOf, onsetOf } from './causes.ts';
@@ -94,7 +94,7 @@ export class StuckRequests implements Watch {
   #waiters: { readonly uids: readonly string[]; readonly atMs: UnixMs } = { uids: [], atMs: 0 };
 
   look(view: WorkloadView, nowMs: UnixMs): Finding {
-    const waits = view.use(WaitBook).read(view.workload.namespace, nowMs);
+    const waits = view.use(WaitStore).read(view.workload.namespace, nowMs);
     const workload = waits.workloads.get(view.containers[0]?.ref.workload?.uid ?? '');
     if (workload === undefined) return { state: 'unknown', summary: 'its pods are not known yet' };
     const causes = this.#track(workload, waits, nowMs);
@@ -103,7 +103,7 @@ export class StuckRequests implements Watch {
     if (causes.length + measures.stuckPods > 0) this.#stuckMs = nowMs;
     const pods = affected.flatMap((each) => [...each.pods.values()]);
     const finishedMs = Math.max(0, ...pods.map(({ progress }) => progress.lastMs ?? 0));
-    const seen: Seen = {
+    const seen: SampleSummary = {
       fromMs: nowMs - CALLS_MS,
       // A stall ends as soon as the telemetry that shows it is stale.
       toMs: Math.max(finishedMs, this.#stuckMs),
@@ -192,7 +192,7 @@ export class StuckRequests implements Watch {
       deadlock: {
         kind,
         blockers,
-        witnesses: witnessesOf(causes, view.use(WaitBook).read(view.workload.namespace, nowMs)),
+        witnesses: witnessesOf(causes, view.use(WaitStore).read(view.workload.namespace, nowMs)),
       },
       blame: ({ ref }) => Number(blockers.some(({ pod }) => pod.uid === ref.pod.uid)),
     };

@@ -5,7 +5,7 @@ import type { UnixMs } from '../../../base/domain/clock.ts';
 import type { ConcurrencyKind } from '../../../base/domain/concurrency.ts';
 import type { RecordedFault } from '../../../base/domain/open-fault.ts';
 import { CONCURRENCY_ATTRIBUTES } from '../../../base/domain/telemetry.ts';
-import { looksSince } from '../../symptoms/crashes.ts';
+import { evaluationsSince } from '../../symptoms/crashes.ts';
 import { observedFor } from '../../symptoms/rechecks.ts';
 import {
   defineSymptom,
@@ -14,7 +14,7 @@ import {
   type Watch,
   type WorkloadView,
 } from '../../triggers/symptom.ts';
-import { ConcurrencyBook } from '../observation/observation-store.ts';
+import { ObservationStore } from '../observation/observation-store.ts';
 import { ContestedFields } from './contested-fields.ts';
 import { FIGHT_SHOWS_MS, fightsOver } from './fights.ts';
 import type { Loop } from './loop.ts';
@@ -58,7 +58,7 @@ export class LivelockWatch implements Watch {
 
   look(view: WorkloadView, nowMs: UnixMs): Finding {
     this.#firstMs ??= nowMs;
-    const seen = looksSince(this.#firstMs, nowMs);
+    const seen = evaluationsSince(this.#firstMs, nowMs);
     const loops = [
       ...this.#tracedLoops(view, nowMs),
       ...fightsOver(view.use(ContestedFields).of(view.workload.uid), nowMs),
@@ -97,7 +97,7 @@ export class LivelockWatch implements Watch {
   }
 
   #tracedLoops(view: WorkloadView, nowMs: UnixMs): readonly Loop[] {
-    const observation = view.use(ConcurrencyBook).read(view.workload, nowMs);
+    const observation = view.use(ObservationStore).read(view.workload, nowMs);
     const { requests, cursor } = observation.finished(this.#cursor);
     this.#cursor = cursor;
     const ordered = requests

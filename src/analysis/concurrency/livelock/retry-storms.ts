@@ -10,7 +10,7 @@ import type { UnixMs } from '../../../base/domain/clock.ts';
 import type { RecordedFault } from '../../../base/domain/open-fault.ts';
 import { observedFor } from '../../symptoms/rechecks.ts';
 import { faultKey, type Recheck } from '../../triggers/symptom.ts';
-import { ConcurrencyBook } from '../observation/observation-store.ts';
+import { ObservationStore } from '../observation/observation-store.ts';
 import type { DatabaseStep, ObservedRequest } from '../observation/observed.ts';
 import type { Loop } from './loop.ts';
 
@@ -255,7 +255,7 @@ export const attemptsFall = ({ key, measures }: RecordedFault): Recheck => {
   let counts: number[] = [];
   return (seen, nowMs) => {
     const finished = seen.view
-      .use(ConcurrencyBook)
+      .use(ObservationStore)
       .read(seen.view.workload, nowMs)
       .finished(cursor);
     cursor = finished.cursor;

@@ -12,7 +12,7 @@ import type { Sender, Span } from '../../core/span.ts';
 import type { RequestLedger } from '../../requests/ledger.ts';
 import { ClockOffsets } from './clock-offsets.ts';
 import type { DatabaseStep, ObservedRequest } from './observed.ts';
-import { SharedMemory } from './shared-memory.ts';
+import { MemoryQuota } from './shared-memory.ts';
 import { type CalleeOf, SpanReader } from './span-reader.ts';
 import { type PodState, WorkloadRequests } from './workload-requests.ts';
 
@@ -48,10 +48,10 @@ const requestKind = (span: Span): ObservedRequest['kind'] | null => {
   return !span.hasParent || span.isParentRemote ? 'background' : null;
 };
 
-export class ConcurrencyBook {
+export class ObservationStore {
   readonly clocks = new ClockOffsets();
   readonly #options: ConcurrencyOptions;
-  readonly #memory: SharedMemory;
+  readonly #memory: MemoryQuota;
   readonly #reader: SpanReader;
   readonly #workloads = new OnDemand<string, WorkloadRequests>(UNREAD_MS);
   /** The senders of the current batch; `null` for one that is not observed. */
@@ -60,7 +60,7 @@ export class ConcurrencyBook {
 
   constructor(options: ConcurrencyOptions, calleeOf: CalleeOf) {
     this.#options = options;
-    this.#memory = new SharedMemory(options.units ?? DEFAULT_UNITS);
+    this.#memory = new MemoryQuota(options.units ?? DEFAULT_UNITS);
     this.#reader = new SpanReader(valueHasher(options.seed ?? 0), calleeOf);
   }
 

@@ -2,7 +2,7 @@
 import { Quota } from '../../core/sender-quota.ts';
 
 /** A two-level quota: a workload may use as much as is still free, and its namespace twice that. */
-export class SharedMemory extends Quota {
+export class MemoryQuota extends Quota {
   readonly #busy = new Map<string, Set<object>>();
 
   /** How many more units a workload may take, given that it already uses `held`. */

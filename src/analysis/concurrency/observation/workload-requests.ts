@@ -10,7 +10,7 @@ import type { Span } from '../../core/span.ts';
 import { throttle } from '../../core/throttle.ts';
 import type { FinishedRequests, Observation, ObservedRequest } from './observed.ts';
 import { PodTrace, type ReadSpan, SETTLE_MS, UNITS, unitsOf } from './pod-trace.ts';
-import type { SharedMemory } from './shared-memory.ts';
+import type { MemoryQuota } from './shared-memory.ts';
 
 const FINISHED_MS = 15_000;
 const UNFINISHED_MS = 600_000;
@@ -55,7 +55,7 @@ export class WorkloadRequests implements Observation {
   /** When a detector last read it. */
   readMs: UnixMs;
   readonly #namespace: string;
-  readonly #memory: SharedMemory;
+  readonly #memory: MemoryQuota;
   readonly #seed: number;
   readonly #pods = new Map<string, PodState>();
   /** Traces to settle, each with the time from which it waits; oldest first. */
@@ -73,7 +73,7 @@ export class WorkloadRequests implements Observation {
   #raisedMs = Number.NEGATIVE_INFINITY;
   readonly #isSweepDue = throttle(SWEEP_MS);
 
-  constructor(namespace: string, memory: SharedMemory, nowMs: UnixMs, seed = 0) {
+  constructor(namespace: string, memory: MemoryQuota, nowMs: UnixMs, seed = 0) {
     this.#seed = seed;
     this.#namespace = namespace;
     this.#memory = memory;

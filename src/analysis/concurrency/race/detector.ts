@@ -14,7 +14,7 @@ import {
   type Watch,
   type WorkloadView,
 } from '../../triggers/symptom.ts';
-import { ConcurrencyBook } from '../observation/observation-store.ts';
+import { ObservationStore } from '../observation/observation-store.ts';
 import type { DatabaseStep } from '../observation/observed.ts';
 import { interleavingOf } from '../request-order.ts';
 import { NO_STATEMENTS, StatementReader } from '../statement-reader.ts';
@@ -103,9 +103,9 @@ class RaceWatch implements Watch {
   }
 
   look(view: WorkloadView, nowMs: UnixMs): Finding {
-    const observation = view.use(ConcurrencyBook).read(view.workload, nowMs);
+    const observation = view.use(ObservationStore).read(view.workload, nowMs);
     const skewMs = (a: string, b: string): number =>
-      view.use(ConcurrencyBook).clocks.skewMs(a, b, nowMs);
+      view.use(ObservationStore).clocks.skewMs(a, b, nowMs);
     for (const request of this.#reader.next(observation, nowMs))
       this.#overlaps.take(request, skewMs, nowMs);
     const races = this.#overlaps.races(nowMs);
@@ -115,7 +115,8 @@ class RaceWatch implements Watch {
       findingOf(each, {
         isSampled: observation.isSampled,
         podNames: new Map(view.containers.map(({ ref }) => [ref.pod.uid, ref.pod.name])),
-        isClockKnown: (podUid) => view.use(ConcurrencyBook).clocks.offsetMs(podUid, nowMs) !== null,
+        isClockKnown: (podUid) =>
+          view.use(ObservationStore).clocks.offsetMs(podUid, nowMs) !== null,
       }),
     );
     const [[worst], [finding]] = [races, concurrency];

@@ -14,7 +14,7 @@ import {
   type Watch,
   type WorkloadView,
 } from '../../triggers/symptom.ts';
-import { ConcurrencyBook } from '../observation/observation-store.ts';
+import { ObservationStore } from '../observation/observation-store.ts';
 import type { ObservedRequest } from '../observation/observed.ts';
 import { databaseSteps, interleavingOf } from '../request-order.ts';
 import { NO_STATEMENTS, StatementReader } from '../statement-reader.ts';
@@ -119,7 +119,7 @@ class StaleReadWatch implements Watch {
   }
 
   look(view: WorkloadView, nowMs: UnixMs): Finding {
-    const observation = view.use(ConcurrencyBook).read(view.workload, nowMs);
+    const observation = view.use(ObservationStore).read(view.workload, nowMs);
     const replicas = view
       .use(ReplicaLags)
       .read(view.workload.namespace, nowMs)
@@ -129,7 +129,7 @@ class StaleReadWatch implements Watch {
     this.#follow(
       this.#reads.decide(
         targets,
-        (a, b) => view.use(ConcurrencyBook).clocks.skewMs(a, b, nowMs),
+        (a, b) => view.use(ObservationStore).clocks.skewMs(a, b, nowMs),
         nowMs,
       ),
       nowMs,

@@ -2,7 +2,7 @@
 /** The metrics that show how many requests or threads of a pod wait, and how full its pools are. */
 import type { UnixMs } from '../../../base/domain/clock.ts';
 import type { EntityKey } from '../../metrics/entity.ts';
-import type { MetricView, Window } from '../../metrics/metric-view.ts';
+import type { MetricView, MetricWindow } from '../../metrics/metric-view.ts';
 import { REQUEST_METRICS } from '../../requests/definition.ts';
 
 /**
@@ -111,7 +111,7 @@ export class Gauges {
   }
 
   /** The mean number of requests in progress, computed from the durations of those that ended in the window. */
-  occupancy(window: Window): number {
+  occupancy(window: MetricWindow): number {
     const each = this.#entities.flatMap((entity) =>
       [...REQUEST_METRICS.keys()].map((quantity) => {
         const rate = this.#metrics.rate({ entity, quantity }, window);
@@ -124,7 +124,7 @@ export class Gauges {
   }
 
   /** Returns whether metrics counted a statement or a returned connection in a window. */
-  usesConnections(window: Window): boolean {
+  usesConnections(window: MetricWindow): boolean {
     return this.#entities.some((entity) =>
       POOL_USE.some((quantity) =>
         this.#metrics.counts({ entity, quantity }, window).some(({ count }) => count > 0),

@@ -49,7 +49,7 @@ const countCalls = (workloads: Waits['workloads'], nowMs: UnixMs): void => {
     workload.callers = byCallee.get(workload.uid) ?? new Map();
 };
 
-export class WaitBook {
+export class WaitStore {
   readonly #sources: WaitSources;
   readonly #tracked = new OnDemand<string, TrackedNamespace>(UNREAD_MS);
 

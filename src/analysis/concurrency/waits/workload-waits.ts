@@ -7,8 +7,8 @@ import { containerEntity, podEntity } from '../../metrics/entity.ts';
 import type { MetricView } from '../../metrics/metric-view.ts';
 import type { RequestLedger } from '../../requests/ledger.ts';
 import { SLICE_MS } from '../../requests/traffic/slices.ts';
-import type { WorkloadBook } from '../../workloads/workload-store.ts';
-import type { ConcurrencyBook } from '../observation/observation-store.ts';
+import type { WorkloadStore } from '../../workloads/workload-store.ts';
+import type { ObservationStore } from '../observation/observation-store.ts';
 import type { Observation } from '../observation/observed.ts';
 import type { CallGraph } from './call-graph.ts';
 import { Gauges, type Level } from './gauges.ts';
@@ -27,8 +27,8 @@ const INHERITED: readonly Level[] = ['active', 'blocked', 'waiting', 'running', 
 export interface WaitSources {
   readonly metrics: MetricView;
   readonly requests: Pick<RequestLedger, 'counts'>;
-  readonly concurrency: Pick<ConcurrencyBook, 'read'>;
-  readonly workloads: Pick<WorkloadBook, 'inNamespace'>;
+  readonly concurrency: Pick<ObservationStore, 'read'>;
+  readonly workloads: Pick<WorkloadStore, 'inNamespace'>;
   readonly pods: PodDirectory;
 }
 

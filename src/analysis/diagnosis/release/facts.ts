@@ -12,10 +12,10 @@ import type { CountedStep } from '../../requests/read-ledger.ts';
 import type { RolloutRequests } from '../../requests/traffic/rollout-requests.ts';
 import { TrafficStore } from '../../requests/traffic/traffic-store.ts';
 import type { Change } from '../../signals/changes.ts';
-import type { FlowKnowledge } from '../../signals/signal-store.ts';
+import type { SignalStore } from '../../signals/signal-store.ts';
 import { PodHistory } from '../../workloads/pod-history.ts';
 import type { Rollout } from '../../workloads/templates.ts';
-import { WorkloadBook } from '../../workloads/workload-store.ts';
+import { WorkloadStore } from '../../workloads/workload-store.ts';
 import { reachedFrom } from '../reachable.ts';
 
 /** Their pods end by design, and nothing calls them. */
@@ -53,7 +53,7 @@ export interface ReleaseFacts extends WorkloadState {
 }
 
 interface Sources {
-  readonly flows: FlowKnowledge;
+  readonly flows: SignalStore;
   readonly use: Use;
   readonly calls: ReadonlyMap<Party, ReadonlySet<Party>>;
   readonly firing: readonly Evidence[];
@@ -61,14 +61,14 @@ interface Sources {
 
 const stateOf = (workload: WorkloadRef, { use, flows }: Sources): WorkloadState => {
   const party = flows.parties.ofWorkload(workload);
-  const rollout = use(WorkloadBook).rolloutOf(workload.uid);
+  const rollout = use(WorkloadStore).rolloutOf(workload.uid);
   return {
     workload,
     containers: use(PodDirectory)
       .podsOf(workload)
       .flatMap((uid) => use(PodDirectory).containersOf(uid))
       .filter(({ podLeaving }) => podLeaving !== true),
-    history: use(WorkloadBook).historyOf(workload.uid) ?? new PodHistory(),
+    history: use(WorkloadStore).historyOf(workload.uid) ?? new PodHistory(),
     rollout,
     requests: (rollout && use(TrafficStore).aroundRolloutOf(workload.uid)?.of(rollout)) ?? null,
     settings: [...(party ? flows.changes.of(party) : []), ...flows.edits.of(workload.uid)].filter(
@@ -84,7 +84,7 @@ const neighborsOf = (workload: WorkloadRef, sources: Sources): readonly Neighbor
     from === undefined ? [] : [...reachedFrom(from, (each) => calls.get(each))];
   const callees = reach(party).flatMap((each) => each.workload ?? []);
   // A callee that has lost all its pods is no longer listed in its namespace.
-  const all = [...use(WorkloadBook).inNamespace(workload.namespace), ...callees];
+  const all = [...use(WorkloadStore).inNamespace(workload.namespace), ...callees];
   return [...new Map(all.map((each) => [each.uid, each])).values()]
     .filter(({ uid, kind }) => uid !== workload.uid && !BATCH_KINDS.includes(kind))
     .map((other) => {
@@ -102,7 +102,7 @@ export const releaseFactsOf = (
   nowMs: UnixMs,
 ): ReleaseFacts | null => {
   const { use, firing } = sources;
-  const rollout = use(WorkloadBook).rolloutOf(workload.uid);
+  const rollout = use(WorkloadStore).rolloutOf(workload.uid);
   if (rollout === null || rollout.isReturn) return null;
   return {
     ...stateOf(workload, sources),

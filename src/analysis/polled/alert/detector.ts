@@ -9,7 +9,7 @@ import {
   type WorkloadView,
 } from '../../triggers/symptom.ts';
 import type { PlacedAlert } from '../polled-store.ts';
-import { PolledBook } from '../polled-store.ts';
+import { PolledStore } from '../polled-store.ts';
 
 /** A restarted Alertmanager has no alerts until Prometheus sends them again, which it does every minute. */
 const QUIET_MS = 90_000;
@@ -50,7 +50,7 @@ class AlertWatch implements Watch {
   }
 
   look({ use, workload, containers }: WorkloadView, nowMs: UnixMs): Finding {
-    const known = use(PolledBook).alertsIn(workload.namespace, nowMs);
+    const known = use(PolledStore).alertsIn(workload.namespace, nowMs);
     if (known === null)
       return { state: 'unknown', summary: 'its alerts cannot be read from Alertmanager' };
     const { readMs, intervalMs } = known;

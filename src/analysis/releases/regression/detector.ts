@@ -13,7 +13,7 @@ import type { ContainerFacts } from '../../../base/domain/entity.ts';
 import type { RecordedFault } from '../../../base/domain/open-fault.ts';
 import { text } from '../../core/saved-schemas.ts';
 import { TrafficStore } from '../../requests/traffic/traffic-store.ts';
-import { Crashes, hasOutlived, looksSince } from '../../symptoms/crashes.ts';
+import { Crashes, evaluationsSince, hasOutlived } from '../../symptoms/crashes.ts';
 import { mostSevere, WORSE } from '../../symptoms/excess.ts';
 import { shareFalls } from '../../symptoms/rechecks.ts';
 import { SliceReader } from '../../symptoms/slice-reader.ts';
@@ -138,7 +138,7 @@ export class RolloutWatch implements Watch {
       open.reader.next([slice], nowMs);
       open.trial.take(slice, open.template, open.former);
     }
-    const seen = looksSince(this.#firstMs, nowMs);
+    const seen = evaluationsSince(this.#firstMs, nowMs);
     if (open === null) {
       return { state: 'fine', summary: 'no new template is being compared', seen };
     }

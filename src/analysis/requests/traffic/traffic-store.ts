@@ -8,7 +8,7 @@ import type { PodDirectory } from '../../core/pod-directory.ts';
 import type { Sender, Span } from '../../core/span.ts';
 import { fingerprint } from '../../core/statement-fingerprint.ts';
 import { throttle } from '../../core/throttle.ts';
-import type { Workload, WorkloadBook } from '../../workloads/workload-store.ts';
+import type { Workload, WorkloadStore } from '../../workloads/workload-store.ts';
 import type { RolloutRequests } from './rollout-requests.ts';
 import type { Slice } from './slices.ts';
 import { callOf, Traffic } from './traffic.ts';
@@ -18,7 +18,7 @@ const SWEEP_MS = 60_000;
 
 export class TrafficStore {
   readonly #pods: PodDirectory;
-  readonly #workloads: WorkloadBook;
+  readonly #workloads: WorkloadStore;
   readonly #followed = new OnDemand<Workload | undefined, Traffic>(UNREAD_MS);
   /** The followed workloads whose statements are read too. */
   readonly #withStatements = new OnDemand<Workload | undefined, Traffic>(UNREAD_MS);
@@ -27,7 +27,7 @@ export class TrafficStore {
   #targets: readonly ({ pod: ContainerFacts; traffic: Traffic } | null)[] = [];
   #nowMs: UnixMs = 0;
 
-  constructor(pods: PodDirectory, workloads: WorkloadBook) {
+  constructor(pods: PodDirectory, workloads: WorkloadStore) {
     this.#pods = pods;
     this.#workloads = workloads;
   }

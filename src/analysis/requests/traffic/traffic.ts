@@ -7,7 +7,7 @@ import type { Call } from '../../histograms/tally.ts';
 import type { Templates } from '../../workloads/templates.ts';
 import { type Measured, outcomeOf } from '../definition.ts';
 import type { Counts } from '../request-counts.ts';
-import type { Export } from '../sources.ts';
+import type { CountedExport } from '../sources.ts';
 import { RolloutRequests } from './rollout-requests.ts';
 import { type Slice, Slices } from './slices.ts';
 import { WarmUps } from './warm-ups.ts';
@@ -94,7 +94,7 @@ export class Traffic {
     part.samples = Math.max(0, part.samples + samples);
   }
 
-  addExport(pod: ContainerFacts, { fromMs, toMs, tally }: Export, nowMs: UnixMs): void {
+  addExport(pod: ContainerFacts, { fromMs, toMs, tally }: CountedExport, nowMs: UnixMs): void {
     if (nowMs - fromMs > MAX_AGE_MS) return;
     const slice = this.#served.open(nowMs);
     const { calls, errors, sumMs: totalMs } = tally;

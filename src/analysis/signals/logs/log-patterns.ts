@@ -10,8 +10,8 @@ import {
   SLOT_MS,
 } from '../../../theory/inference/shift.ts';
 import { Quota } from '../../core/sender-quota.ts';
-import { IDLE_MS, type KnownParty } from '../parties.ts';
-import type { Witness } from '../signals.ts';
+import { IDLE_MS, type KnownService } from '../parties.ts';
+import type { ObservationSource } from '../signals.ts';
 import { isAlike, merged, wordsOf } from './template.ts';
 
 const LIMITS = { all: 8_192, ofLevel: 64 };
@@ -22,7 +22,7 @@ const FORGET_MS = 8 * 86_400_000;
 const MAX_EXAMPLES = 5;
 
 /** Lines of one template without a long pause. */
-export interface Run {
+export interface LogRun {
   /** Slots with this template before the run, excluding those during faults. */
   readonly usualTimes: number;
   /** Counted in the service's active slots. */
@@ -36,7 +36,7 @@ export interface Run {
   /** Slots of 5 s with a line. */
   times: number;
   /** The newest lines, as examples. */
-  witnesses: readonly Witness[];
+  witnesses: readonly ObservationSource[];
 }
 
 export interface LogPattern {
@@ -46,11 +46,11 @@ export interface LogPattern {
   words: readonly string[];
   readonly firstMs: UnixMs;
   /** The newest run. */
-  run: Run;
+  run: LogRun;
 }
 
 /** The log templates of one service. */
-export interface LogBook {
+export interface ServiceLogs {
   /** Slots of 5 s with a line or a span. Time without telemetry does not show that a template is absent. */
   slots: number;
   readonly sinceMs: UnixMs;
@@ -61,13 +61,13 @@ export interface LogBook {
 }
 
 /** Runs are not saved as ongoing: only new lines can show a fault. */
-export interface SavedLogBook extends Pick<LogBook, 'slots' | 'sinceMs' | 'newestMs'> {
+export interface SavedServiceLogs extends Pick<ServiceLogs, 'slots' | 'sinceMs' | 'newestMs'> {
   readonly hasLogged: boolean;
   readonly patterns: readonly (Omit<LogPattern, 'run'> &
-    Pick<Run, 'usualTimes' | 'toMs' | 'onsetMs'>)[];
+    Pick<LogRun, 'usualTimes' | 'toMs' | 'onsetMs'>)[];
 }
 
-const runFrom = (fromMs: UnixMs, fromSlot: number, usualTimes: number): Run => ({
+const runFrom = (fromMs: UnixMs, fromSlot: number, usualTimes: number): LogRun => ({
   usualTimes,
   fromSlot,
   toSlot: fromSlot,
@@ -78,12 +78,15 @@ const runFrom = (fromMs: UnixMs, fromSlot: number, usualTimes: number): Run => (
   witnesses: [],
 });
 
-export const isGoingOn = ({ fromSlot, toSlot, times }: Run, { slots }: LogBook): boolean =>
+export const isRunOngoing = (
+  { fromSlot, toSlot, times }: LogRun,
+  { slots }: ServiceLogs,
+): boolean =>
   slots - toSlot <
   (times === 1 ? PAUSE.slots : (PAUSE.distances * (toSlot - fromSlot)) / (times - 1));
 
 /** Evidence, in nats, against the template having always been this frequent. */
-export const evidenceOfRun = ({ usualTimes, fromSlot, toSlot, times }: Run): number => {
+export const evidenceOfRun = ({ usualTimes, fromSlot, toSlot, times }: LogRun): number => {
   const before = { count: fromSlot - 1, odd: usualTimes };
   const since = { count: toSlot - fromSlot + 1, odd: times };
   return isRaised(since, before)
@@ -92,26 +95,26 @@ export const evidenceOfRun = ({ usualTimes, fromSlot, toSlot, times }: Run): num
 };
 
 /** Slots with this template up to the end of a run, excluding those during faults. */
-const usualTimesAfter = (run: Run): number =>
+const usualTimesAfter = (run: LogRun): number =>
   run.usualTimes + (evidenceOfRun(run) >= ESTABLISHED ? 0 : run.times);
 
 /** A restored run has no lines. A run that soon follows it inherits its onset. */
-const runAfter = (before: Run, { slots }: LogBook, timeMs: UnixMs): Run => {
+const runAfter = (before: LogRun, { slots }: ServiceLogs, timeMs: UnixMs): LogRun => {
   const run = runFrom(timeMs, slots, usualTimesAfter(before));
   const isResumed = before.lines === 0 && slots - before.toSlot < 2 * PAUSE.slots;
   return isResumed ? { ...run, onsetMs: before.onsetMs } : run;
 };
 
 export class LogPatterns {
-  readonly books = new Map<KnownParty, LogBook>();
+  readonly books = new Map<KnownService, ServiceLogs>();
   /** The entries of workloads that have logged, by UID. */
-  readonly ofWorkloads = new Map<string, LogBook>();
+  readonly ofWorkloads = new Map<string, ServiceLogs>();
   readonly #quota = new Quota(LIMITS.all);
   /** Lines whose template was dropped because of a limit. */
   overflows = 0;
 
   /** Records that a service is active. */
-  noteActivity(service: KnownParty, timeMs: UnixMs): LogBook {
+  noteActivity(service: KnownService, timeMs: UnixMs): ServiceLogs {
     const log = this.books.get(service) ?? {
       slots: 1,
       sinceMs: timeMs,
@@ -125,13 +128,18 @@ export class LogPatterns {
     return log;
   }
 
-  noteLine(service: KnownParty, timeMs: UnixMs): void {
+  noteLine(service: KnownService, timeMs: UnixMs): void {
     const log = this.noteActivity(service, timeMs);
     if (service.workload !== null) this.ofWorkloads.set(service.workload.uid, log);
   }
 
   /** Counts a line. @returns its template; `null`: a limit was reached */
-  add(service: KnownParty, level: LogLevel, line: string, witness: Witness): LogPattern | null {
+  add(
+    service: KnownService,
+    level: LogLevel,
+    line: string,
+    witness: ObservationSource,
+  ): LogPattern | null {
     const { timeMs } = witness;
     const log = this.noteActivity(service, timeMs);
     const words = wordsOf(line);
@@ -149,7 +157,7 @@ export class LogPatterns {
       log.patterns.push(pattern);
     }
     pattern.words = merged(pattern.words, words);
-    if (!isGoingOn(pattern.run, log)) pattern.run = runAfter(pattern.run, log, timeMs);
+    if (!isRunOngoing(pattern.run, log)) pattern.run = runAfter(pattern.run, log, timeMs);
     const { run } = pattern;
     if (log.slots > run.toSlot) run.times += 1;
     run.toSlot = log.slots;
@@ -159,14 +167,14 @@ export class LogPatterns {
     return pattern;
   }
 
-  save(service: KnownParty): SavedLogBook | undefined {
+  save(service: KnownService): SavedServiceLogs | undefined {
     const log = this.books.get(service);
     if (log === undefined) return undefined;
     const patterns = log.patterns.map(({ run, ...pattern }) => ({
       ...pattern,
       usualTimes: usualTimesAfter(run),
       toMs: run.toMs,
-      onsetMs: isGoingOn(run, log) ? (run.onsetMs ?? run.fromMs) : undefined,
+      onsetMs: isRunOngoing(run, log) ? (run.onsetMs ?? run.fromMs) : undefined,
     }));
     const { slots, sinceMs, newestMs } = log;
     const hasLogged = this.ofWorkloads.has(service.workload?.uid ?? '');
@@ -174,9 +182,9 @@ export class LogPatterns {
   }
 
   /** Replaces the templates of a service. */
-  restore(service: KnownParty, { hasLogged, patterns, ...saved }: SavedLogBook): void {
+  restore(service: KnownService, { hasLogged, patterns, ...saved }: SavedServiceLogs): void {
     for (const _ of this.books.get(service)?.patterns ?? []) this.#quota.giveBack(service);
-    const log: LogBook = { ...saved, fullMs: null, patterns: [] };
+    const log: ServiceLogs = { ...saved, fullMs: null, patterns: [] };
     for (const { usualTimes, toMs, onsetMs, ...pattern } of patterns) {
       if (!this.#quota.has(service)) break;
       this.#quota.take(service);

@@ -9,7 +9,14 @@ import {
   type Watch,
   type WorkloadView,
 } from '../../triggers/symptom.ts';
-import { Crashes, crashText, hasOutlived, hasRun, looksSince, MAX_CRASHES } from '../crashes.ts';
+import {
+  Crashes,
+  crashText,
+  evaluationsSince,
+  hasOutlived,
+  hasRun,
+  MAX_CRASHES,
+} from '../crashes.ts';
 
 const CRASHES = 3;
 
@@ -30,7 +37,7 @@ class CrashWatch implements Watch {
 
   look({ containers }: WorkloadView, nowMs: UnixMs): Finding {
     this.#firstMs ??= nowMs;
-    const seen = looksSince(this.#firstMs, nowMs);
+    const seen = evaluationsSince(this.#firstMs, nowMs);
     const crashed = this.#crashes.follow(containers, nowMs);
     const [worst] = crashed;
     if (worst !== undefined) {

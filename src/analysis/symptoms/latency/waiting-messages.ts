@@ -9,7 +9,7 @@ import { humanDuration } from '../../../base/domain/duration.ts';
 import type { ContainerFacts } from '../../../base/domain/entity.ts';
 import type { BacklogSample } from '../../queues/backlog.ts';
 import type { Consumption } from '../../queues/consumption.ts';
-import { QueueBook } from '../../queues/queue-store.ts';
+import { QueueStore } from '../../queues/queue-store.ts';
 import { SLICE_MS } from '../../requests/traffic/slices.ts';
 import { type Finding, faultKey, type Recheck, type WorkloadView } from '../../triggers/symptom.ts';
 import { mostSevere } from '../excess.ts';
@@ -135,7 +135,7 @@ export const consumesAgain = (destination: string | undefined): Recheck => {
   const isLongEnough = observedFor((GROWTH.periods + 2) * GROWTH.periodMs);
   return (seen, nowMs) =>
     seen.view
-      .use(QueueBook)
+      .use(QueueStore)
       .read(seen.view.workload, nowMs)
       .some((each) => destination === undefined || faultKey(each.destination) === destination) &&
     isLongEnough(seen, nowMs);
@@ -150,7 +150,7 @@ export class WaitingMessages {
 
   /** Returns the worst finding; `undefined` leaves the decision to request durations. */
   look(view: WorkloadView, nowMs: UnixMs): Finding | undefined {
-    const consumptions = view.use(QueueBook).read(view.workload, nowMs);
+    const consumptions = view.use(QueueStore).read(view.workload, nowMs);
     if (consumptions.length === 0) return undefined;
     const isRolling = view.containers.some((facts) => isJoining(facts, nowMs));
     const findings = new Map<string, Finding>();

@@ -6,11 +6,11 @@ import type { RecordedFault } from '../../../base/domain/open-fault.ts';
 import { ESTABLISHED, evidenceOfChange, SLOT_MS } from '../../../theory/inference/shift.ts';
 import {
   evidenceOfRun,
-  isGoingOn,
-  type LogBook,
+  isRunOngoing,
   type LogPattern,
   LogPatterns,
-  type Run,
+  type LogRun,
+  type ServiceLogs,
 } from '../../signals/logs/log-patterns.ts';
 import { isAlike } from '../../signals/logs/template.ts';
 import { traceIdsOf } from '../../signals/signals.ts';
@@ -32,7 +32,7 @@ const MIN_SLOTS = 4;
 /** In nats, against the hypothesis that the pattern always had this rate and was missed by chance. */
 const EVIDENCE = 8;
 
-const isNew = ({ run, firstMs }: LogPattern, { sinceMs }: LogBook): boolean => {
+const isNew = ({ run, firstMs }: LogPattern, { sinceMs }: ServiceLogs): boolean => {
   const before = { count: (firstMs - sinceMs) / SLOT_MS, odd: 0 };
   const since = { count: Math.max(run.times, (run.toMs - run.fromMs) / SLOT_MS), odd: run.times };
   return (
@@ -49,7 +49,7 @@ class PatternWatch implements Watch {
   readonly #lines: number;
   readonly #levels: readonly string[];
   /** The run of lines for which each pattern last fired. */
-  readonly #fired = new WeakMap<LogPattern, Run>();
+  readonly #fired = new WeakMap<LogPattern, LogRun>();
 
   constructor(lines: number, levels: readonly string[]) {
     this.#lines = lines;
@@ -57,7 +57,7 @@ class PatternWatch implements Watch {
   }
 
   /** A pattern that has fired is a fault again when it returns, but its occasional stray lines are not. */
-  #isFault(pattern: LogPattern, logs: LogBook): boolean {
+  #isFault(pattern: LogPattern, logs: ServiceLogs): boolean {
     const fired = this.#fired.get(pattern);
     const isBack = fired !== undefined && evidenceOfRun(pattern.run) >= ESTABLISHED;
     return fired === pattern.run || isBack || isNew(pattern, logs);
@@ -102,7 +102,7 @@ class PatternWatch implements Watch {
         ({ level, run }) =>
           this.#levels.includes(level) && run.lines >= this.#lines && run.times >= MIN_SLOTS,
       )
-      .filter((each) => isGoingOn(each.run, logs) && this.#isFault(each, logs))
+      .filter((each) => isRunOngoing(each.run, logs) && this.#isFault(each, logs))
       .sort((a, b) => b.run.lines - a.run.lines);
     for (const each of found) this.#fired.set(each, each.run);
     const [most] = found;

@@ -12,7 +12,7 @@ import {
   defineSymptom,
   type Finding,
   type Recheck,
-  type Seen,
+  type SampleSummary,
   type Watch,
   type WorkloadView,
 } from '../../triggers/symptom.ts';
@@ -41,7 +41,7 @@ const NO_STATEMENTS: Finding = {
 /** Watches a workload's connection pool metrics. A pool is exhausted if requests keep waiting for it. */
 class Pools {
   readonly #alarm = new Alarm();
-  #seen: Seen | null = null;
+  #seen: SampleSummary | null = null;
   #waiting = new Map<string, number>();
 
   /** `null` if no pool is reported and none was exhausted. */
@@ -168,7 +168,7 @@ class QueryWatch implements Watch {
     return { ...worst, summary, measures: { ...worst.measures, ...bound } };
   }
 
-  #allClear(seen: Seen): Finding {
+  #allClear(seen: SampleSummary): Finding {
     const slowestLevelMs = this.#sawOnset ? 0 : this.#slowestMs(({ levelMs }) => levelMs);
     const measures = { slowestLevelMs };
     return { state: 'fine', summary: 'no statement is slow or repeated', seen, measures };

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** What the probes of a group have shown so far, and how that is presented to users and to the guards. */
-import { blindSight, type GroupSight } from '../../../analysis/quorum/observation.ts';
+import { emptyObservation, type QuorumObservation } from '../../../analysis/quorum/observation.ts';
 import type { MonoMs, UnixMs } from '../../../base/domain/clock.ts';
 import type { GroupStanding } from '../../../base/domain/group-standing.ts';
 import {
@@ -25,7 +25,7 @@ const SPLIT: readonly Verdict[] = ['Isolated', ...WITHOUT_MAJORITY];
 
 /** The newest probe, and the history that led to it. */
 export interface GroupView {
-  readonly sight: GroupSight;
+  readonly sight: QuorumObservation;
   readonly course: Course;
   /** The members that were serving at the last steady probe. */
   readonly serving: readonly string[];
@@ -40,7 +40,7 @@ export interface GroupView {
 
 /** The view before the first probe. */
 export const NO_VIEW: GroupView = {
-  sight: blindSight(UNSETTLED.summary),
+  sight: emptyObservation(UNSETTLED.summary),
   course: NO_COURSE,
   serving: [],
   servesSinceMs: new Map(),
@@ -54,7 +54,7 @@ export const currentOf = (view: GroupView, nowMs: MonoMs): GroupView =>
 /** Adds a probe to the view. After a gap, the history starts again. */
 export const withProbe = (
   view: GroupView,
-  sight: GroupSight,
+  sight: QuorumObservation,
   nowMs: UnixMs,
   probedMs: MonoMs,
 ): GroupView => {

@@ -148,7 +148,7 @@ const countLog = (
   const name =
     boundedText(columns, logs.eventNameOffset[row]!, logs.eventNameLength[row]!) ??
     attributeText(columns, columns.attributes, range, 'event.name');
-  if (name !== undefined) bins.add(of('log.events', name), timeMs, undefined);
+  if (name !== undefined) bins.add(of('log.events', name), timeMs);
   const type = attributeText(columns, columns.attributes, range, 'exception.type');
   const change = name && changeOf(columns, columns.attributes, range, name);
   if (change) context.draft.changes.push({ ...change, claim: source.claim, timeMs });

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { CoverageBook } from '../../../../src/analysis/coverage/coverage-store.ts';
+import { CoverageStore } from '../../../../src/analysis/coverage/coverage-store.ts';
 import { COVERAGE_SIGNALS, type CoverageSignal } from '../../../../src/base/domain/coverage.ts';
 import type { ContainerFacts, ObjectDelta } from '../../../../src/base/domain/entity.ts';
 
@@ -38,17 +38,17 @@ const upsert = (podUid: string, workload: string | null = 'cart'): ObjectDelta =
   containers: [facts(podUid, workload)],
 });
 
-const apply = (book: CoverageBook, deltas: readonly ObjectDelta[]): void => {
+const apply = (book: CoverageStore, deltas: readonly ObjectDelta[]): void => {
   book.apply(deltas);
   book.listen(START_MS);
 };
 
-const stateOf = (book: CoverageBook, signal: CoverageSignal, nowMs: number) =>
+const stateOf = (book: CoverageStore, signal: CoverageSignal, nowMs: number) =>
   book.workloads(nowMs)[0]?.signals[signal];
 
-describe('CoverageBook', () => {
+describe('CoverageStore', () => {
   it('knows nothing of a pod that it has not listened to for long, and absence after that', () => {
-    const book = new CoverageBook();
+    const book = new CoverageStore();
     apply(book, [upsert('p1')]);
     for (const signal of COVERAGE_SIGNALS) {
       expect(stateOf(book, signal, START_MS + MINUTE_MS)?.state).toBe('Unknown');
@@ -57,7 +57,7 @@ describe('CoverageBook', () => {
   });
 
   it('tells the pods that report from those that do not', () => {
-    const book = new CoverageBook();
+    const book = new CoverageStore();
     apply(book, [upsert('p1'), upsert('p2'), upsert('p3')]);
     book.note('p1', 'traces', START_MS + 10);
     book.note('p2', 'traces', START_MS + 20);
@@ -67,7 +67,7 @@ describe('CoverageBook', () => {
   });
 
   it('calls silence stale, never absent and never present', () => {
-    const book = new CoverageBook();
+    const book = new CoverageStore();
     apply(book, [upsert('p1')]);
     book.note('p1', 'logs', START_MS);
     expect(stateOf(book, 'logs', START_MS + MINUTE_MS)?.state).toBe('Present');
@@ -79,7 +79,7 @@ describe('CoverageBook', () => {
   });
 
   it('waits for a slow sender three of its own intervals', () => {
-    const book = new CoverageBook();
+    const book = new CoverageStore();
     apply(book, [upsert('p1')]);
     for (let turn = 0; turn < 20; turn += 1) {
       book.note('p1', 'resources', START_MS + turn * 2 * MINUTE_MS);
@@ -90,7 +90,7 @@ describe('CoverageBook', () => {
   });
 
   it('forgets a deleted pod and hears nothing of one that does not exist', () => {
-    const book = new CoverageBook();
+    const book = new CoverageStore();
     book.note('ghost', 'traces', START_MS);
     expect(book.workloads(START_MS)).toEqual([]);
     apply(book, [upsert('p1')]);
@@ -100,7 +100,7 @@ describe('CoverageBook', () => {
   });
 
   it('leaves pods without an owner out', () => {
-    const book = new CoverageBook();
+    const book = new CoverageStore();
     apply(book, [upsert('p1', null)]);
     book.note('p1', 'traces', START_MS);
     expect(book.workloads(START_MS)).toEqual([]);
@@ -114,7 +114,7 @@ describe('CoverageBook', () => {
     });
     fc.assert(
       fc.property(fc.array(event, { maxLength: 60 }), (events) => {
-        const book = new CoverageBook();
+        const book = new CoverageStore();
         apply(
           book,
           [0, 1, 2, 3].map((pod) => upsert(`p${pod}`, pod < 3 ? 'cart' : 'checkout')),

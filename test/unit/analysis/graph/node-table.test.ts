@@ -3,8 +3,8 @@
 import { describe, expect, it } from 'vitest';
 import {
   DEFAULT_TRACE_LIMITS,
+  type GraphStore,
   PAIRING_MS,
-  type TraceKnowledge,
 } from '../../../../src/analysis/graph/graph-store.ts';
 import { readServed } from '../../../../src/analysis/graph/read-graph.ts';
 import { podDelta } from '../../../fixtures/traces/cluster-objects.ts';
@@ -34,7 +34,7 @@ const deltas = ['bank', 'shop'].map((name) =>
   podDelta({ uid: `${name}-1`, namespace: 'live', workload: name }),
 );
 
-const servedBy = (traces: TraceKnowledge) =>
+const servedBy = (traces: GraphStore) =>
   readServed(traces, { sinceMs: NOW_MS - 60_000, untilMs: NOW_MS + 60_000 }).map(
     ({ service: { name, saidBy }, requests: count }) => [name, saidBy, count],
   );

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 import { describe, expect, it } from 'vitest';
-import { TraceKnowledge } from '../../../../src/analysis/graph/graph-store.ts';
+import { GraphStore } from '../../../../src/analysis/graph/graph-store.ts';
 import type { ObjectDelta } from '../../../../src/base/domain/entity.ts';
 import { podDelta, serviceDelta } from '../../../fixtures/traces/cluster-objects.ts';
 import {
@@ -19,7 +19,7 @@ const cluster = () => {
   let peer = 0;
   let id = 0;
   const symbols = new TestSymbols();
-  const traces = new TraceKnowledge({
+  const traces = new GraphStore({
     pods: { podUid: ({ podUid }) => podUid ?? null, containersOf: () => [] },
   });
   traces.applyObjects(

@@ -2,7 +2,7 @@
 /** What must hold whatever spans come: order, batches and duplicates change nothing, weights add up. */
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { PAIRING_MS, type TraceKnowledge } from '../../../../src/analysis/graph/graph-store.ts';
+import { type GraphStore, PAIRING_MS } from '../../../../src/analysis/graph/graph-store.ts';
 import { PEER_KIND, SPAN_KIND, SPAN_STATUS } from '../../../../src/base/domain/telemetry.ts';
 import { edgesOf, knowledge, redOf, unpairedOf } from '../../../fixtures/traces/graph-view.ts';
 import {
@@ -44,7 +44,7 @@ const anySpans = fc.uniqueArray(anySpan, {
 });
 
 /** Everything that is said but the examples, which depend on who came last. */
-const said = (traces: TraceKnowledge) => ({
+const said = (traces: GraphStore) => ({
   red: redOf(traces)
     .map(({ slowest: _, failed: __, ...row }) => row)
     .map((row) => JSON.stringify(row))
@@ -56,7 +56,7 @@ const said = (traces: TraceKnowledge) => ({
 });
 
 /** Feeds batches, the last one just in time for the first. */
-const heard = (batches: readonly (readonly TestSpan[])[]): TraceKnowledge => {
+const heard = (batches: readonly (readonly TestSpan[])[]): GraphStore => {
   const traces = knowledge();
   const symbols = new TestSymbols();
   batches.forEach((batch, index) => {
@@ -67,7 +67,7 @@ const heard = (batches: readonly (readonly TestSpan[])[]): TraceKnowledge => {
   return traces;
 };
 
-describe('TraceKnowledge', () => {
+describe('GraphStore', () => {
   it('says the same in whatever order spans come, within the time of pairing', () => {
     const orders = anySpans.chain((spans) =>
       fc.tuple(

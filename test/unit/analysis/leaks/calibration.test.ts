@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 import { describe, expect, it } from 'vitest';
-import { Calibration, type Growth } from '../../../../src/analysis/leaks/calibration.ts';
+import { Calibration, type GrowthObservation } from '../../../../src/analysis/leaks/calibration.ts';
 
 /** A container that grows by 1 MiB a bucket as predicted, seen every two buckets. */
-const steady = (now: number, changes: Partial<Growth> = {}): Growth => ({
+const steady = (now: number, changes: Partial<GrowthObservation> = {}): GrowthObservation => ({
   key: 'a',
   segmentStart: 0,
   now,
@@ -14,7 +14,7 @@ const steady = (now: number, changes: Partial<Growth> = {}): Growth => ({
   ...changes,
 });
 
-const feed = (growthAt: (now: number) => Growth, until = 4_000): number => {
+const feed = (growthAt: (now: number) => GrowthObservation, until = 4_000): number => {
   const calibration = new Calibration();
   let last = 0;
   for (let now = 2; now < until; now += 2) {

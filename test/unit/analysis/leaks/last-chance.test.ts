@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { lastChance, type Occasion } from '../../../../src/analysis/leaks/last-chance.ts';
+import { type LastChanceContext, lastChance } from '../../../../src/analysis/leaks/last-chance.ts';
 import { factsOf, gaugeOf } from '../view-of.ts';
 
 const STEP_MS = 10_000;
@@ -21,7 +21,7 @@ const gaugeFrom = (share: (timeMs: number) => number) => {
 const endingAt = (share: number, perMinute: number) =>
   gaugeFrom((timeMs) => share - (perMinute * (POINTS * STEP_MS - timeMs)) / 60_000);
 
-const OCCASION: Occasion = {
+const OCCASION: LastChanceContext = {
   nowMs: POINTS * STEP_MS,
   neededMs: 180_000,
   withinMs: 180_000,

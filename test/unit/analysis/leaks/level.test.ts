@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 import { describe, expect, it } from 'vitest';
-import { type Case, Level } from '../../../../src/analysis/leaks/level.ts';
+import { Level, type LevelInput } from '../../../../src/analysis/leaks/level.ts';
 import { within } from '../../../../src/analysis/leaks/urgency.ts';
 import { chooseMemorySource } from '../../../../src/analysis/windows/memory-source.ts';
 import type { Evidence } from '../../../../src/base/domain/evidence.ts';
@@ -11,7 +11,7 @@ const STEP_MS = 10_000;
 const BORN = 1_000;
 
 /** Looks so many times, two buckets apart, at a leak of 2 MiB a bucket. */
-const looks = (times: number, changes: Partial<Case>, level = levelOf()): Evidence[] =>
+const looks = (times: number, changes: Partial<LevelInput>, level = levelOf()): Evidence[] =>
   Array.from({ length: times }, (_, look) => {
     const age = 80 + 2 * look;
     const nowMs = (BORN + age) * STEP_MS;
@@ -20,7 +20,9 @@ const looks = (times: number, changes: Partial<Case>, level = levelOf()): Eviden
     const gauge = gaugeOf({ timeMs, value }, { resolutionMs: STEP_MS, nowMs, windowBuckets: age });
     const facts = factsOf({ startedAtMs: BORN * STEP_MS });
     const gauges = { 'container.memory.working_set': gauge };
-    const container = viewOf(STEP_MS, [{ facts, gauges }]).containers()[0] as Case['container'];
+    const container = viewOf(STEP_MS, [
+      { facts, gauges },
+    ]).containers()[0] as LevelInput['container'];
     const source = chooseMemorySource(container, nowMs);
     return level.evaluate({
       container,
@@ -49,7 +51,7 @@ describe('Level', () => {
 
   it('never fires on growth that something else excuses, and asks about leaks only', () => {
     const asked: string[] = [];
-    const reclassify: Case['reclassify'] = ({ classification }) => {
+    const reclassify: LevelInput['reclassify'] = ({ classification }) => {
       asked.push(classification);
       return 'noise';
     };

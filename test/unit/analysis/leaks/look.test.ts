@@ -2,10 +2,10 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import {
+  adjustedToGrowth,
   asOfNow,
-  choose,
-  keptInStep,
-  type Look,
+  chooseEvaluation,
+  type Evaluation,
   pauseBuckets,
   unlessFallen,
   untilActMs,
@@ -18,7 +18,7 @@ const lookOf = (
   classification: string,
   firing: boolean,
   times: { readonly atMs: number; readonly leftMs: number; readonly horizonMs: number },
-): Look => ({
+): Evaluation => ({
   atMs: times.atMs,
   evidence: {
     detector: 'MemoryLeak',
@@ -70,7 +70,7 @@ describe('choose', () => {
   it('says what is to be acted on first, else the verdict of the longest view', () => {
     fc.assert(
       fc.property(fc.array(anyLook, { minLength: 1, maxLength: 5 }), (looks) => {
-        const chosen = choose(looks, NOW_MS) as Look;
+        const chosen = chooseEvaluation(looks, NOW_MS) as Evaluation;
         const firing = looks.filter(({ evidence }) => evidence.firing);
         if (firing.length > 0) {
           expect(chosen.evidence.firing).toBe(true);
@@ -82,7 +82,7 @@ describe('choose', () => {
         }
       }),
     );
-    expect(choose([], NOW_MS)).toBeUndefined();
+    expect(chooseEvaluation([], NOW_MS)).toBeUndefined();
   });
 });
 
@@ -121,11 +121,11 @@ describe('unlessFallen', () => {
   });
 });
 
-describe('keptInStep', () => {
+describe('adjustedToGrowth', () => {
   it('counts down as far as memory has risen, never faster than the clock, and stairs by the clock', () => {
     const times = { atMs: NOW_MS - 60_000, leftMs: 100_000, horizonMs: 0 };
     const left = (classification: string) => (bytes: number) =>
-      untilActMs(keptInStep(lookOf(classification, true, times), gaugeAt(bytes)), NOW_MS);
+      untilActMs(adjustedToGrowth(lookOf(classification, true, times), gaugeAt(bytes)), NOW_MS);
     expect([500, 530, 590].map(left('leak'))).toEqual([100_000, 70_000, 40_000]);
     expect(left('staircase')(500)).toBe(40_000);
   });

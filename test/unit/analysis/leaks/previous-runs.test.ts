@@ -1,7 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { FormerLives, Growth, likeness } from '../../../../src/analysis/leaks/previous-runs.ts';
+import {
+  matchingPace,
+  PreviousRuns,
+  RunGrowth,
+} from '../../../../src/analysis/leaks/previous-runs.ts';
 import { factsOf, gaugeOf } from '../view-of.ts';
 
 const STEP_MS = 10_000;
@@ -24,7 +28,7 @@ describe('likeness', () => {
       fc.property(pace, fc.double({ min: 0.55, max: 2.4, noNaN: true }), (former, factor) => {
         const lesson = { bytesPerMs: former, podUid: 'other', killedMs: 0 };
         const gauge = growing(former * factor, 5);
-        const found = likeness(gauge, FACTS, lesson);
+        const found = matchingPace(gauge, FACTS, lesson);
         expect((found?.bytesPerMs ?? 0) / (former * factor)).toBeCloseTo(1, 6);
         const leftMs = (LIMIT - gauge.newestValue) / (former * factor);
         expect((found?.leftMs ?? 0) / leftMs).toBeCloseTo(1, 6);
@@ -35,7 +39,7 @@ describe('likeness', () => {
   it('finds none at another pace, in a jump, or with too few figures', () => {
     const lesson = { bytesPerMs: 1, podUid: 'other', killedMs: 0 };
     for (const other of [growing(0.4, 8), growing(3, 8), growing(-1, 8), growing(1, 3)]) {
-      expect(likeness(other, FACTS, lesson)).toBeNull();
+      expect(matchingPace(other, FACTS, lesson)).toBeNull();
     }
     const timeMs = Array.from({ length: 8 }, (_, i) => i * STEP_MS);
     const value = timeMs.map((time) => (time < 4 * STEP_MS ? 0 : 70_000));
@@ -43,13 +47,13 @@ describe('likeness', () => {
       { timeMs, value },
       { resolutionMs: STEP_MS, nowMs: 8 * STEP_MS, windowBuckets: 8 },
     );
-    expect(likeness(jump, FACTS, lesson)).toBeNull();
+    expect(matchingPace(jump, FACTS, lesson)).toBeNull();
   });
 });
 
-describe('FormerLives', () => {
+describe('PreviousRuns', () => {
   it('teaches containers of the same name and template only, and no life that did not grow', () => {
-    const former = new FormerLives();
+    const former = new PreviousRuns();
     former.learn(FACTS, -1, 5);
     former.learn(FACTS, Number.NaN, 5);
     expect(former.of(FACTS)).toBeNull();
@@ -63,7 +67,7 @@ describe('FormerLives', () => {
 
 describe('Growth', () => {
   it('is the pace between the first and the newest figure', () => {
-    const growth = new Growth();
+    const growth = new RunGrowth();
     expect(growth.bytesPerMs).toBeNaN();
     for (const points of [1, 4, 9]) growth.add(growing(2, points));
     expect(growth.bytesPerMs).toBeCloseTo(2, 9);

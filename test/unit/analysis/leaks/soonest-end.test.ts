@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { soonestEndMs } from '../../../../src/analysis/leaks/soonest-end.ts';
+import { earliestOomMs } from '../../../../src/analysis/leaks/soonest-end.ts';
 import { factsOf, gaugeOf, type Samples } from '../view-of.ts';
 
 const STEP_MS = 10_000;
@@ -18,7 +18,7 @@ const glance = (values: readonly number[], former: readonly number[] = []): numb
     windowBuckets: all.length,
     nowMs: nowMs + 1,
   });
-  return soonestEndMs(gauge, factsOf({ startedAtMs, memoryLimitBytes: LIMIT }), nowMs);
+  return earliestOomMs(gauge, factsOf({ startedAtMs, memoryLimitBytes: LIMIT }), nowMs);
 };
 
 const life = fc.array(fc.double({ min: 0, max: LIMIT, noNaN: true }), {
@@ -26,7 +26,7 @@ const life = fc.array(fc.double({ min: 0, max: LIMIT, noNaN: true }), {
   maxLength: 60,
 });
 
-describe('soonestEndMs', () => {
+describe('earliestOomMs', () => {
   it('is the end of a straight line', () => {
     fc.assert(
       fc.property(

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 import { describe, expect, it } from 'vitest';
-import { atItsEnd, estimateTrend, type Trend } from '../../../../src/analysis/leaks/trend.ts';
+import { estimateTrend, recentTrend, type Trend } from '../../../../src/analysis/leaks/trend.ts';
 import { tabulate } from '../../../../src/theory/series/element.ts';
 
 const x = tabulate(61, (i) => i);
@@ -11,12 +11,12 @@ const trendOf = (curve: (x: number) => number) =>
     null,
   ) as Trend;
 
-describe('atItsEnd', () => {
+describe('recentTrend', () => {
   it.each([-0.005, 0.01])(
     'is nearer to the end of a curve that bends by %f than the line is',
     (bend) => {
       const whole = trendOf((i) => i + bend * i * i);
-      const late = atItsEnd(x, whole);
+      const late = recentTrend(x, whole);
       const truth = { slope: 1 + 120 * bend, level: 60 + 3_600 * bend };
       for (const name of ['slope', 'level'] as const) {
         expect(Math.abs(late[name] - truth[name])).toBeLessThan(
@@ -28,6 +28,6 @@ describe('atItsEnd', () => {
 
   it('leaves a line as it is', () => {
     const whole = trendOf((i) => i);
-    expect(atItsEnd(x, whole)).toBe(whole);
+    expect(recentTrend(x, whole)).toBe(whole);
   });
 });

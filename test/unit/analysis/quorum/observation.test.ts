@@ -2,7 +2,7 @@
 // Every network of three to five members, at rest, as etcd 3.7 shows it: each peer is called active. The look
 // before was in the seconds after a heal, when too few keep-alives had come.
 import { expect, it } from 'vitest';
-import { type Probe, sightOf } from '../../../../src/analysis/quorum/observation.ts';
+import { observeGroup, type Probe } from '../../../../src/analysis/quorum/observation.ts';
 import { classify, linksOf, quorumOf } from '../../../../src/theory/quorum/classify.ts';
 
 const NOW_MS = 100_000;
@@ -68,7 +68,12 @@ const lookAt = (names: readonly string[], cuts: readonly string[], inactive = ''
     {
       cuts,
       truth,
-      sight: sightOf(probes, { samples, calls: [] }, { membership, beat: 0.75 * BEAT }, NOW_MS),
+      sight: observeGroup(
+        probes,
+        { samples, calls: [] },
+        { membership, beat: 0.75 * BEAT },
+        NOW_MS,
+      ),
     },
   ];
 };

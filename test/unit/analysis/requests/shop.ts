@@ -2,7 +2,7 @@
 /** Pods that report requests to a real store, and what each of its readers then counts. */
 
 import { readDemand } from '../../../../src/analysis/demand/read-demand.ts';
-import { TraceKnowledge } from '../../../../src/analysis/graph/graph-store.ts';
+import { GraphStore } from '../../../../src/analysis/graph/graph-store.ts';
 import { Tally } from '../../../../src/analysis/histograms/tally.ts';
 import { servedBy } from '../../../../src/analysis/requests/read-ledger.ts';
 import type { Slice } from '../../../../src/analysis/requests/traffic/slices.ts';
@@ -49,7 +49,7 @@ export interface Counted {
 /** Begins with the pods `a` and `b` of the workload `web`. */
 export class Shop {
   readonly store = new TestEngine({ traceLimits: SMALL });
-  readonly traces = this.store.use(TraceKnowledge);
+  readonly traces = this.store.use(GraphStore);
   nowMs = NOW_MS;
   readonly #symbols = new TestSymbols();
   readonly #slices = new Set<Slice>();

@@ -9,7 +9,7 @@ import {
   type OpenTrace,
   OpenTraces,
 } from '../../../../src/analysis/signals/open-traces.ts';
-import { IDLE_MS, Parties } from '../../../../src/analysis/signals/parties.ts';
+import { IDLE_MS, Services } from '../../../../src/analysis/signals/parties.ts';
 import { Signals } from '../../../../src/analysis/signals/signals.ts';
 import { podDelta } from '../../../fixtures/traces/cluster-objects.ts';
 
@@ -17,7 +17,7 @@ const WITNESS = { timeMs: 0, podUid: null, traceId: null };
 const store = new PodDirectory();
 for (const namespace of ['prod', 'test'])
   store.apply(podDelta({ uid: namespace, namespace, workload: 'web' }));
-const anyone = (serviceName = 'web') => new Parties(store).ofClaim({ serviceName }, 0)!.service;
+const anyone = (serviceName = 'web') => new Services(store).ofClaim({ serviceName }, 0)!.service;
 
 describe('the knowledge of flows', () => {
   it('follows a part of too many traces, each whole, and all again later', () => {
@@ -47,7 +47,7 @@ describe('the knowledge of flows', () => {
   });
 
   it('keeps services of one name in two namespaces apart, also when their pod is gone', () => {
-    const parties = new Parties(store);
+    const parties = new Services(store);
     const of = (podUid: string, namespace: string) =>
       parties.ofClaim({ podUid, namespace, serviceName: 'web' }, 0)?.service;
     expect(of('prod', 'prod')).not.toBe(of('test', 'test'));
@@ -58,7 +58,7 @@ describe('the knowledge of flows', () => {
     const own = new PodDirectory();
     for (const uid of ['a', 'b']) own.apply(podDelta({ uid, workload: 'web' }));
     own.apply({ kind: 'delete', podUid: 'b' });
-    const parties = new Parties(own);
+    const parties = new Services(own);
     const workloads = ['web-a', 'web-b', 'web-c'].map(
       (podName) =>
         parties.ofClaim({ podName, namespace: 'prod', serviceName: 'web' }, 0)?.service.workload
@@ -68,7 +68,10 @@ describe('the knowledge of flows', () => {
   });
 
   it('watches the calls to namesakes in two namespaces apart', () => {
-    const [parties, operation] = [new Parties(store), new Signals().operation(anyone(), 'GET', 0)!];
+    const [parties, operation] = [
+      new Services(store),
+      new Signals().operation(anyone(), 'GET', 0)!,
+    ];
     for (const podUid of ['prod', 'test'])
       operation.observe(
         { measure: 'failedCalls', callee: parties.ofClaim({ podUid }, 0)!.service },
@@ -84,14 +87,14 @@ describe('the knowledge of flows', () => {
   it.each([{}, { podUid: 'unseen' }])(
     'does not take a sender without a namespace for its namesake: %o',
     (claim) => {
-      const parties = new Parties(store);
+      const parties = new Services(store);
       parties.ofClaim({ podUid: 'prod', serviceName: 'web' }, 0);
       expect(parties.ofClaim({ ...claim, serviceName: 'web' }, 0)?.service.workload).toBeNull();
     },
   );
 
   it('lets a restricted sender cast no suspicion on the workloads of others', () => {
-    const parties = new Parties(store);
+    const parties = new Services(store);
     const node = { kind: 'workload', namespace: 'prod', name: 'web', system: '' } as const;
     const tenant = parties.ofClaim({ podUid: 'test', speaksFor: ['test'] }, 0)!.service;
     expect(parties.ofNode(node, tenant, 0)?.workload).toBeNull();

@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 import { describe, expect, it, vi } from 'vitest';
-import type { FlowSpan } from '../../../../src/analysis/signals/held-spans.ts';
+import type { TraceSpan } from '../../../../src/analysis/signals/held-spans.ts';
 import { observeVisit } from '../../../../src/analysis/signals/observe-visit.ts';
-import type { KnownParty } from '../../../../src/analysis/signals/parties.ts';
+import type { KnownService } from '../../../../src/analysis/signals/parties.ts';
 import { Operation } from '../../../../src/analysis/signals/signals.ts';
 import { visitsOf } from '../../../../src/theory/flow/path.ts';
 
-const spanOf = (id: number, namespace: string, service: string, name: string): FlowSpan => ({
+const spanOf = (id: number, namespace: string, service: string, name: string): TraceSpan => ({
   id,
   parentId: id - 1,
   name,
@@ -18,7 +18,7 @@ const spanOf = (id: number, namespace: string, service: string, name: string): F
   isFailed: false,
   isAbandoned: false,
   peer: 0,
-  place: { name: service, workload: { namespace } } as KnownParty,
+  place: { name: service, workload: { namespace } } as KnownService,
 });
 
 it.each([
@@ -58,7 +58,7 @@ it('quotes a status code once if two spans of a request have it', () => {
   const operation = new Operation(() => true);
   const observe = vi.spyOn(operation, 'observe');
   const witness = { timeMs: 0, podUid: null, traceId: null };
-  observeVisit(visitsOf<FlowSpan>([entry, inner])[0]!, {
+  observeVisit(visitsOf<TraceSpan>([entry, inner])[0]!, {
     operation,
     witness,
     lines: new Map(),
@@ -69,10 +69,10 @@ it('quotes a status code once if two spans of a request have it', () => {
 
 describe('a request that fails', () => {
   const [web, cache, database] = ['web', 'cache', 'database'].map(
-    (name) => ({ name, workload: { namespace: 'shop' } }) as KnownParty,
+    (name) => ({ name, workload: { namespace: 'shop' } }) as KnownService,
   );
   const entry = { ...spanOf(1, 'shop', 'web', 'GET /'), place: web!, durationMs: 900 };
-  const callTo = (peer: number): FlowSpan => ({
+  const callTo = (peer: number): TraceSpan => ({
     ...entry,
     id: 1 + peer,
     parentId: 1,
@@ -83,13 +83,13 @@ describe('a request that fails', () => {
   });
 
   /** The signals that it raises, after requests that called the cache and then the database. */
-  const raisedBy = (spans: readonly FlowSpan[]): string[] => {
+  const raisedBy = (spans: readonly TraceSpan[]): string[] => {
     const operation = new Operation(() => true);
     const scene = {
       operation,
       witness: { timeMs: 0, podUid: null, traceId: null },
       lines: new Map(),
-      peerOf: ({ peer }: FlowSpan) => [null, cache!, database!][peer]!,
+      peerOf: ({ peer }: TraceSpan) => [null, cache!, database!][peer]!,
     };
     for (let left = 2; left > 0; left -= 1)
       observeVisit(visitsOf([entry, callTo(1), callTo(2)])[0]!, scene);
@@ -99,7 +99,7 @@ describe('a request that fails', () => {
       .filter(([{ measure }, value]) => value === true || measure === 'self')
       .map(([{ measure, callee }]) => `${measure} ${callee?.name ?? ''}`.trim());
   };
-  const failed = (detail: string): FlowSpan => ({ ...entry, isFailed: true, detail });
+  const failed = (detail: string): TraceSpan => ({ ...entry, isFailed: true, detail });
 
   it('by itself has an error of its own', () => {
     expect(raisedBy([failed('HTTP 500, KeyError'), callTo(1)])).toEqual([

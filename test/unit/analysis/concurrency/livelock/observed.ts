@@ -90,7 +90,7 @@ export const play = <F extends Finding | null>(
     const view = {
       containers: podsAt(5 * round),
       workload: factsOf().ref.workload,
-      // Stands in for `ContestedFields` and `ConcurrencyBook`.
+      // Stands in for `ContestedFields` and `ObservationStore`.
       use: () => ({ of: () => [], read: () => ({ isSampled, finished }) }),
     } as unknown as WorkloadView;
     return { second: 5 * round, finding: watch.look(view, NOW_MS + 5_000 * round) };

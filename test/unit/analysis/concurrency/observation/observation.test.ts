@@ -3,13 +3,13 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { z } from 'zod';
-import { ConcurrencyBook } from '../../../../../src/analysis/concurrency/observation/observation-store.ts';
+import { ObservationStore } from '../../../../../src/analysis/concurrency/observation/observation-store.ts';
 import type {
   DatabaseStep,
   Observation,
   ObservedRequest,
 } from '../../../../../src/analysis/concurrency/observation/observed.ts';
-import { SharedMemory } from '../../../../../src/analysis/concurrency/observation/shared-memory.ts';
+import { MemoryQuota } from '../../../../../src/analysis/concurrency/observation/shared-memory.ts';
 import { WorkloadRequests } from '../../../../../src/analysis/concurrency/observation/workload-requests.ts';
 import { defineSymptom } from '../../../../../src/analysis/triggers/symptom.ts';
 import { CONCURRENCY_ATTRIBUTES } from '../../../../../src/base/domain/telemetry.ts';
@@ -40,7 +40,7 @@ const observe = () => {
     wantedAttributes: CONCURRENCY_ATTRIBUTES,
     watch: () => ({
       look: (view, nowMs) => {
-        seen = view.use(ConcurrencyBook).read(view.workload, nowMs);
+        seen = view.use(ObservationStore).read(view.workload, nowMs);
         const next = seen.finished(cursor);
         cursor = next.cursor;
         finished.push(...next.requests);
@@ -214,7 +214,7 @@ describe('the memory for requests', () => {
   });
 
   it('divides a rate of spans between the busy workloads of one namespace only', () => {
-    const memory = new SharedMemory(1e6);
+    const memory = new MemoryQuota(1e6);
     const all = ['a', 'a', 'b'].map((namespace) => new WorkloadRequests(namespace, memory, 0));
     for (const nowMs of [10_000, 20_000]) {
       for (const workload of all) {
@@ -227,7 +227,7 @@ describe('the memory for requests', () => {
   });
 
   it('samples whole traces of a busy workload, and leaves room for another namespace', () => {
-    const memory = new SharedMemory(4_000);
+    const memory = new MemoryQuota(4_000);
     const [busy, quiet] = ['busy', 'quiet'].map(
       (namespace) => new WorkloadRequests(namespace, memory, 0),
     ) as [WorkloadRequests, WorkloadRequests];
