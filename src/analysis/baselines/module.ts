@@ -8,12 +8,12 @@ import { z } from 'zod';
 import type { UnixMs } from '../../base/domain/clock.ts';
 import type { Module } from '../core/module.ts';
 import { list, text, timeMs } from '../core/saved-schemas.ts';
-import type { KnownService } from '../signals/parties.ts';
 import {
   restoreServiceSignals,
   savedSignalsSchema,
   saveServiceSignals,
 } from '../signals/saved-signals.ts';
+import type { KnownService } from '../signals/services.ts';
 import { SignalStore } from '../signals/signal-store.ts';
 import type { DetectorInstance, DetectorInstances } from '../triggers/detector-instances.ts';
 import { Triggers } from '../triggers/triggers.ts';

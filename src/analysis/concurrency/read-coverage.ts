@@ -5,7 +5,7 @@ import type { ConcurrencyCoverage, Sent } from '../../base/domain/concurrency-co
 import { PodDirectory } from '../core/pod-directory.ts';
 import type { Use } from '../core/stores.ts';
 import { MetricView } from '../metrics/metric-view.ts';
-import { entitiesOfPods } from '../metrics/speakers.ts';
+import { entitiesOfPods } from '../metrics/pod-entities.ts';
 import { Triggers } from '../triggers/triggers.ts';
 import { ObservationStore } from './observation/observation-store.ts';
 

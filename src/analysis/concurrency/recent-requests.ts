@@ -17,7 +17,7 @@ import { PodDirectory } from '../core/pod-directory.ts';
 import { fingerprint } from '../core/statement-fingerprint.ts';
 import type { Use } from '../core/stores.ts';
 import { MetricView } from '../metrics/metric-view.ts';
-import { entitiesOfPods } from '../metrics/speakers.ts';
+import { entitiesOfPods } from '../metrics/pod-entities.ts';
 import { WorkloadStore } from '../workloads/workload-store.ts';
 import { ObservationStore, UNREAD_MS } from './observation/observation-store.ts';
 import type { DatabaseStep, ObservedRequest, StatementForm } from './observation/observed.ts';

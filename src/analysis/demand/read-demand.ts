@@ -14,8 +14,8 @@ import {
 import { PodDirectory } from '../core/pod-directory.ts';
 import type { Use } from '../core/stores.ts';
 import { Tally } from '../histograms/tally.ts';
-import type { PodEntities } from '../metrics/speakers.ts';
-import { entitiesOfPods } from '../metrics/speakers.ts';
+import type { PodEntities } from '../metrics/pod-entities.ts';
+import { entitiesOfPods } from '../metrics/pod-entities.ts';
 import { PolledStore } from '../polled/polled-store.ts';
 import { type Account, MAX_DELAY_MS } from '../requests/account.ts';
 import { RequestLedger } from '../requests/ledger.ts';

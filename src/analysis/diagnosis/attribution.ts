@@ -4,6 +4,7 @@
  * only a reaction. Each rule maps findings to findings, so that the benchmark can leave it out.
  */
 import type { Party } from '../../base/domain/disturbance.ts';
+import { isTogether } from './affected-service.ts';
 import { GOOD_START, isBehind } from './blame.ts';
 import {
   type Family,
@@ -14,7 +15,6 @@ import {
   SIGNIFICANT_PART,
 } from './finding.ts';
 import type { Situation } from './situation.ts';
-import { isTogether } from './troubled.ts';
 
 export type Rule = (findings: readonly Finding[], situation: Situation) => readonly Finding[];
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Finds the services that could be a root cause, each with its features and competitors. Uses no weights. */
 import type { Party } from '../../base/domain/disturbance.ts';
+import { type AffectedService, SLACK_MS } from './affected-service.ts';
 import { RULES, type Rule } from './attribution.ts';
 import { DISCOUNTS, type Discount, unexplained } from './explained.ts';
 import { type ByFeature, type DiscountedCandidate, featuresOf } from './features.ts';
@@ -16,7 +17,6 @@ import {
 import { linksOf, pathsFrom } from './propagation.ts';
 import { reachedFrom } from './reachable.ts';
 import type { Situation } from './situation.ts';
-import { type AffectedService, SLACK_MS } from './troubled.ts';
 
 /** Bounds the work per namespace, so that an outage in one does not crowd out the others. */
 const MAX_OF_NAMESPACE = 64;

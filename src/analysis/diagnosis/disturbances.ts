@@ -2,6 +2,7 @@
 /** Turns a situation into faults, each with its likeliest cause, other suspects and victims. */
 import { type Disturbance, type Party, SURE, type Suspect } from '../../base/domain/disturbance.ts';
 import { ESTABLISHED } from '../../theory/inference/shift.ts';
+import { isAfter, isHarm } from './affected-service.ts';
 import { type Candidate, candidatesOf, namespaceOf } from './candidates.ts';
 import { DOUBTS, type Doubt, type DoubtCheck } from './doubt.ts';
 import type { ByFeature } from './features.ts';
@@ -9,7 +10,6 @@ import { type Finding, isCause, isEstablished, isSymptom, natureOf } from './fin
 import { type Ranked, ranked } from './ranking.ts';
 import type { Situation } from './situation.ts';
 import { plain, suspectOf } from './suspect.ts';
-import { isAfter, isHarm } from './troubled.ts';
 import { victimsOf } from './victims.ts';
 import { WEIGHTS } from './weights.ts';
 

@@ -3,6 +3,13 @@
  * Discounts a service's findings by what its callees explain. A service whose calls fail or hang will queue or refuse
  * requests, log errors and fail its probes, so all of that is weak evidence against it.
  */
+
+import {
+  type AffectedService,
+  isAfter,
+  isTogether,
+  type ServiceInGraph,
+} from './affected-service.ts';
 import {
   certaintyOf,
   FAMILIES,
@@ -19,7 +26,6 @@ import {
   TIMEOUT_MS,
   totalImpact,
 } from './finding.ts';
-import { type AffectedService, isAfter, isTogether, type ServiceInGraph } from './troubled.ts';
 
 /** Returns the share (0 to 1) of each of a service's findings that something else explains. */
 export type Discount = (self: ServiceInGraph) => (finding: Finding) => number;

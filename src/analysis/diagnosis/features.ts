@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** The evidence for and against a service as the root cause, as features from 0 to 1. Their weights are fitted. */
 import { ESTABLISHED } from '../../theory/inference/shift.ts';
+import { type AffectedService, isAfter, isHarm, type ServiceInGraph } from './affected-service.ts';
 import {
   certaintyOf,
   type Finding,
@@ -12,7 +13,6 @@ import {
   strengthOf,
   totalImpact,
 } from './finding.ts';
-import { type AffectedService, isAfter, isHarm, type ServiceInGraph } from './troubled.ts';
 
 /** A candidate, with the strength of each of its findings that no callee explains. */
 export interface DiscountedCandidate extends ServiceInGraph {

@@ -2,9 +2,9 @@
 /** Determines a candidate's kind of fault, which decides the actions that may be taken. */
 import { type FaultKind, FROM_OUTSIDE } from '../../base/domain/disturbance.ts';
 import type { Change } from '../signals/changes.ts';
+import type { ServiceInGraph } from './affected-service.ts';
 import { changesBehind, isBehind } from './blame.ts';
 import { FAMILIES, type Family, type Finding } from './finding.ts';
-import type { ServiceInGraph } from './troubled.ts';
 
 /** Kinds that more load or fewer pods can cause. */
 const OF_LOAD: readonly FaultKind[] = [

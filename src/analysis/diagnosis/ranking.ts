@@ -2,9 +2,9 @@
 /** Turns the features of candidates into probabilities. */
 import type { Party } from '../../base/domain/disturbance.ts';
 import { probabilitiesOf, scoreOf } from '../../theory/inference/choice.ts';
+import type { AffectedService } from './affected-service.ts';
 import type { Candidate } from './candidates.ts';
 import type { ByFeature } from './features.ts';
-import type { AffectedService } from './troubled.ts';
 
 /** A candidate with the probability that it is a root cause. */
 export interface Ranked extends Candidate {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Describes a candidate: its kind of fault, its pod, and the evidence. */
 import type { Party, Sign, Suspect } from '../../base/domain/disturbance.ts';
+import type { ServiceInGraph } from './affected-service.ts';
 import { changesBehind } from './blame.ts';
 import {
   type Family,
@@ -13,7 +14,6 @@ import {
 } from './finding.ts';
 import { kindOf } from './kind.ts';
 import { releaseEvidence } from './release/evidence.ts';
-import type { ServiceInGraph } from './troubled.ts';
 
 const MAX_SIGNS = 4;
 /** Symptoms that merely restate evidence of the given nature. */

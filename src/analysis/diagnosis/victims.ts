@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Finds the services whose symptoms a root cause explains. */
 import type { Party, Victim } from '../../base/domain/disturbance.ts';
+import { isAfter, isHarm } from './affected-service.ts';
 import { type Finding, isSymptom } from './finding.ts';
 import type { Ranked } from './ranking.ts';
 import { clearest, plain } from './suspect.ts';
-import { isAfter, isHarm } from './troubled.ts';
 
 const victimOf = (party: Party, through: Party, findings: readonly Finding[]): Victim => {
   const symptoms = findings.filter((each) => isSymptom(each) && each.call === undefined);

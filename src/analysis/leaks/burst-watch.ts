@@ -6,7 +6,7 @@ import type { GaugeQuantity } from '../../base/domain/telemetry.ts';
 import type { BucketSeries } from '../core/gauge-view.ts';
 import type { MemorySource } from '../windows/memory-source.ts';
 import { type Bursts, findBursts } from './bursts.ts';
-import type { ContainerSnapshot } from './look.ts';
+import type { ContainerSnapshot } from './evaluation.ts';
 import { evidenceOfPace, PACE_POINTS } from './pace.ts';
 import { growsOnlyAsPageCache } from './page-cache.ts';
 

@@ -14,15 +14,7 @@ import type { ContainerView, DetectorView } from '../core/view.ts';
 import { chooseMemorySource, isFresh, type MemorySource } from '../windows/memory-source.ts';
 import { BurstWatch } from './burst-watch.ts';
 import { NEW_HIGH_SHARE, usualHigh } from './earlier-highs.ts';
-import { hiddenPeaks } from './hidden-peaks.ts';
-import { lastChance, straightRun } from './last-chance.ts';
-import {
-  isContested,
-  Level,
-  type LevelInput,
-  type LevelSettings,
-  MINIMUM_AGE_BUCKETS,
-} from './level.ts';
+import { earliestOomMs } from './earliest-oom.ts';
 import {
   adjustedToGrowth,
   asOfNow,
@@ -34,12 +26,20 @@ import {
   pauseBuckets,
   unlessFallen,
   untilActMs,
-} from './look.ts';
+} from './evaluation.ts';
+import { hiddenPeaks } from './hidden-peaks.ts';
+import { lastChance, straightRun } from './last-chance.ts';
+import {
+  isContested,
+  Level,
+  type LevelInput,
+  type LevelSettings,
+  MINIMUM_AGE_BUCKETS,
+} from './level.ts';
 import { evidenceOfPace, PACE_POINTS } from './pace.ts';
 import { growsOnlyAsPageCache } from './page-cache.ts';
 import { evidenceOfRepeat, matchingPace, PreviousRuns, RunGrowth } from './previous-runs.ts';
 import { risingPeaks } from './rising-peaks.ts';
-import { earliestOomMs } from './soonest-end.ts';
 import { sustainedRise } from './sustained-rise.ts';
 import { TemplateHistory } from './template-history.ts';
 import {

@@ -7,7 +7,7 @@ import { isLogCount, LOG_COUNTS } from '../../base/domain/metrics.ts';
 import type { CoverageStore } from '../coverage/coverage-store.ts';
 import { countLogs, measure } from '../metrics/measure.ts';
 import type { MetricView } from '../metrics/metric-view.ts';
-import type { PodEntities } from '../metrics/speakers.ts';
+import type { PodEntities } from '../metrics/pod-entities.ts';
 
 /** The pods of a query. `rest` omits the pod that the query excludes; `null`: it excludes none of them. */
 export interface QueriedPods {

@@ -7,7 +7,7 @@ import { CoverageStore } from '../coverage/coverage-store.ts';
 import { GraphStore } from '../graph/graph-store.ts';
 import { readRed } from '../graph/read-graph.ts';
 import { MetricView } from '../metrics/metric-view.ts';
-import { entitiesOfPods } from '../metrics/speakers.ts';
+import { entitiesOfPods } from '../metrics/pod-entities.ts';
 import { RequestLedger } from '../requests/ledger.ts';
 import { measured, type QueriedPods } from './measured.ts';
 import { served } from './served.ts';

@@ -10,7 +10,7 @@ import { GraphStore } from '../graph/graph-store.ts';
 import { BUCKET_MS } from '../graph/time-buckets.ts';
 import type { MetricWindow } from '../metrics/metric-view.ts';
 import { MetricView } from '../metrics/metric-view.ts';
-import type { PodEntities } from '../metrics/speakers.ts';
+import type { PodEntities } from '../metrics/pod-entities.ts';
 import type { Account } from '../requests/account.ts';
 import { RequestLedger } from '../requests/ledger.ts';
 import { observedRate } from '../requests/observed-rate.ts';

@@ -11,7 +11,7 @@ import type { Distribution } from '../../base/domain/metrics.ts';
 import { Histogram } from '../histograms/histogram.ts';
 import type { EntityKey } from './entity.ts';
 import type { MetricView, MetricWindow, Selector } from './metric-view.ts';
-import type { PodEntities } from './speakers.ts';
+import type { PodEntities } from './pod-entities.ts';
 
 export type Metric = Omit<Selector, 'entity'>;
 

@@ -5,7 +5,7 @@ import type { Alert } from '../../base/domain/polled.ts';
 import { PodDirectory } from '../core/pod-directory.ts';
 import type { Use } from '../core/stores.ts';
 import { GraphStore } from '../graph/graph-store.ts';
-import { WORKLOAD_KINDS } from '../signals/parties.ts';
+import { WORKLOAD_KINDS } from '../signals/services.ts';
 import type { PlacedAlert } from './polled-store.ts';
 
 /** Labels that name a workload in kube-state-metrics and the common recording rules. */

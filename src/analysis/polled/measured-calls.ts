@@ -13,7 +13,7 @@ import { GraphStore } from '../graph/graph-store.ts';
 import { USER_NODE } from '../graph/node-table.ts';
 import { bucketNumber } from '../graph/time-buckets.ts';
 import { hasFailed, outcomeOf } from '../requests/definition.ts';
-import { WORKLOAD_KINDS } from '../signals/parties.ts';
+import { WORKLOAD_KINDS } from '../signals/services.ts';
 import { SignalStore } from '../signals/signal-store.ts';
 import { PolledStore } from './polled-store.ts';
 

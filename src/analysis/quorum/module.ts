@@ -3,7 +3,7 @@
 import type { Module } from '../core/module.ts';
 import { PodDirectory } from '../core/pod-directory.ts';
 import { MetricView } from '../metrics/metric-view.ts';
-import { entitiesOfPods } from '../metrics/speakers.ts';
+import { entitiesOfPods } from '../metrics/pod-entities.ts';
 import { PeerCalls } from './peer-calls.ts';
 import { peerSamples } from './peer-samples.ts';
 

@@ -3,7 +3,7 @@
 import type { UnixMs } from '../../base/domain/clock.ts';
 import type { PeerSample } from '../../base/domain/group-standing.ts';
 import type { MetricView } from '../metrics/metric-view.ts';
-import type { PodEntities } from '../metrics/speakers.ts';
+import type { PodEntities } from '../metrics/pod-entities.ts';
 import type { Increment } from '../metrics/stored-series.ts';
 
 const quantity = 'etcd_network_active_peers';

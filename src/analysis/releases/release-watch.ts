@@ -19,8 +19,8 @@ import { TrafficStore } from '../requests/traffic/traffic-store.ts';
 import { SliceReader } from '../symptoms/slice-reader.ts';
 import type { Finding, WorkloadView } from '../triggers/symptom.ts';
 import type { Rollout } from '../workloads/templates.ts';
-import { TemplateHealth } from './regression/conduct.ts';
 import { RolloutWatch, rolloutParams } from './regression/detector.ts';
+import { TemplateHealth } from './regression/template-health.ts';
 import { verdictOf } from './verdict.ts';
 
 /** A release without a predecessor is not evaluated if its pods are older than this when first seen. */

@@ -8,7 +8,7 @@ import type { ReleaseResult } from '../../base/domain/release.ts';
 import { WARM_UP } from '../../base/domain/warm-up.ts';
 import type { Tally } from '../histograms/tally.ts';
 import type { Finding } from '../triggers/symptom.ts';
-import type { TemplateComparison } from './regression/trial.ts';
+import type { TemplateComparison } from './regression/template-comparison.ts';
 
 /** This many requests without a failure rule out an error rate of 5% with 95% confidence. */
 const MIN_REQUESTS = 60;

@@ -6,11 +6,11 @@ import { DEMAND_STEP_MS } from '../../base/domain/scaling.ts';
 import { SPAN_KIND } from '../../base/domain/telemetry.ts';
 import { isRequest, type RequestKind, type Span } from '../core/span.ts';
 import { isOnProbePath, kindOfSpan, learnRoute, type ServingPod } from './definition.ts';
-import { SpanCompleteness } from './precedent.ts';
 import { type Counts, KEPT_MS } from './request-counts.ts';
 import { Routes } from './routes.ts';
 import { SenderClock } from './sender-clock.ts';
 import { type CountedExport, RequestSources } from './sources.ts';
+import { SpanCompleteness } from './span-completeness.ts';
 import { callOf, type Traffic } from './traffic/traffic.ts';
 
 /** Spans that arrive later are useless to a forecast, so nothing waits for them. */

@@ -13,6 +13,7 @@ import type { MetricPoint, MetricSeries } from '../../base/domain/metrics.ts';
 import type { PodChange } from '../core/pod-directory.ts';
 import type { RequestKind } from '../core/span.ts';
 import { Account, AccountGroup, type RequestConsumers, type RequestFamily } from './account.ts';
+import { countExport } from './count-export.ts';
 import {
   type Histogram,
   hasFailed,
@@ -24,7 +25,6 @@ import {
   readHistogram,
   readPoint,
 } from './definition.ts';
-import { countExport } from './enter-export.ts';
 import type { MetricCounts } from './metric-counts.ts';
 import { requestMinutes } from './minutes.ts';
 import { type CountedStep, countedSteps, measuredPerSecond } from './read-ledger.ts';

@@ -4,9 +4,9 @@ import type { UnixMs } from '../../base/domain/clock.ts';
 import type { RequestTotals } from '../../base/domain/service-graph.ts';
 import { Tally } from '../histograms/tally.ts';
 import type { Account, AccountGroup } from './account.ts';
-import type { Basis } from './precedent.ts';
 import { type Counts, noCounts, type RequestCounts } from './request-counts.ts';
 import type { RequestSources } from './sources.ts';
+import type { Basis } from './span-completeness.ts';
 import { SLICE_MS } from './traffic/slices.ts';
 
 const COUNTED_MS = 300_000;

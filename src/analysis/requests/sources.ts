@@ -6,8 +6,8 @@
 import type { UnixMs } from '../../base/domain/clock.ts';
 import type { Tally } from '../histograms/tally.ts';
 import { MetricCounts } from './metric-counts.ts';
-import type { SpanCompleteness } from './precedent.ts';
 import { type Counts, RequestCounts } from './request-counts.ts';
+import type { SpanCompleteness } from './span-completeness.ts';
 import { SLICE_MS } from './traffic/slices.ts';
 
 /**

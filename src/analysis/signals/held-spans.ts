@@ -5,7 +5,7 @@
  */
 import type { Step } from '../../theory/flow/path.ts';
 import type { RequestKind } from '../core/span.ts';
-import type { KnownService } from './parties.ts';
+import type { KnownService } from './services.ts';
 import type { Release } from './signals.ts';
 
 /** A span of a collected trace. */

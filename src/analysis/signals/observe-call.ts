@@ -4,8 +4,8 @@
 import type { Call } from '../../theory/flow/path.ts';
 import { connectionWaitOf } from '../core/connection-wait.ts';
 import type { TraceSpan } from './held-spans.ts';
-import { idOf, type KnownService } from './parties.ts';
-import { HEALTHY_PRIOR, type VisitContext } from './scene.ts';
+import { idOf, type KnownService } from './services.ts';
+import { HEALTHY_PRIOR, type VisitContext } from './visit-context.ts';
 
 /** Prior successes: enough to detect half of the calls failing, too few to flag a normal rate of a few percent. */
 const ESTABLISHED_PRIOR = { count: 50, odd: 0 };

@@ -3,7 +3,7 @@
 import type { ContainerFacts } from '../../base/domain/entity.ts';
 import type { MetricPoint } from '../../base/domain/metrics.ts';
 import type { MeasuredRequests } from '../requests/definition.ts';
-import type { KnownService } from './parties.ts';
+import type { KnownService } from './services.ts';
 import type { Measure, ObservationSource, Operation } from './signals.ts';
 
 /** The share of the kernel's periods in which a container was throttled. */

@@ -5,9 +5,9 @@ import type { Taken } from '../../theory/flow/form.ts';
 import type { Visit } from '../../theory/flow/path.ts';
 import type { TraceSpan } from './held-spans.ts';
 import { calleeOf, hasFailed, isTimed, observeCall } from './observe-call.ts';
-import type { KnownService } from './parties.ts';
-import { HEALTHY_PRIOR, type ResolvedCall, type VisitContext } from './scene.ts';
+import type { KnownService } from './services.ts';
 import type { ObservationSource } from './signals.ts';
+import { HEALTHY_PRIOR, type ResolvedCall, type VisitContext } from './visit-context.ts';
 
 /**
  * Messages of runtimes and drivers for a failed or lost connection. Many send no span for such a connection, so only

@@ -7,7 +7,7 @@ import { amount, list, text, timeMs } from '../core/saved-schemas.ts';
 import type { Rollout } from '../workloads/templates.ts';
 import type { Change } from './changes.ts';
 import type { SavedServiceLogs } from './logs/log-patterns.ts';
-import type { KnownService, SavedService } from './parties.ts';
+import type { KnownService, SavedService } from './services.ts';
 import type { SignalStore } from './signal-store.ts';
 import { isMeasure, type Measure, type SavedOperation } from './signals.ts';
 

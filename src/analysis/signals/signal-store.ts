@@ -34,10 +34,10 @@ import {
 } from './observe-metric.ts';
 import { observeVisit } from './observe-visit.ts';
 import { type OpenTrace, OpenTraces, traceWordsOf } from './open-traces.ts';
-import { type KnownService, type Origin, type Pods, Services } from './parties.ts';
 import { Resumption } from './resumption.ts';
-import type { VisitContext } from './scene.ts';
+import { type KnownService, type Origin, type Pods, Services } from './services.ts';
 import { type Release, Signals } from './signals.ts';
+import type { VisitContext } from './visit-context.ts';
 
 /** Indexed by span kind. */
 const ROLES = ['works', 'works', 'takes', 'calls', 'sends', 'takes'] as const;

@@ -14,7 +14,7 @@ import {
 } from '../../theory/inference/shift.ts';
 import { Quota } from '../core/sender-quota.ts';
 import type { Rollout } from '../workloads/templates.ts';
-import { IDLE_MS, idOf, type KnownService } from './parties.ts';
+import { IDLE_MS, idOf, type KnownService } from './services.ts';
 
 /** Limits on operations, steps and signals together: in total, per service and per operation. */
 const LIMITS = { all: 32_768, ofService: 2_048, ofOperation: 1_024 };

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 import type { UnixMs } from '../../base/domain/clock.ts';
 import type { GaugeQuantity } from '../../base/domain/telemetry.ts';
-import { RequestRing } from './bucket-ring.ts';
 import { GaugeSeries, type WindowSpecs } from './gauge-series.ts';
+import { RequestRing } from './request-ring.ts';
 import type { RestoredBuckets } from './restored-buckets.ts';
 
 /** A token bucket for the samples of one container, so that a flood affects no other container. */

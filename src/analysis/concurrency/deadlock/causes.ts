@@ -2,10 +2,10 @@
 /** Turns the knots of the wait-for graph into the deadlocks of one workload. */
 import type { UnixMs } from '../../../base/domain/clock.ts';
 import type { Deadlock } from '../../../base/domain/deadlock.ts';
-import type { StoppedRequest } from '../waits/stopped.ts';
+import type { StoppedRequest } from '../waits/stopped-request.ts';
 import type { Waits } from '../waits/wait-store.ts';
 import type { WorkloadWaits } from '../waits/workload-waits.ts';
-import { type Replica, type Stuck, stoppedIn } from './awaited.ts';
+import { type Replica, type Stuck, stoppedIn } from './awaited-steps.ts';
 import { type Wait, type WaitVertex, waitsIn } from './wait-graph.ts';
 
 export interface Cause {

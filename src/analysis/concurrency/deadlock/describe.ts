@@ -7,7 +7,7 @@ import type {
   WaitNode,
 } from '../../../base/domain/concurrency.ts';
 import type { Stall } from '../waits/stall.ts';
-import type { Replica } from './awaited.ts';
+import type { Replica } from './awaited-steps.ts';
 import { type Cause, onsetOf } from './causes.ts';
 
 type Edge = readonly [from: WaitNode, label: string, to: WaitNode];

@@ -2,10 +2,10 @@
 /** Finds the stopped requests that hold row locks, and whether each hangs by itself or waits for something else. */
 import type { UnixMs } from '../../../base/domain/clock.ts';
 import { STUCK_MS } from '../waits/levels.ts';
-import type { StoppedRequest } from '../waits/stopped.ts';
+import type { StoppedRequest } from '../waits/stopped-request.ts';
 import type { UsualStep } from '../waits/usual-steps.ts';
 import type { Waits } from '../waits/wait-store.ts';
-import { hasStuckCallee, type Replica, SKEW_MS } from './awaited.ts';
+import { hasStuckCallee, type Replica, SKEW_MS } from './awaited-steps.ts';
 
 /** A request that stopped long before any pod got stuck has more likely lost its last spans. */
 const BEFORE_STALL_MS = 120_000;

@@ -8,7 +8,7 @@ import { CALLS_MS } from '../waits/usual-steps.ts';
 import type { Waits } from '../waits/wait-store.ts';
 import { WaitStore } from '../waits/wait-store.ts';
 import type { WorkloadWaits } from '../waits/workload-waits.ts';
-import type { Replica } from './awaited.ts';
+import type { Replica } from './awaited-steps.ts';
 import { type Cause, causesOf, onsetOf } from './causes.ts';
 import { describe } from './describe.ts';
 import { recordOf } from './recheck.ts';

@@ -17,9 +17,9 @@ import {
   SKEW_MS,
   type Stuck,
   stoppedIn,
-} from './awaited.ts';
+} from './awaited-steps.ts';
 import { type Holder, LockHolders } from './lock-holders.ts';
-import { hasStuckThreads, nestedHolders } from './own-fault.ts';
+import { hasStuckThreads, nestedHolders } from './self-blocking.ts';
 
 export type WaitVertex =
   | ({ readonly type: 'pod' } & Stuck)

@@ -16,7 +16,7 @@ import {
 } from '../../triggers/symptom.ts';
 import { ObservationStore } from '../observation/observation-store.ts';
 import { ContestedFields } from './contested-fields.ts';
-import { FIGHT_SHOWS_MS, fightsOver } from './fights.ts';
+import { FIGHT_SHOWS_MS, fightsOver } from './controller-fights.ts';
 import type { Loop } from './loop.ts';
 import { MEMORY_MS, Redeliveries } from './redeliveries.ts';
 import { attemptsFall, RetryStorms } from './retry-storms.ts';

@@ -11,8 +11,8 @@ import { OnDemand } from '../../core/on-demand.ts';
 import type { Sender, Span } from '../../core/span.ts';
 import type { RequestLedger } from '../../requests/ledger.ts';
 import { ClockOffsets } from './clock-offsets.ts';
+import { MemoryQuota } from './memory-quota.ts';
 import type { DatabaseStep, ObservedRequest } from './observed.ts';
-import { MemoryQuota } from './shared-memory.ts';
 import { type CalleeOf, SpanReader } from './span-reader.ts';
 import { type PodState, WorkloadRequests } from './workload-requests.ts';
 

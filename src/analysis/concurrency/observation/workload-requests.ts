@@ -8,9 +8,9 @@ import type { Sent } from '../../../base/domain/concurrency-coverage.ts';
 import { mix } from '../../core/hash-value.ts';
 import type { Span } from '../../core/span.ts';
 import { throttle } from '../../core/throttle.ts';
+import type { MemoryQuota } from './memory-quota.ts';
 import type { FinishedRequests, Observation, ObservedRequest } from './observed.ts';
 import { PodTrace, type ReadSpan, SETTLE_MS, UNITS, unitsOf } from './pod-trace.ts';
-import type { MemoryQuota } from './shared-memory.ts';
 
 const FINISHED_MS = 15_000;
 const UNFINISHED_MS = 600_000;

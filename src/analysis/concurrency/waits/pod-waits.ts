@@ -6,7 +6,7 @@ import type { Gauges, Level } from './gauges.ts';
 import type { Levels } from './levels.ts';
 import { Progress } from './progress.ts';
 import { type Stall, type StallInput, stallOf } from './stall.ts';
-import { type StoppedRequest, stoppedOf } from './stopped.ts';
+import { type StoppedRequest, stoppedOf } from './stopped-request.ts';
 import { addCallee, notePauses, type TakenStep, type UsualSteps } from './usual-steps.ts';
 
 /** A request that is still progressing sends another span within this time. */

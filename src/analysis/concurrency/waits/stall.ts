@@ -12,7 +12,7 @@ import { DEFAULT_METRIC_LIMITS } from '../../metrics/metric-store.ts';
 import type { FullPool, Gauges } from './gauges.ts';
 import { type Excess, type Levels, STUCK_MS } from './levels.ts';
 import type { Progress } from './progress.ts';
-import type { StoppedRequest } from './stopped.ts';
+import type { StoppedRequest } from './stopped-request.ts';
 import type { UsualRoute } from './usual-steps.ts';
 
 /** Fewer stuck requests count only in a pod that finishes nothing. */

@@ -26,8 +26,8 @@ import {
   type WorkloadView,
 } from '../../triggers/symptom.ts';
 import type { Rollout } from '../../workloads/templates.ts';
-import { TemplateHealth, templateHealthSchema } from './conduct.ts';
-import { TemplateComparison } from './trial.ts';
+import { TemplateComparison } from './template-comparison.ts';
+import { TemplateHealth, templateHealthSchema } from './template-health.ts';
 
 const WITHIN = '5m';
 /** How many templates without pods are kept. */

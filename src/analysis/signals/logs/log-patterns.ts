@@ -10,7 +10,7 @@ import {
   SLOT_MS,
 } from '../../../theory/inference/shift.ts';
 import { Quota } from '../../core/sender-quota.ts';
-import { IDLE_MS, type KnownService } from '../parties.ts';
+import { IDLE_MS, type KnownService } from '../services.ts';
 import type { ObservationSource } from '../signals.ts';
 import { isAlike, merged, wordsOf } from './template.ts';
 

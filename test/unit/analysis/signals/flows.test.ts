@@ -9,7 +9,7 @@ import {
   type OpenTrace,
   OpenTraces,
 } from '../../../../src/analysis/signals/open-traces.ts';
-import { IDLE_MS, Services } from '../../../../src/analysis/signals/parties.ts';
+import { IDLE_MS, Services } from '../../../../src/analysis/signals/services.ts';
 import { Signals } from '../../../../src/analysis/signals/signals.ts';
 import { podDelta } from '../../../fixtures/traces/cluster-objects.ts';
 

@@ -2,7 +2,7 @@
 import { describe, expect, it, vi } from 'vitest';
 import type { TraceSpan } from '../../../../src/analysis/signals/held-spans.ts';
 import { observeVisit } from '../../../../src/analysis/signals/observe-visit.ts';
-import type { KnownService } from '../../../../src/analysis/signals/parties.ts';
+import type { KnownService } from '../../../../src/analysis/signals/services.ts';
 import { Operation } from '../../../../src/analysis/signals/signals.ts';
 import { visitsOf } from '../../../../src/theory/flow/path.ts';
 

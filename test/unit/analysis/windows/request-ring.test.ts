@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { RequestRing } from '../../../../src/analysis/windows/bucket-ring.ts';
+import { RequestRing } from '../../../../src/analysis/windows/request-ring.ts';
 
 const STEP = 2_000;
 const START = 1_000 * STEP;

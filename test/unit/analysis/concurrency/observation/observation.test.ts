@@ -3,13 +3,13 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { z } from 'zod';
+import { MemoryQuota } from '../../../../../src/analysis/concurrency/observation/memory-quota.ts';
 import { ObservationStore } from '../../../../../src/analysis/concurrency/observation/observation-store.ts';
 import type {
   DatabaseStep,
   Observation,
   ObservedRequest,
 } from '../../../../../src/analysis/concurrency/observation/observed.ts';
-import { MemoryQuota } from '../../../../../src/analysis/concurrency/observation/shared-memory.ts';
 import { WorkloadRequests } from '../../../../../src/analysis/concurrency/observation/workload-requests.ts';
 import { defineSymptom } from '../../../../../src/analysis/triggers/symptom.ts';
 import { CONCURRENCY_ATTRIBUTES } from '../../../../../src/base/domain/telemetry.ts';

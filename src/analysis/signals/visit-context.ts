@@ -2,7 +2,7 @@
 import type { Call } from '../../theory/flow/path.ts';
 import type { TraceSpan } from './held-spans.ts';
 import type { TraceLine } from './open-traces.ts';
-import type { KnownService } from './parties.ts';
+import type { KnownService } from './services.ts';
 import type { ObservationSource, Operation } from './signals.ts';
 
 /** The context in which a visit is observed. */

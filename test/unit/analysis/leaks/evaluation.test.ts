@@ -9,7 +9,7 @@ import {
   pauseBuckets,
   unlessFallen,
   untilActMs,
-} from '../../../../src/analysis/leaks/look.ts';
+} from '../../../../src/analysis/leaks/evaluation.ts';
 import { factsOf, gaugeOf } from '../view-of.ts';
 
 const LIMIT = 1_000;

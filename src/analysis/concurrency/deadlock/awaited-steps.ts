@@ -7,7 +7,7 @@ import type { UnixMs } from '../../../base/domain/clock.ts';
 import { STUCK_MS } from '../waits/levels.ts';
 import type { PodWaits } from '../waits/pod-waits.ts';
 import type { Stall } from '../waits/stall.ts';
-import type { StoppedRequest } from '../waits/stopped.ts';
+import type { StoppedRequest } from '../waits/stopped-request.ts';
 import type { UsualRoute, UsualStep } from '../waits/usual-steps.ts';
 import type { Waits } from '../waits/wait-store.ts';
 import type { WorkloadWaits } from '../waits/workload-waits.ts';

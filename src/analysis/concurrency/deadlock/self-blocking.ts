@@ -4,7 +4,7 @@ import type { UnixMs } from '../../../base/domain/clock.ts';
 import { SLICE_MS } from '../../requests/traffic/slices.ts';
 import { STUCK_MS } from '../waits/levels.ts';
 import type { PodWaits } from '../waits/pod-waits.ts';
-import type { StoppedRequest } from '../waits/stopped.ts';
+import type { StoppedRequest } from '../waits/stopped-request.ts';
 import type { UsualStep } from '../waits/usual-steps.ts';
 import type { Waits } from '../waits/wait-store.ts';
 import {
@@ -13,7 +13,7 @@ import {
   type Stuck,
   stoppedIn,
   unaffectedSiblings,
-} from './awaited.ts';
+} from './awaited-steps.ts';
 
 /** Long polls are rarely held for more than a minute. */
 const LONG_POLL_MS = 75_000;

@@ -11,8 +11,8 @@ import { crashText, hasRun } from '../../symptoms/crashes.ts';
 import { Excess, mostSevere, WORSE } from '../../symptoms/excess.ts';
 import { MEAN, STATISTICS } from '../../symptoms/statistics.ts';
 import type { Finding } from '../../triggers/symptom.ts';
-import type { TemplateHealth } from './conduct.ts';
-import { type Origin, type RequestFault, RolloutTimeline } from './course.ts';
+import type { TemplateHealth } from './template-health.ts';
+import { type Origin, type RequestFault, RolloutTimeline } from './timeline.ts';
 
 /** A pod gets three times the previous pods' time to Ready, within these bounds. */
 const READY_MS = { least: 60_000, most: 600_000 } as const;

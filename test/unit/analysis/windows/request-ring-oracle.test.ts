@@ -2,7 +2,7 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { OPEN_BUCKETS } from '../../../../src/analysis/core/bucket-frame.ts';
-import { RequestRing } from '../../../../src/analysis/windows/bucket-ring.ts';
+import { RequestRing } from '../../../../src/analysis/windows/request-ring.ts';
 
 const STEP = 10;
 
