@@ -3,16 +3,14 @@
  * The configuration of the operator: one table of settings, each a flag and an environment variable.
  * The flag wins. What is wrong is reported with the row of the table it belongs to.
  */
-import { isAbsolute } from 'node:path';
+
 import { parseArgs } from 'node:util';
 import { z } from 'zod';
 import { MODES } from '../api/healing-policy.ts';
-import { durationMs } from '../base/domain/duration.ts';
 import { redact, secretsOfUrl } from '../base/domain/redact.ts';
-import { MAX_SHARDS, shardObjectName } from '../base/domain/shards.ts';
+import { shardObjectName } from '../base/domain/shards.ts';
 import { HomeostatError } from '../base/errors.ts';
 import { LOG_LEVELS } from '../base/instrumentation/log.ts';
-import { isOriginPattern } from '../ingestion/otlp/trust/origin-pattern.ts';
 import {
   apiUrl,
   headerValue,
@@ -24,105 +22,20 @@ import {
   inClusterEndpoint,
   kubeconfigEndpoint,
 } from '../kubernetes/client/transport/kubeconfig.ts';
-
-const duration = z.string().transform((text, context) => {
-  try {
-    return durationMs(text);
-  } catch (error) {
-    context.addIssue({ code: 'custom', message: (error as Error).message });
-    return z.NEVER;
-  }
-});
-
-const BYTE_UNITS: Readonly<Record<string, number>> = {
-  '': 1,
-  Ki: 2 ** 10,
-  Mi: 2 ** 20,
-  Gi: 2 ** 30,
-};
-
-const bytes = z.string().transform((text, context) => {
-  const match = /^([0-9]{1,9})(Ki|Mi|Gi|)$/.exec(text);
-  if (match === null) {
-    context.addIssue({ code: 'custom', message: 'must be a size such as 64Mi' });
-    return z.NEVER;
-  }
-  return Number(match[1]) * (BYTE_UNITS[match[2] as string] as number);
-});
-
-const address = z.string().transform((text, context) => {
-  const match = /^(\[[0-9a-fA-F:.]+\]|[^:[\]]*):([0-9]{1,5})$/.exec(text);
-  const port = Number(match?.[2]);
-  if (match === null || port > 65_535) {
-    context.addIssue({ code: 'custom', message: 'must be host:port, for example 0.0.0.0:4317' });
-    return z.NEVER;
-  }
-  const host = (match[1] as string).replace(/^\[|\]$/g, '');
-  return { host: host === '' ? '::' : host, port };
-});
-
-const optionalAddress = z
-  .string()
-  .transform((text) => (text === '' ? null : text))
-  .pipe(address.nullable());
-
-const list = z.string().transform((text) =>
-  text
-    .split(',')
-    .map((each) => each.trim())
-    .filter((each) => each !== ''),
-);
-
-const MAX_CONNECTIONS = 20_000;
-
-const connections = z.string().transform((text, context) => {
-  const count = /^[0-9]{1,5}$/.test(text) ? Number(text) : 0;
-  if (count >= 1 && count <= MAX_CONNECTIONS) return count;
-  context.addIssue({ code: 'custom', message: `must be a number from 1 to ${MAX_CONNECTIONS}` });
-  return z.NEVER;
-});
-
-const file = z
-  .string()
-  .refine(
-    (text) => text === '' || isAbsolute(text),
-    'must be empty or an absolute path such as /etc/homeostat/tls/tls.crt',
-  );
-
-const origins = list.refine(
-  (all) => all.every(isOriginPattern),
-  'must be origins such as https://shop.example.com or https://*.example.com, without a path; `*` alone is not allowed',
-);
-
-const headerNames = list.refine(
-  (all) => all.every((name) => /^[A-Za-z0-9!#$%&'+.^_`|~-]+$/.test(name)),
-  'must be a comma-separated list of header names',
-);
-
-const namespaces = list.refine(
-  (all) => all.every((name) => /^[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?$/.test(name)),
-  'must be a comma-separated list of namespaces',
-);
-
-const applications = list.refine(
-  (all) => all.every((name) => /^[a-z0-9][-a-z0-9]*\/[a-z0-9][-a-z0-9.]*$/.test(name)),
-  'must be a comma-separated list of NAMESPACE/NAME',
-);
-
-const shardNames = list.refine(
-  (all) =>
-    all.length <= MAX_SHARDS &&
-    new Set(all).size === all.length &&
-    all.every((name) => /^[a-z0-9]([-a-z0-9]{0,18}[a-z0-9])?$/.test(name)),
-  `must be at most ${MAX_SHARDS} different names of up to 20 lower-case letters, digits and dashes, separated by commas`,
-);
-
-const optionalUrl = z
-  .string()
-  .refine(
-    (text) => text === '' || URL.canParse(text),
-    'must be empty or a URL such as http://collector:4317',
-  );
+import {
+  address,
+  applications,
+  bytes,
+  connections,
+  duration,
+  file,
+  headerNames,
+  namespaces,
+  optionalAddress,
+  optionalUrl,
+  origins,
+  shardNames,
+} from './setting-schemas.ts';
 
 /** Every setting: how it is read, its default as text, and what it means. */
 export const SETTINGS = {
