@@ -92,7 +92,7 @@ export const served = (
     if (totals === 'unknown' || (totals === null && !mayBeIdle)) return null;
     if (route !== undefined) return ofRoute(totals, rate, () => rateOfSpans(count, window, heard));
     // A metric that counted requests and then stopped does not show that the workload is idle.
-    if (totals === null && (rate.perSecond ?? 0) > 0) return null;
+    if (totals === null && observedRate(accounts, window, heard).perSecond) return null;
     return { ...(totals ?? NO_REQUESTS), ...rate };
   };
   const all = read(selected);
