@@ -10,10 +10,10 @@ const root = join(import.meta.dirname, '../..');
 /** Gives, for each file of the bundle that a thread begins with, its source below `src`. */
 export const THREAD_ENTRIES: Readonly<Record<string, string>> = {
   main: 'main.ts',
-  'analysis-worker': 'threads/analysis-worker.ts',
-  'polling-worker': 'threads/polling-worker.ts',
-  'verify-worker': 'threads/verify-worker.ts',
-  'receiver-thread': 'monitor/otlp/server/receiver-thread.ts',
+  'analysis-worker': 'operator/threads/analysis-worker.ts',
+  'polling-worker': 'operator/threads/polling-worker.ts',
+  'verify-worker': 'operator/threads/verify-worker.ts',
+  'receiver-thread': 'ingestion/otlp/server/receiver-thread.ts',
 };
 
 // Packages in the old module format ask for core modules by `require`, and for their own folder.

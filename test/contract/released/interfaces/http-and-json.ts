@@ -115,15 +115,17 @@ export const httpAndJsonEntries = (): Readonly<Record<'routes' | 'json', readonl
     return {
       routes: [
         ...inFiles(
-          '{operator,serve/{http,telemetry},monitor/otlp/server/{http-export,grpc-call}}.ts',
+          '{operator/{operator,serve/{http,telemetry}},ingestion/otlp/server/{http-export,grpc-call}}.ts',
           (node) => (ast.isStringLiteral(node) ? pathsIn(node) : []),
         ),
-        ...inFiles('serve/{decisions,history,requests,series,telemetry,page}.ts', (node, file) =>
-          parametersIn(node).map((name) => `/${stem(file).replace('page', '*')}?${name}`),
+        ...inFiles(
+          'operator/serve/{decisions,history,requests,series,telemetry,page}.ts',
+          (node, file) =>
+            parametersIn(node).map((name) => `/${stem(file).replace('page', '*')}?${name}`),
         ),
       ],
       json: [
-        ...inFiles('{operator,serve/*}.ts', (node, file) =>
+        ...inFiles('operator/{operator,serve/*}.ts', (node, file) =>
           argumentsOf(node, 'json')
             .slice(1)
             .flatMap((body) => keys(routeOf(node) ?? `/${stem(file)}`, body)),
@@ -133,7 +135,7 @@ export const httpAndJsonEntries = (): Readonly<Record<'routes' | 'json', readonl
           const name = file.startsWith('cli/commands/') ? stem(file) : (file.split('/')[1] ?? '');
           return propertyOf(node, 'print') ? keys(name, propertyOf(node, 'data')) : [];
         }),
-        ...inFiles('notices/formats/{webhook,alertmanager}.ts', (node, file) =>
+        ...inFiles('control/notifications/formats/{webhook,alertmanager}.ts', (node, file) =>
           keys(stem(file), propertyOf(node, 'body')),
         ),
       ],
