@@ -5,6 +5,7 @@
  * dropped first, and an unknown field is a mistake.
  */
 import { z } from 'zod';
+import { isRecord } from '../base/domain/json.ts';
 import { structuralSchema } from './crd-schema.ts';
 import { type HealingPolicy, healingPolicyStatusSchema } from './healing-policy.ts';
 import { API_VERSION, type ObjectMeta, objectNameSchema } from './scalars.ts';
@@ -85,9 +86,6 @@ const withoutNulls = (value: unknown): unknown => {
   );
 };
 
-const isObject = (value: unknown): value is Readonly<Record<string, unknown>> =>
-  typeof value === 'object' && value !== null && !Array.isArray(value);
-
 const structures = new WeakMap<z.ZodType, StructuralSchema>();
 
 /** The fields of a schema; worked out once. */
@@ -108,7 +106,7 @@ const unknownFields = (
     return value.flatMap((each, i) => unknownFields(each, schema.items, `${path}[${i}]`));
   }
   const { properties } = schema;
-  if (!isObject(value) || properties === undefined) return [];
+  if (!isRecord(value) || properties === undefined) return [];
   const names = Object.keys(properties).join(', ');
   return Object.entries(value).flatMap(([name, each]) =>
     Object.hasOwn(properties, name)
@@ -160,7 +158,7 @@ export const parseObject = <Spec>(
   });
   const written = withoutNulls(raw);
   const parsed = schema.safeParse(written, { error: sentence });
-  const spec = isObject(written) ? written['spec'] : undefined;
+  const spec = isRecord(written) ? written['spec'] : undefined;
   const [first, ...rest] = [
     ...unknownFields(spec, structureOf(specSchema), 'spec'),
     ...(parsed.error?.issues ?? []).map(({ path, message }) => ({

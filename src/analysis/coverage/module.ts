@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import type { UnixMs } from '../../base/domain/clock.ts';
+import type { SpanLimit } from '../../base/domain/coverage.ts';
 import { ClusterFilter } from '../clusters/cluster-filter.ts';
 import type { Module } from '../core/module.ts';
 import { PodDirectory } from '../core/pod-directory.ts';
@@ -8,8 +9,33 @@ import { GraphStore } from '../graph/graph-store.ts';
 import { SignalStore } from '../signals/signal-store.ts';
 import { Triggers } from '../triggers/triggers.ts';
 import { CoverageStore } from './coverage-store.ts';
-import { SpanLimits } from './span-limits.ts';
 import { withTriggers } from './watched-coverage.ts';
+
+/** Load comes in bursts, and each change of a condition is a write to every policy. */
+const REPORTED_MS = 300_000;
+
+/** Remembers when spans last arrived faster than they could be paired or followed. */
+export class SpanLimits {
+  #early = 0;
+  #pairingMs: UnixMs = Number.NEGATIVE_INFINITY;
+  #followingMs: UnixMs = Number.NEGATIVE_INFINITY;
+
+  /**
+   * @param early the running total of spans that could not wait for their counterpart
+   * @param followedShare the share of traces that the diagnosis follows now
+   */
+  note(early: number, followedShare: number, nowMs: UnixMs): void {
+    if (early > this.#early) this.#pairingMs = nowMs;
+    if (followedShare < 1) this.#followingMs = nowMs;
+    this.#early = early;
+  }
+
+  /** Returns the more serious limit that was exceeded in the last five minutes; `null`: neither. */
+  exceeded(nowMs: UnixMs): SpanLimit | null {
+    if (Math.abs(nowMs - this.#pairingMs) < REPORTED_MS) return 'pairing';
+    return Math.abs(nowMs - this.#followingMs) < REPORTED_MS ? 'following' : null;
+  }
+}
 
 /** Tracks which telemetry each workload sends, so that silence is not taken for health. */
 export const coverage: Module = {

@@ -1,16 +1,22 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Turns a situation into faults, each with its likeliest cause, other suspects and victims. */
-import { type Disturbance, type Party, SURE, type Suspect } from '../../base/domain/disturbance.ts';
+
+import {
+  type Disturbance,
+  type Party,
+  SURE,
+  type Suspect,
+  type Victim,
+} from '../../base/domain/disturbance.ts';
+import { probabilitiesOf, scoreOf } from '../../theory/inference/choice.ts';
 import { ESTABLISHED } from '../../theory/inference/shift.ts';
-import { isAfter, isHarm } from './affected-service.ts';
+import { type AffectedService, isAfter, isHarm } from './affected-service.ts';
 import { type Candidate, candidatesOf, namespaceOf } from './candidates.ts';
 import { DOUBTS, type Doubt, type DoubtCheck } from './doubt.ts';
 import type { ByFeature } from './features.ts';
 import { type Finding, isCause, isEstablished, isSymptom, natureOf } from './finding.ts';
-import { type Ranked, ranked } from './ranking.ts';
 import type { Situation } from './situation.ts';
-import { plain, suspectOf } from './suspect.ts';
-import { victimsOf } from './victims.ts';
+import { clearest, plain, suspectOf } from './suspect.ts';
 import { WEIGHTS } from './weights.ts';
 
 const MAX_SUSPECTS = 5;
@@ -25,6 +31,31 @@ const isAlarming = (finding: Finding): boolean => {
   if (isSymptom(finding) || family === 'logs') return evidence >= 2 * ESTABLISHED;
   // The queue behind a pause takes a while to drain.
   return evidence >= (family === 'selfTime' ? 1.5 : 1) * ESTABLISHED;
+};
+
+/** A candidate with the probability that it is a root cause. */
+interface Ranked extends Candidate {
+  readonly score: number;
+  readonly probability: number;
+  /** Its competitors with the probability that each is the cause instead, likeliest first. */
+  readonly instead: readonly (readonly [Party, number])[];
+}
+
+/** Highest score first. */
+const ranked = (candidates: readonly Candidate[], weights: ByFeature): readonly Ranked[] => {
+  const scores = new Map(
+    candidates.map(({ party, features }) => [party, scoreOf(features, weights)]),
+  );
+  const scoreAt = ({ party }: AffectedService): number =>
+    scores.get(party) ?? Number.NEGATIVE_INFINITY;
+  return candidates
+    .map((each) => {
+      const competitors = each.competitors.toSorted((a, b) => scoreAt(b) - scoreAt(a));
+      const [probability = 0, ...others] = probabilitiesOf([each, ...competitors].map(scoreAt));
+      const instead = competitors.map(({ party }, at) => [party, others[at] ?? 0] as const);
+      return { ...each, score: scoreAt(each), probability, instead };
+    })
+    .sort((a, b) => b.score - a.score);
 };
 
 const mayExplain = (
@@ -77,6 +108,44 @@ export interface Model {
   readonly weights: ByFeature;
   readonly doubts: readonly DoubtCheck[];
 }
+
+const victimOf = (party: Party, through: Party, findings: readonly Finding[]): Victim => {
+  const symptoms = findings.filter((each) => isSymptom(each) && each.call === undefined);
+  const shown = clearest(symptoms.length > 0 ? symptoms : findings).slice(0, 2);
+  // A text belongs to one namespace, so omit what callers in other namespaces observed.
+  const namespace = party.workload?.namespace ?? shown[0]?.namespace;
+  const texts = shown.filter((each) => each.namespace === namespace).map(({ text }) => text);
+  return {
+    party: plain(party),
+    through: through.name,
+    text: texts.join('; ') || 'it propagates the failure',
+    ...(namespace !== undefined && { namespace }),
+  };
+};
+
+/**
+ * The callers that the fault reaches, including intermediate ones, then the callees that it overloads or misuses. A
+ * likely root cause is never a victim.
+ */
+const victimsOf = (root: Ranked, all: ReadonlyMap<Party, Ranked>, causes: ReadonlySet<Party>) => {
+  const suffering = (party: Party): readonly Finding[] =>
+    causes.has(party) ? [] : (all.get(party)?.findings.filter((each) => isAfter(each, root)) ?? []);
+  const reached = new Set<Party>();
+  for (const [party, { through }] of [...root.paths].reverse()) {
+    if (causes.has(party) || !(reached.has(party) || suffering(party).some(isHarm))) continue;
+    reached.add(party).add(through);
+  }
+  const callers = [...root.paths].filter(([party]) => reached.has(party));
+  const callees = root.below
+    .filter(({ party }) => !reached.has(party) && suffering(party).length > 0)
+    .filter(({ party }) => all.get(party)?.competitors.some((each) => each.party === root.party))
+    .map(({ party }) => [party, { through: root.party }] as const);
+  return [...callers, ...callees].map(([party, { through }]) => ({
+    party,
+    isShown: reached.has(party) || suffering(party).some(({ isFiring }) => isFiring),
+    victim: victimOf(party, through, suffering(party)),
+  }));
+};
 
 /** Returns the faults among the candidates, highest score first. */
 export const disturbancesAmong = (

@@ -7,44 +7,30 @@ import type { ServiceTable } from './service-table.ts';
 import { FLAG } from './span-flags.ts';
 import { type SpanRing, WORD } from './span-ring.ts';
 
-/** Outcomes of pairing, counted in spans received (not adjusted for sampling). */
-export interface PairingCounters {
-  /** All pairs, however they were found. */
-  pairs: number;
-  /** Of those, the pairs found by a change of service despite unfitting span kinds, and those found by a link. */
-  pairsByServiceChange: number;
-  pairsByLink: number;
-  /** Spans whose counterpart did not arrive in time: resolved by a pod or Service address, by name, or not at all. */
-  pairsByAddress: number;
-  virtual: number;
-  unpaired: number;
-  /** Client spans that describe the same call as another client span of their service. */
-  nested: number;
-  /** Spans settled before their waiting time was over, because the ring was full. */
-  early: number;
-  /** Spans that arrived after their counterpart was settled. */
-  late: number;
-  /**
-   * Pairs with clock skew: the callee worked longer than the caller waited, or received a message before it was sent.
-   */
-  skewed: number;
-  /** Links beyond the limit for one span. */
-  linksDropped: number;
-}
-
 /** Records calls on the edges of the graph, from the spans of both ends or of only one. */
 export class Calls {
-  readonly counters: PairingCounters = {
+  /** Outcomes of pairing, counted in spans received (not adjusted for sampling). */
+  readonly counters = {
+    /** All pairs, however they were found. */
     pairs: 0,
+    /** Of those, the pairs found by a change of service despite unfitting span kinds, and those found by a link. */
     pairsByServiceChange: 0,
     pairsByLink: 0,
+    /** Spans whose counterpart did not arrive in time: resolved by a pod or Service address, by name, or not at all. */
     pairsByAddress: 0,
     virtual: 0,
     unpaired: 0,
+    /** Client spans that describe the same call as another client span of their service. */
     nested: 0,
+    /** Spans settled before their waiting time was over, because the ring was full. */
     early: 0,
+    /** Spans that arrived after their counterpart was settled. */
     late: 0,
+    /**
+     * Pairs with clock skew: the callee worked longer than the caller waited, or received a message before it was sent.
+     */
     skewed: 0,
+    /** Links beyond the limit for one span. */
     linksDropped: 0,
   };
   readonly #ring: SpanRing;

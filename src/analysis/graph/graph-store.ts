@@ -16,7 +16,7 @@ import type { PodDirectory } from '../core/pod-directory.ts';
 import { type Sender, Span } from '../core/span.ts';
 import { throttle } from '../core/throttle.ts';
 import type { RequestLedger } from '../requests/ledger.ts';
-import { Calls, type PairingCounters } from './calls.ts';
+import { Calls } from './calls.ts';
 import { ClusterAddresses } from './cluster-addresses.ts';
 import { EdgeStore } from './edge-store.ts';
 import { HistogramPool } from './histogram-pool.ts';
@@ -46,33 +46,24 @@ const WAITING_SHARE = 15 / 16;
 /** Rows kept free for the links of one span. */
 const RESERVED_ROWS = MAX_LINKS + 1;
 
-export interface TraceLimits {
+export const DEFAULT_TRACE_LIMITS = {
   /** Spans remembered; a power of two, at least 1,024. */
-  readonly maxSpans: number;
-  /** Versions of services that send spans. */
-  readonly maxServices: number;
-  /** Operations of one version of a service, and of all together. */
-  readonly maxOperations: number;
-  readonly maxSeries: number;
-  /** Nodes of the graph; a quarter is reserved for services that send spans. */
-  readonly maxNodes: number;
-  readonly maxEdges: number;
-  /** Distinct peers (other ends of calls) that spans name. */
-  readonly maxPeers: number;
-  /** Histograms of one time bucket each; a power of two, at least 64. */
-  readonly maxHistograms: number;
-}
-
-export const DEFAULT_TRACE_LIMITS: TraceLimits = {
   maxSpans: 262_144,
+  /** Versions of services that send spans. */
   maxServices: 512,
+  /** Operations of one version of a service, and of all together. */
   maxOperations: 256,
   maxSeries: 7_680,
+  /** Nodes of the graph; a quarter is reserved for services that send spans. */
   maxNodes: 2_048,
   maxEdges: 2_047,
+  /** Distinct peers (other ends of calls) that spans name. */
   maxPeers: 8_192,
+  /** Histograms of one time bucket each; a power of two, at least 64. */
   maxHistograms: 32_768,
 };
+
+export type TraceLimits = Readonly<typeof DEFAULT_TRACE_LIMITS>;
 
 /** Upper bound of the store's memory, including its few objects. */
 export const traceBytes = (limits: TraceLimits): number =>
@@ -82,38 +73,6 @@ export const traceBytes = (limits: TraceLimits): number =>
   EdgeStore.maxBytes(limits.maxEdges + 1) +
   HistogramPool.maxBytes(limits.maxHistograms) +
   (limits.maxNodes + limits.maxPeers + limits.maxServices) * 1_024;
-
-/** Running totals and current sizes. */
-export interface TraceCounters {
-  /** Not including duplicates. */
-  readonly spans: number;
-  readonly duplicates: number;
-  readonly pairing: PairingCounters;
-  /** Spans whose self time is unknown: they had too many children, or some had been dropped. */
-  readonly selfTimeUnknown: number;
-  /** How often each table was full when an entry was needed. */
-  readonly overflow: {
-    readonly operations: number;
-    readonly services: number;
-    readonly nodes: number;
-    readonly edges: number;
-    readonly peers: number;
-  };
-  /** Idle series and edges that were removed. */
-  readonly expired: { readonly series: number; readonly edges: number };
-  /** Spans that end outside the time buckets; they still count in the totals. */
-  readonly outsideBuckets: number;
-  /** Histograms that were reused because the pool was full. */
-  readonly histogramsRecycled: number;
-  readonly held: {
-    readonly spans: number;
-    readonly series: number;
-    readonly services: number;
-    readonly nodes: number;
-    readonly edges: number;
-    readonly addresses: number;
-  };
-}
 
 export interface TraceOptions {
   readonly limits?: TraceLimits;
@@ -295,12 +254,16 @@ export class GraphStore {
     return this.#peers.backends();
   }
 
-  counters(): TraceCounters {
+  /** Running totals and current sizes. */
+  counters() {
     return {
+      /** Not including duplicates. */
       spans: this.#spans,
       duplicates: this.#duplicates,
       pairing: { ...this.#calls.counters },
+      /** Spans whose self time is unknown: they had too many children, or some had been dropped. */
       selfTimeUnknown: this.#selfTimeUnknown,
+      /** How often each table was full when an entry was needed. */
       overflow: {
         operations: this.red.overflows,
         services: this.services.overflows,
@@ -308,8 +271,11 @@ export class GraphStore {
         edges: this.edges.overflows,
         peers: this.#peers.overflows,
       },
+      /** Idle series and edges that were removed. */
       expired: { series: this.red.expired, edges: this.edges.expired },
+      /** Spans that end outside the time buckets; they still count in the totals. */
       outsideBuckets: this.red.outside,
+      /** Histograms that were reused because the pool was full. */
       histogramsRecycled: this.pool.recycled,
       held: {
         spans: this.#ring.size,

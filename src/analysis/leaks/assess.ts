@@ -6,7 +6,7 @@
  * 2. `trend.ts` and `shape.ts`: how fast, since when, and is it a line, a curve or a jump?
  * 3. `persistence.ts`: is the growth significant, large and still going on?
  * 4. `time-to-oom.ts`: when does it reach the limit?
- * 5. `risk.ts`: is waiting riskier than acting?
+ * 5. `evaluateRisk`: is waiting riskier than acting?
  *
  * Times are counted in buckets, so the code is independent of the resolution.
  */
@@ -21,9 +21,14 @@ import {
 } from '../symptoms/growth/persistence.ts';
 import type { Floor } from './floor.ts';
 import { type Axis, chooseAxis } from './load.ts';
-import { evaluateRisk } from './risk.ts';
 import { evaluateSaturation, evaluateShape, type Regime, type Saturation } from './shape.ts';
-import { predictTimeToOom, type TimeToOom, timeOnStairs, type Widening } from './time-to-oom.ts';
+import {
+  NEVER_BUCKETS,
+  predictTimeToOom,
+  type TimeToOom,
+  timeOnStairs,
+  type Widening,
+} from './time-to-oom.ts';
 import { estimateTrend, type Load, recentTrend, type Trend } from './trend.ts';
 
 export type LeakClass =
@@ -185,6 +190,42 @@ const recentHigh = ({ peak, y }: Floor, from: number): number => {
 /** Standard deviation of the load's contribution to the baseline, in bytes. */
 const swing = ({ load, loadEffect }: Axis): number =>
   load === null ? 0 : loadEffect * Math.sqrt(mean(load.map((value) => value * value)));
+
+/** A time to OOM below this is urgent at any age. */
+const SOON_BUCKETS = 12;
+/** A trend whose remaining time is below this fraction of its age is not a start-up. */
+const AGE_SHARE = 0.6;
+/** Age in buckets from which a trend that shows no bend at all is a slow leak. */
+const SLOW_AGE_BUCKETS = 168;
+const SLOW_Z = 7;
+const SLOW_HALVES = 0.7;
+
+interface RiskInput {
+  readonly time: TimeToOom;
+  /** Age of the trend in buckets. */
+  readonly trendAge: number;
+  readonly z: number;
+  /** Saturation is clearly the wrong shape. */
+  readonly saturationExcluded: boolean;
+  /** Slope of the second half over that of the first. */
+  readonly secondToFirst: number;
+}
+
+/**
+ * A significant slope alone never fires. Until it bends, a warm-up or a filling cache looks like a leak, so the alarm
+ * waits until waiting is the greater risk.
+ */
+const evaluateRisk = (input: RiskInput): 'soon' | 'slow' | 'none' => {
+  const { time, trendAge } = input;
+  if (time.median > NEVER_BUCKETS) return 'none';
+  if (time.lower80 < Math.max(SOON_BUCKETS, AGE_SHARE * trendAge)) return 'soon';
+  const slow =
+    trendAge >= SLOW_AGE_BUCKETS &&
+    input.saturationExcluded &&
+    input.z > SLOW_Z &&
+    input.secondToFirst > SLOW_HALVES;
+  return slow ? 'slow' : 'none';
+};
 
 export const assess = (floor: Floor, options: AssessOptions): Assessment | null => {
   const { limitBytes, age, leastPoints } = options;

@@ -19,20 +19,8 @@ import {
 import { SenderExports } from './sender-exports.ts';
 import { StoredSeries } from './stored-series.ts';
 
-export interface MetricLimits {
-  readonly stepMs: number;
-  readonly windowBuckets: number;
-  readonly maxEntities: number;
-  readonly maxSeries: number;
-  readonly maxSeriesPerEntity: number;
-  readonly maxBytes: number;
-  readonly maxBytesPerEntity: number;
-  /** How far ahead of our clock a point may be. */
-  readonly futureToleranceMs: number;
-}
-
 /** Half an hour in steps of 15 s, for about 18,000 series. */
-export const DEFAULT_METRIC_LIMITS: MetricLimits = {
+export const DEFAULT_METRIC_LIMITS = {
   stepMs: 15_000,
   windowBuckets: 120,
   maxEntities: 20_000,
@@ -40,8 +28,11 @@ export const DEFAULT_METRIC_LIMITS: MetricLimits = {
   maxSeriesPerEntity: 1_000,
   maxBytes: 64 * 1024 * 1024,
   maxBytesPerEntity: 8 * 1024 * 1024,
+  /** How far ahead of our clock a point may be. */
   futureToleranceMs: 5_000,
 };
+
+export type MetricLimits = Readonly<typeof DEFAULT_METRIC_LIMITS>;
 
 /** How many processes of an entity are tracked, to distinguish idle from silent. The oldest is evicted. */
 const MAX_EXPORTERS = 16;

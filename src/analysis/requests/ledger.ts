@@ -7,10 +7,9 @@
 
 import type { UnixMs } from '../../base/domain/clock.ts';
 import type { ContainerFacts } from '../../base/domain/entity.ts';
-import type { IdentityClaim } from '../../base/domain/identity-claim.ts';
 import type { RequestMinute } from '../../base/domain/measured.ts';
 import type { MetricPoint, MetricSeries } from '../../base/domain/metrics.ts';
-import type { PodChange } from '../core/pod-directory.ts';
+import type { PodChange, PodDirectory } from '../core/pod-directory.ts';
 import type { RequestKind } from '../core/span.ts';
 import { Account, AccountGroup, type RequestConsumers, type RequestFamily } from './account.ts';
 import { countExport } from './count-export.ts';
@@ -40,10 +39,7 @@ const NO_REQUESTS: MeasuredRequests = {
   route: '',
 };
 
-interface Pods {
-  podUid(claim: IdentityClaim): string | null;
-  containersOf(podUid: string): readonly ContainerFacts[];
-}
+type Pods = Pick<PodDirectory, 'podUid' | 'containersOf'>;
 
 const groupKey = ({ ref }: ContainerFacts): string => ref.workload?.uid ?? ref.pod.uid;
 

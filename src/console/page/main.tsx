@@ -1,5 +1,24 @@
 // SPDX-License-Identifier: Apache-2.0
 import { render } from 'preact';
-import { App } from './app.tsx';
+import { Frame } from './frame/frame.tsx';
+import { NavigationContext, useAddress } from './state/navigation.ts';
+import { ThemeContext, useTheme } from './state/theme.ts';
+import { RevisionContext, useUpdates } from './state/updates.ts';
+
+/** Provides what every screen depends on: the address, the theme and the server's updates. */
+const App = () => {
+  const navigation = useAddress();
+  const [theme, toggleTheme] = useTheme();
+  const { revision, isConnected, refresh } = useUpdates();
+  return (
+    <NavigationContext.Provider value={navigation}>
+      <ThemeContext.Provider value={theme}>
+        <RevisionContext.Provider value={revision}>
+          <Frame isConnected={isConnected} onChanged={refresh} onToggleTheme={toggleTheme} />
+        </RevisionContext.Provider>
+      </ThemeContext.Provider>
+    </NavigationContext.Provider>
+  );
+};
 
 render(<App />, document.body);

@@ -1,17 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Puts together what everybody did to a workload. Pure: the same facts give the same story. */
 
+import { verdictName } from '../../api/release-verdict.ts';
+import { changeText } from '../../api/replica-hold.ts';
 import type { UnixMs } from '../../base/domain/clock.ts';
+import { beforeAndAfter, releaseName } from '../../base/domain/release.ts';
 import type { KubeObject } from '../../kubernetes/client/resource.ts';
 import { countAt, listAt, textAt } from '../../kubernetes/objects/raw-json.ts';
 import type { Lane } from '../model/workload.ts';
 import type { Activity, WhyFacts } from './activity.ts';
 import { endings } from './endings.ts';
-import { holdActivities, holdsNow } from './holds.ts';
 import { ownActivities } from './own-activities.ts';
 import { rollouts } from './rollouts.ts';
 import { scalings } from './scalings.ts';
-import { verdicts } from './verdicts.ts';
 
 /** An activity, or several in a row that are the same one. */
 export interface ActivityRow extends Activity {
@@ -90,6 +91,65 @@ const incidentsBySource = ({ actions, incidents }: WhyFacts): ReadonlyMap<string
         ] as const,
     ),
   ]);
+
+/** Lists each change that was made, advised or simulated. */
+export const holdActivities = ({ holds }: Pick<WhyFacts, 'holds'>): readonly Activity[] =>
+  holds.flatMap(({ metadata, status }) =>
+    (status?.changes ?? []).map(
+      (change): Activity => ({
+        atMs: Date.parse(change.time),
+        who: 'homeostat',
+        did: changeText(change, status?.owner ?? ''),
+        because: change.because,
+        mark: 'plain',
+        see: `replicahold/${metadata.name}`,
+      }),
+    ),
+  );
+
+/** Describes what decides now, and what each step asks for. */
+export const holdsNow = ({ holds }: Pick<WhyFacts, 'holds'>): readonly string[] =>
+  holds.flatMap(({ spec, status }) => {
+    if (status === undefined) return [];
+    const { phase, wanted, message, demand, asked } = status;
+    const does = {
+      Watching: 'needs no change',
+      Holding: `holds ${wanted} replicas`,
+      Advising: `recommends ${wanted} replicas`,
+      Simulating: `would hold ${wanted} replicas`,
+      AwaitingApproval: 'is waiting for approval',
+      Blocked: 'does not scale',
+    }[phase];
+    const decided = `Policy ${spec.policyRef.name} ${does}: ${message}`;
+    if (demand === undefined || asked === undefined) return [decided];
+    return [
+      decided,
+      `Requests per second from ${demand.source}: ${demand.present} now (${asked.present} replicas), ${demand.expected} expected within ${demand.horizonSeconds}s (${asked.expected}), upper bound ${demand.upper} (${asked.upper})`,
+    ];
+  });
+
+const SHOWN = {
+  Pending: { mark: 'plain', did: 'is comparing' },
+  Inconclusive: { mark: 'plain', did: 'reached no verdict on' },
+  Good: { mark: 'good', did: 'found no regression in' },
+  Bad: { mark: 'bad', did: 'found a bad release,' },
+} as const;
+
+/** Lists the verdict on each release, with errors and latency before and after. */
+const verdicts = ({ releases, kind, workload }: WhyFacts): readonly Activity[] =>
+  releases
+    .filter(({ reason }) => reason !== 'NotObserved')
+    .map((release) => {
+      const { mark, did } = SHOWN[release.verdict];
+      return {
+        atMs: Date.parse(release.updatedAt),
+        who: 'homeostat',
+        did: [`${did} ${releaseName(release)}`, beforeAndAfter(release)].filter(Boolean).join(': '),
+        because: release.verdict === 'Good' ? '' : release.message,
+        mark,
+        see: `releaseverdict/${verdictName({ kind, name: workload.metadata.name })}`,
+      };
+    });
 
 /** Builds the story of a workload. */
 export const storyOf = (facts: WhyFacts): Story => {

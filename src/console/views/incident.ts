@@ -1,10 +1,20 @@
 // SPDX-License-Identifier: Apache-2.0
 import type { HealingAction, Phase } from '../../api/healing-action.ts';
 import type { IncidentDiagnosis } from '../../api/incident-diagnosis.ts';
+import type { IncidentSource } from '../../api/incident-source.ts';
 import type { UnixMs } from '../../base/domain/clock.ts';
 import type { WorkloadRef } from '../../base/domain/entity.ts';
 import { ACTION_PHASES } from '../../base/domain/reasons/status.ts';
 import type { Series } from '../../base/domain/series.ts';
+import {
+  applicationText,
+  changeText,
+  commitText,
+  locationText,
+  patchCommand,
+  pullRequestText,
+  shortCommit,
+} from '../../control/gitops/source-text.ts';
 import { factsOf } from '../../control/incidents/text/facts.ts';
 import { furtherEvidence, summaryOf } from '../../control/incidents/text/summary.ts';
 import { timelineOf } from '../../control/incidents/text/timeline.ts';
@@ -12,7 +22,7 @@ import { requestOf } from '../../kubernetes/objects/approval-request.ts';
 import { phaseOf } from '../../kubernetes/objects/healing-action.ts';
 import { onsetOf } from '../../kubernetes/objects/plot-query.ts';
 import type { ApprovalRow } from '../model/approvals.ts';
-import type { ActionRow, IncidentDetail } from '../model/incident.ts';
+import type { ActionRow, IncidentDetail, SourceView } from '../model/incident.ts';
 import type { Health, Missing, Part } from '../model/parts.ts';
 import { type ConsoleSettings, doctorCommand } from '../reader.ts';
 import { branchesOf } from './chain.ts';
@@ -24,7 +34,6 @@ import { type AnyIncident, isOfTrigger } from './objects.ts';
 import { mapPart, msOf } from './parts.ts';
 import { postMortem } from './post-mortem.ts';
 import { quorumMatrix } from './quorum.ts';
-import { sourceView } from './source.ts';
 
 /** What the screen of an Incident is made of. */
 export interface IncidentFacts {
@@ -123,6 +132,24 @@ const subjectOf = (incident: AnyIncident, openedMs: UnixMs) => {
     sinceMs: onsetOf(incident),
     pod: isOwn ? pod.name : null,
     container: isOwn ? container : null,
+  };
+};
+
+/** Describes where in Git a bad release came from. */
+export const sourceView = (source: IncidentSource): SourceView => {
+  const { pullRequest, revert } = source;
+  return {
+    application: applicationText(source),
+    location: locationText(source),
+    goodRevision: shortCommit(source.goodRevision ?? ''),
+    badRevision: shortCommit(source.badRevision ?? ''),
+    missing: source.missing ?? null,
+    commits: (source.commits ?? []).map(commitText),
+    changes: source.changes.map(changeText),
+    command: pullRequest?.state === 'Merged' ? null : (revert ?? patchCommand(source) ?? null),
+    pullRequest: pullRequest
+      ? { text: pullRequestText(pullRequest), url: pullRequest.url ?? null }
+      : null,
   };
 };
 

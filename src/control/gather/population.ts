@@ -30,7 +30,7 @@ const isDisrupting = (record: HealingAction): boolean => {
 const isReleased = ({ facts }: OwnedFacts): boolean => Object.hasOwn(facts.annotations, RELEASED);
 
 /** Pods that have ended or are on their way out do not count: a replica that is missing does. */
-const isLiving = ({ phase, deleting }: PodFacts): boolean =>
+export const isLiving = ({ phase, deleting }: PodFacts): boolean =>
   !deleting && phase !== 'Succeeded' && phase !== 'Failed';
 
 /**

@@ -10,6 +10,7 @@
  */
 import type { Suspension } from '../../api/suspension.ts';
 import { hashName } from '../../base/domain/hash-name.ts';
+import { parseJson } from '../../base/domain/json.ts';
 import { SUSPENDED_BY, SUSPENDED_PREFIX } from '../../base/domain/marks.ts';
 import { collectionOf } from '../../base/domain/workload-kinds.ts';
 import { type PreviousManager, previousManagers } from '../../kubernetes/objects/field-managers.ts';
@@ -51,14 +52,6 @@ export const isSkippedByFlux = (workload: unknown, label: string): boolean =>
   isDisabled(labelsOf(workload)[label]) ||
   isDisabled(textsAt(workload, 'metadata', 'annotations')[label]);
 
-const parsed = (text = ''): unknown => {
-  try {
-    return JSON.parse(text);
-  } catch {
-    return undefined;
-  }
-};
-
 /** Our annotations on an Application, as the name of the HealingAction and the value. */
 const notesOf = (application: unknown): readonly (readonly [string, string])[] =>
   Object.entries(textsAt(application, 'metadata', 'annotations')).flatMap(([key, value]) =>
@@ -72,7 +65,7 @@ const notesOf = (application: unknown): readonly (readonly [string, string])[] =
 export const noteFor = (application: unknown, namespace: string): string | null => {
   const automated = at(application, ...AUTOMATED) ?? null;
   if (automated === null) {
-    const shared = parsed(notesOf(application)[0]?.[1]);
+    const shared = parseJson(notesOf(application)[0]?.[1]);
     return shared instanceof Object ? JSON.stringify({ ...shared, namespace }) : null;
   }
   if (at(automated, 'enabled') === false) return null;
@@ -84,7 +77,7 @@ export const noteFor = (application: unknown, namespace: string): string | null 
 
 /** The field managers that get the restored settings back. */
 export const managersIn = ({ previous }: Hold): readonly PreviousManager[] =>
-  listAt(parsed(previous), 'managers').map((each) => ({
+  listAt(parseJson(previous), 'managers').map((each) => ({
     manager: textAt(each, 'manager'),
     operation: textAt(each, 'operation'),
     apiVersion: textAt(each, 'apiVersion'),
@@ -113,7 +106,7 @@ export const holdsOn = (kind: Suspension['object']['kind'], raw: unknown): reado
     return notesOf(raw).map(([name, previous]) => ({
       object,
       previous,
-      action: { namespace: textAt(parsed(previous), 'namespace'), name },
+      action: { namespace: textAt(parseJson(previous), 'namespace'), name },
     }));
   }
   const labels = labelsOf(raw);
@@ -144,7 +137,7 @@ const removal = (hold: Hold, restores: boolean): { metadata: object; spec?: obje
     const labels = { [SUSPENDED_BY]: null, ...(restores && { [label]: previous ?? null }) };
     return { metadata: { labels } };
   }
-  const automated = at(parsed(previous), 'automated');
+  const automated = at(parseJson(previous), 'automated');
   return {
     metadata: { annotations: { [SUSPENDED_PREFIX + action.name]: null } },
     ...(restores && automated !== undefined && { spec: { syncPolicy: { automated } } }),
@@ -172,7 +165,7 @@ export const resumeCommand = ({ object, label, previous }: Omit<Hold, 'action'>)
     const labels = [label, SUSPENDED_BY].flatMap((each) => (each === undefined ? [] : `${each}-`));
     return `kubectl label ${kind.toLowerCase()}/${name} -n ${namespace} ${labels.join(' ')}`;
   }
-  const automated = at(parsed(previous), 'automated') ?? {};
+  const automated = at(parseJson(previous), 'automated') ?? {};
   const patch = JSON.stringify({ spec: { syncPolicy: { automated } } }).replaceAll("'", '');
   return `kubectl patch applications.argoproj.io/${name} -n ${namespace} --type=merge -p '${patch}'`;
 };

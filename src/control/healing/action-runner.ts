@@ -22,11 +22,6 @@ export class ActionRunner {
     this.#ports = ports;
   }
 
-  /** Number of HealingActions in progress. */
-  get size(): number {
-    return this.#running.size;
-  }
-
   /** Prevents HealingActions of a namespace from starting. */
   hold(namespace: string, reason: string): void {
     this.#held.set(namespace, reason);

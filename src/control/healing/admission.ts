@@ -3,14 +3,15 @@
 import type { HealingAction } from '../../api/healing-action.ts';
 import { isActingMode, MODES, type Mode } from '../../api/healing-policy.ts';
 import type { ApiRequest, ClusterPort } from '../../base/domain/cluster.ts';
-import type { Fact } from '../../base/domain/fact.ts';
+import { type Fact, unknown } from '../../base/domain/fact.ts';
 import type { Plan } from '../../base/domain/healing.ts';
 import { refusalCause } from '../../base/domain/refusal-cause.ts';
 import { RECORDS } from '../../kubernetes/objects/healing-action.ts';
 import { parseHealingAction } from '../../kubernetes/objects/parse-kinds.ts';
 import { textAt } from '../../kubernetes/objects/raw-json.ts';
-import { isForbidden } from '../change/dry-run.ts';
+import { dryRun, isForbidden } from '../change/dry-run.ts';
 import { admit, type Change, type Recording } from '../change/pipeline.ts';
+import { mapFact, type ReadPorts } from '../gather/reads.ts';
 import { countTheSame } from '../gather/records.ts';
 import type { DryRunResult } from '../safety/change-facts.ts';
 import { effectiveMode, modeForAction } from '../safety/effective-mode.ts';
@@ -20,8 +21,7 @@ import type { GuardInput } from '../safety/guard.ts';
 import { firstRefusal, type Refusal, verdictOf } from '../safety/guard-table.ts';
 import type { GuardId } from '../safety/guards/index.ts';
 import { planGeneration } from '../safety/lineage.ts';
-import type { Action } from './action.ts';
-import { dryRunAction } from './dry-run.ts';
+import type { Action, ActionFacts } from './action.ts';
 import type { ExecutionOptions, ExecutionPorts, Submission } from './executor-ports.ts';
 import { type GatheredPlan, gather } from './gather/gather.ts';
 import { type ActionPreview, resolveAndPreview } from './gather/preview.ts';
@@ -191,6 +191,31 @@ const create = async (context: AdmissionContext, gathered: Variant): Promise<Sub
   if (found !== null) return { kind: 'recorded', record: found, adopted: true, facts };
   const message = reply.kind === 'ok' ? 'the response cannot be read' : reply.message;
   return { kind: 'inDoubt', message, facts };
+};
+
+const withRemedy = (result: DryRunResult, { id, rbacOnRequest }: Action): DryRunResult =>
+  result.kind === 'denied' && rbacOnRequest !== undefined
+    ? {
+        ...result,
+        message: `${result.message}; the chart grants that with \`--reuse-values --set rbac.${id}=true\``,
+      }
+    : result;
+
+/** Sends the writes of an action as a server-side dry run. */
+export const dryRunAction = async (
+  action: Action,
+  facts: ActionFacts,
+  ports: ReadPorts,
+): Promise<Fact<DryRunResult>> => {
+  const { namespace, name } = facts.target;
+  const target = { namespace, name, workload: facts.workload.ref };
+  const [first, ...later] = action
+    .intents(facts)
+    .map((intent) =>
+      action.request(intent, target, { preconditions: intent.preconditions, dryRun: true }),
+    );
+  if (first === undefined) return unknown('a request for the dry run: the action has none');
+  return mapFact(await dryRun(ports, [first], later), (result) => withRemedy(result, action));
 };
 
 /** Sends the dry run for each pod, and returns the first result that is not an acceptance. */

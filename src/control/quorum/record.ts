@@ -3,8 +3,10 @@
 import {
   GROUPS,
   HEARTBEAT_MS,
+  type LeaderMove,
   type QuorumGroup,
   type QuorumGroupStatus,
+  type Withdrawal,
 } from '../../api/quorum-group.ts';
 import { groupConditions } from '../../api/quorum-group-conditions.ts';
 import type { Repair } from '../../api/repair.ts';
@@ -16,6 +18,7 @@ import { QUORUM_GROUPS } from '../../kubernetes/cache/cluster-state.ts';
 import { openRecord } from '../../kubernetes/cache/open-record.ts';
 import { isSameStatus, writeStatus } from '../../kubernetes/client/write-status.ts';
 import { parseQuorumGroup } from '../../kubernetes/objects/parse-kinds.ts';
+import type { ChangeResult } from '../change/reporter.ts';
 import { repairEventNotes } from './decide/repair/proposal.ts';
 import {
   isStopReason,
@@ -25,7 +28,6 @@ import {
   unfinishedRepair,
 } from './decide/repair/unfinished.ts';
 import type { QuorumPorts } from './ports.ts';
-import { endedChanges } from './results.ts';
 
 /** Records in a status what blocks a change. */
 export const blocked = (
@@ -57,6 +59,43 @@ export const reportUnfinished = (
   const next = `${problem}. Next command: ${commands[0]}`;
   const note = commands.length > 0 && next.length <= 1024 ? next : problem.slice(0, 1024);
   events.emit({ type: 'Warning', reason: 'RepairUnfinished', action: 'Watch', note, regarding });
+};
+
+/** A state that is missing here is not an end, or follows one. */
+const RESULTS: Partial<
+  Record<LeaderMove['outcome'] | Withdrawal['outcome'] | Repair['state'], ChangeResult>
+> = {
+  Done: 'Succeeded',
+  Withdrawn: 'Succeeded',
+  NotDone: 'Failed',
+  Overtaken: 'Inconclusive',
+  Cancelled: 'Blocked',
+  Rejected: 'Rejected',
+  Simulated: 'Simulated',
+};
+
+const statesOf = ({ moves = [], steered = [], repair }: Partial<QuorumGroupStatus> = {}) => [
+  ...moves.map(({ time, outcome }) => ({ action: 'moveLeader', key: time, state: outcome })),
+  ...steered.map(({ time, member, outcome }) => ({
+    action: 'steer',
+    key: time + member,
+    state: outcome,
+  })),
+  ...(repair ? [{ action: repair.action, key: repair.member, state: repair.state }] : []),
+];
+
+/** Lists the changes that ended between two statuses, for `homeostat_actions_total`. */
+const endedChanges = (
+  before: QuorumGroupStatus | undefined,
+  now: QuorumGroupStatus,
+): readonly (readonly [action: string, result: ChangeResult])[] => {
+  const known = new Set(statesOf(before).map((each) => JSON.stringify(each)));
+  return statesOf(now).flatMap((each) => {
+    const result = RESULTS[each.state];
+    return result === undefined || known.has(JSON.stringify(each))
+      ? []
+      : [[each.action, result] as const];
+  });
 };
 
 /** One QuorumGroup as this leader last wrote it, since the watch may be behind. After a failure it is read again. */

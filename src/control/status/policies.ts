@@ -7,8 +7,7 @@ import type { HealingPolicy, HealingPolicyStatus } from '../../api/healing-polic
 import type { Incident } from '../../api/incident.ts';
 import { policyUidOf } from '../../api/policy-ref.ts';
 import { ownPolicyOf, rivalPolicies } from '../../api/policy-target.ts';
-import type { MonoMs } from '../../base/domain/clock.ts';
-import { timeText } from '../../base/domain/clock.ts';
+import { type MonoMs, timeText } from '../../base/domain/clock.ts';
 import type { WorkloadFacts } from '../../base/domain/healing.ts';
 import { protectingMark } from '../../base/domain/marks.ts';
 import { oncePer } from '../../base/domain/once-per.ts';
@@ -20,8 +19,7 @@ import { policyResource, writeStatus } from '../../kubernetes/client/write-statu
 import { summarise } from '../../kubernetes/objects/healing-action.ts';
 import type { FaultyPolicy } from '../../kubernetes/objects/parse-kinds.ts';
 import { at, listAt, textAt } from '../../kubernetes/objects/raw-json.ts';
-import type { OperatorSettings } from '../change/watched-facts.ts';
-import { modeOf } from '../change/watched-facts.ts';
+import { modeOf, type OperatorSettings } from '../change/watched-facts.ts';
 import { population } from '../gather/population.ts';
 import type { Decisions } from '../healing/decisions.ts';
 import type { QuorumController } from '../quorum/controller.ts';
@@ -29,7 +27,6 @@ import { effectiveMode } from '../safety/effective-mode.ts';
 import { scalingCondition } from '../scaling/condition.ts';
 import type { ScalingController } from '../scaling/controller.ts';
 import { clusterPolicyStatus, type NamespaceStatus } from './cluster-policy-status.ts';
-import { OthersChanges } from './others-changes.ts';
 import { policyStatus } from './policy-status.ts';
 import { PolicyStatusWriter, refreshMs } from './policy-status-writer.ts';
 import type { StatusPorts } from './ports.ts';
@@ -85,6 +82,31 @@ class PolicyIndex {
       (each) => (each.cluster === undefined) === (cluster === undefined),
     );
     return rivalPolicies(alike, metadata.uid, workloads);
+  }
+}
+
+const PAUSE_MS = 10_000;
+
+/**
+ * What other policies of a namespace do shows in a status only through shared budgets, which no guard reads there. While
+ * many act, every status of the namespace would be computed again each second. So their changes count once in a while.
+ */
+export class OthersChanges {
+  readonly #seen = new Map<string, { readonly lists: readonly unknown[]; readonly atMs: MonoMs }>();
+
+  /** Returns a value that changes with the lists: at once after a quiet time, and then at most every ten seconds. */
+  of(namespace: string, lists: readonly unknown[], nowMs: MonoMs): unknown {
+    const before = this.#seen.get(namespace);
+    const isSame = before?.lists.every((each, at) => each === lists[at]) === true;
+    if (before !== undefined && (isSame || nowMs - before.atMs < PAUSE_MS)) return before;
+    const now = { lists, atMs: before === undefined ? Number.NEGATIVE_INFINITY : nowMs };
+    this.#seen.set(namespace, now);
+    return now;
+  }
+
+  /** Forgets the namespaces without policies. */
+  retain(namespaces: ReadonlySet<string>): void {
+    for (const each of this.#seen.keys()) if (!namespaces.has(each)) this.#seen.delete(each);
   }
 }
 

@@ -15,9 +15,12 @@ import {
 } from '../../api/healing-policy.ts';
 import { limitsFor } from '../../api/limits.ts';
 import { CONCERNS } from '../../api/policy-target.ts';
-import type { UnixMs } from '../../base/domain/clock.ts';
-import { timeText } from '../../base/domain/clock.ts';
-import type { OtherCluster } from '../../base/domain/cluster-labels.ts';
+import { timeText, type UnixMs } from '../../base/domain/clock.ts';
+import {
+  type OtherCluster,
+  otherClusterText,
+  TELEMETRY_IGNORED,
+} from '../../base/domain/cluster-labels.ts';
 import { type SpanLimit, whyInapplicable } from '../../base/domain/coverage.ts';
 import { durationMs } from '../../base/domain/duration.ts';
 import { type ActionSummary, isStopgap } from '../../base/domain/healing.ts';
@@ -31,7 +34,6 @@ import { activeStorm, nextStorm, type Population } from '../safety/storm-state.t
 import { windowBlockOf } from '../safety/window-state.ts';
 import { scalingCondition, scalingProblems } from '../scaling/condition.ts';
 import type { ScaledWorkload } from '../scaling/controller.ts';
-import { otherClusterConditions } from './other-clusters.ts';
 import { spanRateConditions } from './span-rate.ts';
 import type { Coverage, coverageStatus } from './telemetry-coverage.ts';
 
@@ -234,6 +236,18 @@ const conflictCondition = ({ policy, rivals, scaled = [] }: PolicyStatusInput): 
     reason: holds ? 'SameWorkload' : 'NoRival',
     message: messages.join('; '),
   };
+};
+
+/** Returns the condition for the policies of a namespace, and only while telemetry about it is ignored. */
+const otherClusterConditions = (
+  all: readonly OtherCluster[],
+  namespace: string,
+): readonly ConditionResult[] => {
+  const messages = all.filter((each) => each.namespace === namespace).map(otherClusterText);
+  const message = messages.sort().join('; ');
+  return message === ''
+    ? []
+    : [{ type: TELEMETRY_IGNORED, holds: true, reason: 'OtherCluster', message }];
 };
 
 const conditionsOf = (input: PolicyStatusInput): readonly ConditionResult[] => {

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /** What the input says about the deployer of a workload. */
-import { at, countAt, listAt, textAt, textsAt } from '../../kubernetes/objects/raw-json.ts';
+
+import { parseJson } from '../../base/domain/json.ts';
+import { at, countAt, listAt, textAt } from '../../kubernetes/objects/raw-json.ts';
 import { gitToolOf } from '../../kubernetes/objects/replica-owner.ts';
 import { isLive, type Manifest } from './manifest.ts';
 
@@ -14,14 +16,10 @@ export interface GitSource {
   readonly application: Manifest | undefined;
 }
 
-const lastApplied = (raw: unknown): unknown => {
-  const annotations = textsAt(raw, 'metadata', 'annotations');
-  try {
-    return JSON.parse(annotations['kubectl.kubernetes.io/last-applied-configuration'] ?? 'null');
-  } catch {
-    return null;
-  }
-};
+const lastApplied = (raw: unknown): unknown =>
+  parseJson(
+    textAt(raw, 'metadata', 'annotations', 'kubectl.kubernetes.io/last-applied-configuration'),
+  );
 
 /** A live object always has `spec.replicas`, so only its managers show whether somebody deploys the field. */
 const deployedReplicas = (workload: Manifest): number | null => {

@@ -35,6 +35,7 @@ import {
   workloadFacts,
 } from '../objects/pod-facts.ts';
 import { textAt, textsAt } from '../objects/raw-json.ts';
+import { revisionIn } from '../objects/revision.ts';
 import { serviceFacts } from '../objects/service-facts.ts';
 import type {
   ClusterState,
@@ -47,7 +48,6 @@ import { ObjectStore } from './object-store.ts';
 import { PodIndex } from './pod-index.ts';
 import { PolicyExpansion } from './policy-expansion.ts';
 import { withinLimit } from './policy-limits.ts';
-import { RevisionIndex } from './revision-index.ts';
 
 const namespaceFacts = (raw: object): NamespaceFacts => ({
   name: textAt(raw, 'metadata', 'name'),
@@ -66,6 +66,38 @@ const invariantKey = ({ metadata, spec }: Violation): string =>
   `${metadata.namespace}/${'invariantRef' in spec ? spec.invariantRef.uid : ''}`;
 
 type Place = Pick<WatchedChange, 'namespace' | 'name'>;
+
+/** Knows the template hash of each revision, from the ReplicaSets. */
+class RevisionIndex {
+  /** By owner's uid and revision. */
+  readonly #templates = new Map<string, string>();
+  /** The key above, by namespace and name of the ReplicaSet. */
+  readonly #keys = new Map<string, string>();
+
+  /** Applies a change of a ReplicaSet; `null`: it was deleted. */
+  see(namespace: string, name: string, replicaSet: object | null): void {
+    const place = `${namespace}/${name}`;
+    this.#templates.delete(this.#keys.get(place) ?? '');
+    this.#keys.delete(place);
+    const owner = controllerOf(replicaSet);
+    const revision = revisionIn(textsAt(replicaSet, 'metadata', 'annotations'));
+    const labels = textsAt(replicaSet, 'metadata', 'labels');
+    const template = labels['pod-template-hash'] ?? labels['rollouts-pod-template-hash'];
+    if (owner === null || revision === undefined || template === undefined) return;
+    const key = `${namespace}/${owner.uid}/${revision}`;
+    this.#keys.set(place, key);
+    this.#templates.set(key, template);
+  }
+
+  /** The release that a workload rolls out or runs; `null`: its controller has not reported one. */
+  releaseOf({ ref, annotations, update }: WorkloadFacts): ReleaseId | null {
+    if (ref.kind === 'StatefulSet')
+      return update.revision === '' ? null : { template: update.revision };
+    const revision = revisionIn(annotations);
+    const template = this.#templates.get(`${ref.namespace}/${ref.uid}/${revision}`);
+    return template === undefined ? null : { template, revision };
+  }
+}
 
 /**
  * Updates the typed view of the watched objects one change at a time: each object is parsed once, when it

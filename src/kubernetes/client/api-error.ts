@@ -1,4 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
+
+import { isRecord } from '../../base/domain/json.ts';
 import { redactFields, secretsOfHeader } from '../../base/domain/redact.ts';
 
 /** One entry of `status.details.causes`: which field, and why. */
@@ -98,9 +100,6 @@ export const isResourceVersionTooLarge = (error: unknown): boolean =>
 /** Says that the answer was longer than the transport takes. */
 export const isTooLarge = (error: unknown): boolean =>
   error instanceof ApiError && error.reason === 'ResponseTooLarge';
-
-const isRecord = (value: unknown): value is Record<string, unknown> =>
-  typeof value === 'object' && value !== null && !Array.isArray(value);
 
 const text = (value: unknown): string => (typeof value === 'string' ? value : '');
 

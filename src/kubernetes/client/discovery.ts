@@ -3,29 +3,6 @@ import { isNotFound } from './api-error.ts';
 import { groupPath, type ResourceType } from './resource.ts';
 import type { Transport } from './transport/transport.ts';
 
-/** Version of an API server, as `/version` gives it. */
-export interface ServerVersion {
-  /** For example `1`. */
-  readonly major: string;
-  /** For example `36`; managed offerings append a `+`. */
-  readonly minor: string;
-  readonly gitVersion: string;
-}
-
-const text = (value: unknown): string => (typeof value === 'string' ? value : '');
-
-/** Asks the API server for its version. @throws ApiError */
-export async function serverVersion(transport: Transport): Promise<ServerVersion> {
-  const { body } = await transport.request({ method: 'GET', path: '/version' });
-  const fields: Readonly<Record<string, unknown>> =
-    typeof body === 'object' && body !== null ? { ...body } : {};
-  return {
-    major: text(fields['major']),
-    minor: text(fields['minor']),
-    gitVersion: text(fields['gitVersion']),
-  };
-}
-
 /**
  * Says whether the server serves a resource now.
  *

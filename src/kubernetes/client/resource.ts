@@ -82,12 +82,6 @@ const builtIn = (
 /** Lists the built-in resources that Homeostat reads or writes, all in version v1. */
 export const BUILT_IN = {
   configMaps: builtIn('', 'configmaps', 'ConfigMap'),
-  crds: builtIn(
-    'apiextensions.k8s.io',
-    'customresourcedefinitions',
-    'CustomResourceDefinition',
-    false,
-  ),
   deployments: builtIn('apps', 'deployments', 'Deployment'),
   events: builtIn('events.k8s.io', 'events', 'Event'),
   leases: builtIn('coordination.k8s.io', 'leases', 'Lease'),

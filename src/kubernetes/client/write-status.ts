@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 import type { ObjectMeta } from '../../api/scalars.ts';
 import type { ApiReply, ClusterPort } from '../../base/domain/cluster.ts';
+import type { Fields } from '../../base/domain/json.ts';
 
 /** Where an object of ours lives that has a status. */
 type WithStatus =
@@ -42,8 +43,6 @@ export const writeStatus = (
       { op: 'add', path: '/status', value: status },
     ],
   });
-
-type Fields = Readonly<Record<string, unknown>>;
 
 const isFields = (value: unknown): value is Fields => typeof value === 'object' && value !== null;
 

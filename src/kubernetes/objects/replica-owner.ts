@@ -2,12 +2,53 @@
 /** Who owns the replicas of a workload, and what we have left on that object. */
 import { FIELD_MANAGER } from '../../base/domain/cluster.ts';
 import type { WorkloadRef } from '../../base/domain/entity.ts';
+import { parseJson } from '../../base/domain/json.ts';
 import { FLOOR, protectingMark } from '../../base/domain/marks.ts';
-import type { FieldManager, Floor, GitClaim, ReplicaOwner } from '../../base/domain/scaling.ts';
+import type {
+  FieldManager,
+  Floor,
+  GitClaim,
+  ReplicaOwner,
+  ScalerPauses,
+} from '../../base/domain/scaling.ts';
 import { previousManagers } from './field-managers.ts';
 import { controllerOf } from './pod-facts.ts';
 import { at, countAt, listAt, textAt, textsAt, timeAt } from './raw-json.ts';
-import { hpaPauses, kedaPauses, NO_PAUSES } from './scaler-pauses.ts';
+
+const KEDA = 'autoscaling.keda.sh';
+/** What Go's `ParseBool` reads as false. KEDA takes every other value for true, even one that it cannot parse. */
+const FALSE: ReadonlySet<string> = new Set(['0', 'f', 'F', 'false', 'False', 'FALSE']);
+
+/** Of a workload that has no autoscaler. */
+const NO_PAUSES: ScalerPauses = { all: null, up: null, down: null };
+
+const disabled = (behavior: unknown, direction: 'scaleUp' | 'scaleDown'): string | null =>
+  textAt(behavior, direction, 'selectPolicy') === 'Disabled'
+    ? `\`behavior.${direction}.selectPolicy: Disabled\``
+    : null;
+
+/** Reads the pauses of an HPA. */
+const hpaPauses = (raw: unknown): ScalerPauses => {
+  const behavior = at(raw, 'spec', 'behavior');
+  return { all: null, up: disabled(behavior, 'scaleUp'), down: disabled(behavior, 'scaleDown') };
+};
+
+/** Reads the pauses of a ScaledObject. */
+const kedaPauses = (raw: unknown): ScalerPauses => {
+  const annotations = textsAt(raw, 'metadata', 'annotations');
+  const annotated = (name: string): string | null => {
+    const value = annotations[`${KEDA}/${name}`];
+    // `paused-replicas` is a number of replicas: 0 pauses too.
+    const isSet = value !== undefined && (name === 'paused-replicas' || !FALSE.has(value));
+    return isSet ? `the annotation \`${KEDA}/${name}\`` : null;
+  };
+  const own = hpaPauses({ spec: at(raw, 'spec', 'advanced', 'horizontalPodAutoscalerConfig') });
+  return {
+    all: annotated('paused-replicas') ?? annotated('paused'),
+    up: annotated('paused-scale-out') ?? own.up,
+    down: annotated('paused-scale-in') ?? own.down,
+  };
+};
 
 /** The autoscalers that take a floor: the fields of their bounds, each with its default. */
 export const SCALERS = [
@@ -46,13 +87,8 @@ const GIT_MANAGERS: ReadonlyMap<string, GitClaim['tool']> = new Map([
 const CLIENT_SIDE_DEPLOYERS: ReadonlySet<string> = new Set(['helm', 'kubectl-client-side-apply']);
 const LAST_APPLIED = 'kubectl.kubernetes.io/last-applied-configuration';
 
-const noteOf = (raw: unknown, name: string): unknown => {
-  try {
-    return JSON.parse(textAt(raw, 'metadata', 'annotations', name));
-  } catch {
-    return undefined;
-  }
-};
+const noteOf = (raw: unknown, name: string): unknown =>
+  parseJson(textAt(raw, 'metadata', 'annotations', name));
 
 /** The entries of `managedFields` that own a field of `spec`. */
 export const managersOf = (raw: unknown, field: string): readonly unknown[] =>

@@ -6,6 +6,7 @@
  */
 
 import { areTooLong, MAX_TESTS_LENGTH } from '../../api/invariant-spec.ts';
+import { type Fields, isRecord } from '../../base/domain/json.ts';
 import type { Unread } from '../../base/domain/unread.ts';
 import { nodeTermsOf, ownTolerations } from './placement.ts';
 import {
@@ -24,15 +25,10 @@ import { writtenFieldsOf } from './written-fields.ts';
 const MAX_NOTE = 256;
 const OWN_MARKS = 'homeostat.dev/';
 
-type Fields = Readonly<Record<string, unknown>>;
-
 interface Collection {
   readonly group: string;
   readonly resource: string;
 }
-
-const isFields = (value: unknown): value is Fields =>
-  typeof value === 'object' && value !== null && !Array.isArray(value);
 
 /** Picks fields that are there. */
 const pick = (value: unknown, ...names: readonly string[]): Fields => {
@@ -46,7 +42,7 @@ const pick = (value: unknown, ...names: readonly string[]): Fields => {
 
 /** Keeps every name, as it matters whether there are annotations at all, and no long value. */
 const shortNotes = (notes: unknown): unknown => {
-  if (!isFields(notes)) return notes;
+  if (!isRecord(notes)) return notes;
   const isKept = ([name, value]: readonly [string, unknown]): boolean =>
     name.startsWith(OWN_MARKS) || typeof value !== 'string' || value.length <= MAX_NOTE;
   const entries = Object.entries(notes);
@@ -56,7 +52,7 @@ const shortNotes = (notes: unknown): unknown => {
 
 const trimmedMeta = (raw: object): Fields => {
   const meta = at(raw, 'metadata');
-  const { annotations, managedFields: _, ...rest } = isFields(meta) ? meta : {};
+  const { annotations, managedFields: _, ...rest } = isRecord(meta) ? meta : {};
   return {
     ...rest,
     ...(annotations === undefined ? {} : { annotations: shortNotes(annotations) }),
@@ -130,9 +126,9 @@ const trimmedConditions = (raw: object): readonly Fields[] => {
   const ready = podCondition(raw, 'Ready');
   const others = textAt(ready, 'status') === 'True' ? [] : ['ContainersReady', 'PodScheduled'];
   return [ready, ...others.map((type) => podCondition(raw, type))]
-    .filter(isFields)
+    .filter(isRecord)
     .map((each) => ({ ...pick(each, 'type', 'status', 'lastTransitionTime'), ...reasonOf(each) }))
-    .concat(listAt(raw, 'status', 'conditions').filter(isFields).filter(isResizeObstacle));
+    .concat(listAt(raw, 'status', 'conditions').filter(isRecord).filter(isResizeObstacle));
 };
 
 /** @param inits names of the init containers that are kept */
@@ -186,7 +182,7 @@ const trimmedPod = (raw: object): Fields => {
 /** A workload or ReplicaSet without the pod that it would make. */
 const trimmedOwner = (raw: object): Fields => {
   const spec = at(raw, 'spec');
-  const { template: _, ...rest } = isFields(spec) ? spec : {};
+  const { template: _, ...rest } = isRecord(spec) ? spec : {};
   return { ...raw, metadata: trimmedMeta(raw), spec: rest };
 };
 
@@ -211,10 +207,10 @@ const TOO_LONG_TESTS = {
 const trimmedInvariant = (raw: object): Fields => {
   const spec = at(raw, 'spec');
   const lean = { ...raw, metadata: trimmedMeta(raw) };
-  if (!isFields(spec)) return lean;
+  if (!isRecord(spec)) return lean;
   const replaced = Object.entries(TOO_LONG_TESTS).flatMap(([field, tests]) => {
     const rule = spec[field];
-    return isFields(rule) && areTooLong(rule['tests']) ? [[field, { ...rule, tests }]] : [];
+    return isRecord(rule) && areTooLong(rule['tests']) ? [[field, { ...rule, tests }]] : [];
   });
   return { ...lean, spec: { ...spec, ...Object.fromEntries(replaced) } };
 };

@@ -7,13 +7,15 @@
  * What it leaves out: admission plugins, authorisation, pagination, field ownership. What it keeps is what
  * the protocol of a record leans on.
  */
+
+import { healingActionSpecSchema, healingActionStatusSchema } from '../../api/healing-action.ts';
+import { incidentStatusSchema } from '../../api/incident.ts';
 import type { Clock } from '../../base/domain/clock.ts';
 import type { ApiRequest, ClusterPort } from '../../base/domain/cluster.ts';
 import { type Answer, clone, notFound, ok, refuse } from './answers.ts';
 import { type Budget, judgeEviction, markAsTarget } from './evictions.ts';
 import { appliedPatch } from './patches.ts';
 import { type Preconditions, preconditionsHold } from './preconditions.ts';
-import { schemaProblem } from './schemas.ts';
 
 /** Any object of the API, as JSON. */
 export interface ModelObject {
@@ -86,6 +88,34 @@ export interface ModelEconomy {
   /** No audit log is kept. */
   readonly unaudited?: boolean;
 }
+
+interface Parts {
+  readonly spec?: unknown;
+  readonly status?: unknown;
+}
+
+/** Why an object of our kinds would not be admitted by its CRD; `null`: it would. */
+const schemaProblem = (
+  kind: Pick<ApiRequest, 'group' | 'resource'>,
+  object: Parts,
+  old: Parts | null,
+): string | null => {
+  if (kind.group !== 'homeostat.dev') return null;
+  if (kind.resource === 'healingactions') {
+    const spec = healingActionSpecSchema.strict().safeParse(object.spec);
+    if (!spec.success) return `spec: ${spec.error.message}`;
+    if (old !== null && JSON.stringify(old.spec) !== JSON.stringify(object.spec)) {
+      return 'spec is immutable';
+    }
+    const status = healingActionStatusSchema.strict().optional().safeParse(object.status);
+    return status.success ? null : `status: ${status.error.message}`;
+  }
+  if (kind.resource === 'incidents') {
+    const status = incidentStatusSchema.strict().optional().safeParse(object.status);
+    return status.success ? null : `status: ${status.error.message}`;
+  }
+  return null;
+};
 
 /** The model. One instance is one cluster. */
 export class ModelApiServer {

@@ -1,13 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 import { detectorOf, isGroupTrigger } from '../../api/healing-policy.ts';
 import type { Analysis, Binding } from '../../base/domain/analysis.ts';
-import type { ServiceFacts } from '../../base/domain/entity.ts';
+import { type ServiceDelta, type ServiceFacts, serviceKey } from '../../base/domain/entity.ts';
 import type { OpenFault } from '../../base/domain/open-fault.ts';
 import { openFaults } from '../../control/incidents/open-faults.ts';
 import type { ClusterState } from '../../kubernetes/cache/cluster-state.ts';
 import { Targets, type WatchedPolicy } from '../../kubernetes/cache/targets.ts';
 import { ObjectDeltas } from './object-deltas.ts';
-import { ServiceDeltas } from './service-deltas.ts';
 
 /** The triggers of one policy, and what they were made of. */
 interface Bound {
@@ -43,6 +42,31 @@ export interface Refreshed {
   /** True when a policy watches other containers, or by other triggers, than before. */
   readonly isRebound: boolean;
 }
+
+/** Computes which Services changed since the last round, so that only changes cross to the analysis worker. */
+export class ServiceDeltas {
+  #sent = new Map<string, ServiceFacts>();
+
+  /** Takes all Services that are there now. */
+  next(services: readonly ServiceFacts[]): readonly ServiceDelta[] {
+    const deltas: ServiceDelta[] = [];
+    const sent = new Map<string, ServiceFacts>();
+    for (const service of services) {
+      const key = serviceKey(service);
+      if (!isSame(this.#sent.get(key), service)) deltas.push({ kind: 'upsert', service });
+      sent.set(key, service);
+    }
+    for (const [key, { namespace, name }] of this.#sent) {
+      if (!sent.has(key)) deltas.push({ kind: 'delete', service: { namespace, name } });
+    }
+    this.#sent = sent;
+    return deltas;
+  }
+}
+
+/** A status update creates a new object with the same facts. */
+const isSame = (before: ServiceFacts | undefined, now: ServiceFacts): boolean =>
+  before === now || JSON.stringify(before) === JSON.stringify(now);
 
 /**
  * Keeps the analysis worker informed: which containers and Services exist, and which trigger watches

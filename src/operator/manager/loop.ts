@@ -12,8 +12,9 @@
 import type { ContainerDecision, DecisionFilter } from '../../api/container-decision.ts';
 import { CONCERNS } from '../../api/policy-target.ts';
 import type { GroupLookup } from '../../base/domain/group-standing.ts';
+import type { NamespaceQueue } from '../../base/domain/namespace-queue.ts';
 import { oncePer } from '../../base/domain/once-per.ts';
-import { stackOf } from '../../base/domain/tasks.ts';
+import { namespaceQueue, serveTasks, stackOf, type Task } from '../../base/domain/tasks.ts';
 import { approvalTasks } from '../../control/change/approval/status.ts';
 import { ActionRunner } from '../../control/healing/action-runner.ts';
 import { RootCauseController } from '../../control/healing/causes/causes.ts';
@@ -40,7 +41,6 @@ import { ReleaseVerdicts } from '../../control/status/release-verdicts.ts';
 import { CoveragePoll } from '../../control/status/telemetry-coverage.ts';
 import { Verifications } from '../../control/status/verifications.ts';
 import type { WatchedPolicy } from '../../kubernetes/cache/targets.ts';
-import { BackgroundTasks } from './background-tasks.ts';
 import { Bindings } from './bindings.ts';
 import type { LoopOptions, LoopPorts } from './ports.ts';
 
@@ -57,6 +57,42 @@ const subjectsOf = oncePer(({ policy, targets }: WatchedPolicy) => ({
   subjects: new Set([...targets.containers, ...targets.workloads.map(({ ref }) => ref.uid)]),
   triggers: new Set(policy.spec.triggers.map(({ name }) => name)),
 }));
+
+/** Lists what is to be done in one round. A namespace that is still busy with the task's last list is left out. */
+type TaskSource = (watched: readonly WatchedPolicy[], signal: AbortSignal) => readonly Task[];
+
+const FAILED = 'a reconcile pass failed';
+
+/**
+ * Runs the work beside the rounds: statuses, Incidents and clean-up. Each kind has a queue of its own, so one that is
+ * slow or throws delays no other.
+ */
+class BackgroundTasks {
+  readonly #ports: Pick<LoopPorts, 'clock' | 'log'>;
+  readonly #queues: ReadonlyMap<TaskSource, NamespaceQueue>;
+
+  constructor(ports: Pick<LoopPorts, 'clock' | 'log'>, sources: readonly TaskSource[]) {
+    this.#ports = ports;
+    this.#queues = new Map(sources.map((source) => [source, namespaceQueue(ports, FAILED)]));
+  }
+
+  /** Starts every task. Resolves when what it started is done; never rejects. */
+  async round(watched: readonly WatchedPolicy[], signal: AbortSignal): Promise<void> {
+    const started = [...this.#queues].map(async ([source, queue]) => {
+      try {
+        await serveTasks(queue, source(watched, signal), signal);
+      } catch (error) {
+        this.#ports.log.error(FAILED, { error: stackOf(error) });
+      }
+    });
+    await Promise.all(started);
+  }
+
+  /** Resolves when no task is in progress. */
+  async idle(): Promise<void> {
+    await Promise.all([...this.#queues.values()].map((queue) => queue.idle()));
+  }
+}
 
 /** Runs rounds. */
 export class Loop {
@@ -147,11 +183,6 @@ export class Loop {
   } {
     const isLeading = this.#term !== null && !this.#term.signal.aborted;
     return { isLeading, rows: this.#decisions.query(filter) };
-  }
-
-  /** Number of records that this process drives now. */
-  get driving(): number {
-    return this.#runner.size;
   }
 
   /** Runs one round; while one is running the same promise is returned. Never rejects. */

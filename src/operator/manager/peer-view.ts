@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** The leader and the other replicas, from the Lease and the pods of the own namespace. */
 import type { MonoMs } from '../../base/domain/clock.ts';
+import { type Fields, parseJson } from '../../base/domain/json.ts';
 import type { PeerEndpoint, PeerRole, PeerView } from '../../ingestion/otlp/peers/peer-messages.ts';
 import type { KubeObject } from '../../kubernetes/client/resource.ts';
 
@@ -36,12 +37,7 @@ const ENDED: ReadonlySet<unknown> = new Set(['Succeeded', 'Failed']);
 
 /** Parses the peer annotation of a pod; `null` when it is missing or invalid. */
 export const readAnnouncement = ({ metadata }: KubeObject): PeerAnnouncement | null => {
-  let value: Readonly<Record<string, unknown>>;
-  try {
-    value = Object(JSON.parse(metadata.annotations?.[PEER_ANNOTATION] ?? 'null'));
-  } catch {
-    return null;
-  }
+  const value: Fields = Object(parseJson(metadata.annotations?.[PEER_ANNOTATION]));
   const { identity, lease, port, key } = value;
   if (typeof identity !== 'string' || identity === '' || typeof lease !== 'string') return null;
   if (typeof key !== 'string' || !KEY.test(key)) return null;

@@ -8,7 +8,7 @@ import { restart } from '../../../src/control/healing/actions/restart/action.ts'
 import { deletion } from '../../../src/control/incidents/retention.ts';
 import { ApiError } from '../../../src/kubernetes/client/api-error.ts';
 import { createClusterPort } from '../../../src/kubernetes/client/cluster-port.ts';
-import { hasResource, serverVersion } from '../../../src/kubernetes/client/discovery.ts';
+import { hasResource } from '../../../src/kubernetes/client/discovery.ts';
 import { getObject, mergePatch } from '../../../src/kubernetes/client/object-requests.ts';
 import {
   BUILT_IN,
@@ -36,6 +36,11 @@ import {
   OPEN_GUARD,
   unscheduled,
 } from './connect.ts';
+
+const serverVersion = async (transport: Transport) => {
+  const { body } = await transport.request({ method: 'GET', path: '/version' });
+  return body as { readonly major: string; readonly gitVersion: string };
+};
 
 const MAPS = BUILT_IN.configMaps;
 const CONFIG_MAPS = { group: '', version: 'v1', resource: 'configmaps' };

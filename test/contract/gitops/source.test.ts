@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // What an Incident says about a release from Git, without access to a Git host, and where that is shown.
 import { describe, expect, it } from 'vitest';
-import { sourceView } from '../../../src/console/views/source.ts';
+import { sourceView } from '../../../src/console/views/incident.ts';
 import { slack } from '../../../src/control/notifications/formats/slack.ts';
 import type { Notification } from '../../../src/control/notifications/notification.ts';
 import { parseReceivers } from '../../../src/control/notifications/receivers.ts';

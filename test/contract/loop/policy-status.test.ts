@@ -4,7 +4,7 @@
 import { afterEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { ClusterFilter } from '../../../src/analysis/clusters/cluster-filter.ts';
 import { CoverageStore } from '../../../src/analysis/coverage/coverage-store.ts';
-import { SpanLimits } from '../../../src/analysis/coverage/span-limits.ts';
+import { SpanLimits } from '../../../src/analysis/coverage/module.ts';
 import type { ModelObject } from '../../../src/offline/simulate/api-server.ts';
 import { LoopWorld, NAMESPACE } from '../../model/loop-world.ts';
 

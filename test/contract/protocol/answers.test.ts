@@ -4,9 +4,9 @@
  * ends. Of the two writes of a replacement that comes first: replacement-first.test.ts.
  */
 import { describe, expect, it } from 'vitest';
-import { MachineClock } from '../../../src/offline/simulate/virtual-clock.ts';
 import { isWrite } from '../../model/fault-port.ts';
 import { atWrite, isOver, settle } from '../../model/history.ts';
+import { MachineClock } from '../../model/machine-clock.ts';
 import { OperatorProcess, type ProcessOptions } from '../../model/operator-process.ts';
 import { livenessViolations, safetyViolations } from '../../model/oracles.ts';
 import { ACTIONS, BUDGETS, EVICT_FIRST, Shop, type ShopOptions } from '../../model/shop.ts';

@@ -3,7 +3,7 @@
 
 import { describe, expect, it } from 'vitest';
 import { HOLDS } from '../../../src/api/replica-hold.ts';
-import { holdActivities, holdsNow } from '../../../src/console/timeline/holds.ts';
+import { holdActivities, holdsNow } from '../../../src/console/timeline/story.ts';
 import { parseReplicaHold } from '../../../src/kubernetes/objects/parse-kinds.ts';
 import { PODS } from '../../../src/offline/simulate/api-server.ts';
 import { healingAction } from '../../fixtures/api/records.ts';

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { MachineClock, VirtualClock } from '../../../src/offline/simulate/virtual-clock.ts';
+import { VirtualClock } from '../../../src/offline/simulate/virtual-clock.ts';
+import { MachineClock } from '../../model/machine-clock.ts';
 
 describe('VirtualClock', () => {
   it('wakes sleepers in the order of their times, at their times', async () => {

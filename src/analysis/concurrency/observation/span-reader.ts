@@ -15,7 +15,6 @@ import { fingerprint } from '../../core/statement-fingerprint.ts';
 import { isProbe } from '../../requests/probe.ts';
 import type { Conflict, Message, ObservedRequest, StatementForm, Step } from './observed.ts';
 import { parseRedis } from './redis-command.ts';
-import { idsInPath, pathOf, routeOf } from './request-path.ts';
 import { parseSql } from './sql-statement.ts';
 
 /** The fields of a request that come from its enclosing span. */
@@ -108,6 +107,41 @@ const readName = (name: string): SpanName => {
     isStep: INTERNAL_STEP.test(name),
     isProbe: isProbe(name),
   };
+};
+
+const MAX_ROUTE_CHARS = 120;
+const MAX_IDS = 4;
+/** Numbers, UUIDs, tokens and addresses, but not the version of an API. */
+const LOOKS_LIKE_ID = /^(?!v\d+(?:(?:alpha|beta)\d*)?$).*[\d@%]/i;
+/** `{id}`, `<int:id>`, `:id`, `[id]` */
+const PLACEHOLDER = /^[{<:[]/;
+/** Segments that take the place of an id, but mean a different row for each user. */
+const NO_ID = /^(?:0+|me|my|mine|self|current|new|default|null|undefined)$/i;
+
+/** Returns the path of a URL or a request target, without its query. */
+const pathOf = (target: string): string => target.replace(/^\w+:\/\/[^/]*|[?#].*/gs, '');
+
+/** Returns the method and the template. Without a template it is the span's name, which can contain a real path. */
+export const routeOf = (method: string, template: string, spanName: string): string => {
+  if (template !== '') return `${method} ${template}`.trim().slice(0, MAX_ROUTE_CHARS);
+  const [first = '', ...segments] = spanName.replace(/\?.*/s, '').split('/');
+  const masked = segments.map((each) => (LOOKS_LIKE_ID.test(each) ? '*' : each));
+  return [first, ...masked].join('/').slice(0, MAX_ROUTE_CHARS);
+};
+
+/** Splits a request's path into the route, which is safe to show, and the ids, which are not. */
+export const idsInPath = (path: string, template: string): string[] => {
+  const [segments, parts] = [path, template].map((each) => each.split('/').filter(Boolean)) as [
+    string[],
+    string[],
+  ];
+  // A router that is mounted below a prefix may report only the end of the template.
+  const shift = parts.length - segments.length;
+  const isId = (segment: string, at: number): boolean =>
+    !NO_ID.test(segment) &&
+    !parts.includes(segment) &&
+    (PLACEHOLDER.test(parts[at + shift] ?? '') || LOOKS_LIKE_ID.test(segment));
+  return segments.filter(isId).slice(-MAX_IDS);
 };
 
 export class SpanReader {

@@ -1,13 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
-import { useRef, useState } from 'preact/hooks';
+import { useContext, useLayoutEffect, useRef, useState } from 'preact/hooks';
+import UPlot from 'uplot';
 import type { Plot } from '../../model/plot.ts';
-import { dateTimeText, valueText } from '../format.ts';
+import { capitalized, clockText, dateTimeText, valueText } from '../format.ts';
+import { ThemeContext } from '../state/theme.ts';
 import { useWidth } from '../state/use-width.ts';
 import { Disclosure } from '../ui/disclosure.tsx';
 import { type Column, Table } from '../ui/table.tsx';
-import { Chart } from './chart.tsx';
+import { chartOptions } from './chart-options.ts';
+import { MARKER_COLORS } from './colors.ts';
+import { AXIS_PX, placeLabels, RIGHT_PX, timeRange } from './geometry.ts';
 import { Legend, Readout } from './legend.tsx';
-import { MarkerLabels } from './marker-labels.tsx';
 
 /** A canvas is closed to the keyboard and to screen readers, so every plot is also a table. */
 const ValueTable = ({ plot }: { plot: Plot }) => {
@@ -28,6 +31,84 @@ const ValueTable = ({ plot }: { plot: Plot }) => {
       rows={[...plot.timesMs.entries()]}
       empty="No samples."
     />
+  );
+};
+
+const dataOf = ({ timesMs, series }: Plot): UPlot.AlignedData => [
+  [...timesMs],
+  ...series.map(({ values }) => [...values]),
+];
+
+interface ChartProps {
+  plot: Plot;
+  width: number;
+  height: number;
+  /** The index of the time under the pointer. */
+  onCursor: (index: number | null) => void;
+}
+
+/** The canvas of a plot. It is kept across updates, and with it the pointer's position. */
+const Chart = ({ plot, width, height, onCursor }: ChartProps) => {
+  const element = useRef<HTMLDivElement>(null);
+  const chart = useRef<UPlot | null>(null);
+  const newest = useRef(plot);
+  newest.current = plot;
+  const shape = [
+    useContext(ThemeContext),
+    plot.unit,
+    ...plot.series.map(({ role }) => role),
+  ].join();
+  useLayoutEffect(() => {
+    if (!element.current) return undefined;
+    const options = { ...chartOptions(() => newest.current, onCursor), width, height };
+    const created = new UPlot(options, dataOf(plot), element.current);
+    chart.current = created;
+    return () => created.destroy();
+  }, [shape]);
+  useLayoutEffect(() => chart.current?.setData(dataOf(plot)), [plot]);
+  useLayoutEffect(() => chart.current?.setSize({ width, height }), [width, height]);
+  return <div ref={element} role="img" aria-label={`Plot: ${plot.title}`} />;
+};
+
+const ROW_PX = 20;
+/** Enough for the widest of the usual fonts, DejaVu Sans in bold. */
+const CHARACTER_PX = 8.2;
+/** The time and the padding. */
+const EXTRA_PX = 76;
+const MAX_LABEL_PX = 320;
+
+/** Names each vertical line, above the plot. These are text rather than pixels, so they can be read and copied. */
+const MarkerLabels = ({ plot, width }: { plot: Plot; width: number }) => {
+  const [fromMs, toMs] = timeRange(plot);
+  const areaWidth = width - AXIS_PX - RIGHT_PX;
+  const markers = plot.markers
+    .filter(({ atMs }) => atMs >= fromMs && atMs <= toMs)
+    .map((marker) => {
+      const x = Math.round(((marker.atMs - fromMs) / (toMs - fromMs)) * areaWidth);
+      const room = Math.min(Math.max(x, areaWidth + RIGHT_PX - x), MAX_LABEL_PX);
+      return { ...marker, x, width: Math.min(marker.label.length * CHARACTER_PX + EXTRA_PX, room) };
+    });
+  const places = placeLabels(markers, areaWidth);
+  const rows = Math.max(0, ...places.map(({ row }) => row + 1));
+  return (
+    <div class="markers" style={{ height: `${rows * ROW_PX}px` }}>
+      {markers.map(({ kind, label, atMs, x, width: labelWidth }, index) => (
+        <div
+          key={index}
+          data-marker={kind}
+          class={places[index]?.isFlipped ? 'flipped' : undefined}
+          style={{
+            color: `var(--${MARKER_COLORS[kind]})`,
+            left: `${AXIS_PX + x}px`,
+            height: `${((places[index]?.row ?? 0) + 1) * ROW_PX}px`,
+          }}
+        >
+          <p style={{ maxWidth: `${labelWidth}px` }} title={label}>
+            <strong>{capitalized(label)}</strong> <span>{clockText(atMs)}</span>
+          </p>
+        </div>
+      ))}
+    </div>
   );
 };
 

@@ -15,12 +15,14 @@ import type { HealingAction } from '../../../api/healing-action.ts';
 import type { Incident, IncidentState, IncidentStatus, Violation } from '../../../api/incident.ts';
 import type { IncidentDiagnosis } from '../../../api/incident-diagnosis.ts';
 import type { UnixMs } from '../../../base/domain/clock.ts';
+import { MAX_TOGETHER } from '../../../base/domain/deadlock.ts';
 import { isRootOf, isSure } from '../../../base/domain/disturbance.ts';
-import { type Evidence, hasCleared } from '../../../base/domain/evidence.ts';
+import { beganAtMs, type Evidence, hasCleared, subjectKey } from '../../../base/domain/evidence.ts';
 import type { IncidentReason } from '../../../base/domain/reasons/status.ts';
 import { relearned } from '../../../base/domain/relearned.ts';
 import { withoutNumbers } from '../../../kubernetes/client/write-status.ts';
 import {
+  actionIdOf,
   isAwaitingApproval,
   isOpen,
   isSuspending,
@@ -36,15 +38,13 @@ import {
   occurredAtMs,
   type PodContainer,
 } from '../../incidents/occurrences.ts';
-import { type IncidentReport, mergedInto, refused } from '../../incidents/status.ts';
+import { type IncidentReport, MAX_MESSAGE, mergedInto, refused } from '../../incidents/status.ts';
 import { withoutSubject } from '../../incidents/text/diagnosis.ts';
 import type { AdviceFacts } from './advice.ts';
 import { type FaultCase, isFinding, symptomsIn, workloadUidOf } from './cases.ts';
 import { listingCoincidences } from './coincidence.ts';
 import { doubtAbout, type Stage, updateDiagnosis } from './diagnosis.ts';
 import { describeAction, endingOf, type History } from './ending.ts';
-import { causeOfFinding, whyNoRemedy } from './findings.ts';
-import { needlessRollback, withMistake } from './needless-rollback.ts';
 
 /** Everything that the status is computed from. */
 export interface FaultCaseInput extends Pick<AdviceFacts, 'podsOf'>, History {
@@ -153,6 +153,33 @@ const inDoubt = (
   );
 };
 
+/** Says why no step is proposed. */
+const whyNoRemedy = ({ deadlock, subject }: Evidence): string => {
+  if (deadlock === undefined) return 'no action fixes this, and a restart would not help';
+  const { kind, blockers } = deadlock;
+  if (kind === 'Database')
+    return 'the database has ended these deadlocks; only a `rollback` step helps, if a release brought them';
+  if (blockers.length === 0)
+    return 'the blocker is unknown, and restarting a pod that only waits would make it worse';
+  if (blockers.every(({ workload }) => workload?.uid !== subject.workload?.uid))
+    return 'this workload only waits; the blocker is in another one, where it needs its own `deadlock` trigger';
+  if (kind !== 'Cycle') return 'the policy has no `restart` step for the blocker';
+  return blockers.length > MAX_TOGETHER
+    ? `the call cycle has more than ${MAX_TOGETHER} stuck pods; delete all of them at once`
+    : 'a call cycle is replaced only as a whole: each of its workloads needs a `deadlock` trigger that fires and a `restart` step, in this namespace';
+};
+
+/** Builds `status.cause`. It keeps its text while only the numbers change, which are not worth a write. */
+const causeOfFinding = (
+  { concurrency, deadlock, detector, summary }: Evidence,
+  before: IncidentStatus['cause'],
+): NonNullable<IncidentStatus['cause']> => {
+  const type = deadlock?.kind === 'Cycle' ? 'CallCycle' : (concurrency?.[0]?.kind ?? detector);
+  const text = summary.slice(0, 1024);
+  const isSame = before?.type === type && withoutNumbers(before.summary) === withoutNumbers(text);
+  return isSame ? before : { type, summary: text };
+};
+
 const whyNoStep = (found: FaultCase, shown: IncidentDiagnosis | null): Standing => {
   if (isFinding(found)) return open('NoRemedy', whyNoRemedy(found.symptoms[0]));
   const { disturbance } = found;
@@ -234,6 +261,32 @@ const causeOf = ({ cause, doubt, evidence }: IncidentDiagnosis) => {
 
 /** For so long after an Incident is opened, evidence that arrives late is added to its diagnosis. */
 const EARLY_MS = 180_000;
+
+/** Finds a rollback that has finished and was verified, while a symptom from before it still fires. */
+const needlessRollback = (
+  actions: readonly HealingAction[],
+  found: FaultCase | null,
+): HealingAction | undefined =>
+  actions.findLast((record) => {
+    const { phase, reason, verification } = record.status ?? {};
+    const finishedMs = Date.parse(verification?.startedAt ?? '');
+    return (
+      actionIdOf(record) === 'rollback' &&
+      (reason === 'Ineffective' || phase === 'Inconclusive') &&
+      found?.symptoms.some(
+        (each) => subjectKey(each) === record.spec.workload.uid && beganAtMs(each) < finishedMs,
+      ) === true
+    );
+  });
+
+/** Ends the message of an Incident with the admission, and with how to bring the release back. */
+const withMistake = (message: string, rollback: HealingAction | undefined): string => {
+  if (rollback === undefined) return message.slice(0, MAX_MESSAGE);
+  const { undoCommand } = rollback.spec;
+  const advice = undoCommand === undefined ? 'deploy it again' : `run: ${undoCommand}`;
+  const admission = `; the rollback did not help, so the release was not the cause. To bring it back, ${advice}`;
+  return message.replace(admission, '').slice(0, MAX_MESSAGE - admission.length) + admission;
+};
 
 const stageOf = ({ incident, found, actions, ladder, refusal, nowMs }: FaultCaseInput): Stage => {
   if (ladder === 'step' && refusal === null) return 'acting';

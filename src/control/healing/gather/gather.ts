@@ -8,7 +8,9 @@ import type { HealingAction } from '../../../api/healing-action.ts';
 import type { HealingPolicy } from '../../../api/healing-policy.ts';
 import { rivalPolicies } from '../../../api/policy-target.ts';
 import { blockingWorkloads, isLasting } from '../../../base/domain/deadlock.ts';
+import { type Disturbance, disturbanceOf, visibleIn } from '../../../base/domain/disturbance.ts';
 import type { WorkloadRef } from '../../../base/domain/entity.ts';
+import { beganAtMs } from '../../../base/domain/evidence.ts';
 import { type Fact, known, unknown } from '../../../base/domain/fact.ts';
 import {
   changesWorkload,
@@ -16,6 +18,7 @@ import {
   type RivalPolicy,
   type WorkloadFacts,
 } from '../../../base/domain/healing.ts';
+import type { Livelock } from '../../../base/domain/livelock.ts';
 import { summarise } from '../../../kubernetes/objects/healing-action.ts';
 import { parseHealingPolicy } from '../../../kubernetes/objects/parse-kinds.ts';
 import { observedPod } from '../../../kubernetes/objects/pod-facts.ts';
@@ -38,8 +41,6 @@ import type { ActionFacts } from '../action.ts';
 import type { ExecutionOptions, ExecutionPorts } from '../executor-ports.ts';
 import { type GatherRequest, gatherActionFacts, withOwnReads } from './action-facts.ts';
 import { gatherCorroboration } from './corroboration.ts';
-import { gatherDisturbance } from './disturbance.ts';
-import { gatherLivelocks } from './livelocks.ts';
 import { type ActionPreview, previewAction, resolveAndPreview } from './preview.ts';
 import { gatherSurroundings } from './surroundings.ts';
 
@@ -195,6 +196,38 @@ const startOwnerReads = (ports: ExecutionPorts, plan: Plan): ExecutionPorts => {
   };
   read().catch(() => undefined);
   return shared;
+};
+
+/** Finds the disturbance in the latest diagnosis that the plan's failure belongs to. */
+const gatherDisturbance = async (
+  { analysis, clock }: Pick<ExecutionPorts, 'analysis' | 'clock'>,
+  { target, diagnosis }: Plan,
+): Promise<Fact<Disturbance | null>> => {
+  const nowMs = clock.wallMs();
+  try {
+    const { disturbances } = await analysis.query({ kind: 'disturbances', nowMs });
+    const found = disturbanceOf(disturbances, target.workload.uid, beganAtMs(diagnosis.evidence));
+    return known(found && visibleIn(target.workload.namespace, found), nowMs, 'the diagnosis');
+  } catch (error) {
+    return unknown(`the diagnosis: ${error instanceof Error ? error.message : 'lost'}`);
+  }
+};
+
+/** Finds the livelocks of the plan's workload, whichever policy's trigger sees them. */
+const gatherLivelocks = async (
+  { analysis, clock }: Pick<ExecutionPorts, 'analysis' | 'clock'>,
+  { target: { workload } }: Plan,
+): Promise<Fact<readonly Livelock[]>> => {
+  try {
+    const { livelocks } = await analysis.query({
+      kind: 'livelocks',
+      namespace: workload.namespace,
+    });
+    const own = livelocks.filter(({ workloadUid }) => workloadUid === workload.uid);
+    return known(own, clock.wallMs(), 'the analysis');
+  } catch (error) {
+    return unknown(`the livelocks: ${error instanceof Error ? error.message : 'lost'}`);
+  }
 };
 
 /** Runs independent reads concurrently. */

@@ -1,16 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Decides whether a leak that does not fire now is over, and who ended it. Pure. */
 
+import { LEAK_CLASSES } from '../../../analysis/leaks/assess.ts';
 import type { HealingAction } from '../../../api/healing-action.ts';
 import type { IncidentStatus } from '../../../api/incident.ts';
 import type { Occurrences } from '../../../api/incident-occurrences.ts';
 import type { UnixMs } from '../../../base/domain/clock.ts';
 import { humanDuration } from '../../../base/domain/duration.ts';
 import type { Evidence } from '../../../base/domain/evidence.ts';
+import { measuresOf } from '../../incidents/evidence.ts';
 import { hasRolledBack, type PodContainer } from '../../incidents/occurrences.ts';
 import type { IncidentReport } from '../../incidents/status.ts';
 import { fillingMs, growsLike, isFreeOf, mayGrowLike, probationMs } from './recovery.ts';
-import { isLeakUnseen } from './unseen-leak.ts';
 
 /** The present run of the leaking container in one pod. */
 export interface Run extends PodContainer {
@@ -53,6 +54,41 @@ const leakedRunOf = ({ pod }: Run, { status }: EndingInput): number | undefined 
 
 const isOldProgram = ({ pod }: Run, { status }: EndingInput): boolean =>
   pod.templateHash === status.occurrences.template;
+
+/** A smaller change of the memory baseline, as a share of the limit, may be noise. */
+const MEASURABLE_SHARE = 0.05;
+/** Windows move on by whole buckets, so even one process sees a trend become a little shorter. */
+const OF_TREND = 0.9;
+
+/** The evidence of an Incident, or the cause of a HealingAction. */
+interface RecordedLeak {
+  readonly measures: Readonly<Record<string, string>>;
+  readonly observedAt: string;
+}
+
+/**
+ * Returns whether evidence that does not fire rests on too little to end a recorded leak.
+ * A slow leak takes hours of samples to show, so a process that has just started finds none. Its verdict counts once
+ * it has watched the container for as long as the recorded trend was and sees no leak, or when memory contradicts
+ * that trend.
+ */
+const isLeakUnseen = (row: RecordedLeak | undefined, now: Evidence | null): boolean => {
+  if (row === undefined || now === null || now.firing) return false;
+  const then = measuresOf(row.measures);
+  const { trendAgeMs = 0, floorBytes = 0, limitBytes = 0, slopeBytesPerSecond = 0 } = then;
+  const { ageMs = Infinity, floorBytes: nowBytes, restartCount } = now.measures;
+  if (restartCount !== then['restartCount']) return false;
+  const sinceMs = now.newestSampleMs - Date.parse(row.observedAt);
+  // It has missed the recorded trend and sees the growth go on, but is not sure of it yet.
+  const isRelearning =
+    ageMs < sinceMs + (1 - OF_TREND) * trendAgeMs &&
+    (LEAK_CLASSES as ReadonlySet<string>).has(now.classification);
+  if (ageMs >= OF_TREND * trendAgeMs && !isRelearning) return false;
+  if (nowBytes === undefined || now.classification === 'unknown') return true;
+  const [grown, measurable] = [nowBytes - floorBytes, MEASURABLE_SHARE * limitBytes];
+  const expected = (slopeBytesPerSecond * sinceMs) / 1e3;
+  return !(grown < expected / 2 && expected - grown > measurable);
+};
 
 const provesRecovery = (run: Run, input: EndingInput): boolean => {
   const { status, nowMs } = input;

@@ -11,13 +11,15 @@
  * To do   Decide within about 3 minutes (by 04:09) to prevent the failure. The request expires at ...
  * ```
  */
-import { type IncidentFacts, isCountedCrash, isLeak, withoutOwnName } from './facts.ts';
+
+import type { FaultKind } from '../../../base/domain/disturbance.ts';
+import { findingTitle } from '../concurrency-text.ts';
+import { detectorOf, type IncidentFacts, isCountedCrash, isLeak, withoutOwnName } from './facts.ts';
 import { causeText, impactText } from './problem.ts';
 import { responseText } from './response.ts';
 import type { Reading } from './time.ts';
-import { titleOf } from './title.ts';
 import { PROGRAM, todoOf } from './todo.ts';
-import { covers } from './words.ts';
+import { covers, inWords } from './words.ts';
 
 /** An Incident in short. Any part of it may quote a workload, so it is text and never markup. */
 export interface Summary {
@@ -30,6 +32,56 @@ export interface Summary {
   /** Shell commands that belong to `todo`. */
   readonly commands: readonly string[];
 }
+
+/** Each is followed by the name of the service at fault. */
+const FAULTS: ReadonlyMap<string, string> = new Map(
+  Object.entries({
+    Rollout: 'Bad release of',
+    Configuration: 'Bad configuration change in',
+    Scaling: 'Harmful scaling of',
+    Crash: 'Crashes in',
+    Memory: 'Memory shortage in',
+    Cpu: 'CPU shortage in',
+    Volume: 'Volume filling up in',
+    SlowQuery: 'Slow query in',
+    Database: 'Database errors in',
+    PoolExhausted: 'Exhausted connection pool in',
+    Network: 'Network fault on the way to',
+    Code: 'Errors in',
+    Slow: 'Slowdown in',
+    Silent: 'No response from',
+    Unavailable: 'No Ready pod in',
+    Upstream: 'Failing calls to',
+    Surge: 'Traffic surge in',
+  } satisfies Record<FaultKind, string>),
+);
+
+const REQUESTS: ReadonlyMap<string, string> = new Map([
+  ['AutoscaleApproval', 'Autoscaling settings of'],
+  ['QuorumAction', 'Proposed change to'],
+]);
+
+/** A less likely suspect is not named in a title. */
+const LIKELY_PERCENT = 50;
+
+/** Names the problem by its cause, such as `Bad release of catalog`. Without a likely cause it names the symptom. */
+const titleOf = (facts: Pick<IncidentFacts, 'spec' | 'status'>): string => {
+  const { spec, status } = facts;
+  const { name, uid } = spec.subject.workload;
+  const detector = detectorOf(facts);
+  const [finding] = status.concurrency ?? [];
+  const { cause, doubt } = status.diagnosis ?? {};
+  // The crashes that a leak causes are diagnosed too, but the leak says more.
+  if (cause !== undefined && status.quorum === undefined && !isLeak(facts)) {
+    const fault = `${FAULTS.get(cause.kind) ?? `${inWords(cause.kind)} in`} ${cause.name}`;
+    if (doubt === undefined) return fault;
+    const isElsewhere = cause.workloadUid !== uid && cause.name !== name;
+    if (isElsewhere && cause.percent >= LIKELY_PERCENT) return `${fault} (suspected)`;
+  }
+  if ('invariantRef' in spec) return `Invariant ${spec.invariantRef.name} violated in ${name}`;
+  const symptom = finding === undefined ? inWords(detector) : findingTitle(finding);
+  return `${REQUESTS.get(detector) ?? `${symptom} in`} ${name}`;
+};
 
 /** Writes the summary. @param program how the reader calls the plugin */
 export const summaryOf = (facts: IncidentFacts, reading: Reading, program = PROGRAM): Summary => {

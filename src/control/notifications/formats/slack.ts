@@ -3,6 +3,8 @@
  * Messages for Slack and compatible services such as Mattermost. An incoming webhook only accepts text.
  * `chat.postMessage` also returns the id of the message, so that later updates can go into its thread.
  */
+
+import { parseJson } from '../../../base/domain/json.ts';
 import type { Notification, NotificationFormat } from '../notification.ts';
 import { type Line, linesOf, titleOf } from '../text.ts';
 import { codeBlock, inert, link, withCommands } from './slack-text.ts';
@@ -68,13 +70,8 @@ const textOf = (notification: Notification): string => {
 };
 
 /** Parses the response of `chat.postMessage`, which has status 200 even on errors. An incoming webhook returns `ok`. */
-const parseResponse = (body: string): { ok?: unknown; error?: unknown; ts?: unknown } => {
-  try {
-    return Object(JSON.parse(body));
-  } catch {
-    return {};
-  }
-};
+const parseResponse = (body: string): { ok?: unknown; error?: unknown; ts?: unknown } =>
+  Object(parseJson(body));
 
 /** The format for Slack and compatible services. */
 export const slack: NotificationFormat = {

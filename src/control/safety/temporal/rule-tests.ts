@@ -5,6 +5,7 @@ import { areTooLong } from '../../../api/invariant-spec.ts';
 import { atomicList } from '../../../api/rule.ts';
 import { durationSchema } from '../../../api/scalars.ts';
 import { durationText } from '../../../base/domain/duration.ts';
+import { isRecord } from '../../../base/domain/json.ts';
 import { reachOf } from '../../../theory/temporal/formula.ts';
 import type { Spend } from '../../expression/meter.ts';
 import { remedyFor } from '../../expression/nearest-name.ts';
@@ -54,9 +55,6 @@ interface Meter {
   readonly spend: Spend;
   isSpent(): boolean;
 }
-
-const isRecord = (value: unknown): value is Values =>
-  typeof value === 'object' && value !== null && !Array.isArray(value);
 
 /** A step that sets `requests.errorRate` leaves `requests.perSecond` as it is. */
 const withChanges = (values: Values, given: Values = {}): Values => ({

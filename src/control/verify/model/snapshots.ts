@@ -14,7 +14,7 @@ import {
   type WorkloadFacts,
 } from '../../../base/domain/healing.ts';
 import { oncePer } from '../../../base/domain/once-per.ts';
-import { listAt, textsAt } from '../../../kubernetes/objects/raw-json.ts';
+import { at, listAt, textsAt } from '../../../kubernetes/objects/raw-json.ts';
 import {
   selectingBudget,
   selectingNetworkPolicy,
@@ -27,9 +27,8 @@ import type { InvariantInputs } from '../../safety/gathered-facts.ts';
 import { windowBlockOf } from '../../safety/window-state.ts';
 import type { Manifest } from '../manifest.ts';
 import { budgetStatus } from './disruption-budget.ts';
-import { releaseReads } from './release.ts';
 import { cachedBy, type Problem, podsKey, type State } from './state.ts';
-import { type World, ZONES } from './world.ts';
+import { CURRENT_HASH, type World, ZONES } from './world.ts';
 
 /** A fact that the model does not have. */
 export const NOT_MODELLED = unknown('telemetry is not modelled');
@@ -51,6 +50,45 @@ const isDownIn = ({ outage, problem, replicas }: State): ((index: number) => boo
   const first = replicas - outage.extent;
   const spared = problem?.pod ?? -1;
   return (index) => index !== spared && index >= (spared >= first ? first - 1 : first);
+};
+
+const [MINUTE_MS, DAY_MS] = [60_000, 86_400_000];
+const PREVIOUS_HASH = 'previous';
+
+/** What `rollback` reads after a bad release: a new image was rolled out a minute ago, after a day of the previous one. */
+const releaseReads = ({ inventory, workload, nowMs }: World) => {
+  const { raw } = inventory.workload;
+  const template = at(raw, 'spec', 'template');
+  const containers = listAt(template, 'spec', 'containers').map((each, index) =>
+    index === 0 ? { ...(each as object), image: 'the previous image' } : each,
+  );
+  const previous = {
+    ...(template as object),
+    spec: { ...(at(template, 'spec') as object), containers },
+  };
+  const revision = (number: number, hash: string, ageMs: number, content: unknown) => ({
+    metadata: {
+      creationTimestamp: new Date(nowMs - ageMs).toISOString(),
+      labels: { 'pod-template-hash': hash },
+      ownerReferences: [{ uid: workload.ref.uid, controller: true }],
+    },
+    revision: number,
+    spec: { template: content },
+  });
+  const keepsHistory = at(raw, 'spec', 'revisionHistoryLimit') !== 0;
+  return {
+    workload: {
+      metadata: { ...(at(raw, 'metadata') as object), generation: workload.generation },
+      spec: at(raw, 'spec'),
+      status: { currentPodHash: CURRENT_HASH, stableRS: PREVIOUS_HASH },
+    },
+    revisions: [
+      revision(2, CURRENT_HASH, MINUTE_MS, template),
+      ...(keepsHistory || workload.ref.kind === 'Rollout'
+        ? [revision(1, PREVIOUS_HASH, DAY_MS, previous)]
+        : []),
+    ],
+  };
 };
 
 /** The facts of each state of one workload. */

@@ -24,33 +24,23 @@ import {
 } from './peer-wire.ts';
 
 /** How long a link waits, in milliseconds. */
-export interface PeerLinkTimes {
-  /** A connection that is not open after this is given up; default 3 s. */
-  readonly connectMs: number;
-  /** A relayed request waits so long for a connection; default 1.5 s. */
-  readonly readyMs: number;
-  /** First pause between two connections; it doubles up to {@link maxBackoffMs}; default 100 ms. */
-  readonly backoffMs: number;
-  /** Default 2 s. */
-  readonly maxBackoffMs: number;
-  /** Between two pings; default 2 s. */
-  readonly pingMs: number;
-  /** A peer that does not answer a ping for so long is given up; default 5 s. */
-  readonly pongMs: number;
-  /** A request without an answer is given up after this; default 30 s. */
-  readonly answerMs: number;
-}
-
-/** The times when nothing else is said. */
-export const DEFAULT_LINK_TIMES: PeerLinkTimes = {
+export const DEFAULT_LINK_TIMES = {
+  /** A connection that is not open after this is given up. */
   connectMs: 3_000,
+  /** A relayed request waits so long for a connection. */
   readyMs: 1_500,
+  /** First pause between two connections; it doubles up to {@link maxBackoffMs}. */
   backoffMs: 100,
   maxBackoffMs: 2_000,
+  /** Between two pings. */
   pingMs: 2_000,
+  /** A peer that does not answer a ping for so long is given up. */
   pongMs: 5_000,
+  /** A request without an answer is given up after this. */
   answerMs: 30_000,
 };
+
+export type PeerLinkTimes = Readonly<typeof DEFAULT_LINK_TIMES>;
 
 /** What a link works with. */
 export interface PeerLinkOptions {

@@ -5,6 +5,7 @@
  */
 import type { IncomingHttpHeaders, OutgoingHttpHeaders } from 'node:http2';
 import type { SecureVersion } from 'node:tls';
+import { type Fields, parseJson } from '../../../base/domain/json.ts';
 import type { SignalKind } from '../../../base/domain/telemetry.ts';
 import type { ExportJob, OtlpContentType, ReceiverAnswer } from '../server/port-messages.ts';
 
@@ -72,13 +73,9 @@ export const writeHeaders = (
 };
 
 const readNamespaces = (text: string): readonly string[] | null => {
-  try {
-    const value: unknown = JSON.parse(text);
-    const isList = Array.isArray(value) && value.every((each) => typeof each === 'string');
-    return isList ? (value as string[]) : null;
-  } catch {
-    return null;
-  }
+  const value = parseJson(text);
+  const isList = Array.isArray(value) && value.every((each) => typeof each === 'string');
+  return isList ? (value as string[]) : null;
 };
 
 /**
@@ -116,12 +113,7 @@ export const writeAnswer = (answer: ReceiverAnswer): Buffer =>
 
 /** Reads an answer; `null` when it is none. */
 export const readAnswer = (text: string): ReceiverAnswer | null => {
-  let value: Readonly<Record<string, unknown>>;
-  try {
-    value = Object(JSON.parse(text));
-  } catch {
-    return null;
-  }
+  const value: Fields = Object(parseJson(text));
   const { kind, message, rejected, retryAfterMs, encoding } = value;
   const isCount = (given: unknown): given is number =>
     Number.isSafeInteger(given) && Number(given) >= 0;

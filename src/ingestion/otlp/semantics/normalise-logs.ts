@@ -14,8 +14,7 @@ import type { LogLevel, ToldChange } from '../../../base/domain/telemetry.ts';
 import { type AttributeTable, type Columns, VALUE } from '../decode/columns.ts';
 import { type BatchDraft, nanoToMs } from './batch-draft.ts';
 import { compactKey, isNameless, type Source } from './identity-claim.ts';
-import type { NormaliserCounters } from './normaliser-counters.ts';
-import type { NormaliserState } from './normaliser-state.ts';
+import type { Context } from './normaliser-state.ts';
 import { resentResources } from './resent-logs.ts';
 
 /** Different texts of one quantity that one source may have; all others are one series. */
@@ -61,12 +60,6 @@ const FLAG_EVENT = 'feature_flag.evaluation';
 /** The conventions have no event for a change of configuration: these are the names that people give it. */
 const CHANGE_EVENT =
   /(?:^|\.)(?:config|configuration|feature_flag)\.(?:changed?|updated?|reload(?:ed)?)$/;
-
-interface Context {
-  readonly draft: BatchDraft;
-  readonly state: NormaliserState;
-  readonly counters: NormaliserCounters;
-}
 
 /** What is counted together. */
 interface Bin {

@@ -12,18 +12,18 @@ import { presenceOf } from './presence.ts';
 import { normaliseSpans } from './spans/normalise-traces.ts';
 import { SpanBatch } from './spans/span-batch.ts';
 
-/** Bounds of a {@link Normaliser}; each has a default. */
-export interface NormaliserOptions {
-  /** A timestamp later than the receive time by more than this is rejected; default 5 min. */
-  readonly maxFutureMs?: number;
-  /** A timestamp older than this at the receive time is rejected; default 24 h. */
-  readonly maxAgeMs?: number;
-  /** Series remembered; default 22,000, of about a kilobyte each. */
-  readonly maxSeries?: number;
-  /** Resources (processes) remembered; default 22,000. Half as many can report by turns without any being forgotten. */
-  readonly maxResources?: number;
-  /** A sender is told of an old metric name at most this often; default 1 h. */
-  readonly oldNameWarningMs?: number;
+const DEFAULTS = {
+  /** A timestamp later than the receive time by more than this is rejected. */
+  maxFutureMs: 300_000,
+  /** A timestamp older than this at the receive time is rejected. */
+  maxAgeMs: 86_400_000,
+  /** Series remembered, of about a kilobyte each. */
+  maxSeries: 22_000,
+  /** Resources (processes) remembered. Half as many can report by turns without any being forgotten. */
+  maxResources: 22_000,
+};
+
+export interface NormaliserOptions extends Partial<typeof DEFAULTS> {
   /**
    * Says whether a claim names a container that there is. A container's own figures take the place of
    * the sum over its pod only then; missing: always.
@@ -31,13 +31,8 @@ export interface NormaliserOptions {
   readonly isContainer?: (claim: IdentityClaim) => boolean;
 }
 
-const DEFAULTS: Required<Omit<NormaliserOptions, 'isContainer'>> = {
-  maxFutureMs: 300_000,
-  maxAgeMs: 86_400_000,
-  maxSeries: 22_000,
-  maxResources: 22_000,
-  oldNameWarningMs: 3_600_000,
-};
+/** A sender is told of an old metric name at most this often. */
+const OLD_NAME_WARNING_MS = 3_600_000;
 /** Old names remembered as told; the names come from a closed table but for one pattern. */
 const MAX_TOLD = 64;
 
@@ -112,7 +107,7 @@ export class Normaliser {
     const lines: string[] = [];
     for (const [old, renamedTo] of this.#lastOldNames) {
       const toldMs = this.#told.get(old) ?? Number.NEGATIVE_INFINITY;
-      if (receivedAtMs - toldMs < this.#options.oldNameWarningMs || this.#told.size >= MAX_TOLD) {
+      if (receivedAtMs - toldMs < OLD_NAME_WARNING_MS || this.#told.size >= MAX_TOLD) {
         continue;
       }
       this.#told.set(old, receivedAtMs);

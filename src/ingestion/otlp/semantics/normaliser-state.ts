@@ -1,12 +1,20 @@
 // SPDX-License-Identifier: Apache-2.0
 import type { UnixMs } from '../../../base/domain/clock.ts';
 import type { IdentityClaim } from '../../../base/domain/identity-claim.ts';
+import type { BatchDraft } from './batch-draft.ts';
 import { SourceCache } from './identity-claim.ts';
 import { Journal } from './journal.ts';
 import { JournaledLru } from './journaled-lru.ts';
 import type { ContainerLives } from './metrics/container-lives.ts';
 import type { GaugeOwner } from './metrics/gauge-owner.ts';
 import { SeriesCache, type SeriesState } from './metrics/known-series.ts';
+import type { NormaliserCounters } from './normaliser-counters.ts';
+
+export interface Context {
+  readonly draft: BatchDraft;
+  readonly state: NormaliserState;
+  readonly counters: NormaliserCounters;
+}
 
 /** Caps of the tables. */
 export interface StateBounds {

@@ -11,42 +11,30 @@ import { CODE, type Refused } from './rpc-status.ts';
 import type { SpentChunks } from './spent-chunks.ts';
 
 /** Bounds of the receiver. */
-export interface ReceiverLimits {
-  /** Largest body, before and after decompression; default 64 MiB, as OTLP recommends. */
-  readonly bodyBytes: number;
-  /** Bodies in flight over both servers, at least {@link bodyBytes}; default 128 MiB. */
-  readonly budgetBytes: number;
-  /** Requests in flight over both servers, from their headers to their answer; default 512. */
-  readonly requests: number;
-  /** Connections of each port; default 1,024. */
-  readonly connections: number;
-  /** Open calls of one gRPC connection; default 128. */
-  readonly concurrentStreams: number;
-  /** Header block of one request; default 16 KiB. */
-  readonly headerBytes: number;
-  /** From the headers to the end of the body; default 30 s. */
-  readonly bodyTimeoutMs: number;
-  /** From the end of the body to the answer of the analysis; default 30 s. */
-  readonly answerTimeoutMs: number;
-  /** An idle connection is closed after this; at least 120 s, or clients race it; default 180 s. */
-  readonly idleTimeoutMs: number;
-  /** Time for open requests when the receiver stops; default 10 s. */
-  readonly drainTimeoutMs: number;
-}
-
-/** The limits when nothing else is said. */
-export const DEFAULT_LIMITS: ReceiverLimits = {
+export const DEFAULT_LIMITS = {
+  /** Largest body, before and after decompression, as OTLP recommends. */
   bodyBytes: 64 * 2 ** 20,
+  /** Bodies in flight over both servers, at least {@link bodyBytes}. */
   budgetBytes: 128 * 2 ** 20,
+  /** Requests in flight over both servers, from their headers to their answer. */
   requests: 512,
+  /** Connections of each port. */
   connections: 1_024,
+  /** Open calls of one gRPC connection. */
   concurrentStreams: 128,
+  /** Header block of one request. */
   headerBytes: 16_384,
+  /** From the headers to the end of the body. */
   bodyTimeoutMs: 30_000,
+  /** From the end of the body to the answer of the analysis. */
   answerTimeoutMs: 30_000,
+  /** An idle connection is closed after this; at least 120 s, or clients race it. */
   idleTimeoutMs: 180_000,
+  /** Time for open requests when the receiver stops. */
   drainTimeoutMs: 10_000,
 };
+
+export type ReceiverLimits = Readonly<typeof DEFAULT_LIMITS>;
 
 /** Hands a request to the analysis; a rejected promise means that its fate is unknown. */
 export type Forward = (job: ExportJob) => Promise<ReceiverAnswer>;

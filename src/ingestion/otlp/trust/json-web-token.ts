@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 import { verify } from 'node:crypto';
+import { parseJson } from '../../../base/domain/json.ts';
 import type { SigningAlgorithm, SigningKey } from './issuer-keys.ts';
 
 /** The fields of a JSON object, none of which can be relied on. */
@@ -32,12 +33,8 @@ const bytesOf = (text: string): Buffer | null => {
 
 const fieldsOf = (bytes: Buffer | null): Fields | null => {
   if (bytes === null) return null;
-  try {
-    const value: unknown = JSON.parse(bytes.toString('utf8'));
-    return typeof value === 'object' && value !== null ? (value as Fields) : null;
-  } catch {
-    return null;
-  }
+  const value = parseJson(bytes.toString('utf8'));
+  return typeof value === 'object' && value !== null ? (value as Fields) : null;
 };
 
 /** Takes a token apart; `null` when it is none. */

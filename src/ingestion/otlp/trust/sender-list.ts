@@ -8,6 +8,7 @@ import { hash } from 'node:crypto';
 import { dirname, isAbsolute, join } from 'node:path';
 import { parseDocument } from 'yaml';
 import { decodeText } from '../../../base/domain/decode-text.ts';
+import type { Fields } from '../../../base/domain/json.ts';
 import { yamlFaultText } from '../../../base/domain/yaml-fault.ts';
 import type { ReadFile } from './reloaded-files.ts';
 import { NAMESPACE } from './service-account-claims.ts';
@@ -89,8 +90,6 @@ const SHA256: Rule = {
   pattern: /^[0-9a-f]{64}$/i,
   says: '64 hex digits: the first word that `sha256sum` prints',
 };
-
-type Fields = Readonly<Record<string, unknown>>;
 
 /**
  * Reads an object with no fields but these. One with nothing behind its colon is not there, but for `namespaces`: a

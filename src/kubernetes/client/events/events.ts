@@ -9,7 +9,7 @@
 // series leaves the note out, so that Events that differ in their text only collapse as well.
 //
 // Source: client-go tools/events/event_broadcaster.go.
-import { dropOldest } from '../../../base/domain/bounded-cache.ts';
+import { dropOldest, setNewest } from '../../../base/domain/bounded-cache.ts';
 import type { Clock, MonoMs } from '../../../base/domain/clock.ts';
 import type { EventSink } from '../../../base/domain/cluster.ts';
 import { ApiError, isAlreadyExists, isNotFound } from '../api-error.ts';
@@ -18,24 +18,11 @@ import { apiVersionOf, BUILT_IN, collectionPath, objectPath } from '../resource.
 import type { ApiRequest, Transport } from '../transport/transport.ts';
 import type { Guard } from '../write-guard.ts';
 import { cutToBytes, escapeText, eventNote, MAX_WORD_BYTES } from './event-text.ts';
-import { SpamFilter } from './spam-filter.ts';
 
 /** One thing to tell. */
 export type EventInput = Omit<Parameters<EventSink['emit']>[0], 'reason'> & {
   readonly reason: string;
 };
-
-/** What became of Events, since the start. */
-export interface EventCounters {
-  /** Requests that created or patched an Event. */
-  written: number;
-  /** Dropped because the queue was full. */
-  droppedFull: number;
-  /** Dropped by the limit per object. */
-  droppedSpam: number;
-  /** Given up: refused by the server, or not written after the last attempt. */
-  failed: number;
-}
 
 /** What a recorder is made of. */
 export interface EventRecorderOptions {
@@ -79,8 +66,46 @@ type Job =
   | { readonly kind: 'refresh' }
   | { readonly kind: 'finish' };
 
+/** Events about one object that may be written at once, and the time in which one more becomes allowed. */
+const BURST = 25;
+const REFILL_MS = 300_000;
+const MAX_OBJECTS = 4_096;
+
+/** Limits how many Events are written about one object (client-go tools/record/events_cache.go). */
+export class SpamFilter {
+  readonly #clock: Clock;
+  /** Least recently used first. */
+  readonly #buckets = new Map<string, { tokens: number; at: MonoMs }>();
+
+  constructor(clock: Clock) {
+    this.#clock = clock;
+  }
+
+  /** Says whether one more may be written about `key`, and counts it. */
+  allows(key: string): boolean {
+    const now = this.#clock.monoMs();
+    const bucket = this.#buckets.get(key) ?? { tokens: BURST, at: now };
+    bucket.tokens = Math.min(BURST, bucket.tokens + (now - bucket.at) / REFILL_MS);
+    bucket.at = now;
+    setNewest(this.#buckets, key, bucket, MAX_OBJECTS);
+    if (bucket.tokens < 1) return false;
+    bucket.tokens -= 1;
+    return true;
+  }
+}
+
 export class EventRecorder implements EventSink {
-  readonly counters: EventCounters = { written: 0, droppedFull: 0, droppedSpam: 0, failed: 0 };
+  /** What became of Events, since the start. */
+  readonly counters = {
+    /** Requests that created or patched an Event. */
+    written: 0,
+    /** Dropped because the queue was full. */
+    droppedFull: 0,
+    /** Dropped by the limit per object. */
+    droppedSpam: 0,
+    /** Given up: refused by the server, or not written after the last attempt. */
+    failed: 0,
+  };
   readonly #options: EventRecorderOptions;
   readonly #clock: Clock;
   readonly #spam: SpamFilter;

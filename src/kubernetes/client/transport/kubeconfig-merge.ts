@@ -5,8 +5,7 @@
  * Source: client-go tools/clientcmd/loader.go.
  */
 import { dirname, isAbsolute, join } from 'node:path';
-
-type Fields = Readonly<Record<string, unknown>>;
+import { type Fields, isRecord } from '../../../base/domain/json.ts';
 
 /** A parsed file. */
 export interface KubeconfigFile {
@@ -23,11 +22,8 @@ export interface MergedKubeconfig {
   readonly contexts: readonly Fields[];
 }
 
-const isFields = (value: unknown): value is Fields =>
-  typeof value === 'object' && value !== null && !Array.isArray(value);
-
 const entriesOf = (value: unknown): readonly Fields[] =>
-  Array.isArray(value) ? value.filter(isFields) : [];
+  Array.isArray(value) ? value.filter(isRecord) : [];
 
 /** Fields of clusters and users that name a file. */
 const PATHS = ['certificate-authority', 'client-certificate', 'client-key', 'tokenFile'] as const;
@@ -38,14 +34,14 @@ const placed = (path: string, file: unknown): unknown =>
     : join(dirname(path), file);
 
 const withPaths = (path: string, inner: unknown): unknown => {
-  if (!isFields(inner)) return inner;
+  if (!isRecord(inner)) return inner;
   const files = PATHS.filter((name) => name in inner).map((name) => [
     name,
     placed(path, inner[name]),
   ]);
   const { exec } = inner;
   // A command without a slash is looked for in PATH.
-  const command = isFields(exec) ? exec['command'] : undefined;
+  const command = isRecord(exec) ? exec['command'] : undefined;
   const isPath = typeof command === 'string' && command.includes('/');
   return {
     ...inner,
@@ -59,7 +55,7 @@ export const mergeKubeconfigs = (files: readonly KubeconfigFile[]): MergedKubeco
   const firstOf = (list: 'clusters' | 'users' | 'contexts', inner: string): readonly Fields[] => {
     const byName = new Map<unknown, Fields>();
     for (const { path, content } of files) {
-      for (const entry of entriesOf(isFields(content) ? content[list] : undefined)) {
+      for (const entry of entriesOf(isRecord(content) ? content[list] : undefined)) {
         if (byName.has(entry['name'])) continue;
         byName.set(entry['name'], { ...entry, [inner]: withPaths(path, entry[inner]) });
       }
@@ -67,7 +63,7 @@ export const mergeKubeconfigs = (files: readonly KubeconfigFile[]): MergedKubeco
     return [...byName.values()];
   };
   const current = files
-    .map(({ content }) => (isFields(content) ? content['current-context'] : undefined))
+    .map(({ content }) => (isRecord(content) ? content['current-context'] : undefined))
     .find((name) => typeof name === 'string' && name !== '');
   return {
     currentContext: typeof current === 'string' ? current : '',

@@ -4,9 +4,9 @@
  * name of the field what would fail later for a reason that leads nowhere.
  * Source: client-go rest/url_utils.go and tools/clientcmd/validation.go.
  */
-import { HomeostatError } from '../../../base/errors.ts';
 
-type Fields = Readonly<Record<string, unknown>>;
+import type { Fields } from '../../../base/domain/json.ts';
+import { HomeostatError } from '../../../base/errors.ts';
 
 const unusable = (field: string, says: string): HomeostatError =>
   new HomeostatError('HOMEO_KUBE_CONFIG', { details: { detail: `${field} ${says}` } });

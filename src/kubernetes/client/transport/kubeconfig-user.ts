@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /** What a user of a kubeconfig says beside what client-node reads: a token in a file, and whom to act as. */
 import { readFile } from 'node:fs/promises';
+import type { Fields } from '../../../base/domain/json.ts';
 import { HomeostatError } from '../../../base/errors.ts';
 import type { Credentials } from './credentials.ts';
 
-type Fields = Readonly<Record<string, unknown>>;
 type Headers = Record<string, string | string[]>;
 
 const textOf = (user: Fields, name: string): string => {

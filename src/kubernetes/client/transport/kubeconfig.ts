@@ -5,16 +5,14 @@ import { homedir } from 'node:os';
 import { delimiter, join, resolve } from 'node:path';
 import { parse, YAMLParseError } from 'yaml';
 import { decodeText } from '../../../base/domain/decode-text.ts';
+import type { Fields } from '../../../base/domain/json.ts';
 import { yamlFaultText } from '../../../base/domain/yaml-fault.ts';
 import { HomeostatError } from '../../../base/errors.ts';
 import type { Credentials, Endpoint, TlsMaterial } from './credentials.ts';
-import { withExecInfo } from './exec-info.ts';
 import { type KubeconfigFile, mergeKubeconfigs } from './kubeconfig-merge.ts';
 import { usableCluster, usableUser } from './kubeconfig-place.ts';
 import { userHeaders, withoutCredentials } from './kubeconfig-user.ts';
 import { type Environment, proxyFor } from './proxy-variables.ts';
-
-type Fields = Readonly<Record<string, unknown>>;
 
 /** Where the kubelet mounts the files of a pod's ServiceAccount. */
 export const SERVICE_ACCOUNT_DIRECTORY = '/var/run/secrets/kubernetes.io/serviceaccount';
@@ -161,6 +159,46 @@ const contextOf = (contexts: readonly Fields[], name: string): Fields => {
   const names = contexts.map((each) => String(each['name'])).join(', ');
   const what = name === '' ? 'no current context is set' : `there is no context ${name}`;
   throw unusable(`${what}: available contexts: ${names || 'none'}; choose one with --context`);
+};
+
+/** Under this name a cluster keeps what its plugin wants to know. */
+const PLUGIN_CONFIG = 'client.authentication.k8s.io/exec';
+
+const listOf = (value: unknown): readonly Fields[] =>
+  Array.isArray(value) ? (value as readonly Fields[]) : [];
+
+const clusterInfo = async (cluster: Fields): Promise<Fields> => {
+  const file = cluster['certificate-authority'];
+  const authority =
+    typeof file === 'string' && file !== ''
+      ? (await readFile(file)).toString('base64')
+      : cluster['certificate-authority-data'];
+  const config = listOf(cluster['extensions']).find(({ name }) => name === PLUGIN_CONFIG);
+  return {
+    server: cluster['server'],
+    'tls-server-name': cluster['tls-server-name'],
+    'insecure-skip-tls-verify': cluster['insecure-skip-tls-verify'],
+    'certificate-authority-data': authority,
+    'proxy-url': cluster['proxy-url'],
+    config: config?.['extension'],
+  };
+};
+
+/**
+ * Tells the plugin of a user what client-go tells it, in the variable `KUBERNETES_EXEC_INFO`: some refuse to work
+ * without. Source: client-go plugin/pkg/client/auth/exec/exec.go.
+ */
+const withExecInfo = async (user: Fields, cluster: Fields): Promise<Fields> => {
+  const exec = user['exec'] as Fields | null | undefined;
+  if (!exec) return user;
+  const isWanted = exec['provideClusterInfo'] === true;
+  const info = {
+    kind: 'ExecCredential',
+    apiVersion: exec['apiVersion'],
+    spec: { interactive: false, ...(isWanted && { cluster: await clusterInfo(cluster) }) },
+  };
+  const variable = { name: 'KUBERNETES_EXEC_INFO', value: JSON.stringify(info) };
+  return { ...user, exec: { ...exec, env: [...listOf(exec['env']), variable] } };
 };
 
 /**

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 import type { Dispatcher } from 'undici';
 import type { Clock, UnixMs } from '../../../base/domain/clock.ts';
+import { parseJson } from '../../../base/domain/json.ts';
 import type { Unread } from '../../../base/domain/unread.ts';
 import { ApiError, apiErrorFromStatus, type LocalReason, redactStatus } from '../api-error.ts';
 import { Exchange, type ExchangeRequest, type ExchangeSink } from './http-exchange.ts';
@@ -132,7 +133,7 @@ class HttpWatchStream implements WatchStream, ExchangeSink {
       const { status, waitMs, body } = this.#refusal;
       const text = Buffer.concat(body).toString('utf8');
       this.#opened(
-        apiErrorFromStatus(redactStatus(parseStatus(text), this.#headers), status, waitMs),
+        apiErrorFromStatus(redactStatus(parseJson(text) ?? null, this.#headers), status, waitMs),
       );
       return;
     }
@@ -183,14 +184,6 @@ class HttpWatchStream implements WatchStream, ExchangeSink {
       this.#paused = false;
       this.#exchange?.resume();
     }
-  }
-}
-
-function parseStatus(text: string): unknown {
-  try {
-    return JSON.parse(text);
-  } catch {
-    return null;
   }
 }
 

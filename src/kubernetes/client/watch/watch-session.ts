@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 import type { Clock, MonoMs } from '../../../base/domain/clock.ts';
+import { isRecord } from '../../../base/domain/json.ts';
 import { ApiError, apiErrorFromStatus } from '../api-error.ts';
 import type { KubeObject } from '../resource.ts';
 import type { WatchEvent, WatchStream } from '../transport/watch-stream.ts';
@@ -40,9 +41,6 @@ export interface SessionOptions {
 /** Least silence that counts as dead: bookmarks come about once a minute, but that is no promise. */
 const MIN_IDLE_MS = 60_000;
 const IDLE_GAPS = 3;
-
-const isRecord = (value: unknown): value is Record<string, unknown> =>
-  typeof value === 'object' && value !== null && !Array.isArray(value);
 
 const malformed = (message: string): ApiError =>
   new ApiError({ code: 0, reason: 'MalformedLine', message, sent: 'yes' });

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { earliestOomMs } from '../../../../src/analysis/leaks/earliest-oom.ts';
+import { earliestOomMs } from '../../../../src/analysis/leaks/ladder.ts';
 import { factsOf, gaugeOf, type Samples } from '../view-of.ts';
 
 const STEP_MS = 10_000;

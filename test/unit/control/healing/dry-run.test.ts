@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import type { ApiReply, ApiRequest } from '../../../../src/base/domain/cluster.ts';
 import type { Action } from '../../../../src/control/healing/action.ts';
 import { restart } from '../../../../src/control/healing/actions/restart/action.ts';
-import { dryRunAction } from '../../../../src/control/healing/dry-run.ts';
+import { dryRunAction } from '../../../../src/control/healing/admission.ts';
 import { actFacts as FACTS } from '../safety/valid-input.ts';
 
 const ask = async (reply: ApiReply, changes: Partial<Action> = {}, later = reply) => {

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 import { expect, it } from 'vitest';
-import { OthersChanges } from '../../../../src/control/status/others-changes.ts';
+import { OthersChanges } from '../../../../src/control/status/policies.ts';
 
 it('passes the first change on at once, and the last within ten seconds', () => {
   const changes = new OthersChanges();

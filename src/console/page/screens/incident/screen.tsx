@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import type { IncidentDetail } from '../../../model/incident.ts';
+import type { IncidentDetail, SourceView } from '../../../model/incident.ts';
 import type { ObjectId } from '../../../model/parts.ts';
 import { exactDurationText } from '../../format.ts';
 import { PlotFigure, PlotGrid } from '../../plot/plot-figure.tsx';
@@ -9,9 +9,11 @@ import { useView } from '../../state/use-view.ts';
 import { ApprovalList } from '../../ui/approval-list.tsx';
 import { Callout } from '../../ui/callout.tsx';
 import { Card, Facts } from '../../ui/card.tsx';
+import { Command } from '../../ui/command.tsx';
 import { Icon } from '../../ui/icon.tsx';
 import { Link, WorkloadLink } from '../../ui/link.tsx';
 import { WithPart } from '../../ui/missing.tsx';
+import { Prose } from '../../ui/prose.tsx';
 import { Screen } from '../../ui/screen.tsx';
 import { Status } from '../../ui/status.tsx';
 import { Time } from '../../ui/time.tsx';
@@ -21,8 +23,6 @@ import { Evidence } from './evidence.tsx';
 import { Findings } from './findings.tsx';
 import { Guards } from './guards.tsx';
 import { Response, Timeline } from './response.tsx';
-import { Source } from './source.tsx';
-import { Summary } from './summary.tsx';
 
 const download = ({ fileName, markdown }: IncidentDetail['postMortem']): void => {
   const link = document.createElement('a');
@@ -62,6 +62,69 @@ const Proof = ({ plots, quorum, findings }: IncidentDetail) => {
     <section class="card padded">
       <PlotFigure plot={main} isMain />
     </section>
+  );
+};
+
+/** The four lines. A pending request has a button below them, so its command is left out. */
+const Summary = ({ cause, impact, message, advice, approvals }: IncidentDetail) => (
+  <dl class="four-lines">
+    <dt>Cause</dt>
+    <dd class="cause">
+      <Prose text={cause} />
+    </dd>
+    <dt>Impact</dt>
+    <dd>
+      <Prose text={impact} />
+    </dd>
+    <dt>Done</dt>
+    <dd>
+      <Prose text={message} />
+    </dd>
+    <dt>To do</dt>
+    <dd>
+      <Prose text={advice.text} />
+      {approvals.length === 0 && advice.commands.map((text) => <Command key={text} text={text} />)}
+    </dd>
+  </dl>
+);
+
+const PullRequest = ({ text, url }: NonNullable<SourceView['pullRequest']>) =>
+  url === null || !/^https?:\/\//.test(url) ? (
+    <span>{text}</span>
+  ) : (
+    <a href={url} target="_blank" rel="noreferrer">
+      {text}
+    </a>
+  );
+
+/** Where in Git a bad release came from, and how to revert it. */
+const Source = ({ source }: { source: SourceView }) => {
+  const { goodRevision, badRevision, missing, command, pullRequest } = source;
+  return (
+    <Card title="Release in Git">
+      <Facts
+        facts={{
+          Application: source.application,
+          Repository: source.location,
+          'Last good': goodRevision && <code>{goodRevision}</code>,
+          Bad: badRevision && <code>{badRevision}</code>,
+          'Pull request': pullRequest && <PullRequest {...pullRequest} />,
+        }}
+      />
+      {missing !== null && <p>Some details are missing: {missing}.</p>}
+      <ol class="steps">
+        {[...source.commits, ...source.changes].map((text) => (
+          <li key={text}>{text}</li>
+        ))}
+      </ol>
+      {command !== null && (
+        <Callout
+          health="neutral"
+          title={badRevision ? 'Revert it in a clone, and push' : 'Patch the manifest in Git'}
+          command={command}
+        />
+      )}
+    </Card>
   );
 };
 

@@ -3,6 +3,7 @@
 import type { UnixMs } from '../../../../base/domain/clock.ts';
 import { DEADLOCK } from '../../../../base/domain/deadlock.ts';
 import type { PodFacts, PredictedState } from '../../../../base/domain/healing.ts';
+import { isLiving } from '../../../gather/population.ts';
 import type { SeenWorkload } from '../../../gather/workloads.ts';
 import type { Action, ActionFacts, Intent } from '../../action.ts';
 import { checkSymptom } from '../../symptom-check.ts';
@@ -23,10 +24,6 @@ import { preconditions } from './preconditions.ts';
 import { giveBack, probeRelease, release, releaseAnnotationOf } from './release.ts';
 import { settleRelease, settleRestart } from './settle.ts';
 
-/** Terminated and terminating pods have been replaced already. */
-const isActive = ({ phase, deleting }: PodFacts): boolean =>
-  !deleting && phase !== 'Succeeded' && phase !== 'Failed';
-
 const isReplacementFirst = ({ params }: ActionFacts<RestartParams>): boolean =>
   params.order === 'ReplacementFirst';
 
@@ -35,7 +32,7 @@ const predict = (facts: ActionFacts<RestartParams>): readonly PredictedState[] =
   const { desiredReplicas } = workload;
   const evicted = evictedPods(facts);
   const others = peers.filter(({ uid }) => evicted.every((pod) => pod.uid !== uid));
-  const missing = Math.max(0, desiredReplicas - others.filter(isActive).length);
+  const missing = Math.max(0, desiredReplicas - others.filter(isLiving).length);
   const replacement = evicted.slice(0, missing).map(replacementOf);
   const after = [...others, ...replacement];
   const between = isReplacementFirst(facts)

@@ -8,6 +8,7 @@
  * the next leader.
  */
 import type { Controller, PodFacts } from '../../../../base/domain/healing.ts';
+import { parseJson } from '../../../../base/domain/json.ts';
 import { RELEASED } from '../../../../base/domain/marks.ts';
 import { at, textAt } from '../../../../kubernetes/objects/raw-json.ts';
 import type { ActionFacts, Intent, ProbeResult } from '../../action.ts';
@@ -29,19 +30,11 @@ export interface ReleaseAnnotation {
   readonly owner: Controller;
 }
 
-const parsed = (text: string): unknown => {
-  try {
-    return JSON.parse(text);
-  } catch {
-    return null;
-  }
-};
-
 /** Parses the annotation; `null` if the pod is not released or the annotation is corrupt. */
 export const releaseAnnotationOf = ({
   annotations,
 }: Pick<PodFacts, 'annotations'>): ReleaseAnnotation | null => {
-  const annotation = parsed(annotations[RELEASED] ?? '');
+  const annotation = parseJson(annotations[RELEASED]);
   const isValid = textAt(annotation, 'hash') !== '' && textAt(annotation, 'owner', 'uid') !== '';
   return isValid ? (annotation as ReleaseAnnotation) : null;
 };

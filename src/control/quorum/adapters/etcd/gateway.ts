@@ -4,6 +4,7 @@
 import { Agent, type IncomingMessage, request } from 'node:http';
 import { Agent as TlsAgent } from 'node:https';
 import { z } from 'zod';
+import { parseJson } from '../../../../base/domain/json.ts';
 import type { Answer, GroupAccess, MemberAddress } from '../../../../base/domain/quorum.ts';
 import { redact } from '../../../../base/domain/redact.ts';
 
@@ -33,14 +34,6 @@ const failed = (reason: string): Answer<never> => ({
     .slice(0, MAX_REASON_LENGTH),
 });
 
-const jsonOf = (text: string): unknown => {
-  try {
-    return JSON.parse(text);
-  } catch {
-    return undefined;
-  }
-};
-
 const answerOf = async <T>(response: IncomingMessage, call: EtcdCall<T>): Promise<Answer<T>> => {
   const chunks: Buffer[] = [];
   let bytes = 0;
@@ -52,13 +45,13 @@ const answerOf = async <T>(response: IncomingMessage, call: EtcdCall<T>): Promis
   const text = Buffer.concat(chunks).toString();
   if (response.statusCode !== 200) {
     // Reasons are shown to users, so the response of a server that is not etcd is not quoted.
-    const words = errorBody.safeParse(jsonOf(text)).data?.message ?? text;
+    const words = errorBody.safeParse(parseJson(text)).data?.message ?? text;
     const isEtcd = /^(etcdserver: |auth: |CommonName of client )/.test(words);
     if (!isEtcd) return failed(`${call.path} returned status ${response.statusCode}`);
     const { token = '', password = '' } = call;
     return failed(words === LOGIN_FAILED ? words : redact(words, [token, password]));
   }
-  const parsed = call.answer.safeParse(jsonOf(text));
+  const parsed = call.answer.safeParse(parseJson(text));
   return parsed.success
     ? { kind: 'ok', value: parsed.data }
     : failed(`${call.path} did not return an etcd response`);

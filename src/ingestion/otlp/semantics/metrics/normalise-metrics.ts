@@ -3,8 +3,7 @@
 import type { Columns } from '../../decode/columns.ts';
 import { METRIC, NUMBER, TEMPORALITY } from '../../decode/metric-columns.ts';
 import type { BatchDraft } from '../batch-draft.ts';
-import type { NormaliserCounters } from '../normaliser-counters.ts';
-import type { NormaliserState } from '../normaliser-state.ts';
+import type { Context } from '../normaliser-state.ts';
 import type { Rejection } from '../rejections.ts';
 import type { MetricRow } from './known-series.ts';
 import { metricName } from './metric-names.ts';
@@ -17,12 +16,6 @@ const MAX_TEXT_BYTES = 255;
 const TOO_LONG = '?';
 /** So long after a better name of a quantity was seen, the worse one is not needed. */
 const BETTER_NAME_MS = 600_000;
-
-interface Context {
-  readonly draft: BatchDraft;
-  readonly state: NormaliserState;
-  readonly counters: NormaliserCounters;
-}
 
 /**
  * Normalises the points of a metrics request. Every point is checked by the rules of OTLP, whatever

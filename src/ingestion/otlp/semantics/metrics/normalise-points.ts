@@ -5,10 +5,9 @@ import { REQUEST_METRICS } from '../../../../analysis/requests/definition.ts';
 import type { Distribution } from '../../../../base/domain/metrics.ts';
 import type { Columns } from '../../decode/columns.ts';
 import { METRIC, NUMBER, TEMPORALITY } from '../../decode/metric-columns.ts';
-import { type BatchDraft, nanoToMs } from '../batch-draft.ts';
+import { nanoToMs } from '../batch-draft.ts';
 import { isNameless } from '../identity-claim.ts';
-import type { NormaliserCounters } from '../normaliser-counters.ts';
-import type { NormaliserState } from '../normaliser-state.ts';
+import type { Context } from '../normaliser-state.ts';
 import type { KnownSeries, MetricRow, SeriesState } from './known-series.ts';
 import { emitLeakGauge } from './leak-gauge.ts';
 import { readDistribution } from './point-distribution.ts';
@@ -31,12 +30,6 @@ const TWO_32 = 4_294_967_296;
 
 /** What points are used as. */
 export type PointUse = 'level' | 'increment' | 'distribution';
-
-interface Context {
-  readonly draft: BatchDraft;
-  readonly state: NormaliserState;
-  readonly counters: NormaliserCounters;
-}
 
 /** A point with its series and its times. */
 interface Found {

@@ -9,12 +9,12 @@ import { type Columns, VALUE } from '../../decode/columns.ts';
 import type { BatchDraft } from '../batch-draft.ts';
 import type { Source } from '../identity-claim.ts';
 import { errorTextOf, exceptionTextOf } from './error-text.ts';
-import { SpanAttributes } from './span-attributes.ts';
+import { byteAt, isAt, SpanAttributes } from './span-attributes.ts';
 import { attributeText, parametersOf } from './span-details.ts';
 import { SpanOutcomeReader } from './span-outcome.ts';
-import { hasPath } from './span-path.ts';
 import { SpanPeerReader } from './span-peer.ts';
 import { SpanWeights } from './span-weight.ts';
+import { PATH_ATTRIBUTES } from './wanted-attributes.ts';
 
 const FIRST_ROWS = 1_024;
 /** More is given back when a batch does not need it. */
@@ -24,6 +24,36 @@ const MAX_NAME_BYTES = 1_024;
 const MAX_STATEMENT_BYTES = 4_096;
 const MAX_RESOURCE_TEXT_BYTES = 253;
 const NO_WORDS = new Uint32Array(0);
+
+const SLASH = 47;
+const QUESTION_MARK = 63;
+
+/** Where the path begins in a path or a URL: at its first byte or at its third slash. */
+const pathStart = (columns: Columns, offset: number, end: number): number => {
+  if (offset === end || byteAt(columns, offset) === SLASH) return offset;
+  let slashes = 0;
+  for (let at = offset; at < end; at += 1) {
+    if (byteAt(columns, at) === SLASH && ++slashes === 3) return at;
+  }
+  return end;
+};
+
+/** Returns whether the request of a span went to a path. Compares bytes: it runs for many server spans. */
+const hasPath = (columns: Columns, span: number, path: string): boolean => {
+  const { key, kind, offset, length } = columns.attributes;
+  const first = columns.spans.firstAttribute[span]!;
+  const names: readonly string[] = PATH_ATTRIBUTES;
+  for (let row = first; row < first + columns.spans.attributeCount[span]!; row += 1) {
+    if (kind[row] !== VALUE.string) continue;
+    if (!names.includes(columns.wanted?.names[key[row]! - 1] ?? '')) continue;
+    const end = offset[row]! + length[row]!;
+    const start = pathStart(columns, offset[row]!, end);
+    const stop = start + path.length;
+    if (stop > end || !isAt(columns, start, path)) return false;
+    return stop === end || byteAt(columns, stop) === QUESTION_MARK;
+  }
+  return false;
+};
 
 /**
  * The spans of one request in canonical form. Columns that mean the same in the decoder are the

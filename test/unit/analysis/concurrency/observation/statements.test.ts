@@ -5,7 +5,7 @@ import { parseRedis } from '../../../../../src/analysis/concurrency/observation/
 import {
   idsInPath,
   routeOf,
-} from '../../../../../src/analysis/concurrency/observation/request-path.ts';
+} from '../../../../../src/analysis/concurrency/observation/span-reader.ts';
 import { parseSql } from '../../../../../src/analysis/concurrency/observation/sql-statement.ts';
 
 describe('parseSql', () => {

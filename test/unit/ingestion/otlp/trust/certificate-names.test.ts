@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 import { describe, expect, it } from 'vitest';
-import { certificateNames } from '../../../../../src/ingestion/otlp/trust/certificate-names.ts';
+import { certificateNames } from '../../../../../src/ingestion/otlp/trust/sender-gate.ts';
 
 const VALID_TO = 'Nov 24 21:00:00 2027 GMT';
 const of = (subjectaltname: string, CN: unknown = 'x') =>

@@ -9,8 +9,8 @@ import {
 import {
   type EventInput,
   EventRecorder,
+  SpamFilter,
 } from '../../../../../src/kubernetes/client/events/events.ts';
-import { SpamFilter } from '../../../../../src/kubernetes/client/events/spam-filter.ts';
 import { VirtualClock } from '../../../../../src/offline/simulate/virtual-clock.ts';
 import { settle } from '../../../../rig/passing-time.ts';
 import { FakeTransport, lost, status } from '../fake-transport.ts';
