@@ -38,6 +38,9 @@ export const COUNTDOWN_STEP_MS = 10_000;
 /** Growth is steady if the earliest likely OOM kill is at least this fraction of the expected time away. */
 const PREDICTABLE = 0.75;
 
+/** Memory has fallen behind its trend if it is this many standard deviations below it. */
+const BEHIND = 2.5;
+
 /** Start-up is over at an age of this multiple of `neededMs`. */
 const SETTLED = 4;
 /** Fraction of the safety margin that the youngest run gets. */
@@ -78,7 +81,7 @@ export const asLateAsSafe = (
       floorBytes,
       age,
       byLoad,
-      trend: { slope },
+      trend: { slope, lastResidual, deviation },
       time: { median, lower80 },
     },
     resolutionMs,
@@ -95,6 +98,10 @@ export const asLateAsSafe = (
       replacementMs + timeOf(unseenBytes),
     );
     const wantedMs = spareMs + timeOf(reserveBytes) + COUNTDOWN_STEP_MS;
+    // Growth that has just fallen behind its trend widens the interval, but has not become more urgent.
+    const earlyMs = median * resolutionMs - wantedMs;
+    if (earlyMs > 0 && !byLoad && lastResidual < -BEHIND * deviation)
+      return Math.max(COUNTDOWN_STEP_MS, lower80 * resolutionMs - earlyMs);
     // The horizon is compared with the lower bound of the interval.
     return Math.max(replacementMs, median > 0 ? wantedMs * (lower80 / median) : wantedMs);
   },

@@ -11,6 +11,7 @@ import { PodDirectory } from '../core/pod-directory.ts';
 import type { Use } from '../core/stores.ts';
 import { GraphStore } from '../graph/graph-store.ts';
 import { RequestLedger } from '../requests/ledger.ts';
+import { WorkloadStore } from '../workloads/workload-store.ts';
 
 /** Pods that sent a span within this time count their own requests. */
 const TRACED_MS = 180_000;
@@ -61,8 +62,11 @@ export const sharesOfPods = (
     if (first === undefined) return [];
     const pods = podsBehind(first.series, use, nowMs);
     const { polled = '' } = first.series.claim;
+    const history = use(WorkloadStore).historyOf(pods[0]?.ref.workload?.uid ?? '');
     return ofService.flatMap((point) => {
       if (point.kind !== 'distribution') return [];
+      // The previous release served some of these requests.
+      if ((point.fromMs ?? point.timeMs) < (history?.previousServedMs ?? 0)) return [];
       const distribution = divided(point.distribution, pods.length);
       return pods.map(({ ref }) => ({
         ...point,

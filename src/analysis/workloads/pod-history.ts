@@ -77,6 +77,8 @@ export class PodHistory {
   losses: readonly Loss[] = [];
   /** When the workload last got a Ready pod after having none; 0: not seen. */
   recoveredMs: UnixMs = 0;
+  /** When a pod of a previous template last stopped serving; 0: not seen. */
+  previousServedMs: UnixMs = 0;
   readonly arrivals = new Map<string, Arrival>();
   readonly #pods = new Map<string, Pod>();
   #ready = 0;
@@ -107,11 +109,26 @@ export class PodHistory {
         ),
       );
     if (ended.length > 0) this.runs = [...this.runs, ...ended].slice(-KEPT.runs);
+    if (was?.podReady === true && was.podLeaving !== true)
+      this.#noteLoss(was, now, { nodeName: before?.nodeName ?? null, current, nowMs });
+  }
+
+  #noteLoss(
+    was: ContainerFacts,
+    now: ContainerFacts | undefined,
+    {
+      nodeName,
+      current,
+      nowMs,
+    }: { nodeName: string | null; current: string | undefined; nowMs: UnixMs },
+  ): void {
     const how = howLost(now);
-    if (how === null || was?.podReady !== true || was.podLeaving === true) return;
+    if (how === null) return;
     const template = was.templateHash;
-    if (how === 'Removed' && template !== (current ?? template)) return;
-    const loss = { podUid, template, nodeName: before?.nodeName ?? null, atMs: nowMs, how };
+    const isPrevious = template !== (current ?? template);
+    if (isPrevious) this.previousServedMs = nowMs;
+    if (how === 'Removed' && isPrevious) return;
+    const loss = { podUid: was.ref.pod.uid, template, nodeName, atMs: nowMs, how };
     this.losses = [...this.losses, loss].slice(-KEPT.losses);
   }
 
