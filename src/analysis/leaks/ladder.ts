@@ -352,7 +352,11 @@ export class Ladder implements BoundDetector {
     if (watched.fine === null || known === undefined) return;
     if (known.firing && untilActMs(adjustedToGrowth(watched.fine, source.gauge), nowMs) < 0) return;
     const killedRun = this.#previousRuns.of(fine.facts);
-    const alike = killedRun === null ? null : matchingPace(source.gauge, fine.facts, killedRun);
+    // The start-up of a container also grows fast.
+    const alike =
+      killedRun === null || !fine.facts.podReady
+        ? null
+        : matchingPace(source.gauge, fine.facts, killedRun);
     if (killedRun !== null && alike !== null && alike.leftMs <= horizonMs) {
       const about = { killedRun, horizonMs, nowMs };
       watched.pace = { atMs: nowMs, evidence: evidenceOfRepeat(known, alike, about) };

@@ -98,7 +98,7 @@ const changePoint = (values: readonly number[]): number => {
 /** A leak exhausts each container at the same age; a dependency fails for all at the same time. */
 const beginsAtOneAge = (
   steps: readonly TimelineStep[],
-  { amount, sinceMs }: RequestFault,
+  { amount, sinceMs, share }: RequestFault,
 ): boolean => {
   const earlier = steps.filter(({ fromMs }) => fromMs < sinceMs);
   const usual = median(earlier.map(({ pods }) => perCall(pods, amount)));
@@ -111,7 +111,16 @@ const beginsAtOneAge = (
   });
   const apartMs = spread(onsets.map(({ fromMs }) => fromMs));
   const agesMs = onsets.map(({ fromMs, startedMs }) => fromMs - startedMs);
-  return apartMs >= AGEING.apartMs && AGEING.times * spread(agesMs) <= apartMs;
+  // With few requests, onsets differ by chance: the later pods must have served enough in between, and without the fault.
+  const firstMs = Math.min(...onsets.map(({ fromMs }) => fromMs));
+  const spared = points.filter(
+    ({ uid, fromMs }) =>
+      fromMs >= firstMs && onsets.some((onset) => onset.uid === uid && fromMs < onset.fromMs),
+  );
+  const isSpared =
+    share * sum(spared.map(({ calls }) => calls)) >= PROOF &&
+    perCall(spared, amount) - usual <= (worst - usual) / 4;
+  return apartMs >= AGEING.apartMs && AGEING.times * spread(agesMs) <= apartMs && isSpared;
 };
 
 /** The requests of a new template over time. */

@@ -25,6 +25,7 @@ interface Life {
   readonly resident?: Life['memory'];
   /** Why it ended. */
   readonly reason?: string;
+  readonly podReady?: boolean;
 }
 
 const leak = (lengthMs: number): Life => ({ lengthMs, memory: (share) => 0.2 + 0.8 * share });
@@ -61,11 +62,17 @@ const timesLeft = (lives: readonly Life[], params = {}, sampleMs = 30_000): (num
   engine.bind([{ trigger: TRIGGER, detector: 'MemoryLeak', params, containers: [`${POD}/web`] }]);
   const random = new Random(1);
   let startedAtMs = 1_000 * HOUR_MS;
-  return lives.map(({ lengthMs, memory, resident }, restartCount) => {
+  return lives.map(({ lengthMs, memory, resident, podReady = true }, restartCount) => {
     const reason = lives[restartCount - 1]?.reason;
     const lastTermination =
       reason === undefined ? null : { reason, finishedAtMs: startedAtMs - 1_000 };
-    const facts = factsOf({ startedAtMs, restartCount, lastTermination, memoryLimitBytes: LIMIT });
+    const facts = factsOf({
+      startedAtMs,
+      restartCount,
+      lastTermination,
+      podReady,
+      memoryLimitBytes: LIMIT,
+    });
     engine.apply([{ kind: 'upsert', podUid: POD, containers: [facts] }]);
     let left: number | null = null;
     for (let ageMs = TICK_MS; ageMs < lengthMs; ageMs += TICK_MS) {
@@ -168,6 +175,12 @@ describe('MemoryLeak without any parameter', () => {
     expect(first).toBeNull();
     expect(second).toBeGreaterThanOrEqual(MINUTE_MS);
     expect(timesLeft([{ ...brief, reason: 'Error' }, brief])).toEqual([null, null]);
+  });
+
+  it('does not take the start-up after an OOM kill for the same leak', () => {
+    const brief = leak(4 * MINUTE_MS);
+    const starting = { ...brief, podReady: false };
+    expect(timesLeft([{ ...brief, reason: 'OOMKilled' }, starting])).toEqual([null, null]);
   });
 });
 
