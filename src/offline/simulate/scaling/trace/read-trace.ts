@@ -11,6 +11,8 @@ import { readTimes } from './times.ts';
 export interface TraceOptions {
   /** The name of the column with the requests. */
   readonly column?: string | undefined;
+  /** Seconds that a value counts: 60 for requests a minute. It is a released key of the JSON output. */
+  readonly perSeconds?: number | undefined;
 }
 
 /** A demand as it was recorded. */
@@ -245,7 +247,7 @@ export const readTrace = (bytes: Uint8Array, options: TraceOptions = {}): Trace 
   const style = styleOf(column.cells, table.separator);
   const times = readTimes(time.cells);
   const counts = isCounter(column.header);
-  const per = counts ? 1 : (secondsInHeader(column.header) ?? 1);
+  const per = counts ? 1 : (options.perSeconds ?? secondsInHeader(column.header) ?? 1);
   const notes: string[] = [];
   const points = column.cells
     .map((cell, i) => ({ at: times[i] ?? Number.NaN, value: readFigure(cell, style, per) }))
