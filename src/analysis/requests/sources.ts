@@ -11,7 +11,7 @@ import type { SpanCompleteness } from './span-completeness.ts';
 import { SLICE_MS } from './traffic/slices.ts';
 
 /**
- * Enough for an application, its proxy, both again under a scraper's names, and other sources that stand in for them.
+ * Enough for an application, its proxy, both again under a scraper's names, and other sources that replace them.
  */
 const MAX_METRICS = 8;
 const MAX_PENDING = 64;

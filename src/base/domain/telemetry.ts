@@ -219,7 +219,7 @@ export const UNIQUE_ATTRIBUTES: readonly string[] = [
   ),
 ];
 
-/** The `wantedAttributes` of a detector that reads `WorkloadTelemetry.concurrency`. */
+/** The `wantedAttributes` of a detector that reads the `ObservationStore`. */
 export const CONCURRENCY_ATTRIBUTES: readonly string[] = [
   ...new Set([...UNIQUE_ATTRIBUTES, ...Object.values(CONCURRENCY_ATTRIBUTE).flat()]),
 ];

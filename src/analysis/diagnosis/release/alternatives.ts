@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Finds other changes that could explain a fault of a release's pods. Each check returns clauses for a message. */
+
 import type { UnixMs } from '../../../base/domain/clock.ts';
+import { WARM_UP } from '../../../base/domain/warm-up.ts';
 import type { CountedStep } from '../../requests/read-ledger.ts';
 import type { Change } from '../../signals/changes.ts';
 import type { Loss } from '../../workloads/pod-history.ts';
@@ -265,5 +267,13 @@ export const alternativesTo = (suspected: SuspectedRelease): readonly string[] =
   // A cold pod can be slow under a load that a warm one handles.
   const ofLoad = fault === 'latency' ? [load] : [];
   const checks = [...OF_NEW_PODS, ...(kind === 'sideBySide' ? ofLoad : OF_ALL_PODS)];
-  return [...new Set(checks.flatMap((check) => check(suspected)))];
+  // Slow new pods may at first only be cold, so the fault may also have begun at any time until they were warm.
+  const { facts, comparison } = suspected;
+  const warmMs =
+    (facts.history.arrivals.get(facts.rollout.template)?.firstReadyMs ?? 0) + WARM_UP.ms;
+  const cases =
+    fault === 'latency' && warmMs > comparison.toMs
+      ? [suspected, { ...suspected, comparison: { ...comparison, toMs: warmMs } }]
+      : [suspected];
+  return [...new Set(checks.flatMap((check) => cases.flatMap((each) => check(each))))];
 };

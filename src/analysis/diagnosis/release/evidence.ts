@@ -3,7 +3,6 @@
 
 import type { ReleaseEvidence } from '../../../base/domain/disturbance.ts';
 import { percent } from '../../../base/domain/format.ts';
-import { WARM_UP } from '../../../base/domain/warm-up.ts';
 import type { Finding } from '../finding.ts';
 import { alternativesTo, type SuspectedRelease } from './alternatives.ts';
 import { type Comparison, compare, EXPECTED, isYoung } from './comparison.ts';
@@ -50,12 +49,6 @@ const withOnset = (found: Comparison, leading: readonly Finding[]): Comparison =
         text: `the new pods have had the fault since their first requests: ${percent(found.share)} of them`,
       }
     : found;
-};
-
-/** New pods may be slow while they warm up, so the fault to be explained may have begun at any time until they are warm. */
-const pastWarmUp = (found: Comparison, { history, rollout }: ReleaseFacts): Comparison => {
-  const warmMs = (history.arrivals.get(rollout.template)?.firstReadyMs ?? 0) + WARM_UP.ms;
-  return found.fault === 'latency' ? { ...found, toMs: Math.max(found.toMs, warmMs) } : found;
 };
 
 /** A database that answers some statements is reachable. */
@@ -117,10 +110,7 @@ export const releaseEvidence = (
         }
       : withOnset(compared, leading);
   const suspected = { facts, comparison, neighbors: facts.neighbors(), findings };
-  const alternatives = alternativesTo({
-    ...suspected,
-    comparison: pastWarmUp(comparison, facts),
-  }).slice(0, MAX_ALTERNATIVES);
+  const alternatives = alternativesTo(suspected).slice(0, MAX_ALTERNATIVES);
   const isCold = comparison.fault === 'latency' && isYoung(facts);
   const found = {
     template: facts.rollout.template,

@@ -31,7 +31,7 @@ export interface NormaliserOptions extends Partial<typeof DEFAULTS> {
   readonly isContainer?: (claim: IdentityClaim) => boolean;
 }
 
-/** A sender is told of an old metric name at most this often. */
+/** A sender is warned about an old metric name at most this often. */
 const OLD_NAME_WARNING_MS = 3_600_000;
 /** Old names remembered as told; the names come from a closed table but for one pattern. */
 const MAX_TOLD = 64;
