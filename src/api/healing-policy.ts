@@ -23,6 +23,7 @@ import { safetySchema } from './safety.ts';
 import {
   celIsDuration,
   conditionsSchema,
+  count,
   durationFrom,
   durationSchema,
   nameSchema,
@@ -330,8 +331,6 @@ export const storedPolicySpecSchema = specSchema(storedTriggerSchema, stepList(s
 
 /** `HealingPolicy.spec` with every default filled in. */
 export type HealingPolicySpec = z.output<typeof storedPolicySpecSchema>;
-
-const count = (description: string) => z.int32().min(0).describe(description);
 
 const coverageState = (what: string) => z.enum(COVERAGE_STATES).describe(what);
 

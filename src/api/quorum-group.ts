@@ -20,6 +20,7 @@ import {
   GROUP,
   type ObjectMeta,
   reasonSchema,
+  sentence,
   timeSchema,
   VERSION,
 } from './scalars.ts';
@@ -46,7 +47,6 @@ export const quorumGroupSpecSchema = immutable(
 const member = z.string().max(253);
 const members = (description: string) =>
   atomicList(member, { max: MAX_MEMBERS }).describe(description);
-const sentence = (description: string) => z.string().max(1024).describe(description);
 
 const moveSchema = z.object({
   time: timeSchema.describe('When the decision was made.'),

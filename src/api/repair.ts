@@ -4,7 +4,7 @@
 import { z } from 'zod';
 import type { ControllerReason } from '../base/domain/reasons/controllers.ts';
 import { atomicList } from './rule.ts';
-import { durationFrom, reasonSchema, timeSchema } from './scalars.ts';
+import { durationFrom, reasonSchema, sentence, timeSchema } from './scalars.ts';
 
 /** Where an action names no `after`. */
 export const REPAIR_AFTER = '10m';
@@ -35,7 +35,6 @@ export const recoverQuorum = {
 } as const;
 
 const name = (description: string) => z.string().max(253).describe(description);
-const sentence = (description: string) => z.string().max(1024).describe(description);
 const texts = (description: string) =>
   atomicList(z.string().max(512), { max: 16 }).describe(description);
 

@@ -15,10 +15,12 @@ import { policyRefSchema, policyUidOf } from './policy-ref.ts';
 import { atomicList, immutable } from './rule.ts';
 import {
   conditionsSchema,
+  count,
   GROUP,
   type ObjectMeta,
   objectNameSchema,
   reasonSchema,
+  sentence,
   timeSchema,
   uidSchema,
   VERSION,
@@ -43,9 +45,7 @@ export const replicaHoldSpecSchema = immutable(
   }),
 );
 
-const count = (description: string) => z.int32().min(0).describe(description);
 const figure = (description: string) => z.number().min(0).describe(description);
-const sentence = (description: string) => z.string().max(1024).describe(description);
 
 const changeSchema = z.object({
   time: timeSchema.describe('When the decision was made.'),

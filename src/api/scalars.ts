@@ -161,3 +161,6 @@ export interface ObjectMeta {
   readonly labels?: Readonly<Record<string, string>>;
   readonly annotations?: Readonly<Record<string, string>>;
 }
+
+export const count = (description: string) => z.int32().min(0).describe(description);
+export const sentence = (description: string) => z.string().max(1024).describe(description);

@@ -2,6 +2,7 @@
 /**
  * Resolves the identity that telemetry claims against the pods of the API server. A mismatch is refused, not guessed.
  */
+
 import { dropOldest } from '../../base/domain/bounded-cache.ts';
 import type { UnixMs } from '../../base/domain/clock.ts';
 import {
@@ -9,6 +10,8 @@ import {
   type ContainerRef,
   containerKey,
   type ObjectDelta,
+  type WorkloadName,
+  workloadKey,
 } from '../../base/domain/entity.ts';
 import type { IdentityClaim } from '../../base/domain/identity-claim.ts';
 import type { DropReason } from './drop-reason.ts';
@@ -61,15 +64,6 @@ interface Pod {
   /** Key of its workload; empty: none. */
   readonly workload: string;
 }
-
-interface WorkloadName {
-  readonly namespace: string;
-  readonly kind: string;
-  readonly name: string;
-}
-
-const workloadKey = ({ namespace, kind, name }: WorkloadName): string =>
-  `${namespace}/${kind}/${name}`;
 
 /** Reference counts of the names that pods use. */
 class UseCounts {

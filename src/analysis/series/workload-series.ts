@@ -3,6 +3,7 @@
 
 import type { UnixMs } from '../../base/domain/clock.ts';
 import type { ContainerFacts } from '../../base/domain/entity.ts';
+import { type WorkloadName, workloadKey } from '../../base/domain/entity.ts';
 import type { Evidence } from '../../base/domain/evidence.ts';
 import {
   DETECTOR_LINES,
@@ -30,12 +31,8 @@ import { WindowStore } from '../windows/window-store.ts';
 import { WorkloadStore } from '../workloads/workload-store.ts';
 import { RequestHistory } from './request-history.ts';
 
-type WorkloadName = SeriesQuery['workload'];
-
 /** A workload whose requests no trigger reads is tracked for this long after the last query. */
 const QUERIED_MS = 600_000;
-
-const keyOf = ({ namespace, kind, name }: WorkloadName): string => `${namespace}/${kind}/${name}`;
 
 interface TrackedWorkload {
   readonly workload: WorkloadName;
@@ -120,7 +117,7 @@ export class WorkloadSeries {
     for (const { detector, subject, classification, measures } of evidence) {
       const line = DETECTOR_LINES.get(detector);
       if (line === undefined || subject.workload === null) continue;
-      const histories = this.#measures.read(keyOf(subject.workload), nowMs, () => new Map());
+      const histories = this.#measures.read(workloadKey(subject.workload), nowMs, () => new Map());
       const history = histories.get(line.quantity) ?? new MeasureHistory();
       histories.set(line.quantity, history);
       const isZero = line.isZeroIfAbsent === true && classification !== 'unknown';
@@ -146,11 +143,11 @@ export class WorkloadSeries {
     const pods = this.#pods.podsOf(workload);
     // Only existing workloads are tracked, so queries cannot make the map grow.
     if (pods.length > 0 && podUids === undefined) this.#track(workload, nowMs);
-    const requests = this.#tracked.peek(keyOf(workload))?.history.series(nowMs);
+    const requests = this.#tracked.peek(workloadKey(workload))?.history.series(nowMs);
     const containers = pods
       .filter((uid) => podUids?.includes(uid) ?? true)
       .flatMap((uid) => this.#pods.containersOf(uid));
-    const measured = [...(this.#measures.peek(keyOf(workload)) ?? [])].map(
+    const measured = [...(this.#measures.peek(workloadKey(workload)) ?? [])].map(
       ([quantity, history]): Line => ({ quantity, values: history.at(timesOf(grid), nowMs) }),
     );
     const rollout = this.#use(WorkloadStore).rolloutOf(this.#refOf(workload)?.uid ?? '');
@@ -194,7 +191,7 @@ export class WorkloadSeries {
 
   #track(workload: WorkloadName, nowMs: UnixMs): void {
     const create = () => ({ workload, history: new RequestHistory() });
-    this.#tracked.read(keyOf(workload), nowMs, create);
+    this.#tracked.read(workloadKey(workload), nowMs, create);
   }
 
   /** Bindings change with every pod, so they are resolved only when they are needed. */

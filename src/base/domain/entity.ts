@@ -126,3 +126,8 @@ export const serviceKey = ({ namespace, name }: Pick<ServiceFacts, 'namespace' |
 /** Names a container's life in maps: pod uid and container name. Joined, it is kept as one text and not as its parts. */
 export const containerKey = (podUid: string, container: string): string =>
   [podUid, container].join('/');
+
+export type WorkloadName = Pick<WorkloadRef, 'namespace' | 'kind' | 'name'>;
+
+export const workloadKey = ({ namespace, kind, name }: WorkloadName): string =>
+  `${namespace}/${kind}/${name}`;

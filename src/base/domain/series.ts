@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Values of one workload over time, for plots. No decision is based on them. */
 import type { UnixMs } from './clock.ts';
-import type { WorkloadRef } from './entity.ts';
+import type { WorkloadName } from './entity.ts';
 
 /** The most points of a series that one query returns. */
 export const MAX_POINTS = 300;
@@ -82,7 +82,7 @@ export interface Series extends Grid {
 
 /** Asks for the series of a workload. */
 export interface SeriesQuery extends Grid {
-  readonly workload: Pick<WorkloadRef, 'namespace' | 'kind' | 'name'>;
+  readonly workload: WorkloadName;
   /** Memory of these pods only; by default, of the containers that use the most. */
   readonly podUids?: readonly string[] | undefined;
 }

@@ -9,9 +9,9 @@ import { kinds } from './kinds.ts';
 import { leader } from './leader.ts';
 import { leftoverScaling } from './leftover-scaling.ts';
 import { metricsServer } from './metrics-server.ts';
+import { permissions } from './permissions.ts';
 import { prometheus } from './prometheus.ts';
 import { queries } from './queries.ts';
-import { rights } from './rights.ts';
 import { shards } from './shards.ts';
 import { telemetry } from './telemetry.ts';
 import { traces } from './traces.ts';
@@ -23,7 +23,7 @@ export const checks: readonly Check[] = [
   leader,
   shards,
   collector,
-  rights,
+  permissions,
   approvals,
   metricsServer,
   prometheus,

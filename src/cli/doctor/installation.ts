@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 import { BUILT_IN } from '../../kubernetes/client/resource.ts';
 import { textAt } from '../../kubernetes/objects/raw-json.ts';
-import type { Installation } from '../manifests/rights.ts';
+import type { Installation } from '../manifests/permissions.ts';
 import { DEFAULT_NAME, DEFAULT_PLACE, OWN_PODS } from '../operator-pages.ts';
 import { settingOf } from '../operator-pod.ts';
 import { installationOfPod, shardNamesOf } from '../shards.ts';

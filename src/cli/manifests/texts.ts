@@ -6,7 +6,7 @@ import { admissionPlace, admissionSpecs } from '../../control/change/approval/ad
 import { registered } from '../../control/registered.ts';
 import { DEFAULT_NAME, DEFAULT_PLACE } from '../operator-pages.ts';
 import { COLLECTOR } from './collector.ts';
-import { rightsObjects } from './rights.ts';
+import { permissionObjects } from './permissions.ts';
 
 type Options = Readonly<Record<string, unknown>>;
 
@@ -44,7 +44,7 @@ const approvals = (options: Options): string => {
 
 const permissions = (options: Options): string =>
   written(
-    rightsObjects({
+    permissionObjects({
       namespace: String(options['operator'] ?? DEFAULT_PLACE),
       account: String(options['account'] ?? DEFAULT_NAME),
       leaseName: String(options['leaseName'] ?? DEFAULT_NAME),

@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Keeps what a replay's objects and telemetry were at every time, so that the console can go back to any. */
+
 import type { AnalysisEngine } from '../../analysis/engine.ts';
 import type { AnalysisAnswer } from '../../base/domain/analysis.ts';
 import type { UnixMs } from '../../base/domain/clock.ts';
+import { workloadKey } from '../../base/domain/entity.ts';
 import {
   type Grid,
   gridOver,
@@ -45,9 +47,6 @@ interface Track {
   readonly first: number;
   readonly values: (number | null)[];
 }
-
-const keyOf = ({ namespace, kind, name }: SeriesQuery['workload']): string =>
-  `${namespace}/${kind}/${name}`;
 
 /** The history of one replay. */
 export class Tape {
@@ -94,10 +93,10 @@ export class Tape {
     const grid = { fromMs: fromMs + first * stepMs, stepMs, points: last - first + 1 };
     for (const { workload } of grid.points > 0 ? coverage : []) {
       const { series } = engine.query({ kind: 'series', workload, ...grid, nowMs });
-      for (const line of series.lines) this.#extend(keyOf(workload), line, first);
-      const known = this.#rolloutsMs.get(keyOf(workload)) ?? [];
+      for (const line of series.lines) this.#extend(workloadKey(workload), line, first);
+      const known = this.#rolloutsMs.get(workloadKey(workload)) ?? [];
       if (series.rolloutsMs)
-        this.#rolloutsMs.set(keyOf(workload), new Set([...known, ...series.rolloutsMs]));
+        this.#rolloutsMs.set(workloadKey(workload), new Set([...known, ...series.rolloutsMs]));
     }
   }
 
@@ -116,7 +115,7 @@ export class Tape {
   /** Answers a query with the samples up to a time, including those of pods that were gone by then. */
   seriesAt(query: SeriesQuery, atMs: UnixMs): Series {
     const { fromMs, stepMs } = this.#grid;
-    const lines = [...(this.#tracks.get(keyOf(query.workload))?.values() ?? [])]
+    const lines = [...(this.#tracks.get(workloadKey(query.workload))?.values() ?? [])]
       .filter(
         ({ line }) => line.podUid === undefined || (query.podUids?.includes(line.podUid) ?? true),
       )
@@ -129,7 +128,7 @@ export class Tape {
       .filter(hasValues);
     const peak = ({ values }: Line): number => Math.max(...values.map((value) => value ?? 0));
     const memory = lines.filter(({ quantity }) => quantity === 'memory');
-    const rollouts = [...(this.#rolloutsMs.get(keyOf(query.workload)) ?? [])].filter(
+    const rollouts = [...(this.#rolloutsMs.get(workloadKey(query.workload)) ?? [])].filter(
       (ms) => ms <= atMs,
     );
     return {

@@ -1,18 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 /** JSON patches as the API server applies them. */
+
 import type { ApiRequest } from '../../base/domain/cluster.ts';
+import { isRecord } from '../../base/domain/json.ts';
 import { type Answer, refuse } from './answers.ts';
 import { type Preconditions, preconditionsHold } from './preconditions.ts';
 
 type Json = Record<string, unknown>;
 
-const isObject = (value: unknown): value is Json =>
-  typeof value === 'object' && value !== null && !Array.isArray(value);
-
 /** Applies a merge patch (RFC 7396) to a copy. */
 export const mergePatch = (target: unknown, patch: unknown): unknown => {
-  if (!isObject(patch)) return patch;
-  const result: Json = isObject(target) ? { ...target } : {};
+  if (!isRecord(patch)) return patch;
+  const result: Json = isRecord(target) ? { ...target } : {};
   for (const [key, value] of Object.entries(patch)) {
     if (value === null) delete result[key];
     else if (value !== undefined) result[key] = mergePatch(result[key], value);
@@ -27,7 +26,7 @@ class FailedTest extends Error {}
 
 const parentOf = (root: unknown, tokens: readonly string[]): Json =>
   tokens.slice(0, -1).reduce<unknown>((value, token) => {
-    if (!isObject(value) && !Array.isArray(value)) throw new FailedTest('no such path');
+    if (!isRecord(value) && !Array.isArray(value)) throw new FailedTest('no such path');
     return (value as Json)[token];
   }, root) as Json;
 
@@ -61,7 +60,7 @@ const jsonPatch = (target: unknown, operations: readonly Operation[]): unknown =
   for (const operation of operations) {
     const tokens = operation.path.split('/').slice(1).map(unescapeToken);
     const parent = parentOf(result, tokens);
-    if (!isObject(parent) && !Array.isArray(parent)) throw new FailedTest(operation.path);
+    if (!isRecord(parent) && !Array.isArray(parent)) throw new FailedTest(operation.path);
     apply(parent, tokens.at(-1) ?? '', operation);
   }
   return result;

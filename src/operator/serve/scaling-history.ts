@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
+
 import type { ReplicaHold } from '../../api/replica-hold.ts';
 import type { UnixMs } from '../../base/domain/clock.ts';
+import { workloadKey } from '../../base/domain/entity.ts';
 import { hasValues, type Line, type SeriesQuery, timesOf } from '../../base/domain/series.ts';
 
 const QUANTITIES = ['demand', 'forecast', 'replicas', 'wanted'] as const;
@@ -16,9 +18,6 @@ interface Period {
   readonly values: readonly (number | undefined)[];
 }
 
-const keyOf = ({ namespace, kind, name }: SeriesQuery['workload']): string =>
-  `${namespace}/${kind}/${name}`;
-
 /** Demand, forecast and replicas over time, from the statuses of ReplicaHolds: so every replica has them. */
 export class ScalingHistory {
   #periods = new Map<string, Period[]>();
@@ -30,7 +29,7 @@ export class ScalingHistory {
     this.#sampledMs = nowMs;
     const next = new Map<string, Period[]>();
     for (const { metadata, spec, status } of holds) {
-      const key = keyOf({ ...spec.workload, namespace: metadata.namespace });
+      const key = workloadKey({ ...spec.workload, namespace: metadata.namespace });
       if (status === undefined || next.has(key)) continue;
       const { demand, replicas, wanted } = status;
       const values = [demand?.present, demand?.expected, replicas, wanted];
@@ -47,7 +46,7 @@ export class ScalingHistory {
 
   /** Returns the lines of a workload; none if no policy scales it. */
   read(query: SeriesQuery): readonly Line[] {
-    const periods = this.#periods.get(keyOf(query.workload)) ?? [];
+    const periods = this.#periods.get(workloadKey(query.workload)) ?? [];
     const found = timesOf(query).map((timeMs) =>
       periods.findLast(({ fromMs, untilMs }) => fromMs <= timeMs && timeMs < untilMs + SAMPLE_MS),
     );

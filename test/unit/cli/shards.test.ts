@@ -6,7 +6,7 @@ import { collector } from '../../../src/cli/doctor/collector.ts';
 import { installationOf } from '../../../src/cli/doctor/installation.ts';
 import { leader as leaderCheck } from '../../../src/cli/doctor/leader.ts';
 import { shards } from '../../../src/cli/doctor/shards.ts';
-import { grantsOf, resourceNames } from '../../../src/cli/manifests/rights.ts';
+import { grantsOf, resourceNames } from '../../../src/cli/manifests/permissions.ts';
 import { mergePages } from '../../../src/cli/merge-pages.ts';
 import { askOneReplica, askOperator } from '../../../src/cli/operator-pages.ts';
 import { operatorState } from '../../../src/cli/operator-state.ts';

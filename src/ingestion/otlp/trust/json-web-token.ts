@@ -1,10 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 import { verify } from 'node:crypto';
-import { parseJson } from '../../../base/domain/json.ts';
+import { type Fields, parseJson } from '../../../base/domain/json.ts';
 import type { SigningAlgorithm, SigningKey } from './issuer-keys.ts';
-
-/** The fields of a JSON object, none of which can be relied on. */
-export type Fields = Readonly<Record<string, unknown>>;
 
 /** A signed token (RFC 7515, compact form) as its sender wrote it: nothing of it is proven yet. */
 export interface JsonWebToken {

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 import type { UnixMs } from '../../../base/domain/clock.ts';
-import type { Fields } from './json-web-token.ts';
+import { type Fields, isRecord } from '../../../base/domain/json.ts';
 
 /** A ServiceAccount. */
 export interface ServiceAccount {
@@ -26,14 +26,12 @@ const NAME = /^[a-z0-9]([-.a-z0-9]{0,251}[a-z0-9])?$/;
 const millisOf = (seconds: unknown): UnixMs =>
   typeof seconds === 'number' ? seconds * 1_000 : Number.NaN;
 
-const isFields = (value: unknown): value is Fields => typeof value === 'object' && value !== null;
-
 const isNamed = (value: unknown): value is Fields & { readonly name: string } =>
-  isFields(value) && typeof value['name'] === 'string' && typeof value['uid'] === 'string';
+  isRecord(value) && typeof value['name'] === 'string' && typeof value['uid'] === 'string';
 
 /** Reads the account; `null` unless all that names it agrees. */
 const accountOf = ({ sub, 'kubernetes.io': bound }: Fields): ServiceAccount | null => {
-  if (!isFields(bound)) return null;
+  if (!isRecord(bound)) return null;
   const { namespace, serviceaccount, pod } = bound;
   if (typeof namespace !== 'string' || !NAMESPACE.test(namespace)) return null;
   if (!isNamed(serviceaccount) || !NAME.test(serviceaccount.name)) return null;

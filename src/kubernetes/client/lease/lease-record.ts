@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
+
 import type { UnixMs } from '../../../base/domain/clock.ts';
+import { isRecord } from '../../../base/domain/json.ts';
 import type { KubeObject } from '../resource.ts';
 
 /** Annotation of the Lease that holds the fencing epoch, a decimal number. */
@@ -25,9 +27,6 @@ export interface LeaseRecord {
   /** Differs when anything in it changed that its holder writes; renewals do. */
   readonly fingerprint: string;
 }
-
-const isRecord = (value: unknown): value is Readonly<Record<string, unknown>> =>
-  typeof value === 'object' && value !== null && !Array.isArray(value);
 
 const wholeNumber = (value: unknown): number | null =>
   typeof value === 'number' && Number.isSafeInteger(value) && value >= 0 ? value : null;

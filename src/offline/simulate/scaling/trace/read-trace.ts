@@ -3,6 +3,7 @@
  * Reads the demand of a service from a CSV file, as Grafana, Prometheus or a spreadsheet write it: one column
  * of times and one of requests a second. What a file leaves open is asked, not guessed.
  */
+import { decodeText } from '../../../../base/domain/decode-text.ts';
 import { counted } from '../../../../base/domain/format.ts';
 import { readFigure, secondsInHeader, styleOf, TraceError } from './figures.ts';
 import { readTimes } from './times.ts';
@@ -64,20 +65,12 @@ const splitTable = (text: string, separator: string): TableRow[] => {
   return rows;
 };
 
-/** Gives the text of a file; what spreadsheets save as UTF-16 has a mark at its start. */
-const decodeText = (bytes: Uint8Array): string => {
-  const isWide =
-    (bytes[0] === 0xff && bytes[1] === 0xfe) || (bytes[0] === 0xfe && bytes[1] === 0xff);
-  const encoding = isWide ? (bytes[0] === 0xff ? 'utf-16le' : 'utf-16be') : 'utf-8';
-  return (
-    new TextDecoder(encoding)
-      .decode(bytes)
-      .normalize('NFKC')
-      .replace(/\r\n?/g, '\n')
-      // The fence of a copied block, and the line that tells Excel the separator.
-      .replace(/^(?:```.*|"?sep=.?"?)$/gim, '')
-  );
-};
+const plainText = (bytes: Uint8Array): string =>
+  decodeText(bytes)
+    .normalize('NFKC')
+    .replace(/\r\n?/g, '\n')
+    // The fence of a copied block, and the line that tells Excel the separator.
+    .replace(/^(?:```.*|"?sep=.?"?)$/gim, '');
 
 interface Table {
   readonly separator: string;
@@ -235,7 +228,7 @@ const isCounter = (header: string): boolean =>
 
 /** Reads a file. @throws {TraceError} with what a person can do about it */
 export const readTrace = (bytes: Uint8Array, options: TraceOptions = {}): Trace => {
-  const table = tableOf(decodeText(bytes));
+  const table = tableOf(plainText(bytes));
   if (table.rows.length < LEAST_ROWS) {
     throw new TraceError(
       `a trace needs a column of times, one of requests per second, and at least ${LEAST_ROWS} rows; ${table.rows.length} such rows were found`,

@@ -54,7 +54,7 @@ export const grantsOf = ({
       ];
 
 /** Makes a role and its binding for each place. */
-export const rightsObjects = (installation: Installation): readonly object[] => {
+export const permissionObjects = (installation: Installation): readonly object[] => {
   const { namespace: operator, account } = installation;
   const apiVersion = 'rbac.authorization.k8s.io/v1';
   return grantsOf(installation).flatMap(({ namespace, grants }) => {

@@ -5,7 +5,7 @@ import type { KubeObject } from '../../kubernetes/client/resource.ts';
 import { at, textAt } from '../../kubernetes/objects/raw-json.ts';
 import type { Grant } from '../../operator/rbac.ts';
 import { KINDS } from '../kinds.ts';
-import { grantsOf, type Installation, resourceNames } from '../manifests/rights.ts';
+import { grantsOf, type Installation, resourceNames } from '../manifests/permissions.ts';
 import type { Check, Finding, Patient } from './check.ts';
 import { applying, installationOf } from './installation.ts';
 
@@ -70,8 +70,7 @@ const ofPolicies = async ({ cluster }: Patient): Promise<readonly Finding[]> => 
   return [...findings('problem', deniedNow), ...findings('warning', neededToAct)];
 };
 
-/** Looks which rights are missing. */
-export const rights: Check = async (patient) => {
+export const permissions: Check = async (patient) => {
   const installation = await installationOf(patient);
   const all = grantsOf(installation).flatMap(({ namespace, grants }) =>
     grants.flatMap((grant) => grant.verbs.map((verb) => ({ grant, verb, namespace }))),
