@@ -37,6 +37,8 @@ export interface Action {
   readonly freesPod: boolean;
   /** The events that make the pod's memory grow, leaks or not. */
   readonly growths: readonly number[];
+  /** How long a pod of the deployed template takes to start. */
+  readonly startS: number;
   readonly record: HealingAction;
 }
 
@@ -97,6 +99,7 @@ export class Recorder {
       record,
       service: record.spec.workload.name,
       pod: record.spec.target.name,
+      startS: this.#world.deployed(record.spec.workload.name).startS,
       ...('ends' in before ? before : this.#truthOfRollback(name, before)),
     });
     return answer;

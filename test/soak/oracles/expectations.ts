@@ -167,8 +167,15 @@ export const isMaskedRollout = ({ episode, schedule }: Plan, event: Scheduled): 
   );
 };
 
-/** Healthy memory without a declared ceiling rises until less than twice the replacement time is left. */
-export const isMaskedCache = ({ episode }: Plan, { kind, spec, size, forS }: Scheduled): boolean =>
+/**
+ * Healthy memory without a declared ceiling rises until less than twice the replacement time is left.
+ * @param startS how long a replacement takes to start, which a release may have changed
+ */
+export const isMaskedCache = (
+  { episode }: Plan,
+  { kind, spec, size, forS }: Scheduled,
+  startS = spec.startS,
+): boolean =>
   kind === 'cache-fills' &&
   spec.ceiling === null &&
-  ((1 - size) / (size - spec.usualMemory)) * forS < 2 * replacementS(episode, spec);
+  ((1 - size) / (size - spec.usualMemory)) * forS < 2 * replacementS(episode, { ...spec, startS });

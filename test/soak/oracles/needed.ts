@@ -6,7 +6,7 @@ import { type Oracle, type Run, timeOf } from './oracle.ts';
 /** From the start of a replacement until the old pod is gone, at most. */
 const REPLACING_S = 90;
 
-const isApart = (run: Run, { type, service, atS, growths }: Action): boolean => {
+const isApart = (run: Run, { type, service, atS, growths, startS }: Action): boolean => {
   if (type === 'rollback')
     return run.schedule.some(
       (event) =>
@@ -29,7 +29,7 @@ const isApart = (run: Run, { type, service, atS, growths }: Action): boolean => 
     (each) => each.service === service && each.atS >= atS && each.atS <= atS + REPLACING_S,
   );
   return (
-    growths.some((index) => isMaskedCache(run, run.schedule[index]!)) &&
+    growths.some((index) => isMaskedCache(run, run.schedule[index]!, startS)) &&
     !(losesRequests && hasProbe && !isDisturbed)
   );
 };
