@@ -109,18 +109,24 @@ const changedCaller = toCaller((ofCall, { caller, callee }, { changes }) => {
   );
 });
 
+const FAILURES: readonly Family[] = ['failing', 'failedCalls', 'unreachable'];
+
 /**
- * A failing callee may respond with any code, such as 404 for every database error. The caller's failure is then not
- * its own, unless a change may have made it send wrong requests.
+ * A callee that fails, or whose own calls do, may respond with any code, such as 404 for every database error. The
+ * caller's failure is then not its own, unless a change may have made it send wrong requests.
  */
-const rejectedCalls: Rule = (findings, { changes }) => {
+const rejectedCalls: Rule = (findings, { changes, calls }) => {
   const at = byService(findings);
+  const failuresOf = (callee: Party): readonly Finding[] => [
+    ...(at.get(callee) ?? []).filter(({ family }) => FAILURES.includes(family)),
+    ...[...(calls.get(callee) ?? [])]
+      .flatMap((each) => at.get(each) ?? [])
+      .filter(({ family }) => family === 'unavailable'),
+  ];
   return findings.map((each) => {
     const isInherited =
       each.rejectedBy !== undefined &&
-      at
-        .get(each.rejectedBy)
-        ?.some((other) => other.family === 'failing' && isTogether(other, each)) &&
+      failuresOf(each.rejectedBy).some((other) => isTogether(other, each)) &&
       !isBehind([each], changes.get(each.at));
     return isInherited ? { ...each, family: 'failing' } : each;
   });

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Finds the changes that may have caused a fault. A needless rollback does harm, so timing alone is not enough. */
+import type { UnixMs } from '../../base/domain/clock.ts';
 import type { Change } from '../signals/changes.ts';
 import { type Family, type Finding, natureOf } from './finding.ts';
 
@@ -40,6 +41,12 @@ const followsNewPods = (
   );
 };
 
+/** Returns whether a change came shortly before a fault. */
+export const precedes = (
+  { kind, atMs, earliestMs = atMs, lagMs = 0 }: Change,
+  onsetMs: UnixMs,
+): boolean => earliestMs <= onsetMs + AFTER_MS[kind] && atMs + lagMs >= onsetMs - BEFORE_MS;
+
 /**
  * Returns the changes that may have caused the findings, newest first.
  * @param goodStart the evidence that clears a release
@@ -50,13 +57,17 @@ export const changesBehind = (
   goodStart = GOOD_START,
 ): readonly Change[] => {
   const onsetMs = Math.min(...findings.map((each) => each.onsetMs));
+  // An older and lesser change of the service, such as a new log line, must not hide the setting behind its failures.
+  const clearestMs = Math.min(
+    ...findings.filter(({ family }) => family === findings[0]?.family).map((each) => each.onsetMs),
+  );
   const isTransitDelay = findings.every(({ family }) => family === 'network');
   const near = changes.filter((change) => {
-    const { kind, atMs, lagMs = 0 } = change;
+    const { kind } = change;
     // Too few pods make requests queue, but no release increases the transit time.
     if (isTransitDelay && kind !== 'Scaling') return false;
     if (kind === 'Rollout' && !followsNewPods(findings, change, goodStart)) return false;
-    return atMs <= onsetMs + AFTER_MS[kind] && atMs + lagMs >= onsetMs - BEFORE_MS;
+    return precedes(change, onsetMs) || (kind === 'Configuration' && precedes(change, clearestMs));
   });
   const isRolling = near.some(({ kind }) => kind === 'Rollout');
   return near

@@ -2,6 +2,7 @@
 /** Safety rules that keep a suspect from being named as the root cause, whatever its rank. None is fitted. */
 
 import type { FaultKind, Party } from '../../base/domain/disturbance.ts';
+import { isTogether } from './affected-service.ts';
 import { isBehind } from './blame.ts';
 import type { Candidate } from './candidates.ts';
 import { waitsOf } from './explained.ts';
@@ -111,6 +112,23 @@ const wrongAnswer: DoubtCheck = ({ party, leading }) => {
   };
 };
 
+/** An error code such as 404 blames the request. But a callee that has begun to work differently may be wrong itself. */
+const wrongCode: DoubtCheck = ({ party, leading, below, situation: { changes } }) => {
+  const [first] = leading;
+  const callee = below.find((each) => each.party === first?.rejectedBy);
+  const hasChanged = callee?.findings.some(
+    (each) =>
+      first !== undefined &&
+      ['form', 'logs', 'failure'].includes(natureOf(each)) &&
+      isTogether(each, first),
+  );
+  return callee && hasChanged && !isBehind(leading, changes.get(party))
+    ? {
+        reason: `its requests fail after an error code from ${callee.party.name}, which has changed too`,
+      }
+    : null;
+};
+
 /** A change that caused the wait is still named, since undoing it does not needlessly restart a waiting pod. */
 const waits: DoubtCheck = ({ party, leading, situation: { waiting, changes } }) =>
   waiting?.has(party) && !isBehind(leading, changes.get(party))
@@ -156,6 +174,7 @@ export const DOUBTS: Readonly<Record<string, DoubtCheck>> = {
   stillRuns,
   unreachable,
   wrongAnswer,
+  wrongCode,
   waits,
   queued,
   harmless,

@@ -50,6 +50,8 @@ export interface Situation {
   /** When each service last sent telemetry. */
   readonly aliveMs: ReadonlyMap<Party, UnixMs>;
   readonly changes: ReadonlyMap<Party, readonly Change[]>;
+  /** The flags that changed or appeared at each service, whether or not it is affected. */
+  readonly flags?: ReadonlyMap<Party, readonly Change[]>;
   /** The last release of each service that has had one. */
   readonly releases?: ReadonlyMap<Party, ReleaseFacts>;
   /** Services that may only be waiting in a deadlock. */
@@ -154,7 +156,7 @@ const SCALED_MS = 90_000;
 
 /**
  * Returns the callees that a finding shows to fail. A connection that fails often has no span: then it may be to any
- * callee that was scaled at that time.
+ * callee that was scaled at that time, or it shows only as a call that requests no longer have.
  */
 const failedCallees = (
   { family, at, call, onsetMs, isCounted }: Finding,
@@ -163,8 +165,8 @@ const failedCallees = (
 ): readonly Party[] => {
   if (family === 'silence' || family === 'refused') return [at];
   if (family === 'failedCalls' && isCounted) return call === undefined ? [] : [call.callee];
-  if (family !== 'unreachable') return [];
-  return [...(calls.get(at) ?? [])].filter((callee) =>
+  const lacking = family === 'form' && call !== undefined ? [call.callee] : [];
+  return (family === 'unreachable' ? [...(calls.get(at) ?? [])] : lacking).filter((callee) =>
     flows.changes
       .of(callee)
       .some(({ kind, atMs }) => kind === 'Scaling' && Math.abs(atMs - onsetMs) <= SCALED_MS),
@@ -222,6 +224,11 @@ export const situationOf = (use: Use, nowMs: UnixMs): Situation => {
     waiting: new Set(parties.filter((party) => mayOnlyWait(party, use(WaitStore), nowMs))),
     traffic: flows.signals.traffic(),
     aliveMs: new Map([...flows.parties.all()].map((party) => [party, party.aliveMs])),
+    flags: new Map(
+      [...flows.parties.all()]
+        .map((party) => [party, flows.changes.flagsOf(party)] as const)
+        .filter(([, { length }]) => length > 0),
+    ),
     changes: new Map(
       parties.map((party) => [
         party,

@@ -3,6 +3,7 @@
 import type { Party, Sign, Suspect } from '../../base/domain/disturbance.ts';
 import type { ServiceInGraph } from './affected-service.ts';
 import { changesBehind } from './blame.ts';
+import { describeChanges } from './change-signs.ts';
 import {
   type Family,
   type Finding,
@@ -79,23 +80,10 @@ const suspectedRelease = (
 };
 
 export const suspectOf = (candidate: ServiceInGraph): Omit<Suspect, 'probability'> => {
-  const { party, findings, leading, onsetMs } = candidate;
+  const { party, findings, leading } = candidate;
   const fault = kindOf(candidate);
   const { kind, surge, changes } = fault;
-  const [change, ...earlier] = changes;
-  // A release often comes with a configuration change, and the user should see both.
-  const changed = [change, earlier.find((each) => each.kind !== change?.kind)]
-    .filter((each) => each !== undefined)
-    .map(({ text, atMs }) => {
-      const seconds = Math.max(0, Math.round((onsetMs - atMs) / 1_000));
-      const namespace = party.workload?.namespace;
-      return signOf({
-        at: party,
-        namespace,
-        text: `${text} ${seconds} s before the fault`,
-        traceIds: [],
-      });
-    });
+  const { signs: changed, flag } = describeChanges(candidate, changes);
   const families = [...new Set(leading.map(({ family }) => family))];
   const first = families.flatMap((family) =>
     clearest(leading.filter((each) => each.family === family)),
@@ -114,6 +102,7 @@ export const suspectOf = (candidate: ServiceInGraph): Omit<Suspect, 'probability
   const release = suspectedRelease(candidate, fault);
   return {
     ...(release && { release }),
+    ...(flag && { flag }),
     party: plain(party),
     podUid: onlyPod(leading),
     kind,

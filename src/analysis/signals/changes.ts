@@ -3,9 +3,9 @@
 import type { UnixMs } from '../../base/domain/clock.ts';
 import type { Party } from '../../base/domain/disturbance.ts';
 import type { ToldChange } from '../../base/domain/telemetry.ts';
+import { FlagVariants, type Flip } from './flag-variants.ts';
 
 const MAX_CHANGES = 8;
-const MAX_VARIANTS = 32;
 /** A replica count that lasted less than this was part of a rollout or a replacement. */
 const STEADY_MS = 120_000;
 
@@ -15,6 +15,10 @@ export interface Change {
   readonly atMs: UnixMs;
   /** How much later the change may take effect. */
   readonly lagMs?: number;
+  /** It was seen at `atMs`, but may have been made since this time. */
+  readonly earliestMs?: UnixMs;
+  /** The feature flag that changed. */
+  readonly flag?: Pick<Flip, 'key' | 'from'>;
   /** A clause for use in a sentence. */
   readonly text: string;
   /** When the change's first pod became Ready; missing: none has. */
@@ -27,9 +31,19 @@ export interface Change {
 
 interface ChangeHistory {
   changes: readonly Change[];
-  readonly variants: ToldChange[];
+  /** Flags that were evaluated for the first time. */
+  newFlags: readonly Change[];
+  readonly variants: FlagVariants;
   replicas: { readonly count: number; readonly sinceMs: UnixMs };
 }
+
+const changeOf = ({ key, from, to, earliestMs }: Flip, atMs: UnixMs): Change => {
+  const change = { kind: 'Configuration', atMs, flag: { key, from } } as const;
+  if (earliestMs === undefined)
+    return { ...change, text: `its flag ${key} was first evaluated${to ? `, to ${to},` : ''}` };
+  const text = `its flag ${key} changed${from ? ` from ${from}` : ''}${to ? ` to ${to}` : ''}`;
+  return { ...change, earliestMs, text };
+};
 
 /** The newest changes of each service, garbage-collected with it. */
 export class Changes {
@@ -46,19 +60,28 @@ export class Changes {
     history.changes = [...changes, ...history.changes].slice(-MAX_CHANGES);
   }
 
-  /** A flag evaluation counts as a change when a known flag has a variant that it has not had before. */
-  noteEvent(service: Party, event: ToldChange, atMs: UnixMs): void {
+  /**
+   * Its flags that changed, or were evaluated for the first time. Clients cache a flag until it changes, so a flag
+   * server may see it only then. But that is too little to blame it.
+   */
+  flagsOf(service: Party): readonly Change[] {
+    const { changes = [], newFlags = [] } = this.#histories.get(service) ?? {};
+    return [...changes.filter(({ flag }) => flag !== undefined), ...newFlags];
+  }
+
+  /** Records a change of configuration, or the evaluation of a flag. */
+  noteEvent(service: Party, { flag: key, variant }: ToldChange, atMs: UnixMs): void {
     const history = this.#historyOf(service);
-    const { flag, variant } = event;
-    if (variant !== undefined) {
-      const known = history.variants.filter((each) => each.flag === flag);
-      if (history.variants.length >= MAX_VARIANTS || known.some((each) => each.variant === variant))
-        return;
-      history.variants.push(event);
-      if (known.length === 0) return;
+    const change = { kind: 'Configuration', atMs } as const;
+    if (key === undefined) this.#add(history, { ...change, text: 'its configuration changed' });
+    else if (variant === undefined)
+      this.#add(history, { ...change, flag: { key }, text: `its flag ${key} changed` });
+    else {
+      const flip = history.variants.note(key, variant, atMs);
+      if (flip?.earliestMs !== undefined) this.#add(history, changeOf(flip, atMs));
+      else if (flip)
+        history.newFlags = [...history.newFlags, changeOf(flip, atMs)].slice(-MAX_CHANGES);
     }
-    const text = flag === undefined ? 'its configuration changed' : `its flag ${flag} changed`;
-    this.#add(history, { kind: 'Configuration', atMs, text });
   }
 
   /** Records how many pods a service has. */
@@ -70,7 +93,7 @@ export class Changes {
     if (count > before.count)
       history.changes = history.changes.filter(({ kind }) => kind !== 'Scaling');
     else if (nowMs - before.sinceMs >= STEADY_MS) {
-      const text = `its pods went from ${before.count} to ${count}`;
+      const text = `it went from ${before.count} to ${count} pods`;
       this.#add(history, { kind: 'Scaling', atMs: nowMs, text });
     }
   }
@@ -82,7 +105,8 @@ export class Changes {
   #historyOf(service: Party): ChangeHistory {
     const history = this.#histories.get(service) ?? {
       changes: [],
-      variants: [],
+      newFlags: [],
+      variants: new FlagVariants(),
       replicas: { count: 0, sinceMs: 0 },
     };
     this.#histories.set(service, history);

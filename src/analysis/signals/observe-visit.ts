@@ -128,7 +128,7 @@ export const observeVisit = (visit: Visit<TraceSpan>, scene: VisitContext): void
   if (isTimed(entry) && calls.every(({ step, answer }) => isTimed(answer ?? step)))
     observeTime(entry, calls, hasFailedCall, scene);
   // A failed request skips steps, and the failure is evidence enough.
-  if (hasFailedCall || entry.isFailed || isAbandoned) return;
+  if (hasFailedCall || entry.isFailed || isAbandoned || scene.isPartial) return;
   observeLastCall(calls, scene);
   observeForm(visit, calls, scene);
 };

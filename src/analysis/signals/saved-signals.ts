@@ -63,6 +63,14 @@ const pattern = z.object({
   usualTimes: amount,
 });
 
+const change = z.object({
+  kind: z.enum(['Configuration', 'Scaling']),
+  atMs: timeMs,
+  earliestMs: timeMs.exactOptional(),
+  flag: z.object({ key: text, from: text.optional() }).exactOptional(),
+  text,
+});
+
 export const savedSignalsSchema = z.object({
   parties: list(service),
   operations: list(operation),
@@ -75,7 +83,7 @@ export const savedSignalsSchema = z.object({
       patterns: list(pattern, 256),
     })
     .optional(),
-  changes: list(z.object({ kind: z.enum(['Configuration', 'Scaling']), atMs: timeMs, text }), 64),
+  changes: list(change, 64),
   basis: text.optional(),
 });
 
@@ -84,7 +92,7 @@ export interface SavedSignals {
   readonly parties: readonly SavedService[];
   readonly operations: readonly SavedOperation[];
   readonly logs?: SavedServiceLogs | undefined;
-  readonly changes: readonly Pick<Change, 'kind' | 'atMs' | 'text'>[];
+  readonly changes: readonly Pick<Change, 'kind' | 'atMs' | 'earliestMs' | 'flag' | 'text'>[];
   /** The basis on which its load was counted. */
   readonly basis?: string | undefined;
 }

@@ -125,6 +125,7 @@ export class SignalStore {
   readonly #lines = new Map<KnownService, number>();
   #hasCalls = false;
   #nowMs: UnixMs = 0;
+  #firstBatchMs: UnixMs | undefined;
   readonly #isSweepDue = throttle(SWEEP_MS);
 
   constructor(options: SignalStoreOptions) {
@@ -148,6 +149,7 @@ export class SignalStore {
   /** Begins a batch, and ingests everything but its spans. */
   ingest(batch: Batch, nowMs: UnixMs): void {
     this.#nowMs = nowMs;
+    this.#firstBatchMs ??= nowMs;
     this.#origins.clear();
     for (const { claim, timeMs, ...change } of batch.changes ?? []) {
       const service = this.#originOf(claim)?.service;
@@ -319,7 +321,8 @@ export class SignalStore {
       const operation = this.signals.operation(place, name, this.#nowMs);
       if (operation === null) continue;
       const witness = { timeMs, podUid, release, traceId: trace.id };
-      this.#visits.push({ visit, operation, witness, lines, peerOf: this.#peerOf });
+      const isPartial = startMs < (this.#firstBatchMs ?? 0);
+      this.#visits.push({ visit, operation, witness, lines, isPartial, peerOf: this.#peerOf });
     }
     if (this.#visits.length >= VISITS_AT_ONCE) this.#observeVisits();
   }

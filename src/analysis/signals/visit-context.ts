@@ -11,6 +11,8 @@ export interface VisitContext {
   readonly witness: ObservationSource;
   /** The lines that were logged in each span. */
   readonly lines: ReadonlyMap<number, readonly TraceLine[]>;
+  /** It began before the analysis did, so some of its spans and log lines were exported too early to be seen. */
+  readonly isPartial?: boolean;
   /** The callee that a span's attributes name. */
   readonly peerOf: (span: TraceSpan) => KnownService | null;
 }

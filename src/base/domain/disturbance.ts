@@ -86,6 +86,8 @@ export interface Suspect {
   readonly signs: readonly Sign[];
   /** Present while its last release may be the cause. */
   readonly release?: ReleaseEvidence;
+  /** A feature flag of its namespace that changed just before the fault, with its previous variant if that is known. */
+  readonly flag?: { readonly key: string; readonly from?: string | undefined };
 }
 
 /** Somebody whose trouble the first suspect explains. Its text says what it suffers, in a clause with figures. */
@@ -149,9 +151,10 @@ const withheld = ({ namespace }: Quote): string =>
  * from another namespace. Whatever is written into an object, an Event or a notification must pass through this.
  */
 export const visibleIn = (namespace: string, found: Disturbance): Disturbance => {
-  const visible = ({ release, ...suspect }: Suspect): Suspect => ({
+  const visible = ({ release, flag, ...suspect }: Suspect): Suspect => ({
     ...suspect,
     ...(release && suspect.party.workload?.namespace === namespace && { release }),
+    ...(flag && suspect.party.workload?.namespace === namespace && { flag }),
     signs: suspect.signs.map((sign) =>
       sign.namespace === namespace
         ? sign

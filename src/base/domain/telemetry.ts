@@ -230,7 +230,7 @@ export type LogLevel = 'info' | 'warning' | 'error';
 /** What an event says of the configuration. */
 export interface ToldChange {
   readonly flag?: string | undefined;
-  /** What the flag was evaluated to; missing: the event tells of a change itself. */
+  /** What the flag was evaluated to, or `#` and a hash if that may not be shown; missing: the event is the change. */
   readonly variant?: string;
 }
 

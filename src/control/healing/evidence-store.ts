@@ -4,6 +4,7 @@ import type { Incident } from '../../api/incident.ts';
 import { policyUidOf } from '../../api/policy-ref.ts';
 import { type Evidence, subjectKey } from '../../base/domain/evidence.ts';
 import { sharingParts } from '../../base/domain/shared-parts.ts';
+import { symptomUidOf } from '../incidents/new-incident.ts';
 
 /** What a policy watches. Evidence about anything else is outdated. */
 export interface WatchedSubjects {
@@ -105,7 +106,7 @@ export class EvidenceStore {
   recalled(incident: Incident, triggers: readonly { readonly name: string }[]): Evidence | null {
     const { spec } = incident;
     const rows = triggers.map(({ name: trigger }) =>
-      this.about({ ...incident, spec: { ...spec, trigger } }, spec.subject.workload.uid),
+      this.about({ ...incident, spec: { ...spec, trigger } }, symptomUidOf(incident)),
     );
     const isRecorded = ({ quantity }: Evidence): boolean =>
       incident.status?.evidence?.some((row) => row.quantity === quantity) === true;

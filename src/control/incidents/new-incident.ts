@@ -4,14 +4,14 @@
  * crash or a change of leader cannot open a second Incident for the same problem.
  */
 import type { HealingPolicy } from '../../api/healing-policy.ts';
-import { REQUEST_CAUSES, type Violation } from '../../api/incident.ts';
+import { type Incident, REQUEST_CAUSES, type Violation } from '../../api/incident.ts';
 import type { InvariantSpec } from '../../api/invariant-spec.ts';
 import { policyRefOf } from '../../api/policy-ref.ts';
 import type { ReplicaHold } from '../../api/replica-hold.ts';
 import { API_VERSION } from '../../api/scalars.ts';
 import { timeText } from '../../base/domain/clock.ts';
 import type { WorkloadRef } from '../../base/domain/entity.ts';
-import { beganAtMs } from '../../base/domain/evidence.ts';
+import { beganAtMs, subjectKey } from '../../base/domain/evidence.ts';
 import { hashName } from '../../base/domain/hash-name.ts';
 import type { Diagnosis } from '../../base/domain/healing.ts';
 
@@ -21,6 +21,8 @@ interface TriggerFired {
   readonly policy: HealingPolicy;
   readonly diagnosis: Diagnosis;
   readonly restartCount: number;
+  /** The workload that causes the symptom, if the Incident is about that one. */
+  readonly cause?: WorkloadRef | undefined;
 }
 
 /** An InvariantSpec does not hold for a workload. */
@@ -58,6 +60,13 @@ const labelsOf = (policyUid: string, detector: string) => ({
   'homeostat.dev/detector': detector,
 });
 
+/** On an Incident about a cause for which no trigger fires: the workload whose symptom opened it. */
+const SYMPTOM_LABEL = 'homeostat.dev/symptom-workload-uid';
+
+/** Returns the uid of the workload whose symptom opened an Incident, and shows whether its problem lasts. */
+export const symptomUidOf = ({ metadata, spec }: Incident): string =>
+  metadata.labels?.[SYMPTOM_LABEL] ?? spec.subject.workload.uid;
+
 const workloadOf = ({ apiVersion = '', kind = '', name = '', uid = '' }: Partial<WorkloadRef>) => ({
   apiVersion,
   kind,
@@ -65,14 +74,17 @@ const workloadOf = ({ apiVersion = '', kind = '', name = '', uid = '' }: Partial
   uid,
 });
 
-const forTrigger = ({ policy, diagnosis, restartCount }: TriggerFired) => {
+const forTrigger = ({ policy, diagnosis, restartCount, cause }: TriggerFired) => {
   const { subject, evidence, incident } = diagnosis;
   const policyRef = policyRefOf(policy);
   return {
     metadata: {
       name: incident,
       namespace: policy.metadata.namespace,
-      labels: labelsOf(policyRef.uid, evidence.detector),
+      labels: {
+        ...labelsOf(policyRef.uid, evidence.detector),
+        ...(cause && { [SYMPTOM_LABEL]: subjectKey(evidence) }),
+      },
     },
     spec: {
       policyRef,
@@ -80,7 +92,7 @@ const forTrigger = ({ policy, diagnosis, restartCount }: TriggerFired) => {
       trigger: evidence.trigger.trigger,
       ...(evidence.symptom !== undefined && { since: timeText(beganAtMs(evidence)) }),
       subject: {
-        workload: workloadOf(subject.workload ?? {}),
+        workload: workloadOf(cause ?? subject.workload ?? {}),
         pod: { name: subject.pod.name, uid: subject.pod.uid },
         container: subject.container,
         restartCount,

@@ -4,17 +4,25 @@ import { oncePer } from '../../base/domain/once-per.ts';
 import type { OpenFault } from '../../base/domain/open-fault.ts';
 import { workloadOfEvidence } from '../../kubernetes/objects/released-text.ts';
 import { measuresOf } from './evidence.ts';
+import { symptomUidOf } from './new-incident.ts';
 
-const faultsOf = oncePer(({ metadata, spec, status }: Incident): readonly OpenFault[] => {
+const faultsOf = oncePer((incident: Incident): readonly OpenFault[] => {
+  const { metadata, spec, status } = incident;
   const { since, subject } = spec;
   if (since === undefined || status?.state === 'Resolved') return [];
   const { count = 1, lastOccurredAt = since } = status?.occurrences ?? {};
-  return (status?.evidence ?? [])
-    .filter((row) => workloadOfEvidence(row) === subject.workload.name)
+  const rows = status?.evidence ?? [];
+  const workloadUid = symptomUidOf(incident);
+  const name =
+    workloadUid === subject.workload.uid
+      ? subject.workload.name
+      : rows[0] && workloadOfEvidence(rows[0]);
+  return rows
+    .filter((row) => workloadOfEvidence(row) === name)
     .map(({ quantity, classification, summary, key, measures }, row) => ({
       id: `${metadata.uid}/${count}/${row}`,
       namespace: metadata.namespace,
-      workloadUid: subject.workload.uid,
+      workloadUid,
       quantity,
       classification,
       summary,

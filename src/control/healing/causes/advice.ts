@@ -137,9 +137,18 @@ const statementStep = (symptoms: readonly Evidence[]): Step | undefined => {
     : undefined;
 };
 
+const flagStep = ({ kind, flag }: Suspect): Step | undefined =>
+  kind === 'Configuration' && flag !== undefined
+    ? {
+        check: `review the change of the flag ${flag.key}`,
+        fix: `set the flag ${flag.key} back${flag.from === undefined ? '' : ` to ${flag.from}`}`,
+      }
+    : undefined;
+
 const stepFor = (suspect: Suspect, { podsOf, symptoms }: AdviceFacts): Step => {
   const { kind, party } = suspect;
-  const { command, ...step } = (kind === 'SlowQuery' && statementStep(symptoms)) || STEPS[kind];
+  const { command, ...step } =
+    (kind === 'SlowQuery' ? statementStep(symptoms) : flagStep(suspect)) ?? STEPS[kind];
   const { workload } = party;
   if (workload === null) return step;
   const withVerb = (text: Step, verb: string | undefined): Step =>
@@ -176,7 +185,12 @@ export const adviceFor = (
   const { check, fix = check, command } = stepFor(first, facts);
   const { name, workload } = first.party;
   const order = second === undefined ? name : `${name} (then ${second.party.name})`;
-  const text = isConfirmed ? `${name}: ${fix}` : `Start with ${order}: ${check}`;
+  const { flag, kind } = first;
+  const hint =
+    flag && kind !== 'Configuration'
+      ? `check whether the flag ${flag.key} was changed; if not, `
+      : '';
+  const text = isConfirmed ? `${name}: ${hint}${fix}` : `Start with ${order}: ${hint}${check}`;
   return command === undefined
     ? `${text}.`
     : `${text}: kubectl ${command} -n ${workload?.namespace}`;

@@ -11,6 +11,7 @@ import {
 } from '../../../base/domain/disturbance.ts';
 import type { WorkloadRef } from '../../../base/domain/entity.ts';
 import { beganAtMs, type Evidence, subjectKey } from '../../../base/domain/evidence.ts';
+import { symptomUidOf } from '../../incidents/new-incident.ts';
 import { occurredAtMs, openedAtMs } from '../../incidents/occurrences.ts';
 import { isUnresolved } from '../../incidents/status.ts';
 
@@ -46,11 +47,11 @@ export const workloadUidOf = ({ symptoms }: Pick<FaultCase, 'symptoms'>): string
   subjectKey(symptoms[0]);
 
 /** Returns whether a case is a concurrency finding, which needs no root cause analysis. */
-export const isFinding = ({ symptoms: [first] }: FaultCase): boolean =>
+export const isFinding = ({ symptoms: [first] }: Pick<FaultCase, 'symptoms'>): boolean =>
   isConcurrencyDetector(first.detector);
 
 /** Returns whether the workload that a case is about is known to be where the fault is. */
-export const isAtCause = (found: FaultCase): boolean =>
+export const isAtCause = (found: Omit<FaultCase, 'incident'>): boolean =>
   isFinding(found) ||
   ((found.group ?? found.deadlock) === undefined &&
     found.disturbance !== null &&
@@ -61,10 +62,20 @@ export const isAtCause = (found: FaultCase): boolean =>
 export const symptomsIn = (namespace: string, { symptoms }: FaultCase): readonly Evidence[] =>
   symptoms.filter(({ subject }) => subject.pod.namespace === namespace);
 
+/** An Incident that was opened at the cause of a symptom also covers that symptom, unless it has a cause of its own. */
+const isAbout = (incident: Incident, found: Omit<FaultCase, 'incident'>): boolean => {
+  const { uid } = incident.spec.subject.workload;
+  const { disturbance, symptoms } = found;
+  if (uid === workloadUidOf(found)) return true;
+  if (symptomUidOf(incident) === uid) return false;
+  if (incident.metadata.namespace !== symptoms[0].subject.pod.namespace) return false;
+  if (disturbance !== null && isRootOf(disturbance, uid)) return true;
+  return symptomUidOf(incident) === workloadUidOf(found) && !isAtCause(found);
+};
+
 /** False if the case only remains attached to the Incident of its root cause, or has joined that of a leak. */
 export const ownsIncident = (found: FaultCase): boolean =>
-  found.incident?.spec.since !== undefined &&
-  found.incident.spec.subject.workload.uid === workloadUidOf(found);
+  found.incident?.spec.since !== undefined && isAbout(found.incident, found);
 
 /** Returns when an Incident was closed, or Infinity if it is open. */
 export const closedAtMs = ({ status }: Incident | Violation): UnixMs =>
@@ -148,10 +159,13 @@ export const casesOf = (
   { incidents, mayRollBack, nowMs }: CaseContext,
 ): readonly FaultCase[] => {
   // The key includes the namespace: an Incident that was copied to another one keeps the uid of the original workload.
-  const byWorkload = Map.groupBy(
-    incidents,
-    ({ metadata, spec }) => `${metadata.namespace}/${spec.subject.workload.uid}`,
-  );
+  const byWorkload = new Map<string, Incident[]>();
+  for (const each of incidents) {
+    for (const uid of new Set([each.spec.subject.workload.uid, symptomUidOf(each)])) {
+      const key = `${each.metadata.namespace}/${uid}`;
+      byWorkload.set(key, [...(byWorkload.get(key) ?? []), each]);
+    }
+  }
   const about = (workload: WorkloadRef | null | undefined): readonly Incident[] =>
     byWorkload.get(`${workload?.namespace}/${workload?.uid}`) ?? [];
   const firingByWorkload = Map.groupBy(firing, subjectKey);
@@ -159,15 +173,18 @@ export const casesOf = (
     (each) =>
       (isUnresolved(each) || nowMs - closedAtMs(each) < RECOVERY_LAG_MS) &&
       each.status?.reason !== 'NoData' &&
-      !firingByWorkload.has(each.spec.subject.workload.uid),
+      !firingByWorkload.has(each.spec.subject.workload.uid) &&
+      !firingByWorkload.has(symptomUidOf(each)),
   );
   return grouped(firing, disturbances).map((group) => {
     const found = withOwnerFirst(group, about);
     const { disturbance, symptoms } = found;
     const workloadUid = workloadUidOf(found);
-    const lasting = about(symptoms[0].subject.workload).filter(
-      (each) => each.spec.since !== undefined && isUnresolved(each),
-    );
+    const lasting = [symptoms[0].subject.workload, disturbance?.suspects[0].party.workload]
+      .flatMap(about)
+      .filter(
+        (each) => each.spec.since !== undefined && isUnresolved(each) && isAbout(each, found),
+      );
     // An older problem of the same workload keeps its own Incident, and does not hide a new one.
     const otherSymptoms = (firingByWorkload.get(workloadUid) ?? []).filter(
       (each) => !symptoms.includes(each),

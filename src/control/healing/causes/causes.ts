@@ -8,12 +8,14 @@ import { policyUidOf } from '../../../api/policy-ref.ts';
 import type { MonoMs } from '../../../base/domain/clock.ts';
 import { isConcurrencyDetector } from '../../../base/domain/deadlock.ts';
 import { isRootOf, isSure } from '../../../base/domain/disturbance.ts';
+import type { WorkloadRef } from '../../../base/domain/entity.ts';
 import { beganAtMs, type Evidence, subjectKey } from '../../../base/domain/evidence.ts';
 import { hashName } from '../../../base/domain/hash-name.ts';
 import { diagnosisOf } from '../../../base/domain/healing.ts';
 import type { NamespaceQueue } from '../../../base/domain/namespace-queue.ts';
 import { namespaceQueue, serveTasks, type Task } from '../../../base/domain/tasks.ts';
 import type { WatchedPolicy } from '../../../kubernetes/cache/targets.ts';
+import { symptomUidOf } from '../../incidents/new-incident.ts';
 import { actionNames, isUnresolved } from '../../incidents/status.ts';
 import { IncidentWriter } from '../../incidents/writer.ts';
 import type { HealingParts } from '../controller.ts';
@@ -51,11 +53,11 @@ const OVERDUE_MS = 2 * GRACE_MS;
 const symptomKey = (evidence: Evidence): string =>
   `${evidence.trigger.policyUid} ${evidence.trigger.trigger} ${subjectKey(evidence)}`;
 
-const isWatched = ({ metadata, spec }: Incident, by: WatchedPolicy | undefined): boolean =>
-  by?.policy.metadata.namespace === metadata.namespace &&
-  by.policy.spec.triggers.some(({ name }) => name === spec.trigger) &&
+const isWatched = (incident: Incident, by: WatchedPolicy | undefined): boolean =>
+  by?.policy.metadata.namespace === incident.metadata.namespace &&
+  by.policy.spec.triggers.some(({ name }) => name === incident.spec.trigger) &&
   by.targets.workloads.some(
-    ({ ref, desiredReplicas }) => ref.uid === spec.subject.workload.uid && desiredReplicas > 0,
+    ({ ref, desiredReplicas }) => ref.uid === symptomUidOf(incident) && desiredReplicas > 0,
   );
 
 /** Returns whether a release is the confirmed cause of a case, and a policy with a symptom there has a `rollback` step. */
@@ -271,7 +273,9 @@ export class RootCauseController {
       const waitedMs =
         nowMs - symptoms.reduce((first, each) => Math.min(first, sinceMs(each)), nowMs);
       if (waitedMs < OVERDUE_MS)
-        return isAtCause(found) || waitedMs >= GRACE_MS ? [symptoms[0]] : [];
+        return isAtCause(found) || this.#downCause(found) || waitedMs >= GRACE_MS
+          ? [symptoms[0]]
+          : [];
       const [, ...elsewhere] = Map.groupBy(
         symptoms,
         ({ subject }) => subject.pod.namespace,
@@ -281,6 +285,17 @@ export class RootCauseController {
       );
       return [symptoms[0], ...unreported.flatMap((own) => own.slice(0, 1))];
     });
+  }
+
+  /** Returns the root cause of a case if it has no symptom, but the API server confirms that it cannot serve. */
+  #downCause(found: FaultCase): WorkloadRef | undefined {
+    const { disturbance, symptoms } = found;
+    const cause = disturbance?.suspects[0].party.workload;
+    if (!cause || !isSure(disturbance) || cause.uid === workloadUidOf(found)) return undefined;
+    const isDown = this.#ports.state
+      .podsOf(cause.uid)
+      .every(({ facts }) => !facts.ready || facts.deleting);
+    return isDown && cause.namespace === symptoms[0].subject.pod.namespace ? cause : undefined;
   }
 
   #templateOf({ subject }: Evidence): string {
@@ -300,13 +315,15 @@ export class RootCauseController {
     const policy = policies.get(first.trigger.policyUid)?.policy;
     if (policy === undefined) return;
     const { pod, workload, container } = first.subject;
+    const found = this.#cases.get(symptomKey(first));
+    const cause = found?.symptoms[0] === first ? this.#downCause(found) : undefined;
+    const about = cause ?? workload;
     const closed = state
       .incidents(pod.namespace)
-      .filter((each) => each.spec.subject.workload.uid === workload?.uid && !isUnresolved(each));
-    const found = this.#cases.get(symptomKey(first));
+      .filter((each) => each.spec.subject.workload.uid === about?.uid && !isUnresolved(each));
     const recurring = found && recurringOf(closed, found, this.#templateOf(first), clock.wallMs());
     if (found && recurring) return this.#reopen(recurring, found);
-    const name = hashName(workload?.name ?? pod.name, [
+    const name = hashName(about?.name ?? pod.name, [
       subjectKey(first),
       beganAtMs(first),
       closed.length,
@@ -321,6 +338,7 @@ export class RootCauseController {
       policy,
       diagnosis: diagnosisOf(name, first),
       restartCount,
+      cause,
     });
   }
 
@@ -356,15 +374,12 @@ export class RootCauseController {
   ): Promise<void> {
     const { state, clock } = this.#ports;
     const { evidenceStore, refusals } = this.#parts;
-    const {
-      metadata: { name, namespace },
-      spec,
-    } = incident;
+    const { name, namespace } = incident.metadata;
     const own = cases.find(ownsIncident);
     if (own && incident.status?.occurrences && supersedesEscalation(incident, own))
       return this.#reopen(incident, own);
     const watcher = policies.get(policyUidOf(incident));
-    const newest = evidenceStore.about(incident, spec.subject.workload.uid);
+    const newest = evidenceStore.about(incident, symptomUidOf(incident));
     // An Incident may record several symptoms, and lasts as long as any of them.
     const recalled = evidenceStore.recalled(incident, watcher?.policy.spec.triggers ?? []);
     const evidence = newest?.firing === true ? newest : (recalled ?? newest);

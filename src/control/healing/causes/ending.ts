@@ -5,6 +5,7 @@ import type { Incident, IncidentOutcome } from '../../../api/incident.ts';
 import { FROM_OUTSIDE } from '../../../base/domain/disturbance.ts';
 import type { PodFacts } from '../../../base/domain/healing.ts';
 import { actedOn, actionIdOf, phaseOf } from '../../../kubernetes/objects/healing-action.ts';
+import { symptomUidOf } from '../../incidents/new-incident.ts';
 import { hasActed, hasRolledBack, occurredAtMs } from '../../incidents/occurrences.ts';
 import { RECOVERY_LAG_MS } from './cases.ts';
 
@@ -81,7 +82,7 @@ const endingIn = (incident: Incident, uid: string, history: WorkloadHistory): En
   const { current = incident.spec.subject, diagnosis, occurrences } = incident.status ?? {};
   const occurredMs = occurredAtMs(incident);
   const lastSeenMs = lastSeenAtMs(incident);
-  const isOwn = uid === incident.spec.subject.workload.uid;
+  const isOwn = uid === symptomUidOf(incident);
   const template = isOwn && occurrences?.template;
   const isTemplateGone = Boolean(template) && pods.every((pod) => pod.templateHash !== template);
   const acted = actions.filter((each) => hasActed(each) && finishedMs(each) >= occurredMs);
@@ -119,7 +120,7 @@ const unexplained = (incident: Incident, { historyOf, pods }: History): Ending =
   );
   if (cause?.kind === 'Rollout' && rollback !== undefined)
     return { outcome, cause: `it is not known whether the ${describeAction(rollback)} helped` };
-  const { uid } = incident.spec.subject.workload;
+  const uid = symptomUidOf(incident);
   if (endingIn(incident, uid, historyOf(uid)) !== null)
     return { outcome, cause: 'the cause seemed to be elsewhere, but its own pods were replaced' };
   const beganMs = Math.min(Date.parse(since), occurredAtMs(incident) - RECOVERY_LAG_MS);

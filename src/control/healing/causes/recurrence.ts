@@ -8,6 +8,7 @@ import { isSure } from '../../../base/domain/disturbance.ts';
 import { beganAtMs, type Evidence } from '../../../base/domain/evidence.ts';
 import { isOpen, isSuspending } from '../../../kubernetes/objects/healing-action.ts';
 import { evidenceRow } from '../../incidents/evidence.ts';
+import { symptomUidOf } from '../../incidents/new-incident.ts';
 import { occurredAtMs } from '../../incidents/occurrences.ts';
 import { isRecurrence } from '../../incidents/recurrence.ts';
 import type { IncidentReport } from '../../incidents/status.ts';
@@ -42,7 +43,7 @@ export const recurringOf = (
             detector === each.spec.detector &&
             trigger.policyName === each.spec.policyRef.name &&
             trigger.trigger === each.spec.trigger &&
-            subject.workload?.uid === each.spec.subject.workload.uid,
+            subject.workload?.uid === symptomUidOf(each),
         ) &&
         isRecurrence(each, template, nowMs) &&
         hasSameCause(each, found),

@@ -95,12 +95,12 @@ const NEW_BASELINE_MS = 3 * 86_400_000;
 
 /** Explains why a cleared signal is not a recovery, by comparing it with the evidence stored in the Incident. */
 const stillSlow = (
-  { incident: { spec, status }, nowMs }: FaultCaseInput,
+  { incident: { status }, nowMs }: FaultCaseInput,
   now: Evidence,
 ): string | null => {
   const first = status?.evidence?.find(
     (row) =>
-      row.quantity === now.quantity && workloadOfEvidence(row) === spec.subject.workload.name,
+      row.quantity === now.quantity && workloadOfEvidence(row) === now.subject.workload?.name,
   );
   if (first === undefined || nowMs - Date.parse(first.observedAt) > NEW_BASELINE_MS) return null;
   return relearned(first.measures, now);
@@ -187,7 +187,7 @@ const whyNoStep = (found: FaultCase, shown: IncidentDiagnosis | null): Standing 
   const { name, workload } = disturbance.suspects[0].party;
   const unwatched =
     workload === null ? '' : '; no trigger fires there, so nothing is done there either';
-  return isRootOf(disturbance, workloadUidOf(found))
+  return isRootOf(disturbance, found.incident?.spec.subject.workload.uid ?? workloadUidOf(found))
     ? open('NoRemedy', 'no action of the policy fixes this kind of fault')
     : open(
         'Inhibited',

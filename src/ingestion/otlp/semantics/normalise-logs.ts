@@ -10,16 +10,17 @@ import {
   type MetricSeries,
   SEVERITIES,
 } from '../../../base/domain/metrics.ts';
-import type { LogLevel, ToldChange } from '../../../base/domain/telemetry.ts';
-import { type AttributeTable, type Columns, VALUE } from '../decode/columns.ts';
+import type { LogLevel } from '../../../base/domain/telemetry.ts';
+import { type Columns, VALUE } from '../decode/columns.ts';
+import { attributeText, boundedText, isText, MAX_TEXT_BYTES } from './attribute-text.ts';
 import { type BatchDraft, nanoToMs } from './batch-draft.ts';
+import { changeOf } from './flags.ts';
 import { compactKey, isNameless, type Source } from './identity-claim.ts';
 import type { Context } from './normaliser-state.ts';
 import { resentResources } from './resent-logs.ts';
 
 /** Different texts of one quantity that one source may have; all others are one series. */
 const MAX_TEXTS = 128;
-const MAX_TEXT_BYTES = 512;
 /** Records within this time are one increment. */
 const BIN_MS = 1_000;
 /** Severity numbers of one name. */
@@ -55,11 +56,6 @@ const LEVELS: Readonly<Record<string, LogLevel>> = {
   ERROR: 'error',
   FATAL: 'error',
 };
-
-const FLAG_EVENT = 'feature_flag.evaluation';
-/** The conventions have no event for a change of configuration: these are the names that people give it. */
-const CHANGE_EVENT =
-  /(?:^|\.)(?:config|configuration|feature_flag)\.(?:changed?|updated?|reload(?:ed)?)$/;
 
 /** What is counted together. */
 interface Bin {
@@ -143,7 +139,10 @@ const countLog = (
     attributeText(columns, columns.attributes, range, 'event.name');
   if (name !== undefined) bins.add(of('log.events', name), timeMs);
   const type = attributeText(columns, columns.attributes, range, 'exception.type');
-  const change = name && changeOf(columns, columns.attributes, range, name);
+  const change = changeOf(columns, columns.attributes, range, {
+    event: name,
+    body: logs.body[row]! - 1,
+  });
   if (change) context.draft.changes.push({ ...change, claim: source.claim, timeMs });
   context.draft.lines.push({
     claim: source.claim,
@@ -162,40 +161,6 @@ const bodyOf = (columns: Columns, row: number): string => {
   const body = logs.body[row]! - 1;
   if (body < 0 || bodies.kind[body] !== VALUE.string) return '';
   return columns.text(bodies.offset[body]!, Math.min(MAX_TEXT_BYTES, bodies.length[body]!));
-};
-
-const changeOf = (
-  columns: Columns,
-  attributes: Columns['attributes'],
-  range: { readonly first: number; readonly count: number },
-  event: string,
-): ToldChange | undefined => {
-  const said = (key: string) => attributeText(columns, attributes, range, key);
-  if (CHANGE_EVENT.test(event)) return { flag: said('feature_flag.key') };
-  if (event !== FLAG_EVENT) return undefined;
-  const variant = said('feature_flag.result.variant');
-  return variant === undefined ? undefined : { flag: said('feature_flag.key'), variant };
-};
-
-/** Reads the flag evaluations that OpenFeature's hooks add to spans. Every request may have some, so repeats are dropped. */
-export const normaliseSpanFlags = ({ draft }: Context): void => {
-  const { columns } = draft;
-  const { events, spans } = columns;
-  const seen = new Set<string>();
-  for (let row = 0; row < events.rows; row += 1) {
-    if (!isText(columns, events.nameOffset[row]!, events.nameLength[row]!, FLAG_EVENT)) continue;
-    const range = { first: events.firstAttribute[row]!, count: events.attributeCount[row]! };
-    const change = changeOf(columns, columns.detailAttributes, range, FLAG_EVENT);
-    const [scope, lo, hi] = [
-      spans.scope[events.span[row]!]!,
-      events.timeLo[row]!,
-      events.timeHi[row]!,
-    ];
-    const key = `${scope} ${change?.flag} ${change?.variant}`;
-    if (change === undefined || seen.has(key) || draft.refusedTime(lo, hi) !== undefined) continue;
-    seen.add(key);
-    draft.changes.push({ ...change, claim: draft.source(scope).claim, timeMs: nanoToMs(lo, hi) });
-  }
 };
 
 /** Counts the exceptions that spans tell of in events; the same one in a log record counts once. */
@@ -262,27 +227,6 @@ const severityOf = (columns: Columns, row: number): string => {
   const written = columns.text(logs.severityTextOffset[row]!, length).toUpperCase();
   const text = written.replace(NUMBERED, '');
   return Object.hasOwn(SEVERITY_TEXTS, text) ? SEVERITY_TEXTS[text]! : 'UNSPECIFIED';
-};
-
-const boundedText = (columns: Columns, offset: number, length: number): string | undefined =>
-  length === 0 || length > MAX_TEXT_BYTES ? undefined : compactKey(columns.text(offset, length));
-
-const isText = (columns: Columns, offset: number, length: number, text: string): boolean =>
-  length === text.length && columns.text(offset, length) === text;
-
-/** The value of a string attribute; of duplicates the last. */
-const attributeText = (
-  columns: Columns,
-  table: AttributeTable,
-  range: { readonly first: number; readonly count: number },
-  key: string,
-): string | undefined => {
-  for (let row = range.first + range.count - 1; row >= range.first; row -= 1) {
-    if (!isText(columns, table.keyOffset[row]!, table.keyLength[row]!, key)) continue;
-    if (table.kind[row] !== VALUE.string) return undefined;
-    return boundedText(columns, table.offset[row]!, table.length[row]!);
-  }
-  return undefined;
 };
 
 /** The canonical series of a text; beyond the limit all texts are one, which says so. */

@@ -105,8 +105,8 @@ describe('the knowledge of flows', () => {
     const [changes, party] = [new Changes(), anyone()];
     for (const [atMs, variant] of ['off', 'off', 'on', 'off', 'on'].entries())
       changes.noteEvent(party, { flag: 'cart', variant }, atMs);
-    expect(changes.of(party)).toEqual([
-      { kind: 'Configuration', atMs: 2, text: 'its flag cart changed' },
+    expect(changes.of(party)).toMatchObject([
+      { kind: 'Configuration', atMs: 2, flag: { key: 'cart', from: 'off' } },
     ]);
   });
 

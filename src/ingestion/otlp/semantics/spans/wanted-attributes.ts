@@ -83,16 +83,22 @@ const ALL_ROLES = { ...ROLES, ...TEXT_ROLES };
 
 /** Attributes that hold the path of a request, or its whole URL. */
 export const PATH_ATTRIBUTES = ['url.path', 'http.target', 'http.url'] as const;
-/** Read only for the few spans that a reader asks about. */
-const ON_DEMAND = [...PATH_ATTRIBUTES, 'exception', 'exception.message'];
+export const FLAG_ATTRIBUTE = {
+  key: 'feature_flag.key',
+  variant: 'feature_flag.result.variant',
+  oldVariant: 'feature_flag.variant',
+  value: 'feature_flag.result.value',
+} as const;
+/** Read only for the few spans that a reader asks about, or that have a flag. */
+const ON_DEMAND = [
+  ...PATH_ATTRIBUTES,
+  'exception',
+  'exception.message',
+  ...Object.values(FLAG_ATTRIBUTE),
+];
 
 /** What is read of log records and of events of spans. */
-const LOG_ATTRIBUTES = [
-  'exception.type',
-  'event.name',
-  'feature_flag.key',
-  'feature_flag.result.variant',
-] as const;
+const LOG_ATTRIBUTES = ['exception.type', 'event.name'] as const;
 
 const isText = (name: string): boolean => UNIQUE_ATTRIBUTES.includes(name);
 
