@@ -16,6 +16,7 @@ spec:
     - { name: slow, latency: {} }
     - { name: queries, slowQuery: {} }
     - { name: crashes, crashLoop: {} }
+    - { name: outage, unavailable: {} } # needs no telemetry, and only reports
     - { name: release, rolloutRegression: {} }
     - { name: stuck, deadlock: {} }
     - { name: loops, livelock: {} }

@@ -33,6 +33,7 @@ import {
   timeSchema,
 } from './scalars.ts';
 import { APPS, ARGO, targetSchema } from './target-schema.ts';
+import { unavailable } from './unavailable.ts';
 
 /** Modes from the least to the most powerful; a cap takes the lower of two. */
 export const MODES = ['Observe', 'DryRun', 'Approve', 'Auto'] as const;
@@ -318,7 +319,7 @@ const specSchema = (trigger: z.ZodType<PolicyTrigger>, steps: z.ZodType<PolicyAc
  */
 export const policySpecSchema = ({ detectors, actions }: PolicyChoices) =>
   specSchema(
-    triggerSchema([...detectors, ...GROUP_TRIGGERS]),
+    triggerSchema([...detectors, ...GROUP_TRIGGERS, unavailable]),
     stepsSchema([...actions, autoscale, ...GROUP_ACTIONS]),
   );
 

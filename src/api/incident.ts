@@ -6,6 +6,7 @@
 
 import { z } from 'zod';
 import { MAX_FAULT_KEY } from '../base/domain/open-fault.ts';
+import { UNAVAILABLE } from '../base/domain/outage.ts';
 import type { IncidentReason } from '../base/domain/reasons/status.ts';
 import { workloadRefSchema } from './healing-action.ts';
 import { incidentConcurrencySchema } from './incident-concurrency.ts';
@@ -27,6 +28,7 @@ import {
   timeSchema,
   uidSchema,
 } from './scalars.ts';
+import { incidentOutageSchema } from './unavailable.ts';
 
 /**
  * States of an Incident. Only Resolved says that the problem is over. If it returns, the Incident is Flapping, which is
@@ -87,11 +89,21 @@ const invariantRef = z
   })
   .describe('The violated InvariantSpec. If set, there is no policy.');
 
+/** An outage may concern no pod. It is stored without one, and read with empty names. */
+const withoutPodSchema = z
+  .object({ ...finding, detector: z.literal(UNAVAILABLE), subject: z.object({ workload }) })
+  .transform((spec) => ({
+    ...spec,
+    subject: { ...spec.subject, pod: { name: '', uid: '' }, container: '', restartCount: 0 },
+  }));
+
+const withPodSchema = z.object({ ...finding, subject: z.object({ workload, ...life }) });
+
 /** Schema of what an incident of a policy is about: a workload, and where its problem first showed. */
-export const incidentSpecSchema = z.object({
-  ...finding,
-  subject: z.object({ workload, ...life }),
-});
+export const incidentSpecSchema: z.ZodType<z.output<typeof withPodSchema>> = z.union([
+  withPodSchema,
+  withoutPodSchema,
+]);
 
 /** Schema of what a violation is about: one workload for which an InvariantSpec does not hold. */
 export const violationSpecSchema = z.object({ invariantRef, subject: z.object({ workload }) });
@@ -114,11 +126,11 @@ export const anyIncidentSpecSchema = immutable(
       groupRef: groupIncidentSpecSchema.shape.groupRef.optional(),
       holdRef: holdIncidentSpecSchema.shape.holdRef.optional(),
       subject: subject.describe(
-        'The workload, and the container run in which its problem first showed.',
+        'The workload, and the container run in which its problem first showed, if there is one.',
       ),
     }),
     {
-      cel: 'has(self.invariantRef) ? !has(self.policyRef) : has(self.groupRef) || has(self.holdRef) ? has(self.policyRef) && has(self.detector) : has(self.policyRef) && has(self.detector) && has(self.trigger) && has(self.subject.pod) && has(self.subject.container) && has(self.subject.restartCount)',
+      cel: 'has(self.invariantRef) ? !has(self.policyRef) : has(self.groupRef) || has(self.holdRef) ? has(self.policyRef) && has(self.detector) : has(self.policyRef) && has(self.detector) && has(self.trigger) && (self.detector == "Unavailable" || has(self.subject.pod) && has(self.subject.container) && has(self.subject.restartCount))',
       holds: (spec) => {
         if (spec.invariantRef !== undefined) return spec.policyRef === undefined;
         if (spec.groupRef !== undefined) return groupIncidentSpecSchema.safeParse(spec).success;
@@ -287,6 +299,7 @@ export const incidentStatusSchema = z.object({
     .optional()
     .describe('The root cause and the affected services.'),
   concurrency: incidentConcurrencySchema.optional(),
+  outage: incidentOutageSchema.optional().describe('What the trigger `unavailable` last found.'),
   foldedInto: z
     .string()
     .max(320)

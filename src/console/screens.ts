@@ -30,7 +30,7 @@ import { holders } from './views/policy-state.ts';
 import { quorumRow } from './views/quorum.ts';
 import { serviceMap } from './views/service-map.ts';
 import { memoryPlots, requestPlots, scalingPlots, timelineOf } from './views/workload.ts';
-import { statesFrom, workloadRow } from './views/workloads.ts';
+import { statesFrom, withPodless, workloadRow } from './views/workloads.ts';
 
 const LIMITS = { pauses: 20, pending: 50, decided: 20, policies: 100, groups: 100 } as const;
 /** The periods of a workload's plots: 30 minutes, and 6 hours where the operator has that much. */
@@ -288,8 +288,11 @@ const workload: Screen<'workload'> = async (data, id) => {
     const part = plotted((series) => draw(series, annotations));
     return part.value?.length === 0 ? noData(what, message) : part;
   };
-  const covered = coverage.value?.rows.find((each) => isThis(each.workload));
-  const infer = statesFrom(await data.fleet());
+  const fleet = await data.fleet();
+  const covered = withPodless(coverage.value?.rows ?? [], fleet).find((each) =>
+    isThis(each.workload),
+  );
+  const infer = statesFrom(fleet);
   const actionsOf = actionsByIncident((await data.actions()).value ?? []);
   const noPods = noData('its health', 'The operator sees no pod of this workload.');
   return {

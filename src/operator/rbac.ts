@@ -236,7 +236,7 @@ const watched: readonly Grant[] = [
     apiGroups: [EVENTS.group],
     resources: [EVENTS.resource],
     verbs: ['list', 'watch'],
-    why: 'Who else scaled, evicted or restarted: kept for `kubectl homeostat why`.',
+    why: 'Who else scaled, evicted or restarted: kept for `kubectl homeostat why`. Why a pod is not Ready, for the trigger `unavailable`.',
   },
   {
     apiGroups: ['events.k8s.io'],
@@ -262,7 +262,7 @@ const cluster: readonly Grant[] = [
     apiGroups: [''],
     resources: ['nodes'],
     verbs: ['list'],
-    why: 'Where replicas are and could be; read only for InvariantSpecs that ask for spread.',
+    why: 'Where replicas are and could be; read only for InvariantSpecs that ask for spread, and for pods that find no node.',
   },
   {
     apiGroups: [''],

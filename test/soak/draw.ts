@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Turns a seed into an episode. */
+import { seedOf } from '../../src/theory/series/random.ts';
 import { Dice } from './dice.ts';
 import type { Episode, Event, Service, Telemetry } from './episode.ts';
 import { EVENT_KINDS } from './events/index.ts';
+import { outage } from './events/outages.ts';
 
 const NAMES = ['web', 'cart', 'catalog', 'orders', 'stock', 'pricing', 'users', 'mail'];
 /** The operator learns its baselines before the first event. */
@@ -129,12 +131,24 @@ const drawEvents = (dice: Dice, services: Service[]): Event[] => {
   return events.map((event) => ({ ...event, atS: event.atS - idleS }));
 };
 
+/** An outage has dice of its own, so that the other episodes stay as they are. */
+const withOutage = (seed: number, services: readonly Service[], events: Event[]): Event[] => {
+  const dice = new Dice(seedOf(`outage ${seed}`));
+  if (!dice.chance(0.08)) return events;
+  const [service, variant] = [dice.pick(services), dice.pick(outage.variants)];
+  const { forS = 0 } = outage.draw(dice, variant, service);
+  let atS = events[0]!.atS + dice.whole(1, SPREAD_S);
+  while (events.some((each) => each.atS === atS)) atS += 1;
+  const event = { kind: outage.name, variant, service: service.name, atS, forS, size: 0 };
+  return [...events, event].sort((one, other) => one.atS - other.atS);
+};
+
 /** The same seed always gives the same episode, as long as no kind of event is added. */
 export const drawEpisode = (seed: number): Episode => {
   const dice = new Dice(seed);
   const sampled = dice.pick([1, 1, 1, 0.25, 0.1]);
   const services = drawServices(dice, sampled);
-  const events = drawEvents(dice, services);
+  const events = withOutage(seed, services, drawEvents(dice, services));
   const lastS = Math.max(...events.map(({ atS, forS }) => atS + Math.max(forS, 180)));
   const pods = services.reduce((sum, { replicas }) => sum + replicas, 0);
   return {

@@ -5,6 +5,7 @@ import { DETECTORS } from '../../src/analysis/registry.ts';
 import { fieldOf } from '../../src/api/choice.ts';
 import { structuralSchema } from '../../src/api/crd-schema.ts';
 import { GROUP_TRIGGERS } from '../../src/api/quorum.ts';
+import { unavailable } from '../../src/api/unavailable.ts';
 import { humanDuration } from '../../src/base/domain/duration.ts';
 import { detectorFile } from './detector-files.ts';
 import type { Generator } from './generator.ts';
@@ -17,7 +18,7 @@ neither healthy nor failing.`;
 
 const TRIGGER = { policyUid: '', policyNamespace: '', policyName: '', trigger: '' };
 
-const params = (detector: Detector): string => {
+const params = (detector: Pick<Detector, 'id' | 'params'>): string => {
   const field = `spec.triggers[].${fieldOf(detector.id)}`;
   const rows = fieldRows(structuralSchema(detector.params, field), field);
   if (rows.length === 0) return `In a policy: \`${field}\`, without parameters.`;
@@ -71,6 +72,9 @@ export const referenceDetectors: Generator = {
     const parts = [
       INTRO,
       ...DETECTORS.map(section),
+      `## ${unavailable.id}`,
+      `${unavailable.params.description} See [outages](outages.md).`,
+      params(unavailable),
       '## Triggers for etcd',
       GROUP_INTRO,
       groupTriggers(),

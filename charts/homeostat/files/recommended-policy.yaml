@@ -16,6 +16,8 @@ triggers:
     slowQuery: {}
   - name: crashes
     crashLoop: {}
+  - name: outage
+    unavailable: {}
   - name: release
     rolloutRegression: {}
   - name: stuck

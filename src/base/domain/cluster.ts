@@ -28,6 +28,7 @@ export interface ApiRequest {
   /** Adds `dryRun=All`: judged and admitted by the server, never persisted. */
   readonly dryRun?: boolean;
   readonly labelSelector?: string;
+  readonly fieldSelector?: string;
   /** For `list`: with what lists are read without otherwise, such as templates. */
   readonly isWhole?: boolean;
 }

@@ -112,6 +112,8 @@ export interface ServiceFacts {
   readonly ips: readonly string[];
   /** A pod of the namespace with all these labels is behind it; never empty. */
   readonly selector: Readonly<Record<string, string>>;
+  /** The numbers or names of the pods' ports that it forwards to; missing: none. */
+  readonly targetPorts?: readonly (number | string)[];
 }
 
 /** A change of the Services that the analysis worker may know of. */

@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
+
 import type { UnixMs } from './clock.ts';
 import type { ConcurrencyFinding } from './concurrency.ts';
 import type { Deadlock } from './deadlock.ts';
 import { type ContainerRef, containerKey } from './entity.ts';
+import type { Outage } from './outage.ts';
 
 /** One trigger of one policy, as bound in the analysis worker. */
 export interface TriggerRef {
@@ -39,6 +41,8 @@ export interface Evidence {
   readonly symptom?: Symptom;
   /** Present while a deadlock fires. */
   readonly deadlock?: Deadlock;
+  /** Present while the trigger `unavailable` fires. Without an affected pod, the subject's pod and container are empty. */
+  readonly outage?: Outage;
   /** The deadlocks, livelocks, races or stale reads behind a symptom, the most important first. */
   readonly concurrency?: readonly ConcurrencyFinding[];
   /** The detector's class, for example `leak`, `warming`, `load-growth`. */

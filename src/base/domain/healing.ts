@@ -229,6 +229,10 @@ export interface WorkloadFacts {
   readonly annotations: Readonly<Record<string, string>>;
   /** `null`: it is no Deployment. */
   readonly rollout: RolloutFacts | null;
+  /** Why the API server refuses its pods; missing: no condition says so. */
+  readonly createFailure?: string;
+  /** Missing: its manifest has none. */
+  readonly progressDeadlineMs?: number;
 }
 
 /** What else in the namespace goes by the labels of pods, and the volume claims of one of them. */

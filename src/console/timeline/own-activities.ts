@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /** What Homeostat did, requested or refused, from the HealingActions and Incidents in the cluster. */
+
 import { changesWorkload, isStopgap } from '../../base/domain/healing.ts';
 import { urgencyText } from '../../control/incidents/text/action.ts';
 import { observedText } from '../../control/incidents/text/exhaustion.ts';
+import { sentences } from '../../control/incidents/text/words.ts';
 import type { KubeObject } from '../../kubernetes/client/resource.ts';
 import { decisionArguments, requestOf } from '../../kubernetes/objects/approval-request.ts';
 import { at, listAt, textAt, textsAt, timeAt } from '../../kubernetes/objects/raw-json.ts';
@@ -121,7 +123,8 @@ const fromIncident = (
   const cause = causeIn({ ...Object(evidence), summary }, textAt(subject, 'container'));
   // The evidence has the counts of its own time, and the impact has today's.
   const impact = textAt(incident, 'status', 'summary', 'impact');
-  const withFacts = (did: string): string => (impact ? `${did}. ${impact}` : despite(did, cause));
+  const facts = sentences(textAt(incident, 'status', 'outage', 'message'), impact);
+  const withFacts = (did: string): string => (impact ? `${did}. ${facts}` : despite(did, cause));
   const omits = answers.length === 0 ? 'takes no action on' : 'does not replace';
   const sees = seenIn(incident);
   const did =

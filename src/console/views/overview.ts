@@ -11,7 +11,14 @@ import { type AnyIncident, isFailure, isUnresolved } from './objects.ts';
 import { firstRows, mapPart } from './parts.ts';
 import { problemOf } from './policy-state.ts';
 import { isSeenByClients, worstStateFirst } from './workload-state.ts';
-import { type FleetFacts, isWatched, lacksData, statesFrom, workloadRow } from './workloads.ts';
+import {
+  type FleetFacts,
+  isWatched,
+  lacksData,
+  statesFrom,
+  withPodless,
+  workloadRow,
+} from './workloads.ts';
 
 const LIMITS = {
   waiting: 20,
@@ -102,7 +109,7 @@ const totalsOf = (rows: readonly WorkloadRow[]) => {
 const rankWorkloads = ({ coverage, fleet }: OverviewFacts): Ranked => {
   const infer = statesFrom(fleet);
   return mapPart(coverage, ({ rows }) =>
-    rows
+    withPodless(rows, fleet)
       .map((each) => ({ coverage: each, row: workloadRow(each, infer) }))
       .sort(
         (a, b) =>

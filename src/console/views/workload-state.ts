@@ -3,10 +3,12 @@
  * Infers the state of a workload, for `status` and the console. Each source claims a state, and the worst claim counts.
  * Healthy needs evidence: telemetry arrives, a trigger evaluates it, and no source claims anything else.
  */
+
 import type { ReplicaHold } from '../../api/replica-hold.ts';
 import type { UnixMs } from '../../base/domain/clock.ts';
 import type { TriggerFinding, WatchedCoverage } from '../../base/domain/coverage.ts';
 import { EXHAUSTION } from '../../base/domain/exhaustion.ts';
+import { isTotal, UNAVAILABLE } from '../../base/domain/outage.ts';
 import { detectorOf } from '../../control/incidents/text/facts.ts';
 import { inWords } from '../../control/incidents/text/words.ts';
 import { type StateName, WORKLOAD_STATES, type WorkloadState } from '../model/workload-state.ts';
@@ -57,8 +59,19 @@ const claim = (
   worsens: WorkloadState['worsens'] = null,
 ): WorkloadState => ({ state, reason, worsens });
 
+/** The outage of an Incident, while it is the cause. */
+const outageOf = (incident: AnyIncident) => {
+  const { outage, diagnosis } = incident.status ?? {};
+  const isCause =
+    detectorOf(incident) === UNAVAILABLE ||
+    ['Unavailable', 'Memory'].includes(diagnosis?.cause?.kind ?? '');
+  return isCause ? outage : undefined;
+};
+
 const severityOf = (incident: AnyIncident): StateName => {
-  const { quorum, concurrency } = incident.status ?? {};
+  const { quorum, concurrency, diagnosis } = incident.status ?? {};
+  const outage = outageOf(incident);
+  if (outage !== undefined && isTotal(outage) && diagnosis?.doubt === undefined) return 'Failing';
   return (
     SEVERITY.get(quorum?.verdict ?? concurrency?.[0]?.kind) ??
     SEVERITY.get(detectorOf(incident)) ??
@@ -90,6 +103,9 @@ const reasonOf = ({ incident, role, isSubject }: Involvement): string => {
     return cause !== undefined && doubt === undefined
       ? `Affected by ${cause.name}`
       : 'Affected, root cause not confirmed';
+  const outage = outageOf(incident);
+  if (outage !== undefined)
+    return `${outage.ready} of ${outage.desired} replicas Ready: ${outage.reason}`;
   if (isSubject) return inWords(status?.quorum?.verdict ?? detectorOf(incident));
   return `${role === 'suspect' ? 'Suspect in' : 'Root cause of'} the failure of ${subject}`;
 };

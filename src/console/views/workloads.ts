@@ -8,7 +8,7 @@ import type { WorkloadRow } from '../model/overview.ts';
 import type { WorkloadId } from '../model/parts.ts';
 import type { WorkloadState } from '../model/workload-state.ts';
 import { involvementsOf } from './involvement.ts';
-import type { AnyIncident } from './objects.ts';
+import { type AnyIncident, isUnresolved } from './objects.ts';
 import { hasTelemetry, isSeenByClients, type StateFacts, stateOf } from './workload-state.ts';
 
 /** The objects that states are inferred from. */
@@ -52,6 +52,22 @@ export const statesFrom = ({ incidents, holds, invariants, isCertain, nowMs }: F
       isCertain,
       nowMs,
     });
+};
+
+const NO_SIGNAL = { state: 'Unknown', pods: 0, newestMs: null } as const;
+
+/** Adds the unavailable workloads that the operator does not list, because they have no pod. */
+export const withPodless = (
+  rows: readonly WatchedCoverage[],
+  { incidents }: Pick<FleetFacts, 'incidents'>,
+): readonly WatchedCoverage[] => {
+  const listed = new Set(rows.map(({ workload }) => workload.uid));
+  const podless = incidents
+    .filter((each) => isUnresolved(each) && each.status?.outage !== undefined)
+    .map(({ metadata, spec }) => ({ ...spec.subject.workload, namespace: metadata.namespace }))
+    .filter(({ uid }) => !listed.has(uid) && listed.add(uid));
+  const signals = { traces: NO_SIGNAL, red: NO_SIGNAL, resources: NO_SIGNAL, logs: NO_SIGNAL };
+  return [...rows, ...podless.map((workload) => ({ workload, pods: 0, signals }))];
 };
 
 /** Describes a workload for a list. */

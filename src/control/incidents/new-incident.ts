@@ -93,9 +93,11 @@ const forTrigger = ({ policy, diagnosis, restartCount, cause }: TriggerFired) =>
       ...(evidence.symptom !== undefined && { since: timeText(beganAtMs(evidence)) }),
       subject: {
         workload: workloadOf(cause ?? subject.workload ?? {}),
-        pod: { name: subject.pod.name, uid: subject.pod.uid },
-        container: subject.container,
-        restartCount,
+        ...(subject.pod.uid !== '' && {
+          pod: { name: subject.pod.name, uid: subject.pod.uid },
+          container: subject.container,
+          restartCount,
+        }),
       },
     },
   };

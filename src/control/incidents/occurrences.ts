@@ -39,6 +39,8 @@ export interface CountInput {
   readonly containers: readonly PodContainer[];
   /** Those in which it shows now, the most important first. */
   readonly showing: readonly PodContainer[];
+  /** It shows now, though perhaps in no container. */
+  readonly isShowing?: boolean;
   /** HealingActions on the workload, for whichever Incident. */
   readonly actions: readonly HealingAction[];
   readonly nowMs: UnixMs;
@@ -106,19 +108,20 @@ class Tally {
     const hashed = containers.map((each) => each.pod).filter((each) => each.templateHash !== '');
     const own = hashed.find(({ uid }) => uid === pod.uid) ?? hashed[0];
     const openedAt = timeText(openedAtMs(incident));
+    const podNames = pod.uid === '' ? [] : [pod.name];
     this.#input = input;
     this.totals = {
       ...(incident.status?.occurrences ?? {
         count: 1,
-        pods: 1,
+        pods: podNames.length,
         oomKills: 0,
         crashes: 0,
         replacements: 0,
         replacementsAfterKill: 0,
         lastSeenAt: openedAt,
         lastOccurredAt: openedAt,
-        podNames: [pod.name],
-        template: own?.templateHash ?? '',
+        podNames,
+        template: pod.uid === '' ? '' : (own?.templateHash ?? ''),
       }),
     };
     const subject = containers.find((each) => keyOf(each) === containerKey(pod.uid, container));
@@ -126,7 +129,11 @@ class Tally {
     const stored = incident.status?.occurrences
       ? (this.totals.containers ?? [])
       : [{ ...first, ends: subject ? earlierEnds(subject, incident) : restartCount }];
-    this.entries = new Map(stored.map((each) => [containerKey(each.podUid, each.name), each]));
+    this.entries = new Map(
+      stored
+        .filter(({ podUid }) => podUid !== '')
+        .map((each) => [containerKey(each.podUid, each.name), each]),
+    );
   }
 
   get #isLeak(): boolean {
@@ -241,7 +248,7 @@ const currentOf = ({ incident, containers, showing }: CountInput) => {
   const { pod, container, restartCount } = incident.status?.current ?? incident.spec.subject;
   const shown =
     showing[0] ?? containers.find((each) => keyOf(each) === containerKey(pod.uid, container));
-  if (shown === undefined) return { pod, container, restartCount };
+  if (shown === undefined) return pod.uid === '' ? undefined : { pod, container, restartCount };
   return {
     pod: { name: shown.pod.name, uid: shown.pod.uid },
     container: shown.container.name,
@@ -252,7 +259,7 @@ const currentOf = ({ incident, containers, showing }: CountInput) => {
 /** Counts what has happened since the stored status, and finds where the problem shows now. */
 export const countOccurrences = (
   input: CountInput,
-): Required<Pick<IncidentStatus, 'current'>> & { readonly occurrences: Occurrences } => {
+): { readonly current: IncidentStatus['current']; readonly occurrences: Occurrences } => {
   const { incident, showing, nowMs } = input;
   const { totals, entries } = tallyOf(input);
   const { oomKills = 0, crashes = 0 } = incident.status?.occurrences ?? {};
@@ -264,7 +271,9 @@ export const countOccurrences = (
     occurrences: {
       ...totals,
       ...(isLeak && template !== undefined && others.length === 0 && { template }),
-      ...((showing.length > 0 || hasEnded) && { lastSeenAt: timeText(nowMs) }),
+      ...((showing.length > 0 || input.isShowing === true || hasEnded) && {
+        lastSeenAt: timeText(nowMs),
+      }),
       containers: [...entries.values()],
     },
     current: currentOf(input),

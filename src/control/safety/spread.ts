@@ -36,20 +36,24 @@ const isTolerated = (taint: Taint, tolerations: readonly Toleration[]): boolean 
       (operator === 'Exists' || value === taint.value),
   );
 
-/** Returns whether the scheduler might put a pod like this on a node. */
-const fits = ({ labels, isOpen, taints }: NodeFacts, like: PodFacts | undefined): boolean => {
-  const { nodeSelector = {}, nodeTerms = [], tolerations = [] } = like?.placement ?? {};
+/** Returns whether a pod's nodeSelector and affinity select a node. */
+export const isSelectedNode = ({ labels }: NodeFacts, like: PodFacts | undefined): boolean => {
+  const { nodeSelector = {}, nodeTerms = [] } = like?.placement ?? {};
   return (
-    isOpen &&
     selectorMatches({ matchLabels: nodeSelector }, labels) &&
     (nodeTerms.length === 0 ||
       nodeTerms.some(
         ({ matchExpressions, hasFields }) =>
           !hasFields && matchExpressions.every((each) => isMet(each, labels)),
-      )) &&
-    taints.every((taint) => isTolerated(taint, tolerations))
+      ))
   );
 };
+
+/** Returns whether the scheduler might put a pod like this on a node. */
+const fits = (node: NodeFacts, like: PodFacts | undefined): boolean =>
+  node.isOpen &&
+  isSelectedNode(node, like) &&
+  node.taints.every((taint) => isTolerated(taint, like?.placement?.tolerations ?? []));
 
 /** What {@link fits} takes for one node at most, in steps. The API server accepts thousands of terms and values. */
 const fittingSteps = (like: PodFacts | undefined): number => {

@@ -67,6 +67,7 @@ function callOf(request: PortRequest, guard: Guard): ApiRequest {
       fieldManager:
         request.verb === 'create' || request.verb === 'patch' ? FIELD_MANAGER : undefined,
       labelSelector: request.labelSelector,
+      fieldSelector: request.fieldSelector,
     },
     contentType: request.patchType === undefined ? undefined : PATCH_TYPES[request.patchType],
     body: bodyOf(request),

@@ -14,7 +14,15 @@ import type { HeapCeiling } from '../../base/domain/heap-ceiling.ts';
 import { parseQuantity } from '../../base/domain/quantity-text.ts';
 import { heapCeilingOf } from './heap-ceiling.ts';
 import { placementOf } from './placement.ts';
-import { podCondition, podTrouble } from './pod-trouble.ts';
+import { type PodPorts, PROBE_FIELDS, portsOf } from './pod-ports.ts';
+import {
+  MAX_STATUS_MESSAGE,
+  type PodObstacle,
+  podCondition,
+  podObstacle,
+  podTrouble,
+  startupMsOf,
+} from './pod-trouble.ts';
 import { at, countAt, listAt, textAt, textsAt, timeAt } from './raw-json.ts';
 
 /** A pod with the moment since which it is Ready without a break; `null`: it is not Ready. */
@@ -24,6 +32,10 @@ export interface ObservedPod {
   /** It is on its way to being Ready for the first time, and nothing in it has crashed. */
   readonly isStarting?: true;
   readonly trouble?: PodTrouble;
+  readonly obstacle?: PodObstacle;
+  readonly ports?: PodPorts;
+  /** While it is not Ready: the time that its probes allow a container to start; missing: none. */
+  readonly startupMs?: number;
   /** What it gets to end by itself; missing: the object does not say. */
   readonly graceMs?: number;
   /** Its HTTP probes; missing: it has none. */
@@ -221,9 +233,6 @@ const graceOf = (raw: unknown): Pick<ObservedPod, 'graceMs'> => {
   return typeof seconds === 'number' && seconds >= 0 ? { graceMs: 1_000 * seconds } : {};
 };
 
-/** The fields of a container that hold a probe. */
-export const PROBE_FIELDS = ['livenessProbe', 'readinessProbe', 'startupProbe'] as const;
-
 const probesOf = (raw: unknown): Pick<ObservedPod, 'probes'> => {
   const probes = lasting(raw)
     .flatMap(({ spec }) => PROBE_FIELDS.map((field) => at(spec, field)))
@@ -269,6 +278,9 @@ export const observedPod = (raw: unknown): ObservedPod | null => {
   if (facts === null) return null;
   const starting = isStarting(facts);
   const trouble = podTrouble(raw, facts, starting);
+  const obstacle = podObstacle(raw);
+  const specs = lasting(raw).map(({ spec }) => spec);
+  const startupMs = facts.ready ? 0 : Math.max(0, ...specs.map(startupMsOf));
   return {
     facts,
     // A Ready pod without a transition time counts as ready since it was made.
@@ -277,6 +289,9 @@ export const observedPod = (raw: unknown): ObservedPod | null => {
       : null,
     ...(starting && { isStarting: true }),
     ...(trouble !== null && { trouble }),
+    ...(obstacle !== null && { obstacle }),
+    ...(startupMs > 0 && { startupMs }),
+    ...portsOf(specs),
     ...graceOf(raw),
     ...probesOf(raw),
     ...resizeObstacleOf(raw),
@@ -304,6 +319,20 @@ const updateFacts = (raw: unknown): UpdateFacts => {
     partition: countAt(raw, 0, 'spec', 'updateStrategy', 'rollingUpdate', 'partition'),
     revision: textAt(raw, 'status', 'updateRevision') || textAt(raw, 'status', 'stableRS'),
     ...(at(raw, 'status', 'abort') === true && { isAborted: true }),
+  };
+};
+
+const progressFacts = (
+  raw: unknown,
+): Pick<WorkloadFacts, 'createFailure' | 'progressDeadlineMs'> => {
+  const failure = listAt(raw, 'status', 'conditions').find(
+    (each) => textAt(each, 'status') === 'True' && textAt(each, 'reason') === 'FailedCreate',
+  );
+  const createFailure = textAt(failure, 'message').slice(0, MAX_STATUS_MESSAGE);
+  const progressDeadlineMs = 1_000 * countAt(raw, 0, 'spec', 'progressDeadlineSeconds');
+  return {
+    ...(failure !== undefined && { createFailure }),
+    ...(progressDeadlineMs > 0 && { progressDeadlineMs }),
   };
 };
 
@@ -338,5 +367,6 @@ export const workloadFacts = (
     podLabels: textsAt(raw, 'spec', 'selector', 'matchLabels'),
     annotations: textsAt(raw, 'metadata', 'annotations'),
     rollout: type.kind === 'Deployment' ? rolloutFacts(raw) : null,
+    ...progressFacts(raw),
   };
 };

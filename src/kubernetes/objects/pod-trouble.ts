@@ -4,8 +4,10 @@ import type { PodTrouble } from '../../base/domain/entity.ts';
 import type { PodFacts } from '../../base/domain/healing.ts';
 import { at, countAt, listAt, textAt, timeAt } from './raw-json.ts';
 
-/** Characters that are kept of a message of the scheduler or the kubelet. */
-export const MAX_POD_MESSAGE = 200;
+/** Characters that are kept of a message of a controller, the scheduler or the kubelet. */
+export const MAX_STATUS_MESSAGE = 400;
+/** Of those, the characters that a `PodTrouble` quotes. */
+const MAX_POD_MESSAGE = 200;
 
 /** Reasons for which every container waits while it starts. */
 const NORMAL_WAITS = ['', 'ContainerCreating', 'PodInitializing'];
@@ -53,6 +55,33 @@ const containerTrouble = (raw: unknown, { containers }: PodFacts): string | null
   );
   if (crashed === undefined) return null;
   return `container ${crashed.name} has terminated (${crashed.lastTermination?.reason ?? 'Error'})`;
+};
+
+/** What the scheduler or the kubelet says of a pod that does not run. */
+export interface PodObstacle {
+  readonly reason: string;
+  readonly message: string;
+  /** Present if it is about a container that waits. */
+  readonly container?: string;
+}
+
+/** Reads why a pod was ended, has no node, or cannot start a container; `null`: its status does not say. */
+export const podObstacle = (raw: unknown): PodObstacle | null => {
+  const wordsOf = (source: unknown): PodObstacle => ({
+    reason: textAt(source, 'reason'),
+    message: textAt(source, 'message').slice(0, MAX_STATUS_MESSAGE),
+  });
+  if (textAt(raw, 'status', 'phase') === 'Failed')
+    return textAt(raw, 'status', 'reason') === '' ? null : wordsOf(at(raw, 'status'));
+  if (textAt(podCondition(raw, 'Ready'), 'status') === 'True') return null;
+  const scheduled = podCondition(raw, 'PodScheduled');
+  if (textAt(scheduled, 'status') === 'False') return wordsOf(scheduled);
+  const stuck = ['initContainerStatuses', 'containerStatuses']
+    .flatMap((field) => listAt(raw, 'status', field))
+    .find(isStuck);
+  return stuck === undefined
+    ? null
+    : { ...wordsOf(at(stuck, 'state', 'waiting')), container: textAt(stuck, 'name') };
 };
 
 /** Reads the longest delay from messages such as "back-off 1m20s restarting failed container"; 0: there is none. */

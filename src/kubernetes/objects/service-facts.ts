@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 import type { ServiceFacts } from '../../base/domain/entity.ts';
-import { listAt, textAt, textsAt } from './raw-json.ts';
+import { isPort } from './pod-ports.ts';
+import { at, listAt, textAt, textsAt } from './raw-json.ts';
 
 /** What a headless Service has instead of an address. */
 const HEADLESS = 'None';
@@ -15,10 +16,16 @@ export const serviceFacts = (raw: unknown): ServiceFacts | null => {
   if (!isWhole || textAt(raw, 'spec', 'type') === 'ExternalName') return null;
   const addresses = [textAt(raw, 'spec', 'clusterIP'), ...listAt(raw, 'spec', 'clusterIPs')];
   const ips = addresses.filter((ip): ip is string => typeof ip === 'string');
+  // Clients of a headless Service connect to the pods themselves, so only a name must match.
+  const targetPorts = listAt(raw, 'spec', 'ports')
+    .map((port) => at(port, 'targetPort') ?? at(port, 'port'))
+    .filter(isPort)
+    .filter((port) => typeof port === 'string' || !ips.includes(HEADLESS));
   return {
     namespace,
     name,
     selector,
+    ...(targetPorts.length > 0 && { targetPorts }),
     ips: [...new Set(ips)].filter((ip) => ip !== '' && ip !== HEADLESS),
   };
 };

@@ -15,9 +15,9 @@ import {
   isResizeObstacle,
   isSharedVolume,
   isSidecar,
-  PROBE_FIELDS,
 } from './pod-facts.ts';
-import { isStuck, MAX_POD_MESSAGE, PROBE_TIMING, podCondition } from './pod-trouble.ts';
+import { PROBE_FIELDS, PROBE_HANDLERS } from './pod-ports.ts';
+import { isStuck, MAX_STATUS_MESSAGE, PROBE_TIMING, podCondition } from './pod-trouble.ts';
 import { at, listAt, textAt } from './raw-json.ts';
 import { writtenFieldsOf } from './written-fields.ts';
 
@@ -66,21 +66,19 @@ const limitsOf = (container: unknown): Fields => {
 
 /** The reason of a condition or a container state, with the start of its message. */
 const reasonOf = (source: unknown): Fields => {
-  const message = textAt(source, 'message').slice(0, MAX_POD_MESSAGE);
+  const message = textAt(source, 'message').slice(0, MAX_STATUS_MESSAGE);
   return { ...pick(source, 'reason'), ...(message !== '' && { message }) };
 };
 
-/** The path and period of each HTTP probe, and what gives a container time to start. */
+/** The port of each probe, the path and period of an HTTP probe, and what gives a container time to start. */
 const probesOf = (container: unknown): Fields =>
   Object.fromEntries(
     PROBE_FIELDS.flatMap((field) => {
       const probe = at(container, field);
-      const httpGet = at(probe, 'httpGet');
+      const handlers = Object.entries(pick(probe, ...PROBE_HANDLERS));
       const kept = {
-        ...(httpGet !== undefined && {
-          httpGet: pick(httpGet, 'path'),
-          ...pick(probe, 'periodSeconds'),
-        }),
+        ...Object.fromEntries(handlers.map(([name, each]) => [name, pick(each, 'path', 'port')])),
+        ...(at(probe, 'httpGet') !== undefined && pick(probe, 'periodSeconds')),
         ...(field === 'startupProbe' && pick(probe, ...PROBE_TIMING)),
         ...(field === 'readinessProbe' && pick(probe, 'initialDelaySeconds')),
       };
@@ -90,13 +88,15 @@ const probesOf = (container: unknown): Fields =>
   );
 
 const trimmedContainer = (raw: object, container: unknown): Fields => {
-  const ports = listAt(container, 'ports').filter((port) => at(port, 'hostPort') !== undefined);
+  const ports = listAt(container, 'ports').map((port) =>
+    pick(port, 'name', 'containerPort', 'hostPort'),
+  );
   return {
     ...pick(container, 'name', 'restartPolicy'),
     ...limitsOf(container),
     ...ceilingIn(raw, container),
     ...probesOf(container),
-    ...(ports.length === 0 ? {} : { ports: ports.map((port) => pick(port, 'hostPort')) }),
+    ...(ports.length === 0 ? {} : { ports }),
   };
 };
 
@@ -139,6 +139,7 @@ const trimmedStatus = (raw: object, inits: ReadonlySet<string>): Fields => {
   );
   return {
     ...pick(status, 'phase', 'podIP', 'podIPs'),
+    ...reasonOf(status),
     ...limitsOf(status),
     conditions: trimmedConditions(raw),
     containerStatuses: listAt(status, 'containerStatuses').map(trimmedContainerStatus),

@@ -3,10 +3,12 @@
 
 import { scalingStepOf } from '../../api/autoscale.ts';
 import type { HealingPolicy } from '../../api/healing-policy.ts';
+import { detectorOf } from '../../api/healing-policy.ts';
 import type { InvariantSpec } from '../../api/invariant-spec.ts';
 import type { OtherCluster } from '../../base/domain/cluster-labels.ts';
 import { type WorkloadCoverage, whyInapplicable } from '../../base/domain/coverage.ts';
 import type { Evidence } from '../../base/domain/evidence.ts';
+import { UNAVAILABLE } from '../../base/domain/outage.ts';
 import { isTemporal } from '../../control/safety/evaluate-invariants.ts';
 import type { ClusterState } from '../../kubernetes/cache/cluster-state.ts';
 import { otherClusterNote } from './other-clusters.ts';
@@ -91,7 +93,10 @@ export class Sight {
     { metadata, spec, cluster }: HealingPolicy,
     isFromPrometheus: boolean,
   ): readonly string[] {
-    const notes = spec.triggers.flatMap(({ name }) => {
+    const notes = spec.triggers.flatMap((trigger) => {
+      const { name } = trigger;
+      // It reads only objects, so it lacks no telemetry.
+      if (detectorOf(trigger).type === UNAVAILABLE) return [];
       const key = `${metadata.uid}/${name}`;
       const workloads = [...(this.#blind.get(key) ?? [])].filter(
         ([workload, last]) => last === null || !this.#inapplicable.has(`${key}/${workload}`),

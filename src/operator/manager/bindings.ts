@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
+
 import { detectorOf, isGroupTrigger } from '../../api/healing-policy.ts';
 import type { Analysis, Binding } from '../../base/domain/analysis.ts';
 import { type ServiceDelta, type ServiceFacts, serviceKey } from '../../base/domain/entity.ts';
 import type { OpenFault } from '../../base/domain/open-fault.ts';
+import { UNAVAILABLE } from '../../base/domain/outage.ts';
 import { openFaults } from '../../control/incidents/open-faults.ts';
 import type { ClusterState } from '../../kubernetes/cache/cluster-state.ts';
 import { Targets, type WatchedPolicy } from '../../kubernetes/cache/targets.ts';
@@ -19,8 +21,8 @@ interface Bound {
 
 const bindingsOf = ({ policy, targets }: WatchedPolicy): readonly Binding[] =>
   policy.spec.triggers.flatMap((trigger) => {
-    if (isGroupTrigger(trigger)) return [];
     const { type, params } = detectorOf(trigger);
+    if (isGroupTrigger(trigger) || type === UNAVAILABLE) return [];
     return {
       trigger: {
         policyUid: policy.metadata.uid,
@@ -39,7 +41,7 @@ const bindingsOf = ({ policy, targets }: WatchedPolicy): readonly Binding[] =>
 export interface Refreshed {
   /** Every policy with what it selects. */
   readonly watched: readonly WatchedPolicy[];
-  /** True when a policy watches other containers, or by other triggers, than before. */
+  /** True when a policy watches other containers or workloads, or by other triggers, than before. */
   readonly isRebound: boolean;
 }
 
@@ -92,6 +94,8 @@ export class Bindings {
     // A worker that is not ready has lost the earlier reverts too. A fight that goes on shows again.
     if (reverts.length > 0) analysis.query({ kind: 'reverted', reverts }).catch(() => undefined);
     const watched = this.#targets.refresh(state, changes);
+    const hasOtherWorkloads =
+      watched !== this.#watched && watched.some((each) => this.#selectsOthers(each));
     const isRebound = watched !== this.#watched && this.#rebind(watched);
     const faults = openFaults(state.incidents());
     const hasOtherFaults =
@@ -105,7 +109,17 @@ export class Bindings {
       );
     this.#watched = watched;
     this.#faults = faults;
-    return { watched, isRebound };
+    return { watched, isRebound: isRebound || hasOtherWorkloads };
+  }
+
+  /** A workload without pods changes no binding. */
+  #selectsOthers({ policy, targets: { workloads } }: WatchedPolicy): boolean {
+    const before = this.#bound.get(policy.metadata.uid)?.watched.targets.workloads ?? [];
+    return (
+      before !== workloads &&
+      (before.length !== workloads.length ||
+        before.some(({ ref }, at) => ref.uid !== workloads[at]?.ref.uid))
+    );
   }
 
   #changedServices(services: readonly ServiceFacts[]): ReturnType<ServiceDeltas['next']> {

@@ -17,6 +17,7 @@ import { oncePer } from '../../base/domain/once-per.ts';
 import { namespaceQueue, serveTasks, stackOf, type Task } from '../../base/domain/tasks.ts';
 import { approvalTasks } from '../../control/change/approval/status.ts';
 import { ActionRunner } from '../../control/healing/action-runner.ts';
+import { Availability } from '../../control/healing/availability/availability.ts';
 import { RootCauseController } from '../../control/healing/causes/causes.ts';
 import { HealingController } from '../../control/healing/controller.ts';
 import { Decisions } from '../../control/healing/decisions.ts';
@@ -105,6 +106,7 @@ export class Loop {
   readonly #runner: ActionRunner;
   readonly #healing: HealingController;
   readonly #causes: RootCauseController;
+  readonly #availability: Availability;
   readonly #scaling: ScalingController;
   readonly #groups: QuorumController;
   readonly #coverage: CoveragePoll;
@@ -140,6 +142,7 @@ export class Loop {
       runner: this.#runner,
     };
     this.#causes = new RootCauseController(ports, options, parts);
+    this.#availability = new Availability(ports, this.#evidenceStore);
     this.#decisions = new Decisions(ports.state, { ...parts, causes: this.#causes });
     this.#healing = new HealingController(ports, options, parts);
     this.#scaling = new ScalingController(ports, options);
@@ -221,6 +224,7 @@ export class Loop {
       this.#coverage.round();
       this.#releases?.round(watched);
       const term = this.#term;
+      this.#availability.round(watched, term?.signal.aborted === false);
       if (term === null || term.signal.aborted) {
         this.#ports.observer?.groups?.([]);
         return this.#notices.standBy();

@@ -354,14 +354,14 @@ describe('every field of a HealingPolicy changes what happens', () => {
     const symptoms = DETECTORS.filter((each) => each.isOfWorkloads).map(({ id }) => fieldOf(id));
     const told = ROWS.map(({ field }) => field);
     // Those of `autoscale` have theirs in ../scaling/fields.test.ts, those of a quorum in ../quorum,
-    // those for GitOps in ../gitops.
+    // those for GitOps in ../gitops, those of `unavailable` in ../loop/outages.test.ts.
     expect(
       leaves
         .filter((path) => !symptoms.includes(path.split('.')[1] ?? ''))
         .filter(
           (path) =>
             !told.includes(path) &&
-            !/\.(autoscale|quorum|moveLeader|steer|replaceMember|recoverQuorum)\.|quorumLoss|networkPartition|rollback\.(pullRequest|suspendFor)/.test(
+            !/\.(autoscale|quorum|moveLeader|steer|replaceMember|recoverQuorum)\.|quorumLoss|networkPartition|unavailable|rollback\.(pullRequest|suspendFor)/.test(
               path,
             ),
         ),

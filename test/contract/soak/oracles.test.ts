@@ -89,6 +89,10 @@ const PLANTED: Record<string, readonly [Episode, Bug]> = {
   'Healed releases': [BAD_RELEASE, loses(({ resource }) => resource === 'deployments')],
   'Healed leaks': [LEAK, loses(({ resource }) => resource === 'pods')],
   Reported: [BAD_RELEASE, loses(({ resource }) => resource === 'incidents')],
+  Outages: [
+    episodeOf(220, event('outage', 'ServiceSelector', 90, { forS: 125 })),
+    loses(({ body }) => JSON.stringify(body ?? '').includes('ServiceSelector')),
+  ],
   Settled: [BAD_FLAG, loses(({ body }) => JSON.stringify(body ?? '').includes('"Resolved"'))],
   'Error-free': [BAD_RELEASE, throwsAtIncidents],
 };

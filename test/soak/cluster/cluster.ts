@@ -13,8 +13,16 @@ import type { VirtualClock } from '../../../src/offline/simulate/virtual-clock.t
 import { hashOf, isOverdue, syncDeployment } from './deployments.ts';
 import { RunningPod, type Startup } from './kubelet.ts';
 import { Nodes } from './nodes.ts';
-import { DEPLOYMENTS, isOwnedBy, isReady, type Json, noteWrite, REPLICA_SETS } from './objects.ts';
-import { syncBudget, syncReplicaSet } from './replica-sets.ts';
+import {
+  conditionOf,
+  DEPLOYMENTS,
+  isOwnedBy,
+  isReady,
+  type Json,
+  noteWrite,
+  REPLICA_SETS,
+} from './objects.ts';
+import { syncBudget, syncReplicaFailure, syncReplicaSet } from './replica-sets.ts';
 
 const A_YEAR_MS = 365 * 86_400_000;
 
@@ -34,6 +42,9 @@ export class Cluster<Program extends Startup = Startup> {
   readonly nodes: Nodes;
   /** By uid. */
   readonly pods = new Map<string, RunningPod<Program>>();
+  /** Names of the Deployments whose pods a quota refuses, and of those whose new containers lack a ConfigMap. */
+  readonly overQuota = new Set<string>();
+  readonly lackConfig = new Set<string>();
   readonly #options: ClusterOptions<Program>;
   readonly #listeners = new Set<(change: ModelChange) => void>();
   readonly #deployments = new Map<string, { object: ModelObject; hash: string }>();
@@ -99,7 +110,8 @@ export class Cluster<Program extends Startup = Startup> {
     for (const pod of this.pods.values())
       if (pod.nodeName !== undefined && !this.nodes.isLost(pod.nodeName)) pod.step(nowMs);
     for (const [name, { object }] of this.#deployments)
-      if (isOverdue(object, nowMs)) this.#changed.add(name);
+      if (isOverdue(object, nowMs) || conditionOf(object, 'ReplicaFailure'))
+        this.#changed.add(name);
     // A write adds the name again, so this ends when a pass changes nothing.
     for (const name of this.#changed) {
       this.#changed.delete(name);
@@ -111,8 +123,16 @@ export class Cluster<Program extends Startup = Startup> {
   #sync(name: string): void {
     const known = this.#deployments.get(name);
     if (known === undefined) return;
-    for (const set of this.replicaSets(name)) syncReplicaSet(this, set, () => ++this.#serial);
+    const mayCreate = !this.overQuota.has(name);
+    for (const set of this.replicaSets(name))
+      syncReplicaSet(this, set, mayCreate ? () => ++this.#serial : null);
     syncDeployment(this, known.object, known.hash);
+    syncReplicaFailure(
+      this,
+      this.deployment(name),
+      !mayCreate &&
+        this.replicaSets(name).some(({ spec, status }) => status.replicas < spec.replicas),
+    );
     syncBudget(this, known.object);
   }
 
@@ -146,6 +166,7 @@ export class Cluster<Program extends Startup = Startup> {
   #admit(object: ModelObject, app: string): RunningPod<Program> {
     const ip = `10.244.${Math.floor(this.#serial / 250)}.${2 + (this.#serial % 250)}`;
     const pod = new RunningPod(this, object, this.#options.programOf(object.spec), ip);
+    pod.lacksConfig = () => this.lackConfig.has(app);
     this.pods.set(object.metadata.uid, pod);
     this.#podsByApp.set(app, [...this.podsOf(app), pod]);
     return pod;

@@ -22,7 +22,7 @@ export interface Process {
   frozenMs: number;
 }
 
-type Stage = 'new' | 'pulling' | 'noImage' | 'init' | 'running' | 'exited' | 'backOff';
+type Stage = 'new' | 'pulling' | 'noImage' | 'noConfig' | 'init' | 'running' | 'exited' | 'backOff';
 
 const PULL_MS = 2_000;
 const INIT_MS = 2_000;
@@ -41,6 +41,8 @@ export class RunningPod<Program extends Startup = Startup> {
   isEndpoint = false;
   process: Process | null = null;
   restarts = 0;
+  /** Returns whether a ConfigMap is missing that the container needs for its first start. */
+  lacksConfig = (): boolean => false;
   readonly program: Program;
   readonly ip: string;
   readonly #api: Api;
@@ -118,8 +120,10 @@ export class RunningPod<Program extends Startup = Startup> {
         this.#scheduledMs = nowMs;
         this.#enter('pulling', PULL_MS);
         break;
+      case 'noConfig':
       case 'pulling':
         if (this.program.isImageMissing) this.#enter('noImage', 14_000);
+        else if (this.lacksConfig()) this.#enter('noConfig', 12_000);
         else if (hasInit) this.#enter('init', INIT_MS + this.#migrationMs());
         else this.#start(nowMs);
         break;
@@ -184,6 +188,8 @@ export class RunningPod<Program extends Startup = Startup> {
     if (this.#stage === 'exited')
       return { state: this.#terminated, lastState: this.#terminatedBefore ?? {} };
     if (this.#stage === 'backOff') return { state: waiting('CrashLoopBackOff'), lastState };
+    if (this.#stage === 'noConfig')
+      return { state: waiting('CreateContainerConfigError', 'configmap "settings" not found') };
     if (this.#stage !== 'noImage')
       return {
         state: waiting(this.object.spec.initContainers ? 'PodInitializing' : 'ContainerCreating'),

@@ -148,6 +148,17 @@ export class Nodes {
     }
   }
 
+  #announceNode({ metadata: { name, namespace = '', uid } }: ModelObject, nowMs: number): void {
+    const event = {
+      metadata: { name, namespace },
+      involvedObject: { kind: 'Pod', name, namespace, uid },
+      reason: 'TriggeredScaleUp',
+      message: 'pod triggered scale-up',
+      lastTimestamp: timestamp(nowMs),
+    };
+    this.#api.server.put({ group: '', resource: 'events' }, event);
+  }
+
   /** Spreads the pods of a ReplicaSet, and then prefers the emptiest node. */
   #schedule({ object }: RunningPod, nowMs: number): void {
     const { server } = this.#api;
@@ -168,6 +179,7 @@ export class Nodes {
       .sort((one, other) => one.peers - other.peers || other.free - one.free);
     if (best === undefined) this.#provisionedAtMs ??= nowMs + this.#provisionMs;
     if (best === undefined && object.status.conditions !== undefined) return;
+    if (best === undefined) this.#announceNode(object, nowMs);
     const { size } = this.#nodes;
     const message = `0/${size} nodes are available: ${size} Insufficient cpu.`;
     const result = best

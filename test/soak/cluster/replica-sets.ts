@@ -5,11 +5,15 @@ import { seedOf } from '../../../src/theory/series/random.ts';
 import {
   type Api,
   BUDGETS,
+  conditionOf,
+  DEPLOYMENTS,
   isOwnedBy,
   isReady,
+  type Json,
   markDeleted,
   ownedBy,
   REPLICA_SETS,
+  setCondition,
 } from './objects.ts';
 
 const LETTERS = 'bcdfghjklmnpqrstvwxz2456789';
@@ -32,13 +36,17 @@ const isActive = (pod: ModelObject): boolean => pod.metadata.deletionTimestamp =
 
 /**
  * Creates and deletes the pods of a ReplicaSet, and writes its status.
- * @param serial counts the pods that were ever created, so that no name is used twice
+ * @param serial counts the pods that were ever created, so that no name is used twice; `null`: none may be created
  */
-export const syncReplicaSet = ({ server, clock }: Api, set: ModelObject, serial: () => number) => {
+export const syncReplicaSet = (
+  { server, clock }: Api,
+  set: ModelObject,
+  serial: (() => number) | null,
+) => {
   const active = () => server.peek(PODS).filter((pod) => isOwnedBy(pod, set) && isActive(pod));
   const before = active();
   const { name, namespace = '', generation } = set.metadata;
-  for (let count = before.length; count < set.spec.replicas; count += 1) {
+  for (let count = before.length; serial && count < set.spec.replicas; count += 1) {
     const { metadata, spec } = set.spec.template;
     const own = { name: `${name}-${suffixOf(`${name}${serial()}`, 5)}`, namespace };
     server.put(PODS, {
@@ -61,6 +69,22 @@ export const syncReplicaSet = ({ server, clock }: Api, set: ModelObject, serial:
   };
   if (JSON.stringify(status) === JSON.stringify(set.status)) return;
   server.update(REPLICA_SETS, set.metadata, (next) => Object.assign(next, { status }));
+};
+
+/** Sets or removes the condition by which a Deployment says that its pods are refused. */
+export const syncReplicaFailure = (
+  { server, clock }: Api,
+  deployment: ModelObject,
+  isRefused: boolean,
+): void => {
+  const type = 'ReplicaFailure';
+  if (isRefused === (conditionOf(deployment, type) !== undefined)) return;
+  const message = `pods "${deployment.metadata.name}-x" is forbidden: exceeded quota: team, requested: pods=1, used: pods=9, limited: pods=9`;
+  server.update(DEPLOYMENTS, deployment.metadata, (next) => {
+    setCondition(next, { type, status: 'True', reason: 'FailedCreate', message }, clock.wallMs());
+    if (!isRefused)
+      next.status.conditions = next.status.conditions.filter((each: Json) => each.type !== type);
+  });
 };
 
 /** Recounts a PodDisruptionBudget that has a number as `maxUnavailable`, and the name of its Deployment. */

@@ -28,6 +28,7 @@ const STEADY = new Set([
   'bad-config-map',
   'dependency',
   'crash-for-hours',
+  'outage',
 ]);
 
 type Rule = (run: Run, history: History, resolution: Version<Incident>) => string | null;
@@ -113,7 +114,11 @@ const whyMisattributed: Rule = (run, history, { atS, object: { status, spec } })
   const problem = hasJoined ? undefined : sole;
   const reach = withDependencies(run.episode, history.service);
   const ours = actionsOn(run, reach, problem?.fromS ?? 0, atS);
-  if (reason === 'SubjectGone' && ours.some(({ pod }) => pod === spec.subject.pod.name) && !outcome)
+  if (
+    reason === 'SubjectGone' &&
+    ours.some(({ pod }) => pod === spec.subject.pod?.name) &&
+    !outcome
+  )
     return 'Homeostat replaced its pod';
   if (outcome === undefined) return 'it has no outcome';
   if (outcome === 'Healed') return whyNotHealed(ours, problem);

@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
+
 import { askedInTime, current } from './current.ts';
 import { attributed, trulyResolved } from './ended.ts';
 import { grouped, quiet } from './grouped.ts';
 import { healedLeaks, healedReleases } from './healed.ts';
 import { needed } from './needed.ts';
 import { type Oracle, timeOf } from './oracle.ts';
+import { outages } from './outages.ts';
 import { reported } from './reported.ts';
 import { settled } from './settled.ts';
 import { supported } from './supported.ts';
@@ -29,6 +31,7 @@ export const ORACLES: readonly Oracle[] = [
   healedReleases,
   healedLeaks,
   reported,
+  outages,
   grouped,
   quiet,
   trulyResolved,

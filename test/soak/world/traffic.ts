@@ -91,7 +91,10 @@ export class Traffic {
   /** What a Service does: it picks one of its endpoints. */
   #send(live: Live, context: Context): Result {
     const { cluster, nowS } = this.#world;
-    const endpoints = cluster.podsOf(live.spec.name).filter(({ isEndpoint }) => isEndpoint);
+    const isSelected = this.#world.condition('unselected', live.spec.name) === undefined;
+    const endpoints = cluster
+      .podsOf(live.spec.name)
+      .filter(({ isEndpoint }) => isEndpoint && isSelected);
     const pod = endpoints[Math.floor(this.#randoms.get(live)!.uniform() * endpoints.length)];
     if (pod !== undefined && cluster.nodes.isLost(pod.nodeName)) return NO_ANSWER;
     if (!pod?.process || context.startMs < pod.process.listensMs) {

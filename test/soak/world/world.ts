@@ -52,6 +52,7 @@ export type Condition =
   | { readonly kind: 'backend'; readonly name: string; readonly how: string; readonly size: number }
   | { readonly kind: 'node'; readonly name: string; readonly defect: Defect }
   | { readonly kind: 'away'; readonly name: string }
+  | { readonly kind: 'unselected'; readonly name: string }
   | {
       readonly kind: 'foreign';
       readonly name: string;

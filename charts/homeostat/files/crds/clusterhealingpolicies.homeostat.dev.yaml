@@ -461,6 +461,26 @@ spec:
                       networkPartition:
                         type: object
                         description: "Members of a `quorum` target are partitioned from each other: Isolated, Partial, Asymmetric, MinorityView, or NoMajority among running members."
+                      unavailable:
+                        type: object
+                        properties:
+                          after:
+                            type: string
+                            maxLength: 32
+                            pattern: ^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
+                            x-kubernetes-validations:
+                              - rule: self.matches(r'^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$') && duration(self) >= duration('10s') && duration(self) <= duration('24h')
+                                message: must be a duration from 10s to 24h, such as 90s or 1h30m
+                            description: How long a replica may be missing, in addition to the time that it needs to start. Defaults to 1m.
+                          nodeWithin:
+                            type: string
+                            maxLength: 32
+                            pattern: ^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
+                            x-kubernetes-validations:
+                              - rule: self.matches(r'^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$') && duration(self) >= duration('10s') && duration(self) <= duration('24h')
+                                message: must be a duration from 10s to 24h, such as 90s or 1h30m
+                            description: How long a pod may wait for a node, if a node autoscaler has announced one, or if other replicas are Ready and one more node would help. Defaults to 10m.
+                        description: Watches for workloads that lack Ready replicas, or whose Service no longer leads to them. It needs no telemetry, and only reports.
                       detector:
                         type: object
                         properties:
@@ -511,8 +531,8 @@ spec:
                     required:
                       - name
                     x-kubernetes-validations:
-                      - rule: "[has(self.alert), has(self.crashLoop), has(self.deadlock), has(self.errorRate), has(self.latency), has(self.livelock), has(self.memoryLeak), has(self.newLogPattern), has(self.race), has(self.requestRate), has(self.rolloutRegression), has(self.slowQuery), has(self.staleRead), has(self.volumeFilling), has(self.quorumLoss), has(self.networkPartition), has(self.detector)].filter(isSet, isSet).size() == 1"
-                        message: "must have exactly one detector: `alert`, `crashLoop`, `deadlock`, `errorRate`, `latency`, `livelock`, `memoryLeak`, `newLogPattern`, `race`, `requestRate`, `rolloutRegression`, `slowQuery`, `staleRead`, `volumeFilling`, `quorumLoss`, `networkPartition` or `detector`; without settings write `memoryLeak: {}`"
+                      - rule: "[has(self.alert), has(self.crashLoop), has(self.deadlock), has(self.errorRate), has(self.latency), has(self.livelock), has(self.memoryLeak), has(self.newLogPattern), has(self.race), has(self.requestRate), has(self.rolloutRegression), has(self.slowQuery), has(self.staleRead), has(self.volumeFilling), has(self.quorumLoss), has(self.networkPartition), has(self.unavailable), has(self.detector)].filter(isSet, isSet).size() == 1"
+                        message: "must have exactly one detector: `alert`, `crashLoop`, `deadlock`, `errorRate`, `latency`, `livelock`, `memoryLeak`, `newLogPattern`, `race`, `requestRate`, `rolloutRegression`, `slowQuery`, `staleRead`, `volumeFilling`, `quorumLoss`, `networkPartition`, `unavailable` or `detector`; without settings write `memoryLeak: {}`"
                   maxItems: 32
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys:

@@ -230,11 +230,11 @@ spec:
                       description: Restart count of the container.
                   required:
                     - workload
-                  description: The workload, and the container run in which its problem first showed.
+                  description: The workload, and the container run in which its problem first showed, if there is one.
               required:
                 - subject
               x-kubernetes-validations:
-                - rule: "has(self.invariantRef) ? !has(self.policyRef) : has(self.groupRef) || has(self.holdRef) ? has(self.policyRef) && has(self.detector) : has(self.policyRef) && has(self.detector) && has(self.trigger) && has(self.subject.pod) && has(self.subject.container) && has(self.subject.restartCount)"
+                - rule: 'has(self.invariantRef) ? !has(self.policyRef) : has(self.groupRef) || has(self.holdRef) ? has(self.policyRef) && has(self.detector) : has(self.policyRef) && has(self.detector) && has(self.trigger) && (self.detector == "Unavailable" || has(self.subject.pod) && has(self.subject.container) && has(self.subject.restartCount))'
                   message: must be about a container that a policy watches, or about a workload for which an InvariantSpec does not hold
                 - rule: self == oldSelf
                   message: "must not change once written: delete the object and create another one"
@@ -850,6 +850,51 @@ spec:
                   maxItems: 12
                   x-kubernetes-list-type: atomic
                   description: Deadlocks, livelocks, races and stale reads that were found.
+                outage:
+                  type: object
+                  properties:
+                    workload:
+                      type: string
+                      maxLength: 253
+                      description: The unavailable workload.
+                    reason:
+                      type: string
+                      maxLength: 63
+                      description: One of QuotaExceeded, ServiceAccountMissing, PodsNotCreated, ClaimUnbound, NoCapacity, NodesCordoned, AffinityUnmet, TaintNotTolerated, Unschedulable, ImageUnavailable, ConfigMissing, ContainerNotCreated, ProbePort, Evicted, NodeLost, ServiceSelector, ServicePort, OOMKilled, Crashing, NotReady.
+                    message:
+                      type: string
+                      maxLength: 448
+                      description: What Kubernetes says.
+                    ready:
+                      type: integer
+                      format: int32
+                      minimum: 0
+                      description: Replicas that are Ready and do not keep crashing.
+                    desired:
+                      type: integer
+                      format: int32
+                      minimum: 0
+                      description: Replicas that the workload asks for.
+                    nodes:
+                      type: array
+                      items:
+                        type: string
+                        maxLength: 253
+                      maxItems: 16
+                      x-kubernetes-list-type: atomic
+                      description: Nodes of the affected pods.
+                    service:
+                      type: string
+                      maxLength: 253
+                      description: The Service that no longer leads to the pods.
+                  required:
+                    - workload
+                    - reason
+                    - message
+                    - ready
+                    - desired
+                    - nodes
+                  description: What the trigger `unavailable` last found.
                 foldedInto:
                   type: string
                   maxLength: 320

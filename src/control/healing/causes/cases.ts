@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Groups symptoms by fault, and matches each group to its Incident. Pure. */
+
 import type { Incident, Violation } from '../../../api/incident.ts';
 import type { UnixMs } from '../../../base/domain/clock.ts';
 import { isConcurrencyDetector } from '../../../base/domain/deadlock.ts';
@@ -11,9 +12,11 @@ import {
 } from '../../../base/domain/disturbance.ts';
 import type { WorkloadRef } from '../../../base/domain/entity.ts';
 import { beganAtMs, type Evidence, subjectKey } from '../../../base/domain/evidence.ts';
+import { isOfProgram, type Outage } from '../../../base/domain/outage.ts';
 import { symptomUidOf } from '../../incidents/new-incident.ts';
 import { occurredAtMs, openedAtMs } from '../../incidents/occurrences.ts';
 import { isUnresolved } from '../../incidents/status.ts';
+import { hasOwnReason, isOutage, withOutages } from './outages.ts';
 
 /** Affected workloads recover a little later than the root cause does. */
 export const RECOVERY_LAG_MS = 120_000;
@@ -40,6 +43,8 @@ export interface FaultCase {
   readonly group?: Violation;
   /** The Incident of the deadlock that causes the symptoms. */
   readonly deadlock?: Incident;
+  /** Set for the report, if an outage is the cause that the Incident shows. */
+  readonly outage?: Outage;
 }
 
 /** Returns the uid of the workload that the Incident of a case is about. */
@@ -122,6 +127,7 @@ const isCausedBy = (
 const isAboutKills = ({ spec, status }: Incident): boolean =>
   status?.actions === undefined &&
   (spec.detector === 'CrashLoop' ||
+    isOfProgram(status?.outage?.reason ?? '') ||
     ['Crash', 'Memory'].includes(status?.diagnosis?.cause?.kind ?? ''));
 
 /**
@@ -173,10 +179,15 @@ export const casesOf = (
     (each) =>
       (isUnresolved(each) || nowMs - closedAtMs(each) < RECOVERY_LAG_MS) &&
       each.status?.reason !== 'NoData' &&
-      !firingByWorkload.has(each.spec.subject.workload.uid) &&
-      !firingByWorkload.has(symptomUidOf(each)),
+      [each.spec.subject.workload.uid, symptomUidOf(each)].every((uid) =>
+        (firingByWorkload.get(uid) ?? []).every(isOutage),
+      ),
   );
-  return grouped(firing, disturbances).map((group) => {
+  const ofTelemetry = grouped(
+    firing.filter((each) => !isOutage(each)),
+    disturbances,
+  );
+  return withOutages(ofTelemetry, firing, about).map((group) => {
     const found = withOwnerFirst(group, about);
     const { disturbance, symptoms } = found;
     const workloadUid = workloadUidOf(found);
@@ -200,6 +211,7 @@ export const casesOf = (
       ...about(disturbance?.suspects[0].party.workload),
       ...about(symptoms[0].subject.workload),
     ].find((each) => isCausedBy(each, found, nowMs));
+    if (hasOwnReason(found)) return { ...found, incident: own ?? null };
     // A release that leaks may be rolled back for its symptoms, but not for its leak.
     const keepsOwn = (own !== undefined && !isAboutKills(own)) || mayRollBack(found);
     const incident =

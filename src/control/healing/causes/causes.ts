@@ -36,6 +36,7 @@ import { concurrencyCases } from './concurrency-cases.ts';
 import { ConfigMapEdits } from './configmap-edits.ts';
 import { updateDiagnosis, updateGroupDiagnosis } from './diagnosis.ts';
 import { withGroup } from './groups.ts';
+import { isOutage } from './outages.ts';
 import { type Policies, Proposals } from './proposals.ts';
 import { RecentDeadlocks } from './recent-deadlocks.ts';
 import { ofOccurrence, recurringOf, reopened, supersedesEscalation } from './recurrence.ts';
@@ -209,7 +210,7 @@ export class RootCauseController {
     if (symptoms.length === 0) return own;
     const diagnose = async () =>
       (await analysis.query({ kind: 'disturbances', nowMs })).disturbances;
-    const first = await diagnose();
+    const first = symptoms.every(isOutage) ? [] : await diagnose();
     const newest = (await this.#edits.sendToAnalysis(first)) ? await diagnose() : first;
     const disturbances = newest.map((each) => this.#edits.withDoubt(each));
     const groups = state.violations();

@@ -27,6 +27,7 @@ const HURTS_CALLERS: ReadonlySet<string> = new Set([
   ...OF_CALLERS,
   'CrashLoop',
   'RolloutRegression',
+  'Unavailable',
 ]);
 
 /** Returns whether nothing says where the symptoms of a case come from. */

@@ -91,10 +91,13 @@ const buildDiagnosis = (
       .toSorted((a, b) => isFirst(b) - isFirst(a))
       .map(({ summary, symptom }) => ({ text: summary, traceIds: symptom?.traceIds ?? [] })),
   ];
-  const advice = adviceFor(suspects, doubt === null, {
-    symptoms: visible,
-    podsOf: (workload) => (workload.namespace === namespace ? podsOf(workload) : null),
-  });
+  const ofOutage = found.outage && `${cause?.party.name}: ${found.outage.advice}`;
+  const advice =
+    ofOutage ??
+    adviceFor(suspects, doubt === null, {
+      symptoms: visible,
+      podsOf: (workload) => (workload.namespace === namespace ? podsOf(workload) : null),
+    });
   return {
     since: timeText(disturbance?.onsetMs ?? beganAtMs(symptoms[0])),
     ...(cause && { cause: suspectRow(cause) }),
@@ -177,8 +180,16 @@ export const updateDiagnosis = (
   const symptomsOf = (rows: IncidentDiagnosis['symptoms']) =>
     uniqueBy(rows, ({ workload, detector }) => `${workload} ${detector}`, MAX.rows);
   const now = { ...latest, symptoms: symptomsOf(latest.symptoms) };
+  // What Kubernetes says does not fade, so its newest words count, unless a change or an action was explained.
+  const isNewOutage = (stored: IncidentDiagnosis): boolean =>
+    found.outage !== undefined &&
+    stage !== 'settled' &&
+    !(isOfChange(stored) && stored.doubt === undefined) &&
+    stored.evidence[0]?.text !== now.evidence[0]?.text;
   const [kept, other] =
-    before === undefined || replaces(now, before, stage) ? [now, before] : [before, now];
+    before === undefined || isNewOutage(before) || replaces(now, before, stage)
+      ? [now, before]
+      : [before, now];
   const both =
     other !== undefined && other.cause?.name === kept.cause?.name ? [kept, other] : [kept];
   // The advice follows the pods, which change while the diagnosis stays.

@@ -106,7 +106,7 @@ const endingIn = (incident: Incident, uid: string, history: WorkloadHistory): En
     return { outcome, cause: 'another pod template was rolled out' };
   const isFaulty = (pod: PodFacts): boolean =>
     isOwn ? pod.uid === current.pod.uid : pod.createdAtMs < occurredMs;
-  if (!hasNewPod || pods.some(isFaulty)) return null;
+  if (!hasNewPod || pods.some(isFaulty) || (isOwn && current.pod.uid === '')) return null;
   const what = isOwn ? `pod ${current.pod.name} was` : `the pods of ${diagnosis?.cause?.name} were`;
   return { outcome, cause: `${what} replaced` };
 };

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Asks the strategies for the next step of an Incident about a workload. */
+
 import type { HealingAction } from '../../../api/healing-action.ts';
 import { type HealingPolicy, MODES } from '../../../api/healing-policy.ts';
 import { blockingWorkloads, type Deadlock, MAX_TOGETHER } from '../../../base/domain/deadlock.ts';
@@ -12,6 +13,7 @@ import { modeOf } from '../../change/watched-facts.ts';
 import { located } from '../../safety/cures.ts';
 import type { HealingOptions, HealingPorts } from '../ports.ts';
 import { type FaultCase, isAtCause, workloadUidOf } from './cases.ts';
+import { isOutage } from './outages.ts';
 
 /** The watched policies by uid. */
 export type Policies = ReadonlyMap<string, WatchedPolicy>;
@@ -109,7 +111,10 @@ export class Proposals {
     const { state } = this.#ports;
     const { disturbance, incident } = found;
     if (incident === null) return [];
-    const plain = symptoms.map((evidence) => diagnosisOf(incident.metadata.name, evidence));
+    // An outage is only reported.
+    const plain = symptoms
+      .filter((each) => !isOutage(each))
+      .map((evidence) => diagnosisOf(incident.metadata.name, evidence));
     if (disturbance === null) return plain;
     const fault = located(
       visibleIn(namespace, disturbance),

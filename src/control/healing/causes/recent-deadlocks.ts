@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
+
 import type { Incident } from '../../../api/incident.ts';
 import type { UnixMs } from '../../../base/domain/clock.ts';
 import { blockingWorkloads, isLasting } from '../../../base/domain/deadlock.ts';
 import { type FaultKind, isSure } from '../../../base/domain/disturbance.ts';
 import { beganAtMs, type Evidence, subjectKey } from '../../../base/domain/evidence.ts';
 import { type FaultCase, RECOVERY_LAG_MS, workloadUidOf } from './cases.ts';
+import { hasOwnReason, isOutage } from './outages.ts';
 
 /** What the root cause analysis makes of a workload that waits for another. */
 const WAITING: ReadonlySet<FaultKind> = new Set([
@@ -42,7 +44,8 @@ const repeatsWork = ({ concurrency: [first] = [], measures }: Evidence): boolean
 const explains = (recent: RecentDeadlock, found: FaultCase): boolean => {
   const { stuck, waiting, seenAtMs, sinceMs, mayBeEffect } = recent;
   const { disturbance, symptoms } = found;
-  if (beganAtMs(symptoms[0]) > seenAtMs) return false;
+  if (beganAtMs(symptoms[0]) > seenAtMs || (symptoms.every(isOutage) && hasOwnReason(found)))
+    return false;
   const isApart = sinceMs !== undefined && Math.abs(beganAtMs(symptoms[0]) - sinceMs) > SLACK_MS;
   if (isApart) return false;
   const own = workloadUidOf(found);

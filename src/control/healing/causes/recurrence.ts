@@ -78,6 +78,7 @@ export const reopened = (
     message: symptoms[0]?.summary,
     diagnosis: undefined,
     concurrency: undefined,
+    outage: undefined,
     foldedInto: undefined,
     evidence: symptoms.slice(0, 4).map(evidenceRow),
     needsCodeFixSince: needsCodeFixSince ?? (isInCode ? now : undefined),

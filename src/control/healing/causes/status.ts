@@ -45,6 +45,7 @@ import { type FaultCase, isFinding, symptomsIn, workloadUidOf } from './cases.ts
 import { listingCoincidences } from './coincidence.ts';
 import { doubtAbout, type Stage, updateDiagnosis } from './diagnosis.ts';
 import { describeAction, endingOf, type History } from './ending.ts';
+import { explainedByOutage, isOutage, outageStatus } from './outages.ts';
 
 /** Everything that the status is computed from. */
 export interface FaultCaseInput extends Pick<AdviceFacts, 'podsOf'>, History {
@@ -183,6 +184,8 @@ const causeOfFinding = (
 const whyNoStep = (found: FaultCase, shown: IncidentDiagnosis | null): Standing => {
   if (isFinding(found)) return open('NoRemedy', whyNoRemedy(found.symptoms[0]));
   const { disturbance } = found;
+  if (found.outage !== undefined)
+    return open('NoRemedy', 'the trigger `unavailable` only reports, and starts no action');
   if (disturbance === null || !isSure(disturbance)) return inDoubt(found, shown);
   const { name, workload } = disturbance.suspects[0].party;
   const unwatched =
@@ -318,7 +321,8 @@ const countsOf = (input: FaultCaseInput, isWrittenAnyway: boolean) => {
     ),
   );
   const { actions } = historyOf(incident.spec.subject.workload.uid);
-  const counts = countOccurrences({ incident, containers, showing, actions, nowMs });
+  const isShowing = found?.symptoms.some(isOutage) === true;
+  const counts = countOccurrences({ incident, containers, showing, isShowing, actions, nowMs });
   const before = incident.status?.occurrences;
   const isDue =
     isWrittenAnyway ||
@@ -356,6 +360,7 @@ const ownReport = (input: FaultCaseInput): IncidentReport => {
   return {
     evidence: before.evidence ?? symptoms?.slice(0, 4).map(evidenceRow),
     concurrency: updateConcurrency(namespace, before.concurrency, findings, stage === 'settled'),
+    outage: outageStatus(namespace, found, before.outage),
     foldedInto: found === null ? before.foldedInto : undefined,
     ...standing,
     message: messageOf(standing, input),
@@ -379,5 +384,10 @@ export const caseReport = (input: FaultCaseInput): IncidentReport => {
   const isOfLeak =
     covering?.metadata.namespace === incident.metadata.namespace &&
     covering.spec.since === undefined;
-  return isOfLeak && !actions.some(isOpen) ? mergedInto(covering.metadata) : ownReport(input);
+  return isOfLeak && !actions.some(isOpen)
+    ? mergedInto(covering.metadata)
+    : ownReport({
+        ...input,
+        found: found && explainedByOutage(incident.metadata.namespace, found),
+      });
 };

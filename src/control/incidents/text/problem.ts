@@ -57,7 +57,11 @@ export const causeText = (facts: IncidentFacts, reading: Reading): string => {
   const { diagnosis, concurrency: [finding] = [], cause, quorum, message } = status;
   const running = exhaustionIn(facts);
   if (running !== null) return sentence(dated(running.text, running.observedMs, facts, reading));
-  if (diagnosis !== undefined && quorum === undefined) return diagnosedCause(diagnosis, facts);
+  if (diagnosis !== undefined && quorum === undefined) {
+    const text = diagnosedCause(diagnosis, facts);
+    const words = isCountedCrash(facts) ? '' : (status.outage?.message ?? '');
+    return covers(text, words) ? text : `${text} ${sentence(words)}`;
+  }
   if ('invariantRef' in spec && status.state !== 'Resolved' && message) return sentence(message);
   return sentence(finding?.summary ?? cause?.summary ?? 'not known yet');
 };
@@ -122,7 +126,9 @@ const recurrenceText = (facts: IncidentFacts): string => {
 const symptomText = (facts: IncidentFacts, cause: string, reading: Reading): string => {
   const { evidence: [first] = [], concurrency } = facts.status;
   const isCounted = detectorOf(facts) === 'CrashLoop' && endingsText(facts, reading) !== '';
-  if (first === undefined || concurrency !== undefined || isCounted) return '';
+  // The cause has the newest state of an outage.
+  const isOutage = first?.classification === 'unavailable';
+  if (first === undefined || concurrency !== undefined || isCounted || isOutage) return '';
   const clauses = withoutOwnName(facts, first.summary).split('; ');
   // Later clauses qualify the first, and make no sense without it.
   if (covers(cause, clauses[0] ?? '')) return '';

@@ -13,6 +13,7 @@
  */
 
 import type { FaultKind } from '../../../base/domain/disturbance.ts';
+import { OUTAGE_TITLES } from '../../../base/domain/outage.ts';
 import { findingTitle } from '../concurrency-text.ts';
 import { detectorOf, type IncidentFacts, isCountedCrash, isLeak, withoutOwnName } from './facts.ts';
 import { causeText, impactText } from './problem.ts';
@@ -64,6 +65,14 @@ const REQUESTS: ReadonlyMap<string, string> = new Map([
 /** A less likely suspect is not named in a title. */
 const LIKELY_PERCENT = 50;
 
+const outageTitle = ({ outage, diagnosis }: IncidentFacts['status']): string | undefined => {
+  const { name, kind = '' } = diagnosis?.cause ?? {};
+  if (outage === undefined || outage.workload !== name) return undefined;
+  const [, title] =
+    Object.entries(OUTAGE_TITLES).find(([reason]) => reason === outage.reason) ?? [];
+  return title && ['Unavailable', 'Memory'].includes(kind) ? `${title} ${name}` : undefined;
+};
+
 /** Names the problem by its cause, such as `Bad release of catalog`. Without a likely cause it names the symptom. */
 const titleOf = (facts: Pick<IncidentFacts, 'spec' | 'status'>): string => {
   const { spec, status } = facts;
@@ -74,7 +83,7 @@ const titleOf = (facts: Pick<IncidentFacts, 'spec' | 'status'>): string => {
   // The crashes that a leak causes are diagnosed too, but the leak says more.
   if (cause !== undefined && status.quorum === undefined && !isLeak(facts)) {
     const fault = `${FAULTS.get(cause.kind) ?? `${inWords(cause.kind)} in`} ${cause.name}`;
-    if (doubt === undefined) return fault;
+    if (doubt === undefined) return outageTitle(status) ?? fault;
     const isElsewhere = cause.workloadUid !== uid && cause.name !== name;
     if (isElsewhere && cause.percent >= LIKELY_PERCENT) return `${fault} (suspected)`;
   }

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** The problems that a workload can have: one of each kind that a trigger detects, with what the strategies propose. */
+
 import {
   detectorOf,
   type HealingPolicy,
@@ -9,6 +10,7 @@ import {
 } from '../../../api/healing-policy.ts';
 import { rivalPolicies } from '../../../api/policy-target.ts';
 import type { Diagnosis, PodFacts } from '../../../base/domain/healing.ts';
+import { UNAVAILABLE } from '../../../base/domain/outage.ts';
 import { strategies } from '../../healing/strategies/index.ts';
 import type { Problem } from './state.ts';
 import { type World, ZONES } from './world.ts';
@@ -39,6 +41,7 @@ export const isOutranked = (
 const kindsOf = (trigger: PolicyTrigger): readonly Problem['kind'][] => {
   const { type } = detectorOf(trigger);
   if (type === 'MemoryLeak') return ['leak'];
+  if (type === UNAVAILABLE) return [];
   return ['symptom', type === 'CrashLoop' ? 'crashingRelease' : 'release'];
 };
 

@@ -1,0 +1,50 @@
+// SPDX-License-Identifier: Apache-2.0
+/** The trigger `unavailable`, and what it adds to an Incident. */
+import { z } from 'zod';
+import { OUTAGE_TITLES, UNAVAILABLE } from '../base/domain/outage.ts';
+import { atomicList } from './rule.ts';
+import { durationFrom } from './scalars.ts';
+
+export const UNAVAILABLE_DEFAULTS = { after: '1m', nodeWithin: '10m' } as const;
+
+export const OUTAGE_LIMITS = { message: 448, nodes: 16 } as const;
+
+/** The control loop evaluates it, because the analysis knows no workload that has no pod. */
+export const unavailable = {
+  id: UNAVAILABLE,
+  params: z
+    .object({
+      after: durationFrom('10s', '24h')
+        .optional()
+        .describe(
+          `How long a replica may be missing, in addition to the time that it needs to start. Defaults to ${UNAVAILABLE_DEFAULTS.after}.`,
+        ),
+      nodeWithin: durationFrom('10s', '24h')
+        .optional()
+        .describe(
+          `How long a pod may wait for a node, if a node autoscaler has announced one, or if other replicas are Ready and one more node would help. Defaults to ${UNAVAILABLE_DEFAULTS.nodeWithin}.`,
+        ),
+    })
+    .describe(
+      'Watches for workloads that lack Ready replicas, or whose Service no longer leads to them. It needs no telemetry, and only reports.',
+    ),
+} as const;
+
+const name = z.string().max(253);
+
+/** Schema of `Incident.status.outage`. */
+export const incidentOutageSchema = z.object({
+  workload: name.describe('The unavailable workload.'),
+  reason: z
+    .string()
+    .max(63)
+    .describe(`One of ${Object.keys(OUTAGE_TITLES).join(', ')}.`),
+  message: z.string().max(OUTAGE_LIMITS.message).describe('What Kubernetes says.'),
+  ready: z.int32().min(0).describe('Replicas that are Ready and do not keep crashing.'),
+  desired: z.int32().min(0).describe('Replicas that the workload asks for.'),
+  nodes: atomicList(name, { max: OUTAGE_LIMITS.nodes }).describe('Nodes of the affected pods.'),
+  service: name.optional().describe('The Service that no longer leads to the pods.'),
+});
+
+/** `Incident.status.outage`. */
+export type IncidentOutage = z.output<typeof incidentOutageSchema>;

@@ -1,0 +1,61 @@
+// SPDX-License-Identifier: Apache-2.0
+/** Why a workload is unavailable, as far as the objects of Kubernetes say. */
+
+/** API name of the trigger that finds outages. */
+export const UNAVAILABLE = 'Unavailable';
+
+/** Each reason, with the words that precede the workload's name in a title. */
+export const OUTAGE_TITLES = {
+  QuotaExceeded: 'Exceeded quota blocks',
+  ServiceAccountMissing: 'Missing ServiceAccount of',
+  PodsNotCreated: 'Pods are not created for',
+  ClaimUnbound: 'Unbound volume claim of',
+  NoCapacity: 'No node has capacity for',
+  NodesCordoned: 'Cordoned nodes block',
+  AffinityUnmet: 'No node matches',
+  TaintNotTolerated: 'Tainted nodes block',
+  Unschedulable: 'No node is found for',
+  ImageUnavailable: 'Cannot pull the image of',
+  ConfigMissing: 'Missing ConfigMap or Secret of',
+  ContainerNotCreated: 'Cannot create a container of',
+  ProbePort: 'Probe on the wrong port in',
+  Evicted: 'Evictions in',
+  NodeLost: 'Lost node of',
+  ServiceSelector: 'Service selects no pod of',
+  ServicePort: 'Service port does not match',
+  OOMKilled: 'OOM kills in',
+  Crashing: 'Crashes in',
+  NotReady: 'Pods are not Ready in',
+} as const;
+
+export type OutageReason = keyof typeof OUTAGE_TITLES;
+
+/** What only evidence of the trigger `unavailable` has, while it fires. Its texts are of the workload's namespace. */
+export interface Outage {
+  readonly reason: OutageReason;
+  /** A clause that names the object and quotes Kubernetes. */
+  readonly message: string;
+  /** What to do. A command, if any, comes last. */
+  readonly advice: string;
+  readonly ready: number;
+  readonly desired: number;
+  /** Nodes of the pods that have this reason. */
+  readonly nodes: readonly string[];
+  /** The Service that no longer leads to the pods. */
+  readonly service?: string;
+  /** Why the workload may be available all the same. */
+  readonly doubt?: string;
+}
+
+/** Returns whether a reason only says how the program behaves, which a release, a leak or a callee may explain. */
+export const isOfProgram = (reason: string): boolean =>
+  ['OOMKilled', 'Crashing', 'NotReady'].includes(reason);
+
+/** Returns whether no request reaches the workload. */
+export const isTotal = ({
+  ready,
+  service,
+}: {
+  readonly ready: number;
+  readonly service?: string | undefined;
+}): boolean => ready === 0 || service !== undefined;

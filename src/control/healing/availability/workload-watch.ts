@@ -1,0 +1,222 @@
+// SPDX-License-Identifier: Apache-2.0
+/** Decides whether one workload is unavailable. It reads no clock and does no I/O. */
+import { type IncidentOutage, OUTAGE_LIMITS } from '../../../api/unavailable.ts';
+import type { UnixMs } from '../../../base/domain/clock.ts';
+import type { WorkloadFacts } from '../../../base/domain/healing.ts';
+import { isOfProgram } from '../../../base/domain/outage.ts';
+import { PROGRESS_DEADLINE_MS } from '../../../base/domain/workload-kinds.ts';
+import type { ClusterState } from '../../../kubernetes/cache/cluster-state.ts';
+import { withoutNumbers } from '../../../kubernetes/client/write-status.ts';
+import type { ObservedPod } from '../../../kubernetes/objects/pod-facts.ts';
+import type { Port } from '../../../kubernetes/objects/pod-ports.ts';
+import { Evictions, hasEnded } from './evictions.ts';
+import type { Evaluation, Finding } from './finding.ts';
+import { missingPodsFinding } from './missing-pods.ts';
+import { podFinding, startedAtMs } from './pod-findings.ts';
+import { type Served, ServiceWatch } from './services.ts';
+
+/** A pod that has been Ready for this long has started, and a workload that has been available has recovered. */
+const CALM_MS = 30_000;
+/** A pod that has long been starting may still meet a passing error, so a reason must last this long itself. */
+const CONFIRMATION_MS = 10_000;
+/** A pod that took longer has probably lost its readiness in between. */
+const LONGEST_START_MS = 1_800_000;
+
+/** The result of one evaluation. */
+export interface Verdict {
+  /** `waiting` neither begins nor ends an Incident. */
+  readonly state: 'available' | 'waiting' | 'unavailable';
+  readonly ready: number;
+  /** Present while it is unavailable. */
+  readonly finding?: Finding;
+}
+
+/** What an open Incident records of the workload. */
+export interface Recalled extends Pick<IncidentOutage, 'service'> {
+  readonly sinceMs: UnixMs;
+}
+
+/** A pod that is not Ready, or has only just become so, as it was when that was first seen. */
+interface Unsettled {
+  readonly sinceMs: UnixMs;
+  readonly restarts: number;
+}
+
+const restartsOf = ({ facts }: ObservedPod): number =>
+  facts.containers.reduce((most, { restartCount }) => Math.max(most, restartCount), 0);
+
+/** The kubelet alternates between an error and a back-off that says less. */
+const isSameNews = (before: Finding, now: Finding): boolean =>
+  before.pods?.[0]?.uid === now.pods?.[0]?.uid &&
+  ((before.reason === now.reason &&
+    (now.message.includes('ImagePullBackOff') ||
+      (now.service === undefined &&
+        withoutNumbers(before.message) === withoutNumbers(now.message)))) ||
+    (before.reason === 'ContainerNotCreated' && now.message.endsWith('StartError')));
+
+export class WorkloadWatch {
+  readonly #services = new ServiceWatch();
+  readonly #evictions = new Evictions();
+  #unsettled = new Map<string, Unsettled>();
+  #usualStart: { readonly template: string; readonly ms: number } | undefined;
+  #provenPorts: readonly Port[] = [];
+  #vacancy: { readonly pods: string; readonly sinceMs: UnixMs } | undefined;
+  #overdueSinceMs: UnixMs | undefined;
+  /** From when it is found unavailable until it has recovered. */
+  #outage: { readonly sinceMs: UnixMs; finding?: Finding; seenMs: UnixMs } | undefined;
+
+  constructor(recalled: Recalled | undefined, nowMs: UnixMs) {
+    this.#outage = recalled && { sinceMs: recalled.sinceMs, seenMs: nowMs };
+  }
+
+  look(
+    given: Omit<Served, 'pods'> & { readonly state: Pick<ClusterState, 'podsOf'> },
+    evaluation: Evaluation,
+  ): Verdict {
+    const { state, workload } = given;
+    const all = state.podsOf(workload.ref.uid);
+    const pods = all.filter(({ facts }) => !hasEnded(facts));
+    this.#evictions.follow(all);
+    this.#follow(pods, evaluation.nowMs);
+    const serving = pods.filter(
+      (each) => each.facts.ready && !each.facts.deleting && !this.#isCrashing(each),
+    );
+    this.#learn(serving, evaluation.nowMs);
+    const ready = serving.length;
+    if (workload.desiredReplicas === 0) {
+      [this.#outage, this.#vacancy, this.#overdueSinceMs] = [undefined, undefined, undefined];
+      return { state: 'available', ready };
+    }
+    const isShort = ready < workload.desiredReplicas;
+    const service = this.#services.look({ ...given, pods: serving }, evaluation);
+    const findings = [
+      service === 'pending' ? null : service,
+      this.#evictions.loop(evaluation),
+      this.#ofMissing(workload, pods, evaluation),
+      ...(isShort ? this.#ofPods(workload, pods, ready === 0, evaluation) : []),
+    ].filter((each) => each !== null);
+    const isWell = !isShort && service === null && findings.length === 0;
+    if (this.#outage && !isWell) this.#outage.seenMs = evaluation.nowMs;
+    if (this.#outage && evaluation.nowMs - this.#outage.seenMs >= CALM_MS) this.#outage = undefined;
+    return { ...this.#verdict(findings, isWell, evaluation.nowMs), ready };
+  }
+
+  #verdict(findings: readonly Finding[], isWell: boolean, nowMs: UnixMs): Omit<Verdict, 'ready'> {
+    const before = this.#outage?.finding;
+    const rank = ({ reason }: Finding): number =>
+      2 * Number(isOfProgram(reason)) + Number(reason !== before?.reason);
+    const [first] = findings.toSorted((a, b) => rank(a) - rank(b));
+    this.#overdueSinceMs = first && (this.#overdueSinceMs ?? nowMs);
+    if (first === undefined) return { state: isWell && !this.#outage ? 'available' : 'waiting' };
+    if (!this.#outage && nowMs - (this.#overdueSinceMs ?? nowMs) < CONFIRMATION_MS)
+      return { state: 'waiting' };
+    const sinceMs = this.#outage?.sinceMs ?? first.sinceMs;
+    const finding =
+      before && isSameNews(before, first)
+        ? { ...before, pods: first.pods ?? [] }
+        : {
+            ...first,
+            sinceMs,
+            message: first.message.slice(0, OUTAGE_LIMITS.message).toWellFormed(),
+          };
+    this.#outage = { sinceMs, finding, seenMs: nowMs };
+    return { state: 'unavailable', finding };
+  }
+
+  #follow(pods: readonly ObservedPod[], nowMs: UnixMs): void {
+    const unsettled = pods.filter(({ readySinceMs }) => nowMs - (readySinceMs ?? nowMs) < CALM_MS);
+    this.#unsettled = new Map(
+      unsettled.map((pod) => [
+        pod.facts.uid,
+        this.#unsettled.get(pod.facts.uid) ?? {
+          sinceMs: pod.trouble?.sinceMs ?? nowMs,
+          restarts: restartsOf(pod),
+        },
+      ]),
+    );
+  }
+
+  /** Without a readiness probe, a pod in a crash loop is Ready for a moment after each start. */
+  #isCrashing(pod: ObservedPod): boolean {
+    const before = this.#unsettled.get(pod.facts.uid);
+    return (
+      before !== undefined &&
+      (pod.obstacle?.reason === 'CrashLoopBackOff' || restartsOf(pod) - before.restarts >= 2)
+    );
+  }
+
+  #learn(serving: readonly ObservedPod[], nowMs: UnixMs): void {
+    const [newest] = serving.toSorted((a, b) => b.facts.createdAtMs - a.facts.createdAtMs);
+    if (newest === undefined) return;
+    // A pod is Ready for a while even if its liveness probe never passes.
+    const hasSurvived = nowMs - (startedAtMs(newest) ?? nowMs) >= LONGEST_START_MS;
+    this.#provenPorts = (newest.ports?.probed ?? [])
+      .filter(({ probe }) => hasSurvived || probe !== 'livenessProbe')
+      .map(({ port }) => port);
+    const template = newest.facts.templateHash;
+    const times = serving
+      .filter(({ facts }) => facts.templateHash === template)
+      .map((pod) => (pod.readySinceMs ?? 0) - (startedAtMs(pod) ?? pod.facts.createdAtMs))
+      .filter((ms) => ms < LONGEST_START_MS);
+    if (times.length > 0)
+      this.#usualStart = { template, ms: times.reduce((most, ms) => Math.max(most, ms), 0) };
+  }
+
+  /** Evaluates the oldest pod of each template and state, which keeps the reads of Events few. */
+  #ofPods(
+    { progressDeadlineMs = PROGRESS_DEADLINE_MS }: WorkloadFacts,
+    pods: readonly ObservedPod[],
+    isDown: boolean,
+    evaluation: Evaluation,
+  ): readonly Finding[] {
+    const troubled = pods
+      .flatMap((pod) => {
+        const isCrashing = !pod.facts.deleting && this.#isCrashing(pod);
+        const since = isCrashing ? this.#unsettled.get(pod.facts.uid) : pod.trouble;
+        return since === undefined ? [] : [{ pod, isCrashing, sinceMs: since.sinceMs }];
+      })
+      .sort((a, b) => a.sinceMs - b.sinceMs || a.pod.facts.name.localeCompare(b.pod.facts.name));
+    const alike = Map.groupBy(
+      troubled,
+      ({ pod, isCrashing }) => `${pod.facts.templateHash} ${isCrashing || pod.trouble?.state}`,
+    );
+    return [...alike.values()].flatMap((same) => {
+      const { pod, ...oldest } = same[0] as (typeof same)[number];
+      const usual = this.#usualStart;
+      const context = {
+        ...oldest,
+        isDown,
+        deadlineMs: progressDeadlineMs,
+        usualStartMs: usual?.template === pod.facts.templateHash ? usual.ms : undefined,
+        provenPorts: this.#provenPorts,
+      };
+      const found = podFinding(pod, context, evaluation);
+      const affected = same.map((each) => each.pod.facts);
+      return found === null ? [] : this.#evictions.behind({ ...found, pods: affected }, evaluation);
+    });
+  }
+
+  /** A rollout whose pods are refused counts too: no pod exists that another trigger could evaluate. */
+  #ofMissing(
+    workload: WorkloadFacts,
+    pods: readonly ObservedPod[],
+    evaluation: Evaluation,
+  ): Finding | null {
+    const { desiredReplicas, readyReplicas, createFailure, observedGeneration } = workload;
+    const staying = pods.filter(({ facts }) => !facts.deleting);
+    // The status must agree, because the watch of pods may lag behind.
+    const isMissing =
+      createFailure !== undefined ||
+      (observedGeneration > 0 && Math.max(staying.length, readyReplicas) < desiredReplicas);
+    // The controller may be waiting for a pod that is not Ready, which then has the reason.
+    if (!isMissing || staying.some(({ facts }) => !facts.ready)) {
+      this.#vacancy = undefined;
+      return null;
+    }
+    const uids = pods.map(({ facts }) => facts.uid).join();
+    if (this.#vacancy?.pods !== uids) this.#vacancy = { pods: uids, sinceMs: evaluation.nowMs };
+    const deadlineMs = workload.progressDeadlineMs ?? PROGRESS_DEADLINE_MS;
+    const { sinceMs } = this.#vacancy;
+    return missingPodsFinding(workload, { sinceMs, deadlineMs, pods }, evaluation);
+  }
+}

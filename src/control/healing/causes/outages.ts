@@ -1,0 +1,192 @@
+// SPDX-License-Identifier: Apache-2.0
+/** Merges what the trigger `unavailable` finds with the other symptoms of the same fault. Pure. */
+import type { Incident } from '../../../api/incident.ts';
+import type { IncidentOutage } from '../../../api/unavailable.ts';
+import {
+  type Disturbance,
+  type FaultKind,
+  isRootOf,
+  isSure,
+} from '../../../base/domain/disturbance.ts';
+import type { WorkloadRef } from '../../../base/domain/entity.ts';
+import { beganAtMs, type Evidence, subjectKey } from '../../../base/domain/evidence.ts';
+import { isOfProgram, isTotal, type Outage } from '../../../base/domain/outage.ts';
+import { isUnresolved } from '../../incidents/status.ts';
+
+/** Symptoms of one fault, the first of which is at the workload that its Incident is about. */
+interface Group {
+  readonly disturbance: Disturbance | null;
+  readonly symptoms: readonly [Evidence, ...Evidence[]];
+}
+
+type OutageEvidence = Evidence & { readonly outage: Outage };
+type Outages = readonly [OutageEvidence, ...OutageEvidence[]];
+
+/** Onsets that are further apart are those of two faults, unless more than the time links them. */
+const SAME_FAULT_MS = 600_000;
+
+const KINDS: Partial<Record<Outage['reason'], FaultKind>> = {
+  OOMKilled: 'Memory',
+  Crashing: 'Crash',
+};
+
+/** Returns whether evidence is of the trigger `unavailable`, and fires. */
+export const isOutage = (evidence: Evidence): evidence is OutageEvidence =>
+  evidence.outage !== undefined;
+
+/** Returns whether Kubernetes gives a reason that no other Incident explains, even one that lists the workload. */
+export const hasOwnReason = ({ symptoms }: Group): boolean =>
+  symptoms.some((each) => isOutage(each) && !isOfProgram(each.outage.reason));
+
+const namespaceOf = ({ subject }: Evidence): string => subject.pod.namespace;
+
+/** Callers know a workload whose Service leads nowhere only by a host name. */
+const isAtRoot = ({ disturbance, symptoms }: Group, each: OutageEvidence): boolean => {
+  if (disturbance === null) return false;
+  const { name, workload } = disturbance.suspects[0].party;
+  if (workload !== null) return isRootOf(disturbance, subjectKey(each));
+  const [host, namespace = namespaceOf(symptoms[0])] = name.replace(/:\d+$/, '').split('.');
+  return (
+    namespace === namespaceOf(each) && host === (each.outage.service ?? each.subject.workload?.name)
+  );
+};
+
+const belongsTo = (group: Group, each: OutageEvidence): boolean => {
+  const { disturbance, symptoms } = group;
+  const { outage } = each;
+  const hasSymptom = symptoms.some((other) => subjectKey(other) === subjectKey(each));
+  const isVictim =
+    hasSymptom ||
+    disturbance?.victims.some(({ party }) => party.workload?.uid === subjectKey(each)) === true;
+  const isRoot = isAtRoot(group, each);
+  const laterMs = Math.min(...symptoms.map(beganAtMs)) - beganAtMs(each);
+  const isTimely = Math.abs(laterMs) <= SAME_FAULT_MS;
+  if (isOfProgram(outage.reason)) return isRoot || hasSymptom || (isVictim && isTimely);
+  if (outage.reason === 'NodeLost' && isVictim && isTimely) return true;
+  // No fault of a callee deletes an image or uses up a quota.
+  const isUnconfirmed = disturbance === null || !isSure(disturbance);
+  const mayBeRoot = isRoot || (isUnconfirmed && subjectKey(symptoms[0]) === subjectKey(each));
+  return mayBeRoot && (isTimely || (laterMs > 0 && isTotal(outage)));
+};
+
+/** The objects leave no doubt about where the fault is, so no ranking is needed. */
+const disturbanceOfOutages = (
+  [first, ...others]: Outages,
+  victims: Disturbance['victims'] = [],
+): Disturbance => {
+  const partyOf = ({ subject: { workload } }: Evidence) => ({
+    name: workload?.name ?? '',
+    workload,
+  });
+  const [party, namespace] = [partyOf(first), namespaceOf(first)];
+  const signs = [{ text: first.summary, namespace, traceIds: [] }];
+  const kind = KINDS[first.outage.reason] ?? 'Unavailable';
+  const { doubt = null } = first.outage;
+  const all = [
+    ...victims,
+    ...others.map((each) => ({
+      party: partyOf(each),
+      through: party.name,
+      text: each.outage.message,
+      namespace: namespaceOf(each),
+    })),
+  ];
+  return {
+    onsetMs: beganAtMs(first),
+    suspects: [{ party, podUid: null, kind, probability: doubt === null ? 1 : 0.5, signs }],
+    doubt,
+    victims: all.filter((each) => each.party.workload?.uid !== subjectKey(first)),
+  };
+};
+
+/** Workloads of one namespace share an outage if they share its node or its Service. */
+const sharedKey = (each: OutageEvidence): string => {
+  const { reason, nodes, service } = each.outage;
+  const shared = reason === 'NodeLost' ? `node ${nodes[0]}` : service && `service ${service}`;
+  return `${namespaceOf(each)} ${shared ?? subjectKey(each)}`;
+};
+
+/** Adds each outage to the group of its fault, or makes it a group. The Incident that came first is kept. */
+export const withOutages = (
+  groups: readonly Group[],
+  firing: readonly Evidence[],
+  about: (workload: WorkloadRef | null) => readonly Incident[],
+): readonly Group[] => {
+  const hasIncident = ({ subject }: Evidence): boolean =>
+    about(subject.workload).some(
+      (each) => each.spec.since !== undefined && isUnresolved(each) && !each.status?.foldedInto,
+    );
+  const joined = new Map(groups.map((each) => [each, each]));
+  const own: Group[] = [];
+  for (const same of Map.groupBy(firing.filter(isOutage), sharedKey).values()) {
+    const outages = same.toSorted(
+      (a, b) => Number(hasIncident(b)) - Number(hasIncident(a)) || a.outage.ready - b.outage.ready,
+    ) as unknown as Outages;
+    const [first] = outages;
+    const host = groups.find((group) => outages.some((each) => belongsTo(group, each)));
+    if (host === undefined) {
+      own.push({ disturbance: disturbanceOfOutages(outages), symptoms: outages });
+      continue;
+    }
+    const { disturbance, symptoms } = joined.get(host) ?? host;
+    // The symptoms at a root cause stay first, because actions are proposed for the first.
+    const isActionable = disturbance !== null && isRootOf(disturbance, subjectKey(symptoms[0]));
+    const isHostFirst =
+      (isActionable && isSure(disturbance)) ||
+      (namespaceOf(symptoms[0]) === namespaceOf(first) &&
+        !hasIncident(first) &&
+        symptoms.some(hasIncident));
+    joined.set(host, {
+      disturbance,
+      symptoms: isHostFirst ? [...symptoms, ...outages] : [...outages, ...symptoms],
+    });
+  }
+  return [...joined.values(), ...own];
+};
+
+/** Lists the outages of a case that a namespace may see, the most telling first. */
+const outagesIn = (namespace: string, { symptoms }: Group): readonly OutageEvidence[] =>
+  symptoms
+    .filter(isOutage)
+    .filter((each) => namespaceOf(each) === namespace)
+    .sort((a, b) => Number(isOfProgram(a.outage.reason)) - Number(isOfProgram(b.outage.reason)));
+
+/** Builds `status.outage`, which keeps what was found last. */
+export const outageStatus = (
+  namespace: string,
+  group: Group | null,
+  before: IncidentOutage | undefined,
+): IncidentOutage | undefined => {
+  const [first] = group === null ? [] : outagesIn(namespace, group);
+  if (first === undefined) return before;
+  const { advice: _, doubt: __, nodes, ...outage } = first.outage;
+  return { ...outage, nodes: [...nodes], workload: first.subject.workload?.name ?? '' };
+};
+
+/**
+ * Returns a case as its Incident shows it: with the outage as its cause, where that says more than the analysis.
+ * Actions are proposed from the case as it was.
+ */
+export const explainedByOutage = <Case extends Group>(
+  namespace: string,
+  found: Case,
+): Case & { readonly outage?: Outage } => {
+  const [first, ...others] = outagesIn(namespace, found);
+  if (first === undefined) return found;
+  const { disturbance, symptoms } = found;
+  const { outage } = first;
+  const isRoot = isAtRoot(found, first);
+  const isConfirmed = disturbance !== null && isSure(disturbance);
+  const kind = disturbance?.suspects[0].kind ?? '';
+  const saysMore =
+    (isOfProgram(outage.reason)
+      ? outage.reason === 'OOMKilled' && isRoot
+      : isRoot || !isConfirmed) && !(isConfirmed && ['Rollout', 'Configuration'].includes(kind));
+  const isAlone = symptoms.every(isOutage);
+  if (!saysMore && !isAlone) return found;
+  // Callers that fail are the proof that the objects lack.
+  const { doubt: _, ...proven } = outage;
+  const shown = isAlone || !isRoot ? first : { ...first, outage: proven };
+  const victims = isAlone ? [] : disturbance?.victims;
+  return { ...found, outage, disturbance: disturbanceOfOutages([shown, ...others], victims) };
+};

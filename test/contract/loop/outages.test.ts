@@ -1,0 +1,456 @@
+// SPDX-License-Identifier: Apache-2.0
+/** The trigger `unavailable`, from the objects to the Incident. The messages are those of Kubernetes. */
+import { afterEach, describe, expect, it } from 'vitest';
+import type { OutageReason } from '../../../src/base/domain/outage.ts';
+import { statesFrom, withPodless } from '../../../src/console/views/workloads.ts';
+import { timestamp } from '../../soak/cluster/objects.ts';
+import { HTTP, OutageStage, type PodState } from './outage-stage.ts';
+
+let stage: OutageStage;
+const begin = (...args: ConstructorParameters<typeof OutageStage>): OutageStage => {
+  stage = new OutageStage(...args);
+  return stage;
+};
+afterEach(() => {
+  stage.stop();
+  expect(stage.complaints).toEqual([]);
+  expect(stage.server.all({ group: 'homeostat.dev', resource: 'healingactions' })).toEqual([]);
+});
+
+type Scene = (stage: OutageStage) => unknown;
+
+const refused =
+  (message: string, readyReplicas = 0): Scene =>
+  (each) => {
+    const failure = { type: 'ReplicaFailure', status: 'True', reason: 'FailedCreate', message };
+    each.workload('web', 1, { status: { readyReplicas, conditions: [failure] } });
+    if (readyReplicas > 0) each.pod('web-1');
+  };
+const only =
+  (state: PodState, ...events: readonly (readonly [string, string])[]): Scene =>
+  (each) => {
+    each.workload('web', 1).pod('web-1', { ageS: 0, ...state });
+    for (const event of events) each.event('web-1', ...event);
+  };
+const pending = (why: string): PodState => ({
+  unschedulable: `0/3 nodes are available: ${why}. preemption: 0/3 nodes are available: 3 Preemption is not helpful for scheduling.`,
+});
+const probe = (port: number, more = {}) => ({ httpGet: { port }, ...more });
+const served = (each: OutageStage, container: object = HTTP) =>
+  each.workload('web', 1).pod('web-1', { container });
+const secondWaits = (each: OutageStage, why: string) =>
+  each
+    .workload('web', 2)
+    .pod('web-1')
+    .pod('web-2', { ageS: 0, ...pending(why) });
+/** The scheduler says the same, whichever pool the pod asks for. */
+const inPool =
+  (pool: string): Scene =>
+  (each) => {
+    const why =
+      "1 node(s) didn't match Pod's node affinity/selector, 1 node(s) had untolerated taint(s), 1 node(s) were unschedulable";
+    each.node('plain').node('gpu', 'gpu').node('old', 'node.kubernetes.io/unschedulable');
+    only({ ...pending(why), nodeSelector: { pool } })(each);
+  };
+const evicted = (each: OutageStage, name: string, ageS: number, livedS: number, more = {}) => {
+  const lastTransitionTime = timestamp(each.clock.wallMs() - 1_000 * (ageS - livedS));
+  const conditions = [{ type: 'Ready', status: 'False', lastTransitionTime }];
+  const message = 'The node was low on resource: memory.';
+  return each.pod(name, {
+    ageS,
+    status: { phase: 'Failed', reason: 'Evicted', message, conditions, ...more },
+  });
+};
+
+/** Containers that exit with 0 leave no reason in the status. */
+const completedTwice = (each: OutageStage) => {
+  const ended = { phase: 'Succeeded', reason: undefined };
+  return evicted(evicted(served(each), 'web-2', 100, 50, ended), 'web-3', 50, 50, ended);
+};
+
+const QUOTA = 'pods "web-x" is forbidden: exceeded quota: team, requested: pods=1';
+const CONTROL_PLANE = '1 node(s) had untolerated taint {node-role.kubernetes.io/control-plane: }';
+const REFUSED = 'probe failed: dial tcp 10.0.0.1:9090: connect: connection refused';
+const IMAGE: PodState = { waiting: ['ErrImagePull', 'web:2: not found'] };
+const LOST = {
+  status: {
+    conditions: [
+      { type: 'Ready', status: 'False' },
+      { type: 'ContainersReady', status: 'True' },
+    ],
+  },
+};
+
+const OUTAGES: readonly (readonly [OutageReason, words: string, Scene])[] = [
+  ['QuotaExceeded', 'exceeded quota: team', refused(QUOTA)],
+  ['QuotaExceeded', 'requested: pods=1', refused(QUOTA, 1)],
+  [
+    'ServiceAccountMissing',
+    'serviceaccount "web"',
+    refused(
+      'pods "web-" is forbidden: error looking up service account shop/web: serviceaccount "web" not found',
+    ),
+  ],
+  [
+    'PodsNotCreated',
+    'violates PodSecurity',
+    refused('pods "web-x" is forbidden: violates PodSecurity'),
+  ],
+  [
+    'QuotaExceeded',
+    'FailedCreate',
+    (each) =>
+      each
+        .workload('web', 1, { kind: 'StatefulSet' })
+        .event('web', 'FailedCreate', `create Pod web-0 in StatefulSet web failed error: ${QUOTA}`),
+  ],
+  [
+    'NodesCordoned',
+    'were unschedulable',
+    only(
+      pending("1 node(s) were unschedulable, 2 node(s) didn't match Pod's node affinity/selector"),
+    ),
+  ],
+  [
+    'AffinityUnmet',
+    'node affinity',
+    only(pending(`${CONTROL_PLANE}, 2 node(s) didn't match Pod's node affinity/selector`)),
+  ],
+  [
+    'AffinityUnmet',
+    'anti-affinity',
+    only(pending("3 node(s) didn't match pod anti-affinity rules")),
+  ],
+  [
+    'TaintNotTolerated',
+    '{gpu: yes}',
+    (each) => secondWaits(each, '3 node(s) had untolerated taint {gpu: yes}'),
+  ],
+  ['AffinityUnmet', 'taint(s)', inPool('typo')],
+  ['TaintNotTolerated', 'taint(s)', inPool('gpu')],
+  ['NodesCordoned', 'taint(s)', inPool('old')],
+  ['NoCapacity', 'Insufficient cpu', only(pending(`${CONTROL_PLANE}, 2 Insufficient cpu`))],
+  [
+    'NoCapacity',
+    'max node group size',
+    (each) =>
+      secondWaits(each, '3 Insufficient cpu').event(
+        'web-2',
+        'NotTriggerScaleUp',
+        '1 max node group size reached',
+      ),
+  ],
+  [
+    'ClaimUnbound',
+    'unbound immediate',
+    only(pending('pod has unbound immediate PersistentVolumeClaims')),
+  ],
+  ['ImageUnavailable', 'web:2: not found', only(IMAGE)],
+  [
+    'ConfigMissing',
+    'secret "db"',
+    only({ waiting: ['CreateContainerConfigError', 'secret "db" not found'] }),
+  ],
+  [
+    'ConfigMissing',
+    'configmap "app"',
+    only({ waiting: ['ContainerCreating'] }, [
+      'FailedMount',
+      'MountVolume.SetUp failed for volume "v" : configmap "app" not found',
+    ]),
+  ],
+  [
+    'ContainerNotCreated',
+    'runAsNonRoot',
+    only({ waiting: ['CreateContainerConfigError', 'container has runAsNonRoot'] }),
+  ],
+  [
+    'ProbePort',
+    'connection refused',
+    only({ container: { ...HTTP, readinessProbe: probe(9090) } }, [
+      'Unhealthy',
+      `Readiness ${REFUSED}`,
+    ]),
+  ],
+  [
+    'ProbePort',
+    'livenessProbe',
+    only(
+      {
+        container: { ...HTTP, livenessProbe: probe(9090) },
+        waiting: ['CrashLoopBackOff'],
+        lastTermination: 'Error',
+      },
+      ['Killing', 'Container app failed liveness probe, will be restarted'],
+    ),
+  ],
+  ['OOMKilled', 'OOMKilled', only({ waiting: ['CrashLoopBackOff'], lastTermination: 'OOMKilled' })],
+  [
+    'Crashing',
+    'Error',
+    only({
+      container: { ...HTTP, livenessProbe: probe(9090) },
+      waiting: ['CrashLoopBackOff'],
+      lastTermination: 'Error',
+    }),
+  ],
+  [
+    'NotReady',
+    'statuscode: 503',
+    (each) =>
+      each
+        .workload('web', 2)
+        .pod('web-1')
+        .pod('web-2', { ageS: 0 })
+        .event(
+          'web-2',
+          'Unhealthy',
+          'Readiness probe failed: HTTP probe failed with statuscode: 503',
+        ),
+  ],
+  ['NodeLost', 'node-1', only(LOST)],
+  [
+    'Evicted',
+    'low on resource',
+    (each) => evicted(evicted(served(each), 'web-2', 100, 50), 'web-3', 50, 50),
+  ],
+  [
+    'Evicted',
+    'exceeds the limit',
+    (each) =>
+      completedTwice(each).event('web-3', 'Evicted', 'Usage of EmptyDir volume exceeds the limit'),
+  ],
+  [
+    'ProbePort',
+    'livenessProbe',
+    async (each) => {
+      const container = { ...HTTP, livenessProbe: probe(9090) };
+      await each
+        .workload('web', 1)
+        .pod('web-1', { container, status: { containerStatuses: [] } })
+        .run(5);
+      each
+        .pod('web-1', {
+          container,
+          ageS: 0,
+          waiting: ['CrashLoopBackOff'],
+          lastTermination: 'Error',
+        })
+        .event('web-1', 'Killing', 'Container app failed liveness probe');
+    },
+  ],
+  [
+    'Evicted',
+    'disk-pressure',
+    (each) =>
+      evicted(each.workload('web', 1), 'web-1', 900, 900).pod('web-2', {
+        ageS: 0,
+        ...pending('3 node(s) had untolerated taint {node.kubernetes.io/disk-pressure: }'),
+      }),
+  ],
+  ['ServiceSelector', 'app=wbe', (each) => served(each).service('web-svc', { app: 'wbe' }, 8080)],
+  [
+    'ServicePort',
+    'targetPort https',
+    (each) => served(each).service('front', { app: 'web' }, 'https'),
+  ],
+  [
+    'ServicePort',
+    'targetPort 80',
+    (each) =>
+      served(each, { ...HTTP, readinessProbe: probe(8080) }).service('web', { app: 'web' }, 80),
+  ],
+];
+
+describe('an outage', () => {
+  it.each(OUTAGES)('has one Incident within two minutes: %s, %s', async (reason, words, scene) => {
+    await scene(begin());
+    await stage.run(115);
+    expect(stage.incidents).toMatchObject([
+      { spec: { detector: 'Unavailable' }, status: { state: 'Open', outage: { reason } } },
+    ]);
+    const { summary, diagnosis } = stage.incidents[0]!.status!;
+    expect(summary?.cause).toContain(words);
+    expect(diagnosis?.advice).toMatch(/: kubectl .* -n shop$/);
+  });
+
+  it('is found without the permission to read Events', async () => {
+    only(pending('3 Insufficient cpu'))(begin());
+    stage.hidesEvents = true;
+    expect((await stage.run(115)).incidents).toHaveLength(1);
+  });
+
+  it('keeps its Incident through other reasons and a restart, until the workload is available', async () => {
+    refused(QUOTA)(begin());
+    await stage.run(100);
+    only(IMAGE)(stage);
+    await stage.run(70);
+    expect(stage.incidents[0]?.status?.diagnosis?.evidence[0]?.text).toContain('ErrImagePull');
+    stage.pod('web-1', { ageS: 0 }).restart();
+    await stage.run(120);
+    expect(stage.incidents).toMatchObject([
+      { status: { state: 'Open', outage: { reason: 'ImageUnavailable' } } },
+    ]);
+    await stage.pod('web-1').run(45);
+    expect(stage.incidents).toMatchObject([{ status: { state: 'Resolved' } }]);
+  });
+
+  it('costs no write and few reads while it lasts', async () => {
+    only(pending('3 Insufficient cpu'))(begin());
+    const before = (await stage.run(120)).requests.length;
+    const later = (await stage.run(180)).requests.slice(before);
+    expect(later.filter(({ resource }) => resource === 'incidents')).toEqual([]);
+    expect(later.filter(({ resource }) => resource === 'events').length).toBeLessThan(9);
+  });
+
+  it('makes a workload without pods Failing', async () => {
+    await begin().run(20);
+    refused(QUOTA)(stage);
+    const { incidents } = await stage.run(100);
+    const [row] = withPodless([], { incidents });
+    const infer = statesFrom({ incidents, holds: [], invariants: [], isCertain: true, nowMs: 0 });
+    expect(infer(row!.workload, row!)).toMatchObject({
+      state: 'Failing',
+      reason: expect.stringContaining('QuotaExceeded'),
+    });
+    expect(incidents[0]?.status).toMatchObject({ occurrences: { pods: 0 } });
+    expect(incidents[0]?.status?.current).toBeUndefined();
+  });
+
+  it('joins the Incident of the crash loop', async () => {
+    begin([
+      { name: 'outage', unavailable: {} },
+      { name: 'crashes', crashLoop: {} },
+    ]);
+    only({ waiting: ['CrashLoopBackOff'], lastTermination: 'OOMKilled' })(stage);
+    expect((await stage.run(120)).incidents).toMatchObject([
+      { spec: { detector: 'CrashLoop' }, status: { outage: { reason: 'OOMKilled' } } },
+    ]);
+  });
+
+  it('is one for the workloads of a lost node, and two for unrelated ones', async () => {
+    only(LOST)(begin());
+    stage.workload('cart', 1).pod('cart-1', { ageS: 0, ...LOST });
+    stage.workload('mail', 1).pod('mail-1', { ageS: 0, ...IMAGE });
+    const { incidents } = await stage.run(120);
+    expect(
+      incidents.map(({ status }) => [status?.outage?.reason, status?.outage?.nodes]).sort(),
+    ).toEqual([
+      ['ImageUnavailable', ['node-1']],
+      ['NodeLost', ['node-1']],
+    ]);
+  });
+
+  it.each([
+    ['ServiceSelector', { app: 'wbe' }, 8080],
+    ['ServicePort', { app: 'web' }, 8081],
+  ])(
+    'of a Service of any name that has changed outlasts a restart: %s',
+    async (reason, selector, port) => {
+      await served(begin()).service('front', { app: 'web' }, 8080).run(20);
+      (await stage.service('front', selector, port).run(100)).restart();
+      expect((await stage.run(120)).incidents).toMatchObject([
+        { status: { state: 'Open', outage: { reason, service: 'front' } } },
+      ]);
+      await stage.service('front', { app: 'web' }, 8080).run(45);
+      expect(stage.incidents).toMatchObject([{ status: { state: 'Resolved' } }]);
+    },
+  );
+});
+
+const ORDINARY: readonly (readonly [string, seconds: number, Scene])[] = [
+  ['scaling to zero', 120, (each) => each.workload('web', 0).service('web', { app: 'web' }, 8080)],
+  ['a surge that waits', 120, (each) => served(each).pod('web-2', { ageS: 0, ...IMAGE })],
+  [
+    'a wait for capacity beside Ready replicas',
+    500,
+    (each) => secondWaits(each, '3 Insufficient cpu'),
+  ],
+  [
+    'a drain',
+    200,
+    (each) =>
+      secondWaits(
+        each,
+        "1 node(s) were unschedulable, 2 node(s) didn't match pod anti-affinity rules",
+      ).event('web-2', 'NotTriggerScaleUp', 'no'),
+  ],
+  [
+    'a wait for an announced node',
+    500,
+    only(pending('3 Insufficient cpu'), ['Nominated', 'Pod should schedule on: nodeclaim/a']),
+  ],
+  ['a first start', 240, only({})],
+  [
+    'a start within its startup probe',
+    600,
+    only({ container: { startupProbe: probe(8080, { failureThreshold: 60 }) } }),
+  ],
+  [
+    'a slow start on an undeclared port that answers',
+    240,
+    only({ container: { ...HTTP, readinessProbe: probe(15_020) } }, [
+      'Unhealthy',
+      'Readiness probe failed: HTTP probe failed with statuscode: 500',
+    ]),
+  ],
+  [
+    'a long pull after a failed mount',
+    240,
+    only(
+      { waiting: ['ContainerCreating'] },
+      ['FailedMount', 'secret "tls" not found'],
+      ['Pulling', 'Pulling image'],
+    ),
+  ],
+  ['pods that have ended without an eviction', 120, completedTwice],
+  ['one eviction', 120, (each) => evicted(served(each), 'web-2', 900, 900)],
+  [
+    'a port that is only not declared',
+    120,
+    (each) => served(each).service('web', { app: 'web' }, 80),
+  ],
+  [
+    'an unused port of a Service',
+    120,
+    (each) => served(each).service('web', { app: 'web' }, 'http', 'metrics'),
+  ],
+  [
+    'a Service that is switched to another workload',
+    120,
+    (each) =>
+      served(each).workload('green', 1).pod('green-1').service('web', { app: 'green' }, 8080),
+  ],
+  [
+    'a Service of a workload at zero',
+    120,
+    (each) => served(each).workload('green', 0).service('web', { app: 'green' }, 8080),
+  ],
+  [
+    'a role that no pod has any more',
+    120,
+    async (each) => {
+      await served(each)
+        .pod('web-1', { labels: { role: 'replica' } })
+        .service('reads', { role: 'replica' }, 8080)
+        .run(20);
+      each.pod('web-1');
+    },
+  ],
+];
+
+describe('no Incident', () => {
+  it.each(ORDINARY)('for %s', async (_, seconds, scene) => {
+    await scene(begin());
+    expect((await stage.run(seconds)).incidents).toEqual([]);
+  });
+
+  it.each([
+    [{ after: '3m' }, only(IMAGE)],
+    [{ nodeWithin: '3m' }, (each: OutageStage) => secondWaits(each, '3 Insufficient cpu')],
+  ])('until %o has passed', async (unavailable, scene) => {
+    scene(begin([{ name: 'outage', unavailable }]));
+    expect((await stage.run(175)).incidents).toEqual([]);
+    expect((await stage.run(35)).incidents).toHaveLength(1);
+  });
+});

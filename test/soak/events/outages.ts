@@ -1,0 +1,43 @@
+// SPDX-License-Identifier: Apache-2.0
+/** Faults that the objects of Kubernetes show, with or without telemetry. */
+import { PODS } from '../../../src/offline/simulate/api-server.ts';
+import { markDeleted } from '../cluster/objects.ts';
+import { type Event, NAMESPACE } from '../episode.ts';
+import type { World } from '../world/world.ts';
+import type { EventKind } from './event-kind.ts';
+
+const SERVICES = { group: '', resource: 'services' } as const;
+
+const breakSelector = (world: World, { service: name, atS, forS }: Event): void => {
+  const select = (app: string): void =>
+    world.cluster.server.update(SERVICES, { namespace: NAMESPACE, name }, ({ spec }) => {
+      spec.selector = { app };
+    });
+  select(`${name}-v2`);
+  world.during(world.conditions, { kind: 'unselected', name }, forS);
+  world.at(atS + forS, () => select(name));
+};
+
+/** Each variant is the reason that its Incident must give. Where new pods cannot start, the present ones are deleted. */
+export const outage: EventKind = {
+  name: 'outage',
+  weight: 0,
+  changes: 'pods',
+  variants: ['QuotaExceeded', 'ConfigMissing', 'ServiceSelector'],
+  draw: (dice) => ({ forS: dice.whole(180, 420) }),
+  happen: (world, event) => {
+    const { cluster, clock } = world;
+    const { service, variant, forS } = event;
+    if (variant === 'ServiceSelector') {
+      breakSelector(world, event);
+      return;
+    }
+    world.during(
+      variant === 'QuotaExceeded' ? cluster.overQuota : cluster.lackConfig,
+      service,
+      forS,
+    );
+    for (const { object } of cluster.podsOf(service))
+      cluster.server.update(PODS, object.metadata, (pod) => markDeleted(pod, clock.wallMs()));
+  },
+};
