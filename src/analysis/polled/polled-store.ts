@@ -15,6 +15,8 @@ export interface PlacedAlert extends Alert {
   /** `null` if the alert names no existing workload. */
   readonly workloadUid: string | null;
   readonly podUid: string | null;
+  /** Why it may also be about another workload, as the end of a sentence about the alert. */
+  readonly doubt?: string;
 }
 
 /** The alerts of one namespace. */

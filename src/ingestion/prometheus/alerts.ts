@@ -4,7 +4,8 @@ import { z } from 'zod';
 import type { Alert } from '../../base/domain/polled.ts';
 import { ApiFailure, halvesOf, type JsonApi, nullIfTooLarge } from './http-api.ts';
 import { literally, quoted } from './promql.ts';
-import type { Labels } from './source.ts';
+import { TRUSTED_NAMESPACES } from './settings.ts';
+import type { Labels, SeriesFilter } from './source.ts';
 
 const NAMESPACES_PER_REQUEST = 50;
 /** With more, the alerts of a namespace are unknown. */
@@ -31,7 +32,7 @@ const line = (text = ''): string =>
     .replace(/[\p{C}\s]+/gu, ' ')
     .trim();
 
-const alertOf = (read: z.output<typeof alertsSchema>[number]): Alert => ({
+const alertOf = (read: ReadAlert): Alert => ({
   name: line(read.labels['alertname']),
   labels: Object.fromEntries(
     Object.entries(read.labels)
@@ -43,50 +44,92 @@ const alertOf = (read: z.output<typeof alertsSchema>[number]): Alert => ({
   isSuppressed: read.status.state === 'suppressed',
 });
 
-const request = async (api: JsonApi, namespaces: readonly string[], matchLabels: Labels) => {
-  const filter = `namespace=~${quoted(namespaces.map(literally).join('|'))}`;
+type ReadAlert = z.output<typeof alertsSchema>[number];
+
+/** @param values the values that each of some labels may have */
+const request = async (api: JsonApi, values: Readonly<Record<string, readonly string[]>>) => {
+  const filters = Object.entries(values).map(([label, names]): [string, string] => [
+    'filter',
+    `${label}=~${quoted(names.map(literally).join('|'))}`,
+  ]);
   // Silenced alerts too: a silence does not end a fault.
   const parsed = alertsSchema.safeParse(
-    await api.json(`/api/v2/alerts?${new URLSearchParams({ filter })}`),
+    await api.json(`/api/v2/alerts?${new URLSearchParams(filters)}`),
   );
   if (!parsed.success) throw new ApiFailure("the response is not one of Alertmanager's API");
-  const own = parsed.data.filter(
-    ({ labels }) =>
-      !labels['alertname']?.startsWith(OWN_PREFIX) &&
-      Object.entries(matchLabels).every(([name, value]) => labels[name] === value),
-  );
-  return Map.groupBy(own, ({ labels }) => labels['namespace']);
+  return parsed.data;
+};
+
+/** Where an exporter's own labels collide with those of its target, Prometheus keeps them as `exported_pod` and so on. */
+const withExportedLabels = (alert: ReadAlert): ReadAlert => {
+  const { pod: _, namespace, service, ...others } = alert.labels;
+  const { exported_namespace: about = namespace, exported_pod: aboutPod } = others;
+  if (about === namespace && aboutPod === undefined) return alert;
+  const exported = {
+    namespace: about,
+    pod: aboutPod,
+    service: others['exported_service'] ?? service,
+  };
+  const said = Object.entries(exported).filter((entry): entry is [string, string] => !!entry[1]);
+  return { ...alert, labels: { ...Object.fromEntries(said), ...others } };
+};
+
+const requestOwn = async (
+  api: JsonApi,
+  namespaces: readonly string[],
+  { matchLabels, trustedNamespaces }: SeriesFilter,
+) => {
+  const speaksForOther = ({ labels: { namespace = '', exported_namespace: other } }: ReadAlert) =>
+    other !== undefined && other !== namespace;
+  const isTrusted = ({ labels }: ReadAlert) =>
+    trustedNamespaces.includes(labels['namespace'] ?? '');
+  const isRelayed = (each: ReadAlert) => speaksForOther(each) && isTrusted(each);
+  const own = await request(api, { namespace: namespaces });
+  const relayed = await request(api, {
+    namespace: trustedNamespaces,
+    exported_namespace: namespaces,
+  });
+  const all = [...own.filter((each) => !isRelayed(each)), ...relayed.filter(isRelayed)]
+    .filter(
+      ({ labels }) =>
+        !labels['alertname']?.startsWith(OWN_PREFIX) &&
+        Object.entries(matchLabels).every(([name, value]) => labels[name] === value),
+    )
+    .map((each) => (speaksForOther(each) && !isTrusted(each) ? each : withExportedLabels(each)));
+  return Map.groupBy(all, ({ labels }) => labels['namespace']);
 };
 
 /** Asks for half as many namespaces while a request or its response is too large. */
 async function* inParts(
   api: JsonApi,
   namespaces: readonly string[],
-  matchLabels: Labels,
-): AsyncGenerator<readonly [namespace: string, alerts: z.output<typeof alertsSchema>]> {
+  filter: SeriesFilter,
+): AsyncGenerator<readonly [namespace: string, alerts: readonly ReadAlert[]]> {
   const alerts =
     namespaces.length > NAMESPACES_PER_REQUEST
       ? null
-      : await request(api, namespaces, matchLabels).catch(nullIfTooLarge);
+      : await requestOwn(api, namespaces, filter).catch(nullIfTooLarge);
   if (alerts !== null) for (const name of namespaces) yield [name, alerts.get(name) ?? []];
-  else for (const half of halvesOf(namespaces)) yield* inParts(api, half, matchLabels);
+  else for (const half of halvesOf(namespaces)) yield* inParts(api, half, filter);
 }
 
 /**
  * Returns the alerts of each namespace, by their label `namespace`. One with too many is missing.
  * @param matchLabels what every alert must have
+ * @param trustedNamespaces namespaces whose exporters may speak for any other
  * @throws ApiFailure
  */
 export const readAlerts = async (
   api: JsonApi,
   namespaces: readonly string[],
   matchLabels: Labels,
+  trustedNamespaces: readonly string[] = TRUSTED_NAMESPACES,
 ): Promise<ReadonlyMap<string, readonly Alert[]>> => {
   const found = new Map<string, readonly Alert[]>();
   let room = MAX_ALERTS;
   // Without a namespace this still shows whether Alertmanager responds. No namespace has this name.
   const asked = namespaces.length > 0 ? namespaces : ['-'];
-  for await (const [name, own] of inParts(api, asked, matchLabels)) {
+  for await (const [name, own] of inParts(api, asked, { matchLabels, trustedNamespaces })) {
     if (own.length > Math.min(room, MAX_ALERTS_OF_NAMESPACE)) continue;
     room -= own.length;
     found.set(name, own.map(alertOf));

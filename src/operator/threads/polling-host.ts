@@ -46,6 +46,7 @@ const dataOf = (config: Config): PollingWorkerData => ({
           access: config.alertmanagerAccess,
           headers: tenantHeader(config, config.alertmanagerTenant),
           matchLabels: config.alertmanagerMatchLabels,
+          trustedNamespaces: config.prometheusTrustedNamespaces,
         },
 });
 

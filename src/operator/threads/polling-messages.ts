@@ -14,7 +14,7 @@ import type { SeriesFilter } from '../../ingestion/prometheus/source.ts';
 export interface PollingWorkerData {
   readonly intervalMs: number;
   readonly prometheus: (ApiAddress & SeriesFilter) | null;
-  readonly alertmanager: (ApiAddress & Pick<SeriesFilter, 'matchLabels'>) | null;
+  readonly alertmanager: (ApiAddress & SeriesFilter) | null;
 }
 
 /** From the main thread to the polling worker. */

@@ -36,8 +36,9 @@ const pollMetrics = async (from: PrometheusPoller): Promise<void> => {
 };
 
 const pollAlerts = async (api: HttpApi): Promise<void> => {
+  const { matchLabels = {}, trustedNamespaces } = alertmanager ?? {};
   try {
-    const byNamespace = await readAlerts(api, namespaces, alertmanager?.matchLabels ?? {});
+    const byNamespace = await readAlerts(api, namespaces, matchLabels, trustedNamespaces);
     const mayLackAlerts = poller !== null && problemOf(poller.status()) !== null;
     report({ kind: 'alerts', reading: { byNamespace, intervalMs, mayLackAlerts } });
     report({ kind: 'status', status: { alertmanager: { isRead: true, problem: null } } });

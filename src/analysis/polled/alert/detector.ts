@@ -74,6 +74,13 @@ class AlertWatch implements Watch {
         blame: ({ ref }) => own.filter(({ podUid }) => podUid === ref.pod.uid).length,
       };
     }
+    const unplaced = known.alerts.find(
+      (each) => each.doubt !== undefined && this.#isListed(each) && this.#hasSeverity(each),
+    );
+    if (unplaced !== undefined) {
+      const summary = `the alert ${unplaced.name} is active, but ${unplaced.doubt}: add a label such as \`deployment\` to its rule`;
+      return { state: 'unknown', summary, seen };
+    }
     if (known.mayLackAlerts)
       return { state: 'unknown', summary: 'Prometheus is away, so its alerts expire', seen };
     if (readMs - Math.max(known.sinceMs, this.#presentMs) < QUIET_MS)
@@ -82,12 +89,19 @@ class AlertWatch implements Watch {
   }
 
   #counts(alert: PlacedAlert, workloadUid: string | undefined): boolean {
-    const { names, severities } = this.#params;
-    const { severity = '' } = alert.labels;
-    if (severities !== undefined && !severities.includes(severity)) return false;
     const isOwn = alert.workloadUid === workloadUid;
-    if (names !== undefined) return names.includes(alert.name) && (isOwn || !alert.namesObject);
-    return isOwn && (severities !== undefined || !HARMLESS.has(severity));
+    if (!this.#hasSeverity(alert)) return false;
+    if (this.#params.names === undefined) return isOwn;
+    return this.#isListed(alert) && (isOwn || !alert.namesObject);
+  }
+
+  #isListed({ name }: PlacedAlert): boolean {
+    return this.#params.names?.includes(name) === true;
+  }
+
+  #hasSeverity({ labels: { severity = '' } }: PlacedAlert): boolean {
+    const { names, severities } = this.#params;
+    return severities?.includes(severity) ?? (names !== undefined || !HARMLESS.has(severity));
   }
 }
 

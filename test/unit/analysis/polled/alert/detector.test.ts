@@ -15,6 +15,16 @@ const firing = (labels: Labels, state = 'active') => ({
   status: { state },
 });
 
+/** The labels that kube-prometheus-stack gives to the series of kube-state-metrics. */
+const STATE = {
+  job: 'kube-state-metrics',
+  service: 'stack-kube-state-metrics',
+  pod: 'stack-kube-state-metrics-6b8f7c9d4-bbbbb',
+};
+const KUBELET = { job: 'kubelet', service: 'stack-kubelet' };
+const RELAYED = { ...STATE, namespace: 'monitoring', exported_namespace: 'shop' };
+const LISTED = { names: ['Failing'] };
+
 const watched = (params = {}): Watched => {
   const web = new Watched('Alert', { params });
   const service = { namespace: 'shop', name: 'front', ips: [], selector: { app: 'web' } };
@@ -65,9 +75,53 @@ describe('Alert', () => {
       'firing',
     ],
     ['it, with another severity', { pod: 'a' }, { severities: ['page'] }, 'fine'],
+    ['its HPA', { ...STATE, horizontalpodautoscaler: 'keda-hpa-web' }, {}, 'firing'],
+    ['its ReplicaSet', { ...STATE, replicaset: 'web-5c7d9f8b6d' }, {}, 'firing'],
+    ['its claim', { ...KUBELET, persistentvolumeclaim: 'data-web-0' }, {}, 'firing'],
+    ['any claim', { ...KUBELET, persistentvolumeclaim: 'data' }, {}, 'fine'],
+    ['any claim, listed', { ...KUBELET, persistentvolumeclaim: 'data' }, LISTED, 'firing'],
+    ['a Job', { ...STATE, job_name: 'backup' }, {}, 'fine'],
+    ['a Job, listed', { ...STATE, job_name: 'backup' }, LISTED, 'firing'],
+    ['a former pod, listed', { ...STATE, pod: 'web-5c7d9f8b6d-bbbbb' }, LISTED, 'fine'],
+    ['an unknown pod', { ...STATE, pod: 'cart-0' }, {}, 'fine'],
+    ['an unknown pod, listed', { ...STATE, pod: 'cart-0' }, LISTED, 'unknown'],
+    ['an unknown Service, listed', { service: 'probes' }, LISTED, 'unknown'],
+    ['an unknown Service, not listed', { service: 'probes' }, { names: ['Slow'] }, 'fine'],
+    ['its pod, from a trusted exporter', { ...RELAYED, exported_pod: 'a' }, {}, 'firing'],
+    [
+      'its Service, from a trusted exporter',
+      { ...RELAYED, exported_service: 'front' },
+      {},
+      'firing',
+    ],
+    [
+      'its pod, from any exporter',
+      { ...RELAYED, namespace: 'other', exported_pod: 'a' },
+      {},
+      'fine',
+    ],
+    ['its pod, with a `service` of its own', { pod: 'a', exported_service: 'db' }, {}, 'firing'],
     ['it, from Homeostat', { pod: 'a', alertname: 'HomeostatProblem' }, {}, 'fine'],
   ])('with an alert about %s', async (_, labels, params, state) => {
     expect(await poll(watched(params), 120, [firing(labels)])).toBe(state);
+  });
+
+  it.each<[string, Labels, string]>([
+    ['its own series', { job: 'redis-exporter' }, 'unknown'],
+    [
+      'its own series about an HPA',
+      { job: 'redis-exporter', horizontalpodautoscaler: 'web' },
+      'firing',
+    ],
+    ["another exporter's series", { job: 'kube-state-metrics' }, 'fine'],
+  ])('with a listed alert that names an exporter beside it, on %s', async (_, labels, state) => {
+    const web = watched(LISTED);
+    const [facts] = web.pods.values();
+    const pod = { namespace: 'shop', name: 'redis-exporter-0', uid: 'exporter' };
+    const workload = { ...facts!.ref.workload!, name: 'redis-exporter', uid: 'exporters' };
+    const containers = [{ ...facts!, ref: { ...facts!.ref, pod, workload } }];
+    web.engine.apply([{ kind: 'upsert', podUid: pod.uid, containers }], []);
+    expect(await poll(web, 120, [firing({ ...labels, pod: pod.name })])).toBe(state);
   });
 
   it('names the pod and the start, and is no root cause', async () => {
