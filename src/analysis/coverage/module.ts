@@ -6,6 +6,7 @@ import { ClusterFilter } from '../clusters/cluster-filter.ts';
 import type { Module } from '../core/module.ts';
 import { PodDirectory } from '../core/pod-directory.ts';
 import { GraphStore } from '../graph/graph-store.ts';
+import { CounterFaults } from '../metrics/counter-faults.ts';
 import { SignalStore } from '../signals/signal-store.ts';
 import { Triggers } from '../triggers/triggers.ts';
 import { CoverageStore } from './coverage-store.ts';
@@ -63,6 +64,7 @@ export const coverage: Module = {
           workloads: workloads(nowMs),
           spanLimit: spanLimits.exceeded(nowMs),
           otherClusters: use(ClusterFilter).found(nowMs),
+          ignoredCounters: use(CounterFaults).all(nowMs),
         }),
         'watched-coverage': ({ kind, nowMs }) => ({
           kind,

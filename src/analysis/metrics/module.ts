@@ -4,6 +4,7 @@ import { addDrops } from '../core/drop-reason.ts';
 import type { Module } from '../core/module.ts';
 import { PodDirectory } from '../core/pod-directory.ts';
 import { RequestLedger } from '../requests/ledger.ts';
+import { CounterFaults } from './counter-faults.ts';
 import { type MetricLimits, MetricStore } from './metric-store.ts';
 import { MetricView } from './metric-view.ts';
 
@@ -13,7 +14,7 @@ export const metrics: Module<{ readonly metricLimits?: MetricLimits }> = {
     const [pods, ledger] = [use(PodDirectory), use(RequestLedger)];
     const store = new MetricStore(metricLimits);
     return {
-      stores: [store, new MetricView(store)],
+      stores: [store, new MetricView(store), new CounterFaults(pods)],
       objects: (changes) => {
         for (const change of changes) store.apply(change);
       },

@@ -6,10 +6,13 @@
 
 import type { UnixMs } from '../../base/domain/clock.ts';
 import type { IdentityClaim } from '../../base/domain/identity-claim.ts';
+import { IGNORED_METRIC, isCounterFault } from '../../base/domain/ignored-counters.ts';
 import { CALL_METRIC, type MetricPoint } from '../../base/domain/metrics.ts';
 import type { Batch } from '../../base/domain/telemetry.ts';
 import { PodDirectory } from '../core/pod-directory.ts';
 import type { Use } from '../core/stores.ts';
+import { GraphStore } from '../graph/graph-store.ts';
+import { CounterFaults } from '../metrics/counter-faults.ts';
 import { REQUEST_METRICS } from '../requests/definition.ts';
 import { MeasuredCalls } from './measured-calls.ts';
 import { PolledStore } from './polled-store.ts';
@@ -48,21 +51,43 @@ export class PolledIntake {
       claim.polled === undefined ||
       nowMs - (this.#sentMs.get(this.#keyOf(claim, quantity) ?? '') ?? 0) > SILENCE_MS;
     const byKind = Object.groupBy(metrics, kindOf);
+    for (const point of byKind.fault ?? []) this.#noteFault(point, nowMs);
     this.#calls.take(byKind.call ?? [], nowMs);
     const shares = sharesOfPods(byKind.ofService ?? [], this.#use, nowMs);
     const own = (byKind.ofPod ?? []).filter(({ series }) =>
       isNeeded(series.claim, series.quantity),
     );
+    const isCounted = ({ claim }: { claim: IdentityClaim }) => !this.#isIgnored(claim, nowMs);
     return {
       ...batch,
       gauges: gauges.filter(({ claim, quantity }) => isNeeded(claim, quantity)),
       rivals: rivals.filter(({ claim, quantity }) => isNeeded(claim, quantity)),
-      metrics: [...own, ...shares],
+      metrics: [...own, ...shares].filter(
+        ({ series }) => !REQUEST_METRICS.has(series.quantity) || isCounted(series),
+      ),
       presence: [
         ...presence,
         ...shares.map(({ series }) => ({ claim: series.claim, signals: ['red' as const] })),
-      ],
+      ].filter(isCounted),
     };
+  }
+
+  #noteFault({ series: { claim, attributes } }: MetricPoint, nowMs: UnixMs): void {
+    const { fault, counts = '' } = Object.fromEntries(attributes);
+    const { namespace = '', serviceName = '', polled: exporter = '' } = claim;
+    const pods = this.#use(PodDirectory);
+    const behind = this.#use(GraphStore).workloadOfService(namespace, serviceName);
+    const podUid = behind === null ? pods.podUid(claim) : pods.podsOf(behind)[0];
+    if (podUid && isCounterFault(fault))
+      this.#use(CounterFaults).note(podUid, { exporter, counts, fault }, nowMs);
+  }
+
+  /** Returns whether the exporter of a claim has miscounted the requests of the pod's workload. */
+  #isIgnored(claim: IdentityClaim, nowMs: UnixMs): boolean {
+    if (claim.polled === undefined) return false;
+    const pods = this.#use(PodDirectory);
+    const uid = pods.containersOf(pods.podUid(claim) ?? '')[0]?.ref.workload?.uid ?? '';
+    return this.#use(CounterFaults).ofRequests(uid, nowMs, claim.polled) !== undefined;
   }
 
   #keyOf(claim: IdentityClaim, quantity: string): string | null {
@@ -85,12 +110,14 @@ export class PolledIntake {
       if (Math.abs(nowMs - sentMs) > SILENCE_MS) this.#sentMs.delete(key);
     this.#calls.expire(nowMs);
     this.#use(PolledStore).expire(nowMs);
+    this.#use(CounterFaults).expire(nowMs);
   }
 }
 
 /** Only the operator polls, and it is authorized for every namespace. */
 const kindOf = ({ series: { claim, quantity } }: MetricPoint) => {
   if (claim.polled === undefined || claim.speaksFor !== undefined) return 'ofPod';
+  if (quantity === IGNORED_METRIC) return 'fault';
   if (quantity === CALL_METRIC) return 'call';
   return claim.podName === undefined && REQUEST_METRICS.has(quantity) ? 'ofService' : 'ofPod';
 };

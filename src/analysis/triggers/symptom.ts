@@ -8,11 +8,13 @@ import { z } from 'zod';
 import type { UnixMs } from '../../base/domain/clock.ts';
 import type { ContainerFacts, ContainerRef, WorkloadRef } from '../../base/domain/entity.ts';
 import type { Evidence, Symptom, TriggerRef } from '../../base/domain/evidence.ts';
+import { ignoredCountersText } from '../../base/domain/ignored-counters.ts';
 import { MAX_FAULT_KEY, type OpenFault, type RecordedFault } from '../../base/domain/open-fault.ts';
 import { type BoundDetector, type Detector, defineDetector } from '../core/detector.ts';
 import { faultSchema } from '../core/saved-schemas.ts';
 import type { Use } from '../core/stores.ts';
 import type { DetectorView } from '../core/view.ts';
+import { CounterFaults } from '../metrics/counter-faults.ts';
 import { SLICE_MS } from '../requests/traffic/slices.ts';
 import type { Rollout } from '../workloads/templates.ts';
 import { WorkloadStore } from '../workloads/workload-store.ts';
@@ -155,6 +157,13 @@ const recalledFinding = (fault: RecordedFault, own: Finding, workload: string) =
     summary: `what was found before this replica took over has not been seen to end: ${fault.summary.replace(`${workload}: `, '')}`,
   }) as const;
 
+/** Requests that are exported but ignored need other advice than missing ones. */
+const explained = (finding: Finding, { use, workload }: WorkloadView, nowMs: UnixMs): Finding => {
+  const ignored =
+    finding.lacks === 'requests' && use(CounterFaults).ofRequests(workload.uid, nowMs);
+  return ignored ? { state: 'unknown', summary: ignoredCountersText(ignored) } : finding;
+};
+
 const savedSchema = z.object({ learned: z.unknown().optional(), fault: faultSchema.optional() });
 
 const recordOf = (finding: Finding, nowMs: UnixMs): RecordedFault => {
@@ -227,7 +236,7 @@ class BoundWatch implements BoundDetector {
     const isOwn = ({ namespace, quantity }: OpenFault): boolean =>
       namespace === pod.namespace && quantity === this.#source.quantity;
     this.#recalled.follow(faults.filter(isOwn), this.#firedMs);
-    const finding = this.#watch.look(view, nowMs);
+    const finding = explained(this.#watch.look(view, nowMs), view, nowMs);
     const isFine = finding.state === 'fine';
     const lasting = this.#recalled.lasting({ view, finding }, isFine, nowMs);
     if (isFine) {

@@ -13,6 +13,7 @@ import type { ObjectDelta, ServiceDelta, WorkloadRef } from './entity.ts';
 import type { Evidence, TriggerRef } from './evidence.ts';
 import type { Fact } from './fact.ts';
 import type { CalledPod, PeerCall, PeerSample } from './group-standing.ts';
+import type { IgnoredCounters } from './ignored-counters.ts';
 import type { FieldRevert, Livelock } from './livelock.ts';
 import type { Figures, RequestMinute, ServedRequests } from './measured.ts';
 import type { OpenFault } from './open-fault.ts';
@@ -108,6 +109,7 @@ export interface Queries {
       readonly spanLimit?: SpanLimit | null;
       /** Where telemetry was ignored lately; missing: nowhere. */
       readonly otherClusters?: readonly OtherCluster[];
+      readonly ignoredCounters?: readonly IgnoredCounters[];
     };
   };
   /** The same, with the triggers that watch each. */

@@ -359,6 +359,7 @@ export class PolicyStatuses {
       coverage: this.#coverage.newest,
       spanLimit: this.#coverage.spanLimit,
       otherClusters: this.#coverage.otherClusters,
+      ignoredCounters: this.#coverage.ignoredCounters,
       telemetry: coverageStatus(
         targets.workloads.map(({ ref }) => ref),
         this.#coverage.newest,

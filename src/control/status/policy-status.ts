@@ -24,6 +24,7 @@ import {
 import { type SpanLimit, whyInapplicable } from '../../base/domain/coverage.ts';
 import { durationMs } from '../../base/domain/duration.ts';
 import { type ActionSummary, isStopgap } from '../../base/domain/healing.ts';
+import { type IgnoredCounters, ignoredCountersText } from '../../base/domain/ignored-counters.ts';
 import type { Charge } from '../../base/domain/scaling.ts';
 import { TOO_MANY_POLICIES } from '../../kubernetes/cache/policy-limits.ts';
 import { unknownStep } from '../healing/unknown-step.ts';
@@ -80,6 +81,7 @@ export interface PolicyStatusInput {
   readonly coverage?: Coverage;
   readonly spanLimit?: SpanLimit | null;
   readonly otherClusters?: readonly OtherCluster[];
+  readonly ignoredCounters?: readonly IgnoredCounters[];
   readonly nowMs: UnixMs;
 }
 
@@ -239,15 +241,17 @@ const conflictCondition = ({ policy, rivals, scaled = [] }: PolicyStatusInput): 
 };
 
 /** Returns the condition for the policies of a namespace, and only while telemetry about it is ignored. */
-const otherClusterConditions = (
-  all: readonly OtherCluster[],
-  namespace: string,
-): readonly ConditionResult[] => {
-  const messages = all.filter((each) => each.namespace === namespace).map(otherClusterText);
-  const message = messages.sort().join('; ');
-  return message === ''
-    ? []
-    : [{ type: TELEMETRY_IGNORED, holds: true, reason: 'OtherCluster', message }];
+const ignoredConditions = ({
+  policy,
+  otherClusters = [],
+  ignoredCounters = [],
+}: PolicyStatusInput): readonly ConditionResult[] => {
+  const isOwn = ({ namespace }: { namespace: string }) => namespace === policy.metadata.namespace;
+  const clusters = otherClusters.filter(isOwn).map(otherClusterText).sort();
+  const counters = ignoredCounters.filter(isOwn).map(ignoredCountersText).sort();
+  const message = [...clusters, ...counters].join('; ');
+  const reason = clusters.length > 0 ? 'OtherCluster' : 'UnreliableCounters';
+  return message === '' ? [] : [{ type: TELEMETRY_IGNORED, holds: true, reason, message }];
 };
 
 const conditionsOf = (input: PolicyStatusInput): readonly ConditionResult[] => {
@@ -286,7 +290,7 @@ const conditionsOf = (input: PolicyStatusInput): readonly ConditionResult[] => {
     ...(input.groups === undefined ? [] : [input.groups]),
     { type: 'TelemetryCovered', ...input.telemetry },
     ...spanRateConditions(input.spanLimit ?? null, input.telemetry.rows),
-    ...otherClusterConditions(input.otherClusters ?? [], policy.metadata.namespace),
+    ...ignoredConditions(input),
     ...(input.verified === undefined ? [] : [input.verified]),
   ];
 };

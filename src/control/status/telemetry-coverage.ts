@@ -14,6 +14,7 @@ import {
   type WorkloadCoverage,
 } from '../../base/domain/coverage.ts';
 import type { WorkloadRef } from '../../base/domain/entity.ts';
+import type { IgnoredCounters } from '../../base/domain/ignored-counters.ts';
 import type { StatusPorts } from './ports.ts';
 
 /** Time between two queries to the analysis worker. */
@@ -36,6 +37,7 @@ export class CoveragePoll {
   #newest: Coverage = null;
   #spanLimit: SpanLimit | null = null;
   #otherClusters: readonly OtherCluster[] = [];
+  #ignoredCounters: readonly IgnoredCounters[] = [];
   #version = 0;
 
   constructor(ports: StatusPorts) {
@@ -57,6 +59,11 @@ export class CoveragePoll {
     return this.#otherClusters;
   }
 
+  /** The workloads whose counters in Prometheus were ignored lately. */
+  get ignoredCounters(): readonly IgnoredCounters[] {
+    return this.#ignoredCounters;
+  }
+
   /** A number that changes whenever one of those or the state of any signal does. */
   get version(): number {
     return this.#version;
@@ -73,7 +80,7 @@ export class CoveragePoll {
   async #poll(): Promise<void> {
     const { analysis, clock, observer } = this.#ports;
     try {
-      const { workloads, spanLimit, otherClusters } = await analysis.query({
+      const { workloads, spanLimit, otherClusters, ignoredCounters } = await analysis.query({
         kind: 'coverage',
         nowMs: clock.wallMs(),
       });
@@ -81,6 +88,7 @@ export class CoveragePoll {
         new Map(workloads.map((each) => [each.workload.uid, each])),
         spanLimit,
         otherClusters,
+        ignoredCounters,
       );
       observer?.coverage?.(countStates(workloads));
     } catch {
@@ -93,13 +101,17 @@ export class CoveragePoll {
     coverage: Coverage,
     spanLimit: SpanLimit | null = null,
     otherClusters: readonly OtherCluster[] = [],
+    ignoredCounters: readonly IgnoredCounters[] = [],
   ): void {
     const isSame =
-      spanLimit === this.#spanLimit && isDeepStrictEqual(otherClusters, this.#otherClusters);
+      spanLimit === this.#spanLimit &&
+      isDeepStrictEqual(otherClusters, this.#otherClusters) &&
+      isDeepStrictEqual(ignoredCounters, this.#ignoredCounters);
     if (!isSame || !hasSameStates(this.#newest, coverage)) this.#version += 1;
     this.#newest = coverage;
     this.#spanLimit = spanLimit;
     this.#otherClusters = otherClusters;
+    this.#ignoredCounters = ignoredCounters;
   }
 }
 

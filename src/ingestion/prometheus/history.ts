@@ -17,7 +17,7 @@ import {
   select,
   withoutCopies,
 } from './promql.ts';
-import { queryRange, type Range } from './query-api.ts';
+import { queryAt, queryRange, type Range } from './query-api.ts';
 import type { Labels, Requests, Selector, SeriesFilter } from './source.ts';
 import { SOURCES } from './sources.ts';
 
@@ -28,6 +28,8 @@ const STEP_MS = 5 * MINUTE_MS;
 /** A rate needs two samples, and a scrape may be a minute apart. Whole minutes: VictoriaMetrics does not extrapolate. */
 const LEAST_WINDOW_MS = 180_000;
 const CLUSTER_SAMPLES = 100;
+/** With its backoff, a container that keeps crashing restarts no more often than this. */
+const FALLS = { seconds: 3_600, most: 16 } as const;
 /** Kubernetes leaves vowels out of the parts that it adds to a name, so `web` does not match the pods of `web-api`. */
 const GENERATED = '[bcdfghjklmnpqrstvwxz2456789]';
 const POD_SUFFIX: Readonly<Record<string, string>> = {
@@ -45,24 +47,33 @@ export const REQUEST_SOURCES = SOURCES.filter((each) => each.kind === 'requests'
 
 const windowMsOf = (stepMs: number): number => Math.max(LEAST_WINDOW_MS, stepMs);
 
-/** The rates of some series of a workload. A Service is taken to have the workload's name. */
-const rates = (
+/** Selects some series of a workload, once for each way to name it. A Service is taken to have the workload's name. */
+const selectors = (
   source: Requests,
   { workload, matchLabels, trustedNamespaces }: Subject,
-  stepMs: number,
-) => {
+  selector: Selector,
+  more: readonly string[],
+): readonly string[] => {
   const suffix = POD_SUFFIX[workload.kind] ?? `${GENERATED}{1,10}-${GENERATED}{5}`;
   const pods = quoted(`${literally(workload.name)}-${suffix}`);
-  const places = source.subject.map(({ kind, namespace = 'namespace', name }) => [
-    ...equalTo({ [namespace]: workload.namespace, ...matchLabels }),
-    ...scrapedIn([workload.namespace, ...trustedNamespaces]),
-    kind === 'pod' ? `${name}=~${pods}` : `${name}=${quoted(workload.name)}`,
-  ]);
+  return source.subject.map(({ kind, namespace = 'namespace', name }) =>
+    select(selector, [
+      source.where,
+      source.history.work,
+      ...equalTo({ [namespace]: workload.namespace, ...matchLabels }),
+      ...scrapedIn([workload.namespace, ...trustedNamespaces]),
+      kind === 'pod' ? `${name}=~${pods}` : `${name}=${quoted(workload.name)}`,
+      ...more,
+    ]),
+  );
+};
+
+/** The rates of some series of a workload. */
+const rates = (source: Requests, subject: Subject, stepMs: number) => {
   // VictoriaMetrics' `rate` counts a pod in full that ran for a part of the window, which doubles the load in a rollout.
   const seconds = windowMsOf(stepMs) / 1_000;
   return (selector: Selector, ...more: readonly string[]): string =>
-    places
-      .map((own) => select(selector, [source.where, source.history.work, ...own, ...more]))
+    selectors(source, subject, selector, more)
       .map((series) => `increase(${series}[${seconds}s])/${seconds}`)
       .join(' or ');
 };
@@ -141,6 +152,18 @@ export const readClusterLabel = async (
   return APART.find((label) => differences.includes(label));
 };
 
+/** Prometheus' `increase` counts a worker's total again after each fall, and a pod once for each port that is scraped. */
+const isMiscounted = async (api: JsonApi, source: Requests, subject: Subject, atMs: UnixMs) => {
+  const all = (wrap: (series: string) => string, ...more: readonly string[]): string =>
+    selectors(source, subject, source.series.count, more).map(wrap).join(' or ');
+  const pod = ['job', ...source.subject.map(({ name }) => name)];
+  const ports = `group by(${pod},instance)(${all(String, 'instance=~".+:[0-9]+"', 'k8s_pod_name=""')})`;
+  const falls = all((series) => `resets(${series}[${FALLS.seconds}s])`);
+  const query = `${asPart('falls', `max(${falls})`)} or ${asPart('ports', `max(count by(${pod})(${ports}))`)}`;
+  const rows = await queryAt(api, query, atMs);
+  return rows.some(({ labels, value }) => value > (labels[PART] === 'falls' ? FALLS.most : 1));
+};
+
 const NO_HISTORY: WorkloadHistory = {
   perSecond: [],
   errorShare: [],
@@ -169,6 +192,7 @@ export const readHistory = async (
   // Of HTTP and gRPC side by side, each is only a part, and their quantiles do not add up.
   if (only === undefined || other !== undefined) return NO_HISTORY;
   const [source, lastDay] = only;
+  if (await isMiscounted(api, source, subject, toMs)) return NO_HISTORY;
   const { p50, p95, ...counts } = partsOf(source, subject, STEP_MS);
   const parts = { ...counts, ...(hasDurations && p50 && p95 && { p50, p95 }) };
   const range = { fromMs: toMs - DAYS * DAY_MS - 12 * STEP_MS, toMs, stepMs: STEP_MS };

@@ -20,16 +20,32 @@ export interface ApiAddress {
   readonly headers: Readonly<Record<string, string>>;
 }
 
-/** A request that gave nothing usable. `isTooLarge`: a request for less may succeed. */
+/** A request that gave nothing usable. */
 export class ApiFailure extends Error {
   override readonly name = 'ApiFailure';
+  /** It exceeded a limit, so a request for less may succeed. */
   readonly isTooLarge: boolean;
+  /** It did, or it failed in a way that both a large request and a failing server do. */
+  readonly mayBeTooLarge: boolean;
 
-  constructor(message: string, isTooLarge = false) {
+  constructor(message: string, isTooLarge = false, mayBeTooLarge = isTooLarge) {
     super(message);
     this.isTooLarge = isTooLarge;
+    this.mayBeTooLarge = mayBeTooLarge;
   }
 }
+
+/** How Prometheus, Mimir, Cortex, Thanos and VictoriaMetrics say that a query exceeds their limits. */
+const OVER_LIMIT =
+  /too many samples|too long query|max(?:imum)?[- ]?(?:number of )?(?:unique|samples|series|chunk)|(?:series|samples|chunks?) limit/i;
+/** Any error during a query, such as that of one store, and timeouts of the server or a proxy. */
+const UNCLEAR_STATUSES = [422, 503, 504];
+
+const refusalOf = (status: number, text: string, said: string): ApiFailure => {
+  const isTooLarge = status === 413 || status === 414 || OVER_LIMIT.test(text);
+  const message = `HTTP ${status} ${said}`.trim();
+  return new ApiFailure(message, isTooLarge, isTooLarge || UNCLEAR_STATUSES.includes(status));
+};
 
 /** For `catch`: turns a failure after which a smaller request may succeed into `null`. */
 export const nullIfTooLarge = (error: unknown): null => {
@@ -87,7 +103,8 @@ const failureOf = (error: unknown, timeoutMs: number, secrets: readonly string[]
   if (error instanceof SyntaxError)
     return new ApiFailure('the response is not JSON: check the URL');
   const { name, message, cause } = error as Error;
-  if (name === 'TimeoutError') return new ApiFailure(`no response within ${timeoutMs / 1_000} s`);
+  if (name === 'TimeoutError')
+    return new ApiFailure(`no response within ${timeoutMs / 1_000} s`, false, true);
   const { message: why, code } = Object(cause) as NodeJS.ErrnoException;
   if (code === 'ERR_SSL_WRONG_VERSION_NUMBER')
     return new ApiFailure('the server does not use TLS: try http://');
@@ -149,8 +166,7 @@ export class HttpApi {
         throw new ApiFailure(
           `HTTP 404 ${said}: the URL must be the part before ${path.split('?')[0]}`,
         );
-      // Prometheus and Mimir answer 422 when a query exceeds their limits.
-      throw new ApiFailure(`HTTP ${response.status} ${said}`.trim(), response.status === 422);
+      throw refusalOf(response.status, text, said);
     } catch (error) {
       throw failureOf(error, this.#timeoutMs, secrets);
     }

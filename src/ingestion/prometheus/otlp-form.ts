@@ -6,9 +6,11 @@ import {
   POLLED_ATTRIBUTE,
   REPORTER_ATTRIBUTE,
 } from '../../base/domain/identity-claim.ts';
+import { IGNORED_METRIC } from '../../base/domain/ignored-counters.ts';
 import { CALL_METRIC } from '../../base/domain/metrics.ts';
 import type { ExportJob } from '../otlp/server/port-messages.ts';
-import type { Scrape, Series } from './scrapes.ts';
+import type { Series } from './growth.ts';
+import type { Scrape } from './scrapes.ts';
 import { type Labels, type Named, namedBy, type Source } from './source.ts';
 
 const DELTA = 1;
@@ -18,7 +20,7 @@ const RESOURCES_PER_REQUEST = 100;
 type Durations = Source & { readonly kind: 'requests' | 'calls' };
 
 /** The metrics of one object. */
-export interface Resource {
+interface Resource {
   readonly attributes: Labels;
   readonly metrics: readonly object[];
 }
@@ -165,14 +167,18 @@ const numbers = (source: Exclude<Source, Durations>, scrape: Scrape): object[] =
   });
 
 /** Returns what a scrape says of each object. */
-export const resourcesOf = (source: Source, scrape: Scrape): readonly Resource[] => {
+const resourcesOf = (source: Source, scrape: Scrape): readonly Resource[] => {
+  if (scrape.fault !== undefined) {
+    const point = pointOf(scrape, { fault: scrape.fault, counts: source.kind }, { asDouble: 1 });
+    const metric = { name: IGNORED_METRIC, gauge: { dataPoints: [point] } };
+    return [resourceOf(source, scrape, scrape.subject, [metric])];
+  }
   if (source.kind === 'calls') return calls(source, scrape);
   const metrics = source.kind === 'requests' ? requests(source, scrape) : numbers(source, scrape);
   return [resourceOf(source, scrape, scrape.subject, metrics)];
 };
 
-/** Writes OTLP requests in JSON. */
-export function* otlpRequests(resources: readonly Resource[]): Generator<string> {
+function* requestsOf(resources: readonly Resource[]): Generator<string> {
   for (let at = 0; at < resources.length; at += RESOURCES_PER_REQUEST) {
     const resourceMetrics = resources
       .slice(at, at + RESOURCES_PER_REQUEST)
@@ -182,6 +188,12 @@ export function* otlpRequests(resources: readonly Resource[]): Generator<string>
       }));
     yield JSON.stringify({ resourceMetrics });
   }
+}
+
+/** Writes OTLP requests in JSON. A request is refused whole, so each has the scrapes of one namespace. */
+export function* otlpRequests(source: Source, scrapes: readonly Scrape[]): Generator<string> {
+  for (const own of Map.groupBy(scrapes, ({ subject }) => subject.namespace).values())
+    yield* requestsOf(own.flatMap((each) => resourcesOf(source, each)));
 }
 
 /** Wraps one of {@link otlpRequests} for the analysis. */

@@ -3,14 +3,17 @@
 
 import { ApiFailure, type JsonApi } from './http-api.ts';
 import { joined } from './join.ts';
-import { otlpRequests, resourcesOf } from './otlp-form.ts';
-import { queryOf } from './promql.ts';
-import { queryRange, type Range, type Row } from './query-api.ts';
-import { Scrapes } from './scrapes.ts';
+import { otlpRequests } from './otlp-form.ts';
+import { isScrapedTogether, queryOf } from './promql.ts';
+import { queryRange, type Range, type RangeRow, type Row } from './query-api.ts';
+import { QueryPlan } from './query-plan.ts';
+import { RECALLED_MS, Scrapes } from './scrapes.ts';
 import { type SeriesFilter, type Source, withoutBuckets } from './source.ts';
 
 /** Steps of one query, until a response is too large. */
 const STEPS = 720;
+/** A timeout or an unexplained error is taken for size only above this many steps. */
+const FEW_STEPS = 45;
 
 /** What was not read. */
 export interface Omissions {
@@ -26,6 +29,16 @@ interface Reading extends SeriesFilter {
   readonly omissions: Omissions;
 }
 
+/** How long before its start a reading begins, in whole steps. */
+const recalledMs = (source: Source, stepMs: number): number =>
+  isScrapedTogether(source) ? stepMs * Math.ceil(RECALLED_MS[0] / stepMs) : 0;
+
+const queryAll = async (api: JsonApi, queries: readonly string[], range: Range) => {
+  const all: RangeRow[][] = [];
+  for (const query of queries) all.push(await queryRange(api, query, range));
+  return all.flat();
+};
+
 /** Yields the OTLP requests of one source in JSON, oldest first. @throws ApiFailure */
 export async function* pastRequests(
   api: JsonApi,
@@ -35,12 +48,15 @@ export async function* pastRequests(
 ): AsyncGenerator<string> {
   let read = source;
   const scrapes = new Scrapes(source, filter.trustedNamespaces);
-  let [fromMs, steps] = [startMs, STEPS];
+  const groups = new QueryPlan(source, filter).groups(namespaces);
+  let [fromMs, steps] = [startMs - recalledMs(source, stepMs), STEPS];
   while (fromMs <= endMs) {
     const toMs = Math.min(endMs, fromMs + (steps - 1) * stepMs);
-    const [query, reduced] = [queryOf(read, namespaces, filter), withoutBuckets(read)];
-    const series = await queryRange(api, query, { fromMs, toMs, stepMs }).catch((error) => {
-      if (error instanceof ApiFailure && error.isTooLarge && (steps > 1 || reduced)) return null;
+    const reduced = withoutBuckets(read);
+    const queries = groups.map((group) => queryOf(read, group, filter));
+    const series = await queryAll(api, queries, { fromMs, toMs, stepMs }).catch((error) => {
+      if (!(error instanceof ApiFailure && error.mayBeTooLarge)) throw error;
+      if (error.isTooLarge ? steps > 1 || reduced : steps > FEW_STEPS) return null;
       throw error;
     });
     if (series === null) {
@@ -51,8 +67,8 @@ export async function* pastRequests(
       values.map(([atMs, value]): Row & { atMs: number } => ({ labels, value, atMs })),
     );
     for (const [atMs, own] of [...Map.groupBy(rows, (row) => row.atMs)].sort(([a], [b]) => a - b)) {
-      const news = scrapes.next(joined(source, own), atMs);
-      yield* otlpRequests(news.flatMap((each) => resourcesOf(source, each)));
+      if (atMs < startMs) scrapes.recall(own, atMs);
+      else yield* otlpRequests(source, scrapes.next(joined(source, own), atMs));
       scrapes.expire(atMs);
     }
     fromMs = toMs + stepMs;

@@ -3,7 +3,6 @@
 import type { UnixMs } from '../../base/domain/clock.ts';
 import type { PrometheusStatus, SourceReading } from '../../base/domain/polled.ts';
 import { ApiFailure, type JsonApi } from './http-api.ts';
-import { otlpRequests, type Resource } from './otlp-form.ts';
 import { bucketsPart, PART, surveyOf } from './promql.ts';
 import { queryAt } from './query-api.ts';
 import type { SeriesFilter } from './source.ts';
@@ -60,7 +59,7 @@ export class PrometheusPoller {
     );
     return {
       isSurveyed: this.#found !== null || this.#isReading,
-      problem: this.#isReading ? null : this.#problem,
+      problem: this.#isReading ? this.#readProblem : this.#problem,
       sources: found.map((source) => ({
         id: source.id,
         exporter: source.exporter,
@@ -69,6 +68,12 @@ export class PrometheusPoller {
         ...(this.#readings.get(source.id) ?? NOT_READ),
       })),
     };
+  }
+
+  /** Without a survey, a source whose queries fail is not among those that were found. */
+  get #readProblem(): string | null {
+    const readings = this.#found === null ? [...this.#readings.values()] : [];
+    return readings.find(({ problem }) => problem !== null)?.problem ?? null;
   }
 
   get #isReading(): boolean {
@@ -103,8 +108,8 @@ export class PrometheusPoller {
   }
 
   /** One request at a time for all sources together: the analysis has OTLP to serve. */
-  readonly #deliver = async (resources: readonly Resource[]): Promise<void> => {
-    for (const request of otlpRequests(resources)) {
+  readonly #deliver = async (requests: Iterable<string>): Promise<void> => {
+    for (const request of requests) {
       this.#sending = this.#sending.then(() => this.#send(request));
       await this.#sending;
     }

@@ -15,6 +15,8 @@ import type { Labels, Place, Selector, SeriesFilter, Source } from './source.ts'
 export const PART = 'homeostat_part';
 /** The part whose value is the time of the scrape, in seconds. */
 export const TIME = 'time';
+/** The same for the series of a target that was scraped longest ago. */
+export const OLDEST = 'oldest';
 /** The part whose rows name the pods of other rows. */
 export const INFO = 'info';
 /** The part whose rows name only an origin whose series were left out. */
@@ -22,6 +24,8 @@ export const FOREIGN = 'foreign';
 const MAX_FOREIGN = 10;
 /** Rows of one response, at most. */
 export const MAX_ROWS = 30_000;
+/** VictoriaMetrics takes 16 KiB by default. */
+const MAX_QUERY_BYTES = 16_384;
 /** The labels with which Prometheus itself says in which namespace it scraped a series. */
 export const ORIGINS = ['namespace', 'kubernetes_namespace'] as const;
 
@@ -29,7 +33,16 @@ export const ORIGINS = ['namespace', 'kubernetes_namespace'] as const;
 export const APART = [...CLUSTER_NAMES, ...ENVIRONMENTS, ...LOCATIONS];
 
 /** Series that differ in these alone are copies: of one target behind two Services, or of two Prometheus replicas. */
-const COPIES = ['service', 'endpoint', 'container', 'prometheus', 'prometheus_replica', 'replica'];
+const COPIES = [
+  'service',
+  'endpoint',
+  'container',
+  'kubernetes_name',
+  'kubernetes_service_name',
+  'prometheus',
+  'prometheus_replica',
+  'replica',
+];
 
 /** Writes a string literal. PromQL reads every escape that JSON writes. */
 export const quoted = (text: string): string => JSON.stringify(text.toWellFormed());
@@ -110,15 +123,18 @@ export const queryOf = (
 ): string => {
   const origins = [...namespaces, ...trustedNamespaces];
   // A join loses the origin, so a series that may have set `namespace` itself is not read.
-  const scraped = [
-    ...scrapedIn(origins),
-    ...('join' in source ? [`${ORIGINS[1]}=~${absentOrAnyOf(trustedNamespaces)}`] : []),
-  ];
-  const all = (selector: Selector, wrap = (series: string) => series, from = scraped): string =>
-    inNamespaces(source, namespaces)
-      .map((own) =>
-        wrap(select(selector, [source.where, ...own, ...from, ...equalTo(matchLabels)])),
-      )
+  const unforged = 'join' in source ? `${ORIGINS[1]}=~${absentOrAnyOf(trustedNamespaces)}` : '';
+  // Each list of namespaces makes the query longer, and a label that names the subject's needs no second one.
+  const ways = inNamespaces(source, namespaces).map((own) => ({
+    matchers: [source.where, ...own, ...equalTo(matchLabels)],
+    open: ORIGINS.filter((label) => !own.some((matcher) => matcher.startsWith(`${label}=`))),
+  }));
+  const all = (selector: Selector, wrap = (series: string) => series): string =>
+    ways
+      .map(({ matchers, open }) => {
+        const scraped = open.map((label) => `${label}=~${absentOrAnyOf(origins)}`);
+        return wrap(select(selector, [...matchers, ...scraped, unforged]));
+      })
       .join(' or ');
   const target = targetLabels(source);
   const join = 'join' in source ? source.join : undefined;
@@ -132,11 +148,26 @@ export const queryOf = (
   if (join) parts.push(asPart(INFO, `group by(${join.on},${APART},pod)(${all(join.info)})`));
   const [first = ''] = Object.values(source.series);
   const times = all(first, (series) => `timestamp(${series})`);
-  const foreign = ORIGINS.map((label) => {
-    const series = all(first, undefined, [`${label}!~${absentOrAnyOf(origins)}`]);
+  // Known copies are scraped at times of their own, and must not look like unknown ones.
+  if (isScrapedTogether(source))
+    parts.push(asPart(OLDEST, by('min', target, withoutCopies(source, times))));
+  const foreign = ORIGINS.flatMap((label) => {
+    const series = ways
+      .filter(({ open }) => open.includes(label))
+      .map(({ matchers }) => select(first, [...matchers, `${label}!~${absentOrAnyOf(origins)}`]))
+      .join(' or ');
+    if (series === '') return [];
     return asPart(FOREIGN, `topk(${MAX_FOREIGN},group by(${label})(${series}))`);
   });
   return `topk(${MAX_ROWS + 1},${[...parts, ...foreign, asPart(TIME, by('max', [...target, SCRAPER], times))].join(' or ')})`;
+};
+
+/** How many characters the names of the namespaces in one query may have, each with a separator. */
+export const roomForNames = (source: Source, filter: SeriesFilter): number => {
+  const [short = 0, long = 0] = ['a', 'aa'].map((name) =>
+    Buffer.byteLength(queryOf(source, hasNameless(source) ? ['', name] : [name], filter)),
+  );
+  return (MAX_QUERY_BYTES - short) / (long - short);
 };
 
 /** The part of the survey that says that a source's histogram has buckets. */

@@ -37,13 +37,28 @@ const responseSchema = z.object({
   }),
 });
 
-/** Thanos and VictoriaMetrics then fail instead of leaving a store out. Others ignore these. */
+/** Thanos and VictoriaMetrics then fail instead of leaving a store out. Most others ignore these. */
 const WHOLE = { partial_response: 'false', deny_partial_response: '1' } as const;
 
 const seconds = (ms: number): string => (ms / 1_000).toFixed(3);
 
-const resultOf = async (api: JsonApi, path: string, form: Readonly<Record<string, string>>) => {
-  const parsed = responseSchema.safeParse(await api.json(path, { ...form, ...WHOLE }));
+/** The APIs that refuse parameters which they do not know, as Google's does. */
+const STRICT = new WeakSet<JsonApi>();
+
+const responseTo = async (api: JsonApi, path: string, form: Labels): Promise<unknown> => {
+  if (STRICT.has(api)) return api.json(path, form);
+  try {
+    return await api.json(path, { ...form, ...WHOLE });
+  } catch (error) {
+    if (!(error instanceof ApiFailure && /^HTTP 400 .*partial_response/.test(error.message)))
+      throw error;
+    STRICT.add(api);
+    return api.json(path, form);
+  }
+};
+
+const resultOf = async (api: JsonApi, path: string, form: Labels) => {
+  const parsed = responseSchema.safeParse(await responseTo(api, path, form));
   if (!parsed.success) throw new ApiFailure("the response is not one of Prometheus' query API");
   const { warnings, isPartial, data } = parsed.data;
   const warning = warnings?.find((each) => !REMARK.test(each));

@@ -4,7 +4,21 @@ import { isIP } from 'node:net';
 import { isDeepStrictEqual } from 'node:util';
 import type { UnixMs } from '../../base/domain/clock.ts';
 import { ADDRESS, type ClusterLabels, SCRAPER } from '../../base/domain/cluster-labels.ts';
-import { APART, FOREIGN, ORIGINS, PART, seriesLabels, TIME, targetLabels } from './promql.ts';
+import type { CounterFault } from '../../base/domain/ignored-counters.ts';
+import { Copies, hostOf, jobOf, type Tracked } from './copies.ts';
+import { type Counted, Counters } from './counters.ts';
+import { boundOf, type Part, type Series } from './growth.ts';
+import {
+  APART,
+  FOREIGN,
+  isScrapedTogether,
+  OLDEST,
+  ORIGINS,
+  PART,
+  seriesLabels,
+  TIME,
+  targetLabels,
+} from './promql.ts';
 import type { Row } from './query-api.ts';
 import { type Labels, type Named, namedBy, type Source } from './source.ts';
 
@@ -12,13 +26,10 @@ import { type Labels, type Named, namedBy, type Source } from './source.ts';
 const MAX_AGE_MS = 150_000;
 /** A target that was not seen for this long starts again. */
 const FORGOTTEN_MS = 300_000;
-
-/** One series of a target. */
-export interface Series {
-  readonly labels: Labels;
-  /** By part, and buckets by their upper bound: the level, or what the counter grew by. */
-  readonly values: ReadonlyMap<string | number, number>;
-}
+/** A target that first shows this long after others of its namespace was not there before. */
+const APPEARED_MS = 90_000;
+/** How long before the first query of a namespace its requests are {@link Scrapes.recall recalled}, oldest first. */
+export const RECALLED_MS = [180_000, 120_000, 60_000] as const;
 
 /** What one target reported in a scrape. */
 export interface Scrape {
@@ -31,6 +42,17 @@ export interface Scrape {
   readonly fromMs: UnixMs;
   readonly timeMs: UnixMs;
   readonly series: readonly Series[];
+  /** Why its counters cannot be believed. It then has no series. */
+  readonly fault?: CounterFault;
+}
+
+/** A series while its rows are collected. */
+interface Collected {
+  readonly labels: Labels;
+  readonly values: Map<Part, number>;
+  /** How each bound is written. */
+  readonly written: Map<number, string>;
+  spellings?: Map<number, Map<string, number>>;
 }
 
 interface Target {
@@ -39,18 +61,12 @@ interface Target {
   /** The first by name of the servers that scrape it. */
   scraper?: string | undefined;
   timeMs: UnixMs;
-  readonly series: Map<string, { labels: Labels; values: Map<string | number, number> }>;
+  oldestMs: UnixMs;
+  readonly series: Map<string, Collected>;
 }
-
-type Totals = ReadonlyMap<string, Series['values']>;
 
 const keyOf = (names: readonly string[], labels: Labels): string =>
   JSON.stringify(names.map((name) => labels[name] ?? ''));
-
-/** The kubelet's job may scrape memory twice: with the control group, which sorts first, and without. */
-const jobOf = ({ id, job = '' }: Labels): string => `${id === undefined} ${job}`;
-
-const hostOf = ({ instance = '' }: Labels): string => instance.replace(/^\[|\]?(:\d+)?$/g, '');
 
 const clusterOf = ({ labels, scraper }: Target): ClusterLabels =>
   Object.fromEntries([
@@ -58,58 +74,51 @@ const clusterOf = ({ labels, scraper }: Target): ClusterLabels =>
     ...(scraper ? [[SCRAPER, scraper]] : []),
   ]);
 
-/** Two jobs that scrape one object count the same things, if they are in one cluster or have one address. */
-const ofFirstJobs = (targets: readonly Target[]): ReadonlySet<Target> => {
-  const keyed = targets.map((target) => ({
-    target,
-    job: jobOf(target.labels),
-    keys: [clusterOf(target), hostOf(target.labels)].map((each) =>
-      JSON.stringify([target.subject, each]),
-    ),
-  }));
-  const first = new Map<string, string>();
-  for (const { job, keys } of keyed)
-    for (const key of keys) if (job <= (first.get(key) ?? job)) first.set(key, job);
-  const kept = keyed.filter(({ job, keys }) => keys.every((key) => first.get(key) === job));
-  return new Set(kept.map(({ target }) => target));
+/** Several agents may report on one pod, but it has one address and one kubelet. */
+const hasAddress = ({ subject, labels }: Target): boolean =>
+  subject.kind === 'pod' &&
+  labels['k8s_pod_name'] === undefined &&
+  isIP(hostOf(labels['instance'])) !== 0;
+
+const addBucket = (series: Collected, le: string, total: number): void => {
+  const bound = boundOf(le);
+  const other = series.written.get(bound);
+  if (other !== undefined) {
+    series.spellings ??= new Map();
+    const known = series.spellings.get(bound) ?? new Map([[other, series.values.get(bound) ?? 0]]);
+    series.spellings.set(bound, known.set(le, total));
+  }
+  series.written.set(bound, le);
+  series.values.set(bound, total);
 };
 
-/** Prometheus 3 writes `1.0` where Prometheus 2 writes `1`. */
-const partOf = ({ [PART]: part = '', le }: Labels): string | number =>
-  part === 'bucket' ? Number(le === '+Inf' ? Number.POSITIVE_INFINITY : le) : part;
-
-/**
- * What the counters grew by. A series that is new in a known target counts whole.
- * @returns `null`: one fell. That is a restart or an expired series, and in neither case is the growth known
- */
-const growthOf = ({ series }: Target, before: Totals): Series[] | null => {
-  // Buckets that were not read last time have no known growth, and those of the other series are no fair sample.
-  const areBucketsNew = [...series].some(
-    ([key, { values }]) => values.has(Infinity) && before.get(key)?.has(Infinity) === false,
-  );
-  const grown = [...series].map(([key, { labels, values }]) => ({
-    labels,
-    values: new Map(
-      [...values]
-        .filter(([part]) => !areBucketsNew || typeof part === 'string')
-        .map(([part, value]) => [part, value - (before.get(key)?.get(part) ?? 0)]),
-    ),
-  }));
-  const hasFallen = ({ values }: Series): boolean =>
-    [...values].some(([part, value]) => part !== 'sum' && value < 0);
-  return grown.some(hasFallen) ? null : grown;
-};
-
-/** A series that is missing once must not count whole when it is back. */
-const totalsOf = ({ series }: Target, before: Totals = new Map()): Totals => {
-  const missing = [...before].filter(([key]) => !series.has(key)).slice(-2 * series.size - 16);
-  return new Map([...missing, ...[...series].map(([key, { values }]) => [key, values] as const)]);
+const addRow = (target: Target, seriesKey: string, { labels, value }: Row): void => {
+  const { [PART]: part = '', le = '' } = labels;
+  if (part === OLDEST) target.oldestMs = Math.round(1_000 * value);
+  else if (part === TIME) {
+    target.timeMs = Math.max(target.timeMs, Math.round(1_000 * value));
+    [target.scraper] = [target.scraper, labels[SCRAPER]].sort();
+  } else {
+    const series = target.series.get(seriesKey) ?? {
+      labels,
+      values: new Map(),
+      written: new Map(),
+    };
+    target.series.set(seriesKey, series);
+    if (part === 'bucket') addBucket(series, le, value);
+    else series.values.set(part, value);
+  }
 };
 
 export class Scrapes {
   readonly #source: Source;
   readonly #trusted: readonly string[];
-  readonly #last = new Map<string, { readonly timeMs: UnixMs; readonly totals: Totals }>();
+  readonly #tracked = new Map<string, Tracked>();
+  readonly #copies = new Copies();
+  /** Targets that are known only from the past. */
+  readonly #recalled = new WeakSet<Tracked>();
+  /** Since when each namespace has had targets. */
+  readonly #sinceMs = new Map<string, UnixMs>();
   /** Namespaces whose series spoke for another one in the last calls, and were left out. Its reader clears it. */
   readonly untrusted = new Set<string>();
 
@@ -119,29 +128,47 @@ export class Scrapes {
     this.#trusted = trusted;
   }
 
+  /** Takes rows from before the first query, without counting them. With them, the first growth need not be held back. */
+  recall(rows: readonly Row[], atMs: UnixMs): void {
+    const all = this.#advanceAll(rows, atMs).map(({ tracked }) => tracked);
+    this.#copies.pick(all);
+    for (const tracked of all) this.#recalled.add(tracked);
+  }
+
   /** Takes the rows of a query, and returns the scrapes that are new. */
   next(rows: readonly Row[], nowMs: UnixMs): readonly Scrape[] {
     for (const { labels } of rows.filter((row) => row.labels[PART] === FOREIGN))
       for (const origin of ORIGINS.flatMap((label) => labels[label] ?? []))
         this.untrusted.add(origin);
-    const targets = [...this.#targets(rows)].filter(
-      ([, { timeMs }]) => nowMs - timeMs <= MAX_AGE_MS && timeMs <= nowMs,
+    const all = this.#advanceAll(rows, nowMs).map((each) =>
+      this.#recalled.delete(each.tracked) ? { ...each, isNew: true, news: [] } : each,
     );
-    const read = ofFirstJobs(targets.map(([, target]) => target));
-    const bySubject = Map.groupBy(read, ({ subject }) => JSON.stringify(subject));
-    return targets.flatMap(([key, target]) => {
-      const isNew = !this.#last.has(key);
-      const news = this.#advance(key, target);
-      if (!read.has(target)) return [];
-      if (news !== null) return { ...this.#describe(target), ...news };
-      return isNew ? this.#announce(target, bySubject.get(JSON.stringify(target.subject))) : [];
+    const picked = this.#copies.pick(all.map(({ tracked }) => tracked));
+    const read = all.filter(({ tracked }) => picked.has(tracked));
+    const bySubject = Map.groupBy(
+      read.map(({ target }) => target),
+      ({ subject }) => JSON.stringify(subject),
+    );
+    return read.flatMap(({ target, tracked, news, isNew }): readonly Scrape[] => {
+      if (news === null) return [];
+      const [own, fault] = [this.#describe(target), tracked.counters?.fault];
+      if (fault) return [{ ...own, fromMs: own.timeMs, series: [], fault }];
+      if (isNew && news.length === 0)
+        return this.#announce(target, bySubject.get(JSON.stringify(target.subject)));
+      return news
+        .filter((each) => tracked.counters === null || this.#copies.admit(tracked, each))
+        .map((each) => ({ ...own, ...each }));
     });
   }
 
   /** Forgets the targets that have gone. */
   expire(nowMs: UnixMs): void {
-    for (const [key, { timeMs }] of this.#last)
-      if (Math.abs(nowMs - timeMs) > FORGOTTEN_MS) this.#last.delete(key);
+    const namespaces = new Set<string>();
+    for (const [key, { timeMs, subject }] of this.#tracked)
+      if (Math.abs(nowMs - timeMs) > FORGOTTEN_MS) this.#tracked.delete(key);
+      else namespaces.add(subject.namespace);
+    for (const name of this.#sinceMs.keys()) if (!namespaces.has(name)) this.#sinceMs.delete(name);
+    this.#copies.expire(nowMs - 2 * FORGOTTEN_MS);
   }
 
   /**
@@ -159,10 +186,6 @@ export class Scrapes {
 
   #describe(target: Target): Omit<Scrape, 'fromMs' | 'series'> {
     const { subject, labels, timeMs } = target;
-    const host = hostOf(labels);
-    // Several agents may report on one pod, but it has one address and one kubelet.
-    const hasAddress =
-      subject.kind === 'pod' && labels['k8s_pod_name'] === undefined && isIP(host) !== 0;
     const reporter = namedBy(this.#source.reporter ?? [], labels);
     const mayReport =
       reporter?.namespace === subject.namespace || this.#isTrusted(reporter?.namespace);
@@ -170,45 +193,78 @@ export class Scrapes {
       subject,
       labels,
       timeMs,
-      cluster: { ...clusterOf(target), ...(hasAddress && { [ADDRESS]: host }) },
+      cluster: {
+        ...clusterOf(target),
+        ...(hasAddress(target) && { [ADDRESS]: hostOf(labels['instance']) }),
+      },
       reporter: mayReport ? reporter : undefined,
     };
   }
 
-  #advance(key: string, target: Target): Pick<Scrape, 'fromMs' | 'series'> | null {
-    const { timeMs } = target;
-    const last = this.#last.get(key);
-    if (last !== undefined && timeMs <= last.timeMs) return null;
-    if (this.#source.kind === 'levels') {
-      this.#last.set(key, { timeMs, totals: new Map() });
-      return { fromMs: timeMs, series: [...target.series.values()] };
-    }
-    const isKnown = last !== undefined && timeMs - last.timeMs <= FORGOTTEN_MS;
-    const series = isKnown ? growthOf(target, last.totals) : null;
-    this.#last.set(key, { timeMs, totals: totalsOf(target, series ? last?.totals : undefined) });
-    return last && series ? { fromMs: last.timeMs, series } : null;
+  #advanceAll(rows: readonly Row[], nowMs: UnixMs) {
+    return [...this.#targets(rows)]
+      .filter(([, { timeMs }]) => nowMs - timeMs <= MAX_AGE_MS && timeMs <= nowMs)
+      .map(([key, target]) => ({ target, ...this.#advance(key, target, nowMs) }));
+  }
+
+  /** `news` is `null` if the target has not been scraped again. */
+  #advance(
+    key: string,
+    target: Target,
+    nowMs: UnixMs,
+  ): { tracked: Tracked; isNew: boolean; news: readonly Counted[] | null } {
+    const { timeMs, series } = target;
+    const last = this.#tracked.get(key);
+    if (last !== undefined && timeMs <= last.timeMs)
+      return { tracked: last, isNew: false, news: null };
+    const isNew = last === undefined || timeMs - last.timeMs > FORGOTTEN_MS;
+    const tracked = isNew ? this.#track(target, nowMs) : last;
+    this.#tracked.set(key, Object.assign(tracked, { timeMs, cluster: clusterOf(target) }));
+    if (tracked.counters === null)
+      return { tracked, isNew, news: [{ fromMs: timeMs, timeMs, series: [...series.values()] }] };
+    return { tracked, isNew, news: isNew ? [] : tracked.counters.advance(target) };
+  }
+
+  #track(target: Target, nowMs: UnixMs): Tracked {
+    const { subject, labels, timeMs } = target;
+    const sinceMs = this.#sinceMs.get(subject.namespace) ?? nowMs;
+    this.#sinceMs.set(subject.namespace, sinceMs);
+    const countsRequests = isScrapedTogether(this.#source);
+    const found = {
+      countsRequests,
+      isScrapedPod: countsRequests && hasAddress(target),
+      hasJustAppeared: nowMs - sinceMs >= APPEARED_MS,
+    };
+    return {
+      subject,
+      timeMs,
+      job: jobOf(labels),
+      instance: labels['instance'] ?? '',
+      cluster: clusterOf(target),
+      counters: this.#source.kind === 'levels' ? null : new Counters(target, found),
+    };
   }
 
   #targets(rows: readonly Row[]): ReadonlyMap<string, Target> {
     const source = this.#source;
     const [ofTarget, ofSeries] = [targetLabels(source), seriesLabels(source)];
     const targets = new Map<string, Target>();
-    for (const { labels, value } of rows) {
+    for (const row of rows) {
+      const { labels } = row;
       const subject = namedBy(source.subject, labels);
       if (subject === undefined || !this.#maySpeak(labels, subject)) continue;
       const key = keyOf(ofTarget, labels);
-      const target: Target = targets.get(key) ?? { subject, labels, timeMs: 0, series: new Map() };
+      const target = targets.get(key) ?? {
+        subject,
+        labels,
+        timeMs: 0,
+        oldestMs: 0,
+        series: new Map(),
+      };
       targets.set(key, target);
-      if (labels[PART] === TIME) {
-        target.timeMs = Math.max(target.timeMs, Math.round(1_000 * value));
-        [target.scraper] = [target.scraper, labels[SCRAPER]].sort();
-        continue;
-      }
-      const seriesKey = keyOf(ofSeries, labels);
-      const series = target.series.get(seriesKey) ?? { labels, values: new Map() };
-      target.series.set(seriesKey, series);
-      series.values.set(partOf(labels), value);
+      addRow(target, keyOf(ofSeries, labels), row);
     }
+    for (const target of targets.values()) target.oldestMs ||= target.timeMs;
     return targets;
   }
 

@@ -3,30 +3,46 @@
 
 import type { UnixMs } from '../../base/domain/clock.ts';
 import type { SourceReading } from '../../base/domain/polled.ts';
-import { ApiFailure, halvesOf, type JsonApi, nullIfTooLarge } from './http-api.ts';
+import { ApiFailure, halvesOf, type JsonApi } from './http-api.ts';
 import { joined } from './join.ts';
-import { type Resource, resourcesOf } from './otlp-form.ts';
-import { FOREIGN, hasNameless, MAX_ROWS, PART, queryOf } from './promql.ts';
+import { otlpRequests } from './otlp-form.ts';
+import { FOREIGN, hasNameless, isScrapedTogether, PART, queryOf } from './promql.ts';
 import { queryAt } from './query-api.ts';
-import { Scrapes } from './scrapes.ts';
+import { QueryPlan } from './query-plan.ts';
+import { RECALLED_MS, Scrapes } from './scrapes.ts';
 import { namedBy, type SeriesFilter, type Source, withoutBuckets } from './source.ts';
 
-const NAMESPACES_PER_QUERY = 100;
 /** Rows of one source in all namespaces together. The smallest namespaces are read first. */
 const MAX_SOURCE_ROWS = 150_000;
 /** A namespace with too many series is left out, or read without buckets, for this long. */
 const OVERSIZED_MS = 300_000;
 const MAX_NAMED = 10;
+/** After this many queries that failed without saying why, the rest waits for the next poll. Each may take a timeout. */
+const MAX_UNCLEAR = 8;
+/** No namespace has this name, so its query reaches every store and returns nothing. */
+const EMPTY = '-';
 
-type Deliver = (resources: readonly Resource[]) => Promise<void>;
+type Deliver = (requests: Iterable<string>) => Promise<void>;
+
+/** The state of one poll. */
+interface Round {
+  readonly atMs: UnixMs;
+  readonly deliver: Deliver;
+  series: number;
+  unclear: number;
+  problem: string | null;
+}
 
 export class SourceReader {
   readonly source: Source;
   readonly #api: JsonApi;
   readonly #filter: SeriesFilter;
   readonly #scrapes: Scrapes;
-  /** Rows of each namespace in the last response that had it. */
-  readonly #rows = new Map<string, number>();
+  readonly #plan: QueryPlan;
+  /** The namespaces whose own query failed last time, without saying why. */
+  readonly #failing = new Set<string>();
+  /** The namespaces that have been read. */
+  readonly #known = new Set<string>();
   /** Until when a namespace is left out. */
   readonly #oversized = new Map<string, UnixMs>();
   /** Until when a namespace is read without buckets. */
@@ -36,6 +52,7 @@ export class SourceReader {
     this.source = source;
     this.#api = api;
     this.#filter = filter;
+    this.#plan = new QueryPlan(source, filter);
     this.#scrapes = new Scrapes(source, filter.trustedNamespaces);
   }
 
@@ -44,24 +61,18 @@ export class SourceReader {
     const isNameless = hasNameless(this.source) && watched.length > 0;
     const namespaces = new Set(isNameless ? ['', ...watched] : watched);
     this.#expire(namespaces, atMs);
-    const queue = this.#groups([...namespaces].filter((name) => !this.#oversized.has(name)));
-    let [series, problem]: [number, string | null] = [0, null];
-    const rowsOf = (group: readonly string[]) =>
-      series > MAX_SOURCE_ROWS ? null : this.#readGroup(group, atMs, deliver).catch(nullIfTooLarge);
+    const queue = this.#plan.groups([...namespaces].filter((name) => !this.#oversized.has(name)));
+    const round: Round = { atMs, deliver, series: 0, unclear: 0, problem: null };
     try {
-      for (let group = queue.shift(); group !== undefined; group = queue.shift()) {
-        const rows = await rowsOf(group);
-        if (rows !== null) series += rows;
-        else if (group.length > 1) queue.unshift(...halvesOf(group));
-        else queue.unshift(...this.#reduce(group, atMs));
-      }
+      for (let group = queue.shift(); group !== undefined; group = queue.shift())
+        queue.unshift(...(await this.#attempt(group, round)));
     } catch (error) {
       if (!(error instanceof ApiFailure)) throw error;
-      problem = error.message;
+      round.problem = error.message;
     }
     return {
-      series,
-      problem,
+      series: round.series,
+      problem: round.problem,
       oversized: [...this.#oversized.keys()].slice(0, MAX_NAMED),
       withoutBuckets: [...this.#bucketless.keys()].slice(0, MAX_NAMED),
       untrusted: [...this.#scrapes.untrusted].slice(0, MAX_NAMED),
@@ -69,7 +80,9 @@ export class SourceReader {
   }
 
   #expire(namespaces: ReadonlySet<string>, atMs: UnixMs): void {
-    for (const name of this.#rows.keys()) if (!namespaces.has(name)) this.#rows.delete(name);
+    this.#plan.expire(namespaces, atMs);
+    for (const names of [this.#failing, this.#known])
+      for (const name of names) if (!namespaces.has(name)) names.delete(name);
     for (const limited of [this.#oversized, this.#bucketless])
       for (const [name, untilMs] of limited)
         if (atMs >= untilMs || !namespaces.has(name)) limited.delete(name);
@@ -77,30 +90,56 @@ export class SourceReader {
     this.#scrapes.untrusted.clear();
   }
 
-  /** Gives up the buckets of a namespace that is too large, and then the rest. @returns the groups to try again */
-  #reduce([name = '']: readonly string[], atMs: UnixMs): string[][] {
-    const hadBuckets = !this.#bucketless.delete(name) && withoutBuckets(this.source) !== null;
+  /** @returns the groups to try in place of this one */
+  async #attempt(group: readonly string[], round: Round): Promise<string[][]> {
+    if (round.series > MAX_SOURCE_ROWS) return this.#shrink(group, round.atMs);
+    try {
+      const rows = await this.#readGroup(group, round);
+      round.series += rows;
+      for (const name of group) this.#failing.delete(name);
+      return [];
+    } catch (error) {
+      if (!(error instanceof ApiFailure && error.mayBeTooLarge)) throw error;
+      if (error.isTooLarge) return this.#shrink(group, round.atMs);
+      return this.#afterUnclear(group, error, round);
+    }
+  }
+
+  /** A timeout or an unexplained error is taken for size only if the server can answer a query for nothing. */
+  async #afterUnclear(group: readonly string[], error: ApiFailure, round: Round) {
+    round.unclear += 1;
+    if (round.unclear > MAX_UNCLEAR) throw error;
+    if (round.unclear === 1)
+      await queryAt(this.#api, queryOf(this.source, [EMPTY], this.#filter), round.atMs);
+    const [name = '', other] = group;
+    // Without buckets a namespace is still read. It is left out altogether only while the others can be read.
+    const mayReduce = this.#failing.has(name) && (this.#hasBuckets(name) || round.series > 0);
+    if (other !== undefined || mayReduce) return this.#shrink(group, round.atMs);
+    this.#failing.add(name);
+    this.#plan.isolate(name);
+    round.problem = error.message;
+    return [];
+  }
+
+  #hasBuckets(name: string): boolean {
+    return !this.#bucketless.has(name) && withoutBuckets(this.source) !== null;
+  }
+
+  /** Splits a group. A single namespace gives up its buckets, and then the rest. @returns the groups to try again */
+  #shrink(group: readonly string[], atMs: UnixMs): string[][] {
+    const [name = '', other] = group;
+    if (other !== undefined) {
+      this.#plan.split(group, atMs);
+      return halvesOf(group);
+    }
+    const hadBuckets = this.#hasBuckets(name);
+    this.#bucketless.delete(name);
     (hadBuckets ? this.#bucketless : this.#oversized).set(name, atMs + OVERSIZED_MS);
-    this.#rows.set(name, MAX_ROWS);
+    this.#plan.isolate(name);
     return hadBuckets ? [[name]] : [];
   }
 
-  /** Packs namespaces into queries that will probably fit. */
-  #groups(namespaces: readonly string[]): string[][] {
-    const rowsOf = (name: string): number => this.#rows.get(name) ?? 0;
-    const groups: string[][] = [];
-    let rows = 0;
-    for (const name of namespaces.toSorted((a, b) => rowsOf(a) - rowsOf(b))) {
-      const last = groups.at(-1);
-      rows += rowsOf(name);
-      if (last !== undefined && last.length < NAMESPACES_PER_QUERY && rows <= MAX_ROWS / 2)
-        last.push(name);
-      else [groups[groups.length], rows] = [[name], rowsOf(name)];
-    }
-    return groups;
-  }
-
-  async #readGroup(namespaces: readonly string[], atMs: UnixMs, deliver: Deliver): Promise<number> {
+  async #readGroup(namespaces: readonly string[], { atMs, deliver }: Round): Promise<number> {
     const isReduced = namespaces.some((name) => this.#bucketless.has(name));
     const source = (isReduced && withoutBuckets(this.source)) || this.source;
     const query = queryOf(source, namespaces, this.#filter);
@@ -111,11 +150,25 @@ export class SourceReader {
     );
     // A reduced namespace keeps its full size, and so a query of its own.
     if (!isReduced)
-      for (const name of namespaces) this.#rows.set(name, byNamespace.get(name)?.length ?? 0);
+      for (const name of namespaces) this.#plan.noteRows(name, byNamespace.get(name)?.length ?? 0);
     const rows = namespaces.flatMap((name) => byNamespace.get(name) ?? []);
     const foreign = all.filter(({ labels }) => labels[PART] === FOREIGN);
+    const unknown = namespaces.filter((name) => !this.#known.has(name) && byNamespace.has(name));
+    for (const name of namespaces) this.#known.add(name);
+    if (isScrapedTogether(source) && unknown.length > 0) await this.#recall(source, unknown, atMs);
     const scrapes = this.#scrapes.next([...rows, ...foreign], atMs);
-    await deliver(scrapes.flatMap((each) => resourcesOf(source, each)));
+    await deliver(otlpRequests(source, scrapes));
     return rows.length;
+  }
+
+  /** The past only saves time, so its failures do not matter. */
+  async #recall(source: Source, namespaces: readonly string[], atMs: UnixMs): Promise<void> {
+    const query = queryOf(source, namespaces, this.#filter);
+    try {
+      for (const agoMs of RECALLED_MS)
+        this.#scrapes.recall(await queryAt(this.#api, query, atMs - agoMs), atMs - agoMs);
+    } catch (error) {
+      if (!(error instanceof ApiFailure)) throw error;
+    }
   }
 }

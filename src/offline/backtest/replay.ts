@@ -211,7 +211,7 @@ export class Replay {
   #cover(): void {
     const coverage = this.engine.query({ kind: 'coverage', nowMs: this.#clock.wallMs() });
     this.#sight.cover(coverage.workloads);
-    this.#sight.noteIgnored(coverage.otherClusters ?? []);
+    this.#sight.noteIgnored(coverage.otherClusters, coverage.ignoredCounters);
   }
 
   #decide(action: Action, input: GuardInput): Hindsight['refusal'] {

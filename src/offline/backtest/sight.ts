@@ -8,6 +8,7 @@ import type { InvariantSpec } from '../../api/invariant-spec.ts';
 import type { OtherCluster } from '../../base/domain/cluster-labels.ts';
 import { type WorkloadCoverage, whyInapplicable } from '../../base/domain/coverage.ts';
 import type { Evidence } from '../../base/domain/evidence.ts';
+import { type IgnoredCounters, ignoredCountersText } from '../../base/domain/ignored-counters.ts';
 import { UNAVAILABLE } from '../../base/domain/outage.ts';
 import { isTemporal } from '../../control/safety/evaluate-invariants.ts';
 import type { ClusterState } from '../../kubernetes/cache/cluster-state.ts';
@@ -35,8 +36,8 @@ export class Sight {
   readonly #blind = new Map<string, Map<string, Evidence | null>>();
   /** Triggers with the workloads that they do not apply to. */
   readonly #inapplicable = new Set<string>();
-  /** By source and namespace. */
-  readonly #ignored = new Map<string, OtherCluster>();
+  /** Notes, by namespace and source or workload. */
+  readonly #ignored = new Map<string, string>();
   readonly #faults = new Map<string, { readonly first: string; readonly times: number }>();
 
   constructor(state: ClusterState) {
@@ -59,9 +60,18 @@ export class Sight {
     this.#faults.set(what, { first, times: times + 1 });
   }
 
-  /** Notes where telemetry that may be of another cluster is ignored. */
-  noteIgnored(all: readonly OtherCluster[]): void {
-    for (const each of all) this.#ignored.set(`${each.source} ${each.namespace}`, each);
+  /** Notes where telemetry is ignored. */
+  noteIgnored(
+    clusters: readonly OtherCluster[] = [],
+    counters: readonly IgnoredCounters[] = [],
+  ): void {
+    for (const each of clusters)
+      this.#ignored.set(`${each.source} ${each.namespace}`, otherClusterNote(each));
+    for (const each of counters)
+      this.#ignored.set(
+        `${each.workload} ${each.namespace}`,
+        `Namespace ${each.namespace}: ${ignoredCountersText(each)}`,
+      );
   }
 
   /** Notes which triggers do not apply to a workload. What shows it may go with the workload's pods. */
@@ -82,7 +92,7 @@ export class Sight {
       ...(hasPolicies && policies.length === 0
         ? ['No namespace among the objects is selected']
         : []),
-      ...[...this.#ignored.values()].map(otherClusterNote),
+      ...this.#ignored.values(),
       ...policies.flatMap((policy) => this.#notesOn(policy, isFromPrometheus)),
       ...this.#state.invariants().filter(isTemporal).flatMap(unknownNote),
       ...[...this.#faults].map(([what, { first, times }]) => `${what} (${times} x): ${first}`),

@@ -5,6 +5,7 @@ import { afterEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { ClusterFilter } from '../../../src/analysis/clusters/cluster-filter.ts';
 import { CoverageStore } from '../../../src/analysis/coverage/coverage-store.ts';
 import { SpanLimits } from '../../../src/analysis/coverage/module.ts';
+import { CounterFaults } from '../../../src/analysis/metrics/counter-faults.ts';
 import type { ModelObject } from '../../../src/offline/simulate/api-server.ts';
 import { LoopWorld, NAMESPACE } from '../../model/loop-world.ts';
 
@@ -194,6 +195,24 @@ describe('the status of a policy', () => {
       status: 'True',
       reason: 'OtherCluster',
       message: expect.stringMatching(/prometheus\.matchLabels.*env=prod/),
+    });
+    expect(await conditionWith('lab')).toBeUndefined();
+  });
+
+  it('has the condition TelemetryIgnored only while counters in its own namespace are', async () => {
+    const all = vi.spyOn(CounterFaults.prototype, 'all');
+    onTestFinished(() => all.mockRestore());
+    world = new LoopWorld();
+    const conditionWith = async (namespace: string) => {
+      const workload = 'Deployment/web';
+      all.mockReturnValue([{ namespace, workload, exporter: 'Istio', fault: 'SharedPort' }]);
+      await world.clock.advance(45_000);
+      return condition('TelemetryIgnored');
+    };
+    expect(await conditionWith(NAMESPACE)).toMatchObject({
+      status: 'True',
+      reason: 'UnreliableCounters',
+      message: expect.stringContaining('Deployment/web'),
     });
     expect(await conditionWith('lab')).toBeUndefined();
   });

@@ -87,6 +87,8 @@ describe('a query', () => {
   });
 
   const json = (body: object) => (response: ServerResponse) => response.end(JSON.stringify(body));
+  const refusal = (status: number, said: string) => (response: ServerResponse) =>
+    response.writeHead(status).end(said);
   it.each([
     ['a warning', json(success([row({}, 1)], { warnings: ['no StoreAPIs matched'] })), false],
     ['a partial result', json(success([row({}, 1)], { isPartial: true })), false],
@@ -94,7 +96,18 @@ describe('a query', () => {
     ['a login page', (response: ServerResponse) => response.end('<html>'), false],
     ['a refusal', (response: ServerResponse) => response.writeHead(401).end(), false],
     ['a broken connection', (response: ServerResponse) => response.destroy(), false],
-    ['too many samples', (response: ServerResponse) => response.writeHead(422).end(), true],
+    [
+      'a store that fails',
+      refusal(422, 'receive series from Addr: context deadline exceeded'),
+      false,
+    ],
+    [
+      'too many samples',
+      refusal(422, 'query processing would load too many samples into memory'),
+      true,
+    ],
+    ['a limit of Mimir', refusal(422, 'the query exceeded the maximum number of series'), true],
+    ['too long a query', refusal(400, 'too long query; got 17000 bytes'), true],
     ['too many bytes', (response: ServerResponse) => response.end(' '.repeat(9 * 2 ** 20)), true],
     ['too many series', json(success(Array(MAX_ROWS + 1).fill(row({}, 1)))), true],
   ])('fails on %s', async (_, answer, isTooLarge) => {
@@ -104,7 +117,24 @@ describe('a query', () => {
 
   it('ends when the response never does', async () => {
     const api = client(await served((response) => response.write('{')), { timeoutMs: 50 });
-    await expect(queryAt(api, 'up', 0)).rejects.toBeInstanceOf(ApiFailure);
+    await expect(queryAt(api, 'up', 0)).rejects.toMatchObject({ mayBeTooLarge: true });
+  });
+
+  it('leaves out the parameters that a server refuses, from then on', async () => {
+    let requests = 0;
+    const url = await served(async (response, request) => {
+      requests += 1;
+      const form = new URLSearchParams(await text(request));
+      const unknown = [...form.keys()].find((key) => !['query', 'time', 'timeout'].includes(key));
+      if (unknown === undefined) json(success())(response);
+      else refusal(400, `Invalid JSON payload received. Unknown name "${unknown}"`)(response);
+    });
+    const api = client(url);
+    expect([await queryAt(api, 'up', 0), await queryAt(api, 'up', 0), requests]).toEqual([
+      [],
+      [],
+      3,
+    ]);
   });
 
   it('follows no redirect', async () => {

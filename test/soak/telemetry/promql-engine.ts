@@ -138,6 +138,8 @@ const FUNCTIONS: Readonly<Record<string, (storage: Storage, call: Call) => Query
     selecting(storage, args[0], (series, atMs) => series.timestampAt(atMs)),
   increase: (storage, { args }) =>
     selecting(storage, args[0], (series, atMs, windowMs) => series.increaseAt(atMs, windowMs)),
+  resets: (storage, { args }) =>
+    selecting(storage, args[0], (series, atMs, windowMs) => series.resetsAt(atMs, windowMs)),
   label_replace: (storage, { args: [inner, ...texts] }) => {
     const [to = '', replacement = '', from = '', pattern = ''] = texts.map(literal);
     const whole = new RegExp(`^(?:${pattern})$`, 's');

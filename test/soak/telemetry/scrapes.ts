@@ -70,10 +70,13 @@ export class Scrapes {
   >();
   readonly #controller: string;
   readonly #forger: string;
+  /** Where Prometheus finds the same counters of each pod. */
+  readonly #ports: readonly number[];
 
   constructor(world: World) {
     const { server } = world.cluster;
     [this.#world, this.#random] = [world, new Random(world.episode.seed)];
+    this.#ports = world.episode.seed % 5 === 0 ? [8080, 9090] : [8080];
     this.#foreign = [...world.conditions].filter((each) => each.kind === 'foreign');
     const namesakes = this.#foreign.filter(({ how }) => how !== 'forged');
     this.#external = namesakes.length > 0 ? { cluster: 'prod' } : {};
@@ -88,11 +91,13 @@ export class Scrapes {
     const { process } = pod;
     if (spec.telemetry !== 'prometheus' || process === null) return;
     const target = this.#target(process, pod);
-    this.#histogram(target, MICROMETER, `${route}${outcome}`, () => ({
-      ...appLabels(spec.name, pod.name, pod.ip),
-      uri: ROUTES[route]!,
-      status: String(STATUS[outcome]),
-    })).observe((endMs - startMs) / 1_000);
+    for (const port of this.#ports)
+      this.#histogram(target, MICROMETER, `${route}${outcome}${port}`, () => ({
+        ...appLabels(spec.name, pod.name, pod.ip),
+        instance: `${pod.ip}:${port}`,
+        uri: ROUTES[route]!,
+        status: String(STATUS[outcome]),
+      })).observe((endMs - startMs) / 1_000);
   }
 
   /** Counts a request that came through the ingress controller. */

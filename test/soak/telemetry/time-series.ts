@@ -66,6 +66,15 @@ export class TimeSeries {
     return (growth * (sampledMs + beforeMs + reach(atMs - lastMs))) / sampledMs;
   }
 
+  /** PromQL's `resets`; `NaN`: the window has no sample. */
+  resetsAt(atMs: UnixMs, windowMs: number): number {
+    const values = this.#values
+      .slice(this.#indexAt(atMs - windowMs - 1) + 1, this.#indexAt(atMs) + 1)
+      .filter((value) => !Number.isNaN(value));
+    if (values.length === 0) return Number.NaN;
+    return values.filter((value, at) => value < (values[at - 1] ?? value)).length;
+  }
+
   /** The index of the last sample up to a time, or -1. */
   #indexAt(atMs: UnixMs): number {
     let [low, high] = [0, this.#timesMs.length];
