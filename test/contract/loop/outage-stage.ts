@@ -66,7 +66,13 @@ export class OutageStage {
     const send = async (request: ApiRequest) => {
       this.requests.push(request);
       return request.resource === 'events' && this.hidesEvents
-        ? ({ kind: 'refused', status: 403, reason: 'Forbidden', message: 'no', retryAfterMs: null } as const)
+        ? ({
+            kind: 'refused',
+            status: 403,
+            reason: 'Forbidden',
+            message: 'no',
+            retryAfterMs: null,
+          } as const)
         : server.handle('homeostat', request);
     };
     const around = {

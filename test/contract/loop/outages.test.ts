@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /** The trigger `unavailable`, from the objects to the Incident. The messages are those of Kubernetes. */
+
 import { afterEach, describe, expect, it } from 'vitest';
 import type { OutageReason } from '../../../src/base/domain/outage.ts';
 import { statesFrom, withPodless } from '../../../src/console/views/workloads.ts';
+import { PODS } from '../../../src/offline/simulate/api-server.ts';
 import { timestamp } from '../../soak/cluster/objects.ts';
 import { HTTP, OutageStage, type PodState } from './outage-stage.ts';
 
@@ -326,6 +328,34 @@ describe('an outage', () => {
     expect((await stage.run(120)).incidents).toMatchObject([
       { spec: { detector: 'CrashLoop' }, status: { outage: { reason: 'OOMKilled' } } },
     ]);
+  });
+
+  it('is not hidden in an earlier Incident of its workload', async () => {
+    begin([
+      { name: 'outage', unavailable: {} },
+      { name: 'crashes', crashLoop: {} },
+    ]);
+    only({ waiting: ['CrashLoopBackOff'], lastTermination: 'Error' })(stage);
+    await stage.run(200);
+    // Nothing shows that the crash loop is over, so its Incident stays open.
+    await stage.pod('web-1', { status: { containerStatuses: [] } }).run(45);
+    stage.server.remove(PODS, { namespace: 'shop', name: 'web-1' });
+    refused(QUOTA)(stage);
+    const { incidents } = await stage.run(100);
+    expect(incidents.map(({ status }) => [status?.state, status?.outage?.reason])).toEqual([
+      ['Open', 'Crashing'],
+      ['Open', 'QuotaExceeded'],
+    ]);
+  });
+
+  it('of a node gets no second Incident when its first workload has recovered', async () => {
+    only(LOST)(begin());
+    await stage
+      .workload('cart', 1)
+      .pod('cart-1', { ageS: 0, ...LOST })
+      .run(100);
+    await stage.pod(`${stage.incidents[0]?.spec.subject.workload.name}-1`).run(60);
+    expect(stage.incidents).toHaveLength(1);
   });
 
   it('is one for the workloads of a lost node, and two for unrelated ones', async () => {

@@ -122,7 +122,8 @@ export const schedulingFinding = (
   const [events, found] = [eventsOf(facts), obstaclesOf(facts, message, evaluation)];
   if (events === null || found === null) return null;
   const autoscaler = events.find(({ reason }) => [...ANNOUNCED, ...REFUSED].includes(reason));
-  if (isOrdinary(found, autoscaler?.reason ?? '', isDown) && nowMs - sinceMs < nodeWithinMs) return null;
+  if (isOrdinary(found, autoscaler?.reason ?? '', isDown) && nowMs - sinceMs < nodeWithinMs)
+    return null;
   const said = [{ reason: obstacle?.reason || 'not scheduled', message }, autoscaler ?? []].flat();
   return {
     reason: found[0]?.reason ?? 'Unschedulable',

@@ -26,8 +26,18 @@ const isPartOf = (part: Labels, whole: Labels): boolean =>
 const stemOf = (name: string): string =>
   name.replace(/-(?:svc|service|headless|deploy|deployment)$/, '');
 
-/** Lists the Services by namespace and each of name, stem of the name, and one label of the selector. */
+/** Lists the Services by namespace and each of name, stem of the name, and the rarest label of the selector. */
 const indexOf = oncePer((services: readonly ServiceFacts[]) => {
+  const uses = Map.groupBy(
+    services.flatMap(({ namespace, selector }) =>
+      pairsOf(selector).map((pair) => `${namespace}/${pair}`),
+    ),
+    (key) => key,
+  );
+  const rarest = ({ namespace, selector }: ServiceFacts): string | undefined => {
+    const countOf = (pair: string): number => uses.get(`${namespace}/${pair}`)?.length ?? 0;
+    return pairsOf(selector).toSorted((a, b) => countOf(a) - countOf(b))[0];
+  };
   const by = (keyOf: (service: ServiceFacts) => string | undefined) => {
     const groups = Map.groupBy(services, (each) => `${each.namespace}/${keyOf(each)}`);
     return (namespace: string, key: string) => groups.get(`${namespace}/${key}`) ?? [];
@@ -35,7 +45,7 @@ const indexOf = oncePer((services: readonly ServiceFacts[]) => {
   return {
     named: by(({ name }) => name),
     alike: by(({ name }) => stemOf(name)),
-    selecting: by(({ selector }) => pairsOf(selector).at(-1)),
+    selecting: by(rarest),
   };
 });
 

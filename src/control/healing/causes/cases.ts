@@ -16,7 +16,7 @@ import { isOfProgram, type Outage } from '../../../base/domain/outage.ts';
 import { symptomUidOf } from '../../incidents/new-incident.ts';
 import { occurredAtMs, openedAtMs } from '../../incidents/occurrences.ts';
 import { isUnresolved } from '../../incidents/status.ts';
-import { hasOwnReason, isOutage, withOutages } from './outages.ts';
+import { hasOwnReason, incidentOfOutage, isOutage, withOutages } from './outages.ts';
 
 /** Affected workloads recover a little later than the root cause does. */
 export const RECOVERY_LAG_MS = 120_000;
@@ -200,18 +200,20 @@ export const casesOf = (
     const otherSymptoms = (firingByWorkload.get(workloadUid) ?? []).filter(
       (each) => !symptoms.includes(each),
     );
-    const own = lasting.find(
+    const free = lasting.filter(
       ({ spec }) =>
         !otherSymptoms.some(
           ({ trigger }) =>
             trigger.trigger === spec.trigger && trigger.policyName === spec.policyRef.name,
         ),
     );
+    if (hasOwnReason(found))
+      return { ...found, incident: incidentOfOutage(found, free, { incidents, nowMs }) };
+    const [own] = free;
     const leak = [
       ...about(disturbance?.suspects[0].party.workload),
       ...about(symptoms[0].subject.workload),
     ].find((each) => isCausedBy(each, found, nowMs));
-    if (hasOwnReason(found)) return { ...found, incident: own ?? null };
     // A release that leaks may be rolled back for its symptoms, but not for its leak.
     const keepsOwn = (own !== undefined && !isAboutKills(own)) || mayRollBack(found);
     const incident =

@@ -10,7 +10,7 @@ import {
 } from '../../../base/domain/disturbance.ts';
 import type { WorkloadRef } from '../../../base/domain/entity.ts';
 import { beganAtMs, type Evidence, subjectKey } from '../../../base/domain/evidence.ts';
-import { isOfProgram, isTotal, type Outage } from '../../../base/domain/outage.ts';
+import { isOfProgram, isTotal, type Outage, UNAVAILABLE } from '../../../base/domain/outage.ts';
 import { isUnresolved } from '../../incidents/status.ts';
 
 /** Symptoms of one fault, the first of which is at the workload that its Incident is about. */
@@ -24,6 +24,9 @@ type Outages = readonly [OutageEvidence, ...OutageEvidence[]];
 
 /** Onsets that are further apart are those of two faults, unless more than the time links them. */
 const SAME_FAULT_MS = 600_000;
+
+/** Onsets that are this close cannot be ordered. */
+const SAME_TIME_MS = 120_000;
 
 const KINDS: Partial<Record<Outage['reason'], FaultKind>> = {
   OOMKilled: 'Memory',
@@ -106,15 +109,50 @@ const sharedKey = (each: OutageEvidence): string => {
   return `${namespaceOf(each)} ${shared ?? subjectKey(each)}`;
 };
 
+/** An earlier problem of the workload, such as a rollback that is being verified, must not hide an outage. */
+const mayCover = ({ spec, status }: Incident, each: Evidence): boolean => {
+  if (!isOutage(each) || isOfProgram(each.outage.reason)) return true;
+  const beganMs = Date.parse(status?.diagnosis?.since ?? spec.since ?? '');
+  return (
+    spec.detector === UNAVAILABLE ||
+    status?.outage?.reason === each.outage.reason ||
+    beganMs >= beganAtMs(each) - SAME_TIME_MS
+  );
+};
+
+/**
+ * Finds the Incident of a case with a reason of its own. The workloads of a lost node recover one after the other.
+ * @param lasting the Incidents of its workload that no other symptom has
+ */
+export const incidentOfOutage = (
+  { symptoms }: Group,
+  lasting: readonly Incident[],
+  { incidents, nowMs }: { readonly incidents: readonly Incident[]; readonly nowMs: number },
+): Incident | null => {
+  const [first] = symptoms;
+  const own = lasting.find((each) => !symptoms.every(isOutage) || mayCover(each, first));
+  if (own !== undefined || first.outage?.reason !== 'NodeLost') return own ?? null;
+  const isOfNode = ({ metadata, status }: Incident): boolean =>
+    metadata.namespace === namespaceOf(first) &&
+    status?.outage?.reason === 'NodeLost' &&
+    status.outage.nodes.includes(first.outage?.nodes[0] ?? '') &&
+    (isUnresolved({ status }) || nowMs - Date.parse(status.closedAt ?? '') < SAME_TIME_MS);
+  return incidents.find(isOfNode) ?? null;
+};
+
 /** Adds each outage to the group of its fault, or makes it a group. The Incident that came first is kept. */
 export const withOutages = (
   groups: readonly Group[],
   firing: readonly Evidence[],
   about: (workload: WorkloadRef | null) => readonly Incident[],
 ): readonly Group[] => {
-  const hasIncident = ({ subject }: Evidence): boolean =>
-    about(subject.workload).some(
-      (each) => each.spec.since !== undefined && isUnresolved(each) && !each.status?.foldedInto,
+  const hasIncident = (symptom: Evidence): boolean =>
+    about(symptom.subject.workload).some(
+      (each) =>
+        each.spec.since !== undefined &&
+        isUnresolved(each) &&
+        !each.status?.foldedInto &&
+        mayCover(each, symptom),
     );
   const joined = new Map(groups.map((each) => [each, each]));
   const own: Group[] = [];
