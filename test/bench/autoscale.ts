@@ -14,6 +14,7 @@ import { type Contender, hpa, kpa, own, score } from './autoscale/contenders.ts'
 import { type Demand, demandOfFile, demandsFor } from './autoscale/demands.ts';
 import { demandsInFolder } from './autoscale/folder.ts';
 import { FUZZ_STEPS, fuzzRun } from './autoscale/fuzz.ts';
+import { spikyDemands } from './autoscale/spikes.ts';
 import { benchFlags, COMMON_FLAGS } from './bench-flags.ts';
 import { type Row, tableLines, verdictLines } from './ingest/rows.ts';
 
@@ -174,12 +175,15 @@ const compared = demands.map(({ name }, i): Compared => {
   return { name, rival: of(rival), floor: of(floor), alone: of(totals['ours alone']) };
 });
 const seeds = (flags.tuning ? [1, 2] : [2_000, 2_001]).slice(flags.quick ? 1 : 0);
-const bursty = (flags.trace ?? flags.only) === undefined ? seeds.flatMap(burstyDemands) : [];
+const generated =
+  (flags.trace ?? flags.only) === undefined
+    ? [...seeds.flatMap(burstyDemands), ...seeds.flatMap(spikyDemands)]
+    : [];
 const inFolder =
   flags.folder === undefined
     ? []
     : demandsInFolder(flags.folder, (file, why) => console.log(`${file} is left out: ${why}`));
-for (const further of [bursty, inFolder]) {
+for (const further of [generated, inFolder]) {
   for (const demand of further) {
     progress(demand.name);
     compared.push({

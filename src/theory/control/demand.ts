@@ -90,6 +90,8 @@ export interface DemandForecast {
 const DAY_SECONDS = 86_400;
 /** What comes by the clock begins with a minute. */
 const PART_SECONDS = 60;
+/** Replicas at most double in 15 s by default, so the last pods for a fourfold rise are asked for this much after the first. */
+const RAMP_SECONDS = 30;
 /** The slope is that between the means of two groups of so many steps. */
 const GROUP = 3;
 /** A slope is not believed to go on beyond a rise of 3.5 times the present. */
@@ -129,8 +131,9 @@ const visible = (rate: number, { stepSeconds }: DemandSettings): number =>
 const stepsOf = ({ horizonSeconds, stepSeconds }: DemandSettings): number =>
   Math.max(1, Math.round(horizonSeconds / stepSeconds));
 
-const partSteps = ({ stepSeconds }: DemandSettings): number =>
-  Math.ceil(PART_SECONDS / stepSeconds);
+/** Steps beyond the horizon in which a rise that yesterday announces may come: early for the ramp, and only to the minute. */
+const graceSteps = ({ stepSeconds }: DemandSettings): number =>
+  Math.ceil((RAMP_SECONDS + PART_SECONDS) / stepSeconds);
 
 const mean = (values: readonly number[]): number =>
   values.reduce((sum, value) => sum + value, 0) / values.length;
@@ -147,7 +150,8 @@ const yesterdayOf = (day: DemandState['day'], at: number, settings: DemandSettin
   const now = day[partOf(at) % day.length] ?? null;
   if (now === null) return 0;
   let most = now;
-  for (let part = partOf(at) + 1; part <= partOf(at + settings.horizonSeconds - 1); part += 1) {
+  const last = partOf(at + settings.horizonSeconds + RAMP_SECONDS - 1);
+  for (let part = partOf(at) + 1; part <= last; part += 1) {
     most = Math.max(most, day[part % day.length] ?? 0);
   }
   return most - now;
@@ -211,8 +215,7 @@ const learn = (
   if (found === null) return state;
   const { coverage } = settings;
   const move = MARGIN_STEP * (found.most > found.said.upper ? coverage : coverage - 1);
-  // Yesterday is remembered by the minute: what it announces may come a minute later.
-  const later = outcome(state, steps + partSteps(settings), settings);
+  const later = outcome(state, steps + graceSteps(settings), settings);
   return {
     trust: {
       trend: learnTrust('trend', state, found),
@@ -254,7 +257,7 @@ export const observeDemand = (
 ): DemandState => {
   if (!(at > state.at) || !(rate >= 0) || !Number.isFinite(rate)) return state;
   const isNext = at - state.at < 1.5 * settings.stepSeconds;
-  const kept = Math.max(stepsOf(settings) + partSteps(settings), 2 * GROUP - 1);
+  const kept = Math.max(stepsOf(settings) + graceSteps(settings), 2 * GROUP - 1);
   const rates = [...(isNext ? state.rates.slice(-kept) : []), rate];
   const { day, peak } = remember(state, at, rate);
   const before = isNext ? state.said.slice(-kept) : [];

@@ -3,6 +3,7 @@
  * How many replicas there should be: up at once, down slowly and only on fresh figures.
  *
  *     expected demand hardly fits any more ──► raised until the upper bound fits
+ *     requests queue, and there are savings ──► raised to work the queue off
  *     upper bound of the whole window fits into clearly less ──► lowered, with a reserve
  *     anything else ──► held
  *
@@ -34,6 +35,11 @@ export interface ScaleRules {
 const LEAST_MARGIN = 0.3;
 /** An overload leaves a queue behind: pods are added for this multiple of the demand, to work it off. */
 const CATCH_UP = 1.5;
+/**
+ * While requests queue, savings pay for this multiple of the expected demand. The queue grows until new pods serve, and
+ * only the pods beyond the demand shorten it: with as many again, it goes about as fast as it came.
+ */
+const FAST_CATCH_UP = 2;
 
 /** Adds at most 4 pods or as many as there are, and removes any number, in 15 s: the defaults of an HPA. */
 const usualPolicies = (pods: number): Pace['policies'] => [
@@ -56,6 +62,8 @@ export interface ScaleFacts {
   readonly current: number;
   /** The replicas of the workload; an autoscaler may run more than a floor. */
   readonly running: number;
+  /** The pods that are no longer starting. */
+  readonly started: number;
   readonly demand: DemandForecast | null;
   readonly capacity: PodCapacity | null;
   /** Why replicas must not go now: a rollout, pods that do not start, an open incident. */
@@ -159,7 +167,7 @@ const heldOf = ({ needs }: ScaleState, current: number, { tolerance, min }: Scal
 /** Turns the demand into pods, and books the time since the last decision. */
 const afford = (
   state: ScaleState,
-  { now, current, running }: ScaleFacts,
+  { now, current, running, started }: ScaleFacts,
   { demand, capacity }: { readonly demand: DemandForecast; readonly capacity: PodCapacity },
   rules: ScaleRules,
 ): Pick<ScaleState, 'needs' | 'allowance'> & { asked: Asked; afforded: Afforded } => {
@@ -167,17 +175,21 @@ const afford = (
   const podsOf = (rate: number): number => podsFor(rate, capacity, rules.goal, rules.max + 1);
   const [needed, expected] = [podsOf(demand.present), podsOf(demand.expected)];
   const busy = (demand.present * capacity.serviceSeconds) / capacity.concurrency;
+  const load = { now, busy, needed, horizonSeconds: demand.horizonSeconds };
+  const held = heldOf(state, current, rules);
+  const allowance = account(state.allowance, { ...load, held, running }, rules);
   const isOverloaded = needed > Math.max(current, running);
-  const forecast = podsOf(Math.max(demand.upper, isOverloaded ? CATCH_UP * demand.present : 0));
+  const catchUp = CATCH_UP * demand.present;
+  // Where savings are short, a steady number of pods is the better use of them.
+  const isFast = busy > started && !isOverdrawnBy(allowance, podsOf(catchUp));
+  const fast = isFast ? FAST_CATCH_UP * demand.expected : 0;
+  const forecast = podsOf(Math.max(demand.upper, isOverloaded ? catchUp : 0, fast));
   // An HPA skips its metrics in the sync in which a floor overtakes it, so that floor must not be lower than its own step.
   const isOvertaking = running > current && forecast > running;
   const bound = Math.max(
     forecast,
     isOvertaking ? Math.min(rules.max, Math.ceil(busy / UTILIZATION)) : 0,
   );
-  const load = { now, busy, needed, horizonSeconds: demand.horizonSeconds };
-  const held = heldOf(state, current, rules);
-  const allowance = account(state.allowance, { ...load, held, running }, rules);
   const due = demand.voice === 'yesterday' ? expected : needed;
   const most = affordablePods(allowance, { needed, due, current });
   const isOverdrawn = isOverdrawnBy(allowance, held);
@@ -185,7 +197,9 @@ const afford = (
   const windowSeconds = isOverdrawn
     ? Math.min(usualSeconds, rules.overdrawnWindowSeconds)
     : usualSeconds;
-  const least = podsOf(demand.expected + LEAST_MARGIN * (demand.upper - demand.expected));
+  const least = podsOf(
+    Math.max(fast, demand.expected + LEAST_MARGIN * (demand.upper - demand.expected)),
+  );
   const upper = Math.min(most, bound);
   const needs = withNeed(state.needs, now, upper, windowSeconds);
   const recent = needs[0]?.pods ?? upper;

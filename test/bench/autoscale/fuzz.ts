@@ -117,9 +117,10 @@ export const fuzzRun = (seed: number): string | null => {
       serviceSeconds: 10 ** random.between(-3, 1),
       concurrency: whole(random, 1, 16),
     };
+    const running = current + whole(random, 0, 5);
     const decision = decideScale(
       state,
-      { now, current, running: current + whole(random, 0, 5), demand: known, capacity, holds },
+      { now, current, running, started: whole(random, 0, running), demand: known, capacity, holds },
       rules,
     );
     state = decision.state;

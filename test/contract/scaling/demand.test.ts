@@ -41,6 +41,20 @@ describe('the demand', () => {
     }
   });
 
+  it.each([
+    ['gets twice its five pods while four are starting', true, 10],
+    ['gets no more pods while four have a fault', false, 8],
+  ])('that queues %s', async (_, isStarting, replicas) => {
+    const world = new ScalingWorld({ autoscale: { minReplicas: 8, maxReplicas: 20 } });
+    await world.run(600, 170);
+    for (const { metadata } of world.web.pods().slice(0, 4)) {
+      if (isStarting) world.server.remove(PODS, metadata);
+      else world.web.setReady(metadata.name, false);
+    }
+    await world.run(60);
+    expect(world.replicas).toBe(replicas);
+  });
+
   it('of yesterday is met before it comes, by another process', async () => {
     const world = new ScalingWorld();
     await world.run(240);

@@ -134,7 +134,11 @@ export const propose = (
   // A value that somebody else has set is kept for a whole stabilization window.
   const { allowance } = before.scale;
   const state = { ...(status.wanted === from ? before.scale : NEW_SCALE), changes, allowance };
-  const counts = { current: Math.max(1, from), running: workload.desiredReplicas };
+  // A pod that is still not Ready after the horizon has a fault, which more pods would share.
+  const started = pods.filter(
+    ({ ready, createdAtMs }) => ready || nowMs - createdAtMs > 1_000 * settings.horizonSeconds,
+  ).length;
+  const counts = { current: Math.max(1, from), running: workload.desiredReplicas, started };
   const known = { now: nowMs / 1_000, ...counts, demand, capacity, holds: [] };
   const { state: scale, replicas, by, asked } = decideScale(state, known, rules);
   // If the autoscaler can scale to zero, it chooses between one pod and none.

@@ -119,6 +119,7 @@ export const ownScaler = (
         now,
         current: held,
         running: replicas,
+        started: service.ready,
         demand: forecastDemand(known, demand),
         capacity,
         holds: [],

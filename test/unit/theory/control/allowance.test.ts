@@ -36,6 +36,7 @@ const decisions = (
       now,
       current: replicas,
       running: replicas,
+      started: replicas,
       holds: [],
       demand: { present: rate, expected: rate, upper: rate, voice: 'trend', horizonSeconds: 100 },
       capacity: { serviceSeconds: 0.08, concurrency: 4 },

@@ -32,6 +32,7 @@ const facts: ScaleFacts = {
   now: 0,
   current: 10,
   running: 10,
+  started: 10,
   demand: demandOf(400),
   capacity,
   holds: [],
@@ -66,6 +67,22 @@ describe('decideScale', () => {
     expect(replicas).toBe(16);
     // The autoscaler above a floor already runs enough pods, so there is no queue.
     expect(decideScale(saved, { ...overload, running: 14 }, rules).replicas).toBe(11);
+  });
+
+  it('doubles the expected demand while requests queue for pods that start, if savings allow', () => {
+    const saved = decideFor(7_200, {}).state;
+    const demand = {
+      present: 550,
+      expected: 600,
+      upper: 650,
+      voice: 'trend',
+      horizonSeconds: 100,
+    } as const;
+    const queueing = { ...facts, now: 7_210, current: 15, running: 15, demand };
+    expect(decideScale(saved, queueing, rules).replicas).toBe(25);
+    expect(decideScale(saved, { ...queueing, started: 12 }, rules).replicas).toBe(15);
+    const allowance = saved.allowance && { ...saved.allowance, balance: -1_000 };
+    expect(decideScale({ ...saved, allowance }, queueing, rules).replicas).toBe(15);
   });
 
   it('does nothing while the expected demand and some of the margin fit', () => {

@@ -1,0 +1,23 @@
+// SPDX-License-Identifier: Apache-2.0
+import { describe, expect, it } from 'vitest';
+import { hpa, own, score } from '../../../bench/autoscale/contenders.ts';
+import { spikyDemand } from '../../../bench/autoscale/spikes.ts';
+
+const ours = own({ coverage: 0.9, windowSeconds: 600 });
+
+describe('repeated spikes', () => {
+  it('that nothing announces are late for less than two thirds as long as with an HPA', () => {
+    const demand = spikyDemand('rising spikes', 100, 2);
+    const [rival, found] = [score(demand, hpa(70)), score(demand, hpa(70, ours))];
+    // Release cabea28 has 0.66 at 1.46 times the cost. Without the fast catch-up it is 0.72.
+    expect(found.violatedSeconds / rival.violatedSeconds).toBeLessThan(0.65);
+    expect(found.podHours / rival.podHours).toBeLessThan(1.4);
+  });
+
+  it('that came yesterday have their pods in time, although replicas only double at each step', () => {
+    const demand = spikyDemand('spikes by the clock', 100);
+    // The second day is for learning to trust yesterday.
+    const found = score({ ...demand, warmUpSeconds: 2 * 86_400 }, hpa(70, ours));
+    expect(found.violatedSeconds).toBeLessThan(120);
+  });
+});
