@@ -51,7 +51,7 @@ export class Excess extends ShareAlarm {
       limit,
     }: { readonly by: Statistic; readonly share: number; readonly limit: number },
   ): void {
-    const samples = by.samples(calls);
+    const samples = by.samples(calls, slice.lengthMs);
     if (samples === 0) return;
     this.#test(slice, share, samples, limit);
     if (share > limit) this.#note(slice, calls.slowestTrace, 'totalMs');

@@ -10,11 +10,11 @@ export interface LatencyBounds {
 }
 
 export interface Statistic {
-  readonly name: 'p95' | 'p50' | 'mean';
+  readonly name: 'p95' | 'p50' | 'mean' | 'p90';
   /** The share of the requests that may be slow. */
   readonly limit: number;
   /** The effective sample size; 0 if this statistic cannot be computed. */
-  samples(requests: Tally): number;
+  samples(requests: Tally, lengthMs?: number): number;
   /** An upper bound of the statistic. */
   levelMs(requests: Tally): number;
   /** The value to show; `null`: the telemetry does not support one. */
@@ -65,4 +65,25 @@ export const MEAN: Statistic = {
   },
 };
 
-export const STATISTICS: readonly Statistic[] = [P95, percentile('p50', 0.5, 0.75), MEAN];
+/** A slice counts for one sample in this time at most, so that p90 must stay slow for 90 s. */
+const P90_SAMPLE_MS = 3_000;
+
+/**
+ * For histograms with narrow buckets. By their bounds alone, a percentile must rise up to sixfold to have doubled for
+ * certain. This one is interpolated instead, and all requests of a slice count as slow if it is.
+ */
+export const P90: Statistic = {
+  name: 'p90',
+  limit: MEAN.limit,
+  samples: (requests, lengthMs = Number.POSITIVE_INFINITY) =>
+    requests.estimateMs(0.9) === null
+      ? 0
+      : Math.min(MEAN.samples(requests), lengthMs / P90_SAMPLE_MS),
+  levelMs: (requests) => requests.estimateMs(0.9) ?? 0,
+  shownMs: (requests) => requests.estimateMs(0.9),
+  shareAbove: (requests, boundMs) => Number((requests.estimateMs(0.9) ?? 0) > boundMs),
+  beyondWarmUp: (requests, warming, bounds) =>
+    P90.shareAbove(requests, (warming?.calls ?? 0) > 0 ? allowedMs(bounds) : bounds.boundMs),
+};
+
+export const STATISTICS: readonly Statistic[] = [P95, percentile('p50', 0.5, 0.75), MEAN, P90];

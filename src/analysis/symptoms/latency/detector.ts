@@ -23,7 +23,7 @@ import { Excess, mostSevere, WORSE } from '../excess.ts';
 import { Backfill } from '../history.ts';
 import { shareFalls } from '../rechecks.ts';
 import { NO_REQUESTS, SliceReader } from '../slice-reader.ts';
-import { type LatencyBounds, MEAN, STATISTICS } from '../statistics.ts';
+import { type LatencyBounds, MEAN, P90, P95, STATISTICS, type Statistic } from '../statistics.ts';
 import { DurationTest } from './duration-test.ts';
 import { consumesAgain, WaitingMessages } from './waiting-messages.ts';
 
@@ -32,10 +32,14 @@ const FAILING_SHARE = 0.12;
 /** With few requests, an alarm ends long after the warm-up that raised it, but within this time. */
 const CLEARING_MS = 600_000;
 
-/** The error baseline, then one for each statistic. Earlier versions saved none for the mean. */
+/** The rise of the mean that confirms an interpolated percentile. */
+const CONFIRMING_FACTOR = 1.5;
+const NEVER: LatencyBounds = { usualMs: 0, boundMs: Number.POSITIVE_INFINITY };
+
+/** The error baseline, then one for each statistic. Earlier versions saved none for the mean and p90. */
 const savedSchema = z
   .array(baselineSchema)
-  .min(STATISTICS.length)
+  .min(3)
   .max(1 + STATISTICS.length);
 
 /** The minimum data for a provisional baseline. */
@@ -92,7 +96,11 @@ class LatencyWatch implements Watch {
   }
 
   get #tests(): readonly DurationTest[] {
-    return this.#all.filter(({ statistic }) => statistic !== MEAN || this.#isByMeans);
+    return this.#all.filter(
+      (test) =>
+        (test.statistic !== MEAN || this.#isByMeans) &&
+        (test.statistic !== P90 || test.baseline.usual !== null),
+    );
   }
 
   get #baselines(): readonly SeasonalBaseline[] {
@@ -117,7 +125,7 @@ class LatencyWatch implements Watch {
 
   look(view: WorkloadView, nowMs: UnixMs): Finding {
     const durations = this.#all.flatMap(({ baseline, statistic: { name } }) =>
-      name === 'mean' ? [] : [[baseline, `${name}Ms`] as const],
+      name === 'mean' || name === 'p90' ? [] : [[baseline, `${name}Ms`] as const],
     );
     this.#backfill.offer(view, nowMs, [this.#usualErrors, 'errorShare'], ...durations);
     const ofRequests = this.#ofRequests(view, nowMs);
@@ -142,7 +150,7 @@ class LatencyWatch implements Watch {
         : NO_REQUESTS;
     }
     // Where buckets are too wide, the mean says more than a percentile that also fires.
-    const tests = this.#isByMeans ? this.#tests.toReversed() : this.#tests;
+    const tests = this.#tests.toSorted((a, b) => this.#turnOf(a) - this.#turnOf(b));
     const worst = mostSevere(tests.map(({ excess }) => excess));
     const test = tests.find(({ excess }) => worst === undefined || excess === worst);
     const bounds = test && this.#boundsOf(test);
@@ -159,6 +167,32 @@ class LatencyWatch implements Watch {
       seen,
       measures: { ...measures, ...(this.#isWarmingUp(view, nowMs) && WARMING_UP) },
     };
+  }
+
+  #turnOf({ statistic }: DurationTest): number {
+    if (statistic === P90) return STATISTICS.length;
+    return (this.#isByMeans ? -1 : 1) * STATISTICS.indexOf(statistic);
+  }
+
+  #usualMs(statistic: Statistic): number {
+    const { baseline } = this.#all.find((each) => each.statistic === statistic) ?? {};
+    return baseline?.usual?.high ?? Number.POSITIVE_INFINITY;
+  }
+
+  /**
+   * An interpolated percentile also jumps when durations barely cross the bound of a bucket, or when a usual slow tenth
+   * grows a little. So the sum must have risen too, and the percentile must have left the bucket of the usual p95.
+   */
+  #confirmsP90(requests: Tally): boolean {
+    return (
+      requests.isMeasured &&
+      (requests.meanMs ?? 0) > CONFIRMING_FACTOR * this.#usualMs(MEAN) &&
+      P90.shareAbove(requests, this.#usualMs(P95)) > 0
+    );
+  }
+
+  #boundsFor(test: DurationTest, requests: Tally): LatencyBounds | undefined {
+    return test.statistic === P90 && !this.#confirmsP90(requests) ? NEVER : this.#boundsOf(test);
   }
 
   #isWarmingUp(view: WorkloadView, nowMs: UnixMs): boolean {
@@ -194,7 +228,7 @@ class LatencyWatch implements Watch {
     this.#isByMeans ||= whole.isCoarse;
     const tests = this.#tests.filter(({ statistic }) => statistic.samples(whole) > 0);
     for (const test of tests) {
-      const bounds = this.#boundsOf(test);
+      const bounds = this.#boundsFor(test, whole);
       const margin = test.baseline.usual === null ? this.#first.margin : 0;
       if (bounds !== undefined) test.take(slice, warming, bounds, margin);
     }

@@ -132,6 +132,17 @@ describe('Latency', () => {
     expect(web.run(60, { ms: 200 }).hasFired).toBe(false);
   });
 
+  it('finds a tripling that the bounds of the buckets hide, and its end', () => {
+    const usual = { ms: 110, sigma: 0.05, perSecond: 5 };
+    const web = new Watched('Latency', BY_METRICS).run(600, usual);
+    const { state, evidence } = web.run(300, { ...usual, ms: 400 });
+    expect([state, evidence?.measures]).toMatchObject([
+      'firing',
+      { p90BoundMs: expect.any(Number) },
+    ]);
+    expect(web.run(240, usual).state).toBe('fine');
+  });
+
   it('reads histograms, where a step into the next bucket is no doubling', () => {
     const web = new Watched('Latency', BY_METRICS).run(300, { ms: 95, sigma: 0 });
     expect(web.run(240, { ms: 105, sigma: 0 }).hasFired).toBe(false);
