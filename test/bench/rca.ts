@@ -13,17 +13,18 @@ import { fitWeights, writeWeights } from './rca/fit.ts';
 import { examplesOf, heldOut, prepared } from './rca/held-out.ts';
 import { nezhaCases } from './rca/nezha.ts';
 import { petshopCases } from './rca/petshop.ts';
+import { rcaEvalCases, rcaEvalSets } from './rca/rca-eval.ts';
 import { recordedTrials, recordingNames } from './rca/recorded.ts';
 import { ablationLines, calibrationLines, systemReport } from './rca/report.ts';
 import { rootCauseBenchCases } from './rca/root-cause-bench.ts';
-import { SAMPLING, samplingLines } from './rca/sampling.ts';
+import { samplingLines } from './rca/sampling.ts';
 import { falseAlarms, sendsAllTraces, trial } from './rca/trials.ts';
 
 const flags = benchFlags({
   ...COMMON_FLAGS,
   data: {
     type: 'string',
-    about: 'folder with nezha*, petshop*, rootcausebench*, as folders or .tar.xz',
+    about: 'folder with nezha*, petshop*, rootcausebench*, as folders or .tar.xz, and rca-metrics',
   },
   shops: { type: 'string', about: 'simulated shops with a fault (120; quick: 30)' },
   hours: { type: 'string', about: 'healthy hours, 24 for each shop (72; quick: 6)' },
@@ -33,10 +34,11 @@ const flags = benchFlags({
     default: false,
     about: 'leaves the recordings of the real node out',
   },
+  sampling: { type: 'string', default: '10', about: 'percent of the traces in the second replay' },
   'no-sampling': {
     type: 'boolean',
     default: false,
-    about: 'leaves out the second replay, with 4 % of the traces',
+    about: 'leaves out the second replay, with few traces',
   },
   cases: { type: 'boolean', default: false, about: 'prints the answer to each incident' },
   ablation: {
@@ -75,12 +77,18 @@ const SETS = [
   },
 ];
 
+/** The two replays of RCAEval. */
+const OF_METRICS = {
+  rcaeval: { isBare: false, about: 'metrics, call graph and CPU limits', goal: 0.93 },
+  graphless: { isBare: true, about: 'metrics alone', goal: null },
+};
+
 const refuse = (message: string): never => {
   console.error(message);
   process.exit(2);
 };
 
-const countOf = (flag: 'shops' | 'hours' | 'first', usual: number): number =>
+const countOf = (flag: 'shops' | 'hours' | 'first' | 'sampling', usual: number): number =>
   /^\d+$/.test(flags[flag] ?? '0')
     ? Number(flags[flag] ?? usual)
     : refuse(`--${flag} must be a whole number`);
@@ -89,12 +97,24 @@ const rows: Row[] = [];
 const sets = new Map<string, readonly Case[]>();
 /** The same incidents with few traces, of the systems that have any. */
 const sampledSets = new Map<string, readonly Case[]>();
+const sampling = countOf('sampling', 10) / 100;
 const notes = new Map<string, { credit: string; goal: number | null }>();
 
 const replayed = async (incidents: AsyncIterable<Case>): Promise<readonly Case[]> => {
   const cases: Case[] = [];
   for await (const each of incidents) cases.push(each);
   return cases;
+};
+
+const metricSets = async (folder: string): Promise<void> => {
+  for (const [application, folders] of rcaEvalSets(folder)) {
+    for (const [prefix, { isBare, about }] of Object.entries(OF_METRICS)) {
+      const name = `${prefix}-${application}`;
+      console.error(`replaying ${name}`);
+      sets.set(name, await replayed(rcaEvalCases(folders, isBare)));
+      notes.set(name, { credit: `Pham et al., RCAEval, MIT; ${about}`, goal: null });
+    }
+  }
 };
 
 const publicSets = async (data: string): Promise<void> => {
@@ -113,9 +133,8 @@ const publicSets = async (data: string): Promise<void> => {
     sets.set(name, cases);
     notes.set(name, set);
     if (set.read === nezhaCases && !flags['no-sampling'])
-      sampledSets.set(name, await replayed(nezhaCases(folder, SAMPLING)));
+      sampledSets.set(name, await replayed(nezhaCases(folder, sampling)));
   }
-  if (sets.size === 0) refuse(`${data} has no set of incidents: docs/diagnosis.md has the layout`);
 };
 
 const simulated = async (first: number, count: number): Promise<void> => {
@@ -127,7 +146,7 @@ const simulated = async (first: number, count: number): Promise<void> => {
   if (flags['no-sampling']) return;
   const sampled: Case[] = [];
   for (let seed = first; seed < first + count; seed += 1)
-    if (sendsAllTraces(seed)) sampled.push(await trial(seed, undefined, { sampling: SAMPLING }));
+    if (sendsAllTraces(seed)) sampled.push(await trial(seed, undefined, { sampling }));
   sampledSets.set('shops', sampled);
 };
 
@@ -171,11 +190,18 @@ const score = (): void => {
     console.log([`\n${name} (${credit})`, ...report.lines].join('\n'));
     rows.push(...report.rows);
   }
+  for (const [prefix, { goal }] of Object.entries(OF_METRICS)) {
+    const own = [...answers].flatMap(([name, each]) => (name.startsWith(prefix) ? each : []));
+    if (own.length === 0) continue;
+    const report = systemReport(prefix, own, { goal, showsCases: false });
+    console.log([`\n${prefix}, all systems`, ...report.lines].join('\n'));
+    rows.push(...report.rows.filter(({ id }) => id.endsWith('.top1')));
+  }
   console.log(['', ...calibrationLines([...answers.values()].flat())].join('\n'));
-  if (sampledSets.size > 0)
-    console.log(
-      ['', ...samplingLines(answers, heldOut(all, '', prepared(sampledSets)))].join('\n'),
-    );
+  if (sampledSets.size > 0) {
+    const few = heldOut(all, '', prepared(sampledSets));
+    console.log(['', ...samplingLines(sampling, answers, few)].join('\n'));
+  }
   if (flags.ablation) console.log(['', ...ablationLines(sets)].join('\n'));
   if (!flags.fit) return;
   const systems = [...sets].map(([name, { length }]) => `${name} (${length})`);
@@ -189,7 +215,12 @@ const [first, shops, hours] = [
 ];
 if (flags.fit && flags.data === undefined) refuse('--fit needs the public incidents: give --data');
 if (flags.data === undefined) console.log('No --data: the public incidents are left out.');
-else await publicSets(flags.data);
+else {
+  await publicSets(flags.data);
+  await metricSets(join(flags.data, 'rca-metrics'));
+  if (sets.size === 0)
+    refuse(`${flags.data} has no set of incidents: docs/diagnosis.md has the layout`);
+}
 if (!flags['no-recordings']) await recorded();
 if (shops > 0) await simulated(first, shops);
 if (sets.size > 0) score();

@@ -9,13 +9,16 @@ import {
   FAMILIES,
   type Finding,
   isCause,
+  isConclusive,
   isEstablished,
   leading,
+  only,
   SCOPES,
   strongest,
 } from './finding.ts';
 import { linksOf, pathsFrom } from './propagation.ts';
 import { reachedFrom } from './reachable.ts';
+import { isClear, type Rise, type RisingService, sizeOf, timingOf } from './rises.ts';
 import type { Situation } from './situation.ts';
 
 /** Bounds the work per namespace, so that an outage in one does not crowd out the others. */
@@ -24,6 +27,10 @@ const MAX_OF_CLUSTER = 8 * MAX_OF_NAMESPACE;
 
 export interface Candidate extends DiscountedCandidate {
   readonly features: ByFeature;
+  /** Its competitors, and the services that only their rises or the lack of a call graph make suspects. */
+  readonly rivals: readonly AffectedService[];
+  /** Its rivals of which it is not known whether they call it. */
+  readonly unlinked: readonly AffectedService[];
 }
 
 /** The service's namespace, or else that of the telemetry about it. */
@@ -33,29 +40,46 @@ export const namespaceOf = ({
 }: Pick<AffectedService, 'party' | 'findings'>): string | undefined =>
   party.workload?.namespace ?? party.namespace ?? findings[0]?.namespace;
 
-const affectedServicesOf = (situation: Situation): readonly AffectedService[] => {
+type Affected = AffectedService & RisingService;
+
+/** A service that has only rises is led by the largest. */
+const affectedServicesOf = (situation: Situation): readonly Affected[] => {
   const links = linksOf(situation);
-  const rank = (findings: readonly Finding[]): number =>
-    strongest(findings.filter(isCause)) + strongest(findings);
-  const all = [...Map.groupBy(situation.findings, ({ at }) => at)]
-    .map(([party, findings]) => ({ party, findings, rank: rank(findings) }))
+  const findingsAt = Map.groupBy(situation.findings, ({ at }) => at);
+  const largestFirst = (situation.rises ?? []).toSorted((a, b) => sizeOf(b) - sizeOf(a));
+  const risesAt = Map.groupBy(largestFirst, ({ at }) => at);
+  const all = [...new Set([...findingsAt.keys(), ...risesAt.keys()])]
+    .map((party) => {
+      const findings = findingsAt.get(party) ?? [];
+      const rank = strongest(findings.filter(isCause)) + strongest(findings);
+      return { party, findings, rises: risesAt.get(party) ?? [], rank };
+    })
     .sort((a, b) => b.rank - a.rank);
+  // Something rises a little in every namespace.
   return [...Map.groupBy(all, namespaceOf).values()]
+    .filter((own) => own.some(({ findings, rises }) => findings.length > 0 || rises.some(isClear)))
     .flatMap((own) => own.slice(0, MAX_OF_NAMESPACE).map((each, place) => ({ ...each, place })))
-    .sort((a, b) => a.place - b.place)
+    .sort((a, b) => Number(a.rank === 0) - Number(b.rank === 0) || a.place - b.place)
     .slice(0, MAX_OF_CLUSTER)
-    .map(({ party, findings }) => {
-      const first = leading(findings);
+    .map(({ party, findings, rises }) => {
+      const first = findings.length > 0 ? leading(findings) : rises.slice(0, 1);
       const onsetMs = Math.min(...first.map((each) => each.onsetMs));
-      return { party, findings, leading: first, onsetMs, paths: pathsFrom(party, links) };
+      return { party, findings, rises, leading: first, onsetMs, paths: pathsFrom(party, links) };
     });
 };
 
 /** Faults that begin together have one cause. An older or newer fault does not compete. */
-const isSimultaneous = (one: AffectedService, other: AffectedService): boolean =>
-  one.leading.some((a) =>
-    other.leading.some((b) => Math.abs(a.onsetMs - b.onsetMs) <= 2 * SLACK_MS),
-  );
+const isSimultaneous = (one: readonly Finding[], other: readonly Finding[]): boolean =>
+  one.some((a) => other.some((b) => Math.abs(a.onsetMs - b.onsetMs) <= 2 * SLACK_MS));
+
+const onsetsOf = ({ leading, rises }: Affected): readonly Finding[] => [
+  ...leading,
+  ...rises.slice(0, 1),
+];
+
+const hasFindings = ({ findings }: AffectedService): boolean => findings.length > 0;
+
+const risesOf = (all: readonly Affected[]): readonly Rise[] => all.flatMap(({ rises }) => rises);
 
 /** The narrowest scope among the leading findings, as an index into `SCOPES`. */
 const scopeOf = ({ leading }: AffectedService): number =>
@@ -90,6 +114,10 @@ export const candidatesOf = (
       ]),
     ]),
   );
+  const isInGraph = ({ party }: AffectedService): boolean =>
+    callersOf.has(party) || (situation.calls.get(party)?.size ?? 0) > 0;
+  const byNamespace = Map.groupBy(affected, namespaceOf);
+  const timing = new Map([...byNamespace.values()].flatMap((own) => [...timingOf(own)]));
   return affected.map((self) => {
     const others = affected.filter((each) => each !== self);
     const below = others.filter(({ party }) => callees.get(self.party)?.has(party));
@@ -101,9 +129,41 @@ export const candidatesOf = (
         [...line].some((party) => lines.get(each.party)?.has(party)),
     );
     const inScope = new Set([below, above, beside].slice(0, scopeOf(self)).flat());
-    const competitors = [...inScope].filter((each) => isSimultaneous(self, each));
-    const placed = { ...self, situation, above, below, competitors };
+    const competitors = [...inScope].filter(
+      (each) => hasFindings(each) && isSimultaneous(self.leading, each.leading),
+    );
+    const isRival = (each: Affected): boolean => isSimultaneous(onsetsOf(self), onsetsOf(each));
+    const neighbors = self.leading.some(isConclusive)
+      ? []
+      : (byNamespace.get(namespaceOf(self)) ?? []);
+    const unlinked = neighbors.filter(
+      (each) => each !== self && !(isInGraph(self) && isInGraph(each)) && isRival(each),
+    );
+    const causes = below
+      .filter(({ paths }) => paths.has(self.party))
+      .flatMap(({ findings }) => only(findings, 'state', 'failure', 'delay'));
+    const near = [
+      self,
+      ...new Set([...below, ...above, ...beside, ...unlinked].filter(isRival)),
+    ].flatMap((each) => each.leading);
+    const placed = {
+      ...self,
+      situation,
+      above: above.filter(hasFindings),
+      below: below.filter(hasFindings),
+      competitors,
+      isInGraph: isInGraph(self),
+      rises: {
+        own: self.rises,
+        above: risesOf(above),
+        below: risesOf(below),
+        causes,
+        timing,
+        near,
+      },
+    };
     const candidate = { ...placed, left: unexplained(placed, discounts) };
-    return { ...candidate, features: featuresOf(candidate) };
+    const rivals = [...[...inScope].filter(isRival), ...unlinked];
+    return { ...candidate, rivals, unlinked, features: featuresOf(candidate) };
   });
 };

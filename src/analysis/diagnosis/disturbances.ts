@@ -13,8 +13,9 @@ import { ESTABLISHED } from '../../theory/inference/shift.ts';
 import { type AffectedService, isAfter, isHarm } from './affected-service.ts';
 import { type Candidate, candidatesOf, namespaceOf } from './candidates.ts';
 import { DOUBTS, type Doubt, type DoubtCheck } from './doubt.ts';
-import type { ByFeature } from './features.ts';
+import { type ByFeature, withoutRises } from './features.ts';
 import { type Finding, isCause, isEstablished, isSymptom, natureOf } from './finding.ts';
+import { isClear } from './rises.ts';
 import type { Situation } from './situation.ts';
 import { clearest, plain, suspectOf } from './suspect.ts';
 import { WEIGHTS } from './weights.ts';
@@ -37,26 +38,43 @@ const isAlarming = (finding: Finding): boolean => {
 interface Ranked extends Candidate {
   readonly score: number;
   readonly probability: number;
-  /** Its competitors with the probability that each is the cause instead, likeliest first. */
+  /** The same by findings alone, so that no rise makes a cause sure. */
+  readonly byFindings: number;
+  readonly scoreByFindings: number;
+  /** Its rivals with the probability that each is the cause instead, likeliest first. */
   readonly instead: readonly (readonly [Party, number])[];
 }
 
+const scoresOf = (candidates: readonly Candidate[], score: (features: ByFeature) => number) => {
+  const scores = new Map(candidates.map(({ party, features }) => [party, score(features)]));
+  return ({ party }: AffectedService): number => scores.get(party) ?? Number.NEGATIVE_INFINITY;
+};
+
 /** Highest score first. */
 const ranked = (candidates: readonly Candidate[], weights: ByFeature): readonly Ranked[] => {
-  const scores = new Map(
-    candidates.map(({ party, features }) => [party, scoreOf(features, weights)]),
-  );
-  const scoreAt = ({ party }: AffectedService): number =>
-    scores.get(party) ?? Number.NEGATIVE_INFINITY;
+  const scoreAt = scoresOf(candidates, (features) => scoreOf(features, weights));
+  const plainAt = scoresOf(candidates, (features) => scoreOf(withoutRises(features), weights));
   return candidates
     .map((each) => {
-      const competitors = each.competitors.toSorted((a, b) => scoreAt(b) - scoreAt(a));
-      const [probability = 0, ...others] = probabilitiesOf([each, ...competitors].map(scoreAt));
-      const instead = competitors.map(({ party }, at) => [party, others[at] ?? 0] as const);
-      return { ...each, score: scoreAt(each), probability, instead };
+      const rivals = each.rivals.toSorted((a, b) => scoreAt(b) - scoreAt(a));
+      const [probability = 0, ...others] = probabilitiesOf([each, ...rivals].map(scoreAt));
+      const [byFindings = 0] = probabilitiesOf([each, ...each.competitors].map(plainAt));
+      const instead = rivals.map(({ party }, at) => [party, others[at] ?? 0] as const);
+      return {
+        ...each,
+        score: scoreAt(each),
+        probability,
+        byFindings,
+        scoreByFindings: plainAt(each),
+        instead,
+      };
     })
     .sort((a, b) => b.score - a.score);
 };
+
+/** It has a rise, and no rival is likelier. */
+const leadsByRise = ({ rises, probability, instead }: Ranked): boolean =>
+  rises.own.length > 0 && probability > (instead[0]?.[1] ?? 0);
 
 const mayExplain = (
   root: Ranked,
@@ -64,7 +82,11 @@ const mayExplain = (
   taken: ReadonlySet<Party>,
 ): boolean =>
   root.findings.some((each) => isEstablished(each) && (isCause(each) || isHarm(each))) ||
-  [...root.paths.keys()].some(
+  (leadsByRise(root) && root.rises.own.some(isClear)) ||
+  [
+    ...root.paths.keys(),
+    ...(leadsByRise(root) ? root.unlinked.map(({ party }) => party) : []),
+  ].some(
     (party) =>
       !taken.has(party) &&
       all.get(party)?.findings.some((each) => isEstablished(each) && isAfter(each, root)),
@@ -102,6 +124,11 @@ const uncertainty = ([first, second]: Disturbance['suspects']): string | null =>
   const isClose = second !== undefined && second.probability > (1 - first.probability) / 4;
   return `${isClose ? second.party.name : 'something without telemetry'} could also be the cause`;
 };
+
+const unconfirmed = ({ byFindings, situation }: Ranked): string | null =>
+  byFindings >= SURE && situation.findings.some(isAlarming)
+    ? null
+    : 'its metrics rose the most, but that alone does not confirm a cause';
 
 /** Replaceable, so that the benchmark can measure variants. */
 export interface Model {
@@ -147,6 +174,19 @@ const victimsOf = (root: Ranked, all: ReadonlyMap<Party, Ranked>, causes: Readon
   }));
 };
 
+/**
+ * Where no telemetry says who calls whom, those who began to suffer at the same time are listed with the likeliest
+ * cause. A conclusive cause has no unlinked rivals: its victims do not count against its rollback.
+ */
+const coincidingWith = (root: Ranked, isFree: (party: Party) => boolean) =>
+  (leadsByRise(root) ? root.unlinked : []).flatMap(({ party, findings }) => {
+    const harm = findings.filter((each) => isHarm(each) && isEstablished(each));
+    if (!isFree(party) || !harm.some((each) => isAfter(each, root))) return [];
+    const victim = victimOf(party, root.party, harm);
+    const text = `began at the same time, though no telemetry links the two: ${victim.text}`;
+    return { party, isShown: true, victim: { ...victim, text } };
+  });
+
 /** Returns the faults among the candidates, highest score first. */
 export const disturbancesAmong = (
   candidates: readonly Candidate[],
@@ -154,14 +194,22 @@ export const disturbancesAmong = (
 ): readonly Disturbance[] => {
   const all = new Map(ranked(candidates, weights).map((each) => [each.party, each]));
   const causes = new Set(
-    [...all.values()].filter(({ probability }) => probability > 0.5).map(({ party }) => party),
+    [...all.values()]
+      .filter(({ probability, byFindings }) => Math.max(probability, byFindings) > 0.5)
+      .map(({ party }) => party),
   );
   const taken = new Set<Party>();
   const faults = new Map<string | undefined, number>();
-  return [...all.values()].flatMap((root): readonly Disturbance[] => {
+  // Those that may be sure take their victims first, in an order that no rise changes.
+  const turnOf = (each: Ranked): number => (each.byFindings >= SURE ? each.scoreByFindings : 0);
+  const inTurn = [...all.values()].sort((a, b) => turnOf(b) - turnOf(a));
+  const found = inTurn.flatMap((root): readonly (Disturbance & Pick<Ranked, 'score'>)[] => {
     if (taken.has(root.party) || !mayExplain(root, all, taken)) return [];
     causes.add(root.party);
-    const victims = victimsOf(root, all, causes);
+    const victims = [
+      ...victimsOf(root, all, causes),
+      ...coincidingWith(root, (party) => !causes.has(party) && !taken.has(party)),
+    ];
     for (const { party } of [root, ...victims]) taken.add(party);
     const count = (faults.get(namespaceOf(root)) ?? 0) + 1;
     faults.set(namespaceOf(root), count);
@@ -173,16 +221,19 @@ export const disturbancesAmong = (
         : null;
     return [
       {
+        score: root.score,
         onsetMs: Math.round(root.onsetMs),
         suspects,
-        doubt: doubt?.reason ?? ofMany ?? uncertainty(suspects),
+        doubt: doubt?.reason ?? ofMany ?? uncertainty(suspects) ?? unconfirmed(root),
         victims: victims.filter(({ isShown }) => isShown).map(({ victim }) => victim),
       },
     ];
   });
+  return found.sort((a, b) => b.score - a.score).map(({ score: _, ...each }) => each);
 };
 
-export const isDisturbed = ({ findings }: Situation): boolean => findings.some(isAlarming);
+export const isDisturbed = ({ findings, rises = [] }: Situation): boolean =>
+  findings.some(isAlarming) || rises.some(isClear);
 
 export const disturbancesOf = (situation: Situation): readonly Disturbance[] =>
   isDisturbed(situation)

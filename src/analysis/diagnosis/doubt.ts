@@ -41,6 +41,12 @@ const impatience: DoubtCheck = ({ findings, leading }) => {
 const recovering: DoubtCheck = ({ leading }) =>
   leading.every(({ isFading }) => isFading) ? { reason: 'it seems to be recovering' } : null;
 
+/** Many programs use all the CPU that they get while they start, and some always do. */
+const alwaysAtLimit: DoubtCheck = ({ leading }) =>
+  leading.every(({ isFromStart }) => isFromStart)
+    ? { reason: 'it has been at its CPU limit since it was first observed' }
+    : null;
+
 /** SDKs export metrics every minute. */
 const SILENT_MS = 75_000;
 
@@ -171,6 +177,7 @@ export const DOUBTS: Readonly<Record<string, DoubtCheck>> = {
   impatience,
   symptomsOnly,
   recovering,
+  alwaysAtLimit,
   stillRuns,
   unreachable,
   wrongAnswer,

@@ -173,7 +173,7 @@ const SYMPTOM_OF: Partial<Record<ReturnType<typeof natureOf>, Family>> = {
   failure: 'failing',
 };
 
-/** Returns the strength (0 to 1) of each finding that no other service explains. Omits symptoms from traces. */
+/** Returns the strength (0 to 1) of each finding that no other service explains. Omits symptoms. */
 export const unexplained = (
   self: ServiceInGraph,
   discounts: readonly Discount[],
@@ -192,9 +192,5 @@ export const unexplained = (
     if (FAMILIES[finding.family].scope === 'nobody') return strength;
     return shares.reduce((rest, share) => rest * (1 - share(finding)), strength);
   };
-  return new Map(
-    self.findings
-      .filter((each) => isCause(each) || each.isCounted)
-      .map((each) => [each, left(each)]),
-  );
+  return new Map(self.findings.filter((each) => isCause(each)).map((each) => [each, left(each)]));
 };

@@ -1,22 +1,24 @@
 // SPDX-License-Identifier: Apache-2.0
 /** The evidence for and against a service as the root cause, as features from 0 to 1. Their weights are fitted. */
 import { ESTABLISHED } from '../../theory/inference/shift.ts';
-import { type AffectedService, isAfter, isHarm, type ServiceInGraph } from './affected-service.ts';
+import { isAfter, isHarm, type ServiceInGraph } from './affected-service.ts';
 import {
-  certaintyOf,
   type Finding,
-  isCause,
+  isConclusive,
   isEstablished,
   type Nature,
+  natureOf,
   only,
-  SIGNIFICANT_PART,
-  strengthOf,
-  totalImpact,
 } from './finding.ts';
+import { UNKNOWN } from './propagation.ts';
+import { felt, type PlacedRises, risen, strained, untraced } from './rises.ts';
 
 /** A candidate, with the strength of each of its findings that no callee explains. */
 export interface DiscountedCandidate extends ServiceInGraph {
   readonly left: ReadonlyMap<Finding, number>;
+  readonly rises: PlacedRises;
+  /** It is known to call a service, or to be called. */
+  readonly isInGraph: boolean;
 }
 
 /** Roughly the evidence of a change that has lasted two minutes without a pause. */
@@ -30,12 +32,16 @@ const own =
   (self: DiscountedCandidate): number =>
     mostLeft(self, only(self.findings, ...natures));
 
+/** A service may use more CPU or memory for many reasons. That counts only if its own requests suffer. */
+const isTelling = (finding: Finding, { findings }: DiscountedCandidate): boolean =>
+  natureOf(finding) !== 'usage' || findings.some((each) => isHarm(each) && isEstablished(each));
+
 /** Noise comes and goes, and a fault stays. */
-const persists = ({ left }: DiscountedCandidate): number =>
+const persists = (self: DiscountedCandidate): number =>
   Math.max(
     0,
-    ...[...left]
-      .filter(([each]) => isCause(each))
+    ...[...self.left]
+      .filter(([each]) => isTelling(each, self))
       .map(
         ([{ evidence }, strength]) =>
           strength *
@@ -45,6 +51,8 @@ const persists = ({ left }: DiscountedCandidate): number =>
 
 /** The share of the harm to the service and its callers that its fault can explain. */
 const explains = (self: DiscountedCandidate): number => {
+  // Without a graph any suspect may explain the harm, and one that suffers is no likelier than one that does not.
+  if (!self.isInGraph && !self.leading.some(isConclusive)) return UNKNOWN;
   let [explained, all] = [0, 0];
   for (const { party, findings } of [self, ...self.above]) {
     const harm = findings.filter((each) => isHarm(each) && isEstablished(each));
@@ -53,35 +61,6 @@ const explains = (self: DiscountedCandidate): number => {
     explained += harm.some((each) => isAfter(each, self)) ? certainty : 0;
   }
   return explained / Math.max(1, all);
-};
-
-/**
- * Metrics do not follow individual requests. A service's metrics count if no callee loses as much, and in proportion to
- * how much of its callers' traffic it serves.
- */
-const counted = (self: DiscountedCandidate): number => {
-  const { traffic } = self.situation;
-  const served = traffic.get(self.party) ?? 0;
-  const busiest = Math.max(
-    served,
-    ...[...self.paths.keys()].map((party) => traffic.get(party) ?? 0),
-  );
-  const shares = (['slow', 'failing'] as const).map((symptom) => {
-    const of = ({ findings }: AffectedService) =>
-      findings.filter(({ family, isCounted }) => family === symptom && isCounted);
-    const impact = totalImpact(of(self));
-    if (impact === 0 || served === 0) return 0;
-    const passedOn = Math.max(0, ...self.below.map((each) => totalImpact(of(each)))) / impact;
-    return (
-      Math.max(0, 1 - passedOn / SIGNIFICANT_PART) *
-      Math.max(
-        ...of(self).map(
-          (each) => (certaintyOf(each) * (self.left.get(each) ?? 0)) / strengthOf(each),
-        ),
-      )
-    );
-  });
-  return Math.max(...shares) * Math.min(1, served / busiest / SIGNIFICANT_PART || 0);
 };
 
 const KINDS_OF_EVIDENCE: readonly Nature[] = [
@@ -98,19 +77,32 @@ const feature = (sign: 1 | -1 | 0, of: (candidate: DiscountedCandidate) => numbe
   of,
 });
 
+const ofRises = (of: (rises: PlacedRises) => number) =>
+  feature(1, ({ rises }) => untraced(rises) * of(rises));
+
 /** Each feature has the sign that its fitted weight must keep. */
 export const FEATURES = {
   prior: feature(0, () => 1),
   evidence: feature(1, own(...KINDS_OF_EVIDENCE)),
   state: feature(1, own('state')),
   persists: feature(1, persists),
-  counted: feature(1, counted),
   explains: feature(1, explains),
+  risen: ofRises(risen),
+  strained: ofRises(strained),
+  felt: ofRises(felt),
 } as const;
 
 export type Feature = keyof typeof FEATURES;
 
 export type ByFeature = Readonly<Record<Feature, number>>;
+
+/** The features by which a cause may be named. */
+export const withoutRises = (features: ByFeature): ByFeature => ({
+  ...features,
+  risen: 0,
+  strained: 0,
+  felt: 0,
+});
 
 export const featuresOf = (candidate: DiscountedCandidate): ByFeature =>
   Object.fromEntries(

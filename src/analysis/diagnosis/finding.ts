@@ -96,6 +96,8 @@ export interface Finding extends Sign {
   readonly isCounted?: boolean;
   /** Of failing requests: most of them failed because their callers gave up. */
   readonly isAbandoned?: boolean;
+  /** Of a container at its CPU limit: it has never been seen below it. */
+  readonly isFromStart?: boolean;
   /** It has not been observed recently. */
   readonly isFading?: boolean;
   /** A trigger of some policy reports it. */
@@ -113,13 +115,17 @@ export const isCause = (finding: Finding): boolean =>
 /** Too strong to be chance. */
 export const isEstablished = ({ evidence }: Finding): boolean => evidence >= ESTABLISHED;
 
+/** Established evidence that the fault is in the service itself. Without it, no cause is named. */
+export const isConclusive = (finding: Finding): boolean =>
+  isCause(finding) && isEstablished(finding);
+
 /** The evidence, in nats, that chance alone yields when onset and size are fitted. */
 const FITTING_BIAS = 3;
 /** Strength stops increasing at this size. */
 const LARGE = 50;
 
 /** From 0 to 1: how improbable a finding is by chance. */
-export const certaintyOf = ({ evidence, among }: Finding): number =>
+export const certaintyOf = ({ evidence, among }: Pick<Finding, 'evidence' | 'among'>): number =>
   Math.max(
     0,
     Math.min(1, (evidence - FITTING_BIAS - Math.log(among)) / (ESTABLISHED - FITTING_BIAS)),

@@ -5,7 +5,7 @@ import { type Finding, isEstablished, isSymptom, natureOf, only } from './findin
 import type { Situation } from './situation.ts';
 
 /** The certainty of a link that traces neither confirm nor rule out. */
-const UNKNOWN = 0.5;
+export const UNKNOWN = 0.5;
 
 /** For each callee, its callers and the certainty that a fault propagates to them: 1 is observed, 0 is ruled out. */
 export type Links = ReadonlyMap<Party, ReadonlyMap<Party, number>>;

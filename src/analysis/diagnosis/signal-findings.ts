@@ -144,6 +144,7 @@ export const signalFinding = (signal: ShiftedSignal): Finding => {
     podUids: podsOf(witnesses),
     perSecond: signal.perSecond * (witnesses.at(-1)?.requests ?? 1),
     ...(IN_MS.includes(measure) && { excessMs: signal.value - signal.usualValue }),
+    ...(family === 'throttled' && { isFromStart: signal.isFromStart }),
     isCounted: COUNTED.includes(measure),
     ...(family === 'failing' && {
       isAbandoned: 2 * witnesses.filter((each) => each.isAbandoned).length > witnesses.length,

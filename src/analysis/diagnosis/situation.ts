@@ -10,6 +10,7 @@ import { WaitStore } from '../concurrency/waits/wait-store.ts';
 import { PodDirectory } from '../core/pod-directory.ts';
 import type { Use } from '../core/stores.ts';
 import type { Change } from '../signals/changes.ts';
+import type { KnownService } from '../signals/services.ts';
 import { SignalStore } from '../signals/signal-store.ts';
 import type { ShiftedSignal } from '../signals/signals.ts';
 import { Triggers } from '../triggers/triggers.ts';
@@ -18,6 +19,7 @@ import { type Family, type Finding, strengthOf } from './finding.ts';
 import { podFindings } from './pod-findings.ts';
 import { isCleared } from './release/evidence.ts';
 import { type ReleaseFacts, releaseFactsOf } from './release/facts.ts';
+import { isClear, type Rise, risesOf } from './rises.ts';
 import { logFindings, signalFinding } from './signal-findings.ts';
 
 /** A symptom from any other detector maps to `failing`. */
@@ -44,9 +46,9 @@ const FAMILY_OF_CLASS: Readonly<Record<string, Family>> = {
 export interface Situation {
   readonly nowMs: UnixMs;
   readonly findings: readonly Finding[];
+  /** They rank the suspects, but name none. */
+  readonly rises?: readonly Rise[];
   readonly calls: ReadonlyMap<Party, ReadonlySet<Party>>;
-  /** Requests per second, for services with request metrics. */
-  readonly traffic: ReadonlyMap<Party, number>;
   /** When each service last sent telemetry. */
   readonly aliveMs: ReadonlyMap<Party, UnixMs>;
   readonly changes: ReadonlyMap<Party, readonly Change[]>;
@@ -84,6 +86,9 @@ const mayOnlyWait = ({ workload }: Party, waits: WaitStore, nowMs: UnixMs): bool
     );
 };
 
+const isInGraph = (service: KnownService | undefined, flows: SignalStore): boolean =>
+  service !== undefined && (flows.hasCalls || flows.logs.books.has(service));
+
 const firingFindings = (firing: readonly Evidence[], flows: SignalStore): readonly Finding[] => {
   const withoutTelemetry = new Map<string, Party>();
   // Controllers can conflict for weeks while every request succeeds.
@@ -96,7 +101,7 @@ const firingFindings = (firing: readonly Evidence[], flows: SignalStore): readon
     const named = FAMILY_OF_CLASS[classification] ?? FAMILY_OF_DETECTOR[detector];
     const known = workload === null ? undefined : flows.parties.ofWorkload(workload);
     // Evidence about one container explains nothing if its workload is not in the call graph.
-    if (symptom === undefined && (named === undefined || known === undefined)) return [];
+    if (symptom === undefined && (named === undefined || !isInGraph(known, flows))) return [];
     const { uid, name } = workload ?? pod;
     const at = known ?? withoutTelemetry.get(uid) ?? { name, workload };
     withoutTelemetry.set(uid, at);
@@ -177,7 +182,7 @@ export const situationOf = (use: Use, nowMs: UnixMs): Situation => {
   const flows = use(SignalStore);
   const firing = use(Triggers).firing();
   const seen = [
-    ...flows.signals
+    ...flows
       .shifted(nowMs)
       .map((each) =>
         signalFinding(
@@ -188,7 +193,10 @@ export const situationOf = (use: Use, nowMs: UnixMs): Situation => {
     ...firingFindings(firing, flows),
   ].filter((finding) => strengthOf(finding) > 0);
   const calls: Situation['calls'] = flows.signals.calls();
-  const affected = new Set(seen.flatMap(({ at, call }) => [at, call?.caller ?? at]));
+  const rises = risesOf(flows, nowMs);
+  const affected = new Set(
+    [...seen, ...rises.filter(isClear)].flatMap(({ at, call }) => [at, call?.caller ?? at]),
+  );
   // A callee that is down sends nothing, and the traces of its callers come later than their triggers fire.
   const parties = [...new Set([...affected].flatMap((each) => [each, ...(calls.get(each) ?? [])]))];
   const failures = Map.groupBy(
@@ -220,9 +228,9 @@ export const situationOf = (use: Use, nowMs: UnixMs): Situation => {
     releases,
     ...(flows.resumption.isSettling(nowMs) && { restoredMs: flows.resumption.restoredMs }),
     findings: [...seen, ...ofPods],
+    rises,
     calls,
     waiting: new Set(parties.filter((party) => mayOnlyWait(party, use(WaitStore), nowMs))),
-    traffic: flows.signals.traffic(),
     aliveMs: new Map([...flows.parties.all()].map((party) => [party, party.aliveMs])),
     flags: new Map(
       [...flows.parties.all()]

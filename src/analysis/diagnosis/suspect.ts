@@ -3,11 +3,15 @@
 import type { Party, Sign, Suspect } from '../../base/domain/disturbance.ts';
 import type { ServiceInGraph } from './affected-service.ts';
 import { changesBehind } from './blame.ts';
+import type { Candidate } from './candidates.ts';
 import { describeChanges } from './change-signs.ts';
 import {
+  FAMILIES,
   type Family,
   type Finding,
   impactOf,
+  isCause,
+  isConclusive,
   isEstablished,
   type Nature,
   natureOf,
@@ -15,6 +19,7 @@ import {
 } from './finding.ts';
 import { kindOf } from './kind.ts';
 import { releaseEvidence } from './release/evidence.ts';
+import { isClear, type Rise } from './rises.ts';
 
 const MAX_SIGNS = 4;
 /** Symptoms that merely restate evidence of the given nature. */
@@ -79,10 +84,20 @@ const suspectedRelease = (
     : { ...evidence, alternatives: [surge.text] };
 };
 
-export const suspectOf = (candidate: ServiceInGraph): Omit<Suspect, 'probability'> => {
+/** Where no finding is conclusive, the clear rises say most about a suspect, and one of its own the kind of fault. */
+const tellingRises = ({ leading, rises: { own } }: Candidate): readonly Rise[] => {
+  if (leading.some(isConclusive)) return [];
+  const shown = own.filter((each) => isClear(each) && isCause(each));
+  return shown.filter((each, at) => at === shown.findIndex(({ family }) => family === each.family));
+};
+
+export const suspectOf = (candidate: Candidate): Omit<Suspect, 'probability'> => {
   const { party, findings, leading } = candidate;
   const fault = kindOf(candidate);
-  const { kind, surge, changes } = fault;
+  const { surge, changes } = fault;
+  const rises = tellingRises(candidate);
+  const isVague = fault.kind === 'Slow' || fault.kind === 'Code';
+  const kind = isVague && rises[0] ? FAMILIES[rises[0].family].kind : fault.kind;
   const { signs: changed, flag } = describeChanges(candidate, changes);
   const families = [...new Set(leading.map(({ family }) => family))];
   const first = families.flatMap((family) =>
@@ -96,9 +111,9 @@ export const suspectOf = (candidate: ServiceInGraph): Omit<Suspect, 'probability
       call === undefined &&
       !first.some((each) => natureOf(each) === RESTATES[family]),
   );
-  const signs = [...new Set([...(surge === undefined ? [] : [surge]), ...first, ...rest])].map(
-    signOf,
-  );
+  const signs = [
+    ...new Set([...(surge === undefined ? [] : [surge]), ...rises, ...first, ...rest]),
+  ].map(signOf);
   const release = suspectedRelease(candidate, fault);
   return {
     ...(release && { release }),

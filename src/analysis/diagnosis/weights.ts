@@ -4,16 +4,24 @@
 // - nezha-trainticket (23)
 // - petshop (20)
 // - rootcausebench (8)
+// - rcaeval-boutique (75)
+// - graphless-boutique (75)
+// - rcaeval-sockshop (75)
+// - graphless-sockshop (75)
+// - rcaeval-trainticket (45)
+// - graphless-trainticket (45)
 // - recordings (23)
 // - shops (120)
 import type { ByFeature } from './features.ts';
 
 /** What each feature adds to the log odds that a party is the root cause. */
 export const WEIGHTS: ByFeature = {
-  prior: -3.38,
-  evidence: 4.95,
-  state: 3.75,
-  persists: 5.13,
-  counted: 6,
-  explains: 1.51,
+  prior: -2.21,
+  evidence: 4.6,
+  state: 3.58,
+  persists: 6.41,
+  explains: 0.81,
+  risen: 6.48,
+  strained: 2.34,
+  felt: 6.79,
 };

@@ -69,6 +69,7 @@ export const observeCall = (
   if (answer !== null && answer !== step) {
     const gapMs = Math.max(0, step.durationMs - answer.durationMs);
     operation.observe({ measure: 'gap', callee: to }, gapMs, { ...witness, podUid: answer.podUid });
+    scene.levels.of(answer.place, 'transit').add(witness.timeMs, gapMs);
   } else if (callee?.isDatabase && answer === null) {
     // Only the caller's own span names a statement: the callee's may belong to another tenant.
     const measure = connectionWaitOf(step.name) === null ? 'query' : 'connect';

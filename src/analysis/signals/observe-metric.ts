@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Turns points of metrics into observations of signals. */
+import type { UnixMs } from '../../base/domain/clock.ts';
 import type { ContainerFacts } from '../../base/domain/entity.ts';
 import type { MetricPoint } from '../../base/domain/metrics.ts';
 import type { MeasuredRequests } from '../requests/definition.ts';
+import type { Gauge, Levels } from './levels.ts';
 import type { KnownService } from './services.ts';
 import type { Measure, ObservationSource, Operation } from './signals.ts';
 
@@ -25,6 +27,17 @@ export const WATCHED: ReadonlyMap<string, Measure> = new Map([
   ['k8s.pod.memory.working_set', 'memory'],
   ['process.memory.usage', 'memory'],
   ['db.client.connection.pending_requests', 'pool'],
+]);
+
+/** The resource metrics whose levels are kept. */
+export const GAUGES: ReadonlyMap<string, Gauge> = new Map([
+  ...[...WATCHED].flatMap(([name, measure]) =>
+    measure === 'cpu' || measure === 'throttled' || measure === 'memory'
+      ? [[name, measure] as const]
+      : [],
+  ),
+  ['container.disk.io', 'disk'],
+  ['k8s.pod.network.errors', 'networkErrors'],
 ]);
 
 /** The kernel enforces limits in periods of 100 ms, so a container whose mean is this close is often throttled. */
@@ -79,22 +92,45 @@ export const observeResource = (
     );
 };
 
+/** Errors are often quick, but abandoned requests are the slow ones. */
+const hasDuration = ({ kind, outcome }: MeasuredRequests): boolean =>
+  kind === 'work' && outcome !== 'failure';
+
 export const observeRequests = (
   point: MetricPoint,
-  { kind, outcome, isFailed, route }: MeasuredRequests,
+  requests: MeasuredRequests,
   operation: Operation,
   witness: ObservationSource,
 ): void => {
   if (point.kind !== 'distribution' || point.distribution.count === 0) return;
   const { count, sum } = point.distribution;
+  const { outcome, isFailed, route } = requests;
   const isAbandoned = outcome === 'abandoned';
   operation.observe({ measure: 'countedErrors' }, isFailed, { ...witness, isAbandoned }, count);
-  // Errors are often quick, but abandoned requests are the slow ones.
-  if (sum === null || outcome === 'failure' || kind !== 'work') return;
+  if (sum === null || !hasDuration(requests)) return;
   operation.observe({ measure: 'meanLatency', step: route }, (1_000 * sum) / count, {
     ...witness,
     requests: count,
   });
+};
+
+/** Adds a point to the levels of its service. @param requests what it counts, if it is of requests */
+export const observeLevels = (
+  point: MetricPoint,
+  requests: MeasuredRequests | null,
+  { levels, service, timeMs }: { levels: Levels; service: KnownService; timeMs: UnixMs },
+): void => {
+  const { quantity } = point.series;
+  if (requests === null || point.kind !== 'distribution') {
+    const [gauge, value] = [GAUGES.get(quantity), levelOf(point)];
+    if (gauge !== undefined && value !== null)
+      levels.of(service, gauge, quantity).add(timeMs, value);
+    return;
+  }
+  const { count, sum } = point.distribution;
+  levels.of(service, 'errors', quantity).add(timeMs, Number(requests.isFailed), count);
+  if (sum !== null && hasDuration(requests))
+    levels.of(service, 'latency', quantity).add(timeMs, (1_000 * sum) / count, count);
 };
 
 /** Calls to one callee with the same outcome, as a proxy counts them. */

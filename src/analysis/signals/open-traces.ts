@@ -8,6 +8,7 @@ import type { UnixMs } from '../../base/domain/clock.ts';
 import { isUnderWay } from '../../theory/flow/path.ts';
 import type { SpanIds } from '../core/span.ts';
 import { HeldSpans, NO_ROW, type TraceSpan } from './held-spans.ts';
+import type { KnownService } from './services.ts';
 
 /** A trace is complete when nothing has arrived for two SDK export intervals, or after the longest wait. */
 const QUIET_MS = 10_000;
@@ -20,6 +21,8 @@ const MAX_OF_TRACE = 2_048;
 export interface TraceLine {
   readonly spanId: number;
   readonly name: string;
+  readonly service: KnownService;
+  readonly timeMs: UnixMs;
   /** Namespace of the workload that logged the line. A callee without spans logs under its caller's span id. */
   readonly namespace?: string | undefined;
 }

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
  * Turns whole traces, log lines and a few metrics into observations of signals, which learn baselines and detect
- * shifts. It needs no policy, and stores nothing until a span, a counted call or a log line arrives.
+ * shifts, and of the levels of metrics. It needs no policy.
  */
 
 import type { UnixMs } from '../../base/domain/clock.ts';
@@ -15,7 +15,7 @@ import { SLOT_MS } from '../../theory/inference/shift.ts';
 import { idsOfLine, isRequest, type Span } from '../core/span.ts';
 import { fingerprint, withoutTexts } from '../core/statement-fingerprint.ts';
 import { throttle } from '../core/throttle.ts';
-import { REQUEST_METRICS } from '../requests/definition.ts';
+import { type MeasuredRequests, REQUEST_METRICS } from '../requests/definition.ts';
 import type { RequestLedger } from '../requests/ledger.ts';
 import type { CountedStep } from '../requests/read-ledger.ts';
 import { SLICE_MS } from '../requests/traffic/slices.ts';
@@ -23,19 +23,24 @@ import type { Rollout } from '../workloads/templates.ts';
 import { Changes } from './changes.ts';
 import { KnownEdits } from './edits.ts';
 import type { TraceSpan } from './held-spans.ts';
+import { Levels } from './levels.ts';
+import { LogOrder } from './logs/log-order.ts';
 import type { LogPatterns } from './logs/log-patterns.ts';
 import { placeOf } from './logs/template.ts';
 import {
   type CountedCalls,
+  GAUGES,
   observeCountedCalls,
+  observeLevels,
   observeRequests,
   observeResource,
   WATCHED,
 } from './observe-metric.ts';
 import { observeVisit } from './observe-visit.ts';
 import { type OpenTrace, OpenTraces, traceWordsOf } from './open-traces.ts';
+import { withTrueShares } from './sampled-failures.ts';
 import { type KnownService, type Origin, type Pods, Services } from './services.ts';
-import { type Release, Signals } from './signals.ts';
+import { type Release, type ShiftedSignal, Signals } from './signals.ts';
 import type { VisitContext } from './visit-context.ts';
 
 /** Indexed by span kind. */
@@ -108,6 +113,8 @@ class Resumption {
 export class SignalStore {
   readonly parties: Services;
   readonly signals = new Signals();
+  readonly levels = new Levels();
+  readonly logOrder = new LogOrder();
   readonly logs: LogPatterns;
   readonly changes = new Changes();
   readonly edits = new KnownEdits();
@@ -146,6 +153,17 @@ export class SignalStore {
     return { followedShare: this.#open.share, overflow };
   }
 
+  /** False while nothing shows who calls whom. Metrics then only rank suspects: a victim's look like the cause's. */
+  get hasCalls(): boolean {
+    return this.#hasCalls;
+  }
+
+  /** All signals that have shifted, however weak the evidence. */
+  shifted(nowMs: UnixMs): readonly ShiftedSignal[] {
+    const { signals, levels } = this;
+    return withTrueShares(signals.shifted(nowMs), signals.traffic(), levels);
+  }
+
   /** Begins a batch, and ingests everything but its spans. */
   ingest(batch: Batch, nowMs: UnixMs): void {
     this.#nowMs = nowMs;
@@ -156,7 +174,7 @@ export class SignalStore {
       if (service !== undefined) this.changes.noteEvent(service, change, Math.min(timeMs, nowMs));
     }
     for (const line of batch.lines ?? []) this.#takeLine(line);
-    if (this.#hasCalls) for (const point of batch.metrics ?? []) this.#takePoint(point);
+    for (const point of batch.metrics ?? []) this.#takePoint(point);
   }
 
   /** Ingests a new (not duplicate) span of the current batch. */
@@ -203,7 +221,7 @@ export class SignalStore {
     this.#observeVisits();
     if (!this.#isSweepDue(nowMs)) return;
     this.#lines.clear();
-    for (const each of [this.parties, this.signals, this.logs]) each.expire(nowMs);
+    for (const each of [this.parties, this.signals, this.logs, this.logOrder]) each.expire(nowMs);
     for (const service of this.parties.all()) {
       if (service.workload === null) continue;
       this.changes.count(service, this.#options.pods.podsOf(service.workload).length, nowMs);
@@ -258,20 +276,31 @@ export class SignalStore {
   #takePoint(point: MetricPoint): void {
     const { quantity, claim } = point.series;
     const isOfRequests = REQUEST_METRICS.has(quantity);
-    const origin = isOfRequests || WATCHED.has(quantity) ? this.#originOf(claim) : null;
+    const isWatched = isOfRequests || WATCHED.has(quantity);
+    const origin = isWatched || GAUGES.has(quantity) ? this.#originOf(claim) : null;
     if (origin === null) return;
-    const { service, podUid, release } = origin;
-    if (isOfRequests || quantity.startsWith('process.')) service.aliveMs = this.#nowMs;
+    const { service, podUid } = origin;
+    const measured = isOfRequests ? this.#options.requests.kindOfPoint(point, podUid) : null;
+    const timeMs = Math.min(point.timeMs, this.#nowMs);
+    if (measured === null || isRequest(measured.kind))
+      observeLevels(point, measured, { levels: this.levels, service, timeMs });
+    if (isWatched && this.#hasCalls) this.#observePoint(point, measured, origin);
+  }
+
+  #observePoint(
+    point: MetricPoint,
+    measured: MeasuredRequests | null,
+    origin: ReleasedOrigin,
+  ): void {
+    const [{ quantity }, { service, podUid, release }] = [point.series, origin];
+    if (measured !== null || quantity.startsWith('process.')) service.aliveMs = this.#nowMs;
     const operation = this.signals.operation(service, quantity, this.#nowMs);
     if (operation === null) return;
     const witness = { timeMs: Math.min(point.timeMs, this.#nowMs), podUid, release, traceId: null };
-    const { pods, requests } = this.#options;
-    if (!isOfRequests) {
-      observeResource(point, podUid === null ? [] : pods.containersOf(podUid), operation, witness);
-      return;
-    }
-    const measured = requests.kindOfPoint(point, podUid);
-    if (isRequest(measured.kind)) observeRequests(point, measured, operation, witness);
+    if (measured === null) {
+      const containers = podUid === null ? [] : this.#options.pods.containersOf(podUid);
+      observeResource(point, containers, operation, witness);
+    } else if (isRequest(measured.kind)) observeRequests(point, measured, operation, witness);
   }
 
   #takeLine(line: LogLine): void {
@@ -292,6 +321,8 @@ export class SignalStore {
     if (ids === null || name === undefined) return;
     trace?.lines.push({
       spanId: ids.id,
+      service,
+      timeMs,
       name: `the log line "${name}"`,
       namespace: service.workload?.namespace,
     });
@@ -310,6 +341,7 @@ export class SignalStore {
   };
 
   #observe(trace: OpenTrace, spans: readonly TraceSpan[]): void {
+    if (spans.length === 0) this.logOrder.observe(trace, this.#nowMs);
     const lines =
       trace.lines.length === 0 ? NO_LINES : Map.groupBy(trace.lines, ({ spanId }) => spanId);
     for (const visit of visitsOf(spans)) {
@@ -322,7 +354,8 @@ export class SignalStore {
       if (operation === null) continue;
       const witness = { timeMs, podUid, release, traceId: trace.id };
       const isPartial = startMs < (this.#firstBatchMs ?? 0);
-      this.#visits.push({ visit, operation, witness, lines, isPartial, peerOf: this.#peerOf });
+      const [levels, peerOf] = [this.levels, this.#peerOf];
+      this.#visits.push({ visit, operation, witness, lines, isPartial, levels, peerOf });
     }
     if (this.#visits.length >= VISITS_AT_ONCE) this.#observeVisits();
   }

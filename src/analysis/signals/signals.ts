@@ -14,6 +14,7 @@ import {
 } from '../../theory/inference/shift.ts';
 import { Quota } from '../core/sender-quota.ts';
 import type { Rollout } from '../workloads/templates.ts';
+import { FormerCalls } from './former-calls.ts';
 import { IDLE_MS, idOf, type KnownService } from './services.ts';
 
 /** Limits on operations, steps and signals together: in total, per service and per operation. */
@@ -133,6 +134,8 @@ export interface ShiftedSignal extends SignalKey, Shift<ObservationSource> {
   readonly among: number;
   /** Evidence, in nats, that the shift is not caused by the pods of the service's newest rollout. */
   readonly goodStart: number;
+  /** It has shifted from its prior, with the first observation. */
+  readonly isFromStart: boolean;
 }
 
 interface Signal {
@@ -144,6 +147,8 @@ interface Signal {
   opposite: Signal | undefined;
   last: ObservationSource['traceId'];
   wasOdd: boolean;
+  /** The time of its first observation; 0 if it was restored. */
+  firstMs: UnixMs | undefined;
   /** Results of the pods of the newest rollout. */
   start: { readonly rollout: Rollout; readonly counts: GoodStart } | undefined;
   /** The same evidence, restored from an earlier process. */
@@ -152,6 +157,8 @@ interface Signal {
 
 const goodStartOf = ({ start, goodStart = 0 }: Signal): number =>
   Math.max(goodStart, start?.counts.evidence ?? 0);
+
+const calleeOf = ({ callee }: Signal) => callee ?? [];
 
 type ByName<Value> = Map<string | undefined, Value>;
 
@@ -202,6 +209,7 @@ export class Operation {
     signal.last = witness.traceId;
     signal.wasOdd = isOdd;
     const { timeMs, release } = witness;
+    signal.firstMs ??= timeMs;
     const isUnusual = signal.watch.observe(timeMs, Number(value), witness, times);
     if (release === undefined) return;
     const { rollout, isNew } = release;
@@ -254,7 +262,11 @@ export class Operation {
         ...(callee && { callee }),
       });
       if (signal !== null)
-        Object.assign(signal, { goodStart, watch: ShiftWatch.from(NATURES[measure], watch) });
+        Object.assign(signal, {
+          goodStart,
+          firstMs: 0,
+          watch: ShiftWatch.from(NATURES[measure], watch),
+        });
     }
   }
 
@@ -276,6 +288,7 @@ export class Operation {
       opposite: undefined,
       last: null,
       wasOdd: false,
+      firstMs: undefined,
       start: undefined,
     };
     const ofCallee: ByName<Map<Measure, Signal>> = this.#byTopic.get(idOf(callee)) ?? new Map();
@@ -295,6 +308,7 @@ interface ServiceOperations {
 export class Signals {
   readonly #byService = new Map<KnownService, ServiceOperations>();
   readonly #quota = new Quota(LIMITS.all);
+  readonly #formerCalls = new FormerCalls();
   /** How often a limit was reached. */
   overflows = 0;
 
@@ -346,6 +360,7 @@ export class Signals {
             party: service,
             operation,
             goodStart,
+            isFromStart: shift.onsetMs === signal.firstMs,
           });
         }
       }
@@ -354,9 +369,9 @@ export class Signals {
   }
 
   calls(): ReadonlyMap<KnownService, ReadonlySet<KnownService>> {
-    const calls = new Map<KnownService, Set<KnownService>>();
+    const calls = this.#formerCalls.calls();
     for (const [service, { operations }] of this.#byService) {
-      const callees = new Set<KnownService>();
+      const callees = calls.get(service) ?? new Set<KnownService>();
       for (const { signals } of operations.values()) {
         for (const { topic } of signals) callees.add(topic.callee ?? service);
       }
@@ -366,11 +381,11 @@ export class Signals {
     return calls;
   }
 
-  /** Each service's request rate according to its metrics. */
+  /** Each service's request rate according to the traces that arrive. */
   traffic(): ReadonlyMap<KnownService, number> {
     const rates = [...this.#byService].map(([service, { operations }]) => {
       const signals = [...operations.values()].flatMap((each) => each.signals);
-      const counted = signals.filter(({ topic }) => topic.measure === 'countedErrors');
+      const counted = signals.filter(({ topic }) => topic.measure === 'errors');
       return [service, counted.reduce((sum, { watch }) => sum + watch.perSecond, 0)] as const;
     });
     return new Map(rates);
@@ -378,14 +393,16 @@ export class Signals {
 
   expire(nowMs: UnixMs): void {
     for (const [service, entry] of this.#byService) {
-      for (const [name, { seenMs, size }] of entry.operations) {
+      for (const [name, { seenMs, size, signals }] of entry.operations) {
         if (nowMs - seenMs < IDLE_MS) continue;
+        this.#formerCalls.add(service, signals.flatMap(calleeOf), seenMs);
         entry.operations.delete(name);
         entry.size -= size;
         for (let left = size; left > 0; left -= 1) this.#quota.giveBack(service);
       }
       if (entry.size === 0) this.#byService.delete(service);
     }
+    this.#formerCalls.expire(nowMs);
   }
 
   #take(service: KnownService, entry: ServiceOperations, ofOperation: number): boolean {

@@ -32,6 +32,14 @@ export interface Case {
   readonly moments?: readonly Moment[];
   /** Where and when somebody noticed it. */
   readonly alert?: { readonly service: string; readonly atMs: number; readonly family: Family };
+  /** The answer of the one-line rule; missing: the data has no series to apply it to. */
+  readonly byRule?: string;
+  /** Whether a trigger should fire and did, and how many fired before the fault. */
+  readonly triggers?: {
+    readonly isDue: boolean;
+    readonly hasFired: boolean;
+    readonly early: number;
+  };
   /** Of decoding and taking in all its telemetry, history included. */
   readonly cpuMs: number;
   /** CPU time from the bodies of five seconds to the situation, where it was longest. */
@@ -47,7 +55,8 @@ export const cpuMs = (): number => {
 /** The situation with the onset given: the alert is a symptom, like that of a detector. */
 export const alerted = ({ situation, alert }: Pick<Case, 'situation' | 'alert'>): Situation => {
   if (alert === undefined) return situation;
-  const parties = [...situation.calls.keys(), ...situation.findings.map(({ at }) => at)];
+  const { calls, findings, rises = [] } = situation;
+  const parties = [...calls.keys(), ...[...findings, ...rises].map(({ at }) => at)];
   const symptom = {
     at: parties.find(({ name }) => name === alert.service) ?? {
       name: alert.service,
@@ -62,7 +71,7 @@ export const alerted = ({ situation, alert }: Pick<Case, 'situation' | 'alert'>)
     podUids: [],
     isFiring: true,
   };
-  return { ...situation, findings: [...situation.findings, symptom] };
+  return { ...situation, findings: [...findings, symptom] };
 };
 
 /** Distinct names: the first suspect of each disturbance, then their rivals. */

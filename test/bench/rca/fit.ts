@@ -8,8 +8,8 @@ import {
   type ByFeature,
   FEATURES,
   type Feature,
+  withoutRises,
 } from '../../../src/analysis/diagnosis/features.ts';
-import { probabilitiesOf } from '../../../src/theory/inference/choice.ts';
 
 /** The candidates of one moment, and which of them is the cause. */
 export interface Example {
@@ -27,22 +27,29 @@ const NAMES = Object.keys(FEATURES) as Feature[];
 const PENALTY = 0.02;
 const STEPS = 300;
 
-/** Makes an example. @param root the name of the cause; empty: there is no fault */
-export const exampleOf = (
-  candidates: readonly Candidate[],
+const asArray = (weights: ByFeature): number[] => NAMES.map((name) => weights[name]);
+
+/**
+ * Makes the examples of a moment: one with rises, by which suspects are ranked, and one without, by which a cause is named.
+ * @param root the name of the cause; empty: there is no fault
+ */
+export const examplesAt = (
+  all: readonly Candidate[],
   root: string,
   weight: number,
-): Example => {
-  const places = new Map(candidates.map(({ party }, at) => [party, at]));
-  return {
-    weight,
-    candidates: candidates.map(({ features, competitors, party }) => ({
-      values: NAMES.map((name) => features[name]),
-      rivals: competitors.map((each) => places.get(each.party)!),
-      isCause: party.name === root,
-    })),
-  };
-};
+): readonly Example[] =>
+  [true, false].map((hasRises) => {
+    const candidates = all.filter(({ findings }) => hasRises || findings.length > 0);
+    const places = new Map(candidates.map(({ party }, at) => [party, at]));
+    return {
+      weight: weight / 2,
+      candidates: candidates.map(({ features, competitors, rivals, party }) => ({
+        values: asArray(hasRises ? features : withoutRises(features)),
+        rivals: (hasRises ? rivals : competitors).map((each) => places.get(each.party)!),
+        isCause: party.name === root,
+      })),
+    };
+  });
 
 /** Each candidate is right or wrong with its own probability. Adds the gradient of that loss. @returns the loss */
 const addGradient = (
@@ -53,23 +60,24 @@ const addGradient = (
   const scores = candidates.map(({ values }) =>
     values.reduce((sum, value, at) => sum + value * weights[at]!, 0),
   );
+  const odds = scores.map(Math.exp);
   const byScore = scores.map(() => 0);
   let loss = 0;
   for (const [at, { rivals, isCause }] of candidates.entries()) {
-    const [own = 0, ...others] = probabilitiesOf([at, ...rivals].map((each) => scores[each]!));
-    const rest = Math.max(1 - own, 1e-12);
+    let others = 1;
+    for (const rival of rivals) others += odds[rival]!;
+    const all = others + odds[at]!;
+    const [own, rest] = [odds[at]! / all, others / all];
     loss -= Math.log(isCause ? own : rest);
     const pull = isCause ? -1 : own / rest;
     byScore[at]! += pull * rest;
-    for (const [place, rival] of rivals.entries()) byScore[rival]! -= pull * others[place]!;
+    for (const rival of rivals) byScore[rival]! -= (pull * odds[rival]!) / all;
   }
   for (const [at, { values }] of candidates.entries())
-    for (const [index, value] of values.entries())
-      gradient[index]! += weight * byScore[at]! * value;
+    for (let index = 0; index < values.length; index += 1)
+      gradient[index]! += weight * byScore[at]! * values[index]!;
   return weight * loss;
 };
-
-const asArray = (weights: ByFeature): number[] => NAMES.map((name) => weights[name]);
 
 /** The log loss of some weights: lower is better. */
 export const lossOf = (examples: readonly Example[], weights: ByFeature): number =>

@@ -6,12 +6,12 @@ import { type Candidate, candidatesOf } from '../../../src/analysis/diagnosis/ca
 import { disturbancesAmong, isDisturbed } from '../../../src/analysis/diagnosis/disturbances.ts';
 import { DOUBTS } from '../../../src/analysis/diagnosis/doubt.ts';
 import { DISCOUNTS } from '../../../src/analysis/diagnosis/explained.ts';
-import type { Feature } from '../../../src/analysis/diagnosis/features.ts';
+import type { ByFeature, Feature } from '../../../src/analysis/diagnosis/features.ts';
 import type { Situation } from '../../../src/analysis/diagnosis/situation.ts';
 import { WEIGHTS } from '../../../src/analysis/diagnosis/weights.ts';
 import type { Disturbance } from '../../../src/base/domain/disturbance.ts';
 import { alerted, type Case, isActedOn, isHarmful, namesOf } from './case.ts';
-import { type Example, exampleOf, fitWeights, lossOf } from './fit.ts';
+import { type Example, examplesAt, fitWeights, lossOf } from './fit.ts';
 
 /** No system counts for more incidents than this, so that the simulation does not outweigh the real ones. */
 const MOST_INCIDENTS = 24;
@@ -55,9 +55,9 @@ const prepare = (incident: Case, weight: number, leftOut: string): Prepared => {
   // The end counts for half.
   const share = taken.length === 0 ? 1 : 0.5;
   const examples = [
-    exampleOf(last.candidates, incident.root, share * weight),
-    ...taken.map(({ candidates, isHealthy }) =>
-      exampleOf(candidates, isHealthy ? '' : incident.root, (share * weight) / taken.length),
+    ...examplesAt(last.candidates, incident.root, share * weight),
+    ...taken.flatMap(({ candidates, isHealthy }) =>
+      examplesAt(candidates, isHealthy ? '' : incident.root, (share * weight) / taken.length),
     ),
   ];
   return { incident, last, moments, examples };
@@ -75,11 +75,33 @@ export const prepared = (
     ]),
   );
 
+/** Two sets of one application, such as `nezha-boutique` and `rcaeval-boutique`, are left out together. */
+const applicationOf = (name: string): string => name.slice(name.lastIndexOf('-') + 1);
+
 /** The examples of all systems but one. */
 export const examplesOf = (all: ReturnType<typeof prepared>, except = ''): readonly Example[] =>
   [...all].flatMap(([name, own]) =>
-    name === except ? [] : own.flatMap(({ examples }) => examples),
+    applicationOf(name) === applicationOf(except) ? [] : own.flatMap(({ examples }) => examples),
   );
+
+const fitted = new WeakMap<object, Map<string, ByFeature>>();
+
+/** Remembered, because a fit is slow and a system may be asked in several replays. */
+const weightsWithout = (
+  all: ReturnType<typeof prepared>,
+  system: string,
+  leftOut: string,
+): ByFeature => {
+  if ([...all.keys()].every((each) => applicationOf(each) === applicationOf(system)))
+    return WEIGHTS;
+  const [known, key] = [
+    fitted.get(all) ?? new Map<string, ByFeature>(),
+    `${applicationOf(system)} ${leftOut}`,
+  ];
+  const weights = known.get(key) ?? fitWeights(examplesOf(all, system), [leftOut as Feature]);
+  fitted.set(all, known.set(key, weights));
+  return weights;
+};
 
 /** How one incident was answered. */
 export interface Answer {
@@ -111,8 +133,7 @@ export const heldOut = (
 ): ReadonlyMap<string, readonly Answer[]> =>
   new Map(
     [...asked].map(([name, own]) => {
-      const weights =
-        all.size === 1 ? WEIGHTS : fitWeights(examplesOf(all, name), [leftOut as Feature]);
+      const weights = weightsWithout(all, name, leftOut);
       const model = { weights, doubts: without(DOUBTS, leftOut) };
       const answers = own.map(({ incident, last, moments, examples }): Answer => {
         const found = disturbancesAmong(last.candidates, model);

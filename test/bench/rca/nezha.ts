@@ -9,6 +9,7 @@ import { SPAN_KIND } from '../../../src/base/domain/telemetry.ts';
 import { median } from '../ingest/rows.ts';
 import { type Case, cpuMs, type Moment } from './case.ts';
 import { foldersWith, inFolder, jsonOf, rowsOf } from './files.ts';
+import { RuleOnItems } from './one-line-rule.ts';
 import { sampled } from './sampling.ts';
 import { gauge, type Item, line, type Sender, Stage, span } from './stage.ts';
 
@@ -126,10 +127,13 @@ export async function* nezhaCases(folder: string, sampling?: number): AsyncGener
       moments.push({ situation: situationOf(stage.engine.use, stage.nowMs), isHealthy: false });
     }
     await stage.until(endMs);
+    const rule = new RuleOnItems();
+    for (const item of all) rule.add(item);
     yield {
       id: basename(incident),
       root: label.service,
       moments,
+      byRule: rule.answer(Date.parse(`${label.inject_time}Z`)),
       kinds: KINDS[label.inject_type] ?? [],
       alert: { service: front, atMs: Date.parse(`${label.inject_time}Z`), family: 'failing' },
       ...stage.outcome(),

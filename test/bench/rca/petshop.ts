@@ -3,10 +3,10 @@
 // of requests, each edge one pair of spans. Six healthy hours come first; a set that has none borrows them.
 import { existsSync } from 'node:fs';
 import { relative } from 'node:path';
-import { SPAN_KIND } from '../../../src/base/domain/telemetry.ts';
 import { type Case, cpuMs } from './case.ts';
 import { foldersWith, jsonOf, rowsOf } from './files.ts';
-import { attributesOf, type Item, nano, type Sender, Stage, span } from './stage.ts';
+import { largestRise } from './one-line-rule.ts';
+import { attributesOf, callSpans, type Item, nano, type Sender, Stage } from './stage.ts';
 
 const ROW_MS = 300_000;
 const HEALTHY_ROWS = 72;
@@ -49,40 +49,25 @@ const exportsOf = (folder: string) => {
   };
   return rows.map((row) => ({
     timeMs: 1_000 * Number(row[0]),
+    p90: new Map(
+      nodes.map((node) => [
+        node,
+        Number.parseFloat(row[columns.get(`${node} latency p90`) ?? -1] ?? ''),
+      ]),
+    ),
     at: (atMs: number) => [...new Set(nodes.slice(1))].flatMap((node) => itemOf(row, node, atMs)),
   }));
 };
 
 const edgesOf = ([callees = [], ...rows]: readonly string[][], atMs: number): Item[] =>
-  rows
-    .flatMap((row) =>
+  callSpans(
+    rows.flatMap((row) =>
       callees
         .filter((_, at) => at > 0 && Number(row[at]) > 0)
-        .map((callee) => [row[0]!, callee] as const),
-    )
-    .flatMap(([caller, callee], index) => {
-      const both = {
-        traceId: `${atMs}${index}`.padStart(32, '0'),
-        name: callee,
-        startMs: atMs - 1,
-        endMs: atMs,
-      };
-      const [first, second] = ['1'.repeat(16), '2'.repeat(16)];
-      return [
-        span(senderOf(caller), {
-          ...both,
-          spanId: first,
-          parentSpanId: '',
-          kind: SPAN_KIND.client,
-        }),
-        span(senderOf(callee), {
-          ...both,
-          spanId: second,
-          parentSpanId: first,
-          kind: SPAN_KIND.server,
-        }),
-      ];
-    });
+        .map((callee) => [senderOf(row[0]!), senderOf(callee)] as const),
+    ),
+    atMs,
+  );
 
 const play = async (
   stage: Stage,
@@ -115,6 +100,15 @@ export async function* petshopCases(folder: string): AsyncGenerator<Case> {
       yield {
         id: relative(folder, incident),
         root: cause.node,
+        byRule: largestRise(
+          graph.map(([service = '']) => {
+            const p90 = (isAfter: boolean) =>
+              rows.flatMap((row) =>
+                row.timeMs > alertMs === isAfter ? (row.p90.get(service) ?? []) : [],
+              );
+            return { service, before: p90(false), after: p90(true) };
+          }),
+        ),
         alert: {
           service: target.node,
           atMs: alertMs,

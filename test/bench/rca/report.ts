@@ -36,6 +36,22 @@ const loudest = (incident: Case): string | undefined =>
     .findings.filter((each) => isSymptom(each) && each.call === undefined)
     .sort((a, b) => b.evidence - a.evidence || (b.excessMs ?? 0) - (a.excessMs ?? 0))[0]?.at.name;
 
+const triggerLines = (cases: readonly Case[]): readonly string[] => {
+  const all = cases.flatMap(({ triggers }) => triggers ?? []);
+  if (all.length === 0) return [];
+  const due = all.filter(({ isDue }) => isDue);
+  return [
+    line(
+      'a trigger fires, where one should',
+      shareOf(due, ({ hasFired }) => hasFired),
+    ),
+    line(
+      'a trigger fires before the fault',
+      shareOf(all, ({ early }) => early),
+    ),
+  ];
+};
+
 /** Describes how the incidents of one system were answered. @param goal for the share with the cause first */
 export const systemReport = (
   name: string,
@@ -95,6 +111,13 @@ export const systemReport = (
         'nothing seen',
         shareOf(answers, ({ found }) => found.length === 0),
       ),
+      line(
+        'baseline: the one-line rule',
+        cases.some(({ byRule }) => byRule !== undefined)
+          ? shareOf(cases, ({ byRule, root }) => byRule === root)
+          : 'not applied',
+      ),
+      ...triggerLines(cases),
       line(
         'baseline: the loudest service',
         shareOf(cases, (each) => loudest(each) === each.root),

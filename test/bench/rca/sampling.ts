@@ -6,8 +6,6 @@ import { tableLines } from '../ingest/rows.ts';
 import type { Answer } from './held-out.ts';
 import { type Item, requestMetric } from './stage.ts';
 
-/** The share of traces that is kept. */
-export const SAMPLING = 0.04;
 const FLUSH_MS = 15_000;
 
 interface SpanJson {
@@ -45,6 +43,7 @@ type Answers = ReadonlyMap<string, readonly Answer[]>;
 
 const COLUMNS: Readonly<Record<string, (answer: Answer) => unknown>> = {
   'cause first': ({ rank }) => rank === 1,
+  'one-line rule': ({ incident }) => incident.byRule === incident.root,
   'within three': ({ rank }) => rank <= 3,
   'named as sure': ({ isSure }) => isSure,
   'an innocent as sure': ({ innocent }) => innocent,
@@ -55,8 +54,8 @@ const COLUMNS: Readonly<Record<string, (answer: Answer) => unknown>> = {
 const nameOf = ({ incident }: Answer): string | undefined => incident.id.split(' ')[0];
 
 /** Compares the answers to the same incidents with all traces and with few. */
-export const samplingLines = (whole: Answers, few: Answers): readonly string[] => [
-  `what sampling costs: with all traces -> with ${100 * SAMPLING} % of them and request metrics`,
+export const samplingLines = (share: number, whole: Answers, few: Answers): readonly string[] => [
+  `what sampling costs: with all traces -> with ${Math.round(100 * share)} % of them and request metrics`,
   ...tableLines(
     ['', 'incidents', ...Object.keys(COLUMNS)],
     [...few].map(([name, after]) => {

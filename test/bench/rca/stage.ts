@@ -7,7 +7,7 @@ import { DETECTORS } from '../../../src/analysis/registry.ts';
 import type { Disturbance } from '../../../src/base/domain/disturbance.ts';
 import type { ContainerFacts } from '../../../src/base/domain/entity.ts';
 import { subjectKey } from '../../../src/base/domain/evidence.ts';
-import type { SignalKind } from '../../../src/base/domain/telemetry.ts';
+import { type SignalKind, SPAN_KIND } from '../../../src/base/domain/telemetry.ts';
 import { Ingest } from '../../../src/ingestion/otlp/ingest.ts';
 import { Normaliser } from '../../../src/ingestion/otlp/semantics/normalise.ts';
 import { type Case, cpuMs } from './case.ts';
@@ -68,6 +68,18 @@ export const span = ({ service, pod }: Sender, fields: SpanFields): Item => {
   return { service, pod, signal: 'traces', atMs: endMs, json };
 };
 
+/** Makes one pair of spans for each edge of a call graph. */
+export const callSpans = (edges: readonly (readonly [Sender, Sender])[], atMs: number): Item[] =>
+  edges.flatMap(([caller, callee], index) => {
+    const traceId = `${atMs}${index}`.padStart(32, '0');
+    const both = { traceId, name: callee.service, startMs: atMs - 1, endMs: atMs };
+    const [first, second] = ['1'.repeat(16), '2'.repeat(16)];
+    return [
+      span(caller, { ...both, spanId: first, parentSpanId: '', kind: SPAN_KIND.client }),
+      span(callee, { ...both, spanId: second, parentSpanId: first, kind: SPAN_KIND.server }),
+    ];
+  });
+
 /** Makes a log record. */
 export const line = (
   sender: Sender,
@@ -114,14 +126,16 @@ export const requestMetric = (
 ): Item => {
   const dataPoints = [false, true].map((isFailed) => {
     const all = requests.filter((each) => each.isFailed === isFailed).map(({ seconds }) => seconds);
-    const buckets = all.map((seconds) => BOUNDS.filter((bound) => bound < seconds).length);
+    const bucketCounts = [...BOUNDS, 0].map(() => 0);
+    for (const seconds of all)
+      bucketCounts[BOUNDS.findLastIndex((bound) => bound < seconds) + 1]! += 1;
     return {
       startTimeUnixNano: nano(fromMs),
       timeUnixNano: nano(atMs),
       count: all.length,
       sum: all.reduce((sum, seconds) => sum + seconds, 0),
       explicitBounds: BOUNDS,
-      bucketCounts: [...BOUNDS, 0].map((_, at) => buckets.filter((each) => each === at).length),
+      bucketCounts,
       attributes: attributesOf({ 'http.response.status_code': isFailed ? failureCode : '200' }),
     };
   });
@@ -172,6 +186,8 @@ export class Stage {
   #longestRoundMs = 0;
   /** What fires, by trigger and workload. */
   readonly firing = new Map<string, string>();
+  /** Sees every item that is added. */
+  onItem: ((item: Item) => void) | undefined;
   nowMs: number;
 
   constructor(startMs: number) {
@@ -233,6 +249,7 @@ export class Stage {
 
   /** Holds an item until its time has come. */
   add(item: Item): void {
+    this.onItem?.(item);
     const dueMs = Math.max(this.nowMs + EXPORT_MS, Math.ceil(item.atMs / EXPORT_MS) * EXPORT_MS);
     const items = this.#waiting.get(dueMs) ?? [];
     items.push(item);

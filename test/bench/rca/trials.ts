@@ -4,6 +4,7 @@
 import { disturbancesOf } from '../../../src/analysis/diagnosis/disturbances.ts';
 import { situationOf } from '../../../src/analysis/diagnosis/situation.ts';
 import { type Case, cpuMs, isActedOn, isHarmful, type Moment } from './case.ts';
+import { RuleOnItems } from './one-line-rule.ts';
 import { FAULTS, type Fault, placesOf, Shop, type ShopOptions } from './shop.ts';
 import { EXPORT_MS } from './stage.ts';
 
@@ -46,6 +47,8 @@ export const trial = async (
   const shop = new Shop(seed, { ...CONDITIONS[seed % CONDITIONS.length], ...changed });
   const { stage } = shop;
   stage.watch(TRIGGERS);
+  const rule = new RuleOnItems();
+  stage.onItem = (item) => rule.add(item);
   const service = shop.pick(placesOf(fault, shop));
   await shop.run(shop.random.between(100_000, 220_000));
   shop.rollOut(shop.pick(shop.services.filter((each) => each !== service)));
@@ -62,6 +65,7 @@ export const trial = async (
     isOfRollout: fault === 'rollout',
     onsetMs,
     moments,
+    byRule: rule.answer(onsetMs),
     id: `${seed} ${fault} ${service.fault?.share} ${service.fault?.delayMs.toFixed(0)} ms`,
     kinds: [FAULTS[fault]],
     ...stage.outcome(),

@@ -2,6 +2,7 @@
 // Situations made by hand: `web` calls `search` and `cart`, and `search` calls `index`.
 import { disturbancesOf } from '../../../../src/analysis/diagnosis/disturbances.ts';
 import type { Family, Finding } from '../../../../src/analysis/diagnosis/finding.ts';
+import type { Rise } from '../../../../src/analysis/diagnosis/rises.ts';
 import type { Situation } from '../../../../src/analysis/diagnosis/situation.ts';
 import { isSure, type Party } from '../../../../src/base/domain/disturbance.ts';
 
@@ -40,6 +41,19 @@ export const seen = (at: Party, family: Family, more: Partial<Finding> = {}): Fi
 export const traced = (at: Party, family: Family, more: Partial<Finding> = {}): Finding =>
   seen(at, family, { evidence: 48, perSecond: 5, goodStart: 0, ...more });
 
+/** A metric that has certainly risen by a factor. */
+export const rose = (
+  at: Party,
+  family: Family,
+  factor: number,
+  more: Partial<Rise> = {},
+): Rise => ({
+  ...seen(at, family, { evidence: 0 }),
+  height: Math.log(factor),
+  certainty: 0.95,
+  ...more,
+});
+
 /** A callee fails the calls of a caller without answering. */
 export const unanswered = (
   caller: Party,
@@ -63,7 +77,6 @@ export const situationWith = (
 ): Situation => ({
   nowMs: 120_000,
   findings,
-  traffic: new Map(),
   aliveMs: new Map(),
   changes: new Map(),
   calls: new Map([

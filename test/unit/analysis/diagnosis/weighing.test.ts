@@ -10,6 +10,7 @@ import {
   index,
   named,
   party,
+  rose,
   search,
   seen,
   situationWith,
@@ -181,15 +182,12 @@ describe('with metrics and logs alone', () => {
     [3, 'search'],
     [1_000, 'cart'],
   ])('and %i of 1,000 requests going to a callee that always fails, suspects %s', (count, name) => {
-    const findings = [
-      seen(web, 'failing', { isFiring: true }),
-      seen(search, 'failing', { isCounted: true, evidence: 12, perSecond: 100 }),
-      seen(cart, 'failing', { isCounted: true, evidence: 16, perSecond: count }),
+    const rises = [
+      rose(web, 'failing', 5, { perSecond: 100 + count }),
+      rose(search, 'failing', 10, { perSecond: 100 }),
+      rose(cart, 'failing', 100, { perSecond: count, certainty: count / (count + 30) }),
     ];
-    const traffic = new Map(
-      [web, search, cart].map((each) => [each, each === cart ? count : 1_000]),
-    );
-    const found = firstOf(findings, { traffic });
+    const found = firstOf([seen(web, 'failing', { isFiring: true })], { rises });
     expect([found?.suspects[0].party.name, found && isSure(found)]).toEqual([name, false]);
   });
 
@@ -289,6 +287,30 @@ describe('any findings on any graph', () => {
         }
         const roots = found.map(({ suspects }) => suspects[0].party.name);
         expect(new Set(roots).size).toBe(roots.length);
+      }),
+      { seed: 1, numRuns: 500 },
+    );
+  });
+
+  it('name no cause as sure because of rises, nor another kind of fault or more victims', () => {
+    const anyRise = fc
+      .tuple(
+        anyParty,
+        fc.constantFrom<Family>('slow', 'failing', 'cpu', 'network'),
+        fc.integer({ min: 2, max: 200 }),
+        fc.integer({ min: -300_000, max: 100_000 }),
+      )
+      .map(([at, family, factor, onsetMs]) => rose(at, family, factor, { onsetMs, perSecond: 5 }));
+    const sureIn = (situation: Situation): string[] =>
+      disturbancesOf(situation)
+        .filter(isSure)
+        .flatMap(({ suspects: [{ party, kind }], victims }) => [
+          `${party.name} ${kind}`,
+          ...victims.map((each) => `${party.name} harms ${each.party.name}`),
+        ]);
+    fc.assert(
+      fc.property(anySituation, fc.array(anyRise, { maxLength: 6 }), (situation, rises) => {
+        expect(sureIn(situation)).toEqual(expect.arrayContaining(sureIn({ ...situation, rises })));
       }),
       { seed: 1, numRuns: 500 },
     );

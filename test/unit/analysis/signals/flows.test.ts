@@ -9,7 +9,7 @@ import {
   type OpenTrace,
   OpenTraces,
 } from '../../../../src/analysis/signals/open-traces.ts';
-import { IDLE_MS, Services } from '../../../../src/analysis/signals/services.ts';
+import { IDLE_MS, type KnownService, Services } from '../../../../src/analysis/signals/services.ts';
 import { Signals } from '../../../../src/analysis/signals/signals.ts';
 import { podDelta } from '../../../fixtures/traces/cluster-objects.ts';
 
@@ -26,7 +26,7 @@ describe('the knowledge of flows', () => {
       for (let id = 0; id < MAX_HELD; id += 1)
         open
           .admit({ id: 1, traceWord: (at) => (at === 3 ? id : 0) }, 0)
-          ?.lines.push({ spanId, name: '' });
+          ?.lines.push({ spanId, name: '', service: {} as KnownService, timeMs: 0 });
     }
     const closed: OpenTrace[] = [];
     open.close(10_000, (trace) => closed.push(trace));

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 import { describe, expect, it, vi } from 'vitest';
 import type { TraceSpan } from '../../../../src/analysis/signals/held-spans.ts';
+import { Levels } from '../../../../src/analysis/signals/levels.ts';
 import { observeVisit } from '../../../../src/analysis/signals/observe-visit.ts';
 import type { KnownService } from '../../../../src/analysis/signals/services.ts';
 import { Operation } from '../../../../src/analysis/signals/signals.ts';
@@ -40,6 +41,7 @@ it.each([
   observeVisit(visits[0]!, {
     operation,
     witness,
+    levels: new Levels(),
     lines: new Map([[1, lines]]),
     peerOf: () => null,
   });
@@ -61,6 +63,7 @@ it('quotes a status code once if two spans of a request have it', () => {
   observeVisit(visitsOf<TraceSpan>([entry, inner])[0]!, {
     operation,
     witness,
+    levels: new Levels(),
     lines: new Map(),
     peerOf: () => null,
   });
@@ -88,6 +91,7 @@ describe('a request that fails', () => {
     const scene = {
       operation,
       witness: { timeMs: 0, podUid: null, traceId: null },
+      levels: new Levels(),
       lines: new Map(),
       peerOf: ({ peer }: TraceSpan) => [null, cache!, database!][peer]!,
     };
