@@ -29,6 +29,10 @@ export const isRequest = (kind: RequestKind): boolean => kind === 'work' || kind
 
 /** A caller that disconnects sooner has canceled, or got its response from another replica. */
 export const GAVE_UP_MS = 250;
+/** A call that ends without a response after this long has hung, even if its span reports no error. */
+export const WAITED_MS = 1_000;
+/** How Go, .NET, Python and Node.js report a call that the program itself ended. */
+const CANCELED = /cancel|AbortError|ABORT_ERR|operation was aborted(?! due)/i;
 
 /** One resource of a batch of spans. */
 export interface Sender {
@@ -187,6 +191,11 @@ export class Span implements SpanIds {
   /** Its status code, or else its own flag, reports an error. Unlike {@link isFailed}, it ignores a caller that gave up. */
   get hasErrorStatus(): boolean {
     return this.#rows.status[this.#row] === SPAN_STATUS.error;
+  }
+
+  /** Its error says that the program canceled the call. Slow. */
+  get isCanceled(): boolean {
+    return CANCELED.test(`${this.errorText()} ${this.exceptionText()}`);
   }
 
   /** May contain values, such as ids. */

@@ -111,6 +111,11 @@ export class ClusterAddresses {
     return owner ?? this.#workloadOf(service);
   }
 
+  /** The workload behind a canonical address or DNS name. @param home the caller's namespace; empty: unknown */
+  workloadOfHost(host: string, home: string): WorkloadRef | null {
+    return this.workloadAt(host) ?? this.workloadNamed(host, home);
+  }
+
   /** `name` is not parsed as a DNS name, which could lead into another namespace. */
   workloadOfService(namespace: string, name: string): WorkloadRef | null {
     return this.#workloadOf(this.#services.get(serviceKey({ namespace, name })));

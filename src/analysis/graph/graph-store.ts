@@ -20,6 +20,7 @@ import { Calls } from './calls.ts';
 import { ClusterAddresses } from './cluster-addresses.ts';
 import { EdgeStore } from './edge-store.ts';
 import { HistogramPool } from './histogram-pool.ts';
+import { canonicalHost } from './host-text.ts';
 import { NodeTable, OVERFLOW_NODE } from './node-table.ts';
 import { MAX_LINKS, Pairing } from './pairing.ts';
 import { PeerTable } from './peer-table.ts';
@@ -31,6 +32,7 @@ import { ServiceTable } from './service-table.ts';
 import { Settling } from './settling.ts';
 import { FLAG } from './span-flags.ts';
 import { BLOCK, SPAN_ROW_BYTES, SpanRing, WORD } from './span-ring.ts';
+import { UnansweredCalls } from './unanswered-calls.ts';
 
 /** How long after its arrival a span waits for its counterpart. */
 export const PAIRING_MS = 10_000;
@@ -91,6 +93,7 @@ export class GraphStore {
   readonly edges: EdgeStore;
   readonly pool: HistogramPool;
   readonly #requests: RequestSpans;
+  readonly #unanswered: UnansweredCalls | undefined;
   readonly #span: Span;
   readonly #options: TraceOptions;
   readonly #ring: SpanRing;
@@ -154,13 +157,16 @@ export class GraphStore {
     const ring = this.#ring;
     const calls = new Calls(ring, services, edges);
     this.#requests = new RequestSpans(ring, this.red, services, options.requests);
+    const unanswered = options.requests && new UnansweredCalls(ring, this.#peers, options.requests);
+    this.#unanswered = unanswered;
     const pairing = new Pairing(ring, calls, (child, parent) => {
       this.#requests.meet(child, parent);
+      unanswered?.meet(child, parent);
       if (this.callListener?.isActive) this.#requests.reportCall(child, parent, this.callListener);
     });
     this.#calls = calls;
     this.#pairing = pairing;
-    this.#settling = new Settling({ ring, nodes, peers: this.#peers, calls, pairing });
+    this.#settling = new Settling({ ring, nodes, peers: this.#peers, calls, pairing, unanswered });
   }
 
   get accepted(): number {
@@ -244,6 +250,11 @@ export class GraphStore {
     return this.#peers.workload(peer);
   }
 
+  /** The same for a host that a pod in the namespace `home` calls. */
+  workloadOfHost(host: string, home: string): WorkloadRef | null {
+    return this.#cluster.workloadOfHost(canonicalHost(host), home);
+  }
+
   /** The only workload behind a Kubernetes Service; `null`: none, or several. */
   workloadOfService(namespace: string, name: string): WorkloadRef | null {
     return this.#cluster.workloadOfService(namespace, name);
@@ -293,6 +304,7 @@ export class GraphStore {
     // A clock that is set back must not make spans wait longer.
     this.#nowMs = Math.max(this.#nowMs, nowMs);
     this.#calls.begin(this.#nowMs);
+    if (this.#unanswered) this.#unanswered.nowMs = nowMs;
     this.nodes.age(this.#nowMs);
   }
 
@@ -341,6 +353,7 @@ export class GraphStore {
     // In this order: whether a span has failed depends on its request kind.
     facts.flags = this.#requests.flagsOf(span, facts.service) | kind | flagsOf(span);
     facts.account = this.#requests.accountId(sender);
+    facts.flags |= this.#unanswered?.flagsOf(span, facts.account) ?? 0;
     facts.bucket = bucket + 1;
     facts.peer = this.#peers.peerOf(spans, row, this.#namespaceOfSender[sender]!, this.#nowMs);
     span.peerId = facts.peer;
@@ -349,6 +362,7 @@ export class GraphStore {
     this.#spans += 1;
     this.#pairing.arrive(spans, row, sequence, facts);
     this.#requests.count(span, sequence);
+    this.#unanswered?.noteServed(span, sequence, facts.parentHash);
     return sequence;
   }
 

@@ -3,6 +3,7 @@
 import type { Module } from '../core/module.ts';
 import { PodDirectory } from '../core/pod-directory.ts';
 import { RequestLedger } from '../requests/ledger.ts';
+import { takeClientMetrics } from './client-metrics.ts';
 import { GraphStore, type TraceLimits } from './graph-store.ts';
 import { traceMetricsText } from './prometheus-text.ts';
 import { readGraph } from './read-graph.ts';
@@ -10,15 +11,19 @@ import { readGraph } from './read-graph.ts';
 /** Deduplicates and pairs spans, and keeps the service graph and the totals of each operation. */
 export const graph: Module<{ readonly seed?: number; readonly traceLimits?: TraceLimits }> = {
   start: (use, { seed = 0, traceLimits }) => {
+    const [pods, ledger] = [use(PodDirectory), use(RequestLedger)];
     const store = new GraphStore({
       ...(traceLimits && { limits: traceLimits }),
       seed,
-      pods: use(PodDirectory),
-      requests: use(RequestLedger),
+      pods,
+      requests: ledger,
     });
     return {
       stores: [store],
       objects: (changes, services) => store.applyObjects(changes, services),
+      batch: ({ signal, metrics = [] }, nowMs) => {
+        if (signal === 'metrics') takeClientMetrics(metrics, { graph: store, ledger, pods }, nowMs);
+      },
       expire: (nowMs) => store.expire(nowMs),
       queries: {
         graph: (query) => {

@@ -154,8 +154,7 @@ export class PeerTable {
     const cluster = this.#cluster;
     if (peer.workloadEpoch === cluster.epoch) return peer.workload;
     const { address, host, home } = peer;
-    const found =
-      cluster.workloadAt(address) ?? cluster.workloadAt(host) ?? cluster.workloadNamed(host, home);
+    const found = cluster.workloadAt(address) ?? cluster.workloadOfHost(host, home);
     // Callers keep calling the address of a deleted pod.
     const isVacant = ADDRESS.test(host || address) && !cluster.has(address) && !cluster.has(host);
     peer.workload = found ?? (isVacant ? peer.workload : null);

@@ -102,7 +102,8 @@ export class RequestSpans {
     span.requestKind = kind;
     if (!isRequest(kind)) return 0;
     const failure = span.isFailed ? FLAG.requestFailed : 0;
-    return FLAG.request | failure | (kind === 'stream' ? FLAG.stream : 0);
+    const status = span.hasErrorStatus ? FLAG.errorStatus : 0;
+    return FLAG.request | failure | status | (kind === 'stream' ? FLAG.stream : 0);
   }
 
   /** Called when a child and its parent are both in the ring; one of them is the arriving span. */

@@ -13,6 +13,7 @@ import { MAX_DEPTH, type Pairing } from './pairing.ts';
 import { NO_PEER, type PeerTable } from './peer-table.ts';
 import { FLAG } from './span-flags.ts';
 import { type SpanRing, WORD } from './span-ring.ts';
+import type { UnansweredCalls } from './unanswered-calls.ts';
 
 export interface SettlingParts {
   readonly ring: SpanRing;
@@ -20,6 +21,7 @@ export interface SettlingParts {
   readonly peers: PeerTable;
   readonly calls: Calls;
   readonly pairing: Pairing;
+  readonly unanswered: UnansweredCalls | undefined;
 }
 
 export class Settling {
@@ -43,14 +45,15 @@ export class Settling {
   }
 
   #settleCaller(sequence: number, flags: number, isEarly: boolean): void {
-    const { ring, nodes, peers, calls } = this.#parts;
+    const { ring, nodes, peers, calls, unanswered } = this.#parts;
     const node = calls.nodeOf(sequence);
     const weight = ring.weight(sequence);
+    const isClient = (flags & FLAG.kind) === SPAN_KIND.client;
     if ((flags & FLAG.answered) !== 0) {
       nodes.notePairing(node, true, weight);
+      if (isClient) unanswered?.settle(sequence);
       return;
     }
-    const isClient = (flags & FLAG.kind) === SPAN_KIND.client;
     if (isClient && this.#isNested(sequence, flags)) {
       calls.counters.nested += 1;
       return;
@@ -68,6 +71,7 @@ export class Settling {
     }
     const isMessage = peerKind === PEER_KIND.messaging;
     if (!isMessage) nodes.notePairing(node, false, weight);
+    if (!isMessage && isClient) unanswered?.settle(sequence);
     const callee = peers.calleeNode(peer);
     if (callee < 0) {
       calls.counters.unpaired += 1;

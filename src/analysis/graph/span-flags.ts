@@ -39,4 +39,14 @@ export const FLAG = {
   unanswered: 1 << 20,
   /** The descendant with `request` is of the same service. */
   ownRequestBelow: 1 << 21,
+  /** A call that failed without a response from the callee, and was not canceled. */
+  lost: 1 << 22,
+  /** A call that was canceled, or shows neither an error nor a response. */
+  unconfirmed: 1 << 23,
+  /** A call that was counted as a failed request without a span of the callee. */
+  counted: 1 << 24,
+  /** A request that took far longer than its route ever did. */
+  overdue: 1 << 25,
+  /** A request that reports an error itself. */
+  errorStatus: 1 << 26,
 } as const;

@@ -218,6 +218,12 @@ export class SpanRing {
     return this.#hash(this.#words, at, this.#words, at + WORD.spanId);
   }
 
+  /** Hash of the id of a row's parent, for {@link firstChild}. */
+  parentHash(sequence: number): number {
+    const at = this.#at(sequence);
+    return this.#hash(this.#words, at, this.#words, at + WORD.parentId);
+  }
+
   /**
    * Finds the newest row that has the id and kind of a span of the batch and that `isSame` accepts. A row with the same
    * id and another kind becomes {@link twin}. @returns -1: none
@@ -446,13 +452,11 @@ export class SpanRing {
       const from = (sequence & mask) * WORDS;
       const at = this.#at(sequence);
       this.#words.set(before.subarray(from, from + WORDS), at);
-      const words = this.#words;
       if (!this.has(sequence, FLAG.isLink)) {
         this.#chain(OWN, this.ownHash(sequence), sequence, WORD.nextOwn);
       }
-      if ((words[at + WORD.parentId]! | words[at + WORD.parentId + 1]!) !== 0) {
-        const parent = this.#hash(words, at, words, at + WORD.parentId);
-        this.#chain(CHILDREN, parent, sequence, WORD.nextChild);
+      if (this.hasParentId(sequence)) {
+        this.#chain(CHILDREN, this.parentHash(sequence), sequence, WORD.nextChild);
       }
     }
   }

@@ -10,7 +10,7 @@ import { MetricView } from '../metrics/metric-view.ts';
 import { entitiesOfPods } from '../metrics/pod-entities.ts';
 import { RequestLedger } from '../requests/ledger.ts';
 import { measured, type QueriedPods } from './measured.ts';
-import { served } from './served.ts';
+import { failsCallers, served } from './served.ts';
 import { serviceTotals, workloadTotals } from './totals-by-name.ts';
 
 const podsIn = (
@@ -48,12 +48,12 @@ export const measures: Module = {
           kind: query.kind,
           ...measured(query, podsIn(pods, query), stores.metrics, coverage),
         }),
-        'request-minutes': ({ kind, workloadUid, podUids, nowMs }) => ({
-          kind,
-          minutes: coverage.isHeard(podUids, nowMs)
-            ? stores.requests.minutes(workloadUid, nowMs)
-            : null,
-        }),
+        'request-minutes': ({ kind, workloadUid, podUids, nowMs }) => {
+          const minutes = stores.requests.minutes(workloadUid, nowMs);
+          const isKnown =
+            coverage.isHeard(podUids, nowMs) || failsCallers(stores.requests, workloadUid, nowMs);
+          return { kind, minutes: isKnown ? minutes : null };
+        },
       },
     };
   },

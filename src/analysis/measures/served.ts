@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import type { AnalysisAnswer, AnalysisQuery } from '../../base/domain/analysis.ts';
+import type { UnixMs } from '../../base/domain/clock.ts';
 import type { HeardTime } from '../../base/domain/coverage.ts';
 import { type ObservedRate, rateOf, type ServedRequests } from '../../base/domain/measured.ts';
 import type { RequestTotals } from '../../base/domain/service-graph.ts';
+import { PodDirectory } from '../core/pod-directory.ts';
 import type { Use } from '../core/stores.ts';
 import { CoverageStore } from '../coverage/coverage-store.ts';
 import { GraphStore } from '../graph/graph-store.ts';
@@ -15,6 +17,7 @@ import type { Account } from '../requests/account.ts';
 import { RequestLedger } from '../requests/ledger.ts';
 import { observedRate } from '../requests/observed-rate.ts';
 import { servedBy } from '../requests/read-ledger.ts';
+import { MAX_AGE_MS } from '../requests/traffic/traffic.ts';
 import type { QueriedPods } from './measured.ts';
 import { sentBySpans, totalsOfRoute } from './totals-by-name.ts';
 
@@ -58,6 +61,34 @@ const ofRoute = (
   return { ...('perSecond' in totals ? workload : bySpans()), ...totals };
 };
 
+/** Whether calls have failed lately. Then a workload that sends no telemetry is known to be down. */
+export const failsCallers = (ledger: RequestLedger, workloadUid: string, nowMs: UnixMs): boolean =>
+  (ledger.callers.totals(workloadUid, nowMs - MAX_AGE_MS, nowMs + 1, nowMs)?.unanswered ?? 0) > 0;
+
+/** Adds the requests that only the callers of the pods' workload have reported as failed. */
+const withCallers = (
+  own: ServedRequests | null,
+  pods: readonly PodEntities[],
+  { fromMs, toMs }: MetricWindow,
+  use: Use,
+): ServedRequests | null => {
+  const [ledger, directory] = [use(RequestLedger), use(PodDirectory)];
+  const uid = pods
+    .map(({ podUid }) => directory.containersOf(podUid)[0]?.ref.workload?.uid)
+    .find(Boolean);
+  const all = ledger.callers.totals(uid ?? '', fromMs, toMs + 1, toMs);
+  if (uid === undefined || all === null || own?.errors === null) return own;
+  if (own === null && !failsCallers(ledger, uid, toMs)) return null;
+  // The totals include deleted pods, which `own` does not.
+  const requests = Math.max(
+    0,
+    Math.round((own?.requests ?? 0) + all.requests - all.served.requests),
+  );
+  const errors = Math.max(0, Math.round((own?.errors ?? 0) + all.errors - all.served.errors));
+  const base = own ?? { ...NO_REQUESTS, ...rateOf(0, 0, toMs - fromMs) };
+  return { ...base, requests: Math.max(requests, errors), errors };
+};
+
 /** The `served` query: the requests that some pods served or sent, with and without the excluded pod. */
 export const served = (
   query: AnalysisQuery<'served'>,
@@ -95,7 +126,9 @@ export const served = (
     if (totals === null && observedRate(accounts, window, heard).perSecond) return null;
     return { ...(totals ?? NO_REQUESTS), ...rate };
   };
-  const all = read(selected);
+  const own = read(selected);
+  const all =
+    query.withCallers && route === undefined ? withCallers(own, selected, window, use) : own;
   if (all === null || rest === null) return { all, others: null };
   // The only pod is excluded, so everything is zero.
   const nothing = { ...NO_REQUESTS, observedMs: toMs - fromMs, perSecond: 0 };

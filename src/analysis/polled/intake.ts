@@ -14,6 +14,7 @@ import type { Use } from '../core/stores.ts';
 import { GraphStore } from '../graph/graph-store.ts';
 import { CounterFaults } from '../metrics/counter-faults.ts';
 import { REQUEST_METRICS } from '../requests/definition.ts';
+import { countForCallees } from './callee-counts.ts';
 import { MeasuredCalls } from './measured-calls.ts';
 import { PolledStore } from './polled-store.ts';
 import { sharesOfPods } from './service-requests.ts';
@@ -53,6 +54,11 @@ export class PolledIntake {
     const byKind = Object.groupBy(metrics, kindOf);
     for (const point of byKind.fault ?? []) this.#noteFault(point, nowMs);
     this.#calls.take(byKind.call ?? [], nowMs);
+    countForCallees(
+      metrics.filter((each) => kindOf(each) !== 'ofPod'),
+      this.#use,
+      nowMs,
+    );
     const shares = sharesOfPods(byKind.ofService ?? [], this.#use, nowMs);
     const own = (byKind.ofPod ?? []).filter(({ series }) =>
       isNeeded(series.claim, series.quantity),

@@ -69,6 +69,10 @@ export class Account implements ServingPod {
   /** When a span last arrived later than {@link MAX_DELAY_MS}. */
   lateMs: UnixMs = Number.NEGATIVE_INFINITY;
   readonly sources = new Map<RequestFamily, RequestSources>();
+  /** Uids of the workloads from which the pod has got a response. */
+  readonly reached = new Set<string>();
+  /** Some of its client spans show their response. */
+  readsResponses = false;
   readonly #readers: RequestConsumers;
   /** State of the current batch. */
   #nowMs: UnixMs = 0;

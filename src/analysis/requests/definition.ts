@@ -7,7 +7,13 @@ import { SPAN_KIND, SPAN_TRAIT } from '../../base/domain/telemetry.ts';
 import { GAVE_UP_MS, isRequest, type RequestKind, type Span } from '../core/span.ts';
 import { servesPath } from './probe.ts';
 import type { Route } from './routes.ts';
-import { CLIENT_CLOSED, grpcStatusOf, isServerError, responseCode } from './status-codes.ts';
+import {
+  CLIENT_CLOSED,
+  grpcStatusOf,
+  isGatewayError,
+  isServerError,
+  responseCode,
+} from './status-codes.ts';
 
 /** `abandoned`: the caller left first. `unknown`: nothing in the series could report a failure. */
 export type RequestOutcome = 'success' | 'failure' | 'abandoned' | 'unknown';
@@ -100,11 +106,26 @@ export const learnRoute = (span: Span, kind: RequestKind, route: Route | null): 
   return route.isHeld ? 'stream' : 'work';
 };
 
+const codeOf = (attributes: ReadonlyMap<string, string>): number => {
+  const grpc = attributes.get('rpc.status_code');
+  const http = Number(attributes.get('http.response.status_code')) || 0;
+  return responseCode(http, grpc === undefined ? -1 : grpcStatusOf(grpc));
+};
+
+/** Who ended the calls of a series without a response from the callee; `null`: they got one. */
+export const noResponseOf = (
+  attributes: ReadonlyMap<string, string>,
+): 'proxy' | 'caller' | null => {
+  const code = codeOf(attributes);
+  if (isGatewayError(code)) return 'proxy';
+  const outcome = outcomeOf(attributes);
+  return outcome === 'abandoned' || (code === 0 && outcome === 'failure') ? 'caller' : null;
+};
+
 /** The outcome of a series' requests, as their server sees it. */
 export const outcomeOf = (attributes: ReadonlyMap<string, string>): RequestOutcome => {
   const http = attributes.get('http.response.status_code');
-  const grpc = attributes.get('rpc.status_code');
-  const code = responseCode(Number(http) || 0, grpc === undefined ? -1 : grpcStatusOf(grpc));
+  const code = codeOf(attributes);
   if (isServerError(code)) return 'failure';
   // Envoy reports 0 and Micrometer UNKNOWN when the connection ended before the response.
   if (code === CLIENT_CLOSED || http === '0' || http === 'UNKNOWN') return 'abandoned';

@@ -12,6 +12,7 @@ import type { MetricPoint, MetricSeries } from '../../base/domain/metrics.ts';
 import type { PodChange, PodDirectory } from '../core/pod-directory.ts';
 import type { RequestKind } from '../core/span.ts';
 import { Account, AccountGroup, type RequestConsumers, type RequestFamily } from './account.ts';
+import { Callers } from './callers.ts';
 import { countExport } from './count-export.ts';
 import {
   type Histogram,
@@ -39,11 +40,13 @@ const NO_REQUESTS: MeasuredRequests = {
   route: '',
 };
 
-type Pods = Pick<PodDirectory, 'podUid' | 'containersOf'>;
+type Pods = Pick<PodDirectory, 'podUid' | 'podsOf' | 'containersOf'>;
 
 const groupKey = ({ ref }: ContainerFacts): string => ref.workload?.uid ?? ref.pod.uid;
 
 export class RequestLedger {
+  /** The requests that got no response, which their pods may never report. */
+  readonly callers: Callers;
   readonly #pods: Pods;
   readonly #readers: RequestConsumers;
   readonly #accounts = new Map<string, Account>();
@@ -61,6 +64,7 @@ export class RequestLedger {
   constructor(pods: Pods, readers: RequestConsumers) {
     this.#pods = pods;
     this.#readers = readers;
+    this.callers = new Callers(pods, this.#groups);
   }
 
   apply(delta: PodChange): void {
@@ -155,9 +159,13 @@ export class RequestLedger {
     return group === undefined ? 0 : measuredPerSecond(group, nowMs);
   }
 
-  /** A workload's requests and errors by minute, as far as they have been reported. */
+  /** A workload's requests and errors by minute, as far as its pods and its callers have reported them. */
   minutes(workloadUid: string, nowMs: UnixMs): readonly RequestMinute[] {
-    return requestMinutes([...(this.#groups.get(workloadUid)?.accounts ?? [])], nowMs);
+    return requestMinutes(
+      [...(this.#groups.get(workloadUid)?.accounts ?? [])],
+      (fromMs, toMs) => this.callers.totals(workloadUid, fromMs, toMs, nowMs),
+      nowMs,
+    );
   }
 
   /** Counts the request histograms of a batch of metrics. */
@@ -194,6 +202,7 @@ export class RequestLedger {
   /** Compares sources and removes the accounts of deleted pods. Call it about once a second. */
   expire(nowMs: UnixMs): void {
     this.#nowMs = nowMs;
+    this.callers.expire(nowMs);
     for (const account of this.#comparing) this.#compare(account, nowMs);
     for (const account of this.#gone) {
       if (Math.abs(nowMs - (account.goneMs ?? 0)) < KEPT_MS / 2) break;

@@ -122,14 +122,19 @@ export const measuredPerSecond = ({ accounts }: AccountGroup, nowMs: UnixMs): nu
       return sum + (1_000 * store.sum(toMs - lengthMs, toMs).requests) / lengthMs;
     }, 0);
 
+/** The source in use of each pod's requests, and of its messages. */
+export const countingStores = (
+  accounts: readonly Account[],
+  nowMs: UnixMs,
+): readonly RequestCounts[] =>
+  accounts.flatMap(({ sources }) => [...sources.values()].map((each) => each.counting(nowMs)));
+
 /** The requests that some pods served in a time range; `null`: no source reported on it. */
 export const servedBy = (
   accounts: readonly Account[],
   { fromMs, toMs }: { readonly fromMs: UnixMs; readonly toMs: UnixMs },
 ): RequestTotals | null => {
-  const stores = accounts.flatMap(({ sources }) =>
-    [...sources.values()].map((each) => each.counting(toMs)),
-  );
+  const stores = countingStores(accounts, toMs);
   const sum = noCounts();
   for (const store of stores) store.sum(fromMs, toMs + 1, sum);
   if (sum.reports === 0) return null;

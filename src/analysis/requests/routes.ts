@@ -13,7 +13,7 @@ const WRITE = /^(?:POST|PUT|PATCH|DELETE)(?: |$)/;
  * Thresholds for a long request. Long polls are reads and usually time out after 20 s or more. A shorter request, or a
  * write that ends within a minute, is slow work unless its route is named like a stream.
  */
-const LONG_MS = { named: 2_000, read: 18_000, write: 60_000 } as const;
+export const LONG_MS = { named: 2_000, read: 18_000, write: 60_000 } as const;
 /** A request is brief if it is below both this and a quarter of the long threshold. */
 const BRIEF_MS = 2_500;
 /** How many requests prove a route ordinary: brief ones, or more that are merely not long. */
@@ -50,6 +50,11 @@ export class Route {
     this.#isNamedLikeStream = STREAM_NAME.test(name);
     this.#longMs = this.#isNamedLikeStream ? LONG_MS.named : longMsOf(name);
     this.#workload = workload;
+  }
+
+  /** It has proven that its requests are brief. */
+  get isQuick(): boolean {
+    return this.#isOrdinary && this.#brief >= 0.9 * this.total;
   }
 
   /** Records requests that did not fail. @param method the HTTP method, if it is not part of the name */

@@ -47,5 +47,8 @@ export const responseCode = (http: number, grpc: number): number =>
 /** A client's mistake is not a server error. */
 export const isServerError = (code: number): boolean => code >= 500;
 
+/** What a proxy or a gRPC client reports in place of a response that did not come. */
+export const isGatewayError = (code: number): boolean => code >= 502 && code <= 504;
+
 /** For the caller, a call also fails when the server times it out or throttles it. */
 export const isFailedCall = (code: number): boolean => code >= 500 || code === 408 || code === 429;

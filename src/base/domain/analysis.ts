@@ -146,6 +146,8 @@ export interface Queries {
       readonly route?: string;
       /** Instead those that they sent to the node of this name. */
       readonly to?: string;
+      /** The pods are a whole workload, and `all` includes the failures that only its callers report. */
+      readonly withCallers?: true;
     };
     readonly answer: {
       readonly all: ServedRequests | null;
@@ -153,7 +155,7 @@ export interface Queries {
       readonly others: ServedRequests | null;
     };
   };
-  /** The requests of a workload in this minute and the four before it. `null`: its pods send no telemetry. */
+  /** The requests of a workload in this minute and the four before it. `null`: no telemetry shows them. */
   readonly 'request-minutes': {
     readonly asks: {
       readonly workloadUid: string;

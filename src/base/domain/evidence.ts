@@ -70,6 +70,13 @@ export interface Evidence {
 export const hasCleared = ({ firing, classification, measures }: Evidence): boolean =>
   !firing && classification !== 'unknown' && (measures['confirmations'] ?? 0) === 0;
 
+/** The class of a symptom that only the callers of a workload report. */
+export const UNANSWERED = 'unanswered';
+
+/** Such evidence never leads to an action: the fault may as well be in the callers, or in the network. */
+export const isReportedByCallers = ({ classification }: Evidence): boolean =>
+  classification === UNANSWERED;
+
 /** Names what evidence is about in maps: newer evidence of a trigger replaces the older with the same key. */
 export const subjectKey = ({ subject, symptom }: Evidence): string =>
   symptom === undefined || subject.workload === null

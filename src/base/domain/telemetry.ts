@@ -90,6 +90,10 @@ export const SPAN_TRAIT = {
   unanswered: 32,
   /** A client span that did not fail, but got an error code: HTTP 404, gRPC NOT_FOUND. */
   rejected: 64,
+  /** A client span that failed before any response, or with the code of a proxy that got none: HTTP 502, 503, 504. */
+  lost: 128,
+  /** A client span without an error that shows no response either: it has no status code, or was canceled. */
+  unconfirmed: 256,
 } as const;
 
 /** Who sent spans: one for each resource of a request. */
@@ -135,7 +139,7 @@ export interface SpanRows {
    */
   readonly status: Uint8Array;
   /** Bits of {@link SPAN_TRAIT}. */
-  readonly traits: Uint8Array;
+  readonly traits: Uint16Array;
   /** Row in {@link senders}. */
   readonly sender: Uint32Array;
   readonly senders: readonly SpanSender[];

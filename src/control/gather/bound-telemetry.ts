@@ -17,6 +17,8 @@ export interface QueriedWorkload {
   readonly podUids: readonly string[];
   /** The pod that an action replaces; `null`: none. */
   readonly besides: string | null;
+  /** Counts what callers report too. A gate does not: it would let an action on a silent workload pass. */
+  readonly withCallers?: true;
 }
 
 interface Ports {
@@ -59,7 +61,7 @@ const queryMetric = async (
 const readOne = async (
   ports: Ports,
   { kind, resourceName, metric, requests }: Binding,
-  { namespace, podUids, besides }: QueriedWorkload,
+  { namespace, ...pods }: QueriedWorkload,
 ): Promise<Fact<Measured>> => {
   const untilMs = ports.clock.wallMs();
   const window = (metric ?? requests)?.window;
@@ -68,7 +70,8 @@ const readOne = async (
     kind === undefined || resourceName === undefined
       ? {}
       : { workload: { namespace, kind, name: resourceName } };
-  const range = { podUids, ...other, besides, sinceMs, untilMs };
+  const { besides } = pods;
+  const range = { ...pods, ...other, sinceMs, untilMs };
   try {
     const { all, others } =
       metric === undefined

@@ -19,7 +19,7 @@ import { textAt } from '../../kubernetes/objects/raw-json.ts';
 import { boundBy, isTemporal, neededFor } from '../safety/evaluate-invariants.ts';
 import type { InvariantInputs } from '../safety/gathered-facts.ts';
 import { readBound } from './bound-objects.ts';
-import { readTelemetry } from './bound-telemetry.ts';
+import { type QueriedWorkload, readTelemetry } from './bound-telemetry.ts';
 import type { OwnedFacts } from './population.ts';
 import { mapFact, type ReadPorts, readList } from './reads.ts';
 
@@ -79,16 +79,16 @@ const failedQuery = (error: unknown) =>
     `the requests of the workload: ${error instanceof Error ? error.message : 'telemetry is unavailable'}`,
   );
 
-/** Queries the recent requests of some pods: of all of them, and of all but one. */
+/** Queries the recent requests of some pods: of all of them, and of all but the one that `besides` names. */
 export const readRequests = async (
   { analysis, clock }: Pick<InvariantPorts, 'analysis' | 'clock'>,
-  podUids: readonly string[],
-  besides: string | null = null,
+  pods: Omit<QueriedWorkload, 'namespace'>,
 ): Promise<Fact<RequestFacts>> => {
+  const { besides } = pods;
   const nowMs = clock.wallMs();
   const range = { sinceMs: nowMs - SERVED_MS, untilMs: nowMs };
   try {
-    const { all, others } = await analysis.query({ kind: 'served', podUids, besides, ...range });
+    const { all, others } = await analysis.query({ kind: 'served', ...pods, ...range });
     if (all === null) return NO_REQUEST_TELEMETRY;
     const rest = others === null || besides === null ? null : { besides, served: others };
     return known({ all, others: rest }, nowMs, 'telemetry');
@@ -154,7 +154,9 @@ export const gatherInvariantInputs = async (
   const owned = needed.has('requests') ? await target.owned : NOT_ASKED;
   const uids = owned.kind === 'unknown' ? [] : owned.value.map(({ facts }) => facts.uid);
   const requests =
-    owned.kind === 'unknown' ? owned : await readRequests(ports, uids, target.podUid);
+    owned.kind === 'unknown'
+      ? owned
+      : await readRequests(ports, { podUids: uids, besides: target.podUid });
   const bindings = boundBy(specs);
   const objects = await readBound(ports, namespace, bindings);
   const asked = { namespace, podUids: uids, besides: target.podUid };

@@ -180,8 +180,9 @@ export class InvariantStatuses {
       const { uid } = workload.ref;
       const pods = state.podsOf(uid).map(({ facts }) => facts);
       const podUids = pods.map((each) => each.uid);
+      const all = { podUids, besides: null, withCallers: true } as const;
       const requests = needed.has('requests')
-        ? await this.#requests.get(uid, REQUESTS_MS, () => readRequests(this.#ports, podUids))
+        ? await this.#requests.get(uid, REQUESTS_MS, () => readRequests(this.#ports, all))
         : NOT_ASKED;
       const requestMinutes = needed.has('requestMinutes')
         ? await this.#minutes.get(uid, REQUESTS_MS, () =>
@@ -189,7 +190,7 @@ export class InvariantStatuses {
           )
         : undefined;
       const telemetry = await this.#telemetry.get(`${uid} ${queryKey}`, REQUESTS_MS, () =>
-        readTelemetry(this.#ports, bindings, { namespace, podUids, besides: null }),
+        readTelemetry(this.#ports, bindings, { namespace, ...all }),
       );
       const now = { pods, desiredReplicas: workload.desiredReplicas, isPresent: true };
       const seen = known(workload, nowMs, 'watch');

@@ -126,7 +126,8 @@ export class Traffic {
     if (nowMs - endMs > MAX_AGE_MS) return;
     const slice = this.#served.open(nowMs);
     const part = slice.part(pod.templateHash);
-    const { errors = 0, requests = 0, samples = 0 } = by;
+    const { requests = 0, samples = 0 } = by;
+    const errors = Math.max(by.errors ?? 0, -part.errors);
     const calls = Math.max(requests, -part.calls);
     slice.note(pod.ref.pod.uid, endMs, endMs, { calls, errors, totalMs: 0 });
     part.errors += errors;

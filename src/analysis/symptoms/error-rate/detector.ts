@@ -2,6 +2,7 @@
 
 import { z } from 'zod';
 import type { UnixMs } from '../../../base/domain/clock.ts';
+import { UNANSWERED } from '../../../base/domain/evidence.ts';
 import { percent } from '../../../base/domain/format.ts';
 import type { RecordedFault } from '../../../base/domain/open-fault.ts';
 import { SeasonalBaseline } from '../../../theory/series/seasonal-baseline.ts';
@@ -19,9 +20,7 @@ import { Excess, WORSE } from '../excess.ts';
 import { Backfill } from '../history.ts';
 import { shareFalls } from '../rechecks.ts';
 import { NO_REQUESTS, SliceReader } from '../slice-reader.ts';
-
-/** Caps the baseline, so that an outage that began before the operator started does not become normal. */
-const MAX_BASELINE = 0.05;
+import { MAX_BASELINE, respondsAgain, UnansweredRequests } from './unanswered.ts';
 
 class ErrorWatch implements Watch {
   readonly #reader = new SliceReader();
@@ -29,12 +28,14 @@ class ErrorWatch implements Watch {
   readonly #baseline = new SeasonalBaseline();
   readonly #backfill = new Backfill();
   readonly #excess = new Excess();
+  readonly #unanswered: UnansweredRequests;
   readonly #increase: number;
   /** An alarm that has ended shows that the workload is fine, even without a baseline. */
   #hasFired = false;
 
   constructor(increase: number) {
     this.#increase = increase;
+    this.#unanswered = new UnansweredRequests(increase);
   }
 
   get #limit(): number {
@@ -49,11 +50,21 @@ class ErrorWatch implements Watch {
     this.#baseline.restore(baselineSchema.parse(saved));
   }
 
-  recheck({ measures }: RecordedFault): Recheck | null {
+  recheck({ classification, key, measures }: RecordedFault): Recheck | null {
+    if (classification === UNANSWERED) return respondsAgain(key, measures['limitShare'] ?? 0);
     return shareFalls({ share: measures['errorShare'], limit: measures['limitShare'] ?? 0 });
   }
 
+  /** The pods' own errors come first. Callers report later, and must not delay the end of a fault that the pods show. */
   look(view: WorkloadView, nowMs: UnixMs): Finding {
+    const own = this.#lookAtPods(view, nowMs);
+    if (own.state === 'firing') this.#unanswered.restart(nowMs);
+    const unanswered = this.#unanswered.look(view, own.seen !== undefined, nowMs);
+    this.#hasFired ||= unanswered !== null;
+    return unanswered ?? own;
+  }
+
+  #lookAtPods(view: WorkloadView, nowMs: UnixMs): Finding {
     this.#backfill.offer(view, nowMs, [this.#baseline, 'errorShare']);
     const excess = this.#excess;
     const slices = view.use(TrafficStore).served(view.workload, nowMs);

@@ -11,7 +11,12 @@ import {
   isSure,
 } from '../../../base/domain/disturbance.ts';
 import type { WorkloadRef } from '../../../base/domain/entity.ts';
-import { beganAtMs, type Evidence, subjectKey } from '../../../base/domain/evidence.ts';
+import {
+  beganAtMs,
+  type Evidence,
+  isReportedByCallers,
+  subjectKey,
+} from '../../../base/domain/evidence.ts';
 import { isOfProgram, type Outage } from '../../../base/domain/outage.ts';
 import { symptomUidOf } from '../../incidents/new-incident.ts';
 import { occurredAtMs, openedAtMs } from '../../incidents/occurrences.ts';
@@ -51,6 +56,12 @@ export interface FaultCase {
 export const workloadUidOf = ({ symptoms }: Pick<FaultCase, 'symptoms'>): string =>
   subjectKey(symptoms[0]);
 
+/** Returns whether the workload that a case is about shows no symptom in its own telemetry. */
+export const isOnlyReportedByCallers = (found: Pick<FaultCase, 'symptoms'>): boolean =>
+  found.symptoms.every(
+    (each) => subjectKey(each) !== workloadUidOf(found) || isReportedByCallers(each),
+  );
+
 /** Returns whether a case is a concurrency finding, which needs no root cause analysis. */
 export const isFinding = ({ symptoms: [first] }: Pick<FaultCase, 'symptoms'>): boolean =>
   isConcurrencyDetector(first.detector);
@@ -85,6 +96,32 @@ export const ownsIncident = (found: FaultCase): boolean =>
 /** Returns when an Incident was closed, or Infinity if it is open. */
 export const closedAtMs = ({ status }: Incident | Violation): UnixMs =>
   status?.closedAt === undefined ? Number.POSITIVE_INFINITY : Date.parse(status.closedAt);
+
+/**
+ * When a caller cannot reach anything, every workload that it calls looks as if it did not respond. So a symptom that
+ * only callers report, and that no diagnosis explains, yields to any other that began with it in its namespace.
+ */
+const withoutEchoes = (
+  firing: readonly Evidence[],
+  disturbances: readonly Disturbance[],
+): readonly Evidence[] => {
+  const { true: doubtful = [], false: kept = [] } = Object.groupBy(firing, (each) =>
+    String(
+      isReportedByCallers(each) &&
+        disturbanceOf(disturbances, subjectKey(each), beganAtMs(each)) === null,
+    ),
+  );
+  for (const each of doubtful.toSorted((a, b) => beganAtMs(a) - beganAtMs(b))) {
+    const isEcho = kept.some(
+      (other) =>
+        other.subject.pod.namespace === each.subject.pod.namespace &&
+        subjectKey(other) !== subjectKey(each) &&
+        Math.abs(beganAtMs(other) - beganAtMs(each)) <= RECOVERY_LAG_MS,
+    );
+    if (!isEcho) kept.push(each);
+  }
+  return kept;
+};
 
 const grouped = (
   firing: readonly Evidence[],
@@ -131,21 +168,23 @@ const isAboutKills = ({ spec, status }: Incident): boolean =>
     ['Crash', 'Memory'].includes(status?.diagnosis?.cause?.kind ?? ''));
 
 /**
- * Where the root cause has no symptom, nothing can be done at any of its victims. So the first of them that has an
- * Incident about this cause keeps it, even if a nearer one shows the fault later.
+ * Where the root cause has no symptom of its own, nothing can be done there or at any of its victims. So the first of
+ * them that has an Incident about this cause keeps it, even if a nearer one shows the fault later.
  */
 const withOwnerFirst = (
   found: Omit<FaultCase, 'incident'>,
   about: (workload: WorkloadRef | null) => readonly Incident[],
 ): Omit<FaultCase, 'incident'> => {
   const { disturbance, symptoms } = found;
-  if (disturbance === null || isRootOf(disturbance, workloadUidOf(found))) return found;
+  if (disturbance === null) return found;
+  const isByCallers = isOnlyReportedByCallers(found);
+  if (isRootOf(disturbance, workloadUidOf(found)) && !isByCallers) return found;
   const isAboutCause = (each: Incident): boolean =>
     isUnresolved(each) &&
     each.spec.since !== undefined &&
     each.status?.foldedInto === undefined &&
     each.metadata.namespace === symptoms[0].subject.pod.namespace &&
-    each.status?.diagnosis?.cause?.name === disturbance.suspects[0].party.name;
+    (isByCallers || each.status?.diagnosis?.cause?.name === disturbance.suspects[0].party.name);
   const owner = symptoms.find(({ subject }) => about(subject.workload).some(isAboutCause));
   return owner === undefined
     ? found
@@ -183,10 +222,8 @@ export const casesOf = (
         (firingByWorkload.get(uid) ?? []).every(isOutage),
       ),
   );
-  const ofTelemetry = grouped(
-    firing.filter((each) => !isOutage(each)),
-    disturbances,
-  );
+  const symptomatic = firing.filter((each) => !isOutage(each));
+  const ofTelemetry = grouped(withoutEchoes(symptomatic, disturbances), disturbances);
   return withOutages(ofTelemetry, firing, about).map((group) => {
     const found = withOwnerFirst(group, about);
     const { disturbance, symptoms } = found;

@@ -5,7 +5,7 @@ import type { HealingAction } from '../../../api/healing-action.ts';
 import { type HealingPolicy, MODES } from '../../../api/healing-policy.ts';
 import { blockingWorkloads, type Deadlock, MAX_TOGETHER } from '../../../base/domain/deadlock.ts';
 import { visibleIn } from '../../../base/domain/disturbance.ts';
-import { type Evidence, subjectKey } from '../../../base/domain/evidence.ts';
+import { type Evidence, isReportedByCallers, subjectKey } from '../../../base/domain/evidence.ts';
 import { type Diagnosis, diagnosisOf, type Plan } from '../../../base/domain/healing.ts';
 import type { WatchedPolicy } from '../../../kubernetes/cache/targets.ts';
 import { isOpen, summarise } from '../../../kubernetes/objects/healing-action.ts';
@@ -75,7 +75,10 @@ export class Proposals {
     const isDue = isAtCause(found) && !actions.some(isOpen);
     const offers = this.#acting(symptoms, policies).map((policy): Offer => {
       if (!isDue) return { policy, plans: [] };
-      const own = symptoms.filter(({ trigger }) => trigger.policyUid === policy.metadata.uid);
+      const own = symptoms.filter(
+        (each) => each.trigger.policyUid === policy.metadata.uid && !isReportedByCallers(each),
+      );
+      if (own.length === 0) return { policy, plans: [] };
       const input = {
         nowMs: clock.wallMs(),
         policy,

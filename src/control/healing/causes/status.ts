@@ -41,7 +41,13 @@ import {
 import { type IncidentReport, MAX_MESSAGE, mergedInto, refused } from '../../incidents/status.ts';
 import { withoutSubject } from '../../incidents/text/diagnosis.ts';
 import type { AdviceFacts } from './advice.ts';
-import { type FaultCase, isFinding, symptomsIn, workloadUidOf } from './cases.ts';
+import {
+  type FaultCase,
+  isFinding,
+  isOnlyReportedByCallers,
+  symptomsIn,
+  workloadUidOf,
+} from './cases.ts';
 import { listingCoincidences } from './coincidence.ts';
 import { doubtAbout, type Stage, updateDiagnosis } from './diagnosis.ts';
 import { describeAction, endingOf, type History } from './ending.ts';
@@ -190,8 +196,11 @@ const whyNoStep = (found: FaultCase, shown: IncidentDiagnosis | null): Standing 
   const { name, workload } = disturbance.suspects[0].party;
   const unwatched =
     workload === null ? '' : '; no trigger fires there, so nothing is done there either';
+  const noRemedy = isOnlyReportedByCallers(found)
+    ? 'only its callers report the failures, which is not enough for an action: check its pods, and the network to them'
+    : 'no action of the policy fixes this kind of fault';
   return isRootOf(disturbance, found.incident?.spec.subject.workload.uid ?? workloadUidOf(found))
-    ? open('NoRemedy', 'no action of the policy fixes this kind of fault')
+    ? open('NoRemedy', noRemedy)
     : open(
         'Inhibited',
         `no action on this workload would help, because the root cause is ${name}${unwatched}`,

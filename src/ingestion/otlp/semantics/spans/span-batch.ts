@@ -71,7 +71,7 @@ export class SpanBatch implements SpanRows {
   startHi: Uint32Array = NO_WORDS;
   durationNs: Float64Array = new Float64Array(0);
   status = new Uint8Array(FIRST_ROWS);
-  traits = new Uint8Array(FIRST_ROWS);
+  traits = new Uint16Array(FIRST_ROWS);
   sender = new Uint32Array(FIRST_ROWS);
   senders: SpanSender[] = [];
   operation: Uint32Array = NO_WORDS;
@@ -230,7 +230,7 @@ export class SpanBatch implements SpanRows {
     this.isUsable = new Uint8Array(size);
     this.kind = new Uint8Array(size);
     this.status = new Uint8Array(size);
-    this.traits = new Uint8Array(size);
+    this.traits = new Uint16Array(size);
     this.sender = new Uint32Array(size);
     this.peerKind = new Uint8Array(size);
     this.peer = new Uint32Array(size);

@@ -5,6 +5,7 @@ import {
   GRPC_STATUS,
   grpcStatusOf,
   isFailedCall,
+  isGatewayError,
   isServerError,
   responseCode,
 } from '../../../../analysis/requests/status-codes.ts';
@@ -37,8 +38,12 @@ const OPERATIONS = bits(SPAN_ROLE.operation, SPAN_ROLE.oldOperation, SPAN_ROLE.o
 const NO_PROCESSING: ReadonlySet<string> = new Set(['receive', 'poll', 'settle']);
 
 const clientTraits = (isError: boolean, code: number, grpc: number): number => {
-  if (!isError) return code >= 400 ? SPAN_TRAIT.rejected : 0;
-  return code < 300 || GRPC_NO_RESPONSE.includes(grpc) ? SPAN_TRAIT.unanswered : 0;
+  if (!isError) {
+    const unconfirmed = code === 0 || code === CLIENT_CLOSED ? SPAN_TRAIT.unconfirmed : 0;
+    return unconfirmed | (code >= 400 ? SPAN_TRAIT.rejected : 0);
+  }
+  const lost = code === 0 || isGatewayError(code) ? SPAN_TRAIT.lost : 0;
+  return lost | (code < 300 || GRPC_NO_RESPONSE.includes(grpc) ? SPAN_TRAIT.unanswered : 0);
 };
 
 /** Reads how the request of a span ended, and of what sort it was. The fields are those of the last span read. */

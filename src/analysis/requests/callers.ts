@@ -1,0 +1,177 @@
+// SPDX-License-Identifier: Apache-2.0
+/**
+ * Decides which failed calls count as failed requests of the workload that was called, and keeps their counts. Only
+ * workloads that report requests have any, so the table is bounded by the cluster.
+ */
+import { dropOldest } from '../../base/domain/bounded-cache.ts';
+import type { UnixMs } from '../../base/domain/clock.ts';
+import type { WorkloadRef } from '../../base/domain/entity.ts';
+import type { PodDirectory } from '../core/pod-directory.ts';
+import { WAITED_MS } from '../core/span.ts';
+import type { Account, AccountGroup } from './account.ts';
+import { CallerCounts, type CallerTotals, EXPORT_MS } from './caller-counts.ts';
+import { type Measured, noResponseOf } from './definition.ts';
+import { countingStores } from './read-ledger.ts';
+import { KEPT_MS, noCounts } from './request-counts.ts';
+import { LONG_MS } from './routes.ts';
+import { SLICE_MS } from './traffic/slices.ts';
+import { MAX_AGE_MS } from './traffic/traffic.ts';
+
+/** Workloads that one pod is known to reach. */
+const MAX_REACHED = 256;
+
+type Pods = Pick<PodDirectory, 'podsOf' | 'containersOf'>;
+
+/** The calling pod; `ingress`: a controller that the operator trusts to report on every namespace. */
+export type Caller = Account | 'ingress';
+
+/** A workload that is called, as of `atMs`. */
+interface Callee {
+  readonly counts: CallerCounts;
+  readonly atMs: UnixMs;
+  /** None of its pods is Ready. */
+  readonly isDown: boolean;
+  readonly hasStreams: boolean;
+  readonly isTraced: boolean;
+}
+
+/** Consecutive requests of a workload, for a sequential test. */
+export interface CallerBatch extends CallerTotals {
+  readonly fromMs: UnixMs;
+  readonly toMs: UnixMs;
+  /** The observations that its shares rest on. */
+  readonly samples: number;
+}
+
+const floorToStep = (ms: UnixMs): UnixMs => Math.floor(ms / SLICE_MS) * SLICE_MS;
+
+export class Callers {
+  readonly #pods: Pods;
+  readonly #groups: ReadonlyMap<string, AccountGroup>;
+  readonly #callees = new Map<string, Callee>();
+
+  /** @param groups by workload uid, kept current by the ledger */
+  constructor(pods: Pods, groups: ReadonlyMap<string, AccountGroup>) {
+    this.#pods = pods;
+    this.#groups = groups;
+  }
+
+  /** Records that a pod got a response from a workload. */
+  noteResponse({ reached }: Account, { uid }: WorkloadRef): void {
+    reached.add(uid);
+    dropOldest(reached, MAX_REACHED);
+  }
+
+  /** `undefined`: no caller has reported on the workload. */
+  find(workloadUid: string): CallerCounts | undefined {
+    return this.#callees.get(workloadUid)?.counts;
+  }
+
+  /** `null`: the caller is of another tenant, or the workload has never reported a request. */
+  open(caller: Caller, workload: WorkloadRef, nowMs: UnixMs): Callee | null {
+    if (caller !== 'ingress' && caller.facts.ref.pod.namespace !== workload.namespace) return null;
+    const known = this.#callees.get(workload.uid);
+    if (known !== undefined && Math.abs(nowMs - known.atMs) < 1_000) return known;
+    const accounts = this.#accountsOf(workload.uid);
+    const sources = accounts.flatMap(({ sources }) => sources.get('requests') ?? []);
+    if (known === undefined && sources.length === 0) return null;
+    const callee = {
+      counts: known?.counts ?? new CallerCounts(),
+      atMs: nowMs,
+      isDown: !this.#pods.podsOf(workload).some((uid) => this.#pods.containersOf(uid)[0]?.podReady),
+      hasStreams: sources.some((each) => each.counting(nowMs).sum(0, nowMs + 1).streams > 0),
+      isTraced: sources.some(({ spans }) => !spans.isEmpty),
+    };
+    this.#callees.set(workload.uid, callee);
+    return callee;
+  }
+
+  /** Whether a call without a response is a failed request, when no span of the callee says what became of it. */
+  counts(caller: Caller, workload: WorkloadRef, callee: Callee, waitedMs: number): boolean {
+    if (callee.isDown) return true;
+    // A pod that never got a response may have a wrong port, or may not be allowed to call.
+    if (caller !== 'ingress' && !caller.reached.has(workload.uid)) return false;
+    return !callee.hasStreams || waitedMs < LONG_MS.read;
+  }
+
+  /** Counts a point of a histogram of calls. @param source the same for all points that can be summed */
+  takePoint(
+    { caller, workload, source }: { caller: Caller; workload: WorkloadRef; source: string },
+    point: Measured,
+    nowMs: UnixMs,
+  ): void {
+    const { count, sum } = point.distribution;
+    const toMs = Math.min(point.timeMs, nowMs);
+    // Many senders of deltas put their process's start time into every point.
+    const isOld = nowMs - (point.fromMs ?? toMs) > MAX_AGE_MS;
+    if (count === 0 || nowMs - toMs > MAX_AGE_MS || (isOld && point.isDelta !== true)) return;
+    const callee = this.open(caller, workload, nowMs);
+    if (callee === null) return;
+    const end = noResponseOf(new Map(point.series.attributes));
+    if (end === null && caller !== 'ingress') this.noteResponse(caller, workload);
+    const meanMs = (1_000 * (sum ?? 0)) / count;
+    const hasHung = meanMs >= WAITED_MS;
+    // A metric cannot tell a refused call from one that was canceled at once, such as the loser of a hedge.
+    const isFailed =
+      end !== null &&
+      (end === 'proxy' || hasHung || callee.isDown) &&
+      this.counts(caller, workload, callee, meanMs);
+    const fromMs = isOld ? toMs - EXPORT_MS : Math.min(point.fromMs ?? toMs, toMs);
+    const [errors, hung] = [isFailed ? count : 0, isFailed && hasHung ? count : 0];
+    callee.counts.addCounted(source, { fromMs, toMs, requests: count, errors, hung });
+  }
+
+  /** What a workload's pods and callers counted in a time range; `null`: no caller has reported. */
+  totals(workloadUid: string, fromMs: UnixMs, toMs: UnixMs, nowMs: UnixMs): CallerTotals | null {
+    const counts = this.find(workloadUid);
+    if (counts === undefined) return null;
+    const stores = countingStores(this.#accountsOf(workloadUid), nowMs);
+    return counts.totals(fromMs, toMs, (from, to) =>
+      stores.reduce((sum, store) => store.sum(from, to, sum), noCounts()),
+    );
+  }
+
+  /**
+   * The requests that pods and callers have both reported since the previous batch; `null`: too few steps yet, or no
+   * caller has reported.
+   */
+  batchAfter(workloadUid: string, previous: BatchRange, nowMs: UnixMs): CallerBatch | null {
+    const pace = this.find(workloadUid)?.pace(nowMs);
+    if (pace === undefined) return null;
+    const accounts = this.#accountsOf(workloadUid);
+    // Failures must not be compared with successes that are still to be exported.
+    const toMs = floorToStep(
+      accounts
+        .flatMap(({ sources, goneMs }) => (goneMs === null ? [...sources.values()] : []))
+        .flatMap((each) => (each.counting(nowMs) === each.spans ? [] : (each.metric(nowMs) ?? [])))
+        .reduce((ms, { completeMs }) => Math.min(ms, completeMs), pace.untilMs),
+    );
+    const lengthMs = floorToStep(pace.lengthMs);
+    // A metric that has just taken over reports on steps that were read already.
+    const hasSlowed = lengthMs > 2 * (previous.toMs - previous.fromMs);
+    const fromMs = hasSlowed
+      ? toMs - lengthMs
+      : Math.max(floorToStep(previous.toMs), toMs - MAX_AGE_MS);
+    if (toMs - fromMs < lengthMs || fromMs < previous.sinceMs) return null;
+    const totals = this.totals(workloadUid, fromMs, toMs, nowMs) as CallerTotals;
+    const own = totals.served;
+    const weight = Math.max(totals.weight, own.samples > 0 ? own.requests / own.samples : 1);
+    return { ...totals, fromMs, toMs, samples: totals.requests / weight };
+  }
+
+  expire(nowMs: UnixMs): void {
+    for (const [uid, { atMs }] of this.#callees)
+      if (Math.abs(nowMs - atMs) > KEPT_MS) this.#callees.delete(uid);
+  }
+
+  #accountsOf(workloadUid: string): readonly Account[] {
+    return [...(this.#groups.get(workloadUid)?.accounts ?? [])];
+  }
+}
+
+/** The time range of a batch, and the earliest time that any batch may cover. */
+export interface BatchRange {
+  readonly sinceMs: UnixMs;
+  readonly fromMs: UnixMs;
+  readonly toMs: UnixMs;
+}
