@@ -73,7 +73,9 @@ class GraphBuilder {
     const serving = workload.servingPods();
     const waitsFor = serving.flatMap((pod) => this.pods.get(pod) ?? []);
     const isFull = waitsFor.length === serving.length && serving.length > 0;
-    if (!isFull || waitsFor.some(({ stall }) => stall.flowing.length > 0)) return;
+    // In a jam, a route finishes only the requests that waited in the queue until their callers left.
+    const flows = !workload.isJammed && waitsFor.some(({ stall }) => stall.flowing.length > 0);
+    if (!isFull || flows) return;
     const vertex = { type: 'workers', workload } as const;
     this.#workers.set(workload.uid, vertex);
     this.vertices.set(vertex, { waitsFor, needs: 1 });

@@ -96,6 +96,19 @@ export class Levels {
     return { count: lowest - usual, growth: newest - lowest, fromMs: first.seenMs };
   }
 
+  /**
+   * Compares the median of the last `STUCK_MS` with the baseline, for a level that dips whenever a wave of requests
+   * times out. `growth` is 0 if the median is also the highest value, as it is when all workers are busy.
+   */
+  typicalExcess(level: Level): Excess | null {
+    const start = this.#start(STUCK_MS);
+    const [first, usual] = [this.#samples[start], this.usual(level)];
+    if (first === undefined || usual === undefined) return null;
+    const values = this.#samples.slice(start).map(({ levels }) => levels[level] ?? 0);
+    const typical = median(values) ?? 0;
+    return { count: typical - usual, growth: Math.max(...values) - typical, fromMs: first.seenMs };
+  }
+
   /** Compares only the newest sample with the baseline; `null` until that sample is `STUCK_MS` old. */
   lastExcess(level: Level, nowMs: UnixMs): Excess | null {
     const { newest } = this;

@@ -106,7 +106,7 @@ export class PodWaits {
 
   assess(
     gauges: Gauges,
-    context: Pick<StallInput, 'nowMs' | 'callersTimeOut' | 'callersTimeOutNow' | 'isSampled'>,
+    context: Pick<StallInput, 'nowMs' | 'callersTimeOut' | 'callersTimeOutNow' | 'isJammed' | 'isSampled'>,
   ): void {
     const { levels, progress, stopped, stall: before } = this;
     const isReady = this.facts.podReady;

@@ -64,6 +64,8 @@ export interface StallInput {
   /** Whether callers timed out in the last 30 seconds, and in the last 10. */
   readonly callersTimeOut: boolean;
   readonly callersTimeOutNow: boolean;
+  /** See `WorkloadWaits.isJammed`. */
+  readonly isJammed: boolean;
   readonly isSampled: () => boolean;
 }
 
@@ -167,11 +169,17 @@ const isEnough = (sign: StuckLevel, excess: Excess, input: StallInput): boolean 
   return excess.count > 0 && isOutOfWorkers && (callersTimeOut || !isReady || before !== null);
 };
 
+/** Timeouts free workers for a moment, and those then serve requests whose callers have left. Neither is progress. */
+const fillsWorkers = ({ count, growth }: Excess, { before }: StallInput): boolean =>
+  count >= MIN_STUCK || (count > 1 && (growth === 0 || before !== null));
+
 /** Returns by how much a level has stayed up, if that is enough to matter. */
 const excessOf = (sign: StuckLevel, input: StallInput): Excess | null => {
   const { nowMs, levels, before } = input;
   const excess = levels.excess(sign, STUCK_MS);
   if (excess !== null && isEnough(sign, excess, input)) return excess;
+  const typical = input.isJammed && sign !== 'waiting' ? levels.typicalExcess(sign) : null;
+  if (typical !== null && fillsWorkers(typical, input)) return typical;
   // With one export a minute, unsampled traces show before the next sample that those requests have not ended.
   const last = sign === 'waiting' ? null : levels.lastExcess(sign, nowMs);
   const goesOn = before !== null || input.callersTimeOutNow || !input.isReady;
@@ -182,13 +190,14 @@ const stuckLevel = (sign: StuckLevel, input: StallInput): Stall | null => {
   const { nowMs, before, levels, progress, callersTimeOut } = input;
   const excess = excessOf(sign, input);
   const account = excess && accountFor(excess, input);
-  if (excess === null || account === 'enough') return null;
+  if (excess === null || (account === 'enough' && !input.isJammed)) return null;
   const sinceMs = before?.sinceMs ?? Math.min(excess.fromMs, levels.roseMs(sign));
   const baseline = before?.baseline ?? baselineOf(progress, sinceMs);
   const routes = routesOf(input, baseline, sinceMs);
   const pilesUp = sign !== 'waiting' && (before !== null || excess.growth >= MIN_STUCK);
   const harms =
     routes.starved.length > 0 ||
+    input.isJammed ||
     !input.isReady ||
     (callersTimeOut && (pilesUp || finishesNothing(input)));
   const harmedMs = harms ? nowMs : (before?.harmedMs ?? 0);
@@ -202,7 +211,7 @@ const stuckLevel = (sign: StuckLevel, input: StallInput): Stall | null => {
     count: excess.count,
     pool: null,
     formedMs: before?.formedMs ?? Math.max(levels.halfMs(sign), nowMs - 2 * STUCK_MS),
-    isTimingOut: account === 'failures',
+    isTimingOut: account !== 'missing',
   };
 };
 

@@ -49,6 +49,14 @@ const countCalls = (workloads: Waits['workloads'], nowMs: UnixMs): void => {
     workload.callers = byCallee.get(workload.uid) ?? new Map();
 };
 
+const markJammed = (workloads: Waits['workloads'], cycles: Waits['cycles']): void => {
+  const jammed = cycles.filter((members) =>
+    members.every((uid, at) => workloads.get(uid)?.timesOutFor(members.at(at - 1) ?? '')),
+  );
+  const uids = new Set(jammed.flat());
+  for (const [uid, workload] of workloads) workload.isJammed = uids.has(uid);
+};
+
 export class WaitStore {
   readonly #sources: WaitSources;
   readonly #tracked = new OnDemand<string, TrackedNamespace>(UNREAD_MS);
@@ -89,6 +97,7 @@ export class WaitStore {
     }
     calls.learn(nowMs);
     countCalls(workloads, nowMs);
+    markJammed(workloads, calls.cycles());
     for (const workload of workloads.values()) workload.assess(nowMs);
     return { nowMs, workloads, cycles: calls.cycles() };
   }

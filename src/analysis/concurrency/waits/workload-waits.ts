@@ -51,6 +51,8 @@ export class WorkloadWaits {
   pods: ReadonlyMap<string, PodWaits> = new Map();
   /** By the uid of each traced caller in the same namespace. */
   callers: ReadonlyMap<string, Calls> = new Map();
+  /** It is on a call cycle, and most calls to every workload of that cycle time out. */
+  isJammed = false;
   /** When it last had a pod. */
   presentMs: UnixMs = 0;
   readonly #sources: WaitSources;
@@ -85,6 +87,13 @@ export class WorkloadWaits {
     });
   }
 
+  /** Whether most of the calls to it time out, including those of one caller. */
+  timesOutFor(callerUid: string): boolean {
+    const calls = [...this.callers.values()];
+    const surplus = calls.reduce((sum, { timedOut, answered }) => sum + timedOut - 2 * answered, 0);
+    return surplus > 0 && (this.callers.get(callerUid)?.timedOut ?? 0) >= LEAST_TIMEOUTS;
+  }
+
   /** Returns whether traces are missing. Most samplers do not say so, but metrics count every request. */
   isSampled(nowMs: UnixMs): boolean {
     if (this.#sampling.atMs !== nowMs)
@@ -111,13 +120,13 @@ export class WorkloadWaits {
     if (this.#isSweepDue(nowMs)) this.#sweep(nowMs);
   }
 
-  /** Decides which of its pods are stuck; {@link callers} must be up to date. */
+  /** Decides which of its pods are stuck; {@link callers} and {@link isJammed} must be up to date. */
   assess(nowMs: UnixMs): void {
     const callersTimeOut = this.timingOut().length > 0;
     const callersTimeOutNow =
       callersTimeOut && [...this.callers.values()].some((each) => each.timesOutNow);
     const isSampled = (): boolean => this.isSampled(nowMs);
-    const context = { nowMs, callersTimeOut, callersTimeOutNow, isSampled };
+    const context = { nowMs, callersTimeOut, callersTimeOutNow, isJammed: this.isJammed, isSampled };
     for (const [uid, pod] of this.pods) {
       const containers = pod.containers.map(({ ref }) => containerEntity(uid, ref.container));
       pod.assess(new Gauges(this.#sources.metrics, [podEntity(uid), ...containers]), context);
