@@ -3,6 +3,7 @@
  * Passes the calls that got no response to the ledger, as failed requests of the workload that was called. A call is
  * judged when it is settled: by then the callee's span has arrived if it is not stuck, and so has the winner of a hedge.
  */
+import { dropOldest } from '../../base/domain/bounded-cache.ts';
 import type { UnixMs } from '../../base/domain/clock.ts';
 import type { WorkloadRef } from '../../base/domain/entity.ts';
 import { PEER_KIND, SPAN_KIND, SPAN_TRAIT } from '../../base/domain/telemetry.ts';
@@ -18,6 +19,7 @@ import { type SpanRing, WORD } from './span-ring.ts';
 const HEDGE_NS = 100e6;
 /** Children of one span that are examined. */
 const MAX_CHILDREN = 64;
+const MAX_OPERATIONS = 256;
 /** A little below 5 s, the shortest common timeout that a working request rarely reaches. */
 const OVERDUE_NS = 4_750e6;
 const WITHOUT_RESPONSE = FLAG.lost | FLAG.unconfirmed;
@@ -76,7 +78,7 @@ export class UnansweredCalls {
     const isAnswered = ring.has(call, FLAG.answered);
     const workload = this.#peers.workload(ring.word(call, WORD.peer));
     if (!ring.has(call, WITHOUT_RESPONSE)) {
-      caller.readsResponses = true;
+      dropOldest(caller.confirmed.add(ring.word(call, WORD.series)), MAX_OPERATIONS);
       if (workload !== null) this.#ledger.callers.noteResponse(caller, workload);
     } else if (isAnswered) for (const child of this.#children(call)) this.#judge(call, child);
     if (!isAnswered && workload !== null) this.#judgeAlone(call, caller, workload);
@@ -117,8 +119,9 @@ export class UnansweredCalls {
       return;
     }
     // A client that never records a status shows no more than that it waited for a request that is usually quick.
-    const hasGivenUp = caller.readsResponses ? this.#hasWaited(call) : (flags & FLAG.overdue) !== 0;
-    const hasHung = ring.has(call, FLAG.lost) ? this.#hasWaited(call) : hasGivenUp;
+    const hasHung = this.#showsNoResponse(call, caller)
+      ? this.#hasWaited(call)
+      : (flags & FLAG.overdue) !== 0;
     if (!hasHung && (hasFailed || !ring.has(call, FLAG.lost))) return;
     const served = hasFailed ? 'failure' : 'success';
     callee.counts.addCall({ ...this.#describe(call, caller), hasHung, served }, this.nowMs);
@@ -131,8 +134,8 @@ export class UnansweredCalls {
     if (callee === null) return;
     const hasHung = this.#hasWaited(call);
     const isFailed =
-      (ring.has(call, FLAG.lost) ||
-        (ring.has(call, FLAG.unconfirmed) && hasHung && caller.reached.has(workload.uid))) &&
+      this.#showsNoResponse(call, caller) &&
+      (hasHung || ring.has(call, FLAG.lost)) &&
       callers.counts(caller, workload, callee, ring.durationNs(call) / 1e6) &&
       !this.isHedge(call);
     const { endMs, weight } = this.#describe(call, caller);
@@ -152,6 +155,12 @@ export class UnansweredCalls {
 
   #describe(call: number, caller: Account): Pick<UnansweredCall, 'endMs' | 'weight'> {
     return { endMs: this.#endMs(call, caller), weight: this.#ring.weight(call) };
+  }
+
+  #showsNoResponse(call: number, { confirmed }: Account): boolean {
+    const ring = this.#ring;
+    const isUsuallyConfirmed = confirmed.has(ring.word(call, WORD.series));
+    return ring.has(call, FLAG.lost) || (ring.has(call, FLAG.unconfirmed) && isUsuallyConfirmed);
   }
 
   #hasWaited(call: number): boolean {

@@ -71,8 +71,8 @@ export class Account implements ServingPod {
   readonly sources = new Map<RequestFamily, RequestSources>();
   /** Uids of the workloads from which the pod has got a response. */
   readonly reached = new Set<string>();
-  /** Some of its client spans show their response. */
-  readsResponses = false;
+  /** Ids of the operations whose client spans show their response; many that are written by hand never do. */
+  readonly confirmed = new Set<number>();
   readonly #readers: RequestConsumers;
   /** State of the current batch. */
   #nowMs: UnixMs = 0;

@@ -145,7 +145,7 @@ export class Request {
       peerKind: 'address',
       peer: workload,
       ...(this.isFailed && { status: 'error' }),
-      ...(timedOut && { traits: ['unanswered'] }),
+      ...(timedOut && { traits: ['unanswered', 'lost'] }),
     });
   }
 

@@ -185,6 +185,21 @@ export const FAULTS: Readonly<Record<string, Story>> = {
     blockers: ['a-1', 'b-1'],
     happens: (shop) => shop.inject('a-1', 'startSoon', undefined, 16),
   },
+  'a cycle with timeouts, whose free moments serve calls that were given up': {
+    ...CYCLE,
+    load: { 'a/startSoon': 1.5 },
+    kind: 'Cycle',
+    blockers: ['a-1', 'b-1'],
+    happens: (shop) => shop.inject('a-1', 'startSoon', undefined, 16),
+  },
+  'a cycle with timeouts and few workers': {
+    ...CYCLE,
+    workers: 4,
+    load: { 'a/startSoon': 1 },
+    kind: 'Cycle',
+    blockers: ['a-1', 'b-1'],
+    happens: (shop) => shop.inject('a-1', 'startSoon', undefined, 16),
+  },
 };
 
 const MIXED = { 'api/list': 2, 'api/report': 1, 'api/reserve': 2, 'api/move': 2 };
@@ -314,6 +329,11 @@ export const LOOK_ALIKES: Readonly<Record<string, Story>> = {
     ...CYCLE,
     load: { 'a/toB': 1, 'b/toA': 1 },
     happens: change({ externalHangs: true }),
+  },
+  'a cycle with timeouts that recovers from a burst': {
+    ...CYCLE,
+    load: { 'a/startSoon': 0.5 },
+    happens: (shop) => shop.inject('a-1', 'startSoon', undefined, 16),
   },
   'a holder whose trace is not sampled': {
     languages: ALL,

@@ -61,7 +61,7 @@ describe('the status of a span', () => {
 });
 
 describe('the traits of a span', () => {
-  it.each<[keyof typeof SPAN_KIND, Attributes, keyof typeof SPAN_TRAIT | null]>([
+  it.each<[keyof typeof SPAN_KIND, Attributes, string | null]>([
     ['server', { 'user_agent.original': 'kube-probe/1.33' }, 'prober'],
     ['server', { 'http.user_agent': 'ELB-HealthChecker/2.0' }, 'prober'],
     ['server', { 'http.user_agent': 'curl/8' }, 'otherAgent'],
@@ -72,18 +72,25 @@ describe('the traits of a span', () => {
     ['server', { 'rpc.grpc.status_code': 1 }, 'abandoned'],
     ['server', { 'http.status_code': '0', response_flags: 'DC' }, 'abandoned'],
     ['server', { status: 'UNKNOWN', outcome: 'UNKNOWN' }, 'abandoned'],
-    ['client', { 'error.type': 'TimeoutError' }, 'unanswered'],
-    ['client', { 'rpc.grpc.status_code': 4 }, 'unanswered'],
-    ['client', { 'http.status_code': 503 }, null],
+    ['client', { 'error.type': 'TimeoutError' }, 'unanswered lost'],
+    ['client', { 'rpc.grpc.status_code': 4 }, 'unanswered lost'],
+    ['client', { 'http.status_code': 200, 'error.type': 'ReadError' }, 'unanswered'],
+    ['client', { 'http.status_code': 503 }, 'lost'],
+    ['client', { 'http.status_code': 500 }, null],
+    ['client', { 'http.status_code': 200 }, null],
+    ['client', { 'http.method': 'GET' }, 'unconfirmed'],
+    ['client', { 'rpc.grpc.status_code': 1 }, 'rejected unconfirmed'],
     ['consumer', { 'messaging.operation': 'receive' }, 'receives'],
-    ['client', { 'messaging.operation.name': 'poll' }, 'receives'],
+    ['client', { 'messaging.operation.name': 'poll' }, 'receives unconfirmed'],
     [
       'consumer',
       { 'messaging.operation.type': 'process', 'messaging.operation.name': 'poll' },
       null,
     ],
-  ])('of a %s with %j: %s', (kind, of, trait) => {
-    expect(spanOf(kind, of).traits[0]).toBe(trait === null ? 0 : SPAN_TRAIT[trait]);
+  ])('of a %s with %j: %s', (kind, of, traits) => {
+    const [bits = 0] = spanOf(kind, of).traits;
+    const found = Object.entries(SPAN_TRAIT).flatMap(([name, bit]) => (bits & bit ? name : []));
+    expect(found.join(' ')).toBe(traits ?? '');
   });
 
   it.each<[Attributes, boolean]>([
