@@ -8,7 +8,7 @@ import type { Analysis, Binding } from '../../src/base/domain/analysis.ts';
 import type { WorkloadCoverage } from '../../src/base/domain/coverage.ts';
 import { isConcurrencyDetector } from '../../src/base/domain/deadlock.ts';
 import type { Disturbance, Suspect } from '../../src/base/domain/disturbance.ts';
-import type { Evidence } from '../../src/base/domain/evidence.ts';
+import { type Evidence, UNANSWERED } from '../../src/base/domain/evidence.ts';
 import type { Livelock } from '../../src/base/domain/livelock.ts';
 import type { ServedRequests } from '../../src/base/domain/measured.ts';
 import type { Metrics } from '../../src/base/instrumentation/metrics.ts';
@@ -45,6 +45,8 @@ export class CauseWorld {
     ]),
   );
   /** Since when each fails. */
+  /** The workloads whose failures only their callers report. */
+  unanswered: readonly string[] = [];
   readonly #failing = new Map<string, number>();
   disturbances: readonly Disturbance[] = [];
   livelocks: readonly Livelock[] = [];
@@ -170,6 +172,7 @@ export class CauseWorld {
       this.#failing.get(name) ?? null,
       this.clock.wallMs(),
     );
+    const isUnanswered = said.firing && this.unanswered.includes(name);
     return this.isBlind
       ? {
           ...said,
@@ -178,7 +181,7 @@ export class CauseWorld {
           lacks: 'requests',
           summary: 'no spans',
         }
-      : { ...said, measures: this.measures };
+      : { ...said, measures: this.measures, ...(isUnanswered && { classification: UNANSWERED }) };
   }
 
   /** Lets another operator lead, which remembers nothing. */

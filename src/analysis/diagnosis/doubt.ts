@@ -38,8 +38,11 @@ const impatience: DoubtCheck = ({ findings, leading }) => {
     : { reason: 'its requests fail because their callers give up, but it is not clearly slower' };
 };
 
-const recovering: DoubtCheck = ({ leading }) =>
-  leading.every(({ isFading }) => isFading) ? { reason: 'it seems to be recovering' } : null;
+/** Timeouts let a few requests of a stuck workload finish, which is no recovery. */
+const recovering: DoubtCheck = (candidate) =>
+  candidate.leading.every(({ isFading }) => isFading)
+    ? (waits(candidate) ?? { reason: 'it seems to be recovering' })
+    : null;
 
 /** Many programs use all the CPU that they get while they start, and some always do. */
 const alwaysAtLimit: DoubtCheck = ({ leading }) =>

@@ -4,7 +4,7 @@
 import type { UnixMs } from '../../base/domain/clock.ts';
 import type { Party } from '../../base/domain/disturbance.ts';
 import type { ContainerFacts } from '../../base/domain/entity.ts';
-import type { Evidence } from '../../base/domain/evidence.ts';
+import { type Evidence, isReportedByCallers } from '../../base/domain/evidence.ts';
 import { ESTABLISHED } from '../../theory/inference/shift.ts';
 import { WaitStore } from '../concurrency/waits/wait-store.ts';
 import { PodDirectory } from '../core/pod-directory.ts';
@@ -74,6 +74,7 @@ const mayOnlyWait = ({ workload }: Party, waits: WaitStore, nowMs: UnixMs): bool
   const workloads = waits.newest(workload?.namespace ?? '')?.workloads;
   const own = workloads?.get(workload?.uid ?? '');
   if (workloads === undefined || own === undefined) return false;
+  if (own.isJammed) return true;
   const serving = own.servingPods();
   if (serving.length > 0 && serving.every(({ stall }) => stall !== null)) return true;
   const written = own.steps.all().filter(({ effect }) => effect === 'lock');
@@ -88,6 +89,18 @@ const mayOnlyWait = ({ workload }: Party, waits: WaitStore, nowMs: UnixMs): bool
 
 const isInGraph = (service: KnownService | undefined, flows: SignalStore): boolean =>
   service !== undefined && (flows.hasCalls || flows.logs.books.has(service));
+
+/**
+ * The signals have the same failed calls, so a symptom that only callers report must not weigh twice. It is kept only
+ * to start a diagnosis in a namespace without another symptom, where there can be no action.
+ */
+const withoutCallerReports = (firing: readonly Evidence[]): readonly Evidence[] => {
+  const own = firing.filter((each) => each.symptom !== undefined && !isReportedByCallers(each));
+  const namespaces = new Set(own.map(({ subject }) => subject.pod.namespace));
+  return firing.filter(
+    (each) => !isReportedByCallers(each) || !namespaces.has(each.subject.pod.namespace),
+  );
+};
 
 const firingFindings = (firing: readonly Evidence[], flows: SignalStore): readonly Finding[] => {
   const withoutTelemetry = new Map<string, Party>();
@@ -180,7 +193,7 @@ const failedCallees = (
 
 export const situationOf = (use: Use, nowMs: UnixMs): Situation => {
   const flows = use(SignalStore);
-  const firing = use(Triggers).firing();
+  const firing = withoutCallerReports(use(Triggers).firing());
   const seen = [
     ...flows
       .shifted(nowMs)

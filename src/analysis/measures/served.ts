@@ -127,8 +127,8 @@ export const served = (
     return { ...(totals ?? NO_REQUESTS), ...rate };
   };
   const own = read(selected);
-  const all =
-    query.withCallers && route === undefined ? withCallers(own, selected, window, use) : own;
+  const countsCallers = query.withCallers === 'always' || (query.withCallers && own !== null);
+  const all = countsCallers && route === undefined ? withCallers(own, selected, window, use) : own;
   if (all === null || rest === null) return { all, others: null };
   // The only pod is excluded, so everything is zero.
   const nothing = { ...NO_REQUESTS, observedMs: toMs - fromMs, perSecond: 0 };

@@ -146,8 +146,11 @@ export interface Queries {
       readonly route?: string;
       /** Instead those that they sent to the node of this name. */
       readonly to?: string;
-      /** The pods are a whole workload, and `all` includes the failures that only its callers report. */
-      readonly withCallers?: true;
+      /**
+       * The pods are a whole workload, and `all` includes the failures that only its callers report. `ifObserved`: it
+       * stays unknown while the pods report nothing.
+       */
+      readonly withCallers?: 'always' | 'ifObserved';
     };
     readonly answer: {
       readonly all: ServedRequests | null;

@@ -17,8 +17,8 @@ export interface QueriedWorkload {
   readonly podUids: readonly string[];
   /** The pod that an action replaces; `null`: none. */
   readonly besides: string | null;
-  /** Counts what callers report too. A gate does not: it would let an action on a silent workload pass. */
-  readonly withCallers?: true;
+  /** See the query `served`. For a gate, a silent workload must stay unknown, which blocks every action. */
+  readonly withCallers?: 'always' | 'ifObserved';
 }
 
 interface Ports {

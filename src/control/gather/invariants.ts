@@ -153,14 +153,11 @@ export const gatherInvariantInputs = async (
   const nodes = needed.has('nodes') ? await readNodes(ports) : NOT_ASKED;
   const owned = needed.has('requests') ? await target.owned : NOT_ASKED;
   const uids = owned.kind === 'unknown' ? [] : owned.value.map(({ facts }) => facts.uid);
-  const requests =
-    owned.kind === 'unknown'
-      ? owned
-      : await readRequests(ports, { podUids: uids, besides: target.podUid });
+  const pods = { podUids: uids, besides: target.podUid, withCallers: 'ifObserved' } as const;
+  const requests = owned.kind === 'unknown' ? owned : await readRequests(ports, pods);
   const bindings = boundBy(specs);
   const objects = await readBound(ports, namespace, bindings);
-  const asked = { namespace, podUids: uids, besides: target.podUid };
-  const telemetry = await readTelemetry(ports, bindings, asked);
+  const telemetry = await readTelemetry(ports, bindings, { namespace, ...pods });
   const about = workload === null ? NOT_ASKED : known(workload, nowMs, all.source);
   const standing = workload && ports.group?.(workload.ref.uid);
   return {

@@ -3,7 +3,7 @@
 
 import type { HealingAction } from '../../api/healing-action.ts';
 import type { ApiReply, ClusterPort } from '../../base/domain/cluster.ts';
-import { type Evidence, hasCleared } from '../../base/domain/evidence.ts';
+import { type Evidence, hasCleared, isReportedByCallers } from '../../base/domain/evidence.ts';
 import { isLeakPlan, type Plan } from '../../base/domain/healing.ts';
 import { PASS, type Verdict } from '../../base/domain/verdict.ts';
 import { requestOf } from '../../kubernetes/objects/approval-request.ts';
@@ -39,7 +39,7 @@ import { recoverPod } from './recover.ts';
 const unknownVerdict = (missing: string): Verdict => ({ kind: 'Unknown', missing });
 
 const ifFiring = (evidence: Evidence | null | undefined): Evidence | null =>
-  evidence?.firing === true ? evidence : null;
+  evidence?.firing === true && !isReportedByCallers(evidence) ? evidence : null;
 
 /** Verdicts that mean nothing while telemetry has not come back after a restart. */
 const needsTelemetry = (verdict: Verdict): boolean =>
@@ -243,7 +243,7 @@ export class Executor {
     const ofGuards = refusal === null ? PASS : verdictOf(refusal);
     const decided = { target: first?.preconditions ?? null, gathered };
     const isFinal = ofGuards.kind === 'Refuse' && !needsTelemetry(ofGuards);
-    if (newest?.firing === true || isFinal)
+    if (ifFiring(newest) !== null || isFinal)
       return { ...decided, verdict: ofGuards, decideByMs: decideByMs(record, newest) };
     const verdict =
       isAwaitingApproval(record) && isLeakPlan(plan)

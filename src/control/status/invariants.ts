@@ -180,7 +180,7 @@ export class InvariantStatuses {
       const { uid } = workload.ref;
       const pods = state.podsOf(uid).map(({ facts }) => facts);
       const podUids = pods.map((each) => each.uid);
-      const all = { podUids, besides: null, withCallers: true } as const;
+      const all = { podUids, besides: null, withCallers: 'always' } as const;
       const requests = needed.has('requests')
         ? await this.#requests.get(uid, REQUESTS_MS, () => readRequests(this.#ports, all))
         : NOT_ASKED;

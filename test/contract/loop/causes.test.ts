@@ -443,3 +443,34 @@ describe('the ladder', () => {
     expect(incidents(world)).toEqual(['stock Open NoData']);
   });
 });
+
+describe('failures that only callers report', () => {
+  it('open the Incident at the cause, which is acted on only once it shows errors itself', async () => {
+    const world = await inCascade();
+    world.unanswered = ['stock'];
+    await world.pass(30);
+    expect([incidents(world), records(world)]).toEqual([['stock Open NoRemedy'], []]);
+    world.unanswered = [];
+    await world.pass(10);
+    expect(world.writes()).toEqual(['deployments stock']);
+  });
+
+  it('stay in the Incident that a victim has already', async () => {
+    const world = await afterRelease();
+    world.unanswered = ['stock'];
+    world.fail('web');
+    await world.pass(25);
+    world.fail(...CHAIN);
+    world.blame();
+    await world.pass(45);
+    expect(incidents(world)).toEqual(['web Open Inhibited']);
+  });
+
+  it('are one Incident when nothing explains them', async () => {
+    const world = await afterRelease();
+    world.unanswered = CHAIN;
+    world.fail(...CHAIN);
+    await world.pass(60);
+    expect(incidents(world)).toHaveLength(1);
+  });
+});

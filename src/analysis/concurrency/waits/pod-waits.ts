@@ -106,7 +106,10 @@ export class PodWaits {
 
   assess(
     gauges: Gauges,
-    context: Pick<StallInput, 'nowMs' | 'callersTimeOut' | 'callersTimeOutNow' | 'isJammed' | 'isSampled'>,
+    context: Pick<
+      StallInput,
+      'nowMs' | 'callersTimeOut' | 'callersTimeOutNow' | 'isJammed' | 'isSampled'
+    >,
   ): void {
     const { levels, progress, stopped, stall: before } = this;
     const isReady = this.facts.podReady;

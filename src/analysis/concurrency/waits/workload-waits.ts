@@ -126,7 +126,13 @@ export class WorkloadWaits {
     const callersTimeOutNow =
       callersTimeOut && [...this.callers.values()].some((each) => each.timesOutNow);
     const isSampled = (): boolean => this.isSampled(nowMs);
-    const context = { nowMs, callersTimeOut, callersTimeOutNow, isJammed: this.isJammed, isSampled };
+    const context = {
+      nowMs,
+      callersTimeOut,
+      callersTimeOutNow,
+      isJammed: this.isJammed,
+      isSampled,
+    };
     for (const [uid, pod] of this.pods) {
       const containers = pod.containers.map(({ ref }) => containerEntity(uid, ref.container));
       pod.assess(new Gauges(this.#sources.metrics, [podEntity(uid), ...containers]), context);

@@ -331,3 +331,14 @@ describe('any findings on any graph', () => {
     );
   });
 });
+
+describe('a stuck workload', () => {
+  it('is not said to recover because timeouts let some requests finish', () => {
+    const findings = [traced(search, 'selfTime', { excessMs: 700, isFading: true })];
+    const doubts = [[], [search]].map(
+      (stuck) =>
+        firstOf([...findings, ...waits(web, search, 700)], { waiting: new Set(stuck) })?.doubt,
+    );
+    expect(doubts).toEqual([expect.stringMatching(/recovering/), expect.stringMatching(/stuck/)]);
+  });
+});

@@ -22,12 +22,22 @@ type Counted = readonly [count: number, meanMs: number, attributes: Record<strin
 
 const CALL = { id: 1, parent: 9, kind: 'client', podUid: 'web-1', service: 'web' } as const;
 const call = (change: Part = {}): Part => ({
-  ...{ ...CALL, name: 'GET', peerKind: 'address', host: 'api.shop', durationMs: 25 },
+  ...CALL,
+  name: 'GET',
+  peerKind: 'address',
+  host: 'api.shop',
+  durationMs: 25,
   ...change,
 });
 const served = (change: Part = {}): Part => ({
-  ...{ id: 2, parent: 1, kind: 'server', podUid: 'api-1', service: 'api' },
-  ...{ name: 'GET /items', durationMs: 20, ...change },
+  id: 2,
+  parent: 1,
+  kind: 'server',
+  podUid: 'api-1',
+  service: 'api',
+  name: 'GET /items',
+  durationMs: 20,
+  ...change,
 });
 const LOST = { status: 'error', traits: ['unanswered', 'lost'] } as const;
 const timedOut = (change: Part = {}): Part => call({ ...LOST, durationMs: 5_000, ...change });
@@ -90,9 +100,15 @@ class Shop {
     const sender = JSON.stringify(claim);
     const metrics = counted.map(
       ([count, meanMs, all]): MetricPoint => ({
-        ...{ kind: 'distribution', fromMs: timeMs - 60_000, timeMs },
+        kind: 'distribution',
+        fromMs: timeMs - 60_000,
+        timeMs,
         series: {
-          ...{ claim, scope: 'pod', quantity, sender, instance: '' },
+          claim,
+          scope: 'pod',
+          quantity,
+          sender,
+          instance: '',
           attributes: Object.entries(all),
         },
         distribution: { count, sum: (count * meanMs) / 1e3, min: null, max: null, buckets: null },
@@ -106,12 +122,15 @@ class Shop {
     const { engine, nowMs } = this.analysis;
     const podUids = ['api-1'];
     const { minutes } = engine.query({
-      ...{ kind: 'request-minutes', workloadUid: 'shop/api', podUids, nowMs },
+      kind: 'request-minutes',
+      workloadUid: 'shop/api',
+      podUids,
+      nowMs,
     });
     const totals = (['requests', 'errors'] as const).map((name) =>
       Math.round(minutes!.reduce((sum, each) => sum + each[name]!, 0)),
     );
-    const all = this.served(minutes![0]!.minute * 60_000, { withCallers: true });
+    const all = this.served(minutes![0]!.minute * 60_000, { withCallers: 'always' });
     expect([all?.requests, all?.errors]).toEqual(totals);
     return totals;
   }
@@ -132,7 +151,9 @@ class Shop {
     return this.evidence.filter(({ firing }) => firing);
   }
 
-  #ingest(batch: Pick<Parameters<Analysis['engine']['ingest']>[0], 'signal' | 'spans' | 'metrics'>) {
+  #ingest(
+    batch: Pick<Parameters<Analysis['engine']['ingest']>[0], 'signal' | 'spans' | 'metrics'>,
+  ) {
     const { engine, nowMs } = this.analysis;
     const senders = batch.spans?.senders ?? batch.metrics!.map(({ series }) => series);
     const presence = senders.map(({ claim }) => ({ claim, signals: ['red' as const] }));
@@ -202,7 +223,7 @@ describe('a call, by its span', () => {
     const shop = new Shop().run(10, () => [GOOD]).run(700, () => [[timedOut()]]);
     const [requests, errors] = shop.counted;
     expect([requests, requests! > 240]).toEqual([errors, true]);
-    expect(shop.served(shop.analysis.nowMs - 300_000)).toBeNull();
+    expect(shop.served(shop.analysis.nowMs - 300_000, { withCallers: 'ifObserved' })).toBeNull();
   });
 
   it('counts from any pod of the namespace while no pod is Ready', () => {
@@ -286,6 +307,9 @@ describe('errorRate', () => {
   it('fires within a minute when all requests hang, and clears when they stop', () => {
     const shop = learned().run(60, mixed(1, [timedOut()]));
     expect(shop.fired[0]).toMatchObject({ classification: 'unanswered' });
+    const { engine, nowMs } = shop.analysis;
+    const [found] = engine.query({ kind: 'disturbances', nowMs }).disturbances;
+    expect(found?.suspects[0].party.name).toBe('api');
     expect(hasCleared(shop.run(60, mixed(0, [])).evidence.at(-1)!)).toBe(true);
   });
 
