@@ -54,11 +54,7 @@ export class PolledIntake {
     const byKind = Object.groupBy(metrics, kindOf);
     for (const point of byKind.fault ?? []) this.#noteFault(point, nowMs);
     this.#calls.take(byKind.call ?? [], nowMs);
-    countForCallees(
-      metrics.filter((each) => kindOf(each) !== 'ofPod'),
-      this.#use,
-      nowMs,
-    );
+    countForCallees([...(byKind.call ?? []), ...(byKind.ofService ?? [])], this.#use, nowMs);
     const shares = sharesOfPods(byKind.ofService ?? [], this.#use, nowMs);
     const own = (byKind.ofPod ?? []).filter(({ series }) =>
       isNeeded(series.claim, series.quantity),
