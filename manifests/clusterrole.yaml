@@ -194,7 +194,7 @@ rules:
   - apiGroups: [""]
     resources: [namespaces]
     verbs: [get, list, watch]
-  # Where replicas are and could be; read only for InvariantSpecs that ask for spread. Those of the members of a quorum target.
+  # Where replicas are and could be; read only for InvariantSpecs that ask for spread, for pods that find no node, and to find the zone of a fault. Those of the members of a quorum target.
   - apiGroups: [""]
     resources: [nodes]
     verbs: [get, list]

@@ -262,7 +262,7 @@ const cluster: readonly Grant[] = [
     apiGroups: [''],
     resources: ['nodes'],
     verbs: ['list'],
-    why: 'Where replicas are and could be; read only for InvariantSpecs that ask for spread, and for pods that find no node.',
+    why: 'Where replicas are and could be; read only for InvariantSpecs that ask for spread, for pods that find no node, and to find the zone of a fault.',
   },
   {
     apiGroups: [''],

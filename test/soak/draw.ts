@@ -4,6 +4,8 @@ import { seedOf } from '../../src/theory/series/random.ts';
 import { Dice } from './dice.ts';
 import type { Episode, Event, Service, Telemetry } from './episode.ts';
 import { EVENT_KINDS } from './events/index.ts';
+import type { EventKind } from './events/event-kind.ts';
+import { SHARED_KINDS } from './events/infrastructure.ts';
 import { outage } from './events/outages.ts';
 
 const NAMES = ['web', 'cart', 'catalog', 'orders', 'stock', 'pricing', 'users', 'mail'];
@@ -131,15 +133,19 @@ const drawEvents = (dice: Dice, services: Service[]): Event[] => {
   return events.map((event) => ({ ...event, atS: event.atS - idleS }));
 };
 
-/** An outage has dice of its own, so that the other episodes stay as they are. */
-const withOutage = (seed: number, services: readonly Service[], events: Event[]): Event[] => {
-  const dice = new Dice(seedOf(`outage ${seed}`));
-  if (!dice.chance(0.08)) return events;
-  const [service, variant] = [dice.pick(services), dice.pick(outage.variants)];
-  const { forS = 0 } = outage.draw(dice, variant, service);
+/** These kinds have dice of their own, so that the other episodes stay as they are. */
+const withRare = (
+  events: Event[],
+  services: readonly Service[],
+  [dice, chance, kinds]: readonly [Dice, number, readonly EventKind[]],
+): Event[] => {
+  if (!dice.chance(chance)) return events;
+  const kind = kinds.length > 1 ? dice.pick(kinds) : kinds[0]!;
+  const [service, variant] = [dice.pick(services), dice.pick(kind.variants)];
+  const { forS = 0 } = kind.draw(dice, variant, service);
   let atS = events[0]!.atS + dice.whole(1, SPREAD_S);
   while (events.some((each) => each.atS === atS)) atS += 1;
-  const event = { kind: outage.name, variant, service: service.name, atS, forS, size: 0 };
+  const event = { kind: kind.name, variant, service: service.name, atS, forS, size: 0 };
   return [...events, event].sort((one, other) => one.atS - other.atS);
 };
 
@@ -148,7 +154,11 @@ export const drawEpisode = (seed: number): Episode => {
   const dice = new Dice(seed);
   const sampled = dice.pick([1, 1, 1, 0.25, 0.1]);
   const services = drawServices(dice, sampled);
-  const events = withOutage(seed, services, drawEvents(dice, services));
+  const rare = [
+    [new Dice(seedOf(`outage ${seed}`)), 0.08, [outage]],
+    [new Dice(seedOf(`shared ${seed}`)), 0.05, SHARED_KINDS],
+  ] as const;
+  const events = rare.reduce((all, each) => withRare(all, services, each), drawEvents(dice, services));
   const lastS = Math.max(...events.map(({ atS, forS }) => atS + Math.max(forS, 180)));
   const pods = services.reduce((sum, { replicas }) => sum + replicas, 0);
   return {

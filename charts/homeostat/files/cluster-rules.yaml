@@ -3,7 +3,7 @@
 - apiGroups: [""]
   resources: [namespaces]
   verbs: [get, list, watch]
-# Where replicas are and could be; read only for InvariantSpecs that ask for spread, and for pods that find no node. Those of the members of a quorum target.
+# Where replicas are and could be; read only for InvariantSpecs that ask for spread, for pods that find no node, and to find the zone of a fault. Those of the members of a quorum target.
 - apiGroups: [""]
   resources: [nodes]
   verbs: [get, list]

@@ -101,7 +101,15 @@ const waiting: Discount = (self) => {
 };
 
 const DOWN: readonly Family[] = ['unavailable', 'crash', 'unready'];
-const HARMFUL: readonly Family[] = [...DOWN, 'failing', 'slow', 'query', 'refused', 'silence'];
+const HARMFUL: readonly Family[] = [
+  ...DOWN,
+  'failing',
+  'slow',
+  'query',
+  'refused',
+  'silence',
+  'lookup',
+];
 
 /**
  * Traces separate a service's own failures and delays from inherited ones, except for calls without a span, so only a

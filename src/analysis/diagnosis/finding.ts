@@ -3,6 +3,7 @@
 import type { UnixMs } from '../../base/domain/clock.ts';
 import type { FaultKind, Party, Sign } from '../../base/domain/disturbance.ts';
 import { ESTABLISHED } from '../../theory/inference/shift.ts';
+import type { Lookup } from '../core/lookup-errors.ts';
 
 /**
  * What a finding shows. A `symptom` shows that a service is affected, but not why. `load` is no fault, but can explain
@@ -49,6 +50,7 @@ export const FAMILIES = {
   silence: family('Silent', 'failure', 'callPath'),
   backlog: family('Silent', 'failure', 'callees'),
   unready: family('Silent', 'state', 'callPath'),
+  lookup: family('Dns', 'failure', 'callPath'),
   remote: family('Upstream', 'delay', 'neighbours'),
   logs: family('Code', 'logs', 'neighbours'),
   form: family('Code', 'form', 'neighbours'),
@@ -90,6 +92,8 @@ export interface Finding extends Sign {
   readonly call?: { readonly caller: Party; readonly callee: Party };
   /** The callee that answered the failed requests with an error code that is no failure, such as 404. */
   readonly rejectedBy?: Party;
+  /** Of calls without an answer: most failed in the lookup of their host. */
+  readonly lookup?: Lookup;
   /** Evidence, in nats, that it does not follow the newest pods of the reporting service. */
   readonly goodStart?: number;
   /** It comes from a request metric, not from traces. */

@@ -16,7 +16,7 @@ const OF_LOAD: readonly FaultKind[] = [
   'Silent',
 ];
 /** Families that belong to the callee, unless attribution has moved them to the caller. */
-const OF_CALLEES: readonly Family[] = ['silence', 'refused', 'query', 'remote'];
+const OF_CALLEES: readonly Family[] = ['silence', 'refused', 'lookup', 'query', 'remote'];
 /** A rise in load must be large to be detected, so its onset appears this much later. */
 const LOAD_LAG_MS = 45_000;
 

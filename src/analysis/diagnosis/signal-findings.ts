@@ -4,6 +4,7 @@ import type { UnixMs } from '../../base/domain/clock.ts';
 import type { Party } from '../../base/domain/disturbance.ts';
 import { significant, wholePercent } from '../../base/domain/format.ts';
 import { hasCeased, SLOT_MS } from '../../theory/inference/shift.ts';
+import { lookupOf } from '../core/lookup-errors.ts';
 import { evidenceOfRun, isRunOngoing, type ServiceLogs } from '../signals/logs/log-patterns.ts';
 import {
   HARMLESS_ADOPT_MS,
@@ -115,9 +116,10 @@ const IN_MS: readonly Measure[] = [
 const podsOf = (witnesses: readonly ObservationSource[]): readonly string[] =>
   witnesses.flatMap(({ podUid }) => podUid ?? []);
 
-const familyOf = ({ measure, callee }: ShiftedSignal): Family => {
+const familyOf = ({ measure, callee }: ShiftedSignal, isLookup: boolean): Family => {
   if (measure !== 'unanswered') return DESCRIPTIONS[measure][0];
   if (callee === undefined) return 'unreachable';
+  if (isLookup) return 'lookup';
   return callee.isDatabase ? 'refused' : 'silence';
 };
 
@@ -125,8 +127,10 @@ export const signalFinding = (signal: ShiftedSignal): Finding => {
   const { measure, party, callee, evidence, among, onsetMs, witnesses, size } = signal;
   const { share, usualShare, isFading, goodStart } = signal;
   const rejectedBy = rejectedOf(signal)?.by;
-  const family = familyOf(signal);
+  const lookup = measure === 'unanswered' ? lookupOf(detailOf(signal)) : undefined;
+  const family = familyOf(signal, lookup !== undefined);
   return {
+    ...(lookup && { lookup }),
     ...(rejectedBy && { rejectedBy }),
     evidence,
     among,

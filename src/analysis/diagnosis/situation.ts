@@ -16,6 +16,7 @@ import type { ShiftedSignal } from '../signals/signals.ts';
 import { Triggers } from '../triggers/triggers.ts';
 import { WorkloadStore } from '../workloads/workload-store.ts';
 import { type Family, type Finding, strengthOf } from './finding.ts';
+import { withNameResolution } from './name-resolution.ts';
 import { podFindings } from './pod-findings.ts';
 import { isCleared } from './release/evidence.ts';
 import { type ReleaseFacts, releaseFactsOf } from './release/facts.ts';
@@ -181,7 +182,7 @@ const failedCallees = (
   calls: Situation['calls'],
   flows: SignalStore,
 ): readonly Party[] => {
-  if (family === 'silence' || family === 'refused') return [at];
+  if (family === 'silence' || family === 'refused' || family === 'lookup') return [at];
   if (family === 'failedCalls' && isCounted) return call === undefined ? [] : [call.callee];
   const lacking = family === 'form' && call !== undefined ? [call.callee] : [];
   return (family === 'unreachable' ? [...(calls.get(at) ?? [])] : lacking).filter((callee) =>
@@ -236,7 +237,7 @@ export const situationOf = (use: Use, nowMs: UnixMs): Situation => {
       return facts === null ? [] : [[party, facts] as const];
     }),
   );
-  return {
+  return withNameResolution({
     nowMs,
     releases,
     ...(flows.resumption.isSettling(nowMs) && { restoredMs: flows.resumption.restoredMs }),
@@ -260,5 +261,5 @@ export const situationOf = (use: Use, nowMs: UnixMs): Situation => {
         ],
       ]),
     ),
-  };
+  });
 };

@@ -15,6 +15,7 @@ import {
   isEstablished,
   type Nature,
   natureOf,
+  SIGNIFICANT_PART,
   strengthOf,
 } from './finding.ts';
 import { kindOf } from './kind.ts';
@@ -53,6 +54,28 @@ const onlyPod = (findings: readonly Finding[]): string | null => {
     [...Map.groupBy(pods, (uid) => uid)].find(([, { length }]) => length >= 0.9 * pods.length) ??
     [];
   return found ?? null;
+};
+
+/** What a bad node does to the pods on it. */
+const OF_NODES: readonly Family[] = ['ownErrors', 'selfTime', 'network', 'unready'];
+const MAX_OBSERVATIONS = 64;
+
+/** A finding that a callee explains is not the node's doing. */
+const faultyPods = ({ leading, left }: Candidate): Suspect['pods'] => {
+  const found = leading.filter(
+    (each) =>
+      isEstablished(each) &&
+      each.podUids.length > 0 &&
+      (OF_NODES.includes(each.family)
+        ? (left.get(each) ?? 0) >= SIGNIFICANT_PART
+        : each.isCounted && each.call === undefined),
+  );
+  if (found.length === 0) return undefined;
+  return {
+    uids: found.flatMap(({ podUids }) => podUids.slice(-MAX_OBSERVATIONS / found.length)),
+    sinceMs: Math.min(...found.map(({ onsetMs }) => onsetMs)),
+    isOwn: found.some(({ isCounted }) => !isCounted),
+  };
 };
 
 const signOf = ({ at, text, namespace, traceIds }: Sign & Pick<Finding, 'at'>): Sign => ({
@@ -115,7 +138,9 @@ export const suspectOf = (candidate: Candidate): Omit<Suspect, 'probability'> =>
     ...new Set([...(surge === undefined ? [] : [surge]), ...rises, ...first, ...rest]),
   ].map(signOf);
   const release = suspectedRelease(candidate, fault);
+  const pods = faultyPods(candidate);
   return {
+    ...(pods && { pods }),
     ...(release && { release }),
     ...(flag && { flag }),
     party: plain(party),

@@ -3,6 +3,7 @@
 import { criticalPath } from '../../theory/flow/critical-path.ts';
 import type { Taken } from '../../theory/flow/form.ts';
 import type { Visit } from '../../theory/flow/path.ts';
+import { lookupOf } from '../core/lookup-errors.ts';
 import type { TraceSpan } from './held-spans.ts';
 import { calleeOf, hasFailed, isTimed, observeCall } from './observe-call.ts';
 import type { KnownService } from './services.ts';
@@ -15,6 +16,8 @@ import { HEALTHY_PRIOR, type ResolvedCall, type VisitContext } from './visit-con
  */
 const CONNECTION_ERROR =
   /connection (?:refused|reset|closed|failed|lost)|ECONN|ENOTFOUND|EAI_AGAIN|ETIMEDOUT|timed out|unreachable|no such host|(?:Connect(?:ion)?|UnknownHost|Socket|Timeout|Operational)(?:Error|Exception)/i;
+const isConnectionError = (text: string): boolean =>
+  text !== '' && (CONNECTION_ERROR.test(text) || lookupOf(text) !== undefined);
 const LOGGED: readonly Taken[] = [{ startMs: 0, durationMs: 0 }];
 
 /** Frameworks often record the exception on a span below the server's, which only has the status code. */
@@ -110,8 +113,7 @@ export const observeVisit = (visit: Visit<TraceSpan>, scene: VisitContext): void
     ? { ...witness, detail: errorOf(visit), rejected: rejectedOf(calls), isAbandoned }
     : witness;
   // A caller may give up because it is impatient. If the request was slow, its times show where.
-  const isLost =
-    !isAbandoned && !calls.some(hasFailed) && CONNECTION_ERROR.test(ofError.detail ?? '');
+  const isLost = !isAbandoned && !calls.some(hasFailed) && isConnectionError(ofError.detail ?? '');
   const hasFailedCall = isLost || calls.some(hasFailed);
   operation.observe({ measure: 'errors', before: HEALTHY_PRIOR }, entry.isFailed, ofError);
   operation.observe(

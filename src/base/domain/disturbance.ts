@@ -43,10 +43,19 @@ export type FaultKind =
   | 'Silent'
   | 'Unavailable'
   | 'Upstream'
-  | 'Surge';
+  | 'Surge'
+  | 'Dns'
+  | 'Node'
+  | 'Zone';
+
+/** Faults that many workloads share. */
+const SHARED: readonly FaultKind[] = ['Dns', 'Node', 'Zone'];
+
+/** Returns whether a kind of fault is of the infrastructure that workloads share. */
+export const isShared = (kind: string | undefined): boolean => SHARED.some((each) => each === kind);
 
 /** What no change is blamed for by its time alone. */
-export const FROM_OUTSIDE: readonly FaultKind[] = ['Network', 'Upstream', 'Surge'];
+export const FROM_OUTSIDE: readonly FaultKind[] = ['Network', 'Upstream', 'Surge', ...SHARED];
 
 /** A write to a ConfigMap by somebody who manages some of its data. */
 export interface Edit {
@@ -79,6 +88,14 @@ export interface Suspect {
   readonly party: Party;
   /** The one replica in which it shows; `null`: in several, or that is not known. */
   readonly podUid: string | null;
+  /** Present if it has a fault that a node could cause. */
+  readonly pods?: {
+    /** The pod of each of some observations. */
+    readonly uids: readonly string[];
+    readonly sinceMs: UnixMs;
+    /** False: only metrics show it, so it may come from a callee. */
+    readonly isOwn: boolean;
+  };
   readonly kind: FaultKind;
   /** From 0 to 1. */
   readonly probability: number;

@@ -3,7 +3,7 @@
 import type { Event } from '../episode.ts';
 import type { World } from '../world/world.ts';
 import type { EventKind } from './event-kind.ts';
-import { badNode, drain, frozenPod, hpaStep, nodeLoss } from './infrastructure.ts';
+import { badNode, drain, frozenPod, hpaStep, nodeLoss, SHARED_KINDS } from './infrastructure.ts';
 import { LASTING_KINDS } from './lasting.ts';
 import { cacheFills, heapGrows, leak, leakEverywhere } from './memory.ts';
 import { forgedSeries, namesake, operatorRestart, telemetryAway } from './observation.ts';
@@ -49,7 +49,7 @@ export const EVENT_KINDS: readonly EventKind[] = [
 
 /** @throws when a stored episode names a kind that does not exist */
 export const kindOf = ({ kind }: Event): EventKind => {
-  const found = [...EVENT_KINDS, ...LASTING_KINDS, outage].find(({ name }) => name === kind);
+  const found = [...EVENT_KINDS, ...LASTING_KINDS, ...SHARED_KINDS, outage].find(({ name }) => name === kind);
   if (found === undefined) throw new Error(`there is no kind of event named ${kind}`);
   return found;
 };

@@ -28,6 +28,35 @@ export const nodeLoss: EventKind = {
   happen: disrupt('lose'),
 };
 
+/** Every third node is in the zone. */
+const zoneLoss: EventKind = {
+  ...nodeLoss,
+  name: 'zone-loss',
+  happen: (world, event) => {
+    const first = Number(nodeOf(world, event).slice('node-'.length)) % 3;
+    for (let index = first; index < world.episode.nodes; index += 3) {
+      world.cluster.nodes.lose(`node-${index}`);
+      world.at(event.atS + event.forS, () => world.cluster.nodes.restore(`node-${index}`));
+    }
+  },
+};
+
+/** No name is resolved, so every call of every service fails. */
+const dnsOutage: EventKind = {
+  name: 'dns-outage',
+  weight: 3.5,
+  changes: 'requests',
+  variants: ['EAI_AGAIN', 'ENOTFOUND'],
+  touches: everyService,
+  isUnseenFault: () => true,
+  draw: (dice) => ({ forS: dice.whole(120, 360) }),
+  happen: (world, { variant: code, forS }) =>
+    world.during(world.conditions, { kind: 'dns', name: '', code }, forS),
+};
+
+/** Faults that many services share. They are drawn with dice of their own. */
+export const SHARED_KINDS: readonly EventKind[] = [zoneLoss, dnsOutage];
+
 export const drain: EventKind = {
   ...ON_A_NODE,
   name: 'drain',

@@ -90,7 +90,7 @@ const wasFixedByRelease = (run: Run, { event, untilS }: Problem, atS: number): b
   actionsOn(run, [event.service], untilS - ROLLOUT_S, atS).length === 0;
 
 /** Kinds of event that end without a change of any object. */
-const PASSING = new Set(['dependency', 'overload', 'traffic-peak', 'bad-node']);
+const PASSING = new Set(['dependency', 'overload', 'traffic-peak', 'bad-node', 'dns-outage']);
 
 const whyNotHealed = (ours: readonly Action[], problem: Problem | undefined): string | null => {
   if (ours.length === 0) return 'Homeostat did nothing';

@@ -99,8 +99,10 @@ export class Collector {
   #writeSpan(operation: Operation, flag: number): void {
     const { service, peer, route, outcome, trace, id, parent, startMs, endMs } = operation;
     const writer = this.#writers.traces;
-    const fields = cached(this.#fields, `${service.spec.name}${peer}${route}${outcome}`, () =>
-      spanFields(operation, this.#world.services.get(peer ?? '')?.spec),
+    const fields = cached(
+      this.#fields,
+      `${service.spec.name}${peer}${route}${outcome}${operation.lookupError}`,
+      () => spanFields(operation, this.#world.services.get(peer ?? '')?.spec),
     );
     writer.message(2, () => {
       writer.id(1, trace, 16).id(2, id, 8);

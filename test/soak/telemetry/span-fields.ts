@@ -62,12 +62,12 @@ const called = (operation: Operation, callee: Service | undefined): Described =>
 
 /** Encodes the fields that all spans of one operation and outcome share. */
 export const spanFields = (operation: Operation, callee: Service | undefined): Uint8Array => {
-  const { peer, outcome } = operation;
+  const { peer, outcome, lookupError } = operation;
+  const message = lookupError ? `getaddrinfo ${lookupError} ${peer}` : NO_RESPONSE[outcome]?.[1];
   const [name, attributes] = peer === null ? served(operation) : called(operation, callee);
   const writer = new Writer().text(5, name).small(6, peer === null ? KIND.server : KIND.client);
   writer.attributes(9, attributes);
-  if (outcome !== 'ok')
-    writer.message(15, () => writer.text(2, NO_RESPONSE[outcome]?.[1] ?? '').small(3, 2));
+  if (outcome !== 'ok') writer.message(15, () => writer.text(2, message ?? '').small(3, 2));
   return writer.take();
 };
 

@@ -20,6 +20,8 @@ export interface Operation {
   readonly startMs: number;
   readonly endMs: number;
   readonly outcome: Outcome;
+  /** Why the host of a refused call was not resolved. */
+  readonly lookupError?: string | undefined;
   /** 0: the trace is not sampled. */
   readonly trace: number;
   readonly id: number;
@@ -167,13 +169,15 @@ export class Traffic {
   #call(call: Omit<Operation, 'id' | 'endMs' | 'outcome'>, isMisdirected: boolean): Result {
     const { pod, service, peer, trace, parent } = call;
     const callee = this.#world.services.get(peer!);
+    const lookupError = this.#world.condition('dns', '')?.code;
+    const isRefused = isMisdirected || lookupError !== undefined;
     for (let attempt = 0, startMs = call.startMs; ; attempt += 1) {
       const id = ++this.#ids;
       const reach = (): Result =>
         callee
           ? this.#send(callee, { trace, parent: id, startMs: startMs + 0.25 })
           : this.#useBackend(service);
-      const { ms, outcome } = within(isMisdirected ? REFUSED : reach(), service.spec.timeoutMs);
+      const { ms, outcome } = within(isRefused ? REFUSED : reach(), service.spec.timeoutMs);
       const endMs = startMs + ms;
       this.#witness.operation({
         pod,
@@ -183,6 +187,7 @@ export class Traffic {
         startMs,
         endMs,
         outcome,
+        lookupError,
         trace,
         id,
         parent,

@@ -53,6 +53,7 @@ export type Condition =
   | { readonly kind: 'node'; readonly name: string; readonly defect: Defect }
   | { readonly kind: 'away'; readonly name: string }
   | { readonly kind: 'unselected'; readonly name: string }
+  | { readonly kind: 'dns'; readonly name: ''; readonly code: string }
   | {
       readonly kind: 'foreign';
       readonly name: string;

@@ -53,7 +53,8 @@ const withOnset = (found: Comparison, leading: readonly Finding[]): Comparison =
 
 /** A database that answers some statements is reachable. */
 const isUnanswered = ({ family, share = 1 }: Finding): boolean =>
-  family === 'silence' || family === 'unreachable' || (family === 'refused' && share > ALL_CALLS);
+  ['silence', 'unreachable', 'lookup'].includes(family) ||
+  (family === 'refused' && share > ALL_CALLS);
 
 /** Returns whether something outside may be at fault that Kubernetes or the metrics have not reported yet. */
 const mayBeUnreported = (suspected: SuspectedRelease, leading: readonly Finding[]): boolean => {

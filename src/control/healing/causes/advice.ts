@@ -70,6 +70,12 @@ const STEPS: Readonly<Record<FaultKind, Step>> = {
     check: 'find out where its additional requests come from',
     fix: 'add replicas, because it receives more requests than usual',
   },
+  Dns: {
+    check:
+      "check that the name in the evidence exists, that the cluster's DNS pods are Ready, and that no NetworkPolicy blocks port 53",
+  },
+  Node: { check: 'check its conditions and Events; if it does not recover, drain it' },
+  Zone: { check: "check your provider's status, and that the other zones have room for its pods" },
 };
 
 /** Undoing a change helps, whatever it has done to the pods. */

@@ -8,6 +8,7 @@ import {
   type Disturbance,
   disturbanceOf,
   isRootOf,
+  isShared,
   isSure,
 } from '../../../base/domain/disturbance.ts';
 import type { WorkloadRef } from '../../../base/domain/entity.ts';
@@ -21,7 +22,7 @@ import { isOfProgram, type Outage } from '../../../base/domain/outage.ts';
 import { symptomUidOf } from '../../incidents/new-incident.ts';
 import { occurredAtMs, openedAtMs } from '../../incidents/occurrences.ts';
 import { isUnresolved } from '../../incidents/status.ts';
-import { hasOwnReason, incidentOfOutage, isOutage, withOutages } from './outages.ts';
+import { hasOwnReason, incidentOfOutage, isOutage, placeOf, withOutages } from './outages.ts';
 
 /** Affected workloads recover a little later than the root cause does. */
 export const RECOVERY_LAG_MS = 120_000;
@@ -35,6 +36,9 @@ const OF_KILLS: ReadonlySet<string> = new Set([
   'Silent',
   'Unavailable',
 ]);
+
+/** What it makes of a workload that could not be reached. */
+const OF_LOSS: ReadonlySet<string> = new Set(['Network', 'Silent', 'Unavailable']);
 
 /** One fault and the symptoms that it causes, across all policies. */
 export interface FaultCase {
@@ -130,7 +134,7 @@ const grouped = (
   [
     ...Map.groupBy(
       firing,
-      (each) => disturbanceOf(disturbances, subjectKey(each), beganAtMs(each)) ?? subjectKey(each),
+      (each) => placeOf(each, disturbances) ?? disturbanceOf(disturbances, subjectKey(each), beganAtMs(each)) ?? subjectKey(each),
     ),
   ].map(([key, symptoms]) => {
     const disturbance = typeof key === 'string' ? null : key;
@@ -170,6 +174,7 @@ const isAboutKills = ({ spec, status }: Incident): boolean =>
 /**
  * Where the root cause has no symptom of its own, nothing can be done there or at any of its victims. So the first of
  * them that has an Incident about this cause keeps it, even if a nearer one shows the fault later.
+ * A shared cause often shows after its first victim got an Incident, which then becomes its own.
  */
 const withOwnerFirst = (
   found: Omit<FaultCase, 'incident'>,
@@ -179,13 +184,19 @@ const withOwnerFirst = (
   if (disturbance === null) return found;
   const isByCallers = isOnlyReportedByCallers(found);
   if (isRootOf(disturbance, workloadUidOf(found)) && !isByCallers) return found;
-  const isAboutCause = (each: Incident): boolean =>
+  const [{ party, kind }] = disturbance.suspects;
+  const mayOwn = (each: Incident): boolean =>
     isUnresolved(each) &&
     each.spec.since !== undefined &&
     each.status?.foldedInto === undefined &&
-    each.metadata.namespace === symptoms[0].subject.pod.namespace &&
-    (isByCallers || each.status?.diagnosis?.cause?.name === disturbance.suspects[0].party.name);
-  const owner = symptoms.find(({ subject }) => about(subject.workload).some(isAboutCause));
+    each.metadata.namespace === symptoms[0].subject.pod.namespace;
+  const ownerBy = (fits: (incident: Incident) => boolean) =>
+    symptoms.find(({ subject }) =>
+      about(subject.workload).some((each) => mayOwn(each) && fits(each)),
+    );
+  const owner =
+    ownerBy(({ status }) => !isByCallers && status?.diagnosis?.cause?.name === party.name) ??
+    (isByCallers || isShared(kind) ? ownerBy(() => true) : undefined);
   return owner === undefined
     ? found
     : { disturbance, symptoms: [owner, ...symptoms.filter((each) => each !== owner)] };
@@ -222,9 +233,15 @@ export const casesOf = (
         (firingByWorkload.get(uid) ?? []).every(isOutage),
       ),
   );
+  const shared = incidents.filter(
+    (each) => isUnresolved(each) && isShared(each.status?.diagnosis?.cause?.kind),
+  );
   const symptomatic = firing.filter((each) => !isOutage(each));
-  const ofTelemetry = grouped(withoutEchoes(symptomatic, disturbances), disturbances);
-  return withOutages(ofTelemetry, firing, about).map((group) => {
+  const { true: placed = [], false: others = [] } = Object.groupBy(firing, (each) =>
+    String(placeOf(each, disturbances) !== undefined),
+  );
+  const groups = grouped([...withoutEchoes(symptomatic, disturbances), ...placed], disturbances);
+  return withOutages(groups, others, about).map((group) => {
     const found = withOwnerFirst(group, about);
     const { disturbance, symptoms } = found;
     const workloadUid = workloadUidOf(found);
@@ -253,9 +270,11 @@ export const casesOf = (
     ].find((each) => isCausedBy(each, found, nowMs));
     // A release that leaks may be rolled back for its symptoms, but not for its leak.
     const keepsOwn = (own !== undefined && !isAboutKills(own)) || mayRollBack(found);
+    // The evidence of a shared cause may end before the symptoms of its victims do.
+    const isLeftOver = !isAtCause(found) || OF_LOSS.has(disturbance?.suspects[0].kind ?? '');
     const incident =
       (keepsOwn ? own : (leak ?? own)) ??
-      healed.find(
+      [...healed, ...(isLeftOver ? shared : [])].find(
         (each) =>
           each.status?.diagnosis?.chain.some((row) => row.workloadUid === workloadUid) === true &&
           beganAtMs(symptoms[0]) <

@@ -36,10 +36,11 @@ import { concurrencyCases } from './concurrency-cases.ts';
 import { ConfigMapEdits } from './configmap-edits.ts';
 import { updateDiagnosis, updateGroupDiagnosis } from './diagnosis.ts';
 import { withGroup } from './groups.ts';
-import { isOutage } from './outages.ts';
+import { isNodeLoss, isOutage } from './outages.ts';
 import { type Policies, Proposals } from './proposals.ts';
 import { RecentDeadlocks } from './recent-deadlocks.ts';
 import { ofOccurrence, recurringOf, reopened, supersedesEscalation } from './recurrence.ts';
+import { SharedCauses } from './shared-causes.ts';
 import { caseReport, inhibitedBy } from './status.ts';
 
 const INTERVAL_MS = 1_000;
@@ -88,6 +89,7 @@ export class RootCauseController {
   readonly #incidents: IncidentWriter;
   readonly #submissions: Submissions;
   readonly #edits: ConfigMapEdits;
+  readonly #shared: SharedCauses;
   readonly #queue: NamespaceQueue;
   readonly #deadlocks = new RecentDeadlocks();
   /** The case of each firing symptom. */
@@ -104,6 +106,7 @@ export class RootCauseController {
     this.#incidents = new IncidentWriter(ports);
     this.#submissions = new Submissions(ports, parts);
     this.#edits = new ConfigMapEdits(ports);
+    this.#shared = new SharedCauses(ports);
     this.#queue = namespaceQueue(ports, 'the root cause analysis failed');
   }
 
@@ -212,7 +215,7 @@ export class RootCauseController {
       (await analysis.query({ kind: 'disturbances', nowMs })).disturbances;
     const first = symptoms.every(isOutage) ? [] : await diagnose();
     const newest = (await this.#edits.sendToAnalysis(first)) ? await diagnose() : first;
-    const disturbances = newest.map((each) => this.#edits.withDoubt(each));
+    const disturbances = await this.#shared.join(newest.map((each) => this.#edits.withDoubt(each)), new Set(symptoms.filter(isNodeLoss).map(({ subject }) => subject.pod.namespace)));
     const groups = state.violations();
     const incidents = state.incidents().filter(({ spec }) => !isConcurrencyDetector(spec.detector));
     const others = casesOf(symptoms, disturbances, {

@@ -9,6 +9,7 @@ import {
 import { timeText } from '../../../base/domain/clock.ts';
 import {
   type Disturbance,
+  isShared,
   isSure,
   percentOf,
   SURE,
@@ -156,11 +157,16 @@ const isBetter = (now: IncidentDiagnosis, before: IncidentDiagnosis, stage: Stag
   );
 };
 
+const covers = ({ cause, chain }: IncidentDiagnosis, other: IncidentDiagnosis): boolean =>
+  isShared(cause?.kind) && chain.some(({ name }) => name === other.cause?.name);
+
 const replaces = (now: IncidentDiagnosis, before: IncidentDiagnosis, stage: Stage): boolean => {
   if (stage === 'acting' || (stage === 'refuted' && before.cause?.kind === 'Rollout')) return true;
   // No action follows from a doubt: the write that went with the action was lost.
   if (stage === 'settled') return before.doubt !== undefined && now.doubt === undefined;
-  return isBetter(now, before, stage);
+  // Before a shared cause shows and as it ends, each of its victims looks like a cause.
+  if (covers(before, now)) return isOfChange(now) && now.doubt === undefined;
+  return covers(now, before) || isBetter(now, before, stage);
 };
 
 /**

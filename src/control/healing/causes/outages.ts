@@ -102,6 +102,22 @@ const disturbanceOfOutages = (
   };
 };
 
+const isOfPlace = ({ suspects: [{ kind }] }: Disturbance): boolean => kind === 'Node' || kind === 'Zone';
+
+/** Returns whether evidence is of an outage because of a lost node. */
+export const isNodeLoss = ({ outage }: Evidence): boolean => outage?.reason === 'NodeLost';
+
+/** Finds the node or zone that several workloads have lost, if it is the reason of an outage. */
+export const placeOf = (each: Evidence, all: readonly Disturbance[]): Disturbance | undefined =>
+  isNodeLoss(each)
+    ? all.find(
+        (found) =>
+          isOfPlace(found) &&
+          found.suspects[0].party.namespace === namespaceOf(each) &&
+          found.victims.some(({ party }) => party.workload?.uid === subjectKey(each)),
+      )
+    : undefined;
+
 /** Workloads of one namespace share an outage if they share its node or its Service. */
 const sharedKey = (each: OutageEvidence): string => {
   const { reason, nodes, service } = each.outage;
@@ -213,6 +229,7 @@ export const explainedByOutage = <Case extends Group>(
   if (first === undefined) return found;
   const { disturbance, symptoms } = found;
   const { outage } = first;
+  if (disturbance !== null && isOfPlace(disturbance) && isNodeLoss(first)) return found;
   const isRoot = isAtRoot(found, first);
   const isConfirmed = disturbance !== null && isSure(disturbance);
   const kind = disturbance?.suspects[0].kind ?? '';

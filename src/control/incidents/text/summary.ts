@@ -54,6 +54,9 @@ const FAULTS: ReadonlyMap<string, string> = new Map(
     Unavailable: 'No Ready pod in',
     Upstream: 'Failing calls to',
     Surge: 'Traffic surge in',
+    Dns: 'Name resolution failure at',
+    Node: 'Failure of',
+    Zone: 'Failure of',
   } satisfies Record<FaultKind, string>),
 );
 

@@ -4,7 +4,7 @@ import type { Invariant } from '../invariant.ts';
 import { evaluateSpread } from '../spread.ts';
 
 /** The label that names the zone of a node. */
-const ZONE = 'topology.kubernetes.io/zone';
+export const ZONE = 'topology.kubernetes.io/zone';
 
 const params = z
   .object({})

@@ -56,6 +56,12 @@ const NETWORK_FAULT =
   /connection (?:refused|reset|aborted|timed out)|(?:read|connect|operation) timed out|no route to host|network is unreachable|no such host|name or service not known|temporary failure in name resolution|name resolver error|broken pipe|certificate (?:has expired|verify failed)/i;
 const ERRNO = /\bE(?:CONNREFUSED|CONNRESET|HOSTUNREACH|NOTFOUND|AI_AGAIN|TIMEDOUT)\b/;
 
+/** Go and c-ares report a DNS server that does not answer like any other failed connection. */
+const DNS_SERVER_FAULT =
+  /\blookup \S+(?: on \S+)?: (?:[^\n]{0,160}: )?(?:i\/o timeout|server misbehaving|connection refused|no route to host)|(?:contact(?:ing)?|reach) DNS servers?|\bSERVFAIL\b|getaddrinfo: try again/i;
+const NOT_RESOLVED =
+  /(?:name|DNS) resolution failed|(?:unable to|could not|couldn't) resolve host|failed to (?:resolve '|lookup address)|could not translate host name|name does not resolve|nodename nor servname|\.UnknownHostException\b/i;
+
 const NAME = String.raw`[a-z\d][a-z\d.-]{0,62}`;
 /** What goes on with `@` or `/` is a part of a URL, and may be a credential. */
 const END = String.raw`(?![\w.@/-]|:\S)`;
@@ -64,6 +70,7 @@ const HOSTS = [
   String.raw`\bE(?:NOTFOUND|AI_AGAIN) (${NAME})${END}`,
   String.raw`(?:\bdial tcp|\bE[A-Z]{7,11}|\bconnect(?:ing|ion)? to|\bipv4:|refused:) ?(?:[a-z\d.-]{0,63}/)?(${NAME}:\d{1,5})${END}`,
   `(?:\\bhost=|\\bserver at |\\bhost name )["'](${NAME})["']`,
+  String.raw`\b(?:UnknownHostException:|resolve host:?|resolution failed for(?: target)?) (?:dns:/*)?(${NAME})(?::\d{1,5})?(?![\w.@/-]|:\S)`,
   `^(${NAME}): (?:name or service|temporary failure)`,
 ].map((each) => new RegExp(each, 'i'));
 
@@ -84,7 +91,10 @@ const MISSING = new RegExp(
  * not exist. It is kept only in these phrases of runtimes and drivers, where it is no data of a user.
  */
 const knownErrorOf = (message: string): string | undefined => {
-  const fault = NETWORK_FAULT.exec(message)?.[0].toLowerCase();
+  const fault = DNS_SERVER_FAULT.test(message)
+    ? 'DNS server failure'
+    : (NETWORK_FAULT.exec(message)?.[0].toLowerCase() ??
+      (NOT_RESOLVED.test(message) ? 'name not resolved' : undefined));
   const kind = fault ?? ERRNO.exec(message)?.[0];
   if (kind === undefined) return MISSING.exec(message)?.[0].replace(/["`]|(?<!n)'|'(?!t )/g, '');
   const [host] = HOSTS.flatMap((each) => each.exec(message)?.[1] ?? []);
