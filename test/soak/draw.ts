@@ -3,8 +3,8 @@
 import { seedOf } from '../../src/theory/series/random.ts';
 import { Dice } from './dice.ts';
 import type { Episode, Event, Service, Telemetry } from './episode.ts';
-import { EVENT_KINDS } from './events/index.ts';
 import type { EventKind } from './events/event-kind.ts';
+import { EVENT_KINDS } from './events/index.ts';
 import { SHARED_KINDS } from './events/infrastructure.ts';
 import { outage } from './events/outages.ts';
 
@@ -158,7 +158,10 @@ export const drawEpisode = (seed: number): Episode => {
     [new Dice(seedOf(`outage ${seed}`)), 0.08, [outage]],
     [new Dice(seedOf(`shared ${seed}`)), 0.05, SHARED_KINDS],
   ] as const;
-  const events = rare.reduce((all, each) => withRare(all, services, each), drawEvents(dice, services));
+  const events = rare.reduce(
+    (all, each) => withRare(all, services, each),
+    drawEvents(dice, services),
+  );
   const lastS = Math.max(...events.map(({ atS, forS }) => atS + Math.max(forS, 180)));
   const pods = services.reduce((sum, { replicas }) => sum + replicas, 0);
   return {

@@ -369,6 +369,7 @@ describe('an outage', () => {
       ['ImageUnavailable', ['node-1']],
       ['NodeLost', ['node-1']],
     ]);
+    expect(incidents.map(({ status }) => status?.diagnosis?.cause?.name)).toContain('node node-1');
   });
 
   it.each([

@@ -49,7 +49,9 @@ export const EVENT_KINDS: readonly EventKind[] = [
 
 /** @throws when a stored episode names a kind that does not exist */
 export const kindOf = ({ kind }: Event): EventKind => {
-  const found = [...EVENT_KINDS, ...LASTING_KINDS, ...SHARED_KINDS, outage].find(({ name }) => name === kind);
+  const found = [...EVENT_KINDS, ...LASTING_KINDS, ...SHARED_KINDS, outage].find(
+    ({ name }) => name === kind,
+  );
   if (found === undefined) throw new Error(`there is no kind of event named ${kind}`);
   return found;
 };

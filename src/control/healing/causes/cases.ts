@@ -134,7 +134,10 @@ const grouped = (
   [
     ...Map.groupBy(
       firing,
-      (each) => placeOf(each, disturbances) ?? disturbanceOf(disturbances, subjectKey(each), beganAtMs(each)) ?? subjectKey(each),
+      (each) =>
+        placeOf(each, disturbances) ??
+        disturbanceOf(disturbances, subjectKey(each), beganAtMs(each)) ??
+        subjectKey(each),
     ),
   ].map(([key, symptoms]) => {
     const disturbance = typeof key === 'string' ? null : key;

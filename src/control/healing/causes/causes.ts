@@ -215,7 +215,10 @@ export class RootCauseController {
       (await analysis.query({ kind: 'disturbances', nowMs })).disturbances;
     const first = symptoms.every(isOutage) ? [] : await diagnose();
     const newest = (await this.#edits.sendToAnalysis(first)) ? await diagnose() : first;
-    const disturbances = await this.#shared.join(newest.map((each) => this.#edits.withDoubt(each)), new Set(symptoms.filter(isNodeLoss).map(({ subject }) => subject.pod.namespace)));
+    const disturbances = await this.#shared.join(
+      newest.map((each) => this.#edits.withDoubt(each)),
+      new Set(symptoms.filter(isNodeLoss).map(({ subject }) => subject.pod.namespace)),
+    );
     const groups = state.violations();
     const incidents = state.incidents().filter(({ spec }) => !isConcurrencyDetector(spec.detector));
     const others = casesOf(symptoms, disturbances, {

@@ -102,7 +102,8 @@ const disturbanceOfOutages = (
   };
 };
 
-const isOfPlace = ({ suspects: [{ kind }] }: Disturbance): boolean => kind === 'Node' || kind === 'Zone';
+const isOfPlace = ({ suspects: [{ kind }] }: Disturbance): boolean =>
+  kind === 'Node' || kind === 'Zone';
 
 /** Returns whether evidence is of an outage because of a lost node. */
 export const isNodeLoss = ({ outage }: Evidence): boolean => outage?.reason === 'NodeLost';

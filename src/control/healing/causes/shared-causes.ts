@@ -40,7 +40,10 @@ export class SharedCauses {
    * Keeps the order of the faults that share nothing.
    * @param withOutage namespaces in which a lost node is a fault even if no telemetry shows one
    */
-  async join(disturbances: readonly Disturbance[], withOutage: ReadonlySet<string>): Promise<readonly Disturbance[]> {
+  async join(
+    disturbances: readonly Disturbance[],
+    withOutage: ReadonlySet<string>,
+  ): Promise<readonly Disturbance[]> {
     const { state } = this.#ports;
     const all = new Set<Disturbance>();
     const byNamespace = Map.groupBy(disturbances, (each) => namespaceOf(each) ?? '');
@@ -51,7 +54,8 @@ export class SharedCauses {
         .map(({ ref }) => ({ workload: ref, pods: state.podsOf(ref.uid) }));
       const zones = maySpanNodes(own, workloads) ? await this.#readZones() : undefined;
       const placements = {
-        namespace, hasOutage: withOutage.has(namespace),
+        namespace,
+        hasOutage: withOutage.has(namespace),
         workloads,
         zoneOf: (node: string) => zones?.get(node),
       };

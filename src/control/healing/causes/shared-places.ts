@@ -258,9 +258,12 @@ export const withSharedPlaces = (
   return [
     ...(byPlace.get(undefined) ?? []),
     // A node that was lost long ago must not take the symptoms of a newer loss.
-    ...places.toSorted((a, b) => b.onsetMs - a.onsetMs).flatMap((place) => {
-      const members = byPlace.get(place) ?? (placements.hasOutage && lost.includes(place) ? [] : undefined);
-      return members === undefined ? [] : joined(place, members, placements.namespace);
-    }),
+    ...places
+      .toSorted((a, b) => b.onsetMs - a.onsetMs)
+      .flatMap((place) => {
+        const members =
+          byPlace.get(place) ?? (placements.hasOutage && lost.includes(place) ? [] : undefined);
+        return members === undefined ? [] : joined(place, members, placements.namespace);
+      }),
   ];
 };
