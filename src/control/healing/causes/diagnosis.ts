@@ -189,6 +189,7 @@ export const updateDiagnosis = (
   // What Kubernetes says does not fade, so its newest words count, unless a change or an action was explained.
   const isNewOutage = (stored: IncidentDiagnosis): boolean =>
     found.outage !== undefined &&
+    !(found.outage.reason === 'NodeLost' && covers(stored, now)) &&
     stage !== 'settled' &&
     !(isOfChange(stored) && stored.doubt === undefined) &&
     stored.evidence[0]?.text !== now.evidence[0]?.text;

@@ -154,7 +154,12 @@ export const incidentOfOutage = (
     status?.outage?.reason === 'NodeLost' &&
     status.outage.nodes.includes(first.outage?.nodes[0] ?? '') &&
     (isUnresolved({ status }) || nowMs - Date.parse(status.closedAt ?? '') < SAME_TIME_MS);
-  return incidents.find(isOfNode) ?? null;
+  const isOfItsPlace = ({ metadata, status }: Incident): boolean =>
+    metadata.namespace === namespaceOf(first) &&
+    isUnresolved({ status }) &&
+    ['Node', 'Zone'].includes(status?.diagnosis?.cause?.kind ?? '') &&
+    status?.diagnosis?.chain.some((row) => row.workloadUid === subjectKey(first)) === true;
+  return incidents.find(isOfNode) ?? incidents.find(isOfItsPlace) ?? null;
 };
 
 /** Adds each outage to the group of its fault, or makes it a group. The Incident that came first is kept. */
