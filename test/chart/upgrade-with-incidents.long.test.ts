@@ -25,11 +25,13 @@ const skip = code === 0 ? await reasonToSkipRealNode() : `this clone lacks the c
 if (skip !== undefined) console.warn(skip);
 
 /** It leaves out shared pages, for which that release makes no allowance when it compares with metrics.k8s.io. */
-const LEAKY_APP = textOf('examples/tutorial/leaky-app.yaml').replace(
-  'process.memoryUsage.rss()',
-  "1024 * parseInt(/RssAnon:(.*)/.exec(fs.readFileSync('/proc/self/status', 'utf8'))[1])",
-);
-const LEAK = { memoryLeak: { resolution: '1s', horizon: '10m' } };
+const LEAKY_APP = textOf('examples/tutorial/leaky-app.yaml')
+  .replace(
+    'process.memoryUsage.rss()',
+    "1024 * parseInt(/RssAnon:(.*)/.exec(fs.readFileSync('/proc/self/status', 'utf8'))[1])",
+  )
+  .replace('memory: 512Mi', 'memory: 1Gi');
+const LEAK = { memoryLeak: { resolution: '1s', horizon: '20m' } };
 
 const policyFor = (name: string, mode: string, trigger: object) => ({
   apiVersion: 'homeostat.dev/v1alpha1',
@@ -98,7 +100,7 @@ describe.skipIf(skip !== undefined)(`an upgrade from ${RELEASE}`, () => {
 
   it('begins with an Incident for each leaking pod and a crash loop, and a request', async () => {
     const { waitFor } = tutorial.cluster;
-    sentCommand = await waitFor('an approval is asked for', () => commandsSent()[0]);
+    sentCommand = await waitFor('an approval is asked for', () => commandsSent()[0], 9 * 60_000);
     before = await waitFor('four Incidents are open', async () => {
       const open = (await incidents()).filter(isOpen);
       return open.length === 4 && open;
@@ -142,9 +144,10 @@ describe.skipIf(skip !== undefined)(`an upgrade from ${RELEASE}`, () => {
     expect(await tutorial.shell('kubectl get pods -n tutorial -o name')).not.toContain(
       request.spec.target.name,
     );
-    await tutorial.cluster.waitFor('its Incident is healed', async () =>
+    // The new pod leaks too, so the Incident may stay open.
+    await tutorial.cluster.waitFor('its Incident counts the replacement', async () =>
       (await incidents()).some(
-        (each) => workloadOf(each) === 'leaky' && each.status?.outcome === 'Healed',
+        (each) => workloadOf(each) === 'leaky' && each.status?.occurrences?.replacements === 1,
       ),
     );
     expect((await incidents()).map(uidOf).toSorted()).toEqual(before.map(uidOf).toSorted());
