@@ -6,9 +6,6 @@ import { type Finding, isSymptom } from './finding.ts';
 import type { PropagationPath } from './propagation.ts';
 import type { Situation } from './situation.ts';
 
-/** Onsets closer than this count as simultaneous, because metrics and rare requests are seen late. */
-export const SLACK_MS = 90_000;
-
 export interface AffectedService {
   readonly party: Party;
   readonly findings: readonly Finding[];
@@ -27,14 +24,6 @@ export interface ServiceInGraph extends AffectedService {
   /** The services that could have caused its findings. */
   readonly competitors: readonly AffectedService[];
 }
-
-export const isAfter = (
-  effect: Pick<Finding, 'onsetMs'>,
-  cause: Pick<Finding, 'onsetMs'>,
-): boolean => effect.onsetMs >= cause.onsetMs - SLACK_MS;
-
-export const isTogether = (one: Finding, other: Finding): boolean =>
-  isAfter(one, other) && isAfter(other, one);
 
 /** What a service's users notice, or a trigger reports. Excludes waits, which may be a negligible part of a request. */
 export const isHarm = (finding: Finding): boolean =>

@@ -4,12 +4,12 @@
  * only a reaction. Each rule maps findings to findings, so that the benchmark can leave it out.
  */
 import type { Party } from '../../base/domain/disturbance.ts';
-import { isTogether } from './affected-service.ts';
 import { GOOD_START, isBehind } from './blame.ts';
 import {
   type Family,
   type Finding,
   isEstablished,
+  isTogether,
   longestDelayMs,
   natureOf,
   SIGNIFICANT_PART,

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Finds the services that could be a root cause, each with its features and competitors. Uses no weights. */
 import type { Party } from '../../base/domain/disturbance.ts';
-import { type AffectedService, SLACK_MS } from './affected-service.ts';
+import type { AffectedService } from './affected-service.ts';
 import { RULES, type Rule } from './attribution.ts';
 import { DISCOUNTS, type Discount, unexplained } from './explained.ts';
 import { type ByFeature, type DiscountedCandidate, featuresOf } from './features.ts';
@@ -14,6 +14,7 @@ import {
   leading,
   only,
   SCOPES,
+  SLACK_MS,
   strongest,
 } from './finding.ts';
 import { linksOf, pathsFrom } from './propagation.ts';

@@ -10,11 +10,11 @@ import {
 } from '../../base/domain/disturbance.ts';
 import { probabilitiesOf, scoreOf } from '../../theory/inference/choice.ts';
 import { ESTABLISHED } from '../../theory/inference/shift.ts';
-import { type AffectedService, isAfter, isHarm } from './affected-service.ts';
+import { type AffectedService, isHarm } from './affected-service.ts';
 import { type Candidate, candidatesOf, namespaceOf } from './candidates.ts';
 import { DOUBTS, type Doubt, type DoubtCheck } from './doubt.ts';
 import { type ByFeature, withoutRises } from './features.ts';
-import { type Finding, isCause, isEstablished, isSymptom, natureOf } from './finding.ts';
+import { type Finding, isAfter, isCause, isEstablished, isSymptom, natureOf } from './finding.ts';
 import { isClear } from './rises.ts';
 import type { Situation } from './situation.ts';
 import { clearest, plain, suspectOf } from './suspect.ts';

@@ -2,11 +2,10 @@
 /** Safety rules that keep a suspect from being named as the root cause, whatever its rank. None is fitted. */
 
 import type { FaultKind, Party } from '../../base/domain/disturbance.ts';
-import { isTogether } from './affected-service.ts';
 import { isBehind } from './blame.ts';
 import type { Candidate } from './candidates.ts';
 import { waitsOf } from './explained.ts';
-import { isCause, isEstablished, natureOf } from './finding.ts';
+import { isCause, isEstablished, isTogether, natureOf } from './finding.ts';
 
 export interface Doubt {
   /** A clause, not a full sentence. */

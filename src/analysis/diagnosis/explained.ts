@@ -4,19 +4,16 @@
  * requests, log errors and fail its probes, so all of that is weak evidence against it.
  */
 
-import {
-  type AffectedService,
-  isAfter,
-  isTogether,
-  type ServiceInGraph,
-} from './affected-service.ts';
+import type { AffectedService, ServiceInGraph } from './affected-service.ts';
 import {
   certaintyOf,
   FAMILIES,
   type Family,
   type Finding,
+  isAfter,
   isCause,
   isEstablished,
+  isTogether,
   LONG_STANDING_MS,
   natureOf,
   only,

@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /** The evidence for and against a service as the root cause, as features from 0 to 1. Their weights are fitted. */
 import { ESTABLISHED } from '../../theory/inference/shift.ts';
-import { isAfter, isHarm, type ServiceInGraph } from './affected-service.ts';
+import { isHarm, type ServiceInGraph } from './affected-service.ts';
 import {
   type Finding,
+  isAfter,
   isConclusive,
   isEstablished,
   type Nature,

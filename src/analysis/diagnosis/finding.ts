@@ -181,3 +181,14 @@ export const leading = (findings: readonly Finding[]): readonly Finding[] => {
         strengthOf(b) - strengthOf(a),
     );
 };
+
+/** Onsets closer than this count as simultaneous, because metrics and rare requests are seen late. */
+export const SLACK_MS = 90_000;
+
+export const isAfter = (
+  effect: Pick<Finding, 'onsetMs'>,
+  cause: Pick<Finding, 'onsetMs'>,
+): boolean => effect.onsetMs >= cause.onsetMs - SLACK_MS;
+
+export const isTogether = (one: Finding, other: Finding): boolean =>
+  isAfter(one, other) && isAfter(other, one);

@@ -9,7 +9,6 @@ import { latencyText, percent, significant, wholePercent } from '../../base/doma
 import type { Gauge, RisenLevel } from '../signals/levels.ts';
 import type { SignalStore } from '../signals/signal-store.ts';
 import type { ShiftedSignal } from '../signals/signals.ts';
-import { isTogether } from './affected-service.ts';
 import {
   certaintyOf,
   type Family,
@@ -17,6 +16,7 @@ import {
   impactOf,
   isEstablished,
   isSymptom,
+  isTogether,
   only,
   strongest,
 } from './finding.ts';
