@@ -213,6 +213,8 @@ const ofDependency = (other: Neighbor, suspected: SuspectedRelease): readonly st
         each.call?.caller.workload?.uid !== facts.workload.uid && canExplain(comparison, each),
     );
   const isSuspect = isKnown || faults.length > 0;
+  // An ingress does not count by pod, so nothing shows whether the previous pods failed too during the rollout.
+  const isAnyFaultEnough = isKnown || facts.isCountedByIngress;
   const isReleased = wasReleased(other, comparison) && (isSuspect || !servesWell(other));
   return [
     ...lossesNear(other, comparison)
@@ -222,7 +224,7 @@ const ofDependency = (other: Neighbor, suspected: SuspectedRelease): readonly st
     ...settings
       .filter((each) => isSuspect && isChangedNear(comparison, each))
       .map(({ text }) => `at ${name}, ${text}`),
-    ...(faults.some((each) => isKnown || isCause(each) || cameFirst(each, suspected))
+    ...(faults.some((each) => isAnyFaultEnough || isCause(each) || cameFirst(each, suspected))
       ? [`${name} has a fault too`]
       : []),
   ];

@@ -47,6 +47,8 @@ export interface ReleaseFacts extends WorkloadState {
   readonly rollout: Rollout;
   /** The `rolloutRegression` trigger has found a fault that grows inside each new pod. */
   readonly buildsUp: boolean;
+  /** Its requests are known only as equal shares of what an ingress controller counted. */
+  readonly isCountedByIngress: boolean;
   /** These are read only for the few releases that are suspects. */
   load(): readonly CountedStep[];
   neighbors(): readonly Neighbor[];
@@ -112,6 +114,9 @@ export const releaseFactsOf = (
       ({ subject, measures }) =>
         subject.workload?.uid === workload.uid && measures['buildsUp'] === 1,
     ),
+    isCountedByIngress: use(PodDirectory)
+      .podsOf(workload)
+      .some((uid) => use(RequestLedger).find(uid)?.sources.get('requests')?.metric(nowMs)?.isShare),
     load: () => use(RequestLedger).counts(workload.uid, nowMs),
     neighbors: () => neighborsOf(workload, sources),
   };
