@@ -37,7 +37,7 @@ import { ConfigMapEdits } from './configmap-edits.ts';
 import { updateDiagnosis, updateGroupDiagnosis } from './diagnosis.ts';
 import { withGroup } from './groups.ts';
 import { isNodeLoss, isOutage } from './outages.ts';
-import { type Policies, Proposals } from './proposals.ts';
+import { type Offer, type Policies, Proposals } from './proposals.ts';
 import { RecentDeadlocks } from './recent-deadlocks.ts';
 import { ofOccurrence, recurringOf, reopened, supersedesEscalation } from './recurrence.ts';
 import { SharedCauses } from './shared-causes.ts';
@@ -77,6 +77,9 @@ const mayRollBack = (
         .get(each.trigger.policyUid)
         ?.policy.spec.actions.some((step) => actionOf(step).type === 'rollback'),
   );
+
+const ladderOf = (offer: Offer | undefined) =>
+  offer === undefined ? 'observed' : offer.plans.length === 0 ? 'none' : 'step';
 
 /**
  * Opens one Incident at the root cause of a set of symptoms, and proposes the next step there. It runs on the leader,
@@ -423,7 +426,7 @@ export class RootCauseController {
       nowMs: clock.wallMs(),
       found: own ?? (evidence && this.#cases.get(symptomKey(evidence))) ?? null,
       isWatched: isWatched(incident, watcher),
-      ladder: offer === undefined ? 'observed' : plan === undefined ? 'none' : 'step',
+      ladder: own === undefined ? 'none' : ladderOf(offer),
     });
     await this.#incidents.report(incident, { ...report, ...actionNames(all) });
   }

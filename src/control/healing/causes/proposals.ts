@@ -19,7 +19,7 @@ import { isOutage } from './outages.ts';
 export type Policies = ReadonlyMap<string, WatchedPolicy>;
 
 /** The steps that one policy would try, in order. */
-interface Offer {
+export interface Offer {
   readonly policy: HealingPolicy;
   readonly plans: readonly Plan[];
 }
