@@ -59,9 +59,9 @@ describe('kinds', () => {
     expect(rules).toEqual([
       [
         {
-          rule: '[has(self.memoryNearLimit), has(self.slowQuery), has(self.quorumLoss), has(self.networkPartition)].filter(isSet, isSet).size() == 1',
+          rule: '[has(self.memoryNearLimit), has(self.slowQuery), has(self.quorumLoss), has(self.networkPartition), has(self.unavailable)].filter(isSet, isSet).size() == 1',
           message:
-            'must have exactly one detector: `memoryNearLimit`, `slowQuery`, `quorumLoss` or `networkPartition`; without settings write `memoryNearLimit: {}`',
+            'must have exactly one detector: `memoryNearLimit`, `slowQuery`, `quorumLoss`, `networkPartition` or `unavailable`; without settings write `memoryNearLimit: {}`',
         },
       ],
       [

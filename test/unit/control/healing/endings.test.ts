@@ -54,6 +54,7 @@ describe('a leak whose first replacement is verified', () => {
 describe('a fault that was detected at minute 30', () => {
   const outcomeOf = (kind: string, seenMinute: number, history: object) => {
     const incident = {
+      metadata: {},
       spec: { subject: { workload: { uid: 'web' }, pod: { uid: 'first' } } },
       status: {
         openedAt: at(30),
