@@ -10,7 +10,7 @@ metadata:
     app.kubernetes.io/version: "0.1.0"
 rules:
   # Generated from src/operator/rbac.ts and the registered actions by `npm run gen`; do not edit.
-  # Who else scaled, evicted or restarted: kept for `kubectl homeostat why`.
+  # Who else scaled, evicted or restarted: kept for `kubectl homeostat why`. Why a pod is not Ready, for the trigger `unavailable`.
   - apiGroups: [""]
     resources: [events]
     verbs: [list, watch]
