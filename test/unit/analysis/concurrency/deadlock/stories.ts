@@ -187,7 +187,8 @@ export const FAULTS: Readonly<Record<string, Story>> = {
   },
   'a cycle with timeouts, whose free moments serve calls that were given up': {
     ...CYCLE,
-    load: { 'a/startSoon': 1.5 },
+    // At 1.5 the cycle can unlock by itself.
+    load: { 'a/startSoon': 1.6 },
     kind: 'Cycle',
     blockers: ['a-1', 'b-1'],
     happens: (shop) => shop.inject('a-1', 'startSoon', undefined, 16),
