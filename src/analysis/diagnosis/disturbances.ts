@@ -175,7 +175,7 @@ const victimsOf = (root: Ranked, all: ReadonlyMap<Party, Ranked>, causes: Readon
 };
 
 /**
- * Where no telemetry says who calls whom, those who began to suffer at the same time are listed with the likeliest
+ * Where no telemetry says who calls whom, services whose symptoms began together are listed with the likeliest
  * cause. A conclusive cause has no unlinked rivals: its victims do not count against its rollback.
  */
 const coincidingWith = (root: Ranked, isFree: (party: Party) => boolean) =>

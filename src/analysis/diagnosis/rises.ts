@@ -108,7 +108,7 @@ export const sizeOf = ({ height, certainty }: Rise): number =>
     Math.log1p((height * certainty) / HEIGHT.notable) / Math.log1p(HEIGHT.most / HEIGHT.notable),
   );
 
-/** Large and certain enough to be listed though nobody is seen to suffer. */
+/** Large and certain enough to be listed even if no service has symptoms. */
 export const isClear = ({ height, certainty }: Rise): boolean =>
   height * certainty >= HEIGHT.notable;
 
@@ -188,7 +188,7 @@ export const risen = (placed: PlacedRises): number =>
 export const strained = ({ own, timing }: PlacedRises): number =>
   maxOf(own, (rise) => (isSymptom(rise) ? 0 : sizeOf(rise) * (timing.get(rise) ?? 0)));
 
-/** How much its callers began to suffer as it changed. A service that loses packets hardly notices that itself. */
+/** How much its callers' latency or errors rose as it changed. Packet loss has little effect on its own metrics. */
 export const felt = (placed: PlacedRises): number =>
   maxOf(
     placed.own,
