@@ -137,6 +137,12 @@ export const SYSTEM_ACTIONS: Readonly<
   Record<QuorumTarget['system'], readonly (typeof GROUP_ACTIONS)[number]['id'][]>
 > = { etcd: [replaceMember.id, recoverQuorum.id], patroni: [reload.id], sentinel: [fence.id] };
 
+/** The fields of `quorum` that only some databases have. */
+export const FIELD_SYSTEMS = [
+  { field: 'sentinelPort', systems: ['sentinel'] },
+  { field: 'clusterName', systems: ['patroni', 'sentinel'] },
+] as const;
+
 /** The triggers that open an Incident on the verdict of a group, the graver first. No action waits for them. */
 export const GROUP_TRIGGERS = [
   {

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 import { z } from 'zod';
-import { quorumTargetSchema } from './quorum.ts';
+import { FIELD_SYSTEMS, type QuorumTarget, quorumTargetSchema } from './quorum.ts';
 import { ruled, setOf } from './rule.ts';
 import { nameSchema, objectNameSchema } from './scalars.ts';
 import { selectionFields, selectionRule } from './workload-selection.ts';
@@ -52,6 +52,12 @@ export const targetSchema = ruled(
       quorum === undefined || (kind === 'StatefulSet' && apiVersion === APPS),
     message: 'must have `kind: StatefulSet` for `quorum`',
   },
+  ...FIELD_SYSTEMS.map(({ field, systems }) => ({
+    cel: `!has(self.quorum) || !has(self.quorum.${field}) || self.quorum.system in ['${systems.join("', '")}']`,
+    holds: ({ quorum }: { readonly quorum?: QuorumTarget | undefined }) =>
+      quorum?.[field] === undefined || systems.some((system) => system === quorum.system),
+    message: `must have \`quorum.system\` ${systems.join(' or ')} for \`quorum.${field}\`: remove the field, which no other database has`,
+  })),
   {
     cel: `self.apiVersion == '${APPS}' ? self.kind in ['Deployment', 'StatefulSet'] : has(self.resourceName)`,
     holds: ({ apiVersion, kind, resourceName }) =>

@@ -262,6 +262,10 @@ spec:
                         message: "must have exactly one of `resourceName` and `selector`: name one workload, or select several by labels"
                       - rule: "!has(self.quorum) || self.kind == 'StatefulSet' && self.apiVersion == 'apps/v1'"
                         message: "must have `kind: StatefulSet` for `quorum`"
+                      - rule: "!has(self.quorum) || !has(self.quorum.sentinelPort) || self.quorum.system in ['sentinel']"
+                        message: "must have `quorum.system` sentinel for `quorum.sentinelPort`: remove the field, which no other database has"
+                      - rule: "!has(self.quorum) || !has(self.quorum.clusterName) || self.quorum.system in ['patroni', 'sentinel']"
+                        message: "must have `quorum.system` patroni or sentinel for `quorum.clusterName`: remove the field, which no other database has"
                       - rule: "self.apiVersion == 'apps/v1' ? self.kind in ['Deployment', 'StatefulSet'] : has(self.resourceName)"
                         message: '`kind` must be "Deployment" or "StatefulSet"; name an Argo Rollout, or for `autoscale` one of any kind, by its `apiVersion` and `resourceName`'
                       - rule: "!has(self.resourceName) || !has(self.exclude) || !(self.resourceName in self.exclude.names)"
