@@ -13,8 +13,6 @@ export interface MemberReport {
   readonly note?: string | undefined;
   /** Absent while its server does not run. A member that is not `ok` has one only if it is seen in another way. */
   readonly role?: 'primary' | 'replica' | undefined;
-  /** Its pod has the label by which Services select the primary. */
-  readonly isLabeledPrimary?: boolean | undefined;
   /** It acts or is labeled as primary, and provably is not the result of a newer failover than the named primary. */
   readonly isReplaced?: boolean | undefined;
   /** The database is starting or stopping it, or copying the data to it. */

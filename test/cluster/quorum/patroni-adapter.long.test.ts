@@ -103,7 +103,7 @@ test('reads roles, positions and the lease, with or without its record', async (
     isReplaced: false,
     position: expect.any(BigInt),
   };
-  expect(member(from)).toMatchObject({ ...running, role: 'primary', isLabeledPrimary: true });
+  expect(member(from)).toMatchObject({ ...running, role: 'primary' });
   expect(member(to)).toMatchObject({
     ...running,
     role: 'replica',

@@ -141,7 +141,6 @@ const reportOf = (member: Member, context: Context): MemberReport => {
   const isOlder = own === named ? !primary?.cluster_unlocked : own < named;
   return {
     ...claims,
-    isLabeledPrimary,
     isReplaced: isRival && primary !== undefined && (claims.role === 'replica' || isOlder),
     isPersistent: layout.isPersistent,
   };

@@ -141,7 +141,7 @@ describe('a member', () => {
 
   test('that is silent and labeled has no role', () => {
     const { members } = interpret(answersOf([{}, SILENT]), groupOf({}, ['pg-0', 'pg-1']));
-    expect(members[1]).toMatchObject({ isLabeledPrimary: true, isReplaced: true });
+    expect(members[1]).toMatchObject({ isReplaced: true });
     expect(members[1]?.role).toBeUndefined();
   });
 
