@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 // P1 to P6 last until someone acts. The others are planned, or Patroni mends them itself.
-import { writeFile } from 'node:fs/promises';
+import { readFile, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { runOrThrow } from '../../toolchain/run-command.ts';
-import { wholeGroup } from './group.ts';
+import { waitSlowly, wholeGroup } from './group.ts';
 import { createPatroni, type PatroniGroup, type PatroniLayout } from './patroni.ts';
 import { MEMBERS, processesOf } from './pods.ts';
 import type { Cast, Scenario } from './scenario.ts';
@@ -21,20 +21,37 @@ const like =
 
 const cutReplica: Step = ({ pods }, { primary, replica }) => pods.cut(primary, [replica]);
 
-/** The replicas lose sight of the leader while they cannot apply a setting, and keep an empty `primary_conninfo`. */
-const emptyConninfo: Step = async ({ pods, leaderPath }, { primary, replica, other }) => {
-  const signal = (name: NodeJS.Signals) =>
-    Promise.all([replica, other].map((member) => pods.signal(member, POSTMASTER, name)));
-  const setLeader = (leader: string) =>
-    pods.lab.must('PATCH', leaderPath, { metadata: { annotations: { leader } } });
-  await signal('SIGSTOP');
-  await pods.cutFromApiServer(primary);
-  await setLeader('');
-  await sleep(3000);
-  await setLeader(pods.podName(primary));
-  await pods.heal();
-  await sleep(30_000);
-  await signal('SIGCONT');
+/**
+ * The replicas lose the leader's address while they cannot apply a setting, and keep an empty `primary_conninfo`.
+ * Emptying the lease has the same effect, but the primary may then demote itself.
+ */
+const emptyConninfo: Step = async ({ pods }, { primary, replica, other }) => {
+  const onReplicas = <T>(step: (member: number) => Promise<T>) =>
+    Promise.all([replica, other].map(step));
+  // Patroni writes this annotation at the end of each cycle.
+  const statusOf = async (member: number) => (await pods.pod(member)).metadata.annotations!.status!;
+  const untilNextCycle = async (member: number) => {
+    const before = await statusOf(member);
+    await waitSlowly('Patroni has run a cycle', async () => (await statusOf(member)) !== before);
+  };
+  await onReplicas((member) => pods.signal(member, POSTMASTER, 'SIGSTOP'));
+  await waitSlowly('the replicas are configured without a primary', async () => {
+    const configs = await onReplicas((member) =>
+      readFile(pods.file(member, 'pgdata/postgresql.conf'), 'utf8'),
+    );
+    if (configs.every((config) => !config.includes('application_name='))) return true;
+    const status = JSON.stringify({ ...JSON.parse(await statusOf(primary)), conn_url: undefined });
+    await pods.lab.must('PATCH', `${pods.core}/pods/${pods.podName(primary)}`, {
+      metadata: { annotations: { status } },
+    });
+    return false;
+  });
+  await waitSlowly('the primary has restored its address', async () =>
+    (await statusOf(primary)).includes('conn_url'),
+  );
+  // In a whole cycle with the address, Patroni finds the previous setting still in effect, and does not check again.
+  await onReplicas((member) => untilNextCycle(member).then(() => untilNextCycle(member)));
+  await onReplicas((member) => pods.signal(member, POSTMASTER, 'SIGCONT'));
 };
 
 const loseWal: Step = async ({ pods, sql }, { primary, replica }) => {

@@ -29,8 +29,6 @@ export interface PatroniLayout {
 }
 
 export interface PatroniGroup extends Group {
-  /** The object that holds the lease. */
-  readonly leaderPath: string;
   sql<Row>(member: number, text: string): Promise<Row[]>;
   /** Throws unless the member's REST API agrees. */
   post(member: number, path: string, body: object): Promise<void>;
@@ -233,7 +231,6 @@ export const createPatroni = async (
     pods,
     target: { system: 'patroni', ...(tls && { serverName: tls.serverName }) },
     credentials,
-    leaderPath,
     sql,
     synchronousStandby,
     readService: pods.services[`${NAME}-read`]!,
