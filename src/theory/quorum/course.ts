@@ -11,6 +11,8 @@ const SPREAD_MS = 3_000;
 /** More than any member takes to notice one: for verdicts that rest on nobody having noticed any. */
 const NOTICE_MS = 7_000;
 const BY_DEFAULT: readonly Verdict[] = ['ObserverPartition', 'Stalled', 'MinorityView', 'Unknown'];
+/** These hold for the whole group, and keep holding while the database's account of the reason changes. */
+const WHATEVER_THE_REASON: readonly Verdict[] = ['NoPrimary', 'CannotFailOver'];
 const LOOKS = 3;
 const LOOKS_TO_HEAL = 5;
 /** For so long the last verdict stands while no new one is steady. */
@@ -75,7 +77,7 @@ export const follow = (
 ): Course => {
   const { settleMs, verdict } = found;
   const picture = [
-    found.summary,
+    WHATEVER_THE_REASON.includes(verdict) ? verdict : found.summary,
     found.mismatch?.problem,
     sight.leader?.name,
     sight.leader?.term,

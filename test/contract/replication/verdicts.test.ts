@@ -98,3 +98,16 @@ it('reaches a verdict although a probe is late now and then', async () => {
   }
   expect(world.status.verdict).toBe('NoPrimary');
 });
+
+it.each([
+  ['NoPrimary', 55, set(0, { role: 'replica' })],
+  ['CannotFailOver', 35, () => {}],
+])('reaches %s in time although its explanation changes', async (verdict, seconds, fault) => {
+  const world = await healthyDatabase('sentinel');
+  fault(world.database);
+  world.database.reports = { cannotFailOver: '2 of 5 can vote' };
+  await world.run(20);
+  world.database.reports = { cannotFailOver: '2 of 6 can vote' };
+  await world.run(seconds - 20);
+  expect(world.status).toMatchObject({ verdict, summary: expect.stringContaining('2 of 6') });
+});
