@@ -29,6 +29,7 @@ import {
   HeldAnalysis,
   type RigOptions,
   receiverSuite,
+  SHORT_TIMEOUT_MS,
   until,
 } from '../../fixtures/otlp/receiver-suite.ts';
 import { sample } from '../../fixtures/otlp/samples.ts';
@@ -143,7 +144,7 @@ const httpCases = (): readonly HttpCase[] => [
     reason: 'slowBody',
     status: 503,
     code: 4,
-    rig: { limits: { bodyTimeoutMs: 30 } },
+    rig: { limits: { bodyTimeoutMs: SHORT_TIMEOUT_MS } },
     call: () => ({ withoutEnd: true, headers: { 'content-length': '100' } }),
   },
 ];
@@ -263,7 +264,7 @@ describe('an error of the receiver', () => {
     await raw('badEncoding', 12, frame(body, 1), { 'grpc-encoding': 'snappy' });
     await raw('deadline', 4, frame(body), { 'grpc-timeout': '20m' });
     // One of its own: on a slow machine the whole bodies above take longer than that, too.
-    const hasty = await start({ limits: { bodyTimeoutMs: 30 } });
+    const hasty = await start({ limits: { bodyTimeoutMs: SHORT_TIMEOUT_MS } });
     const slow = begin(await connectGrpc(hasty), METRICS);
     slow.write(frame(body).subarray(0, 9));
     expect(await finish(slow)).toMatchObject({ status: 4, isTrailersOnly: true });

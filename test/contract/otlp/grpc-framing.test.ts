@@ -7,7 +7,12 @@ import { describe, expect } from 'vitest';
 import type { Forward } from '../../../src/ingestion/otlp/server/receiver-context.ts';
 import { mistake } from '../../fixtures/otlp/conformance.ts';
 import { begin, call, finish, frame, GRPC_PATHS } from '../../fixtures/otlp/grpc-client.ts';
-import { HeldAnalysis, receiverSuite, until } from '../../fixtures/otlp/receiver-suite.ts';
+import {
+  HeldAnalysis,
+  receiverSuite,
+  SHORT_TIMEOUT_MS,
+  until,
+} from '../../fixtures/otlp/receiver-suite.ts';
 import { sampleBytes } from '../../fixtures/otlp/samples.ts';
 
 const { start, connect, onEnd } = receiverSuite();
@@ -112,7 +117,7 @@ describe('GrpcServer', () => {
   });
 
   mistake(6, 'gives up a body that stalls', async () => {
-    const rig = await start({ limits: { bodyTimeoutMs: 50 } });
+    const rig = await start({ limits: { bodyTimeoutMs: SHORT_TIMEOUT_MS } });
     const stream = begin(await connect(rig), METRICS);
     const answer = finish(stream);
     stream.write(frame(body()).subarray(0, 7));
@@ -220,7 +225,7 @@ describe('GrpcServer', () => {
   );
 
   mistake(6, 'ends a connection that says GOAWAY and goes on as something else', async () => {
-    const rig = await start({ limits: { bodyTimeoutMs: 100, answerTimeoutMs: 100 } });
+    const rig = await start({ limits: { bodyTimeoutMs: SHORT_TIMEOUT_MS, answerTimeoutMs: 100 } });
     const socket = connectSocket(rig.grpcPort, '127.0.0.1');
     onEnd(() => socket.destroy());
     socket.on('error', () => {}).resume();

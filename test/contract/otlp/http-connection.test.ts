@@ -7,7 +7,12 @@ import { describe, expect, it } from 'vitest';
 import { conformance, mistake } from '../../fixtures/otlp/conformance.ts';
 import { PROTOBUF, send, statusOf } from '../../fixtures/otlp/http-client.ts';
 import type { Rig } from '../../fixtures/otlp/receiver-rig.ts';
-import { HeldAnalysis, receiverSuite, until } from '../../fixtures/otlp/receiver-suite.ts';
+import {
+  HeldAnalysis,
+  receiverSuite,
+  SHORT_TIMEOUT_MS,
+  until,
+} from '../../fixtures/otlp/receiver-suite.ts';
 import { sampleBytes } from '../../fixtures/otlp/samples.ts';
 
 const { start, onEnd } = receiverSuite();
@@ -219,7 +224,7 @@ describe('HttpServer', () => {
   });
 
   mistake(7, 'a slow body is given up, however it trickles', async () => {
-    const rig = await start({ limits: { bodyTimeoutMs: 150 } });
+    const rig = await start({ limits: { bodyTimeoutMs: SHORT_TIMEOUT_MS } });
     const talk = raw(rig, head(5_000));
     const drip = setInterval(() => talk.socket.write('x'), 5);
     onEnd(() => clearInterval(drip));
@@ -230,7 +235,7 @@ describe('HttpServer', () => {
   });
 
   mistake(7, 'slow headers are given up with a Status', async () => {
-    const rig = await start({ limits: { bodyTimeoutMs: 50 } });
+    const rig = await start({ limits: { bodyTimeoutMs: SHORT_TIMEOUT_MS } });
     const talk = raw(rig, 'POST /v1/metrics HTTP/1.1\r\nHost: x\r\n');
     await talk.closed;
     expect(talk.text).toMatch(/^HTTP\/1.1 408 /);

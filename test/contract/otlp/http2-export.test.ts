@@ -11,7 +11,12 @@ import { conformance } from '../../fixtures/otlp/conformance.ts';
 import { call, frame, GRPC_PATHS } from '../../fixtures/otlp/grpc-client.ts';
 import { type HttpAnswer, JSON_TYPE, PROTOBUF, statusOf } from '../../fixtures/otlp/http-client.ts';
 import { decode } from '../../fixtures/otlp/oracle.ts';
-import { HeldAnalysis, receiverSuite, until } from '../../fixtures/otlp/receiver-suite.ts';
+import {
+  HeldAnalysis,
+  receiverSuite,
+  SHORT_TIMEOUT_MS,
+  until,
+} from '../../fixtures/otlp/receiver-suite.ts';
 import { sampleBytes } from '../../fixtures/otlp/samples.ts';
 import { createPki } from '../../rig/control-plane/pki.ts';
 
@@ -130,7 +135,7 @@ describe('OTLP/HTTP by HTTP/2', () => {
   });
 
   it('gives up a slow body, and refuses what comes when it is busy, with a delay', async () => {
-    const slow = await start({ limits: { bodyTimeoutMs: 50 } });
+    const slow = await start({ limits: { bodyTimeoutMs: SHORT_TIMEOUT_MS } });
     const session = await connect(slow);
     const stream = session.request({ ':method': 'POST', ':path': '/v1/metrics', ...PROTOBUF });
     const response = new Promise<IncomingHttpHeaders>((resolve) => stream.on('response', resolve));
