@@ -235,7 +235,8 @@ export const assess = (floor: Floor, options: AssessOptions): Assessment | null 
   const whole = estimateTrend(axis.x, floor.y, loadFrom(axis, 0));
   if (whole === null) return null;
   const shape = evaluateShape(axis.x, whole.adjusted);
-  const stairs = liveStaircase(floor, whole, limitBytes);
+  // An allocator follows a rising load in steps.
+  const stairs = axis.explainsGrowth ? null : liveStaircase(floor, whole, limitBytes);
   const present =
     stairs === null
       ? regimeTrend(floor, axis, whole, shape.regime)

@@ -19,6 +19,8 @@ export interface Axis {
   readonly load: Float64Array | null;
   /** Bytes per additional request per bucket; never negative. */
   readonly loadEffect: number;
+  /** The load alone accounts for the growth. */
+  readonly explainsGrowth?: true;
 }
 
 /** Coefficient of variation below which the load explains nothing. */
@@ -186,7 +188,8 @@ const loadBehindGrowth = (
     const even = smoothed(load, span);
     const [only] = loadAlone(lately.y, even);
     if (only !== undefined && only.loadEffect > 0 && accountsForGrowth(lately, only)) {
-      return { x: floor.x, perRequest: false, load: even, loadEffect: only.loadEffect };
+      const { loadEffect } = only;
+      return { x: floor.x, perRequest: false, load: even, loadEffect, explainsGrowth: true };
     }
   }
   return null;

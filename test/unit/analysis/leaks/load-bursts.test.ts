@@ -74,6 +74,11 @@ describe('what looks like stairs', () => {
     ).toHaveLength(5);
   });
 
+  it('is none where an allocator follows an evenly rising load in small steps', () => {
+    const load = (age: number) => 100 + 5 * Math.min(Math.max(0, age - 20), 60);
+    expect(firingSeeds(load, (age) => 20 * Math.ceil(load(age) / 20))).toEqual([]);
+  });
+
   it('is none where a stalled program only catches up', () => {
     const load = (age: number) => 10 * wantedAt(age * PARTS);
     const dip = (age: number) => (age > 25 && age % 10 < 1 ? 45 : 0);
