@@ -6,7 +6,7 @@
  * - `leak`   keeps LEAK_BYTES of every request to /work for ever: the bug.
  * - `cache`  fills linearly by GROW_BYTES over GROW_SECONDS, then stays: no bug.
  * - `warmup` grows by GROW_BYTES with time constant GROW_SECONDS: no bug.
- * - `load`   holds memory in proportion to the rate of its requests: no bug.
+ * - `load`   holds memory in proportion to the rate of its requests, up to MAX_POOL_BYTES: no bug.
  *
  * With GROW_AFTER_SECONDS the growth of `cache` and `warmup` begins later; with JITTER_BYTES what it
  * holds wanders by up to so much, the same way for the same SEED.
@@ -37,6 +37,7 @@ const growAfterSeconds = number('GROW_AFTER_SECONDS', 0);
 const jitterBytes = number('JITTER_BYTES', 0);
 const random = seededRandom(number('SEED', 1));
 const bytesPerRequestRate = number('BYTES_PER_REQUEST_RATE', 2 ** 20);
+const maxPoolBytes = number('MAX_POOL_BYTES', 2 ** 40);
 const exportIntervalMs = number('EXPORT_INTERVAL_MS', 400);
 const lingerMs = number('LINGER_MS', 0);
 const pod = process.env['POD_NAME'] ?? '';
@@ -56,7 +57,7 @@ const wantedBytes = (age: number): number => {
     case 'warmup':
       return growBytes * (1 - Math.exp(-seconds / growSeconds));
     case 'load':
-      return bytesPerRequestRate * requestRate;
+      return Math.min(maxPoolBytes, bytesPerRequestRate * requestRate);
     default:
       return 0;
   }

@@ -54,6 +54,8 @@ const MODES: Readonly<Record<string, (seed: number) => Readonly<Record<string, n
   load: () => ({
     BASE_BYTES: 100 * MIB,
     BYTES_PER_REQUEST_RATE: LOAD_SWING_BYTES / (2 * LOAD_RATE),
+    // After a stall the drivers catch up in a burst, which would fill the limit. That close to it, any growth counts.
+    MAX_POOL_BYTES: 1.55 * LOAD_SWING_BYTES,
   }),
 };
 
