@@ -10,6 +10,7 @@ import type { PollingStatus } from '../../src/base/domain/polled.ts';
 import { at, listAt, textAt } from '../../src/kubernetes/objects/raw-json.ts';
 import { Alertmanager } from '../rig/alertmanager.ts';
 import { freePort } from '../rig/control-plane/ports.ts';
+import { waitFor } from '../rig/control-plane/wait-for.ts';
 import { bundleOperator } from '../rig/operator/bundle-operator.ts';
 import {
   apply,
@@ -90,11 +91,20 @@ const ofPolicy = async (plural: 'incidents' | 'healingactions', name: Name) =>
   (await ourObjects(cluster, plural, SHOP)).filter(
     (each) => textAt(each, 'spec', 'policyRef', 'name') === name,
   );
+/** The leak takes four and a half minutes to be found, healed and verified. */
+const HEALING_MS = 480_000;
 const succeeded = (name: Name) =>
-  cluster.waitFor(`an action on ${name} has succeeded`, async () => {
-    const actions = await ofPolicy('healingactions', name);
-    return actions.find(({ status }) => status?.phase === 'Succeeded') ?? false;
-  });
+  waitFor(
+    `an action on ${name} has succeeded`,
+    async () => {
+      const actions = await ofPolicy('healingactions', name);
+      const action = actions.find(({ status }) => status?.phase === 'Succeeded');
+      if (action !== undefined) return action;
+      const all = [...(await ofPolicy('incidents', name)), ...actions];
+      throw new Error(JSON.stringify(all.map(({ status }) => status)));
+    },
+    HEALING_MS,
+  );
 
 /** Sends requests to a Service. @returns for each that has ended, whether it was served */
 const load = async (name: Name, perSecond: number, workMs: number): Promise<readonly boolean[]> => {
