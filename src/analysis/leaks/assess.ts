@@ -147,7 +147,14 @@ const areStepsOfLoad = ({ height }: Staircase, { adjusted }: Trend): boolean =>
   quantile(adjusted, 0.9) - quantile(adjusted, 0.1) < height / 2;
 
 /** Finds an ongoing staircase: memory is still on the latest step, and the next is not long overdue. */
-const liveStaircase = (floor: Floor, whole: Trend, limitBytes: number): Staircase | null => {
+const liveStaircase = (
+  floor: Floor,
+  axis: Axis,
+  whole: Trend,
+  limitBytes: number,
+): Staircase | null => {
+  // An allocator follows a rising load in steps.
+  if (axis.explainsGrowth) return null;
   const least = 0.01 * limitBytes;
   // Subtracting the load blurs steps that are unrelated to it, so try the raw baseline first.
   const seen = findStaircase(floor.x, floor.y, least);
@@ -235,8 +242,7 @@ export const assess = (floor: Floor, options: AssessOptions): Assessment | null 
   const whole = estimateTrend(axis.x, floor.y, loadFrom(axis, 0));
   if (whole === null) return null;
   const shape = evaluateShape(axis.x, whole.adjusted);
-  // An allocator follows a rising load in steps.
-  const stairs = axis.explainsGrowth ? null : liveStaircase(floor, whole, limitBytes);
+  const stairs = liveStaircase(floor, axis, whole, limitBytes);
   const present =
     stairs === null
       ? regimeTrend(floor, axis, whole, shape.regime)

@@ -29,7 +29,8 @@ const emptyConninfo: Step = async ({ pods }, { primary, replica, other }) => {
   const onReplicas = <T>(step: (member: number) => Promise<T>) =>
     Promise.all([replica, other].map(step));
   // Patroni writes this annotation at the end of each cycle.
-  const statusOf = async (member: number) => (await pods.pod(member)).metadata.annotations!.status!;
+  const statusOf = async (member: number) =>
+    (await pods.pod(member)).metadata.annotations!['status']!;
   const untilNextCycle = async (member: number) => {
     const before = await statusOf(member);
     await waitSlowly('Patroni has run a cycle', async () => (await statusOf(member)) !== before);
