@@ -165,7 +165,10 @@ describe('buckets', () => {
           const isSilent = (at: number) => at > changed && at < changed + 60;
           const restarts = restart === null ? [] : [changed + restart];
           const own = { ...spec, age: 2_000, restarts, targets: [{ le, isSilent }] };
-          const scrapes = await expectExact(own, restart === null ? 0 : 10);
+          // In the first ten scrapes, the rare errors of the long interval can be a leap that does not last.
+          const mayLeap = spec.failing() > 0 && changed < 10 * spec.every;
+          const lost = restart === null ? Number(mayLeap) * (60 / spec.every) : 10;
+          const scrapes = await expectExact(own, lost);
           expect(scrapes.filter((each) => !hasBuckets(each))).toEqual([]);
         },
       ),
