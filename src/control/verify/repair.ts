@@ -171,12 +171,20 @@ export class Repairs {
   }
 
   /** Finds a workload that is worse off after the edits, or cannot be shown not to be. */
-  harmedBy(checked: Checked, edits: readonly Edit[]): Inventory | undefined {
+  #worsenedBy(checked: Checked, edits: readonly Edit[]): Inventory | undefined {
     return this.#reachedBy(checked, edits).find((inventory) => {
       const before = this.check(inventory);
       const after = this.#after(before, edits);
       return after === null || isWorse(before, after, before !== checked);
     });
+  }
+
+  /** Lists the risks that edits uncover. Each is a warning if it is avoidable, as when five voters may share a node. */
+  #uncoveredBy(checked: Checked, edits: readonly Edit[]): readonly Violation[] {
+    const isKnown = ({ key }: Violation) => checked.violations.some((each) => each.key === key);
+    return (this.#after(checked, edits)?.violations ?? [])
+      .filter((each) => each.level === 'size' && !isKnown(each))
+      .map((risk) => ({ ...risk, levers: risk.levers.filter((lever) => lever !== 'size') }));
   }
 
   /** Adds one candidate to a partial fix, so that at most so many causes are left. */
@@ -196,7 +204,7 @@ export class Repairs {
     for (const { lever, candidate } of candidatesFor(current.inventory, violation)) {
       const found = chosen(candidate, isGood);
       const edits = found && withPartial(found);
-      if (edits && (causes > 0 || this.harmedBy(checked, edits) === undefined)) {
+      if (edits && (causes > 0 || this.#worsenedBy(checked, edits) === undefined)) {
         return { ...fixOf(edits), levers: [...partial.levers, lever] };
       }
     }
@@ -222,15 +230,20 @@ export class Repairs {
       levers: [],
     });
     if (repair === null) return null;
-    // A risk that the fix uncovers would be a warning if it is avoidable, as when five voters may share a node.
-    const uncovered = (this.#after(checked, repair.edits)?.violations ?? []).filter(
-      ({ key, level }) => level === 'size' && !checked.violations.some((each) => each.key === key),
-    );
-    return uncovered.reduce((partial, risk) => {
-      const levers = risk.levers.filter((lever) => lever !== 'size');
-      const longer = this.#extend(checked, { ...risk, levers }, partial, 0);
+    return this.#uncoveredBy(checked, repair.edits).reduce((partial, risk) => {
+      const longer = this.#extend(checked, risk, partial, 0);
       const after = longer && this.#after(checked, longer.edits);
       return longer && after && causesIn(after, violation) === 0 ? longer : partial;
     }, repair);
+  }
+
+  /** Checks the usual fix of a setting. Nothing is added to it, so an avoidable risk that it uncovers is harm too. */
+  harmedBy(checked: Checked, edits: readonly Edit[]): Inventory | undefined {
+    const partial = { ...fixOf(edits), levers: [] };
+    const isAvoidable = (risk: Violation) => this.#removeCauses(checked, risk, partial) !== null;
+    return (
+      this.#worsenedBy(checked, edits) ??
+      (this.#uncoveredBy(checked, edits).some(isAvoidable) ? checked.inventory : undefined)
+    );
   }
 }

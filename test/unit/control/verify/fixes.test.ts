@@ -105,6 +105,15 @@ describe('a fix spares the neighbours', () => {
     );
   });
 
+  it('does not loosen a budget that keeps a restart from breaking an invariant', () => {
+    const actions = [{ name: 'restart', restart: { order: 'EvictFirst' } }];
+    const scaler = hpa(web, 2, 4, { metrics: [{ type: 'Pods' }] });
+    const own = labelled('web', 2);
+    const findings = check(own, scaler, two(own), shared, policy(own, { actions }));
+    const budgets = findings.filter(({ rule }) => rule === 'BudgetAllowsNothing');
+    expect(budgets.map(({ fix }) => fix)).toEqual([undefined]);
+  });
+
   it("does not delete a neighbour's only budget", () => {
     const db = statefulSet({ replicas: 3, labels: { app: 'web', team: 'a' } });
     const budgets = [
