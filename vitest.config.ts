@@ -57,8 +57,8 @@ const ALONE: Readonly<Record<string, readonly string[]>> = {
  * more a leader may lose its Lease because it has no processor.
  */
 const kinds: readonly Kind[] = [
-  { name: 'unit', minutes: 6, group: 0, workers: 3, isolate: false },
-  { name: 'contract', minutes: 6, group: 0, workers: 3, isolate: false },
+  { name: 'unit', minutes: ofLength(6, 20), group: 0, workers: 3, isolate: false },
+  { name: 'contract', minutes: ofLength(6, 20), group: 0, workers: 3, isolate: false },
   { name: 'docs', minutes: 10, group: 1, workers: 3 },
   { name: 'collector', minutes: 10, group: 1, workers: 3, mocksModules: true },
   { name: 'browser', minutes: 10, group: 1, workers: 3 },
