@@ -59,7 +59,7 @@ const ALONE: Readonly<Record<string, readonly string[]>> = {
 const kinds: readonly Kind[] = [
   { name: 'unit', minutes: ofLength(6, 20), group: 0, workers: 3, isolate: false },
   { name: 'contract', minutes: ofLength(6, 20), group: 0, workers: 3, isolate: false },
-  { name: 'docs', minutes: 10, group: 1, workers: 3 },
+  { name: 'docs', minutes: ofLength(10, 20), group: 1, workers: 3 },
   { name: 'collector', minutes: 10, group: 1, workers: 3, mocksModules: true },
   { name: 'browser', minutes: 10, group: 1, workers: 3 },
   { name: 'chart', minutes: 20, group: 1, workers: 3 },
