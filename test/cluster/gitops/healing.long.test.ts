@@ -229,7 +229,7 @@ describe('also when the operator is killed after every step', () => {
     operator.victims.set(name, (step) => IS_LONG || CRITICAL.includes(step));
     await heal(options);
     const own = kind === 'Application' ? ['suspend', 'hand back applications'] : [];
-    expect(operator.kills).toEqual(
+    expect([...operator.kills, ...operator.interrupted]).toEqual(
       expect.arrayContaining(
         [...STEPS, ...own]
           .filter((step) => IS_LONG || CRITICAL.includes(step))

@@ -44,6 +44,9 @@ const stepOf = ({ verb, resource, query }: RequestInfo, text: string): string | 
   }
 };
 
+const victimOf = ({ resource, name, namespace }: RequestInfo): string =>
+  resource === 'applications' ? name : namespace;
+
 /** A process that has ended is replaced at once. */
 export class KilledOperator {
   /** The steps after which it was killed, as `NAME: STEP`. */
@@ -62,6 +65,17 @@ export class KilledOperator {
   constructor(cluster: ControlPlane, main: string) {
     this.main = main;
     this.#cluster = cluster;
+  }
+
+  /** The steps whose write was on its way during a kill for another one. The API server may have applied it all the same. */
+  get interrupted(): readonly string[] {
+    const history = this.#proxy?.history ?? [];
+    const answered = new Set(
+      history.flatMap(({ kind, request }) => (kind === 'reply' ? request : [])),
+    );
+    return history
+      .filter(({ kind, request }) => kind === 'request' && !answered.has(request))
+      .map(({ info, text }) => `${victimOf(info)}: ${stepOf(info, text)}`);
   }
 
   /** @param names those of repositories, each for the namespace of the same name */
@@ -130,11 +144,7 @@ export class KilledOperator {
     });
     this.#proxy.rules.add({
       on: 'after',
-      when: (info, body) =>
-        this.#strikes(
-          info.resource === 'applications' ? info.name : info.namespace,
-          stepOf(info, body),
-        ),
+      when: (info, body) => this.#strikes(victimOf(info), stepOf(info, body)),
       fault: { kind: 'drop' },
     });
     return writeKubeconfig(join(cluster.dir, 'proxied.kubeconfig'), {
