@@ -312,6 +312,8 @@ describe('helm upgrade --reuse-values', () => {
   it.each([
     ['4ff5a61', 'tolerations=null'],
     ['cabea28', 'podSecurityContext=null,finishOnUninstall=false'],
+    ['3cc8642', 'rbac.rollback=true,gitops.existingSecret=git'],
+    ['d81a48d', 'rbac.rollback=true,prometheus.matchLabels.cluster=one'],
   ])('from %s keeps the values, and gives new ones their defaults', async (commit, values) => {
     await removeDefinitions();
     const own = `${values},podDisruptionBudget.enabled=false,resources.limits.memory=2Gi,resources.requests.cpu=null`;
@@ -332,7 +334,7 @@ describe('helm upgrade --reuse-values', () => {
       'yaml',
     ]);
     expect(live).toContain('--query-address=127.0.0.1:8081');
-    expect(live.includes('runAsUser')).toBe(commit === '4ff5a61');
+    expect(live.includes('runAsUser')).toBe(!values.includes('podSecurityContext=null'));
     const uninstall = ['uninstall', 'homeostat', '-n', NAMESPACE, '--no-hooks'];
     await mustHelm(uninstall, cluster.kubeconfigPath);
   });

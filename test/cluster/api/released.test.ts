@@ -86,8 +86,7 @@ beforeAll(async () => {
     await kubectl(['apply', '-f', fileOf(example)]);
     applied.set(example, await read(fileOf(example)));
   }
-  await install('cabea28');
-  await install('3cc8642');
+  for (const release of RELEASES.slice(1)) await install(release);
   await applyCrds(CRDS);
 }, 20 * 60_000);
 afterAll(() => cluster?.stop());

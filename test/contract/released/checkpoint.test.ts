@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-// The baselines that a release saved survive the upgrade.
+// The baselines and memory histories that a release saved survive the upgrade.
 
 import { expect, it } from 'vitest';
 import { createEngine } from '../../../src/analysis/engine.ts';
+import { DETECTORS } from '../../../src/analysis/registry.ts';
 import type { SavedSignals } from '../../../src/analysis/signals/saved-signals.ts';
+import { WindowStore } from '../../../src/analysis/windows/window-store.ts';
 import type { SavedTemplates } from '../../../src/analysis/workloads/templates.ts';
 import { inProcessAnalysis } from '../../../src/offline/simulate/in-process-analysis.ts';
 import { VirtualClock } from '../../../src/offline/simulate/virtual-clock.ts';
@@ -11,52 +13,87 @@ import { type Checkpoint, decode, expand } from '../../../src/operator/checkpoin
 import { restore, save } from '../../../src/operator/checkpoint/transfer.ts';
 import { releasedCheckpoint } from '../../fixtures/released/read-released.ts';
 
-const INSTALLATION = '3b2495a4-0480-40b3-ac92-ae03cf6a210c/homeostat';
-const SAVED_MS = 1_798_426_037_899;
+const CHECKPOINTS = [
+  ['3cc8642', '3b2495a4-0480-40b3-ac92-ae03cf6a210c', 1_798_426_037_899, 8],
+  ['d81a48d', 'feb6a2e2-c455-46c0-b021-fa9e88f7d13e', 1_798_595_527_479, 16],
+] as const;
+
+/** What was saved of a workload, or of a container. */
+interface Entry {
+  readonly uid?: string;
+  readonly flows?: SavedSignals;
+  readonly templates?: SavedTemplates;
+  readonly podUid?: string;
+  readonly container?: string;
+  readonly startedMs?: number;
+}
 
 const entriesIn = async (pieces: readonly Buffer[]) =>
   (await Promise.all(pieces.map(expand)))
     .flatMap((text) => text.split('\n').filter(Boolean))
-    .map(
-      (line) =>
-        JSON.parse(line) as { uid: string; flows?: SavedSignals; templates?: SavedTemplates },
+    .map((line) => JSON.parse(line) as Entry);
+
+const uidOf = ({ uid, podUid }: Entry): string => uid ?? podUid!;
+
+/** An entry is restored only if its workload or container still runs. */
+const runningFor = (entry: Entry, savedMs: number) => {
+  const { flows, templates, container = 'app', startedMs = savedMs - 40_000 } = entry;
+  const uid = uidOf(entry);
+  const unnamed = {
+    apiVersion: 'apps/v1',
+    kind: 'Deployment',
+    namespace: 'shop',
+    name: uid,
+    uid,
+  } as const;
+  const workload = flows?.parties[0]?.workload ?? unnamed;
+  return {
+    ref: { pod: { namespace: workload.namespace, name: workload.name, uid }, workload, container },
+    memoryLimitBytes: null,
+    restartCount: 0,
+    templateHash: templates?.rollout.template ?? '',
+    podReady: true,
+    lastTermination: null,
+    startedAtMs: startedMs,
+    podCreatedAtMs: startedMs,
+  };
+};
+
+it.each(CHECKPOINTS)(
+  'restores the checkpoint of %s, and saves the same baselines again',
+  async (release, installation, savedMs, restored) => {
+    const clock = new VirtualClock(savedMs + 20_000);
+    const parts = releasedCheckpoint(release).map((bytes) =>
+      decode(bytes, `${installation}/homeostat`, clock.wallMs()),
     );
+    expect(parts).toMatchObject(Array(3).fill({ savedMs }));
+    const pieces = (parts as Checkpoint[]).flatMap((part) => part.pieces);
+    const stored = (await entriesIn(pieces)).filter(({ uid }) => uid !== '');
 
-it('restores the checkpoint of 3cc8642, and saves the same baselines again', async () => {
-  const clock = new VirtualClock(SAVED_MS + 20_000);
-  const parts = releasedCheckpoint('3cc8642').map((bytes) =>
-    decode(bytes, INSTALLATION, clock.wallMs()),
-  );
-  expect(parts).toMatchObject(Array(3).fill({ savedMs: SAVED_MS }));
-  const pieces = (parts as Checkpoint[]).flatMap((part) => part.pieces);
-  const stored = (await entriesIn(pieces)).filter(({ uid }) => uid !== '');
+    const engine = createEngine({ detectors: DETECTORS });
+    for (const entry of stored)
+      engine.apply([
+        { kind: 'upsert', podUid: uidOf(entry), containers: [runningFor(entry, savedMs)] },
+      ]);
+    const containers = stored.flatMap(({ podUid, container }) =>
+      podUid ? `${podUid}/${container}` : [],
+    );
+    const trigger = { policyUid: 'p', policyNamespace: 'shop', policyName: 'p', trigger: 'leak' };
+    engine.bind([{ trigger, detector: 'MemoryLeak', params: {}, containers }]);
+    const ports = { analysis: inProcessAnalysis(engine, clock), clock };
+    const counts = await restore(ports, pieces, new AbortController().signal);
+    expect(counts).toEqual({ restored, invalid: 0 });
 
-  const engine = createEngine({ detectors: [] });
-  for (const { uid, flows, templates } of stored) {
-    const workload = flows!.parties[0]!.workload!;
-    const pod = { namespace: workload.namespace, name: workload.name, uid };
-    const container = {
-      ref: { pod, workload, container: 'app' },
-      memoryLimitBytes: null,
-      restartCount: 0,
-      templateHash: templates?.rollout.template ?? '',
-      podReady: true,
-      lastTermination: null,
-      startedAtMs: SAVED_MS - 40_000,
-      podCreatedAtMs: SAVED_MS - 40_000,
-    };
-    engine.apply([{ kind: 'upsert', podUid: uid, containers: [container] }]);
-  }
-  const ports = { analysis: inProcessAnalysis(engine, clock), clock };
-  const counts = await restore(ports, pieces, new AbortController().signal);
-  expect(counts).toEqual({ restored: 8, invalid: 0 });
-
-  const saved = await save(ports, { parts: 1, partBytes: 2 ** 20, ms: 1 });
-  const again = await entriesIn(saved.parts.flat());
-  for (const { uid, flows, templates } of stored) {
-    expect(again.find((each) => each.uid === uid)).toMatchObject({
-      flows: { operations: flows?.operations },
-      ...(templates && { templates }),
-    });
-  }
-});
+    const saved = await save(ports, { parts: 1, partBytes: 2 ** 20, ms: 1 });
+    const again = await entriesIn(saved.parts.flat());
+    for (const { uid, flows, templates } of stored.filter((each) => each.flows)) {
+      expect(again.find((each) => each.uid === uid)).toMatchObject({
+        flows: { operations: flows?.operations },
+        ...(templates && { templates }),
+      });
+    }
+    // A memory history is saved again only together with new samples.
+    const windows = [...engine.use(WindowStore).windows.values()];
+    expect(windows.filter((each) => each.restored)).toHaveLength(containers.length);
+  },
+);
