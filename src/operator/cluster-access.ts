@@ -190,6 +190,7 @@ const createObservedTransport = (
           rbac.rollback.some(({ resources }) => resources.includes(target.resource))) ||
         (target?.verb === 'get' &&
           ['configmaps', 'endpoints', 'serviceaccounts'].includes(target.resource)) ||
+        target?.resource === 'jobs' ||
         rbac.gitops.some(({ resources }) => resources.includes(target?.resource ?? '')) ||
         (target?.resource === 'configmaps' && target.namespace === config.namespace) ||
         isAbsent(target?.resource ?? '') ||

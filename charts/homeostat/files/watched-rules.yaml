@@ -71,6 +71,10 @@
 - apiGroups: [autoscaling.k8s.io]
   resources: [verticalpodautoscalers]
   verbs: [list]
+# The rollback action.
+- apiGroups: [batch]
+  resources: [jobs]
+  verbs: [list]
 # Emitted on the target and the Incident; repeats become a series.
 - apiGroups: [events.k8s.io]
   resources: [events]

@@ -17,6 +17,8 @@ export interface Run {
   readonly template: string;
   readonly endedMs: UnixMs;
   readonly lengthMs: number;
+  /** Its pod had been seen Ready before it ended. */
+  readonly wasReady: boolean;
 }
 
 /** A Ready pod that stopped serving, other than by a rollout. */
@@ -38,6 +40,7 @@ export interface Arrival {
 interface Pod {
   readonly containers: readonly ContainerFacts[];
   readonly nodeName: string | null;
+  readonly hasBeenReady: boolean;
 }
 
 /** The kubelet's minimum total backoff between `runs` runs. */
@@ -48,7 +51,11 @@ const totalBackoffMs = (runs: number): number => {
 };
 
 /** Runs that were not seen separately count as one. A run that was too short to be seen running has length 0. */
-const endedRun = (now: ContainerFacts, before: ContainerFacts | undefined): Run[] => {
+const endedRun = (
+  now: ContainerFacts,
+  before: ContainerFacts | undefined,
+  wasReady: boolean,
+): Run[] => {
   const endedMs = now.lastTermination?.finishedAtMs;
   if (endedMs === undefined || endedMs === before?.lastTermination?.finishedAtMs) return [];
   const startedMs =
@@ -60,6 +67,7 @@ const endedRun = (now: ContainerFacts, before: ContainerFacts | undefined): Run[
       podUid: ref.pod.uid,
       template,
       endedMs,
+      wasReady,
       lengthMs: Math.max(0, endedMs - startedMs - waitedMs),
     },
   ];
@@ -94,9 +102,16 @@ export class PodHistory {
     const before = this.#pods.get(podUid);
     const wasDown = this.arrivals.size > 0 && this.#ready === 0;
     const containers = delta.kind === 'upsert' ? delta.containers : [];
-    if (delta.kind === 'delete') this.#pods.delete(podUid);
-    else this.#pods.set(podUid, { containers, nodeName: delta.placement?.nodeName ?? null });
     const [was, now] = [before?.containers[0], containers[0]];
+    const wasReady = before?.hasBeenReady === true;
+    const hasBeenReady = wasReady || now?.podReady === true;
+    if (delta.kind === 'delete') this.#pods.delete(podUid);
+    else
+      this.#pods.set(podUid, {
+        containers,
+        nodeName: delta.placement?.nodeName ?? null,
+        hasBeenReady,
+      });
     this.#ready += Number(now?.podReady === true) - Number(was?.podReady === true);
     if (wasDown && this.#ready > 0) this.recoveredMs = nowMs;
     if (now?.podReady === true) this.#arrive(now, nowMs);
@@ -106,6 +121,7 @@ export class PodHistory {
         endedRun(
           each,
           before?.containers.find(({ ref }) => ref.container === each.ref.container),
+          wasReady,
         ),
       );
     if (ended.length > 0) this.runs = [...this.runs, ...ended].slice(-KEPT.runs);

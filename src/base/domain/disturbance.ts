@@ -79,6 +79,14 @@ export interface ReleaseEvidence {
   readonly text: string;
   /** Its pods are only slow, and so new that they may be warming up. */
   readonly isCold?: true;
+  /** Present if its pods have exited only before they were first Ready, and no request is seen to suffer. */
+  readonly startupExits?: {
+    /** The latest start and the latest end of the runs that have ended. */
+    readonly lastStartMs: UnixMs;
+    readonly lastEndMs: UnixMs;
+    /** When its first pod became Ready after all. */
+    readonly firstReadyMs?: UnixMs;
+  };
   /** Other changes that could explain the fault as well, each as a clause. */
   readonly alternatives: readonly string[];
 }

@@ -24,7 +24,7 @@ import { AS_KUBECTL, readManifests } from '../verify/documents.ts';
 import { verifyObjects } from '../verify/verify.ts';
 
 const GET =
-  '`kubectl get ns,deploy,rs,sts,controllerrevisions,pods,svc,pdb -o yaml --show-managed-fields`';
+  '`kubectl get ns,deploy,rs,sts,controllerrevisions,jobs,pods,svc,pdb -o yaml --show-managed-fields`';
 const PLAYED = kinds(registered).filter(({ kind }) => /Policy$|^InvariantSpec$/.test(kind));
 
 /** Before a marker, and where `>>` or `--watch -o json` have put one output behind the other. */

@@ -33,6 +33,7 @@ import type {
   WorkloadFacts,
 } from '../../base/domain/healing.ts';
 import type { BlockReason } from '../../base/domain/verdict.ts';
+import type { JobFacts } from '../../kubernetes/objects/job-facts.ts';
 import type { Place } from '../gather/reads.ts';
 import type { SeenWorkload } from '../gather/workloads.ts';
 import type { Objection } from '../safety/gathered-facts.ts';
@@ -70,6 +71,8 @@ export interface ActionFacts<Params = unknown> {
   readonly read?: Readonly<Record<string, unknown>>;
   /** Results of {@link Action.dependencies} by name: an object, `null` if it does not exist, absent if forbidden. */
   readonly dependencies?: Readonly<Record<string, unknown>>;
+  /** The Jobs that {@link Action.jobs} selects. */
+  readonly jobs?: readonly JobFacts[];
   /** When the failure began, if known. */
   readonly sinceMs?: UnixMs;
   /** The finding that the action responds to. */
@@ -216,6 +219,8 @@ export interface Action<Id extends string = string, Params = unknown>
   reads?(workload: WorkloadFacts): Readonly<Record<string, Place>>;
   /** Objects to look up once {@link Action.reads} is answered. The permission to read them is optional. */
   dependencies?(facts: ActionFacts<Params>): Readonly<Record<string, Place>>;
+  /** Selects Jobs of the namespace, once {@link Action.reads} is answered; `null`: none are read. */
+  jobs?(facts: ActionFacts<Params>): ((job: JobFacts) => boolean) | null;
   /** Says what a user has to check first; `null`: nothing. With a reason, mode Auto asks for approval too. */
   approvalReason?(facts: ActionFacts<Params>): string | null;
   readonly preconditions: readonly Precondition<Params>[];

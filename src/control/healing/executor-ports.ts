@@ -16,6 +16,7 @@ import type { GatheredFacts } from '../safety/gathered-facts.ts';
 import type { GuardInput } from '../safety/guard.ts';
 import type { Refusal } from '../safety/guard-table.ts';
 import type { Action, ActionFacts, ObjectPreconditions } from './action.ts';
+import type { JobReader } from './gather/jobs.ts';
 
 /** Callbacks for the progress of execution; they must not block or throw. */
 export interface ExecutionObserver {
@@ -47,6 +48,8 @@ export interface ExecutionPorts {
   readonly neighbours?: (namespace: string) => Promise<Neighbours | null>;
   /** Shares the results of long lists; without it every list is read again. */
   readonly longLists?: LongLists;
+  /** Without it, a Job that was deleted is forgotten. */
+  readonly jobs?: JobReader;
   /** Whether the InvariantSpec CRD is installed. Called when reading InvariantSpecs is forbidden. */
   readonly hasInvariants?: () => Promise<boolean>;
   /** Without it, no workload is treated as a quorum group. */

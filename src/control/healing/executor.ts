@@ -30,6 +30,7 @@ import type {
   Submission,
 } from './executor-ports.ts';
 import { type GatheredPlan, gather } from './gather/gather.ts';
+import { JobReader } from './gather/jobs.ts';
 import { decideByMs, isLeakOver } from './leak-request.ts';
 import { type Adoption, adoptOpenRecords } from './protocol/adopt.ts';
 import { type DriverPorts, driveRecord } from './protocol/driver.ts';
@@ -80,7 +81,7 @@ export class Executor {
     options: ExecutionOptions,
     actions: readonly Action[] = registered,
   ) {
-    this.#ports = ports;
+    this.#ports = { jobs: new JobReader(), ...ports };
     this.#options = options;
     this.#actions = actions;
   }

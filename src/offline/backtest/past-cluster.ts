@@ -18,7 +18,7 @@ const MAY_BE_NONE = [
 ];
 
 /** Kinds that an operator does without if it may not read them: unless they are recorded, it is such an operator. */
-const OPTIONAL_READS = ['configmaps', 'persistentvolumeclaims', 'serviceaccounts'];
+const OPTIONAL_READS = ['configmaps', 'jobs', 'persistentvolumeclaims', 'serviceaccounts'];
 
 /** Where the API server keeps an object. */
 export const placeOf = ({

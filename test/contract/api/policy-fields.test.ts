@@ -17,7 +17,11 @@ import { highestBudgetUsage } from '../../../src/control/safety/budget-usage.ts'
 import { maintenanceWindow } from '../../../src/control/safety/guards/maintenance-window.ts';
 import { sameTarget } from '../../../src/control/safety/guards/same-target.ts';
 import { fieldRows } from '../../../tools/generate/schema-rows.ts';
-import { objectionTo, released } from '../../unit/control/healing/actions/rollback/released.ts';
+import {
+  exiting,
+  objectionTo,
+  released,
+} from '../../unit/control/healing/actions/rollback/released.ts';
 import {
   actFacts,
   afterStorm,
@@ -239,14 +243,14 @@ const ROWS: readonly Row[] = [
         resize.intents({ ...actFacts, params: actionOf(each.spec.actions[0]!).params ?? {} }),
     }),
   ),
-  ...Object.entries({ within: '1s', git: 'Override' }).map(
+  ...Object.entries({ within: '1s', git: 'Override', startupGrace: '5m' }).map(
     ([name, value]): Row => ({
       field: `actions[].rollback.${name}`,
       one: { actions: [{ name: 'back', rollback: {} }] },
       other: { actions: [{ name: 'back', rollback: { [name]: value } }] },
       ends: (each) =>
         objectionTo({
-          ...released({ manager: 'argocd-controller' }),
+          ...exiting(released({ manager: 'argocd-controller' })),
           params: actionOf(each.spec.actions[0]!).params ?? {},
         }),
     }),

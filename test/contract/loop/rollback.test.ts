@@ -14,6 +14,7 @@ import { ModelApiServer, PODS } from '../../../src/offline/simulate/api-server.t
 import { VirtualClock } from '../../../src/offline/simulate/virtual-clock.ts';
 import { answerBy } from '../../model/answer-by.ts';
 import { CauseWorld } from '../../model/cause-world.ts';
+import { contrastAgainst } from '../../model/disturbances.ts';
 import { ModelLeadership } from '../../model/lease.ts';
 import { say } from '../../model/people.ts';
 import { ACTIONS } from '../../model/shop.ts';
@@ -93,6 +94,51 @@ describe('a rollback in mode Auto', () => {
     expect(world.state.actions().map(({ spec }) => spec.mode)).toEqual(['Approve', 'Auto']);
     expect(world.writes()).toEqual(['deployments stock']);
   });
+});
+
+it.each([
+  ['its Job', { group: 'batch', resource: 'jobs' }],
+  ["the Job's pod, if Jobs may not be listed", PODS],
+])('a rollback waits for %s, and for one attempt after that is deleted', async (_, kind) => {
+  const world = await afterBadRelease();
+  const { server, clock } = world;
+  const handle = server.handle.bind(server);
+  server.handle = (user, request) =>
+    request.resource === 'jobs' && kind === PODS
+      ? refuse(403, 'Forbidden', 'no')
+      : handle(user, request);
+  const exit = () => {
+    const startupExits = { lastStartMs: clock.wallMs(), lastEndMs: clock.wallMs() };
+    world.blame(
+      { release: { ...contrastAgainst(world.workloads.get('stock')!.template), startupExits } },
+      ['stock'],
+    );
+  };
+  const name = 'stock-migrate';
+  const ownerReferences = [
+    { apiVersion: 'batch/v1', kind: 'Job', name, uid: name, controller: true },
+  ];
+  server.put(kind, {
+    metadata: {
+      namespace,
+      name,
+      labels: { 'job-name': name },
+      ...(kind === PODS && { ownerReferences }),
+    },
+    spec: {},
+    status: {},
+  });
+  exit();
+  await world.pass(8);
+  expect(world.state.incidents()[0]?.status?.message).toContain(
+    'kubectl rollout undo deployment/stock -n shop --to-revision=1',
+  );
+  server.remove(kind, { namespace, name });
+  await world.pass(40);
+  expect([reasonOf(world), world.writes()]).toEqual(['NotCorroborated', []]);
+  exit();
+  await world.pass(20);
+  expect(world.writes()).toEqual(['deployments stock']);
 });
 
 describe('a rollback without the permission', () => {

@@ -798,6 +798,14 @@ spec:
                             - rule: self.matches(r'^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$') && duration(self) >= duration('1s') && duration(self) <= duration('8760h')
                               message: must be a duration from 1s to 8760h, such as 90s or 1h30m
                           description: A failure that begins later than this after a rollout is not attributed to it. Defaults to 1h.
+                        startupGrace:
+                          type: string
+                          maxLength: 32
+                          pattern: ^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
+                          x-kubernetes-validations:
+                            - rule: self.matches(r'^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$') && duration(self) >= duration('1s') && duration(self) <= duration('1h')
+                              message: must be a duration from 1s to 1h, such as 90s or 1h30m
+                          description: For this long after a rollout begins, pods that exit before they have been Ready are not rolled back automatically, as long as the previous pods serve and no requests fail. Without it, they are waited for only while a Job of the same release runs.
                         git:
                           type: string
                           enum:

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Compares the pods of a release with the previous ones by their crashes, readiness or requests. */
 import type { UnixMs } from '../../../base/domain/clock.ts';
+import type { ReleaseEvidence } from '../../../base/domain/disturbance.ts';
 import { humanDuration } from '../../../base/domain/duration.ts';
 import type { ContainerFacts } from '../../../base/domain/entity.ts';
 import { latencyText, percent } from '../../../base/domain/format.ts';
@@ -41,6 +42,27 @@ const newPods = ({ containers, rollout }: ReleaseFacts): readonly ContainerFacts
   containers.filter(({ templateHash }) => templateHash === rollout.template);
 
 const seconds = (ms: number): string => humanDuration(1_000 * Math.round(ms / 1_000));
+
+/** Describes the exits of the new pods, if all came before their pod was first Ready. */
+export const startupExitsOf = ({
+  history,
+  rollout,
+}: ReleaseFacts): ReleaseEvidence['startupExits'] => {
+  const runs = history.runs.filter(({ template }) => template === rollout.template);
+  if (runs.length === 0 || runs.some(({ wasReady }) => wasReady)) return undefined;
+  const arrival = history.arrivals.get(rollout.template);
+  return {
+    lastStartMs: Math.max(...runs.map(({ endedMs, lengthMs }) => endedMs - lengthMs)),
+    lastEndMs: Math.max(...runs.map(({ endedMs }) => endedMs)),
+    ...(arrival && { firstReadyMs: arrival.firstReadyMs }),
+  };
+};
+
+/** The exits ended when a pod became Ready, though others may still be in back-off. */
+const hasStartedAfterAll = (facts: ReleaseFacts): boolean => {
+  const exits = startupExitsOf(facts);
+  return exits?.firstReadyMs !== undefined && exits.lastEndMs < exits.firstReadyMs;
+};
 
 /**
  * A defect of the template ends every run of every pod after about the same time. A fault from outside ends a long first
@@ -226,4 +248,4 @@ export const servesWell = ({ requests }: Pick<ReleaseFacts, 'requests'>): boolea
 
 /** Returns `null` if the new pods run, and their own requests show no fault. */
 export const compare = (facts: ReleaseFacts): Comparison | null =>
-  ofCrashes(facts) ?? ofReadiness(facts) ?? ofRequests(facts);
+  (hasStartedAfterAll(facts) ? null : ofCrashes(facts)) ?? ofReadiness(facts) ?? ofRequests(facts);

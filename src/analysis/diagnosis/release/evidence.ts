@@ -3,9 +3,16 @@
 
 import type { ReleaseEvidence } from '../../../base/domain/disturbance.ts';
 import { percent } from '../../../base/domain/format.ts';
-import type { Finding } from '../finding.ts';
+import { type Family, type Finding, isEstablished } from '../finding.ts';
 import { alternativesTo, type SuspectedRelease } from './alternatives.ts';
-import { type Comparison, compare, EXPECTED, isYoung } from './comparison.ts';
+import {
+  type Comparison,
+  compare,
+  EXPECTED,
+  isYoung,
+  servesWell,
+  startupExitsOf,
+} from './comparison.ts';
 import type { ReleaseFacts } from './facts.ts';
 
 /** Kubernetes reports a lost node, and metrics the fault of a dependency, about this long after requests began to fail. */
@@ -87,6 +94,21 @@ const awaitsSecondNode = ({ facts, comparison }: SuspectedRelease): boolean => {
   );
 };
 
+const OF_REQUESTS: readonly Family[] = ['failing', 'slow', 'silence', 'backlog'];
+
+/** Returns whether requests to the workload fail or are slow, in whichever of its pods. */
+const harmsRequests = ({ facts, findings }: SuspectedRelease): boolean =>
+  (facts.history.arrivals.has(facts.rollout.template) &&
+    (facts.requests?.pods.size ?? 0) > 0 &&
+    !servesWell(facts)) ||
+  findings.some(
+    (each) =>
+      each.at.workload?.uid === facts.workload.uid &&
+      OF_REQUESTS.includes(each.family) &&
+      each.isFading !== true &&
+      (each.isFiring === true || isEstablished(each)),
+  );
+
 /**
  * Evaluates a release as the cause of a fault.
  * @param leading the most informative findings about the fault
@@ -113,11 +135,13 @@ export const releaseEvidence = (
   const suspected = { facts, comparison, neighbors: facts.neighbors(), findings };
   const alternatives = alternativesTo(suspected).slice(0, MAX_ALTERNATIVES);
   const isCold = comparison.fault === 'latency' && isYoung(facts);
+  const startupExits = startupExitsOf(facts);
   const found = {
     template: facts.rollout.template,
     text: comparison.text,
     alternatives,
     ...(isCold && { isCold }),
+    ...(startupExits && !harmsRequests(suspected) && { startupExits }),
   };
   if (mayBeUnreported(suspected, leading)) {
     const text = `${found.text}, but a lost node or a failed dependency takes a minute to show`;

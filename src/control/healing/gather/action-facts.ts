@@ -17,7 +17,9 @@ import {
 } from '../../gather/reads.ts';
 import type { GatheredFacts } from '../../safety/gathered-facts.ts';
 import type { Action, ActionFacts } from '../action.ts';
+import type { ExecutionPorts } from '../executor-ports.ts';
 import { attemptFor, recordKeyOf, recordName } from '../protocol/record.ts';
+import { JobReader } from './jobs.ts';
 
 /** The plan and action to gather facts for. */
 export interface GatherRequest {
@@ -84,9 +86,21 @@ const withDependencies = async (
   return all;
 };
 
+const withJobs = async (
+  ports: ExecutionPorts,
+  action: Action,
+  input: Fact<ActionFacts>,
+): Promise<Fact<ActionFacts>> => {
+  if (input.kind === 'unknown') return input;
+  const matters = action.jobs?.(input.value);
+  if (!matters) return input;
+  const read = await (ports.jobs ?? new JobReader()).read(ports, input.value.workload.ref, matters);
+  return bothFacts(input, read, (facts, jobs) => ({ ...facts, jobs }));
+};
+
 /** Adds the objects that only this action needs. */
 export const withOwnReads = async (
-  ports: ReadPorts,
+  ports: ExecutionPorts,
   action: Action | undefined,
   input: Fact<ActionFacts>,
 ): Promise<Fact<ActionFacts>> => {
@@ -102,7 +116,7 @@ export const withOwnReads = async (
       read: { ...facts.read, [name]: value },
     }));
   }
-  return withDependencies(ports, action, all);
+  return withJobs(ports, action, await withDependencies(ports, action, all));
 };
 
 const releaseOf = (

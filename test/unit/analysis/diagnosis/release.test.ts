@@ -105,3 +105,27 @@ describe('a release whose pods crash', () => {
     expect(verdictOn(web.run(5).crash('c', 3))).toBe('None');
   });
 });
+
+describe('exits of a new pod beside previous pods', () => {
+  const exited = (podReady: boolean) => {
+    const web = settled('RolloutRegression').put('c', { ...V2, podReady });
+    for (const restartCount of [0, 1, 2]) {
+      const lastTermination = { reason: 'Error', finishedAtMs: web.run(5).nowMs };
+      web.put('c', { ...V2, podReady: false, startedAtMs: null, restartCount, lastTermination });
+    }
+    return web.run(5);
+  };
+  const exitsOf = ({ engine, nowMs }: Watched) =>
+    engine.query({ kind: 'disturbances', nowMs }).disturbances[0]!.suspects[0].release
+      ?.startupExits;
+
+  it('are part of its start only if it was never Ready, and no requests fail', () => {
+    const all = [exited(false), exited(true), exited(false).run(30, FAILS)];
+    expect(all.map((web) => exitsOf(web) !== undefined)).toEqual([true, false, false]);
+  });
+
+  it('are no contrast once another new pod is Ready', () => {
+    const web = exited(false).put('d', V2).run(5);
+    expect([verdictOn(web), exitsOf(web)?.firstReadyMs]).toEqual(['Pending', expect.any(Number)]);
+  });
+});

@@ -13,6 +13,7 @@ import { preconditions, type RollbackParams, rollbackParams } from './preconditi
 import { predict, settle, stuckPods } from './progress.ts';
 import { tooManyInARow } from './repeated.ts';
 import { planRollback, reads } from './revisions.ts';
+import { jobsOfRelease, slowStart } from './slow-start.ts';
 import {
   fluxChanges,
   probeSuspend,
@@ -60,6 +61,7 @@ export const rollback: Action<'rollback', RollbackParams> = {
   rbac: [
     { apiGroups: ['apps'], resources: ['controllerrevisions', 'replicasets'], verbs: ['list'] },
     { apiGroups: ['argoproj.io'], resources: ['rollouts'], verbs: ['get', 'list', 'watch'] },
+    { apiGroups: ['batch'], resources: ['jobs'], verbs: ['list'] },
     { apiGroups: [''], resources: ['pods/eviction'], verbs: ['create'] },
   ],
   // Permission to write a template allows running anything under any ServiceAccount of the namespace.
@@ -70,8 +72,14 @@ export const rollback: Action<'rollback', RollbackParams> = {
   ],
   reads,
   dependencies: (facts) => ({ ...dependencies(facts), ...suspensionReads(facts) }),
+  jobs: jobsOfRelease,
   approvalReason: (facts) =>
-    [doubtAboutRelease(facts), unreadableDependencies(facts), tooManyInARow(facts)]
+    [
+      facts.needsApproval === true ? slowStart(facts) : null,
+      doubtAboutRelease(facts),
+      unreadableDependencies(facts),
+      tooManyInARow(facts),
+    ]
       .filter((each) => each !== null)
       .join('; ') || null,
   guards,

@@ -12,6 +12,7 @@ import { evidenceToCome } from './evidence.ts';
 import { couldBeCause } from './relevance.ts';
 import { isReleasedAgain } from './repeated.ts';
 import { planRollback, type RollbackPlan, wasRolledBack } from './revisions.ts';
+import { manualRollback, slowStart } from './slow-start.ts';
 import {
   baselineMissing,
   cannotSuspend,
@@ -34,6 +35,11 @@ export const rollbackParams = z
       .optional()
       .describe(
         `A failure that begins later than this after a rollout is not attributed to it. Defaults to ${WITHIN}.`,
+      ),
+    startupGrace: durationFrom('1s', '1h')
+      .optional()
+      .describe(
+        'For this long after a rollout begins, pods that exit before they have been Ready are not rolled back automatically, as long as the previous pods serve and no requests fail. Without it, they are waited for only while a Job of the same release runs.',
       ),
     git: z
       .enum(['Advise', 'Override', 'Suspend'])
@@ -201,6 +207,14 @@ const ownedByGit = ({ raw, from, to }: RollbackPlan, facts: Facts): string | nul
   return `gets its template from ${tool}: revert the Git commit that created revision ${from.number}${images}, or set \`rollback.git\` to Suspend or Override`;
 };
 
+const stillStarting = (plan: RollbackPlan, facts: Facts): string | null => {
+  const why = facts.needsApproval === true ? null : slowStart(facts);
+  if (why === null) return null;
+  const obstacle = missingDependencies(facts) ?? risky(plan, facts);
+  const next = obstacle === null ? manualRollback(plan, facts) : `It ${obstacle}`;
+  return `still serves, and is not rolled back yet: ${why}. ${next}`;
+};
+
 /** An owning operator would rewrite the template at once, and knows what else belongs to a release. */
 const controlled = ({ read }: Facts): string | null => {
   const owner = controllerOf(at(read, 'workload'));
@@ -243,6 +257,13 @@ export const preconditions: readonly Precondition<RollbackParams>[] = [
       'Does the API server show a rollout shortly before the failure? For deadlocks in the database: was the previous release free of them?',
     reason: 'NotCorroborated',
     objection: withPlan((plan, facts) => mistimed(plan, facts) ?? notNew(plan, facts)),
+  },
+  // Before the next check, whose refusal leads to a pull request.
+  {
+    title:
+      'Without approval, while the previous pods serve: have pods that exit before they are Ready had time for the Jobs of the release, and `startupGrace`?',
+    reason: 'NotCorroborated',
+    objection: withPlan(stillStarting),
   },
   {
     title:

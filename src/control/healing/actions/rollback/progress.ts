@@ -14,13 +14,16 @@ import { evict, replacementOf } from '../../writes.ts';
 import { planRollback } from './revisions.ts';
 import { settleSuspension } from './suspend.ts';
 
-const serves = ({ ready, deleting }: PodFacts): boolean => ready && !deleting;
+export const serves = ({ ready, deleting }: PodFacts): boolean => ready && !deleting;
 
 const podsIn = (text: string, whole: number): number =>
   text.endsWith('%') ? (whole * Number.parseFloat(text)) / 100 : Number(text);
 
 /** How many replicas the update strategy allows to be unavailable. */
-const unavailable = ({ ref, rollout, desiredReplicas }: WorkloadFacts, raw: unknown): number => {
+export const unavailable = (
+  { ref, rollout, desiredReplicas }: WorkloadFacts,
+  raw: unknown,
+): number => {
   if (ref.kind === 'StatefulSet') {
     if (at(raw, 'spec', 'updateStrategy', 'type') === 'Recreate') return desiredReplicas;
     return Math.ceil(

@@ -61,6 +61,17 @@ export const released = ({
   };
 };
 
+/** Its new pod has just exited without having been Ready, and all previous pods serve. */
+export const exiting = (facts = released()): ActionFacts<RollbackParams> => ({
+  ...facts,
+  workload: { ...facts.workload, desiredReplicas: 4 },
+  peers: Array.from({ length: 4 }, () => ({ ...facts.target, templateHash: 'one', ready: true })),
+  release: {
+    ...facts.release!,
+    startupExits: { lastStartMs: facts.nowMs - 8_000, lastEndMs: facts.nowMs - 5_000 },
+  },
+});
+
 /** The first objection; empty: none. */
 export const objectionTo = (facts: ActionFacts<RollbackParams>): string =>
   preconditions.flatMap(({ objection }) => objection(facts) ?? [])[0] ?? '';

@@ -1,0 +1,119 @@
+// SPDX-License-Identifier: Apache-2.0
+/** Reads a Job: when it ran, and what ties it to a release. Runs of a CronJob belong to none. */
+import type { UnixMs } from '../../base/domain/clock.ts';
+import { controllerOf } from './pod-facts.ts';
+import { at, countAt, listAt, textAt, textsAt, timeAt } from './raw-json.ts';
+import { referencesOf } from './template-references.ts';
+
+/** Labels and annotations that name a Helm release, an Argo CD Application, a Flux object or an ApplySet. */
+const RELEASE_KEYS = [
+  'meta.helm.sh/release-name',
+  'app.kubernetes.io/instance',
+  'release',
+  'argocd.argoproj.io/tracking-id',
+  'argocd.argoproj.io/instance',
+  'helm.toolkit.fluxcd.io/name',
+  'kustomize.toolkit.fluxcd.io/name',
+  'applyset.kubernetes.io/part-of',
+];
+const APPLICATION_KEYS = ['app', 'app.kubernetes.io/name', 'app.kubernetes.io/part-of'];
+/** A CronJob appends the minutes since 1970 to the name of its Job; a date such as 20260302 is a smaller number. */
+const SCHEDULED_NAME = /-(2[89]|[34]\d)\d{6}$/;
+
+/** What a Job and a workload have in common if they are deployed together. */
+export interface ReleaseTraits {
+  readonly releases: readonly string[];
+  readonly applications: readonly string[];
+  readonly images: readonly string[];
+  /** The Secrets and ConfigMaps that its containers read. */
+  readonly configuration: readonly string[];
+}
+
+export interface JobFacts extends ReleaseTraits {
+  readonly uid: string;
+  readonly name: string;
+  readonly createdAtMs: UnixMs;
+  /** Infinity while it runs. */
+  readonly endMs: UnixMs;
+  /** It has failed, or is suspended. */
+  readonly isStopped: boolean;
+}
+
+export const releaseTraits = (raw: unknown, template: unknown): ReleaseTraits => {
+  const metadata = {
+    ...textsAt(template, 'metadata', 'labels'),
+    ...textsAt(raw, 'metadata', 'labels'),
+    ...textsAt(raw, 'metadata', 'annotations'),
+  };
+  // A tracking id continues with the object's own name after a colon.
+  const valuesOf = (keys: readonly string[]) =>
+    keys.flatMap((key) => metadata[key]?.split(':')[0] || []);
+  return {
+    releases: valuesOf(RELEASE_KEYS),
+    applications: valuesOf(APPLICATION_KEYS),
+    images: ['initContainers', 'containers']
+      .flatMap((field) => listAt(template, 'spec', field))
+      .map((each) => textAt(each, 'image')),
+    configuration: referencesOf({ spec: { ...Object(at(template, 'spec')), imagePullSecrets: [] } })
+      .filter(({ kind, key }) => key === undefined && (kind === 'Secret' || kind === 'ConfigMap'))
+      .map(({ kind, name }) => `${kind}/${name}`),
+  };
+};
+
+const identityOf = (raw: unknown) => ({
+  uid: textAt(raw, 'metadata', 'uid'),
+  createdAtMs: timeAt(raw, 'metadata', 'creationTimestamp') ?? 0,
+});
+
+const latest = (items: readonly unknown[], ...path: readonly string[]): UnixMs =>
+  Math.max(0, ...items.map((each) => timeAt(each, ...path) ?? 0));
+
+const lastWriteMs = (raw: unknown): UnixMs =>
+  latest(listAt(raw, 'metadata', 'managedFields'), 'time');
+
+export const jobFacts = (raw: unknown): JobFacts | null => {
+  if (controllerOf(raw)?.kind === 'CronJob') return null;
+  const conditions = (...types: readonly string[]) =>
+    listAt(raw, 'status', 'conditions').filter(
+      (each) => types.includes(textAt(each, 'type')) && textAt(each, 'status') === 'True',
+    );
+  const [failed, complete] = [
+    conditions('Failed', 'FailureTarget'),
+    conditions('Complete', 'SuccessCriteriaMet'),
+  ];
+  const count = (field: string): number => countAt(raw, 0, 'status', field);
+  // The counts are written before the conditions. Between two attempts a Job has no active pod, and still runs.
+  const isIdle = count('active') === 0;
+  const isComplete =
+    complete.length > 0 || (isIdle && count('succeeded') >= countAt(raw, 1, 'spec', 'completions'));
+  const hasFailed =
+    failed.length > 0 || (isIdle && count('failed') > countAt(raw, 6, 'spec', 'backoffLimit'));
+  const isStopped = hasFailed || at(raw, 'spec', 'suspend') === true;
+  const endMs =
+    timeAt(raw, 'status', 'completionTime') ??
+    (latest([...failed, ...complete], 'lastTransitionTime') || lastWriteMs(raw));
+  return {
+    ...identityOf(raw),
+    ...releaseTraits(raw, at(raw, 'spec', 'template')),
+    name: textAt(raw, 'metadata', 'name'),
+    endMs: isComplete || isStopped ? endMs : Infinity,
+    isStopped,
+  };
+};
+
+/** Reads one attempt of a Job from its pod. */
+export const jobOfPod = (raw: unknown): JobFacts | null => {
+  const owner = controllerOf(raw);
+  if (owner?.kind !== 'Job' || SCHEDULED_NAME.test(owner.name)) return null;
+  const phase = textAt(raw, 'status', 'phase');
+  const endMs =
+    latest(listAt(raw, 'status', 'containerStatuses'), 'state', 'terminated', 'finishedAt') ||
+    lastWriteMs(raw);
+  return {
+    ...identityOf(raw),
+    ...releaseTraits(raw, raw),
+    name: owner.name,
+    endMs: phase === 'Succeeded' || phase === 'Failed' ? endMs : Infinity,
+    isStopped: phase === 'Failed',
+  };
+};

@@ -1,0 +1,129 @@
+// SPDX-License-Identifier: Apache-2.0
+import { describe, expect, it } from 'vitest';
+import { rollback } from '../../../../../../src/control/healing/actions/rollback/action.ts';
+import { jobFacts } from '../../../../../../src/kubernetes/objects/job-facts.ts';
+import { at } from '../../../../../../src/kubernetes/objects/raw-json.ts';
+import { exiting, released } from './released.ts';
+
+const IMAGE = 'example.com/shop/web:2';
+const ROLLOUT_MS = released().nowMs - 120_000;
+/** Times are seconds since the rollout began. */
+const ms = (second: number): number => ROLLOUT_MS + 1_000 * second;
+const time = (second: number): string => new Date(ms(second)).toISOString();
+
+interface Situation {
+  readonly now?: number;
+  readonly exit?: number;
+  readonly runsSince?: number;
+  readonly serving?: number;
+  readonly grace?: string;
+  readonly deadline?: number;
+  readonly manager?: string;
+  readonly metadata?: object;
+  readonly job?: { image?: string; metadata?: object; spec?: object; status?: object };
+}
+
+const factsOf = ({
+  now = 60,
+  exit = now - 5,
+  job,
+  manager = 'helm',
+  deadline = 600,
+  ...rest
+}: Situation) => {
+  const base = exiting(
+    released({
+      manager,
+      releases: [
+        ['one', 600],
+        [IMAGE, 2],
+      ],
+    }),
+  );
+  Object.assign(at(base.read, 'workload', 'metadata') as object, rest.metadata);
+  const containers = [
+    { ...base.target.containers[0]!, startedAtMs: rest.runsSince ? ms(rest.runsSince) : null },
+  ];
+  const facts = {
+    ...base,
+    nowMs: ms(now),
+    params: { startupGrace: rest.grace },
+    workload: { ...base.workload, progressDeadlineMs: 1_000 * deadline },
+    peers: [
+      ...base.peers.slice(0, rest.serving),
+      { ...base.target, templateHash: IMAGE, ready: false, containers },
+    ],
+    release: { ...base.release!, startupExits: { lastStartMs: ms(exit - 3), lastEndMs: ms(exit) } },
+  };
+  const read =
+    job &&
+    jobFacts({
+      metadata: { name: 'schema', creationTimestamp: time(0), ...job.metadata },
+      spec: { template: { spec: { containers: [{ image: job.image ?? IMAGE }] } }, ...job.spec },
+      status: job.status ?? { active: 1 },
+    });
+  return { ...facts, jobs: read && rollback.jobs?.(facts)?.(read) ? [read] : [] };
+};
+
+const waits = (facts: ReturnType<typeof released>): boolean =>
+  rollback.preconditions.find(({ objection }) => objection(facts) !== null)?.reason ===
+  'NotCorroborated';
+
+const done = (second: number) => ({ status: { succeeded: 1, completionTime: time(second) } });
+const FAILED = { conditions: [{ type: 'Failed', status: 'True', lastTransitionTime: time(58) }] };
+
+describe('pods that exit before they are Ready', () => {
+  it.each<[Situation, boolean]>([
+    [{}, false],
+    [{ job: {}, now: 590 }, true],
+    [{ job: {}, now: 610 }, false],
+    [{ job: {}, now: 610, deadline: 1_800 }, true],
+    [{ job: {}, manager: 'argocd-controller' }, true],
+    [{ job: {}, serving: 3 }, true],
+    [{ job: {}, grace: '5m', serving: 2 }, false],
+    [{ job: { status: { failed: 1 } } }, true],
+    [{ job: { status: FAILED } }, false],
+    [{ job: { spec: { suspend: true } } }, false],
+    [{ job: done(-10) }, false],
+    [{ job: done(400), exit: 340, now: 630 }, true],
+    [{ job: done(400), exit: 401, now: 630 }, true],
+    [{ job: done(400), exit: 643, now: 650 }, false],
+    [{ job: done(400), exit: 340, now: 750, runsSince: 640 }, true],
+    [{ job: done(400), exit: 340, now: 770, runsSince: 640 }, false],
+    [{ job: done(899), now: 900 }, false],
+    [{ grace: '5m', now: 290, deadline: 60 }, true],
+    [{ grace: '5m', exit: 175, now: 330 }, true],
+    [{ grace: '5m', exit: 339, now: 340 }, false],
+    [{ grace: '5m', exit: 299, now: 490 }, false],
+  ])('%j: waits %s', (situation, expected) => {
+    expect(waits(factsOf(situation))).toBe(expected);
+  });
+
+  it('do not delay a request for approval, which names the Job', () => {
+    const facts = { ...factsOf({ job: {} }), needsApproval: true };
+    expect([waits(facts), rollback.approvalReason?.(facts)]).toEqual([
+      false,
+      expect.stringContaining('schema'),
+    ]);
+  });
+});
+
+const HELM = { annotations: { 'meta.helm.sh/release-name': 'store' } };
+const FLUX = { labels: { 'kustomize.toolkit.fluxcd.io/name': 'apps' } };
+const tracked = (id: string) => ({ annotations: { 'argocd.argoproj.io/tracking-id': id } });
+const CRON = { apiVersion: 'batch/v1', kind: 'CronJob', name: 'a', uid: 'a', controller: true };
+
+it.each<[string, boolean, object, object, string?]>([
+  ['of Helm', true, HELM, HELM],
+  ['of a Helm hook', true, HELM, { name: 'store-schema' }],
+  ['of Argo CD', true, tracked('a:apps/Deployment:shop/web'), tracked('a:batch/Job:shop/schema')],
+  ['of Flux', true, FLUX, FLUX],
+  ['with the same label', true, {}, { labels: { app: 'web' } }],
+  ['from the same build', true, {}, {}, 'example.com/shop/migrations:2'],
+  ['with nothing in common', false, HELM, { name: 'webhook' }],
+  ['of another application', false, tracked('a:x'), { ...tracked('b:x'), name: 'web-schema' }],
+  ['of an earlier upgrade', false, HELM, { ...HELM, creationTimestamp: time(-3_600) }],
+  ['of a CronJob', false, HELM, { ...HELM, ownerReferences: [CRON] }, IMAGE],
+])('a Job %s belongs to the release: %s', (_, expected, metadata, own, image = 'flyway:10') => {
+  expect(waits(factsOf({ metadata, job: { image, metadata: own } }))).toBe(expected);
+});
