@@ -1,6 +1,6 @@
-# The recommended policy: it watches every Deployment and StatefulSet of one namespace for the usual faults.
+# The recommended policy, version 2: it watches every Deployment and StatefulSet of one namespace for the usual faults.
 # It changes nothing until you raise its mode. Apply it with: kubectl apply -n NAMESPACE -f recommended.yaml
-# The chart value recommendedPolicy.enabled=true installs it for all namespaces.
+# The chart values recommendedPolicy.enabled=true,recommendedPolicy.version=2 install it for all namespaces.
 # Setup: docs/howto/heal-the-cause.md
 apiVersion: homeostat.dev/v1alpha1
 kind: HealingPolicy
@@ -27,4 +27,4 @@ spec:
     # requestRate and newLogPattern are left out: they also fire when no request is harmed.
   actions:
     - { name: back, rollback: {} } # Approve and Auto need the chart value rbac.rollback=true
-    - { name: restart, restart: {} }
+    - { name: restart, restart: { stateful: RequireApproval } } # asks before it restarts what may hold data

@@ -139,8 +139,10 @@ export const conditionSchema = z.object({
 /** One condition of a status. */
 export type Condition = z.output<typeof conditionSchema>;
 
+export const MAX_CONDITIONS = 16;
+
 /** Schema of the conditions of a status: a map by type. */
-export const conditionsSchema = listBy('type', conditionSchema, { max: 16 });
+export const conditionsSchema = listBy('type', conditionSchema, { max: MAX_CONDITIONS });
 
 /** Schema of the generation of a spec, as a status reports it. */
 export const observedGenerationSchema = z

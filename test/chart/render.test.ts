@@ -100,13 +100,14 @@ describe('the chart', () => {
       (await objects(['--set', `crds.enabled=false,${values}`]))
         .filter(({ kind }) => kind.endsWith('HealingPolicy'))
         .map(({ kind, metadata, spec: own }) => [kind, metadata.annotations, own]);
+    const enabled = 'recommendedPolicy.enabled=true,recommendedPolicy.version=2';
     expect(await policies('recommendedPolicy.mode=Auto')).toEqual([]);
-    expect(await policies('recommendedPolicy.enabled=true')).toEqual([
+    expect(await policies(enabled)).toEqual([
       ['ClusterHealingPolicy', undefined, { ...spec, mode: 'DryRun', namespaceSelector: {} }],
     ]);
     const values =
       'recommendedPolicy.mode=Approve,recommendedPolicy.excludeNamespaces={b},watchNamespaces={a,b}';
-    expect(await policies(`recommendedPolicy.enabled=true,${values}`)).toEqual([
+    expect(await policies(`${enabled},${values}`)).toEqual([
       ['HealingPolicy', undefined, { ...spec, mode: 'Approve', priority: -1000 }],
     ]);
   });

@@ -34,6 +34,7 @@ const TAKEOVER_MS = 18_000;
 export interface LoopWorldOptions {
   /** `spec` of the policy, over a complete one that heals. */
   readonly policy?: Readonly<Record<string, unknown>>;
+  readonly kind?: 'Deployment' | 'StatefulSet';
   readonly replicas?: number;
   /** From the creation of a pod to Ready; `Infinity`: never. */
   readonly readyDelayMs?: number;
@@ -132,7 +133,7 @@ export class LoopWorld {
       .map(
         (place) =>
           new ModelWorkload(this.server, this.clock, {
-            kind: 'Deployment',
+            kind: options.kind ?? 'Deployment',
             ...place,
             replicas: options.replicas ?? 3,
             ...(options.readyDelayMs === undefined ? {} : { readyDelayMs: options.readyDelayMs }),

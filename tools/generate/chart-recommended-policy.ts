@@ -5,7 +5,7 @@ import { parse, stringify } from 'yaml';
 import type { Generator } from './generator.ts';
 
 const SOURCE = 'examples/policies/recommended.yaml';
-const FILE = 'recommended-policy.yaml';
+const FILE = 'recommended-policy-v2.yaml';
 const HEADER = `# Generated from ${SOURCE} by \`npm run gen\`; do not edit.\n`;
 
 /** Generates the chart's copy of the recommended policy: templates can read only files of the chart. */

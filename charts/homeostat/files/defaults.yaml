@@ -12,6 +12,7 @@ logLevel: info
 traceEndpoint: ""
 recommendedPolicy:
   enabled: false
+  version: 1
   mode: DryRun
   excludeNamespaces: []
 shards:

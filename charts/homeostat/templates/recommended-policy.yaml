@@ -9,7 +9,8 @@
 {{- $values := .Values.recommendedPolicy -}}
 {{- $name := printf "%s-recommended" (include "homeostat.name" .) -}}
 {{- $excluded := compact $values.excludeNamespaces -}}
-{{- $spec := set (.Files.Get "files/recommended-policy.yaml" | fromYaml) "mode" $values.mode -}}
+{{- $file := printf "files/recommended-policy-v%d.yaml" (int $values.version) -}}
+{{- $spec := set (.Files.Get $file | fromYaml) "mode" $values.mode -}}
 {{- $kind := "HealingPolicy" -}}
 {{- if .Values.watchNamespaces -}}
 {{- /* A team's own policy must win, as it does over a ClusterHealingPolicy. */ -}}

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * A runtime may fill the heap that its manifest gives it, so growth towards a declared ceiling is no leak, unless:
+ * A runtime or a data store may fill the size that its manifest gives it, so
+ * growth towards a declared ceiling is no leak, unless:
  *
  * - memory has grown past the ceiling and the runtime's overhead;
  * - the container ran out of memory before, or its template did so repeatedly, and it grows as fast again; or
@@ -27,8 +28,10 @@ import { chooseMemorySource, type MemorySource } from '../windows/memory-source.
 import { LEAK_CLASSES } from './assess.ts';
 import { LiveHeap } from './live-heap.ts';
 import { evidenceOfPace } from './pace.ts';
+import { isStarting } from './startup.ts';
 import { TemplateHistory } from './template-history.ts';
 import { neededMs, usualReplacementMs } from './urgency.ts';
+import { withFacts } from './with-facts.ts';
 
 /** The overhead gets at most this fraction of the gap below the limit: the rest is the time to replace a leaking pod. */
 const GAP = { soft: 0.5, hard: 0.8 };
@@ -72,7 +75,7 @@ const isPast = (
   const [mebibytes, fraction] = runtime.overhead;
   const overheadBytes = Math.min(
     mebibytes * 2 ** 20 + fraction * ceiling.bytes,
-    (runtime.isHard ? GAP.hard : GAP.soft) * gapBytes,
+    (runtime.isHard || runtime.store ? GAP.hard : GAP.soft) * gapBytes,
   );
   return (
     (resident ?? gauge).newestValue > ceiling.bytes + overheadBytes ||
@@ -90,11 +93,11 @@ const diedOfFullHeap = (run: CeilingRun, end: ContainerFacts['lastTermination'])
 
 const nameOf = ({ setting, bytes }: HeapCeiling): string => `${mib(bytes, 2)} (${setting})`;
 
-const asWarming = (evidence: Evidence, { ceiling }: CeilingRun): Evidence => ({
+const asWarming = (evidence: Evidence, { ceiling, runtime }: CeilingRun): Evidence => ({
   ...evidence,
   classification: 'warming',
   firing: false,
-  summary: `${evidence.subject.container}: memory grows towards the heap ceiling of ${nameOf(ceiling)} that the pod declares, which is not a leak; it becomes one if memory grows past the ceiling`,
+  summary: `${evidence.subject.container}: memory grows towards the ${runtime.store ? '' : 'heap '}ceiling of ${nameOf(ceiling)} that the pod declares, which is not a leak; it becomes one if memory grows past the ceiling`,
   measures: { ...evidence.measures, confirmations: 0, ceilingBytes: ceiling.bytes },
 });
 
@@ -168,23 +171,6 @@ const heapEvidence = (
   };
 };
 
-/** Wraps a view so that the trend analysis sees modified container facts. */
-const withFacts = (
-  view: DetectorView,
-  change: (facts: ContainerFacts) => ContainerFacts,
-): DetectorView => ({
-  resolutionMs: view.resolutionMs,
-  use: view.use,
-  at: (resolutionMs) => withFacts(view.at(resolutionMs), change),
-  containers: () =>
-    view.containers().map((container) => ({
-      facts: change(container.facts),
-      unused: container.unused,
-      gauge: (quantity) => container.gauge(quantity),
-      requests: () => container.requests(),
-    })),
-});
-
 /** Applies the heap ceilings of one workload's containers to the results of a trend analysis. */
 export class Ceilings implements BoundDetector {
   readonly resolutionMs: number;
@@ -225,7 +211,7 @@ export class Ceilings implements BoundDetector {
       const key = keyOf(container.facts.ref);
       const source = chooseMemorySource(container, nowMs);
       run.trend = found.get(key) ?? run.trend;
-      if (source === null || run.trend === null) continue;
+      if (source === null || run.trend === null || isStarting(container.facts)) continue;
       observe(run, source, poolsOf(run));
       const ofHeap = heapEvidence(run, source, { replacementMs, nowMs });
       // The trend is repeated when it replaces evidence about the heap.
@@ -257,6 +243,8 @@ export class Ceilings implements BoundDetector {
 
   /** One kill may be an accident, which must not get every pod of the template replaced whenever its heap fills. */
   #repeatsKill(facts: ContainerFacts, run: CeilingRun): boolean {
+    // A data store refills after any kill, as it would after a restart.
+    if (run.runtime.store) return false;
     const { count = 0, bytesPerSecond = 0 } = this.#kills.of(facts) ?? {};
     const wasKilled = count > 1 || facts.lastTermination?.reason === 'OOMKilled';
     return wasKilled && run.bytesPerSecond >= SAME_RATE * bytesPerSecond;

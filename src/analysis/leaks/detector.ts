@@ -3,6 +3,7 @@
  * Finds containers whose memory baseline grows towards their limit. Without a `resolution` it evaluates several at once
  * (`ladder.ts`) and chooses when to act. With one, every duration is a multiple of it.
  */
+
 import type { UnixMs } from '../../base/domain/clock.ts';
 import { durationMs } from '../../base/domain/duration.ts';
 import { containerKey } from '../../base/domain/entity.ts';
@@ -14,6 +15,7 @@ import { Ceilings } from './ceilings.ts';
 import { Ladder } from './ladder.ts';
 import { Level, type LevelSettings } from './level.ts';
 import { DEFAULTS, memoryLeakParams, releasedMemoryLeakParams, timesOf } from './params.ts';
+import { afterStartup } from './startup.ts';
 import { neededMs, usualReplacementMs, within, withReplacementTime } from './urgency.ts';
 
 /** One day of five-minute buckets. */
@@ -65,9 +67,11 @@ export const memoryLeak = defineDetector({
     const general = { trigger, detector: 'MemoryLeak', minSlopeBytesPerHour };
     const { resolution, horizon } = timesOf(params);
     if (resolution === undefined) {
-      return new Ceilings(new Ladder(general, horizon === undefined ? null : durationMs(horizon)));
+      const horizonMs = horizon === undefined ? null : durationMs(horizon);
+      return afterStartup(new Ceilings(new Ladder(general, horizonMs)));
     }
     const setting = { ...general, resolutionMs: durationMs(resolution), leastPoints: LEAST_POINTS };
-    return new Ceilings(new FixedResolution(setting, durationMs(horizon ?? DEFAULTS.horizon)));
+    const horizonMs = durationMs(horizon ?? DEFAULTS.horizon);
+    return afterStartup(new Ceilings(new FixedResolution(setting, horizonMs)));
   },
 });

@@ -41,6 +41,7 @@ import { evidenceOfPace, PACE_POINTS } from './pace.ts';
 import { growsOnlyAsPageCache } from './page-cache.ts';
 import { evidenceOfRepeat, matchingPace, PreviousRuns, RunGrowth } from './previous-runs.ts';
 import { risingPeaks } from './rising-peaks.ts';
+import { isStarting } from './startup.ts';
 import { sustainedRise } from './sustained-rise.ts';
 import { TemplateHistory } from './template-history.ts';
 import {
@@ -100,7 +101,7 @@ interface WatchedRun {
   burst: Evaluation | null;
   reported: Evaluation | null;
   readonly bursts: BurstWatch;
-  readonly growth: RunGrowth;
+  growth: RunGrowth;
 }
 
 /**
@@ -347,6 +348,7 @@ export class Ladder implements BoundDetector {
     watched.pace = null;
     const { source, fine, nowMs } = subject;
     if (source === null) return;
+    if (isStarting(fine.facts)) watched.growth = new RunGrowth();
     watched.growth.add(source.gauge);
     const known = watched.fine?.evidence;
     if (watched.fine === null || known === undefined) return;

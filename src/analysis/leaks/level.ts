@@ -3,6 +3,7 @@
  * Evaluates containers at one resolution: checks that the data suffices, classifies the memory, and counts
  * confirmations. Every duration is a multiple of the resolution.
  */
+
 import type { UnixMs } from '../../base/domain/clock.ts';
 import { type ContainerFacts, containerKey } from '../../base/domain/entity.ts';
 import type { Evidence, TriggerRef } from '../../base/domain/evidence.ts';
@@ -18,6 +19,7 @@ import { measureFloor } from './floor.ts';
 import { growsOnlyAsPageCache } from './page-cache.ts';
 import { summarise, trendMeasures } from './report.ts';
 import { currentSegment, type Segment } from './segment.ts';
+import { isStarting } from './startup.ts';
 import type { Urgency } from './urgency.ts';
 
 /** Minimum age of a container run for a verdict. */
@@ -161,6 +163,8 @@ export class Level {
     if (source === null) {
       return { missing: container.unused ?? 'no memory metrics have been received', segment: null };
     }
+    if (isStarting(container.facts))
+      return { missing: 'the pod has not been Ready since the container started', segment: null };
     if (startedAtMs === null) return { missing: 'the container is not running', segment: null };
     const segment = currentSegment(source.gauge.buckets, startedAtMs, nowMs);
     if (!isFresh(source.gauge, nowMs)) {

@@ -3,10 +3,11 @@
  * Decides when to act. Waiting distinguishes leaks from caches and warm-ups, and a replacement is cheap, so the best
  * moment is the last safe one. The closer it is, the fewer confirmations are needed.
  */
-import type { ContainerFacts } from '../../base/domain/entity.ts';
+
 import type { Evidence } from '../../base/domain/evidence.ts';
 import { CONFIRMATIONS } from '../triggers/confirmations.ts';
 import type { Assessment } from './assess.ts';
+import type { FactsAfterStartup } from './startup.ts';
 
 export interface Urgency {
   /** The shortest horizon, used when the growth is unknown. */
@@ -124,17 +125,17 @@ const NO_START_MS = 3_600_000;
 
 type Replica = Partial<
   Pick<
-    ContainerFacts,
-    'readyAfterMs' | 'graceMs' | 'restartCount' | 'startedAtMs' | 'podCreatedAtMs'
+    FactsAfterStartup,
+    'startupMs' | 'readyAfterMs' | 'graceMs' | 'restartCount' | 'startedAtMs' | 'podCreatedAtMs'
   >
 >;
 
 /** Time from a container's restart until its pod is Ready again; `undefined` if no restart cost its readiness. */
 const readyAgainMs = (replica: Replica): number | undefined => {
-  const { restartCount, podCreatedAtMs, readyAfterMs, startedAtMs } = replica;
+  const { restartCount, podCreatedAtMs, readyAfterMs, startedAtMs, startupMs = 0 } = replica;
   const ms =
     (podCreatedAtMs ?? Number.NaN) + (readyAfterMs ?? Number.NaN) - (startedAtMs ?? Number.NaN);
-  return restartCount && ms >= 0 ? ms : undefined;
+  return restartCount && ms >= 0 ? ms + startupMs : undefined;
 };
 
 const least = (times: readonly (number | undefined)[], otherwise: number): number => {

@@ -167,6 +167,8 @@ export interface PodFacts {
   readonly controller: Controller | null;
   /** Names of its volume claims. */
   readonly claims: readonly string[];
+  /** The first of its volumes that is a claim to which it can write; missing: it has none. */
+  readonly writableVolume?: string;
   /** What no second pod can have at the same time, in words: `host port 80`. Volume claims are told apart. */
   readonly exclusive: readonly string[];
   /** Missing: any node will do. */

@@ -1,6 +1,20 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/** How a runtime uses memory. */
+const MIB = 2 ** 20;
+
+/** How a cache or a database declares its size. */
+export interface StoreSetting {
+  /** Matches the option or the variable in front of the size, in lower case and with `-` for `_`. */
+  readonly name: RegExp;
+  /** For a name that other programs use too: a word that the container's name, image or command line must contain. */
+  readonly program?: string;
+  /** Bytes of a number without a unit; missing: 1. */
+  readonly unitBytes?: number;
+  /** The units that are powers of 1000. All others are powers of 1024. */
+  readonly decimalUnits?: RegExp;
+}
+
+/** How a runtime or a data store uses memory. */
 export interface HeapRuntime {
   /** The process fails when its heap is full. Otherwise it collects more often, and grows on. */
   readonly isHard: boolean;
@@ -10,7 +24,22 @@ export interface HeapRuntime {
   readonly heapGauge?: string;
   /** That gauge includes garbage, so only a sample after a fall counts. */
   readonly includesGarbage?: true;
+  /** Present for a cache or a database. Each runtime has rules of precedence, and so a reader of its own. */
+  readonly store?: StoreSetting;
 }
+
+/** Fragmentation and the buffers of clients come on top of the declared size. */
+const cache = (store: StoreSetting): HeapRuntime => ({
+  isHard: false,
+  overhead: [128, 0.5],
+  store,
+});
+/** Sessions, sorts and other caches may together need as much as the buffer pool. */
+const database = (store: StoreSetting): HeapRuntime => ({
+  isHard: false,
+  overhead: [512, 1],
+  store,
+});
 
 const JVM: HeapRuntime = {
   isHard: true,
@@ -18,7 +47,7 @@ const JVM: HeapRuntime = {
   heapGauge: 'jvm.memory.used_after_last_gc',
 };
 
-/** The runtimes, by the setting that declares their ceiling. */
+/** The runtimes, caches and databases, by the setting that declares their ceiling. */
 export const HEAP_RUNTIMES = {
   // It covers stacks and the runtime's own memory too.
   GOMEMLIMIT: { isHard: false, overhead: [32, 0.03] },
@@ -35,9 +64,29 @@ export const HEAP_RUNTIMES = {
     overhead: [128, 0.1],
     heapGauge: 'dotnet.gc.last_collection.heap.size',
   },
+  // Redis, Valkey, KeyDB and Dragonfly.
+  maxmemory: cache({ name: /maxmemory/, decimalUnits: /^[kmg]$/ }),
+  'memcached -m': cache({
+    name: /(?<![\w-])-[a-z]?m|--memory-limit|memcached-(?:cache-size|max-memory|memory-limit)/,
+    program: 'memcache',
+    unitBytes: MIB,
+  }),
+  'varnishd -s': cache({
+    name: /(?<!transient=)s?(?:malloc|default),|varnish-size/,
+    program: 'varnish',
+  }),
+  shared_buffers: database({ name: /c?shared-buffers/, unitBytes: 8_192 }),
+  innodb_buffer_pool_size: database({ name: /innodb-buffer-pool-size/ }),
+  wiredTigerCacheSizeGB: database({ name: /(?:wiredtiger)?cachesizegb/, unitBytes: 1_024 * MIB }),
+  'cockroach --cache': database({
+    name: /--cache/,
+    program: 'cockroach',
+    decimalUnits: /^[kmgt]b?$/,
+  }),
+  MSSQL_MEMORY_LIMIT_MB: database({ name: /mssql-memory-limit-mb/, unitBytes: MIB }),
 } as const satisfies Record<string, HeapRuntime>;
 
-/** The size up to which a container's runtime may fill its heap, below the container's memory limit. */
+/** The size up to which a container may fill its heap or cache, below the container's memory limit. */
 export interface HeapCeiling {
   readonly setting: keyof typeof HEAP_RUNTIMES;
   readonly bytes: number;

@@ -67,6 +67,10 @@ export interface ActionFacts<Params = unknown> {
   readonly history: readonly ActionSummary[];
   /** The action's parameters from the policy, or, for an existing record, the result of {@link Action.resolve}. */
   readonly params: Params;
+  /** The parameters that the policy's step has now, which may have been edited since the record was written. */
+  readonly policyParams?: unknown;
+  /** True if a policy names the workload as a `quorum` target. */
+  readonly isQuorumGroup?: boolean;
   /** Results of {@link Action.reads} by name: an object, `null` if it does not exist, or the items of a list. */
   readonly read?: Readonly<Record<string, unknown>>;
   /** Results of {@link Action.dependencies} by name: an object, `null` if it does not exist, absent if forbidden. */

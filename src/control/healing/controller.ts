@@ -29,8 +29,10 @@ import { modeOf } from '../change/watched-facts.ts';
 import { isUnresolved } from '../incidents/status.ts';
 import { IncidentWriter } from '../incidents/writer.ts';
 import type { ActionRunner } from './action-runner.ts';
+import { stateAtRisk } from './actions/restart/state.ts';
 import { fixesInProgress, fixKey } from './decisions.ts';
 import type { EvidenceStore } from './evidence-store.ts';
+import { policyParamsOf } from './gather/action-facts.ts';
 import {
   leakIncidents,
   leakKey,
@@ -287,7 +289,18 @@ export class HealingController {
     );
     const mode = modeOf(this.#ports, this.#options, policy);
     const input = { nowMs: clock.wallMs(), policy, mode, diagnoses, records, blockers };
-    return strategies.flatMap((strategy) => strategy.plan(input));
+    const willNeedApproval = (plan: Plan): boolean => this.#risksState(policy, plan);
+    return strategies.flatMap((strategy) => strategy.plan({ ...input, willNeedApproval }));
+  }
+
+  #risksState(policy: HealingPolicy, plan: Plan): boolean {
+    const { pod, workload } = plan.target;
+    const target = this.#ports.state
+      .podsOf(workload.uid)
+      .find(({ facts }) => facts.uid === pod.uid)?.facts;
+    const isQuorumGroup = this.#ports.group(workload.uid) !== undefined;
+    const policyParams = policyParamsOf(plan, policy);
+    return target !== undefined && stateAtRisk({ target, isQuorumGroup, policyParams }) !== null;
   }
 
   /** Submits stopgaps after the guards have evaluated the fixes. */

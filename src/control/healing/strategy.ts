@@ -31,6 +31,8 @@ export interface StrategyInput {
   readonly records?: readonly ActionSummary[];
   /** By the evidence of the diagnosis. Defaults to none. */
   readonly blockers?: ReadonlyMap<Evidence, Blocker | null>;
+  /** Returns whether a plan will need approval even in mode Auto. Defaults to none. */
+  readonly willNeedApproval?: (plan: Plan) => boolean;
 }
 
 /** One strategy, as registered. */

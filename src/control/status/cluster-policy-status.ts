@@ -15,6 +15,7 @@ import { TELEMETRY_IGNORED } from '../../base/domain/cluster-labels.ts';
 import { durationMs } from '../../base/domain/duration.ts';
 import { VERIFIED } from '../verify/condition.ts';
 import { SPAN_RATE_EXCEEDED } from './span-rate.ts';
+import { withinLimit } from './state-protected.ts';
 import { lacksMemory } from './telemetry-coverage.ts';
 
 /** The state of a ClusterHealingPolicy in one namespace. */
@@ -218,7 +219,7 @@ export const clusterPolicyStatus = (input: ClusterStatusInput): ClusterPolicySta
   return {
     observedGeneration: policy.metadata.generation,
     effectiveMode,
-    conditions: withStalled(conditionsOf(input)),
+    conditions: withinLimit(withStalled(conditionsOf(input))),
     namespaces: namespaceStatuses.length,
     namespacesMissingMemory: namespaceStatuses.filter(({ status }) => missesMemory(status)).length,
     targets: targetsOf(namespaceStatuses),

@@ -32,6 +32,7 @@ import { PolicyStatusWriter, refreshMs } from './policy-status-writer.ts';
 import type { StatusPorts } from './ports.ts';
 import type { SupportCondition } from './server-features.ts';
 import { shardPolicyStatus } from './shard-policy-status.ts';
+import { unprotectedStores } from './state-protected.ts';
 import { type CoveragePoll, coverageStatus } from './telemetry-coverage.ts';
 import type { Verifications } from './verifications.ts';
 
@@ -339,6 +340,7 @@ export class PolicyStatuses {
       freezes: freezesIn(state, namespace, this.#options.operatorNamespace),
       scaled: this.#scaling.of(policyUid),
       groups: this.#groups.conditionOf({ policy, targets }),
+      stores: unprotectedStores(targets.pods, this.#ports.group),
       holds: chargesIn(state, namespace),
       targets: {
         workloads: targets.workloads.length,

@@ -37,6 +37,7 @@ import { windowBlockOf } from '../safety/window-state.ts';
 import { scalingCondition, scalingProblems } from '../scaling/condition.ts';
 import type { ScaledWorkload } from '../scaling/controller.ts';
 import { spanRateConditions } from './span-rate.ts';
+import { stateConditions, withinLimit } from './state-protected.ts';
 import type { Coverage, coverageStatus } from './telemetry-coverage.ts';
 
 /** Everything that a policy's status is computed from. */
@@ -66,6 +67,8 @@ export interface PolicyStatusInput {
   readonly denials: readonly string[];
   /** The same for those that only Approve and Auto need. */
   readonly deniedToAct?: readonly string[];
+  /** The selected workloads that may hold state, and that nothing else protects from a restart. */
+  readonly stores?: readonly string[];
   /** The state of the workloads that the policy scales. */
   readonly scaled?: readonly ScaledWorkload[];
   /** The condition for its `quorum` targets; absent if it has none. */
@@ -291,6 +294,7 @@ const conditionsOf = (input: PolicyStatusInput): readonly ConditionResult[] => {
       message: denials.join('; '),
     },
     ...permittedToAct(input),
+    ...stateConditions(policy, input.stores ?? []),
     ...(input.support === undefined ? [] : [input.support]),
     ...(CONCERNS.heals(policy) ? [refusalCondition(input), dataCondition(input)] : []),
     ...(CONCERNS.scales(policy) ? [scalingCondition(input.scaled ?? [])] : []),
@@ -383,8 +387,8 @@ export const policyStatus = (input: PolicyStatusInput): HealingPolicyStatus => {
   return {
     observedGeneration: policy.metadata.generation,
     effectiveMode,
-    conditions: withStalled(
-      conditionsOf(input).map((result) => conditionFor(policy, result, nowMs)),
+    conditions: withinLimit(
+      withStalled(conditionsOf(input).map((result) => conditionFor(policy, result, nowMs))),
     ),
     targets: input.targets,
     triggers: policy.spec.triggers.map(({ name }) => triggerStatus(input, name)),

@@ -3,6 +3,7 @@
  * The status of a ClusterHealingPolicy with shards. Pure. Every field has one writer: each shard writes its own entry
  * of `status.shards`, and the first shard adds the entries up into the other fields.
  */
+
 import {
   type ClusterPolicyStatus,
   MAX_STORMS,
@@ -15,6 +16,7 @@ import { timeText } from '../../base/domain/clock.ts';
 import { durationMs } from '../../base/domain/duration.ts';
 import type { ShardIdentity } from '../../base/domain/shards.ts';
 import { type ClusterStatusInput, clusterPolicyStatus } from './cluster-policy-status.ts';
+import { withinLimit } from './state-protected.ts';
 
 /** Messages in an entry are cut to this length, so that the entries of all shards fit into one object. */
 const MAX_MESSAGE = 256;
@@ -128,7 +130,7 @@ const summary = (
   const storms = storedStorms({ shards: [...entries] }).slice(0, MAX_STORMS);
   return {
     ...sum,
-    conditions: withStalled(conditions),
+    conditions: withinLimit(withStalled(conditions)),
     namespaces: total('namespaces'),
     namespacesMissingMemory: total('namespacesMissingMemory'),
     ...(lastAction === undefined ? {} : { lastAction }),

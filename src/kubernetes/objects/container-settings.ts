@@ -16,6 +16,7 @@ const MAX_EXPANDED_CHARS = 65_536;
 /** `$(NAME)` of Kubernetes, and `$NAME`, `${NAME}` and `${NAME:-default}` of a shell. */
 const REFERENCE = /\$(?:\(\w+\)|\w+|\{\w+(?::?-[^}$]*)?\})/g;
 const ASSIGNMENT = /^([A-Za-z_]\w*)=(.*)$/s;
+const COMMENT = /^[ \t]*#.*/gm;
 /** A word of a shell script, in which quotes keep spaces. */
 const SHELL_WORD = /(?:"[^"]*"|'[^']*'|[^\s"';&|])+/g;
 
@@ -54,7 +55,8 @@ export const containerSettings = (container: unknown, spec: unknown): ContainerS
     else variables.set(textAt(each, 'name'), value);
   }
   const words = [...listAt(container, 'command'), ...listAt(container, 'args')]
-    .flatMap((each) => String(each).slice(0, MAX_EXPANDED_CHARS).match(SHELL_WORD) ?? [])
+    .map((each) => String(each).slice(0, MAX_EXPANDED_CHARS).replace(COMMENT, ''))
+    .flatMap((each) => each.match(SHELL_WORD) ?? [])
     .flatMap((word) => {
       const text = expand(word.replaceAll(/["']/g, ''));
       const [, name, value = ''] = ASSIGNMENT.exec(text) ?? [];

@@ -1,8 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Finds the ceiling that a container's manifest sets for its heap, by the rules of each runtime. */
-import { HEAP_RUNTIMES, type HeapCeiling } from '../../base/domain/heap-ceiling.ts';
+/** Finds the ceiling that a container's manifest sets for its heap or cache, by the rules of each program. */
+import {
+  HEAP_RUNTIMES,
+  type HeapCeiling,
+  type HeapRuntime,
+  type StoreSetting,
+} from '../../base/domain/heap-ceiling.ts';
 import { type ContainerSettings, containerSettings, wordsOf } from './container-settings.ts';
-import { at } from './raw-json.ts';
+import { at, textAt } from './raw-json.ts';
 
 type Setting = HeapCeiling['setting'];
 type Reader = (settings: ContainerSettings, limitBytes: number) => HeapCeiling | null;
@@ -77,6 +82,48 @@ const dotnet: Reader = ({ variables }, limitBytes) => {
   return ceiling('GCHeapHardLimit', hex('GCHeapHardLimit') || (limitBytes * percent) / 100);
 };
 
+const SIZE = /[\s=:"'\\]{0,16}(\d+(?:\.\d+)?|\.\d+)(?: ?([kmgt]i?b?|b|%))?(?![\w.])/;
+
+const STORES = Object.entries<HeapRuntime>(HEAP_RUNTIMES).flatMap(([setting, { store }]) => {
+  if (store === undefined) return [];
+  const pattern = new RegExp(`(?<![a-z\\d])(?:${store.name.source})${SIZE.source}`, 'g');
+  return [{ ...store, pattern, setting: setting as Setting }];
+});
+
+const storeBytes = (
+  { unitBytes = 1, decimalUnits }: StoreSetting,
+  [, digits, unit]: RegExpExecArray,
+  limitBytes: number,
+): number => {
+  const count = Number(digits);
+  if (unit === '%') return (count * limitBytes) / 100;
+  // Less than one byte means a fraction of the memory.
+  if (unit === undefined) return count * (count * unitBytes < 1 ? limitBytes : unitBytes);
+  return count * (decimalUnits?.test(unit) ? 1_000 : 1_024) ** 'bkmgt'.indexOf(unit.charAt(0));
+};
+
+/**
+ * Images and charts pass a size as an option, a variable, a list of options in a variable, or a line of configuration
+ * in a variable or a script. So all of that is searched as one text, in which the last match counts.
+ */
+const stores = (
+  container: unknown,
+  { variables, words }: ContainerSettings,
+  limitBytes: number,
+): readonly HeapCeiling[] => {
+  const line = words.join(' ');
+  const identity =
+    `${textAt(container, 'name')} ${textAt(container, 'image')} ${line}`.toLowerCase();
+  const text = [...[...variables].map((pair) => pair.join('=')), line]
+    .join(';')
+    .toLowerCase()
+    .replaceAll('_', '-');
+  return STORES.filter(({ program = '' }) => identity.includes(program)).flatMap((store) => {
+    const match = [...text.matchAll(store.pattern)].at(-1);
+    return (match && ceiling(store.setting, storeBytes(store, match, limitBytes))) ?? [];
+  });
+};
+
 /** The member in which a trimmed container keeps its ceiling, in place of its environment and command line. */
 const KEPT_CEILING = 'heapCeiling';
 
@@ -89,7 +136,7 @@ const kept = (container: unknown): HeapCeiling | null => {
 
 /**
  * Reads the ceiling of a container of the pod with this `spec`; `null`: it declares none below its limit. Of the settings
- * of several runtimes the highest counts, because the manifest does not say which one runs.
+ * of several programs the highest counts, because the manifest does not say which one runs.
  */
 export const heapCeilingOf = (
   container: unknown,
@@ -101,6 +148,7 @@ export const heapCeilingOf = (
   const settings = containerSettings(container, spec);
   const [highest = null] = [go, jvm, node, dotnet]
     .flatMap((read) => read(settings, limitBytes) ?? [])
+    .concat(stores(container, settings, limitBytes))
     .filter(({ bytes }) => bytes < limitBytes)
     .toSorted((a, b) => b.bytes - a.bytes);
   return highest;

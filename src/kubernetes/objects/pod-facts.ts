@@ -154,6 +154,17 @@ export const isSharedVolume = (volume: unknown): boolean =>
   typeof volume !== 'object' ||
   Object.keys(volume ?? {}).every((key) => key === 'name' || SHARED_VOLUMES.has(key));
 
+/** Returns whether a volume of a pod is a claim to which it can write. One without a mount may be a block device. */
+export const isWritableClaim = (raw: unknown, volume: unknown): boolean => {
+  const claim = at(volume, 'persistentVolumeClaim') ?? at(volume, 'ephemeral');
+  if (claim === undefined || at(claim, 'readOnly') === true) return false;
+  const mounts = ['containers', 'initContainers']
+    .flatMap((field) => listAt(raw, 'spec', field))
+    .flatMap((container) => listAt(container, 'volumeMounts'))
+    .filter((mount) => textAt(mount, 'name') === textAt(volume, 'name'));
+  return mounts.length === 0 || mounts.some((mount) => at(mount, 'readOnly') !== true);
+};
+
 /** What no second pod can have at the same time. */
 const exclusive = (raw: unknown): readonly string[] => {
   const ports = lasting(raw)
@@ -188,6 +199,7 @@ export const podFacts = (raw: unknown): PodFacts | null => {
   const nodeName = textAt(raw, 'spec', 'nodeName');
   const ready = textAt(podCondition(raw, 'Ready'), 'status') === 'True';
   const notReadySinceMs = ready ? null : timeAt(podCondition(raw, 'Ready'), 'lastTransitionTime');
+  const writable = listAt(raw, 'spec', 'volumes').find((volume) => isWritableClaim(raw, volume));
   return {
     ...id,
     createdAtMs,
@@ -208,6 +220,7 @@ export const podFacts = (raw: unknown): PodFacts | null => {
     claims: listAt(raw, 'spec', 'volumes')
       .map((volume) => textAt(volume, 'persistentVolumeClaim', 'claimName'))
       .filter((name) => name !== ''),
+    ...(writable !== undefined && { writableVolume: textAt(writable, 'name') }),
     exclusive: exclusive(raw),
     ...placementOf(raw),
   };

@@ -15,6 +15,7 @@ import {
   isResizeObstacle,
   isSharedVolume,
   isSidecar,
+  isWritableClaim,
 } from './pod-facts.ts';
 import { PROBE_FIELDS, PROBE_HANDLERS } from './pod-ports.ts';
 import { isStuck, MAX_STATUS_MESSAGE, PROBE_TIMING, podCondition } from './pod-trouble.ts';
@@ -100,8 +101,13 @@ const trimmedContainer = (raw: object, container: unknown): Fields => {
   };
 };
 
-const isTellingVolume = (volume: unknown): boolean =>
-  at(volume, 'persistentVolumeClaim') !== undefined || !isSharedVolume(volume);
+/** Keeps claims and exclusive volumes. Mounts are dropped, so a claim itself says whether it is read-only. */
+const trimmedVolume = (raw: object, volume: unknown): readonly unknown[] => {
+  const [name, claim] = [pick(volume, 'name'), at(volume, 'persistentVolumeClaim')];
+  if (isWritableClaim(raw, volume)) return [isRecord(claim) ? volume : { ...name, ephemeral: {} }];
+  if (isRecord(claim)) return [{ ...name, persistentVolumeClaim: { ...claim, readOnly: true } }];
+  return isSharedVolume(volume) ? [] : [volume];
+};
 
 const trimmedState = (state: unknown): Fields => {
   const [running, terminated] = [at(state, 'running'), at(state, 'terminated')];
@@ -161,7 +167,7 @@ const trimmedPlacement = (raw: object): Fields => {
 
 const trimmedPod = (raw: object): Fields => {
   const spec = at(raw, 'spec');
-  const volumes = listAt(spec, 'volumes').filter(isTellingVolume);
+  const volumes = listAt(spec, 'volumes').flatMap((volume) => trimmedVolume(raw, volume));
   const inits = [
     ...listAt(spec, 'initContainers').filter(isSidecar),
     ...failingInits(raw).map((each) => each.spec),
@@ -221,11 +227,9 @@ const members = (...names: readonly string[]): Unread =>
 
 const META = members('managedFields');
 
-/** The bulk of a container. Its command line and `env` are parsed for the heap ceiling, and then dropped. */
+/** The bulk of a container. Its image, command line, `env` and mounts are parsed, summarized, and then dropped. */
 const CONTAINER = members(
-  'image',
   'envFrom',
-  'volumeMounts',
   'securityContext',
   'lifecycle',
   'terminationMessagePath',

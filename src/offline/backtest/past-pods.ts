@@ -11,6 +11,8 @@ import type { Heard, Recording } from './recording.ts';
 
 /** A pod that is heard so soon after its owner was made is one of its first. */
 const START_MS = 60_000;
+/** A pod that became Ready later than this has recovered from a failed probe. Taken for a start, it would hide its leaks. */
+const LONGEST_START_MS = 3_600_000;
 /** Senders collect for about so long before they send. */
 const BATCH_MS = 5_000;
 /** Of the name of its owner, so much stands in the name of a pod. */
@@ -64,7 +66,8 @@ export const earlierPods = (life: Life): readonly Version[] => {
     return fromMs < first.atMs ? [{ ...first, atMs: fromMs }] : [];
   const hasRestarted = pod?.facts.containers.some(({ restartCount }) => restartCount > 0);
   const notReadyMs = pod?.isStarting ? Number.POSITIVE_INFINITY : fromMs;
-  const readyMs = hasRestarted ? fromMs : (pod?.readySinceMs ?? notReadyMs);
+  const hasRecovered = (pod?.readySinceMs ?? fromMs) - fromMs > LONGEST_START_MS;
+  const readyMs = hasRestarted || hasRecovered ? fromMs : (pod?.readySinceMs ?? notReadyMs);
   const startsMs = listAt(first.object.status, 'containerStatuses').flatMap((status) =>
     runsOf(status, fromMs).map(({ startMs }) => startMs),
   );

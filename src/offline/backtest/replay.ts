@@ -216,7 +216,12 @@ export class Replay {
 
   #decide(action: Action, input: GuardInput): Hindsight['refusal'] {
     if (input.recordName === null && this.#journal.isAnswered(input.plan)) return ANSWERED;
-    const plan = asIn(input.policy.kind === 'known' ? input.policy.value : undefined, input.plan);
+    const { policy, approvalReason: why } = input;
+    // Approval of a restart is also the second source for a symptom.
+    const plan =
+      input.plan.step.action === 'restart' && why?.kind === 'known' && why.value !== null
+        ? { ...input.plan, needsApproval: true }
+        : asIn(policy.kind === 'known' ? policy.value : undefined, input.plan);
     const said = judgeInHindsight(action, { ...input, plan }, this.#cluster);
     this.#said.set(refusalKey(input.plan), said);
     return said.refusal;

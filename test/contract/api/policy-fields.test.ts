@@ -234,6 +234,14 @@ const ROWS: readonly Row[] = [
   action('restart.order', {}, { restart: { order: 'EvictFirst' } }, (each) =>
     restart.resolve?.({ ...actFacts, params: actionOf(each.spec.actions[0]!).params ?? {} }, null),
   ),
+  action('restart.stateful', {}, { restart: { stateful: 'RequireApproval' } }, (each) =>
+    restart.approvalReason?.({
+      ...actFacts,
+      params: {},
+      target: { ...actFacts.target, writableVolume: 'data' },
+      policyParams: actionOf(each.spec.actions[0]!).params,
+    }),
+  ),
   ...Object.entries({ byPercent: 10, maxMemory: '300Mi' }).map(
     ([name, value]): Row => ({
       field: `actions[].resize.${name}`,

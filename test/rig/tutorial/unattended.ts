@@ -58,6 +58,7 @@ const setUp = async (): Promise<void> => {
     'notices.existingSecret=homeostat-notices',
     'rbac.rollback=true',
     'recommendedPolicy.enabled=true',
+    'recommendedPolicy.version=2',
     `recommendedPolicy.mode=${values.mode}`,
   ];
   say('installing Homeostat with the recommended policy, and the apps');

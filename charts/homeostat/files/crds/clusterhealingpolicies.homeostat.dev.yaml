@@ -594,6 +594,12 @@ spec:
                               - ReplacementFirst
                               - EvictFirst
                             description: "ReplacementFirst: the pod is evicted only once its replacement is Ready. EvictFirst: it is evicted immediately. By default, the replacement starts first where possible; otherwise the pod is evicted first, unless the Deployment sets `maxUnavailable: 0`. A pod that holds a database lock is evicted first where possible, and the pods of a call cycle always are."
+                          stateful:
+                            type: string
+                            enum:
+                              - RequireApproval
+                              - Allow
+                            description: "What mode Auto does with a pod that may hold state: one of a StatefulSet, or with a writable volume claim, unless a policy names its workload as a `quorum` target. RequireApproval: its restart waits for approval. Allow: it is restarted like any other pod. If not set, it is restarted too, and the condition `StateProtected` names its workload."
                         description: Evicts the pod through the API server, after its replacement is Ready where possible.
                       rollback:
                         type: object

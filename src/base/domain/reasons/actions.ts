@@ -16,7 +16,8 @@ export const GUARD_REASONS = {
   TargetChanged: 'The pod, its container or the policy changed after the evidence was collected.',
   SignalCleared: 'The problem went away without an action.',
   StaleData: 'The newest sample is missing, too old, or has a timestamp in the future.',
-  WarmingUp: 'Only new pods are slow, and no slower than is allowed while they warm up.',
+  WarmingUp:
+    'Only new pods are slow, and no slower than is allowed while they warm up. Or a pod that leaks is still starting.',
   NotCorroborated:
     'No second source confirms the telemetry: metrics.k8s.io, the rollout history, or a probe of the quorum group.',
   Inhibited: 'The root cause is in another workload, which the message names.',

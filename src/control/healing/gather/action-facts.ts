@@ -34,14 +34,18 @@ export interface GatherRequest {
   readonly isPreliminary?: boolean;
 }
 
+/** Returns the parameters of a plan's step; `undefined` if the policy no longer has it. */
+export const policyParamsOf = (plan: Plan, policy: HealingPolicy): unknown => {
+  const step = policy.spec.actions.find(({ name }) => name === plan.step.name);
+  return step && actionOf(step).params;
+};
+
 /** Parses the action's parameters; those of the record take precedence over the policy's. */
 const paramsOf = (
   { plan, action, params }: GatherRequest,
   policy: HealingPolicy,
 ): Fact<unknown> => {
-  const step = policy.spec.actions.find(({ name }) => name === plan.step.name);
-  const given = params ?? (step === undefined ? undefined : actionOf(step).params);
-  const parsed = action?.params.safeParse(given ?? {});
+  const parsed = action?.params.safeParse(params ?? policyParamsOf(plan, policy) ?? {});
   return parsed?.success === true
     ? known(parsed.data, 0, 'the policy')
     : unknown(`parameters of ${plan.step.action} that this version understands`);
@@ -152,6 +156,7 @@ export const gatherActionFacts = (request: GatherRequest, read: CommonReads): Fa
       nowMs,
       surroundings,
       params: params.value,
+      policyParams: policyParamsOf(request.plan, policy.value),
       target: target.value,
       workload: workload.value,
       peers: peers.value,

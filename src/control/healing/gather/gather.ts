@@ -326,6 +326,11 @@ const gatherOne = async (
   const common = gatherActionFacts(request, { ...read, rawTarget, surroundings, records, nowMs });
   const more = {
     argocd: options.argocd,
+    // The group that the guard `quorum` sees. Without that fact, the guard does not pass.
+    isQuorumGroup:
+      (read.invariantInputs.kind === 'known'
+        ? read.invariantInputs.value.group
+        : ports.group?.(plan.target.workload.uid)) !== undefined,
     inGit: ports.inGit?.(plan.target.workload.namespace, plan.incident),
     isTelemetryAuthenticated: options.isTelemetryAuthenticated === true,
     together: together.flatMap(({ input }) => (input.kind === 'known' ? [input.value.target] : [])),

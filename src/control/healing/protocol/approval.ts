@@ -51,6 +51,7 @@ const TRANSIENT_REASONS: ReadonlySet<BlockReason> = new Set<BlockReason>([
 
 /** A leak outlasts these too, and ending its request would only make another. */
 const TRANSIENT_FOR_LEAKS: ReadonlySet<BlockReason> = new Set<BlockReason>([
+  'WarmingUp',
   'Inhibited',
   'InvariantViolated',
   'InvariantUnknown',

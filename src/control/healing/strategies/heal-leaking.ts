@@ -35,9 +35,9 @@ const wasJustSimulated = (
  */
 const isTimeToAsk = (
   { plan, timeToOomMs }: Leak,
-  { mode, policy, records = [] }: StrategyInput,
+  { mode, policy, records = [], willNeedApproval }: StrategyInput,
 ): boolean =>
-  mode === 'Approve' &&
+  (mode === 'Approve' || (mode === 'Auto' && willNeedApproval?.(plan) === true)) &&
   (timeToOomMs < durationMs(policy.spec.approval?.timeout ?? APPROVAL_TIMEOUT) ||
     !records.some(
       ({ phase, targetUid }) => phase === 'Expired' && targetUid === plan.target.pod.uid,
@@ -51,7 +51,7 @@ const isTimeToAsk = (
 export const healLeaking: Strategy<'healLeaking'> = {
   id: 'healLeaking',
   title:
-    'The action of the policy on the worst leaking pod of a workload whose time to OOM lies within the horizon; in mode Approve, as soon as the leak is established',
+    'The action of the policy on the worst leaking pod of a workload whose time to OOM lies within the horizon; where it needs approval, as soon as the leak is established',
   plan: (input) => {
     const live = input.records?.filter((record) => record.live) ?? [];
     return leaksFor(input, endsLeak)

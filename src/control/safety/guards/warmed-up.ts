@@ -1,20 +1,33 @@
 // SPDX-License-Identifier: Apache-2.0
 import { humanDuration } from '../../../base/domain/duration.ts';
-import { PASS } from '../../../base/domain/verdict.ts';
+import { isLeakPlan, isNotReadyYet, isStopgap } from '../../../base/domain/healing.ts';
+import { PASS, type Verdict } from '../../../base/domain/verdict.ts';
 import { isWarmingUp, WARM_UP } from '../../../base/domain/warm-up.ts';
 import type { Guard } from '../guard.ts';
-import { workloadText } from '../object-names.ts';
+import { podText, workloadText } from '../object-names.ts';
+import { withFacts } from '../required-facts.ts';
 
-/** Refuses to replace pods that are slow only because they are new: their replacements would be just as slow. */
+const refuse = (message: string): Verdict => ({ kind: 'Refuse', reason: 'WarmingUp', message });
+
+/** Refuses to replace pods that are slow, or grow, only because they are new: their replacements would do the same. */
 export const warmedUp: Guard<'warmedUp'> = {
   id: 'warmedUp',
-  title: 'Is the evidence more than the slowness of new pods that are warming up?',
-  check: ({ plan: { diagnosis, step, target } }) =>
-    isWarmingUp(diagnosis.evidence)
-      ? {
-          kind: 'Refuse',
-          reason: 'WarmingUp',
-          message: `${workloadText(target.workload)} has new pods, which may be slow for ${humanDuration(WARM_UP.ms)} each while they warm up; the ${step.action} follows if they stay slow`,
-        }
-      : PASS,
+  title:
+    'Is the evidence more than the slowness of new pods that are warming up? For a restart because of a leak: has the pod been Ready since its containers started?',
+  check: ({ plan, target: live }) => {
+    const { diagnosis, step, target } = plan;
+    if (isWarmingUp(diagnosis.evidence))
+      return refuse(
+        `${workloadText(target.workload)} has new pods, which may be slow for ${humanDuration(WARM_UP.ms)} each while they warm up; the ${step.action} follows if they stay slow`,
+      );
+    if (!isLeakPlan(plan) || isStopgap(step.action)) return PASS;
+    // The container that is starting need not be the one that leaks.
+    return withFacts({ pod: live }, ({ pod }) =>
+      pod !== null && isNotReadyYet(pod)
+        ? refuse(
+            `${podText(target.pod)} is still starting, and its replacement would have to do the same work; the ${step.action} follows if it leaks once it is Ready`,
+          )
+        : PASS,
+    );
+  },
 };

@@ -96,6 +96,7 @@ const policyInputs = (): readonly object[] => [
   { denials: ['pods'] },
   ...['DryRun', 'Auto'].map((effectiveMode) => ({ deniedToAct: ['patch'], effectiveMode })),
   { rivals: ['other'] },
+  { stores: ['StatefulSet db'] },
   { targets: { pods: 0, healthy: 0 } },
   ...[false, true].map((isFirstStart) => ({
     targets: { pods: 10, healthy: 0 },

@@ -35,6 +35,8 @@ describe('a declared heap ceiling', () => {
     const runtime = fc.constantFrom(
       { ...GO, top: 0.89 },
       { ...JVM, top: 0.93 },
+      { ...declaring('maxmemory', 0.7), top: 0.92 },
+      { ...declaring('innodb_buffer_pool_size', 0.5), top: 0.88 },
       { ...declaring('--max-old-space-size', 0.8), top: 0.92 },
     );
     const options = fc.record({
@@ -60,6 +62,13 @@ describe('a declared heap ceiling', () => {
 
   it.each([15, 60])('does not protect a leak that grows past it in %i minutes', (minutes) => {
     expect(timesLeft({ ...leaking(minutes), ...GO })[0]).toBeGreaterThanOrEqual(IN_TIME_MS);
+  });
+
+  it('of a cache may be filled again after an OOM kill, but not outgrown', () => {
+    const cache = declaring('maxmemory', 0.85);
+    const killed = { ...filling(0.9), ...cache, endsWith: 'OOMKilled' };
+    expect(timesLeft(killed, killed, killed)).toEqual([null, null, null]);
+    expect(timesLeft({ ...leaking(60), ...cache })[0]).toBeGreaterThanOrEqual(IN_TIME_MS);
   });
 
   const TIGHT = declaring('GOMEMLIMIT', 0.95);

@@ -22,6 +22,10 @@ export interface Run {
   /** The container ends for this reason if its pod is not replaced; missing: the pod is deleted. */
   readonly endsWith?: string;
   readonly facts?: Partial<ContainerFacts>;
+  /** The ages at which its pod becomes Ready, not Ready, and so on; missing: it is always Ready. */
+  readonly readiness?: readonly number[];
+  /** The age before which it is not analyzed, as after a restart of the operator. */
+  readonly watchedFromMs?: number;
 }
 
 /** What became of a run. */
@@ -68,12 +72,28 @@ const batchOf = (
   };
 };
 
+const withReadiness = (
+  facts: ContainerFacts,
+  { readiness }: Run,
+  ageMs: number,
+): ContainerFacts => {
+  if (readiness === undefined) return facts;
+  const changes = readiness.filter((ms) => ms <= ageMs);
+  const sinceMs = facts.startedAtMs! + (changes.at(-1) ?? 0);
+  const { readyAfterMs: _, ...rest } = facts;
+  return changes.length % 2 === 1
+    ? { ...rest, podReady: true, readyAfterMs: sinceMs - facts.podCreatedAtMs }
+    : { ...rest, podReady: false, podTrouble: { state: 'NotReady', text: '', sinceMs } };
+};
+
 /** Plays the runs one after the other. */
 export const playRuns = (runs: readonly Run[], options: Options = {}): Outcome[] => {
   const { sampleMs = 30_000, params = {} } = options;
   const engine = createEngine({ detectors: DETECTORS });
   let nowMs = 1_760_000_400_000;
   let crashed: ContainerFacts | null = null;
+  const tick = ({ watchedFromMs = 0 }: Run, ageMs: number) =>
+    ageMs < watchedFromMs ? [] : engine.tick(nowMs);
   return runs.map((run, index) => {
     const { ref } = factsOf();
     const facts = factsOf({
@@ -96,7 +116,8 @@ export const playRuns = (runs: readonly Run[], options: Options = {}): Outcome[]
       const ageMs = nowMs - startMs;
       if (ageMs % sampleMs < TICK_MS)
         engine.ingest(batchOf(run, podUid, [nowMs, ageMs], options), nowMs);
-      const found = engine.tick(nowMs);
+      engine.apply([{ kind: 'upsert', podUid, containers: [withReadiness(facts, run, ageMs)] }]);
+      const found = tick(run, ageMs);
       evidence.push(...found);
       due = found.some(isDue);
     }

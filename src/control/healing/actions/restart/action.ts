@@ -23,6 +23,7 @@ import { type RestartParams, resolveOrder, restartParams } from './order.ts';
 import { preconditions } from './preconditions.ts';
 import { giveBack, probeRelease, release, releaseAnnotationOf } from './release.ts';
 import { settleRelease, settleRestart } from './settle.ts';
+import { stateAtRisk } from './state.ts';
 
 const isReplacementFirst = ({ params }: ActionFacts<RestartParams>): boolean =>
   params.order === 'ReplacementFirst';
@@ -87,7 +88,8 @@ export const restart: Action<'restart', RestartParams> = {
   ],
   guards,
   preconditions,
-  approvalReason: unconfirmedDeadlock,
+  approvalReason: (facts) =>
+    [unconfirmedDeadlock(facts), stateAtRisk(facts)].filter(Boolean).join('; ') || null,
   resolve: resolveOrder,
   predict,
   intents: (facts) =>

@@ -30,4 +30,5 @@ actions:
   - name: back
     rollback: {}
   - name: restart
-    restart: {}
+    restart:
+      stateful: RequireApproval
