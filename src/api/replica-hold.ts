@@ -145,6 +145,20 @@ export const replicaHoldStatusSchema = z.object({
     })
     .optional()
     .describe('The last time that someone else changed the value that Homeostat set.'),
+  overwritten: z
+    .object({
+      uid: uidSchema.describe('UID of the object whose field was lowered.'),
+      before: count("The value before Homeostat's first change."),
+      values: atomicList(count('A value that Homeostat set.'), { max: 2 }).describe(
+        'The first and the last value that was overwritten.',
+      ),
+      to: count('The value that the field was lowered to.'),
+      time: timeSchema.describe('When the change was observed.'),
+    })
+    .optional()
+    .describe(
+      "Values of Homeostat that another tool may have saved before it scaled down. If one is restored, it does not become the user's minimum.",
+    ),
   setByGit: z
     .object({
       uid: z.string().max(64).describe('UID of the object that has the field.'),

@@ -32,6 +32,9 @@ export const FLOOR = 'homeostat.dev/floor';
 /** Label beside it, by which all such autoscalers are found. */
 export const HELD = 'homeostat.dev/held';
 
+/** Annotation in which kube-downscaler, py-kube-downscaler and GoKubeDownscaler keep the value that they will restore. */
+export const DOWNSCALER_SAVED = 'downscaler/original-replicas';
+
 /** Label that we set on a workload that Flux skips for us. Its value is the name of the HealingAction. */
 export const SUSPENDED_BY = 'homeostat.dev/suspended-by';
 /** With the name of a HealingAction, an annotation that we set on an Argo CD Application whose automated sync we removed. */

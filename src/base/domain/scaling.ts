@@ -102,6 +102,10 @@ export interface ReplicaOwner {
   /** `null`: no such tool has sent the field, or somebody else keeps us from writing it anyway. */
   readonly git: GitClaim | null;
   readonly pauses: ScalerPauses;
+  /** The tool that has lowered the field and will restore it; `null`: none is known to. */
+  readonly downtime: string | null;
+  /** Of an autoscaler: the minimum that a downscaler will restore, if it has saved our floor. */
+  readonly saved?: number;
   /** True: KEDA takes the workload to zero while it is idle, whatever the minimum. */
   readonly idlesAtZero: boolean;
   /** The mark that keeps us off it; `null`: none. */

@@ -16,6 +16,8 @@ import type { ScalingOptions, ScalingPorts } from './ports.ts';
 const POLL_MS = 1_900;
 /** Time before a failed search of all autoscalers is repeated. */
 const SEARCH_RETRY_MS = 60_000;
+/** Time between two searches: a restored backup can bring a floor into a namespace that has no policy. */
+const SEARCH_MS = 1_800_000;
 const NO_CLAIMS: ScalingClaims = new Map();
 
 /** Without a namespace: all. */
@@ -40,6 +42,7 @@ export class ScalingController {
   #searchAtMs: MonoMs = Number.NEGATIVE_INFINITY;
   /** Each watched namespace is searched by itself, so that a forbidden one hides no floor of another. */
   #unsearched = new Set<Scope>();
+  #searchedAllMs: MonoMs = Number.NEGATIVE_INFINITY;
   #searching: Promise<void> | null = null;
   /** The namespaces of the shard in the last round. */
   #owned: ReadonlySet<string> = new Set();
@@ -58,14 +61,9 @@ export class ScalingController {
     if (clock.monoMs() < this.#pollAtMs) return;
     this.#pollAtMs = clock.monoMs() + POLL_MS;
     if (shard !== undefined) this.#follow(shard.namespaces());
-    else if (signal !== this.#term) {
-      const { watchNamespaces: names = [] } = this.#options;
-      this.#unsearched = new Set<Scope>(
-        names.length === 0 ? [{}] : names.map((namespace) => ({ namespace })),
-      );
-    }
-    if (signal !== this.#term || clock.monoMs() >= this.#searchAtMs)
-      this.#searching = this.#search();
+    if (signal !== this.#term || clock.monoMs() - this.#searchedAllMs >= SEARCH_MS)
+      this.#planSearch();
+    if (clock.monoMs() >= this.#searchAtMs) this.#searching = this.#search();
     this.#term = signal;
     const claims = claimsOf(watched);
     for (const [namespace, { isClean }] of this.#namespaces) {
@@ -114,15 +112,22 @@ export class ScalingController {
     this.#searchAtMs = Number.NEGATIVE_INFINITY;
   }
 
+  #planSearch(): void {
+    const { clock, shard } = this.#ports;
+    const names = [...(shard?.namespaces() ?? this.#options.watchNamespaces ?? [])];
+    this.#unsearched = new Set<Scope>(
+      shard === undefined && names.length === 0 ? [{}] : names.map((namespace) => ({ namespace })),
+    );
+    this.#searchedAllMs = clock.monoMs();
+    this.#searchAtMs = Number.NEGATIVE_INFINITY;
+  }
+
   #include(namespace: string): void {
     if (this.#namespaces.has(namespace)) return;
     this.#namespaces.set(namespace, new NamespaceScaling(this.#ports, this.#options, namespace));
   }
 
-  /**
-   * Runs once per term: if a policy and its ReplicaHold were deleted while there was no leader, only the autoscaler
-   * shows the floor.
-   */
+  /** If a policy and its ReplicaHold were deleted while there was no leader, only the autoscaler shows the floor. */
   async #search(): Promise<void> {
     const { clock, log } = this.#ports;
     this.#searchAtMs = Number.POSITIVE_INFINITY;

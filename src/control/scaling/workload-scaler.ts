@@ -24,6 +24,7 @@ import { learn, learnedFrom, learnedText, NOTHING_LEARNED } from './decide/learn
 import { blockerOf, type LimitedProposal, limitDirection, limitSize } from './decide/limit.ts';
 import { isWritten, NO_MEMORY, propose, type ScalingProposal } from './decide/propose.ts';
 import { expiryMsOf } from './decide/rules.ts';
+import { withRestoredValue } from './decide/saved-values.ts';
 import { settle, withChange, withLearnedOwner } from './decide/settle.ts';
 import { emitScalingEvents } from './events.ts';
 import type { NamespaceReader } from './gather.ts';
@@ -189,7 +190,11 @@ export class WorkloadScaler {
     );
     if (hold.kind === 'unknown') return this.#blockOnMissingFact(hold.missing);
     // Only the ReplicaHold knows the replicas that a workload had before: a new one inherits them from memory.
-    const before = hold.value.status ?? { ...NEW, held: this.status?.held };
+    const before = hold.value.status ?? {
+      ...NEW,
+      held: this.status?.held,
+      overwritten: this.status?.overwritten,
+    };
     if (this.#learned === NOTHING_LEARNED) this.#learned = learnedFrom(before.learned);
     const facts = await reader.facts(claim, workloadWithPods.value, demand);
     this.status =
@@ -227,8 +232,9 @@ export class WorkloadScaler {
     gathered: ScalingFacts,
     reader: NamespaceReader,
   ): Promise<ReplicaHoldStatus> {
-    const reconciled = settle(before, gathered);
-    const facts = withLearnedOwner(gathered, reconciled);
+    const [recorded, found] = withRestoredValue(before, gathered);
+    const reconciled = settle(recorded, found);
+    const facts = withLearnedOwner(found, reconciled);
     const { owner, mode, workload } = facts;
     // A user approves the settings once, because a surge does not wait for the approval of each change.
     const { approval, refusal: unapproved } = await requestApproval(this.#ports, facts.snapshot, {

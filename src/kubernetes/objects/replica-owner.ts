@@ -11,6 +11,7 @@ import type {
   ReplicaOwner,
   ScalerPauses,
 } from '../../base/domain/scaling.ts';
+import { downtimeOf, isSleepEntry, savedByDownscaler } from './downtime.ts';
 import { previousManagers } from './field-managers.ts';
 import { controllerOf } from './pod-facts.ts';
 import { at, countAt, listAt, textAt, textsAt, timeAt } from './raw-json.ts';
@@ -138,7 +139,8 @@ export const gitToolOf = (raw: unknown, field: string): string | null => {
 };
 
 /** The GitOps tools force their applies: they meet no conflict, and need no field handed back. */
-const isOtherApplier = (entry: unknown): boolean => isApplier(entry) && toolOf(entry) === undefined;
+const isOtherApplier = (entry: unknown): boolean =>
+  isApplier(entry) && toolOf(entry) === undefined && !isSleepEntry(entry);
 
 const appliersOf = (raw: unknown, field: string): readonly string[] =>
   managersOf(raw, field)
@@ -159,16 +161,23 @@ const recordedManagerOf = (raw: unknown): FieldManager | null =>
 /**
  * Returns whether a deploy has set the very value of our floor, which no comparison of values shows. The deployer
  * to which we handed the floor back is not seen here: its apply removes the annotation. Nor is Argo CD, which may have
- * copied the value from the live object.
+ * copied the value from the live object. Nor is a backup that was applied: it has our annotation, unlike a manifest.
  */
 const isDeployedValue = (raw: unknown, field: string, value: number): boolean => {
   const claim = claimOf(raw, field);
   if (claim !== null) return claim.tool !== 'Argo CD' && at(raw, 'spec', field) === value;
   const isShared = managersOf(raw, field).some(isOurs);
   const recorded = recordedManagerOf(raw)?.manager;
+  const manifest = noteOf(raw, LAST_APPLIED);
   return (
-    at(noteOf(raw, LAST_APPLIED), 'spec', field) === value ||
-    appliersOf(raw, field).some((manager) => isShared || manager !== recorded)
+    (at(manifest, 'spec', field) === value &&
+      at(manifest, 'metadata', 'annotations', FLOOR) === undefined) ||
+    managersOf(raw, field)
+      .filter(isOtherApplier)
+      .filter(
+        (each) => at(each, 'fieldsV1', 'f:metadata', 'f:annotations', `f:${FLOOR}`) === undefined,
+      )
+      .some((each) => isShared || textAt(each, 'manager') !== recorded)
   );
 };
 
@@ -216,8 +225,18 @@ const managementOf = (
   return { managedBy: isCertain ? claim.tool : null, git: { ...claim, isCertain, object } };
 };
 
-const commonOf = (raw: unknown, field: string) => ({
+/** A downtime has ended for a field that was deployed since, or that we have written. */
+const downtimeIn = (raw: unknown, field: string, value: number): string | null => {
+  const managers = managersOf(raw, field);
+  const isOver =
+    deployedOf(raw, field) !== null ||
+    managers.some((each) => isOurs(each) || toolOf(each) !== undefined);
+  return isOver ? null : downtimeOf(raw, value, managers);
+};
+
+const commonOf = (raw: unknown, field: string, value: number) => ({
   field,
+  downtime: downtimeIn(raw, field, value),
   uid: textAt(raw, 'metadata', 'uid'),
   resourceVersion: textAt(raw, 'metadata', 'resourceVersion'),
   isSet: at(raw, 'spec', field) !== undefined,
@@ -249,7 +268,10 @@ export const scalerAsOwner = ({ type, raw }: Scaler): ReplicaOwner => {
   const [present] = previousManagers(raw, ['spec', min.field]);
   const isTracked = listAt(raw, 'metadata', 'managedFields').length > 0;
   return {
-    ...commonOf(raw, min.field),
+    ...commonOf(raw, min.field, value),
+    ...(floor !== null &&
+      floor.value !== value &&
+      floor.value === savedByDownscaler(raw) && { saved: floor.value }),
     ...(isTracked && { previous: fieldManagerOf(present) ?? recordedManagerOf(raw) }),
     text: `${kind} ${name}`,
     place: { ...place, namespace, name },
@@ -316,7 +338,7 @@ export const workloadAsOwner = (
   place: ReplicaOwner['place'],
   value: number,
 ): ReplicaOwner => ({
-  ...commonOf(raw, 'replicas'),
+  ...commonOf(raw, 'replicas', value),
   text: `${textAt(raw, 'kind')} ${place.name}`,
   place: { ...place, subresource: 'scale' },
   value,

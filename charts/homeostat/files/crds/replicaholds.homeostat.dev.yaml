@@ -432,6 +432,47 @@ spec:
                     - reverts
                     - generation
                   description: The last time that someone else changed the value that Homeostat set.
+                overwritten:
+                  type: object
+                  properties:
+                    uid:
+                      type: string
+                      minLength: 1
+                      maxLength: 128
+                      description: UID of the object whose field was lowered.
+                    before:
+                      type: integer
+                      format: int32
+                      minimum: 0
+                      description: The value before Homeostat's first change.
+                    values:
+                      type: array
+                      items:
+                        type: integer
+                        format: int32
+                        minimum: 0
+                        description: A value that Homeostat set.
+                      maxItems: 2
+                      x-kubernetes-list-type: atomic
+                      description: The first and the last value that was overwritten.
+                    to:
+                      type: integer
+                      format: int32
+                      minimum: 0
+                      description: The value that the field was lowered to.
+                    time:
+                      type: string
+                      maxLength: 40
+                      pattern: ^[0-9]{4}-(0[1-9]|1[0-2])-(0[1-9]|[12][0-9]|3[01])T([01][0-9]|2[0-3]):[0-5][0-9]:[0-5][0-9](\.[0-9]{1,9})?Z$
+                      format: date-time
+                      description: When the change was observed.
+                  required:
+                    - uid
+                    - before
+                    - values
+                    - to
+                    - time
+                  description: Values of Homeostat that another tool may have saved before it scaled down. If one is restored, it does not become the user's minimum.
                 setByGit:
                   type: object
                   properties:

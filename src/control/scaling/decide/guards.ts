@@ -97,7 +97,11 @@ export const autoscaleAction: GuardedAction<AutoscaleFacts, ScalingRefusal> = {
       check: rejected,
     },
     protected: 'applies',
-    othersWishes: { applies: 'A pause on the HPA or ScaledObject is obeyed.', check: scalerPaused },
+    othersWishes: {
+      applies:
+        'A pause on the HPA or ScaledObject is obeyed, and so is the downtime of a downscaler or kube-green.',
+      check: scalerPaused,
+    },
     maintenanceWindow: 'applies',
     sameTarget: { exempt: 'because each write names the resourceVersion that it was decided on' },
     fresh: {

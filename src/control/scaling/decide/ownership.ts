@@ -67,6 +67,11 @@ export const scalerPaused: Rule = ({ scaling: { owner, workload }, from, to }) =
     const message = `${owner.text} is paused by ${all}; remove it to scale again`;
     return { reason: 'Paused', message, releases: true };
   }
+  // Zero replicas have a reason of their own.
+  if (owner.downtime !== null && (workload.desiredReplicas > 0 || owner.bounds !== null)) {
+    const message = `${owner.text} is scaled down by ${owner.downtime}; scaling resumes when that restores it`;
+    return { reason: 'Paused', message, releases: true };
+  }
   const addsPods = owner.floor?.value === owner.value && owner.value > workload.desiredReplicas;
   if (up === null || (to <= from && !addsPods)) return null;
   const message = `${to} replicas are wanted, but scale-up of ${owner.text} is paused by ${up}`;

@@ -7,6 +7,7 @@ import {
 } from '../../../api/replica-hold.ts';
 import { durationMs } from '../../../base/domain/duration.ts';
 import type { ScalingFacts } from './facts.ts';
+import { withOverwritten, withoutRemoved } from './saved-values.ts';
 
 const KEPT_MS = durationMs('72h');
 /** A revert counts as the second one if it comes within this time after Homeostat resumed writing. */
@@ -65,7 +66,8 @@ const setByAnother = (
   held: Held,
   facts: ScalingFacts,
 ): ReplicaHoldStatus => {
-  const { git, uid, deployed } = facts.owner;
+  const { git, uid, deployed, downtime } = facts.owner;
+  if (downtime !== null) return status;
   if (git === null) return (deployed === null ? overruled : redeployed)(status, held, facts);
   // The object shows this tool as the owner from now on, unless the value looks like a default again.
   const { generation } = facts.policy.metadata;
@@ -106,7 +108,7 @@ const withIntentDecided = (
 export const settle = (recorded: ReplicaHoldStatus, facts: ScalingFacts): ReplicaHoldStatus => {
   const { owner, hold, nowMs, workload } = facts;
   const { uid, floor, bounds, value } = owner;
-  const { held, ...status } = withIntentDecided(recorded, facts);
+  const { held, ...status } = withIntentDecided(withoutRemoved(recorded, facts), facts);
   if (bounds !== null && floor?.hold === hold && floor.value === value) {
     return { ...status, held: { uid, before: bounds.min, value, until: floor.until } };
   }
@@ -115,8 +117,8 @@ export const settle = (recorded: ReplicaHoldStatus, facts: ScalingFacts): Replic
   const isApplied = owner.deployed === 'ServerSide' || owner.git?.isCertain === true;
   if (held.value === value) return bounds === null && !isApplied ? { ...status, held } : status;
   const isExpired = floor === null && Date.parse(held.until ?? '') <= nowMs;
-  if (!isExpired) return setByAnother(status, held, facts);
-  return withChange(status, {
+  if (!isExpired) return setByAnother(withOverwritten(status, held, facts), held, facts);
+  return withChange(value === held.before ? status : withOverwritten(status, held, facts), {
     time: new Date(nowMs).toISOString(),
     how: 'Floor',
     from: held.value,

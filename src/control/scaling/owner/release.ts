@@ -122,5 +122,11 @@ export const endHold = async (ports: Ports, hold: ReplicaHold): Promise<readonly
   const body = { preconditions: { uid } };
   const reply = await ports.cluster.send({ verb: 'delete', ...HOLDS, namespace, name, body });
   const isGone = reply.kind === 'ok' || (reply.kind === 'refused' && reply.status === 404);
+  const { overwritten, owner } = hold.status ?? {};
+  if (isGone && overwritten !== undefined) {
+    const note = `${owner} in ${namespace} was scaled down while Homeostat had set it to ${overwritten.values.join(', later ')}, and is no longer watched. If that value is restored, set it to its own ${overwritten.before}`;
+    reportLeftOver(ports, { ...hold.spec.workload, namespace }, note);
+    ports.log.warn('another tool may restore replicas that autoscale had set', { detail: note });
+  }
   return isGone ? [] : [`ReplicaHold ${namespace}/${name}: ${reply.message}`];
 };

@@ -4,7 +4,7 @@
  * patch sets the floor and the annotation with the previous value and field manager; hand-back.ts has the second patch.
  */
 import type { ApiRequest } from '../../../base/domain/cluster.ts';
-import { FLOOR, HELD } from '../../../base/domain/marks.ts';
+import { DOWNSCALER_SAVED, FLOOR, HELD } from '../../../base/domain/marks.ts';
 import type { Floor, ReplicaOwner } from '../../../base/domain/scaling.ts';
 
 /** Builds the patch that brings an owner to the desired state. */
@@ -17,12 +17,16 @@ export const ownerPatch = ({
   bounds,
   floor,
   previous,
+  saved,
 }: ReplicaOwner): ApiRequest => {
   // When a floor is removed, the annotation keeps the previous manager until the second patch.
   const note = floor === null && previous === undefined ? null : { ...floor, previous };
   const marks = {
     labels: { [HELD]: note && 'true' },
-    annotations: { [FLOOR]: note && JSON.stringify(note) },
+    annotations: {
+      [FLOOR]: note && JSON.stringify(note),
+      ...(saved !== undefined && { [DOWNSCALER_SAVED]: String(saved) }),
+    },
   };
   return {
     verb: 'patch',
@@ -35,9 +39,12 @@ export const ownerPatch = ({
   };
 };
 
-/** The owner without our floor; a value that somebody else has set meanwhile stays. */
+/** The owner without our floor; a value that somebody else has set meanwhile stays. A downscaler gets the user's value to restore. */
 export const withoutFloor = (owner: ReplicaOwner): ReplicaOwner => {
-  const { floor, bounds, value } = owner;
+  const { floor, bounds, value, saved } = owner;
+  // Only a ScaledObject can be without a minimum, and its default is 0.
+  if (floor !== null && saved !== undefined)
+    return { ...owner, floor: null, saved: floor.before ?? 0 };
   return bounds !== null && floor?.value === value
     ? { ...owner, floor: null, value: bounds.min, isSet: floor.before !== null }
     : { ...owner, floor: null };
