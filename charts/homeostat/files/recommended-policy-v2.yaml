@@ -28,7 +28,8 @@ triggers:
     memoryLeak: {}
 actions:
   - name: back
-    rollback: {}
+    rollback:
+      startupGrace: 5m
   - name: restart
     restart:
       stateful: RequireApproval
