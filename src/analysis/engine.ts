@@ -121,7 +121,6 @@ export class AnalysisEngine {
   /** Replaces all triggers. One that cannot be bound appears in {@link failures}, and throws nothing. */
   bind(bindings: readonly Binding[], faults: readonly OpenFault[] = []): void {
     this.#triggers.bind(bindings, faults);
-    this.use(PodDirectory).bind(new Set(bindings.map(({ trigger }) => trigger.policyNamespace)));
     for (const each of this.#modules) each.bind?.(bindings);
   }
 

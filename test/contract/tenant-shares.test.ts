@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Behind one Collector, a namespace that floods a table leaves room for another, and it alone is told. */
+
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { namespaceTenant, Quota } from '../../src/analysis/core/quota.ts';
@@ -12,6 +13,7 @@ import {
 import { DEFAULT_METRIC_LIMITS, MetricStore } from '../../src/analysis/metrics/metric-store.ts';
 import type { TraceSpan } from '../../src/analysis/signals/held-spans.ts';
 import { MAX_HELD, OpenTraces } from '../../src/analysis/signals/open-traces.ts';
+import { SignalStore } from '../../src/analysis/signals/signal-store.ts';
 import { FairMap } from '../../src/base/domain/bounded-cache.ts';
 import type { Batch } from '../../src/base/domain/telemetry.ts';
 import { IngestQueue } from '../../src/ingestion/ingest-queue.ts';
@@ -60,37 +62,6 @@ describe('the service graph', () => {
     operations: (index) => ({ name: `op-${index}` }),
     peers: (index) => ({ kind: 'client', peerKind: 'address', peer: `host-${index}.example.com` }),
   };
-
-  it.each([
-    [16, ['lab'], []],
-    [12, ['lab', 'shop'], []],
-    [12, ['shop'], []],
-    [12, ['lab'], ['shop']],
-  ])(
-    'gives a namespace %i of 16 versions if %j have triggers and %j send too',
-    (count, bound, others) => {
-      const { engine, send } = start();
-      engine.bind(
-        bound.map((policyNamespace) => ({
-          trigger: { policyUid: policyNamespace, policyNamespace, policyName: 'a', trigger: 'a' },
-          detector: 'ErrorRate',
-          params: {},
-          containers: [],
-        })),
-      );
-      const spans = [...others, ...many(20, () => 'lab')].map(
-        (name, at): TestSpan => ({
-          trace: at + 1,
-          id: 1,
-          podUid: name,
-          service: name,
-          version: `${at}`,
-        }),
-      );
-      send({ signal: 'traces', spans: spanRows(spans, new TestSymbols()) });
-      expect(engine.use(GraphStore).services.quota.heldBy('lab')).toBe(count);
-    },
-  );
 
   it.each(Object.keys(FLOODS))('has room beside a flood of %s', (table) => {
     const { engine, send, toldAfter } = start();
@@ -238,4 +209,27 @@ it('leaves a quarter of what was free after each namespace', () => {
     (name) => many(300, () => quota.take(namespaceTenant(name))).filter(Boolean).length,
   );
   expect(taken).toEqual([192, 48, 12]);
+});
+
+it('gives one namespace the documented size of each table, and keeps room for the next', () => {
+  const engine = createEngine({ detectors: [] });
+  const [graph, { quotas }] = [engine.use(GraphStore), engine.use(MetricStore)];
+  const learned = engine.use(SignalStore);
+  const tables: readonly (readonly [Quota, size: number, unit?: number])[] = [
+    [graph.services.quota, 512],
+    [graph.red.quota, 7_680],
+    [graph.nodes.quotas.all, 2_046],
+    [graph.edges.quota, 2_047],
+    [learned.parties.quota, 2_048],
+    [learned.signals.quota, 32_768],
+    [quotas.entities, 20_000],
+    [quotas.series, 20_000],
+    [quotas.bytes, 64 * 2 ** 20, 4_096],
+  ];
+  for (const [quota, size, unit = 1] of tables) {
+    for (const name of ['lab', 'shop'])
+      while (quota.has(namespaceTenant(name), unit)) quota.add(name, unit);
+    expect(quota.heldBy('lab')).toBeGreaterThanOrEqual(size);
+    expect(quota.heldBy('shop')).toBeGreaterThan(size / 8);
+  }
 });

@@ -100,9 +100,6 @@ export class PodDirectory {
   /** Uids of the pods of each workload. */
   readonly #workloads = new Map<string, Set<string>>();
 
-  /** Shared by all tenants, which tables keep for long. */
-  readonly #sole: { name: string | undefined } = { name: undefined };
-
   /** Changes whenever a pod does. */
   generation = 0;
 
@@ -171,18 +168,9 @@ export class PodDirectory {
     const pod = this.#podOf(claim);
     const named = pod === 'not_entitled' ? '' : (claim.namespace ?? '');
     const namespace = typeof pod === 'string' ? named : pod.namespace;
-    if (this.hasPodsIn(namespace)) return this.tenantIn(namespace);
+    if (this.hasPodsIn(namespace)) return namespaceTenant(namespace);
     const saidBy = saidByOf(claim);
     return saidBy === undefined && this.size > 0 ? namespaceTenant('') : senderTenant(saidBy);
-  }
-
-  tenantIn(namespace: string): Tenant {
-    return { ...namespaceTenant(namespace), sole: this.#sole };
-  }
-
-  /** Notes the namespaces that have triggers. */
-  bind(namespaces: ReadonlySet<string>): void {
-    this.#sole.name = namespaces.size === 1 ? [...namespaces][0] : undefined;
   }
 
   hasIp(podUid: string, ip: string): boolean {

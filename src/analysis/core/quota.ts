@@ -6,12 +6,13 @@ export interface Tenant {
   readonly name: string;
   /** It may hold this many times what is still free. */
   readonly factor: number;
-  /** Names the only namespace that has triggers at present, if there is one. */
-  readonly sole?: { readonly name: string | undefined };
 }
 
 /** Three quarters: one namespace is often most of a cluster. */
 export const namespaceTenant = (name: string): Tenant => ({ name, factor: 3 });
+
+/** The capacity of a table in which one namespace can have this many entries. */
+export const withReserve = (entries: number): number => Math.floor((4 * entries) / 3);
 
 /** For telemetry of no known namespace. A restricted sender gets one share for each of its namespaces. */
 export const senderTenant = (saidBy: string | undefined): Tenant =>
@@ -21,16 +22,18 @@ export const senderTenant = (saidBy: string | undefined): Tenant =>
 
 /**
  * A capacity that tenants share by dynamic thresholds: a tenant may hold only a multiple of what is still free. So
- * however many take all that they can, something is left for the next. Nothing is kept free where a namespace is the
- * only one with triggers, and the only one in the table.
+ * however many take all that they can, something is left for the next.
  * Source: A. Choudhury and E. Hahne, "Dynamic queue length thresholds for shared-memory packet switches".
  */
 export class Quota {
   readonly #held = new Map<string, number>();
   readonly #refused = new Map<string, Tenant>();
+  readonly #scale: number;
   #free: number;
 
-  constructor(capacity: number) {
+  /** @param scale multiplies the factor of every tenant */
+  constructor(capacity: number, scale = 1) {
+    this.#scale = scale;
     this.#free = capacity;
   }
 
@@ -80,13 +83,7 @@ export class Quota {
     return all.map(({ name }) => name);
   }
 
-  #hasRoom({ name, factor, sole }: Tenant, units: number): boolean {
-    if (this.#free < units) return false;
-    return this.heldBy(name) < factor * this.#free || (sole?.name === name && this.#isAlone(name));
-  }
-
-  /** `*` holds what is in no namespace. */
-  #isAlone(name: string): boolean {
-    return this.#held.size === [name, '', '*'].filter((each) => this.#held.has(each)).length;
+  #hasRoom({ name, factor }: Tenant, units: number): boolean {
+    return this.#free >= units && this.heldBy(name) < this.#scale * factor * this.#free;
   }
 }

@@ -78,7 +78,7 @@ export class EdgeStore {
 
   /** Upper bound of the memory that this many edges need. */
   static maxBytes(edges: number): number {
-    return TimeBuckets.maxBytes(edges, SHAPE) + Totals.maxBytes(edges * TOTALS) + edges * 512;
+    return TimeBuckets.maxBytes(edges, SHAPE) + Totals.maxBytes(edges * TOTALS);
   }
 
   get size(): number {

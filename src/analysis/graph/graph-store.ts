@@ -13,6 +13,7 @@ import type { GraphNode, ServiceId } from '../../base/domain/service-graph.ts';
 import { PEER_KIND, SPAN_KIND, type SpanRows } from '../../base/domain/telemetry.ts';
 import type { Hooks } from '../core/module.ts';
 import type { PodDirectory } from '../core/pod-directory.ts';
+import { withReserve } from '../core/quota.ts';
 import { type Sender, Span } from '../core/span.ts';
 import { throttle } from '../core/throttle.ts';
 import type { RequestLedger } from '../requests/ledger.ts';
@@ -52,29 +53,28 @@ export const DEFAULT_TRACE_LIMITS = {
   /** Spans remembered; a power of two, at least 1,024. */
   maxSpans: 262_144,
   /** Versions of services that send spans. */
-  maxServices: 512,
+  maxServices: withReserve(512),
   /** Operations of one version of a service, and of all together. */
   maxOperations: 256,
-  maxSeries: 7_680,
+  maxSeries: withReserve(7_680),
   /** Nodes of the graph; a quarter is reserved for services that send spans. */
-  maxNodes: 2_048,
-  maxEdges: 2_047,
+  maxNodes: withReserve(2_048),
+  maxEdges: withReserve(2_047),
   /** Distinct peers (other ends of calls) that spans name. */
-  maxPeers: 8_192,
+  maxPeers: withReserve(8_192),
   /** Histograms of one time bucket each; a power of two, at least 64. */
   maxHistograms: 32_768,
 };
 
 export type TraceLimits = Readonly<typeof DEFAULT_TRACE_LIMITS>;
 
-/** Upper bound of the store's memory, including its few objects. */
+/** Upper bound of the store's arrays. Its objects count in the heap of the worker. */
 export const traceBytes = (limits: TraceLimits): number =>
   // While the ring grows, its previous half-size buffer exists too.
   1.5 * limits.maxSpans * SPAN_ROW_BYTES +
   RedStore.maxBytes(limits.maxSeries + limits.maxServices) +
   EdgeStore.maxBytes(limits.maxEdges + 1) +
-  HistogramPool.maxBytes(limits.maxHistograms) +
-  (limits.maxNodes + limits.maxPeers + limits.maxServices) * 1_024;
+  HistogramPool.maxBytes(limits.maxHistograms);
 
 export interface TraceOptions {
   readonly limits?: TraceLimits;

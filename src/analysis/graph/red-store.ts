@@ -84,9 +84,9 @@ export class RedStore {
     this.buckets = new TimeBuckets(SHAPE, pool);
   }
 
-  /** Upper bound of the memory that this many series need. */
+  /** Upper bound of the arrays that this many series need. */
   static maxBytes(series: number): number {
-    return TimeBuckets.maxBytes(series, SHAPE) + Totals.maxBytes(series * STATUSES) + series * 512;
+    return TimeBuckets.maxBytes(series, SHAPE) + Totals.maxBytes(series * STATUSES);
   }
 
   /** Includes overflow series. */

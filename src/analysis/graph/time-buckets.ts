@@ -6,7 +6,8 @@ export const BUCKET_MS = 10_000;
 /** Buckets kept for each series. Older spans count only in its totals. */
 export const BUCKETS_KEPT = 64;
 
-const FIRST_SERIES = 16;
+/** Doubling from here ends just above the default limits of series and edges. */
+const FIRST_SERIES = 43;
 
 /** How many sums and histograms each bucket has. */
 export interface BucketShape {

@@ -7,7 +7,7 @@
 import type { UnixMs } from '../../base/domain/clock.ts';
 import type { MetricPoint, MetricSeries } from '../../base/domain/metrics.ts';
 import type { PodChange, PodDirectory } from '../core/pod-directory.ts';
-import { namespaceTenant, Quota, type Tenant } from '../core/quota.ts';
+import { namespaceTenant, Quota, type Tenant, withReserve } from '../core/quota.ts';
 import { throttle } from '../core/throttle.ts';
 import {
   type Entity,
@@ -20,14 +20,14 @@ import {
 import { SenderExports } from './sender-exports.ts';
 import { StoredSeries } from './stored-series.ts';
 
-/** Half an hour in steps of 15 s, for about 18,000 series. */
+/** Half an hour in steps of 15 s, for about 18,000 series of one namespace. */
 export const DEFAULT_METRIC_LIMITS = {
   stepMs: 15_000,
   windowBuckets: 120,
-  maxEntities: 20_000,
-  maxSeries: 20_000,
+  maxEntities: withReserve(20_000),
+  maxSeries: withReserve(20_000),
   maxSeriesPerEntity: 1_000,
-  maxBytes: 64 * 1024 * 1024,
+  maxBytes: 75 * 1024 * 1024,
   maxBytesPerEntity: 8 * 1024 * 1024,
   /** How far ahead of our clock a point may be. */
   futureToleranceMs: 5_000,
@@ -117,7 +117,8 @@ export class MetricStore {
     this.quotas = {
       entities: new Quota(limits.maxEntities),
       series: new Quota(limits.maxSeries),
-      bytes: new Quota(limits.maxBytes),
+      // A namespace gets six sevenths, 64 MiB: the default memory limit has no room for a larger reserve.
+      bytes: new Quota(limits.maxBytes, 2),
     };
   }
 

@@ -8,7 +8,7 @@ import type { MetricPoint } from '../../base/domain/metrics.ts';
 import type { GraphNode } from '../../base/domain/service-graph.ts';
 import { ExceededShares } from '../core/exceeded-shares.ts';
 import { PodDirectory } from '../core/pod-directory.ts';
-import { Quota } from '../core/quota.ts';
+import { namespaceTenant, Quota } from '../core/quota.ts';
 import type { Use } from '../core/stores.ts';
 import { CONNECTION } from '../graph/edge-store.ts';
 import { GraphStore } from '../graph/graph-store.ts';
@@ -75,7 +75,7 @@ export class MeasuredCalls {
     // The callee's own spans have put these calls in the graph already.
     if (callee.isTraced) return;
     // A caller can invent its callees, and their namespaces.
-    const tenant = this.#use(PodDirectory).tenantIn(caller.node.namespace);
+    const tenant = namespaceTenant(caller.node.namespace);
     const client = caller.node.kind === 'user' ? USER_NODE : traces.nodes.id(caller.node, tenant);
     const server = traces.nodes.id(callee.node, callee.workload === null ? tenant : undefined);
     traces.edges.record(client, server, CONNECTION.request, {

@@ -10,9 +10,9 @@ import type { WorkloadRef } from '../../base/domain/entity.ts';
 import { type IdentityClaim, saidByOf } from '../../base/domain/identity-claim.ts';
 import type { GraphNode, Said } from '../../base/domain/service-graph.ts';
 import type { PodDirectory } from '../core/pod-directory.ts';
-import { Quota, senderTenant, type Tenant } from '../core/quota.ts';
+import { namespaceTenant, Quota, senderTenant, type Tenant, withReserve } from '../core/quota.ts';
 
-const MAX_SERVICES = 2_048;
+const MAX_SERVICES = withReserve(2_048);
 /** Limit on the service names of one workload. */
 const MAX_NAMES = 4;
 /** The kinds that a name without a kind may mean. */
@@ -21,10 +21,7 @@ export const WORKLOAD_KINDS = ['Deployment', 'StatefulSet', 'DaemonSet', 'Rollou
 /** State that no telemetry has referred to for this long is removed. */
 export const IDLE_MS = 3_600_000;
 
-export type Pods = Pick<
-  PodDirectory,
-  'podUid' | 'hasHad' | 'podsOf' | 'containersOf' | 'tenantOf' | 'tenantIn'
->;
+export type Pods = Pick<PodDirectory, 'podUid' | 'hasHad' | 'podsOf' | 'containersOf' | 'tenantOf'>;
 
 /** There is one object for each service until it expires, so it can be used as a key. */
 export interface KnownService extends Party, Said {
@@ -99,7 +96,7 @@ export class Services {
     return this.#find(
       { kind: 'workload', namespace, name, system: '' },
       workload,
-      () => this.#pods.tenantIn(namespace),
+      () => namespaceTenant(namespace),
       nowMs,
     );
   }
@@ -177,7 +174,7 @@ export class Services {
       tenant:
         home === undefined && saidBy !== undefined
           ? senderTenant(saidBy)
-          : this.#pods.tenantIn(home ?? ''),
+          : namespaceTenant(home ?? ''),
       aliveMs: 0,
       names: new Set<string>(),
       ...(namespace !== undefined && { namespace }),
@@ -246,7 +243,7 @@ export class Services {
       known.seenMs = nowMs;
       return known;
     }
-    const tenant = workload === null ? namedBy() : this.#pods.tenantIn(workload.namespace);
+    const tenant = workload === null ? namedBy() : namespaceTenant(workload.namespace);
     if (!this.quota.take(tenant)) {
       this.overflows += 1;
       return null;

@@ -12,13 +12,13 @@ import {
   SLOT_EVIDENCE,
   type Tally,
 } from '../../theory/inference/shift.ts';
-import { Quota } from '../core/quota.ts';
+import { Quota, withReserve } from '../core/quota.ts';
 import type { Rollout } from '../workloads/templates.ts';
 import { FormerCalls } from './former-calls.ts';
 import { IDLE_MS, idOf, type KnownService } from './services.ts';
 
 /** Limits on operations, steps and signals together: in total, per service and per operation. */
-const LIMITS = { all: 32_768, ofService: 2_048, ofOperation: 1_024 };
+const LIMITS = { all: withReserve(32_768), ofService: 2_048, ofOperation: 1_024 };
 
 const HARM: Nature = { adoptMs: 6 * 3_600_000 };
 /** Harmless changes, which releases and customers cause all the time, become the baseline after this time. */

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** A bounded store of each service's log templates and when they occurred. The lines themselves are not kept. */
+
 import type { UnixMs } from '../../../base/domain/clock.ts';
 import type { LogLevel } from '../../../base/domain/telemetry.ts';
 import {
@@ -9,12 +10,12 @@ import {
   SLOT_EVIDENCE,
   SLOT_MS,
 } from '../../../theory/inference/shift.ts';
-import { Quota } from '../../core/quota.ts';
+import { Quota, withReserve } from '../../core/quota.ts';
 import { IDLE_MS, type KnownService } from '../services.ts';
 import type { ObservationSource } from '../signals.ts';
 import { isAlike, merged, wordsOf } from './template.ts';
 
-const LIMITS = { all: 8_192, ofLevel: 64 };
+const LIMITS = { all: withReserve(8_192), ofLevel: 64 };
 /** A run ends when its service is active without it for this many mean gaps; a run of one slot, after `slots`. */
 const PAUSE = { distances: 4, slots: 12 };
 /** Longer than a week, so that a weekly job is remembered. */

@@ -277,7 +277,8 @@ describe('traceBytes', () => {
   it('is more with each limit that is raised, and small enough for a pod', () => {
     expect(traceBytes(DEFAULT_TRACE_LIMITS)).toBeLessThan(160 * 2 ** 20);
     for (const limit of Object.keys(SMALL) as (keyof typeof SMALL)[]) {
-      if (limit === 'maxOperations') continue;
+      // These bound only objects on the heap.
+      if (['maxOperations', 'maxNodes', 'maxPeers'].includes(limit)) continue;
       const more = { ...DEFAULT_TRACE_LIMITS, [limit]: 2 * DEFAULT_TRACE_LIMITS[limit] };
       expect(traceBytes(more)).toBeGreaterThan(traceBytes(DEFAULT_TRACE_LIMITS));
     }
