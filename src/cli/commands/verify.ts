@@ -19,6 +19,10 @@ files, -n is the namespace of objects that name none.`,
   options: [
     ['--cluster', 'read the objects from the cluster instead of files'],
     ['--strict', 'exit with 1 on a warning, and with 4 if the result is inconclusive'],
+    [
+      '--allow-absent-workloads',
+      'with --strict: accept rules and autoscalers whose workloads are not in the input',
+    ],
     ['--max-states <number>', 'states to explore for each workload; 200000 by default'],
     ['--timeout <duration>', 'time for the whole search; 2m by default'],
   ],

@@ -40,6 +40,13 @@ export interface Result extends Omit<Report, 'findings' | 'unchecked'> {
   readonly findings: readonly LocatedFinding[];
 }
 
+/** What fails the command, besides faults. */
+export interface Strictness {
+  readonly isStrict: boolean;
+  /** True if what was not checked does not fail `--strict`. */
+  readonly areGapsAccepted: boolean;
+}
+
 /** Orders by file and line. */
 export const byPlace = (a: Place, b: Place): number =>
   (a.file < b.file ? -1 : a.file > b.file ? 1 : 0) || a.line - b.line;

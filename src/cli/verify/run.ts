@@ -12,7 +12,7 @@ import { DEFAULT_PLACE } from '../operator-pages.ts';
 import type { Answer, Asked } from '../subcommand.ts';
 import { readClusterObjects } from './cluster-objects.ts';
 import { readManifests } from './documents.ts';
-import { byPlace, locate, type Result } from './result.ts';
+import { byPlace, locate, type Result, type Strictness } from './result.ts';
 import { sarifOf } from './sarif.ts';
 import { printResult } from './text.ts';
 import { verifyObjects } from './verify.ts';
@@ -37,12 +37,19 @@ const readInput = async ({ args, options, cluster, allNamespaces }: Asked) => {
     : readClusterObjects(await cluster(), allNamespaces);
 };
 
-const exitCodeOf = (result: Result, isStrict: boolean): ExitCode => {
+/** Returns whether the result is inconclusive only because workloads are kept elsewhere. */
+const lacksOnlyWorkloads = ({ unchecked, unread, workloads }: Result): boolean =>
+  unchecked.length > 0 &&
+  unchecked.every(({ cause }) => cause === 'SelectsNothing') &&
+  unread.length === 0 &&
+  !workloads.some(({ isCutShort }) => isCutShort);
+
+const exitCodeOf = (result: Result, { isStrict, areGapsAccepted }: Strictness): ExitCode => {
   const { faults, verdict } = result;
   if (faults.length > 0) return EXIT.finding;
   if (!isStrict || verdict === 'Holds') return EXIT.fine;
   if (verdict === 'Violated') return EXIT.finding;
-  return result.isRulesAlone ? EXIT.fine : EXIT.inconclusive;
+  return areGapsAccepted ? EXIT.fine : EXIT.inconclusive;
 };
 
 /** Checks the objects that `read` returns. */
@@ -51,7 +58,6 @@ export const verifyInput = async (
   read: typeof readInput,
 ): Promise<Answer & { readonly data: Result }> => {
   const startBudget = budgetOf(asked.options);
-  const isStrict = asked.options['strict'] === true;
   const { files, objects, faults, unread } = await read(asked);
   const sources = objects.map((each) => ({ ...each, ...manifestOf(each.raw, asked.namespace) }));
   const circumstances = { nowMs: asked.now, operatorNamespace: DEFAULT_PLACE };
@@ -72,13 +78,24 @@ export const verifyInput = async (
       !report.workloads.some(({ isCutShort }) => isCutShort),
     unread,
   };
+  const strictness = {
+    isStrict: asked.options['strict'] === true,
+    areGapsAccepted:
+      result.isRulesAlone ||
+      (asked.options['allowAbsentWorkloads'] === true && lacksOnlyWorkloads(result)),
+  };
   const placeOf = (object: string) =>
     sources.find(({ id }) => objectText(id) === object)?.placeOf([]) ?? { file: object, line: 0 };
+  const code = exitCodeOf(result, strictness);
   return {
     data: result,
-    sarif: () => sarifOf(result, isStrict, placeOf, sources[0]?.placeOf([]) ?? placeOf('')),
-    code: exitCodeOf(result, isStrict),
-    print: (page, isWide) => printResult(page, result, isWide),
+    sarif: () => sarifOf(result, strictness, placeOf, sources[0]?.placeOf([]) ?? placeOf('')),
+    code,
+    print: (page, isWide) => {
+      printResult(page, result, isWide);
+      if (code === EXIT.inconclusive && lacksOnlyWorkloads(result))
+        page.line({ faint: 'If these workloads are kept elsewhere, add --allow-absent-workloads' });
+    },
   };
 };
 

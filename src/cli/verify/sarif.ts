@@ -5,7 +5,7 @@ import { pathToFileURL } from 'node:url';
 import { VERSION } from '../../base/version.ts';
 import { objectText, RULES } from '../../control/verify/finding.ts';
 import type { Place } from './documents.ts';
-import { generalGaps, type LocatedFinding, type Result } from './result.ts';
+import { generalGaps, type LocatedFinding, type Result, type Strictness } from './result.ts';
 
 const DESCRIPTIONS = {
   Invalid: 'The API server would reject the object, or it can have no effect.',
@@ -46,15 +46,15 @@ const textOf = ({ message, counterexample, fix }: LocatedFinding): string => {
  */
 export const sarifOf = (
   result: Result,
-  isStrict: boolean,
+  { isStrict, areGapsAccepted }: Strictness,
   placeOf: (object: string) => Place,
   first: Place,
 ): unknown => {
-  const { faults, findings, workloads, unchecked, isRulesAlone } = result;
+  const { faults, findings, workloads, unchecked } = result;
   const warning = isStrict ? 'error' : 'warning';
   const inconclusive = (text: string, at: Place & { readonly object: string }) => ({
     ruleId: 'Inconclusive',
-    level: isRulesAlone ? 'note' : warning,
+    level: areGapsAccepted ? 'note' : warning,
     message: { text },
     locations: [locationOf(at)],
   });

@@ -21,6 +21,8 @@ const root = join(here, '../../..');
 const faulty = relative(process.cwd(), join(here, 'testdata/faulty'));
 const nobody = new CannedTransport([], [{ path: /./, code: 0, message: 'asked a cluster' }]);
 
+const ALLOW_ABSENT = ['--strict', '--allow-absent-workloads'];
+
 const verifyText = async (text: string, ...others: readonly string[]) => {
   const folder = await mkdtemp(join(tmpdir(), 'homeostat-verify-'));
   onTestFinished(() => rm(folder, { recursive: true }));
@@ -290,7 +292,32 @@ describe('verify, as a model checker', () => {
     expect(JSON.parse(sarif!.out).runs[0].results).toContainEqual(
       expect.objectContaining({ ruleId: 'Inconclusive', level: 'error' }),
     );
+    const isAbsent = fields.some((field) => /target/i.test(field));
+    const allowed = await verifyText(yamlOf(objects), ...ALLOW_ABSENT, '-osarif');
+    const levels = JSON.parse(allowed.out).runs[0].results.map(
+      ({ level }: { level: string }) => level,
+    );
+    expect([allowed.code, levels.includes('error')]).toEqual(isAbsent ? [0, false] : [4, true]);
+    expect(plain!.out.includes('--allow-absent-workloads')).toBe(isAbsent);
   });
+
+  it.each<[string, readonly Raw[], readonly string[], number, string]>([
+    ['nothing', healed, [], 0, 'Inconclusive'],
+    ['a search that ends early', healed, ['--max-states=2'], 4, 'Inconclusive'],
+    ['an unreadable value', [...healed, pdb({ minAvailable: '$N' })], [], 4, 'Inconclusive'],
+    ['a warning', fault.objects(false), [], 1, 'Violated'],
+  ])(
+    'accepts an absent workload, but not what else is wrong: %s',
+    async (_, objects, flags, code, verdict) => {
+      const said = await verifyText(
+        yamlOf([...objects, forAll]),
+        ...ALLOW_ABSENT,
+        '-ojson',
+        ...flags,
+      );
+      expect([said.code, JSON.parse(said.out).verdict]).toEqual([code, verdict]);
+    },
+  );
 
   it('passes rules alone, and says that no workload was explored', async () => {
     const rules = yamlOf([policyFor(web), invariant(web, { minReady: { replicas: 2 } })]);
