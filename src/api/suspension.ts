@@ -84,7 +84,9 @@ export const gitBaselineSchema = z
       .string()
       .max(1024)
       .optional()
-      .describe('Why a fix could not be recognized, so that nothing is suspended.'),
+      .describe(
+        'Why a fix could not be recognized. The rollback is refused if a revert could not be either, or with `requireRecognizableFix`.',
+      ),
   })
   .describe(
     'With `git: Suspend`: what the workload was made from before the rollback. A change of it ends the suspension.',

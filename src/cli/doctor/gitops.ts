@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Finds a Flux or an Argo CD that is too old. Their CRDs show that, however the controllers were installed. */
+/** Finds a Flux or an Argo CD that is too old, by its CRDs, and the repositories that `git: Suspend` cannot read. */
+import { conditionOf } from '../../console/views/policy-state.ts';
 import { ApiError } from '../../kubernetes/client/api-error.ts';
-import { at, listAt } from '../../kubernetes/objects/raw-json.ts';
+import { at, listAt, textAt } from '../../kubernetes/objects/raw-json.ts';
 import type { Cluster } from '../cluster.ts';
+import { KINDS } from '../kinds.ts';
 import type { Check, Finding } from './check.ts';
 
 const CRDS = {
@@ -37,7 +39,7 @@ const NEEDS = [
     name: 'ocirepositories.source.toolkit.fluxcd.io',
     version: 'v1',
     field: ['status', 'artifact'],
-    otherwise: '`git: Suspend` is refused for OCI sources',
+    otherwise: '`git: Suspend` recognizes no fix in OCI sources',
   },
   {
     tool: 'Argo CD',
@@ -94,4 +96,22 @@ export const gitops: Check = async ({ cluster }) => {
     const own = found.filter((_, index) => NEEDS[index]?.tool === tool);
     return own.find((each) => each?.state === 'warning') ?? own.find(Boolean) ?? [];
   });
+};
+
+/** Only the operator knows the listed repositories, so this repeats the condition `FixRecognizable`. */
+export const unlistedRepositories: Check = async ({ cluster }) => {
+  const lists = await Promise.all(
+    [KINDS.clusterPolicies, KINDS.policies].map((type) => cluster.list({ type })),
+  );
+  const warnings = lists
+    .flatMap(({ items }) => items)
+    .flatMap((policy) => {
+      const { namespace, name } = policy.metadata;
+      const message = textAt(conditionOf(policy, 'FixRecognizable'), 'message');
+      return message ? { policy: namespace ? `${namespace}/${name}` : name, message } : [];
+    });
+  return [...Map.groupBy(warnings, ({ message }) => message)].map(([message, same]) => ({
+    state: 'warning',
+    says: `policy ${same[0]?.policy}${same.length > 1 ? ` and ${same.length - 1} more` : ''}: ${message}`,
+  }));
 };

@@ -6,7 +6,7 @@ import { collector } from './collector.ts';
 import { concurrency } from './concurrency.ts';
 import { databases } from './databases.ts';
 import { etcdTokens } from './etcd-tokens.ts';
-import { gitops } from './gitops.ts';
+import { gitops, unlistedRepositories } from './gitops.ts';
 import { kinds } from './kinds.ts';
 import { leader } from './leader.ts';
 import { leftoverScaling } from './leftover-scaling.ts';
@@ -38,5 +38,6 @@ export const checks: readonly Check[] = [
   databases,
   leftoverScaling,
   gitops,
+  unlistedRepositories,
   queries,
 ];

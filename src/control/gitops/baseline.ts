@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
  * Records, before a suspension, what the application makes the bad workload from. The suspension ends when that
- * changes, so it is refused unless the sources can be read and show where the release came from.
+ * changes. Unless the sources can be read and show where the release came from, only a plain revert is recognized.
  */
 import type { GitRelease } from '../../api/incident-source.ts';
 import type { GitBaseline } from '../../api/suspension.ts';
@@ -207,7 +207,7 @@ export const readBaseline = async (
     const [digest] = helmDigestsOf(raw);
     if (digest === undefined) return refused('its HelmRelease has no history');
     const problem = await upgradedByOthers(ports, raw, workload.namespace).catch(problemOf);
-    return problem === null ? { templateHash, digest } : refused(problem);
+    return problem === null ? { templateHash, digest } : { ...refused(problem), digest };
   }
   const state = await readDesiredState(ports, release, workload);
   if (state === null) return refused(release.missing ?? 'its application cannot be read');

@@ -14,6 +14,8 @@ import type { Source, Subject } from './sources/application-inputs.ts';
 import { argoOverlay, fluxOverlay } from './sources/overlay.ts';
 import { resolvePath } from './sources/tree.ts';
 
+type Deployed = Pick<GitRelease, 'application' | 'parent' | 'repository' | 'path'>;
+
 /** What an application would apply. */
 export interface DesiredState {
   /** The application. */
@@ -49,7 +51,7 @@ const argoSource = (application: unknown, source: unknown, revision: string): So
   };
 };
 
-const ofArgo = ({ parent, repository }: GitRelease, raw: unknown): Found => {
+const ofArgo = ({ parent, repository }: Deployed, raw: unknown): Found => {
   const sync = at(raw, 'status', 'sync');
   const compared = parent
     ? sourcesOf(listAt(raw, 'status', 'history').at(-1))
@@ -64,7 +66,7 @@ const ofArgo = ({ parent, repository }: GitRelease, raw: unknown): Found => {
 
 const ofKustomization = async (
   ports: ReadPorts,
-  release: GitRelease,
+  release: Deployed,
   raw: unknown,
 ): Promise<Found> => {
   const spec = at(raw, 'spec');
@@ -89,11 +91,7 @@ const ofKustomization = async (
   return { commit, isArtifact, sources: url === '' || commit === '' ? [] : [own] };
 };
 
-const ofHelmRelease = async (
-  ports: ReadPorts,
-  release: GitRelease,
-  raw: unknown,
-): Promise<Found> => {
+const ofHelmRelease = async (ports: ReadPorts, release: Deployed, raw: unknown): Promise<Found> => {
   const chart = await readHelmChart(ports, raw);
   const commit = commitOf(textAt(chart, 'status', 'artifact', 'revision'));
   const { repository: url, path = '' } = release;
@@ -105,7 +103,7 @@ const ofHelmRelease = async (
 /** Returns `null` if the application is gone or cannot be read. */
 export const readDesiredState = async (
   ports: ReadPorts,
-  release: GitRelease,
+  release: Deployed,
   workload: WorkloadRef,
 ): Promise<DesiredState | null> => {
   const { application, parent } = release;

@@ -164,14 +164,17 @@ export const suspendedText = ({
   `${kind === 'Application' ? 'automated sync' : 'reconciliation by Flux'} of ${kind} ${namespace}/${name}`;
 
 /** Says what a suspension keeps from being deployed. */
-export const heldText = ({
-  object: { kind, namespace, name },
-  label,
-}: Omit<Hold, 'action'>): string => {
+export const heldText = (
+  { object: { kind, namespace, name }, label }: Omit<Hold, 'action'>,
+  isRevertOnly: boolean,
+): string => {
+  const end = isRevertOnly
+    ? 'a plain revert; after any other fix, resume by hand'
+    : 'a revert or a fix';
   const object = `${kind} ${namespace}/${name}`;
   if (label === FLUX_SWITCHES.HelmRelease)
     return `drift correction of ${object} is held until the next Helm upgrade, which deploys whatever Git has`;
-  return `${kind === 'Application' ? 'all automated deploys' : 'deploys'} of ${object} are held until Git has a revert or a fix`;
+  return `${kind === 'Application' ? 'all automated deploys' : 'deploys'} of ${object} are held until Git has ${end}`;
 };
 
 /** The command with which a user resumes. The operator then removes its own marker. */

@@ -27,13 +27,13 @@ import { effectiveMode } from '../safety/effective-mode.ts';
 import { scalingCondition } from '../scaling/condition.ts';
 import type { ScalingController } from '../scaling/controller.ts';
 import { clusterPolicyStatus, type NamespaceStatus } from './cluster-policy-status.ts';
-import { policyStatus } from './policy-status.ts';
+import { type PolicyStatusInput, policyStatus } from './policy-status.ts';
 import { PolicyStatusWriter, refreshMs } from './policy-status-writer.ts';
 import type { StatusPorts } from './ports.ts';
-import type { SupportCondition } from './server-features.ts';
 import { shardPolicyStatus } from './shard-policy-status.ts';
 import { unprotectedStores } from './state-protected.ts';
 import { type CoveragePoll, coverageStatus } from './telemetry-coverage.ts';
+import { UnlistedSources } from './unlisted-sources.ts';
 import type { Verifications } from './verifications.ts';
 
 /** Time between two rounds over all policies. */
@@ -121,6 +121,7 @@ export class PolicyStatuses {
   readonly #groups: QuorumController;
   readonly #verifications: Verifications | undefined;
   readonly #writer: PolicyStatusWriter;
+  readonly #unlisted: UnlistedSources;
   readonly #computed = new Map<string, ComputedStatus>();
   readonly #others = new OthersChanges();
   readonly #rivals = new PolicyIndex();
@@ -130,7 +131,7 @@ export class PolicyStatuses {
 
   constructor(
     ports: StatusPorts,
-    options: OperatorSettings,
+    options: OperatorSettings & { readonly argocdNamespace?: string },
     parts: {
       readonly decisions: Decisions;
       readonly coverage: CoveragePoll;
@@ -141,6 +142,7 @@ export class PolicyStatuses {
   ) {
     this.#ports = ports;
     this.#writer = new PolicyStatusWriter(ports);
+    this.#unlisted = new UnlistedSources(ports, options.argocdNamespace);
     this.#options = options;
     this.#decisions = parts.decisions;
     this.#coverage = parts.coverage;
@@ -164,6 +166,7 @@ export class PolicyStatuses {
     const policies = [...watched.map(({ policy }) => policy), ...ofCluster];
     const uids = new Set(policies.map(({ metadata }) => metadata.uid));
     this.#writer.retain(uids);
+    this.#unlisted.retain(uids);
     this.#others.retain(new Set(watched.map(({ policy }) => policy.metadata.namespace)));
     for (const uid of this.#computed.keys()) if (!uids.has(uid)) this.#computed.delete(uid);
     this.#failures = Map.groupBy(
@@ -237,7 +240,8 @@ export class PolicyStatuses {
     const { policy } = watched;
     const missing = (await this.#ports.permissions?.missingFor(policy)) ?? [];
     const support = await this.#ports.features?.conditionFor(policy);
-    const status = this.#statusOf(watched, missing, support);
+    const gitFix = await this.#unlisted.conditionFor(watched);
+    const status = this.#statusOf(watched, missing, { support, gitFix });
     if (policy.cluster === undefined) return { untilMs: await this.#writer.write(policy, status) };
     const { namespace } = policy.metadata;
     const overridden = this.#ports.state.workloads(namespace).flatMap((workload) => {
@@ -314,7 +318,7 @@ export class PolicyStatuses {
   #statusOf(
     { policy, targets, overLimit }: WatchedPolicy,
     missing: readonly string[],
-    support: SupportCondition | undefined,
+    conditions: Pick<PolicyStatusInput, 'support' | 'gitFix'>,
   ): HealingPolicyStatus {
     const { state, clock, denials, isForActing } = this.#ports;
     const records = state.actions(policy.metadata.namespace);
@@ -334,7 +338,7 @@ export class PolicyStatuses {
     return policyStatus({
       policy,
       overLimit,
-      support,
+      ...conditions,
       verified: this.#verifications?.conditionFor(policy),
       effectiveMode: modeOf(this.#ports, this.#options, policy),
       freezes: freezesIn(state, namespace, this.#options.operatorNamespace),

@@ -77,6 +77,8 @@ export interface PolicyStatusInput {
     | undefined;
   /** Whether the cluster can run its steps; absent if every supported version can. */
   readonly support?: ConditionResult | undefined;
+  /** Set if `git: Suspend` would not recognize a fix. */
+  readonly gitFix?: ConditionResult | undefined;
   /** The result of the model checker; absent where none runs. */
   readonly verified?: ConditionResult | undefined;
   readonly holds?: readonly Charge[];
@@ -296,6 +298,7 @@ const conditionsOf = (input: PolicyStatusInput): readonly ConditionResult[] => {
     ...permittedToAct(input),
     ...stateConditions(policy, input.stores ?? []),
     ...(input.support === undefined ? [] : [input.support]),
+    ...(input.gitFix === undefined ? [] : [input.gitFix]),
     ...(CONCERNS.heals(policy) ? [refusalCondition(input), dataCondition(input)] : []),
     ...(CONCERNS.scales(policy) ? [scalingCondition(input.scaled ?? [])] : []),
     ...(input.groups === undefined ? [] : [input.groups]),

@@ -6,6 +6,7 @@ import type { CoverageSignal, CoverageState } from '../../base/domain/coverage.t
 import type { TriggerRef } from '../../base/domain/evidence.ts';
 import type { GroupLookup } from '../../base/domain/group-standing.ts';
 import type { ControllerPorts } from '../../kubernetes/cache/ports.ts';
+import type { GitHosts } from '../gitops/git-host.ts';
 import type { IncidentObserver } from '../incidents/ports.ts';
 import type { VerifyRequest, VerifyResponse } from '../verify/condition.ts';
 import type { RequestedPermissions } from './requested-permissions.ts';
@@ -43,5 +44,6 @@ export interface StatusPorts extends ControllerPorts {
     readonly trigger: TriggerRef;
     readonly message: string;
   }[];
+  readonly git?: GitHosts;
   readonly observer?: StatusObserver;
 }

@@ -373,7 +373,7 @@ describe('every field of a HealingPolicy changes what happens', () => {
         .filter(
           (path) =>
             !told.includes(path) &&
-            !/\.(autoscale|quorum|moveLeader|steer|reload|replaceMember|recoverQuorum)\.|\.fence$|quorumLoss|networkPartition|replicationFailure|unavailable|rollback\.(pullRequest|suspendFor)/.test(
+            !/\.(autoscale|quorum|moveLeader|steer|reload|replaceMember|recoverQuorum)\.|\.fence$|quorumLoss|networkPartition|replicationFailure|unavailable|rollback\.(pullRequest|suspendFor|requireRecognizableFix)/.test(
               path,
             ),
         ),

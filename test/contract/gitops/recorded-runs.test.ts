@@ -4,6 +4,7 @@ import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import { GITOPS_KINDS, nameOf } from '../../../src/control/gitops/application.ts';
 import { holdsBadTemplate } from '../../../src/control/gitops/bad-template.ts';
+import { whyRevertIsMissed } from '../../../src/control/gitops/plain-revert.ts';
 import { AUTOMATED, isInEffect, resumePatch } from '../../../src/control/gitops/suspension.ts';
 import type { ActionFacts } from '../../../src/control/healing/action.ts';
 import type { RollbackParams } from '../../../src/control/healing/actions/rollback/preconditions.ts';
@@ -49,6 +50,38 @@ describe.each(['flux', 'flux-wait', 'helm', 'argo', 'argo-ssa'])('the run %s', (
       argocd: { namespace: 'argocd', suspendable: [`argocd/${name}`] },
     };
     expect([cannotSuspend(facts), suspension(facts)]).toEqual([null, action.spec.suspension]);
+  });
+
+  it('may be suspended without access to Git, unless a revert would go unnoticed', () => {
+    const kind: keyof typeof GITOPS_KINDS = source.application.kind;
+    const facts = {
+      release: source,
+      application: bad[GITOPS_KINDS[kind].resource],
+      workload: bad.deployments,
+      goodTemplate: suspended.deployments.spec.template,
+    };
+    const isMissed = (change: object): boolean =>
+      whyRevertIsMissed(mergePatch(facts, change) as typeof facts) !== null;
+    const version = (value: string) => ({ metadata: { labels: { version: value } } });
+    const inTemplate = { spec: { template: version('2') } };
+    const from = (sourceKind: string, badDigest: string | null) => ({
+      application: { spec: { sourceRef: { kind: sourceKind } } },
+      release: { repository: null, badDigest },
+    });
+    const cases = [
+      [{}, null],
+      [{ release: null }, kind],
+      [{ workload: inTemplate, goodTemplate: version('1') }, null],
+      [{ workload: { ...inTemplate, ...version('2') }, goodTemplate: version('1') }, 'Application'],
+      [{ release: { goodDigest: null } }, 'Kustomization'],
+      [from('OCIRepository', 'bad'), null],
+      [from('OCIRepository', null), 'Kustomization'],
+      [from('Bucket', 'bad'), 'Kustomization'],
+      [{ application: { status: { history: null } } }, 'HelmRelease'],
+    ] as const;
+    expect(cases.map(([change]) => isMissed(change))).toEqual(
+      cases.map(([, missedBy]) => missedBy === kind),
+    );
   });
 
   it('stays suspended while Git has the bad template', async () => {

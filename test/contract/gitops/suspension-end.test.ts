@@ -7,11 +7,16 @@ import { BAD, GitOpsWorld, GOOD, manifestOf } from '../../model/gitops-world.ts'
 
 const VERIFY = { initialDelay: '1s', window: '2s', interval: '1s', minSamples: 1 };
 
+const STRICT = { requireRecognizableFix: true };
+
 const newest = ({ state }: GitOpsWorld) =>
   state
     .incidents()
     .toSorted((a, b) => a.metadata.creationTimestamp.localeCompare(b.metadata.creationTimestamp))
     .at(-1)?.status;
+
+const conditionOf = ({ state }: GitOpsWorld, type = 'FixRecognizable') =>
+  state.policies()[0]?.status?.conditions?.find((each) => each.type === type);
 
 /** Resolves when so many rollbacks are verified, and the last still suspends. */
 const suspended = (world: GitOpsWorld, count: number) =>
@@ -19,8 +24,8 @@ const suspended = (world: GitOpsWorld, count: number) =>
     () => world.state.actions().length === count && newest(world)?.reason === 'AwaitingRevert',
   );
 
-const begin = async (kind: GitOpsWorld['kind'], verify = VERIFY) => {
-  const world = new GitOpsWorld(kind, {}, { verify });
+const begin = async (kind: GitOpsWorld['kind'], verify = VERIFY, rollback = {}) => {
+  const world = new GitOpsWorld(kind, rollback, { verify });
   const good = world.commit({ stock: GOOD }, { 'README.md': 'A shop' });
   await world.pass(1);
   await world.release('stock');
@@ -99,8 +104,55 @@ describe.each(['Application', 'Kustomization'] as const)('with a %s', (kind) => 
     },
   );
 
-  it('nothing is suspended while a fix could not be recognized', async () => {
-    const { world } = await begin(kind);
+  it('without a listed repository, a revert ends a suspension and other commits do not', async () => {
+    const { world } = await begin(kind, VERIFY, { suspendFor: '30s' });
+    world.isListed = false;
+    await suspended(world, 1);
+    expect(newest(world)?.suspension?.held).toContain('plain revert');
+    world.commit({ stock: 'fixed1' });
+    await world.until(() => newest(world)?.reason === 'SuspensionOverdue');
+    expect([world.tagOf(), world.isSuspended()]).toEqual([GOOD, true]);
+    world.commit({ stock: GOOD });
+    await world.until(() => newest(world)?.state === 'Resolved');
+    expect([world.deployed, world.isSuspended()]).toEqual([[`stock ${BAD}`], false]);
+    await world.clock.advance(2 * 3_600_000);
+    world.commit({ stock: 'bad002' });
+    await suspended(world, 2);
+    // Listing it late still helps.
+    world.commit({ stock: 'fixed2' });
+    world.isListed = true;
+    await world.until(() => world.tagOf() === 'fixed2');
+  });
+
+  it.each([
+    ['RevertOnly', {}],
+    ['SuspensionRefused', STRICT],
+  ])('the policy warns with %s until the repository is listed', async (reason, rollback) => {
+    const world = new GitOpsWorld(kind, rollback);
+    world.isListed = false;
+    await world.pass(2);
+    expect([conditionOf(world), conditionOf(world, 'Ready')]).toMatchObject([
+      { status: 'False', reason, message: expect.stringContaining('git.example.com/shop') },
+      { status: 'True' },
+    ]);
+    world.isListed = true;
+    await world.clock.advance(60_000);
+    await world.until(() => conditionOf(world) === undefined);
+  });
+
+  it.each([
+    ['it does not suspend', { git: 'Advise' }, {}],
+    ['the application deploys something else', {}, { kubeConfig: {}, destination: {} }],
+  ])('the policy names no repository if %s', async (_, rollback, spec) => {
+    const world = new GitOpsWorld(kind, rollback);
+    world.isListed = false;
+    world.editApplication((application) => Object.assign(application.spec, spec));
+    await world.pass(2);
+    expect([conditionOf(world), conditionOf(world, 'Ready')?.status]).toEqual([undefined, 'True']);
+  });
+
+  it('`requireRecognizableFix` suspends nothing while a fix could not be recognized', async () => {
+    const { world } = await begin(kind, VERIFY, STRICT);
     world.isListed = false;
     await world.until(() => newest(world)?.reason === 'OwnedByGit');
     expect([world.writes(), newest(world)?.gitBaseline?.refusal]).toEqual([[], expect.any(String)]);
@@ -109,8 +161,17 @@ describe.each(['Application', 'Kustomization'] as const)('with a %s', (kind) => 
   });
 });
 
-it('an Application is not suspended for a release that its files do not show', async () => {
-  const world = new GitOpsWorld('Application', {}, { verify: VERIFY });
+it('nothing is suspended if not even a revert could be recognized', async () => {
+  const { world } = await begin('Kustomization');
+  world.isListed = false;
+  world.editApplication(({ status }) => status.history.splice(0, status.history.length - 1));
+  await world.until(() => newest(world)?.reason === 'OwnedByGit');
+  await world.pass(15);
+  expect(world.writes()).toEqual([]);
+});
+
+it('`requireRecognizableFix` refuses a release that the files of an Application do not show', async () => {
+  const world = new GitOpsWorld('Application', STRICT, { verify: VERIFY });
   // As if a library that the operator does not read set the tag.
   const files = { 'apps/stock.yaml': manifestOf('stock', GOOD) };
   await world.clock.advance(120_000);
@@ -120,7 +181,7 @@ it('an Application is not suspended for a release that its files do not show', a
 });
 
 it('a receiver that knows of the problem is told once that deploys are held', async () => {
-  const { world } = await begin('Kustomization');
+  const { world } = await begin('Kustomization', VERIFY, STRICT);
   const sent: Notification[] = [];
   world.notifier = {
     receivers: async () =>

@@ -3,7 +3,7 @@ import { expect, it } from 'vitest';
 import { Cluster } from '../../../src/cli/cluster.ts';
 import { gitops } from '../../../src/cli/doctor/gitops.ts';
 import { checks } from '../../../src/cli/doctor/index.ts';
-import { CannedTransport } from './canned-cluster.ts';
+import { CannedTransport, say } from './canned-cluster.ts';
 
 const crd = (name: string, version: string, part: string, field: string) => {
   const openAPIV3Schema = { properties: { [part]: { properties: { [field]: {} } } } };
@@ -30,4 +30,14 @@ it.each([
   const cluster = new Cluster(transport, { namespace: 'shop', server: '' });
   const findings = await gitops({ cluster, operator: 'homeostat-system', program: 'homeostat' });
   expect([checks.includes(gitops), findings.map(({ state }) => state)]).toEqual([true, states]);
+});
+
+it('doctor repeats that a policy would recognize only a revert', async () => {
+  const conditions = [{ type: 'FixRecognizable', status: 'False', message: 'shop.git' }];
+  const object = { metadata: { namespace: 'shop', name: 'heal' }, status: { conditions } };
+  const transport = new CannedTransport([{ in: 'healingpolicies', object }]);
+  expect(JSON.parse((await say(transport, ['doctor', '-ojson'])).out)).toContainEqual({
+    state: 'warning',
+    says: expect.stringMatching(/shop\/heal.*shop\.git/),
+  });
 });

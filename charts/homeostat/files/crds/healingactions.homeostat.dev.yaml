@@ -818,7 +818,7 @@ spec:
                             - Advise
                             - Override
                             - Suspend
-                          description: "What to do when Argo CD or Flux owns the template. Advise (the default): report what to revert. Override: roll back anyway, which lasts until the next sync. Suspend: suspend reconciliation, roll back, and resume when Git changes the pod template or its configuration. Refused where that could not be recognized."
+                          description: "What to do when Argo CD or Flux owns the template. Advise (the default): report what to revert. Override: roll back anyway, which lasts until the next sync. Suspend: suspend reconciliation, roll back, and resume when Git changes the pod template or its configuration. Without a listed repository only a plain revert is recognized."
                         suspendFor:
                           type: string
                           maxLength: 32
@@ -827,6 +827,9 @@ spec:
                             - rule: self.matches(r'^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$') && duration(self) >= duration('1s') && duration(self) <= duration('8760h')
                               message: must be a duration from 1s to 8760h, such as 90s or 1h30m
                           description: "With `git: Suspend`: the Incident is escalated if Git still holds the bad template after this long. Reconciliation stays suspended. Defaults to 4h."
+                        requireRecognizableFix:
+                          type: boolean
+                          description: "With `git: Suspend`: refuses the rollback where only a plain revert would end the suspension, as without a listed repository. Defaults to false."
                         pullRequest:
                           type: boolean
                           description: Opens a pull request that reverts the release, if the administrator has listed its repository for this namespace. Defaults to false.

@@ -104,6 +104,10 @@ export const CONDITION_REASONS = {
     PermissionNeeded:
       '`PermittedToAct` is False: the policy works in Observe and DryRun, but Approve and Auto will need the permission that the message names.',
     NothingRefused: '`HealingRefused`: no guard refuses an action now.',
+    RevertOnly:
+      '`FixRecognizable` is False: `git: Suspend` cannot read a source, so [only a plain revert](gitops.md#without-a-listed-repository) ends a suspension.',
+    SuspensionRefused:
+      '`FixRecognizable` is False: `git: Suspend` cannot read a source, and `requireRecognizableFix` will refuse the rollback.',
     Fresh: '`DataFresh`: every watched container has recent telemetry.',
     Stale: '`DataFresh`: a watched container has no recent telemetry.',
     NoData: '`DataFresh`: no telemetry of a selected container was evaluated yet.',

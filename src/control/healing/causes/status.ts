@@ -134,7 +134,8 @@ const withoutSymptom = (input: FaultCaseInput): Standing => {
   const { evidence, isWatched, actions } = input;
   const suspending = actions.find(isSuspending);
   if (suspending !== undefined) {
-    const { error, message = noticeOf(suspending) } = suspending.status?.suspension ?? {};
+    const notice = noticeOf(suspending, input.incident.status?.gitBaseline);
+    const { error, message = notice } = suspending.status?.suspension ?? {};
     return { state: 'Mitigating', reason: 'AwaitingRevert', message: error ?? message };
   }
   if (!isWatched)
@@ -270,7 +271,8 @@ const standingOf = (input: FaultCaseInput, shown: IncidentDiagnosis | null): Sta
   const record = actions.find(isOpen);
   if (record !== undefined) {
     const reason = phaseOf(record);
-    const progress = [`the ${describeAction(record)} is in progress`, noticeOf(record)];
+    const notice = noticeOf(record, incident.status?.gitBaseline);
+    const progress = [`the ${describeAction(record)} is in progress`, notice];
     return isAwaitingApproval(record)
       ? {
           ...open(reason, record.status?.message ?? ''),
@@ -408,7 +410,7 @@ const ownReport = (input: FaultCaseInput): IncidentReport => {
     evidence: before.evidence ?? symptoms?.slice(0, 4).map(evidenceRow),
     concurrency: updateConcurrency(namespace, before.concurrency, findings, stage === 'settled'),
     outage: outageStatus(namespace, found, before.outage),
-    suspension: suspensionOf(input.actions),
+    suspension: suspensionOf(input.actions, before.gitBaseline),
     foldedInto: found === null ? before.foldedInto : undefined,
     ...standing,
     message: messageOf(standing, input),

@@ -38,9 +38,9 @@ const refresh = async (ports: HealingPorts, incident: Incident): Promise<void> =
   const before = status.gitBaseline;
   // What was read stays true while the host fails, or the application is between two commits.
   const isLoss =
-    next.digest === undefined &&
-    before?.digest !== undefined &&
-    before.templateHash === next.templateHash;
+    next.refusal !== undefined &&
+    before?.templateHash === next.templateHash &&
+    before.refusal === undefined;
   // The host may have taken so long that a rollback has begun.
   if (isLoss || isSameStatus(before, next) || isFinal(ports, incident)) return;
   await recordGitBaseline(ports.cluster, metadata, next);

@@ -79,7 +79,10 @@ export const afterAnswer = (
   const why = answer === 'Yes' ? message : `it is not known whether Git is fixed: ${message}`;
   const { escalateAfter } = suspension;
   if (!isOverdue(record, nowMs))
-    return { state: 'Suspended', message: `${noticeOf(record)}. Now ${why}`.slice(0, 2048) };
+    return {
+      state: 'Suspended',
+      message: `${noticeOf(record, facts.baseline)}. Now ${why}`.slice(0, 2048),
+    };
   return {
     state: 'Overdue',
     message: `${what} has been suspended for more than ${escalateAfter}. Revert the bad release in Git. To resume regardless, which deploys what Git has: \`${resumeCommand(suspension)}\`. Now ${why}`,

@@ -18,6 +18,7 @@ import { policyStatus } from '../../../../src/control/status/policy-status.ts';
 import { conditionOf as supportOf } from '../../../../src/control/status/server-features.ts';
 import { shardPolicyStatus } from '../../../../src/control/status/shard-policy-status.ts';
 import { coverageStatus } from '../../../../src/control/status/telemetry-coverage.ts';
+import { fixCondition } from '../../../../src/control/status/unlisted-sources.ts';
 import { Verifications } from '../../../../src/control/status/verifications.ts';
 import { conditionOf as verifiedOf } from '../../../../src/control/verify/condition.ts';
 import { withoutLeader } from '../../../../src/operator/manager/leader-events.ts';
@@ -97,6 +98,7 @@ const policyInputs = (): readonly object[] => [
   ...['DryRun', 'Auto'].map((effectiveMode) => ({ deniedToAct: ['patch'], effectiveMode })),
   { rivals: ['other'] },
   { stores: ['StatefulSet db'] },
+  ...[false, true].map((isRequired) => ({ gitFix: fixCondition(['not listed'], isRequired) })),
   { targets: { pods: 0, healthy: 0 } },
   ...[false, true].map((isFirstStart) => ({
     targets: { pods: 10, healthy: 0 },

@@ -302,7 +302,7 @@ describe('a HelmRelease', () => {
     [false, 'Revision', 'README.md', false],
     [true, 'ChartVersion', 'other/Chart.yaml', false],
   ])(
-    'may be suspended (%s) with %s beside %s, listed: %s',
+    'is upgraded only by its own commits (%s) with %s beside %s, listed: %s',
     async (isAllowed, reconcileStrategy, path, isListed) => {
       const history = new GitHistory();
       const commit = history.add([], 'First', { 'charts/web/Chart.yaml': '', [path]: '' });
@@ -317,7 +317,7 @@ describe('a HelmRelease', () => {
         { ...resource, apiVersion: 'apps/v1', uid: '' },
         web({}),
       );
-      expect(baseline).toHaveProperty(isAllowed ? 'digest' : 'refusal');
+      expect([baseline.digest, 'refusal' in baseline]).toEqual([expect.any(String), !isAllowed]);
     },
   );
 

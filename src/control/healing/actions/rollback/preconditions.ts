@@ -45,12 +45,18 @@ export const rollbackParams = z
       .enum(['Advise', 'Override', 'Suspend'])
       .optional()
       .describe(
-        'What to do when Argo CD or Flux owns the template. Advise (the default): report what to revert. Override: roll back anyway, which lasts until the next sync. Suspend: suspend reconciliation, roll back, and resume when Git changes the pod template or its configuration. Refused where that could not be recognized.',
+        'What to do when Argo CD or Flux owns the template. Advise (the default): report what to revert. Override: roll back anyway, which lasts until the next sync. Suspend: suspend reconciliation, roll back, and resume when Git changes the pod template or its configuration. Without a listed repository only a plain revert is recognized.',
       ),
     suspendFor: durationFrom('1s')
       .optional()
       .describe(
         `With \`git: Suspend\`: the Incident is escalated if Git still holds the bad template after this long. Reconciliation stays suspended. Defaults to ${SUSPEND_FOR}.`,
+      ),
+    requireRecognizableFix: z
+      .boolean()
+      .optional()
+      .describe(
+        'With `git: Suspend`: refuses the rollback where only a plain revert would end the suspension, as without a listed repository. Defaults to false.',
       ),
     pullRequest: z
       .boolean()
@@ -197,7 +203,8 @@ const risky = ({ raw, from, to, revisions }: RollbackPlan, facts: Facts): string
 const ownedByGit = ({ raw, from, to }: RollbackPlan, facts: Facts): string | null => {
   const tool = gitToolOf(raw, 'template');
   if (tool === null || facts.params.git === 'Override' || isAbort(facts)) return null;
-  if (facts.params.git === 'Suspend') return cannotSuspend(facts) ?? unrecognizable(facts);
+  if (facts.params.git === 'Suspend')
+    return cannotSuspend(facts) ?? unrecognizable(facts, from, to);
   const [now, before] = [from, to].map(({ template }) =>
     listAt(template, 'spec', 'containers')
       .map((each) => textAt(each, 'image'))
@@ -267,7 +274,7 @@ export const preconditions: readonly Precondition<RollbackParams>[] = [
   },
   {
     title:
-      'Would Argo CD or Flux keep the rollback, or may they be suspended, and would a fix be recognized?',
+      'Would Argo CD or Flux keep the rollback, or may they be suspended, and would a revert or a fix be recognized?',
     reason: 'OwnedByGit',
     objection: withPlan(ownedByGit),
   },

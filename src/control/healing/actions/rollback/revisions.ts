@@ -24,7 +24,7 @@ const MIN_REVISION_AGE_MS = 60_000;
 /** What `kubectl rollout history` shows of a revision. */
 export const CHANGE_CAUSE = 'kubernetes.io/change-cause';
 
-interface Revision {
+export interface Revision {
   readonly number: number;
   /** What its pods have as their `templateHash`. */
   readonly hash: string;

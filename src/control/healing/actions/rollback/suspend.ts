@@ -16,6 +16,7 @@ import {
   applicationPlaces,
   nameOf,
 } from '../../../gitops/application.ts';
+import { whyRevertIsMissed } from '../../../gitops/plain-revert.ts';
 import {
   DISABLED,
   FLUX_SWITCHES,
@@ -37,6 +38,7 @@ import type {
   SettleResult,
 } from '../../action.ts';
 import { difference, type PatchOperation } from './difference.ts';
+import type { Revision } from './revisions.ts';
 
 /** The default of `rollback.suspendFor`. */
 export const SUSPEND_FOR = '4h';
@@ -48,6 +50,7 @@ const MAX_FAILED_TESTS = 3;
 type Facts = ActionFacts<{
   readonly git?: string | undefined;
   readonly suspendFor?: string | undefined;
+  readonly requireRecognizableFix?: boolean | undefined;
 }>;
 
 const workloadOf = ({ read }: Facts): unknown => at(read, 'workload');
@@ -144,16 +147,25 @@ const baselineOf = (facts: Facts): GitBaseline | undefined => {
 };
 
 /** Refuses a suspension whose end could not be recognized, as a clause about the workload. */
-export const unrecognizable = (facts: Facts): string | null => {
+export const unrecognizable = (facts: Facts, from: Revision, to: Revision): string | null => {
   const refusal = suspension(facts) === null ? undefined : baselineOf(facts)?.refusal;
-  return refusal === undefined
-    ? null
-    : `is not rolled back, so revert the release in Git. A suspension would not end with the fix: ${refusal}`;
+  if (refusal === undefined) return null;
+  const advice = 'is not rolled back, so revert the release in Git';
+  if (facts.params.requireRecognizableFix === true)
+    return `${advice}. The step has \`requireRecognizableFix\`, and a suspension would not end with the fix: ${refusal}`;
+  const { source } = facts.inGit ?? {};
+  const why = whyRevertIsMissed({
+    release: source?.templateHash === from.hash ? source : undefined,
+    application: at(applicationFor(facts), 'raw'),
+    workload: workloadOf(facts),
+    goodTemplate: to.template,
+  });
+  return why && `${advice}. Not even a revert would end a suspension: ${why}, and ${refusal}`;
 };
 
 /** Resuming compares Git with what it had for the bad release, which can be determined only while that is live. */
 export const baselineMissing = (facts: Facts): string | null =>
-  suspension(facts) === null || baselineOf(facts)?.digest !== undefined
+  suspension(facts) === null || baselineOf(facts) !== undefined
     ? null
     : 'is not suspended until the operator has read the sources of the bad release';
 

@@ -1,0 +1,107 @@
+// SPDX-License-Identifier: Apache-2.0
+/** Warns a policy with `git: Suspend`, before any bad release, that a fix in Git would not be recognized. It asks no Git host. */
+import type { ConditionResult } from '../../api/conditions.ts';
+import { actionOf } from '../../api/healing-policy.ts';
+import type { MonoMs } from '../../base/domain/clock.ts';
+import type { WorkloadFacts } from '../../base/domain/healing.ts';
+import type { WatchedPolicy } from '../../kubernetes/cache/targets.ts';
+import { at } from '../../kubernetes/objects/raw-json.ts';
+import { applicationPlaces, nameOf, readApplication } from '../gitops/application.ts';
+import { readDesiredState } from '../gitops/desired-state.ts';
+import type { StatusPorts } from './ports.ts';
+
+const MAX_AGE_MS = 60_000;
+/** The status waits for these reads. Further applications follow at its next refresh. */
+const APPLICATIONS_AT_ONCE = 10;
+
+interface Checked {
+  readonly atMs: MonoMs;
+  readonly problems: readonly string[];
+}
+
+const UNCHECKED: Checked = { atMs: -Number.MAX_SAFE_INTEGER, problems: [] };
+
+const objectOf = ({ ref, labels, annotations }: WorkloadFacts) => ({
+  ...ref,
+  metadata: { ...ref, labels, annotations },
+});
+
+/** Builds the condition `FixRecognizable`, which is absent unless it is False. */
+export const fixCondition = (
+  problems: readonly string[],
+  isRequired: boolean,
+): ConditionResult | undefined => {
+  if (problems.length === 0) return undefined;
+  const effect = isRequired
+    ? 'with `requireRecognizableFix`, a bad release will not be rolled back'
+    : 'with `git: Suspend`, only a plain revert will be recognized, and a bad release is not rolled back where not even that would be';
+  return {
+    type: 'FixRecognizable',
+    holds: false,
+    reason: isRequired ? 'SuspensionRefused' : 'RevertOnly',
+    message: `${effect}. List Git repositories for this namespace in the Secret of the chart value \`gitops.existingSecret\`; read access is enough. ${[...new Set(problems)].sort().join('; ')}`,
+  };
+};
+
+/** Reads each application of such a policy at most once a minute. */
+export class UnlistedSources {
+  readonly #ports: StatusPorts;
+  readonly #argocdNamespace: string;
+  /** By uid of the policy, and by the applications that a workload names. */
+  readonly #checked = new Map<string, ReadonlyMap<string, Checked>>();
+
+  constructor(ports: StatusPorts, argocdNamespace = 'argocd') {
+    this.#ports = ports;
+    this.#argocdNamespace = argocdNamespace;
+  }
+
+  /** Forgets the other policies. */
+  retain(uids: ReadonlySet<string>): void {
+    for (const uid of this.#checked.keys()) if (!uids.has(uid)) this.#checked.delete(uid);
+  }
+
+  async conditionFor({ policy, targets }: WatchedPolicy): Promise<ConditionResult | undefined> {
+    const step = policy.spec.actions
+      .map((each) => actionOf(each).params)
+      .find((params) => at(params, 'git') === 'Suspend');
+    if (step === undefined) return undefined;
+    const keyOf = (workload: WorkloadFacts): string =>
+      Object.keys(applicationPlaces(objectOf(workload), this.#argocdNamespace)).join();
+    const suspendable = targets.workloads.filter(({ ref }) => ref.kind !== 'Rollout');
+    const before = this.#checked.get(policy.metadata.uid);
+    const oldestFirst = [...new Map(suspendable.map((each) => [keyOf(each), each]))]
+      .map(([key, workload]) => ({ key, workload, last: before?.get(key) ?? UNCHECKED }))
+      .sort((a, b) => a.last.atMs - b.last.atMs);
+    const checked = new Map(oldestFirst.map(({ key, last }) => [key, last]));
+    const atMs = this.#ports.clock.monoMs();
+    for (const { key, workload, last } of oldestFirst.slice(0, APPLICATIONS_AT_ONCE)) {
+      if (atMs - last.atMs >= MAX_AGE_MS)
+        checked.set(key, { atMs, problems: (await this.#problemsOf(workload)) ?? last.problems });
+    }
+    this.#checked.set(policy.metadata.uid, checked);
+    return fixCondition(
+      [...checked.values()].flatMap(({ problems }) => problems),
+      at(step, 'requireRecognizableFix') === true,
+    );
+  }
+
+  /** Returns `null` if the application cannot be read now. */
+  async #problemsOf(workload: WorkloadFacts): Promise<readonly string[] | null> {
+    const ports = this.#ports;
+    const found = await readApplication(ports, objectOf(workload), this.#argocdNamespace);
+    if (found.kind === 'unknown') return null;
+    const application = found.value;
+    // Any upgrade ends the suspension of a HelmRelease.
+    if (typeof application === 'string' || application.kind === 'HelmRelease') return [];
+    const state = await readDesiredState(ports, { application }, workload.ref);
+    if (state === null) return null;
+    if (state.sources.length === 0)
+      return [`${nameOf(application)} has no source in Git that the operator can read`];
+    const problems: string[] = [];
+    for (const { url, chart } of state.sources) {
+      if (chart === undefined && !(await ports.git?.repository(url, workload.ref.namespace)))
+        problems.push(`${url} is not listed`);
+    }
+    return problems;
+  }
+}
