@@ -22,6 +22,7 @@ import { at, listAt, textAt } from '../../kubernetes/objects/raw-json.ts';
 import { modeOf, type OperatorSettings } from '../change/watched-facts.ts';
 import { population } from '../gather/population.ts';
 import type { Decisions } from '../healing/decisions.ts';
+import { maySuspend } from '../healing/suspension/baselines.ts';
 import type { QuorumController } from '../quorum/controller.ts';
 import { effectiveMode } from '../safety/effective-mode.ts';
 import { scalingCondition } from '../scaling/condition.ts';
@@ -240,7 +241,7 @@ export class PolicyStatuses {
     const { policy } = watched;
     const missing = (await this.#ports.permissions?.missingFor(policy)) ?? [];
     const support = await this.#ports.features?.conditionFor(policy);
-    const gitFix = await this.#unlisted.conditionFor(watched);
+    const gitFix = maySuspend(policy) ? await this.#unlisted.conditionFor(watched) : undefined;
     const status = this.#statusOf(watched, missing, { support, gitFix });
     if (policy.cluster === undefined) return { untilMs: await this.#writer.write(policy, status) };
     const { namespace } = policy.metadata;

@@ -35,6 +35,9 @@ export const stateConditions = (
   return [{ type: STATE_PROTECTED, holds: false, reason: 'StatefulTargets', message }];
 };
 
-/** The API server refuses a status with too many conditions, and this one is only advice. */
+/** The API server refuses a status with too many conditions, and these two are only advice. */
 export const withinLimit = (conditions: readonly Condition[]): Condition[] =>
-  conditions.filter(({ type }) => type !== STATE_PROTECTED || conditions.length <= MAX_CONDITIONS);
+  conditions.filter(
+    ({ type }) =>
+      ![STATE_PROTECTED, 'FixRecognizable'].includes(type) || conditions.length <= MAX_CONDITIONS,
+  );

@@ -60,11 +60,8 @@ export class UnlistedSources {
     for (const uid of this.#checked.keys()) if (!uids.has(uid)) this.#checked.delete(uid);
   }
 
+  /** To be called for a policy with `git: Suspend`. */
   async conditionFor({ policy, targets }: WatchedPolicy): Promise<ConditionResult | undefined> {
-    const step = policy.spec.actions
-      .map((each) => actionOf(each).params)
-      .find((params) => at(params, 'git') === 'Suspend');
-    if (step === undefined) return undefined;
     const keyOf = (workload: WorkloadFacts): string =>
       Object.keys(applicationPlaces(objectOf(workload), this.#argocdNamespace)).join();
     const suspendable = targets.workloads.filter(({ ref }) => ref.kind !== 'Rollout');
@@ -81,7 +78,7 @@ export class UnlistedSources {
     this.#checked.set(policy.metadata.uid, checked);
     return fixCondition(
       [...checked.values()].flatMap(({ problems }) => problems),
-      at(step, 'requireRecognizableFix') === true,
+      policy.spec.actions.some((step) => at(actionOf(step).params, 'requireRecognizableFix')),
     );
   }
 

@@ -14,7 +14,7 @@ import { recordGitBaseline } from '../../incidents/writer.ts';
 import { ofOccurrence } from '../causes/recurrence.ts';
 import type { HealingPorts } from '../ports.ts';
 
-const maySuspend = ({ spec }: HealingPolicy): boolean =>
+export const maySuspend = ({ spec }: HealingPolicy): boolean =>
   spec.actions.some((step) => at(actionOf(step).params, 'git') === 'Suspend');
 
 /** An occurrence gets one rollback, so its baseline is final from then on, also after the suspension. */
