@@ -26,6 +26,6 @@ spec:
     # race and staleRead only report: see data-consistency.yaml.
     # requestRate and newLogPattern are left out: they also fire when no request is harmed.
   actions:
-    # While the previous pods serve, new ones may exit for five minutes before they are first Ready.
-    - { name: back, rollback: { startupGrace: 5m } } # Approve and Auto need the chart value rbac.rollback=true
+    # In Approve and Auto, rollback needs the chart value rbac.rollback=true.
+    - { name: back, rollback: { startupGrace: 5m } } # lets new pods exit for that long while the previous ones serve
     - { name: restart, restart: { stateful: RequireApproval } } # asks before it restarts what may hold data

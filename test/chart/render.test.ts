@@ -112,6 +112,24 @@ describe('the chart', () => {
     ]);
   });
 
+  it.each(['', ',recommendedPolicy.version=null'])(
+    'renders the released recommended policy for released values%s',
+    async (unset) => {
+      const values = 'recommendedPolicy.enabled=true,recommendedPolicy.mode=Auto';
+      const only = ['-s', 'templates/recommended-policy.yaml', '--set'];
+      const released = await helm([
+        'template',
+        'homeostat',
+        releasedChart('d81a48d'),
+        ...only,
+        values,
+      ]);
+      expect((await objects([...only, values + unset]))[0]?.spec).toEqual(
+        parse(released.stdout).spec,
+      );
+    },
+  );
+
   it('has nothing that helm lint complains of', async () => {
     const { code, stdout, stderr } = await helm(['lint', CHART, '--strict']);
     expect(code, stdout + stderr).toBe(0);

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+
 import { argoCdHealth, argoCdSettings } from './argocd-health.ts';
 import { chartApprovals } from './chart-approvals.ts';
 import { chartCrds } from './chart-crds.ts';
@@ -7,6 +8,7 @@ import { chartRbac } from './chart-rbac.ts';
 import { chartReadme } from './chart-readme.ts';
 import { chartRecommendedPolicy } from './chart-recommended-policy.ts';
 import { cliCollector } from './cli-collector.ts';
+import { cliRecommendedChanges } from './cli-recommended-changes.ts';
 import { crds } from './crds.ts';
 import type { Generator } from './generator.ts';
 import { kubernetesFields } from './kubernetes-fields.ts';
@@ -34,6 +36,7 @@ export const generators = [
   chartReadme,
   chartRecommendedPolicy,
   cliCollector,
+  cliRecommendedChanges,
   crds,
   kubernetesFields,
   manifestCrds,

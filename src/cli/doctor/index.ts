@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+
 import { approvals } from './approvals.ts';
 import type { Check } from './check.ts';
 import { clocks } from './clocks.ts';
@@ -14,7 +15,9 @@ import { metricsServer } from './metrics-server.ts';
 import { permissions } from './permissions.ts';
 import { prometheus } from './prometheus.ts';
 import { queries } from './queries.ts';
+import { recommended } from './recommended.ts';
 import { shards } from './shards.ts';
+import { stores } from './stores.ts';
 import { telemetry } from './telemetry.ts';
 import { traces } from './traces.ts';
 import { unfinished } from './unfinished.ts';
@@ -36,6 +39,8 @@ export const checks: readonly Check[] = [
   unfinished,
   etcdTokens,
   databases,
+  stores,
+  recommended,
   leftoverScaling,
   gitops,
   unlistedRepositories,

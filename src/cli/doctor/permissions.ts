@@ -1,22 +1,29 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Asks the API server for each right of the operator's account whether it has it. */
 import { conditionOf, neededToAct } from '../../console/views/policy-state.ts';
+import { ApiError } from '../../kubernetes/client/api-error.ts';
 import type { KubeObject } from '../../kubernetes/client/resource.ts';
-import { at, textAt } from '../../kubernetes/objects/raw-json.ts';
+import { at, listAt, textAt } from '../../kubernetes/objects/raw-json.ts';
 import type { Grant } from '../../operator/rbac.ts';
-import { KINDS } from '../kinds.ts';
 import { grantsOf, type Installation, resourceNames } from '../manifests/permissions.ts';
-import type { Check, Finding, Patient } from './check.ts';
+import type { Check, Patient } from './check.ts';
 import { applying, installationOf } from './installation.ts';
+import { allPolicies, policyFindings } from './policies.ts';
 
 /** Rights that fit into a sentence. */
 const MAX_NAMED = 5;
+
+interface Permission {
+  readonly grant: Grant;
+  readonly verb: string;
+  readonly namespace: string;
+}
 
 /** Asks the API server whether the operator's account has one permission. */
 export const isAllowed = async (
   { cluster }: Patient,
   installation: Installation,
-  { grant, verb, namespace }: { grant: Grant; verb: string; namespace: string },
+  { grant, verb, namespace }: Permission,
 ): Promise<boolean> => {
   const { account, namespace: operator } = installation;
   const [resource, subresource] = (grant.resources[0] ?? '').split('/');
@@ -51,24 +58,35 @@ const deniedNow = (policy: KubeObject): string => {
     : '';
 };
 
-/** Some actions need permissions beyond the default ones. The statuses say which, so `status` and the console agree. */
-const ofPolicies = async ({ cluster }: Patient): Promise<readonly Finding[]> => {
-  const lists = await Promise.all(
-    [KINDS.clusterPolicies, KINDS.policies].map((type) => cluster.list({ type })),
+/** Anyone may see that an API group exists. Only a 404 shows that it does not. */
+const mayHaveGroup = ({ cluster }: Patient, group: string): Promise<boolean> =>
+  cluster.request({ method: 'GET', path: `/apis/${group}`, retries: 0 }).then(
+    () => true,
+    (error) => !(error instanceof ApiError && error.code === 404),
   );
-  const policies = lists.flatMap(({ items }) => items);
-  const findings = (state: Finding['state'], messageOf: (policy: KubeObject) => string) =>
-    [...Map.groupBy(policies.filter(messageOf), messageOf)]
-      .slice(0, MAX_NAMED)
-      .map(([message, same]) => {
-        const { namespace, name } = (same[0] as KubeObject).metadata;
-        const more = same.length > 1 ? ` and ${same.length - 1} more` : '';
-        return {
-          state,
-          says: `policy ${namespace ? `${namespace}/` : ''}${name}${more}: ${message}`,
-        };
-      });
-  return [...findings('problem', deniedNow), ...findings('warning', neededToAct)];
+
+const watchesPatroni = (policy: KubeObject): boolean =>
+  listAt(policy, 'spec', 'targets').some((each) => at(each, 'quorum', 'system') === 'patroni');
+
+/** Earlier roles lack it, and rollbacks work without it. */
+const isForJobs = ({ resources }: Grant): boolean => resources[0] === 'jobs';
+
+/** Returns whether anything in this cluster may need a permission. That for an add-on such as Flux needs the add-on. */
+const isNeeded = async (patient: Patient, grant: Grant, mayHavePatroni: boolean) => {
+  const [group = ''] = grant.apiGroups;
+  if (isForJobs(grant)) return false;
+  if (grant.resources[0] === 'endpoints') return mayHavePatroni;
+  return ['', 'homeostat.dev'].includes(group) || mayHaveGroup(patient, group);
+};
+
+const denialText = (missing: readonly Permission[]): string => {
+  const named = missing.slice(0, MAX_NAMED).map(({ grant, verb, namespace }) => {
+    const group = grant.apiGroups[0] === '' ? '' : `.${grant.apiGroups[0]}`;
+    return `${verb} ${grant.resources[0]}${group}${namespace === '' ? '' : ` in ${namespace}`}`;
+  });
+  const more =
+    missing.length > MAX_NAMED ? `, and lacks ${missing.length - MAX_NAMED} more permissions` : '';
+  return `the operator may not ${named.join(', ')}${more}`;
 };
 
 export const permissions: Check = async (patient) => {
@@ -77,25 +95,29 @@ export const permissions: Check = async (patient) => {
     grants.flatMap((grant) => grant.verbs.map((verb) => ({ grant, verb, namespace }))),
   );
   const allowed = await Promise.all(all.map((right) => isAllowed(patient, installation, right)));
-  const missing = all
-    .filter((_, i) => allowed[i] === false)
-    .map(({ grant, verb, namespace }) => {
-      const group = grant.apiGroups[0] === '' ? '' : `.${grant.apiGroups[0]}`;
-      return `${verb} ${grant.resources[0]}${group}${namespace === '' ? '' : ` in ${namespace}`}`;
-    });
-  if (missing.length === 0) {
-    const lacking = await ofPolicies(patient);
-    const which = lacking.length === 0 ? 'that it needs' : 'of a default installation';
-    const says = `the operator has all ${all.length} permissions ${which}`;
-    return [{ state: 'fine', says }, ...lacking];
+  const missing = all.filter((_, i) => allowed[i] === false);
+  const { policies, missing: unread } = await allPolicies(patient);
+  const mayHavePatroni = unread !== undefined || policies.some(watchesPatroni);
+  const mend = [applying(patient.program, 'permissions', installation)];
+  for (const grant of new Set(missing.map((each) => each.grant))) {
+    if (await isNeeded(patient, grant, mayHavePatroni))
+      return [{ state: 'problem', says: denialText(missing), mend }];
   }
-  const more =
-    missing.length > MAX_NAMED ? `, and lacks ${missing.length - MAX_NAMED} more permissions` : '';
+  // Some actions need permissions beyond the default ones. The statuses say which, so `status` and the console agree.
+  const lacking = [
+    ...policyFindings(policies, 'problem', deniedNow),
+    ...policyFindings(policies, 'warning', neededToAct),
+  ];
+  if (missing.length > 0) {
+    const effect = missing.some(({ grant }) => isForJobs(grant))
+      ? 'it works, but a rollback sees a migration Job only by its pods'
+      : 'nothing in this cluster needs that yet';
+    const says = `${denialText(missing)}; ${effect}`;
+    return [{ state: 'warning', says, mend }, ...lacking];
+  }
+  const which = lacking.length === 0 ? 'that it needs' : 'of a default installation';
   return [
-    {
-      state: 'problem',
-      says: `the operator may not ${missing.slice(0, MAX_NAMED).join(', ')}${more}`,
-      mend: [applying(patient.program, 'permissions', installation)],
-    },
+    { state: 'fine', says: `the operator has all ${all.length} permissions ${which}` },
+    ...lacking,
   ];
 };

@@ -19,7 +19,7 @@ import type { Ending, PolicyCase, PolicyRow } from '../model/policies.ts';
 import { incidentRow } from './incident-row.ts';
 import type { AnyIncident } from './objects.ts';
 import { firstRows, msOf } from './parts.ts';
-import { modeOf, neededToAct, problemOf } from './policy-state.ts';
+import { chartCommand, modeOf, neededToAct, problemOf } from './policy-state.ts';
 
 const LIMITS = { cases: 20, simulated: 10 } as const;
 
@@ -157,17 +157,8 @@ const promotionOf = (policy: KubeObject): PolicyRow['promote'] => {
       : `healingpolicy ${name} -n ${namespace}`;
   const patch = JSON.stringify({ spec: { mode } });
   if (mode === undefined) return null;
-  // The next upgrade of the chart would undo a patch of its policy, or conflict with it.
-  const { labels = {}, annotations = {} } = policy.metadata;
-  const [release, place] = ['name', 'namespace'].map(
-    (each) => annotations[`meta.helm.sh/release-${each}`],
-  );
-  const isOfChart =
-    labels['app.kubernetes.io/name'] === 'homeostat' &&
-    [release, place].every((each) => /^[a-z0-9.-]+$/.test(each ?? ''));
-  const command = isOfChart
-    ? `helm upgrade ${release} charts/homeostat -n ${place} --reuse-values --set recommendedPolicy.mode=${mode}`
-    : `kubectl patch ${object} --type=merge -p '${patch}'`;
+  const command =
+    chartCommand(policy, `mode=${mode}`) ?? `kubectl patch ${object} --type=merge -p '${patch}'`;
   return { mode, command };
 };
 

@@ -64,3 +64,17 @@ export const holders = ({
   const value = object.metadata.annotations?.[FREEZE];
   return value === undefined || value === 'false' ? [] : [value];
 };
+
+/** Returns whether the chart has rendered a policy. Its next upgrade would undo a patch, or conflict with it. */
+export const isOfChart = ({ metadata }: KubeObject): boolean =>
+  metadata.labels?.['app.kubernetes.io/name'] === 'homeostat';
+
+/** The command that sets a value of the chart's recommended policy; `null`: Helm has not installed this policy. */
+export const chartCommand = (policy: KubeObject, setting: string): string | null => {
+  const [release, place] = ['name', 'namespace'].map(
+    (each) => policy.metadata.annotations?.[`meta.helm.sh/release-${each}`],
+  );
+  return isOfChart(policy) && [release, place].every((each) => /^[a-z0-9.-]+$/.test(each ?? ''))
+    ? `helm upgrade ${release} charts/homeostat -n ${place} --reuse-values --set recommendedPolicy.${setting}`
+    : null;
+};

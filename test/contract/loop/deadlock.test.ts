@@ -33,6 +33,18 @@ describe('the blocker of a deadlock', () => {
     expect(world.incidents()).toEqual(['stock Resolved Effective']);
   });
 
+  it('waits for approval if it can write to a volume claim, and the policy says so', async () => {
+    const actions = [{ name: 'restart', restart: { stateful: 'RequireApproval' } }];
+    const world = await DeadlockWorld.start({ actions });
+    world.server.update(PODS, first(world)[0]!.metadata, ({ spec }) => {
+      spec.volumes = [{ name: 'data', ephemeral: {} }];
+    });
+    world.lock('Threads', first(world));
+    await world.pass(10);
+    expect(world.incidents()).toEqual(['stock Open AwaitingApproval']);
+    expect(world.evicted()).toEqual([]);
+  });
+
   it('is restarted although its waiters are not Ready and the diagnosis blames the database', async () => {
     const world = await DeadlockWorld.start();
     for (const name of ['stock', 'cart'])

@@ -7,6 +7,13 @@ import { calmWorld, ETCD, type QuorumWorld, TARGET } from '../../model/quorum-wo
 
 it.each([
   ['both act', {}, {}, ['Done'], ['etcd-0 eviction']],
+  [
+    'its quorum policy makes approval needless',
+    {},
+    { actions: [{ name: 'restart', restart: { stateful: 'RequireApproval' } }] },
+    ['Done'],
+    ['etcd-0 eviction'],
+  ],
   ['the move is rehearsed', { mode: 'DryRun' }, {}, ['Simulated'], []],
   ['the restart is rehearsed', {}, { mode: 'DryRun' }, [], []],
   ['something else forbids the restart', {}, { safety: { minHealthy: 3 } }, [], []],

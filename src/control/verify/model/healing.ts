@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Homeostat's healing steps in the model: the real guards decide, and the real `predict` says what happens. */
+
 import type { InvariantSpec } from '../../../api/invariant-spec.ts';
 import {
   isStopgap,
@@ -8,6 +9,7 @@ import {
   readyReplicasIn,
 } from '../../../base/domain/healing.ts';
 import type { ActionFacts } from '../../healing/action.ts';
+import { stateAtRisk } from '../../healing/actions/restart/state.ts';
 import { resolveAndPreview } from '../../healing/gather/preview.ts';
 import type { DryRunResult } from '../../safety/change-facts.ts';
 import type { GuardInput } from '../../safety/guard.ts';
@@ -36,6 +38,8 @@ const OF_POLICY: readonly GuardId[] = ['maintenanceWindow', 'budget'];
 export interface Admission {
   readonly plan: Plan;
   readonly params: unknown;
+  /** It waits for approval because the pod may hold state. The model takes every request to be approved. */
+  readonly risksState: boolean;
   /** Empty: it is admitted. */
   readonly refusals: readonly GuardRefusal[];
 }
@@ -97,7 +101,14 @@ const admit = (
     dryRun: snapshots.seen(dryRunOf(world, plan, facts, states)),
   };
   const ids = world.inventory.isAssumed ? OF_POLICY : EXPLORED;
-  return { plan, params: facts.params, refusals: [...refusals(action, guardInput, ids)] };
+  const risksState =
+    stateAtRisk({ ...input, policyParams: input.params, isQuorumGroup: world.isQuorum }) !== null;
+  return {
+    plan,
+    risksState,
+    params: facts.params,
+    refusals: [...refusals(action, guardInput, ids)],
+  };
 };
 
 /** Names the policy of a problem as an actor. */
@@ -127,10 +138,10 @@ export class Healing {
     if (state.action !== null) return [this.#advance(state, 'goes on')];
     return this.admissionsIn(state)
       .filter((each) => each.refusals.length === 0)
-      .flatMap(({ plan, params }) => {
+      .flatMap(({ plan, params, risksState }) => {
         if (isStopgap(plan.step.action)) return this.#resize(state, plan);
         const order = Object.entries(params as object).find(([name]) => name === 'order');
-        const verb = `passes the guards and starts${order ? ` (${order[1]})` : ''}`;
+        const verb = `passes the guards${risksState ? ', is approved' : ''} and starts${order ? ` (${order[1]})` : ''}`;
         return this.#advance({ ...state, action: { plan, params, phase: 0 } }, verb);
       });
   };

@@ -6,6 +6,7 @@ import { inventoriesOf } from '../../../../src/control/verify/inventory.ts';
 import {
   CIRCUMSTANCES,
   hpa,
+  invariant,
   manifestsOf,
   policy,
   type Raw,
@@ -79,4 +80,18 @@ it.each<[string, readonly Raw[], readonly string[]]>([
   ];
   expect(findings.map(({ level, rule }) => `${level} ${rule}`).toSorted()).toEqual(expected);
   expect(findings.map(({ message }) => message).join()).not.toMatch(/voter|majority/);
+});
+
+it.each([
+  ['RequireApproval', true],
+  ['Allow', false],
+])('explores the restart of a store with `stateful: %s`', (stateful, isApproved) => {
+  const objects = [
+    set(3),
+    policy(set(3), { actions: [{ name: 'restart', restart: { stateful } }] }),
+    invariant(set(3), { minReady: { replicas: 3 }, enforcement: 'Monitor' }),
+  ];
+  const [found] = reportOf(manifestsOf(objects)).findings;
+  expect(found?.rule).toBe('InvariantBroken');
+  expect(JSON.stringify(found?.counterexample).includes('approved')).toBe(isApproved);
 });

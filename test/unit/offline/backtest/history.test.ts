@@ -137,3 +137,13 @@ describe('the past, from more', () => {
     expect([69, 70].map(podsAt)).toEqual([['web-a-11111'], []]);
   });
 });
+
+it.each([
+  [-100, false],
+  [-8_000, true],
+])('a pod of second %i that last became Ready at 500 was Ready before: %s', (created, ready) => {
+  const conditions = [{ type: 'Ready', status: 'True', lastTransitionTime: time(500) }];
+  const listed = { ...pod('web-a-11111', created), status: { phase: 'Running', conditions } };
+  const { at } = pastOf([list(workload(1), replicaSet('a', -9_000, '1'), listed)]);
+  expect(podFacts(at(100, 'Pod')[0])?.ready).toBe(ready);
+});

@@ -1,0 +1,20 @@
+// SPDX-License-Identifier: Apache-2.0
+// Generated from examples/policies/recommended.yaml by `npm run gen`; do not edit.
+
+/** The fields that version 2 of the recommended policy sets, in YAML, each with its comment in the example. */
+export const RECOMMENDED_CHANGES = `
+- path:
+    - actions
+    - back
+    - rollback
+    - startupGrace
+  value: 5m
+  comment: lets new pods exit for that long while the previous ones serve
+- path:
+    - actions
+    - restart
+    - restart
+    - stateful
+  value: RequireApproval
+  comment: asks before it restarts what may hold data
+`;

@@ -1,0 +1,48 @@
+// SPDX-License-Identifier: Apache-2.0
+/** Says what version 2 of the recommended policy would change in an installed one. */
+import { parse } from 'yaml';
+import { chartCommand, isOfChart } from '../../console/views/policy-state.ts';
+import type { KubeObject } from '../../kubernetes/client/resource.ts';
+import { at } from '../../kubernetes/objects/raw-json.ts';
+import type { Check } from './check.ts';
+import { allPolicies, policyFindings } from './policies.ts';
+import { RECOMMENDED_CHANGES } from './recommended-changes.ts';
+
+interface Change {
+  /** Below `spec`. An item of a list goes by its name. */
+  readonly path: readonly string[];
+  readonly value: unknown;
+  readonly comment: string;
+}
+
+const valueAt = (policy: KubeObject, path: Change['path']): unknown =>
+  path.reduce(
+    (value, key) =>
+      Array.isArray(value) ? value.find((each) => at(each, 'name') === key) : at(value, key),
+    at(policy, 'spec'),
+  );
+
+/** In a copy of the example, another value or a removed step is the user's choice. */
+const lacks = (policy: KubeObject, { path, value }: Change): boolean => {
+  const present = valueAt(policy, path);
+  if (present === undefined) return valueAt(policy, path.slice(0, -1)) !== undefined;
+  return isOfChart(policy) && typeof value !== 'object' && present !== value;
+};
+
+const describe = ({ path, value, comment }: Change): string =>
+  `\`${path.slice(-2).join('.')}: ${JSON.stringify(value)}\`${comment && ` (${comment})`}`;
+
+export const recommended: Check = async (patient) => {
+  const changes: readonly Change[] = parse(RECOMMENDED_CHANGES);
+  const messageOf = (policy: KubeObject): string => {
+    const lacking = changes.filter((each) => lacks(policy, each)).map(describe);
+    if (lacking.length === 0) return '';
+    const remedy = isOfChart(policy)
+      ? 'Set the chart value recommendedPolicy.version=2'
+      : 'Copy that from examples/policies/recommended.yaml';
+    return `version 2 of the recommended policy would add ${lacking.join(', ')}. ${remedy}`;
+  };
+  const { policies } = await allPolicies(patient);
+  const own = policies.filter(({ metadata }) => /(?:^|-)recommended$/.test(metadata.name));
+  return policyFindings(own, 'warning', messageOf, (each) => chartCommand(each, 'version=2'));
+};

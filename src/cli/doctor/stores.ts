@@ -1,0 +1,30 @@
+// SPDX-License-Identifier: Apache-2.0
+/** Names the data stores that policies restart without approval, as their statuses do. */
+import { chartCommand, conditionOf, isOfChart } from '../../console/views/policy-state.ts';
+import { STATE_PROTECTED } from '../../control/status/state-protected.ts';
+import type { KubeObject } from '../../kubernetes/client/resource.ts';
+import { at, listAt, textAt } from '../../kubernetes/objects/raw-json.ts';
+import type { Check } from './check.ts';
+import { allPolicies, policyFindings } from './policies.ts';
+
+const commandOf = (policy: KubeObject): string | null => {
+  if (isOfChart(policy)) return chartCommand(policy, 'version=2');
+  const patch = listAt(policy, 'spec', 'actions').flatMap((step, index) =>
+    at(step, 'restart') === undefined || at(step, 'restart', 'stateful') !== undefined
+      ? []
+      : { op: 'add', path: `/spec/actions/${index}/restart/stateful`, value: 'RequireApproval' },
+  );
+  const { namespace, name } = policy.metadata;
+  const object = namespace
+    ? `healingpolicy ${name} -n ${namespace}`
+    : `clusterhealingpolicy ${name}`;
+  return patch.length === 0
+    ? null
+    : `kubectl patch ${object} --type=json -p '${JSON.stringify(patch)}'`;
+};
+
+export const stores: Check = async (patient) => {
+  const { policies } = await allPolicies(patient);
+  const messageOf = (policy: KubeObject) => textAt(conditionOf(policy, STATE_PROTECTED), 'message');
+  return policyFindings(policies, 'warning', messageOf, commandOf);
+};

@@ -1,0 +1,88 @@
+// SPDX-License-Identifier: Apache-2.0
+// What `doctor` says to an installation that has kept its policies and roles through an upgrade.
+import { readFileSync } from 'node:fs';
+import { expect, it } from 'vitest';
+import { parse } from 'yaml';
+import type { Finding } from '../../../src/cli/doctor/check.ts';
+import { healingPolicySpecSchema } from '../../../src/control/registered.ts';
+import type { ApiRequest } from '../../../src/kubernetes/client/transport/transport.ts';
+import { textAt } from '../../../src/kubernetes/objects/raw-json.ts';
+import { type Canned, CannedTransport, type Refusal, say } from './canned-cluster.ts';
+
+const specOf = (version: number) => {
+  const file = `../../../charts/homeostat/files/recommended-policy-v${version}.yaml`;
+  return healingPolicySpecSchema.parse(parse(readFileSync(new URL(file, import.meta.url), 'utf8')));
+};
+const COPY = { name: 'recommended', namespace: 'shop' };
+const OF_CHART = {
+  name: 'ops-recommended',
+  namespace: 'shop',
+  labels: { 'app.kubernetes.io/name': 'homeostat' },
+  annotations: { 'meta.helm.sh/release-name': 'ops', 'meta.helm.sh/release-namespace': 'infra' },
+};
+
+const findings = async (
+  about: string,
+  object: Canned['object'],
+  denied: string[] = [],
+  refusals: Refusal[] = [],
+) => {
+  const canned = new CannedTransport([{ in: 'healingpolicies', object }], refusals);
+  const request = async (sent: ApiRequest) => {
+    const resource = textAt(sent.body, 'spec', 'resourceAttributes', 'resource');
+    const body = { status: { allowed: !denied.includes(resource) } };
+    return resource === '' ? canned.request(sent) : { status: 201, headers: {}, body };
+  };
+  const { out } = await say({ request, close: () => canned.close() }, ['doctor', '-ojson']);
+  return (JSON.parse(out) as Finding[]).filter(({ says }) => says.includes(about));
+};
+
+it('names every field that version 2 of the recommended policy adds to a step', async () => {
+  const [found] = await findings('version 2', { metadata: OF_CHART, spec: specOf(1) });
+  expect(found).toMatchObject({
+    state: 'warning',
+    mend: [expect.stringMatching(/ops .*-n infra .*version=2$/)],
+  });
+  const keysOf = (version: number) =>
+    new Set(JSON.stringify(specOf(version).actions).match(/\w+(?=":)/g));
+  const added = [...keysOf(2)].filter((key) => !keysOf(1).has(key));
+  expect(added).toContain('stateful');
+  for (const key of added) expect(found?.says).toContain(key);
+});
+
+it.each([
+  [1, COPY, specOf(1)],
+  [0, OF_CHART, specOf(2)],
+  [0, { ...COPY, name: 'own' }, specOf(1)],
+  [0, COPY, { ...specOf(2), actions: [{ name: 'restart', restart: { stateful: 'Allow' } }] }],
+])('has %i findings about version 2 for %j', async (count, metadata, spec) => {
+  expect(await findings('version 2', { metadata, spec })).toHaveLength(count);
+});
+
+it('names the stores that a policy restarts, with a patch for its step', async () => {
+  const conditions = [{ type: 'StateProtected', status: 'False', message: 'StatefulSet db' }];
+  expect(
+    await findings('StatefulSet db', { metadata: COPY, spec: specOf(1), status: { conditions } }),
+  ).toMatchObject([
+    { state: 'warning', mend: [expect.stringContaining('/spec/actions/1/restart/stateful')] },
+  ]);
+});
+
+it.each([
+  ['warning', ['endpoints', 'ocirepositories'], 'etcd', 404],
+  ['warning', ['jobs'], 'patroni', 200],
+  ['problem', ['endpoints'], 'patroni', 404],
+  ['problem', ['ocirepositories'], 'etcd', 200],
+  ['problem', ['ocirepositories'], 'etcd', 503],
+  ['problem', ['endpoints', 'incidents'], 'etcd', 404],
+])(
+  'reports a %s without %j, with %s, if the API of Flux answers %i',
+  async (state, denied, system, code) => {
+    const policy = { metadata: COPY, spec: { targets: [{ quorum: { system } }] } };
+    const refusals =
+      code === 200 ? [] : [{ path: /^\/apis\/source\.toolkit/, code, message: 'no' }];
+    expect(await findings('the operator may not', policy, denied, refusals)).toMatchObject([
+      { state },
+    ]);
+  },
+);
