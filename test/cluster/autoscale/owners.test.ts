@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { parseAllDocuments } from 'yaml';
 import type { ReplicaHold } from '../../../src/api/replica-hold.ts';
-import { FLOOR, HELD } from '../../../src/base/domain/marks.ts';
+import { DOWNSCALER_SAVED, FLOOR, HELD } from '../../../src/base/domain/marks.ts';
 import { CHART, mustHelm, NAMESPACE, template } from '../../chart/helm.ts';
 import { ROOT, textOf } from '../../docs/markdown.ts';
 import { PATIENCE_MS } from '../../patience.ts';
@@ -33,7 +33,7 @@ const GIT: Readonly<Record<string, readonly string[]>> = {
   'git-hpa.yaml': ['--field-manager=argocd-controller'],
   'git-keda.yaml': ['--field-manager=kustomize-controller', '--server-side'],
 };
-const DEPLOYMENTS = ['web', 'checkout', 'search', 'catalog', 'cart', 'orders'];
+const DEPLOYMENTS = ['web', 'checkout', 'search', 'catalog', 'cart', 'orders', 'nightly'];
 const ORDERS = { namespace: SHOP, name: 'orders' };
 const APIS = {
   deployments: 'apps/v1',
@@ -189,7 +189,8 @@ beforeAll(async () => {
   }
   await apply(cluster, await Promise.all(['checkout', 'catalog'].map(kedasHpa)));
   await helmUpgrade(cluster, { ...ORDERS, minReplicas: 2 });
-  await apply(cluster, [sixReplicasPolicy(SHOP, ORDERS.name)]);
+  await helmUpgrade(cluster, { namespace: SHOP, name: 'nightly', minReplicas: 3 });
+  await apply(cluster, [sixReplicasPolicy(SHOP, ORDERS.name), sixReplicasPolicy(SHOP, 'nightly')]);
   account = await cluster.kubeconfigFor({
     serviceAccount: { namespace: NAMESPACE, name: OPERATOR },
   });
@@ -288,6 +289,49 @@ describe('an example for each owner of replicas', () => {
     await soon(() => replicasOf('search')).toBeGreaterThan(PODS);
   });
 
+  it.each(['kube-green', 'downscaler'])(
+    'keeps the minimum through a downtime of %s',
+    async (tool) => {
+      const hpa = () => read('horizontalpodautoscalers', 'nightly');
+      const write = (minReplicas: number, saved: string | null) => {
+        const body = {
+          metadata: { annotations: { [DOWNSCALER_SAVED]: saved } },
+          spec: { minReplicas },
+        };
+        return kubectl(
+          'patch',
+          'hpa',
+          'nightly',
+          '-n',
+          SHOP,
+          `--field-manager=${tool}`,
+          '-p',
+          JSON.stringify(body),
+        );
+      };
+      const holding = { phase: 'Holding', held: { before: 3, value: 6 } };
+      await soon(() => statusOf('nightly')).toMatchObject(holding);
+      if (tool === 'downscaler') await write(1, '6');
+      else {
+        const live = await hpa();
+        const metadata = { ...live.metadata, managedFields: undefined, resourceVersion: undefined };
+        const input = JSON.stringify({ ...live, metadata, spec: { ...live.spec, minReplicas: 1 } });
+        const args = [
+          'apply',
+          '--server-side',
+          '--force-conflicts',
+          `--field-manager=${tool}`,
+          '-f-',
+        ];
+        expect(await cluster.kubectl(args, { input })).toMatchObject({ code: 0 });
+      }
+      await soon(() => statusOf('nightly')).toMatchObject({ reason: 'Paused' });
+      await soon(async () => marksOf(await hpa())).toEqual([]);
+      await write(Number((await hpa()).metadata.annotations?.[DOWNSCALER_SAVED] ?? 6), null);
+      await soon(() => statusOf('nightly')).toMatchObject(holding);
+    },
+  );
+
   it('leaves the minimum to a person who edits it', async () => {
     await kubectl('patch', 'hpa', 'web', '-n', SHOP, '-p', '{"spec":{"minReplicas":3}}');
     await soon(() => statusOf('web')).toMatchObject({ reason: 'Overruled' });
@@ -327,6 +371,7 @@ describe('an example for each owner of replicas', () => {
       .map(({ resource, name = '', subresource = '' }) => join(resource, name, subresource));
     expect([...new Set(written)].toSorted()).toEqual([
       'deployments/search/scale',
+      'horizontalpodautoscalers/nightly',
       'horizontalpodautoscalers/orders',
       'horizontalpodautoscalers/web',
       'rollouts/payments/scale',

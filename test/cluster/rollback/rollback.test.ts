@@ -229,10 +229,19 @@ it.concurrent.each(['deployment/web', 'statefulset/queue'])(
   },
 );
 
-it.concurrent('takes back a release whose init container keeps failing', async () => {
+it.concurrent('takes back a release whose init container keeps failing, once its Job has stopped', async () => {
   const object = 'deployment/migrating';
   const before = await field(object, '.spec.template');
   const migrate = { name: 'migrate', image: 'migrate' };
+  const template = { spec: { ...NOWHERE, restartPolicy: 'Never', containers: [migrate] } };
+  await apply(cluster, [
+    {
+      apiVersion: 'batch/v1',
+      kind: 'Job',
+      metadata: { name: 'schema', namespace: SHOP },
+      spec: { template },
+    },
+  ]);
   await patch(object, { spec: { template: { spec: { ...NOWHERE, initContainers: [migrate] } } } });
   const pod = await cluster.waitFor('its first pod exists', async () => {
     const pending = ['-l=app=migrating', '--field-selector=status.phase=Pending', '-o=name'];
@@ -249,6 +258,10 @@ it.concurrent('takes back a release whose init container keeps failing', async (
     lastState: { terminated: { exitCode: 1, reason: 'Error', finishedAt } },
   };
   await patch(pod, { status: { initContainerStatuses: [failing] } }, '--subresource=status');
+  expect((await incidentOf('migrating', 'NotCorroborated')).status?.message).toContain(
+    'Job schema',
+  );
+  await patch('job/schema', { spec: { suspend: true } });
   const { status } = await incidentOf('migrating', 'Effective');
   expect(JSON.stringify(status)).toMatch(
     /container migrate of migrating-\S+ has terminated 4 times/,
