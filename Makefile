@@ -5,12 +5,13 @@ export PATH := $(CURDIR)/node_modules/.bin:$(PATH)
 
 COMMA := ,
 INSTALLED := node_modules/.package-lock.json
+RUN_TESTS := node tools/node24.cjs && exec node test/runner/main.ts
 
 .PHONY: help
 help: ## Print the targets
 	@printf 'Homeostat: a Kubernetes operator that keeps a cluster inside its invariants.\n\n'
 	@grep -hE '^[a-z-]+:.*## ' $(MAKEFILE_LIST) | sort | awk -F':.*## ' '{ printf "  make %-14s %s\n", $$1, $$2 }'
-	@printf '\nStart with `make demo` (the product at work) or `make test` (what a pull request must pass).\n'
+	@printf '\nStart with `make demo` (the product at work) or `make test`. A pull request must also pass `make test-live`.\n'
 
 $(INSTALLED): package.json package-lock.json
 	@command -v npm >/dev/null || { echo 'npm is missing: install Node.js 20 or later with npm (the project brings its own Node 24)'; exit 1; }
@@ -45,12 +46,20 @@ check: $(INSTALLED) ## Types, lint, import directions, unused code, generated fi
 	@npm run -s check
 
 .PHONY: test
-test: $(INSTALLED) ## The checks, and the tests in their short form; leaves out every *.long.test.ts
-	@node tools/node24.cjs && exec node test/run-short.ts
+test: $(INSTALLED) ## The checks, and all short tests that need only Node
+	@$(RUN_TESTS) test
+
+.PHONY: test-live
+test-live: $(INSTALLED) ## The short tests with Kubernetes and other real programs, which it installs
+	@$(RUN_TESTS) test-live
+
+.PHONY: quick
+quick: $(INSTALLED) ## Check and test what differs from the last commit, in about a minute (DIR=folder: that folder)
+	@$(RUN_TESTS) quick "$$DIR"
 
 .PHONY: test-long
 test-long: known-part $(INSTALLED) ## All tests at full length, for hours (PART=name: one part, within 30 minutes)
-	@node tools/node24.cjs && exec node test/run-long.ts $${PART:-$(PARTS)}
+	@$(RUN_TESTS) test-long $${PART:-$(PARTS)}
 
 # Read without Node, so that a fresh clone refuses a misspelled part before the packages are installed.
 PARTS = $(shell sed -nE "s/^  '?([a-z0-9-]+)'?: \{.*/\1/p" test/long-parts.ts)
@@ -71,7 +80,7 @@ soak: $(INSTALLED) ## Simulate 200 half hours and 12 days on new seeds (FROM=see
 	  exit $$status
 
 .PHONY: test-fast
-test-fast: $(INSTALLED) ## Unit and contract tests: no cluster, minutes
+test-fast: $(INSTALLED) ## The tests of `make test`, without the checks
 	@npm test
 
 .PHONY: gen

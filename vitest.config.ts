@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 import { join } from 'node:path';
 import { defineConfig } from 'vitest/config';
-import { CountReporter } from './test/count-reporter.ts';
-import { BACKGROUND, LANE } from './test/lanes.ts';
 import { IS_LONG, ofLength } from './test/length.ts';
-import { LongestFirst } from './test/longest-first.ts';
+import { CountReporter } from './test/runner/count-reporter.ts';
+import { LongestFirst } from './test/runner/longest-first.ts';
+import { ProgressReporter } from './test/runner/progress-reporter.ts';
 
 /** Deadlines are generous: the machines that run this are slow and shared. */
 const MINUTE = 60_000;
@@ -21,14 +21,9 @@ const LOADED_BY_NODE = /(?<!\.test)\.ts$/;
 /** A long file also runs when the command line names it; then in its short form, if it has one. */
 const WITH_LONG_FILES = IS_LONG || process.argv.some((argument) => argument.includes('.long'));
 
-/** A test in the background may get hardly any CPU until the foreground has ended. */
-const timeoutOf = (minutes: number): number => (LANE === 'background' ? 45 : minutes) * MINUTE;
-
 interface Kind {
   readonly name: string;
   readonly minutes: number;
-  readonly group: number;
-  readonly workers: number;
   /** False: files of a worker share its modules, which are then loaded once, and its control plane. */
   readonly isolate?: boolean;
   /** True: Vite loads all modules, so that `vi.mock` works. */
@@ -39,7 +34,7 @@ interface Kind {
 const ALONE: Readonly<Record<string, readonly string[]>> = {
   'scenario-alone': [
     // It counts every lost request of programs that live for minutes.
-    'test/scenario/replacement.test.ts',
+    ...(IS_LONG ? ['test/scenario/replacement.test.ts'] : []),
     // It counts notices, and one that is answered too late, or whose sender is killed, comes twice.
     'test/scenario/partition-clients.long.test.ts',
     // A deadlock must be healed within two minutes, the start of a JVM included.
@@ -51,50 +46,45 @@ const ALONE: Readonly<Record<string, readonly string[]>> = {
   'cluster-alone': IS_LONG ? ['test/cluster/kill-sweep/kill-sweep.test.ts'] : [],
 };
 
-/**
- * The kinds of test. Groups run one after the other; the kinds of a group share its workers, so each names
- * the same number. Many files wait for programs of their own: three of them keep two cores at work, and with
- * more a leader may lose its Lease because it has no processor.
- */
-const kinds: readonly Kind[] = [
-  { name: 'unit', minutes: ofLength(6, 20), group: 0, workers: 3, isolate: false },
-  { name: 'contract', minutes: ofLength(6, 20), group: 0, workers: 3, isolate: false },
-  { name: 'docs', minutes: ofLength(10, 20), group: 1, workers: 3 },
-  { name: 'collector', minutes: 10, group: 1, workers: 3, mocksModules: true },
-  { name: 'browser', minutes: 10, group: 1, workers: 3 },
-  { name: 'chart', minutes: 20, group: 1, workers: 3 },
-  { name: 'rig', minutes: 15, group: 1, workers: 3 },
-  { name: 'cluster', minutes: 25, group: 1, workers: 3, isolate: false },
-  { name: 'scenario', minutes: 20, group: 1, workers: 3 },
-  // The short form is one file that mostly waits, so it runs beside the tests that need no cluster.
-  { name: 'scenario-alone', minutes: 20, group: ofLength(0, 2), workers: ofLength(3, 1) },
-  { name: 'cluster-alone', minutes: 25, group: 3, workers: 1 },
-];
+/** Many files wait for programs: three keep two cores busy, and with more a leader may lose its Lease for lack of CPU. */
+const WORKERS = 3;
 
-const filesOf = (kind: string): readonly string[] =>
-  LANE === 'background'
-    ? BACKGROUND.filter((glob) => glob.startsWith(`test/${kind}/`))
-    : (ALONE[kind] ?? [`test/${kind}/**/*.test.ts`]);
+const kinds: readonly Kind[] = [
+  { name: 'unit', minutes: ofLength(6, 20), isolate: false },
+  { name: 'contract', minutes: ofLength(6, 20), isolate: false },
+  { name: 'docs', minutes: ofLength(10, 20) },
+  { name: 'collector', minutes: 10, mocksModules: true },
+  { name: 'browser', minutes: 10 },
+  { name: 'chart', minutes: 20 },
+  { name: 'rig', minutes: 15 },
+  { name: 'cluster', minutes: 25, isolate: false },
+  { name: 'scenario', minutes: 20 },
+  { name: 'scenario-alone', minutes: 20 },
+  { name: 'cluster-alone', minutes: 25 },
+];
 
 export default defineConfig({
   test: {
-    reporters: ['default', new CountReporter()],
+    // Long tests print measurements, which the minimal reporter would hide.
+    reporters: [
+      ...(WITH_LONG_FILES ? ['default'] : ['minimal', new ProgressReporter()]),
+      new CountReporter(),
+    ],
+    globalSetup: ['test/runner/global-setup.ts'],
     sequence: { sequencer: LongestFirst },
-    projects: kinds.map(({ name, minutes, group, workers, isolate = true, mocksModules }) => ({
+    projects: kinds.map(({ name, minutes, isolate = true, mocksModules }) => ({
       // Projects that share a Vite server also share its decision to leave a module to Node. A plugin prevents sharing.
       plugins: mocksModules ? [{ name: 'own-server' }] : [],
       test: {
         name,
-        include: [...filesOf(name)],
+        include: [...(ALONE[name] ?? [`test/${name}/**/*.test.ts`])],
         exclude: [
           ...(WITH_LONG_FILES ? [] : ['**/*.long.test.ts']),
           ...(name in ALONE ? [] : Object.values(ALONE).flat()),
-          ...(LANE === 'foreground' ? BACKGROUND : []),
         ],
-        globalSetup: ['test/require-node-24.ts'],
-        testTimeout: timeoutOf(minutes),
-        hookTimeout: timeoutOf(minutes),
-        maxWorkers: workers,
+        testTimeout: minutes * MINUTE,
+        hookTimeout: minutes * MINUTE,
+        maxWorkers: name in ALONE ? 1 : WORKERS,
         pool: 'forks',
         isolate,
         server: { deps: { external: mocksModules ? [] : [LOADED_BY_NODE] } },
@@ -102,7 +92,7 @@ export default defineConfig({
         setupFiles: isolate ? [] : ['test/seeded-properties.ts'],
         // Programs in Go live for seconds here, and would spend a tenth of them on their garbage.
         env: { NODE_COMPILE_CACHE, GOGC: '300' },
-        sequence: { groupOrder: group },
+        sequence: { groupOrder: name in ALONE ? 1 : 0 },
       },
     })),
   },

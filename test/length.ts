@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// `make test` leaves out every `*.long.test.ts`. Other files choose their length here: in `make test-long` they have
+// Only `make test-long` runs a `*.long.test.ts`. Other files choose their length here: in `make test-long` they have
 // more seeds, rounds or time, and some have whole cases more. CONTRIBUTING.md lists what only the long tests cover.
 // How long a test waits for a condition is no length: see patience.ts.
 

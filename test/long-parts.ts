@@ -41,7 +41,7 @@ export const PARTS: Readonly<Record<string, Part>> = {
   rest: { files: /./, tools: 'cluster' },
 };
 
-const partOf = (file: string): string | undefined =>
+export const partOf = (file: string): string | undefined =>
   Object.entries(PARTS).find(([, { files }]) => files.test(file.slice('test/'.length)))?.[0];
 
 export const filesOf = (part: string): readonly string[] =>

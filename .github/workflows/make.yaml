@@ -12,7 +12,7 @@ on:
         type: string
         default: ""
       tools:
-        description: "The programs to restore or build first: `short` for `make test`, `long` for `make test-long`, or none"
+        description: "The programs to restore or build first: `short` for `make test-live`, `long` for `make test-long`, or none"
         type: string
         default: ""
 
@@ -30,9 +30,16 @@ jobs:
     container:
       image: node:24-bookworm
       options: --privileged --cgroupns=host --init --shm-size=1g
-      volumes: [/tmp, "/lib/modules:/lib/modules:ro"]
-    # Most of it is for `make tools` without a cache.
-    timeout-minutes: 180
+      volumes:
+        - /tmp
+        - /lib/modules:/lib/modules:ro
+        # The largest SDKs of the runner's image, for the step that frees disk space.
+        - /usr/local/lib/android:/unused-sdks/android
+        - /usr/local/.ghcup:/unused-sdks/haskell
+        - /usr/share/dotnet:/unused-sdks/dotnet
+        - /usr/share/swift:/unused-sdks/swift
+    # The tests' 120 minutes, and `make tools` without a cache.
+    timeout-minutes: 300
     permissions:
       contents: read
     env:
@@ -44,6 +51,10 @@ jobs:
       GIT_CONFIG_KEY_0: safe.directory
       GIT_CONFIG_VALUE_0: "*"
     steps:
+      # GitHub promises 14 GB. A self-hosted runner outlives the job, and keeps its SDKs.
+      - if: inputs.tools != '' && runner.environment == 'github-hosted'
+        name: Free disk space
+        run: find /unused-sdks -mindepth 2 -delete && df -h .
       - uses: actions/checkout@de0fac2e4500dabe0009e67214ff5f5447ce83dd # v6.0.2
         with:
           persist-credentials: false
@@ -71,6 +82,7 @@ jobs:
           restore-keys: tools-${{ inputs.tools }}-${{ env.GO_VERSION }}-
       - if: inputs.tools != ''
         env:
+          HOMEOSTAT_CLEAR_GO_CACHES: "1"
           LONG: ${{ inputs.tools == 'long' && '1' || '' }}
         run: make tools 2>&1 | tee tools.log
       # Before the tests, so that a failed test does not lose the builds.
@@ -81,7 +93,7 @@ jobs:
           key: ${{ steps.cache.outputs.cache-primary-key }}
       - if: inputs.target != 'tools'
         name: make ${{ inputs.target }} ${{ inputs.part }}
-        timeout-minutes: 60
+        timeout-minutes: 120
         env:
           TARGET: ${{ inputs.target }}
           PART: ${{ inputs.part }}

@@ -13,11 +13,16 @@ permissions:
 concurrency: nightly-${{ github.ref }}
 
 jobs:
-  # The long tests have the newest Kubernetes; this has the packaged one, and the static checks.
   test:
     uses: ./.github/workflows/make.yaml
     with:
       target: test
+
+  # The long tests have the newest Kubernetes; this has the packaged one.
+  test-live:
+    uses: ./.github/workflows/make.yaml
+    with:
+      target: test-live
       tools: short
 
   soak:

@@ -17,4 +17,9 @@ jobs:
     uses: ./.github/workflows/make.yaml
     with:
       target: test
+
+  test-live:
+    uses: ./.github/workflows/make.yaml
+    with:
+      target: test-live
       tools: short

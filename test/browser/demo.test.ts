@@ -5,8 +5,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { Browser } from 'playwright-core';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { bundlePlugin } from '../../tools/package/plugin.ts';
 import { accessibilityViolations, openTab, startBrowser, tabTo } from '../rig/browser.ts';
+import { installPlugin } from '../rig/operator/bundle-operator.ts';
 import { startDemoConsole } from './demo-console.ts';
 
 let folder: string;
@@ -16,7 +16,7 @@ let demo: Awaited<ReturnType<typeof startDemoConsole>>;
 beforeAll(async () => {
   folder = await mkdtemp(join(tmpdir(), 'homeostat-page-'));
   const script = join(folder, 'plugin.cjs');
-  await bundlePlugin(script);
+  await installPlugin(script);
   demo = await startDemoConsole(
     ['rollout', '--trace-url', 'https://traces.example/{traceId}'],
     script,

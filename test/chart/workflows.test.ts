@@ -51,6 +51,17 @@ describe('the workflows', () => {
     for (const job of jobs) if (job.with) expect(targets).toContain(job.with.target);
   });
 
+  it.each(['test', 'nightly'])(
+    'run both short suites in %s, the first without programs',
+    (name) => {
+      expect(
+        Object.values(workflowOf(`${FOLDER}/${name}.yaml`).jobs).map((job) => job.with),
+      ).toEqual(
+        expect.arrayContaining([{ target: 'test' }, { target: 'test-live', tools: 'short' }]),
+      );
+    },
+  );
+
   it('build and publish a release only after the nightly tests', () => {
     const { tests, ...others } = workflowOf(`${FOLDER}/release.yaml`).jobs;
     expect(tests?.uses).toBe(`./${FOLDER}/nightly.yaml`);

@@ -86,7 +86,7 @@ describe('README.md', () => {
     const commands = codeBlocks(textOf('README.md')).flatMap(({ body }) => body.split('\n'));
     expect(commands.some((line) => /^make demo\b/.test(line))).toBe(true);
     expect(commands.some((line) => /^make test\b/.test(line))).toBe(true);
-    expect(textOf('.ci/run')).toMatch(/^exec make test$/m);
+    expect(textOf('.ci/run')).toMatch(/^exec make test test-live$/m);
   });
 });
 

@@ -9,10 +9,10 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { EventMemory } from '../../../src/kubernetes/cache/event-memory.ts';
 import { listAt } from '../../../src/kubernetes/objects/raw-json.ts';
 import { serveHistory } from '../../../src/operator/serve/history.ts';
-import { bundlePlugin } from '../../../tools/package/plugin.ts';
 import { codeBlocks, ROOT, textOf } from '../../docs/markdown.ts';
 import { healingAction } from '../../fixtures/api/records.ts';
 import type { ControlPlane } from '../../rig/control-plane/control-plane.ts';
+import { installPlugin } from '../../rig/operator/bundle-operator.ts';
 import { apply, fastPolicy, namespaceObject, webDeployment } from '../../rig/operator/objects.ts';
 import { ensureBinaries } from '../../rig/toolchain/ensure-binaries.ts';
 import { type CommandResult, runCommand } from '../../rig/toolchain/run-command.ts';
@@ -61,7 +61,7 @@ beforeAll(async () => {
   cluster = await sharedControlPlane();
   const { kubectl } = await ensureBinaries(['kubectl']);
   const bin = join(cluster.dir, 'cli-bin');
-  await bundlePlugin(join(bin, 'kubectl-homeostat'));
+  await installPlugin(join(bin, 'kubectl-homeostat'));
   environment = {
     PATH: [bin, ...[kubectl, process.execPath].map(dirname), process.env['PATH']].join(':'),
     KUBECONFIG: cluster.kubeconfigPath,

@@ -18,7 +18,6 @@ import {
   admissionSpecs,
 } from '../../../src/control/change/approval/admission-policy.ts';
 import { at, listAt, textAt } from '../../../src/kubernetes/objects/raw-json.ts';
-import { bundlePlugin } from '../../../tools/package/plugin.ts';
 import {
   accessibilityViolations,
   openTab,
@@ -32,6 +31,7 @@ import type { ControlPlane } from '../../rig/control-plane/control-plane.ts';
 import { type MetricsApi, registerMetricsApi } from '../../rig/control-plane/metrics-api.ts';
 import { LEAK } from '../../rig/leaky-shop/leak.ts';
 import { asking } from '../../rig/operator/asking.ts';
+import { installPlugin } from '../../rig/operator/bundle-operator.ts';
 import { type MemoryModel, modelMemory } from '../../rig/operator/modelled-memory.ts';
 import {
   apply,
@@ -153,7 +153,7 @@ beforeAll(async () => {
       watchdog: cluster.watchdog,
     }),
     startBrowser(),
-    bundlePlugin(join(cluster.dir, 'console-bin/kubectl-homeostat')),
+    installPlugin(join(cluster.dir, 'console-bin/kubectl-homeostat')),
     podsReady(cluster, [SHOP], 3),
   ]);
   [leaking] = (await podsOf(cluster, SHOP)) as [SeenPod];

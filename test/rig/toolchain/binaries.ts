@@ -253,7 +253,7 @@ export type GoBinaryName = keyof typeof recipes;
 /** Lists how each binary is built, in the order in which a cold build is quickest. */
 export const binaries: Readonly<Record<GoBinaryName, BinaryRecipe>> = recipes;
 
-/** Lists the programs that only benchmarks run; `make test` does not build them. */
+/** Lists the programs that only benchmarks run; `make test-live` does not build them. */
 export const benchmarkBinaries: readonly GoBinaryName[] = [
   'otelcol-optimized',
   'otlp-bench',

@@ -8,6 +8,7 @@ import { cacheFolder, findCached, modulesFolder } from './cache.ts';
 import { requireCompilerPackages } from './debian.ts';
 import { findGo } from './go-compiler.ts';
 import { reportWaiting, withTicks } from './progress.ts';
+import { runOrThrow } from './run-command.ts';
 import type { FetchOptions } from './source.ts';
 
 const goVersionOf = async (name: GoBinaryName, wanted: string = name): Promise<string> =>
@@ -57,7 +58,18 @@ export const buildMissing = async (
   const lock = join(cacheFolder(), 'toolchain.lock');
   await withLock(lock, { signal, onWait: reportWaiting(onProgress) }, async () => {
     await removeAbandonedBuilds(cacheFolder());
-    for (const batch of batchesOf(await findMissing())) await build(batch, options);
+    for (const [module, ofModule] of Map.groupBy(
+      await findMissing(),
+      (name) => binaries[name].module,
+    )) {
+      for (const batch of batchesOf(ofModule)) await build(batch, options);
+      // Each module leaves gigabytes there. Only on request: the caches are the user's, and speed up the next build.
+      if (process.env['HOMEOSTAT_CLEAR_GO_CACHES'] === '1')
+        await runOrThrow('go', ['clean', '-cache', '-modcache'], {
+          cwd: join(modulesFolder, module),
+          signal,
+        });
+    }
   });
   await findMissing();
   return found;

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Command line of the toolchain. `make test` runs `ensure` first, so that no compiler takes the
+// Command line of the toolchain. `make test-live` runs `ensure` first, so that no compiler takes the
 // processors from tests that depend on timing.
 import { nodeBinaries } from '../real-node/node-components.ts';
 import { canRunRealNode, isSkipForbidden } from '../real-node/requirements.ts';

@@ -17,7 +17,7 @@ export const binaryNames = Object.keys({
   ...packagesOf(releasesOf({}, {})),
 }) as readonly BinaryName[];
 
-/** Lists the programs that only `make test-long` runs; `make test` neither builds nor installs them. */
+/** Lists the programs that only `make test-long` runs; `make test-live` neither builds nor installs them. */
 export const gitopsBinaries: readonly BinaryName[] = [
   ...(['source-controller', 'kustomize-controller', 'helm-controller'] as const),
   ...(['argo-cd', 'redis-server', 'valkey-server', 'keda', 'gitea'] as const),

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import { chmod, mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { chmod, mkdir, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
@@ -77,6 +77,21 @@ describe('ensureBinaries', () => {
     await expect(ensureBinaries(['etcd'])).rejects.toThrow(/`KUBEBUILDER_ASSETS` must be a folder/);
   });
 
+  it("clears Go's caches after each module, on request", async () => {
+    vi.stubEnv('HOMEOSTAT_CLEAR_GO_CACHES', '1');
+    const calls = join(folder, 'calls');
+    await putProgram(
+      join(folder, 'bin', 'go'),
+      `[ "$1" = env ] && echo go1.26.9 && exit 0
+       printf '%s ' "$1" >> ${calls}
+       [ "$1" = build ] || exit 0
+       while [ "$1" != -o ]; do shift; done
+       for name in kwok promql telemetrygen; do echo > "$2/$name"; done; /bin/chmod 755 "$2"/*`,
+    );
+    await ensureBinaries(['kwok', 'telemetrygen', 'promql']);
+    expect(await readFile(calls, 'utf8')).toBe('list build clean list build clean ');
+  });
+
   it('builds with the pinned flags, moves the result into the cache and builds it once', async () => {
     const calls = join(folder, 'calls');
     await putProgram(
@@ -92,7 +107,6 @@ describe('ensureBinaries', () => {
     const first = await ensureBinaries(['kwok'], { onProgress });
     expect(first.kwok).toBe(join(await entryFolder('kwok'), 'go1.26.9', 'kwok'));
     expect(await ensureBinaries(['kwok'])).toEqual(first);
-    const { readFile } = await import('node:fs/promises');
     const lines = (await readFile(calls, 'utf8')).trim().split('\n');
     expect(lines).toHaveLength(1);
     expect(lines[0]).toMatch(/^CGO_ENABLED=0 build -v -trimpath .*sigs\.k8s\.io\/kwok\/cmd\/kwok$/);

@@ -1,25 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 import { describe, expect, it } from 'vitest';
-import { messageOf, slowestOf, summaryOf, totalOf } from '../count-reporter.ts';
+import { messageOf, slowestOf, summaryOf } from '../../runner/count-reporter.ts';
 
 describe('the end of a test run', () => {
-  it('adds up several commands, also one that fails without a failed test', () => {
-    expect(
-      totalOf([
-        { name: 'check', hasPassed: false, summary: [] },
-        { name: 'a', hasPassed: true, summary: ['slow', '5 passed, 0 failed, 2 skipped'] },
-        { name: 'b', hasPassed: false, summary: ['b.test.ts: 3 failed', '7 passed, 3 failed', ''] },
-      ]),
-    ).toEqual([
-      'slow',
-      'b.test.ts: 3 failed',
-      '',
-      'Failed: check',
-      'Failed: b',
-      '12 passed, 4 failed, 2 skipped',
-    ]);
-  });
-
   it('says nothing of a run in which nothing failed', () => {
     expect(summaryOf([])).toEqual([]);
   });

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 import type { Reporter, TestCase, TestModule } from 'vitest/node';
+import { type FileTime, recordDurations } from './durations.ts';
 
 /** One failed test, or a file that could not be run. */
 export interface Failure {
@@ -7,15 +8,6 @@ export interface Failure {
   readonly file: string;
   readonly message: string;
 }
-
-/** How long a test file took, its imports and its set-up included. */
-export interface FileTime {
-  readonly file: string;
-  readonly milliseconds: number;
-}
-
-/** The first line of the summary of a run. */
-export const SLOWEST_HEADING = 'The slowest files:';
 
 const MAX_SLOWEST = 10;
 const MAX_REASONS = 2;
@@ -57,32 +49,6 @@ export const slowestOf = (times: readonly FileTime[]): readonly string[] =>
 
 const countLine = (passed: number, failed: number, skipped: number): string =>
   `${passed} passed, ${failed} failed${skipped > 0 ? `, ${skipped} skipped` : ''}`;
-
-const COUNT_LINE = /^(\d+) passed, (\d+) failed(?:, (\d+) skipped)?$/;
-
-/** One command of `make test`. */
-export interface StepResult {
-  readonly name: string;
-  readonly hasPassed: boolean;
-  /** The lines of its summary, if it ran tests. */
-  readonly summary: readonly string[];
-}
-
-/** Joins the summaries of several commands. One that fails without a failed test counts as one failure. */
-export const totalOf = (steps: readonly StepResult[]): readonly string[] => {
-  const counts = steps.map(({ hasPassed, summary }) => {
-    const found = COUNT_LINE.exec(summary.findLast((line) => COUNT_LINE.test(line)) ?? '');
-    const at = (group: number): number => Number(found?.[group] ?? 0);
-    return { passed: at(1), failed: Math.max(at(2), hasPassed ? 0 : 1), skipped: at(3) };
-  });
-  const sum = (key: keyof (typeof counts)[number]): number =>
-    counts.reduce((total, each) => total + each[key], 0);
-  return [
-    ...steps.flatMap(({ summary }) => summary.filter((line) => !COUNT_LINE.test(line))),
-    ...steps.filter(({ hasPassed }) => !hasPassed).map(({ name }) => `Failed: ${name}`),
-    countLine(sum('passed'), sum('failed'), sum('skipped')),
-  ];
-};
 
 /** An error, as much as is told of it here. */
 export interface Reason {
@@ -148,7 +114,9 @@ export class CountReporter implements Reporter {
       ...unhandled.map(({ message }) => ({ file: 'outside of any test', message })),
       ...modules.flatMap(failuresOf),
     ];
-    const slowest = [SLOWEST_HEADING, ...slowestOf(modules.map(timeOf)), ''];
+    const times = modules.map(timeOf);
+    if (process.env['HOMEOSTAT_RECORD_DURATIONS'] === '1') recordDurations(times);
+    const slowest = ['The slowest files:', ...slowestOf(times), ''];
     const summary = [...slowest, ...summaryOf(failures)].map((line) => `${line}\n`);
     const counts = countLine(count('passed'), failures.length, count('skipped'));
     process.stdout.write(`\n${summary.join('')}${counts}\n`);
