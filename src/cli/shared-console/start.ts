@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Puts the shared console together. It starts without the identity provider, the API server and the operator. */
-import { readFile } from 'node:fs/promises';
+
+import { readCredential } from '../../base/credential-file.ts';
 import type { Clock } from '../../base/domain/clock.ts';
 import type { Log } from '../../base/instrumentation/log.ts';
 import { VERSION } from '../../base/version.ts';
@@ -45,7 +46,7 @@ const endpointOf = (settings: Settings, environment: Environment): Promise<Endpo
 const readFiles = async (settings: Settings) => {
   const read = async <T>(flag: string, path: string | undefined, parse: (text: string) => T) => {
     try {
-      return parse(path === undefined ? '' : await readFile(path, 'utf8'));
+      return parse(path === undefined ? '' : await readCredential(path));
     } catch (error) {
       throw new Failure(EXIT.usage, `cannot use --${flag} ${path}: ${(error as Error).message}`);
     }

@@ -4,8 +4,8 @@
  * since the console may not read which one owns a namespace.
  */
 
-import { readFile } from 'node:fs/promises';
 import { z } from 'zod';
+import { readCredential } from '../../base/credential-file.ts';
 import { systemClock } from '../../base/instrumentation/system-clock.ts';
 import type { Missing } from '../../console/model/parts.ts';
 import { ApiError } from '../../kubernetes/client/api-error.ts';
@@ -119,7 +119,7 @@ export class NamespaceRoutes {
    */
   constructor({ urls, caFile }: { readonly urls: readonly string[]; readonly caFile: string }) {
     const loadCredentials = async (): Promise<Credentials> => ({
-      tls: caFile === '' ? {} : { ca: await readFile(caFile) },
+      tls: caFile === '' ? {} : { ca: Buffer.from(await readCredential(caFile)) },
       headers: {},
     });
     this.#shards = urls.map((url) => ({

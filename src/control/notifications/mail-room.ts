@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 import type { LookupAddress } from 'node:dns';
 import { readFile } from 'node:fs/promises';
+import { decodeText } from '../../base/domain/decode-text.ts';
 import { redact, secretsOfHeader } from '../../base/domain/redact.ts';
 import type { NotificationFormat, Post, PostReply } from './notification.ts';
 import { NO_RECEIVERS, parseReceivers, type Receivers } from './receivers.ts';
@@ -151,7 +152,7 @@ export const createNotifier = (
     },
     receivers: async () => {
       try {
-        const next = await readFile(path, 'utf8');
+        const next = decodeText(await readFile(path));
         if (next !== text) now = parseReceivers(next, kinds);
         text = next;
         fault = '';

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Requests to Prometheus or Alertmanager: with credentials, and bounded in time and size. */
-import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { createSecureContext, getCACertificates } from 'node:tls';
 import { Agent, fetch } from 'undici';
+import { readOptionalCredential } from '../../base/credential-file.ts';
 import { redact, secretsOfHeader } from '../../base/domain/redact.ts';
 import { trustOf } from '../../base/domain/tls-trust.ts';
 
@@ -97,11 +97,8 @@ type Access = Partial<Record<(typeof ACCESS_FILES)[number], string>>;
 const readAccess = async (folder: string): Promise<Access> => {
   const access: Access = {};
   for (const name of folder === '' ? [] : ACCESS_FILES) {
-    try {
-      access[name] = (await readFile(join(folder, name), 'utf8')).trim();
-    } catch (error) {
-      if ((error as NodeJS.ErrnoException).code !== 'ENOENT') throw error;
-    }
+    const text = await readOptionalCredential(join(folder, name));
+    if (text !== undefined) access[name] = text.trim();
   }
   return access;
 };

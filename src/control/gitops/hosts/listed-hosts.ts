@@ -5,6 +5,7 @@
  */
 import { readFile } from 'node:fs/promises';
 import { setNewest } from '../../../base/domain/bounded-cache.ts';
+import { decodeText } from '../../../base/domain/decode-text.ts';
 import type { GitHosts, GitRepository, ListedRepository } from '../git-host.ts';
 import { projectOf, repositoryKey, withoutCredentials } from '../repository-url.ts';
 import { Connection, type ConnectionOptions } from './connection.ts';
@@ -135,7 +136,7 @@ export const createGitHosts = (path: string, options: Options): GitHosts => {
   let entries: ReturnType<typeof listed> = [];
   const reload = async (): Promise<void> => {
     try {
-      const next = await readFile(path, 'utf8');
+      const next = decodeText(await readFile(path));
       if (next !== text) entries = listed(next, options);
       [text, fault] = [next, ''];
     } catch (error) {

@@ -3,9 +3,9 @@
  * The databases that policies can name, and their credentials. Credentials are files that the administrator mounts,
  * named after the StatefulSet, so a policy cannot have another group's credentials sent to its own pods.
  */
-import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { type QuorumTarget, SYSTEM_KINDS } from '../../../api/quorum.ts';
+import { readOptionalCredential } from '../../../base/credential-file.ts';
 import type { WorkloadRef } from '../../../base/domain/entity.ts';
 import type { GroupAccess, QuorumAdapter } from '../../../base/domain/quorum.ts';
 import { createEtcdAdapter } from './etcd/adapter.ts';
@@ -38,12 +38,6 @@ const FILES = [
 ] as const;
 
 type Files = Partial<Record<(typeof FILES)[number], string | undefined>>;
-
-const readOptional = (path: string): Promise<string | undefined> =>
-  readFile(path, 'utf8').then(
-    (text) => text.replace(/\r?\n$/, ''),
-    (error: NodeJS.ErrnoException) => (error.code === 'ENOENT' ? undefined : Promise.reject(error)),
-  );
 
 const problemOf = (files: Files, prefix: string, { serverName, system }: QuorumTarget) => {
   if (serverName !== undefined && !files['ca.crt'])
@@ -83,7 +77,7 @@ export const createDatabases = (directory: string): Databases => ({
   access: ({ namespace, name }, target) => {
     const prefix = `${namespace}_${name}_`;
     const paths = directory === '' ? [] : FILES.map((file) => join(directory, prefix + file));
-    return Promise.all(paths.map(readOptional)).then(
+    return Promise.all(paths.map(readOptionalCredential)).then(
       (texts) => {
         const files: Files = Object.fromEntries(FILES.map((file, index) => [file, texts[index]]));
         return problemOf(files, prefix, target) ?? accessOf(files);

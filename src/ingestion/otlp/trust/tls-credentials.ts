@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 import { createPrivateKey, X509Certificate } from 'node:crypto';
 import { createSecureContext, type SecureContextOptions, type TlsOptions } from 'node:tls';
+import { decodeText } from '../../../base/domain/decode-text.ts';
 import type { ReceiverCounters } from '../server/counters.ts';
 import { type Notice, type ReadFile, ReloadedFiles } from './reloaded-files.ts';
 
@@ -40,9 +41,10 @@ const certificatesIn = (pem: Buffer, path: string): X509Certificate[] => {
 };
 
 const loadCredentials = async (files: TlsFiles, read: ReadFile): Promise<Credentials> => {
-  const cert = await read(files.certFile);
-  const key = await read(files.keyFile);
-  const ca = files.clientCaFile === undefined ? undefined : await read(files.clientCaFile);
+  const readPem = async (path: string) => Buffer.from(decodeText(await read(path)));
+  const cert = await readPem(files.certFile);
+  const key = await readPem(files.keyFile);
+  const ca = files.clientCaFile === undefined ? undefined : await readPem(files.clientCaFile);
   const own = certificatesIn(cert, files.certFile);
   let privateKey: ReturnType<typeof createPrivateKey>;
   try {

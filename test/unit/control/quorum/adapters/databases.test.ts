@@ -47,3 +47,22 @@ it.each([
     ),
   ).toEqual(access);
 });
+
+const utf16 = (text: string) => Buffer.from(`\ufeff${text}`, 'utf16le');
+
+it.each([
+  ['a byte order mark and CRLF', '\ufeffpä ss\r\n', 'pä ss'],
+  ['blank lines', '\npä ss\r\n \r\n\n', 'pä ss'],
+  ['UTF-16', utf16('pä ss\r\n'), 'pä ss'],
+  ['big-endian UTF-16', utf16('pä ss\n').swap16(), 'pä ss'],
+  ['spaces, which belong to it', ' pä ss \n', ' pä ss '],
+  ['no text', '\ufeff\r\n\n', undefined],
+])('a password file with %s', async (_, content, password) => {
+  const directory = mkdtempSync(join(tmpdir(), 'quorum-access-'));
+  onTestFinished(() => rmSync(directory, { recursive: true }));
+  writeFileSync(join(directory, 'shop_cache_password'), content);
+  const group = { namespace: 'shop', name: 'cache' };
+  expect(await createDatabases(directory).access(group, { system: 'sentinel' })).toEqual({
+    login: password && { user: '', password },
+  });
+});
