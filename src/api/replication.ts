@@ -66,7 +66,9 @@ export const dataRisksSchema = atomicList(
     message: sentence('What can be lost, and what to set instead.'),
   }),
   { max: MAX_ADVICE },
-).describe('Settings with which the database can lose acknowledged writes.');
+).describe(
+  'Settings with which the database can lose acknowledged writes, or fail to replace its primary.',
+);
 
 /** Schema of an entry of `memberChanges`. */
 export const memberChangeSchema = z.object({

@@ -111,6 +111,25 @@ export class ReplicatedWorld<Adapter extends ReplicationAdapter = ReplicationAda
     return workload;
   }
 
+  /** Lets the first member leak, under a second policy that restarts it. */
+  leak(): void {
+    const spec = healingPolicySpecSchema.parse({
+      mode: 'Auto',
+      targets: [{ name: DB.name, kind: 'StatefulSet', resourceName: DB.name }],
+      triggers: [{ name: 'leak', memoryLeak: { horizon: '120s', resolution: '2s' } }],
+      actions: [{ name: 'restart', restart: {} }],
+    });
+    this.server.put(POLICIES, { metadata: { ...DB, name: 'leaks' }, spec });
+    const start = this.seconds;
+    this.memory = (seconds) => (70 + seconds - start + (seconds % 3) / 4) * 2 ** 20;
+  }
+
+  get evicted(): readonly (string | undefined)[] {
+    return this.server.audit.flatMap(({ request: { subresource, dryRun, name } }) =>
+      subresource === 'eviction' && dryRun !== true ? [name] : [],
+    );
+  }
+
   edit(change: object): void {
     this.server.update(POLICIES, DB, ({ spec, metadata }) => {
       Object.assign(spec, change);

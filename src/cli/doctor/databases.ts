@@ -63,7 +63,7 @@ const access = async (
 const risks = ({ ref }: QuorumSet, status: QuorumGroupStatus | undefined): readonly Finding[] =>
   (status?.dataRisks ?? []).map(({ setting, message }) => ({
     state: 'warning',
-    says: `StatefulSet ${ref.namespace}/${ref.name} can lose acknowledged writes because of \`${setting}\`: ${message}`,
+    says: `StatefulSet ${ref.namespace}/${ref.name} can lose data or availability because of \`${setting}\`: ${message}`,
   }));
 
 /** A fence is in the member's own settings, so it outlasts its policy and the operator. */

@@ -3,6 +3,7 @@ import { groupCharge, maybeSent, type QuorumGroupStatus } from '../../api/quorum
 import type { MemberChangeRecord } from '../../api/replication.ts';
 import type { PodFacts } from '../../base/domain/healing.ts';
 import type { Why } from '../../base/domain/reasons/controllers.ts';
+import { atStakeFor } from '../../theory/replication/at-stake.ts';
 import { requestApproval } from '../change/approval/request.ts';
 import { admit, type Change, send } from '../change/pipeline.ts';
 import { ChangeReporter } from '../change/reporter.ts';
@@ -76,6 +77,8 @@ export class MemberChanges {
   readonly #reporter: ChangeReporter;
   /** By member: the time of the last entry whose request this process has sent. */
   readonly #sent = new Map<string, string>();
+  /** By member: the time of the last fence that this process has tried to remove. */
+  readonly #removed = new Map<string, string>();
   #retryMs = Number.NEGATIVE_INFINITY;
 
   constructor(ports: QuorumPorts, record: GroupRecord, members: MemberClient) {
@@ -105,12 +108,14 @@ export class MemberChanges {
         if (entry.action !== 'Fence')
           return settledRecovery(entry, view, facts, this.#sent.get(entry.member) === entry.time);
         const why = reasonToRemove(entry, view, facts);
-        if (why === null) return settledFence(entry, view, facts);
+        if (why === null)
+          return settledFence(entry, view, facts, this.#removed.get(entry.member) === entry.time);
         if (clock.monoMs() < this.#retryMs) return entry;
         // A new pod that has inherited the fence gets an entry of its own.
         const isGone = !facts.pods.some(({ uid }) => uid === entry.podUid);
         const failure = isGone ? null : await unfence(this.#ports, claim.workload.ref, entry);
         if (failure === null) return ended(entry, 'Undone', why, facts.nowMs);
+        this.#removed.set(entry.member, entry.time);
         this.#retryMs = clock.monoMs() + RETRY_MS;
         return {
           ...entry,
@@ -146,11 +151,13 @@ export class MemberChanges {
         const used = entries.findLast(
           (each) => maybeSent(each) && (each.outcome !== 'NotDone' || each.action !== 'Fence'),
         );
+        const atStake = atStakeFor(view.sight.replication?.progress, pod.name);
         const result = await requestApproval(ports, facts.snapshot, {
           kind: 'quorumgroup',
           record: group,
-          what: WHAT[action](pod.name),
-          terms: [action, pod.uid, used?.time].join(),
+          what: WHAT[action](pod.name) + (atStake ? ` (${atStake})` : ''),
+          terms: [action, pod.uid, used?.time, atStake ?? []].flat().join(),
+          isAlwaysNeeded: atStake !== undefined && maybeSent(entry),
         });
         ({ approval } = result);
         return result.refusal;

@@ -124,7 +124,7 @@ export class LeaderTransfers {
           kind: 'quorumgroup',
           record: group,
           what: `moving the leader from ${from} to ${to}${caution ? ` (${caution})` : ''}`,
-          terms: [from, to, term].join(),
+          terms: [from, to, term, move.atStake ?? []].flat().join(),
           isAlwaysNeeded: caution !== undefined && maybeSent(intent),
         });
         ({ approval } = result);

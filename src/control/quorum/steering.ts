@@ -11,6 +11,7 @@ import type { PodFacts } from '../../base/domain/healing.ts';
 import { SERVING, WITHDRAWN } from '../../base/domain/marks.ts';
 import { ReadCache } from '../../base/domain/read-cache.ts';
 import type { Why } from '../../base/domain/reasons/controllers.ts';
+import { disputeIn } from '../../theory/replication/at-stake.ts';
 import { requestApproval } from '../change/approval/request.ts';
 import { dryRun } from '../change/dry-run.ts';
 import { admit, type Change, send } from '../change/pipeline.ts';
@@ -103,7 +104,10 @@ export class ClientSteering {
     // A switchover can need approval even in mode Auto, and readers must not get old data until somebody answers.
     const runsBeside =
       !isFree && status.phase !== 'Moving' && facts.mode !== 'Approve' && !!view.sight.replication;
-    const proposed = isFree || runsBeside ? proposeWithdrawal(view, facts, steered) : undefined;
+    // While it is in doubt which primary has the data, a withdrawal needs approval too, and a fence is asked for first.
+    const isDisputed = disputeIn(view.sight.replication?.progress) !== undefined;
+    const mayPropose = isDisputed ? status.phase === 'Watching' : isFree || runsBeside;
+    const proposed = mayPropose ? proposeWithdrawal(view, facts, steered) : undefined;
     if (proposed !== undefined) return this.#withdraw(seen, status, proposed, runsBeside);
     this.#reporter.idle();
     await this.#record.write(status);
@@ -239,11 +243,13 @@ export class ClientSteering {
         this.#dryRuns.get(pod.uid, REPEAT_READ_MS, () => dryRun(ports, [withdrawing(pod)])),
       approve: async () => {
         if (runsBeside) return null;
+        const dispute = disputeIn(view.sight.replication?.progress);
         const result = await requestApproval(ports, facts.snapshot, {
           kind: 'quorumgroup',
           record: group,
-          what: `keeping new clients off ${pod.name}`,
-          terms: ['steer', pod.uid, last?.time].join(),
+          what: `keeping new clients off ${pod.name}${dispute ? ` (${dispute})` : ''}`,
+          terms: ['steer', pod.uid, last?.time, dispute ?? []].flat().join(),
+          isAlwaysNeeded: dispute !== undefined && maybeSent(entry),
         });
         ({ approval } = result);
         return result.refusal;

@@ -3,6 +3,8 @@
  * Says what is wrong with a primary and its replicas. Each finding has a time that it must last, chosen so that the
  * database's own recovery comes first. A member that only the operator cannot reach is accused of nothing.
  */
+
+import { disputeIn } from './at-stake.ts';
 import { type MemberProgress, type Progress, primaryOf } from './progress.ts';
 
 /** How long each kind of finding must last. */
@@ -86,10 +88,11 @@ const twoPrimaries = ({ members, authority }: Progress): ReplicationFinding | un
   const isBeyondReach = claimants.some(
     ({ name, answer }) => answer !== 'ok' || primary?.misses?.includes(name),
   );
+  const dispute = disputeIn({ members });
   return finding(
     'TwoPrimaries',
     claimants.filter((each) => each !== primary),
-    `${namesOf(claimants)} each act as the primary, and ${named} is agreed on: writes to another will be lost`,
+    `${namesOf(claimants)} each act as the primary, and ${named} is agreed on${dispute ? `, but ${dispute}` : ': writes to another will be lost'}`,
     isBeyondReach ? 'proven' : 'shortRecovery',
   );
 };

@@ -27,8 +27,11 @@ export const membersToFence = (progress: Progress): readonly MemberProgress[] =>
   primaryOf(progress) === undefined
     ? []
     : unfitMembers(progress).filter(
-        ({ condition, answer, role, isFenced }) =>
-          condition === 'Replaced' && answer === 'ok' && role === 'primary' && !isFenced,
+        ({ condition, answer, role, isFenced, refusesWrites }) =>
+          condition === 'Replaced' &&
+          answer === 'ok' &&
+          role === 'primary' &&
+          !(isFenced || refusesWrites),
       );
 
 /** Says why a member needs no fence; `null`: it may. Without a majority in sight the fence stays. */

@@ -17,6 +17,8 @@ export interface MemberReport {
   readonly isReplaced?: boolean | undefined;
   /** The database is starting or stopping it, or copying the data to it. */
   readonly isBusy?: boolean | undefined;
+  /** Its server was told to shut down or restart, and has not finished. */
+  readonly isStopping?: boolean | undefined;
   /** Changes whenever its server starts. */
   readonly runId?: string | undefined;
   /** Bytes of the log that a primary has written, or a replica received. */
@@ -40,6 +42,13 @@ export interface MemberReport {
   readonly isPersistent?: boolean | undefined;
   /** It has the setting by which Homeostat makes it refuse writes. */
   readonly isFenced?: boolean | undefined;
+  /** As a primary, it has fewer replicas than its own settings require. */
+  readonly refusesWrites?: boolean | undefined;
+  /**
+   * For a primary: what was seen that is not accounted for, and what a handover from it, or a fence, could therefore
+   * cost. Either then needs approval. Free of positions and times, because an approval is for exactly this text.
+   */
+  readonly atStake?: string | undefined;
 }
 
 /** Who is the primary according to those who must agree: the store of the lease, or a majority of the watchers. */
@@ -59,7 +68,7 @@ export interface Handover {
   readonly successor: 'named' | 'synchronous' | 'chosen';
 }
 
-/** A setting with which the database can lose acknowledged writes. */
+/** A setting with which the database can lose acknowledged writes, or fail to replace its primary. */
 export interface DataRisk {
   readonly setting: string;
   /** What can be lost and when, and what to set instead. */

@@ -72,14 +72,17 @@ const stageOf = async (context: TestContext, options: GroupOptions, access: Grou
     adapter[call]?.(group.described, pod, due());
   /** A slow machine can use up the time for the probe before a change. */
   const fence = (pod: string) =>
-    waitFor('the fence', async () => (await change('fence', pod))?.kind === 'ok');
+    waitFor('the fence', async () => {
+      await observe();
+      return (await change('fence', pod))?.kind === 'ok';
+    });
   const ready = await until('a whole group', (probe) => isWhole(probe) && !probe.cannotFailOver);
   /** The primary's pod returns as a primary that no other member knows. */
   const split = async () => {
-    await group.kill('cache-0');
+    await group.kill('db-0');
     await until('a failover', (probe) => primaryOf(probe).term > 0n && !probe.inProgress);
-    await group.replace('cache-0');
-    return until('two primaries', (probe) => memberOf(probe, 'cache-0')?.isReplaced);
+    await group.replace('db-0');
+    return until('two primaries', (probe) => memberOf(probe, 'db-0')?.isReplaced);
   };
   return { group, adapter, observe, until, advise, change, fence, ready, split };
 };
@@ -106,11 +109,11 @@ describe.concurrent.for(['redis', 'valkey'] as const)('%s', (program) => {
   test('fences a replaced primary and restores it, with TLS and the documented ACL', async (context) => {
     const limits = ['min-replicas-to-write 1', 'min-replicas-max-lag 0'];
     const { group, change, fence, observe, until, advise, split } = await secured(context, limits);
-    for (const pod of ['cache-0', 'cache-1', 'absent'])
+    for (const pod of ['db-0', 'db-1', 'absent'])
       expect(await change('fence', pod)).toMatchObject({ kind: 'refused' });
     const steps = advise('TwoPrimaries', await split());
     expect(JSON.stringify(steps)).not.toMatch(/secret|least/);
-    const old = (...words: string[]) => group.call('cache-0', 'server', ...words);
+    const old = (...words: string[]) => group.call('db-0', 'server', ...words);
     const settings = async () => [
       await old('CONFIG', 'GET', 'min-replicas-to-write'),
       await old('CONFIG', 'GET', 'min-replicas-max-lag'),
@@ -118,59 +121,56 @@ describe.concurrent.for(['redis', 'valkey'] as const)('%s', (program) => {
     const before = await settings();
     expect(await old('SET', 'a', '1')).toBe('OK');
 
-    await fence('cache-0');
-    await fence('cache-0');
-    await group.replace('on-its-side', group.pod('cache-0').host);
+    await fence('db-0');
+    await fence('db-0');
+    await group.replace('on-its-side', group.pod('db-0').host);
     await waitFor('a replica', async () => (await old('INFO')).includes('state=online'));
     expect(await old('SET', 'a', '2')).toMatch(/^NOREPLICAS/);
     await group.kill('on-its-side');
 
-    const copy = join(group.pod('cache-0').folder, 'copy.rdb');
+    const copy = join(group.pod('db-0').folder, 'copy.rdb');
     await group.paste(steps[0]?.command.replace('/tmp/replaced.rdb', copy) ?? 'false');
     expect(text(copy)).toMatch(/^(REDIS|VALKEY)/);
 
     // As a Sentinel does when it demotes a server.
     await old('CONFIG', 'REWRITE');
-    await group.pod('cache-0').server.restart('SIGKILL');
-    expect(memberOf(await observe(), 'cache-0')?.isFenced).toBe(true);
+    await group.pod('db-0').server.restart('SIGKILL');
+    expect(memberOf(await observe(), 'db-0')?.isFenced).toBe(true);
     await group.paste(steps.at(-1)?.command ?? 'false');
-    await until('a replica', (probe) => memberOf(probe, 'cache-0')?.isConnected);
-    expect(await change('unfence', 'cache-0')).toEqual({ kind: 'ok' });
+    await until('a replica', (probe) => memberOf(probe, 'db-0')?.isConnected);
+    expect(await change('unfence', 'db-0')).toEqual({ kind: 'ok' });
     expect(await settings()).toEqual(before);
-    await group.pod('cache-0').server.restart('SIGKILL');
+    await group.pod('db-0').server.restart('SIGKILL');
     expect(await settings()).toEqual(before);
 
     // The operator ended between the two commands of an earlier removal.
     await old('CONFIG', 'SET', 'min-replicas-to-write', '2000001');
     await old('CONFIG', 'REWRITE');
     await old('CONFIG', 'SET', 'min-replicas-to-write', '1');
-    expect(await change('unfence', 'cache-0')).toEqual({ kind: 'ok' });
-    await group.pod('cache-0').server.restart('SIGKILL');
+    expect(await change('unfence', 'db-0')).toEqual({ kind: 'ok' });
+    await group.pod('db-0').server.restart('SIGKILL');
     expect(await settings()).toEqual(before);
   });
 
   test('hands over only by a coordinated failover, which loses no write', async (context) => {
     const { group, adapter, ready, until, advise } = await secured(context);
     const move = (from: string, term: bigint) =>
-      adapter.moveLeader(group.described, { from, to: 'cache-1', term }, due());
-    expect(await move('cache-0', 7n)).toMatchObject({ kind: 'refused' });
-    expect(await move('cache-2', 0n)).toMatchObject({ kind: 'refused' });
+      adapter.moveLeader(group.described, { from, to: 'db-1', term }, due());
+    expect(await move('db-0', 7n)).toMatchObject({ kind: 'refused' });
+    expect(await move('db-2', 0n)).toMatchObject({ kind: 'refused' });
     if (program === 'redis') {
       expect(ready.handover.safety).toBe('manual');
-      expect(await move('cache-0', 0n)).toMatchObject({ kind: 'refused' });
+      expect(await move('db-0', 0n)).toMatchObject({ kind: 'refused' });
       await group.paste(advise('Healthy', ready)[0]?.command ?? 'false');
       await until('a new primary', (probe) => isWhole(probe) && primaryOf(probe).term > 0n);
       return;
     }
     // The client stops at its first error.
     const writes = group
-      .call('cache-0', 'server', '-r', '-1', '-i', '0.02', '-e', 'INCR', 'count')
+      .call('db-0', 'server', '-r', '-1', '-i', '0.02', '-e', 'INCR', 'count')
       .catch(({ stdout }: { stdout: string }) => stdout);
-    await waitFor(
-      'writes',
-      async () => (await group.call('cache-1', 'server', 'GET', 'count')) > '',
-    );
-    await waitFor('the handover', async () => (await move('cache-0', 0n)).kind === 'ok');
+    await waitFor('writes', async () => (await group.call('db-1', 'server', 'GET', 'count')) > '');
+    await waitFor('the handover', async () => (await move('db-0', 0n)).kind === 'ok');
     const after = await until('a new primary', (probe) => {
       expect(probe.members.filter(({ isReplaced }) => isReplaced)).toEqual([]);
       return isWhole(probe) && primaryOf(probe).term > 0n;
@@ -219,27 +219,28 @@ describe.concurrent.for(['redis', 'valkey'] as const)('%s', (program) => {
       'appendonly',
       'min-replicas-to-write',
       'CONFIG',
+      'rename-command',
     ]);
     expect(ready.members[0]).toMatchObject({ isFenced: undefined, isPersistent: undefined });
-    expect(await change('unfence', 'cache-0')).toEqual({ kind: 'ok' });
+    expect(await change('unfence', 'db-0')).toEqual({ kind: 'ok' });
 
-    const { host } = group.pod('cache-1');
-    const port = (await group.call('cache-1', 'server', 'INFO')).match(/tcp_port:(\d+)/)?.[1] ?? '';
-    await group.call('cache-0', 'sentinel', 'SENTINEL', 'MONITOR', 'second', host, port, '2');
+    const { host } = group.pod('db-1');
+    const port = (await group.call('db-1', 'server', 'INFO')).match(/tcp_port:(\d+)/)?.[1] ?? '';
+    await group.call('db-0', 'sentinel', 'SENTINEL', 'MONITOR', 'second', host, port, '2');
     expect((await observe()).members[0]?.note).toContain('quorum.clusterName');
     const named = (clusterName: string) =>
       createSentinelAdapter({ login }).observe(
         { ...group.described, target: { system: 'sentinel', clusterName } },
         due(),
       );
-    expect(primaryOf(await named(MONITORED)).name).toBe('cache-0');
+    expect(primaryOf(await named(MONITORED)).name).toBe('db-0');
     expect((await named('unknown')).doubt).toContain('quorum.clusterName');
   });
 
   test('advises how to forget dead Sentinels, and how to fail over with them', async (context) => {
     const { group, until, advise } = await stageOf(context, { program });
     const addDeadSentinel = async () => {
-      await group.replace('gone', group.pod('cache-0').host);
+      await group.replace('gone', group.pod('db-0').host);
       await until('a fourth Sentinel', (probe) => isWhole(probe) && !probe.cannotFailOver);
       await group.kill('gone');
       return until('too few votes', (probe) => probe.cannotFailOver?.includes('4 known'));
@@ -247,13 +248,13 @@ describe.concurrent.for(['redis', 'valkey'] as const)('%s', (program) => {
     expect((await addDeadSentinel()).minReady).toBe(3);
     const step = await waitFor('every Sentinel to miss it', async () => {
       const [reset] = advise('CannotFailOver', await until('a whole group', isWhole));
-      return reset?.command.includes('cache-0 cache-1 cache-2') && reset;
+      return reset?.command.includes('db-0 db-1 db-2') && reset;
     });
     await group.paste(step.command);
     await until('enough votes', (probe) => isWhole(probe) && probe.minReady === 2);
 
     await addDeadSentinel();
-    await group.kill('cache-0');
+    await group.kill('db-0');
     const lost = await until('no primary', ({ authority }) => authority.kind === 'vacant');
     expect(lost).toMatchObject({ cannotFailOver: expect.any(String), inProgress: undefined });
     // It is rejected during a Sentinel's own attempt, and until the Sentinel has polled the replicas again.
@@ -267,7 +268,7 @@ describe.concurrent.for(['redis', 'valkey'] as const)('%s', (program) => {
 
   test('advises how to recover when every address has changed', async (context) => {
     const { group, until, advise } = await stageOf(context, { program });
-    const { host } = group.pod('cache-0');
+    const { host } = group.pod('db-0');
     const pods = [...group.pods.keys()];
     await Promise.all(pods.map((pod) => group.kill(pod)));
     for (const pod of pods) await group.replace(pod, host);

@@ -7,7 +7,6 @@ import { databases } from '../../../src/cli/doctor/databases.ts';
 import { etcdTokens } from '../../../src/cli/doctor/etcd-tokens.ts';
 import { quorumRow } from '../../../src/console/views/quorum.ts';
 import type { Notification } from '../../../src/control/notifications/notification.ts';
-import { healingPolicySpecSchema } from '../../../src/control/registered.ts';
 import { PODS } from '../../../src/offline/simulate/api-server.ts';
 import { IS_LONG } from '../../length.ts';
 import { CauseWorld } from '../../model/cause-world.ts';
@@ -31,22 +30,10 @@ const listen = (world: DatabaseWorld): readonly Notification[] => {
   return heard;
 };
 
-const evictions = ({ server }: DatabaseWorld) =>
-  server.audit.flatMap(({ request: { subresource, dryRun, name } }) =>
-    subresource === 'eviction' && dryRun !== true ? [name] : [],
-  );
-
 describe('db-0 leaks', () => {
   const leaking = async () => {
     const world = await healthyDatabase('sentinel');
-    const spec = healingPolicySpecSchema.parse({
-      mode: 'Auto',
-      targets: [{ name: 'db', kind: 'StatefulSet', resourceName: 'db' }],
-      triggers: [{ name: 'leak', memoryLeak: { horizon: '120s', resolution: '2s' } }],
-      actions: [{ name: 'restart', restart: {} }],
-    });
-    world.server.put(POLICIES, { metadata: { ...DB, name: 'leaks' }, spec });
-    world.memory = (seconds) => (60 + seconds + (seconds % 3) / 4) * 2 ** 20;
+    world.leak();
     const leak = () => world.incidents.find((each) => each.spec.detector === 'MemoryLeak')?.status;
     const until = async (isReached: () => boolean) => {
       for (let left = 170; left > 0 && !isReached(); left -= 1) await world.run(1);
@@ -57,9 +44,9 @@ describe('db-0 leaks', () => {
   it('as the primary, and hands over before it is restarted', async () => {
     const { world, until } = await leaking();
     const beforeMove: unknown[] = [];
-    world.database.onCall = () => beforeMove.push(...evictions(world));
-    await until(() => evictions(world).length > 0);
-    expect([beforeMove, world.database.calls, evictions(world)]).toEqual([
+    world.database.onCall = () => beforeMove.push(...world.evicted);
+    await until(() => world.evicted.length > 0);
+    expect([beforeMove, world.database.calls, world.evicted]).toEqual([
       [],
       ['moveLeader db-1'],
       ['db-0'],
@@ -77,12 +64,12 @@ describe('db-0 leaks', () => {
       commands: ['cure Healthy'],
       todo: expect.stringContaining(manualStep.loses),
     });
-    expect([world.database.calls, evictions(world)]).toEqual([[], []]);
+    expect([world.database.calls, world.evicted]).toEqual([[], []]);
     world.database.split(1);
     world.database.heal();
-    await until(() => evictions(world).length > 0);
+    await until(() => world.evicted.length > 0);
     await world.run(2);
-    expect([evictions(world), leak()?.state, leak()?.manualStep]).toEqual([
+    expect([world.evicted, leak()?.state, leak()?.manualStep]).toEqual([
       ['db-0'],
       'Mitigating',
       undefined,
@@ -112,8 +99,8 @@ describe('db-0 leaks', () => {
         const usage = { metadata, timestamp, containers };
         server.put({ group: 'metrics.k8s.io', resource: 'pods' }, usage);
       };
-      await until(() => evictions(world).length > 0);
-      expect(evictions(world)).toEqual(['db-2']);
+      await until(() => world.evicted.length > 0);
+      expect(world.evicted).toEqual(['db-2']);
     },
   );
 
@@ -127,7 +114,7 @@ describe('db-0 leaks', () => {
       world.database.split(0);
       world.database.heal();
       await until(() => leak()?.manualStep?.command === 'cure Healthy');
-      expect([leak()?.state, leak()?.leaderToMove, evictions(world)]).toEqual([
+      expect([leak()?.state, leak()?.leaderToMove, world.evicted]).toEqual([
         'Escalated',
         undefined,
         [],

@@ -88,6 +88,17 @@ describe('a fence', () => {
     expect([world.status.verdict, world.database.calls]).toEqual(['MinorityView', ['fence db-0']]);
   });
 
+  it('stays open while its removal is incomplete, and is set again if needed', async () => {
+    const world = await fenced();
+    world.database.fate = 'lost';
+    world.database.heal();
+    await world.run(12);
+    expect(world.changes).toEqual(['Fence db-0 Done']);
+    world.database.member(0).role = 'primary';
+    await world.run(25);
+    expect(world.changes).toEqual(['Fence db-0 Undone', 'Fence db-0 Done']);
+  });
+
   it('is not set again after a user has removed it', async () => {
     const world = await fenced();
     world.database.member(0).isFenced = false;
@@ -107,6 +118,11 @@ describe('a fence', () => {
     [
       'the member may be the newer primary',
       ({ database }) => Object.assign(database.member(0), { reports: { isReplaced: false } }),
+      30,
+    ],
+    [
+      'the member already refuses writes',
+      ({ database }) => Object.assign(database.member(0), { reports: { refusesWrites: true } }),
       30,
     ],
     [

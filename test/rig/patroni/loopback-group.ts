@@ -18,15 +18,20 @@ const SERVER_NAME = 'patroni.test';
 const LOGIN = { user: 'admin', password: 'p@ss: word' };
 const LABELS = { application: 'patroni', 'cluster-name': SCOPE };
 const HOSTS: Readonly<Record<string, string>> = {
-  'pg-0': '127.0.0.2',
-  'pg-1': '127.0.0.3',
-  'pg-2': '127.0.0.4',
+  'db-0': '127.0.0.2',
+  'db-1': '127.0.0.3',
+  'db-2': '127.0.0.4',
 };
 
 /** PostgreSQL refuses to run as root. */
 const AS_USER = process.getuid?.() === 0 ? ['unshare', '--map-user=1000', '--map-group=1000'] : [];
 
-const configOf = async (plane: ControlPlane, name: string, apiPort: number, port: number) => {
+const configOf = async (
+  plane: ControlPlane,
+  name: string,
+  [apiPort, port]: readonly [number, number],
+  settings: object,
+) => {
   const host = HOSTS[name]!;
   const { certFile, keyFile } = await plane.pki.issue({
     name,
@@ -49,7 +54,7 @@ const configOf = async (plane: ControlPlane, name: string, apiPort: number, port
       authentication: { username: LOGIN.user, password: LOGIN.password },
     },
     bootstrap: {
-      dcs: { loop_wait: 3, postgresql: { use_pg_rewind: true } },
+      dcs: { loop_wait: 3, postgresql: { use_pg_rewind: true }, ...settings },
       initdb: [
         'no-sync',
         'no-locale',
@@ -72,7 +77,7 @@ const configOf = async (plane: ControlPlane, name: string, apiPort: number, port
 
 const readGroup = async (plane: ControlPlane, template: unknown): Promise<ReplicatedGroup> => ({
   namespace: 'default',
-  name: 'pg',
+  name: 'db',
   target: { system: 'patroni', serverName: SERVER_NAME },
   template,
   pods: listAt((await plane.request('GET', `${CORE}/pods`)).body, 'items').map((pod) => ({
@@ -89,8 +94,11 @@ const readGroup = async (plane: ControlPlane, template: unknown): Promise<Replic
   },
 });
 
-/** Starts three members, which end with the control plane. The template does not say that the store is ConfigMaps. */
-export const startPatroniGroup = async (plane: ControlPlane) => {
+/**
+ * Starts three members, which end with the control plane; `db-0` leads. The template does not say that the store is ConfigMaps.
+ * @param settings Patroni's dynamic configuration
+ */
+export const startPatroniGroup = async (plane: ControlPlane, settings: object = {}) => {
   const bin = dirname((await ensureBinaries(['patroni', 'postgres'])).patroni);
   const [apiPort, port] = [await freePort(), await freePort()];
   const env = { KUBECONFIG: plane.kubeconfigPath, PATH: `${bin}:${process.env['PATH']}` };
@@ -104,7 +112,10 @@ export const startPatroniGroup = async (plane: ControlPlane) => {
   const programs = new Map<string, ReturnType<typeof createComponent>>();
   for (const name of Object.keys(HOSTS)) {
     await plane.request('POST', `${CORE}/pods`, { metadata: { name, labels: LABELS }, spec });
-    await writeFile(configFile(name), JSON.stringify(await configOf(plane, name, apiPort, port)));
+    await writeFile(
+      configFile(name),
+      JSON.stringify(await configOf(plane, name, [apiPort, port], settings)),
+    );
     const logFile = join(plane.dir, `${name}.log`);
     const program = createComponent({
       name,
@@ -116,7 +127,9 @@ export const startPatroniGroup = async (plane: ControlPlane) => {
     });
     programs.set(name, program);
   }
-  await Promise.all([...programs.values()].map((program) => program.start()));
+  const [first, ...others] = programs.values();
+  await first!.start();
+  await Promise.all(others.map((program) => program.start()));
   const client = await plane.pki.issue({ name: 'homeostat', commonName: 'homeostat' });
   const text = (file: string) => readFile(file, 'utf8');
   const tls = {
@@ -136,7 +149,25 @@ export const startPatroniGroup = async (plane: ControlPlane) => {
     read: () => readGroup(plane, { spec }),
     sql: (name: string, statement: string) =>
       run('psql', ['-h', HOSTS[name]!, '-p', `${port}`, '-U', 'postgres', '-Atc', statement]),
+    /** One of PostgreSQL's clients, to be connected to `db-0`. */
+    client: (program: string, args: readonly string[]) =>
+      createComponent({
+        name: program,
+        command: () => [
+          join(bin, program),
+          '-h',
+          HOSTS['db-0']!,
+          '-p',
+          `${port}`,
+          '-U',
+          'postgres',
+          ...args,
+        ],
+        logFile: join(plane.dir, `${program}.log`),
+        watchdog: plane.watchdog,
+        isReady: async () => true,
+      }),
     patronictl: (args: readonly string[], input?: string) =>
-      run('patronictl', ['-c', configFile('pg-0'), ...args], input),
+      run('patronictl', ['-c', configFile('db-0'), ...args], input),
   };
 };

@@ -55,7 +55,7 @@ const configOf = (options: GroupOptions, port: number, host: string, password?: 
     : [`port ${port}`]),
 ];
 
-/** The pods `cache-0` and so on. Their processes end with this one at the latest. */
+/** The pods `db-0` and so on. Their processes end with this one at the latest. */
 export class LoopbackGroup {
   readonly pods = new Map<string, Pod>();
   readonly #options: GroupOptions;
@@ -71,14 +71,13 @@ export class LoopbackGroup {
     this.#ports = ports;
   }
 
-  /** Starts the pods, with `cache-0` as their primary. */
+  /** Starts the pods, with `db-0` as their primary. */
   static async start(options: GroupOptions, size = 3): Promise<LoopbackGroup> {
     const name = `${options.program}-server` as const;
     const ports = { server: await freePort(), sentinel: await freePort() };
     const group = new LoopbackGroup(options, (await ensureBinaries([name]))[name], ports);
-    await group.replace('cache-0');
-    for (let at = 1; at < size; at += 1)
-      await group.replace(`cache-${at}`, group.pod('cache-0').host);
+    await group.replace('db-0');
+    for (let at = 1; at < size; at += 1) await group.replace(`db-${at}`, group.pod('db-0').host);
     return group;
   }
 
@@ -97,7 +96,7 @@ export class LoopbackGroup {
     }));
     return {
       namespace: 'shop',
-      name: 'cache',
+      name: 'db',
       target: { system: 'sentinel', ...(this.#options.tls && { serverName: SERVER_NAME }) },
       template: { spec: { containers } },
       pods: [...this.pods.keys()].toSorted().map((name) => ({
@@ -118,7 +117,11 @@ export class LoopbackGroup {
   }
 
   /** Starts a pod at a new address and without files: as a replica of `primary`, or else as a primary. */
-  async replace(name: string, primary?: string): Promise<void> {
+  async replace(
+    name: string,
+    primary?: string,
+    processes: readonly Process[] = ['server', 'sentinel'],
+  ): Promise<void> {
     await this.kill(name);
     this.#started += 1;
     const host = `${this.#network}.${this.#started}`;
@@ -147,7 +150,7 @@ export class LoopbackGroup {
       ]),
     };
     this.pods.set(name, pod);
-    await Promise.all([pod.server.start(), pod.sentinel.start()]);
+    await Promise.all(processes.map((process) => pod[process].start()));
   }
 
   #component(folder: string, process: Process, lines: readonly string[]): Component {

@@ -512,7 +512,7 @@ spec:
                       - message
                   maxItems: 10
                   x-kubernetes-list-type: atomic
-                  description: Settings with which the database can lose acknowledged writes.
+                  description: Settings with which the database can lose acknowledged writes, or fail to replace its primary.
                 conditions:
                   type: array
                   items:

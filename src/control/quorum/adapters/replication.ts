@@ -2,7 +2,7 @@
 /**
  * What the operator asks of a database with one primary and its replicas. As for etcd, an adapter speaks only to the
  * addresses of the group's pods: never to one that a member or a record advertises. It never rejects, and never sends a
- * change twice.
+ * change twice. It refuses a handover or fence if something else is at stake than its last `observe` reported.
  */
 import type { QuorumTarget } from '../../../api/quorum.ts';
 import type { ManualStep } from '../../../api/replication.ts';

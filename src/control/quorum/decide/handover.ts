@@ -12,6 +12,8 @@ export interface WantedMove extends Move {
   readonly why?: string;
   /** Why it needs approval even in mode Auto. */
   readonly caution?: string;
+  /** What is not accounted for. It is part of `caution`, and an approval counts only while it stays the same. */
+  readonly atStake?: string;
 }
 
 /** A transfer, or why none would help; neither: none is needed. */

@@ -68,11 +68,24 @@ export const reasonToRemove = (entry: Entry, view: GroupView, facts: GroupFacts)
   return replication === undefined ? null : reasonToUnfence(replication.progress, entry.member);
 };
 
-/** Reads from the member whether a fence that should stay is in place. */
-export const settledFence = (entry: Entry, view: GroupView, { nowMs, pods }: GroupFacts): Entry => {
+/**
+ * Reads from the member whether a fence that should stay is in place.
+ * @param wasRemoved an earlier removal failed, perhaps only in the member's file
+ */
+export const settledFence = (
+  entry: Entry,
+  view: GroupView,
+  { nowMs, pods }: GroupFacts,
+  wasRemoved: boolean,
+): Entry => {
   const member = memberIn(view, entry.member);
   if (member?.answer !== 'ok' || entry.outcome === 'Simulated') return entry;
   if (member.isFenced) return { ...entry, outcome: 'Done' };
+  // That was no user's decision, and must not keep the member from being fenced again.
+  if (wasRemoved)
+    return member.isReplaced
+      ? ended(entry, 'Undone', 'the member has been replaced again', nowMs)
+      : entry;
   if (entry.outcome === 'Pending')
     return isOverdue(entry, nowMs)
       ? ended(entry, 'NotDone', 'the member accepts writes', nowMs)

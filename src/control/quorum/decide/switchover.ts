@@ -6,6 +6,7 @@
 import type { Replication } from '../../../analysis/quorum/observation.ts';
 import type { Why } from '../../../base/domain/reasons/controllers.ts';
 import { allows } from '../../../theory/quorum/remedies.ts';
+import { atStakeFor } from '../../../theory/replication/at-stake.ts';
 import {
   hasJustCaughtUp,
   starvedReplicas,
@@ -52,9 +53,12 @@ export const proposeSwitchover = (
       'no replica has caught up, reaches all others and may be promoted',
     );
   const wasStandbyCut = cut.some(({ interruption }) => interruption?.wasSynchronous);
-  const caution =
+  const risk =
     progress.handover.safety === 'risky' ? ASYNCHRONOUS : wasStandbyCut && STANDBY_WAS_CUT;
-  return { move: { from, to: successor.name, term, starved, why, ...(caution && { caution }) } };
+  const atStake = atStakeFor(progress, from);
+  const caution = [risk, atStake].filter(Boolean).join('; ');
+  const move = { from, to: successor.name, term, starved, why };
+  return { move: { ...move, ...(caution && { caution }), ...(atStake && { atStake }) } };
 };
 
 /** The last check before a switchover. It follows the approval, because a quiet database passes it only now and then. */

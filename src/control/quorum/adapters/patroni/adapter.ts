@@ -1,26 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
 /** PostgreSQL under Patroni. Before each change, the members and the store are read again. */
 import type { ChangeOutcome, GroupAccess } from '../../../../base/domain/quorum.ts';
-import type { Handover, ReplicationProbe } from '../../../../theory/replication/probe.ts';
+import { newlyAtStake } from '../../../../theory/replication/at-stake.ts';
+import type { ReplicationProbe } from '../../../../theory/replication/probe.ts';
 import type { MemberCall, ReplicatedGroup, ReplicationAdapter } from '../replication.ts';
 import { advise } from './advise.ts';
 import { createPatroniClient, type PatroniAnswers, type PatroniClient } from './answers.ts';
-import { interpret } from './interpret.ts';
+import { interpret, statusesOf } from './interpret.ts';
+import { clientsOf, type ReplicationClients } from './replication-clients.ts';
 import { settingsOf } from './settings.ts';
-import { type Status, statusOf } from './status.ts';
 
 /** The part of a change's time that reading may take. */
 const CHECK_MS = 1_500;
 
 type Move = Parameters<ReplicationAdapter['moveLeader']>[1];
-
-const statusesOf = ({ members }: PatroniAnswers): ReadonlyMap<string, Status> =>
-  new Map(
-    Object.entries(members).flatMap(([name, { status }]) => {
-      const parsed = statusOf(name, status);
-      return parsed.kind === 'ok' ? [[name, parsed.value] as const] : [];
-    }),
-  );
 
 const obstacleToAnyChange = ({ members, authority, doubt, inProgress }: ReplicationProbe) => {
   const failed = members.find(({ answer }) => answer === 'failed');
@@ -54,11 +47,16 @@ const refused = (reason: string): ChangeOutcome => ({ kind: 'refused', reason })
 
 /** The adapter on any client, such as one that replays recorded answers. */
 export const patroniAdapter = (client: PatroniClient): ReplicationAdapter => {
-  let seen: { readonly scope?: string | undefined; readonly safety?: Handover['safety'] } = {};
+  let seen: { readonly scope?: string | undefined; readonly probe?: ReplicationProbe } = {};
+  let clients: ReplicationClients | undefined;
+  const probeOf = (answers: PatroniAnswers, group: ReplicatedGroup): ReplicationProbe => {
+    clients = clientsOf(statusesOf(answers).values(), group, clients);
+    return interpret(answers, group, clients);
+  };
   const readLive = async (group: ReplicatedGroup, signal: AbortSignal) => {
     const due = AbortSignal.any([signal, AbortSignal.timeout(CHECK_MS)]);
     const answers = await client.readAnswers(group, due, 'live');
-    return { answers, probe: interpret(answers, group) };
+    return { answers, probe: probeOf(answers, group) };
   };
   const repair =
     (path: '/reload' | '/restart', body: object): MemberCall =>
@@ -78,15 +76,19 @@ export const patroniAdapter = (client: PatroniClient): ReplicationAdapter => {
   return {
     observe: async (group, signal) => {
       const answers = await client.readAnswers(group, signal);
-      const probe = interpret(answers, group);
+      const probe = probeOf(answers, group);
       const [status] = statusesOf(answers).values();
-      seen = { scope: status?.patroni.scope ?? seen.scope, safety: probe.handover.safety };
+      seen = { scope: status?.patroni.scope ?? seen.scope, probe };
       return probe;
     },
     moveLeader: async (group, move, signal) => {
-      const promised = seen.safety;
+      const decided = seen.probe;
+      const promised = decided?.handover.safety;
       const { answers, probe } = await readLive(group, signal);
-      const obstacle = obstacleToAnyChange(probe) ?? obstacleToMove(probe, move);
+      const obstacle =
+        obstacleToAnyChange(probe) ??
+        obstacleToMove(probe, move) ??
+        newlyAtStake(decided, probe, move.from);
       if (obstacle !== undefined) return refused(obstacle);
       if (settingsOf(answers.config) === undefined)
         return refused("Patroni's configuration cannot be read");

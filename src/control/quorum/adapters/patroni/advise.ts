@@ -2,7 +2,8 @@
 /** The commands that users are given. `patronictl` asks before it changes anything. */
 import { MAX_ADVICE, type ManualStep, manualStepsSchema } from '../../../../api/replication.ts';
 import { shellQuoted } from '../../../../base/domain/shell-quote.ts';
-import type { MemberReport } from '../../../../theory/replication/probe.ts';
+import { atStakeFor } from '../../../../theory/replication/at-stake.ts';
+import type { MemberReport, ReplicationProbe } from '../../../../theory/replication/probe.ts';
 import type { Diagnosis, ReplicatedGroup } from '../replication.ts';
 import { layoutOf } from './layout.ts';
 
@@ -17,6 +18,7 @@ const commandsOf = (group: ReplicatedGroup, seenScope: string | undefined) => {
   return {
     kubectl,
     logs: (pod: string) => kubectl('logs', pod, ...container, '--tail', '100'),
+    senders: (pod: string) => kubectl('exec', pod, ...container, '--', 'pgrep', '-af', 'walsender'),
     dump: (pod: string) =>
       `${kubectl('exec', pod, ...container, '--', 'pg_dumpall', '-U', 'postgres')} > ${shellQuoted(`${pod}.sql`)}`,
     patronictl: (pod: string, verb: string, ...words: readonly string[]) =>
@@ -38,13 +40,15 @@ const switchover = (run: Commands, primary: string, { probe, conditions }: Diagn
   )?.name;
   if (to === undefined) return [];
   const candidate = successor === 'chosen' ? ['--force'] : ['--candidate', to];
+  const atStake = atStakeFor(probe, primary);
+  const lost =
+    safety === 'lossless'
+      ? undefined
+      : `The writes that ${to} has not received, if it is cut from ${primary} by then. Patroni reports success even so.`;
   return {
     purpose: `Hand over from ${primary} to ${successor === 'chosen' ? 'the standby that is furthest ahead' : to}. Writes stop for some seconds, or for up to a minute just after a cut.`,
     command: run.patronictl(primary, 'switchover', '--leader', primary, ...candidate),
-    loses:
-      safety === 'lossless'
-        ? NOTHING
-        : `The writes that ${to} has not received, if it is cut from ${primary} by then. Patroni reports success even so.`,
+    loses: atStake ? `${lost ?? 'No acknowledged write.'} But ${atStake}.` : (lost ?? NOTHING),
   };
 };
 
@@ -88,7 +92,27 @@ const forReplaced = (run: Commands, { name, role }: MemberReport): readonly Manu
   return [...(unlabel ? [unlabel] : []), ...(role === 'primary' ? stop : [])];
 };
 
-const withoutPrimary = (run: Commands, members: readonly MemberReport[]): readonly ManualStep[] => {
+/** It still renews its lease, so a failover would not help. It accepts no connections, so SQL cannot end a client. */
+const forStopping = (run: Commands, { name }: MemberReport): readonly ManualStep[] => [
+  {
+    purpose: `${name} is shutting down, and waits until each replication client has confirmed all WAL. List the clients, and stop each consumer that is no member, or end its walsender with \`kill PID\` in the pod. Patroni then continues.`,
+    command: run.senders(name),
+    loses: NOTHING,
+  },
+  {
+    purpose:
+      'If there is no such client, find out what else it waits for, such as a checkpoint or `archive_command`.',
+    command: run.logs(name),
+    loses: NOTHING,
+  },
+];
+
+const withoutPrimary = (
+  run: Commands,
+  { members, authority }: ReplicationProbe,
+): readonly ManualStep[] => {
+  const holder = members.find(({ name }) => authority.kind === 'named' && name === authority.name);
+  if (holder?.isStopping) return forStopping(run, holder);
   const pod = members.find(({ answer, reachesStore }) => answer === 'ok' && reachesStore)?.name;
   if (pod === undefined) return [];
   return [
@@ -113,7 +137,7 @@ const stepsFor = (
   const { verdict, probe, conditions } = diagnosis;
   const run = commandsOf(group, seenScope);
   if (probe.doubt !== undefined) return [];
-  if (verdict === 'NoPrimary') return withoutPrimary(run, probe.members);
+  if (verdict === 'NoPrimary') return withoutPrimary(run, probe);
   const having = (...wanted: readonly string[]) =>
     probe.members.filter(({ name }) => wanted.includes(conditions.get(name) ?? ''));
   const primary = having('Primary')[0]?.name;

@@ -9,6 +9,7 @@ import type { ReplicatedGroup } from '../replication.ts';
 import type { PatroniAnswers } from './answers.ts';
 import { holderOf, type Member, termOf } from './authority.ts';
 import { type Layout, layoutOf } from './layout.ts';
+import { atStakeWith, clientsOf } from './replication-clients.ts';
 import { type Settings, settingsOf } from './settings.ts';
 import { roleOf, type Status, statusOf } from './status.ts';
 
@@ -123,6 +124,7 @@ const claimsOf = (member: Member, context: Context): MemberReport => {
     role,
     // A replica with the tag `nostream` is behind on purpose.
     isBusy: BUSY.test(status.state) || (role === 'replica' && Boolean(status.tags['nostream'])),
+    isStopping: status.state === 'stopping' || status.state === 'restarting',
     runId: status.postmaster_start_time ?? undefined,
     reachesStore,
     ...positionsOf(status),
@@ -188,9 +190,22 @@ const cannotFailOverOf = (reports: readonly MemberReport[], context: Context) =>
     : undefined;
 };
 
+/** The statuses of the members that gave one. */
+export const statusesOf = ({ members }: PatroniAnswers): ReadonlyMap<string, Status> =>
+  new Map(
+    Object.entries(members).flatMap(([name, { status }]) => {
+      const parsed = statusOf(name, status);
+      return parsed.kind === 'ok' ? [[name, parsed.value] as const] : [];
+    }),
+  );
+
 /** Makes a probe of the answers. */
-export const interpret = (answers: PatroniAnswers, group: ReplicatedGroup): ReplicationProbe => {
-  const [layout, settings] = [layoutOf(group), settingsOf(answers.config)];
+export const interpret = (
+  answers: PatroniAnswers,
+  group: ReplicatedGroup,
+  clients = clientsOf(statusesOf(answers).values(), group),
+): ReplicationProbe => {
+  const [layout, settings] = [layoutOf(group), settingsOf(answers.config, clients.size > 0)];
   const members = group.pods.map((pod): Member => {
     const answer = statusOf(pod.name, answers.members[pod.name]?.status ?? NOT_ASKED);
     const status = answer.kind === 'ok' ? answer.value : undefined;
@@ -203,7 +218,10 @@ export const interpret = (answers: PatroniAnswers, group: ReplicatedGroup): Repl
   const holder = members.find(({ pod }) => pod.name === named);
   const primary = holder?.status && roleOf(holder.status) === 'primary' ? holder.status : undefined;
   const context = { answers, layout, settings, members, holder, primary };
-  const reports = members.map((member) => reportOf(member, context));
+  const reports = members.map((member) => ({
+    ...reportOf(member, context),
+    ...(member === holder && { atStake: atStakeWith(clients) }),
+  }));
   const nobody: Authority = typeof named === 'string' ? { kind: 'vacant' } : named;
   // A holder with a name of the StatefulSet is a pod that was deleted.
   const isForeign =

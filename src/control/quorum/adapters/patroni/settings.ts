@@ -17,6 +17,10 @@ const configSchema = z.object({
   synchronous_mode_strict: word,
   synchronous_node_count: count(1),
   check_timeline: word,
+  pause: word,
+  primary_stop_timeout: count(0),
+  master_stop_timeout: count(0),
+  slots: z.record(z.string(), z.unknown()).catch({}),
   standby_cluster: z.object({ host: word, port: word, restore_command: word }).nullish(),
   postgresql: z.object({ parameters: z.record(z.string(), word).nullish() }).nullish(),
 });
@@ -48,10 +52,29 @@ const RISKS = {
     'A crash of a node can lose acknowledged writes and corrupt the data. Set the parameter `fsync` to `on`.',
   full_page_writes:
     'A crash of a node can corrupt pages, unless the file system never writes part of one. Set the parameter `full_page_writes` to `on`.',
+  primary_stop_timeout:
+    'A replication client that stops confirming blocks the shutdown of the primary, so a switchover stops all writes until the client is ended. Set `primary_stop_timeout`, which Patroni applies only in synchronous mode.',
+  slots:
+    'A new primary lacks the slots of replication clients, which then miss changes. List each as a permanent slot in `slots`.',
+  pause:
+    'Patroni is paused, and does not replace a primary that fails. Run `patronictl resume` after the maintenance.',
 } as const;
 
-/** Parses the body of `GET /config`. */
-export const settingsOf = (body: unknown): Settings | undefined => {
+const clientRisksOf = (
+  config: z.output<typeof configSchema>,
+  isAsync: boolean,
+  mayHaveClients: boolean,
+) => ({
+  primary_stop_timeout:
+    mayHaveClients && (isAsync || config.primary_stop_timeout + config.master_stop_timeout === 0),
+  slots: mayHaveClients && Object.keys(config.slots).length === 0,
+});
+
+/**
+ * Parses the body of `GET /config`.
+ * @param hasClients there are replication clients that are no members
+ */
+export const settingsOf = (body: unknown, hasClients = false): Settings | undefined => {
   const { data } = configSchema.safeParse(body);
   if (data === undefined) return undefined;
   const plain = isOn(data.synchronous_mode) ? 'sync' : 'async';
@@ -73,6 +96,8 @@ export const settingsOf = (body: unknown): Settings | undefined => {
     synchronous_commit: isOff(commit) || commit === 'local',
     fsync: isOff(parameters.get('fsync')),
     full_page_writes: isOff(parameters.get('full_page_writes')),
+    ...clientRisksOf(data, isAsync, hasClients || parameters.get('wal_level') === 'logical'),
+    pause: isOn(data.pause),
   };
   return {
     ttlMs: data.ttl * 1000,

@@ -32,6 +32,7 @@ const statusSchema = z.object({
     .array(
       z.object({
         application_name: z.string().nullish(),
+        client_addr: z.string().nullish(),
         state: z.string().nullish(),
         sync_state: z.string().nullish(),
       }),

@@ -4,11 +4,13 @@
  * failover. A plain failover, REPLICAOF and SENTINEL RESET can lose data, so they appear only in advice.
  */
 import type { ChangeOutcome, GroupAccess } from '../../../../base/domain/quorum.ts';
+import { newlyAtStake } from '../../../../theory/replication/at-stake.ts';
 import type { ReplicationProbe } from '../../../../theory/replication/probe.ts';
 import type { ReplicatedGroup, ReplicationAdapter } from '../replication.ts';
 import { adviceFor } from './advice.ts';
 import {
   type Answers,
+  type Call,
   errorCode,
   readAnswers,
   readSentinel,
@@ -28,10 +30,10 @@ const NO_CONFIG =
 /** Where these keep the file from being rewritten, the Sentinels could not put the fence into it either. */
 const NO_FILE = /without a config file|Read-only file system|Permission denied|resource busy/;
 
-interface Call {
-  readonly group: ReplicatedGroup;
-  readonly access: GroupAccess;
-  readonly signal: AbortSignal;
+interface CheckedCall extends Call {
+  /** The probe on which the change was decided. */
+  readonly decided: ReplicationProbe | undefined;
+  probe(signal: AbortSignal): Promise<ReplicationProbe>;
 }
 
 const refused = (reason: string): ChangeOutcome => ({ kind: 'refused', reason });
@@ -65,15 +67,21 @@ const outcomeOf = (command: string, answer: unknown): ChangeOutcome => {
 };
 
 /** Probes again; a string says why nothing may be changed now. */
-const recheck = async ({ group, access, signal }: Call): Promise<ReplicationProbe | string> => {
-  const due = AbortSignal.any([signal, AbortSignal.timeout(RECHECK_MS)]);
-  const probe = interpret(await readAnswers(group, access, due), group);
+const recheck = async (call: CheckedCall, member: string): Promise<ReplicationProbe | string> => {
+  const due = AbortSignal.any([call.signal, AbortSignal.timeout(RECHECK_MS)]);
+  const probe = await call.probe(due);
   const failed = probe.members.find(({ answer }) => answer === 'failed');
-  return probe.doubt ?? probe.inProgress ?? (failed ? `${failed.name}: ${failed.note}` : probe);
+  return (
+    probe.doubt ??
+    probe.inProgress ??
+    (failed && `${failed.name}: ${failed.note}`) ??
+    newlyAtStake(call.decided, probe, member) ??
+    probe
+  );
 };
 
-const fence = async (call: Call, member: string): Promise<ChangeOutcome> => {
-  const probe = await recheck(call);
+const fence = async (call: CheckedCall, member: string): Promise<ChangeOutcome> => {
+  const probe = await recheck(call, member);
   if (typeof probe === 'string') return refused(probe);
   const seen = probe.members.find(({ name }) => name === member);
   if (!seen?.isReplaced) return refused(`${member} is not a primary that has been replaced`);
@@ -91,17 +99,27 @@ const fence = async (call: Call, member: string): Promise<ChangeOutcome> => {
 /** A Sentinel that demotes a server has it rewrite its file, with the fence. No command shows whether that happened. */
 const unfence = (call: Call, member: string): Promise<ChangeOutcome> =>
   change(call, member, 'server', async (conversation, write) => {
-    const { writeLimit, needsReplicas } = await readServer(conversation, call.group, call.access);
+    const { writeLimit, needsReplicas, hasFile } = await readServer(
+      conversation,
+      call.group,
+      call.access,
+    );
     if (writeLimit === undefined) return needsReplicas ? refused(NO_CONFIG) : OK;
     const rewrite = ['CONFIG', 'REWRITE'] as const;
     // An earlier call may have ended between its two commands.
-    if (!isFence(writeLimit)) return await write(rewrite).then(() => OK);
-    const [set, saved] = await write(commandFor(writeLimit, withoutFence(writeLimit)), rewrite);
+    const [set, saved] = isFence(writeLimit)
+      ? await write(commandFor(writeLimit, withoutFence(writeLimit)), rewrite)
+      : ['OK', ...(await write(rewrite))];
     if (set !== 'OK') return outcomeOf('CONFIG SET', set);
-    if (saved === 'OK' || (saved instanceof Error && NO_FILE.test(saved.message))) return OK;
+    if (saved === 'OK' || !hasFile || (saved instanceof Error && NO_FILE.test(saved.message)))
+      return OK;
+    const remedy =
+      errorCode(saved) === 'NOPERM'
+        ? "add `config|rewrite` to the user's ACL"
+        : "see the server's log";
     return {
       kind: 'unknown',
-      reason: `the fence was removed, but may remain in the configuration file of ${member}: run CONFIG REWRITE there`,
+      reason: `it is no longer in force, but may remain in the configuration file of ${member} and return at a restart, because CONFIG REWRITE was rejected: ${remedy}`,
     };
   });
 
@@ -123,8 +141,8 @@ const whyNoMove = ({ authority, handover, members }: ReplicationProbe, move: Mov
 };
 
 /** Asks the Sentinel beside the primary: another could choose a replica that the primary does not reach. */
-const moveLeader = async (call: Call, move: Move): Promise<ChangeOutcome> => {
-  const probe = await recheck(call);
+const moveLeader = async (call: CheckedCall, move: Move): Promise<ChangeOutcome> => {
+  const probe = await recheck(call, move.from);
   const obstacle = typeof probe === 'string' ? probe : whyNoMove(probe, move);
   if (obstacle !== undefined) return refused(obstacle);
   return await change(call, move.from, 'sentinel', async (conversation, write) => {
@@ -139,19 +157,30 @@ const moveLeader = async (call: Call, move: Move): Promise<ChangeOutcome> => {
 
 export const createSentinelAdapter = (access: GroupAccess): ReplicationAdapter => {
   const closed = new AbortController();
-  const callOf = (group: ReplicatedGroup, signal: AbortSignal): Call => ({
-    group,
-    access,
-    signal: AbortSignal.any([signal, closed.signal]),
-  });
   /** Advice needs names and addresses that a probe does not have. */
   let newest: Answers = [];
-  return {
-    observe: async (group, signal) => {
-      newest = await readAnswers(group, access, callOf(group, signal).signal);
+  let decided: ReplicationProbe | undefined;
+  const callOf = (group: ReplicatedGroup, signal: AbortSignal): CheckedCall => ({
+    group,
+    access,
+    decided,
+    signal: AbortSignal.any([signal, closed.signal]),
+    probe: async (due) => {
+      newest = await readAnswers(group, access, due, newest);
       return interpret(newest, group);
     },
-    moveLeader: (group, move, signal) => moveLeader(callOf(group, signal), move),
+  });
+  return {
+    observe: async (group, signal) => {
+      const call = callOf(group, signal);
+      decided = await call.probe(call.signal);
+      return decided;
+    },
+    moveLeader: (group, move, signal) => {
+      // Permissions can have changed since they were checked.
+      newest = newest.map((each) => ({ ...each, commands: undefined }));
+      return moveLeader(callOf(group, signal), move);
+    },
     fence: (group, member, signal) => fence(callOf(group, signal), member),
     unfence: (group, member, signal) => unfence(callOf(group, signal), member),
     advise: (group, diagnosis) => adviceFor(newest, group, diagnosis),

@@ -2,8 +2,10 @@
 // The commands for remedies that can lose data, and that Homeostat therefore leaves to users. Pure.
 import type { ManualStep } from '../../../../api/replication.ts';
 import { shellQuoted } from '../../../../base/domain/shell-quote.ts';
+import { atStakeFor } from '../../../../theory/replication/at-stake.ts';
 import type { Diagnosis, ReplicatedGroup } from '../replication.ts';
 import type { Answers } from './answers.ts';
+import { looksOriginal } from './at-stake.ts';
 import { locate, type Process } from './layout.ts';
 import { instancesOf, type Members, membersOf, type View } from './members.ts';
 import { agreementOf, hasCandidate, isAlive } from './votes.ts';
@@ -56,29 +58,37 @@ const handOver = (context: Context): readonly ManualStep[] => {
   if (named === undefined) return [];
   const failover = run(context, named, 'sentinel', 'SENTINEL', 'FAILOVER', voters[0].name);
   const purpose = `Hand over from ${named} to a replica that the Sentinel chooses.`;
+  const atStake = atStakeFor(probe, named);
   return probe.handover.safety === 'lossless'
-    ? [{ purpose, command: `${failover} COORDINATED`, loses: 'Nothing. Writes pause meanwhile.' }]
+    ? [
+        {
+          purpose,
+          command: `${failover} COORDINATED`,
+          loses: atStake ? `Not known, because ${atStake}.` : 'Nothing. Writes pause meanwhile.',
+        },
+      ]
     : [
         {
           purpose: `${purpose} Stop the clients' writes first.`,
           command: failover,
-          loses: `Every write that ${named} accepts until the Sentinels demote it, about 10 seconds later.`,
+          loses: `Every write that ${named} accepts until the Sentinels demote it, about 10 seconds later.${atStake ? ` Also, ${atStake}.` : ''}`,
         },
       ];
 };
 
-const demote = (context: Context, pod: string, named: string): readonly ManualStep[] => [
-  {
-    purpose: `Save the data of ${pod} in its container, and copy the file out, if you need the writes that only it has.`,
-    command: run(context, pod, 'server', '--rdb', '/tmp/replaced.rdb'),
-    loses: 'Nothing.',
-  },
-  {
-    purpose: `Make ${pod} a replica of ${named}, which the majority of the Sentinels names. They do this themselves once they know and reach it.`,
-    command: run(context, pod, 'server', 'REPLICAOF', ...addressOf(context, named)),
-    loses: `Every write that ${pod} has accepted and ${named} lacks.`,
-  },
-];
+const save = (context: Context, pod: string): ManualStep => ({
+  purpose: `Save the data of ${pod} in its container, and copy the file out, if you need the writes that only it has.`,
+  command: run(context, pod, 'server', '--rdb', '/tmp/replaced.rdb'),
+  loses: 'Nothing.',
+});
+
+const demote = (context: Context, pod: string, named: string): ManualStep => ({
+  purpose: `Make ${pod} a replica of ${named}, which the majority of the Sentinels names. They do this themselves once they know and reach it.`,
+  command: run(context, pod, 'server', 'REPLICAOF', ...addressOf(context, named)),
+  loses: atStakeFor(context.probe, pod)
+    ? `All data of ${pod}, of which ${named} may have none.`
+    : `Every write that ${pod} has accepted and ${named} lacks.`,
+});
 
 const follow = (context: Context, pods: readonly string[], primary: string): ManualStep => ({
   purpose: `Point ${pods.join(', ')} at ${primary}.`,
@@ -92,28 +102,33 @@ const promote = (context: Context, pod: string): ManualStep => ({
   loses: `Whatever another member has and ${pod} lacks: all data, if ${pod} is empty.`,
 });
 
+const monitor = (context: Context, pod: string, when: string): ManualStep => {
+  const { sentinels, voters } = context;
+  const [{ name, quorum }] = voters;
+  const words = ['MONITOR', name, ...addressOf(context, pod), String(quorum)];
+  return {
+    purpose: `${when} have the Sentinels monitor ${pod}.`,
+    command: forEach(
+      [...sentinels.keys()],
+      run(context, EACH, 'sentinel', 'SENTINEL', 'REMOVE', name),
+      run(context, EACH, 'sentinel', 'SENTINEL', ...words),
+    ),
+    loses:
+      'No data, but their settings for this primary: restore `auth-pass`, `down-after-milliseconds` and the others with SENTINEL SET.',
+  };
+};
+
 /** For Sentinels that know none of the present addresses. */
 const rebuild = (context: Context): readonly ManualStep[] => {
-  const { servers, sentinels, voters } = context;
+  const { servers } = context;
   const rank = ([, { role, offset }]: [string, { role: string; offset: string }]): number =>
     role === 'primary' ? Number.MAX_VALUE : Number(offset);
   const [best, ...others] = [...servers].toSorted((a, b) => rank(b) - rank(a)).map(([pod]) => pod);
   if (best === undefined) return [];
-  const [{ name, quorum }] = voters;
-  const monitor = ['MONITOR', name, ...addressOf(context, best), String(quorum)];
   return [
     promote(context, best),
     ...(others.length > 0 ? [follow(context, others.toSorted(), best)] : []),
-    {
-      purpose: `Then have the Sentinels monitor ${best}.`,
-      command: forEach(
-        [...sentinels.keys()],
-        run(context, EACH, 'sentinel', 'SENTINEL', 'REMOVE', name),
-        run(context, EACH, 'sentinel', 'SENTINEL', ...monitor),
-      ),
-      loses:
-        'No data, but their settings for this primary: restore `auth-pass`, `down-after-milliseconds` and the others with SENTINEL SET.',
-    },
+    monitor(context, best, 'Then'),
   ];
 };
 
@@ -160,17 +175,43 @@ const reconnect = (context: Context): readonly ManualStep[] => {
   return named === undefined || astray.length === 0 ? [] : [follow(context, astray, named)];
 };
 
-const demoteOthers = (context: Context): readonly ManualStep[] => {
-  const { named, probe } = context;
-  const replaced = probe.members.filter(({ isReplaced }) => isReplaced);
-  return named === undefined ? [] : replaced.flatMap(({ name }) => demote(context, name, named));
+/** The Sentinels come first, or they would undo the change of the servers. */
+const reinstate = (context: Context, pod: string): readonly ManualStep[] => [
+  monitor(context, pod, `If ${pod} has the right data, and once the other pods reach it,`),
+  follow(
+    context,
+    [...context.servers.keys()].filter((name) => name !== pod),
+    pod,
+  ),
+];
+
+const keepOnePrimary = (context: Context): readonly ManualStep[] => {
+  const { named = '', probe, servers } = context;
+  const primary = servers.get(named);
+  if (primary === undefined) return [];
+  const replaced = probe.members.flatMap(({ name, isReplaced }) => (isReplaced ? name : []));
+  const disputed = [...servers].filter(([pod]) => replaced.includes(pod) && atStakeFor(probe, pod));
+  if (disputed.length === 0)
+    return replaced.flatMap((pod) => [save(context, pod), demote(context, pod, named)]);
+  const [original] = disputed.find(([, server]) => looksOriginal(server, primary)) ?? [];
+  return [
+    ...[...replaced, named].map((pod) => save(context, pod)),
+    {
+      purpose: `Find out which primary has the right data: ${named} may have started empty.`,
+      command: forEach([...replaced, named], run(context, EACH, 'server', 'INFO', 'keyspace')),
+      loses: 'Nothing.',
+    },
+    ...(original
+      ? reinstate(context, original)
+      : replaced.map((pod) => demote(context, pod, named))),
+  ];
 };
 
 const REMEDIES: Partial<Record<Diagnosis['verdict'], (context: Context) => readonly ManualStep[]>> =
   {
     Healthy: handOver,
     Partial: handOver,
-    TwoPrimaries: demoteOthers,
+    TwoPrimaries: keepOnePrimary,
     NoPrimary: findPrimary,
     NotReplicating: reconnect,
     CannotFailOver: forgetDeadSentinels,

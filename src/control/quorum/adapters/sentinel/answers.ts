@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Asks the server and the Sentinel of each pod. The answers are plain JSON without secrets, so they can be recorded.
 import type { z } from 'zod';
+import type { UnixMs } from '../../../../base/domain/clock.ts';
 import type { GroupAccess } from '../../../../base/domain/quorum.ts';
 import type { MemberPod, ReplicatedGroup } from '../replication.ts';
 import {
@@ -11,6 +12,12 @@ import {
   type Outcome,
   Unanswered,
 } from './connection.ts';
+import {
+  coordinates,
+  deniedCommands,
+  type FailoverCommands,
+  unknownCommands,
+} from './failover-commands.ts';
 import { locate, outlastsPod, type Process } from './layout.ts';
 import * as reply from './replies.ts';
 
@@ -87,17 +94,19 @@ export const readServer = async (
   const { replies, ...identity } = await begin(conversation, 'server', access, [
     ['INFO', 'replication'],
     ['INFO', 'persistence'],
+    ['INFO', 'keyspace'],
     ['CONFIG', 'GET', 'min-replicas-*'],
     ['CONFIG', 'GET', 'save'],
     ['CONFIG', 'GET', 'dir'],
     ...(access.tls ? [['CONFIG', 'GET', 'tls-*-file'] as const] : []),
   ]);
-  const [replication, persistence, limit, save, dir, files] = replies;
+  const [replication, persistence, keyspace, limit, save, dir, files] = replies;
   const [snapshots, directory] = [save, dir].map((each) => reply.SETTING.safeParse(each).data);
   return {
     ...identity,
     ...parsed(reply.REPLICATION, 'INFO', replication),
     ...parsed(reply.PERSISTENCE, 'INFO', persistence),
+    keys: parsed(reply.KEYS, 'INFO', keyspace),
     writeLimit: reply.WRITE_LIMIT.safeParse(limit).data,
     hasSnapshots: snapshots === undefined ? undefined : snapshots !== '',
     hasVolume: directory === undefined ? undefined : outlastsPod(group, directory),
@@ -146,11 +155,23 @@ export type Answers = readonly {
   readonly name: string;
   readonly server: Outcome<Server>;
   readonly sentinel: Outcome<Sentinel>;
+  /** Absent until both have answered. */
+  readonly commands?: FailoverCommands | undefined;
+  /** When the Sentinel was first and last seen in TILT mode, unless it has been seen to leave it. */
+  readonly tilt?: { readonly fromMs: UnixMs; readonly toMs: UnixMs } | undefined;
 }[];
+
+type PodAnswers = Answers[number];
+
+export interface Call {
+  readonly group: ReplicatedGroup;
+  readonly access: GroupAccess;
+  readonly signal: AbortSignal;
+}
 
 /** Talks to one process, at the address that Kubernetes has for its pod. */
 export const talkTo = async <T>(
-  { group, access, signal }: { group: ReplicatedGroup; access: GroupAccess; signal: AbortSignal },
+  { group, access, signal }: Call,
   pod: MemberPod | undefined,
   process: Process,
   talk: (conversation: Conversation) => Promise<T>,
@@ -160,11 +181,47 @@ export const talkTo = async <T>(
   return await converse(at, access.tls, signal, talk);
 };
 
-/** Writes nothing and never rejects. */
+/** The questions count as errors in the server's statistics, so only those about denied commands are repeated. */
+const readCommands = async (
+  call: Call,
+  pod: MemberPod,
+  { server, sentinel, commands }: PodAnswers,
+): Promise<FailoverCommands | undefined> => {
+  if (server.kind !== 'ok' || sentinel.kind !== 'ok') return commands;
+  const { runId, program } = server.value;
+  const known = commands?.runId === runId ? commands : undefined;
+  if (known?.denied?.length === 0) return known;
+  const outcome = await talkTo(call, pod, 'server', async (conversation) => {
+    await begin(conversation, 'server', call.access, []);
+    const user = call.access.login?.user || 'default';
+    return {
+      runId,
+      unknown: known?.unknown ?? (await unknownCommands(conversation, coordinates(program))),
+      denied: coordinates(program)
+        ? await deniedCommands(conversation, sentinel.value.id, user)
+        : [],
+    };
+  });
+  return outcome.kind === 'ok'
+    ? outcome.value
+    : (known ?? { runId: '', unknown: [], denied: null });
+};
+
+/** A Sentinel that keeps stalling also misses probes. */
+const tiltOf = ({ sentinel, tilt }: PodAnswers, nowMs: UnixMs): PodAnswers['tilt'] => {
+  if (sentinel.kind !== 'ok') return sentinel.kind === 'closed' ? undefined : tilt;
+  return sentinel.value.isTilted ? { fromMs: tilt?.fromMs ?? nowMs, toMs: nowMs } : undefined;
+};
+
+/**
+ * Writes nothing and never rejects.
+ * @param before the previous answers
+ */
 export const readAnswers = (
   group: ReplicatedGroup,
   access: GroupAccess,
   signal: AbortSignal,
+  before: Answers = [],
 ): Promise<Answers> =>
   Promise.all(
     group.pods.map(async (pod) => {
@@ -178,6 +235,16 @@ export const readAnswers = (
         }),
         talkTo(call, pod, 'sentinel', (conversation) => readSentinel(conversation, group, access)),
       ]);
-      return { name: pod.name, server, sentinel };
+      const own = {
+        ...before.find(({ name }) => name === pod.name),
+        name: pod.name,
+        server,
+        sentinel,
+      };
+      return {
+        ...own,
+        commands: await readCommands(call, pod, own),
+        tilt: tiltOf(own, group.nowMs),
+      };
     }),
   );

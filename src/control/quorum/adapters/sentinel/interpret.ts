@@ -4,15 +4,18 @@ import { quorumOf } from '../../../../theory/quorum/classify.ts';
 import type { MemberReport, ReplicationProbe } from '../../../../theory/replication/probe.ts';
 import type { ReplicatedGroup } from '../replication.ts';
 import type { Answers, Server } from './answers.ts';
+import { atStakeInFence, atStakeInHandover } from './at-stake.ts';
+import { coordinates } from './failover-commands.ts';
 import { isFence } from './fence-setting.ts';
 import { type Members, membersOf, type View } from './members.ts';
 import type { Instance } from './replies.ts';
-import { replicasNeeded, risksOf } from './risks.ts';
+import { failoverRisksOf, replicasNeeded, risksOf } from './risks.ts';
 import {
   type Agreement,
   agreementOf,
   isAlive,
   isPromoting,
+  lastingTilt,
   MISSED_MS,
   primaryIn,
   runningFailover,
@@ -21,8 +24,6 @@ import {
 } from './votes.ts';
 
 const REACHED_MS = 2_500;
-/** The first major release of Valkey with `SENTINEL FAILOVER ... COORDINATED`. */
-const COORDINATED_SINCE = 9;
 
 interface Context extends Members, Agreement {
   readonly named: string | undefined;
@@ -102,6 +103,17 @@ const replicaReport = (name: string, server: Server, { named, primary, podOf }: 
   };
 };
 
+const primaryReport = (name: string, server: Server, context: Context) => {
+  const { named, primary } = context;
+  const wasReplaced = name !== named && isReplaced(server, context);
+  return {
+    position: BigInt(server.offset),
+    refusesWrites: (server.goodReplicas ?? Infinity) < (replicasNeeded(server) ?? 0),
+    isReplaced: wasReplaced,
+    atStake: wasReplaced && primary ? atStakeInFence(name, server, primary, context) : undefined,
+  };
+};
+
 const serverReport = (name: string, server: Server, context: Context): Partial<MemberReport> => ({
   role: server.role,
   runId: server.runId,
@@ -110,10 +122,7 @@ const serverReport = (name: string, server: Server, context: Context): Partial<M
   isFenced: server.writeLimit && isFence(server.writeLimit),
   ...(server.role === 'replica'
     ? replicaReport(name, server, context)
-    : {
-        position: BigInt(server.offset),
-        isReplaced: name !== context.named && isReplaced(server, context),
-      }),
+    : primaryReport(name, server, context)),
 });
 
 const doubtOf = (answers: Answers, members: Members): string | undefined => {
@@ -135,7 +144,7 @@ const doubtOf = (answers: Answers, members: Members): string | undefined => {
 const canCoordinate = ({ names, servers, sentinels }: Members): boolean =>
   names
     .flatMap((name) => [servers.get(name)?.program, sentinels.get(name)?.program])
-    .every((program) => program?.name === 'valkey' && program.major >= COORDINATED_SINCE);
+    .every(coordinates);
 
 export const interpret = (
   answers: Answers,
@@ -148,6 +157,7 @@ export const interpret = (
   const server = members.servers.get(named ?? '');
   const primary = server?.role === 'primary' ? server : undefined;
   const context: Context = { ...members, ...agreement, named, primary };
+  const tilt = lastingTilt(answers, agreement);
   return {
     members: answers.map((answer) => {
       const { name } = answer;
@@ -157,19 +167,20 @@ export const interpret = (
         name,
         ...answerOf(answer, members),
         ...(own && serverReport(name, own, context)),
+        ...(name === named && { atStake: atStakeInHandover(answers, members, tilt) }),
         ...(view && linksOf(view, members)),
       };
     }),
     authority,
     doubt: doubtOf(answers, members),
     inProgress: runningFailover(members),
-    cannotFailOver: whyNoFailover(members, agreement),
+    cannotFailOver: tilt ?? whyNoFailover(members, agreement),
     minReady: Math.max(
       quorumOf(answers.length),
       ...members.views.map(votesNeeded),
       1 + (primary === undefined ? 0 : (replicasNeeded(primary) ?? 1)),
     ),
     handover: { safety: canCoordinate(members) ? 'lossless' : 'manual', successor: 'chosen' },
-    risks: risksOf([...members.servers.values()]),
+    risks: [...risksOf([...members.servers.values()]), ...failoverRisksOf(answers)],
   };
 };

@@ -44,6 +44,8 @@ export const PROGRAM = infoFields
       redis_mode: z.string().optional(),
       server_mode: z.string().optional(),
       run_id: id.min(1),
+      uptime_in_seconds: number.optional(),
+      config_file: z.string().optional(),
     }),
   )
   .transform((info) => {
@@ -52,7 +54,13 @@ export const PROGRAM = infoFields
       .map(Number);
     const name = info.valkey_version ? ('valkey' as const) : ('redis' as const);
     const mode = info.server_mode ?? info.redis_mode;
-    return { program: { name, major, minor }, mode, runId: info.run_id };
+    return {
+      program: { name, major, minor },
+      mode,
+      runId: info.run_id,
+      uptimeSeconds: info.uptime_in_seconds,
+      hasFile: info.config_file !== '',
+    };
   });
 
 const listedReplica = z
@@ -104,6 +112,7 @@ export const REPLICATION = infoFields
     isWritableReplica: info.slave_read_only === '0',
     /** `min-replicas-to-write` is in force. This shows even where CONFIG is forbidden. */
     needsReplicas: info.min_slaves_good_slaves !== undefined,
+    goodReplicas: info.min_slaves_good_slaves,
     listed: info.listed,
   }));
 
@@ -114,6 +123,13 @@ export const PERSISTENCE = infoFields
     isLoading: info.loading || info.async_loading,
     hasAppendLog: info.aof_enabled === '1',
   }));
+
+/** INFO keyspace: the number of keys in all databases. */
+export const KEYS = z
+  .string()
+  .transform((text) =>
+    [...text.matchAll(/^db\d+:keys=(\d{1,15})/gm)].reduce((sum, [, keys]) => sum + Number(keys), 0),
+  );
 
 /** CONFIG GET min-replicas-*. */
 export const WRITE_LIMIT = pairs

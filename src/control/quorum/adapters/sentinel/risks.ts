@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 import type { DataRisk } from '../../../../theory/replication/probe.ts';
-import type { Server } from './answers.ts';
+import type { Answers, Server } from './answers.ts';
+import { rejectedCommands } from './at-stake.ts';
 import { withoutFence } from './fence-setting.ts';
 
 /** How many replicas a primary needs to accept writes, apart from a fence; `undefined`: some, but CONFIG is forbidden. */
@@ -54,3 +55,18 @@ export const risksOf = (servers: readonly Server[]): readonly DataRisk[] =>
   RISKS.filter(({ applies }) => servers.some(applies))
     .filter(({ setting }, at, all) => all.findIndex((each) => each.setting === setting) === at)
     .map(({ setting, message }) => ({ setting, message }));
+
+export const failoverRisksOf = (answers: Answers): readonly DataRisk[] => {
+  const unknown = rejectedCommands(answers, 'unknown');
+  const denied = rejectedCommands(answers, 'denied');
+  return [
+    unknown && {
+      setting: 'rename-command',
+      message: `A server has renamed or disabled ${unknown}. Failovers that use such a command fail, unless the Sentinels know its new name. Restore it, or set \`sentinel rename-command\`.`,
+    },
+    denied && {
+      setting: 'user',
+      message: `The Sentinels' user may not run ${denied}. Failovers that use such a command fail. Add it to that user's ACL on every server.`,
+    },
+  ].filter((risk) => risk !== '');
+};

@@ -2,6 +2,7 @@
 // What the Sentinels agree on, whether they are failing over, and whether they could.
 import { quorumOf } from '../../../../theory/quorum/classify.ts';
 import type { Authority } from '../../../../theory/replication/probe.ts';
+import type { Answers } from './answers.ts';
 import type { Members, View } from './members.ts';
 import type { Instance } from './replies.ts';
 
@@ -9,6 +10,8 @@ import type { Instance } from './replies.ts';
 export const MISSED_MS = 5_000;
 /** A failover that has promoted nobody this long after the primary went down is being repeated in vain. */
 const FUTILE_MS = 60_000;
+/** After a single stall, TILT mode ends in 30 s. */
+const LASTING_TILT_MS = 35_000;
 /** The states in which a failover has changed nothing yet. */
 const ELECTING = ['wait_start', 'select_slave'];
 /** Those in which the Sentinel has the new epoch, and still lists the previous primary. */
@@ -95,6 +98,22 @@ export const whyNoFailover = (members: Members, agreement: Agreement): string | 
     .map((view) => obstacleFor(view, members, lost));
   if (obstacles.length === 0) return `there is no Sentinel outside ${lost}`;
   return obstacles.includes(undefined) ? undefined : obstacles[0];
+};
+
+/** In TILT mode a Sentinel starts no failover, and does not confirm to others that the primary is down. */
+export const lastingTilt = (
+  answers: Answers,
+  { authority, majority, isDown }: Agreement,
+): string | undefined => {
+  const tilted = answers.flatMap(({ name, tilt }) =>
+    tilt && tilt.toMs - tilt.fromMs >= LASTING_TILT_MS ? name : [],
+  );
+  const lost = authority.kind === 'named' && !isDown ? authority.name : undefined;
+  const able = answers.filter(({ name }) => name !== lost && !tilted.includes(name));
+  return tilted.some((name) => name !== lost) &&
+    majority.every(({ quorum }) => able.length < quorum)
+    ? `Sentinel stays in TILT mode in ${tilted.join(', ')}: check its CPU limit, its DNS lookups and the node's clock`
+    : undefined;
 };
 
 /** Sentinels repeat a hopeless failover for ever. That does not count, or it would hide the outage. */

@@ -75,6 +75,7 @@ const repliesOf = (program: object = {}) => [
     second_repl_offset: -1,
   }),
   info({ aof_enabled: 1 }),
+  info({ db0: 'keys=3,expires=0' }),
   list(['min-replicas-to-write', '1000002', 'min-replicas-max-lag', '5'].map(bulk)),
   list([]),
   list([]),
@@ -92,7 +93,7 @@ test.for<[string, string, RegExp]>([
     /not from/,
   ],
   ['HTTP', 'HTTP/1.1 400 Bad Request\r\n\r\n', /check the port/],
-  ['the password', `-ERR ${login.password}\r\n`.repeat(7), /^INFO was rejected[^-]*$/],
+  ['the password', `-ERR ${login.password}\r\n`.repeat(8), /^INFO was rejected[^-]*$/],
   ['an old version', repliesOf({ redis_version: '6.0.9' }).join(''), /6\.0 is not supported/],
   ['a new version', repliesOf({ valkey_version: '10.0.0' }).join(''), /10\.0 is not supported/],
 ])('fails on %s', async ([, response, note]) => {
@@ -104,7 +105,7 @@ test('survives any damage to the replies', async () => {
   let response = '';
   const { observe } = await podThat((socket) => socket.end(bytes(response)));
   const damage = fc.tuple(
-    fc.nat(6),
+    fc.nat(7),
     fc.nat(120),
     fc.nat(5),
     fc.oneof(text, anyReply),
@@ -145,4 +146,18 @@ test.for<[string, string]>([
   const outcome = await adapter.unfence?.(group, 'db-0', new AbortController().signal);
   expect(outcome).toMatchObject({ kind });
   expect(changes).toEqual(['CONFIG SET min-replicas-to-write 2 CONFIG REWRITE ']);
+});
+
+test.for<[string, string, string]>([
+  ['+OK\r\n', '/redis.conf', 'ok'],
+  ['-NOPERM no\r\n', '/redis.conf', 'unknown'],
+  ['-ERR Rewriting config file: No space left on device\r\n', '/redis.conf', 'unknown'],
+  ['-NOPERM no\r\n', '', 'ok'],
+])('a second removal that gets %j for the file %j is %s', async ([response, config_file, kind]) => {
+  const unfenced = repliesOf({ config_file }).join('').replace(bulk('1000002'), bulk('2'));
+  const { adapter, group } = await podThat((socket, request) =>
+    socket.write(request.includes('INFO') ? unfenced : response),
+  );
+  const outcome = await adapter.unfence?.(group, 'db-0', new AbortController().signal);
+  expect(outcome).toMatchObject({ kind });
 });

@@ -27,6 +27,7 @@ const copyOf = (frame: Frame) => {
   const servers = answers.map(({ server }) => (server as { value: Server }).value);
   const sentinels = answers.map(({ sentinel }) => (sentinel as { value: Sentinel }).value);
   return {
+    answers,
     servers,
     sentinels,
     views: sentinels.map(({ view }) => view!),
@@ -83,6 +84,79 @@ test.for<[string, boolean, Change]>([
   const copy = copyOf(SPLIT);
   change(copy);
   expect(copy.probe().members[0]?.isReplaced).toBe(isReplaced);
+});
+
+const UNRELATED = { history: 'other' };
+
+test.for<[string, boolean, Partial<Server>, [own: string, others: string]]>([
+  ['a failover continued its history', false, { keys: 900, uptimeSeconds: 900 }, ['0', '1']],
+  ['it started after a failover', false, UNRELATED, ['0', '1']],
+  ['it is empty', false, { ...UNRELATED, keys: 0 }, ['0', '0']],
+  ['it is still loading', true, { ...UNRELATED, keys: 0, isLoading: true }, ['0', '1']],
+  ['the others started empty', true, UNRELATED, ['0', '0']],
+  ['the others started from an old snapshot', true, {}, ['0', '0']],
+  ['both sides have the same epoch', true, UNRELATED, ['2', '2']],
+  [
+    'the others started later and failed over',
+    true,
+    { ...UNRELATED, uptimeSeconds: 900 },
+    ['0', '1'],
+  ],
+  ['it restarted with far more keys', true, { ...UNRELATED, keys: 900 }, ['0', '1']],
+])('a second primary, when %s: its data is at stake is %s', ([, isAtStake, fields, epochs]) => {
+  const { servers, primary, views, probe } = copyOf(SPLIT);
+  Object.assign(primary, { keys: 10, uptimeSeconds: 60 });
+  Object.assign(servers[0]!, { keys: 12, uptimeSeconds: 30 }, fields);
+  for (const [at, view] of views.entries()) view.epoch = epochs[at === 0 ? 0 : 1];
+  expect(probe().members[0]).toMatchObject({
+    isReplaced: true,
+    atStake: isAtStake ? expect.any(String) : undefined,
+  });
+});
+
+const OUTSIDE = { host: '203.0.113.9', isOnline: true };
+const commands =
+  (found: object): Change =>
+  ({ answers }) =>
+    Object.assign(answers[2]!, { commands: { runId: '', unknown: [], denied: [], ...found } });
+const tilted =
+  (seconds: number, ...pods: number[]): Change =>
+  ({ answers }) =>
+    pods.map((at) => Object.assign(answers[at]!, { tilt: { fromMs: 0, toMs: seconds * 1_000 } }));
+
+test.for<[string, string, Change]>([
+  ['an outside replica', OUTSIDE.host, ({ primary }) => primary.listed.push(OUTSIDE)],
+  ['one behind a member', OUTSIDE.host, ({ servers }) => servers[1]!.listed.push(OUTSIDE)],
+  [
+    "one at a member's address",
+    'outside',
+    ({ primary }) => primary.listed.push(primary.listed[0]!),
+  ],
+  [
+    'one that only a Sentinel knows',
+    OUTSIDE.host,
+    ({ views: [view] }) => view!.replicas.push({ ...view!.replicas[0]!, ...OUTSIDE, runId: 'x' }),
+  ],
+  ['a command that one server lacks', 'SLAVEOF', commands({ unknown: ['SLAVEOF'] })],
+  ['a denied command', 'FAILOVER', commands({ denied: ['FAILOVER'] })],
+  ['an unfinished check', 'checked', commands({ denied: null })],
+  ['lasting TILT', 'TILT', tilted(60, 1, 2)],
+])('a handover does not account for %s', ([, named, change]) => {
+  const copy = copyOf(HEALTHY);
+  commands({})(copy);
+  expect(copy.probe().members[0]?.atStake).toBeUndefined();
+  change(copy);
+  expect(copy.probe().members[0]?.atStake).toContain(named);
+});
+
+test.for<[string, boolean, Change]>([
+  ['all, after one stall', true, tilted(30, 0, 1, 2)],
+  ['the one beside the primary', true, tilted(60, 0)],
+  ['one that the quorum needs', false, tilted(60, 2)],
+])('Sentinels in TILT mode, %s: a failover is possible is %s', ([, isPossible, change]) => {
+  const copy = copyOf(HEALTHY);
+  change(copy);
+  expect(copy.probe().cannotFailOver === undefined).toBe(isPossible);
 });
 
 test('a replica on the side of a replaced primary has no position', () => {
