@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// The last release, built from the history of this repository, runs on a real node until it has open Incidents and a
+// A release, built from the history of this repository, runs on a real node until it has open Incidents and a
 // pending approval. Then `helm upgrade` replaces it by this checkout.
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 import type { HealingAction } from '../../src/api/healing-action.ts';
@@ -15,16 +15,21 @@ import {
   type TutorialCluster,
 } from '../rig/tutorial/cluster.ts';
 
-const RELEASE = '3cc8642';
+/** With the workloads of their Incidents: 3cc8642 opened one for each leaking pod. */
+const RELEASES = [
+  ['3cc8642', ['crashing', 'leaky', 'pair', 'pair']],
+  ['d81a48d', ['crashing', 'leaky', 'pair']],
+] as const;
+const [[OLDEST]] = RELEASES;
 /** A busy machine must not cost the leader its Lease. */
 const VALUES =
   'notices.existingSecret=homeostat-notices,lease.duration=45s,lease.renewDeadline=35s';
 
-const { code } = await runCommand('git', ['cat-file', '-e', RELEASE], { cwd: ROOT });
-const skip = code === 0 ? await reasonToSkipRealNode() : `this clone lacks the commit ${RELEASE}`;
+const { code } = await runCommand('git', ['cat-file', '-e', OLDEST], { cwd: ROOT });
+const skip = code === 0 ? await reasonToSkipRealNode() : `this clone lacks the commit ${OLDEST}`;
 if (skip !== undefined) console.warn(skip);
 
-/** It leaves out shared pages, for which that release makes no allowance when it compares with metrics.k8s.io. */
+/** It leaves out shared pages, for which 3cc8642 makes no allowance when it compares with metrics.k8s.io. */
 const LEAKY_APP = textOf('examples/tutorial/leaky-app.yaml')
   .replace(
     'process.memoryUsage.rss()',
@@ -50,7 +55,7 @@ const uidOf = ({ metadata }: Incident | HealingAction) => metadata.uid;
 const workloadOf = ({ spec }: Incident) => spec.subject.workload.name;
 const isOpen = ({ status }: Incident) => status !== undefined && status.state !== 'Resolved';
 
-describe.skipIf(skip !== undefined)(`an upgrade from ${RELEASE}`, () => {
+describe.skipIf(skip !== undefined).each(RELEASES)('an upgrade from %s', (release, workloads) => {
   let tutorial: TutorialCluster;
   let slack: NoticeReceiver;
   let before: readonly Incident[];
@@ -71,7 +76,7 @@ describe.skipIf(skip !== undefined)(`an upgrade from ${RELEASE}`, () => {
     const { cluster, shell } = tutorial;
     const old = `${cluster.dir}/released`;
     await shell(`mkdir ${old}
-      git -c safe.directory='*' archive ${RELEASE} -- ':!test' ':!docs' | tar -x -C ${old}
+      git -c safe.directory='*' archive ${release} -- ':!test' ':!docs' | tar -x -C ${old}
       ln -s "$PWD/node_modules" ${old}/node_modules
       node -e 'await (await import("${old}/tools/image/build-image.ts")).packImageArchive()'`);
     await cluster.importImage(`${old}/dist/image.oci.tar`);
@@ -98,14 +103,14 @@ describe.skipIf(skip !== undefined)(`an upgrade from ${RELEASE}`, () => {
     await tutorial?.cluster.stop();
   });
 
-  it('begins with an Incident for each leaking pod and a crash loop, and a request', async () => {
+  it('begins with Incidents for leaks and a crash loop, and a request', async () => {
     const { waitFor } = tutorial.cluster;
     sentCommand = await waitFor('an approval is asked for', () => commandsSent()[0], 9 * 60_000);
-    before = await waitFor('four Incidents are open', async () => {
+    before = await waitFor('all Incidents are open', async () => {
       const open = (await incidents()).filter(isOpen);
-      return open.length === 4 && open;
+      return open.length === workloads.length && open;
     });
-    expect(before.map(workloadOf).toSorted()).toEqual(['crashing', 'leaky', 'pair', 'pair']);
+    expect(before.map(workloadOf).toSorted()).toEqual(workloads);
     const all = await actions();
     expect(all).toMatchObject([{ status: { phase: 'AwaitingApproval' } }]);
     request = all[0]!;
@@ -115,7 +120,7 @@ describe.skipIf(skip !== undefined)(`an upgrade from ${RELEASE}`, () => {
     await tutorial.shell(
       'helm upgrade homeostat charts/homeostat -n homeostat-system --reuse-values --set image.tag=next --wait',
     );
-    // The release before counted nothing, so a count shows that this one has taken an Incident over.
+    // 3cc8642 counted nothing, so a count shows that this one has taken an Incident over.
     const open = await tutorial.cluster.waitFor('three Incidents are counted', async () => {
       const all = (await incidents()).filter(isOpen);
       return all.length === 3 && all.every(({ status }) => status?.occurrences) && all;
