@@ -23,6 +23,7 @@ import { modeOf, type OperatorSettings } from '../change/watched-facts.ts';
 import { population } from '../gather/population.ts';
 import type { Decisions } from '../healing/decisions.ts';
 import { maySuspend } from '../healing/suspension/baselines.ts';
+import { UnlistedSources } from '../healing/suspension/unlisted-sources.ts';
 import type { QuorumController } from '../quorum/controller.ts';
 import { effectiveMode } from '../safety/effective-mode.ts';
 import { scalingCondition } from '../scaling/condition.ts';
@@ -34,7 +35,6 @@ import type { StatusPorts } from './ports.ts';
 import { shardPolicyStatus } from './shard-policy-status.ts';
 import { unprotectedStores } from './state-protected.ts';
 import { type CoveragePoll, coverageStatus } from './telemetry-coverage.ts';
-import { UnlistedSources } from './unlisted-sources.ts';
 import type { Verifications } from './verifications.ts';
 
 /** Time between two rounds over all policies. */

@@ -1,14 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Warns a policy with `git: Suspend`, before any bad release, that a fix in Git would not be recognized. It asks no Git host. */
-import type { ConditionResult } from '../../api/conditions.ts';
-import { actionOf } from '../../api/healing-policy.ts';
-import type { MonoMs } from '../../base/domain/clock.ts';
-import type { WorkloadFacts } from '../../base/domain/healing.ts';
-import type { WatchedPolicy } from '../../kubernetes/cache/targets.ts';
-import { at } from '../../kubernetes/objects/raw-json.ts';
-import { applicationPlaces, nameOf, readApplication } from '../gitops/application.ts';
-import { readDesiredState } from '../gitops/desired-state.ts';
-import type { StatusPorts } from './ports.ts';
+import type { ConditionResult } from '../../../api/conditions.ts';
+import { actionOf } from '../../../api/healing-policy.ts';
+import type { MonoMs } from '../../../base/domain/clock.ts';
+import type { WorkloadFacts } from '../../../base/domain/healing.ts';
+import type { WatchedPolicy } from '../../../kubernetes/cache/targets.ts';
+import { at } from '../../../kubernetes/objects/raw-json.ts';
+import { applicationPlaces, nameOf, readApplication } from '../../gitops/application.ts';
+import { readDesiredState } from '../../gitops/desired-state.ts';
+import type { HealingPorts } from '../ports.ts';
+
+export type SourcePorts = Pick<HealingPorts, 'clock' | 'cluster' | 'git'>;
 
 const MAX_AGE_MS = 60_000;
 /** The status waits for these reads. Further applications follow at its next refresh. */
@@ -45,12 +47,12 @@ export const fixCondition = (
 
 /** Reads each application of such a policy at most once a minute. */
 export class UnlistedSources {
-  readonly #ports: StatusPorts;
+  readonly #ports: SourcePorts;
   readonly #argocdNamespace: string;
   /** By uid of the policy, and by the applications that a workload names. */
   readonly #checked = new Map<string, ReadonlyMap<string, Checked>>();
 
-  constructor(ports: StatusPorts, argocdNamespace = 'argocd') {
+  constructor(ports: SourcePorts, argocdNamespace = 'argocd') {
     this.#ports = ports;
     this.#argocdNamespace = argocdNamespace;
   }
