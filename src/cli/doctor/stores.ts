@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Names the data stores that policies restart without approval, as their statuses do. */
 import { chartCommand, conditionOf, isOfChart } from '../../console/views/policy-state.ts';
-import { STATE_PROTECTED } from '../../control/status/state-protected.ts';
 import type { KubeObject } from '../../kubernetes/client/resource.ts';
 import { at, listAt, textAt } from '../../kubernetes/objects/raw-json.ts';
 import type { Check } from './check.ts';
@@ -25,6 +24,7 @@ const commandOf = (policy: KubeObject): string | null => {
 
 export const stores: Check = async (patient) => {
   const { policies } = await allPolicies(patient);
-  const messageOf = (policy: KubeObject) => textAt(conditionOf(policy, STATE_PROTECTED), 'message');
+  const messageOf = (policy: KubeObject) =>
+    textAt(conditionOf(policy, 'StateProtected'), 'message');
   return policyFindings(policies, 'warning', messageOf, commandOf);
 };

@@ -10,7 +10,7 @@ import type { OwnedPod } from '../../kubernetes/cache/targets.ts';
 import { stepWithoutStateRule, whyStateful } from '../healing/actions/restart/state.ts';
 import { nameList } from '../safety/object-names.ts';
 
-export const STATE_PROTECTED = 'StateProtected';
+const STATE_PROTECTED = 'StateProtected';
 
 /** Names the workloads whose pods may hold state, and which neither a quorum policy nor a label or annotation protects. */
 export const unprotectedStores = (
