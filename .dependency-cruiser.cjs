@@ -44,6 +44,7 @@ const MAY_IMPORT = {
   'base/instrumentation': ['base/domain'],
   ingestion: [
     'base/domain',
+    'base/credential-file.ts',
     'analysis/histograms',
     'analysis/requests',
     'analysis/signals/logs',
@@ -93,7 +94,7 @@ const MAY_IMPORT = {
   'control/gitops': ['base/domain', 'api', 'kubernetes/objects', 'control/gather'],
   'control/healing': [...BELOW_CONTROLLERS, 'control/gitops', 'analysis'],
   'control/scaling': [...BELOW_CONTROLLERS, 'control/gitops', 'theory'],
-  'control/quorum': [...BELOW_CONTROLLERS, 'theory', 'analysis'],
+  'control/quorum': ['base/credential-file.ts', ...BELOW_CONTROLLERS, 'theory', 'analysis'],
   'control/notifications': [
     'base/domain',
     'api',
@@ -180,6 +181,7 @@ const MAY_IMPORT = {
   ],
   cli: [
     'base/domain',
+    'base/credential-file.ts',
     'api',
     'kubernetes/objects',
     'kubernetes/client',
