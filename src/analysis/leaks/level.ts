@@ -11,13 +11,14 @@ import { at } from '../../theory/series/element.ts';
 import { Random, seedOf } from '../../theory/series/random.ts';
 import type { BucketSeries, GaugeView } from '../core/gauge-view.ts';
 import type { ContainerView } from '../core/view.ts';
-import { Confirmations } from '../triggers/confirmations.ts';
+import { CONFIRMATIONS, Confirmations } from '../triggers/confirmations.ts';
 import { isFresh, type MemorySource } from '../windows/memory-source.ts';
 import { type Assessment, assess, LEAK_CLASSES } from './assess.ts';
 import { Calibration } from './calibration.ts';
 import { measureFloor } from './floor.ts';
 import { growsOnlyAsPageCache } from './page-cache.ts';
 import { summarise, trendMeasures } from './report.ts';
+import { risesWithLoad } from './rising-load.ts';
 import { currentSegment, type Segment } from './segment.ts';
 import { isStarting } from './startup.ts';
 import type { Urgency } from './urgency.ts';
@@ -87,6 +88,10 @@ const ABOVE_SHARE = 0.03;
 
 /** Below this fraction of the limit, the load model cannot hide an imminent OOM kill. */
 const HIGH_SHARE = 0.5;
+/** Up to this fraction of the limit, growth may wait to show whether it ends when the load stops rising. */
+const WAIT_SHARE = 0.8;
+/** The wait ends this much earlier, because evaluations can be two buckets apart. */
+const CONFIRMING_BUCKETS = 2 * CONFIRMATIONS;
 
 /**
  * Assesses again without requests where the load model may mislead: just before an OOM kill the cause of growth is
@@ -211,9 +216,10 @@ export class Level {
     };
     const first = assess(floor, options);
     if (first === null) return null;
+    const nearBuckets = urgency.anyGrowthMs / resolutionMs;
     const found = unlessMisledByLoad(first, () => assess({ ...floor, requests: null }, options), {
       limitBytes,
-      nearBuckets: urgency.anyGrowthMs / resolutionMs,
+      nearBuckets,
     });
     if (found === null || !LEAK_CLASSES.has(found.classification)) return found;
     const none = { ...found, risk: 'none' } as const;
@@ -226,7 +232,11 @@ export class Level {
       return { ...none, classification: 'cache-bounded' };
     }
     const other = reclassify?.(found, fromMs) ?? null;
-    return other === null ? found : { ...none, classification: other };
+    if (other !== null) return { ...none, classification: other };
+    const canWait =
+      found.time.median >= nearBuckets + CONFIRMING_BUCKETS &&
+      found.highBytes < WAIT_SHARE * limitBytes;
+    return canWait && risesWithLoad(floor) ? { ...none, classification: 'load-growth' } : found;
   }
 
   #evidence(

@@ -65,13 +65,12 @@ describe('what looks like stairs', () => {
     expect(firingSeeds(stepwise, (age) => 100 + 0.4 * stepwise(age))).toEqual([]);
   });
 
-  it('is one where the load rises evenly', () => {
-    expect(
-      firingSeeds(
-        (age) => 100 + 6 * age,
-        (age) => 100 + 0.4 * stepwise(age),
-      ),
-    ).toHaveLength(5);
+  it('is one beside an evenly rising load, if it outgrows the load or nears the limit', () => {
+    const [slow, fast] = [(age: number) => 100 + age / 2, (age: number) => 100 + 6 * age];
+    const ending = (age: number) => 100 + 0.4 * stepwise(age);
+    expect(firingSeeds(slow, ending)).toHaveLength(5);
+    expect(firingSeeds(fast, (age) => 140 + 40 * Math.ceil(age / 14))).toHaveLength(5);
+    expect(firingSeeds(fast, ending)).toEqual([]);
   });
 
   it('is none where an allocator follows an evenly rising load in small steps', () => {
