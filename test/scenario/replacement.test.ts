@@ -38,11 +38,11 @@ import {
   brokenContainers,
   deletedPods,
   evictions,
+  podHistory,
   releases,
   touchedBy,
 } from '../rig/leaking-programs/witness.ts';
 import { apply, namespaceObject, podsReady } from '../rig/operator/objects.ts';
-import { weighNodeGroup } from '../rig/real-node/cgroups.ts';
 import { reasonToSkipRealNode } from '../rig/real-node/requirements.ts';
 import { playResize, type Resized, startResized } from './resized.ts';
 
@@ -104,6 +104,7 @@ interface SeenAction {
   readonly metadata: { readonly name: string };
   readonly spec: {
     readonly workload: { readonly name: string };
+    readonly target: { readonly name: string };
     readonly cause: { readonly quantity: string };
   };
   readonly status?: {
@@ -273,8 +274,6 @@ describe.skipIf(skip !== undefined)('ten lines for a namespace full of leaks', (
       statsSeconds: STATS_SECONDS,
       onProgress: (line) => narrator.say('setup', line),
     });
-    // Otherwise all its programs together get the processor time of one test beside them.
-    await weighNodeGroup('homeostat-replacement', 20);
     await Promise.all([open(), startResized(stage, PACE)]);
     podsBefore = await readPods();
     try {
@@ -290,7 +289,8 @@ describe.skipIf(skip !== undefined)('ten lines for a namespace full of leaks', (
     }
     const evicted = evictions(audit, SHOP);
     const spent = [...releases(audit, SHOP)].map(([name, atMs]) => {
-      const [goneMs = atMs] = evicted.filter(({ pod }) => pod === name).map((each) => each.atMs);
+      const goneMs = evicted.find(({ pod }) => pod === name)?.atMs;
+      if (goneMs === undefined) return `${name}: released, but not evicted`;
       return `${name}: evicted ${new Date(goneMs).toISOString()}, ${(goneMs - atMs) / 1000} s after it was released`;
     });
     narrator.list(spent);
@@ -333,7 +333,17 @@ describe.skipIf(skip !== undefined)('ten lines for a namespace full of leaks', (
   it('evicts each leaking pod once, and no pod goes in another way', () => {
     const evicted = evictions(audit, SHOP);
     const names = evicted.map(({ pod }) => pod);
-    expect(names.toSorted()).toEqual([...releases(audit, SHOP).keys()].toSorted());
+    const released = [...releases(audit, SHOP).keys()];
+    const odd = [...released, ...names].filter(
+      (pod) => released.includes(pod) !== names.includes(pod),
+    );
+    const histories = odd.flatMap((pod) => [
+      ...podHistory(audit, pod),
+      ...records
+        .filter(({ spec }) => spec.target.name === pod)
+        .map(({ status }) => JSON.stringify(status)),
+    ]);
+    expect(names.toSorted(), histories.join('\n')).toEqual(released.toSorted());
     expect(new Set(names).size).toBe(names.length);
     expect(new Set(evicted.map(({ by }) => by))).toEqual(new Set([OPERATOR]));
     for (const { name } of leaking) {

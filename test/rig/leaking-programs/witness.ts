@@ -18,7 +18,7 @@ interface Ended {
   readonly exitCode: number;
 }
 
-/** An eviction that the API server granted. */
+/** An eviction that took effect. */
 export interface Eviction {
   readonly pod: string;
   readonly by: string;
@@ -31,6 +31,9 @@ const isPodWrite = ({ objectRef, requestURI, responseStatus }: AuditEvent): bool
   !requestURI.includes('dryRun=');
 
 const podOf = ({ objectRef }: AuditEvent): string => `${objectRef?.namespace}/${objectRef?.name}`;
+
+const showsTerminating = ({ responseObject }: AuditEvent): boolean =>
+  textAt(responseObject, 'metadata', 'deletionTimestamp') !== '';
 
 const distinct = (lines: readonly string[]): readonly string[] => [...new Set(lines)].toSorted();
 
@@ -55,20 +58,49 @@ export const brokenContainers = (events: readonly AuditEvent[]): readonly string
     }),
   );
 
-/** Evictions in a namespace that were granted, in their order. */
-export const evictions = (events: readonly AuditEvent[], namespace: string): readonly Eviction[] =>
+/**
+ * Evictions in a namespace that took effect, in their order. When a client gives up on a slow request, the API server
+ * logs a 5xx although etcd may have stored the write. So the last such attempt counts too, if no other was granted and
+ * the pod then terminated.
+ */
+export const evictions = (
+  events: readonly AuditEvent[],
+  namespace: string,
+): readonly Eviction[] => {
+  const attempts = events.filter(
+    ({ objectRef, requestURI }) =>
+      objectRef?.subresource === 'eviction' &&
+      objectRef.namespace === namespace &&
+      !requestURI.includes('dryRun='),
+  );
+  const tookEffect = (attempt: AuditEvent): boolean => {
+    const isSamePod = (event: AuditEvent): boolean => podOf(event) === podOf(attempt);
+    const own = attempts.filter(isSamePod);
+    if (own.some(isPodWrite)) return isPodWrite(attempt);
+    return (
+      attempt === own.findLast(({ responseStatus }) => (responseStatus?.code ?? 0) >= 500) &&
+      events.filter(isSamePod).some(showsTerminating)
+    );
+  };
+  return attempts.filter(tookEffect).map((event) => ({
+    pod: event.objectRef?.name ?? '',
+    by: event.user.username,
+    atMs: Date.parse(event.requestReceivedTimestamp),
+  }));
+};
+
+/** Describes every attempted write to a pod, for the message of a failed test. */
+export const podHistory = (events: readonly AuditEvent[], pod: string): readonly string[] =>
   events
-    .filter(
-      (event) =>
-        isPodWrite(event) &&
-        event.objectRef?.subresource === 'eviction' &&
-        event.objectRef.namespace === namespace,
-    )
-    .map((event) => ({
-      pod: event.objectRef?.name ?? '',
-      by: event.user.username,
-      atMs: Date.parse(event.requestReceivedTimestamp),
-    }));
+    .filter(({ objectRef }) => objectRef?.resource === 'pods' && objectRef.name === pod)
+    .map((event) =>
+      [
+        `${event.requestReceivedTimestamp} to ${event.stageTimestamp}`,
+        `${event.user.username} ${event.verb} ${event.requestURI}:`,
+        event.responseStatus?.code,
+        showsTerminating(event) ? 'terminating' : event.responseStatus?.message,
+      ].join(' '),
+    );
 
 /** Pods of a namespace that somebody deleted without asking a PodDisruptionBudget. */
 export const deletedPods = (events: readonly AuditEvent[], namespace: string): readonly string[] =>

@@ -54,6 +54,16 @@ describe('what the audit log bears witness of', () => {
     expect(evictions(events, 'other')).toEqual([]);
   });
 
+  it('counts an eviction that timed out once, and only if the pod terminated', () => {
+    const attempt = (code: number) => event({ responseStatus: { code } }, 'eviction');
+    const terminating = event({ responseObject: { metadata: { deletionTimestamp: 'now' } } });
+    expect(evictions([attempt(504), event({})], 'shop')).toEqual([]);
+    expect(evictions([attempt(429), terminating], 'shop')).toEqual([]);
+    for (const retry of [201, 409, 504]) {
+      expect(evictions([attempt(504), attempt(retry), terminating], 'shop')).toHaveLength(1);
+    }
+  });
+
   it('sees who deletes a pod, but for the kubelet', () => {
     const events = ['system:node:a', 'somebody'].map((username) =>
       event({ verb: 'delete', user: { username } }),
