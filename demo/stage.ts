@@ -15,13 +15,13 @@ import { apply } from '../test/rig/operator/objects.ts';
 import { startOperatorProcess } from '../test/rig/operator/operator-process.ts';
 import { startProcessNode } from '../test/rig/process-node/process-node.ts';
 import { loopbackServiceRange } from '../test/rig/process-node/service-proxy.ts';
-import { weighNodeGroup } from '../test/rig/real-node/cgroups.ts';
 import type { RealNodeCluster } from '../test/rig/real-node/real-node-cluster.ts';
 import { startRealNode } from '../test/rig/real-node/start-real-node.ts';
 import { ensureBinaries } from '../test/rig/toolchain/ensure-binaries.ts';
 import { printProgress } from '../test/rig/toolchain/progress.ts';
 import { releasesOf } from '../test/rig/toolchain/releases.ts';
-import { packImageArchive } from '../tools/image/build-image.ts';
+import { packOciArchive } from '../tools/image/oci-archive.ts';
+import { operatorImage, operatorTree } from '../tools/image/operator-image.ts';
 import { chooseNode } from './node-choice.ts';
 import type { NodeChoice } from './options.ts';
 
@@ -53,11 +53,10 @@ export interface Stage {
 /** Configures the cluster. */
 export interface StageOptions {
   readonly node: NodeChoice;
-  /**
-   * True: the packaged etcd, which needs no compiler; the permission to roll back; and for a real node a larger
-   * share of a busy machine.
-   */
+  /** True: the packaged etcd, which needs no compiler. */
   readonly isDemo?: boolean;
+  /** The chart value `rbac.rollback`; by default only the demo has it. */
+  readonly canRollBack?: boolean;
   /** Name of the cluster, unique among the running ones. */
   readonly name?: string;
   /** Archives of images for a real node. */
@@ -74,14 +73,14 @@ const etcdOf = ({ isDemo }: StageOptions) =>
 /** Installs the chart as a user would. */
 const helmInstall = async (
   cluster: Stage['cluster'],
-  { isDemo = false }: StageOptions,
+  { isDemo = false, canRollBack = isDemo }: StageOptions,
   values: readonly string[],
 ): Promise<void> => {
   const labels = { 'pod-security.kubernetes.io/enforce': 'restricted' };
   await apply(cluster, [
     { apiVersion: 'v1', kind: 'Namespace', metadata: { name: OPERATOR_NAMESPACE, labels } },
   ]);
-  const settings = [...values, `rbac.rollback=${isDemo}`].map((value) => `--set=${value}`);
+  const settings = [...values, `rbac.rollback=${canRollBack}`].map((value) => `--set=${value}`);
   await mustHelm(
     ['install', RELEASE, CHART, '-n', OPERATOR_NAMESPACE, '--wait', '--timeout=5m', ...settings],
     cluster.kubeconfigPath,
@@ -108,17 +107,24 @@ export const realStage = (cluster: RealNodeCluster): Stage => ({
 
 const setRealStage = async (options: StageOptions): Promise<Stage> => {
   const { name = `demo-${process.pid}`, images = [], statsSeconds = 10, onProgress } = options;
-  onProgress("packing the operator's image");
-  const operator = await packImageArchive();
+  // Bundled while the node starts. An error is thrown below, where the node is stopped.
+  const tree = operatorTree();
+  tree.catch(() => undefined);
   const cluster = await startRealNode({
     name,
     statsSeconds,
+    // Otherwise the runtime, the kubelet and all pods together get the CPU time of one program beside them.
+    weight: 20,
     onProgress,
-    images: [operator.path, ...images],
+    images,
     controlPlane: etcdOf(options),
   });
   try {
-    if (options.isDemo) await weighNodeGroup(cluster.netnsName, 20);
+    onProgress("packing the operator's image");
+    // In the cluster's own folder, because several clusters may start at once.
+    const archive = join(cluster.dir, 'operator.oci.tar');
+    const operator = await packOciArchive(operatorImage(await tree), archive);
+    await cluster.importImage(archive);
     onProgress('installing the Helm chart');
     const [repository, tag] = operator.image.split(/:(?=[^:/]*$)/);
     await helmInstall(cluster, options, [

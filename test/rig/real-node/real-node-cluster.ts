@@ -34,6 +34,8 @@ export type NodeComponentName = (typeof nodeComponentNames)[number];
 export interface RealNodeOptions {
   /** Name of the run, unique among the living ones: lower case letters, digits, dashes. */
   readonly name?: string;
+  /** The node gets the CPU share of this many programs on a busy machine; 1 by default. */
+  readonly weight?: number;
   /** Number of nodes; only 1 so far. */
   readonly nodes?: 1;
   /** Whether CoreDNS serves the cluster's names; true by default. */

@@ -15,7 +15,7 @@ import { type CommandResult, runCommand } from '../toolchain/run-command.ts';
 import { ToolchainError } from '../toolchain/toolchain-error.ts';
 import type { AddressPlan } from './address-plan.ts';
 import { apiServiceRule } from './api-service-rule.ts';
-import { nodeGroup, thisCgroupLayout } from './cgroups.ts';
+import { nodeGroup, thisCgroupLayout, weighNodeGroup } from './cgroups.ts';
 import { type ClusterObject, dnsObjects, metricsObjects } from './cluster-services.ts';
 import { directControlPlane } from './direct-control-plane.ts';
 import { NodeNamespaces, nodeEnvironment } from './namespaces.ts';
@@ -291,6 +291,7 @@ export const startRealNode = async (options: RealNodeOptions = {}): Promise<Real
     run: (argv, execOptions = {}) => runInside(namespaces, argv, execOptions),
   };
   try {
+    if (options.weight !== undefined) await weighNodeGroup(namespaces.netns, options.weight);
     const { controlPlane, components } = await startCluster(site, options, times);
     times.all['cluster'] = Math.round(performance.now() - started);
     onProgress(`node ${nodeName} Ready at ${plan.nodeIp} after ${times.all['cluster']} ms`);
