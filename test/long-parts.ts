@@ -27,6 +27,7 @@ export const PARTS: Readonly<Record<string, Part>> = {
   chart: { files: /^chart\//, tools: 'cluster' },
   replacement: { files: /^scenario\/replacement\./, tools: 'cluster' },
   leaks: { files: /^scenario\/(demo|left-alone)\./, tools: 'cluster' },
+  'data-stores': { files: /^scenario\/data-stores\./, tools: 'cluster' },
   demo: { files: /^scenario\/(demo-scenarios|tutorial)\./, tools: 'cluster' },
   deadlocks: { files: /^scenario\/deadlocks\./, tools: 'cluster' },
   partition: { files: /^scenario\/partition/, tools: 'cluster' },

@@ -60,6 +60,7 @@ jobs:
           - chart
           - replacement
           - leaks
+          - data-stores
           - demo
           - deadlocks
           - partition

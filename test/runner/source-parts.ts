@@ -6,12 +6,12 @@ const QUORUM = ['partition', 'quorum', 'patroni', 'sentinel', 'sentinel-events']
 /** The parts of `make test-long` that cover a folder. A file has those of every folder that contains it. */
 export const SOURCE_PARTS: Readonly<Record<string, readonly string[]>> = {
   demo: ['leaks', 'demo'],
-  examples: ['demo', 'scenario'],
+  examples: ['demo', 'scenario', 'data-stores'],
   'src/analysis': ['analysis', 'rest'],
   'src/analysis/concurrency': ['deadlocks'],
   'src/analysis/demand': ['surge'],
   'src/analysis/diagnosis': ['demo', 'scenario'],
-  'src/analysis/leaks': ['replacement', 'leaks'],
+  'src/analysis/leaks': ['replacement', 'leaks', 'data-stores'],
   'src/analysis/quorum': ['partition'],
   'src/analysis/releases': ['demo', 'cluster'],
   'src/api': ['contract', 'cluster', 'upgrade'],

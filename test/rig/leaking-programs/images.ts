@@ -43,7 +43,7 @@ const goImage = async (): Promise<string> => {
   });
 };
 
-const cImage = async (): Promise<string> => {
+export const cImage = async (): Promise<string> => {
   const source = join(import.meta.dirname, 'c/unfreed.c');
   return packImage({
     name: IMAGES.c,

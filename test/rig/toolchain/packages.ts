@@ -92,6 +92,7 @@ export const packagesOf = ({ kubernetes, etcd }: Releases) =>
     'valkey-server': conda('valkey-server', '9.1.0', 'h519b1b1_0'),
     patroni,
     postgres: patroni,
+    java: conda('openjdk', '21.0.10', 'ha668962_0'),
     actionlint: conda('actionlint', '1.7.12', 'h8bc977c_0'),
     shellcheck: conda('shellcheck', '0.11.0', 'ha770c72_1'),
     syft: conda('syft', '1.44.0', 'hfc2019e_0'),

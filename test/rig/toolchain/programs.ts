@@ -21,7 +21,7 @@ export const binaryNames = Object.keys({
 export const gitopsBinaries: readonly BinaryName[] = [
   ...(['source-controller', 'kustomize-controller', 'helm-controller'] as const),
   ...(['argo-cd', 'redis-server', 'valkey-server', 'keda', 'gitea'] as const),
-  ...(['patroni', 'postgres'] as const),
+  ...(['patroni', 'postgres', 'java'] as const),
 ];
 
 /** Says where one program can come from. */
