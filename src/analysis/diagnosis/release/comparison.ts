@@ -97,16 +97,24 @@ const ofCrashes = (facts: ReleaseFacts): Comparison | null => {
   if (!isRepeated) return found('pending', 'a new pod has crashed once');
   const lengthsMs = (repeats.length > 0 ? repeats : [{ lengthMs: 0 }]).map((run) => run.lengthMs);
   const longestMs = 2 * Math.max(...lengthsMs) + RUN_SLACK_MS;
-  const survivor = newPods(facts).find(
-    ({ ref, podReady, startedAtMs }) =>
-      podReady &&
-      nowMs - (startedAtMs ?? nowMs) > longestMs &&
-      runs.every(({ podUid }) => podUid !== ref.pod.uid),
+  const lasting = newPods(facts).filter(
+    ({ podReady, startedAtMs }) => podReady && nowMs - (startedAtMs ?? nowMs) > longestMs,
   );
+  const survivor = lasting.find(({ ref }) => runs.every(({ podUid }) => podUid !== ref.pod.uid));
   if (survivor !== undefined)
     return found(
       'unclear',
       `new pods crash, but ${survivor.ref.pod.name} of the same release does not`,
+    );
+  // Every pod may exit until its own sidecar is ready, however old the release is.
+  const recovered = lasting.find(({ lastTermination }) => lastTermination !== null);
+  if (recovered !== undefined && startupExitsOf(facts) !== undefined)
+    return (
+      ofRequests(facts) ??
+      found(
+        'unclear',
+        `new pods exit before they are Ready, but so did ${recovered.ref.pod.name}, which has kept running since`,
+      )
     );
   if (first.lengthMs > Math.min(longestMs, FIRST_RUN_MS))
     return found('unclear', `new pods crash, but first ran for ${seconds(first.lengthMs)}`);
