@@ -161,7 +161,7 @@ describe.concurrent.for(['redis', 'valkey'] as const)('%s', (program) => {
     if (program === 'redis') {
       expect(ready.handover.safety).toBe('manual');
       expect(await move('db-0', 0n)).toMatchObject({ kind: 'refused' });
-      await group.paste(advise('Healthy', ready)[0]?.command ?? 'false');
+      expect(await group.paste(advise('Healthy', ready)[0]?.command ?? 'false')).toContain('OK');
       await until('a new primary', (probe) => isWhole(probe) && primaryOf(probe).term > 0n);
       return;
     }

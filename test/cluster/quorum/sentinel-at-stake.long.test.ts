@@ -34,9 +34,6 @@ const start = async (context: TestContext, options: GroupOptions, access: GroupA
     group.call(pod, 'server', ...`--user admin --pass admin ${command}`.split(' '));
   await live.until(async () => (await admin('db-0', 'MSET a 1 b 2 c 3')) === 'OK');
   await live.until(async () => (await admin('db-2', 'GET c')) === '3');
-  // A Sentinel that does not know the replicas yet can win an election, and then promote nobody.
-  for (const pod of group.pods.keys())
-    await live.until(async () => (await group.call(pod, 'sentinel', 'INFO')).includes('slaves=2'));
   /** To the replicas and the Sentinels, which use the default user, this is like a partition. */
   const isolate = async () => {
     await admin('db-0', 'ACL SETUSER default off');

@@ -11,6 +11,7 @@ import type { UnixMs } from '../../../src/base/domain/clock.ts';
 import type { ReplicatedGroup } from '../../../src/control/quorum/adapters/replication.ts';
 import { type Component, createComponent } from '../control-plane/component.ts';
 import { freePort } from '../control-plane/ports.ts';
+import { waitFor } from '../control-plane/wait-for.ts';
 import { startWatchdog } from '../control-plane/watchdog.ts';
 import { ensureBinaries } from '../toolchain/ensure-binaries.ts';
 
@@ -78,6 +79,12 @@ export class LoopbackGroup {
     const group = new LoopbackGroup(options, (await ensureBinaries([name]))[name], ports);
     await group.replace('db-0');
     for (let at = 1; at < size; at += 1) await group.replace(`db-${at}`, group.pod('db-0').host);
+    // A Sentinel that has not heard from the replicas yet rejects a failover, or wins an election and promotes nobody.
+    for (const pod of group.pods.keys())
+      await waitFor(`the Sentinel of ${pod} knows the replicas`, async () => {
+        const replicas = await group.call(pod, 'sentinel', 'SENTINEL', 'REPLICAS', MONITORED);
+        return [...replicas.matchAll(/^runid\n\w/gm)].length === size - 1;
+      });
     return group;
   }
 
