@@ -42,7 +42,7 @@ interface Descriptor {
 const read = async (path: string) => {
   const root = join(folder, 'unpacked');
   await mkdir(root);
-  execFileSync('tar', ['--warning=no-timestamp', '-xf', path, '-C', root]);
+  execFileSync('tar', ['--warning=no-timestamp', '-xpf', path, '-C', root]);
   const blob = async ({ digest, size }: Descriptor): Promise<Buffer> => {
     const content = await readFile(join(root, 'blobs', digest.replace(':', '/')));
     expect(content.length).toBe(size);

@@ -32,7 +32,7 @@ const pack = async (entries: readonly TarEntry[]): Promise<Buffer> => {
 const unpack = async (archive: Buffer, into = folder): Promise<void> => {
   const file = join(folder, 'archive.tar');
   await writeFile(file, archive);
-  execFileSync('tar', ['--warning=no-timestamp', '-xf', file, '-C', into]);
+  execFileSync('tar', ['--warning=no-timestamp', '-xpf', file, '-C', into]);
 };
 
 describe('tarChunks', () => {
