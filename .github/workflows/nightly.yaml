@@ -52,6 +52,7 @@ jobs:
           - kill-sweep
           - cluster-faults
           - shards
+          - handovers
           - cluster
           - gitops-install
           - upgrade

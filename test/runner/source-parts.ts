@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Long tests run the operator as a process, so their imports do not show which source they cover.
 
-const QUORUM = ['partition', 'quorum', 'patroni', 'sentinel', 'sentinel-events'];
+const QUORUM = ['handovers', 'partition', 'quorum', 'patroni', 'sentinel', 'sentinel-events'];
 
 /** The parts of `make test-long` that cover a folder. A file has those of every folder that contains it. */
 export const SOURCE_PARTS: Readonly<Record<string, readonly string[]>> = {
