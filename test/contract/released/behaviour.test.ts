@@ -4,6 +4,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { RELEASES, releasedFiles } from '../../fixtures/released/read-released.ts';
+import { IS_LONG } from '../../length.ts';
 import { loadCheckout } from './behaviour/checkout.ts';
 import { type Replay, SITUATIONS } from './behaviour/situations.ts';
 
@@ -29,14 +30,19 @@ const upgraded = (release: string, replay: Replay): Replay => {
   return replay;
 };
 
+/** Leaks take the most time, and each policy in DryRun is also replayed in Auto. */
+const isShort = ({ situation, input, source }: Replay): boolean =>
+  situation !== 'leak' || input.mode !== 'DryRun' || source.endsWith('many-namespaces.yaml');
+
 describe.each(RELEASES)('what users of %s copied', (release) => {
   const replays = readFileSync(releasedFiles(release, 'behaviour.jsonl')[0]!, 'utf8')
     .trim()
     .split('\n')
-    .map((line) => upgraded(release, JSON.parse(line)));
+    .map((line) => upgraded(release, JSON.parse(line)))
+    .filter((each) => IS_LONG || isShort(each));
 
   it.each(replays.map((each) => [each.source, each.situation, each] as const))(
-    '%s: %s, line %$',
+    '%s: %s, case %$',
     async (_source, _situation, replay) => {
       expect(await resultOf(replay)).toBe(replay.result);
     },
