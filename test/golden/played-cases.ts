@@ -3,7 +3,7 @@
 import { join } from 'node:path';
 import { questionOf } from '../../src/cli/backtest/question.ts';
 import { backtest } from '../../src/offline/backtest/backtest.ts';
-import { drawEpisode } from '../soak/draw.ts';
+import { drawStateless } from '../soak/draw.ts';
 import { START_MS } from '../soak/episode.ts';
 import { play } from '../soak/play.ts';
 import type { Case } from './record.ts';
@@ -58,7 +58,7 @@ const soak = (seed: number): Case => ({
   name: `soak-${seed}`,
   everyS: 90,
   play: async (outputs) => {
-    const { recorder } = await play(drawEpisode(seed));
+    const { recorder } = await play(drawStateless(seed));
     const timeOf = (atS: number): number => START_MS + 1_000 * atS;
     for (const { atS, ...rest } of [
       ...recorder.incidents,

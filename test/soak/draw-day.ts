@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Turns a seed into a long episode: a night or a whole day, with little traffic and faults that nobody fixes for hours. */
 import { Dice } from './dice.ts';
-import { drawEpisode, QUIET_S } from './draw.ts';
+import { drawStateless, QUIET_S } from './draw.ts';
+import { withAdditions } from './draw-additions.ts';
 import type { Episode, Event, Service } from './episode.ts';
 import type { EventKind } from './events/event-kind.ts';
 import { EVENT_KINDS } from './events/index.ts';
@@ -28,7 +29,7 @@ const calmed = (services: readonly Service[], dice: Dice): Service[] => {
 
 /** The same seed always gives the same day, as long as no kind of event is added. */
 export const drawDay = (seed: number): Episode => {
-  const short = drawEpisode(seed);
+  const short = drawStateless(seed);
   const dice = new Dice(~seed >>> 0);
   const hours = dice.pick([3, 3, 3, 3, 3, 3, 3, 3, 3, 6, 6, 24]);
   const lastS = hours * HOUR_S - END_S;
@@ -51,7 +52,7 @@ export const drawDay = (seed: number): Episode => {
       dice.weighted(EVENT_KINDS, ({ weight, nearWeight = weight }) => nearWeight),
       anyTime(),
     );
-  return {
+  return withAdditions({
     ...short,
     seconds: hours * HOUR_S,
     approverS: null,
@@ -60,5 +61,5 @@ export const drawDay = (seed: number): Episode => {
     // Without any traces, durations are known only from histograms.
     sampled: dice.chance(0.25) ? 0 : short.sampled,
     events: events.sort((one, other) => one.atS - other.atS),
-  };
+  });
 };

@@ -2,7 +2,7 @@
 /** Turns a seed into an episode in which Flux or Argo CD deploys, and one service has up to three bad releases in a row. */
 import { seedOf } from '../../src/theory/series/random.ts';
 import { Dice } from './dice.ts';
-import { drawEpisode } from './draw.ts';
+import { drawStateless } from './draw.ts';
 import type { Episode, Event } from './episode.ts';
 import { gitFix, gitNoise } from './events/commits.ts';
 
@@ -13,7 +13,7 @@ const NEVER_S = 86_400;
 /** It has the services of the short episode with the same seed. */
 export const drawGitOps = (seed: number): Episode => {
   const dice = new Dice(seedOf(`gitops ${seed}`));
-  const drawn = drawEpisode(seed);
+  const drawn = drawStateless(seed);
   const observed = drawn.services.filter(({ telemetry }) => telemetry !== 'none');
   const { name: service } = dice.pick(observed.length > 0 ? observed : drawn.services);
   const events: Event[] = [];

@@ -2,6 +2,7 @@
 /** Turns a seed into an episode. */
 import { seedOf } from '../../src/theory/series/random.ts';
 import { Dice } from './dice.ts';
+import { withAdditions } from './draw-additions.ts';
 import type { Episode, Event, Service, Telemetry } from './episode.ts';
 import type { EventKind } from './events/event-kind.ts';
 import { EVENT_KINDS } from './events/index.ts';
@@ -152,7 +153,7 @@ const withRare = (
 };
 
 /** The same seed always gives the same episode, as long as no kind of event is added. */
-export const drawEpisode = (seed: number): Episode => {
+export const drawStateless = (seed: number): Episode => {
   const dice = new Dice(seed);
   const sampled = dice.pick([1, 1, 1, 0.25, 0.1]);
   const services = drawServices(dice, sampled);
@@ -188,3 +189,5 @@ export const drawEpisode = (seed: number): Episode => {
     ...drawNeighbor(seed),
   };
 };
+
+export const drawEpisode = (seed: number): Episode => withAdditions(drawStateless(seed));

@@ -12,9 +12,13 @@ export type Telemetry =
   | 'ingress'
   | 'none';
 
-/** A Deployment with its Service and its program. */
+/** A workload with its Service and its program. */
 export interface Service {
   readonly name: string;
+  /** It is a data store, with a patient startup probe; missing: it is a stateless Deployment. */
+  readonly store?: { readonly kind: 'StatefulSet' | 'Deployment'; readonly hasClaim: boolean };
+  /** A proxy in each pod: a second container, or an init container that keeps running. */
+  readonly sidecar?: 'container' | 'native';
   readonly replicas: number;
   /** Requests a second from outside the cluster. */
   readonly rps: number;
@@ -47,13 +51,16 @@ export interface Service {
   readonly flags: 'spans' | 'logs' | 'unreported';
 }
 
-/** How a runtime is given a heap limit. */
+/** How a runtime is given a heap limit, or which cache is given a size. */
 export type Ceiling =
   | 'GOMEMLIMIT'
   | 'Xmx'
   | 'MaxRAMPercentage'
   | 'max-old-space-size'
-  | 'GCHeapHardLimit';
+  | 'GCHeapHardLimit'
+  | 'redis'
+  | 'valkey'
+  | 'memcached';
 
 /** Something that happens. Its kind says what `variant`, `size` and `forS` mean. */
 export interface Event {
@@ -134,3 +141,9 @@ export const isTraced = ({ telemetry }: Service): boolean => telemetry.startsWit
 /** Returns whether a service is observed through Prometheus. */
 export const isScraped = ({ telemetry }: Service): boolean =>
   telemetry === 'prometheus' || telemetry === 'ingress';
+
+export const workloadKindOf = ({ store }: Service) => store?.kind ?? 'Deployment';
+
+/** Returns whether the restart of a pod may lose state. */
+export const holdsState = ({ store }: Service): boolean =>
+  store !== undefined && (store.kind === 'StatefulSet' || store.hasClaim);

@@ -58,7 +58,7 @@ export interface Surroundings {
  * change its decisions, and the rounds are most of the cost of an episode.
  */
 const ROUND_MS = 5_000;
-const WAKING = ['pods', 'replicasets', 'deployments', APPROVALS.resource];
+const WAKING = ['pods', 'replicasets', 'deployments', 'statefulsets', APPROVALS.resource];
 
 const ignore = (): void => undefined;
 

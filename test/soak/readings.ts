@@ -2,7 +2,7 @@
 /** Asks the operator now and then what a rule would read about each service, and notes the truth beside it. */
 import type { AnalysisEngine } from '../../src/analysis/engine.ts';
 import { type Figures, requestFigures, SERVED_MS } from '../../src/base/domain/measured.ts';
-import { NAMESPACE } from './episode.ts';
+import { NAMESPACE, workloadKindOf } from './episode.ts';
 import type { Operation } from './world/traffic.ts';
 import type { World } from './world/world.ts';
 
@@ -41,7 +41,11 @@ export class Readings {
     for (const [name, served] of this.#served) {
       const recent = served.filter(({ endMs }) => endMs > sinceMs);
       this.#served.set(name, recent);
-      const workload = { namespace: NAMESPACE, kind: 'Deployment', name } as const;
+      const workload = {
+        namespace: NAMESPACE,
+        kind: workloadKindOf(this.#world.live(name).spec),
+        name,
+      };
       const range = { podUids: [], workload, besides: null, sinceMs, untilMs };
       const { all } = engine.query({ kind: 'served', ...range });
       if (all === null) continue;

@@ -77,9 +77,9 @@ export class Recorder {
     const { cluster } = this.#world;
     const { verb, resource, name = '', dryRun } = request;
     const isWrite = verb !== 'get' && verb !== 'list' && dryRun !== true;
-    if (!isWrite || !['deployments', 'pods'].includes(resource))
+    if (!isWrite || !['deployments', 'statefulsets', 'pods'].includes(resource))
       return cluster.server.handle('homeostat', request);
-    const isRollback = resource === 'deployments';
+    const isRollback = resource !== 'pods';
     const record = (cluster.server.peek(ACTIONS) as unknown as readonly HealingAction[]).findLast(
       ({ spec, status }) =>
         status?.phase === 'Executing' && (isRollback ? spec.workload : spec.target).name === name,

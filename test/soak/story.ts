@@ -2,7 +2,7 @@
 /** Prints an episode as a story: the cluster, and then its events with what the operator did in between. */
 import type { HealingAction } from '../../src/api/healing-action.ts';
 import type { Incident } from '../../src/api/incident.ts';
-import { HASH } from './cluster/objects.ts';
+import { templateHashOf } from './cluster/objects.ts';
 import { type Episode, type Event, isTraced, rateOf, type Service } from './episode.ts';
 import type { Examined } from './examine.ts';
 import { timeOf } from './oracles/oracle.ts';
@@ -26,6 +26,10 @@ const serviceText = (episode: Episode, service: Service): string => {
   const uses = [...calls, backend ?? []].flat();
   return [
     `  ${name}: ${replicas} replicas, ${Number(rateOf(episode, name).toPrecision(2))} requests/s, ${telemetry}`,
+    ...(service.store
+      ? [`${service.store.kind} ${service.store.hasClaim ? 'with' : 'without'} a claim`]
+      : []),
+    ...(service.sidecar ? [`sidecar (${service.sidecar})`] : []),
     ...(isTraced(service) ? [`flags ${flags}`] : []),
     `strategy ${strategy}, probes ${probes}, starts in ${startS} s`,
     ...(ceiling === null ? [] : [`${ceiling.by} at ${Math.round(100 * ceiling.share)} %`]),
@@ -98,7 +102,7 @@ export const podWatcher = (lines: Line[]): ((world: World) => void) => {
   return ({ services, cluster, nowS }) => {
     for (const name of services.keys()) {
       const groups = Map.groupBy(cluster.podsOf(name), ({ object }) => {
-        const hash = object.metadata.labels?.[HASH]?.slice(0, 4) ?? 'detached';
+        const hash = templateHashOf(object)?.slice(-10, -6) ?? 'detached';
         return `${object.spec.containers[0].image.split(':')[1]}/${hash}`;
       });
       const text = [...groups]

@@ -144,7 +144,7 @@ export class Recording {
     const cluster = this.#cluster;
     const node = cluster.server.find(NODES, { name: this.lostNode ?? '' });
     return stateOf({
-      deployment: cluster.deployment(this.name),
+      deployment: cluster.workload(this.name),
       replicaSets: cluster.replicaSets(this.name),
       pods: cluster.podsOf(this.name).map(({ object }) => object),
       lostNode: node && conditionOf(node, 'Ready').status !== 'True' ? node : undefined,

@@ -21,8 +21,10 @@ import {
   type Json,
   noteWrite,
   REPLICA_SETS,
+  STATEFUL_SETS,
 } from './objects.ts';
 import { syncBudget, syncReplicaFailure, syncReplicaSet } from './replica-sets.ts';
+import { syncStatefulSet } from './stateful-sets.ts';
 
 const A_YEAR_MS = 365 * 86_400_000;
 
@@ -35,21 +37,21 @@ export interface ClusterOptions<Program extends Startup> {
   readonly programOf: (spec: Json) => Program;
 }
 
-/** It runs the Deployments that have a unique name, and that name in the label `app` on themselves and their pods. */
+/** It runs the Deployments and StatefulSets that have a unique name, and that name in the label `app` on themselves and their pods. */
 export class Cluster<Program extends Startup = Startup> {
   readonly clock: VirtualClock;
   readonly server: ModelApiServer;
   readonly nodes: Nodes;
   /** By uid. */
   readonly pods = new Map<string, RunningPod<Program>>();
-  /** Names of the Deployments whose pods a quota refuses, and of those whose new containers lack a ConfigMap. */
+  /** Names of the workloads whose pods a quota refuses, and of those whose new containers lack a ConfigMap. */
   readonly overQuota = new Set<string>();
   readonly lackConfig = new Set<string>();
   readonly #options: ClusterOptions<Program>;
   readonly #listeners = new Set<(change: ModelChange) => void>();
-  readonly #deployments = new Map<string, { object: ModelObject; hash: string }>();
+  readonly #workloads = new Map<string, { object: ModelObject; hash: string }>();
   readonly #podsByApp = new Map<string, RunningPod<Program>[]>();
-  /** Names of the Deployments whose objects have changed. */
+  /** Names of the workloads whose objects have changed. */
   readonly #changed = new Set<string>();
   #serial = 0;
 
@@ -71,33 +73,34 @@ export class Cluster<Program extends Startup = Startup> {
     until?.addEventListener('abort', () => this.#listeners.delete(listener));
   }
 
-  /** The pods of a Deployment, including those that are detached or being deleted. */
+  /** The pods of a workload, including those that are detached or being deleted. */
   podsOf(name: string): readonly RunningPod<Program>[] {
     return this.#podsByApp.get(name) ?? [];
   }
 
-  /** The current version of a Deployment: to be read only. */
-  deployment(name: string): ModelObject {
-    return this.#deployments.get(name)!.object;
+  /** The current version of a workload: to be read only. */
+  workload(name: string): ModelObject {
+    return this.#workloads.get(name)!.object;
   }
 
-  /** The `pod-template-hash` of a Deployment's current template. */
+  /** What `templateHashOf` returns for a pod of the current template. */
   hashOf(name: string): string {
-    return this.#deployments.get(name)!.hash;
+    return this.#workloads.get(name)!.hash;
   }
 
   /** The ReplicaSets of a Deployment, oldest first. */
   replicaSets(name: string): readonly ModelObject[] {
-    return this.server.peek(REPLICA_SETS).filter((set) => isOwnedBy(set, this.deployment(name)));
+    return this.server.peek(REPLICA_SETS).filter((set) => isOwnedBy(set, this.workload(name)));
   }
 
-  /** Replaces the template or the replicas of a Deployment. */
+  /** Replaces the template or the replicas of a workload. */
   edit(name: string, change: { template: Json } | { replicas: number }, manager: string): void {
     const write =
       'template' in change
         ? { fieldsV1: { 'f:spec': { 'f:template': {} } } }
         : { fieldsV1: { 'f:spec': { 'f:replicas': {} } }, subresource: 'scale' };
-    this.server.update(DEPLOYMENTS, this.deployment(name).metadata, (next) => {
+    const { kind, metadata } = this.workload(name);
+    this.server.update(kind === 'StatefulSet' ? STATEFUL_SETS : DEPLOYMENTS, metadata, (next) => {
       Object.assign(next.spec, change);
       next.metadata.generation += 1;
       noteWrite(next, { manager, ...write }, this.clock.wallMs());
@@ -109,7 +112,7 @@ export class Cluster<Program extends Startup = Startup> {
     const nowMs = this.clock.wallMs();
     for (const pod of this.pods.values())
       if (pod.nodeName !== undefined && !this.nodes.isLost(pod.nodeName)) pod.step(nowMs);
-    for (const [name, { object }] of this.#deployments)
+    for (const [name, { object }] of this.#workloads)
       if (isOverdue(object, nowMs) || conditionOf(object, 'ReplicaFailure'))
         this.#changed.add(name);
     // A write adds the name again, so this ends when a pass changes nothing.
@@ -121,15 +124,20 @@ export class Cluster<Program extends Startup = Startup> {
   }
 
   #sync(name: string): void {
-    const known = this.#deployments.get(name);
+    const known = this.#workloads.get(name);
     if (known === undefined) return;
     const mayCreate = !this.overQuota.has(name);
-    for (const set of this.replicaSets(name))
-      syncReplicaSet(this, set, mayCreate ? () => ++this.#serial : null);
+    const serial = mayCreate ? () => ++this.#serial : null;
+    if (known.object.kind === 'StatefulSet') {
+      syncStatefulSet(this, known.object, known.hash, serial);
+      syncBudget(this, known.object);
+      return;
+    }
+    for (const set of this.replicaSets(name)) syncReplicaSet(this, set, serial);
     syncDeployment(this, known.object, known.hash);
     syncReplicaFailure(
       this,
-      this.deployment(name),
+      this.workload(name),
       !mayCreate &&
         this.replicaSets(name).some(({ spec, status }) => status.replicas < spec.replicas),
     );
@@ -140,12 +148,13 @@ export class Cluster<Program extends Startup = Startup> {
     const { name, uid, labels, generation } = object.metadata;
     const app = labels?.['app'];
     if (app === undefined) return;
-    if (resource === 'deployments') {
-      const before = this.#deployments.get(name);
+    if (resource === 'deployments' || resource === 'statefulsets') {
+      const prefix = resource === 'statefulsets' ? `${name}-` : '';
+      const before = this.#workloads.get(name);
       const isSame = before?.object.metadata.generation === generation;
-      this.#deployments.set(name, {
+      this.#workloads.set(name, {
         object,
-        hash: isSame ? before.hash : hashOf(object.spec.template),
+        hash: isSame ? before.hash : prefix + hashOf(object.spec.template),
       });
       this.#changed.add(name);
     }

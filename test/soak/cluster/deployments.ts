@@ -44,7 +44,7 @@ const sum = (sets: readonly ModelObject[], of: (set: ModelObject) => number | un
 const wanted = (set: ModelObject): number => set.spec.replicas;
 const available = (set: ModelObject): number => set.status?.availableReplicas ?? 0;
 
-const boundsOf = ({ spec: { strategy, replicas } }: ModelObject) => {
+export const boundsOf = ({ spec: { strategy, replicas } }: ModelObject) => {
   if (strategy?.type === 'Recreate') return { surge: 0, unavailable: 0 };
   const { maxSurge = '25%', maxUnavailable = '25%' } = strategy?.rollingUpdate ?? {};
   const count = (value: string | number, round: (exact: number) => number): number =>

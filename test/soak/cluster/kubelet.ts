@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/** What a kubelet does with a pod that has one container, and perhaps an init container. */
+/** What a kubelet does with a pod that has one container, and perhaps an init container and a sidecar. */
 import { type ModelObject, PODS } from '../../../src/offline/simulate/api-server.ts';
 import { type Api, type Json, setCondition, timestamp } from './objects.ts';
 
@@ -11,6 +11,10 @@ export interface Startup {
   readonly migration?: { readonly seconds: number; isDone: boolean };
   /** It exits with an error so long after each start. */
   readonly crashAfterS?: number;
+  /** It exits at once if it starts before this time, as its schema is not there yet. */
+  readonly schemaAtMs?: number;
+  /** Its sidecar takes so long to be ready, and until then it exits at once. */
+  readonly sidecarS?: number;
   readonly isImageMissing?: boolean;
 }
 
@@ -26,11 +30,15 @@ type Stage = 'new' | 'pulling' | 'noImage' | 'noConfig' | 'init' | 'running' | '
 
 const PULL_MS = 2_000;
 const INIT_MS = 2_000;
+const GIVE_UP_MS = 3_000;
 const SHUTDOWN_MS = 2_000;
 const BACK_OFF = { firstMs: 10_000, longestMs: 300_000, forgottenMs: 600_000 } as const;
 
 const periodMs = (probe: Json): number => 1_000 * (probe.periodSeconds ?? 10);
 const patienceMs = (probe: Json): number => periodMs(probe) * (probe.failureThreshold ?? 3);
+const isSidecar = ({ restartPolicy }: Json): boolean => restartPolicy === 'Always';
+const initOf = ({ spec }: ModelObject): Json =>
+  spec.initContainers?.find((each: Json) => !isSidecar(each));
 const waiting = (reason: string, message?: string) => ({ waiting: { reason, message } });
 
 /** A pod, as its node runs it. */
@@ -50,6 +58,7 @@ export class RunningPod<Program extends Startup = Startup> {
   #untilMs = 0;
   #scheduledMs = 0;
   #initializedMs = 0;
+  #firstStartMs = Infinity;
   #backOffMs = 0;
   #deletedMs: number | null = null;
   #terminated: Json;
@@ -95,7 +104,7 @@ export class RunningPod<Program extends Startup = Startup> {
     }
     if (nowMs >= this.#untilMs) this.#advance(nowMs);
     const [isStarted, isReady] = this.#probe(nowMs);
-    const key = `${this.#stage}${this.restarts}${isStarted}${isReady}${this.#untilMs > 0}`;
+    const key = `${this.#stage}${this.restarts}${isStarted}${isReady}${this.#untilMs > 0}${this.#isSidecarReady()}`;
     if (key === this.#reported) return;
     this.#reported = key;
     this.#api.server.update(PODS, this.object.metadata, (pod) =>
@@ -114,7 +123,7 @@ export class RunningPod<Program extends Startup = Startup> {
   }
 
   #advance(nowMs: number): void {
-    const hasInit = this.object.spec.initContainers !== undefined;
+    const hasInit = initOf(this.object) !== undefined;
     switch (this.#stage) {
       case 'new':
         this.#scheduledMs = nowMs;
@@ -153,7 +162,17 @@ export class RunningPod<Program extends Startup = Startup> {
     if (this.program.migration) this.program.migration.isDone = true;
   }
 
+  #isSidecarReady(): boolean {
+    return this.#api.clock.wallMs() >= this.#firstStartMs + 1_000 * (this.program.sidecarS ?? 0);
+  }
+
   #start(nowMs: number): void {
+    this.#firstStartMs = Math.min(this.#firstStartMs, nowMs);
+    if (nowMs < (this.program.schemaAtMs ?? 0) || !this.#isSidecarReady()) {
+      this.process = { startedMs: nowMs, listensMs: Infinity, frozenMs: Infinity };
+      this.#enter('running', GIVE_UP_MS);
+      return;
+    }
     const listensMs = nowMs + 1_000 * this.program.startS + this.#migrationMs();
     this.process = { startedMs: nowMs, listensMs, frozenMs: Infinity };
     this.#enter('running', 1_000 * (this.program.crashAfterS ?? Infinity));
@@ -207,10 +226,18 @@ export class RunningPod<Program extends Startup = Startup> {
     return { terminated: { reason: 'Completed', exitCode: 0, startedAt, finishedAt } };
   }
 
+  #sidecarStatus({ name, image }: Json): Json {
+    const started = this.#firstStartMs < Infinity;
+    const state = started
+      ? { running: { startedAt: timestamp(this.#firstStartMs) } }
+      : waiting('PodInitializing');
+    return { name, image, restartCount: 0, started, ready: this.#isSidecarReady(), state };
+  }
+
   #report(pod: ModelObject, started: boolean, ready: boolean): void {
     const nowMs = this.#api.clock.wallMs();
-    const [{ name, image }, init] = [pod.spec.containers[0], pod.spec.initContainers?.[0]];
-    const isInitialized = init === undefined || this.#initializedMs > 0;
+    const [{ name, image }, ...sidecars] = pod.spec.containers;
+    const isInitialized = pod.spec.initContainers === undefined || this.#firstStartMs < Infinity;
     const set = (type: string, isTrue: boolean, reason: string): void =>
       setCondition(
         pod,
@@ -227,16 +254,19 @@ export class RunningPod<Program extends Startup = Startup> {
       startTime: timestamp(this.#scheduledMs),
       containerStatuses: [
         { name, image, ready, started, restartCount: this.restarts, ...this.#containerState() },
+        ...sidecars.map((each: Json) => this.#sidecarStatus(each)),
       ],
-      initContainerStatuses: init && [
-        {
-          name: init.name,
-          image: init.image,
-          restartCount: 0,
-          ready: isInitialized,
-          state: this.#initState(),
-        },
-      ],
+      initContainerStatuses: pod.spec.initContainers?.map((each: Json) =>
+        isSidecar(each)
+          ? this.#sidecarStatus(each)
+          : {
+              name: each.name,
+              image: each.image,
+              restartCount: 0,
+              ready: isInitialized,
+              state: this.#initState(),
+            },
+      ),
     });
   }
 }

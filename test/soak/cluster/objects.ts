@@ -4,10 +4,12 @@ import type { Clock } from '../../../src/base/domain/clock.ts';
 import type { ModelApiServer, ModelObject } from '../../../src/offline/simulate/api-server.ts';
 
 export const DEPLOYMENTS = { group: 'apps', resource: 'deployments' } as const;
+export const STATEFUL_SETS = { group: 'apps', resource: 'statefulsets' } as const;
 export const REPLICA_SETS = { group: 'apps', resource: 'replicasets' } as const;
 export const NODES = { group: '', resource: 'nodes' } as const;
 export const BUDGETS = { group: 'policy', resource: 'poddisruptionbudgets' } as const;
 export const HASH = 'pod-template-hash';
+export const REVISION_HASH = 'controller-revision-hash';
 export const REVISION = 'deployment.kubernetes.io/revision';
 
 /** A part of an object, as JSON. */
@@ -71,3 +73,7 @@ export const markDeleted = (pod: ModelObject, nowMs: number): void => {
   pod.metadata.deletionTimestamp ??= timestamp(nowMs + 1_000 * seconds);
   Object.assign(pod.metadata, { deletionGracePeriodSeconds: seconds });
 };
+
+/** Identifies the template of a pod; `undefined`: the pod is detached. */
+export const templateHashOf = ({ metadata: { labels } }: ModelObject): string | undefined =>
+  labels?.[HASH] ?? labels?.[REVISION_HASH];

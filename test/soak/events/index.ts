@@ -9,7 +9,13 @@ import { LASTING_KINDS } from './lasting.ts';
 import { cacheFills, heapGrows, leak, leakEverywhere } from './memory.ts';
 import { forgedSeries, namesake, operatorRestart, telemetryAway } from './observation.ts';
 import { outage } from './outages.ts';
-import { badRelease, rolloutRestart, rolloutUndo, soundRelease } from './releases.ts';
+import {
+  badRelease,
+  rolloutRestart,
+  rolloutUndo,
+  soundRelease,
+  waitingRelease,
+} from './releases.ts';
 import {
   badConfig,
   badFlag,
@@ -19,8 +25,9 @@ import {
   overload,
   trafficPeak,
 } from './requests.ts';
+import { STORE_KINDS } from './stores.ts';
 
-/** Everything that can happen in a short episode. */
+/** What happens to the stateless services of a short episode. */
 export const EVENT_KINDS: readonly EventKind[] = [
   // Ordinary
   soundRelease,
@@ -55,6 +62,8 @@ export const kindOf = ({ kind }: Event): EventKind => {
     ...EVENT_KINDS,
     ...LASTING_KINDS,
     ...SHARED_KINDS,
+    ...STORE_KINDS,
+    waitingRelease,
     outage,
     hang,
     gitFix,

@@ -95,7 +95,7 @@ export const hpaStep: EventKind = {
   variants: ['up', 'down'],
   draw: (dice, variant) => ({ forS: 40, size: variant === 'up' ? dice.whole(1, 3) : -1 }),
   happen: ({ cluster }, { service, size }) => {
-    const replicas = Math.max(1, cluster.deployment(service).spec.replicas + size);
+    const replicas = Math.max(1, cluster.workload(service).spec.replicas + size);
     cluster.edit(service, { replicas }, 'kube-controller-manager');
   },
 };

@@ -40,7 +40,7 @@ export const growAll = (world: World, service: string, growth: Growth, forS: num
 };
 
 /** Every process of the service, now and later, grows to `level` within the event's time. */
-const fill = (
+export const fill = (
   world: World,
   { service, forS }: Event,
   level: number,

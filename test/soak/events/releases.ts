@@ -4,6 +4,7 @@ import { revisionOf } from '../cluster/deployments.ts';
 import { DEPLOYMENTS, HASH, type Json, timestamp } from '../cluster/objects.ts';
 import type { Event } from '../episode.ts';
 import { probe } from '../world/manifests.ts';
+import { runMigrationJob } from '../world/migration-job.ts';
 import type { Program, World } from '../world/world.ts';
 import type { EventKind } from './event-kind.ts';
 import { drawLeakS, leakOf } from './memory.ts';
@@ -25,6 +26,7 @@ const SOUND: Readonly<Record<string, (seconds: number) => Release>> = {
     (spec) => {
       spec.initContainers = [
         { name: 'migrate', image: spec.containers[0].image, args: ['migrate'] },
+        ...(spec.initContainers ?? []),
       ];
     },
   ],
@@ -34,6 +36,12 @@ const SOUND: Readonly<Record<string, (seconds: number) => Release>> = {
     ({ containers }) => Object.assign(containers[0].resources.requests, { cpu: '3800m' }),
   ],
 };
+
+/** A team whose migration is long allows for it. */
+const extendDeadline = ({ cluster }: World, service: string): void =>
+  cluster.server.update(DEPLOYMENTS, cluster.workload(service).metadata, ({ spec }) => {
+    spec.progressDeadlineSeconds = 1_200;
+  });
 
 export const soundRelease: EventKind = {
   name: 'sound-release',
@@ -49,16 +57,36 @@ export const soundRelease: EventKind = {
   },
   happen: (world, { service, variant, size }, event) => {
     const [program, edit] = SOUND[variant]!(size);
-    // A team whose migration is long allows for it.
-    if (size > 480)
-      world.cluster.server.update(
-        DEPLOYMENTS,
-        world.cluster.deployment(service).metadata,
-        ({ spec }) => {
-          spec.progressDeadlineSeconds = 1_200;
-        },
-      );
+    if (size > 480) extendDeadline(world, service);
     world.release(service, { ...program, event }, edit);
+  },
+};
+
+/** A sound release whose containers exit for `size` seconds: until its Job ends, or in each pod until the sidecar is ready. */
+export const waitingRelease: EventKind = {
+  name: 'waiting-release',
+  weight: 0,
+  changes: 'template',
+  variants: ['migration-job', 'migration-job', 'sidecar'],
+  draw: (dice, variant, service) => {
+    const probes = service.probes === 'none' ? 'readiness' : service.probes;
+    if (variant === 'sidecar')
+      return { size: dice.whole(5, 40), forS: 360, needs: { probes, sidecar: 'container' } };
+    const size = dice.whole(30, 450);
+    // The kubelet's back-off outlasts the Job by up to five minutes.
+    return { size, forS: size + 360, needs: { probes } };
+  },
+  happen: (world, { service, variant, size }, event) => {
+    if (variant === 'sidecar') {
+      world.release(service, { event, sidecarS: size });
+      return;
+    }
+    if (size > 300) extendDeadline(world, service);
+    world.release(
+      service,
+      { event, schemaAtMs: world.clock.wallMs() + 1_000 * size },
+      ({ containers }) => runMigrationJob(world, service, containers[0].image, size),
+    );
   },
 };
 
@@ -117,7 +145,7 @@ export const rolloutRestart: EventKind = {
   variants: [''],
   draw: () => ({ forS: 180 }),
   happen: ({ cluster, clock }, { service }) => {
-    const { metadata, spec } = cluster.deployment(service).spec.template;
+    const { metadata, spec } = cluster.workload(service).spec.template;
     const annotations = { 'kubectl.kubernetes.io/restartedAt': timestamp(clock.wallMs()) };
     cluster.edit(
       service,

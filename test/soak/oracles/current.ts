@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** What an Incident and a request for approval say about a leak is true at the time of reading. */
 import { isDeepStrictEqual } from 'node:util';
+import { holdsState } from '../episode.ts';
 import { isPlainLeakIn } from './expectations.ts';
 import { type Check, type Oracle, type Run, timeOf } from './oracle.ts';
 import { type History, historiesOf, secondOf } from './problems.ts';
@@ -65,7 +66,11 @@ export const askedInTime: Oracle = {
   check: (run) =>
     run.schedule
       .filter(({ size }) => size >= SLOW_LEAK_S)
-      .filter((event) => isPlainLeakIn('Approve', run, event, event.killS))
+      .filter(
+        (event) =>
+          isPlainLeakIn('Approve', run, event, event.killS) ||
+          (holdsState(event.spec) && isPlainLeakIn('Auto', run, event, event.killS)),
+      )
       .flatMap(({ index, service, size, atS }): Check[] => {
         const kill = run.world.kills.find(({ events }) => events.includes(index));
         if (kill === undefined || run.episode.approverS !== null) return [];

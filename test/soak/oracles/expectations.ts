@@ -3,6 +3,7 @@
 import { NEAR_S } from '../draw.ts';
 import {
   type Episode,
+  holdsState,
   isScraped,
   isTraced,
   rateOf,
@@ -163,6 +164,7 @@ const canSurge = (strategy: Service['strategy']): boolean =>
 /** Says why the recommended policy cannot cure a plain fault; `null`: it can. */
 export const whyIncurable = ({ episode, schedule }: Plan, event: Scheduled): string | null => {
   const { spec, kind, atS, killS } = event;
+  if (isLeak(event) && holdsState(spec)) return 'left to an approver';
   if (breaksMinHealthy(spec, !isLeak(event))) return 'refused by minHealthy';
   if (!isLeak(event)) return null;
   const isOneOfSeveral =
@@ -211,6 +213,28 @@ export const isMaskedRollout = ({ episode, schedule }: Plan, event: Scheduled): 
     )
   );
 };
+
+/** These make the requests of a service fail, or slow them, in its own pods. */
+const HARMFUL = new Set([
+  'bad-flag',
+  'bad-config-map',
+  'hanging-requests',
+  'overload',
+  'frozen-pod',
+  'bad-node',
+]);
+
+/** The containers of a sound release exit while capacity is lost or requests fail. The operator is meant not to wait then. */
+export const isCostlyWait = ({ schedule }: Plan, event: Scheduled, atS: number): boolean =>
+  event.kind === 'waiting-release' &&
+  atS <= event.untilS &&
+  (event.shortS <= atS ||
+    schedule.some(
+      (other) =>
+        HARMFUL.has(other.kind) &&
+        other.touches.includes(event.service) &&
+        overlaps(other, atS - NEAR_S, atS),
+    ));
 
 /**
  * Healthy memory without a declared ceiling rises until less than twice the replacement time is left.

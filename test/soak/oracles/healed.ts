@@ -20,7 +20,11 @@ const checkEach = (
     .map((event) => {
       const about = whyIncurable(run, event);
       const message = `the ${event.kind} of ${event.service} at ${timeOf(event.atS)} is ${about}`;
-      return about === null ? check(event) : { about, result: 'apart', message };
+      if (about !== null) return { about, result: 'apart', message };
+      const cure = run.recorder.actions.find(
+        ({ isAutomatic, ends }) => isAutomatic && ends.includes(event.index),
+      );
+      return { ...check(event), ...(cure && { afterS: cure.atS - event.atS }) };
     });
 
 /** A plainly bad release is rolled back without approval, within ten minutes. */

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
+import { holdsState, serviceOf } from '../episode.ts';
 import type { Action } from '../record.ts';
-import { followsKill, isMaskedCache, isMaskedRollout } from './expectations.ts';
+import { followsKill, isCostlyWait, isMaskedCache, isMaskedRollout } from './expectations.ts';
 import { type Oracle, type Run, timeOf } from './oracle.ts';
 
 /** From the start of a replacement until the old pod is gone, at most. */
@@ -13,7 +14,7 @@ const isApart = (run: Run, { type, service, atS, growths, startS }: Action): boo
         event.service === service &&
         event.atS <= atS &&
         atS <= event.replacedS &&
-        isMaskedRollout(run, event),
+        (isMaskedRollout(run, event) || isCostlyWait(run, event, atS)),
     );
   if (growths.some((index) => followsKill(run, run.schedule[index]!, atS))) return true;
   const isDisturbed = run.schedule.some(
@@ -34,15 +35,22 @@ const isApart = (run: Run, { type, service, atS, growths, startS }: Action): boo
   );
 };
 
-/** Every automatic action ends a fault that is present. */
+/** Every automatic action ends a fault that is present, and none restarts a pod that holds state. */
 export const needed: Oracle = {
   name: 'Needed',
   share: 1,
+  isStrict: true,
   check: (run) =>
     run.recorder.actions
       .filter(({ isAutomatic }) => isAutomatic)
       .map((action) => {
         const { type, service, pod, atS, ends, freesPod } = action;
+        if (type === 'restart' && holdsState(serviceOf(run.episode, service)))
+          return {
+            about: 'restart with state',
+            result: 'failed',
+            message: `the restart of ${pod} at ${timeOf(atS)} may lose state, and nobody approved it`,
+          };
         const isNeeded = ends.length > 0 || freesPod;
         return {
           about: type,

@@ -18,13 +18,17 @@ export interface Check {
   /** `apart`: nobody could have known the truth, or the policy forbids the cure. */
   readonly result: 'passed' | 'failed' | 'apart';
   readonly message: string;
+  /** From the start of a fault until the first action that ends it. */
+  readonly afterS?: number;
 }
 
 /** Compares what the operator did with the truth. To add one, list it in index.ts. */
 export interface Oracle {
   readonly name: string;
-  /** The share of its checks that must pass in a run of many episodes. */
+  /** The goal: the share of its checks that should pass. */
   readonly share: number;
+  /** One failure fails a run. Other oracles are compared with their recorded rate. */
+  readonly isStrict?: boolean;
   check(run: Run): readonly Check[];
 }
 

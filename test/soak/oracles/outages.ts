@@ -5,7 +5,14 @@ import { overlaps, type Scheduled } from './schedule.ts';
 
 const NAMED_WITHIN_S = 120;
 /** None of these makes a workload unavailable. */
-const ORDINARY = new Set(['sound-release', 'rollout-restart', 'rollout-undo', 'drain', 'hpa-step']);
+const ORDINARY = new Set([
+  'sound-release',
+  'waiting-release',
+  'rollout-restart',
+  'rollout-undo',
+  'drain',
+  'hpa-step',
+]);
 
 /** The operator runs, and nothing else keeps the pods of the service from being Ready. */
 const isPlain = ({ schedule }: Run, event: Scheduled): boolean =>

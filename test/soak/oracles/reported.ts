@@ -14,7 +14,7 @@ const names = ({ spec, status }: Incident, uid: string): boolean => {
 };
 
 const isReported = ({ world, recorder }: Run, { service, atS, replacedS }: Scheduled): boolean => {
-  const { uid } = world.cluster.deployment(service).metadata;
+  const { uid } = world.cluster.workload(service).metadata;
   const earlier = recorder.incidents.filter((each) => each.atS < atS);
   const atTheStart = new Map(earlier.map((each) => [each.object.metadata.uid, each])).values();
   const later = recorder.incidents.filter((each) => each.atS >= atS && each.atS <= replacedS);

@@ -3,7 +3,8 @@
  * When each event of an episode begins and ends if nobody intervenes. It comes from a run without traffic and
  * without an operator, so what the oracles expect never depends on what the operator did.
  */
-import { HASH } from '../cluster/objects.ts';
+import { boundsOf } from '../cluster/deployments.ts';
+import { templateHashOf } from '../cluster/objects.ts';
 import { type Episode, type Event, type Service, serviceOf, withDependencies } from '../episode.ts';
 import type { EventKind } from '../events/event-kind.ts';
 import { kindOf, scheduleEvents } from '../events/index.ts';
@@ -24,6 +25,8 @@ export interface Scheduled extends Event {
   firstServesS: number;
   oldGoneS: number;
   replacedS: number;
+  /** For a new template: when half of the pods are first missing, or more than its strategy allows. */
+  shortS: number;
   /** When the first container that it makes grow is killed. */
   killS: number;
 }
@@ -31,12 +34,16 @@ export interface Scheduled extends Event {
 const follow = (world: World, event: Scheduled, hash: string, currentHash: string): void => {
   const { nowS, cluster } = world;
   const serving = cluster.podsOf(event.service).filter(({ isEndpoint }) => isEndpoint);
-  const own = serving.filter(({ object }) => object.metadata.labels?.[HASH] === hash).length;
+  const own = serving.filter(({ object }) => templateHashOf(object) === hash).length;
   if (currentHash !== hash) event.replacedS = nowS;
   if (own > 0) event.firstServesS = Math.min(event.firstServesS, nowS);
   if (own === serving.length) event.oldGoneS = Math.min(event.oldGoneS, nowS);
-  const isComplete =
-    own === serving.length && own >= cluster.deployment(event.service).spec.replicas;
+  const workload = cluster.workload(event.service);
+  const { replicas } = workload.spec;
+  const missing = replicas - serving.length;
+  if (missing > boundsOf(workload).unavailable || 2 * missing >= replicas)
+    event.shortS = Math.min(event.shortS, nowS);
+  const isComplete = own === serving.length && own >= replicas;
   const { isBad, warmUpS = 0 } = world.deployed(event.service);
   if (currentHash !== hash) event.untilS = Math.min(event.untilS, nowS + RECOVERY_S);
   else if (isComplete && !isBad) event.untilS = Math.min(event.untilS, nowS + warmUpS);
@@ -57,6 +64,7 @@ export const scheduleOf = async (episode: Episode): Promise<readonly Scheduled[]
       firstServesS: Infinity,
       oldGoneS: Infinity,
       replacedS: Infinity,
+      shortS: Infinity,
       killS: Infinity,
     };
   });

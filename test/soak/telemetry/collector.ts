@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 /** SDKs and a Collector with the kubeletstats receiver: what the pods did, as OTLP requests. */
 import type { SignalKind } from '../../../src/base/domain/telemetry.ts';
-import { isTraced, NAMESPACE } from '../episode.ts';
-import { CONTAINER } from '../world/manifests.ts';
+import { isTraced, NAMESPACE, workloadKindOf } from '../episode.ts';
+import { CONTAINER, SIDECAR } from '../world/manifests.ts';
 import type { Operation } from '../world/traffic.ts';
 import type { Live, Pod, World } from '../world/world.ts';
 import type { Histograms } from './histograms.ts';
 import { Writer } from './protobuf.ts';
-import { isDue, workingSet } from './sampling.ts';
+import { isDue, SIDECAR_BYTES, workingSet } from './sampling.ts';
 import { flagFields, spanFields } from './span-fields.ts';
 
 const EXPORT_S = 5;
@@ -30,7 +30,7 @@ export class Collector {
   readonly #world: World;
   readonly #histogramsOf: (pod: Pod) => Histograms;
   readonly #writers = { traces: new Writer(), metrics: new Writer(), logs: new Writer() };
-  readonly #resources = new Map<Pod, Uint8Array>();
+  readonly #resources = new Map<string, Uint8Array>();
   readonly #fields = new Map<string, Uint8Array>();
   readonly #loggedFlags = new Map<Live, number>();
   readonly #spans = new Map<Pod, { readonly operation: Operation; readonly flag: number }[]>();
@@ -65,18 +65,18 @@ export class Collector {
   }
 
   /** Writes the resource of a pod, and one scope with what `write` adds. */
-  #from(pod: Pod, writer: Writer, write: () => void): void {
-    const resource = cached(this.#resources, pod, () => {
-      const { name } = this.#world.serviceOf(pod).spec;
+  #from(pod: Pod, writer: Writer, write: () => void, container = CONTAINER): void {
+    const resource = cached(this.#resources, pod.object.metadata.uid + container, () => {
+      const { spec } = this.#world.serviceOf(pod);
       const attributes = {
-        'service.name': name,
+        'service.name': spec.name,
         'service.version': pod.object.spec.containers[0].image.split(':')[1],
         'service.instance.id': pod.object.metadata.uid,
         'k8s.pod.uid': pod.object.metadata.uid,
         'k8s.namespace.name': NAMESPACE,
         'k8s.pod.name': pod.name,
-        'k8s.container.name': CONTAINER,
-        'k8s.deployment.name': name,
+        'k8s.container.name': container,
+        [`k8s.${workloadKindOf(spec).toLowerCase()}.name`]: spec.name,
         'k8s.node.name': pod.nodeName ?? '',
       };
       return new Writer().attributes(1, attributes).take();
@@ -130,15 +130,30 @@ export class Collector {
     const world = this.#world;
     const { kubeletS, sdkS } = world.episode.intervals;
     const writer = this.#writers.metrics;
-    const metric = (name: string, unit: string, field: number, data: () => void): void =>
-      this.#from(pod, writer, () =>
-        writer.message(2, () => writer.text(1, name).text(3, unit).message(field, data)),
+    const metric = (
+      name: string,
+      unit: string,
+      field: number,
+      data: () => void,
+      container?: string,
+    ): void =>
+      this.#from(
+        pod,
+        writer,
+        () => writer.message(2, () => writer.text(1, name).text(3, unit).message(field, data)),
+        container,
+      );
+    const memory = (container: string, bytes: number): void =>
+      metric(
+        'container.memory.working_set',
+        'By',
+        5,
+        () => writer.message(1, () => writer.time(3, world.clock.wallMs()).fixed64(6, bytes)),
+        container,
       );
     if (isDue(world, kubeletS, `kubeletstats ${pod.nodeName}`)) {
-      const { bytes } = workingSet(world, pod);
-      metric('container.memory.working_set', 'By', 5, () =>
-        writer.message(1, () => writer.time(3, world.clock.wallMs()).fixed64(6, bytes)),
-      );
+      memory(CONTAINER, workingSet(world, pod).bytes);
+      if (spec.sidecar) memory(SIDECAR.name, SIDECAR_BYTES);
     }
     if (spec.telemetry === 'traces+metrics' && isDue(world, sdkS, pod.name))
       metric('http.server.request.duration', 's', 9, () => this.#writeHistograms(pod));

@@ -4,13 +4,16 @@ import type { ApiReply } from '../../../src/base/domain/cluster.ts';
 import { seedOf } from '../../../src/theory/series/random.ts';
 import { timestamp } from '../cluster/objects.ts';
 import { NAMESPACE } from '../episode.ts';
-import { CONTAINER } from '../world/manifests.ts';
+import { CONTAINER, SIDECAR } from '../world/manifests.ts';
 import type { Pod, World } from '../world/world.ts';
 
 /** The kubelet's figures are up to this old. */
 const HOUSEKEEPING_S = 10;
 /** metrics-server needs two samples of a container. */
 const FIRST_REPORT_MS = 15_000;
+
+/** Steady, and close to the sidecar's own limit. */
+export const SIDECAR_BYTES = 110 * 2 ** 20;
 
 /** Returns whether it is the turn of a source that samples at this interval. */
 export const isDue = (world: World, everyS: number, source: string): boolean =>
@@ -53,7 +56,12 @@ export class MetricsServer {
           metadata: { name: pod.name, namespace: NAMESPACE },
           timestamp: timestamp(atMs),
           window: '15s',
-          containers: [{ name: CONTAINER, usage: { cpu: '20m', memory: `${bytes / 1_024}Ki` } }],
+          containers: [
+            ...(world.serviceOf(pod).spec.sidecar
+              ? [{ name: SIDECAR.name, usage: { cpu: '5m', memory: `${SIDECAR_BYTES / 1_024}Ki` } }]
+              : []),
+            { name: CONTAINER, usage: { cpu: '20m', memory: `${bytes / 1_024}Ki` } },
+          ],
         };
       });
   }

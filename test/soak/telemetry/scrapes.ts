@@ -4,12 +4,12 @@ import { Random } from '../../../src/theory/series/random.ts';
 import type { Process } from '../cluster/kubelet.ts';
 import { isScraped, NAMESPACE, type Service } from '../episode.ts';
 import { addBystander } from '../world/bystander.ts';
-import { CONTAINER } from '../world/manifests.ts';
+import { CONTAINER, SIDECAR } from '../world/manifests.ts';
 import type { Operation, Outcome } from '../world/traffic.ts';
 import type { Condition, Pod, World } from '../world/world.ts';
 import { BOUNDS, ROUTES, STATUS } from './histograms.ts';
 import { ModelPrometheus, ScrapedHistogram } from './model-prometheus.ts';
-import { isDue, workingSet } from './sampling.ts';
+import { isDue, SIDECAR_BYTES, workingSet } from './sampling.ts';
 import type { Labels, TimeSeries } from './time-series.ts';
 
 const MICROMETER = 'http_server_requests_seconds';
@@ -54,6 +54,15 @@ const ingressLabels = (service: string, pod: string, ip: string): Labels => ({
   path: '/',
 });
 
+/** Samples the working set and the RSS of a container; `null`: it is gone. */
+const scrapeMemory = (series: readonly TimeSeries[], nowMs: number, bytes: number | null): void => {
+  for (const [index, each] of series.entries()) {
+    const pageCache = index * 6 * 2 ** 20;
+    if (bytes === null) each.end(nowMs);
+    else each.append(nowMs, bytes - pageCache);
+  }
+};
+
 export class Scrapes {
   readonly prometheus = new ModelPrometheus();
   /** The value of `--prometheus-match-labels`. */
@@ -66,7 +75,11 @@ export class Scrapes {
   readonly #targets = new Map<Process | string, Target>();
   readonly #memory = new Map<
     Process,
-    { readonly pod: Pod; readonly series: readonly TimeSeries[] }
+    {
+      readonly pod: Pod;
+      readonly series: readonly TimeSeries[];
+      readonly ofSidecar: readonly TimeSeries[];
+    }
   >();
   readonly #controller: string;
   readonly #forger: string;
@@ -163,29 +176,29 @@ export class Scrapes {
         pod: pod.name,
         container: CONTAINER,
         job: 'kubelet',
-        id: `/kubepods/${pod.name}/${pod.restarts}`,
+        id: `/kubepods/${pod.object.metadata.uid}/${pod.restarts}`,
         instance: `${pod.nodeName}:10250`,
       };
       const names = ['container_memory_working_set_bytes', 'container_memory_rss'];
+      const sidecar = { ...labels, container: SIDECAR.name, id: `${labels.id}-sidecar` };
       this.#memory.set(pod.process, {
         pod,
         series: names.map((name) => this.prometheus.series(name, labels)),
+        ofSidecar: world.serviceOf(pod).spec.sidecar
+          ? names.map((name) => this.prometheus.series(name, sidecar))
+          : [],
       });
     }
   }
 
   #scrapeKubelets(nowMs: number): void {
     const world = this.#world;
-    for (const [process, { pod, series }] of this.#memory) {
+    for (const [process, { pod, series, ofSidecar }] of this.#memory) {
       if (!isDue(world, world.episode.intervals.scrapeS, `cadvisor ${pod.nodeName}`)) continue;
       if (pod.process !== process) this.#memory.delete(process);
       const isUp = pod.process === process && world.isUp(pod);
-      const { bytes } = workingSet(world, pod);
-      for (const [index, each] of series.entries()) {
-        const pageCache = index * 6 * 2 ** 20;
-        if (isUp) each.append(nowMs, bytes - pageCache);
-        else each.end(nowMs);
-      }
+      scrapeMemory(series, nowMs, isUp ? workingSet(world, pod).bytes : null);
+      scrapeMemory(ofSidecar, nowMs, isUp ? SIDECAR_BYTES : null);
     }
   }
 

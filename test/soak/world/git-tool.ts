@@ -30,7 +30,7 @@ export interface Suspended {
   untilS: number;
 }
 
-type Target = Pick<Cluster, 'server' | 'clock' | 'deployment' | 'edit' | 'hashOf'>;
+type Target = Pick<Cluster, 'server' | 'clock' | 'workload' | 'edit' | 'hashOf'>;
 
 const URL = 'https://git.example.com/shop/deploy';
 const PLACE = { namespace: NAMESPACE, name: 'shop' };
@@ -97,7 +97,7 @@ export class GitTool {
       const {
         metadata,
         spec: { template },
-      } = cluster.deployment(name);
+      } = cluster.workload(name);
       server.update(DEPLOYMENTS, metadata, (next) => {
         Object.assign(next.metadata, {
           labels: { ...metadata.labels, ...labels },
@@ -144,7 +144,7 @@ export class GitTool {
   isSuspended(name: string): boolean {
     return this.#isArgo
       ? this.#cluster.server.find(this.#type, PLACE)?.spec.syncPolicy.automated === undefined
-      : this.#cluster.deployment(name).metadata.labels?.[SKIP] === 'disabled';
+      : this.#cluster.workload(name).metadata.labels?.[SKIP] === 'disabled';
   }
 
   /** Returns whether a service has the template that Git has. */

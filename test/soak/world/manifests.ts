@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** The objects of a service, as its team would write them. */
 import type { ModelApiServer } from '../../../src/offline/simulate/api-server.ts';
-import { BUDGETS, DEPLOYMENTS, type Json, noteWrite } from '../cluster/objects.ts';
+import { BUDGETS, DEPLOYMENTS, type Json, noteWrite, STATEFUL_SETS } from '../cluster/objects.ts';
 import { type Ceiling, NAMESPACE, type Service } from '../episode.ts';
 
 export const CONFIG_MAPS = { group: '', resource: 'configmaps' } as const;
@@ -9,15 +9,25 @@ export const CONTAINER = 'app';
 /** The field manager of the team's deploys. */
 export const DEPLOYER = 'kubectl-client-side-apply';
 
-const CEILINGS: Record<Ceiling, (mib: number, share: number) => readonly [string, string]> = {
-  GOMEMLIMIT: (mib) => ['GOMEMLIMIT', `${mib}MiB`],
-  Xmx: (mib) => ['JAVA_TOOL_OPTIONS', `-Xmx${mib}m`],
-  MaxRAMPercentage: (_, share) => [
-    'JAVA_TOOL_OPTIONS',
-    `-XX:MaxRAMPercentage=${(100 * share).toFixed(1)}`,
-  ],
-  'max-old-space-size': (mib) => ['NODE_OPTIONS', `--max-old-space-size=${mib}`],
-  GCHeapHardLimit: (mib) => ['DOTNET_GCHeapHardLimit', `0x${(mib * 2 ** 20).toString(16)}`],
+export const SIDECAR = {
+  name: 'proxy',
+  image: 'registry.example.com/proxy:2.4.1',
+  resources: { limits: { memory: '128Mi' } },
+};
+
+const variable = (name: string, value: string) => ({ env: [{ name, value }] });
+
+/** The fields of a container that declare each ceiling. */
+const CEILINGS: Record<Ceiling, (mib: number, share: number) => Json> = {
+  GOMEMLIMIT: (mib) => variable('GOMEMLIMIT', `${mib}MiB`),
+  Xmx: (mib) => variable('JAVA_TOOL_OPTIONS', `-Xmx${mib}m`),
+  MaxRAMPercentage: (_, share) =>
+    variable('JAVA_TOOL_OPTIONS', `-XX:MaxRAMPercentage=${(100 * share).toFixed(1)}`),
+  'max-old-space-size': (mib) => variable('NODE_OPTIONS', `--max-old-space-size=${mib}`),
+  GCHeapHardLimit: (mib) => variable('DOTNET_GCHeapHardLimit', `0x${(mib * 2 ** 20).toString(16)}`),
+  redis: (mib) => ({ args: ['--maxmemory', `${mib}mb`, '--maxmemory-policy', 'allkeys-lru'] }),
+  valkey: (mib) => ({ command: ['sh', '-c', `exec valkey-server --maxmemory ${mib * 2 ** 20}`] }),
+  memcached: (mib) => ({ command: ['memcached'], args: ['-m', String(mib)] }),
 };
 
 const rolling = (maxSurge: unknown, maxUnavailable: unknown) => ({
@@ -39,40 +49,49 @@ export const probe = (periodSeconds: number, failureThreshold: number) => ({
   failureThreshold,
 });
 
-const envOf = ({ ceiling, limitMiB }: Service): Json[] => {
-  if (ceiling === null) return [];
-  const [name, value] = CEILINGS[ceiling.by](Math.round(ceiling.share * limitMiB), ceiling.share);
-  return [{ name, value }];
-};
-
 /** The pod template of a version of a service. */
 export const templateOf = (service: Service, version: number): Json => {
-  const { name, probes, limitMiB } = service;
+  const { name, probes, limitMiB, ceiling, store, sidecar } = service;
+  const { env = [], ...commandLine } = ceiling
+    ? CEILINGS[ceiling.by](Math.round(ceiling.share * limitMiB), ceiling.share)
+    : {};
+  const claims =
+    store?.hasClaim && store.kind === 'Deployment'
+      ? [{ name: 'data', persistentVolumeClaim: { claimName: name } }]
+      : [];
   const container = {
     name: CONTAINER,
     image: `registry.example.com/${name}:1.${version}.0`,
-    env: [{ name: 'LOG_LEVEL', value: 'info' }, ...envOf(service)],
+    env: [{ name: 'LOG_LEVEL', value: 'info' }, ...env],
+    ...commandLine,
     ports: [{ containerPort: 8080, protocol: 'TCP' }],
     resources: {
       requests: { cpu: '100m', memory: `${limitMiB}Mi` },
       limits: { memory: `${limitMiB}Mi` },
     },
-    volumeMounts: [{ name: 'config', mountPath: '/etc/app' }],
+    volumeMounts: [
+      { name: 'config', mountPath: '/etc/app' },
+      ...(store?.hasClaim ? [{ name: 'data', mountPath: '/data' }] : []),
+    ],
     ...(probes !== 'none' && { readinessProbe: probe(5, 3) }),
-    ...(probes === 'all' && { livenessProbe: probe(10, 3), startupProbe: probe(5, 24) }),
+    ...(probes === 'all' && {
+      livenessProbe: probe(10, 3),
+      startupProbe: probe(5, store ? 180 : 24),
+    }),
   };
   return {
     metadata: { labels: { app: name } },
     spec: {
-      containers: [container],
+      containers: sidecar === 'container' ? [container, SIDECAR] : [container],
+      ...(sidecar === 'native' && { initContainers: [{ ...SIDECAR, restartPolicy: 'Always' }] }),
       restartPolicy: 'Always',
       terminationGracePeriodSeconds: 30,
-      volumes: [{ name: 'config', configMap: { name: `${name}-config` } }],
+      volumes: [{ name: 'config', configMap: { name: `${name}-config` } }, ...claims],
     },
   };
 };
 
-/** Creates the objects of a service. Its Deployment has no replicas yet. */
+/** Creates the objects of a service. Its workload has no replicas yet. */
 export const install = (
   server: ModelApiServer,
   service: Service,
@@ -104,6 +123,19 @@ export const install = (
   if (service.hasBudget) {
     const spec = { selector, maxUnavailable: 1 };
     server.put(BUDGETS, { apiVersion: 'policy/v1', kind: 'PodDisruptionBudget', metadata, spec });
+  }
+  if (service.store?.kind === 'StatefulSet') {
+    const spec = {
+      replicas: 0,
+      selector,
+      template,
+      serviceName: name,
+      podManagementPolicy: 'OrderedReady',
+      updateStrategy: { type: 'RollingUpdate', rollingUpdate: { partition: 0 } },
+      ...(service.store.hasClaim && { volumeClaimTemplates: [{ metadata: { name: 'data' } }] }),
+    };
+    server.put(STATEFUL_SETS, { apiVersion: 'apps/v1', kind: 'StatefulSet', metadata, spec });
+    return;
   }
   const strategy = STRATEGIES[service.strategy];
   server.put(DEPLOYMENTS, {

@@ -27,6 +27,8 @@ export interface Program extends Startup {
   readonly isBad?: boolean;
   readonly defect?: Defect;
   readonly growth?: Growth;
+  /** Until it listens, it grows to this share of its limit. */
+  readonly startPeak?: number;
   /** Its first requests are slow, for so long. */
   readonly warmUpS?: number;
 }
@@ -147,9 +149,9 @@ export class World {
     return this.#programs.get(keyOf(podSpec))!;
   }
 
-  /** The program of a Deployment's current template. */
+  /** The program of a workload's current template. */
   deployed(name: string): Program {
-    return this.programOf(this.cluster.deployment(name).spec.template.spec);
+    return this.programOf(this.cluster.workload(name).spec.template.spec);
   }
 
   /** Deploys the next version of a service. It has none of the defects of earlier ones. */
@@ -212,7 +214,11 @@ export class World {
     if (pod.process === null) return 0;
     const { phase, growths } = this.#memoryOf(pod, pod.process);
     const ageS = Math.max(0, atMs - pod.process.startedMs) / 1_000;
-    const usual = this.serviceOf(pod).spec.usualMemory * Math.min(1, 0.5 + ageS / 40);
+    const { startPeak, startS } = pod.program;
+    const usual =
+      startPeak !== undefined && ageS < startS
+        ? startPeak * (0.05 + (0.95 * ageS) / startS)
+        : this.serviceOf(pod).spec.usualMemory * Math.min(1, 0.5 + ageS / 40);
     let [healthy, leaked] = [0, 0];
     for (const { growth, sinceMs } of growths) {
       const grown = grownBy(growth, Math.max(0, atMs - sinceMs) / 1_000, phase);

@@ -1,0 +1,77 @@
+// SPDX-License-Identifier: Apache-2.0
+/** Adds sidecars, a release that waits, or a data store to some episodes. Each has dice of its own, so the rest stays as it is. */
+import { seedOf } from '../../src/theory/series/random.ts';
+import { Dice } from './dice.ts';
+import { type Episode, isScraped, type Service, serviceOf } from './episode.ts';
+import type { EventKind } from './events/event-kind.ts';
+import { leak } from './events/memory.ts';
+import { badRelease, soundRelease, waitingRelease } from './events/releases.ts';
+import { STORE_KINDS } from './events/stores.ts';
+
+const ON_A_STORE: readonly EventKind[] = [
+  ...STORE_KINDS,
+  { ...leak, weight: 1.5 },
+  { ...soundRelease, weight: 1, variants: ['quick', 'slow-start', 'warming-up'] },
+  { ...badRelease, weight: 1, variants: ['errors', 'latency'] },
+];
+
+/** The event comes soon after the first one, so that the episode gets little longer. */
+const withEvent = (episode: Episode, dice: Dice, kind: EventKind, service: string): Episode => {
+  const variant = dice.pick(kind.variants);
+  const { forS = 0, size = 0, needs } = kind.draw(dice, variant, serviceOf(episode, service));
+  let atS = episode.events[0]!.atS + dice.whole(1, 180);
+  while (episode.events.some((each) => each.atS === atS)) atS += 1;
+  const event = { kind: kind.name, variant, service, atS, forS, size };
+  return {
+    ...episode,
+    seconds: Math.max(episode.seconds, atS + forS + 120),
+    services: episode.services.map((each) =>
+      each.name === service ? { ...each, ...needs } : each,
+    ),
+    events: [...episode.events, event].sort((one, other) => one.atS - other.atS),
+  };
+};
+
+const withSidecars = (episode: Episode, dice: Dice): Episode => {
+  const sidecar = dice.pick(['container', 'native']);
+  return { ...episode, services: episode.services.map((each) => ({ ...each, sidecar })) };
+};
+
+const withWaitingRelease = (episode: Episode, dice: Dice): Episode =>
+  withEvent(episode, dice, waitingRelease, dice.pick(episode.services).name);
+
+const withStore = (episode: Episode, dice: Dice): Episode => {
+  const caller = dice.pick(episode.services);
+  const kind = dice.pick(['StatefulSet', 'StatefulSet', 'Deployment']);
+  const store: Service = {
+    ...caller,
+    name: 'store',
+    store: { kind, hasClaim: dice.chance(kind === 'StatefulSet' ? 0.8 : 0.2) },
+    strategy: kind === 'StatefulSet' ? 'in-place' : 'default',
+    replicas: dice.pick([1, 2, 3, 3, 3]),
+    rps: 0,
+    calls: [],
+    backend: null,
+    probes: 'all',
+    limitMiB: dice.pick([1_024, 4_096, 8_192]),
+    ceiling: null,
+    telemetry: isScraped(caller) ? 'prometheus' : 'traces',
+  };
+  const services = episode.services.map((each) =>
+    each === caller ? { ...each, calls: [...each.calls, store.name] } : each,
+  );
+  const event = dice.weighted(ON_A_STORE, ({ weight }) => weight);
+  return withEvent({ ...episode, services: [...services, store] }, dice, event, store.name);
+};
+
+const ADDITIONS = [
+  ['sidecars', 0.2, withSidecars],
+  ['waiting release', 0.12, withWaitingRelease],
+  ['store', 0.2, withStore],
+] as const;
+
+export const withAdditions = (episode: Episode): Episode =>
+  ADDITIONS.reduce((sofar, [name, chance, add]) => {
+    const dice = new Dice(seedOf(`${name} ${episode.seed}`));
+    return dice.chance(chance) ? add(sofar, dice) : sofar;
+  }, episode);
