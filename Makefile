@@ -68,12 +68,13 @@ known-part:
 	@for name in '' $(PARTS); do [[ $$PART == "$$name" ]] && exit; done; \
 	  echo "Unknown PART \"$$PART\". Choose one of: $(subst $() ,$(COMMA) ,$(PARTS))." >&2; exit 2
 
-# A few hundred episodes measure a share only roughly, hence the deviations. Shrinking a whole day takes too long.
+# Shrinking a whole day takes too long.
 .PHONY: soak
-soak: $(INSTALLED) ## Simulate 200 half hours and 12 days on new seeds (FROM=seed repeats a run)
+soak: $(INSTALLED) ## Simulate the saved episodes and new seeds; fails if something got worse (FROM=seed repeats a run)
 	@from=$${FROM:-$$((1000000 + (RANDOM << 15 | RANDOM)))}; status=0; \
 	  echo "To repeat this run: make soak FROM=$$from. One episode: npm run soak -- [--days|--gitops] --seed N"; \
-	  soak() { npm run -s soak -- --from "$$from" --deviations 4 "$$@" || status=$$?; }; \
+	  soak() { npm run -s soak -- --from "$$from" "$$@" || status=$$?; }; \
+	  soak --saved; \
 	  soak --episodes "$${EPISODES:-200}" --save dist/soak; \
 	  soak --gitops --episodes "$${GITOPS:-30}" --save dist/soak/gitops; \
 	  soak --days --episodes "$${DAYS:-12}" --no-shrink --save dist/soak/days; \

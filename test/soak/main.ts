@@ -10,6 +10,8 @@ import { drawDay } from './draw-day.ts';
 import { drawGitOps } from './draw-gitops.ts';
 import type { Episode } from './episode.ts';
 import { examine, failuresOf, shrink } from './examine.ts';
+import { readRates, recordRates } from './rates.ts';
+import { addedFailures, knownFailures, savedEpisode, savedFiles, surprisesOf } from './saved.ts';
 import { type Line, podWatcher, storyOf } from './story.ts';
 import { type Summary, tallyOf, tallyText } from './tally.ts';
 
@@ -25,11 +27,13 @@ const flags = benchFlags({
   from: { type: 'string', default: '1', about: 'the first seed of a run of many' },
   episodes: { type: 'string', default: '200', about: 'how many to run' },
   quick: { type: 'boolean', default: false, about: `runs ${QUICK_EPISODES}` },
-  deviations: {
-    type: 'string',
-    default: '0',
-    about: 'standard deviations by which a share below 100 % may be missed',
+  saved: { type: 'boolean', default: false, about: 'runs the saved episodes instead of seeds' },
+  record: {
+    type: 'boolean',
+    default: false,
+    about: 'makes the rates of this run the recorded ones',
   },
+  read: { type: 'string', about: 'takes the results from this file of --json, and plays no seeds' },
   jobs: { type: 'string', default: '2', about: 'threads' },
   stories: { type: 'string', default: '3', about: 'failing seeds of each oracle to print' },
   'no-shrink': { type: 'boolean', default: false, about: 'prints them as they are' },
@@ -37,10 +41,11 @@ const flags = benchFlags({
   json: { type: 'string', about: 'writes the counts and every finding to this file' },
 });
 
-const draw = flags.gitops ? drawGitOps : flags.days ? drawDay : drawEpisode;
+const suite = flags.gitops ? 'gitops' : flags.days ? 'days' : 'half-hours';
+const draw = { 'half-hours': drawEpisode, gitops: drawGitOps, days: drawDay }[suite];
 
 const numberOf = (
-  name: 'seed' | 'from' | 'episodes' | 'jobs' | 'stories' | 'deviations',
+  name: 'seed' | 'from' | 'episodes' | 'jobs' | 'stories',
   least: number,
 ): number => {
   const value = Number(flags[name]);
@@ -71,36 +76,78 @@ const replay = async (given: Episode): Promise<boolean> => {
   return failuresOf(run).length === 0;
 };
 
-const runAll = async (from: number, count: number, jobs: number): Promise<Summary[]> => {
+const runAll = async (episodes: readonly Episode[]): Promise<Summary[]> => {
   const summaries: Summary[] = [];
-  let next = from;
+  const queue = episodes.entries();
+  let done = 0;
   const work = async (): Promise<void> => {
     const worker = new Worker(new URL('./worker.ts', import.meta.url), {
-      workerData: { isLong: flags.days, isGitOps: flags.gitops },
       resourceLimits: { maxYoungGenerationSizeMb: 192 },
     });
-    while (next < from + count) {
-      worker.postMessage(next++);
-      summaries.push((await once(worker, 'message'))[0]);
-      const failed = summaries.filter((each) => failuresOf(each).length > 0).length;
-      if (flags.days || summaries.length % 20 === 0)
-        console.error(`${summaries.length} of ${count} episodes, ${failed} with a failed check`);
+    for (const [index, episode] of queue) {
+      worker.postMessage(episode);
+      summaries[index] = (await once(worker, 'message'))[0];
+      done += 1;
+      if (flags.days || done % 20 === 0) console.error(`${done} of ${episodes.length} episodes`);
     }
     await worker.terminate();
   };
-  await Promise.all(Array.from({ length: jobs }, work));
-  return summaries.sort((one, other) => one.seed - other.seed);
+  await Promise.all(Array.from({ length: numberOf('jobs', 1) }, work));
+  return summaries;
+};
+
+const runSaved = async (): Promise<boolean> => {
+  const files = savedFiles(true);
+  const summaries = await runAll(files.map(savedEpisode));
+  const added = addedFailures();
+  if (added === null)
+    console.log('Without Git history, additions to the known failures go unnoticed.');
+  const problems = [
+    ...files.flatMap((file, index) => surprisesOf(file, failuresOf(summaries[index]!))),
+    ...(added ?? []).map(
+      (each) => `"${each}" was added to the known failures, which may only shrink. Fix it instead.`,
+    ),
+  ];
+  console.log(
+    `${files.length} saved episodes, ${Object.keys(knownFailures()).length} with known failures`,
+  );
+  for (const problem of problems) console.log(`FAILED ${problem}`);
+  if (problems.length > 0)
+    console.log('To replay one: npm run soak -- --episode test/soak/stories/FILE');
+  return problems.length === 0;
+};
+
+const results = async (): Promise<{ summaries: Summary[]; cpuSeconds: number }> => {
+  if (flags.read !== undefined) {
+    const earlier = JSON.parse(readFileSync(flags.read, 'utf8'));
+    if (earlier.suite === suite) return earlier;
+    console.error(
+      `${flags.read} has no results for ${suite}. Give --days or --gitops as in the run that wrote it.`,
+    );
+    process.exit(2);
+  }
+  const [from, length] = [
+    numberOf('from', 0),
+    flags.quick ? QUICK_EPISODES : numberOf('episodes', 1),
+  ];
+  const summaries = await runAll(Array.from({ length }, (_, index) => draw(from + index)));
+  const { user, system } = process.cpuUsage();
+  return { summaries, cpuSeconds: (user + system) / 1e6 };
 };
 
 const soak = async (): Promise<boolean> => {
   const stories = numberOf('stories', 0);
-  const deviations = numberOf('deviations', 0);
-  const count = flags.quick ? QUICK_EPISODES : numberOf('episodes', 1);
-  const summaries = await runAll(numberOf('from', 0), count, numberOf('jobs', 1));
-  const { user, system } = process.cpuUsage();
-  const tally = tallyOf(summaries, (user + system) / 1e6, deviations);
-  if (flags.json !== undefined) writeFileSync(flags.json, JSON.stringify({ ...tally, summaries }));
+  const { summaries, cpuSeconds } = await results();
+  const tally = tallyOf(summaries, cpuSeconds, readRates()[suite]?.oracles ?? {});
+  if (flags.json !== undefined)
+    writeFileSync(flags.json, JSON.stringify({ ...tally, suite, cpuSeconds, summaries }));
   console.log(tallyText(tally));
+  if (flags.record)
+    recordRates(suite, {
+      from: summaries[0]!.seed,
+      episodes: summaries.length,
+      oracles: Object.fromEntries(tally.oracles.map(({ name, sample }) => [name, sample])),
+    });
   for (const { name, failedSeeds } of tally.oracles.filter(({ isMet }) => !isMet)) {
     for (const seed of failedSeeds.slice(0, stories)) {
       const failure = failuresOf(summaries.find((each) => each.seed === seed)!).find(
@@ -124,4 +171,5 @@ if (one === null && (flags.ui || flags.shrink)) {
   console.error('--ui and --shrink need one episode: add --seed or --episode');
   process.exit(2);
 }
-process.exitCode = (await (one === null ? soak() : replay(one))) ? 0 : 1;
+const runMany = flags.saved ? runSaved : soak;
+process.exitCode = (await (one === null ? runMany() : replay(one))) ? 0 : 1;

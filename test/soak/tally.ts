@@ -4,6 +4,7 @@ import { NEAR_S } from './draw.ts';
 import type { Examined, Finding } from './examine.ts';
 import { isMaskedCache, isMaskedRollout } from './oracles/expectations.ts';
 import { ORACLES } from './oracles/index.ts';
+import { isWorse, type Rates, totalOf } from './rates.ts';
 import { labelOf } from './story.ts';
 
 /** What is kept of an episode. */
@@ -60,17 +61,25 @@ const countsOf = (names: readonly string[]): Record<string, number> =>
       .sort(([, a], [, b]) => b - a),
   );
 
+const medianOf = (values: readonly number[]): number | undefined =>
+  values.toSorted((a, b) => a - b)[values.length >> 1];
+
 const resultsOf = (findings: readonly Finding[]) => ({
   passed: 0,
   failed: 0,
   apart: 0,
+  medianS: medianOf(findings.flatMap(({ afterS }) => afterS ?? [])),
   ...countsOf(findings.map(({ result }) => result)),
 });
 
-/** The result of a run of many episodes. A share may be missed by so many standard deviations; that of 1 has none. */
-export const tallyOf = (summaries: readonly Summary[], cpuSeconds: number, deviations = 0) => {
+/** The result of a run of many episodes. An oracle without a recorded rate allows no failure. */
+export const tallyOf = (
+  summaries: readonly Summary[],
+  cpuSeconds: number,
+  rates: Rates['oracles'],
+) => {
   const hours = summaries.reduce((sum, { seconds }) => sum + seconds, 0) / 3_600;
-  const oracles = ORACLES.map(({ name, share }) => {
+  const oracles = ORACLES.map(({ name, share, isStrict }) => {
     const isOwn = ({ oracle }: Finding): boolean => oracle === name;
     const own = summaries.flatMap(({ findings }) => findings.filter(isOwn));
     const results = resultsOf(own);
@@ -78,12 +87,20 @@ export const tallyOf = (summaries: readonly Summary[], cpuSeconds: number, devia
       summaries
         .filter(({ findings }) => findings.some((each) => isOwn(each) && each.result === result))
         .map(({ seed }) => seed);
-    const needed = share * (results.passed + results.failed);
+    const sample = countsOf(
+      summaries
+        .map(({ findings }) => resultsOf(findings.filter(isOwn)))
+        .filter(({ passed, failed }) => passed + failed > 0)
+        .map(({ passed, failed }) => `${failed}/${passed + failed}`),
+    );
+    const recorded = isStrict ? undefined : rates[name];
     return {
       name,
       share,
       ...results,
-      isMet: results.passed >= needed - deviations * Math.sqrt(needed * (1 - share)),
+      sample,
+      recorded: recorded && totalOf(recorded),
+      isMet: recorded ? !isWorse(sample, recorded) : results.failed === 0,
       about: Object.fromEntries(
         [...Map.groupBy(own, ({ about }) => about)].map(([about, all]) => [about, resultsOf(all)]),
       ),
@@ -111,11 +128,12 @@ const listOf = (counts: Record<string, number>, most = Infinity): string =>
 
 const aboutText = (
   about: string,
-  { passed, failed, apart }: ReturnType<typeof resultsOf>,
+  { passed, failed, apart, medianS }: ReturnType<typeof resultsOf>,
 ): string =>
   [
     about,
     passed + failed > 0 ? `${passed}/${passed + failed}` : [],
+    medianS === undefined ? [] : `after ${medianS} s`,
     apart > 0 ? `(${apart} apart)` : [],
   ]
     .flat()
@@ -130,10 +148,13 @@ export const tallyText = (tally: ReturnType<typeof tallyOf>): string =>
     `Actions: ${listOf(tally.actions)}`,
     `Episodes in which the truth cannot be seen: ${tally.ambiguous}`,
     ...tally.oracles.flatMap(
-      ({ name, share, passed, failed, apart, isMet, about, failedSeeds }) => [
+      ({ name, share, passed, failed, apart, isMet, recorded, about, failedSeeds }) => [
         `${isMet ? 'ok    ' : 'FAILED'} ${name}: ${passed} of ${passed + failed}` +
-          (share < 1 && passed > 0
-            ? `, ${((100 * passed) / (passed + failed)).toFixed(1)} % (${Math.round(100 * share)} % needed)`
+          (failed > 0
+            ? `, ${((100 * passed) / (passed + failed)).toFixed(1)} % (goal ${Math.round(100 * share)} %)`
+            : '') +
+          (recorded
+            ? `, recorded ${recorded.checked - recorded.failed} of ${recorded.checked}`
             : '') +
           (apart > 0 ? `, and ${apart} counted apart` : ''),
         ...(Object.keys(about).length > 1

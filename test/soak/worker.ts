@@ -1,19 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
-/** A thread that answers each seed with the summary of its episode. */
-import { parentPort, workerData } from 'node:worker_threads';
-import { drawEpisode } from './draw.ts';
-import { drawDay } from './draw-day.ts';
-import { drawGitOps } from './draw-gitops.ts';
+/** A thread that answers each episode with its summary. */
+import { parentPort } from 'node:worker_threads';
+import type { Episode } from './episode.ts';
 import { examine } from './examine.ts';
 import { summaryOf } from './tally.ts';
 
-const draw = workerData.isGitOps ? drawGitOps : workerData.isLong ? drawDay : drawEpisode;
-
-parentPort?.on('message', (seed: number) => {
-  void examine(draw(seed)).then(
+parentPort?.on('message', (episode: Episode) => {
+  void examine(episode).then(
     (run) => parentPort?.postMessage(summaryOf(run)),
     (cause: unknown) => {
-      throw new Error(`seed ${seed} could not be played`, { cause });
+      throw new Error(`seed ${episode.seed} could not be played`, { cause });
     },
   );
 });

@@ -1,19 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 /** The soak on fixed seeds, and on the shrunk episodes that once found a bug. */
-import { readdirSync, readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import { IS_LONG } from '../../length.ts';
 import { drawEpisode } from '../../soak/draw.ts';
 import { EVENT_KINDS } from '../../soak/events/index.ts';
 import { examine, failuresOf } from '../../soak/examine.ts';
 import { ORACLES } from '../../soak/oracles/index.ts';
+import { savedEpisode, savedFiles, surprisesOf } from '../../soak/saved.ts';
 import { labelOf, storyOf } from '../../soak/story.ts';
 
-const STORIES = new URL('../../soak/stories/', import.meta.url);
-/** The folder `long` has those that only `make test-long` runs. */
-const FILES = readdirSync(STORIES, { recursive: IS_LONG, encoding: 'utf8' }).filter((name) =>
-  name.endsWith('.json'),
-);
 const seeds = (count: number): number[] => Array.from({ length: count }, (_, index) => index + 1);
 /** An episode takes a few seconds. */
 const FIXED_SEEDS = [3, 4, 5];
@@ -39,8 +34,8 @@ describe('the soak', () => {
     ).toEqual([]);
   });
 
-  it.each(FILES)('passes %s', async (file) => {
-    const run = await examine(JSON.parse(readFileSync(new URL(file, STORIES), 'utf8')));
-    expect(failuresOf(run), storyOf(run)).toEqual([]);
+  it.each(savedFiles(IS_LONG))('passes %s', async (file) => {
+    const run = await examine(savedEpisode(file));
+    expect(surprisesOf(file, failuresOf(run)), storyOf(run)).toEqual([]);
   });
 });

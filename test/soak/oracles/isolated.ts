@@ -41,6 +41,7 @@ const checkOf = (about: string, problem: string | false | undefined): Check => (
 export const isolated: Oracle = {
   name: 'Isolated',
   share: 1,
+  isStrict: true,
   check: (run) => {
     const { beside, episode } = run;
     if (beside === undefined || episode.neighbor === undefined) return [];

@@ -1,0 +1,127 @@
+// SPDX-License-Identifier: Apache-2.0
+/** What makes the soak fail, and what does not. */
+import { execFileSync } from 'node:child_process';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { describe, expect, it, onTestFinished } from 'vitest';
+import { Dice } from '../../soak/dice.ts';
+import { isWorse, type Sample } from '../../soak/rates.ts';
+import { addedFailures, knownFailures, savedFiles, surprisesOf } from '../../soak/saved.ts';
+import { type Summary, tallyOf } from '../../soak/tally.ts';
+
+describe('the comparison of rates', () => {
+  it("agrees with Fisher's exact test where each episode has one check", () => {
+    // All of 5 failures are among 200 of 700 episodes with p = 0.0018, and all of 8 with p = 0.00004.
+    expect(isWorse({ '1/1': 5, '0/1': 195 }, { '0/1': 500 })).toBe(false);
+    expect(isWorse({ '1/1': 8, '0/1': 192 }, { '0/1': 500 })).toBe(true);
+  });
+
+  it('does not count the failures of one episode as independent', () => {
+    expect(isWorse({ '20/20': 1, '0/20': 39 }, { '0/20': 100 })).toBe(false);
+    expect(isWorse({ '1/20': 20, '0/20': 20 }, { '0/20': 100 })).toBe(true);
+  });
+
+  it('trusts a small record less, and accepts a better rate', () => {
+    const fresh = { '1/1': 10, '0/1': 20 };
+    expect(isWorse(fresh, { '0/1': 10 })).toBe(false);
+    expect(isWorse(fresh, { '0/1': 100 })).toBe(true);
+    expect(isWorse(fresh, { '1/1': 100 })).toBe(false);
+  });
+
+  it('keeps its significance on clustered failures', () => {
+    const dice = new Dice(1);
+    const draw = (episodes: number): Sample => {
+      const sample: Record<string, number> = {};
+      for (let left = episodes; left > 0; left -= 1) {
+        const checked = dice.pick([1, 1, 2, 12]);
+        const result = `${dice.chance(0.15) ? checked : 0}/${checked}`;
+        sample[result] = (sample[result] ?? 0) + 1;
+      }
+      return sample;
+    };
+    const alarms = Array.from({ length: 300 }).filter(() => isWorse(draw(12), draw(30), 0.01));
+    expect(alarms.length).toBeLessThan(9);
+  });
+});
+
+describe('fresh seeds', () => {
+  const unmet = (oracle: string, failing: number, recorded?: Sample): string[] => {
+    const summaries = Array.from(
+      { length: 20 },
+      (_, seed): Summary => ({
+        seed,
+        seconds: 1,
+        events: [],
+        pairs: [],
+        actions: [],
+        isAmbiguous: false,
+        findings: [
+          { oracle, about: '', message: '', result: seed < failing ? 'failed' : 'passed' },
+        ],
+      }),
+    );
+    return tallyOf(summaries, 1, recorded ? { [oracle]: recorded } : {})
+      .oracles.filter(({ isMet }) => !isMet)
+      .map(({ name }) => name);
+  };
+
+  it.each(['Needed', 'Isolated'])('fail for one failure of %s, whatever was recorded', (name) => {
+    expect(unmet(name, 1, { '1/1': 100 })).toEqual([name]);
+  });
+
+  it('fail for another oracle only if its rate is worse, or was never recorded', () => {
+    expect(unmet('Attributed', 1, { '0/1': 100 })).toEqual([]);
+    expect(unmet('Attributed', 10, { '0/1': 100 })).toEqual(['Attributed']);
+    expect(unmet('Attributed', 1)).toEqual(['Attributed']);
+  });
+});
+
+describe('the known failures', () => {
+  const added = addedFailures();
+
+  it('must be exactly the failures of their episode', () => {
+    const surprises = (...failed: string[]) =>
+      surprisesOf(
+        'a.json',
+        failed.map((oracle) => ({ oracle })),
+        ['Current'],
+      ).length;
+    expect(surprises('Current')).toBe(0);
+    expect(surprises()).toBe(1);
+    expect(surprises('Current', 'Current')).toBe(1);
+    expect(surprises('Settled')).toBe(2);
+  });
+
+  it('belong to saved episodes', () => {
+    expect(savedFiles(true)).toEqual(expect.arrayContaining(Object.keys(knownFailures())));
+  });
+
+  it.skipIf(added === null)('have only become fewer', () => {
+    expect(added).toEqual([]);
+  });
+
+  it.skipIf(added === null)('cannot return, committed or not', () => {
+    const cwd = mkdtempSync(join(tmpdir(), 'known-failures-'));
+    onTestFinished(() => rmSync(cwd, { recursive: true }));
+    const git = (...args: string[]) =>
+      execFileSync('git', ['-c', 'user.name=test', '-c', 'user.email=test@example.com', ...args], {
+        cwd,
+        env: { PATH: process.env['PATH'] },
+        stdio: 'pipe',
+      });
+    git('init');
+    git('commit', '--allow-empty', '-m', 'begin');
+    for (const [oracles, expected] of [
+      [['Current', 'Settled'], []],
+      [['Current'], []],
+      [['Settled'], ['a.json: Settled']],
+    ]) {
+      writeFileSync(join(cwd, 'known-failures.json'), JSON.stringify({ 'a.json': oracles }));
+      expect(addedFailures(cwd)).toEqual(expected);
+      git('add', '.');
+      git('commit', '-m', 'change');
+      expect(addedFailures(cwd)).toEqual(expected);
+    }
+  });
+});
