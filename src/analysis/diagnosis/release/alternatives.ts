@@ -258,10 +258,24 @@ const outside: Check = ({ facts: { workload }, comparison, findings }) => {
     .map(({ call }) => `${call?.callee.name} fails ${call?.caller.name} too`);
 };
 
+/** A release that has not served yet may be the fix for the pods that a rollback would keep. */
+const earlierFailure: Check = ({ facts: { history, rollout, containers, workload }, findings }) =>
+  !history.arrivals.has(rollout.template) &&
+  containers.some(({ podReady }) => podReady) &&
+  findings.some(
+    (each) =>
+      each.at.workload?.uid === workload.uid &&
+      each.family === 'failing' &&
+      each.isFading !== true &&
+      each.onsetMs < rollout.sinceMs - NEAR_MS.after,
+  )
+    ? ['requests to the previous pods were already failing before this release']
+    : [];
+
 /** Causes that affect only the new pods. */
 const OF_NEW_PODS: readonly Check[] = [ownSettings, ownNodes];
 /** Causes that also affect the previous pods, whose health therefore rules them out. */
-const OF_ALL_PODS: readonly Check[] = [ownCapacity, load, dependencies, outside];
+const OF_ALL_PODS: readonly Check[] = [ownCapacity, load, dependencies, outside, earlierFailure];
 
 /** Lists the changes that explain the fault as well as the release does. */
 export const alternativesTo = (suspected: SuspectedRelease): readonly string[] => {
