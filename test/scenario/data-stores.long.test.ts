@@ -166,7 +166,11 @@ describe.skipIf(skip !== undefined)('data stores under the recommended policy in
 
   beforeAll(async () => {
     const stores = await setUp();
-    [, ...usages] = await Promise.all([playLeak(), ...stores.map(playStore)]).finally(printState);
+    try {
+      [, ...usages] = await Promise.all([playLeak(), ...stores.map(playStore)]);
+    } finally {
+      await printState();
+    }
     [actions, audit] = await Promise.all([readActions(), stage.cluster.audit.read()]);
   }, 25 * 60_000);
 
