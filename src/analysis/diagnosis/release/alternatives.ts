@@ -272,10 +272,32 @@ const earlierFailure: Check = ({ facts: { history, rollout, containers, workload
     ? ['requests to the previous pods were already failing before this release']
     : [];
 
+/** Calls that no new pod can have received may fail because of the caller's own release. */
+const releasedCallers: Check = ({ facts, comparison, neighbors, findings }) => {
+  const { history, rollout, containers, workload, nowMs } = facts;
+  if (history.arrivals.has(rollout.template) || !containers.some(({ podReady }) => podReady))
+    return [];
+  const callers = findings
+    .filter(({ call }) => call?.callee.workload?.uid === workload.uid)
+    .map(({ call }) => call?.caller.workload?.uid);
+  return neighbors
+    .filter((each) => each.workload.namespace === workload.namespace)
+    .filter((each) => callers.includes(each.workload.uid))
+    .filter((each) => wasReleased(each, { ...comparison, toMs: nowMs }))
+    .map((each) => `its caller ${each.workload.name} was released at the same time`);
+};
+
 /** Causes that affect only the new pods. */
 const OF_NEW_PODS: readonly Check[] = [ownSettings, ownNodes];
 /** Causes that also affect the previous pods, whose health therefore rules them out. */
-const OF_ALL_PODS: readonly Check[] = [ownCapacity, load, dependencies, outside, earlierFailure];
+const OF_ALL_PODS: readonly Check[] = [
+  ownCapacity,
+  load,
+  dependencies,
+  outside,
+  earlierFailure,
+  releasedCallers,
+];
 
 /** Lists the changes that explain the fault as well as the release does. */
 export const alternativesTo = (suspected: SuspectedRelease): readonly string[] => {
