@@ -3,6 +3,7 @@
 
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
+import { PodDirectory } from '../../src/analysis/core/pod-directory.ts';
 import { namespaceTenant, Quota } from '../../src/analysis/core/quota.ts';
 import { createEngine } from '../../src/analysis/engine.ts';
 import {
@@ -209,6 +210,12 @@ it('leaves a quarter of what was free after each namespace', () => {
     (name) => many(300, () => quota.take(namespaceTenant(name))).filter(Boolean).length,
   );
   expect(taken).toEqual([192, 48, 12]);
+});
+
+it('limits a flood that arrives before any pod is known', () => {
+  const [quota, early] = [new Quota(256), new PodDirectory().tenantOf({ namespace: 'lab' })];
+  many(300, () => quota.take(early));
+  expect(many(300, () => quota.take(namespaceTenant('shop'))).filter(Boolean)).toHaveLength(48);
 });
 
 it('gives one namespace the documented size of each table, and keeps room for the next', () => {

@@ -162,7 +162,7 @@ export class PodDirectory {
 
   /**
    * Who is charged for the telemetry of a claim: the namespace of its pod, or the one that it names. Senders can invent
-   * namespaces, so all without pods count as one, which needs no limit while there is no other.
+   * namespaces, so all without pods count as one. That also limits what arrives after a start, before any pod is known.
    */
   tenantOf(claim: IdentityClaim): Tenant {
     const pod = this.#podOf(claim);
@@ -170,7 +170,7 @@ export class PodDirectory {
     const namespace = typeof pod === 'string' ? named : pod.namespace;
     if (this.hasPodsIn(namespace)) return namespaceTenant(namespace);
     const saidBy = saidByOf(claim);
-    return saidBy === undefined && this.size > 0 ? namespaceTenant('') : senderTenant(saidBy);
+    return saidBy === undefined ? namespaceTenant('') : senderTenant(saidBy);
   }
 
   hasIp(podUid: string, ip: string): boolean {
