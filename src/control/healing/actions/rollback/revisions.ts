@@ -29,6 +29,8 @@ export interface Revision {
   /** What its pods have as their `templateHash`. */
   readonly hash: string;
   readonly createdAtMs: UnixMs;
+  /** How many pods its ReplicaSet wants; 0 for a StatefulSet. */
+  readonly replicas: number;
   /** When its replicas were last set; 0 if unknown, as for a StatefulSet. */
   readonly scaledAtMs: UnixMs;
   /** Whether the workload left this revision and later returned to it. */
@@ -87,6 +89,7 @@ const revisionOf = (raw: unknown): Revision => {
       labels['rollouts-pod-template-hash'] ??
       textAt(raw, 'metadata', 'name'),
     createdAtMs: timeAt(raw, 'metadata', 'creationTimestamp') ?? Number.NaN,
+    replicas: countAt(raw, 0, 'spec', 'replicas'),
     scaledAtMs: Math.max(
       0,
       ...managersOf(raw, 'replicas').map((each) => timeAt(each, 'time') ?? 0),

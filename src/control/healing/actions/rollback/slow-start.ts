@@ -27,7 +27,10 @@ const START_MS = 120_000;
 const JOB_LEAD_MS = 900_000;
 
 /** A previous pod that a scale-up or a drain has just created is no capacity that the release has cost. */
-const hasCapacity = ({ raw, from }: RollbackPlan, { peers, workload, nowMs }: Facts): boolean => {
+const hasCapacity = (
+  { raw, from, to }: RollbackPlan,
+  { peers, workload, nowMs }: Facts,
+): boolean => {
   const isComing = (pod: PodFacts): boolean =>
     pod.templateHash !== from.hash &&
     !pod.deleting &&
@@ -35,8 +38,12 @@ const hasCapacity = ({ raw, from }: RollbackPlan, { peers, workload, nowMs }: Fa
     nowMs - pod.createdAtMs < START_MS &&
     pod.containers.every(({ lastTermination }) => lastTermination === null);
   const serving = peers.filter(serves).length;
-  const missing =
-    workload.desiredReplicas - serving - Math.min(serving, peers.filter(isComing).length);
+  // A ReplicaSet takes a moment to replace an evicted pod.
+  const previous = peers.filter(({ templateHash }) => templateHash === to.hash);
+  const terminating = previous.filter(({ deleting }) => deleting).length;
+  const due = Math.min(terminating, Math.max(0, to.replicas - (previous.length - terminating)));
+  const coming = Math.min(serving, peers.filter(isComing).length + due);
+  const missing = workload.desiredReplicas - serving - coming;
   return missing <= unavailable(workload, raw) && 2 * missing < workload.desiredReplicas;
 };
 

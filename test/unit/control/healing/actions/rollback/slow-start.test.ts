@@ -99,6 +99,17 @@ describe('pods that exit before they are Ready', () => {
     expect(waits(factsOf(situation))).toBe(expected);
   });
 
+  it.each([
+    ['a drain, and are about to be replaced', 3, true],
+    ['the rollout', 2, false],
+  ])('beside previous pods that terminate because of %s', (_, replicas, expected) => {
+    const facts = factsOf({ grace: '5m', serving: 3 });
+    for (const each of facts.read?.['revisions'] as { spec: object }[])
+      Object.assign(each.spec, { replicas });
+    const peers = facts.peers.map((pod, index) => ({ ...pod, deleting: index === 0 }));
+    expect(waits({ ...facts, peers })).toBe(expected);
+  });
+
   it('do not delay a request for approval, which names the Job', () => {
     const facts = { ...factsOf({ job: {} }), needsApproval: true };
     expect([waits(facts), rollback.approvalReason?.(facts)]).toEqual([
