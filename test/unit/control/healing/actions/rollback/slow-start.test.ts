@@ -104,7 +104,7 @@ describe('pods that exit before they are Ready', () => {
     ['the rollout', 2, false],
   ])('beside previous pods that terminate because of %s', (_, replicas, expected) => {
     const facts = factsOf({ grace: '5m', serving: 3 });
-    for (const each of facts.read?.['revisions'] as { spec: object }[])
+    for (const each of at(facts.read, 'revisions') as { spec: object }[])
       Object.assign(each.spec, { replicas });
     const peers = facts.peers.map((pod, index) => ({ ...pod, deleting: index === 0 }));
     expect(waits({ ...facts, peers })).toBe(expected);
