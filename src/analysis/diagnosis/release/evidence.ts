@@ -94,20 +94,20 @@ const awaitsSecondNode = ({ facts, comparison }: SuspectedRelease): boolean => {
   );
 };
 
-const OF_REQUESTS: readonly Family[] = ['failing', 'slow', 'silence', 'backlog'];
+const FAILURES: readonly Family[] = ['failing', 'silence', 'backlog'];
 
-/** Returns whether requests to the workload fail or are slow, in whichever of its pods. */
-const harmsRequests = ({ facts, findings }: SuspectedRelease): boolean =>
-  (facts.history.arrivals.has(facts.rollout.template) &&
-    (facts.requests?.pods.size ?? 0) > 0 &&
-    !servesWell(facts)) ||
-  findings.some(
+/** Returns whether requests to the workload fail, in whichever of its pods, or are slow once a new pod serves them. */
+const harmsRequests = ({ facts, findings }: SuspectedRelease): boolean => {
+  const hasServed = facts.history.arrivals.has(facts.rollout.template);
+  if (hasServed && (facts.requests?.pods.size ?? 0) > 0 && !servesWell(facts)) return true;
+  return findings.some(
     (each) =>
       each.at.workload?.uid === facts.workload.uid &&
-      OF_REQUESTS.includes(each.family) &&
+      (FAILURES.includes(each.family) || (hasServed && each.family === 'slow')) &&
       each.isFading !== true &&
       (each.isFiring === true || isEstablished(each)),
   );
+};
 
 /**
  * Evaluates a release as the cause of a fault.
