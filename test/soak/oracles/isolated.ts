@@ -9,12 +9,22 @@ import { type Check, type Oracle, timeOf } from './oracle.ts';
 const RESOURCE_VERSION = /(resourceVersion(?: |":"))\d+/g;
 const SHARE_REASONS = ['ShareExceeded', 'TracesSampled'];
 
+/** Different objects are written concurrently, so their order within a second means nothing. */
+const byName = (
+  versions: readonly { readonly object: { readonly metadata: { readonly name: string } } }[],
+) => Object.groupBy(versions, ({ object }) => object.metadata.name);
+
 /**
  * Every version of the team's Incidents and HealingActions, and its notifications, each with its time. A resourceVersion
  * also counts the writes to other objects that come first within a second.
  */
 const writtenIn = ({ recorder: { incidents, records, messages } }: Played): unknown =>
-  JSON.parse(JSON.stringify({ incidents, records, messages }).replace(RESOURCE_VERSION, '$1'));
+  JSON.parse(
+    JSON.stringify({ incidents: byName(incidents), records: byName(records), messages }).replace(
+      RESOURCE_VERSION,
+      '$1',
+    ),
+  );
 
 /** Describes the first place in which two values differ. */
 const differenceOf = (alone: unknown, beside: unknown, path: string): string => {
