@@ -235,7 +235,8 @@ const resultOf = (name: string) =>
 
 it('lets a broken invariant be mended, and records what was judged', async () => {
   await apply(cluster, [invariant({ minReady: { replicas: 3 } })]);
-  const conditions = [{ type: 'Ready', status: 'False' }];
+  const lastTransitionTime = new Date().toISOString();
+  const conditions = [{ type: 'Ready', status: 'False', lastTransitionTime }];
   const patch = JSON.stringify({ status: { conditions } });
   await kubectl('patch', 'pod', leaking.metadata.name, '--subresource=status', '-p', patch);
   expect((await record()).status?.message).toContain('op-guarded-homeostat-approvals is missing');
