@@ -91,8 +91,9 @@ export const asLateAsSafe = (
     if (!Number.isFinite(median)) return replacementMs;
     const timeOf = (bytes: number): number => (slope > 0 ? (resolutionMs * bytes) / slope : 0);
     const unseenBytes = Math.max(SPARE_SHARE * limitBytes, UNSEEN_SHARE * (highBytes - floorBytes));
-    // Uneven growth can speed up, so it keeps the whole lead. The rise within a bucket counts as a peak.
-    const isUneven = byLoad || lower80 < PREDICTABLE * median;
+    // Uneven growth can speed up, so it keeps the whole lead; the interval includes how much the load varies.
+    // The rise within a bucket counts as a peak.
+    const isUneven = lower80 < PREDICTABLE * median;
     const longestMs = isUneven ? neededMs : maxLeadMs - (resolutionMs - COUNTDOWN_STEP_MS) / 2;
     const spareMs = Math.max(
       Math.min(longestMs, leadMs(neededMs, age * resolutionMs)),

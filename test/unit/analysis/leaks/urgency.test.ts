@@ -79,6 +79,14 @@ describe('asLateAsSafe', () => {
     expect(horizons).toEqual([197_500, 235_000, 310_000, 310_000]);
   });
 
+  it('gives steady growth no more lead because its model includes the load', () => {
+    const { horizonMs } = asLateAsSafe(300_000, LIMIT, 250_000);
+    const steady = { ...found(30, 1e8), time: { ...found(30).time, lower80: 27 } };
+    expect(horizonMs({ ...steady, byLoad: true }, RESOLUTION_MS)).toBe(
+      horizonMs(steady, RESOLUTION_MS),
+    );
+  });
+
   it('acts earlier where peaks were seen, and where growth is slow', () => {
     expect(acts(300_000, 400_000)).toBe(false);
     expect(acts(300_000, 400_000, 1e7, 0.15 * LIMIT)).toBe(true);
