@@ -42,7 +42,7 @@ import { namespaceToOwn, shardLeadership } from './manager/shards/fence.ts';
 import { ShardOwnership } from './manager/shards/ownership.ts';
 import { waitForPredecessors } from './manager/shards/predecessors.ts';
 import { observeRequest } from './observers.ts';
-import { rbac } from './rbac.ts';
+import { isOnlyForChanges, rbac } from './rbac.ts';
 
 /**
  * Who may not read these hears of it where they are used, from their watch or from an action that waits: it is no
@@ -70,8 +70,8 @@ const GRANTED_GROUPS: ReadonlySet<string> = new Set(
     .flatMap(({ apiGroups }) => apiGroups),
 );
 
-/** Watches that a shard keeps open in each of its namespaces, with some to spare. */
-const WATCHES_PER_NAMESPACE = 18;
+/** Watches that are kept open in each namespace of a shard or of `watchNamespaces`, with some to spare. */
+const WATCHES_PER_NAMESPACE = 23;
 
 /** What the access is made of. */
 export interface ClusterAccessOptions {
@@ -178,7 +178,9 @@ const createObservedTransport = (
     endpoint,
     clock,
     userAgent: () => `homeostat/${VERSION} (${identity}; epoch=${leadership.epoch() ?? 0})`,
-    extraConnections: config.shard === '' ? 0 : MAX_SHARD_NAMESPACES * WATCHES_PER_NAMESPACE,
+    extraConnections:
+      (config.shard === '' ? config.watchNamespaces.length : MAX_SHARD_NAMESPACES) *
+      WATCHES_PER_NAMESPACE,
     requestLog: (entry) => {
       observeRequest(metrics, entry);
       const target = requestTarget(entry.method, entry.path);
@@ -190,6 +192,7 @@ const createObservedTransport = (
           rbac.rollback.some(({ resources }) => resources.includes(target.resource))) ||
         (target?.verb === 'get' &&
           ['configmaps', 'endpoints', 'serviceaccounts'].includes(target.resource)) ||
+        (target !== null && isOnlyForChanges(target.verb, target.resource)) ||
         target?.resource === 'jobs' ||
         rbac.gitops.some(({ resources }) => resources.includes(target?.resource ?? '')) ||
         (target?.resource === 'configmaps' && target.namespace === config.namespace) ||

@@ -22,6 +22,7 @@ import {
   APPROVALS,
   CLUSTER_POLICIES,
   INVARIANTS,
+  LOGGED,
   WATCHED,
 } from '../kubernetes/cache/cluster-state.ts';
 import { EVENTS } from '../kubernetes/cache/watches/event-watch.ts';
@@ -42,14 +43,17 @@ export const LEASE_NAME = 'LEASE_NAME';
 export const OPERATOR_NAMESPACE = 'OPERATOR_NAMESPACE';
 
 const OWN = ['homeostat.dev'];
+const FOR_CHANGES = 'What changed before an Incident.';
 
 const watches = (isNamespaced: boolean): readonly Grant[] =>
-  WATCHED.filter(({ namespaced }) => namespaced === isNamespaced).map(({ group, resource }) => ({
-    apiGroups: [group],
-    resources: [resource],
-    verbs: ['list', 'watch'],
-    why: 'Watched by the control loop.',
-  }));
+  [...WATCHED, ...LOGGED]
+    .filter(({ namespaced }) => namespaced === isNamespaced)
+    .map(({ group, resource, ...type }) => ({
+      apiGroups: [group],
+      resources: [resource],
+      verbs: ['list', 'watch'],
+      why: 'isOnlyLogged' in type ? FOR_CHANGES : 'Watched by the control loop.',
+    }));
 
 const whileGathering = 'Read live before each decision.';
 
@@ -325,6 +329,14 @@ const own: readonly Grant[] = [
   },
 ];
 
+/** Returns whether only the change log needs a permission. The roles of earlier versions lack these. */
+export const isOnlyForChanges = (verb: string, resource: string): boolean => {
+  const grants = [...watched, ...cluster].filter(
+    ({ resources, verbs }) => resources.includes(resource) && verbs.includes(verb),
+  );
+  return grants.length > 0 && grants.every(({ why }) => why === FOR_CHANGES);
+};
+
 /** The order in which people read verbs. */
 const VERBS = ['get', 'list', 'watch', 'create', 'update', 'patch', 'delete'];
 
@@ -389,7 +401,7 @@ export const rbac = {
       apiGroups: [''],
       resources: ['configmaps'],
       verbs: ['get'],
-      why: "When those used by an Incident's root cause were edited, whether those that a rollback needs exist, and Patroni's leader record; their data is not kept.",
+      why: "Which keys change in those that pods refer to, whether those that a rollback needs exist, and Patroni's leader record; their data is not kept.",
     },
   ]),
 } as const satisfies Record<string, readonly Grant[]>;

@@ -54,7 +54,7 @@ const ARGUMENTS: {
   readonly [Kind in QueryKind]?: ((known: Known) => Omit<AnalysisQuery<Kind>, 'kind'>[]) | null;
 } = {
   alerts: null,
-  edited: null,
+  changes: null,
   history: null,
   restore: null,
   reverted: null,

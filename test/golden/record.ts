@@ -50,7 +50,8 @@ class Recorder {
 
   answered(kind: QueryKind, answer: unknown): void {
     this.#caseComparesReleases ||= kind === 'releases' && !this.#isAsking;
-    this.add(`query/${kind}`, answer);
+    // It repeats what the diagnoses and the saved state have.
+    if (kind !== 'changes') this.add(`query/${kind}`, answer);
   }
 
   ticked(found: readonly Evidence[], nowMs: number): void {

@@ -1,12 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 import type { Analysis, Answers } from '../../src/base/domain/analysis.ts';
 
-/** Answers queries by a table; a kind that is not in it is a question that the model cannot answer. By default there is no livelock. */
+/** Answers queries by a table; a kind that is not in it is a question that the model cannot answer. By default there is no livelock and no flag. */
 export const answerBy =
   (answers: Partial<Answers>): Analysis['query'] =>
   async (query) => {
     const all: Partial<Answers> = {
       livelocks: ({ kind }) => ({ kind, livelocks: [] }),
+      changes: ({ kind }) => ({ kind, isNew: false, flags: [], callees: [] }),
       ...answers,
     };
     const answer = all[query.kind];

@@ -88,7 +88,11 @@ export class OperatorLife {
     const leadership = new ModelLeadership(clock, options.identity, options.epoch);
     this.leadership = leadership;
     this.watch = new ModelWatch(options.server);
-    const state = watchedState(this.watch);
+    const state = watchedState({
+      nowMs: () => clock.wallMs(),
+      all: (kind) => this.watch.all(kind),
+      onChange: (listener) => this.watch.onChange(listener),
+    });
     this.#port.onStop = () => {
       this.isStruck = true;
       leadership.stop();

@@ -93,6 +93,7 @@ export class Operator {
     });
     this.#ingest = ingest;
     const state = watchedState({
+      nowMs: () => clock.wallMs(),
       all: (kind) => server.all(kind),
       onChange: (listener) => around.cluster.onChange(listener, this.#over.signal),
     });

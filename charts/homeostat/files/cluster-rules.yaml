@@ -3,10 +3,10 @@
 - apiGroups: [""]
   resources: [namespaces]
   verbs: [get, list, watch]
-# Where replicas are and could be; read only for InvariantSpecs that ask for spread, for pods that find no node, and to find the zone of a fault. Those of the members of a quorum target.
+# What changed before an Incident. Where replicas are and could be; read only for InvariantSpecs that ask for spread, for pods that find no node, and to find the zone of a fault. Those of the members of a quorum target.
 - apiGroups: [""]
   resources: [nodes]
-  verbs: [get, list]
+  verbs: [get, list, watch]
 # Approvals count only if the admission policy verifies the approver.
 - apiGroups: [admissionregistration.k8s.io]
   resources: [validatingadmissionpolicies]

@@ -1,5 +1,5 @@
 # Generated from src/operator/rbac.ts and the registered actions by `npm run gen`; do not edit.
-# When those used by an Incident's root cause were edited, whether those that a rollback needs exist, and Patroni's leader record; their data is not kept.
+# Which keys change in those that pods refer to, whether those that a rollback needs exist, and Patroni's leader record; their data is not kept.
 - apiGroups: [""]
   resources: [configmaps]
   verbs: [get]

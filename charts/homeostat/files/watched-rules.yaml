@@ -7,6 +7,10 @@
 - apiGroups: [""]
   resources: [events]
   verbs: [list, watch]
+# What changed before an Incident.
+- apiGroups: [""]
+  resources: [limitranges]
+  verbs: [list, watch]
 # The PersistentVolumeClaims of the pod that a decision is about.
 - apiGroups: [""]
   resources: [persistentvolumeclaims]
@@ -23,6 +27,10 @@
 - apiGroups: [""]
   resources: [pods/resize]
   verbs: [patch]
+# What changed before an Incident.
+- apiGroups: [""]
+  resources: [resourcequotas]
+  verbs: [list, watch]
 # Watched by the control loop. Read live before each decision. Objects that InvariantSpecs bind; read only for those.
 - apiGroups: [""]
   resources: [services]
@@ -79,6 +87,10 @@
 - apiGroups: [events.k8s.io]
   resources: [events]
   verbs: [create, patch]
+# What changed before an Incident.
+- apiGroups: [gateway.networking.k8s.io]
+  resources: [httproutes]
+  verbs: [list, watch]
 # Which commit a bad release came from, and whether Argo CD leaves the replicas to others.
 - apiGroups: [helm.toolkit.fluxcd.io]
   resources: [helmreleases]
@@ -159,10 +171,14 @@
 - apiGroups: [metrics.k8s.io]
   resources: [pods]
   verbs: [list]
-# Read live before each decision.
+# What changed before an Incident.
+- apiGroups: [networking.k8s.io]
+  resources: [ingresses]
+  verbs: [list, watch]
+# What changed before an Incident. Read live before each decision.
 - apiGroups: [networking.k8s.io]
   resources: [networkpolicies]
-  verbs: [list]
+  verbs: [list, watch]
 # Read live before each decision. Objects that InvariantSpecs bind; read only for those.
 - apiGroups: [policy]
   resources: [poddisruptionbudgets]

@@ -16,6 +16,7 @@ import type { ShiftedSignal } from '../signals/signals.ts';
 import { Triggers } from '../triggers/triggers.ts';
 import { WorkloadStore } from '../workloads/workload-store.ts';
 import { type Family, type Finding, strengthOf } from './finding.ts';
+import { fromLog } from './logged-changes.ts';
 import { withNameResolution } from './name-resolution.ts';
 import { podFindings } from './pod-findings.ts';
 import { isCleared } from './release/evidence.ts';
@@ -262,7 +263,9 @@ export const situationOf = (use: Use, nowMs: UnixMs): Situation => {
         [
           ...flows.changes.of(party),
           ...rolloutsOf(releases.get(party)),
-          ...flows.edits.of(party.workload?.uid ?? ''),
+          ...use(WorkloadStore)
+            .editsOf(party.workload?.uid ?? '')
+            .map(fromLog),
         ],
       ]),
     ),

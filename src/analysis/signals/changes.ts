@@ -19,6 +19,8 @@ export interface Change {
   readonly earliestMs?: UnixMs;
   /** The feature flag that changed. */
   readonly flag?: Pick<Flip, 'key' | 'from'>;
+  /** Its new variant, if that may be shown. */
+  readonly variant?: string | undefined;
   /** A clause for use in a sentence. */
   readonly text: string;
   /** When the change's first pod became Ready; missing: none has. */
@@ -42,7 +44,7 @@ const changeOf = ({ key, from, to, earliestMs }: Flip, atMs: UnixMs): Change => 
   if (earliestMs === undefined)
     return { ...change, text: `its flag ${key} was first evaluated${to ? `, to ${to},` : ''}` };
   const text = `its flag ${key} changed${from ? ` from ${from}` : ''}${to ? ` to ${to}` : ''}`;
-  return { ...change, earliestMs, text };
+  return { ...change, earliestMs, text, variant: to };
 };
 
 /** The newest changes of each service, garbage-collected with it. */

@@ -110,7 +110,7 @@ export const saveServiceSignals = (flows: SignalStore, service: KnownService): S
     parties: [...numbers.keys()].map((each) => flows.parties.save(each)),
     operations,
     logs: flows.logs.save(service),
-    changes: flows.changes.of(service),
+    changes: flows.changes.of(service).map(({ variant: _, ...saved }) => saved),
     basis: flows.loads.get(service)?.basis,
   };
 };

@@ -21,7 +21,6 @@ import type { CountedStep } from '../requests/read-ledger.ts';
 import { SLICE_MS } from '../requests/traffic/slices.ts';
 import type { Rollout } from '../workloads/templates.ts';
 import { Changes } from './changes.ts';
-import { KnownEdits } from './edits.ts';
 import type { TraceSpan } from './held-spans.ts';
 import { Levels } from './levels.ts';
 import { LogOrder } from './logs/log-order.ts';
@@ -93,7 +92,6 @@ export class SignalStore {
   readonly logOrder = new LogOrder();
   readonly logs: LogPatterns;
   readonly changes = new Changes();
-  readonly edits = new KnownEdits();
   readonly resumption = new Resumption();
   /** The newest observed step of each service's requests. */
   readonly loads = new WeakMap<KnownService, Pick<CountedStep, 'basis' | 'fromMs'>>();

@@ -3,6 +3,7 @@
  * State of workloads that outlives their pods. Telemetry is attributed by the pod that sent it, never by
  * `service.name`, which staging and production share. Only the API server and policies make this store grow.
  */
+import type { ObservedChange } from '../../base/domain/change.ts';
 import type { UnixMs } from '../../base/domain/clock.ts';
 import type { ContainerFacts, ObjectDelta, WorkloadRef } from '../../base/domain/entity.ts';
 import { throttle } from '../core/throttle.ts';
@@ -18,6 +19,8 @@ export interface Workload {
   readonly pods: Map<string, ContainerFacts>;
   readonly templates: Templates;
   readonly history: PodHistory;
+  /** A copy of the ConfigMap edits in the change log, sent while it is a suspect. */
+  edits?: readonly ObservedChange[];
   emptyMs: UnixMs | null;
 }
 
@@ -75,6 +78,10 @@ export class WorkloadStore {
   /** `undefined`: the workload is not known. */
   historyOf(workloadUid: string): PodHistory | undefined {
     return this.#workloads.get(workloadUid)?.history;
+  }
+
+  editsOf(workloadUid: string): readonly ObservedChange[] {
+    return this.#workloads.get(workloadUid)?.edits ?? [];
   }
 
   find(workloadUid: string): Workload | undefined {

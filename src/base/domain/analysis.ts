@@ -4,11 +4,12 @@
  * evidence and answered queries come out; a view never crosses.
  */
 
+import type { ObservedChange } from './change.ts';
 import type { UnixMs } from './clock.ts';
 import type { OtherCluster } from './cluster-labels.ts';
 import type { ConcurrencyCoverage } from './concurrency-coverage.ts';
 import type { SpanLimit, WatchedCoverage, WorkloadCoverage } from './coverage.ts';
-import type { Disturbance, Edit } from './disturbance.ts';
+import type { Disturbance, Party } from './disturbance.ts';
 import type { ObjectDelta, ServiceDelta, WorkloadRef } from './entity.ts';
 import type { Evidence, TriggerRef } from './evidence.ts';
 import type { Fact } from './fact.ts';
@@ -198,10 +199,16 @@ export interface Queries {
     readonly asks: { readonly nowMs: UnixMs };
     readonly answer: { readonly disturbances: readonly Disturbance[] };
   };
-  /** Tells of edits that have reached a workload. It is answered once the diagnosis counts them. */
-  readonly edited: {
-    readonly asks: { readonly workload: WorkloadRef; readonly edits: readonly Edit[] };
-    readonly answer: unknown;
+  /** Passes on the ConfigMap edits that have reached a workload, and returns what only its telemetry shows. */
+  readonly changes: {
+    readonly asks: { readonly workload: WorkloadRef; readonly edits: readonly ObservedChange[] };
+    readonly answer: {
+      /** The edits differ from the previous ones. */
+      readonly isNew: boolean;
+      readonly flags: readonly ObservedChange[];
+      /** As of the last diagnosis. */
+      readonly callees: readonly Party[];
+    };
   };
   /** Replaces the alerts that fire. */
   readonly alerts: {

@@ -57,13 +57,6 @@ export const isShared = (kind: string | undefined): boolean => SHARED.some((each
 /** What no change is blamed for by its time alone. */
 export const FROM_OUTSIDE: readonly FaultKind[] = ['Network', 'Upstream', 'Surge', ...SHARED];
 
-/** A write to a ConfigMap by somebody who manages some of its data. */
-export interface Edit {
-  readonly name: string;
-  readonly manager: string;
-  readonly atMs: UnixMs;
-}
-
 /** What speaks for and against a release as the cause of a fault. Its texts are about the release's own namespace. */
 export interface ReleaseEvidence {
   /** Hash of its pod template. */

@@ -4,7 +4,7 @@ import { conditionOf, neededToAct } from '../../console/views/policy-state.ts';
 import { ApiError } from '../../kubernetes/client/api-error.ts';
 import type { KubeObject } from '../../kubernetes/client/resource.ts';
 import { at, listAt, textAt } from '../../kubernetes/objects/raw-json.ts';
-import type { Grant } from '../../operator/rbac.ts';
+import { type Grant, isOnlyForChanges } from '../../operator/rbac.ts';
 import { grantsOf, type Installation, resourceNames } from '../manifests/permissions.ts';
 import type { Check, Patient } from './check.ts';
 import { applying, installationOf } from './installation.ts';
@@ -71,6 +71,20 @@ const watchesPatroni = (policy: KubeObject): boolean =>
 /** Earlier roles lack it, and rollbacks work without it. */
 const isForJobs = ({ resources }: Grant): boolean => resources[0] === 'jobs';
 
+const isForChanges = ({ grant, verb }: Permission): boolean =>
+  isOnlyForChanges(verb, grant.resources[0] ?? '');
+
+const effectOf = (missing: readonly Permission[]): string => {
+  const effects = [
+    missing.some(({ grant }) => isForJobs(grant)) &&
+      'a rollback sees a migration Job only by its pods',
+    missing.some(isForChanges) && 'Incidents cannot name some kinds of changes',
+  ].filter(Boolean);
+  return effects.length === 0
+    ? 'nothing in this cluster needs that yet'
+    : `it works, but ${effects.join(', and ')}`;
+};
+
 /** Returns whether anything in this cluster may need a permission. That for an add-on such as Flux needs the add-on. */
 const isNeeded = async (patient: Patient, grant: Grant, mayHavePatroni: boolean) => {
   const [group = ''] = grant.apiGroups;
@@ -99,7 +113,9 @@ export const permissions: Check = async (patient) => {
   const { policies, missing: unread } = await allPolicies(patient);
   const mayHavePatroni = unread !== undefined || policies.some(watchesPatroni);
   const mend = [applying(patient.program, 'permissions', installation)];
-  for (const grant of new Set(missing.map((each) => each.grant))) {
+  for (const grant of new Set(
+    missing.filter((each) => !isForChanges(each)).map((each) => each.grant),
+  )) {
     if (await isNeeded(patient, grant, mayHavePatroni))
       return [{ state: 'problem', says: denialText(missing), mend }];
   }
@@ -109,10 +125,7 @@ export const permissions: Check = async (patient) => {
     ...policyFindings(policies, 'warning', neededToAct),
   ];
   if (missing.length > 0) {
-    const effect = missing.some(({ grant }) => isForJobs(grant))
-      ? 'it works, but a rollback sees a migration Job only by its pods'
-      : 'nothing in this cluster needs that yet';
-    const says = `${denialText(missing)}; ${effect}`;
+    const says = `${denialText(missing)}; ${effectOf(missing)}`;
     return [{ state: 'warning', says, mend }, ...lacking];
   }
   const which = lacking.length === 0 ? 'that it needs' : 'of a default installation';

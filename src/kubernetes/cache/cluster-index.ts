@@ -14,7 +14,8 @@ import type { ServiceFacts } from '../../base/domain/entity.ts';
 import type { WorkloadFacts } from '../../base/domain/healing.ts';
 import { oncePer } from '../../base/domain/once-per.ts';
 import type { ReleaseId } from '../../base/domain/release.ts';
-import { typeOf } from '../../base/domain/workload-kinds.ts';
+import { isHealable, typeOf } from '../../base/domain/workload-kinds.ts';
+import { ChangeLog, type Observation } from '../changes/change-log.ts';
 import { parseIncident, parseViolation } from '../objects/parse-incident.ts';
 import {
   type FaultyPolicy,
@@ -65,6 +66,8 @@ const isUnchanged = (before: WorkloadFacts | undefined, now: WorkloadFacts): boo
 const invariantKey = ({ metadata, spec }: Violation): string =>
   `${metadata.namespace}/${'invariantRef' in spec ? spec.invariantRef.uid : ''}`;
 
+const UNOBSERVED: Observation = { nowMs: () => 0, watchedSince: () => null };
+
 type Place = Pick<WatchedChange, 'namespace' | 'name'>;
 
 /** Knows the template hash of each revision, from the ReplicaSets. */
@@ -104,6 +107,7 @@ class RevisionIndex {
  * changes, and no update scans a whole namespace.
  */
 export class ClusterIndex implements ClusterState {
+  readonly changes: ChangeLog;
   readonly #policies = new ObjectStore<HealingPolicy>();
   readonly #clusterPolicies = new ObjectStore<ClusterHealingPolicy>();
   readonly #invalid = new ObjectStore<FaultyPolicy>();
@@ -133,11 +137,12 @@ export class ClusterIndex implements ClusterState {
   #workloads = new Map<string, WorkloadFacts | null>();
 
   /** The handler of each kind. It returns `false` when no field changed that the controllers read. */
-  readonly #handlers: Readonly<
+  readonly #handlers: Partial<
     Record<WatchedResource, (place: Place, object: object | null) => unknown>
   > = {
     namespaces: ({ name }, object) => {
       this.#namespaces.set('', name, object && namespaceFacts(object));
+      if (object === null) this.changes.forgetNamespace(name);
     },
     services: ({ namespace, name }, object) => {
       this.#services.set(namespace, name, object && serviceFacts(object));
@@ -198,13 +203,27 @@ export class ClusterIndex implements ClusterState {
   };
 
   /** @param operatorNamespace where no ClusterHealingPolicy works */
-  constructor(operatorNamespace = '') {
+  constructor(operatorNamespace = '', observation: Observation = UNOBSERVED) {
+    const stores: Readonly<Record<string, ObjectStore<WorkloadFacts>>> = this.#byKind;
+    this.changes = new ChangeLog(
+      {
+        hasNamespace: (name) => this.namespace(name) !== undefined,
+        workload: ({ kind, namespace, name }) =>
+          isHealable(kind) ? stores[kind]?.get(namespace, name) : undefined,
+        service: (namespace, name) => this.#services.get(namespace, name),
+        podsOf: (uid) => this.podsOf(uid),
+      },
+      observation,
+    );
     this.#expansion = new PolicyExpansion(operatorNamespace);
   }
 
   /** Applies one change. @returns false when no field that is read has changed, as in most pod updates */
   apply({ resource, object, ...place }: WatchedChange): boolean {
-    return this.#handlers[resource](place, object) !== false;
+    const handler = this.#handlers[resource];
+    const isRelevant = handler !== undefined && handler(place, object) !== false;
+    this.changes.see(resource, place.namespace, place.name, object);
+    return isRelevant;
   }
 
   policies(): readonly HealingPolicy[] {

@@ -21,6 +21,7 @@ import type { WorkloadFacts } from '../../base/domain/healing.ts';
 import type { FieldRevert } from '../../base/domain/livelock.ts';
 import type { ReleaseId } from '../../base/domain/release.ts';
 import { ROLLOUTS } from '../../base/domain/workload-kinds.ts';
+import type { ChangeLog } from '../changes/change-log.ts';
 import type { FaultyPolicy } from '../objects/parse-kinds.ts';
 import type { ObservedPod } from '../objects/pod-facts.ts';
 import type { PodChanges } from './pod-index.ts';
@@ -72,6 +73,26 @@ export const OPTIONAL = [
   ROLLOUTS,
 ] as const;
 
+const logged = <Resource extends string>(group: string, resource: Resource, kind: string) =>
+  ({
+    group,
+    version: 'v1',
+    resource,
+    kind,
+    namespaced: kind !== 'Node',
+    isOnlyLogged: true,
+  }) as const;
+
+/** Watched only for the change log. Without the permission, their changes are unknown. */
+export const LOGGED = [
+  logged('', 'limitranges', 'LimitRange'),
+  logged('', 'nodes', 'Node'),
+  logged('', 'resourcequotas', 'ResourceQuota'),
+  logged('gateway.networking.k8s.io', 'httproutes', 'HTTPRoute'),
+  logged('networking.k8s.io', 'ingresses', 'Ingress'),
+  logged('networking.k8s.io', 'networkpolicies', 'NetworkPolicy'),
+] as const;
+
 /** The collections that are always watched, by plural resource name. */
 export const WATCHED = [
   { group: '', version: 'v1', resource: 'namespaces', kind: 'Namespace', namespaced: false },
@@ -104,10 +125,15 @@ export const WATCHED = [
 ] as const;
 
 /** Plural name of a watched collection. */
-export type WatchedResource = (typeof WATCHED | typeof OPTIONAL)[number]['resource'];
+export type WatchedResource = (
+  | typeof WATCHED
+  | typeof OPTIONAL
+  | typeof LOGGED
+)[number]['resource'];
 
-/** False for a resource that only enriches the service graph: healing neither needs it nor waits for it. */
-export const isNeededToHeal = (resource: WatchedResource): boolean => resource !== 'services';
+/** False for a resource that only enriches the service graph or the change log: healing neither needs it nor waits for it. */
+export const isNeededToHeal = (resource: WatchedResource): boolean =>
+  resource !== 'services' && LOGGED.every((each) => each.resource !== resource);
 
 /** One change of a watched object. */
 export interface WatchedChange {
@@ -121,6 +147,7 @@ export interface WatchedChange {
 
 /** The typed view of what was watched. */
 export interface ClusterState {
+  readonly changes: ChangeLog;
   /** What each policy means in each namespace: see `PolicyExpansion`. */
   policies(): readonly HealingPolicy[];
   clusterPolicies(): readonly ClusterHealingPolicy[];

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Raw objects of the API server, reduced to what decisions look at. Tolerant: nothing here throws. */
+
 import type { UnixMs } from '../../base/domain/clock.ts';
 import type { PodTrouble } from '../../base/domain/entity.ts';
 import type {
@@ -12,6 +13,7 @@ import type {
 import { isNotReadyYet } from '../../base/domain/healing.ts';
 import type { HeapCeiling } from '../../base/domain/heap-ceiling.ts';
 import { parseQuantity } from '../../base/domain/quantity-text.ts';
+import { configurationOf } from './configuration.ts';
 import { heapCeilingOf } from './heap-ceiling.ts';
 import { placementOf } from './placement.ts';
 import { type PodPorts, PROBE_FIELDS, portsOf } from './pod-ports.ts';
@@ -42,6 +44,8 @@ export interface ObservedPod {
   readonly probes?: { readonly probePaths: readonly string[]; readonly probesPerSecond: number };
   /** Why the kubelet has not carried out a resize: `Deferred`, `Infeasible` or `Error`; missing: it says nothing. */
   readonly resizeObstacle?: { readonly reason: string; readonly message: string };
+  /** The ConfigMaps and Secrets that it reads, for `usesOf`; missing: none. */
+  readonly configuration?: string;
   /** Its own addresses; empty with host network, where an address names no pod. */
   readonly ips: readonly string[];
 }
@@ -305,6 +309,7 @@ export const observedPod = (raw: unknown): ObservedPod | null => {
     ...(obstacle !== null && { obstacle }),
     ...(startupMs > 0 && { startupMs }),
     ...portsOf(specs),
+    ...configurationOf(raw),
     ...graceOf(raw),
     ...probesOf(raw),
     ...resizeObstacleOf(raw),

@@ -8,6 +8,9 @@
 import { areTooLong, MAX_TESTS_LENGTH } from '../../api/invariant-spec.ts';
 import { type Fields, isRecord } from '../../base/domain/json.ts';
 import type { Unread } from '../../base/domain/unread.ts';
+import { ADAPTERS } from '../changes/adapters.ts';
+import { SNAPSHOT, snapshotOf } from '../changes/snapshot.ts';
+import { configurationOf } from './configuration.ts';
 import { nodeTermsOf, ownTolerations } from './placement.ts';
 import {
   ceilingIn,
@@ -174,6 +177,7 @@ const trimmedPod = (raw: object): Fields => {
   ];
   return {
     metadata: trimmedMeta(raw),
+    ...configurationOf(raw),
     spec: {
       ...pick(spec, 'nodeName', 'hostNetwork', 'terminationGracePeriodSeconds'),
       ...trimmedPlacement(raw),
@@ -227,9 +231,8 @@ const members = (...names: readonly string[]): Unread =>
 
 const META = members('managedFields');
 
-/** The bulk of a container. Its image, command line, `env` and mounts are parsed, summarized, and then dropped. */
+/** The bulk of a container. Its image, command line, variables and mounts are parsed, summarized, and then dropped. */
 const CONTAINER = members(
-  'envFrom',
   'securityContext',
   'lifecycle',
   'terminationMessagePath',
@@ -271,20 +274,6 @@ const BULK: Readonly<Record<string, Unread>> = {
 export const bulkOf = ({ group, resource }: Collection): Unread =>
   BULK[`${group}/${resource}`] ?? { metadata: META };
 
-/** Of a watched workload, the template and the managers of `spec` are parsed, to be summarized. */
-const WATCHED_WORKLOAD: Unread = {
-  metadata: { managedFields: { fieldsV1: members('f:metadata', 'f:status') } },
-  spec: {
-    template: {
-      metadata: true,
-      spec: {
-        ...members('volumes', 'initContainers', 'affinity'),
-        containers: members('command', 'args', 'env', 'envFrom', 'volumeMounts', ...PROBE_FIELDS),
-      },
-    },
-  },
-};
-
 const TRIMMERS: Readonly<Record<string, (raw: object) => Fields>> = {
   '/nodes': trimmedNode,
   '/pods': trimmedPod,
@@ -302,14 +291,42 @@ export const trimmed = <T extends object>({ group, resource }: Collection, raw: 
   return trim === undefined ? raw : (trim(raw) as T);
 };
 
-/** How a watch reads a collection: as {@link bulkOf} and {@link trimmed} say, but a workload keeps its `writtenFields`. */
+/** Of the managed fields, those of `spec` are parsed, to be summarized. */
+const WITH_MANAGERS: Unread = {
+  metadata: { managedFields: { fieldsV1: members('f:metadata', 'f:status') } },
+};
+
+const identityOf = (raw: object, ...more: readonly string[]): Fields => ({
+  metadata: pick(trimmedMeta(raw), 'namespace', 'name', 'uid', 'resourceVersion', ...more),
+});
+
+const watchedWorkload = (raw: object): Fields => ({
+  ...trimmedOwner(raw),
+  writtenFields: writtenFieldsOf(raw),
+});
+
+/** What the cache reads of these collections, where that differs from what decisions read of their lists. */
+const WATCHED_PARTS: Readonly<Record<string, (raw: object) => Fields>> = {
+  deployments: watchedWorkload,
+  statefulsets: watchedWorkload,
+  rollouts: watchedWorkload,
+  replicasets: (raw) => identityOf(raw, 'labels', 'annotations', 'ownerReferences'),
+  services: (raw) => ({
+    ...identityOf(raw),
+    spec: pick(at(raw, 'spec'), 'selector', 'type', 'clusterIP', 'clusterIPs', 'ports'),
+  }),
+};
+
+/** How a watch reads a collection. An object whose changes are logged keeps a snapshot of what is dropped. */
 export const watchedForm = (type: Collection) => {
-  const isWorkload = bulkOf(type) === OWNER && type.resource !== 'replicasets';
+  const { resource } = type;
+  const isLogged = ADAPTERS.has(resource);
+  const keep =
+    WATCHED_PARTS[resource] ?? (isLogged ? identityOf : (raw: object) => trimmed(type, raw));
+  const unread: Unread = { ...WITH_MANAGERS, ...(keep !== watchedWorkload && members('status')) };
   return {
-    unread: isWorkload ? WATCHED_WORKLOAD : bulkOf(type),
+    unread: isLogged ? unread : bulkOf(type),
     trim: <T extends object>(raw: T): T =>
-      isWorkload
-        ? { ...trimmed(type, raw), writtenFields: writtenFieldsOf(raw) }
-        : trimmed(type, raw),
+      (isLogged ? { ...keep(raw), [SNAPSHOT]: snapshotOf(resource, raw) } : keep(raw)) as T,
   };
 };

@@ -67,11 +67,14 @@ export class PastCluster implements ClusterPort {
     }
   }
 
+  knows(resource: string): boolean {
+    return this.recorded.has(resource) || MAY_BE_NONE.includes(resource);
+  }
+
   send(request: ApiRequest): Promise<ApiReply> {
     const { group, resource } = request;
     const status = OPTIONAL_READS.includes(resource) ? 403 : 503;
-    const isKnown =
-      group === 'homeostat.dev' || this.recorded.has(resource) || MAY_BE_NONE.includes(resource);
+    const isKnown = group === 'homeostat.dev' || this.knows(resource);
     return Promise.resolve(
       isKnown
         ? this.server.handle('backtest', request)

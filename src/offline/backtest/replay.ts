@@ -112,7 +112,7 @@ export class Replay {
     cluster.server.onChange(({ resource, object }) => {
       if (resource === 'incidents') this.#journal.see(object as Incident);
     });
-    const state = watchedState(cluster.server);
+    const state = watchedState(cluster.server, (resource) => cluster.knows(resource));
     this.#sight = new Sight(state);
     const complain: Log['warn'] = (message, keys) => this.#sight.fault(message, keys?.error ?? '');
     const metrics = new ResourceMetricsStore();

@@ -139,6 +139,10 @@ export class ModelApiServer {
     this.#uids = economy.firstUid ?? 0;
   }
 
+  nowMs(): number {
+    return this.#clock.wallMs();
+  }
+
   /** A port on which a user sends; the name stands in the audit log. */
   portFor(user: string): ClusterPort {
     return { send: (request) => Promise.resolve(this.handle(user, request)) };

@@ -20,6 +20,7 @@ import type { ActionFacts } from '../../control/healing/action.ts';
 import { ActionRunner } from '../../control/healing/action-runner.ts';
 import { Availability } from '../../control/healing/availability/availability.ts';
 import { RootCauseController } from '../../control/healing/causes/causes.ts';
+import { ChangeTracker } from '../../control/healing/changes/tracker.ts';
 import { HealingController } from '../../control/healing/controller.ts';
 import { Decisions } from '../../control/healing/decisions.ts';
 import { EvidenceStore } from '../../control/healing/evidence-store.ts';
@@ -106,6 +107,7 @@ export class Loop {
   readonly #decisions: Decisions;
   readonly #runner: ActionRunner;
   readonly #healing: HealingController;
+  readonly #changes: ChangeTracker;
   readonly #causes: RootCauseController;
   readonly #availability: Availability;
   readonly #scaling: ScalingController;
@@ -140,7 +142,8 @@ export class Loop {
       refusals: this.#refusals,
       runner: this.#runner,
     };
-    this.#causes = new RootCauseController(ports, options, parts);
+    this.#changes = new ChangeTracker(ports);
+    this.#causes = new RootCauseController(ports, options, parts, this.#changes);
     this.#availability = new Availability(ports, this.#evidenceStore);
     this.#decisions = new Decisions(ports.state, { ...parts, causes: this.#causes });
     this.#healing = new HealingController(ports, options, parts);
@@ -217,9 +220,9 @@ export class Loop {
         ({ policy, targets }) =>
           CONCERNS.heals(policy) && (policy.cluster === undefined || targets.workloads.length > 0),
       );
-      await this.#metricsPoll.round(
-        new Set(targeting.map(({ policy }) => policy.metadata.namespace)),
-      );
+      const namespaces = new Set(targeting.map(({ policy }) => policy.metadata.namespace));
+      this.#changes.configMaps.round(namespaces);
+      await this.#metricsPoll.round(namespaces);
       this.#coverage.round();
       this.#releases?.round(watched);
       const term = this.#term;

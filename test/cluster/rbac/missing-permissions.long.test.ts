@@ -71,10 +71,12 @@ const ONLY_TO_ASK = /healingapprovals|validatingadmission|watched events$/;
 /** No restart needs these: the policy that does tells what it lacks. */
 const ONLY_TO_SCALE =
   /quorumgroups|endpoints|releaseverdicts|replicaholds|podautoscalers|scaledobjects|resize|rollouts|controllerrevisions|fluxcd|applications|\/scale\./;
+/** Without these, an Incident says that their changes are unknown. */
+const ONLY_LOGGED = /httproutes|ingresses|limitranges|resourcequotas/;
 const removed = ofLength(
   allGrants.filter((each) => TELLING.has(titleOf(each))),
   allGrants.filter(
-    (each) => !ONLY_TO_ASK.test(titleOf(each)) && !ONLY_TO_SCALE.test(titleOf(each)),
+    (each) => ![ONLY_TO_ASK, ONLY_TO_SCALE, ONLY_LOGGED].some((only) => only.test(titleOf(each))),
   ),
 );
 const cases: readonly Case[] = [undefined, ...removed].map((without, index) => ({

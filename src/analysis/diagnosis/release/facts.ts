@@ -16,6 +16,7 @@ import type { SignalStore } from '../../signals/signal-store.ts';
 import { PodHistory } from '../../workloads/pod-history.ts';
 import type { Rollout } from '../../workloads/templates.ts';
 import { WorkloadStore } from '../../workloads/workload-store.ts';
+import { fromLog } from '../logged-changes.ts';
 import { reachedFrom } from '../reachable.ts';
 
 /** Their pods end by design, and nothing calls them. */
@@ -73,9 +74,10 @@ const stateOf = (workload: WorkloadRef, { use, flows }: Sources): WorkloadState 
     history: use(WorkloadStore).historyOf(workload.uid) ?? new PodHistory(),
     rollout,
     requests: (rollout && use(TrafficStore).aroundRolloutOf(workload.uid)?.of(rollout)) ?? null,
-    settings: [...(party ? flows.changes.of(party) : []), ...flows.edits.of(workload.uid)].filter(
-      ({ kind }) => kind === 'Configuration',
-    ),
+    settings: [
+      ...(party ? flows.changes.of(party) : []),
+      ...use(WorkloadStore).editsOf(workload.uid).map(fromLog),
+    ].filter(({ kind }) => kind === 'Configuration'),
   };
 };
 

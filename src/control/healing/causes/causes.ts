@@ -20,6 +20,7 @@ import type { ObservedPod } from '../../../kubernetes/objects/pod-facts.ts';
 import { symptomUidOf } from '../../incidents/new-incident.ts';
 import { actionNames, isGivenUp, isUnresolved } from '../../incidents/status.ts';
 import { IncidentWriter } from '../../incidents/writer.ts';
+import type { ChangeTracker } from '../changes/tracker.ts';
 import type { HealingParts } from '../controller.ts';
 import { hasTriggerFor } from '../leaks.ts';
 import type { HealingOptions, HealingPorts } from '../ports.ts';
@@ -28,7 +29,6 @@ import { actionsByIncident, actionsOn, containersOf } from '../workload-history.
 import { casesOf, type FaultCase, ownsIncident, symptomsIn, workloadUidOf } from './cases.ts';
 import { isUnexplained, withCoincidence } from './coincidence.ts';
 import { concurrencyCases } from './concurrency-cases.ts';
-import { ConfigMapEdits } from './configmap-edits.ts';
 import { updateDiagnosis, updateGroupDiagnosis } from './diagnosis.ts';
 import { withGroup } from './groups.ts';
 import { Openings, symptomKey } from './opening.ts';
@@ -90,7 +90,7 @@ export class RootCauseController {
   readonly #parts: HealingParts;
   readonly #incidents: IncidentWriter;
   readonly #submissions: Submissions;
-  readonly #edits: ConfigMapEdits;
+  readonly #edits: ChangeTracker;
   readonly #shared: SharedCauses;
   readonly #queue: NamespaceQueue;
   readonly #deadlocks = new RecentDeadlocks();
@@ -100,13 +100,18 @@ export class RootCauseController {
   #dueAtMs: MonoMs = Number.NEGATIVE_INFINITY;
   #busy: Promise<void> | null = null;
 
-  constructor(ports: HealingPorts, options: HealingOptions, parts: HealingParts) {
+  constructor(
+    ports: HealingPorts,
+    options: HealingOptions,
+    parts: HealingParts,
+    changes: ChangeTracker,
+  ) {
     this.#ports = ports;
     this.#proposals = new Proposals(ports, options);
     this.#parts = parts;
     this.#incidents = new IncidentWriter(ports);
     this.#submissions = new Submissions(ports, parts);
-    this.#edits = new ConfigMapEdits(ports);
+    this.#edits = changes;
     this.#shared = new SharedCauses(ports);
     this.#queue = namespaceQueue(ports, 'the root cause analysis failed');
   }

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** The watches of some collections in one namespace, or in all. They start, are shown and stop together. */
 
-import type { Clock } from '../../../base/domain/clock.ts';
+import type { Clock, UnixMs } from '../../../base/domain/clock.ts';
 import type { Log } from '../../../base/instrumentation/log.ts';
 import { ApiError } from '../../client/api-error.ts';
 import type { ResourceType } from '../../client/resource.ts';
@@ -70,6 +70,13 @@ export class CollectionWatches {
     return [...this.required].flatMap(([resource, { hasSynced }]) =>
       isNeededToHeal(resource) && !hasSynced ? resource : [],
     );
+  }
+
+  /** Since when every change has been reported; `null`: not now. A kind that is not installed has none. */
+  watchedSince(resource: WatchedResource): UnixMs | null {
+    const optional = this.optional.get(resource);
+    if (optional?.isSettled && !optional.isServed) return 0;
+    return this.#all.get(resource)?.currentSinceMs ?? null;
   }
 
   /** Reports every object as deleted. Call it after `stop`, which need not have resolved. */

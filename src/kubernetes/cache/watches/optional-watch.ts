@@ -17,13 +17,16 @@ const RETRY_MS = 60_000;
 /** Time between two probes while the API server gives no clear answer, in ms. */
 const UNCLEAR_MS = 1_000;
 
+/** Steady denials would fire the alert HomeostatRightMissing, for a kind that healing does not need. */
+const ONLY_LOGGED = { probes: 3, retryMs: 1_800_000 } as const;
+
 /** Options of the watch. */
 export interface OptionalWatchOptions {
-  readonly type: ResourceType;
+  readonly type: ResourceType & { readonly isOnlyLogged?: true };
   /** Empty or missing: all. */
   readonly namespace?: string;
   readonly reflector: Pick<Reflector, 'start' | 'stop'>;
-  readonly transport: Pick<Transport, 'request'>;
+  readonly transport: Pick<Transport, 'request' | 'watch'>;
   readonly clock: Clock;
   readonly log: Log;
 }
@@ -36,6 +39,7 @@ export class OptionalWatch {
   #running: Promise<void> = Promise.resolve();
   #isSettled: boolean = false;
   #isServed: boolean = false;
+  #misses = 0;
 
   constructor(options: OptionalWatchOptions) {
     this.#options = options;
@@ -69,7 +73,7 @@ export class OptionalWatch {
   }
 
   async #run(): Promise<void> {
-    const { clock, log, reflector, type } = this.#options;
+    const { clock, reflector } = this.#options;
     const { signal } = this.#stop;
     while (!signal.aborted) {
       const status = await this.#probe(signal);
@@ -81,14 +85,29 @@ export class OptionalWatch {
       }
       const isMissing = status === 403 || status === 404;
       if (isMissing && !this.#isSettled) {
-        // Most clusters lack the kinds of other projects, and miss nothing.
-        if (status === 403 || type.group === 'homeostat.dev')
-          log.warn(`${type.kind} has no effect`, { reason: reasonOf(type, status) });
+        this.#logMissing(status);
         this.#settle();
       }
-      await clock.sleep(isMissing ? RETRY_MS : UNCLEAR_MS, signal);
+      await clock.sleep(isMissing ? this.#retryMs() : UNCLEAR_MS, signal);
     }
     this.#settle();
+  }
+
+  #retryMs(): number {
+    this.#misses += 1;
+    const isRare = this.#options.type.isOnlyLogged && this.#misses >= ONLY_LOGGED.probes;
+    return isRare ? ONLY_LOGGED.retryMs : RETRY_MS;
+  }
+
+  #logMissing(status: number): void {
+    const { log, type } = this.#options;
+    // Most clusters lack the kinds of other projects, and miss nothing.
+    if (status !== 403 && type.group !== 'homeostat.dev') return;
+    if (type.isOnlyLogged)
+      log.info(`changes of ${type.resource} are unknown`, {
+        reason: `the operator may not list and watch ${type.resource}. To have Incidents name them, upgrade the roles of the operator to those of this version`,
+      });
+    else log.warn(`${type.kind} has no effect`, { reason: reasonOf(type, status) });
   }
 
   #settle(): void {
@@ -104,6 +123,9 @@ export class OptionalWatch {
     this.#isServed = await hasResource(transport, type).catch(() => true);
     if (!this.#isServed) return 404;
     try {
+      // The roles of earlier versions may list some of these, but not watch them.
+      const query = { watch: 'true', fieldSelector: 'metadata.name=-', resourceVersion: '0' };
+      if (type.isOnlyLogged) (await transport.watch({ path, query, signal })).close();
       await transport.request({ method: 'GET', path, query: { limit: '1' }, signal });
       return 200;
     } catch (error) {

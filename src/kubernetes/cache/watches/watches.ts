@@ -13,6 +13,7 @@ import {
   CLUSTER_POLICIES,
   type ClusterState,
   INVARIANTS,
+  LOGGED,
   OPTIONAL,
   WATCHED,
   type WatchedResource,
@@ -54,7 +55,7 @@ export class Watches {
   readonly #options: WatchesOptions;
   readonly #listeners = new Set<Listener>();
   readonly #index: ClusterIndex;
-  /** Namespaces, and ClusterHealingPolicies unless only the namespaces of a fixed list are watched. */
+  /** Namespaces, Nodes, and ClusterHealingPolicies unless only the namespaces of a fixed list are watched. */
   readonly #clusterScoped: CollectionWatches;
   /** By namespace; empty: all. */
   readonly #places = new Map<string, CollectionWatches>();
@@ -65,11 +66,22 @@ export class Watches {
   constructor(options: WatchesOptions) {
     const { namespaces, isShard = false } = options;
     this.#options = options;
-    this.#index = new ClusterIndex(options.operatorNamespace);
+    this.#index = new ClusterIndex(options.operatorNamespace, {
+      nowMs: () => options.clock.wallMs(),
+      watchedSince: (resource, namespace) => {
+        const place =
+          namespace === ''
+            ? this.#clusterScoped
+            : (this.#places.get(namespace) ?? this.#places.get(''));
+        return place?.watchedSince(resource as WatchedResource) ?? null;
+      },
+    });
     this.#clusterScoped = this.#collections({
       namespace: '',
       required: WATCHED.filter(({ namespaced }) => !namespaced),
-      optional: namespaces.length > 0 ? [] : OPTIONAL.filter(({ namespaced }) => !namespaced),
+      optional: [...(namespaces.length > 0 ? [] : OPTIONAL), ...LOGGED].filter(
+        ({ namespaced }) => !namespaced,
+      ),
     });
     if (isShard) return;
     for (const namespace of namespaces.length > 0 ? namespaces : [''])
@@ -82,7 +94,7 @@ export class Watches {
       gate,
       required: WATCHED.filter(({ namespaced }) => namespaced),
       // Healing does not wait for them: what decides is read live.
-      optional: OPTIONAL.filter(({ namespaced }) => namespaced),
+      optional: [...OPTIONAL, ...LOGGED].filter(({ namespaced }) => namespaced),
     });
     this.#places.set(namespace, place);
     return place;

@@ -11,7 +11,7 @@
 // Source: client-go tools/cache/reflector.go and shared_informer.go; what differs is said where it does.
 
 import { nextBackoffMs } from '../../../base/domain/backoff.ts';
-import type { Clock, MonoMs } from '../../../base/domain/clock.ts';
+import type { Clock, MonoMs, UnixMs } from '../../../base/domain/clock.ts';
 import { HomeostatError } from '../../../base/errors.ts';
 import { ApiError } from '../api-error.ts';
 import { collectionPath, type KubeObject, objectKey } from '../resource.ts';
@@ -86,6 +86,7 @@ export class Reflector<T extends KubeObject = KubeObject> {
   #failures = 0;
   #failedAt = '';
   #generation = 0;
+  #currentSinceMs: UnixMs | null = null;
 
   constructor(options: ReflectorOptions<T>) {
     this.#options = options;
@@ -110,6 +111,11 @@ export class Reflector<T extends KubeObject = KubeObject> {
   /** True once the first list is in the store and every handler heard of it. */
   get hasSynced(): boolean {
     return this.#hasSynced;
+  }
+
+  /** Since when no event was missed: a new list shows only the outcome of those before it. `null`: the watch is refused. */
+  get currentSinceMs(): UnixMs | null {
+    return this.#degraded ? null : this.#currentSinceMs;
   }
 
   /** How many ms old the cache is at most; `null`: more than `maxAgeMs`, for all that can be proven in time. */
@@ -365,6 +371,7 @@ export class Reflector<T extends KubeObject = KubeObject> {
     this.#store.forgetDeletions(version);
     this.#horizon.startFrom(version);
     this.#recover();
+    this.#currentSinceMs = this.#options.clock.wallMs();
     this.#hasSynced = true;
     this.#synced.resolve();
     return true;

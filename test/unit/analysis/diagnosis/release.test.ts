@@ -65,8 +65,10 @@ describe.each([FAILS, { ms: 900 }])('a release with %o', (fault) => {
 
   it('competes with a ConfigMap that was edited since the previous pods started', () => {
     const web = replaced().run(60, fault);
-    const edits = [{ name: 'settings', manager: 'kubectl', atMs: web.nowMs - 3_600_000 }];
-    web.engine.query({ kind: 'edited', workload: web.pods.get('c')!.ref.workload!, edits });
+    const object = { kind: 'ConfigMap', namespace: 'shop', name: 'settings' };
+    const edit = { kind: 'ConfigMap', object, operation: 'Updated', fields: [] } as const;
+    const edits = [{ ...edit, manager: 'kubectl', atMs: web.nowMs - 3_600_000 }];
+    web.engine.query({ kind: 'changes', workload: web.pods.get('c')!.ref.workload!, edits });
     expect(verdictOn(web)).toBe('contested');
   });
 

@@ -32,7 +32,7 @@ const deployment = (field: Field, [manager, value]: Write, version: number) => {
     memory: '1Gi',
     [field]: value,
   };
-  const env = [{ name: 'PASSWORD', value: 'x'.repeat(4_000) }];
+  const env = [{ name: 'PASSWORD', value: 'hunter2'.repeat(4_000) }];
   const containers = [{ name: 'app', image, env, resources: { limits: { memory } } }];
   const managedFields = Object.entries(OWNED).map(([name, owned]) => ({
     manager: name === field ? manager : 'helm',
@@ -152,7 +152,7 @@ describe('a fight', () => {
 
   it('costs the watch a few hundred bytes for each workload', () => {
     const { kept } = watch([GIT]);
-    expect(kept.length).toBeLessThan(400);
-    expect(kept).not.toMatch(/managedFields|PASSWORD/);
+    expect(kept.length).toBeLessThan(600);
+    expect(kept).not.toMatch(/managedFields|hunter2/);
   });
 });

@@ -1,0 +1,170 @@
+// SPDX-License-Identifier: Apache-2.0
+/**
+ * Reads the ConfigMaps that pods refer to, for the change log. A watch would need the permission to list all of them,
+ * and receive every one. It runs on the standby too, which then knows the previous versions when it takes over.
+ */
+import type { UnixMs } from '../../../base/domain/clock.ts';
+import type { WorkloadRef } from '../../../base/domain/entity.ts';
+import type { ControllerPorts } from '../../../kubernetes/cache/ports.ts';
+import { configMapsOf } from '../../../kubernetes/objects/configuration.ts';
+
+const SWEEP_MS = 10_000;
+/** Between two reads of one ConfigMap: usually, and while its workload has a fault. With many, the rate decides. */
+const USUAL = { intervalMs: 60_000, perSecond: 5 } as const;
+const URGENT = { intervalMs: 5_000, perSecond: 20 } as const;
+/** The permission is optional, and steady denials would fire the alert HomeostatRightMissing. */
+const DENIED_MS = { usual: 3_600_000, urgent: 60_000 } as const;
+/** Outlasts the time without pods when a workload is recreated. */
+const UNUSED_MS = 300_000;
+const MAX_MAPS = { all: 2_048, ofWorkload: 16 } as const;
+
+interface Followed {
+  readonly namespace: string;
+  readonly name: string;
+  usedMs: number;
+  urgentMs: number;
+  readMs: number;
+  /** Resolves to false if the last read failed, other than for lack of the permission. */
+  read: Promise<boolean>;
+}
+
+/** Orders them so that namespaces take turns. */
+const inTurn = (all: readonly Followed[]): readonly Followed[] =>
+  [...Map.groupBy(all, ({ namespace }) => namespace).values()]
+    .flatMap((own) => own.map((each, turn) => ({ each, turn })))
+    .sort((a, b) => a.turn - b.turn)
+    .map(({ each }) => each);
+
+export class ConfigMapPoll {
+  readonly #ports: Pick<ControllerPorts, 'state' | 'cluster' | 'clock'>;
+  readonly #followed = new Map<string, Followed>();
+  /** By namespace. */
+  readonly #deniedMs = new Map<string, number>();
+  #urgentIntervalMs: number = URGENT.intervalMs;
+  #sweepAtMs = -Infinity;
+  #wasAllowed: boolean = false;
+
+  constructor(ports: Pick<ControllerPorts, 'state' | 'cluster' | 'clock'>) {
+    this.#ports = ports;
+  }
+
+  /** Starts the reads that are due, without waiting for them. */
+  round(namespaces: Iterable<string>): void {
+    const { state, clock } = this.#ports;
+    const nowMs = clock.monoMs();
+    if (nowMs < this.#sweepAtMs) return;
+    for (const [namespace, ms] of this.#deniedMs)
+      if (nowMs - ms > DENIED_MS.usual) this.#deniedMs.delete(namespace);
+    // Also those that no policy selects: a flag server breaks others, and shows no fault itself.
+    const allowed = [...namespaces].filter((each) => this.#mayPoll(each));
+    for (const { ref } of allowed.flatMap((each) => state.workloads(each)))
+      if (this.#follow(ref).length > 0) state.changes.followStarts(ref);
+    const due = this.#prune(nowMs)
+      .filter(
+        ({ namespace, readMs }) => nowMs - readMs >= USUAL.intervalMs && this.#mayPoll(namespace),
+      )
+      .sort((a, b) => a.readMs - b.readMs);
+    this.#sweepAtMs = Infinity;
+    void this.#readAll(inTurn(due).slice(0, (USUAL.perSecond * SWEEP_MS) / 1_000)).finally(() => {
+      this.#sweepAtMs = nowMs + SWEEP_MS;
+    });
+  }
+
+  /**
+   * Brings the ConfigMaps of a workload with a fault up to date.
+   * @param onsetMs a read from before cannot show the edit that caused the fault
+   * @returns false if one could not be read, although that is allowed
+   */
+  async refresh(workload: WorkloadRef, onsetMs: UnixMs): Promise<boolean> {
+    const { clock } = this.#ports;
+    const nowMs = clock.monoMs();
+    if (nowMs - (this.#deniedMs.get(workload.namespace) ?? -Infinity) < DENIED_MS.urgent)
+      return true;
+    const validMs = Math.max(
+      URGENT.intervalMs,
+      Math.min(this.#urgentIntervalMs, clock.wallMs() - onsetMs),
+    );
+    const reads = this.#follow(workload).map((each) => {
+      each.urgentMs = nowMs;
+      return nowMs - each.readMs >= validMs ? this.#read(each) : each.read;
+    });
+    return !(await Promise.all(reads)).includes(false);
+  }
+
+  /** The chart grants the permission everywhere or nowhere, so one denial counts for all until a read succeeds. */
+  #mayPoll(namespace: string): boolean {
+    return this.#wasAllowed ? !this.#deniedMs.has(namespace) : this.#deniedMs.size === 0;
+  }
+
+  #follow({ namespace, uid }: WorkloadRef): readonly Followed[] {
+    const { state, clock } = this.#ports;
+    const newestFirst = state
+      .podsOf(uid)
+      .filter(({ facts }) => facts.namespace === namespace)
+      .sort((a, b) => b.facts.createdAtMs - a.facts.createdAtMs);
+    return configMapsOf(newestFirst)
+      .slice(0, MAX_MAPS.ofWorkload)
+      .map((name) => {
+        const never = {
+          usedMs: 0,
+          urgentMs: -Infinity,
+          readMs: -Infinity,
+          read: Promise.resolve(true),
+        };
+        const followed = this.#followed.get(`${namespace}/${name}`) ?? {
+          namespace,
+          name,
+          ...never,
+        };
+        this.#followed.set(`${namespace}/${name}`, followed);
+        followed.usedMs = clock.monoMs();
+        return followed;
+      });
+  }
+
+  /** Stops following those that are unused or beyond the share of their namespace, and returns the others. */
+  #prune(nowMs: number): readonly Followed[] {
+    const used = [...this.#followed.values()].filter(({ usedMs }) => nowMs - usedMs < UNUSED_MS);
+    const urgent = used.filter(({ urgentMs }) => nowMs - urgentMs < USUAL.intervalMs);
+    const kept = new Set(inTurn([...new Set([...urgent, ...used])]).slice(0, MAX_MAPS.all));
+    for (const [key, each] of this.#followed) {
+      if (kept.has(each)) continue;
+      this.#followed.delete(key);
+      this.#ports.state.changes.forgetConfigMap(each.namespace, each.name);
+    }
+    this.#urgentIntervalMs = (1_000 * urgent.length) / URGENT.perSecond;
+    return [...kept];
+  }
+
+  /** One at a time, since each can have 1 MiB. */
+  async #readAll(due: readonly Followed[]): Promise<void> {
+    for (const each of due) if (this.#mayPoll(each.namespace)) await this.#read(each);
+  }
+
+  #read(followed: Followed): Promise<boolean> {
+    const { cluster, clock, state } = this.#ports;
+    const { namespace, name } = followed;
+    // No other read starts meanwhile: responses that overtake each other would look like edits.
+    if (followed.readMs === Infinity) return followed.read;
+    followed.readMs = Infinity;
+    followed.read = cluster
+      .send({ verb: 'get', group: '', version: 'v1', resource: 'configmaps', namespace, name })
+      .then((reply) => {
+        followed.readMs = clock.monoMs();
+        const status = 'status' in reply ? reply.status : 0;
+        if (status === 403) this.#deniedMs.set(namespace, clock.monoMs());
+        if (reply.kind !== 'ok' && status !== 404) return status === 403;
+        this.#wasAllowed = true;
+        this.#deniedMs.delete(namespace);
+        if (this.#followed.get(`${namespace}/${name}`) === followed)
+          state.changes.see(
+            'configmaps',
+            namespace,
+            name,
+            reply.kind === 'ok' ? Object(reply.body) : null,
+          );
+        return true;
+      });
+    return followed.read;
+  }
+}

@@ -1,0 +1,216 @@
+// SPDX-License-Identifier: Apache-2.0
+/** One adapter for each kind of change: which fields of an object count, and which workloads they concern. */
+import type { ChangeKind } from '../../base/domain/change.ts';
+import type { Selector } from '../../base/domain/label-selector.ts';
+import { at, listAt, textAt, textsAt } from '../objects/raw-json.ts';
+import { selectingService, selectorAt } from '../objects/selecting-facts.ts';
+import { digest, type Fields, type Group, groupOf, shown } from './fields.ts';
+
+/** What an object applies to, where its kind and name do not say. */
+export interface Scope {
+  readonly pods?: Selector | undefined;
+  readonly services?: readonly string[];
+  readonly nodeLabels?: Readonly<Record<string, string>>;
+  readonly workload?: string;
+}
+
+export interface Adapter {
+  readonly kind: ChangeKind;
+  /** The paths in `managedFields` whose managers may have made a change. */
+  readonly managed: readonly (readonly string[])[];
+  /** Its managers write much else, so the time of their last write does not show an earlier change. */
+  readonly needsPrevious?: true;
+  fields(raw: object): Fields;
+  scope?(raw: object): Scope;
+}
+
+const MAX_CONTAINERS = 6;
+const MAX_BACKENDS = 32;
+const SPEC = [['f:spec']];
+
+const byName = (items: readonly unknown[]): Group =>
+  Object.fromEntries(items.map((each) => [textAt(each, 'name'), digest(each)]));
+
+/** The API server writes these into every template. */
+const DEFAULTS: Readonly<Record<string, unknown>> = {
+  dnsPolicy: 'ClusterFirst',
+  restartPolicy: 'Always',
+  schedulerName: 'default-scheduler',
+  terminationGracePeriodSeconds: 30,
+  terminationMessagePath: '/dev/termination-log',
+  terminationMessagePolicy: 'File',
+};
+
+const membersOf = (value: unknown, ...except: readonly string[]): Group =>
+  groupOf(value, digest, [
+    ...except,
+    ...Object.keys(DEFAULTS).filter((name) => at(value, name) === DEFAULTS[name]),
+  ]);
+
+const containerFields = (path: string, container: unknown): Fields => {
+  const resources = ['requests', 'limits'].flatMap((bound) =>
+    Object.entries(groupOf(at(container, 'resources', bound), shown)).map(([name, value]) => [
+      `resources.${bound}.${name}`,
+      value,
+    ]),
+  );
+  return {
+    [path]: {
+      image: shown(textAt(container, 'image')),
+      ...Object.fromEntries(resources),
+      ...membersOf(container, 'name', 'image', 'resources', 'env'),
+    },
+    [`${path}.env`]: byName(listAt(container, 'env')),
+  };
+};
+
+const template: Adapter = {
+  kind: 'Template',
+  managed: [['f:spec', 'f:template']],
+  needsPrevious: true,
+  fields: (raw) => {
+    const [metadata, spec] = ['metadata', 'spec'].map((part) => at(raw, 'spec', 'template', part));
+    const lists = ['containers', 'initContainers'].filter(
+      (list) => listAt(spec, list).length <= MAX_CONTAINERS,
+    );
+    const containers = lists.flatMap((list) =>
+      listAt(spec, list).map((each) =>
+        containerFields(`spec.template.spec.${list}[${textAt(each, 'name')}]`, each),
+      ),
+    );
+    return Object.assign({}, ...containers, {
+      'spec.template.spec': membersOf(spec, ...lists),
+      'spec.template.metadata.labels': groupOf(at(metadata, 'labels')),
+      'spec.template.metadata.annotations': groupOf(at(metadata, 'annotations')),
+    });
+  },
+};
+
+const replicas: Adapter = {
+  kind: 'Replicas',
+  managed: [['f:spec', 'f:replicas']],
+  needsPrevious: true,
+  fields: (raw) => ({ spec: { replicas: shown(at(raw, 'spec', 'replicas') ?? 1) } }),
+};
+
+const configMap: Adapter = {
+  kind: 'ConfigMap',
+  managed: [['f:data'], ['f:binaryData']],
+  fields: (raw) => ({ data: groupOf(at(raw, 'data')), binaryData: groupOf(at(raw, 'binaryData')) }),
+};
+
+const portText = (port: unknown): string =>
+  `${at(port, 'port')}:${at(port, 'targetPort') ?? at(port, 'port')}/${textAt(port, 'protocol') || 'TCP'}`;
+
+const service: Adapter = {
+  kind: 'Service',
+  managed: SPEC,
+  fields: (raw) => ({
+    'spec.selector': groupOf(at(raw, 'spec', 'selector'), shown),
+    spec: {
+      ...groupOf(at(raw, 'spec'), shown, [
+        'selector',
+        'clusterIP',
+        'clusterIPs',
+        'ipFamilies',
+        'ipFamilyPolicy',
+      ]),
+      ports: shown(listAt(raw, 'spec', 'ports').map(portText).join(' ')),
+    },
+  }),
+  scope: (raw) => ({ pods: selectingService(raw)?.selector }),
+};
+
+/** @param backendsOf the name and port of each Service */
+const route = (backendsOf: (raw: object) => readonly (readonly [string, unknown])[]): Adapter => ({
+  kind: 'Route',
+  managed: SPEC,
+  fields: (raw) => ({
+    spec: {
+      backends: shown([...new Set(backendsOf(raw).map((each) => each.join(':')))].join(' ')),
+      ...groupOf(at(raw, 'spec')),
+    },
+    // Ingress controllers are configured by annotations.
+    'metadata.annotations': Object.fromEntries(
+      Object.entries(groupOf(at(raw, 'metadata', 'annotations'))).filter(([name]) =>
+        /ingress|nginx|haproxy|konghq/.test(name),
+      ),
+    ),
+  }),
+  scope: (raw) => ({
+    services: [...new Set(backendsOf(raw).map(([name]) => name))].slice(0, MAX_BACKENDS),
+  }),
+});
+
+const ingress = route((raw) =>
+  listAt(raw, 'spec', 'rules')
+    .flatMap((rule) => listAt(rule, 'http', 'paths').map((path) => at(path, 'backend')))
+    .concat([at(raw, 'spec', 'defaultBackend')])
+    .flatMap((backend) => at(backend, 'service') ?? [])
+    .map((each) => [textAt(each, 'name'), at(each, 'port', 'number') ?? at(each, 'port', 'name')]),
+);
+
+const httpRoute = route((raw) =>
+  listAt(raw, 'spec', 'rules')
+    .flatMap((rule) => listAt(rule, 'backendRefs'))
+    .filter((each) => ['', 'Service'].includes(textAt(each, 'kind')))
+    .filter((each) =>
+      ['', textAt(raw, 'metadata', 'namespace')].includes(textAt(each, 'namespace')),
+    )
+    .map((each) => [textAt(each, 'name'), at(each, 'port')]),
+);
+
+const networkPolicy: Adapter = {
+  kind: 'NetworkPolicy',
+  managed: SPEC,
+  fields: (raw) => ({ spec: groupOf(at(raw, 'spec')) }),
+  scope: (raw) => ({ pods: selectorAt(raw, 'podSelector') }),
+};
+
+const quota: Adapter = {
+  kind: 'Quota',
+  managed: SPEC,
+  fields: (raw) => ({
+    'spec.hard': groupOf(at(raw, 'spec', 'hard'), shown),
+    spec: groupOf(at(raw, 'spec'), digest, ['hard']),
+  }),
+};
+
+/** Kubernetes sets these taints to mirror a condition or a cordon. */
+const MIRRORED = /^node\.(cloudprovider\.)?kubernetes\.io\/(?!out-of-service)/;
+
+const node: Adapter = {
+  kind: 'Node',
+  managed: [
+    ['f:spec', 'f:taints'],
+    ['f:spec', 'f:unschedulable'],
+  ],
+  needsPrevious: true,
+  fields: (raw) => ({
+    spec: at(raw, 'spec', 'unschedulable') === true ? { unschedulable: shown(true) } : {},
+    'spec.taints': Object.fromEntries(
+      listAt(raw, 'spec', 'taints')
+        .filter(
+          (each) =>
+            !MIRRORED.test(textAt(each, 'key')) && at(each, 'effect') !== 'PreferNoSchedule',
+        )
+        .map((each) => [`${at(each, 'key')}:${at(each, 'effect')}`, digest(at(each, 'value'))]),
+    ),
+  }),
+  scope: (raw) => ({ nodeLabels: textsAt(raw, 'metadata', 'labels') }),
+};
+
+/** By resource: the kind of its objects, and their adapters. */
+export const ADAPTERS: ReadonlyMap<string, readonly [string, ...Adapter[]]> = new Map([
+  ['deployments', ['Deployment', template, replicas]],
+  ['statefulsets', ['StatefulSet', template, replicas]],
+  ['rollouts', ['Rollout', template, replicas]],
+  ['configmaps', ['ConfigMap', configMap]],
+  ['services', ['Service', service]],
+  ['ingresses', ['Ingress', ingress]],
+  ['httproutes', ['HTTPRoute', httpRoute]],
+  ['networkpolicies', ['NetworkPolicy', networkPolicy]],
+  ['resourcequotas', ['ResourceQuota', quota]],
+  ['limitranges', ['LimitRange', quota]],
+  ['nodes', ['Node', node]],
+]);

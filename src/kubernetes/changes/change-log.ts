@@ -1,0 +1,225 @@
+// SPDX-License-Identifier: Apache-2.0
+/**
+ * The log of changes. Watches and polls show it each version of an object; it keeps a snapshot of the newest, and an
+ * entry for each difference. Which workloads an entry reaches is decided when it is read, because at the start the
+ * objects arrive in any order.
+ */
+import { setNewest } from '../../base/domain/bounded-cache.ts';
+import {
+  CHANGE_KINDS,
+  type ChangeKind,
+  MOUNT_DELAY_MS,
+  type ObjectName,
+  type ObservedChange,
+  type WorkloadChange,
+} from '../../base/domain/change.ts';
+import type { UnixMs } from '../../base/domain/clock.ts';
+import type { ServiceFacts } from '../../base/domain/entity.ts';
+import type { WorkloadFacts } from '../../base/domain/healing.ts';
+import { configMapsOf, usesOf } from '../objects/configuration.ts';
+import type { ObservedPod } from '../objects/pod-facts.ts';
+import { ADAPTERS } from './adapters.ts';
+import { Entries, type Entry } from './entries.ts';
+import { keyOf, REACHES, type Reached, startsSince, usesOfChange } from './reach.ts';
+import { changesBetween, type Snapshot, snapshotOf } from './snapshot.ts';
+
+/** How the objects are observed. */
+export interface Observation {
+  nowMs(): UnixMs;
+  /** Since when every change of a resource has been seen; `null`: it is not watched now. */
+  watchedSince(resource: string, namespace: string): UnixMs | null;
+}
+
+/** What the log reads of the cache. */
+interface Objects {
+  hasNamespace(name: string): boolean;
+  workload(name: ObjectName): WorkloadFacts | undefined;
+  service(namespace: string, name: string): ServiceFacts | undefined;
+  podsOf(workloadUid: string): readonly ObservedPod[];
+}
+
+/** The uid is needed only for a kind that is not watched, such as a DaemonSet. */
+type Workload = ObjectName & { readonly uid?: string };
+
+interface Remembered {
+  /** By kind and name. */
+  readonly snapshots: Map<string, Snapshot>;
+  /** The first and the last read of each ConfigMap. */
+  readonly reads: Map<string, readonly [UnixMs, UnixMs]>;
+}
+
+/** If all containers are this much newer than an edit when it is found, earlier ones have probably read it too. */
+const FIRST_START_MS = 300_000;
+/** The clock of the API server may be ahead. */
+const SKEW_MS = 5_000;
+const MAX_READERS = 64;
+
+export class ChangeLog {
+  readonly #objects: Objects;
+  readonly #observation: Observation;
+  readonly #entries = new Entries();
+  readonly #namespaces = new Map<string, Remembered>();
+
+  constructor(objects: Objects, observation: Observation) {
+    this.#objects = objects;
+    this.#observation = observation;
+  }
+
+  /** Takes the present version of an object; `null`: there is none. */
+  see(resource: string, namespace: string, name: string, raw: object | null): void {
+    const [kind] = ADAPTERS.get(resource) ?? [];
+    // The objects of a namespace that has left this shard vanish without being deleted.
+    const hasLeft = raw === null && namespace !== '' && !this.#objects.hasNamespace(namespace);
+    if (kind === undefined || hasLeft) return;
+    const remembered: Remembered = this.#namespaces.get(namespace) ?? {
+      snapshots: new Map(),
+      reads: new Map(),
+    };
+    this.#namespaces.set(namespace, remembered);
+    const { snapshots, reads } = remembered;
+    const [object, atMs] = [{ kind, namespace, name }, this.#observation.nowMs()];
+    const key = keyOf(object);
+    const [firstMs = atMs, earliestMs] = reads.get(key) ?? [];
+    if (kind === 'ConfigMap') reads.set(key, [firstMs, atMs]);
+    const [known, now] = [snapshots.get(key), raw === null ? undefined : snapshotOf(resource, raw)];
+    if (known === now) return;
+    if (now === undefined) snapshots.delete(key);
+    else snapshots.set(key, now);
+    this.#record(resource, object, [known, now], { atMs, earliestMs });
+  }
+
+  #record(...[resource, object, [known, now], seen]: Parameters<typeof changesBetween>): void {
+    const previous = known === undefined ? this.#newestOf(object) : undefined;
+    const before = known ?? previous?.last;
+    // A ConfigMap that is followed again shows its last write again.
+    const loggedMs = before === undefined ? (previous?.change.atMs ?? -Infinity) : -Infinity;
+    const last = now === undefined ? known : undefined;
+    for (const each of changesBetween(resource, object, [before, now], seen))
+      if (each.change.atMs > loggedMs) this.#entries.add({ ...each, last });
+  }
+
+  /** Takes a change that the telemetry of a workload shows, unless it has it. */
+  report(workload: ObjectName, change: ObservedChange): void {
+    const key = keyOf(workload);
+    const newest = this.#newestOf(change.object, key)?.change.atMs ?? -Infinity;
+    if (change.atMs > Math.max(newest, this.#entries.droppedMs(workload.namespace, change.kind)))
+      this.#entries.add({ change, scopes: [{ workload: key }] });
+  }
+
+  /** Drops all that is known of a namespace: the next one of that name may be another tenant's. */
+  forgetNamespace(namespace: string): void {
+    this.#namespaces.delete(namespace);
+    this.#entries.forget(namespace);
+  }
+
+  /** Drops the snapshot of a ConfigMap that is no longer read. */
+  forgetConfigMap(namespace: string, name: string): void {
+    const { snapshots, reads } = this.#namespaces.get(namespace) ?? {};
+    for (const each of [snapshots, reads]) each?.delete(keyOf({ kind: 'ConfigMap', name }));
+  }
+
+  /** The changes to the objects of a namespace since a time, whatever they reach. */
+  in(namespace: string, fromMs: UnixMs): readonly ObservedChange[] {
+    return this.#entries
+      .in(namespace)
+      .flatMap(({ change }) => (change.atMs >= fromMs ? change : []));
+  }
+
+  /** The changes that reach a workload, and were made or took effect since a time; oldest first. */
+  of(workload: Workload, fromMs: UnixMs): readonly WorkloadChange[] {
+    const untilMs = this.#observation.nowMs() + SKEW_MS;
+    const entries = [...this.#entries.in(workload.namespace), ...this.#entries.in('')].filter(
+      ({ change: { kind, atMs } }) => atMs <= untilMs && (atMs >= fromMs || kind === 'ConfigMap'),
+    );
+    if (entries.length === 0) return [];
+    const reached = this.#reached(workload);
+    return entries
+      .filter((entry) => REACHES[entry.change.kind](entry, reached))
+      .map((entry) => this.#withEffect(entry, reached))
+      .filter(({ atMs, loadedMs = atMs }) => Math.max(atMs, loadedMs) >= fromMs)
+      .sort((a, b) => a.atMs - b.atMs);
+  }
+
+  /** Notes which edits of ConfigMaps the containers of a workload have read. Later pods would not show when. */
+  followStarts(workload: Workload): void {
+    this.of(workload, Infinity);
+  }
+
+  /** The kinds of which a change that reaches a workload may be missing between two times. */
+  unknown(workload: Workload, fromMs: UnixMs, toMs: UnixMs): readonly ChangeKind[] {
+    return (Object.keys(CHANGE_KINDS) as ChangeKind[]).filter((kind) => {
+      const namespace = kind === 'Node' ? '' : workload.namespace;
+      if (this.#entries.droppedMs(namespace, kind) >= fromMs) return true;
+      if (kind === 'ConfigMap') return !this.#wereRead(workload, fromMs, toMs);
+      const isOfWorkload = kind === 'Template' || kind === 'Replicas';
+      const resources = [...ADAPTERS]
+        .filter(([, [, ...adapters]]) => adapters.some((each) => each.kind === kind))
+        .flatMap(([resource, [own]]) => (!isOfWorkload || own === workload.kind ? resource : []));
+      // Flags are seen in telemetry, which is attributed from the time that pods are known.
+      if (kind === 'Flag') resources.push('pods');
+      const since = resources.map((each) => this.#observation.watchedSince(each, namespace));
+      return since.length === 0 || since.some((ms) => ms === null || ms > fromMs);
+    });
+  }
+
+  #wereRead(workload: Workload, fromMs: UnixMs, toMs: UnixMs): boolean {
+    const reads = this.#namespaces.get(workload.namespace)?.reads;
+    return configMapsOf(this.#reached(workload).pods).every((name) => {
+      const read = reads?.get(keyOf({ kind: 'ConfigMap', name }));
+      return read !== undefined && read[0] <= fromMs && read[1] >= toMs;
+    });
+  }
+
+  #newestOf({ kind, namespace, name }: ObjectName, workload?: string): Entry | undefined {
+    return this.#entries
+      .in(namespace)
+      .findLast(
+        ({ change: { object }, scopes }) =>
+          object.name === name && object.kind === kind && scopes[0]?.workload === workload,
+      );
+  }
+
+  #reached(workload: Workload): Reached {
+    const facts = this.#objects.workload(workload);
+    const pods = this.#objects
+      .podsOf(facts?.ref.uid ?? workload.uid ?? '')
+      .filter((pod) => pod.facts.namespace === workload.namespace);
+    return {
+      workload,
+      pods,
+      labels: pods.length === 0 && facts ? [facts.podLabels] : pods.map((pod) => pod.facts.labels),
+      uses: usesOf(pods),
+      selectorOf: (name) => this.#objects.service(workload.namespace, name)?.selector,
+    };
+  }
+
+  #withEffect(entry: Entry, reached: Reached): WorkloadChange {
+    const { change } = entry;
+    if (change.kind !== 'ConfigMap') return { ...change, effectiveMs: change.atMs };
+    const loadedMs = this.#loadedMs(entry, reached);
+    // The files of a deleted ConfigMap stay as they are.
+    const isUpdated =
+      change.operation !== 'Deleted' && usesOfChange(change, reached).some((use) => use.isUpdated);
+    return {
+      ...change,
+      ...(isUpdated
+        ? { effectiveMs: change.atMs, lagMs: MOUNT_DELAY_MS }
+        : { effectiveMs: loadedMs }),
+      ...(loadedMs !== null && { loadedMs }),
+    };
+  }
+
+  #loadedMs(entry: Entry, reached: Reached): UnixMs | null {
+    const { change } = entry;
+    entry.loadedMs ??= new Map();
+    const known = entry.loadedMs.get(keyOf(reached.workload));
+    if (typeof known === 'number') return known;
+    const starts = startsSince(change, reached);
+    const firstMs = Math.min(...starts.filter((ms) => ms !== null));
+    const isFirst =
+      known === null || starts.includes(null) || firstMs - change.atMs <= FIRST_START_MS;
+    const loadedMs = firstMs === Infinity ? null : isFirst ? firstMs : change.atMs;
+    setNewest(entry.loadedMs, keyOf(reached.workload), loadedMs, MAX_READERS);
+    return loadedMs;
+  }
+}

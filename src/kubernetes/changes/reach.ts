@@ -1,0 +1,96 @@
+// SPDX-License-Identifier: Apache-2.0
+/** Whether a change reaches a workload, and when it takes effect there. Pure. */
+import type { ChangeKind, ObjectName, ObservedChange } from '../../base/domain/change.ts';
+import type { UnixMs } from '../../base/domain/clock.ts';
+import type { PodFacts } from '../../base/domain/healing.ts';
+import { type Selector, selectorMatches } from '../../base/domain/label-selector.ts';
+import type { ConfigurationUse } from '../objects/configuration.ts';
+import type { ObservedPod } from '../objects/pod-facts.ts';
+import type { ScopedChange } from './snapshot.ts';
+
+type Labels = Readonly<Record<string, string>>;
+
+/** A workload as it is now. */
+export interface Reached {
+  readonly workload: ObjectName;
+  readonly pods: readonly ObservedPod[];
+  /** Of each pod; without pods, of its selector. */
+  readonly labels: readonly Labels[];
+  readonly uses: readonly ConfigurationUse[];
+  selectorOf(service: string): Labels | undefined;
+}
+
+export const keyOf = ({ kind, name }: Pick<ObjectName, 'kind' | 'name'>): string =>
+  `${kind}/${name}`;
+
+/** The uses of a ConfigMap that include a changed key. */
+export const usesOfChange = (
+  { object, fields }: ObservedChange,
+  { uses }: Reached,
+): readonly ConfigurationUse[] => {
+  const changed = fields.map(({ path }) => path.replace(/^\w+\.?/, ''));
+  const isAny = changed.length === 0 || changed.includes('');
+  return uses
+    .filter((use) => keyOf(use) === keyOf(object))
+    .filter(({ keys }) => isAny || keys.length === 0 || keys.some((key) => changed.includes(key)));
+};
+
+/** For each container that reads a ConfigMap, its earliest known start since a change; `null`: it has had none. */
+export const startsSince = (
+  change: ObservedChange,
+  reached: Reached,
+): readonly (UnixMs | null)[] => {
+  // Pods have their times in whole seconds.
+  const madeMs = Math.floor((change.earliestMs ?? change.atMs) / 1_000) * 1_000;
+  return usesOfChange(change, reached).flatMap(({ container }) =>
+    reached.pods.map(({ facts }) => {
+      if (facts.createdAtMs >= madeMs) return facts.createdAtMs;
+      const own = facts.containers.find(({ name }) => name === container);
+      if (own === undefined || (facts.deleting && own.startedAtMs === null)) return null;
+      // One that does not run reads it at every attempt.
+      const startMs = own.startedAtMs ?? Math.max(madeMs, own.lastTermination?.finishedAtMs ?? 0);
+      return startMs >= madeMs ? startMs : null;
+    }),
+  );
+};
+
+const selects = (selector: Selector | undefined, { labels }: Reached): boolean =>
+  selector !== undefined && labels.some((each) => selectorMatches(selector, each));
+
+const mayRunOn = ({ placement = {} }: PodFacts, labels: Labels): boolean =>
+  selectorMatches({ matchLabels: placement.nodeSelector }, labels) &&
+  (placement.nodeTerms?.some(({ matchExpressions }) => {
+    const known = matchExpressions.filter(({ operator }) => !['Gt', 'Lt'].includes(operator));
+    return selectorMatches({ matchExpressions: known } as Selector, labels);
+  }) ??
+    true);
+
+type Rule = (entry: ScopedChange, reached: Reached) => boolean;
+
+const isItself: Rule = ({ change }, { workload }) => keyOf(change.object) === keyOf(workload);
+const selectsIt: Rule = ({ scopes }, reached) => scopes.some(({ pods }) => selects(pods, reached));
+
+export const REACHES: Readonly<Record<ChangeKind, Rule>> = {
+  Template: isItself,
+  Replicas: isItself,
+  ConfigMap: ({ change }, reached) => usesOfChange(change, reached).length > 0,
+  Flag: ({ scopes }, { workload }) => scopes.some((each) => each.workload === keyOf(workload)),
+  // The name counts too: a selector that was already wrong when it was first seen matches nothing.
+  Service: (entry, reached) =>
+    selectsIt(entry, reached) || entry.change.object.name === reached.workload.name,
+  Route: ({ scopes }, reached) =>
+    scopes
+      .flatMap(({ services = [] }) => services.map((name) => reached.selectorOf(name)))
+      .some((matchLabels) => selects(matchLabels && { matchLabels }, reached)),
+  NetworkPolicy: selectsIt,
+  Quota: () => true,
+  // A pod that keeps running on a node is not affected by its cordon.
+  Node: ({ change: { object, atMs }, scopes }, { pods }) =>
+    pods.some(({ facts, readySinceMs }) =>
+      facts.nodeName === null
+        ? scopes.some(({ nodeLabels = {} }) => mayRunOn(facts, nodeLabels))
+        : facts.nodeName === object.name &&
+          facts.createdAtMs <= atMs &&
+          (facts.deleting || (readySinceMs ?? Infinity) > atMs - 1_000),
+    ),
+};

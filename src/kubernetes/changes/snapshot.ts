@@ -1,0 +1,136 @@
+// SPDX-License-Identifier: Apache-2.0
+/** What is remembered of one version of an object, and the changes between two versions. Pure. */
+import type { ObjectName, ObservedChange } from '../../base/domain/change.ts';
+import type { UnixMs } from '../../base/domain/clock.ts';
+import { at, listAt, textAt, timeAt } from '../objects/raw-json.ts';
+import { ADAPTERS, type Adapter, type Scope } from './adapters.ts';
+import { bounded, changedFields, digest, type Fields } from './fields.ts';
+
+/** The last write of a manager. One through `/scale` has no time. */
+type Write = readonly [manager: string, atMs: UnixMs | null];
+/** What one adapter has read. */
+type Part = readonly [fields: Fields, writes: readonly Write[], scope: Scope];
+type Parsed = readonly [uid: string, createdMs: UnixMs, ...parts: Part[]];
+
+/** JSON, which takes a fraction of the memory of its objects. */
+export type Snapshot = string;
+
+/** A change, with what its object applied to before and after. */
+export interface ScopedChange {
+  readonly change: ObservedChange;
+  readonly scopes: readonly Scope[];
+}
+
+/** The member in which a trimmed object carries its snapshot. No custom resource can know the name, and forge one. */
+export const SNAPSHOT = `snapshot-${digest('')}`;
+
+const MAX = { writes: 4, fields: 16, scopeLength: 4_096 } as const;
+/** The API server records whole seconds. */
+const JUST_NOW_MS = 2_000;
+/** An older write that is found at the first sight of an object explains nothing, unless pods have yet to read it. */
+const RECALLED_MS = 3_600_000;
+
+const partOf = (adapter: Adapter, raw: object): Part => {
+  const writes = listAt(raw, 'metadata', 'managedFields')
+    .filter((each) => adapter.managed.some((path) => at(each, 'fieldsV1', ...path) !== undefined))
+    .map((each): Write => [textAt(each, 'manager'), timeAt(each, 'time')])
+    .sort(([, a], [, b]) => (a ?? 0) - (b ?? 0));
+  const scope = adapter.scope?.(raw) ?? {};
+  const isSmall = JSON.stringify(scope).length <= MAX.scopeLength;
+  return [bounded(adapter.fields(raw)), writes.slice(-MAX.writes), isSmall ? scope : {}];
+};
+
+export const snapshotOf = (resource: string, raw: object): Snapshot => {
+  const [, ...adapters] = ADAPTERS.get(resource) ?? [];
+  return (
+    textAt(raw, SNAPSHOT) ||
+    JSON.stringify([
+      digest(at(raw, 'metadata', 'uid')),
+      timeAt(raw, 'metadata', 'creationTimestamp') ?? 0,
+      ...adapters.map((each) => partOf(each, raw)),
+    ] satisfies Parsed)
+  );
+};
+
+interface Version {
+  readonly uid: string;
+  readonly createdMs: UnixMs;
+  readonly fields: Fields;
+  readonly writes: readonly Write[];
+  readonly scope: Scope;
+}
+
+const versionsIn = (snapshot: Snapshot | undefined): readonly Version[] => {
+  if (snapshot === undefined) return [];
+  const [uid, createdMs, ...parts] = JSON.parse(snapshot) as Parsed;
+  return parts.map(([fields, writes, scope]) => ({ uid, createdMs, fields, writes, scope }));
+};
+
+/** When a version was seen and, if it was polled, when the previous one last was. */
+type Seen = Pick<ObservedChange, 'atMs' | 'earliestMs'>;
+type Found = Omit<ObservedChange, 'kind' | 'object'>;
+
+/** Without a previous version, `managedFields` still says who wrote when. */
+const atFirstSight = (
+  { kind, needsPrevious }: Adapter,
+  now: Version,
+  seen: Seen,
+): readonly Found[] => {
+  if (needsPrevious) return [];
+  const { createdMs, writes } = now;
+  const [creator = ''] = writes.find(([, atMs]) => atMs === createdMs) ?? [];
+  const created: Found = { operation: 'Created', fields: [], manager: creator, atMs: createdMs };
+  const updates = writes.flatMap(([manager, atMs]): Found[] =>
+    atMs !== null && atMs > createdMs ? [{ operation: 'Updated', fields: [], manager, atMs }] : [],
+  );
+  return [created, ...updates].filter(
+    (each) =>
+      seen.atMs - each.atMs < RECALLED_MS || (kind === 'ConfigMap' && each === updates.at(-1)),
+  );
+};
+
+const between = (
+  { kind }: Adapter,
+  before: Version,
+  now: Version,
+  seen: Seen,
+): readonly Found[] => {
+  const fields = changedFields(before.fields, now.fields).slice(0, MAX.fields);
+  const isRecreated = before.uid !== now.uid && kind !== 'Replicas' && kind !== 'Node';
+  if (fields.length === 0 && !isRecreated) return [];
+  const isJustNow = (atMs: UnixMs | null): boolean =>
+    atMs === null || seen.atMs - atMs < JUST_NOW_MS;
+  // Removing a field leaves no trace in `managedFields`, and must not be put down to an earlier writer.
+  const [manager = '', atMs = null] =
+    now.writes.findLast((write) => !before.writes.some((each) => each.join() === write.join())) ??
+    now.writes.findLast(([, ms]) => isJustNow(ms) && fields.some(({ how }) => how !== 'removed')) ??
+    [];
+  const when = atMs === null ? seen : { atMs: isJustNow(atMs) ? seen.atMs : atMs };
+  return [{ operation: isRecreated ? 'Recreated' : 'Updated', fields, manager, ...when }];
+};
+
+const deletion = ({ kind }: Adapter, seen: Seen): readonly Found[] =>
+  kind === 'Replicas' || kind === 'Node'
+    ? []
+    : [{ operation: 'Deleted', fields: [], manager: '', ...seen }];
+
+/** @param snapshots `undefined`: the object was not seen before, or is gone */
+export const changesBetween = (
+  resource: string,
+  object: ObjectName,
+  snapshots: readonly [before: Snapshot | undefined, now: Snapshot | undefined],
+  seen: Seen,
+): readonly ScopedChange[] => {
+  const [, ...adapters] = ADAPTERS.get(resource) ?? [];
+  const versions = snapshots.map(versionsIn);
+  return adapters.flatMap((adapter, index) => {
+    const [before, now] = versions.map((each) => each[index]);
+    const scopes = [before, now].flatMap((each) => each?.scope ?? []);
+    const found =
+      now && (before ? between(adapter, before, now, seen) : atFirstSight(adapter, now, seen));
+    return (found ?? deletion(adapter, seen)).map((each) => ({
+      change: { kind: adapter.kind, object, ...each },
+      scopes,
+    }));
+  });
+};
