@@ -9,6 +9,7 @@ import { MAX_FAULT_KEY } from '../base/domain/open-fault.ts';
 import { UNAVAILABLE } from '../base/domain/outage.ts';
 import type { IncidentReason } from '../base/domain/reasons/status.ts';
 import { workloadRefSchema } from './healing-action.ts';
+import { incidentChangesFields } from './incident-changes.ts';
 import { incidentConcurrencySchema } from './incident-concurrency.ts';
 import { incidentDiagnosisSchema } from './incident-diagnosis.ts';
 import { occurrencesSchema } from './incident-occurrences.ts';
@@ -328,6 +329,7 @@ export const incidentStatusSchema = z.object({
     .optional()
     .describe('The root cause and the affected services.'),
   concurrency: incidentConcurrencySchema.optional(),
+  ...incidentChangesFields,
   outage: incidentOutageSchema.optional().describe('What the trigger `unavailable` last found.'),
   foldedInto: z
     .string()

@@ -61,7 +61,7 @@ const LIVE = [
     fault: BAD_SETTING,
     cause: { name: 'orders', kind: 'Configuration' },
     chain: CALLERS.slice(1),
-    sign: /kubectl-patch edited its ConfigMap orders/,
+    sign: /kubectl-patch changed ConfigMap orders/,
     rolledBack: [],
   },
 ];

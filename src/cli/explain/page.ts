@@ -4,6 +4,7 @@
 import type { IncidentDiagnosis } from '../../api/incident-diagnosis.ts';
 import type { UnixMs } from '../../base/domain/clock.ts';
 import { branchesOf } from '../../console/views/chain.ts';
+import { changesView } from '../../console/views/changes.ts';
 import { suspectsOf } from '../../control/incidents/text/diagnosis.ts';
 import type { IncidentFacts } from '../../control/incidents/text/facts.ts';
 import { stateText } from '../../control/incidents/text/response.ts';
@@ -41,6 +42,17 @@ const symptomLines = ({ symptoms }: IncidentDiagnosis): readonly string[] =>
   [...Map.groupBy(symptoms, ({ workload }) => workload)].map(
     ([workload, rows]) => `${workload}: ${rows.map(({ detector }) => detector).join(', ')}`,
   );
+
+/** The timeline has the other changes. */
+const changeLines = ({ status }: IncidentFacts): readonly Span[] => {
+  const { rows = [], note } = changesView(status) ?? {};
+  return [
+    ...rows
+      .filter(({ isSuspect, atMs }) => isSuspect || atMs === null)
+      .map(({ isSuspect, text }) => (isSuspect ? `Suspect: ${text}` : text)),
+    ...(note ? [{ faint: note }] : []),
+  ];
+};
 
 const printTimeline = (page: Page, facts: IncidentFacts, now: UnixMs): void => {
   page.line();
@@ -95,5 +107,6 @@ export const printIncident = (
     section(page, 'Others', quorum === undefined ? suspectsOf(diagnosis).slice(1) : []);
     section(page, 'Symptoms', symptomLines(diagnosis));
   }
+  section(page, 'Changes', changeLines(facts));
   printTimeline(page, facts, now);
 };

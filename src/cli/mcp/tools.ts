@@ -128,7 +128,7 @@ const listIncidents = tool(
 
 const getIncident = tool(
   'get_incident',
-  'One Incident in full: root cause and other suspects, affected services, evidence, actions, the guards that blocked one, pending approvals, timeline and advice.',
+  'One Incident in full: root cause and other suspects, what changed before it, affected services, evidence, actions, the guards that blocked one, pending approvals, timeline and advice.',
   { namespace: objectName, name: objectName },
   async (id, call) => {
     const { incident, ...base } = await readView('incident', id, await call.source(id.namespace));
@@ -149,7 +149,7 @@ const getIncident = tool(
 
 const whyTool = tool(
   'why',
-  'Who scaled, restarted or rolled out a workload, what was refused, and why: Homeostat, HPA, KEDA, VPA, the kubelet and users. Newest first.',
+  'Who scaled, restarted or rolled out a workload, what changed before its Incidents, what was refused, and why: Homeostat, HPA, KEDA, VPA, the kubelet and users. Newest first.',
   {
     namespace: oneNamespace,
     workload: z

@@ -110,6 +110,17 @@ export interface IncidentDetail extends IncidentRow {
   readonly source: SourceView | null;
   /** What to do. */
   readonly advice: { readonly text: string; readonly commands: readonly string[] };
+  /** What changed before it, the suspects first; `null`: that was not recorded. */
+  readonly changes: {
+    readonly rows: readonly {
+      readonly text: string;
+      readonly atMs: number | null;
+      readonly workload: string;
+      readonly isSuspect: boolean;
+    }[];
+    /** What the rows lack. */
+    readonly note: string | null;
+  } | null;
   /** Oldest first. */
   readonly timeline: readonly { readonly atMs: number; readonly text: string }[];
   /** The Incident of which this one turned out to be a symptom. */

@@ -9,6 +9,7 @@ import type { KubeObject } from '../../kubernetes/client/resource.ts';
 import { countAt, listAt, textAt } from '../../kubernetes/objects/raw-json.ts';
 import type { Lane } from '../model/workload.ts';
 import type { Activity, WhyFacts } from './activity.ts';
+import { recordedChanges } from './changes.ts';
 import { endings } from './endings.ts';
 import { ownActivities } from './own-activities.ts';
 import { rollouts } from './rollouts.ts';
@@ -171,6 +172,7 @@ export const storyOf = (facts: WhyFacts): Story => {
     ...endings(facts).map((activity) =>
       placed(activity.who === 'VPA' ? 'autoscalers' : 'kubelet', activity),
     ),
+    ...recordedChanges(facts).map((activity) => placed('users', activity)),
     ...rollouts(facts).map((activity) => placed('rollouts', activity)),
   ];
   return {

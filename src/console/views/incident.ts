@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+
 import type { HealingAction, Phase } from '../../api/healing-action.ts';
 import type { IncidentDiagnosis } from '../../api/incident-diagnosis.ts';
 import type { IncidentSource } from '../../api/incident-source.ts';
@@ -27,6 +28,7 @@ import type { Health, Missing, Part } from '../model/parts.ts';
 import { type ConsoleSettings, doctorCommand } from '../reader.ts';
 import { titleOf } from './approvals.ts';
 import { branchesOf } from './chain.ts';
+import { changesView } from './changes.ts';
 import { findingView } from './finding.ts';
 import { type GuardFacts, guardVerdicts } from './guards.ts';
 import { asActedOn, incidentPlots } from './incident-plots.ts';
@@ -186,6 +188,7 @@ export const incidentDetail = (facts: IncidentFacts, settings: ConsoleSettings):
     quorum: status?.quorum ? quorumMatrix(status.quorum, status.state !== 'Resolved') : null,
     source: status?.source ? sourceView(status.source) : null,
     advice: { text: summary.todo, commands: summary.commands },
+    changes: changesView(status),
     timeline: timelineOf(textFacts),
     foldedInto: name === undefined ? null : { namespace, name },
   };

@@ -39,7 +39,7 @@ interface Objects {
 }
 
 /** The uid is needed only for a kind that is not watched, such as a DaemonSet. */
-type Workload = ObjectName & { readonly uid?: string };
+type Workload = ObjectName & { readonly uid?: string | undefined };
 
 interface Remembered {
   /** By kind and name. */

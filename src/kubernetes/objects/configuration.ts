@@ -23,54 +23,49 @@ type Row = readonly [
   ...keys: string[],
 ];
 
-const KINDS = [
-  ['ConfigMap', 'configMap'],
-  ['Secret', 'secret'],
-] as const;
+const inVolume = (volume: unknown): readonly unknown[] => [
+  volume,
+  ...listAt(volume, 'projected', 'sources'),
+];
 
-const rowsOf = (pod: unknown, container: unknown): readonly Row[] =>
-  KINDS.flatMap(([kind, field]) => {
-    const row = (source: unknown, isUpdated: boolean, keys: readonly unknown[]): Row[] => {
-      const name = textAt(source, 'name') || textAt(source, 'secretName');
-      if (name === '' || name === IN_EVERY_POD) return [];
-      return [
-        [
-          kind,
-          name,
-          textAt(container, 'name'),
-          isUpdated,
-          ...keys.map((each) => textAt(each, 'key')),
-        ],
-      ];
-    };
-    const files = listAt(container, 'volumeMounts').flatMap((mount) => {
-      const volume = listAt(pod, 'spec', 'volumes').find(
-        (each) => at(each, 'name') === at(mount, 'name'),
-      );
-      const isUpdated = textAt(mount, 'subPath') + textAt(mount, 'subPathExpr') === '';
-      return [volume, ...listAt(volume, 'projected', 'sources')].flatMap((each) =>
-        row(at(each, field), isUpdated, listAt(each, field, 'items')),
-      );
-    });
-    return [
-      ...listAt(container, 'env')
-        .map((each) => at(each, 'valueFrom', `${field}KeyRef`))
-        .flatMap((source) => row(source, false, [source])),
-      ...listAt(container, 'envFrom').flatMap((each) => row(at(each, `${field}Ref`), false, [])),
-      ...files,
-    ];
-  });
+/** It runs for every update of every pod, so a plain variable must cost next to nothing. */
+const rowsOf = (container: unknown, volumes: readonly unknown[]): readonly Row[] => {
+  const rows: Row[] = [];
+  const add = (holder: unknown, ofMap: string, ofSecret: string, isUpdated = false): void => {
+    const map = at(holder, ofMap);
+    const source = map ?? at(holder, ofSecret);
+    const name = source === undefined ? '' : textAt(source, 'name') || textAt(source, 'secretName');
+    if (name === '' || name === IN_EVERY_POD) return;
+    const keys = [source, ...listAt(source, 'items')]
+      .map((each) => textAt(each, 'key'))
+      .filter(Boolean);
+    rows.push([map ? 'ConfigMap' : 'Secret', name, textAt(container, 'name'), isUpdated, ...keys]);
+  };
+  for (const each of listAt(container, 'env')) {
+    const from = at(each, 'valueFrom');
+    if (from !== undefined) add(from, 'configMapKeyRef', 'secretKeyRef');
+  }
+  for (const each of listAt(container, 'envFrom')) add(each, 'configMapRef', 'secretRef');
+  for (const mount of listAt(container, 'volumeMounts')) {
+    const name = at(mount, 'name');
+    const isUpdated = textAt(mount, 'subPath') + textAt(mount, 'subPathExpr') === '';
+    for (const each of inVolume(volumes.find((volume) => at(volume, 'name') === name)))
+      add(each, 'configMap', 'secret', isUpdated);
+  }
+  return rows;
+};
 
 const summaryOf = (pod: unknown): string => {
-  const rows = ['containers', 'initContainers']
-    .flatMap((list) => listAt(pod, 'spec', list))
-    .flatMap((container) => rowsOf(pod, container));
+  const spec = at(pod, 'spec');
+  const containers = [...listAt(spec, 'containers'), ...listAt(spec, 'initContainers')];
+  const rows = containers.flatMap((each) => rowsOf(each, listAt(spec, 'volumes')));
+  if (rows.length === 0) return '';
   const merged = [...Map.groupBy(rows, (row) => row.slice(0, 4).join()).values()].map((same) => {
-    const keys = same.map((row) => row.slice(4));
-    const isAll = keys.some(({ length }) => length === 0) || keys.flat().length > MAX.keys;
-    return same[0]?.slice(0, 4).concat(isAll ? [] : keys.flat());
+    const keys = same.flatMap((row) => row.slice(4));
+    const isAll = same.some(({ length }) => length === 4) || keys.length > MAX.keys;
+    return same[0]?.slice(0, 4).concat(isAll ? [] : keys);
   });
-  return merged.length === 0 ? '' : JSON.stringify(merged.slice(0, MAX.uses));
+  return JSON.stringify(merged.slice(0, MAX.uses));
 };
 
 /** Summarizes a whole pod in a text that its replicas share, or returns the summary that a trimmed one carries. */

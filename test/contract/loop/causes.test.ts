@@ -82,7 +82,13 @@ describe('a cascade', () => {
                 shop/cart: ErrorRate
                 shop/web: ErrorRate
 
+      Changes   Suspect: Deployment stock was changed (containers[app].image from shop:5d9c7b to
+                shop:77aa01)
+                Changes may be missing, because the operator had not been watching for long.
+
       Timeline  Today
+                hh:mm Deployment stock was changed (containers[app].image from shop:5d9c7b to
+                         shop:77aa01).
                 hh:mm The failure began.
                 hh:mm Homeostat detected the problem.
                 hh:mm Homeostat started the rollback of Deployment stock.

@@ -133,8 +133,8 @@ describe('the edit of a ConfigMap', () => {
   ])('%s is the cause, and no restart is proposed', async (_, edit) => {
     const { world, diagnosis } = await afterEdit(edit);
     expect(diagnosis?.cause?.kind).toBe('Configuration');
-    expect(diagnosis?.evidence[1]?.text).toBe(
-      'web: kubectl-edit edited its ConfigMap settings 40 s before the fault',
+    expect(diagnosis?.evidence[0]?.text).toBe(
+      'web: kubectl-edit changed ConfigMap settings 40 s before the fault',
     );
     expect(world.server.peek(ACTIONS)).toEqual([]);
   });

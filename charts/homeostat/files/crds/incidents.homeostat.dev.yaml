@@ -870,6 +870,74 @@ spec:
                   maxItems: 12
                   x-kubernetes-list-type: atomic
                   description: Deadlocks, livelocks, races and stale reads that were found.
+                changes:
+                  type: array
+                  items:
+                    type: object
+                    properties:
+                      type:
+                        type: string
+                        maxLength: 63
+                        description: Template, Replicas, ConfigMap, Flag, Service, Route, NetworkPolicy, Quota, Node; or Secret, which is not read, and is only one to check.
+                      kind:
+                        type: string
+                        maxLength: 63
+                        description: Kind of the object, or FeatureFlag.
+                      name:
+                        type: string
+                        maxLength: 253
+                        description: Name of the object, or key of the flag.
+                      operation:
+                        type: string
+                        maxLength: 63
+                        description: Created, Updated, Deleted or Recreated.
+                      fields:
+                        type: array
+                        items:
+                          type: string
+                          maxLength: 256
+                        maxItems: 8
+                        x-kubernetes-list-type: atomic
+                        description: The changed fields, if the previous version was seen. Never has values of ConfigMaps or variables.
+                      manager:
+                        type: string
+                        maxLength: 128
+                        description: The field manager that made it, if known.
+                      time:
+                        type: string
+                        maxLength: 40
+                        pattern: ^[0-9]{4}-(0[1-9]|1[0-2])-(0[1-9]|[12][0-9]|3[01])T([01][0-9]|2[0-3]):[0-5][0-9]:[0-5][0-9](\.[0-9]{1,9})?Z$
+                        format: date-time
+                        description: When it was made.
+                      effectiveTime:
+                        type: string
+                        maxLength: 40
+                        pattern: ^[0-9]{4}-(0[1-9]|1[0-2])-(0[1-9]|[12][0-9]|3[01])T([01][0-9]|2[0-3]):[0-5][0-9]:[0-5][0-9](\.[0-9]{1,9})?Z$
+                        format: date-time
+                        description: When it took effect. Unset if no container has read it yet.
+                      workload:
+                        type: string
+                        maxLength: 253
+                        description: The workload that it reaches.
+                      suspect:
+                        type: boolean
+                        description: It took effect just before the failure, reaches its cause and fits the symptom.
+                    required:
+                      - type
+                      - kind
+                      - name
+                      - fields
+                  maxItems: 8
+                  x-kubernetes-list-type: atomic
+                  description: "What changed before the failure: the suspects, then the newest."
+                unknownChanges:
+                  type: array
+                  items:
+                    type: string
+                    maxLength: 63
+                  maxItems: 16
+                  x-kubernetes-list-type: atomic
+                  description: Types of changes that may be missing, for lack of a permission or because the operator had just started.
                 outage:
                   type: object
                   properties:

@@ -20,6 +20,7 @@ import type { ObservedPod } from '../../../kubernetes/objects/pod-facts.ts';
 import { symptomUidOf } from '../../incidents/new-incident.ts';
 import { actionNames, isGivenUp, isUnresolved } from '../../incidents/status.ts';
 import { IncidentWriter } from '../../incidents/writer.ts';
+import { IncidentChanges } from '../changes/incident-changes.ts';
 import type { ChangeTracker } from '../changes/tracker.ts';
 import type { HealingParts } from '../controller.ts';
 import { hasTriggerFor } from '../leaks.ts';
@@ -91,6 +92,7 @@ export class RootCauseController {
   readonly #incidents: IncidentWriter;
   readonly #submissions: Submissions;
   readonly #edits: ChangeTracker;
+  readonly #changes: IncidentChanges;
   readonly #shared: SharedCauses;
   readonly #queue: NamespaceQueue;
   readonly #deadlocks = new RecentDeadlocks();
@@ -112,6 +114,7 @@ export class RootCauseController {
     this.#incidents = new IncidentWriter(ports);
     this.#submissions = new Submissions(ports, parts);
     this.#edits = changes;
+    this.#changes = new IncidentChanges(ports, changes);
     this.#shared = new SharedCauses(ports);
     this.#queue = namespaceQueue(ports, 'the root cause analysis failed');
   }
@@ -396,7 +399,7 @@ export class RootCauseController {
     const found =
       shownOf(own, cases) ?? (evidence && this.#cases.get(symptomKey(evidence))) ?? null;
     const report = caseReport({
-      incident,
+      incident: this.#changes.plain(incident),
       evidence,
       actions,
       podsOf: ({ uid }) => state.podsOf(uid),
@@ -417,6 +420,7 @@ export class RootCauseController {
       isWatched: isWatched(incident, watcher),
       ladder: own === undefined ? 'none' : ladderOf(offer),
     });
-    await this.#incidents.report(incident, { ...report, ...actionNames(all) });
+    const explained = await this.#changes.explain(incident, report);
+    await this.#incidents.report(incident, { ...explained, ...actionNames(all) });
   }
 }

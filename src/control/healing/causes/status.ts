@@ -298,7 +298,7 @@ const standingOf = (input: FaultCaseInput, shown: IncidentDiagnosis | null): Sta
     : { state: 'Open', ...inhibitedBy(cause), foldedInto: `${namespace}/${name}` };
 };
 
-const causeOf = ({ cause, doubt, evidence }: IncidentDiagnosis) => {
+export const causeOf = ({ cause, doubt, evidence }: IncidentDiagnosis) => {
   const seen = evidence[0]?.text ?? '';
   if (cause === undefined) return { type: 'Unknown', summary: `The cause is not known: ${seen}` };
   const { name, kind, percent } = cause;

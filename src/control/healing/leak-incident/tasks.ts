@@ -10,6 +10,7 @@ import type { Task } from '../../../base/domain/tasks.ts';
 import type { WatchedPolicy } from '../../../kubernetes/cache/targets.ts';
 import { isUnresolved, mergedInto } from '../../incidents/status.ts';
 import { IncidentWriter } from '../../incidents/writer.ts';
+import { changesBefore } from '../changes/explanation.ts';
 import type { EvidenceStore } from '../evidence-store.ts';
 import type { HealingPorts } from '../ports.ts';
 import { type Refusals, runKey } from '../refusals.ts';
@@ -62,7 +63,8 @@ class LeakUpdate {
     const desiredReplicas = this.#desiredReplicas(incident, runs);
     const report = leakReport({ incident, runs, actions, desiredReplicas, nowMs });
     const writer = new IncidentWriter(this.#ports);
-    if (report !== null) await writer.report(incident, report);
+    if (report !== null)
+      await writer.report(incident, { ...report, ...changesBefore(state, incident) });
     for (const other of incidents)
       if (other !== incident && isUnresolved(other))
         await writer.report(other, mergedInto(incident.metadata));

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /** What happened in an Incident, in order: the kills, the requests, the decisions and the actions. */
+
 import type { HealingAction } from '../../../api/healing-action.ts';
+import { changeClause } from '../../../base/domain/change.ts';
 import type { UnixMs } from '../../../base/domain/clock.ts';
 import { ACTION_PHASES } from '../../../base/domain/reasons/status.ts';
 import { phaseOf } from '../../../kubernetes/objects/healing-action.ts';
@@ -80,6 +82,9 @@ export const timelineOf = (facts: IncidentFacts): readonly TimelineEntry[] => {
     [closedAt, stateText(status)],
   ];
   const entries = [
+    ...(status.changes ?? []).flatMap(({ time, ...change }) =>
+      time ? { atMs: Date.parse(time), text: `${changeClause(change)}.` } : [],
+    ),
     ...timeline.map(({ time, values }) => ({ atMs: Date.parse(time), text: values })),
     ...candidates.flatMap(([time, text]) =>
       time ? { atMs: Date.parse(time), text: sentence(text) } : [],

@@ -22,6 +22,7 @@ import { Time } from '../../ui/time.tsx';
 import { Outcomes, undecidedOf } from '../approvals/outcome-card.tsx';
 import { RequestCard } from '../approvals/request-card.tsx';
 import { Matrix } from '../quorum/matrix.tsx';
+import { Changes } from './changes.tsx';
 import { Diagnosis } from './diagnosis.tsx';
 import { Evidence } from './evidence.tsx';
 import { Findings } from './findings.tsx';
@@ -213,6 +214,7 @@ const Incident = ({ incident }: { incident: IncidentDetail }) => {
       <Lead {...incident} />
       <div class="columns">
         <div class="stack">
+          {incident.changes && <Changes {...incident.changes} />}
           {diagnosis && <Diagnosis diagnosis={diagnosis} />}
           {incident.evidence.length > 0 && <Evidence evidence={incident.evidence} />}
           {!hasAnalysis && <Timeline {...incident} />}

@@ -1,0 +1,30 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import type { IncidentDetail } from '../../../model/incident.ts';
+import { Card } from '../../ui/card.tsx';
+import { Status } from '../../ui/status.tsx';
+import { Time } from '../../ui/time.tsx';
+
+/** The changes before the failure, the suspects first. */
+export const Changes = ({ rows, note }: NonNullable<IncidentDetail['changes']>) => (
+  <Card title="What changed before">
+    {rows.length > 0 && (
+      <ol class="steps">
+        {rows.map(({ text, atMs, workload, isSuspect }, index) => (
+          <li key={index}>
+            <div class="line">
+              <span class="grow">{text}</span>
+              {isSuspect && <Status health="critical" text="Suspect" />}
+            </div>
+            {atMs !== null && (
+              <p class="muted small">
+                <Time ms={atMs} /> · reaches {workload}
+              </p>
+            )}
+          </li>
+        ))}
+      </ol>
+    )}
+    {note !== null && <p class="muted">{note}</p>}
+  </Card>
+);

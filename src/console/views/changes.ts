@@ -1,0 +1,47 @@
+// SPDX-License-Identifier: Apache-2.0
+/** What changed before an Incident, as the plugin, the console and MCP say it. */
+
+import type { IncidentStatus } from '../../api/incident.ts';
+import type { IncidentChange } from '../../api/incident-changes.ts';
+import { CHANGE_KINDS, changeClause } from '../../base/domain/change.ts';
+import type { IncidentDetail } from '../model/incident.ts';
+import { msOf } from './parts.ts';
+
+const changeLine = (change: IncidentChange): string => {
+  const { type, name, workload, effectiveTime } = change;
+  if (type === 'Secret')
+    return `Check Secret ${name}, which ${workload} uses: Homeostat does not read Secrets`;
+  const isUnread = type === 'ConfigMap' && effectiveTime === undefined;
+  return `${changeClause(change)}${isUnread ? ', which no container had read yet' : ''}`;
+};
+
+/** Says what the list lacks; `null`: nothing needs to be said. */
+const changesNote = ({
+  changes,
+  unknownChanges = [],
+}: Pick<IncidentStatus, 'changes' | 'unknownChanges'>): string | null => {
+  const kinds = Object.entries(CHANGE_KINDS).flatMap(([kind, text]) =>
+    unknownChanges.includes(kind) ? text : [],
+  );
+  if (kinds.length === 0)
+    return changes?.length === 0 ? 'No change was seen in the 30 minutes before.' : null;
+  if (unknownChanges.includes('Template'))
+    return 'Changes may be missing, because the operator had not been watching for long.';
+  const hint = unknownChanges.includes('ConfigMap')
+    ? ' ConfigMaps are read only with the chart value rbac.configMaps.'
+    : '';
+  return `Not observed, so they may have changed: ${kinds.join(', ')}.${hint}`;
+};
+
+export const changesView = (status: IncidentStatus | undefined): IncidentDetail['changes'] =>
+  status?.changes === undefined
+    ? null
+    : {
+        rows: status.changes.map((each) => ({
+          text: changeLine(each),
+          atMs: msOf(each.time),
+          workload: each.workload ?? '',
+          isSuspect: each.suspect === true,
+        })),
+        note: changesNote(status),
+      };

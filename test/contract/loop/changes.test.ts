@@ -1,0 +1,209 @@
+// SPDX-License-Identifier: Apache-2.0
+// What an Incident says has changed, when the diagnosis from telemetry is right, vague or wrong.
+import { describe, expect, it } from 'vitest';
+import { incidentStatusSchema } from '../../../src/api/incident.ts';
+import type { FaultKind } from '../../../src/base/domain/disturbance.ts';
+import { PODS } from '../../../src/offline/simulate/api-server.ts';
+import { CauseWorld, CHAIN } from '../../model/cause-world.ts';
+import { ACTIONS } from '../../model/shop.ts';
+
+const namespace = 'shop';
+const PASSWORD = 'hunter2-planted';
+const INCIDENTS = { group: 'homeostat.dev', resource: 'incidents' };
+const DEPLOYMENTS = { group: 'apps', resource: 'deployments' };
+const SERVICES = { group: '', resource: 'services' };
+const MAPS = { group: '', resource: 'configmaps' };
+const POLICIES = { group: 'networking.k8s.io', resource: 'networkpolicies' };
+
+/** Each workload has a Service, and variables from a ConfigMap and a Secret. */
+const shop = async () => {
+  const world = new CauseWorld({ actions: [{ name: 'back', rollback: {} }] });
+  const { server } = world;
+  const configure = (name: string) => {
+    const envFrom = [{ configMapRef: { name } }, { secretRef: { name: `${name}-login` } }];
+    for (const { metadata } of world.workloads.get(name)!.pods())
+      server.update(PODS, metadata, ({ spec }) => Object.assign(spec.containers[0], { envFrom }));
+  };
+  const expose = (name: string, place = namespace) =>
+    server.put(SERVICES, {
+      metadata: { name, namespace: place },
+      spec: { selector: { app: name } },
+    });
+  for (const name of CHAIN) {
+    expose(name);
+    server.put(MAPS, { metadata: { name, namespace } });
+    configure(name);
+  }
+  const wait = async (seconds: number) => {
+    await world.clock.advance(1_000 * seconds);
+    await world.pass(1);
+  };
+  await wait(0);
+  await wait(600);
+  const status = () => incidentStatusSchema.parse(server.peek(INCIDENTS)[0]?.status);
+  return {
+    world,
+    server,
+    wait,
+    expose,
+    status,
+    edit: (name: string) =>
+      server.update(MAPS, { namespace, name }, (map) =>
+        Object.assign(map, { data: { URL: PASSWORD } }),
+      ),
+    isolate: (app: string) =>
+      server.put(POLICIES, {
+        metadata: { name: 'deny', namespace },
+        spec: { podSelector: { matchLabels: { app } } },
+      }),
+    /** As `kubectl rollout restart`. */
+    restart: async (name: string) => {
+      server.update(DEPLOYMENTS, { namespace, name }, ({ spec }) => {
+        spec.template.metadata.annotations = { 'kubectl.kubernetes.io/restartedAt': 'now' };
+      });
+      for (const { metadata } of world.workloads.get(name)!.pods()) server.remove(PODS, metadata);
+      await world.clock.advance(10_000);
+      configure(name);
+    },
+    fail: async (kind: FaultKind, root = 'stock', text = 'calls fail') => {
+      world.fail(...(root === 'stock' ? CHAIN : ['cart', 'web']));
+      world.blame({ kind, signs: [{ text, namespace, traceIds: [] }] }, [root, 'cart', 'web']);
+      await world.pass(25);
+      const { changes = [], diagnosis } = status();
+      return {
+        suspects: changes.flatMap((each) => (each.suspect ? `${each.kind}/${each.name}` : [])),
+        cause: `${diagnosis?.cause?.name} ${diagnosis?.cause?.kind}${diagnosis?.doubt ? '?' : ''}`,
+      };
+    },
+  };
+};
+
+const NOT_FOUND = 'calls fail with "ENOTFOUND (stock.shop.svc)"';
+
+describe('a ConfigMap', () => {
+  it.each([5, 3 * 86_400])(
+    'that pods read at a restart %d s after its edit is no bad release',
+    async (seconds) => {
+      const { edit, wait, restart, fail, server, status } = await shop();
+      edit('stock');
+      for (const step of [60, 10, seconds]) await wait(step);
+      await restart('stock');
+      expect(await fail('Rollout')).toEqual({
+        suspects: ['ConfigMap/stock'],
+        cause: 'stock Configuration',
+      });
+      expect(status().changes?.[0]?.fields).toEqual(['data.URL added']);
+      expect(status().unknownChanges).toBeUndefined();
+      expect(server.peek(ACTIONS)).toEqual([]);
+      expect(JSON.stringify(server.audit)).not.toContain(PASSWORD);
+    },
+  );
+
+  it('that no container has read is listed, but no suspect', async () => {
+    const { edit, fail, status } = await shop();
+    edit('stock');
+    expect(await fail('Code')).toEqual({ suspects: [], cause: 'stock Code' });
+    expect(status().changes).toMatchObject([{ kind: 'ConfigMap' }]);
+    expect(status().changes?.[0]?.effectiveTime).toBeUndefined();
+  });
+
+  it('of a caller casts doubt on a callee that does not answer', async () => {
+    const { edit, restart, fail } = await shop();
+    edit('cart');
+    await restart('cart');
+    expect(await fail('Silent')).toEqual({ suspects: ['ConfigMap/cart'], cause: 'stock Silent?' });
+  });
+
+  it('is unknown without the permission, which is seldom tried', async () => {
+    const { world, wait, fail, status } = await shop();
+    let denied = 0;
+    world.restart(({ request }) => {
+      if (request.resource !== 'configmaps') return null;
+      denied += 1;
+      return { kind: 'refuse', status: 403 };
+    });
+    for (let minute = 0; minute < 30; minute += 1) await wait(60);
+    expect(denied).toBe(1);
+    await fail('Code');
+    expect(status()).toMatchObject({ changes: [], unknownChanges: ['ConfigMap'] });
+  });
+});
+
+describe('a deleted Service', () => {
+  const EXPECTED = { suspects: ['Service/stock'], cause: 'stock Configuration' };
+
+  it('is no failure of DNS, and stays the cause without further writes, also for the next operator', async () => {
+    const { world, server, fail, status } = await shop();
+    server.remove(SERVICES, { namespace, name: 'stock' });
+    expect(await fail('Dns', 'DNS', NOT_FOUND)).toEqual(EXPECTED);
+    const [before, { changes, diagnosis }] = [server.all(INCIDENTS), status()];
+    await world.pass(20);
+    expect(server.all(INCIDENTS)).toEqual(before);
+    world.restart();
+    await world.pass(20);
+    expect(status()).toMatchObject({ changes, diagnosis, reason: 'NoRemedy' });
+    expect(status().unknownChanges).toBeUndefined();
+  });
+
+  it('is no suspect once it is back', async () => {
+    const { server, wait, expose, fail } = await shop();
+    server.remove(SERVICES, { namespace, name: 'stock' });
+    await wait(5);
+    expose('stock');
+    expect(await fail('Dns', 'DNS', NOT_FOUND)).toEqual({ suspects: [], cause: 'DNS Dns' });
+  });
+
+  it('is not shown to another namespace', async () => {
+    const { server, expose, fail, status } = await shop();
+    server.put({ group: '', resource: 'namespaces' }, { metadata: { name: 'other' } });
+    server.remove(SERVICES, expose('stock', 'other').metadata);
+    await fail('Dns', 'DNS', NOT_FOUND);
+    expect(status().changes).toEqual([]);
+  });
+});
+
+it.each([
+  ['stock', 'Silent', 5, ['NetworkPolicy/deny'], 'stock Configuration'],
+  ['cart', 'Silent', 5, ['NetworkPolicy/deny'], 'cart Configuration?'],
+  ['stock', 'Cpu', 5, [], 'stock Cpu'],
+  ['stock', 'Silent', 900, [], 'stock Silent'],
+  ['nobody', 'Silent', 5, [], 'stock Silent'],
+] as const)(
+  'weighs a NetworkPolicy for %s against the fault %s, %d s later',
+  async (app, kind, seconds, suspects, cause) => {
+    const { isolate, wait, fail } = await shop();
+    isolate(app);
+    await wait(seconds);
+    expect(await fail(kind)).toEqual({ suspects, cause });
+  },
+);
+
+it('does not list what changed after the failure was detected', async () => {
+  const { world, isolate, fail, status } = await shop();
+  await fail('Silent');
+  isolate('stock');
+  await world.pass(10);
+  expect(status().changes).toEqual([]);
+});
+
+it('names the fields of a release', async () => {
+  const { world, wait, fail, status } = await shop();
+  world.workloads.get('stock')!.rollOut();
+  await wait(10);
+  expect((await fail('Rollout')).suspects).toEqual(['Deployment/stock']);
+  expect(status().changes?.filter(({ suspect }) => suspect)).toMatchObject([
+    { fields: ['containers[app].image from shop:5d9c7b to shop:77aa01'] },
+  ]);
+});
+
+it("names the client's Secret when a login is refused, and reads none", async () => {
+  const { fail, status, server } = await shop();
+  const found = await fail(
+    'Database',
+    'postgres',
+    'calls fail with "password authentication failed for user *"',
+  );
+  expect(found).toEqual({ suspects: [], cause: 'cart Configuration?' });
+  expect(status().changes).toMatchObject([{ type: 'Secret', name: 'cart-login' }]);
+  expect(server.audit.filter(({ request }) => request.resource === 'secrets')).toEqual([]);
+});
