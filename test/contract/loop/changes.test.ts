@@ -57,9 +57,9 @@ const shop = async () => {
         spec: { podSelector: { matchLabels: { app } } },
       }),
     /** As `kubectl rollout restart`. */
-    restart: async (name: string) => {
+    restart: async (name: string, time = 'now') => {
       server.update(DEPLOYMENTS, { namespace, name }, ({ spec }) => {
-        spec.template.metadata.annotations = { 'kubectl.kubernetes.io/restartedAt': 'now' };
+        spec.template.metadata.annotations = { 'kubectl.kubernetes.io/restartedAt': time };
       });
       for (const { metadata } of world.workloads.get(name)!.pods()) server.remove(PODS, metadata);
       await world.clock.advance(10_000);
@@ -98,6 +98,17 @@ describe('a ConfigMap', () => {
       expect(JSON.stringify(server.audit)).not.toContain(PASSWORD);
     },
   );
+
+  it('is not hidden by an earlier release that was sound', async () => {
+    const { world, edit, wait, restart, fail } = await shop();
+    world.workloads.get('stock')!.rollOut();
+    await wait(10);
+    await restart('stock', 'earlier');
+    await wait(3_600);
+    edit('stock');
+    await restart('stock');
+    expect((await fail('Rollout')).suspects).toEqual(['ConfigMap/stock']);
+  });
 
   it('that no container has read is listed, but no suspect', async () => {
     const { edit, fail, status } = await shop();

@@ -23,6 +23,8 @@ export interface Explanation {
   readonly diagnosis: IncidentDiagnosis;
   readonly changes: readonly IncidentChange[];
   readonly unknown: readonly string[];
+  /** The workloads at which a fix may be made. */
+  readonly followed: readonly Involved[];
 }
 
 const candidatesOf = (
@@ -132,6 +134,7 @@ export const explanationOf = (
         ? withSecrets(diagnosis, secrets.workload, secrets.rows, fault)
         : withSuspects(diagnosis, isUnlogged ? [] : suspects, fault),
     changes: listed([...leading, ...(secrets?.rows ?? [])], recentRows(candidates, fault)),
+    followed: [...involved.filter(({ role }) => role !== 'other'), ...suspects.flatMap(({ workload, role }) => (role === 'other' ? { workload, role: 'callee' as const } : []))],
     unknown: [...new Set(unknown)].sort(),
   };
 };

@@ -11,6 +11,10 @@ import { BEFORE_MS, type Candidate, type Fault, type Role } from './suspects.ts'
 const LOGIN_REFUSED =
   /auth(?:entication)? ?(?:fail|required|error)|access denied for user|login failed|invalid (?:password|credentials|username|api key)|(?:wrong|bad|incorrect) (?:password|credentials)|\b(?:WRONGPASS|NOAUTH|28P01|ER_ACCESS_DENIED_ERROR|ACCESS_REFUSED|unauthenticated|unauthorized|HTTP 401)\b/i;
 
+/** How drivers say that they got no connection, or no answer on it. */
+const UNREACHABLE =
+  /\bE(?:CONNREFUSED|HOSTUNREACH|NOTFOUND|AI_AGAIN|TIMEDOUT)\b|connection refused|no route to host|no such host|name not resolved|timeout expired|(?:connect(?:ion)?|read|command|i\/o) time(?:d )?out/i;
+
 const MAX_WORKLOADS = 48;
 const ROLES: readonly Role[] = ['cause', 'caller', 'callee', 'affected', 'other'];
 
@@ -46,6 +50,7 @@ export const faultOf = (
     outage: cause === undefined || outage?.workload === cause.name ? outage : undefined,
     detectors: symptoms.map(({ detector }) => detector),
     isLoginRefused: LOGIN_REFUSED.test(text),
+    isUnreachable: UNREACHABLE.test(text),
     quoted: namesIn(text, namespace),
   };
 };
@@ -84,9 +89,10 @@ export const involvedIn = (
     return isReplacedCause ? 'cause' : (ROLES.find((role) => uids[role].includes(uid)) ?? 'other');
   };
   // In a large namespace, the name of a changed object is the hint at its workload.
+  const changed = new Set(changes.flatMap(({ object: { name } }) => [name, name.replace(/-[^-]*$/, '')]));
   const rankOf = ({ role, workload }: Involved): number =>
     2 * ROLES.indexOf(role) -
-    Number(changes.some(({ object }) => object.name.startsWith(workload.name)));
+    Number(changed.has(workload.name));
   return [...present, ...gone]
     .map((workload) => ({ workload, role: roleOf(workload) }))
     .map((each) => [rankOf(each), each] as const)

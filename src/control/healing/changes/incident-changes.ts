@@ -17,8 +17,9 @@ import { faultOf, involvedIn } from './fault.ts';
 import { isSameChange, listed } from './rows.ts';
 import type { ChangeTracker } from './tracker.ts';
 
-const MAX_INCIDENTS = 256;
-const EXPLAIN_MS = 5_000;
+const MAX_INCIDENTS = 1_024;
+/** Polls and telemetry bring changes late, but only at first. */
+const EXPLAIN_MS = { early: 5_000, later: 60_000, earlyFor: 120_000 } as const;
 /** A CRD that was not upgraded drops the changes, which must not be written again in every round. */
 const DROPPED_MS = 300_000;
 
@@ -96,7 +97,7 @@ const storedIn = ({
   changes = [],
   unknownChanges = [],
 }: Partial<IncidentStatus> = {}): Explanation | undefined =>
-  diagnosis && { diagnosis, changes, unknown: unknownChanges };
+  diagnosis && { diagnosis, changes, unknown: unknownChanges, followed: [] };
 
 /** Keeps a cause that a change has given. All else, such as the verdict on a release, goes on changing. */
 const withCauseOf = (earlier: IncidentDiagnosis, plain: IncidentDiagnosis): IncidentDiagnosis =>
@@ -139,13 +140,16 @@ export class IncidentChanges {
     if (plain === undefined) return { ...report, ...changesBefore(this.#ports.state, incident) };
     const nowMs = this.#ports.clock.monoMs();
     const last = this.#remembered.get(keyOf(incident));
+    const isEarly = this.#ports.clock.wallMs() - occurredAtMs(incident) < EXPLAIN_MS.earlyFor;
     const isCurrent =
       last !== undefined &&
-      nowMs - last.atMs < EXPLAIN_MS &&
+      nowMs - last.atMs < (isEarly ? EXPLAIN_MS.early : EXPLAIN_MS.later) &&
       isSameStatus(last.report.diagnosis, plain);
     const explanation = isCurrent
       ? last.explanation
       : await this.#find(incident, plain, report, last);
+    // The fix is a change too, and decides the outcome.
+    if (isCurrent) await this.#tracker.refresh(explanation.followed, Date.parse(plain.since));
     const { reportedMs = -Infinity } = last ?? {};
     const areDropped =
       incident.status?.diagnosis && !incident.status.changes && nowMs - reportedMs < DROPPED_MS;
@@ -189,6 +193,7 @@ export class IncidentChanges {
     const wasObserved =
       incident.status?.changes !== undefined && earlier.diagnosis.since === plain.since;
     return {
+      followed: now.followed,
       changes: kept.changes,
       diagnosis: kept === earlier ? withCauseOf(earlier.diagnosis, plain) : now.diagnosis,
       unknown: now.unknown.filter((kind) => !wasObserved || earlier.unknown.includes(kind)),

@@ -27,6 +27,7 @@ export interface Fault {
   readonly outage: { readonly reason: string; readonly service?: string | undefined } | undefined;
   readonly detectors: readonly string[];
   readonly isLoginRefused: boolean;
+  readonly isUnreachable: boolean;
   /** The names of hosts, objects and flags that its evidence quotes. */
   readonly quoted: ReadonlySet<string>;
 }
@@ -143,13 +144,16 @@ const fitOfOutage = ({ change, role }: Candidate, fault: Fault, reason: string):
 };
 
 /** Calls do not arrive, though nothing says that the callee is down. */
-const isOfConnections = ({ kind, outage }: Fault): boolean =>
-  ['Silent', 'Upstream', 'Network', 'Dns'].includes(kind) && outage === undefined;
+const isOfConnections = ({ kind, outage, isUnreachable }: Fault): boolean =>
+  (['Silent', 'Upstream', 'Network', 'Dns'].includes(kind) || (kind === 'Database' && isUnreachable)) && outage === undefined;
 
 /** The program fails, and nothing shows why: it may be on a call that has no span. */
 const isUnexplained = ({ kind, isConfirmed, outage }: Fault): boolean =>
   outage?.reason !== 'OOMKilled' &&
   (!isConfirmed || outage !== undefined || ['Code', 'Crash', 'Slow', 'Unavailable'].includes(kind));
+
+/** Without traces, what a workload depends on is unknown. A program that cannot reach it may exit, or fail its probe. */
+const mayBeAnywhere = ({ isConfirmed, outage }: Fault): boolean => !isConfirmed || ['Crashing', 'NotReady'].includes(outage?.reason ?? '');
 
 /** A caller with a wrong address or password makes its callee look broken. */
 const mayMisdial = ({ role }: Candidate, fault: Fault): boolean =>
@@ -176,7 +180,7 @@ const fitOfRemoval = ({ change, role, workload }: Candidate, fault: Fault): numb
   if (role === 'cause') return isUnanswered ? FIT.likely : possibleIf(!fault.isConfirmed);
   if (isCalled && isUnexplained(fault)) return FIT.likely;
   if (role === 'callee') return possibleIf(isUnanswered || isUnexplained(fault));
-  return possibleIf(role === 'other' && !fault.isConfirmed);
+  return possibleIf(role === 'other' && mayBeAnywhere(fault));
 };
 
 /** @param all the changes just before the fault */
@@ -249,13 +253,13 @@ const RULES: Readonly<Record<ChangeKind, Rule>> = {
     );
   },
   NetworkPolicy: ({ role, change }, fault) => {
-    if (role === 'other' || role === 'affected') return possibleIf(!fault.isConfirmed);
+    if (role === 'other' || role === 'affected') return possibleIf(mayBeAnywhere(fault));
     const isClose = change.atMs >= fault.onsetMs - BEFORE_MS.usual && role !== 'callee';
     if (isOfConnections(fault)) return isClose ? FIT.likely : FIT.possible;
     return possibleIf(
-      !fault.isConfirmed ||
+      mayBeAnywhere(fault) ||
         ['Database', 'Slow', 'PoolExhausted'].includes(fault.kind) ||
-        fault.outage?.reason === 'NotReady',
+        fault.isUnreachable,
     );
   },
   // Its defaults become the limits of new pods.
@@ -289,7 +293,7 @@ const fitOf: Rule = (candidate, fault, recent) => {
   );
 };
 
-/** A deletion is undone by a recreation, and a field that has changed again is no longer as this change left it. */
+/** A deletion is replaced by a recreation, a field by its next change, and a release that has served for a while by the next. */
 const isSuperseded = ({ change }: Candidate, all: readonly Candidate[]): boolean =>
   all.some(
     ({ change: later }) =>
@@ -298,7 +302,7 @@ const isSuperseded = ({ change }: Candidate, all: readonly Candidate[]): boolean
       later.object.kind === change.object.kind &&
       later.object.name === change.object.name &&
       (change.operation !== 'Created' || later.operation === 'Deleted') &&
-      change.fields.every(({ path }) => later.fields.some((each) => each.path === path)),
+      ((change.kind === 'Template' && later.atMs - change.atMs > BEFORE_MS.usual) || change.fields.every(({ path }) => later.fields.some((each) => each.path === path))),
   );
 
 /** Returns those that fit best, the last before the onset first. @param candidates made before the fault, those at its cause first */
