@@ -301,7 +301,23 @@ const identityOf = (raw: object, ...more: readonly string[]): Fields => ({
 });
 
 const watchedWorkload = (raw: object): Fields => ({
-  ...trimmedOwner(raw),
+  ...identityOf(raw, 'labels', 'annotations', 'creationTimestamp', 'generation'),
+  spec: pick(
+    at(raw, 'spec'),
+    'replicas',
+    'selector',
+    'paused',
+    'strategy',
+    'updateStrategy',
+    'minReadySeconds',
+    'progressDeadlineSeconds',
+  ),
+  status: {
+    ...Object(at(raw, 'status')),
+    conditions: listAt(raw, 'status', 'conditions').filter(
+      (each) => at(each, 'reason') === 'FailedCreate',
+    ),
+  },
   writtenFields: writtenFieldsOf(raw),
 });
 

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // From spans, through the real analysis, to the changed object.
+
 import { expect, it } from 'vitest';
 import { incidentStatusSchema } from '../../../src/api/incident.ts';
 import { SPAN_KIND } from '../../../src/base/domain/telemetry.ts';
@@ -7,6 +8,7 @@ import { Ingest } from '../../../src/ingestion/otlp/ingest.ts';
 import { Normaliser } from '../../../src/ingestion/otlp/semantics/normalise.ts';
 import { PODS } from '../../../src/offline/simulate/api-server.ts';
 import { bodyOf, span } from '../../bench/rca/stage.ts';
+import { ofLength } from '../../length.ts';
 import { calmWorld, ETCD } from '../../model/quorum-world.ts';
 import { ModelWorkload } from '../../model/workload.ts';
 
@@ -21,20 +23,32 @@ const shop = async (attributes: Record<string, string>) => {
   const world = await calmWorld(3, { triggers: [{ name: 'cut', networkPartition: {} }] });
   const { server, clock } = world;
   const [web, stock] = ['web', 'stock'].map((name) => {
-    const workload = new ModelWorkload(server, clock, { namespace, name, kind: 'Deployment', replicas: 1 });
+    const workload = new ModelWorkload(server, clock, {
+      namespace,
+      name,
+      kind: 'Deployment',
+      replicas: 1,
+    });
     const { metadata } = workload.pods()[0]!;
     const envFrom = [{ secretRef: { name: `${name}-login` } }];
     server.update(PODS, metadata, ({ spec }) => Object.assign(spec.containers[0], { envFrom }));
     return { workload, service: name, pod: metadata.name };
   });
-  server.put(SERVICES, { metadata: SERVICE, spec: { selector: { app: 'stock' }, ports: [{ port: 80 }] } });
+  server.put(SERVICES, {
+    metadata: SERVICE,
+    spec: { selector: { app: 'stock' }, ports: [{ port: 80 }] },
+  });
   world.addPolicy('shop', {
     mode: 'DryRun',
     targets: [{ name: 'all', kind: 'Deployment', selector: {} }],
     triggers: [{ name: 'errors', errorRate: {} }],
     actions: [{ name: 'restart', restart: {} }],
   });
-  const ingest = new Ingest({ normaliser: new Normaliser(), sink: world.operator.sink, limitBytes: 2 ** 20 });
+  const ingest = new Ingest({
+    normaliser: new Normaliser(),
+    sink: world.operator.sink,
+    limitBytes: 2 ** 20,
+  });
   const request = (endMs: number, error: string) => {
     const at = (depth: number) => ({
       traceId: `${endMs}`.padStart(32, '0'),
@@ -52,8 +66,18 @@ const shop = async (attributes: Record<string, string>) => {
   const serve = async (seconds: number, error = '') => {
     for (let left = seconds; left > 0; left -= 1) {
       const receivedAtMs = clock.wallMs();
-      const body = bodyOf('traces', [0, 500].flatMap((ms) => request(receivedAtMs - ms, error)), namespace);
-      await ingest.accept({ signal: 'traces', body, receivedAtMs, encoding: '', contentType: 'json' });
+      const body = bodyOf(
+        'traces',
+        [0, 500].flatMap((ms) => request(receivedAtMs - ms, error)),
+        namespace,
+      );
+      await ingest.accept({
+        signal: 'traces',
+        body,
+        receivedAtMs,
+        encoding: '',
+        contentType: 'json',
+      });
       await world.run(1);
     }
   };
@@ -65,33 +89,56 @@ const shop = async (attributes: Record<string, string>) => {
 
 const CHANGES: Readonly<Record<string, (world: Awaited<ReturnType<typeof shop>>) => unknown>> = {
   deletion: ({ server }) => server.remove(SERVICES, SERVICE),
-  port: ({ server }) => server.update(SERVICES, SERVICE, ({ spec }) => Object.assign(spec, { ports: [{ port: 81 }] })),
+  port: ({ server }) =>
+    server.update(SERVICES, SERVICE, ({ spec }) => Object.assign(spec, { ports: [{ port: 81 }] })),
   policy: ({ server }) =>
     server.put(
       { group: 'networking.k8s.io', resource: 'networkpolicies' },
-      { metadata: { namespace, name: 'deny' }, spec: { podSelector: { matchLabels: { app: 'stock' } } } },
+      {
+        metadata: { namespace, name: 'deny' },
+        spec: { podSelector: { matchLabels: { app: 'stock' } } },
+      },
     ),
   zero: ({ stock }) => stock.scale(0),
   none: () => undefined,
 };
 
-it.each([
+const CASES = [
   ['deletion', 'getaddrinfo ENOTFOUND stock-api', HTTP, 'Service', 'stock Configuration'],
   ['deletion', 'getaddrinfo EAI_AGAIN stock-api', HTTP, 'Service', 'stock Configuration'],
   ['deletion', 'connect ETIMEDOUT 10.96.0.7:5432', SQL, 'Service', 'stock Configuration'],
   ['port', 'connect ECONNREFUSED 10.96.0.7:80', HTTP, 'Service', 'stock Configuration'],
-  ['policy', 'The operation was aborted due to timeout', HTTP, 'NetworkPolicy', 'stock Configuration'],
+  [
+    'policy',
+    'The operation was aborted due to timeout',
+    HTTP,
+    'NetworkPolicy',
+    'stock Configuration',
+  ],
   ['policy', 'timeout expired', SQL, 'NetworkPolicy', 'stock Configuration'],
   ['zero', 'connect ECONNREFUSED 10.96.0.7:80', HTTP, 'Replicas', 'stock Scaling'],
   ['zero', 'connect ECONNREFUSED 10.96.0.7:5432', SQL, 'Replicas', 'stock Scaling'],
   ['none', 'password authentication failed for user "web"', SQL, 'Secret', 'web Configuration'],
-  ['none', 'WRONGPASS invalid username-password pair or user is disabled.', SQL, 'Secret', 'web Configuration'],
-])('names the change "%s" when calls fail with: %s', async (change, error, attributes, type, cause) => {
-  const world = await shop(attributes);
-  CHANGES[change]!(world);
-  await world.serve(70, error);
-  const [incident] = world.server.peek({ group: 'homeostat.dev', resource: 'incidents' });
-  const { changes, diagnosis } = incidentStatusSchema.parse(incident?.status);
-  expect(changes?.filter((each) => each.suspect || each.type === 'Secret')).toMatchObject([{ type }]);
-  expect(`${diagnosis?.cause?.name} ${diagnosis?.cause?.kind}`).toBe(cause);
-});
+  [
+    'none',
+    'WRONGPASS invalid username-password pair or user is disabled.',
+    SQL,
+    'Secret',
+    'web Configuration',
+  ],
+] as const;
+
+it.each(CASES.filter((_, index) => index % ofLength(4, 1) === ofLength(1, 0)))(
+  'names the change "%s" when calls fail with: %s',
+  async (change, error, attributes, type, cause) => {
+    const world = await shop(attributes);
+    CHANGES[change]!(world);
+    await world.serve(70, error);
+    const [incident] = world.server.peek({ group: 'homeostat.dev', resource: 'incidents' });
+    const { changes, diagnosis } = incidentStatusSchema.parse(incident?.status);
+    expect(changes?.filter((each) => each.suspect || each.type === 'Secret')).toMatchObject([
+      { type },
+    ]);
+    expect(`${diagnosis?.cause?.name} ${diagnosis?.cause?.kind}`).toBe(cause);
+  },
+);

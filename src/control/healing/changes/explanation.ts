@@ -134,7 +134,12 @@ export const explanationOf = (
         ? withSecrets(diagnosis, secrets.workload, secrets.rows, fault)
         : withSuspects(diagnosis, isUnlogged ? [] : suspects, fault),
     changes: listed([...leading, ...(secrets?.rows ?? [])], recentRows(candidates, fault)),
-    followed: [...involved.filter(({ role }) => role !== 'other'), ...suspects.flatMap(({ workload, role }) => (role === 'other' ? { workload, role: 'callee' as const } : []))],
+    followed: [
+      ...involved.filter(({ role }) => role !== 'other'),
+      ...suspects.flatMap(({ workload, role }) =>
+        role === 'other' ? { workload, role: 'callee' as const } : [],
+      ),
+    ],
     unknown: [...new Set(unknown)].sort(),
   };
 };

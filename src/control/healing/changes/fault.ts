@@ -89,10 +89,11 @@ export const involvedIn = (
     return isReplacedCause ? 'cause' : (ROLES.find((role) => uids[role].includes(uid)) ?? 'other');
   };
   // In a large namespace, the name of a changed object is the hint at its workload.
-  const changed = new Set(changes.flatMap(({ object: { name } }) => [name, name.replace(/-[^-]*$/, '')]));
+  const changed = new Set(
+    changes.flatMap(({ object: { name } }) => [name, name.replace(/-[^-]*$/, '')]),
+  );
   const rankOf = ({ role, workload }: Involved): number =>
-    2 * ROLES.indexOf(role) -
-    Number(changed.has(workload.name));
+    2 * ROLES.indexOf(role) - Number(changed.has(workload.name));
   return [...present, ...gone]
     .map((workload) => ({ workload, role: roleOf(workload) }))
     .map((each) => [rankOf(each), each] as const)

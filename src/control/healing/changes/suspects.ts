@@ -145,7 +145,9 @@ const fitOfOutage = ({ change, role }: Candidate, fault: Fault, reason: string):
 
 /** Calls do not arrive, though nothing says that the callee is down. */
 const isOfConnections = ({ kind, outage, isUnreachable }: Fault): boolean =>
-  (['Silent', 'Upstream', 'Network', 'Dns'].includes(kind) || (kind === 'Database' && isUnreachable)) && outage === undefined;
+  (['Silent', 'Upstream', 'Network', 'Dns'].includes(kind) ||
+    (kind === 'Database' && isUnreachable)) &&
+  outage === undefined;
 
 /** The program fails, and nothing shows why: it may be on a call that has no span. */
 const isUnexplained = ({ kind, isConfirmed, outage }: Fault): boolean =>
@@ -153,7 +155,8 @@ const isUnexplained = ({ kind, isConfirmed, outage }: Fault): boolean =>
   (!isConfirmed || outage !== undefined || ['Code', 'Crash', 'Slow', 'Unavailable'].includes(kind));
 
 /** Without traces, what a workload depends on is unknown. A program that cannot reach it may exit, or fail its probe. */
-const mayBeAnywhere = ({ isConfirmed, outage }: Fault): boolean => !isConfirmed || ['Crashing', 'NotReady'].includes(outage?.reason ?? '');
+const mayBeAnywhere = ({ isConfirmed, outage }: Fault): boolean =>
+  !isConfirmed || ['Crashing', 'NotReady'].includes(outage?.reason ?? '');
 
 /** A caller with a wrong address or password makes its callee look broken. */
 const mayMisdial = ({ role }: Candidate, fault: Fault): boolean =>
@@ -302,7 +305,8 @@ const isSuperseded = ({ change }: Candidate, all: readonly Candidate[]): boolean
       later.object.kind === change.object.kind &&
       later.object.name === change.object.name &&
       (change.operation !== 'Created' || later.operation === 'Deleted') &&
-      ((change.kind === 'Template' && later.atMs - change.atMs > BEFORE_MS.usual) || change.fields.every(({ path }) => later.fields.some((each) => each.path === path))),
+      ((change.kind === 'Template' && later.atMs - change.atMs > BEFORE_MS.usual) ||
+        change.fields.every(({ path }) => later.fields.some((each) => each.path === path))),
   );
 
 /** Returns those that fit best, the last before the onset first. @param candidates made before the fault, those at its cause first */

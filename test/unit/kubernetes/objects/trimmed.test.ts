@@ -5,7 +5,7 @@ import { JsonReader } from '../../../../src/kubernetes/client/transport/read-jso
 import { replicaSetOwners } from '../../../../src/kubernetes/objects/ownership.ts';
 import { observedPod, workloadFacts } from '../../../../src/kubernetes/objects/pod-facts.ts';
 import { serviceFacts } from '../../../../src/kubernetes/objects/service-facts.ts';
-import { bulkOf, trimmed } from '../../../../src/kubernetes/objects/trimmed.ts';
+import { bulkOf, trimmed, watchedForm } from '../../../../src/kubernetes/objects/trimmed.ts';
 import { rawDeployment, rawPod } from './raw-objects.ts';
 
 const PODS = { group: '', resource: 'pods' };
@@ -158,6 +158,23 @@ describe('a trimmed object', () => {
     const whole = { ...raw, metadata, spec: { containers: [{ name: 'app', env }] } };
     const size = (value: unknown): number => JSON.stringify(value).length;
     expect(size(trimmed(PODS, whole))).toBeLessThan(size(whole) / 20);
+  });
+
+  it('says the same of a watched workload', () => {
+    const raw = rawDeployment();
+    const spec = {
+      ...Object(raw['spec']),
+      paused: true,
+      minReadySeconds: 3,
+      progressDeadlineSeconds: 30,
+      strategy: { type: 'Recreate' },
+      updateStrategy: { rollingUpdate: { partition: 1 } },
+    };
+    const conditions = [{ status: 'True', reason: 'FailedCreate', message: 'exceeded quota' }];
+    const whole = { ...raw, spec, status: { ...Object(raw['status']), conditions } };
+    const type = { apiVersion: 'apps/v1', kind: 'Deployment' };
+    const { trim } = watchedForm({ group: 'apps', resource: 'deployments' });
+    expect(workloadFacts(trim(whole), type)).toEqual(workloadFacts(whole, type));
   });
 
   it('says the same of workloads, ReplicaSets and Services', () => {
